@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/move_names.h - the annotations of PVCs that are moved, or copied while unused. */
+/* runtime/move_names.h - names and annotations of PVCs that are moved, or copied unused. */
 #pragma once
 #include "runtime/names.h"
+
+/* The policy decant-snapshot-copies rejects pods that use a PVC whose name starts with this. */
+#define DC_WS_COPY_PREFIX "decant-snapshot-copy-"
 
 /*
  * While the PVC of an exact Clone has this annotation, its source counts as in use. The volume

@@ -327,6 +327,21 @@ static void crash_at_each_write(void)
     sim_await(strcmp(get_reason(snapshot), "VolumeSnapshotMissing") == 0);
 }
 
+static void delete_copies_despite_retain(void)
+{
+    prepare(CSI_WITHOUT_SNAPSHOTS);
+    sim_allow_faults(false);
+    sim_delete(sim_get(DC_KUBE_STORAGECLASS, NULL, "fast"));
+    sim_create("{kind: StorageClass, metadata: {name: fast}, provisioner: " SIM_DRIVER
+               ", reclaimPolicy: Retain}");
+    const json_t *snapshot = create_snapshot("nightly", SET);
+
+    expect_end(snapshot, "Ready");
+    assert_int_equal(sim_count(DC_KUBE_PV, NULL), 4);
+    sim_delete(snapshot);
+    sim_await(sim_count(DC_KUBE_PV, NULL) == 2);
+}
+
 static bool exceed_quota(const struct sim_request *request, struct sim_reply *ret)
 {
     if (request->verb != DC_KUBE_CREATE || request->kind != DC_KUBE_PVC)
@@ -699,6 +714,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(crash_at_each_write, .max_runs = 20),
     SCENARIO(refuse_before_stopping, .max_runs = 3, .serve = exceed_quota,
              .allows = SIM_FORBIDDEN),
+    SCENARIO(delete_copies_despite_retain, .max_runs = 1),
     SCENARIO(restore_between_snapshots, .max_runs = 3),
     SCENARIO(back_up_after_a_restore_gets_no_volume, .max_runs = 1),
     SCENARIO(refuse_a_modified_copy, .max_runs = 3),

@@ -14,11 +14,13 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
+#include "base/text/text.h"
 #include "kube/patch.h"
 #include "observe/clone.h"
 #include "observe/clone_exactness.h"
 #include "observe/route_record.h"
 #include "observe/writer.h"
+#include "runtime/move_names.h"
 #include "runtime/names.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/views.h"
@@ -474,6 +476,15 @@ bool dc_is_scratch_claim(const json_t *claim)
     return dc_belongs_to_export(claim) || belongs_to_drill(claim);
 }
 
+static bool belongs_to_snapshot(const json_t *claim)
+{
+    const char *name = dc_json_text_or_empty(claim, "metadata.name");
+    const char *uid = dc_json_str(dc_find_owner(claim, "WorkloadSnapshot"), "uid");
+
+    return uid && dc_starts_with(name, DC_WS_COPY_PREFIX) &&
+           dc_starts_with(name + strlen(DC_WS_COPY_PREFIX), uid);
+}
+
 /*
  * Passes an unfinished expansion on to the user's PVC. A volume grows on the node when a pod
  * first mounts it, but only if the PVC's status.capacity is too small. kube-controller-manager
@@ -507,8 +518,9 @@ static void remove_fillable_label(struct dc_kube_patch *patch, const json_t *vol
 }
 
 /*
- * A user's PV gets its original reclaim policy. Private PVs of the cache, exports and drills
- * get Delete; otherwise each backup would leave a copy behind in a StorageClass with Retain.
+ * A user's PV gets its original reclaim policy. Private PVs of the cache, exports, drills and
+ * snapshots get Delete; otherwise each backup would leave a copy behind in a StorageClass with
+ * Retain.
  */
 static void set_final_policy(struct dc_kube_patch *patch, const json_t *volume,
                              const json_t *temporary_pvc, const json_t *claim,
@@ -520,7 +532,7 @@ static void set_final_policy(struct dc_kube_patch *patch, const json_t *volume,
         (void)dc_allow_deletion(patch, volume, permit);
         return;
     }
-    const bool is_scratch = dc_is_scratch_claim(claim);
+    const bool is_scratch = dc_is_scratch_claim(claim) || belongs_to_snapshot(claim);
 
     if (is_scratch && !permit.may_delete &&
         (!permit.may_release || dc_volume_is_retained(volume))) {

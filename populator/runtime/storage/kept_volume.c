@@ -6,6 +6,7 @@
 
 #include "base/text/buf.h"
 #include "kube/object.h"
+#include "runtime/move_names.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
 
@@ -61,9 +62,9 @@ static bool starts_with_uid_after(const char *name, const char *prefix)
 }
 
 /*
- * Recognises the PVCs that Decant creates in users' namespaces: those of exports and drills,
- * which it populates, and proxies, which it does not. A name justifies a report, but no
- * deletion.
+ * Recognises the PVCs that Decant creates in users' namespaces: those of exports, drills and
+ * snapshots, which it populates, and proxies, which it does not. A name justifies a report, but
+ * no deletion.
  */
 static bool had_temporary_pvc(const json_t *volume)
 {
@@ -71,7 +72,8 @@ static bool had_temporary_pvc(const json_t *volume)
 
     if (dc_json_annotation(volume, DC_ANNOTATION_POPULATED_FROM))
         return starts_with_uid_after(name, DC_EXPORT_ID_PREFIX) ||
-               starts_with_uid_after(name, DC_DRILL_PREFIX);
+               starts_with_uid_after(name, DC_DRILL_PREFIX) ||
+               starts_with_uid_after(name, DC_WS_COPY_PREFIX);
     return starts_with_uid_after(name, DC_TEMPORARY_PVC_NAME_PREFIX) ||
            starts_with_uid_after(name, DC_COPY_SOURCE_NAME_PREFIX);
 }

@@ -91,6 +91,7 @@ static void delete_or_report(void **state)
         /* What release 0.4 left in users' namespaces is reported, and never deleted. */
         {IN_USER_NAMESPACE POPULATED PVC("export-" UID ".0"), "MaybeShared"},
         {IN_USER_NAMESPACE POPULATED PVC("drill-" UID "-1-0"), "MaybeShared"},
+        {IN_USER_NAMESPACE POPULATED PVC("decant-snapshot-copy-" UID "-0"), "MaybeShared"},
         {IN_USER_NAMESPACE PVC("prime-" UID), "MaybeShared"},
         {IN_USER_NAMESPACE PVC("source-" UID), "MaybeShared"},
         {IN_USER_NAMESPACE POPULATED PVC("export-data"), ""},

@@ -5,10 +5,8 @@
  */
 #pragma once
 #include "runtime/frame/reconciler.h"
+#include "runtime/move_names.h"
 #include "snapshots/initial_status.h"
-
-/* The policy decant-snapshot-copies rejects pods that use a PVC whose name starts with this. */
-#define DC_WS_COPY_PREFIX "decant-snapshot-copy-"
 
 static inline bool dc_ws_is_copied(const json_t *volume)
 {

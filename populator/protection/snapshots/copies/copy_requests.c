@@ -24,9 +24,6 @@ static const char *find_class_problem(struct dc_view *v, const json_t *snapshot,
                    : "the chosen StorageClass does not exist";
     if (!class || dc_class_is_static(class))
         return "it has no StorageClass that provisions volumes";
-    if (dc_json_text_is(class, "reclaimPolicy", "Retain"))
-        return "its StorageClass has the reclaim policy Retain, so every copy would leave a PV "
-               "behind";
     return NULL;
 }
 
