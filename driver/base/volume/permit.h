@@ -57,6 +57,7 @@ enum dc_kept_reason {
     DC_KEPT_REPLACED,
     DC_KEPT_HAS_VIEWS,
     DC_KEPT_DUPLICATE,
+    DC_KEPT_RETAINED,
     DC_KEPT_VOLUME_REASONS,
 };
 

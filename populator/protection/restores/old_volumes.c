@@ -69,6 +69,11 @@ const char *dc_wr_get_own_policy(const json_t *volume)
                : dc_json_text_or_empty(volume, "spec.persistentVolumeReclaimPolicy");
 }
 
+bool dc_wr_has_own_retain_policy(const json_t *volume)
+{
+    return strcmp(dc_wr_get_own_policy(volume), "Retain") == 0;
+}
+
 /* --- Retaining a PV --- */
 
 /* Sets an annotation, or removes it if `value` is NULL. */
@@ -112,17 +117,21 @@ static void keep_volume(struct dc_outcome *out, const json_t *volume, const json
 void dc_wr_keep_for_undo(struct dc_outcome *out, const json_t *volume, const json_t *claim,
                          const json_t *undo)
 {
-    keep_volume(out, volume, claim, undo ? DC_KEPT_REPLACED : DC_KEPT_MAYBE_USED, undo);
+    const enum dc_kept_reason unlisted =
+        dc_wr_has_own_retain_policy(volume) ? DC_KEPT_RETAINED : DC_KEPT_MAYBE_USED;
+
+    keep_volume(out, volume, claim, undo ? DC_KEPT_REPLACED : unlisted, undo);
     if (undo)
         dc_add_event(
             out, DC_KUBE_NORMAL, "OldVolumeKept",
             "the old PV %s of PVC %s is kept for as long as WorkloadSnapshot %s exists",
             dc_name(volume), dc_name(claim), dc_name(undo));
     else
-        dc_add_event(out, DC_KUBE_WARNING, "OldVolumeKept",
-                     "the old PV %s of PVC %s is kept, because it may be the only copy of its "
-                     "data. If you do not need it, ask an administrator to free it",
-                     dc_name(volume), dc_name(claim));
+        dc_add_event(
+            out, DC_KUBE_WARNING, "OldVolumeKept",
+            "the old PV %s of PVC %s is kept because %s. If you do not need it, ask an "
+            "administrator to free it",
+            dc_name(volume), dc_name(claim), dc_kept_reasons[unlisted].cause);
 }
 
 void dc_wr_keep_for_snapshots(struct dc_outcome *out, const json_t *volume, const json_t *claim)
@@ -188,8 +197,9 @@ static bool must_stay(struct dc_view *v, const json_t *volume, enum dc_kept_reas
     *ret = DC_KEPT_MAYBE_USED;
     if (!is_replaced(volume))
         return true;
-    if (strcmp(dc_wr_get_own_policy(volume), "Retain") == 0)
-        return false;
+    *ret = DC_KEPT_RETAINED;
+    if (dc_wr_has_own_retain_policy(volume))
+        return true;
     *ret = DC_KEPT_SHARED;
     if (shares_storage(v, volume))
         return true;

@@ -68,7 +68,7 @@ struct dc_wr_volume {
         bool refilled;
         /* Deleting the PVC would delete its PV, and perhaps that PV's snapshots. */
         bool endangers_snapshots;
-        /* The PV has yet to be retained, so that the restore can be undone. */
+        /* The PV has yet to be recorded as kept, for an undo or because of its own policy. */
         bool endangers_data;
     } claim;
     /* The new PV is an old PV of an undo snapshot. It has no copy, and is never deleted. */

@@ -21,9 +21,8 @@ const struct dc_kept_description dc_kept_reasons[DC_KEPT_VOLUME_REASONS] = {
         {"MaybeShared",
          "its StorageClass retains volumes, and Decant cannot tell whether they share storage",
          "If no other PV uses its storage, delete it with", true},
-    [DC_KEPT_MAYBE_USED] =
-        {"MaybeUsed", "a user may have written to it, for example before etcd was restored",
-         "If nobody needs its data, delete it with", true},
+    [DC_KEPT_MAYBE_USED] = {"MaybeUsed", "it may contain the only copy of a user's data",
+                            "If nobody needs its data, delete it with", true},
     [DC_KEPT_STATIC] = {"Static", "it is a static volume with partly written data",
                         "Erase its storage, and create the PV again after you run", false},
     [DC_KEPT_HAS_SNAPSHOTS] =
@@ -46,6 +45,9 @@ const struct dc_kept_description dc_kept_reasons[DC_KEPT_VOLUME_REASONS] = {
         {"Duplicate",
          "it duplicates another PV, and deleting it can make the driver destroy their volume",
          "Only after the PV in its twin-of annotation has been deleted, run", false},
+    [DC_KEPT_RETAINED] =
+        {"Retained", "a restore or a move has replaced it, and its reclaim policy is Retain",
+         "If nobody needs its data and no other PV uses its storage, delete it with", true},
 };
 
 bool dc_volume_is_retained(const json_t *volume)

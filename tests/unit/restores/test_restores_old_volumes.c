@@ -80,6 +80,9 @@ static void a_kept_pv_is_retained_and_records_why(void **state)
         {UNDO "old.metadata=null",
          PATCH "annotations= kept-because=MaybeUsed kept-for=n/data replaced-claim-uid=data "
                "reclaim-policy=Delete " POLICY "Retain OldVolumeKept warns"},
+        {"old.spec." POLICY "Retain",
+         PATCH "kept-because=Retained kept-for=n/data replaced-claim-uid=data "
+               "reclaim-policy=Retain " POLICY "Retain OldVolumeKept warns"},
         {MOVE UNDO_READY REBOUND, "patch:new ?uid ?uid ?resourceVersion " POLICY "Delete"},
     };
 
@@ -177,8 +180,7 @@ static void deleting_an_undo_snapshot_frees_only_what_it_has_replaced(void **sta
     static const struct scene_row rows[] = {
         {"", PATCH "-replaced-claim-uid " UNLINKS "Delete"},
         {EXPORT CSI "lacks_crd=true", PATCH "-replaced-claim-uid " UNLINKS "Delete"},
-        {CSI "old@" DC_PREFIX "reclaim-policy=Retain",
-         PATCH "-replaced-claim-uid " UNLINKS "Retain"},
+        {"old@" DC_PREFIX "reclaim-policy=Retain", STAYS("Retained")},
         {BY_NAME RECREATED, STAYS("SharedStorage")},
         {RECREATED "old.spec.claimRef.name=reader", STAYS("SharedStorage")},
         {CSI INDEPENDENT RECREATED, STAYS("HasSnapshots")},

@@ -319,7 +319,8 @@ static void a_copy_needs_proof(void **state)
 static void retain_stays_retain(void **state)
 {
     (void)state;
-    LOOK(DC_WR_UNTRIED, "{'volumes':{'old':{'spec':{'claimRef':{'uid':'data-db-0'},'"
+    LOOK(DC_WR_UNTRIED, "{'volumes':{'old':{'metadata':{'name':'old','uid':'old'},'spec':{'"
+                        "claimRef':{'uid':'data-db-0'},'"
                         "persistentVolumeReclaimPolicy':'Retain'}}}}");
     assert_true(dc_json_text_is(json_array_get(json_object_get(result.status, "volumes"), 0),
                                 "reclaimPolicy", "Retain"));

@@ -65,6 +65,7 @@ static void only_the_recorded_pvc_counts_as_the_old_one(void **state)
         {UNDO, "+endangers_data"},
         {UNDO LINKED, ""},
         {UNDO "r.spec.undo.policy=Never", ""},
+        {"old.spec." POLICY "Retain", "+endangers_data"},
         {POPULATION REASON "Provisioning", ""},
         {POPULATION REASON "CloneSourceInUse", ""},
         {POPULATION PENDING PREPARED "WaitingForSource", "+provisioned"},
