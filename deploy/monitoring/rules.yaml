@@ -292,6 +292,18 @@ spec:
             runbook_url: deploy/docs/reference/alerts.md#decantvolumeskept
             summary: '{{ $value }} released PVs use storage until you free them ({{ $labels.reason }})'
             description: kubectl decant status -A lists each PV with the command that frees it.
+        # By default, the undo snapshot of a restore expires after a day.
+        - alert: DecantKeptVolumesPileUp
+          expr: >-
+            max by (namespace) (decant_namespace_kept_volumes) >= 10 or
+            max by (namespace) (decant_namespace_kept_bytes) >= 2 ^ 40
+          for: 2d
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantkeptvolumespileup
+            summary: 'Kept PVs pile up in namespace {{ $labels.namespace }}'
+            description: >-
+              They use storage that no quota counts. kubectl decant status -n {{ $labels.namespace }} lists them.
         - alert: DecantImageOutdated
           expr: max by (ns, cron_name) (kubevirt_cdi_dataimportcron_outdated) > 0
           for: 1h

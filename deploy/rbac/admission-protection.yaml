@@ -419,3 +419,43 @@ metadata:
 spec:
   policyName: decant-permission-check
   validationActions: [Deny]
+---
+# The role decant-protection lets the controller patch Namespaces. Their labels decide about Pod Security and network
+# policies, and a new owner can get them deleted.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-namespaces
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [namespaces]
+  matchConditions:
+    - name: the-controller
+      expression: request.userInfo.username == "system:serviceaccount:decant-system:decant-controller"
+  variables:
+    - {name: new, expression: "object.metadata.?annotations.orValue({})"}
+    - {name: old, expression: "oldObject.metadata.?annotations.orValue({})"}
+  validations:
+    - expression: >-
+        object.metadata.?labels == oldObject.metadata.?labels &&
+        object.metadata.?finalizers == oldObject.metadata.?finalizers &&
+        object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
+        [variables.new, variables.old].all(annotations, annotations.all(key,
+        key == "populator.cdi.kubevirt.io/kept-volumes" || variables.new[?key] == variables.old[?key]))
+      message: decant-controller changes only the annotation populator.cdi.kubevirt.io/kept-volumes of a Namespace
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-namespaces
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-namespaces
+  validationActions: [Deny]

@@ -7,6 +7,7 @@
 #include "exports/controller.h"
 #include "importcrons/controller.h"
 #include "profiles/profiles.h"
+#include "restores/kept_volume_reports.h"
 #include "restores/restores.h"
 #include "runtime/process/program.h"
 #include "snapshots/controller.h"
@@ -18,21 +19,14 @@ int main(int argc, char **argv)
     struct dc_claims_settings claims = DC_CLAIMS_DEFAULTS;
     struct dc_cache_limits cache = DC_CACHE_DEFAULTS;
     const struct dc_controller_entry controllers[] = {
-        {&dc_claims_controller, &claims},
-        {&dc_datavolumes_controller, NULL},
-        {&dc_kept_claims_controller, NULL},
-        {&dc_datasources_controller, NULL},
-        {&dc_profiles_controller, NULL},
-        {&dc_uploadtargets_controller, NULL},
-        {&dc_volumesources_controller, NULL},
-        {&dc_importcrons_controller, NULL},
-        {&dc_snapshots_controller, NULL},
-        {&dc_exports_controller, &claims.agents},
-        {&dc_restores_controller, NULL},
-        {&dc_vmexports_controller, NULL},
-        {&dc_cache_controller, &cache},
-        {&dc_uninstall_controller, NULL},
-        {0},
+        {&dc_claims_controller, &claims},     {&dc_datavolumes_controller, NULL},
+        {&dc_kept_claims_controller, NULL},   {&dc_datasources_controller, NULL},
+        {&dc_profiles_controller, NULL},      {&dc_uploadtargets_controller, NULL},
+        {&dc_volumesources_controller, NULL}, {&dc_importcrons_controller, NULL},
+        {&dc_snapshots_controller, NULL},     {&dc_exports_controller, &claims.agents},
+        {&dc_restores_controller, NULL},      {&dc_vmexports_controller, NULL},
+        {&dc_cache_controller, &cache},       {&dc_kept_volumes_controller, NULL},
+        {&dc_uninstall_controller, NULL},     {0},
     };
 
     claims.shared_caches = &cache.shared;

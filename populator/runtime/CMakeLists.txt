@@ -12,7 +12,7 @@ decant_room(runtime CONVERSION
         schedule/schedule.c schedule/scheduled_snapshot.c
         storage/bundle.c storage/claim_data.c storage/class_lookup.c storage/destroy.c
         storage/driver_errors.c storage/driver_variants.c storage/drivers.c
-        storage/kept_volume.c storage/new_claim.c storage/pending_clones.c
+        storage/kept_inventory.c storage/kept_volume.c storage/new_claim.c storage/pending_clones.c
         storage/private_storage.c storage/restored_claim.c
         storage/storage_class.c storage/traits.c storage/view_protection.c storage/views.c
         storage/snapshot_trust.c storage/volume_snapshots.c

@@ -162,6 +162,23 @@ tests:
         eval_time: 70m
         exp_samples:
           - {labels: '{alertname="DecantVolumesKept", reason="MaybeShared"}', value: 1}
+  - name: kept volumes pile up
+    interval: 5m
+    input_series:
+      - {series: 'decant_controller_leading{pod="a"}', values: '1x600'}
+      - {series: 'decant_namespace_kept_volumes{pod="a",namespace="many"}', values: '10x600'}
+      - {series: 'decant_namespace_kept_volumes{pod="a",namespace="few"}', values: '9x600'}
+      - {series: 'decant_namespace_kept_volumes{pod="a",namespace="expired"}', values: '30x300'}
+      - {series: 'decant_namespace_kept_bytes{pod="a",namespace="few"}', values: '1e12x600'}
+      - {series: 'decant_namespace_kept_bytes{pod="a",namespace="large"}', values: '2e12x600'}
+    alert_rule_test:
+      - {eval_time: 47h, alertname: DecantKeptVolumesPileUp, exp_alerts: []}
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 49h
+        exp_samples:
+          - {labels: '{alertname="DecantKeptVolumesPileUp", namespace="large"}', value: 1}
+          - {labels: '{alertname="DecantKeptVolumesPileUp", namespace="many"}', value: 1}
   # Deadlines are seconds from the start. A follower may see a new one later than the leader.
   - name: backups and snapshots are overdue
     interval: 1m

@@ -320,6 +320,7 @@ void cli_claim_list_done(struct cli_claim_list *s)
 {
     json_decref(dc_steal(s->protection));
     json_decref(dc_steal(s->kept_volumes));
+    json_decref(dc_steal(s->retained_volumes));
     free(s->claims);
     s->claims = NULL;
 }

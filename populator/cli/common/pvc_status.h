@@ -88,8 +88,9 @@ struct cli_scope {
 struct cli_claim_list {
     struct cli_claim *claims; /* The entries borrow their strings from the API objects. */
     size_t n;
-    json_t *protection;   /* Result of cli_list_protection(), or NULL. */
-    json_t *kept_volumes; /* Result of cli_list_kept_volumes(), or NULL. */
+    json_t *protection; /* Result of cli_list_protection(), or NULL. */
+    /* Results of cli_list_kept_volumes(), or NULL. */
+    json_t *kept_volumes, *retained_volumes;
 };
 
 /*
@@ -131,10 +132,12 @@ void cli_format_protection(const struct cli_text *how, const json_t *items, stru
 /* --- PVs that wait for an administrator: kept_volumes.c --- */
 
 /*
- * List the PVs that Decant has kept for an administrator to review. *ret is a new array, or
- * NULL if the user may not list PVs.
+ * Set ret->kept_volumes to the PVs that Decant has kept for a namespace, unless the user may
+ * not read them. If `ns` is NULL, list all, and set ret->retained_volumes to the PVs that are
+ * in use with a Retain policy that Decant has set.
  */
-int cli_list_kept_volumes(struct cli_session *s, json_t **ret, struct dc_err *err);
+int cli_list_kept_volumes(struct cli_session *s, const char *ns, struct cli_claim_list *ret,
+                          struct dc_err *err);
 void cli_format_kept_volumes(const struct cli_text *how, const json_t *items,
                              struct dc_buf *out);
 

@@ -195,6 +195,8 @@ void cli_check_claims(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_test_leftovers(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_views(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings *f);
+/* Report the kept PVs of the session's namespace, without reading any PV. */
+void cli_check_own_kept_volumes(struct cli_session *session, struct cli_findings *f);
 /* Report unreachable agents, failing gateways, and stuck objects other than PVCs. */
 void cli_check_stuck_objects(const struct cli_observation *s, struct cli_findings *f);
 

@@ -91,6 +91,7 @@ static void check_own_objects(struct cli_session *session, struct cli_observatio
     if (!cli_is_group_missing(session, DC_PROTECTION_GROUP)) {
         check_role(session, "backups", "decant-exports", DC_KUBE_VOLUMEEXPORT, f);
         check_role(session, "restores", "decant-restores", DC_KUBE_STATEFULSET, f);
+        cli_check_own_kept_volumes(session, f);
     }
     if (cli_has_leader(s))
         check_port_forward(session, dc_namespace(s->object[CLI_LEASE].body), f);

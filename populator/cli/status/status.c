@@ -360,7 +360,7 @@ static int print_status(struct cli_session *s, const struct cli_scope *place,
                        place->ns, place->name);
     if (!place->name && cli_list_protection(s, place->ns, &shown.protection, err) != 0)
         return -1;
-    if (!place->ns && cli_list_kept_volumes(s, &shown.kept_volumes, err) != 0)
+    if (!place->name && cli_list_kept_volumes(s, place->ns, &shown, err) != 0)
         return -1;
     return cli_claim_list_print(&shown, place, output, err);
 }

@@ -299,8 +299,9 @@ static json_t *claim_list_to_json(const struct cli_claim_list *s)
     for (size_t i = 0; items && i < s->n; i++)
         if (json_array_append_new(items, cli_claim_json(&s->claims[i])) != 0)
             return NULL;
-    return items ? json_pack("{sO sO* sO*}", "items", items, "protection", s->protection,
-                             "keptVolumes", s->kept_volumes)
+    return items ? json_pack("{sO sO* sO* sO*}", "items", items, "protection", s->protection,
+                             "keptVolumes", s->kept_volumes, "retainedVolumes",
+                             s->retained_volumes)
                  : NULL;
 }
 
@@ -326,5 +327,6 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
         write_content(s->claims, &page);
     cli_format_protection(&how, s->protection, &page);
     cli_format_kept_volumes(&how, s->kept_volumes, &page);
+    cli_format_kept_volumes(&how, s->retained_volumes, &page);
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "claims") : cli_print(page.data, err);
 }

@@ -12,6 +12,7 @@
 #include "runtime/frame/cached_pod.h"
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
+#include "runtime/storage/kept_inventory.h"
 
 /* List page size. For each kind, a whole page is in memory both as text and parsed. */
 #define PAGE 100
@@ -59,6 +60,12 @@ static void keep_members(json_t *object, const char *const *keys)
     }
 }
 
+static void trim_namespace(json_t *ns)
+{
+    keep_members(dc_json_at(ns, "metadata.annotations"),
+                 (const char *const[]){DC_ANNOTATION_KEPT_VOLUMES, NULL});
+}
+
 /* Trim Nodes instead of storing them as text, because placing a volume reads all of them. */
 static void trim_node(json_t *node)
 {
@@ -99,7 +106,7 @@ static const struct {
     [DC_KUBE_VOLUMEATTACHMENT] = {.many = true},
     [DC_KUBE_POD] = {.many = true},
     [DC_KUBE_CRD] = {.many = true, .trim = trim_annotations},
-    [DC_KUBE_NAMESPACE] = {.many = true, .trim = trim_annotations},
+    [DC_KUBE_NAMESPACE] = {.many = true, .trim = trim_namespace},
     [DC_KUBE_RESOURCEQUOTA] = {.many = true, .trim = trim_annotations},
     [DC_KUBE_LIMITRANGE] = {.many = true, .trim = trim_annotations},
     [DC_KUBE_NODE] = {.trim = trim_node},

@@ -93,10 +93,11 @@ rules:
     resources: [validatingadmissionpolicybindings]
     resourceNames: [decant-move-fence]
     verbs: [get]
-  # A restore in a namespace that is being deleted ends, and leaves no volume behind.
+  # A restore in a namespace that is being deleted ends, and leaves no volume behind. patch: an annotation lists the kept PVs
+  # for users, who may not list PVs. The policy decant-namespaces denies any other change.
   - apiGroups: [""]
     resources: [namespaces]
-    verbs: [get]
+    verbs: [get, patch]
   # Whether there is what the workload needs besides its volumes. Of these, only the metadata is read.
   - apiGroups: [""]
     resources: [secrets, configmaps, serviceaccounts]

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/storage/kept_inventory.h - the kept PVs of one namespace, and their sizes. */
+#pragma once
+#include "runtime/frame/view.h"
+#include "runtime/storage/kept_volume.h"
+
+/*
+ * On a Namespace, for users who may not list PVs: a JSON object with the "count" and total
+ * "bytes" of its kept PVs, and the records of the first of these "volumes". It is only for
+ * display.
+ */
+#define DC_ANNOTATION_KEPT_VOLUMES DC_PREFIX "kept-volumes"
+
+/*
+ * Returns a new record with the PV's "name", "reason", "bytes" and, if known, "pvc". Returns
+ * NULL if out of memory.
+ */
+json_t *dc_record_kept_volume(const json_t *volume, enum dc_kept_reason reason);
+
+/*
+ * Returns the records of the PVs that are kept for a namespace, sorted by name and held by the
+ * view. The controller must watch PVs.
+ */
+const json_t *dc_list_kept_volumes(struct dc_view *view, const char *ns);
+uint64_t dc_sum_kept_bytes(const json_t *records);
