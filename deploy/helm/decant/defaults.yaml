@@ -44,6 +44,9 @@ cache:
   maxDays: "" # Age at which a cached volume is read from its source again, as text; "0": never. Default: 30.
   sharedNamespaces: [] # Namespaces whose Imports share cached volumes with each other, or `*` for all.
 
+keptVolumes:
+  namespaceLimit: "" # Total size of the old PVs that restores and moves may keep in one namespace, as `500Gi`; see deploy/docs/tasks/kept-volumes.md. Default: no limit.
+
 crds:
   enabled: true # Install the CRDs. Helm neither upgrades nor deletes them.
 

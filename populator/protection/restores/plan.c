@@ -230,6 +230,8 @@ static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_w
     if (o->workload == DC_WR_FOREIGN)
         set_condition_message(p, "TargetExists",
                               "somebody else has created the target since the restore began");
+    else if (o->limit_problem[0])
+        set_condition_message(p, "KeptVolumesLimit", "%s", o->limit_problem);
     else if (o->revisions == DC_WR_REVISIONS_FOREIGN)
         set_condition_message(
             p, "Refused",

@@ -191,6 +191,8 @@ struct dc_wr_observed {
     /* The status has that field, which an earlier release or an outdated CRD leaves out. */
     bool can_fence;
     struct dc_stop_verdict checks;
+    /* Why the namespace may not keep the old PVs, or "". Always "" after the stop. */
+    char limit_problem[DC_WS_TEXT_SIZE];
     /* A node that went down while its pods used the PVCs of a move, or NULL. */
     const char *lost_node;
     struct {

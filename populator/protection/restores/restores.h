@@ -95,7 +95,10 @@ void dc_wr_release_fields(struct dc_outcome *out, const struct dc_wr_observation
 
 /* --- swap_checks.c --- */
 
-/* Sets s->observed.checks. It needs s->view. Returns false if out of memory. */
+/*
+ * Sets s->observed.checks and s->observed.limit_problem. It needs s->view. Returns false if out
+ * of memory.
+ */
 bool dc_wr_check_swap(struct dc_wr_observation *s);
 
 /* --- undo.c: the snapshot of the old PVCs --- */

@@ -30,6 +30,7 @@ struct dc_runtime_config {
     const char *instance;          /* Unique name of this process. */
     const char *upload_url;        /* URL of decant-gateway, or NULL if not configured. */
     uint64_t lease_s;              /* Lease duration. */
+    uint64_t kept_bytes_max;       /* Limit on the kept PVs of a namespace, or 0 for none. */
     bool release; /* --release-claims: prepare for uninstalling, and then exit. */
     /* Keys to copy from a user's PVC to the PVCs created for it; see new_claim.h. */
     struct dc_opt_list copy_labels, copy_annotations;

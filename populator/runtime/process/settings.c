@@ -15,7 +15,7 @@
 #include "runtime/storage/new_claim.h"
 
 /* Room for the process-wide options and those of four controllers. */
-enum { OPTIONS = 21 + 4 * DC_CONTROLLER_OPTIONS };
+enum { OPTIONS = 22 + 4 * DC_CONTROLLER_OPTIONS };
 
 static struct dc_opt *add_general_options(struct dc_opt *o, struct dc_settings *s)
 {
@@ -91,6 +91,19 @@ static struct dc_opt *add_certificate_options(struct dc_opt *o, struct dc_settin
         .arg = "TIME",
         .help = "Lifetime of the certificate authority that signs them, at least four times "
                 "--certificate-life. Default: ten times --certificate-life."};
+    return o;
+}
+
+static struct dc_opt *add_limit_option(struct dc_opt *o, struct dc_settings *s)
+{
+    *o++ = (struct dc_opt){
+        .name = "kept-volumes-limit",
+        .kind = DC_OPT_SIZE,
+        .value = &s->config.kept_bytes_max,
+        .arg = "SIZE",
+        .max = INT64_MAX,
+        .help = "Limit on the total size of the PVs that Decant keeps for one namespace. A "
+                "restore or move that would exceed it is refused. Default: 0, no limit."};
     return o;
 }
 
@@ -188,6 +201,7 @@ static enum dc_opts_result parse_options(struct dc_settings *s, const char *summ
     end = add_controller_options(add_certificate_options(add_general_options(end, s), s), s,
                                  entries);
     end = add_copy_options(end, s);
+    end = add_limit_option(end, s);
     for (const struct dc_controller_entry *e = entries; e->controller; e++) {
         assert(end + DC_CONTROLLER_OPTIONS <= opts + OPTIONS);
         if (e->controller->add_options)

@@ -10,6 +10,8 @@
  * display.
  */
 #define DC_ANNOTATION_KEPT_VOLUMES DC_PREFIX "kept-volumes"
+/* On a Namespace: a quantity that replaces --kept-volumes-limit. */
+#define DC_ANNOTATION_KEPT_LIMIT DC_PREFIX "kept-volumes-limit"
 
 /*
  * Returns a new record with the PV's "name", "reason", "bytes" and, if known, "pvc". Returns

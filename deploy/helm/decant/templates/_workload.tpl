@@ -65,6 +65,7 @@ decant.arguments: the program's options, in JSON.
 {{- end -}}
 {{- if eq .program "decant-controller" -}}
   {{- range $disabled }}{{ $args = append $args (printf "--disable-feature=%s" .) }}{{ end -}}
+  {{- with $root.Values.keptVolumes }}{{ with .namespaceLimit }}{{ $args = append $args (printf "--kept-volumes-limit=%s" .) }}{{ end }}{{ end -}}
 {{- end -}}
 {{- with .cache -}}
   {{- with .limit }}{{ $args = append $args (printf "--cache-limit=%s" .) }}{{ end -}}
