@@ -309,17 +309,44 @@ static int await_backup(struct request *r, enum cli_progress *ret, struct dc_err
     return err->kind == DC_OK ? 0 : -1;
 }
 
+/* Return one of the given options that have no effect on an existing schedule, or NULL. */
+static const char *find_setup_option(const struct cli_settings *o)
+{
+    const struct {
+        const char *name;
+        bool is_given;
+    } options[] = {
+        {"--stop", o->stop},
+        {"--stop-timeout", o->stop_timeout_s > 0},
+        {"--storage-class", o->storage_class != NULL},
+        {"--secret", o->secret != NULL},
+        {"--key-secret", o->key_secret != NULL},
+        {"--ca-config-map", o->ca_config_map != NULL},
+        {"--include", o->include.n > 0},
+        {"--keep", o->keep > 0},
+        {"--name", o->name != NULL},
+        {"--dry-run", o->dry_run != 0},
+    };
+
+    for (size_t i = 0; i < DC_LEN(options); i++)
+        if (options[i].is_given)
+            return options[i].name;
+    return NULL;
+}
+
 /* Find the existing schedule that the argument refers to. */
 static int find_schedule(struct request *r, enum copy_exit *ret_code, struct dc_err *err)
 {
     const struct cli_settings *o = r->settings;
     dc_autojson json_t *matches = NULL;
+    const char *option = find_setup_option(o);
 
-    if (o->secret || o->key_secret || o->ca_config_map || o->include.n > 0 || o->keep > 0 ||
-        o->stop || o->stop_timeout_s > 0 || o->storage_class || o->name || o->dry_run) {
+    if (option) {
         *ret_code = COPY_EXIT_USAGE;
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "these options require --to. To run an existing schedule, omit them");
+                       "%s sets up backups, and requires --to and the bucket's other options. "
+                       "To run an existing schedule as it is, omit it",
+                       option);
     }
     if (cli_session_open(&r->session, o, err) != 0)
         return -1;

@@ -133,11 +133,11 @@ static json_t *find_source(struct cli_operation *p, const char *name, bool is_ba
     if (spec)
         return dc_steal(spec);
     if (is_backup || (!snapshot && !target)) {
-        (void)dc_fail(err, DC_NOT_FOUND, 0,
-                      "%s %s does not exist in namespace %s. To list the snapshots and "
-                      "schedules, run: kubectl decant snapshots %s",
-                      is_backup ? "the VolumeExport of backup" : "WorkloadSnapshot or backup",
-                      name, s->ns, s->kubectl_options);
+        (void)dc_fail(
+            err, DC_NOT_FOUND, 0,
+            "%s %s does not exist in namespace %s. To list them, run: kubectl decant %s %s",
+            is_backup ? "backup" : "WorkloadSnapshot or backup", name, s->ns,
+            is_backup ? "backups list" : "snapshots", s->kubectl_options);
         return NULL;
     }
     if (dc_json_str(snapshot, "spec.schedule") && p->settings->dry_run)
