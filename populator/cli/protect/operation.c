@@ -24,6 +24,8 @@
 #define CHECK_WAIT_MS 1000
 #define POLL_MS       100
 
+#define NAME_TRIES 9
+
 enum cli_progress cli_get_restart_progress(const json_t *operation, const char **ret_message)
 {
     const json_t *condition = dc_readiness_find_unmet(operation);
@@ -239,28 +241,43 @@ static void set_interrupt_message(struct cli_operation *p, const char *name)
         r->plural, name, p->session.kubectl_options);
 }
 
-static enum dc_kube_answer send_create(struct cli_session *s,
-                                       const struct dc_kube_request *create, json_t **ret,
-                                       struct dc_err *err)
+/*
+ * A generated name has a resolution of one second, so a command that follows a quick refusal
+ * appends a number to it.
+ */
+static enum dc_kube_answer send_create(struct cli_operation *p,
+                                       const struct dc_kube_request *create, json_t *object,
+                                       json_t **ret, struct dc_err *err)
 {
-    const enum dc_kube_answer answer = cli_send_request(s, create, ret, err);
+    enum dc_kube_answer answer = cli_send_request(&p->session, create, ret, err);
 
+    for (unsigned n = 2; answer == DC_KUBE_EXISTS && !p->settings->name && n <= NAME_TRIES;
+         n++) {
+        json_decref(dc_steal(*ret));
+        dc_err_clear(err);
+        if (!dc_json_put(json_object_get(object, "metadata"), "name",
+                         json_sprintf("%s-%u", p->name, n))) {
+            (void)dc_fail(err, DC_NO_MEMORY, 0, "%s", p->name);
+            return DC_KUBE_INVALID;
+        }
+        answer = cli_send_request(&p->session, create, ret, err);
+    }
     if (answer == DC_KUBE_EXISTS) {
         dc_err_clear(err);
         (void)dc_fail(err, DC_EXISTS, 0, "%s %s already exists. Choose another --name",
-                      dc_kube_resource(create->ref.kind)->kind, dc_name(create->body));
+                      dc_kube_resource(create->ref.kind)->kind, p->name);
     }
     return answer;
 }
 
 /* An outdated CRD would drop claimNames, and the restore would then replace every PVC. */
-static int check_claim_names(struct cli_session *s, struct dc_kube_request create,
-                             struct dc_err *err)
+static int check_claim_names(struct cli_operation *p, struct dc_kube_request create,
+                             json_t *object, struct dc_err *err)
 {
     dc_autojson json_t *stored = NULL;
 
     create.dry_run = true;
-    if (send_create(s, &create, &stored, err) != DC_KUBE_DONE)
+    if (send_create(p, &create, object, &stored, err) != DC_KUBE_DONE)
         return -1;
     return dc_json_at(stored, "spec.claimNames")
                ? 0
@@ -284,9 +301,10 @@ int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed
         return cli_print_manifests(&p->session, &(struct cli_manifest){p->kind, owned}, 1, err);
     if (p->session.interrupted)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
-    if (p->settings->claims.n > 0 && check_claim_names(&p->session, create, err) != 0)
+    if (p->settings->claims.n > 0 && check_claim_names(p, create, owned, err) != 0)
         return -1;
-    const enum dc_kube_answer answer = send_create(&p->session, &create, &object, err);
+    const enum dc_kube_answer answer = send_create(p, &create, owned, &object, err);
+    (void)snprintf(p->name, sizeof p->name, "%s", dc_name(owned));
     if (answer == DC_KUBE_UNKNOWN)
         cli_set_interrupt_message(
             &p->session,
