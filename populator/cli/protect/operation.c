@@ -13,6 +13,7 @@
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
+#include "runtime/move_names.h"
 #include "workloads/readiness.h"
 #include "workloads/workload.h"
 
@@ -71,6 +72,8 @@ static int print_object(const struct cli_operation *p, const json_t *object,
 static void describe_undo(const struct cli_operation *p, const json_t *restore)
 {
     const char *options = p->session.kubectl_options;
+    const json_t *volume;
+    size_t i;
 
     if (!dc_json_text_is(restore, "status.undo.phase", "Ready") ||
         p->settings->output != CLI_OUTPUT_TEXT)
@@ -84,6 +87,16 @@ static void describe_undo(const struct cli_operation *p, const json_t *restore)
                    ? "they do not expire; to free them"
                    : "to free them before they expire",
                dc_json_text_or_empty(restore, "status.undo.snapshotName"), options);
+    json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume) {
+        const char *fields =
+            dc_json_annotation(json_object_get(volume, "claim"), DC_WR_ANNOTATION_MOVED);
+
+        if (dc_json_at(restore, "spec.move") && fields && fields[0] &&
+            !dc_json_at(volume, "claim.metadata.ownerReferences"))
+            cli_notify(&p->session,
+                       "until then, deleting PVC %s is denied, also to Helm and GitOps tools",
+                       dc_json_text_or_empty(volume, "claimName"));
+    }
 }
 
 /* Shows the progress of a restore's copies, if any has begun. */
