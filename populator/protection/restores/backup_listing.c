@@ -123,7 +123,9 @@ enum dc_wr_listing dc_wr_check_listing(const json_t *restore, const struct dc_wr
                            dc_name(listing));
     else if (waits_in_vain(listing, is_overdue))
         (void)dc_wr_refuse(
-            r, "CopyFailed", "nothing was changed, because backup %s cannot be read: %s",
+            r, "CopyFailed",
+            "nothing was changed, because backup %s cannot be read. Create the "
+            "restore again after you have fixed the cause. The last attempt reported: %s",
             dc_json_str(restore, "spec.backup.name"), dc_wr_get_listing_error(listing));
     else if (!dc_json_has_condition(listing, "Probed"))
         return DC_WR_LISTING_AWAITED;
