@@ -9,6 +9,7 @@
 #include "kube/patch.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 
 /* --- Pods --- */
 
@@ -173,6 +174,29 @@ static bool restores_whole_workload(const json_t *restore)
            (dc_json_at(restore, "spec.backup") && !dc_json_at(restore, "spec.claimNames"));
 }
 
+static void add_unrestored_pvc(struct dc_wr_observation *s, json_t *name)
+{
+    if (json_array_size(s->not_restored) == DC_WS_VOLUMES)
+        return;
+    (void)json_array_append(s->not_restored, name);
+    add_to_list(s->not_restored_text, sizeof s->not_restored_text, "", json_string_value(name));
+}
+
+/* Without a workload, only the snapshot knows which PVCs belong with the restored ones. */
+static void list_excluded_pvcs(struct dc_wr_observation *s)
+{
+    const json_t *snapshot = json_object_get(s->found, "snapshot"), *excluded;
+    size_t i;
+
+    if ((!s->workload && dc_json_at(s->restore, "spec.target.name")) ||
+        json_array_size(dc_json_at(s->restore, "status.volumes")) !=
+            json_array_size(dc_json_at(snapshot, "status.volumes")))
+        return;
+    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, excluded)
+        if (dc_snapshot_excludes_claim(excluded))
+            add_unrestored_pvc(s, json_object_get(excluded, "name"));
+}
+
 static void list_unrestored_pvcs(struct dc_wr_observation *s)
 {
     const json_t *workload =
@@ -182,21 +206,22 @@ static void list_unrestored_pvcs(struct dc_wr_observation *s)
     size_t i;
 
     s->observed.not_restored = s->not_restored_text;
-    if (!workload || !restores_whole_workload(s->restore) ||
-        !dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), workload,
+    s->not_restored = json_array();
+    if (!workload || !restores_whole_workload(s->restore)) {
+        list_excluded_pvcs(s);
+        return;
+    }
+    if (!dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), workload,
                             json_object_get(s->found, "claims"), &used))
         return;
-    s->not_restored = json_array();
     json_array_foreach (used.claims, i, each) {
         const char *name = json_string_value(each);
 
-        if (i >= DC_WS_VOLUMES ||
-            dc_json_find(dc_json_at(s->restore, "status.volumes"), "claimName", name) ||
+        if (dc_json_find(dc_json_at(s->restore, "status.volumes"), "claimName", name) ||
             dc_wr_is_outdated_state_pvc(
                 s->restore, dc_wr_find_by_name(json_object_get(s->found, "claims"), name)))
             continue;
-        (void)json_array_append(s->not_restored, each);
-        add_to_list(s->not_restored_text, sizeof s->not_restored_text, "", name);
+        add_unrestored_pvc(s, each);
     }
 }
 

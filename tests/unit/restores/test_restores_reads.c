@@ -459,6 +459,35 @@ static const struct scene_case the_status_records_what_later_steps_rely_on[] = {
      "claimsNotRestored=[logs]"},
 };
 
+static void list_unrestored(struct scene *s)
+{
+    DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
+    json_t *excluded = dc_json_at(s->objects, "snapshot.status.excludedVolumes");
+
+    while (json_array_size(excluded) < (size_t)dc_json_int(s->objects, "excluded"))
+        assert_int_equal(json_array_append(excluded, json_array_get(excluded, 0)), 0);
+    observe_restore(s, &seen);
+    const size_t n = json_array_size(seen.not_restored);
+
+    scene_add(s, n > 0, "%zu:%.9s", n, seen.observed.not_restored);
+}
+
+#define PARTIAL                                                                        \
+    "snapshot.status.volumes=[{'claimName':'data'}] snapshot.status.excludedVolumes=[" \
+    "{'name':'logs','reason':'NoCSIDriver'},{'name':'tmp','reason':'NotAClaim'},"      \
+    "{'name':'wal','reason':'NoSnapshotClass'}] "
+#define ONLY_PVCS \
+    "db=null r.status.workload=null r.spec.target={'kind':'PersistentVolumeClaim'} "
+
+static const struct scene_case a_restore_reports_what_its_snapshot_lacks[] = {
+    {"all of its PVCs", ONLY_PVCS, "2:logs, wal"},
+    {"a workload is stopped for them", "r.status.operation=Restore", "2:logs, wal"},
+    {"some of its PVCs", ONLY_PVCS "snapshot.status.volumes.1.claimName=other", ""},
+    {"one PVC", ONLY_PVCS "r.spec.target.name=data", ""},
+    {"the snapshot's workload does not use them", "", ""},
+    {"more than the status can list", ONLY_PVCS "excluded=300", "256:logs, wal"},
+};
+
 int main(void)
 {
     static const struct scene_table tables[] = {
@@ -469,6 +498,8 @@ int main(void)
         SCENE_TABLE(the_checks_see_what_the_swap_changes,
                     RESTORE MOVE RUNNING OWN_POD "node.kind=Node ", check_swap),
         SCENE_TABLE(the_status_records_what_later_steps_rely_on, RESTORE, record_facts),
+        SCENE_TABLE(a_restore_reports_what_its_snapshot_lacks, RESTORE PARTIAL,
+                    list_unrestored),
         SCENE_TABLE(nothing_is_replaced_on_unknown_facts, RESTORE, reconcile_restore),
         SCENE_TABLE(a_workload_stops_only_after_a_successful_dry_run, RESTORE RUNNING,
                     reconcile_restore),
