@@ -7,6 +7,7 @@
 #include "catalogue/catalogue.h"
 #include "cli/commands.h"
 #include "kube/object.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 #include "workloads/run_state.h"
 #include "workloads/workload.h"
 
@@ -126,6 +127,17 @@ bool cli_target_workload(struct cli_session *s, json_t *spec)
     return choose_workloads(s, spec, true);
 }
 
+static void warn_of_excluded_claims(const struct cli_session *s, const json_t *snapshot)
+{
+    const json_t *excluded;
+    size_t i;
+
+    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, excluded)
+        if (dc_snapshot_excludes_claim(excluded))
+            cli_notify(s, "warning: snapshot %s is partial, so PVC %s will not be restored",
+                       dc_name(snapshot), dc_json_text_or_empty(excluded, "name"));
+}
+
 json_t *cli_make_snapshot_restore_spec(struct cli_session *s, const char *name,
                                        const json_t *snapshot, const json_t *target)
 {
@@ -137,6 +149,8 @@ json_t *cli_make_snapshot_restore_spec(struct cli_session *s, const char *name,
 
     if (!cli_select_claims(spec, &s->settings->claims))
         return NULL;
+    if (s->settings->claims.n == 0)
+        warn_of_excluded_claims(s, snapshot);
     if (!s->settings->stop || !targets_claims(spec))
         return dc_steal(spec);
     json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume)
