@@ -32,10 +32,15 @@ static void print_workload(const struct cli_session *s, const json_t *status)
     const char *kind = dc_json_str(status, "workload.kind");
     const char *name = dc_json_text_or_empty(status, "workload.metadata.name");
 
-    if (kind && !dc_json_at(status, "targetUID"))
+    if (kind && !dc_json_at(status, "targetUID")) {
         cli_notify(s, "%s %s will be created, but not started", kind, name);
-    else if (kind && !dc_json_at(status, "operation"))
+        if (dc_json_at(status, "workload.spec.replicas"))
+            cli_notify(s,
+                       "to start it afterwards, run: kubectl scale %s %s --replicas=COUNT %s",
+                       kind, name, s->kubectl_options);
+    } else if (kind && !dc_json_at(status, "operation")) {
         cli_notify(s, "%s %s will get its earlier definition back", kind, name);
+    }
 }
 
 void cli_print_restore_changes(const struct cli_session *s, const json_t *restore)
