@@ -136,6 +136,8 @@ static const struct bucket_row ownership_needs_a_marker_or_a_record[] = {
      "Mon Tue"},
     {"adopting a backup with unknown dependencies",
      "owner=them; export Mon; export Tue Mon; erase Tue/disk.decant-*; from=them", "Mon Tue"},
+    {"only later backups can prevent an adoption, even in a forged cycle",
+     "owner=them; export Mon Tue; export Tue Mon; from=them", "Mon Tue"},
     {"a third owner needs the base",
      "owner=them; export Mon; owner=third; export Tue Mon; from=them", ""},
     {"a third owner may need the base",
