@@ -112,7 +112,6 @@ void t_share_start_all(struct t_share *s, unsigned n, int gap_ms)
         while (dc_clock_ns() < until)
             t_share_turn(s, 1);
     }
-    t_server_go(s->web);
 }
 
 void t_share_turn(struct t_share *s, int ms)
@@ -137,6 +136,7 @@ void t_share_wait(struct t_share *s)
 {
     uint64_t end = dc_clock_ns() + 60 * DC_NS_PER_S;
 
+    t_server_go(s->web);
     for (unsigned i = 0; i < T_MEMBERS; i++) {
         while (s->member[i].started && !s->member[i].ended && dc_clock_ns() < end)
             t_share_turn(s, 1000);

@@ -29,7 +29,7 @@ struct t_share {
 void t_share_open(struct t_share *s, const struct t_reply *script, size_t n);
 void t_share_close(struct t_share *s);
 
-/* The whole of it; or at 5 MiB a second, and the last MiB when t_share_start_all() is over. */
+/* The whole of it; or at 5 MiB a second, and the last MiB only during t_share_wait(). */
 struct t_reply t_share_reply(const void *body, size_t len);
 struct t_reply t_share_slow(const void *body, size_t len);
 
@@ -41,7 +41,7 @@ void t_share_start_all(struct t_share *s, unsigned n, int gap_ms);
 void t_share_turn(struct t_share *s, int ms);
 /* Turn until this member has written so many bytes. */
 void t_share_until(struct t_share *s, unsigned i, uint64_t written);
-/* Until all have ended, for 60 seconds at most. */
+/* Releases what the server holds back, and waits up to 60 seconds for all fills to end. */
 void t_share_wait(struct t_share *s);
 /* It ended well, and its target holds the image. */
 void t_share_check(const struct t_share *s, unsigned i, const char *image, size_t len);

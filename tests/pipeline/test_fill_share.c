@@ -79,7 +79,6 @@ static void test_checkpoint(void **state)
             t_share_start(&s, n++);
     }
     assert_int_equal(n, 5);
-    t_server_go(s.web);
     t_share_wait(&s);
     t_share_check_all(&s, 5, image, BYTES);
     t_share_sent_once(&s, BYTES);

@@ -25,7 +25,6 @@ static void test_all_report_a_stall(void **state)
     for (int i = 0; i < 200 && !s.member[1].progress.waits[0]; i++)
         t_share_turn(&s, 100);
     assert_non_null(strstr(s.member[1].progress.waits, "has sent nothing"));
-    t_server_go(s.web);
     t_share_wait(&s);
     t_share_check_all(&s, 2, image, BYTES);
     t_share_sent_once(&s, BYTES);
@@ -116,6 +115,7 @@ static void test_leaders_cancelled(void **state)
     (void)state;
     t_share_open(&s, &r, 1);
     t_share_start_all(&s, 6, 0);
+    t_server_go(s.web);
     for (int gone = 0; gone < 5; gone++) {
         struct t_member *m = reader(&s, 6);
 

@@ -147,6 +147,7 @@ static void test_reader_cannot_be_read(void **state)
 
     (void)state;
     scene_open(&s, &r, 3);
+    r.hold_after = BYTES - DC_MIB;
     spoil(&s, 0, CALL_READ, 0);
     t_share_start_all(&s, 2, 0);
     t_share_until(&s, 0, 2 * DC_MIB);
@@ -169,6 +170,7 @@ static void test_late_write_fails(void **state)
 
     (void)state;
     scene_open(&s, &r, 3);
+    r.hold_after = BYTES - DC_MIB;
     t_share_start_all(&s, 2, 0);
     t_share_until(&s, 0, 4 * DC_MIB);
     spoil(&s, 2, CALL_WRITE, 0);

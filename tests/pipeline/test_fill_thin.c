@@ -94,7 +94,6 @@ static void test_holes_and_tail(void **state)
     t_share_start(&s, 2);
     t_share_start(&s, 3);
     t_share_until(&s, 3, 1);
-    t_server_go(s.web);
     t_share_wait(&s);
     t_share_check_all(&s, MEMBERS, image, BYTES);
     for (unsigned i = 0; i < MEMBERS; i++) {
@@ -122,7 +121,6 @@ static void test_preallocated(void **state)
     t_share_start(&s, 2);
     t_share_start(&s, 3);
     t_share_until(&s, 3, 1);
-    t_server_go(s.web);
     t_share_wait(&s);
     t_share_check_all(&s, MEMBERS, image, BYTES);
     for (unsigned i = 0; i < MEMBERS; i++)
@@ -161,7 +159,6 @@ static void test_resumed(void **state)
     dc_fill_cancel(s.member[0].fill);
     t_share_wait(&s);
     t_share_failed(&s, 0, DC_CANCELLED);
-    t_server_go(s.web);
     s.member[0].err = (struct dc_err){0};
     s.member[0].started = s.member[0].ended = false;
     t_share_start(&s, 0);
