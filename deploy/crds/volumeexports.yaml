@@ -378,6 +378,11 @@ spec:
                       format: int64
                       minimum: 0
                       description: Part of storedBytes that an earlier attempt had sent.
+                    verifiedBytes: &verified
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      description: Number of bytes read back from the destination for verification.
                     digest:
                       type: string
                       maxLength: 160
@@ -434,6 +439,7 @@ spec:
                             format: int64
                             minimum: 0
                             description: Part of storedBytes that an earlier attempt had sent.
+                          verifiedBytes: *verified
                           size: {type: integer, format: int64, minimum: 0, description: Size of the disk or tar in bytes.}
                           content:
                             type: string

@@ -165,6 +165,7 @@ void dc_export_status_to_legacy(const Decant__V1alpha1__ExportStatus *from,
     to->pulled_bytes = from->read_bytes;
     to->durable_bytes = from->stored_bytes;
     to->resumed_bytes = from->resumed_bytes;
+    to->verified_bytes = from->verified_bytes;
     to->retries = from->retries;
     to->download_waits = from->waits_for;
     to->digest = from->digest;
@@ -205,6 +206,7 @@ void dc_export_status_from_legacy(const Decant__V1alpha1__FillStatus *from, bool
     ret->read_bytes = from->pulled_bytes;
     ret->stored_bytes = from->durable_bytes;
     ret->resumed_bytes = from->resumed_bytes;
+    ret->verified_bytes = from->verified_bytes;
     ret->retries = from->retries;
     ret->waits_for = from->download_waits;
     ret->digest = from->digest;

@@ -132,6 +132,127 @@ static void a_request_that_fails_stops_no_other(void)
     sim_require_if_calm(!has_backup(world.export, stuck)); /* it may end during a restart */
 }
 
+/* --- Backups that store nothing for days --- */
+
+static struct {
+    Decant__V1alpha1__ExportPhase phase;
+    Decant__V1alpha1__ExportQueue queue;
+    uint64_t verified_bytes, bytes_per_step;
+    char waits_for[64];
+} push;
+
+static void describe_push(Decant__V1alpha1__ExportStatus *status)
+{
+    status->phase = push.phase;
+    status->verified_bytes = push.verified_bytes;
+    status->waits_for = push.waits_for;
+    if (push.phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_ATTACHING)
+        status->queue = &push.queue;
+}
+
+/* Returns the VolumeExport of a snapshot whose push is in this phase. A later snapshot is ready. */
+static const json_t *begin_push(Decant__V1alpha1__ExportPhase phase)
+{
+    memset(&push, 0, sizeof push);
+    push.phase = phase;
+    decant__v1alpha1__export_queue__init(&push.queue);
+    sim_allow_faults(false);
+    begin("schedule: '@yearly', snapshotsToKeep: 3", "snapshotsToKeep: 9");
+    sim_bucket_is.push_ms = SIM_DAY;
+    sim_bucket_is.describing_push = describe_push;
+    request();
+    sim_await(sim_attached_exports() == 1);
+    request();
+    sim_run_for(10 * SIM_SECOND);
+    sim_each (export, DC_KUBE_VOLUMEEXPORT, NS)
+        if (strcmp(sim_name(export), "db") != 0)
+            return export;
+    sim_fail("no backup has begun");
+}
+
+/* Only the wall clock jumps, because polling for days would take too long. */
+static bool is_abandoned_within(unsigned hours)
+{
+    for (unsigned passed = 0; passed < hours; passed += 2) {
+        sim_shift_wall_clock((int64_t)(2 * SIM_HOUR));
+        push.verified_bytes += push.bytes_per_step;
+        sim_patch(world.export, "{metadata: {annotations: {time: '%s'}}}", sim_timestamp());
+        sim_run_for(5 * SIM_SECOND);
+    }
+    return dc_json_at(sim_latest(world.export), "status.givenUp") != NULL;
+}
+
+static void end_pushes(void)
+{
+    sim_bucket_is.push_ms = SIM_SECOND;
+    sim_bucket_is.describing_push = NULL;
+    sim_restart_exports("node-1");
+    sim_restart_exports("node-2");
+    sim_await(has_backup(world.export, get_taken(1)));
+}
+
+static void a_read_back_is_progress(void)
+{
+    const json_t *child = begin_push(DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_VERIFYING);
+
+    push.bytes_per_step = DC_GIB;
+    assert_false(is_abandoned_within(60));
+    assert_int_equal(dc_json_int(sim_latest(child), "status.push.verifiedBytes"), 30 * DC_GIB);
+    push.bytes_per_step = 0;
+    assert_false(is_abandoned_within(22));
+    assert_true(is_abandoned_within(4));
+    end_pushes();
+}
+
+static void an_old_agent_may_read_back_for_days(void)
+{
+    begin_push(DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_VERIFYING);
+    assert_false(is_abandoned_within(60));
+
+    /* One that fails and starts over each time is stuck. */
+    for (int i = 0; i < 2; i++) {
+        push.phase = DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_PUSHING;
+        assert_int_equal(is_abandoned_within(16), i == 1);
+        push.phase = DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_VERIFYING;
+        assert_int_equal(is_abandoned_within(4), i == 1);
+    }
+    end_pushes();
+}
+
+static void expect_wait(const json_t *child, const char *reason, const char *text)
+{
+    sim_run_for(10 * SIM_SECOND);
+    assert_true(export_is(child, "Running", reason) && export_says(child, text));
+    assert_true(export_says(world.export, text));
+    assert_int_equal(sim_events(child, reason), 1);
+    assert_int_equal(sim_events(world.export, reason), 1);
+}
+
+static void a_queued_backup_says_why_and_is_kept(void)
+{
+    const json_t *child = begin_push(DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_ATTACHING);
+
+    (void)snprintf(push.waits_for, sizeof push.waits_for, "no turn");
+    expect_wait(child, "Queued", "no turn");
+    assert_false(is_abandoned_within(30));
+    push.queue.lacks_memory = true;
+    expect_wait(child, "WaitingForMemory", "no turn");
+    assert_false(is_abandoned_within(30));
+
+    push.phase = DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_PUSHING;
+    (void)snprintf(push.waits_for, sizeof push.waits_for, "503 Slow Down");
+    expect_wait(child, "WaitingForDestination", "503 Slow Down");
+
+    push.phase = DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_ATTACHING;
+    push.queue.idle_seconds = 3600;
+    expect_wait(child, "QueueStalled", "no progress for an hour");
+    assert_false(is_abandoned_within(22));
+    assert_true(is_abandoned_within(4));
+    end_pushes();
+}
+
+/* --- Suspension --- */
+
 /* As one that has come from a backup. */
 static void a_suspended_copy_ignores_its_request(void)
 {
@@ -383,6 +504,9 @@ static const struct sim_neighbour *const neighbours[] = {
 static const struct sim_scenario scenarios[] = {
     SCENARIO(each_request_is_stored_once, 6),
     SCENARIO(a_request_that_fails_stops_no_other, 1),
+    SCENARIO(a_read_back_is_progress, 1),
+    SCENARIO(an_old_agent_may_read_back_for_days, 1),
+    SCENARIO(a_queued_backup_says_why_and_is_kept, 1),
     SCENARIO(a_suspended_copy_ignores_its_request, 1),
     SCENARIO(a_hold_keeps_what_the_backup_needs, 6),
     SCENARIO(a_hold_in_the_bucket_is_obeyed, 2),

@@ -36,7 +36,6 @@ struct push_run {
     const struct dc_source_volume *source_volume;
     struct dc_loop *loop;
     struct dc_export_progress progress;
-    bool verifies;
 };
 
 static bool is_stopped(void *arg)
@@ -67,23 +66,23 @@ static void on_progress(void *arg, const struct dc_push_progress *now)
 {
     struct push_run *p = arg;
     struct dc_export_progress *to = &p->progress;
+    const bool changes_phase = (now->checked > 0) != (to->verified > 0);
 
-    if ((now->checked > 0) != p->verifies) {
-        p->verifies = now->checked > 0;
-        dc_job_set_phase(p->agent->table, p->job,
-                         p->verifies ? DECANT__V1ALPHA1__FILL_PHASE__FLUSHING
-                                     : DECANT__V1ALPHA1__FILL_PHASE__WRITING);
-    }
     if (to->size == now->disk_size && to->stored == now->sent && to->read == now->disk &&
-        strcmp(to->waits, now->wait_reason) == 0)
+        to->verified == now->checked && strcmp(to->waits, now->wait_reason) == 0)
         return;
     to->size = now->disk_size;
     to->read = now->disk;
     to->stored = now->sent;
     to->resumed = now->resumed;
+    to->verified = now->checked;
     to->retries = now->retries;
     (void)snprintf(to->waits, sizeof to->waits, "%s", now->wait_reason);
     dc_job_export_progress(p->agent->table, p->job, to);
+    if (changes_phase)
+        dc_job_set_phase(p->agent->table, p->job,
+                         to->verified > 0 ? DECANT__V1ALPHA1__FILL_PHASE__FLUSHING
+                                          : DECANT__V1ALPHA1__FILL_PHASE__WRITING);
 }
 
 /* --- Limiting concurrent pushes --- */

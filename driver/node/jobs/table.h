@@ -70,7 +70,7 @@ enum dc_job_kind {
 
 /* See the ExportStatus message for the meaning of these fields. */
 struct dc_export_progress {
-    uint64_t size, read, stored, resumed;
+    uint64_t size, read, stored, resumed, verified;
     uint32_t retries;
     bool tree;
     char digest[DC_DIGEST_TEXT];

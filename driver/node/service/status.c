@@ -127,6 +127,7 @@ static void describe_export(struct parts *p, Decant__V1alpha1__ExportStatus *ret
     ret->read_bytes = now->read;
     ret->stored_bytes = now->stored;
     ret->resumed_bytes = now->resumed;
+    ret->verified_bytes = now->verified;
     ret->retries = now->retries;
     if (!dc_phase_ended(p->now.phase))
         ret->waits_for = now->waits;

@@ -89,9 +89,9 @@ static const struct rule exports[] = {
     {CURRENT, .unmet = "Ready", REASONS("SourceNotReady"), .phase = "Scheduled"},
     {CURRENT, .unmet = "Ready", REASONS("OnSchedule", "Expired")},
     {IN_PROGRESS, .unmet = "Ready",
-     REASONS("Starting", "Copying", "Pushing", "Verifying", "Recovering", "SourceNotFound",
-             "SourceNotBound", "SourceNotReady", "SourceInUse", "SecretNotFound",
-             "TokenNotFound", AGENT_WAITS)},
+     REASONS("Starting", "Copying", "Pushing", "Verifying", "Queued", "WaitingForMemory",
+             "WaitingForDestination", "Recovering", "SourceNotFound", "SourceNotBound",
+             "SourceNotReady", "SourceInUse", "SecretNotFound", "TokenNotFound", AGENT_WAITS)},
     {FAILED, .unmet = "Ready"},
     {0},
 };

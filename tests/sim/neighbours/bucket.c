@@ -273,6 +273,8 @@ static void answer_status(struct sim_call *call, const struct job *j, bool as_fi
         s.token_digest = borrow(j->token ? j->token : "");
         s.content = sim_bucket_is.released ? NULL : &content;
     }
+    if (j->phase == PHASE(PUSHING) && sim_bucket_is.describing_push)
+        sim_bucket_is.describing_push(&s);
     dc_export_status_to_legacy(&s, &released);
     sim_answer(call, as_fill ? &released.status.base : &s.base);
     protobuf_c_message_free_unpacked((ProtobufCMessage *)s.error, NULL);

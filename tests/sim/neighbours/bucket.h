@@ -35,6 +35,8 @@ struct sim_bucket {
     const char *plain_image;
     /* Optional. Before and after a backup is deleted; folder is its URL, without a slash at the end. */
     void (*removing)(const char *folder, bool done);
+    /* Optional. Changes what the agent says about a running push. */
+    void (*describing_push)(Decant__V1alpha1__ExportStatus *status);
 };
 extern struct sim_bucket sim_bucket_is;
 

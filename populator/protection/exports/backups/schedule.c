@@ -15,6 +15,7 @@
 #include "exports/backups/ambiguity.h"
 #include "exports/backups/backup_list.h"
 #include "exports/backups/bucket_status.h"
+#include "exports/backups/child_waits.h"
 #include "exports/backups/drill.h"
 #include "exports/backups/drill_record.h"
 #include "exports/backups/lock_renewal.h"
@@ -58,6 +59,8 @@ struct state {
     /* The UID of the last child VolumeExport, its progress, and when that last increased. */
     char child[DC_UID_SIZE];
     int64_t progress, progress_s;
+
+    struct dc_ex_child_waits waits;
 
     struct dc_ex_drill_memory drill;
 };
@@ -123,9 +126,11 @@ static void record_child_progress(struct state *s, const json_t *child, int64_t 
 {
     const int64_t progress =
         dc_json_int(child, "status.push.storedBytes") +
+        dc_json_int(child, "status.push.verifiedBytes") +
         strtol(dc_json_text_or_empty(child, "status.push.progress"), NULL, 10);
     const bool is_new = strcmp(s->child, dc_uid(child)) != 0;
 
+    s->progress_s += dc_ex_take_excused_time(&s->waits, child, now_s);
     if (is_new) {
         (void)snprintf(s->child, sizeof s->child, "%s", dc_uid(child));
         dc_ex_forget_failure(&s->failure);
@@ -149,6 +154,7 @@ static void observe_child(struct dc_view *v, const json_t *export, const json_t 
         export, child,
         child && dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(child), o->storing));
     o->message = dc_json_text_or_empty(ready, "message");
+    o->child_waits = dc_ex_get_child_wait(child) != NULL;
 }
 
 static bool lacks_bucket_or_secret(const json_t *child)
@@ -589,6 +595,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
     report_plan(v, export, newest,
                 plan.action == DC_EX_SCHEDULE_END && o.child != DC_EX_CHILD_DONE, &plan, out);
     out->is_failing = dc_json_has_condition(schedule, "Stalled");
+    dc_ex_report_child_wait(&s->waits, child, out);
     dc_ex_drill_report(&drill, out);
     dc_ex_set_bucket_conditions(v, export, &s->sync, out);
     dc_ex_report_ambiguity(v, export, s->sync.answered ? s->sync.ambiguity : NULL, out);

@@ -74,6 +74,7 @@ struct dc_ex_scheduled {
     enum dc_ex_child child;
     int64_t progress_s;  /* When the child last made progress. */
     const char *message; /* The message of the child's Ready condition. */
+    bool child_waits;    /* The child's push is queued, or waits for the destination. */
 
     bool awaits_sync;     /* The bucket must be read first, to choose the next backup's base. */
     bool has_credentials; /* The bucket's credentials are loaded. */

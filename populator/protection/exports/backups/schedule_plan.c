@@ -78,6 +78,10 @@ static void describe_lateness(const struct dc_ex_scheduled *o, struct dc_ex_sche
                "a complete backup was due by %s, and the schedule has taken no snapshot for "
                "it: see kubectl describe wsnap",
                deadline);
+    else if (o->child_waits)
+        report(p, false, "Overdue",
+               "a complete backup was due by %s, and snapshot %s is waiting: %s", deadline,
+               o->storing, o->message);
     else
         report(p, false, "Overdue",
                "a complete backup was due by %s, and snapshot %s is still being stored: "
@@ -116,6 +120,9 @@ static void describe_health(const struct dc_ex_scheduled *o, bool failed,
         report(p, false, o->problem, "%s", o->problem_text);
     else if (o->now_s > o->deadline_s)
         describe_lateness(o, p);
+    else if (o->child_waits)
+        report(p, o->has_backup, DC_EX_ON_SCHEDULE, "snapshot %s is waiting: %s", o->storing,
+               o->message);
     else if (o->child == DC_EX_CHILD_WORKS)
         report(p, o->has_backup, DC_EX_ON_SCHEDULE, "snapshot %s is being stored", o->storing);
     else if (o->last[0])

@@ -56,6 +56,11 @@ static void defer_prefix_reservation(struct dc_ex_export *x)
 
 /* --- status.push --- */
 
+static json_t *make_count(json_int_t n)
+{
+    return n > 0 ? json_integer(n) : NULL;
+}
+
 /*
  * Builds one volume's progress from its previous status, `before`. Returns NULL if nothing is
  * known yet.
@@ -64,6 +69,9 @@ static json_t *describe_transfer(const struct dc_ex_volume *volume, const json_t
 {
     const struct dc_ex_memory *m = volume->memory;
     const int64_t stored_s = volume->observed.stored_s;
+    /* An agent that restarts after the upload has forgotten this number. */
+    const json_int_t verified = DC_MAX((json_int_t)m->transfer.verified_bytes,
+                                       stored_s > 0 ? dc_json_int(before, "verifiedBytes") : 0);
     char percent[8] = "100%";
 
     /* Keep a finished entry, which a restarted controller could not rebuild. */
@@ -74,9 +82,10 @@ static json_t *describe_transfer(const struct dc_ex_volume *volume, const json_t
     if (stored_s == 0)
         (void)snprintf(percent, sizeof percent, "%u%%",
                        (unsigned)DC_MIN(m->transfer.read_bytes * 100 / m->size, 99ull));
-    return json_pack("{ss sI sI ss* ss* so*}", "progress", percent, "storedBytes",
+    return json_pack("{ss sI sI so* ss* ss* so*}", "progress", percent, "storedBytes",
                      (json_int_t)m->transfer.stored_bytes, "resumedBytes",
-                     (json_int_t)m->transfer.resumed_bytes, "digest",
+                     (json_int_t)m->transfer.resumed_bytes, "verifiedBytes",
+                     make_count(verified), "digest",
                      stored_s > 0 && m->digest[0] ? m->digest : NULL, "version",
                      stored_s > 0 && m->transfer.version[0] ? m->transfer.version : NULL,
                      "completionTime", dc_ex_format_time(stored_s));
@@ -170,10 +179,11 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
         (void)snprintf(percent, sizeof percent, "%u%%", DC_MIN(average_progress(volumes), 99u));
     dc_autojson json_t *to =
         dc_ex_object_destination(dc_ex_destination(x->object), dc_ex_manifests_name(x->object));
-    return json_pack("{ss sI sI sO so* sO* so* so* sO*}", "progress", percent, "storedBytes",
-                     sum_field(volumes, "storedBytes"), "resumedBytes",
-                     sum_field(volumes, "resumedBytes"), "volumes", volumes, "missingVolumes",
-                     list_missing(before, x->snapshot), "manifests",
+    return json_pack("{ss sI sI so* sO so* sO* so* so* sO*}", "progress", percent,
+                     "storedBytes", sum_field(volumes, "storedBytes"), "resumedBytes",
+                     sum_field(volumes, "resumedBytes"), "verifiedBytes",
+                     make_count(sum_field(volumes, "verifiedBytes")), "volumes", volumes,
+                     "missingVolumes", list_missing(before, x->snapshot), "manifests",
                      complete_s > 0 ? dc_json_at(to, "s3.url") : NULL, "completionTime",
                      dc_ex_format_time(complete_s), "storingManifests",
                      stores ? json_true() : NULL, "objectsLeftOut",
@@ -260,6 +270,17 @@ static bool has_progressed(const struct dc_ex_transfer *before,
             status->read_bytes > before->read_bytes);
 }
 
+static void record_wait(struct dc_ex_transfer *t, const Decant__V1alpha1__ExportStatus *status)
+{
+    if (status->queue) {
+        t->wait = status->queue->lacks_memory ? DC_EX_WAITS_FOR_MEMORY : DC_EX_WAITS_FOR_PUSHES;
+        t->queue_idle_s = status->queue->idle_seconds;
+    } else if (status->waits_for[0]) {
+        t->wait = DC_EX_WAITS_FOR_DESTINATION;
+    }
+    (void)snprintf(t->wait_text, sizeof t->wait_text, "%s", status->waits_for);
+}
+
 void dc_ex_record_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status,
                            int64_t now_s)
 {
@@ -273,14 +294,16 @@ void dc_ex_record_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__Expor
         .read_bytes = status->read_bytes,
         .stored_bytes = status->stored_bytes,
         .resumed_bytes = status->resumed_bytes,
+        .verified_bytes = status->verified_bytes,
         .verifies = status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_VERIFYING};
+    record_wait(&m->transfer, status);
     if (status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED) {
         m->served = DC_EX_STOPPED;
         m->transfer.done_s = now_s;
         (void)snprintf(m->transfer.version, sizeof m->transfer.version, "%s", status->version);
         dc_ex_forget_failure(&m->failure);
     } else if (status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_PUSHING ||
-               m->transfer.verifies) {
+               m->transfer.verifies || status->queue) {
         m->served = DC_EX_READABLE;
     }
 }

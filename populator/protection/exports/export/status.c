@@ -11,20 +11,27 @@
 #include "exports/reader/volume.h"
 #include "runtime/storage/snapshot_trust.h"
 
+enum importance { IS_READY, IS_STORED, IS_QUEUED, IS_WORKING, IS_PENDING, IS_DELAYED };
+
+static enum importance rank_volume(const struct dc_ex_volume *volume)
+{
+    if (volume->delay != DC_EX_NO_DELAY)
+        return volume->delay == DC_EX_QUEUED ? IS_QUEUED : IS_DELAYED;
+    if (volume->plan.phase == DC_EX_PENDING)
+        return IS_PENDING;
+    if (volume->plan.phase == DC_EX_READY)
+        return IS_READY;
+    return volume->observed.stored_s > 0 ? IS_STORED : IS_WORKING;
+}
+
 const struct dc_ex_volume *dc_ex_get_representative_volume(const struct dc_ex_export *x)
 {
-    const struct dc_ex_volume *other = NULL;
+    const struct dc_ex_volume *found = x->volumes;
 
-    for (unsigned i = 0; i < x->n; i++)
-        if (x->volumes[i].delay != DC_EX_NO_DELAY)
-            return &x->volumes[i];
-    for (unsigned i = 0; i < x->n; i++) {
-        if (x->volumes[i].plan.phase == DC_EX_PENDING)
-            return &x->volumes[i];
-        if (x->volumes[i].plan.phase != DC_EX_READY && !other)
-            other = &x->volumes[i];
-    }
-    return other ? other : x->volumes;
+    for (unsigned i = 1; i < x->n; i++)
+        if (rank_volume(&x->volumes[i]) > rank_volume(found))
+            found = &x->volumes[i];
+    return found;
 }
 
 /* --- Contents --- */
@@ -171,8 +178,8 @@ static void set_ready(const struct dc_ex_export *x, const struct dc_ex_plan *pla
                       const json_t *contents, struct dc_outcome *out)
 {
     const bool done = plan->phase == DC_EX_READY || plan->phase == DC_EX_SUCCEEDED;
-    const bool retries = dc_ex_get_representative_volume(x)->delay == DC_EX_RETRYING;
-    const bool usual = (plan->phase != DC_EX_PENDING && !retries) ||
+    const bool is_blocked = dc_ex_get_representative_volume(x)->delay == DC_EX_BLOCKED;
+    const bool usual = (plan->phase != DC_EX_PENDING && !is_blocked) ||
                        strcmp(plan->reason, "Starting") == 0 ||
                        strcmp(plan->reason, "Copying") == 0;
     dc_autojson json_t *longer = NULL;

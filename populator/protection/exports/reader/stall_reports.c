@@ -9,7 +9,8 @@
 #include "base/text/text_list.h"
 #include "exports/reader/volume.h"
 
-#define SLOW_ATTACH_S 120
+#define SLOW_ATTACH_S   120
+#define STALLED_QUEUE_S 3600
 
 /*
  * A retry can take minutes to hit one of these errors again, so its start is no sign of
@@ -32,6 +33,33 @@ static void explain_attach(struct dc_ex_volume *volume)
                       volume->observed.claim, plan->node, SLOW_ATTACH_S / 60);
 }
 
+/* Reports what the agent says that an unfinished push is waiting for. */
+static void explain_wait(struct dc_ex_volume *volume)
+{
+    const struct dc_ex_transfer *t = &volume->memory->transfer;
+    struct dc_ex_plan *plan = &volume->plan;
+
+    if (t->wait == DC_EX_WAITS_FOR_NOTHING || volume->observed.served != DC_EX_READABLE)
+        return;
+    volume->delay = DC_EX_BLOCKED;
+    if (t->wait == DC_EX_WAITS_FOR_DESTINATION) {
+        dc_ex_plan_report(plan, DC_EX_RUNNING, DC_EX_WAITING_FOR_DESTINATION,
+                          "a request to the destination failed and will be retried: %s",
+                          t->wait_text);
+    } else if (t->queue_idle_s >= STALLED_QUEUE_S) {
+        dc_ex_plan_report(plan, DC_EX_RUNNING, DC_EX_QUEUE_STALLED,
+                          "the push is queued on node %s behind transfers that have made no "
+                          "progress for an hour; find them with kubectl decant status -A",
+                          plan->node);
+    } else {
+        volume->delay = DC_EX_QUEUED;
+        dc_ex_plan_report(plan, DC_EX_RUNNING,
+                          t->wait == DC_EX_WAITS_FOR_MEMORY ? DC_EX_WAITING_FOR_MEMORY
+                                                            : DC_EX_QUEUED_REASON,
+                          "the push is queued on node %s: %s", plan->node, t->wait_text);
+    }
+}
+
 void dc_ex_explain_delays(struct dc_ex_export *x)
 {
     /*
@@ -47,11 +75,14 @@ void dc_ex_explain_delays(struct dc_ex_export *x)
         const bool starts = strcmp(plan->reason, "Starting") == 0;
         const bool has_outage = dc_strings_contain(outages, DC_LEN(outages), o->failure);
 
-        if (has_outage && (starts || strcmp(plan->reason, "Pushing") == 0))
+        if (plan->phase == DC_EX_RUNNING)
+            explain_wait(volume);
+        if (has_outage && (starts || strcmp(plan->reason, "Pushing") == 0 ||
+                           strcmp(plan->reason, DC_EX_WAITING_FOR_DESTINATION) == 0))
             dc_ex_plan_report(plan, retrying, o->failure, "%s", o->failure_text);
         else if (starts && o->served == DC_EX_STARTING && plan->node[0])
             explain_attach(volume);
         if (has_outage && strcmp(plan->reason, o->failure) == 0)
-            volume->delay = DC_EX_RETRYING;
+            volume->delay = DC_EX_BLOCKED;
     }
 }

@@ -39,10 +39,18 @@ struct dc_ex_memory {
     struct dc_volume_content content; /* Valid once the volume is readable or uploaded. */
 
     struct dc_ex_transfer {
-        uint64_t read_bytes, stored_bytes, resumed_bytes;
+        uint64_t read_bytes, stored_bytes, resumed_bytes, verified_bytes;
         bool verifies;
-        char version[256]; /* The version ID of the object or index, or "". */
-        int64_t done_s;    /* When the upload finished, or 0. */
+        enum {
+            DC_EX_WAITS_FOR_NOTHING,
+            DC_EX_WAITS_FOR_DESTINATION,
+            DC_EX_WAITS_FOR_PUSHES,
+            DC_EX_WAITS_FOR_MEMORY,
+        } wait;
+        char wait_text[256];
+        uint32_t queue_idle_s; /* Since the transfers ahead of this one made progress. */
+        char version[256];     /* The version ID of the object or index, or "". */
+        int64_t done_s;        /* When the upload finished, or 0. */
     } transfer;
 
     struct dc_ex_failure failure;
@@ -75,7 +83,7 @@ struct dc_ex_volume {
     struct dc_ex_memory *memory;
     struct dc_ex_observed observed;
     struct dc_ex_plan plan;
-    enum { DC_EX_NO_DELAY, DC_EX_SLOW_ATTACH, DC_EX_RETRYING } delay;
+    enum { DC_EX_NO_DELAY, DC_EX_QUEUED, DC_EX_SLOW_ATTACH, DC_EX_BLOCKED } delay;
 
     const json_t *claim, *volume;
     bool forbids_duplicates;   /* A worker pod must read a snapshot instead of a second PV. */
@@ -173,8 +181,8 @@ bool dc_ex_handle_stop_response(struct dc_view *v, const json_t *export,
 void dc_ex_explain_delays(struct dc_ex_export *x);
 
 /*
- * Returns the volume whose state represents the export: the first delayed one, else the first
- * pending one, else the first that is not ready, else the first.
+ * Returns the volume whose state represents the export: the first that is blocked or slow to
+ * attach, else pending, else working, else queued, else the first.
  */
 const struct dc_ex_volume *dc_ex_get_representative_volume(const struct dc_ex_export *x);
 /*
