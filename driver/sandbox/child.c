@@ -196,6 +196,7 @@ static void handle_command(struct dc_loop_fd *w, uint32_t events)
             dc_fill_cancel(j->fill);
         break;
     case SANDBOX_LIMIT:
+        j->job.spec.source.bytes_per_s = got.order.bytes_per_s; /* For a task. */
         if (!j->fill)
             break;
         dc_fill_limit(j->fill, got.order.bytes_per_s);
@@ -232,9 +233,17 @@ static bool is_task_cancelled(void *arg)
     return c->jobs[0].cancelled;
 }
 
+static uint64_t get_task_rate_limit(void *arg)
+{
+    return ((const struct child *)arg)->jobs[0].job.spec.source.bytes_per_s;
+}
+
 static void run_task(struct child *c)
 {
-    const struct dc_task_call call = {.loop = c->loop, .stopped = is_task_cancelled, .arg = c};
+    const struct dc_task_call call = {.loop = c->loop,
+                                      .stopped = is_task_cancelled,
+                                      .get_rate_limit = get_task_rate_limit,
+                                      .arg = c};
     struct dc_err err = {0};
 
     c->commands.ready = poll_command;

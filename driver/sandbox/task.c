@@ -47,6 +47,8 @@ static int await_child(struct dc_sandboxed *c, const struct dc_task_call *call,
     while (!w->is_over && broken.kind == DC_OK) {
         if (!c->cancelled && call->stopped(call->arg))
             sandbox_send_cancel(c);
+        if (call->get_rate_limit)
+            sandbox_send_limits(c, call->get_rate_limit(call->arg), 0);
         (void)dc_loop_step(call->loop, -1, &broken);
     }
     if (!w->is_over) {

@@ -29,11 +29,13 @@ struct dc_task_call {
     size_t input_len;
 
     /*
-     * Both run on the loop's thread. ask() answers a yes/no question of up to PATH_MAX bytes
+     * All run on the loop's thread. ask() answers a yes/no question of up to PATH_MAX bytes
      * from the task. If it is NULL, questions are not allowed.
      */
     bool (*stopped)(void *arg);
     bool (*ask)(void *arg, const void *question, size_t len);
+    /* Returns the current `server.bytes_per_s`. May be NULL if the task never calls it. */
+    uint64_t (*get_rate_limit)(void *arg);
     void *arg;
 };
 

@@ -47,6 +47,7 @@ struct dc_push_spec {
      * The destination: a bucket URL (see bucket/object_url.h) or docker://HOST/NAME:TAG.
      * Credentials, TLS settings and the address policy work as for a source. `key` enables
      * encryption, which requires a bucket and a compressed format, and prevents resuming.
+     * `bytes_per_s` limits the bytes sent and read back together. The callbacks may change it.
      */
     struct dc_source_spec to;
     /*
@@ -82,6 +83,8 @@ struct dc_push_spec {
      * -1 if the disk has changed.
      */
     int (*check)(void *arg, struct dc_err *err);
+    /* Optional. dc_push() polls it for the current value of `to.bytes_per_s`. */
+    uint64_t (*get_rate_limit)(void *arg);
     void (*progress)(void *arg, const struct dc_push_progress *p); /* Optional. */
     void *arg;
 };

@@ -681,6 +681,14 @@ static int send_documents(struct push *p, struct dc_err *err)
     return check_stored(p, &c.call, what, p->result.digest, err);
 }
 
+static int open_connection_pool(struct push *p, struct dc_err *err)
+{
+    if (dc_http_new(p->spec->loop, &p->to.server.http, err) != 0)
+        return -1;
+    dc_http_follow_rate_limit(p->to.server.http, &p->spec->to.bytes_per_s);
+    return dc_http_apply_network_settings(p->to.server.http, &p->spec->to, err);
+}
+
 int dc_push_to_registry(const struct dc_push_spec *spec, struct dc_push_result *ret,
                         struct dc_err *err)
 {
@@ -693,8 +701,7 @@ int dc_push_to_registry(const struct dc_push_spec *spec, struct dc_push_result *
                                           .arg = &p};
 
     if (dc_registry_target_open(&spec->to, &server, &p.to, err) == 0 &&
-        dc_http_new(spec->loop, &p.to.server.http, err) == 0 &&
-        dc_http_apply_network_settings(p.to.server.http, &spec->to, err) == 0 &&
+        open_connection_pool(&p, err) == 0 &&
         dc_registry_target_choose_scheme(&p.to, err) == 0 && store_layer(&p, err) == 0 &&
         (!spec->check || spec->check(spec->arg, err) == 0))
         (void)send_documents(&p, err);

@@ -42,6 +42,7 @@ struct question {
 struct child_end {
     const struct dc_task_call *call;
     struct question told;
+    uint64_t *bytes_per_s; /* In the spec. */
 };
 
 static bool ask_parent(const struct child_end *c, const struct question *q)
@@ -53,6 +54,7 @@ static bool is_child_stopped(void *arg)
 {
     const struct child_end *c = arg;
 
+    *c->bytes_per_s = c->call->get_rate_limit(c->call->arg);
     return c->call->stopped(c->call->arg);
 }
 
@@ -85,26 +87,28 @@ static int run_push(const struct dc_task_call *call, struct dc_buf *output, stru
 {
     const struct order *o = call->input;
     struct child_end c = {.call = call, .told.what = REPORT_PROGRESS};
-    const struct dc_push_spec spec = {.loop = call->loop,
-                                      .path = call->volume,
-                                      .format = o->format,
-                                      .content = o->content,
-                                      .disk_name = o->disk_name,
-                                      .to = call->server,
-                                      .changes_since = o->continues ? o->changes_since : NULL,
-                                      .is_standalone = o->is_standalone,
-                                      .source_id = o->source_id,
-                                      .lock = o->lock,
-                                      .memory_bytes = call->memory_bytes,
-                                      .read_back = o->read_back,
-                                      .connections = o->connections,
-                                      .max_tries = o->max_tries,
-                                      .stopped = is_child_stopped,
-                                      .abandoned = is_abandoned,
-                                      .check = check_disk,
-                                      .progress = send_progress,
-                                      .arg = &c};
+    struct dc_push_spec spec = {.loop = call->loop,
+                                .path = call->volume,
+                                .format = o->format,
+                                .content = o->content,
+                                .disk_name = o->disk_name,
+                                .to = call->server,
+                                .changes_since = o->continues ? o->changes_since : NULL,
+                                .is_standalone = o->is_standalone,
+                                .source_id = o->source_id,
+                                .lock = o->lock,
+                                .memory_bytes = call->memory_bytes,
+                                .read_back = o->read_back,
+                                .connections = o->connections,
+                                .max_tries = o->max_tries,
+                                .stopped = is_child_stopped,
+                                .abandoned = is_abandoned,
+                                .check = check_disk,
+                                .progress = send_progress,
+                                .arg = &c};
     struct dc_push_result result;
+
+    c.bytes_per_s = &spec.to.bytes_per_s;
     const int rc = dc_source_has_trait(&spec.to, DC_TRAIT_LAYERS)
                        ? dc_push_to_registry(&spec, &result, err)
                        : dc_push_to_bucket(&spec, &result, err);
@@ -127,6 +131,13 @@ static bool is_stopped(void *arg)
     const struct dc_push_spec *s = ((const struct parent_end *)arg)->spec;
 
     return s->stopped(s->arg);
+}
+
+static uint64_t get_rate_limit(void *arg)
+{
+    const struct dc_push_spec *s = ((const struct parent_end *)arg)->spec;
+
+    return s->get_rate_limit ? s->get_rate_limit(s->arg) : s->to.bytes_per_s;
 }
 
 static bool answer_child(void *arg, const void *question, size_t len)
@@ -185,17 +196,19 @@ int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec 
                           .max_tries = spec->max_tries,
                           .read_back = spec->read_back,
                           .continues = spec->changes_since != NULL};
-    const struct dc_task_call call = {.loop = spec->loop,
-                                      .server = spec->to,
-                                      .volume = spec->path,
-                                      .memory_bytes = spec->memory_bytes,
-                                      .input = &order,
-                                      .input_len = sizeof order,
-                                      .stopped = is_stopped,
-                                      .ask = answer_child,
-                                      .arg = &p};
+    struct dc_task_call call = {.loop = spec->loop,
+                                .server = spec->to,
+                                .volume = spec->path,
+                                .memory_bytes = spec->memory_bytes,
+                                .input = &order,
+                                .input_len = sizeof order,
+                                .stopped = is_stopped,
+                                .ask = answer_child,
+                                .get_rate_limit = get_rate_limit,
+                                .arg = &p};
     dc_autobuf struct dc_buf output = {0};
 
+    call.server.bytes_per_s = get_rate_limit(&p);
     (void)snprintf(order.disk_name, sizeof order.disk_name, "%s", spec->disk_name);
     if (order.is_standalone)
         (void)snprintf(order.source_id, sizeof order.source_id, "%s", spec->source_id);

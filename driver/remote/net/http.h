@@ -45,8 +45,13 @@ struct dc_source_spec;
  */
 int dc_http_apply_network_settings(struct dc_http *http, const struct dc_source_spec *spec,
                                    struct dc_err *err);
-/* Limits the combined download rate of all requests. 0 means unlimited. May be called again. */
+/*
+ * Limits the combined rate of all response bodies and of request bodies from send(). 0 means
+ * unlimited. May be called again.
+ */
 void dc_http_set_rate_limit(struct dc_http *http, uint64_t bytes_per_s);
+/* Reads the limit from a variable that outlives the pool. The loop's thread may change it. */
+void dc_http_follow_rate_limit(struct dc_http *http, const uint64_t *bytes_per_s);
 /* Returns whether the rate limit is the likely bottleneck at the observed rate bytes_per_s. */
 bool dc_http_is_limited(const struct dc_http *http, uint64_t bytes_per_s);
 /* Returns the total body bytes received by the pool's requests. */

@@ -90,7 +90,8 @@ struct dc_http {
     } mirror;
     /* Set by dc_http_set_redirect_header(), otherwise NULL. */
     char *redirect_origin, *redirect_header;
-    struct dc_rate rate;             /* Rate limit shared by all response bodies. */
+    struct dc_rate rate;             /* Rate limit shared by all bodies. */
+    const uint64_t *followed_rate;   /* Set by dc_http_follow_rate_limit(), otherwise NULL. */
     struct dc_loop_timer rate_timer; /* Fires when the rate limit allows more data. */
     unsigned idle_timeouts; /* Consecutive timeouts of curl in which nothing happened. */
     unsigned busy;          /* Nesting depth of http_enter(). */
@@ -135,7 +136,7 @@ void http_separate_streams(struct dc_http *http);
 
 /* --- One request --- */
 
-/* Flow control state of a response body. */
+/* Flow control state of a request. */
 enum http_flow {
     HTTP_FLOWS,
     HTTP_FULL,      /* Paused because the receiver is full. */
@@ -208,8 +209,10 @@ bool http_limits_refused(struct dc_http_req *req, struct dc_err *err);
  * Returns whether the rate limit requires pausing the request. If so, a timer resumes it later.
  */
 bool http_throttle_request(struct dc_http_req *req);
+/* Returns how many bytes a request may send in one turn, at most `wanted`. */
+size_t http_limit_send_chunk(const struct dc_http *http, size_t wanted);
 /*
- * Lets each throttled request receive one chunk, so that none starves. Returns false if no
+ * Lets each throttled request transfer one chunk, so that none starves. Returns false if no
  * tokens are available yet.
  */
 bool http_release_throttled(struct dc_http *http);

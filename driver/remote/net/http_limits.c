@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/http_limits.c - enforces the address policy and the download rate limit. */
+/* net/http_limits.c - enforces the address policy and the rate limit. */
 #include <sys/socket.h>
 
 #include "base/num.h"
@@ -152,6 +152,11 @@ void dc_http_set_rate_limit(struct dc_http *http, uint64_t bytes_per_s)
         dc_loop_timer_arm(http->loop, &http->rate_timer, 0);
 }
 
+void dc_http_follow_rate_limit(struct dc_http *http, const uint64_t *bytes_per_s)
+{
+    http->followed_rate = bytes_per_s;
+}
+
 bool dc_http_is_limited(const struct dc_http *http, uint64_t bytes_per_s)
 {
     return http->rate.per_s > 0 && bytes_per_s > http->rate.per_s / 2;
@@ -187,6 +192,8 @@ bool http_throttle_request(struct dc_http_req *req)
     bool grace = req->bypass_rate_once;
 
     req->bypass_rate_once = false;
+    if (http->followed_rate)
+        dc_http_set_rate_limit(http, *http->followed_rate);
     if (http->rate.per_s == 0 || grace)
         return false;
     uint64_t wait_ns = dc_rate_wait_ns(&http->rate, dc_clock_ns());
@@ -196,6 +203,18 @@ bool http_throttle_request(struct dc_http_req *req)
     /* This may postpone the timer if other requests have used tokens. */
     arm_rate_timer(http, wait_ns);
     return true;
+}
+
+/*
+ * S3 closes a connection that sends nothing for 20 seconds. With these chunks, each of 32
+ * connections gets a turn about once a second.
+ */
+size_t http_limit_send_chunk(const struct dc_http *http, size_t wanted)
+{
+    enum { TURNS_PER_S = 32, CHUNK_MIN = 256 };
+    const uint64_t chunk = DC_MAX(http->rate.per_s / TURNS_PER_S, (uint64_t)CHUNK_MIN);
+
+    return http->rate.per_s > 0 ? (size_t)DC_MIN(chunk, (uint64_t)wanted) : wanted;
 }
 
 bool http_release_throttled(struct dc_http *http)

@@ -238,11 +238,14 @@ static size_t on_send(char *to, size_t size, size_t n, void *arg)
 
     if (req->dead || req->stopped)
         return CURL_READFUNC_ABORT;
-    ssize_t got = req->ev.send(req->ev.arg, to, size * n);
+    if (http_throttle_request(req))
+        return CURL_READFUNC_PAUSE;
+    ssize_t got = req->ev.send(req->ev.arg, to, http_limit_send_chunk(req->http, size * n));
 
     if (got <= 0)
         return CURL_READFUNC_ABORT;
     req->received += (size_t)got;
+    dc_rate_spend(&req->http->rate, (size_t)got);
     http_end_idling(req->http);
     return (size_t)got;
 }

@@ -391,6 +391,47 @@ static void a_held_request_can_be_cancelled(void **state)
     t_server_stop(s);
 }
 
+static ssize_t on_send(void *arg, void *to, size_t cap)
+{
+    struct fetch *f = arg;
+
+    memset(to, 'x', cap);
+    f->len += cap;
+    return (ssize_t)cap;
+}
+
+/* The bound holds however slow the machine is. */
+static void an_upload_follows_the_limit(void **state)
+{
+    enum { RATE = 2000, SIZE = 200000, BURST = 16384, CHUNK = 256 };
+    static const struct t_reply reply = {.hold_after = 1};
+    struct t_server *s = t_server_start(&reply, 1);
+    struct client *c = *state;
+    static uint64_t limit;
+    struct fetch f = {0};
+    const struct dc_http_events ev = {.send = on_send, .done = on_done, .arg = &f};
+    const struct dc_http_spec spec = {
+        .url = t_server_url(s, "/x"), .method = "PUT", .send_bytes = SIZE};
+    const uint64_t begin_ms = dc_clock_ms();
+
+    limit = RATE;
+    dc_http_follow_rate_limit(c->http, &limit);
+    assert_int_equal(dc_http_start(c->http, &spec, &ev, &f.req, &c->err), 0);
+    while (f.len < 3 * CHUNK) {
+        assert_int_equal(dc_loop_step(c->loop, 10, &c->err), 0);
+        assert_false(f.done);
+        assert_true(f.len <= (dc_clock_ms() - begin_ms + 1) * RATE / 1000 + CHUNK);
+    }
+    limit = 0;
+    while (f.len < 3 * CHUNK + BURST) {
+        assert_int_equal(dc_loop_step(c->loop, 10, &c->err), 0);
+        assert_false(f.done);
+    }
+    assert_false(dc_http_is_limited(c->http, UINT64_MAX));
+    dc_http_cancel(f.req);
+    t_server_stop(s);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, client_open, client_close)
@@ -399,6 +440,7 @@ int main(void)
         TEST(lists_do_not_change),           cmocka_unit_test(rules_hold_through_proxies),
         TEST(redirects_through_a_proxy),     cmocka_unit_test(a_proxy_fails),
         TEST(the_limit_is_shared),           TEST(a_held_request_can_be_cancelled),
+        TEST(an_upload_follows_the_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -234,6 +234,8 @@ static int open_store(struct dc_store *base, struct dc_err *err)
     if (!a->http && (dc_http_new(a->loop, &s->server.http, err) != 0 ||
                      dc_http_apply_network_settings(s->server.http, a->spec, err) != 0))
         return -1;
+    if (!a->http)
+        dc_http_follow_rate_limit(s->server.http, &a->spec->bytes_per_s);
     if (dc_bucket_open(a->spec, a->is_directory, s->server.http, &s->bucket, err) != 0)
         return -1;
     return init_from_url(base, &s->bucket.url, err);
