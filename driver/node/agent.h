@@ -105,7 +105,7 @@ void dc_jobs_schedule(struct dc_agent *agent);
 void dc_jobs_release_memory(struct dc_agent *agent, struct dc_job_reservation *hold,
                             uint64_t keeps);
 /*
- * Blocks a probe or push until its memory reservation is granted. Returns false if the agent
+ * Blocks a probe until its memory reservation is granted. Returns false if the agent
  * stops or is_stopped() returns true first. is_stopped() runs with the job table locked.
  */
 bool dc_jobs_await_memory(struct dc_agent *agent, struct dc_job_reservation *hold,

@@ -144,6 +144,16 @@ static void estimate_memory(struct dc_agent *agent, struct dc_job *job,
     dc_monitor_unlock(&t->monitor);
 }
 
+static void estimate_push_memory(struct dc_table *t, struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    dc_job_reservation_init(&job->memory, &t->memory, DC_PUSH_OVERHEAD_BYTES,
+                            DC_PUSH_BUFFER_BYTES);
+    job->memory.claim = job->record.claim;
+    job->memory.is_push = true;
+    dc_monitor_unlock(&t->monitor);
+}
+
 void dc_jobs_release_memory(struct dc_agent *agent, struct dc_job_reservation *hold,
                             uint64_t keeps)
 {
@@ -183,11 +193,14 @@ static void start_on_thread(struct dc_agent *agent, struct dc_job *job, struct d
 
 void dc_job_start(struct dc_agent *agent, struct dc_job *job, struct dc_request *req)
 {
-    if (job->kind != DC_JOB_FILL) {
+    if (job->kind == DC_JOB_FILL) {
+        estimate_memory(agent, job, req);
+    } else if (job->lane == DC_LANE_PUSHES) {
+        estimate_push_memory(agent->table, job);
+    } else {
         start_on_thread(agent, job, req);
         return;
     }
-    estimate_memory(agent, job, req);
     if (!job->upload || !dc_upload_await(agent, job, req))
         dc_table_queue(agent->table, job, req);
     dc_jobs_schedule(agent); /* Also ends this job if it has already been cancelled. */

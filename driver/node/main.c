@@ -140,8 +140,9 @@ static struct dc_opt *add_limit_options(struct dc_opt *o, struct settings *s)
         .kind = DC_OPT_SIZE,
         .value = &s->agent.bytes_per_s,
         .arg = "BYTES",
-        .help = "Bandwidth limit for all downloads of this agent together, in bytes per "
-                "second, such as 100Mi. Running fills share it evenly. Default: no limit."};
+        .help = "Bandwidth limit for all downloads and pushes of this agent together, in "
+                "bytes per second, such as 100Mi. Those that are running share it evenly. "
+                "Default: no limit."};
     *o++ = (struct dc_opt){
         .name = "connections",
         .kind = DC_OPT_U64,

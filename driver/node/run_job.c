@@ -166,9 +166,9 @@ static int do_work(struct job_run *r, struct dc_err *err)
         return write_volume(r, err);
     if (r->job->kind == DC_JOB_CLONE_SOURCE)
         return dc_clone_source_serve(r->agent, r->job, r->req, &r->source_volume, err);
-    if (r->req->export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE)
-        return dc_export_serve(r->agent, r->job, r->req, &r->source_volume, err);
-    return dc_export_push(r->agent, r->job, r->req, &r->source_volume, err);
+    if (r->job->lane == DC_LANE_PUSHES)
+        return dc_export_push(r->agent, r->job, r->req, &r->source_volume, err);
+    return dc_export_serve(r->agent, r->job, r->req, &r->source_volume, err);
 }
 
 /* Attaches the volume of a job that only reads. */

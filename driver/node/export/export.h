@@ -3,16 +3,22 @@
  * node/export/export.h - exports this node's volumes from the cluster.
  *
  *   serve:        StartExport -> attached -> ReadExport... -> CancelFill -> detached
- *   push, chain:  StartExport -> attached -> stored -> detached -> SUCCEEDED
+ *   push, chain:  StartExport -> queued -> attached -> stored -> detached -> SUCCEEDED
  *
  * An export uses the same journal, generations and restart logic as a fill, but does not count
  * against the limit on concurrent fills.
  */
 #pragma once
+#include "base/num.h"
 #include "base/system/thread.h"
 #include "node/source_volume.h"
 #include "proto/decant.pb-c.h"
 #include "store/object.h"
+
+/* Buffer memory per push. Agents have little memory. */
+#define DC_PUSH_BUFFER_BYTES (32 * DC_MIB)
+/* Extra memory per push, for its child process, compressors and incremental backup index. */
+#define DC_PUSH_OVERHEAD_BYTES (48 * DC_MIB)
 
 struct dc_request;
 struct dc_rpc_method;

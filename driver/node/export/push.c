@@ -23,18 +23,14 @@
 #include "push/push.h"
 #include "push/sandboxed_push.h"
 
-/* Concurrent pushes per agent, and buffer memory per push. Agents have little memory. */
-#define PUSHES_MAX 2u
-#define MEMORY     (32 * DC_MIB)
-/* Extra memory per push, for its child process, compressors and incremental backup index. */
-#define MEMORY_OVERHEAD (48 * DC_MIB)
-#define MAX_TRIES       10u
+#define MAX_TRIES 10u
 
 struct push_run {
     struct dc_agent *agent;
     struct dc_job *job;
     const struct dc_source_volume *source_volume;
     struct dc_loop *loop;
+    struct dc_bandwidth_share bandwidth;
     struct dc_export_progress progress;
 };
 
@@ -85,27 +81,11 @@ static void on_progress(void *arg, const struct dc_push_progress *now)
                                           : DECANT__V1ALPHA1__FILL_PHASE__WRITING);
 }
 
-/* --- Limiting concurrent pushes --- */
-
-static int acquire_push_slot(struct push_run *p, struct dc_err *err)
+static uint64_t get_rate_limit(void *arg)
 {
-    struct dc_table *t = p->agent->table;
+    struct push_run *p = arg;
 
-    dc_monitor_lock(&t->monitor);
-    while (t->n_pushing == PUSHES_MAX && !p->job->cancel)
-        dc_monitor_wait(&t->monitor);
-    bool cancelled = p->job->cancel;
-    t->n_pushing += !cancelled;
-    dc_monitor_unlock(&t->monitor);
-    return cancelled ? dc_fail(err, DC_CANCELLED, 0, "the export has ended") : 0;
-}
-
-static void release_push_slot(struct dc_table *t)
-{
-    dc_monitor_lock(&t->monitor);
-    t->n_pushing--;
-    dc_monitor_wake_all(&t->monitor);
-    dc_monitor_unlock(&t->monitor);
+    return dc_bandwidth_get_share(&p->agent->bandwidth, &p->bandwidth);
 }
 
 static int run_push(struct push_run *p, const struct dc_request *req, struct dc_err *err)
@@ -122,13 +102,14 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
                                 .format = dc_export_format_parse(format, &tree),
                                 .content = DC_PUSH_ANY,
                                 .changes_since = since[0] ? since : NULL,
-                                .memory_bytes = MEMORY,
+                                .memory_bytes = DC_PUSH_BUFFER_BYTES,
                                 .to = req->destination,
                                 .read_back = chain || export->push->read_back,
                                 .max_tries = MAX_TRIES,
                                 .stopped = is_stopped,
                                 .abandoned = is_abandoned,
                                 .check = check_source_volume,
+                                .get_rate_limit = get_rate_limit,
                                 .progress = on_progress,
                                 .arg = p};
     struct dc_push_result result;
@@ -147,9 +128,9 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
         spec.lock = dc_export_lock_of(
             (chain ? export->chain->destination : export->push->destination)->bucket);
     dc_address_policy_apply(&p->agent->policy, &spec.to);
-    spec.connections = dc_bandwidth_begin_push(&p->agent->bandwidth);
+    spec.connections = dc_bandwidth_join_push(&p->agent->bandwidth, &p->bandwidth);
     const int rc = dc_push(&p->agent->sandboxing, &spec, &result, err);
-    dc_bandwidth_end_push(&p->agent->bandwidth);
+    dc_bandwidth_leave(&p->agent->bandwidth, &p->bandwidth);
     if (rc != 0)
         return -1;
     if (result.full_backup_reason[0])
@@ -163,28 +144,15 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
     return dc_job_set_content(p->agent->table, p->job, &result.content, err);
 }
 
-static bool is_job_cancelled(void *job)
-{
-    return ((const struct dc_job *)job)->cancel;
-}
-
 int dc_export_push(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
                    const struct dc_source_volume *volume, struct dc_err *err)
 {
     struct push_run p = {.agent = agent, .job = job, .source_volume = volume};
-    struct dc_job_reservation hold;
 
     dc_job_set_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
-    if (acquire_push_slot(&p, err) != 0)
+    if (dc_loop_new(&p.loop, err) != 0)
         return -1;
-    dc_job_reservation_init(&hold, &agent->table->memory, MEMORY + MEMORY_OVERHEAD, 0);
-    if (!dc_jobs_await_memory(agent, &hold, is_job_cancelled, job)) {
-        (void)dc_fail(err, DC_CANCELLED, 0, "the export has ended");
-    } else if (dc_loop_new(&p.loop, err) == 0) {
-        (void)run_push(&p, req, err);
-        dc_loop_free(p.loop);
-    }
-    dc_jobs_release_memory(agent, &hold, 0);
-    release_push_slot(agent->table);
-    return err->kind == DC_OK ? 0 : -1;
+    const int rc = run_push(&p, req, err);
+    dc_loop_free(p.loop);
+    return rc;
 }

@@ -25,15 +25,41 @@ void dc_bandwidth_done(struct dc_bandwidth *l)
     pthread_mutex_destroy(&l->lock);
 }
 
-void dc_bandwidth_join(struct dc_bandwidth *l, struct dc_bandwidth_share *m)
+/* The caller of the next two functions holds the lock. */
+
+static unsigned count_unreserved_connections(const struct dc_bandwidth *l)
 {
-    pthread_mutex_lock(&l->lock);
+    unsigned left = l->connections;
+
+    for (const struct dc_bandwidth_share *at = l->first; at; at = at->next)
+        left -= DC_MIN(at->push_connections, left);
+    return left;
+}
+
+static void add_share(struct dc_bandwidth *l, struct dc_bandwidth_share *m)
+{
     m->prev = NULL;
     m->next = l->first;
     if (m->next)
         m->next->prev = m;
     l->first = m;
+}
+
+void dc_bandwidth_join(struct dc_bandwidth *l, struct dc_bandwidth_share *m)
+{
+    pthread_mutex_lock(&l->lock);
+    add_share(l, m);
     pthread_mutex_unlock(&l->lock);
+}
+
+unsigned dc_bandwidth_join_push(struct dc_bandwidth *l, struct dc_bandwidth_share *m)
+{
+    pthread_mutex_lock(&l->lock);
+    m->push_connections =
+        dc_connection_limit(DC_MAX(count_unreserved_connections(l) / PUSH_SHARE, 1u));
+    add_share(l, m);
+    pthread_mutex_unlock(&l->lock);
+    return m->push_connections;
 }
 
 void dc_bandwidth_leave(struct dc_bandwidth *l, struct dc_bandwidth_share *m)
@@ -100,28 +126,8 @@ unsigned dc_bandwidth_get_connections(struct dc_bandwidth *l)
 
     pthread_mutex_lock(&l->lock);
     for (const struct dc_bandwidth_share *at = l->first; at; at = at->next)
-        downloads++;
-    const unsigned left = l->connections - DC_MIN(l->push_connections, l->connections);
+        downloads += at->push_connections == 0;
+    const unsigned left = count_unreserved_connections(l);
     pthread_mutex_unlock(&l->lock);
     return DC_MAX(left / DC_MAX(downloads, 1u), 1u);
-}
-
-static unsigned get_push_connections(const struct dc_bandwidth *l)
-{
-    return dc_connection_limit(DC_MAX(l->connections / PUSH_SHARE, 1u));
-}
-
-unsigned dc_bandwidth_begin_push(struct dc_bandwidth *l)
-{
-    pthread_mutex_lock(&l->lock);
-    l->push_connections += get_push_connections(l);
-    pthread_mutex_unlock(&l->lock);
-    return get_push_connections(l);
-}
-
-void dc_bandwidth_end_push(struct dc_bandwidth *l)
-{
-    pthread_mutex_lock(&l->lock);
-    l->push_connections -= get_push_connections(l);
-    pthread_mutex_unlock(&l->lock);
 }

@@ -77,17 +77,17 @@ bool dc_loop_task_is_done(struct dc_loop_task *task, bool cancel);
  * are thread-safe.
  */
 
-/* One download's entry. The caller owns it and must not move it between join and leave. */
+/* One download or push. The caller owns it and must not move it between join and leave. */
 struct dc_bandwidth_share {
-    uint64_t own_limit; /* This download's limit in bytes per second, or 0 for none. */
+    uint64_t own_limit;        /* This download's limit in bytes per second, or 0 for none. */
+    unsigned push_connections; /* Connections reserved by a push. 0 for a download. */
     struct dc_bandwidth_share *next, *prev;
 };
 
 struct dc_bandwidth {
-    pthread_mutex_t lock;      /* No other lock is taken while this one is held. */
-    uint64_t total;            /* Bytes per second, or 0 for no limit. */
-    unsigned connections;      /* Limit for downloads and pushes together. */
-    unsigned push_connections; /* Connections reserved by running pushes. */
+    pthread_mutex_t lock; /* No other lock is taken while this one is held. */
+    uint64_t total;       /* Bytes per second, or 0 for no limit. */
+    unsigned connections; /* Limit for downloads and pushes together. */
     struct dc_bandwidth_share *first;
 };
 
@@ -96,20 +96,19 @@ void dc_bandwidth_init(struct dc_bandwidth *l, uint64_t total, unsigned connecti
 void dc_bandwidth_done(struct dc_bandwidth *l);
 
 void dc_bandwidth_join(struct dc_bandwidth *l, struct dc_bandwidth_share *m);
+/*
+ * Joins, and reserves an eighth of the connections that other pushes have left (at least 1, at
+ * most 32). Returns that number, which is fixed because a running push cannot change it.
+ */
+unsigned dc_bandwidth_join_push(struct dc_bandwidth *l, struct dc_bandwidth_share *m);
 void dc_bandwidth_leave(struct dc_bandwidth *l, struct dc_bandwidth_share *m);
 /*
  * Returns the current limit for `m` in bytes per second, or 0 for none. The limit changes as
- * other downloads start and end.
+ * other transfers start and end.
  */
 uint64_t dc_bandwidth_get_share(struct dc_bandwidth *l, const struct dc_bandwidth_share *m);
 /* Returns how many connections each download may currently use, at least 1. */
 unsigned dc_bandwidth_get_connections(struct dc_bandwidth *l);
-/*
- * Reserves an eighth of the connections (at least 1, at most 32) for a push, and returns that
- * number. It is fixed because a running push cannot be adjusted.
- */
-unsigned dc_bandwidth_begin_push(struct dc_bandwidth *l);
-void dc_bandwidth_end_push(struct dc_bandwidth *l);
 
 /*
  * Returns the max-min fair share of `total`, at least 1, among `n` downloads whose individual

@@ -118,8 +118,13 @@ void dc_job_wait(struct dc_table *t, const struct dc_job *job, unsigned version,
 void dc_job_set_progress(struct dc_table *t, struct dc_job *job,
                          const struct dc_fill_progress *progress)
 {
+    const struct dc_fill_progress *before = &job->status.progress;
+
     dc_monitor_lock(&t->monitor);
-    dc_node_metrics_progress(t->metrics, &job->status.progress, progress);
+    dc_node_metrics_progress(t->metrics, before, progress);
+    if (progress->pulled > before->pulled || progress->durable > before->durable ||
+        progress->verified > before->verified)
+        t->lanes[DC_LANE_FILLS].progress_ns = dc_clock_ns();
     job->status.progress = *progress;
     bool flushes = progress->state == DC_FILL_FLUSHING &&
                    job->status.phase != DECANT__V1ALPHA1__FILL_PHASE__FLUSHING;
@@ -132,8 +137,13 @@ void dc_job_set_progress(struct dc_table *t, struct dc_job *job,
 void dc_job_export_progress(struct dc_table *t, struct dc_job *job,
                             const struct dc_export_progress *progress)
 {
+    const struct dc_export_progress *before = &job->status.export;
+
     dc_monitor_lock(&t->monitor);
-    dc_node_metrics_pushed(t->metrics, &job->status.export, progress);
+    dc_node_metrics_pushed(t->metrics, before, progress);
+    if (progress->read > before->read || progress->stored > before->stored ||
+        progress->verified > before->verified)
+        t->lanes[DC_LANE_PUSHES].progress_ns = dc_clock_ns();
     job->status.export = *progress;
     dc_job_changed(t, job, false);
     dc_monitor_unlock(&t->monitor);

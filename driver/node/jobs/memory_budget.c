@@ -23,10 +23,27 @@ bool dc_job_reservation_is_first_in_namespace(const struct dc_job_reservation *h
 {
     for (const struct dc_job_reservation *other = LIST_FIRST(&h->budget->holds); other;
          other = LIST_NEXT(other, link)) {
-        if (other != h && other->claim && dc_same_namespace(other->claim, h->claim))
+        if (other != h && other->claim && other->is_push == h->is_push &&
+            dc_same_namespace(other->claim, h->claim))
             return false;
     }
     return true;
+}
+
+bool dc_job_reservation_allows_push(const struct dc_job_reservation *h)
+{
+    const struct dc_budget *b = h->budget;
+    const uint64_t fit = b->bytes == 0 ? DC_RUNNING_PUSHES_MAX
+                                       : (b->bytes - b->bytes / RESERVE_SHARE) / h->wanted;
+    unsigned all = 0, own = 0;
+
+    for (const struct dc_job_reservation *other = LIST_FIRST(&b->holds); other;
+         other = LIST_NEXT(other, link)) {
+        all += other->is_push;
+        own += other->is_push && dc_same_namespace(other->claim, h->claim);
+    }
+    return all == 0 || dc_fair_share_allows(
+                           own, all, (unsigned)DC_MIN(fit, (uint64_t)DC_RUNNING_PUSHES_MAX));
 }
 
 static bool can_grant(const struct dc_job_reservation *h, uint64_t bytes)

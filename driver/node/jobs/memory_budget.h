@@ -7,14 +7,20 @@
  * needs. If refused, it stops, releases everything and waits for the full amount. Nothing waits
  * while holding memory, so there is no deadlock.
  *
- * The last quarter of the budget is kept for the first fill of each namespace, and for work
- * that should not wait: probes, pushes and uploads in progress.
+ * The last quarter of the budget is kept for the first fill and the first push of each
+ * namespace, and for work that should not wait: probes and uploads in progress.
+ *
+ * A push can run for days. Pushes therefore leave a quarter of the budget to fills, and those
+ * of one namespace leave room for another's.
  */
 #pragma once
 #include <sys/queue.h>
 
 #include "base/system/memory.h"
 #include "base/system/thread.h"
+
+/* Maximum number of concurrent pushes. More would only compete for processors and bandwidth. */
+#define DC_RUNNING_PUSHES_MAX 8u
 
 /* Protected by `monitor`. To initialise, zero the struct and set `monitor`. */
 struct dc_budget {
@@ -27,8 +33,8 @@ struct dc_budget {
 struct dc_job_reservation {
     struct dc_memory_account account; /* The engine requests memory through this. */
     struct dc_budget *budget;
-    const char *claim; /* The fill's PVC as "NAMESPACE/NAME". NULL for a probe or push. */
-    bool is_upload;
+    const char *claim; /* The job's PVC as "NAMESPACE/NAME". NULL for a probe. */
+    bool is_upload, is_push;
     uint64_t overhead; /* Overhead in bytes, on top of what the engine requests. */
     uint64_t wanted;   /* Bytes needed to start. Raised when an engine request is refused. */
     uint64_t held;
@@ -56,7 +62,9 @@ struct dc_memory_account *dc_job_reservation_get_account(struct dc_job_reservati
 
 /* Returns true if the budget can grant `h->wanted` bytes. */
 bool dc_job_reservation_fits(const struct dc_job_reservation *h);
-/* Returns true if no other fill in the same namespace holds memory. */
+/* Returns true if the running pushes leave room for the push `h`, if there is enough memory. */
+bool dc_job_reservation_allows_push(const struct dc_job_reservation *h);
+/* Returns true if no other fill (for a push, no other push) of the namespace holds memory. */
 bool dc_job_reservation_is_first_in_namespace(const struct dc_job_reservation *h);
 /* Returns true if `h` needs more memory than it holds, and could get it when other jobs end. */
 bool dc_job_reservation_needs_more(const struct dc_job_reservation *h);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/jobs/run_queue.c - assigns run slots to queued fills, fairly across namespaces.
+ * node/jobs/run_queue.c - starts queued fills and pushes, fairly across namespaces.
  *
  * Each queued fill has a round number: the current round, or one more than the last fill of its
  * namespace. The lowest round runs first, so a namespace with one fill does not wait behind all
@@ -9,7 +9,11 @@
  * A fill also needs memory (see node/jobs/memory_budget.h). Smaller fills do not overtake one
  * that waits for memory, which would starve it, but the first fill of another namespace may.
  *
- * Queued fills have no thread. After cancelling one or ending a running fill, call
+ * Pushes queue in the same way, but in a lane with its own rounds, so that a namespace's
+ * imports do not wait behind its backups. The older of the two lanes' first jobs goes first.
+ * The memory budget limits how many pushes run, so they need no run slot.
+ *
+ * Queued jobs have no thread. After cancelling one or ending a running job, call
  * dc_table_dequeue_job() and act on the result.
  */
 #include "node/jobs/run_queue.h"
@@ -28,18 +32,23 @@ void dc_table_queue(struct dc_table *t, struct dc_job *job, struct dc_request *r
     dc_monitor_unlock(&t->monitor);
 }
 
+static bool is_same_queue(const struct dc_job *job, const struct dc_job *other)
+{
+    return job->lane == other->lane &&
+           dc_same_namespace(job->record.claim, other->record.claim);
+}
+
 void dc_run_queue_add(struct dc_table *t, struct dc_job *job)
 {
-    job->round = t->round;
+    job->round = t->lanes[job->lane].round;
     for (const struct dc_job *other = t->jobs; other; other = other->next)
-        if (other != job && other->round >= job->round &&
-            dc_same_namespace(other->record.claim, job->record.claim))
+        if (other != job && other->round >= job->round && is_same_queue(job, other))
             job->round = other->round + 1;
 }
 
 void dc_run_queue_leave(const struct dc_table *t, struct dc_job *job)
 {
-    if (job->round > t->round)
+    if (job->round > t->lanes[job->lane].round)
         job->round = 0;
 }
 
@@ -48,23 +57,18 @@ static bool is_cancelled_in_queue(const struct dc_job *job)
     return (job->status.waiting || job->parked) && job->req && job->cancel;
 }
 
-static bool may_run(const struct dc_job *job)
+static bool wants_to_run(const struct dc_job *job)
 {
     return job->wants_run_slot || (job->status.waiting && job->req && !job->cancel);
 }
 
-/*
- * Returns the matching job with the lowest round. The list is newest first, so ties go to the
- * oldest job.
- */
-static struct dc_job *find_next(const struct dc_table *t, bool (*may)(const struct dc_job *))
+/* Returns true if only memory and the order of the queue can keep the job from running. */
+static bool may_run(const struct dc_table *t, const struct dc_job *job)
 {
-    struct dc_job *found = NULL;
-
-    for (struct dc_job *job = t->jobs; job; job = job->next)
-        if (may(job) && (!found || job->round <= found->round))
-            found = job;
-    return found;
+    if (!wants_to_run(job))
+        return false;
+    return job->lane == DC_LANE_PUSHES ? dc_job_reservation_allows_push(&job->memory)
+                                       : t->n_running < t->running_max;
 }
 
 /*
@@ -75,48 +79,93 @@ static bool may_overtake(const struct dc_job *job, const struct dc_job *first)
 {
     if (!dc_job_reservation_needs_more(&job->memory))
         return true;
-    return !dc_same_namespace(job->record.claim, first->record.claim) &&
-           dc_job_reservation_fits(&job->memory) &&
+    return !is_same_queue(job, first) && dc_job_reservation_fits(&job->memory) &&
            dc_job_reservation_is_first_in_namespace(&job->memory);
+}
+
+/*
+ * Returns the first job in queue order that may run, and may overtake `blocked` unless that is
+ * NULL. The list is newest first, so each candidate is older than those found before it.
+ */
+static struct dc_job *find_next(const struct dc_table *t, const struct dc_job *blocked)
+{
+    struct dc_job *first[DC_LANES] = {0}, *oldest = NULL;
+
+    for (struct dc_job *job = t->jobs; job; job = job->next)
+        if ((!first[job->lane] || job->round <= first[job->lane]->round) && may_run(t, job) &&
+            (!blocked || may_overtake(job, blocked)))
+            oldest = first[job->lane] = job;
+    return oldest;
 }
 
 /* Returns the next queued job for which there is enough memory, or NULL. */
 static struct dc_job *find_job_that_fits(const struct dc_table *t)
 {
-    struct dc_job *first = find_next(t, may_run), *found = NULL;
+    struct dc_job *first = find_next(t, NULL);
 
-    if (!first || dc_job_reservation_fits(&first->memory))
-        return first;
-    for (struct dc_job *job = t->jobs; job; job = job->next)
-        if (may_run(job) && (!found || job->round <= found->round) && may_overtake(job, first))
-            found = job;
-    return found;
+    return !first || dc_job_reservation_fits(&first->memory) ? first : find_next(t, first);
+}
+
+/* --- Why a job waits --- */
+
+static void describe_memory_wait(const struct dc_table *t, char *ret, size_t size)
+{
+    char all[DC_SIZE_TEXT];
+
+    (void)snprintf(ret, size,
+                   "other transfers are using the agent's %s of memory; this one continues "
+                   "when memory is free",
+                   dc_size_text(t->memory.bytes, all));
+}
+
+static void describe_push_wait(const struct dc_table *t, const struct dc_job *push,
+                               struct dc_export_progress *ret)
+{
+    uint64_t progress_ns = t->lanes[DC_LANE_PUSHES].progress_ns;
+
+    ret->queue.is_queued = true;
+    ret->queue.lacks_memory = may_run(t, push);
+    if (ret->queue.lacks_memory) {
+        describe_memory_wait(t, ret->waits, sizeof ret->waits);
+        progress_ns = DC_MAX(progress_ns, t->lanes[DC_LANE_FILLS].progress_ns);
+    } else {
+        (void)snprintf(ret->waits, sizeof ret->waits,
+                       "the agent is running as many pushes as it allows, in total or for "
+                       "this namespace; this one starts when others end");
+    }
+    progress_ns = DC_MAX(progress_ns, push->since_ns);
+    ret->queue.idle_s = (uint32_t)((dc_clock_ns() - progress_ns) / DC_NS_PER_S);
+}
+
+void dc_table_describe_push_wait(struct dc_table *t, const struct dc_job *job,
+                                 struct dc_export_progress *ret)
+{
+    dc_monitor_lock(&t->monitor);
+    if (job->lane == DC_LANE_PUSHES && wants_to_run(job))
+        describe_push_wait(t, job, ret);
+    dc_monitor_unlock(&t->monitor);
 }
 
 static void show_memory_wait(struct dc_table *t, struct dc_job *job, bool waits)
 {
     struct dc_fill_progress *p = &job->status.progress;
-    char all[DC_SIZE_TEXT];
 
-    if (waits == (p->waits_for == DC_WAIT_MEMORY))
+    if (job->lane != DC_LANE_FILLS || waits == (p->waits_for == DC_WAIT_MEMORY))
         return;
     p->waits_for = waits ? DC_WAIT_MEMORY : DC_WAIT_SOURCE;
     p->waits[0] = '\0';
     if (waits)
-        (void)snprintf(p->waits, sizeof p->waits,
-                       "other transfers are using the agent's %s of memory; this one continues "
-                       "when memory is free",
-                       dc_size_text(t->memory.bytes, all));
+        describe_memory_wait(t, p->waits, sizeof p->waits);
     dc_job_changed(t, job, true);
 }
 
-/* Returns true if there are enough run slots for all queued jobs. */
+/* Returns true if there are enough run slots for all queued fills. */
 static bool has_enough_slots(const struct dc_table *t)
 {
     unsigned wanted = t->n_running;
 
     for (const struct dc_job *job = t->jobs; job; job = job->next)
-        wanted += job->wants_run_slot || job->status.waiting;
+        wanted += job->lane == DC_LANE_FILLS && (job->wants_run_slot || job->status.waiting);
     return wanted <= t->running_max;
 }
 
@@ -128,6 +177,8 @@ bool dc_table_lacks_run_slot(struct dc_table *t, const struct dc_job *job)
     dc_monitor_unlock(&t->monitor);
     return lacks;
 }
+
+/* --- Starting jobs --- */
 
 static void dequeue_job(struct dc_table *t, struct dc_job *job)
 {
@@ -141,10 +192,11 @@ static void take_run_slot(struct dc_table *t, struct dc_job *job)
 {
     dc_job_reservation_set(&job->memory, DC_MAX(job->memory.wanted, job->memory.held));
     show_memory_wait(t, job, false);
-    job->has_run_slot = true;
+    job->has_run_slot = job->lane == DC_LANE_FILLS;
     job->wants_run_slot = false;
-    t->n_running++;
-    t->round = DC_MAX(t->round, job->round);
+    t->n_running += job->has_run_slot;
+    t->lanes[job->lane].round = DC_MAX(t->lanes[job->lane].round, job->round);
+    t->lanes[job->lane].progress_ns = dc_clock_ns();
     dc_monitor_wake_all(&t->monitor);
 }
 
@@ -152,7 +204,7 @@ struct dc_job *dc_run_queue_assign_slots(struct dc_table *t)
 {
     struct dc_job *job;
 
-    while (t->n_running < t->running_max && (job = find_job_that_fits(t)) != NULL) {
+    while ((job = find_job_that_fits(t)) != NULL) {
         bool has_thread = job->wants_run_slot;
 
         take_run_slot(t, job);
@@ -161,10 +213,21 @@ struct dc_job *dc_run_queue_assign_slots(struct dc_table *t)
         dequeue_job(t, job);
         return job;
     }
-    for (job = t->jobs; job && t->n_running < t->running_max; job = job->next)
-        if (may_run(job))
+    for (job = t->jobs; job; job = job->next)
+        if (job->lane == DC_LANE_FILLS && may_run(t, job))
             show_memory_wait(t, job, true);
     return NULL;
+}
+
+/* Returns the oldest one. */
+static struct dc_job *find_cancelled_job(const struct dc_table *t)
+{
+    struct dc_job *found = NULL;
+
+    for (struct dc_job *job = t->jobs; job; job = job->next)
+        if (is_cancelled_in_queue(job))
+            found = job;
+    return found;
 }
 
 enum dc_queue_action dc_table_dequeue_job(struct dc_table *t, struct dc_job **ret)
@@ -172,7 +235,7 @@ enum dc_queue_action dc_table_dequeue_job(struct dc_table *t, struct dc_job **re
     enum dc_queue_action turn = DC_QUEUE_ACTION_NONE;
 
     dc_monitor_lock(&t->monitor);
-    struct dc_job *job = find_next(t, is_cancelled_in_queue);
+    struct dc_job *job = find_cancelled_job(t);
     if (job) {
         dequeue_job(t, job);
         turn = DC_QUEUE_ACTION_END;

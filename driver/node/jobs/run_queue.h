@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/jobs/run_queue.h - limits how many fills run at once. Queued fills get run slots round
+ * node/jobs/run_queue.h - limits how many fills and pushes run at once. Queued jobs start round
  * robin by namespace, and in arrival order within a namespace.
  *
  * An upload job is parked, and needs no slot, until its first bytes arrive.
@@ -43,6 +43,9 @@ enum dc_queue_action dc_table_dequeue_job(struct dc_table *t, struct dc_job **re
  * for the next dc_table_dequeue_job().
  */
 bool dc_table_lacks_run_slot(struct dc_table *t, const struct dc_job *job);
+/* If the job is a queued push, adds the reason to `*ret`. */
+void dc_table_describe_push_wait(struct dc_table *t, const struct dc_job *job,
+                                 struct dc_export_progress *ret);
 
 /*
  * dc_table_release_run_slot() releases the run slot of an idle upload. Call
@@ -86,7 +89,7 @@ bool dc_table_is_cancelled_in_queue(struct dc_table *t, const struct dc_job *job
 void dc_table_notify_watchers(struct dc_table *t, struct dc_job *job);
 
 /*
- * Starts an admitted job that only reads a volume and so needs no run slot. Adds a reference
+ * Starts an admitted job that only serves a volume and so needs no run slot. Adds a reference
  * for the caller.
  */
 void dc_table_start_without_slot(struct dc_table *t, struct dc_job *job);

@@ -254,7 +254,8 @@ static int check_fence(struct dc_table *t, const struct dc_journal_record *r,
 }
 
 /*
- * Enforces the limits on uploads and queued fills, so that one namespace cannot block others.
+ * Enforces the limits on uploads, queued fills and queued pushes, so that one namespace cannot
+ * block others.
  */
 static int check_queue_limits(const struct dc_table *t, const struct dc_job *fresh,
                               struct dc_err *err)
@@ -262,7 +263,8 @@ static int check_queue_limits(const struct dc_table *t, const struct dc_job *fre
     unsigned all = 0, own = 0;
 
     for (const struct dc_job *job = t->jobs; job; job = job->next) {
-        bool counts = fresh->upload ? job->upload && !has_ended(job) : job->status.waiting;
+        bool counts = fresh->upload ? job->upload && !has_ended(job)
+                                    : job->status.waiting && job->lane == fresh->lane;
 
         all += counts;
         own += counts && dc_same_namespace(job->record.claim, fresh->record.claim);
@@ -272,7 +274,10 @@ static int check_queue_limits(const struct dc_table *t, const struct dc_job *fre
                        "%u PVCs on this node are waiting for uploads, %u of them for this "
                        "namespace; finish some of those uploads",
                        all, own);
-    if (!fresh->upload && !dc_fair_share_allows(own, all, DC_TABLE_WAITING_MAX))
+    if (!fresh->upload &&
+        !dc_fair_share_allows(own, all,
+                              fresh->lane == DC_LANE_PUSHES ? DC_TABLE_WAITING_PUSHES_MAX
+                                                            : DC_TABLE_WAITING_MAX))
         return dc_fail(err, DC_BUSY, 0,
                        "%u transfers are running and %u are queued on this node, %u of them "
                        "for this namespace; try again later",

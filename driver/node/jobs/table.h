@@ -51,13 +51,16 @@ struct dc_request;
  * separately, and use 8 KiB each while idle.
  */
 #define DC_TABLE_UPLOADS_MAX 4096
+/* Maximum number of queued pushes, of which one namespace may have half. */
+#define DC_TABLE_WAITING_PUSHES_MAX 4096
 /*
  * Maximum number of ended fills that await release by the controller. The oldest are dropped.
  */
 #define DC_TABLE_ENDED_MAX 256
 /* Maximum number of jobs in a listing. */
-#define DC_TABLE_MAX \
-    (DC_TABLE_RUNNING_MAX + DC_TABLE_WAITING_MAX + DC_TABLE_UPLOADS_MAX + DC_TABLE_ENDED_MAX)
+#define DC_TABLE_MAX                                                      \
+    (DC_TABLE_RUNNING_MAX + DC_TABLE_WAITING_MAX + DC_TABLE_UPLOADS_MAX + \
+     DC_RUNNING_PUSHES_MAX + DC_TABLE_WAITING_PUSHES_MAX + DC_TABLE_ENDED_MAX)
 
 /* Placeholder driver name in the journal for jobs that have no target volume. */
 #define DC_NO_TARGET_DRIVER "lent"
@@ -68,6 +71,9 @@ enum dc_job_kind {
     DC_JOB_EXPORT, /* Serves a volume to the gateway, or pushes it to a bucket or registry. */
 };
 
+/* Fills and pushes take turns separately. See run_queue.c. */
+enum dc_lane { DC_LANE_FILLS, DC_LANE_PUSHES, DC_LANES };
+
 /* See the ExportStatus message for the meaning of these fields. */
 struct dc_export_progress {
     uint64_t size, read, stored, resumed, verified;
@@ -77,6 +83,11 @@ struct dc_export_progress {
     char token_digest[DC_DIGEST_TEXT]; /* Empty unless the export serves downloads. */
     char waits[256];
     char version[256]; /* The stored object's version. Lost when the agent restarts. */
+    /* Set by dc_table_describe_push_wait(). */
+    struct {
+        bool is_queued, lacks_memory;
+        uint32_t idle_s;
+    } queue;
 };
 
 /* The externally visible state of a job. */
@@ -99,6 +110,7 @@ struct dc_job {
      */
     struct dc_journal_record record;
     enum dc_job_kind kind;
+    enum dc_lane lane;
     /*
      * Left over from before a restart. The job only detaches its volumes, if needed, and ends
      * with DC_RESTARTED.
@@ -122,7 +134,7 @@ struct dc_job {
     /* The following fields are protected by the table's lock. */
     struct dc_job_status status;
     struct dc_volume_content *content; /* Metadata of an exported volume, or NULL. Owned. */
-    struct dc_job_reservation memory;  /* A fill's memory reservation, held while it runs. */
+    struct dc_job_reservation memory;  /* Held while a fill or push runs. */
     uint64_t since_ns;
     bool cancel, abandoned; /* `abandoned` means that there will be no further attempt. */
     bool visible;           /* The controller has not yet released this recovered job. */
@@ -145,9 +157,12 @@ struct dc_table {
     bool single_fill;        /* Accept only one fill. Set before adding the first job. */
     bool begun;              /* At least one fill has been added. */
     unsigned n_live;         /* Number of jobs that have not ended. */
-    unsigned n_running, n_waiting, n_ended, n_pushing;
+    unsigned n_running, n_waiting, n_ended;
     _Atomic bool stopping; /* Written under the lock, but may be read without it. */
-    uint64_t round;        /* Highest scheduling round that has been given a run slot. */
+    struct {
+        uint64_t round;       /* Highest scheduling round that has started. */
+        uint64_t progress_ns; /* When a job last started or transferred data. */
+    } lanes[DC_LANES];
     /* Numbers of the last change, and of the last one that watchers must get immediately. */
     uint64_t change, urgent_change;
     struct dc_node_metrics *metrics; /* May be NULL. Set before adding the first job. */

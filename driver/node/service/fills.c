@@ -278,6 +278,9 @@ static int start_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
         return err->kind != DC_OK ? -1 : dc_fail(err, DC_NO_MEMORY, 0, "fill");
     }
     fresh->kind = req->kind;
+    if (req->export &&
+        req->export->action_case != DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE)
+        fresh->lane = DC_LANE_PUSHES;
     fresh->upload =
         req->kind == DC_JOB_FILL && dc_source_has_trait(&req->source, DC_TRAIT_UPLOAD);
     fresh->attach_later = req->kind == DC_JOB_FILL && req->msg->attach_later;

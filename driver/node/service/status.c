@@ -27,6 +27,7 @@ struct parts {
     struct dc_job_status now;
     struct dc_volume_content content;
     Decant__V1alpha1__VolumeContent content_message;
+    Decant__V1alpha1__ExportQueue queue;
     Decant__V1alpha1__DiskFile disk_file;
     Decant__V1alpha1__FileStat file, directory;
     /* Freed by free_parts(). */
@@ -118,6 +119,7 @@ static void describe_export(struct parts *p, Decant__V1alpha1__ExportStatus *ret
     struct dc_export_progress *now = &p->now.export;
     const bool serves = p->now.phase == FILL(WRITING) && now->token_digest[0];
 
+    dc_table_describe_push_wait(p->agent->table, p->job, now);
     decant__v1alpha1__export_status__init(ret);
     ret->export_id = borrow_text(p->job->record.fill_id);
     ret->generation = p->job->record.generation;
@@ -131,6 +133,12 @@ static void describe_export(struct parts *p, Decant__V1alpha1__ExportStatus *ret
     ret->retries = now->retries;
     if (!dc_phase_ended(p->now.phase))
         ret->waits_for = now->waits;
+    if (now->queue.is_queued) {
+        decant__v1alpha1__export_queue__init(&p->queue);
+        p->queue.lacks_memory = now->queue.lacks_memory;
+        p->queue.idle_seconds = now->queue.idle_s;
+        ret->queue = &p->queue;
+    }
     if (!serves && ret->phase != EXPORT(SUCCEEDED))
         return;
     ret->tree = now->tree;

@@ -422,6 +422,85 @@ static void a_push_reports_its_result(void **state)
     t_server_stop(store);
 }
 
+/* With 1/256 of the rate, the store's three answers would take longer than await_export() waits. */
+static void push_within_share(bool in_process)
+{
+    enum { ANSWER = 1000000, SHARE = 32768, OTHERS = 255 };
+    static const char yes[] =
+        "<CompleteMultipartUploadResult><UploadId>1</UploadId></CompleteMultipartUploadResult>";
+    static char padded[ANSWER];
+    static struct dc_bandwidth_share others[OTHERS];
+    const struct t_reply stored = {
+        .headers = "Connection: close\r\n", .body = padded, .len = ANSWER, .etag = "\"1\""};
+    struct agent_fixture f;
+    struct request r;
+
+    memcpy(memset(padded, ' ', ANSWER), yes, strlen(yes));
+    struct t_server *store = t_server_start(&stored, 1);
+    agent_setup(&f);
+    make_disk(&f);
+    prepare_push(&r, store);
+    f.bytes_per_s = SHARE * (OTHERS + 1);
+    f.in_process = in_process;
+    agent_start(&f);
+    for (size_t i = 0; i < OTHERS; i++)
+        dc_bandwidth_join(&f.agent->bandwidth, &others[i]);
+    const uint64_t begin_ms = dc_clock_ms();
+    free_export(await_export(&f, &r, PHASE(PUSHING)));
+    for (int polls = 0; polls<100; polls += t_server_requests(store)> 0) {
+        const uint64_t answers_read = DC_MAX(t_server_requests(store), (size_t)1) - 1;
+
+        assert_true(answers_read * ANSWER / 2 <= (dc_clock_ms() - begin_ms) * SHARE / 1000);
+        (void)poll(NULL, 0, 2);
+    }
+    for (size_t i = 0; i < OTHERS; i++)
+        dc_bandwidth_leave(&f.agent->bandwidth, &others[i]);
+    free_export(await_export(&f, &r, PHASE(SUCCEEDED)));
+    agent_teardown(&f);
+    t_server_stop(store);
+}
+
+static void a_push_has_a_share_of_the_bandwidth(void **state)
+{
+    (void)state;
+    push_within_share(false);
+    push_within_share(true);
+}
+
+static void a_queued_push_says_so_and_attaches_nothing(void **state)
+{
+    const struct t_reply silence = {.hold_after = 1};
+    struct t_server *store = t_server_start(&silence, 1);
+    struct agent_fixture f;
+    struct request r, second;
+
+    (void)state;
+    agent_setup(&f);
+    make_disk(&f);
+    prepare_push(&r, store);
+    prepare_push(&second, store);
+    second.msg.export_id = text("second");
+    agent_start(&f);
+    dc_monitor_lock(&f.agent->table->monitor);
+    f.agent->table->memory.bytes = 200 * DC_MIB; /* for one push */
+    dc_monitor_unlock(&f.agent->table->monitor);
+    export_status *s = await_export(&f, &r, PHASE(PUSHING));
+    assert_null(s->queue);
+    free_export(s);
+
+    s = await_export(&f, &second, PHASE(ATTACHING));
+    assert_true(s->queue && !s->queue->lacks_memory);
+    assert_non_null(strstr(s->waits_for, "as many pushes as it allows"));
+    assert_int_equal(f.plugin.publishes, 1);
+    free_export(s);
+
+    free_status(call_cancel(&f, "second", 1, &(struct dc_err){0}));
+    stop_export(&f, 1);
+    assert_int_equal(f.plugin.publishes, 1);
+    agent_teardown(&f);
+    t_server_stop(store);
+}
+
 static void a_refused_push_has_the_fields_of_its_error(void **state)
 {
     const struct t_reply denied = {.status = 403, .headers = "Connection: close\r\n"};
@@ -534,6 +613,8 @@ int main(void)
         cmocka_unit_test(both_calls_mean_one_export),
         cmocka_unit_test(a_worker_serves),
         cmocka_unit_test(a_push_reports_its_result),
+        cmocka_unit_test(a_push_has_a_share_of_the_bandwidth),
+        cmocka_unit_test(a_queued_push_says_so_and_attaches_nothing),
         cmocka_unit_test(a_refused_push_has_the_fields_of_its_error),
         cmocka_unit_test(the_released_log_is_read),
         cmocka_unit_test(wrong_requests),

@@ -85,23 +85,28 @@ static void without_a_limit(void **state)
 
 static void connections_are_shared(void **state)
 {
-    struct dc_bandwidth_share a = {0}, b = {0};
+    struct dc_bandwidth_share a = {0}, b = {0}, push = {0}, second = {0};
     struct dc_bandwidth l;
 
     (void)state;
-    dc_bandwidth_init(&l, 0, 40);
+    dc_bandwidth_init(&l, 1200, 40);
     dc_bandwidth_join(&l, &a);
     assert_int_equal(dc_bandwidth_get_connections(&l), 40);
     dc_bandwidth_join(&l, &b);
-    assert_int_equal(dc_bandwidth_begin_push(&l), 5);
+    assert_int_equal(dc_bandwidth_join_push(&l, &push), 5);
     assert_int_equal(dc_bandwidth_get_connections(&l), 17);
-    dc_bandwidth_end_push(&l);
+    assert_int_equal(dc_bandwidth_get_share(&l, &push), 400);
+    assert_int_equal(dc_bandwidth_join_push(&l, &second), 4);
+    assert_int_equal(dc_bandwidth_get_connections(&l), 15);
+    assert_int_equal(dc_bandwidth_get_share(&l, &a), 300);
+    dc_bandwidth_leave(&l, &push);
+    dc_bandwidth_leave(&l, &second);
     assert_int_equal(dc_bandwidth_get_connections(&l), 20);
     dc_bandwidth_done(&l);
 
     dc_bandwidth_init(&l, 0, 1); /* nobody is left without one */
     dc_bandwidth_join(&l, &a);
-    assert_int_equal(dc_bandwidth_begin_push(&l), 1);
+    assert_int_equal(dc_bandwidth_join_push(&l, &push), 1);
     assert_int_equal(dc_bandwidth_get_connections(&l), 1);
     dc_bandwidth_done(&l);
 }

@@ -10,9 +10,10 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "node/jobs/run_queue.h"
 
-/* A StartFill of generation 1 whose volume has the fill's name. */
+/* A StartFill of generation 1 whose volume has the fill's name. A name with "push" is a push. */
 static void admit(struct dc_table *t, const char *fill, enum dc_admit answer)
 {
     struct dc_journal_record r = {.generation = 1, .driver = "d"};
@@ -23,6 +24,7 @@ static void admit(struct dc_table *t, const char *fill, enum dc_admit answer)
     snprintf(r.claim, sizeof r.claim, "%s", strchr(fill, '/') ? fill : "ns/c");
     snprintf(r.volume_id, sizeof r.volume_id, "%s", fill);
     struct dc_job *fresh = dc_job_new(&r);
+    fresh->lane = strstr(fill, "push") ? DC_LANE_PUSHES : DC_LANE_FILLS;
     assert_int_equal(dc_table_admit(t, fresh, &other, &err), answer);
     assert_int_equal(err.kind, answer == DC_ADMIT_FAIL ? DC_EXISTS : DC_OK);
     dc_job_unref(t, other);
@@ -347,6 +349,7 @@ static struct dc_job *queue_wanting(struct dc_table *t, const char *fill, uint64
 
     dc_job_reservation_init(&job->memory, &t->memory, 0, bytes);
     job->memory.claim = job->record.claim;
+    job->memory.is_push = job->lane == DC_LANE_PUSHES;
     queue(t, fill);
     dc_job_unref(t, job);
     return job;
@@ -415,6 +418,137 @@ static void reservation_leaves_half_of_the_budget(void **state)
     assert_int_equal(hold.wanted, 50);
 }
 
+/* --- Pushes --- */
+
+static struct dc_export_progress get_export(struct dc_table *t, const struct dc_job *job)
+{
+    struct dc_job_status status;
+
+    dc_job_get_status(t, job, &status);
+    dc_table_describe_push_wait(t, job, &status.export);
+    return status.export;
+}
+
+/* Returns how many of them start. */
+static unsigned queue_pushes(struct dc_table *t, const char *ns, unsigned n, uint64_t bytes)
+{
+    unsigned started = 0;
+    struct dc_job *job;
+    char name[32];
+
+    for (unsigned i = 0; i < n; i++) {
+        snprintf(name, sizeof name, "%s/push%u", ns, i);
+        queue_wanting(t, name, bytes);
+    }
+    for (; dc_table_dequeue_job(t, &job) == DC_QUEUE_ACTION_RUN; started++)
+        dc_job_unref(t, job);
+    return started;
+}
+
+static void pushes_leave_room_for_other_namespaces(void **state)
+{
+    struct dc_table *t = new_table_with_memory();
+
+    (void)state;
+    t->memory.bytes = 0;
+    assert_int_equal(queue_pushes(t, "a", 9, 1), 4);
+    assert_int_equal(queue_pushes(t, "b", 9, 1), 2);
+    assert_int_equal(queue_pushes(t, "c", 9, 1), 1);
+    assert_int_equal(queue_pushes(t, "d", 9, 1), 1);
+    assert_int_equal(queue_pushes(t, "e", 9, 1), 0);
+    finish(t, "a/push0");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "e/push0");
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL);
+    cancel(t, "a/push8");
+    expect_turn(t, DC_QUEUE_ACTION_END, "a/push8");
+    dc_table_free(t);
+}
+
+static void pushes_leave_room_for_fills(void **state)
+{
+    struct dc_table *t = new_table_with_memory();
+
+    (void)state;
+    t->running_max = 1;
+    assert_int_equal(queue_pushes(t, "a", DC_TABLE_WAITING_MAX / 2 + 9, 25), 2);
+    assert_int_equal(queue_pushes(t, "b", 1, 25), 1);
+    assert_int_equal(queue_pushes(t, "c", 1, 25), 0);
+    assert_int_equal(t->memory.held, 75);
+
+    /* The pushes of its namespace take neither its turn, its run slot nor its reserve. */
+    const struct dc_job *fill = queue_wanting(t, "a/1", 25);
+    assert_false(dc_table_lacks_run_slot(t, fill));
+    queue_wanting(t, "d/1", 25);
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/1");
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL);
+    dc_table_free(t);
+}
+
+static void fills_do_not_starve_a_push(void **state)
+{
+    struct dc_table *t = new_table_with_memory();
+
+    (void)state;
+    queue_wanting(t, "a/1", 10);
+    queue_wanting(t, "a/2", 50);
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/1");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/2");
+    const struct dc_job *push = queue_wanting(t, "b/push", 80); /* over the share of pushes */
+    queue_wanting(t, "a/3", 1);
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL);
+    assert_true(get_export(t, push).queue.lacks_memory);
+    assert_non_null(strstr(get_export(t, push).waits, "memory"));
+    finish(t, "a/2");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "b/push");
+    assert_false(get_export(t, push).queue.is_queued);
+    assert_string_equal(get_export(t, push).waits, "");
+    dc_table_free(t);
+}
+
+/* The clock may have started only seconds ago, so the past is moved instead of the present. */
+static void age_queue(struct dc_table *t, struct dc_job *job)
+{
+    job->since_ns = t->lanes[DC_LANE_FILLS].progress_ns = t->lanes[DC_LANE_PUSHES].progress_ns =
+        0;
+}
+
+static bool has_queue_moved(struct dc_table *t, const struct dc_job *job)
+{
+    const uint64_t uptime_s = dc_clock_ns() / DC_NS_PER_S;
+
+    return get_export(t, job).queue.idle_s < uptime_s;
+}
+
+static void a_queued_push_knows_whether_the_queue_moves(void **state)
+{
+    static const struct dc_export_progress steps[] = {
+        {.read = 1}, {.read = 1, .stored = 1}, {.read = 1, .stored = 1, .verified = 1}};
+    struct dc_table *t = new_table_with_memory();
+    struct dc_job *fill = queue_wanting(t, "a/1", 10), *first = queue_wanting(t, "a/push", 60);
+    struct dc_job *second = queue_wanting(t, "b/push", 60);
+
+    (void)state;
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/1");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/push");
+    assert_true(get_export(t, second).queue.is_queued);
+    assert_false(get_export(t, second).queue.lacks_memory);
+    for (size_t i = 0; i < DC_LEN(steps); i++) {
+        age_queue(t, second);
+        dc_job_export_progress(t, first, &steps[i]);
+        assert_true(has_queue_moved(t, second));
+    }
+    age_queue(t, second);
+    dc_job_export_progress(t, first, &steps[2]);
+    dc_job_set_progress(t, fill, &(struct dc_fill_progress){.durable = 1});
+    assert_false(has_queue_moved(t, second));
+
+    /* Fills count once it waits for their memory. */
+    dc_job_reservation_set(&fill->memory, 50);
+    finish(t, "a/push");
+    assert_true(has_queue_moved(t, second));
+    dc_table_free(t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -428,6 +562,10 @@ int main(void)
         cmocka_unit_test(single),
         cmocka_unit_test(one_namespace_leaves_memory_for_another),
         cmocka_unit_test(refused_fill_waits_without_memory),
+        cmocka_unit_test(pushes_leave_room_for_other_namespaces),
+        cmocka_unit_test(pushes_leave_room_for_fills),
+        cmocka_unit_test(fills_do_not_starve_a_push),
+        cmocka_unit_test(a_queued_push_knows_whether_the_queue_moves),
         cmocka_unit_test(reservation_leaves_half_of_the_budget),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
