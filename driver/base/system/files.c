@@ -79,9 +79,17 @@ int dc_file_create_anonymous(int dir, const char *name)
     return fd;
 }
 
+const char *dc_spill_dir_or_default(const char *dir)
+{
+    const char *tmp = getenv("TMPDIR");
+
+    return dir ? dir : tmp && tmp[0] ? tmp : "/var/tmp";
+}
+
 int dc_file_create_spill(const char *dir, const void *owner)
 {
-    dc_autoclose int at = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    dc_autoclose int at =
+        open(dc_spill_dir_or_default(dir), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     char name[64];
 
     (void)snprintf(name, sizeof name, ".decant-spill-%d-%p", (int)getpid(), owner);

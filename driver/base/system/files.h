@@ -59,9 +59,11 @@ int dc_file_read(int dir, const char *name, size_t max, char **ret, struct dc_er
  * and unlinked at once.
  */
 int dc_file_create_anonymous(int dir, const char *name);
+/* Returns `dir` or, if that is NULL, $TMPDIR or /var/tmp. */
+const char *dc_spill_dir_or_default(const char *dir);
 /*
- * Like dc_file_create_anonymous(), but takes a directory path. The address `owner` makes the
- * fallback name unique.
+ * Like dc_file_create_anonymous(), but takes a directory path, or NULL for the default. The
+ * address `owner` makes the fallback name unique.
  */
 int dc_file_create_spill(const char *dir, const void *owner);
 

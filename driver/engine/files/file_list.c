@@ -5,18 +5,14 @@
 #include "files/file_list.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "archive/entry_path.h"
 #include "archive/patterns.h"
-#include "archive/safe_paths.h"
 #include "base/num.h"
-#include "base/system/files.h"
 #include "base/text/text.h"
 
-#define IN_MEMORY_MAX (4 * DC_MIB) /* About 30,000 files. */
 /* Growth step of the array. The manifest's size limit bounds its length. */
 #define ARCHIVES_STEP 64
 #define BYTES_MAX     (UINT64_C(1) << 60)
@@ -33,10 +29,8 @@ int file_list_init(struct file_list *l, const struct dc_source_spec *spec, int d
 {
     *l = (struct file_list){.include = spec->include,
                             .exclude = spec->exclude,
-                            .dir = dir,
-                            .spool = -1,
                             .largest = DC_BUF(FILE_RECORD_MAX),
-                            .records = DC_BUF(IN_MEMORY_MAX)};
+                            .records = spool_in_target(dir)};
     if (patterns_validate(l->include, err) != 0 || patterns_validate(l->exclude, err) != 0)
         return -1;
     return dc_digest_new("sha256", &l->digest, err);
@@ -44,10 +38,8 @@ int file_list_init(struct file_list *l, const struct dc_source_spec *spec, int d
 
 void file_list_done(struct file_list *l)
 {
-    if (l->digest)
-        dc_close_at(&l->spool);
     dc_digest_free(dc_steal(l->digest));
-    dc_buf_free(&l->records);
+    spool_done(&l->records);
     dc_buf_free(&l->largest);
     free(dc_steal(l->archives));
 }
@@ -106,21 +98,13 @@ static int check_name(const struct file_entry *e, char ret[PATH_MAX], struct dc_
 
 /* --- Records --- */
 
-static int spill_records(struct file_list *l, struct dc_err *err)
+static int store_record(struct file_list *l, const char *bytes, size_t len, struct dc_err *err)
 {
-    if (l->dir < 0) {
+    if (l->records.target < 0 && l->length + len >= SPOOL_BUFFER_BYTES) {
         l->only_counts = true;
-        dc_buf_free(&l->records);
-        return 0;
+        spool_done(&l->records);
     }
-    if (l->spool < 0)
-        l->spool = dc_file_create_anonymous(l->dir, ".decant-list");
-    if (l->spool < 0 || dc_file_write_at(l->spool, l->records.data, l->records.len,
-                                         l->length - l->records.len) < l->records.len)
-        return dc_fail(err, tree_target_error_kind(errno), errno,
-                       "keep the list of files in the target");
-    dc_buf_reset(&l->records);
-    return 0;
+    return l->only_counts ? 0 : spool_append(&l->records, bytes, len, err);
 }
 
 static int keep_record(struct file_list *l, const struct file_entry *e, const char *path,
@@ -141,10 +125,8 @@ static int keep_record(struct file_list *l, const struct file_entry *e, const ch
      * store the digest without it.
      */
     if ((e->kind != FILE_INDEX && dc_digest_add(l->digest, bytes, len, err) != 0) ||
-        (l->records.len + len > IN_MEMORY_MAX && spill_records(l, err) != 0))
+        store_record(l, bytes, len, err) != 0)
         return -1;
-    if (!l->only_counts && !dc_buf_add(&l->records, bytes, len))
-        return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     if (e->kind == FILE_REGULAR && e->size > l->largest_bytes) {
         l->largest_bytes = e->size;
         dc_buf_reset(&l->largest);
@@ -250,27 +232,7 @@ int file_list_add_archive(struct file_list *l, const char *name, const char *dig
 
 int file_list_end(struct file_list *l, char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
-    if (l->spool >= 0 && spill_records(l, err) != 0)
-        return -1;
-    if (l->spool >= 0)
-        dc_buf_free(&l->records);
-    return dc_digest_finish(l->digest, ret, err);
-}
-
-/* Returns a pointer to the complete record at `at`, or NULL with errno set. */
-static const char *load_records(struct file_reader *r, uint64_t at)
-{
-    const struct file_list *l = r->list;
-
-    if (l->spool < 0)
-        return l->records.data + at;
-    if (at < r->from || DC_MIN(at + FILE_RECORD_MAX, l->length) > r->from + r->len) {
-        const size_t want = (size_t)DC_MIN((uint64_t)sizeof r->buf, l->length - at);
-
-        r->from = at;
-        r->len = dc_file_read_at(l->spool, r->buf, want, at) == want ? want : 0;
-    }
-    return r->len > 0 ? r->buf + (at - r->from) : NULL;
+    return spool_finish(&l->records, err) == 0 ? dc_digest_finish(l->digest, ret, err) : -1;
 }
 
 /* Decodes a record and returns its length. */
@@ -297,9 +259,10 @@ int file_reader_next(struct file_reader *r, uint64_t *at, struct file_entry *ret
                      struct dc_err *err)
 {
     assert(!r->list->only_counts && *at < r->list->length);
-    const char *bytes = load_records(r, *at);
+    const char *bytes = spool_load(&r->list->records, &r->window, r->buf, sizeof r->buf, *at,
+                                   FILE_RECORD_MAX, err);
     if (!bytes)
-        return dc_fail(err, DC_DEVICE, errno, "read the list of files");
+        return -1;
     *at += parse_record(bytes, ret);
     return 0;
 }

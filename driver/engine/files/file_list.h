@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "archive/spool.h"
 #include "base/crypto/digest.h"
 #include "base/text/buf.h"
 #include "decant/source.h"
@@ -72,9 +73,7 @@ struct file_list {
     /* The archives are image layers, which may replace and delete files of lower ones. */
     bool is_image;
 
-    /* Directory for the temporary file (borrowed), and that file. Either may be -1. */
-    int dir, spool;
-    struct dc_buf records;
+    struct spool records;
     uint64_t length;  /* Total size of all records. */
     bool only_counts; /* Entries are counted but not stored. */
 };
@@ -119,8 +118,7 @@ int file_list_end(struct file_list *l, char ret[DC_DIGEST_TEXT], struct dc_err *
 /* Set `list` and zero the other fields. */
 struct file_reader {
     const struct file_list *list;
-    uint64_t from;
-    size_t len;
+    struct spool_window window;
     char buf[4 * FILE_RECORD_MAX];
 };
 

@@ -535,7 +535,7 @@ static void long_lists_are_kept_in_a_file(void **state)
         (void)snprintf(name, sizeof name, "%u/%u", i % 1000, i);
         add_name(&l, name);
     }
-    assert_true(l.records.cap <= 8 * DC_MIB && l.spool >= 0);
+    assert_true(l.records.tail.cap <= 8 * DC_MIB && l.records.has_file);
     assert_int_equal(file_list_end(&l, name, &err), 0);
     assert_int_equal(name_conflicts_check(&l, &never, &err), -1);
     assert_non_null(strstr(err.msg, "\"7/1007\" is both"));
