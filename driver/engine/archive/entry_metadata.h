@@ -15,6 +15,7 @@
 #include <time.h>
 
 #include "archive/safe_paths.h"
+#include "archive/sorter.h"
 #include "archive/untar_sink.h"
 #include "decant/err.h"
 
@@ -24,26 +25,17 @@
  */
 
 /*
- * Memory for deferred metadata, enough for about 130,000 directories. The rest of a fill's
+ * Memory for deferred metadata, enough for about 150,000 directories. The rest of a fill's
  * memory is needed for buffers. Any excess is sorted and spilled to an anonymous file in the
- * target, up to 1024 times.
+ * target.
  */
 #define DEFERRED_MEMORY_MAX (16u << 20)
-enum { DEFERRED_RUNS_MAX = 1024 };
-
-struct deferred_dir;
 
 struct deferred_dirs {
-    int root;         /* The target directory, borrowed. */
-    size_t max_bytes; /* Memory limit in bytes, or 0 for DEFERRED_MEMORY_MAX. */
-    size_t bytes;     /* Memory in use. */
-    struct deferred_dir **dirs;
-    size_t len, cap;
+    int root;            /* The target directory, borrowed. */
+    size_t max_bytes;    /* Memory limit in bytes, or 0 for DEFERRED_MEMORY_MAX. */
     uint64_t n_recorded; /* Directories recorded so far. */
-    int spill_fd;        /* The spill file, valid only if n_runs > 0. */
-    size_t n_runs;       /* Sorted runs in the spill file. */
-    /* The offset of each run, followed by the end of the last. */
-    uint64_t runs[DEFERRED_RUNS_MAX + 1];
+    struct sorter sorter;
 };
 
 /*

@@ -54,7 +54,7 @@ static void all_get_the_last_word(void **state)
         struct deferred_dirs l = {.root = t.root, .max_bytes = most[m]};
         words_add(&l, &t, 0777, 0);
         words_add(&l, &t, 0500, 100000);
-        assert_int_equal(l.n_runs > 1, most[m] > 0);
+        assert_int_equal(l.sorter.n_runs > 1, most[m] > 0);
         assert_int_equal(deferred_dirs_apply(&l, &t, &err), 0);
         deferred_dirs_done(&l);
         for (unsigned i = 0; i < DIRS * DEEP; i++) {
@@ -81,10 +81,10 @@ static void too_many(void **state)
     fixture_dir(dir);
     assert_int_equal(tree_open(dir, &t, &err), 0);
     struct deferred_dirs l = {.root = t.root, .max_bytes = 1};
-    while (n <= DEFERRED_RUNS_MAX + 1 &&
+    while (n <= SORTER_RUNS_MAX + 1 &&
            deferred_dirs_add(&l, "d", 0700, &mtime, NULL, 0, &err) == 0)
         n++;
-    assert_int_equal(n, DEFERRED_RUNS_MAX + 1);
+    assert_int_equal(n, SORTER_RUNS_MAX + 1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     assert_non_null(strstr(err.msg, "in parts"));
     deferred_dirs_done(&l);
