@@ -515,52 +515,79 @@ static enum step clear_dir(DIR *d, const char *const *kept, int *ret_child, stru
     return STEP_FAIL;
 }
 
-static enum step clear_fd(int fd, const char *const *kept, int *ret_child, struct dc_err *err)
+/*
+ * The outer directories stay open, because reading one again from its start after each
+ * subdirectory would take quadratic time. Deeper ones share the last slot, so that descriptor
+ * and memory use do not grow with depth.
+ */
+enum { LAST_SLOT = 32 };
+
+struct clearing {
+    struct clearing_slot {
+        DIR *dir;
+        bool has_emptied_child; /* Another pass has to remove it. */
+    } slots[LAST_SLOT + 1];
+    uint64_t depth;
+};
+
+static void clearing_done(struct clearing *c)
 {
-    int own = openat(fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *d = own < 0 ? NULL : fdopendir(own);
-
-    if (!d) {
-        int sys = errno;
-
-        dc_close_at(&own);
-        (void)dc_fail(err, DC_DEVICE, sys, "open a directory of the volume");
-        return STEP_FAIL;
-    }
-    enum step step = clear_dir(d, kept, ret_child, err);
-    (void)closedir(d);
-    return step;
+    for (size_t i = 0; i < DC_LEN(c->slots); i++)
+        dc_dir_close_at(&c->slots[i].dir);
 }
 
-/*
- * Descends into the first non-empty directory and goes back up once it is empty, so descriptor
- * and memory use do not grow with depth. Using ".." is safe because nothing else modifies the
- * volume.
- */
+/* Takes over fd as the directory at the current depth. fd may be -1 with errno set. */
+static int open_slot(struct clearing *c, int fd, struct dc_err *err)
+{
+    struct clearing_slot *slot = &c->slots[DC_MIN(c->depth, (uint64_t)LAST_SLOT)];
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+
+    if (!dir) {
+        const int sys = errno;
+
+        dc_close_at(&fd);
+        return dc_fail(err, DC_DEVICE, sys, "open a directory of the volume");
+    }
+    dc_dir_close_at(&slot->dir);
+    *slot = (struct clearing_slot){.dir = dir};
+    return 0;
+}
+
+/* Using ".." is safe because nothing else modifies the volume. */
+static int return_to_parent(struct clearing *c, struct clearing_slot *slot, struct dc_err *err)
+{
+    if (--c->depth >= LAST_SLOT)
+        return open_slot(c, openat(dirfd(slot->dir), "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+                         err);
+    dc_dir_close_at(&slot->dir);
+    slot->dir = NULL;
+    c->slots[c->depth].has_emptied_child = true;
+    return 0;
+}
+
 int tree_clear(int root, const char *const *kept, struct dc_err *err)
 {
-    dc_autoclose int at = openat(root, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    uint64_t depth = 0;
-    int next = -1;
+    DC_AUTO(clearing_done) struct clearing c = {0};
+    int rc = open_slot(&c, openat(root, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), err);
 
-    if (at < 0)
-        return dc_fail(err, DC_DEVICE, errno, "open the volume");
-    for (;;) {
-        switch (clear_fd(at, depth == 0 ? kept : NULL, &next, err)) {
-        case STEP_FAIL:
+    while (rc == 0) {
+        struct clearing_slot *slot = &c.slots[DC_MIN(c.depth, (uint64_t)LAST_SLOT)];
+        int child = -1;
+        const enum step step = clear_dir(slot->dir, c.depth == 0 ? kept : NULL, &child, err);
+
+        if (step == STEP_FAIL)
             return -1;
-        case STEP_DOWN:
-            depth++;
-            break;
-        case STEP_EMPTY:
-            if (depth-- == 0)
-                return 0;
-            next = openat(at, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-            if (next < 0)
-                return dc_fail(err, DC_DEVICE, errno, "open a directory of the volume");
-            break;
+        if (step == STEP_DOWN) {
+            c.depth++;
+            rc = open_slot(&c, child, err);
+        } else if (slot->has_emptied_child) {
+            slot->has_emptied_child = false;
+            rewinddir(slot->dir);
+        } else if (c.depth == 0) {
+            return 0;
+        } else {
+            rc = return_to_parent(&c, slot, err);
         }
-        (void)close(at);
-        at = next;
     }
+    return rc;
 }
