@@ -5,16 +5,15 @@
  */
 #include "export/tree_file.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/sorter.h"
 #include "archive/virtual_tar.h"
 #include "base/num.h"
 #include "base/system/files.h"
@@ -44,42 +43,72 @@ static void add_link(struct dc_buf *page, const char *name, bool directory)
     (void)dc_buf_addf(page, "%s</a>\n", end);
 }
 
-static int compare_names(const struct dirent **a, const struct dirent **b)
+/* A name for the index. The record is only as long as the name needs. */
+struct index_entry {
+    bool is_directory;
+    char name[PATH_MAX];
+};
+
+struct listing {
+    int dir;
+    bool is_top;
+    size_t page_bytes; /* A lower bound on the page's size. */
+    struct sorter sorter;
+};
+
+static int fail_too_many(struct dc_err *err)
 {
-    return strcmp((*a)->d_name, (*b)->d_name);
+    return dc_fail(err, DC_UNSUPPORTED, 0,
+                   "the directory has too many files to be listed; download the archive");
 }
 
-/* Adds a link if the entry is a regular file or directory. */
-static void add_entry(struct dc_buf *page, int dir, const char *name, bool top)
+static int compare_names(const void *a, const void *b)
 {
+    return strcmp((const char *)a + offsetof(struct index_entry, name),
+                  (const char *)b + offsetof(struct index_entry, name));
+}
+
+/* Collects the name if it is that of a regular file or directory. */
+static int collect_name(void *arg, const char *name, struct dc_err *err)
+{
+    struct listing *l = arg;
+    const size_t len = strlen(name);
+    struct index_entry e;
     struct stat st;
 
-    if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
-        (top && dc_is_unused_lost_found(dir, name, NULL)) ||
-        fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return;
-    if (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode))
-        add_link(page, name, S_ISDIR(st.st_mode));
+    if ((l->is_top && dc_is_unused_lost_found(l->dir, name, NULL)) ||
+        fstatat(l->dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+        (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode)))
+        return 0;
+    l->page_bytes += 2 * len + strlen("<a href=\"./\"></a>\n");
+    if (l->page_bytes > PAGE_MAX)
+        return fail_too_many(err);
+    e.is_directory = S_ISDIR(st.st_mode);
+    memcpy(e.name, name, len + 1);
+    return sorter_add(&l->sorter, &e, offsetof(struct index_entry, name) + len + 1, err);
+}
+
+static int add_entry(void *page, const void *record, struct dc_err *err)
+{
+    (void)err;
+    add_link(page, (const char *)record + offsetof(struct index_entry, name),
+             *(const bool *)record);
+    return 0;
 }
 
 static int make_page(int dir, bool top, struct dc_buf *page, struct dc_err *err)
 {
-    struct dirent **names = NULL;
-    int n = scandirat(dir, ".", &names, NULL, compare_names);
+    /* PAGE_MAX bounds the names, so they are sorted in memory. */
+    struct listing l = {.dir = dir,
+                        .is_top = top,
+                        .sorter = {.compare = compare_names, .memory_bytes = SIZE_MAX}};
 
-    if (n < 0)
-        return dc_fail(err, DC_DEVICE, errno, "read a directory of the volume");
     (void)dc_buf_adds(page, "<!doctype html>\n<meta charset=\"utf-8\">\n<pre>\n");
-    for (int i = 0; i < n; i++) {
-        add_entry(page, dir, names[i]->d_name, top);
-        free(names[i]);
-    }
-    free(names);
-    (void)dc_buf_adds(page, "</pre>\n");
-    return page->failed
-               ? dc_fail(err, DC_UNSUPPORTED, 0,
-                         "the directory has too many files to be listed; download the archive")
-               : 0;
+    const int rc = dc_dir_each(dir, collect_name, &l, err) == 0
+                       ? sorter_drain(&l.sorter, add_entry, page, err)
+                       : -1;
+    sorter_done(&l.sorter);
+    return rc != 0 || dc_buf_adds(page, "</pre>\n") ? rc : fail_too_many(err);
 }
 
 int dc_tree_file_read(const struct dc_tar_file *tar, const char *path, uint64_t off, void *to,
