@@ -14,7 +14,7 @@ struct entry_cache {
     struct {
         uint32_t index;
         struct tar_entry entry;
-    } slots[SLOTS]; /* The least recently used comes first. */
+    } slots[SLOTS]; /* In the order of eviction. */
     size_t count;
 };
 
@@ -64,15 +64,19 @@ bool entry_cache_take(struct entry_cache *cache, uint32_t index, struct tar_entr
     return false;
 }
 
-void entry_cache_put(struct entry_cache *cache, uint32_t index, const struct tar_entry *entry)
+void entry_cache_put(struct entry_cache *cache, uint32_t index, const struct tar_entry *entry,
+                     bool is_finished)
 {
     struct tar_entry evicted = {.fd = -1};
 
     (void)pthread_mutex_lock(&cache->lock);
     if (cache->count == SLOTS)
         evicted = remove_slot(cache, 0);
-    cache->slots[cache->count].index = index;
-    cache->slots[cache->count++].entry = *entry;
+    const size_t i = is_finished ? 0 : cache->count;
+    memmove(cache->slots + i + 1, cache->slots + i,
+            (cache->count++ - i) * sizeof *cache->slots);
+    cache->slots[i].index = index;
+    cache->slots[i].entry = *entry;
     (void)pthread_mutex_unlock(&cache->lock);
     tar_entry_close(&evicted);
 }

@@ -18,5 +18,9 @@ void entry_cache_free(struct entry_cache *cache); /* Accepts NULL. */
  * changed.
  */
 bool entry_cache_take(struct entry_cache *cache, uint32_t index, struct tar_entry *ret);
-/* Takes over *entry, and closes the least recently used one if the cache is full. */
-void entry_cache_put(struct entry_cache *cache, uint32_t index, const struct tar_entry *entry);
+/*
+ * Takes over *entry, and closes the least recently used one if the cache is full. Entries that
+ * were read to their end go first, so that a fast reader does not displace a slow one's entry.
+ */
+void entry_cache_put(struct entry_cache *cache, uint32_t index, const struct tar_entry *entry,
+                     bool is_finished);

@@ -403,7 +403,7 @@ static int read_entry_range(const struct dc_tar_file *t, uint32_t i, struct plac
     if (rc == 0)
         rc = tar_entry_read(&e, off - t->files[i].at, to, len, err);
     if (rc == 0 && len < e.data)
-        entry_cache_put(t->open_entries, i, &e);
+        entry_cache_put(t->open_entries, i, &e, off + len == end);
     else
         tar_entry_close(&e);
     return rc;
