@@ -9,6 +9,7 @@
 
 #include "archive/virtual_tar.h"
 #include "base/num.h"
+#include "decant/cleanup.h"
 #include "export/compression.h"
 
 /* Blocks are at least one 512-byte tar record long, so this limit keeps pieces non-empty. */
@@ -36,26 +37,37 @@ static bool cut_at(struct cutting *c, uint64_t at)
     return true;
 }
 
-static bool cut_tree(struct cutting *c, const struct dc_tar_file *tar)
+static bool cut_member(struct cutting *c, const struct dc_tar_member *m)
 {
-    const uint64_t large = c->block / 2;
+    const uint64_t size = m->end - m->start;
 
-    for (size_t i = 0; i < dc_tar_file_count(tar); i++) {
-        const struct dc_tar_member m = dc_tar_file_member(tar, i);
-        const uint64_t size = m.end - m.start;
+    if (size >= c->block / 2)
+        return cut_at(c, m->content) && cut_at(c, m->end);
+    return m->path_hash % c->small >= size || cut_at(c, m->start);
+}
 
-        if (size >= large && (!cut_at(c, m.content) || !cut_at(c, m.end)))
-            return false;
-        if (size < large && m.path_hash % c->small < size && !cut_at(c, m.start))
-            return false;
+/* Sets *ret_fits to false if there are too many blocks. */
+static int cut_tree(struct cutting *c, const struct dc_tar_file *tar, bool *ret_fits,
+                    struct dc_err *err)
+{
+    const size_t count = dc_tar_file_count(tar);
+    struct dc_tar_member batch[512];
+    bool fits = true;
+
+    for (size_t i = 0; fits && i < count; i++) {
+        if (i % DC_LEN(batch) == 0 &&
+            dc_tar_file_get_members(tar, i, DC_MIN(count - i, DC_LEN(batch)), batch, err) != 0)
+            return -1;
+        fits = cut_member(c, &batch[i % DC_LEN(batch)]);
     }
-    return cut_at(c, dc_tar_file_size(tar));
+    *ret_fits = fits && cut_at(c, dc_tar_file_size(tar));
+    return 0;
 }
 
 int dc_tree_cuts_make(const struct dc_tar_file *tar, size_t max_blocks,
                       struct dc_tree_cuts *ret, struct dc_err *err)
 {
-    uint64_t *starts = calloc(max_blocks + 1, sizeof *starts);
+    dc_autofree uint64_t *starts = calloc(max_blocks + 1, sizeof *starts);
 
     *ret = (struct dc_tree_cuts){0};
     if (!starts)
@@ -67,14 +79,16 @@ int dc_tree_cuts_make(const struct dc_tar_file *tar, size_t max_blocks,
                             .max = max_blocks,
                             .block = pieces * DC_PACKING_PIECE,
                             .small = small};
+        bool fits;
 
-        if (!cut_tree(&c, tar))
+        if (cut_tree(&c, tar, &fits, err) != 0)
+            return -1;
+        if (!fits)
             continue;
         starts[c.n] = dc_tar_file_size(tar);
-        *ret = (struct dc_tree_cuts){starts, c.n, pieces};
+        *ret = (struct dc_tree_cuts){dc_steal(starts), c.n, pieces};
         return 0;
     }
-    free(starts);
     return 0;
 }
 

@@ -15,6 +15,7 @@
 struct local_reader {
     struct dc_tree_reader base;
     struct dc_tar_file *tar; /* NULL until list() is called. */
+    const char *spill_dir;
     char directory[];
 };
 
@@ -84,7 +85,7 @@ static int list_files(struct dc_tree_reader *r, const struct dc_export_cancel_ho
 {
     struct local_reader *own = get_local_reader(r);
 
-    if (dc_tar_file_open(own->directory, watch, &own->tar, err) != 0)
+    if (dc_tar_file_open(own->directory, own->spill_dir, watch, &own->tar, err) != 0)
         return -1;
     *ret_size = dc_tar_file_size(own->tar);
     dc_left_out_text(dc_tar_file_left_out(own->tar), ret_left_out);
@@ -114,7 +115,8 @@ static int pack_files(struct dc_tree_reader *r, const struct dc_export_cancel_ho
                       struct dc_err *err)
 {
     (void)watch; /* Every file produces output, and the output callback can cancel. */
-    return dc_pack_write(get_local_reader(r)->directory, out, ret_left_out, err);
+    return dc_pack_write(get_local_reader(r)->directory, get_local_reader(r)->spill_dir, out,
+                         ret_left_out, err);
 }
 
 static int check_reader(struct dc_tree_reader *r, struct dc_err *err)
@@ -142,12 +144,13 @@ int dc_tree_reader_open(const struct dc_tree_opener *opener, const char *directo
                                                   .close = close_reader};
     const size_t size = strlen(directory) + 1;
 
-    if (opener)
+    if (opener && opener->open)
         return opener->open(opener->arg, directory, ret, err);
     struct local_reader *own = calloc(1, sizeof *own + size);
     if (!own)
         return dc_fail(err, DC_NO_MEMORY, 0, "read %s", directory);
     own->base.ops = &ops;
+    own->spill_dir = opener ? opener->spill_dir : NULL;
     memcpy(own->directory, directory, size);
     *ret = &own->base;
     return 0;

@@ -51,12 +51,15 @@ struct dc_tree_reader_ops {
 };
 
 struct dc_tree_opener {
+    /* NULL opens a reader in this process. */
     int (*open)(const void *arg, const char *directory, struct dc_tree_reader **ret,
                 struct dc_err *err);
     const void *arg;
+    /* Without open(), where a long list of files goes. NULL means $TMPDIR or /var/tmp. */
+    const char *spill_dir;
 };
 
-/* Opens a reader. If opener is NULL, it runs in this process. */
+/* Opens a reader. A NULL opener is the same as a zeroed one. */
 int dc_tree_reader_open(const struct dc_tree_opener *opener, const char *directory,
                         struct dc_tree_reader **ret, struct dc_err *err);
 /* Closes *r, if it is not NULL, and sets it to NULL. */

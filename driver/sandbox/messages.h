@@ -29,6 +29,11 @@
 
 /* Maximum number of fills over a child's lifetime. They are numbered from 1. */
 #define SANDBOX_JOBS_MAX 64
+/*
+ * A fill needs one spill file, plus one for each of its at most three restarts. Listing a tree
+ * needs four.
+ */
+#define SANDBOX_SPILLS_MAX 8
 
 /*
  * The child's file descriptors. 0 is the source if that is a stream. 1 and 2 are a pipe to the
@@ -82,7 +87,10 @@ enum sandbox_type {
      */
     SANDBOX_SET_ATTRIBUTE,
 
-    /* Sent by a tree reader, which also uses SANDBOX_READY and SANDBOX_OPEN_SHARED_BUFFER. */
+    /*
+     * Sent by a tree reader, which also uses SANDBOX_READY, SANDBOX_OPEN_SHARED_BUFFER and
+     * SANDBOX_OPEN_SPILL.
+     */
     /*
      * Reads an extended attribute of the path in `text`. The name and value pass through the
      * shared buffer, and the response has the length in `pulled.len`.

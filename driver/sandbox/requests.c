@@ -22,9 +22,6 @@
 #include "sink/sinks.h"
 #include "source/sibling_file.h"
 
-/* A fill needs one spill file, plus one for each of its at most three restarts. */
-enum { SPILLS_MAX = 8 };
-
 char *sandbox_find_source_path(const struct sandbox_job *job)
 {
     const struct dc_source_spec *source = &job->spec.source;
@@ -245,8 +242,9 @@ static int open_spill(struct sandbox_requests *r)
 {
     const char *dir = r->job->spec.spill_dir;
 
-    return r->spills++ < SPILLS_MAX ? dc_file_create_spill(dir ? dir : FILL_SPILL_DIR, r)
-                                    : deny_access();
+    return r->spills++ < SANDBOX_SPILLS_MAX
+               ? dc_file_create_spill(dir ? dir : FILL_SPILL_DIR, r)
+               : deny_access();
 }
 
 /* Closes the target first, because a fill that starts over opens it again. */
@@ -337,7 +335,7 @@ static bool is_request_allowed(const struct sandbox_requests *r, uint32_t type)
     case SANDBOX_RESERVE_MEMORY:
         return r->memory;
     case SANDBOX_OPEN_SPILL:
-        return fills;
+        return fills || r->job->reads_directory;
     case SANDBOX_OPEN_TARGET:
     case SANDBOX_OPEN_RING:
     case SANDBOX_SYNC_NAME:

@@ -90,6 +90,8 @@ struct dc_sandbox_options {
     const char *program;
     struct dc_sandboxed_group *group; /* May be NULL. */
     struct dc_sandboxed_spare *spare; /* May be NULL. */
+    /* Where readers of a tree keep a long list of files. NULL means $TMPDIR or /var/tmp. */
+    const char *spill_dir;
 };
 
 /*

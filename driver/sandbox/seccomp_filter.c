@@ -216,6 +216,8 @@ static const struct rule rules_of_network[] = {
  */
 static const struct rule rules_of_reading[] = {
     {SYS_openat, {LACKS(2, O_ACCMODE | O_CREAT | O_TRUNC)}},
+    /* Only the spill files from the parent are open for writing. */
+    {.call = SYS_pwrite64},
 };
 
 static const struct rule rules_of_sanitizers[] = {

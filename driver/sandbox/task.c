@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/num.h"
+#include "base/system/files.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "decant/loop.h"
@@ -81,6 +82,8 @@ static int dispatch_task(const struct dc_sandbox_options *options, const struct 
     if (!dc_source_has_trait(&call->server, DC_TRAIT_NETWORK) && !call->parses_volume)
         return task->run(call, output, w->err);
     job.reads_directory = call->volume && stat(call->volume, &st) == 0 && S_ISDIR(st.st_mode);
+    if (job.reads_directory)
+        job.spec.spill_dir = dc_spill_dir_or_default(call->spill_dir);
     if (sandbox_start_job(&begun, &alone, &job, &c, w->err) != 0)
         return -1;
     if (c->child)

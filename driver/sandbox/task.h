@@ -25,6 +25,8 @@ struct dc_task_call {
     const char *volume;    /* Path of a device, file or directory to read, or NULL. */
     bool parses_volume;    /* Sandbox the task even if it does not use the network. */
     uint64_t memory_bytes; /* Buffer limit, or 0 for the default of a fill. */
+    /* Where a long list of the volume's files goes. NULL means $TMPDIR or /var/tmp. */
+    const char *spill_dir;
     const void *input;
     size_t input_len;
 

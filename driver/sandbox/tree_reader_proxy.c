@@ -6,7 +6,7 @@
  *
  * The calling thread waits for the child and serves its requests, one call at a time. The
  * parent reads no files or directories. It only fetches extended attributes, some of which are
- * hidden without CAP_SYS_ADMIN.
+ * hidden without CAP_SYS_ADMIN, and creates spill files for a long list of files.
  */
 #include <errno.h>
 #include <poll.h>
@@ -16,6 +16,7 @@
 
 #include "archive/xattrs.h"
 #include "base/num.h"
+#include "base/system/files.h"
 #include "base/system/thread.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
@@ -39,14 +40,17 @@ struct sandboxed_tree {
     struct sandbox_process process;
     struct sandbox_shared_buffer *window; /* NULL until the child requests it. */
     struct tree directory;
+    const char *spill_dir;
+    unsigned spills;            /* Number of spill files requested. */
     uint64_t size;              /* Size of the tar archive. */
     struct sandbox_message got; /* The last message received, already validated. */
 };
 
-/* Optional callbacks for a call. */
+/* What the child may ask for during a call. */
 struct call_context {
     const struct dc_export_cancel_hook *watch; /* May be NULL. */
     const struct dc_pack_out *out;             /* NULL if the call streams no output. */
+    bool may_spill;
 };
 
 static struct sandboxed_tree *tree_of(struct dc_tree_reader *r)
@@ -139,9 +143,10 @@ static int await_message(struct sandboxed_tree *t, const struct dc_export_cancel
                : kill_for_protocol_error(t, err);
 }
 
-static int serve_request(struct sandboxed_tree *t, const struct dc_pack_out *out,
+static int serve_request(struct sandboxed_tree *t, struct call_context context,
                          struct dc_err *err)
 {
+    const struct dc_pack_out *out = context.out;
     struct sandbox_response answer;
     dc_autoclose int fd = -1;
 
@@ -150,6 +155,10 @@ static int serve_request(struct sandboxed_tree *t, const struct dc_pack_out *out
         fd = sandbox_shared_buffer_open(&t->window);
     } else if (t->got.type == SANDBOX_GET_ATTRIBUTE && t->window) {
         answer.sys = sandbox_serve_get_xattr(&t->directory, t->got.text, t->window, &answer);
+    } else if (t->got.type == SANDBOX_OPEN_SPILL && context.may_spill &&
+               t->spills++ < SANDBOX_SPILLS_MAX) {
+        fd = dc_file_create_spill(t->spill_dir, t);
+        answer.sys = fd < 0 ? errno : 0;
     } else if (t->got.type != SANDBOX_OUTPUT || !t->window || !out) {
         return kill_for_protocol_error(t, err);
     } else if (!out->put(out->arg, t->window->pulled, t->got.number)) {
@@ -176,7 +185,7 @@ static int run_call(struct sandboxed_tree *t, const struct sandbox_call *call,
         /* A call without a watch cannot be cancelled, so limit its requests. */
         if (!context.watch && requests == REQUESTS_MAX)
             return kill_for_protocol_error(t, err);
-        if (serve_request(t, context.out, err) != 0)
+        if (serve_request(t, context, err) != 0)
             return -1;
     }
     if (t->has_ended)
@@ -224,7 +233,8 @@ static int list_files(struct dc_tree_reader *r, const struct dc_export_cancel_ho
     const struct sandbox_call call = {.type = SANDBOX_LIST};
     struct sandbox_result result;
 
-    if (call_for_result(r, &call, (struct call_context){.watch = watch}, &result, err) != 0)
+    if (call_for_result(r, &call, (struct call_context){.watch = watch, .may_spill = true},
+                        &result, err) != 0)
         return -1;
     /* No lock is needed, because other threads do not use the reader yet. */
     if (result.number == 0)
@@ -241,7 +251,7 @@ static int pack_files(struct dc_tree_reader *r, const struct dc_export_cancel_ho
     const struct sandbox_call call = {.type = SANDBOX_PACK};
     struct sandbox_result result;
 
-    if (call_for_result(r, &call, (struct call_context){watch, out}, &result, err) != 0)
+    if (call_for_result(r, &call, (struct call_context){watch, out, true}, &result, err) != 0)
         return -1;
     memcpy(ret_left_out, result.left_out, sizeof result.left_out);
     return 0;
@@ -357,6 +367,7 @@ static int open_reader(const void *arg, const char *directory, struct dc_tree_re
                                                   .check = check_reader,
                                                   .close = close_reader};
     const struct dc_sandbox_options *options = arg;
+    const struct dc_tree_opener in_process = {.spill_dir = options->spill_dir};
     const struct sandbox_job job = {
         .kind = SANDBOX_READ_TREE,
         .spec = {.source.kind = DC_SOURCE_FILE, .target_path = directory},
@@ -365,12 +376,13 @@ static int open_reader(const void *arg, const char *directory, struct dc_tree_re
         .parent = getpid()};
 
     if (options->mode == DC_SANDBOXING_OFF)
-        return dc_tree_reader_open(NULL, directory, ret, err);
+        return dc_tree_reader_open(&in_process, directory, ret, err);
     struct sandboxed_tree *t = malloc(sizeof *t);
     if (!t)
         return dc_fail(err, DC_NO_MEMORY, 0, "read %s", directory);
     *t = (struct sandboxed_tree){.base.ops = &ops,
                                  .process = SANDBOX_NO_PROCESS,
+                                 .spill_dir = options->spill_dir,
                                  .directory = {.root = -1, .cached_dir = -1}};
     dc_monitor_init(&t->monitor);
     if (tree_open(directory, &t->directory, err) == 0 &&
@@ -382,11 +394,11 @@ static int open_reader(const void *arg, const char *directory, struct dc_tree_re
     (void)tree_convert_to_source_error(err);
     close_reader(&t->base);
     return sandbox_check_in_process_fallback(&job, err) == 0
-               ? dc_tree_reader_open(NULL, directory, ret, err)
+               ? dc_tree_reader_open(&in_process, directory, ret, err)
                : -1;
 }
 
 struct dc_tree_opener dc_sandbox_get_tree_opener(const struct dc_sandbox_options *options)
 {
-    return (struct dc_tree_opener){open_reader, options};
+    return (struct dc_tree_opener){.open = open_reader, .arg = options};
 }

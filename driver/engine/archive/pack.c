@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "archive/entry_path.h"
+#include "archive/hard_links.h"
 #include "archive/pack_entry.h"
 #include "archive/safe_paths.h"
 #include "base/num.h"
@@ -32,7 +33,8 @@ struct dc_pack {
     int root;
     struct archive *writer;
     struct archive_entry *entry;
-    struct pack_links links;
+    struct hard_links links; /* Positions are offsets in `link_paths`. */
+    struct spool link_paths; /* NUL-terminated. */
     struct dc_left_out left;
     struct level level[DC_PACK_DEPTH_MAX];
     unsigned depth;
@@ -159,14 +161,18 @@ static int file_write(struct dc_pack *p, int fd, const struct stat *st, struct d
 static int link_write(struct dc_pack *p, const struct stat *st, bool *ret_linked,
                       struct dc_err *err)
 {
-    const char *first = NULL;
+    const uint64_t end = spool_length(&p->link_paths);
+    char first[PATH_MAX];
+    uint64_t at;
 
-    if (S_ISDIR(st->st_mode) || st->st_nlink < 2)
+    if (!is_hard_linked(st))
         return 0;
-    if (pack_track_hard_link(&p->links, st, p->path, &first, err) != 0)
+    if (hard_links_track(&p->links, st, end, &at, err) != 0)
         return -1;
-    if (!first)
-        return 0;
+    if (at == end)
+        return spool_append(&p->link_paths, p->path, strlen(p->path) + 1, err);
+    if (spool_read(&p->link_paths, at, first, DC_MIN(sizeof first, end - at), err) != 0)
+        return -1;
     archive_entry_set_hardlink(p->entry, first);
     archive_entry_set_size(p->entry, 0);
     *ret_linked = true;
@@ -316,14 +322,17 @@ static int writer_open(struct dc_pack *p, struct dc_err *err)
     return 0;
 }
 
-int dc_pack_write(const char *directory, const struct dc_pack_out *out,
+int dc_pack_write(const char *directory, const char *spill_dir, const struct dc_pack_out *out,
                   char ret_left_out[DC_LEFT_OUT_SIZE], struct dc_err *err)
 {
     dc_autoclose int root = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (root < 0)
         return dc_fail(err, tree_source_error_kind(errno), errno, "open %s", directory);
-    struct dc_pack p = {.out = out, .root = root};
+    struct dc_pack p = {.out = out,
+                        .root = root,
+                        .links.inodes = spool_in_spill_dir(spill_dir),
+                        .link_paths = spool_in_spill_dir(spill_dir)};
     locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
     locale_t before = plain ? uselocale(plain) : (locale_t)0;
     const int rc = writer_open(&p, err) == 0 ? tree_write(&p, err) : -1;
@@ -337,7 +346,8 @@ int dc_pack_write(const char *directory, const struct dc_pack_out *out,
     if (p.writer)
         (void)archive_write_close(p.writer);
     (void)archive_write_free(p.writer);
-    pack_links_done(&p.links);
+    hard_links_done(&p.links);
+    spool_done(&p.link_paths);
     free(p.chunk);
     if (plain) {
         (void)uselocale(before);

@@ -26,7 +26,8 @@ struct dc_pack_out {
 
 /*
  * Writes the archive to out. Fails with DC_CANCELLED if put() returns false, DC_REMOTE for a
- * read error, DC_CHANGED, DC_UNSUPPORTED or DC_NO_MEMORY.
+ * read error, DC_CHANGED, DC_UNSUPPORTED, DC_EXHAUSTED or DC_NO_MEMORY. A long list of hard
+ * links goes to `spill_dir`, which is as for spool_in_spill_dir().
  */
-int dc_pack_write(const char *directory, const struct dc_pack_out *out,
+int dc_pack_write(const char *directory, const char *spill_dir, const struct dc_pack_out *out,
                   char ret_left_out[DC_LEFT_OUT_SIZE], struct dc_err *err);

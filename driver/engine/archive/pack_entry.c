@@ -9,7 +9,6 @@
 #include <linux/limits.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
-#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +18,6 @@
 #include "archive/xattrs.h"
 #include "base/num.h"
 #include "base/system/sandbox_broker.h"
-#include "decant/cleanup.h"
 
 /*
  * Maximum extents in a sparse map. At about 24 bytes each, this stays well within the reader's
@@ -34,9 +32,6 @@
  * hold names and ACLs.
  */
 #define ATTRIBUTE_BYTES (512 * DC_KIB)
-
-/* Memory limit for the paths of hard-linked files. */
-#define LINK_BYTES_MAX (64 * DC_MIB)
 
 int pack_open(int dir, const char *name, struct stat *st, int *ret, struct dc_err *err)
 {
@@ -256,59 +251,4 @@ int pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size, struct d
         if (build_sparse_map(e, fd, size, least, &fits, err) != 0)
             return -1;
     return 0;
-}
-
-/* --- Hard links --- */
-
-struct link {
-    dev_t dev;
-    ino_t ino;
-    char path[];
-};
-
-static int link_compare(const void *a, const void *b)
-{
-    const struct link *x = a, *y = b;
-
-    if (x->dev != y->dev)
-        return x->dev < y->dev ? -1 : 1;
-    return x->ino < y->ino ? -1 : x->ino > y->ino;
-}
-
-int pack_track_hard_link(struct pack_links *l, const struct stat *st, const char *path,
-                         const char **ret, struct dc_err *err)
-{
-    size_t size = sizeof(struct link) + strlen(path) + 1;
-    dc_autofree struct link *mine = calloc(1, size);
-
-    if (!mine)
-        return dc_fail(err, DC_NO_MEMORY, 0, "a hard link");
-    mine->dev = st->st_dev;
-    mine->ino = st->st_ino;
-    memcpy(mine->path, path, strlen(path) + 1);
-    struct link **there = (struct link **)tsearch(mine, &l->tree, link_compare);
-    if (!there)
-        return dc_fail(err, DC_NO_MEMORY, 0, "a hard link");
-    if (*there != mine) {
-        *ret = (*there)->path;
-        return 0;
-    }
-    (void)dc_steal(mine); /* The search tree owns the node. */
-    *ret = NULL;
-    l->bytes += size;
-    if (l->bytes > LINK_BYTES_MAX)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the names of files with several names take more than %llu MiB",
-                       (unsigned long long)(LINK_BYTES_MAX / DC_MIB));
-    return 0;
-}
-
-void pack_links_done(struct pack_links *l)
-{
-    while (l->tree) {
-        struct link *first = *(struct link **)l->tree;
-
-        (void)tdelete(first, &l->tree, link_compare);
-        free(first);
-    }
 }

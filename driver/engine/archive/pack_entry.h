@@ -33,17 +33,3 @@ int pack_attributes(struct archive_entry *e, int dir, const char *name,
  * to keep the map within a reader's limits.
  */
 int pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size, struct dc_err *err);
-
-/* --- Hard links --- */
-
-struct pack_links {
-    void *tree;
-    uint64_t bytes; /* Memory used by the recorded paths. */
-};
-/*
- * Sets *ret to the path under which this inode was first archived. For a new inode, records
- * `path` and sets *ret to NULL. Fails with DC_UNSUPPORTED if there are too many.
- */
-int pack_track_hard_link(struct pack_links *l, const struct stat *st, const char *path,
-                         const char **ret, struct dc_err *err);
-void pack_links_done(struct pack_links *l);

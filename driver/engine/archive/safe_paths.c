@@ -467,6 +467,18 @@ int tree_open_dir(struct tree *t, const char *path, int *ret_fd, struct dc_err *
     return 0;
 }
 
+int tree_open_source_dir(const struct tree *t, const char *path, int *ret_fd,
+                         struct dc_err *err)
+{
+    /* Use a copy, because tree_open_dir() may update `no_openat2`. */
+    struct tree own = *t;
+    char clean[PATH_MAX];
+
+    if (entry_path_clean(path, clean, err) != 0)
+        return -1;
+    return tree_open_dir(&own, clean, ret_fd, err) == 0 ? 0 : tree_convert_to_source_error(err);
+}
+
 /* --- Removing the leftovers of an earlier attempt --- */
 
 static bool is_kept(const char *name, const char *const *kept)

@@ -75,6 +75,12 @@ int tree_make_link(struct tree *t, const char *path, const char *to, struct dc_e
 int tree_make_dir(struct tree *t, const char *path, struct dc_err *err);
 /* Opens a directory for reading or for changing its metadata. */
 int tree_open_dir(struct tree *t, const char *path, int *ret_fd, struct dc_err *err);
+/*
+ * Like tree_open_dir(), for a tree that several threads read. Cleans `path` first, and reports
+ * errors as those of a source.
+ */
+int tree_open_source_dir(const struct tree *t, const char *path, int *ret_fd,
+                         struct dc_err *err);
 
 /* Flushes a finished file or directory, unless a later syncfs(2) will cover it. */
 int tree_flush_entry(const struct tree *t, int fd, struct dc_err *err);

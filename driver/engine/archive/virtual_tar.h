@@ -3,8 +3,8 @@
  * archive/virtual_tar.h - presents a directory tree as a virtual tar file with random access.
  *
  * The contents are those described in pack.h, sorted by name. Only each file's name and offset
- * are held in memory, about 50 bytes per file. The tree must not change, and not every change
- * is detected.
+ * are kept (see member_list.h), in temporary files if there are many. The tree must not change,
+ * and not every change is detected.
  */
 #pragma once
 #include <stdbool.h>
@@ -18,11 +18,13 @@
 struct dc_tar_file;
 
 /*
- * Scans the tree, polling `watch` for each file. Fails with DC_UNSUPPORTED if there are too
- * many files.
+ * Scans the tree, polling `watch` for each file. `spill_dir` is as for spool_in_spill_dir().
+ * Fails with DC_EXHAUSTED if the list fits neither there nor into memory, and with
+ * DC_UNSUPPORTED if there are too many files.
  */
-int dc_tar_file_open(const char *directory, const struct dc_export_cancel_hook *watch,
-                     struct dc_tar_file **ret, struct dc_err *err);
+int dc_tar_file_open(const char *directory, const char *spill_dir,
+                     const struct dc_export_cancel_hook *watch, struct dc_tar_file **ret,
+                     struct dc_err *err);
 void dc_tar_file_close(struct dc_tar_file *t); /* NULL is allowed */
 
 /*
@@ -49,7 +51,9 @@ struct dc_tar_member {
     uint64_t path_hash;           /* Stable across hosts and Decant versions. */
 };
 size_t dc_tar_file_count(const struct dc_tar_file *t);
-struct dc_tar_member dc_tar_file_member(const struct dc_tar_file *t, size_t i);
+/* Gets n members, starting with number `first`. They must exist. Thread-safe. */
+int dc_tar_file_get_members(const struct dc_tar_file *t, size_t first, size_t n,
+                            struct dc_tar_member *ret, struct dc_err *err);
 
 /*
  * Reads exactly len bytes, which must lie within the archive. Thread-safe. Fails with

@@ -793,7 +793,8 @@ static int open_push(struct push *p, struct dc_err *err)
         return -1;
     p->directory = dc_store_get_directory(p->store);
     p->to = (struct dc_resumable_upload){.directory = &p->directory, .name = p->store->name};
-    if (dc_disk_file_open(s->path, s->format, s->content, &watch, &p->file, err) != 0 ||
+    if (dc_disk_file_open(s->path, s->spill_dir, s->format, s->content, &watch, &p->file,
+                          err) != 0 ||
         dc_lock_begin(&p->directory, &s->lock, err) != 0)
         return -1;
     p->result.progress.disk_size = p->file.disk.disk.size;

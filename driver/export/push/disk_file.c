@@ -15,15 +15,16 @@ struct dc_piece_sums {
     char unpacked[DC_PACKING_PIECE];
 };
 
-int dc_disk_file_open(const char *path, enum dc_export_format format,
+int dc_disk_file_open(const char *path, const char *spill_dir, enum dc_export_format format,
                       enum dc_push_content content, const struct dc_export_cancel_hook *watch,
                       struct dc_disk_file *ret, struct dc_err *err)
 {
+    const struct dc_tree_opener opener = {.spill_dir = spill_dir};
     struct dc_disk_file f = {.format = format};
 
     if (dc_exported_init(&f.disk, err) != 0 ||
         (content == DC_PUSH_IMAGE ? dc_export_disk_open_image : dc_export_disk_open)(
-            path, NULL, watch, &f.disk.disk, err) != 0)
+            path, &opener, watch, &f.disk.disk, err) != 0)
         return -1;
     if (strcmp(path, ".") == 0) /* A sandboxed process sees its source as ".". */
         path = "the source";

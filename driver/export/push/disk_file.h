@@ -20,7 +20,7 @@ struct dc_disk_file {
  * Opens path as dc_export_disk_open() does. Fails with DC_PRECONDITION if a disk format is
  * requested for a file tree, or vice versa.
  */
-int dc_disk_file_open(const char *path, enum dc_export_format format,
+int dc_disk_file_open(const char *path, const char *spill_dir, enum dc_export_format format,
                       enum dc_push_content content, const struct dc_export_cancel_hook *watch,
                       struct dc_disk_file *ret, struct dc_err *err);
 void dc_disk_file_close(struct dc_disk_file *f); /* Accepts a zeroed struct. */

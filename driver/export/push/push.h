@@ -39,6 +39,8 @@ enum dc_push_content {
 struct dc_push_spec {
     struct dc_loop *loop; /* Must not serve anything latency-sensitive. */
     const char *path;     /* a disk, or a directory with disk.img or a tree of files */
+    /* Where a long list of files goes. NULL means $TMPDIR or /var/tmp. */
+    const char *spill_dir;
     enum dc_export_format format;
     /* The expected kind of source. A mismatch fails with DC_PRECONDITION. */
     enum dc_push_content content;

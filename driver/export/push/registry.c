@@ -111,7 +111,8 @@ static int disk_layer_open(const struct dc_push_spec *spec,
 {
     struct dc_disk_layer l = {.name = spec->disk_name};
 
-    if (dc_disk_file_open(spec->path, spec->format, spec->content, watch, &l.file, err) != 0)
+    if (dc_disk_file_open(spec->path, spec->spill_dir, spec->format, spec->content, watch,
+                          &l.file, err) != 0)
         return -1;
     l.plain = malloc(DC_PACKING_PIECE);
     l.packed = malloc(DC_PACKING_MAX);

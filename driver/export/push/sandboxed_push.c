@@ -89,6 +89,7 @@ static int run_push(const struct dc_task_call *call, struct dc_buf *output, stru
     struct child_end c = {.call = call, .told.what = REPORT_PROGRESS};
     struct dc_push_spec spec = {.loop = call->loop,
                                 .path = call->volume,
+                                .spill_dir = call->spill_dir,
                                 .format = o->format,
                                 .content = o->content,
                                 .disk_name = o->disk_name,
@@ -199,6 +200,7 @@ int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec 
     struct dc_task_call call = {.loop = spec->loop,
                                 .server = spec->to,
                                 .volume = spec->path,
+                                .spill_dir = options->spill_dir,
                                 .memory_bytes = spec->memory_bytes,
                                 .input = &order,
                                 .input_len = sizeof order,

@@ -228,6 +228,7 @@ int dc_clear_spill_dir(struct dc_agent *agent, struct dc_err *err)
     agent->spill_dir = dc_asprintf("%s/%s", agent->state_dir, SPILL);
     if (!agent->spill_dir)
         return dc_fail(err, DC_NO_MEMORY, 0, "path of %s", SPILL);
+    agent->sandboxing.spill_dir = agent->spill_dir;
     if (mkdir(agent->spill_dir, 0700) != 0 && errno != EEXIST)
         return dc_fail(err, dc_file_error_kind(errno), errno, "make %s", agent->spill_dir);
     dc_autoclose int dir =

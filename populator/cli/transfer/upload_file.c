@@ -111,7 +111,7 @@ int cli_upload_open_directory(struct cli_session *s, const char *path,
     char skipped[DC_LEFT_OUT_SIZE];
 
     *ret = (struct cli_upload_file){.path = path, .fd = -1};
-    if (dc_tar_file_open(path, &watch, &ret->directory, err) != 0)
+    if (dc_tar_file_open(path, NULL, &watch, &ret->directory, err) != 0)
         return dc_wrap(err, "%s", path);
     ret->size = dc_tar_file_size(ret->directory);
     set_unique_fingerprint(ret);
@@ -147,7 +147,7 @@ int cli_upload_open_stream(struct cli_session *s, const char *path, struct cli_u
                            struct dc_err *err)
 {
     const bool is_stdin = strcmp(path, "-") == 0;
-    const char *tmp = getenv("TMPDIR");
+    const char *tmp = dc_spill_dir_or_default(NULL);
     dc_autoclose int from = is_stdin ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
                                      : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
@@ -156,7 +156,6 @@ int cli_upload_open_stream(struct cli_session *s, const char *path, struct cli_u
     if (isatty(from))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "standard input is a terminal. Pipe the data into this command");
-    tmp = tmp && tmp[0] ? tmp : "/var/tmp";
     *ret = (struct cli_upload_file){.path = is_stdin ? "standard input" : path,
                                     .fd = dc_file_create_spill(tmp, ret)};
     if (ret->fd < 0)

@@ -146,7 +146,7 @@ static char *read_tar_file(const char *dir, size_t *ret_len)
     struct dc_tar_file *t = NULL;
     struct dc_err err = {0};
 
-    if (dc_tar_file_open(dir, &watch, &t, &err) != 0)
+    if (dc_tar_file_open(dir, NULL, &watch, &t, &err) != 0)
         fail_msg("%s", err.msg);
     size_t len = dc_tar_file_size(t);
     char *bytes = malloc(len);
@@ -249,7 +249,7 @@ static void tar_file_changed(void **state)
     (void)state;
     fixture_dir(dir);
     put(dir, "file", "hello", 5, 0);
-    assert_int_equal(dc_tar_file_open(dir, &watch, &t, &err), 0);
+    assert_int_equal(dc_tar_file_open(dir, NULL, &watch, &t, &err), 0);
     assert_int_equal(dc_tar_file_read(t, 0, bytes, sizeof bytes, &err), 0);
     size(dir, "file", 5000);
     assert_int_equal(dc_tar_file_read(t, 0, bytes, sizeof bytes, &err), -1);
@@ -284,7 +284,7 @@ static void file_read_in_pieces_is_scanned_for_holes_once(void **state)
     fixture_dir(dir);
     for (int i = 0; i < FILES * EXTENTS; i++)
         put(dir, (char[]){(char)('a' + i / EXTENTS), '\0'}, &i, sizeof i, i % EXTENTS * DC_MIB);
-    assert_int_equal(dc_tar_file_open(dir, &watch, &t, &err), 0);
+    assert_int_equal(dc_tar_file_open(dir, NULL, &watch, &t, &err), 0);
     dc_autofree char *whole = malloc(dc_tar_file_size(t));
     assert_int_equal(dc_tar_file_read(t, 0, whole, dc_tar_file_size(t), &err), 0);
 
@@ -295,14 +295,15 @@ static void file_read_in_pieces_is_scanned_for_holes_once(void **state)
     }
     assert_int_equal(scans_for_holes, FILES);
 
+    struct dc_tar_member members[3];
+    assert_int_equal(dc_tar_file_get_members(t, 0, DC_LEN(members), members, &err), 0);
+
     /* A change is noticed although the file is still open. */
     put(dir, "a", "x", 1, EXTENTS * DC_MIB);
-    assert_int_equal(dc_tar_file_read(t, dc_tar_file_member(t, 1).content, piece, PIECE, &err),
-                     -1);
+    assert_int_equal(dc_tar_file_read(t, members[1].content, piece, PIECE, &err), -1);
     assert_int_equal(err.kind, DC_CHANGED);
     assert_int_equal(unlink(at(dir, "b")), 0);
-    assert_int_equal(dc_tar_file_read(t, dc_tar_file_member(t, 2).content, piece, PIECE, &err),
-                     -1);
+    assert_int_equal(dc_tar_file_read(t, members[2].content, piece, PIECE, &err), -1);
     dc_tar_file_close(t);
     fixture_remove(dir);
 }
@@ -343,7 +344,7 @@ static void heavy_attributes(void **state)
     put(dir, "heavy", "hello", 5, 0);
     (void)copy(dir, read_tar_file, &r);
     same(dir, r.dir, "heavy");
-    assert_int_equal(dc_tar_file_open(dir, &watch, &t, &err), 0);
+    assert_int_equal(dc_tar_file_open(dir, NULL, &watch, &t, &err), 0);
     dc_left_out_text(dc_tar_file_left_out(t), text);
     assert_non_null(strstr(text, "attributes (5): user.d of heavy, "));
     dc_tar_file_close(t);
@@ -479,7 +480,7 @@ static void stopped_at_hard_link(void **state)
         (void)snprintf(name, sizeof name, "%d", i);
         assert_int_equal(link(at(dir, "file"), at(dir, name)), 0);
     }
-    assert_int_equal(dc_pack_write(dir, &out, left_out, &err), -1);
+    assert_int_equal(dc_pack_write(dir, NULL, &out, left_out, &err), -1);
     assert_int_equal(err.kind, DC_CANCELLED);
     fixture_remove(dir);
 }

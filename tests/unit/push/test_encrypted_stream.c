@@ -51,7 +51,8 @@ static struct fixture *measure(size_t part_bytes)
     t_write_file(f->path, f->file, DISK_BYTES);
     assert_int_equal(dc_age_x25519(id.secret, NULL, id.recipient, &err), 0);
     assert_int_equal(
-        dc_disk_file_open(f->path, DC_EXPORT_ZSTD, DC_PUSH_DISK, &watch, &f->disk, &err), 0);
+        dc_disk_file_open(f->path, NULL, DC_EXPORT_ZSTD, DC_PUSH_DISK, &watch, &f->disk, &err),
+        0);
     assert_int_equal(dc_encrypted_stream_init(&f->sealed, &id, &err), 0);
     f->part_bytes = part_bytes ? part_bytes : f->sealed.payload.start + DC_AGE_ENCRYPTED_CHUNK;
     const struct dc_part_file plain = {

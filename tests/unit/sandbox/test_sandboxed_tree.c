@@ -18,6 +18,7 @@
 #include <sys/xattr.h>
 #include <cmocka.h>
 
+#include "archive/spool.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/text/buf.h"
@@ -39,6 +40,7 @@ static unsigned missing; /* on this machine */
 static bool hurries;
 static int spawn_fails;
 static _Atomic pid_t child;
+static _Atomic unsigned spills; /* Files that were created in the options' directory. */
 
 __typeof__(posix_spawn) __real_posix_spawn, __wrap_posix_spawn;
 __typeof__(poll) __real_poll, __wrap_poll;
@@ -56,6 +58,25 @@ int __wrap_posix_spawn(pid_t *ret, const char *path, const posix_spawn_file_acti
 int __wrap_poll(struct pollfd *fds, nfds_t n, int timeout_ms)
 {
     return __real_poll(fds, n, hurries ? 1 : timeout_ms);
+}
+
+__typeof__(spool_in_spill_dir) __real_spool_in_spill_dir, __wrap_spool_in_spill_dir;
+__typeof__(dc_file_create_spill) __real_dc_file_create_spill, __wrap_dc_file_create_spill;
+
+/* Every list spills. If that fails, there is no room to keep it in memory. */
+struct spool __wrap_spool_in_spill_dir(const char *spill_dir)
+{
+    struct spool s = __real_spool_in_spill_dir(spill_dir);
+
+    s.buffer_bytes = 1;
+    s.tail.max = 40;
+    return s;
+}
+
+int __wrap_dc_file_create_spill(const char *spill_dir, const void *owner)
+{
+    spills += spill_dir == options.spill_dir;
+    return __real_dc_file_create_spill(spill_dir, owner);
 }
 
 /* --- The fixture --- */
@@ -105,6 +126,7 @@ static int set_up(void **state)
     assert_int_equal(mkfifo(path_of("volume/fifo"), 0600), 0);
     assert_int_equal(mknod(path_of("volume/socket"), S_IFSOCK | 0600, 0), 0);
     options.mode = DC_SANDBOXING_AUTO;
+    options.spill_dir = dir;
     child = 0;
     return setenv(TREE_OUTSIDE, other, 1);
 }
@@ -229,6 +251,31 @@ static void packs_the_same_bytes(void **state)
     assert_true(child != 0 && own.len > FILE_BYTES && own.len == other.len);
     assert_int_equal(memcmp(own.data, other.data, own.len), 0);
     assert_int_equal(pack_volume(&confined, 1, &part, &err), 0);
+}
+
+static void long_lists_go_to_the_spill_directory(void **state)
+{
+    dc_autoclose int top = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct dc_export_disk d;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_true(linkat(top, "file", top, "file2", 0) == 0 &&
+                linkat(top, "fifo", top, "fifo2", 0) == 0);
+    for (int is_sandboxed = 0; is_sandboxed < 2; is_sandboxed++) {
+        dc_autobuf struct dc_buf bytes = DC_BUF(DC_GIB);
+
+        options.mode = is_sandboxed ? DC_SANDBOXING_AUTO : DC_SANDBOXING_OFF;
+        spills = 0;
+        d = open_volume(&confined);
+        dc_export_disk_close(&d);
+        assert_int_equal(spills, 3); /* Members, names and inodes. */
+        assert_int_equal(pack_volume(&confined, SIZE_MAX, &bytes, &err), 0);
+        assert_int_equal(spills, 3 + 2); /* Inodes and their paths. */
+    }
+    options.spill_dir = "/nonexistent";
+    assert_int_equal(dc_export_disk_open(volume, &confined, &watch, &d, &err), -1);
+    assert_true(err.kind == DC_EXHAUSTED && err.sys == ENOENT);
 }
 
 static void disk_needs_no_child_once_it_is_found(void **state)
@@ -361,6 +408,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         TEST(reads_the_same_bytes),
         TEST(packs_the_same_bytes),
+        TEST(long_lists_go_to_the_spill_directory),
         TEST(disk_needs_no_child_once_it_is_found),
         TEST(reads_nothing_else_and_writes_nothing),
         TEST(has_no_devices_and_no_secrets_of_the_storage),

@@ -150,10 +150,13 @@ int __wrap_dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to,
     return run_fault(err) == 0 ? __real_dc_tar_file_read(t, off, to, len, err) : -1;
 }
 
-int __wrap_dc_pack_write(const char *directory, const struct dc_pack_out *out,
-                         char ret_left_out[DC_LEFT_OUT_SIZE], struct dc_err *err)
+int __wrap_dc_pack_write(const char *directory, const char *spill_dir,
+                         const struct dc_pack_out *out, char ret_left_out[DC_LEFT_OUT_SIZE],
+                         struct dc_err *err)
 {
-    return run_fault(err) == 0 ? __real_dc_pack_write(directory, out, ret_left_out, err) : -1;
+    return run_fault(err) == 0
+               ? __real_dc_pack_write(directory, spill_dir, out, ret_left_out, err)
+               : -1;
 }
 
 int __wrap_dc_tree_file_read(const struct dc_tar_file *tar, const char *path, uint64_t off,

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * archive/member_list.h - the list of a virtual tar file's members, in archive order.
+ *
+ * It takes 33 bytes and the base name for each member, in two spools. Once it is finished, any
+ * number of threads may read it.
+ */
+#pragma once
+#include <limits.h>
+
+#include "archive/spool.h"
+
+/* FUSE and SMB have names above NAME_MAX: 255 UTF-16 characters, or 1024 bytes. */
+#define MEMBER_NAME_SIZE 1025
+#define MEMBER_NAME_MASK ((UINT64_C(1) << 48) - 1)
+
+struct member {
+    uint64_t at; /* Offset in the archive. */
+    uint64_t path_hash;
+    uint64_t name : 48; /* Offset of the base name in `names`. */
+    uint64_t head : 16; /* Header size in 512-byte blocks. */
+    /* Index of the parent directory, which comes earlier. The root is its own parent. */
+    uint32_t parent;
+    uint32_t link; /* Index of the hard link's target, or 0. */
+};
+
+struct member_list {
+    struct spool members;
+    struct spool names; /* NUL-terminated. */
+    uint32_t count;
+    uint64_t end; /* The offset in the archive at which the last member ends. */
+};
+
+/* `spill_dir` is as for spool_in_spill_dir(). */
+void member_list_init(struct member_list *l, const char *spill_dir);
+void member_list_done(struct member_list *l);
+
+/* Appends a member that takes `size` bytes of the archive, and sets its `at`. */
+int member_list_add(struct member_list *l, struct member m, uint64_t size, struct dc_err *err);
+int member_list_finish(struct member_list *l, struct dc_err *err);
+
+/* Finds the member that contains archive offset `off`, or the last one. */
+int member_list_find(const struct member_list *l, uint64_t off, uint32_t *ret,
+                     struct dc_err *err);
+
+/* One thread's buffers for reading a list. Set `list`, and zero the rest. */
+struct member_reader {
+    const struct member_list *list;
+    struct spool_window member_window, name_window;
+    char members[128 * sizeof(struct member)], names[8 * MEMBER_NAME_SIZE];
+};
+
+/* Reads member i, and the offset at which it ends. */
+int member_reader_get(struct member_reader *r, uint32_t i, struct member *ret,
+                      uint64_t *ret_end, struct dc_err *err);
+/* Returns the name at this offset in `names`, valid until the next call, or NULL on failure. */
+const char *member_reader_get_name(struct member_reader *r, uint64_t at, struct dc_err *err);
+/* Builds the archive path of member i, such as "./sub/file". */
+int member_reader_get_path(struct member_reader *r, uint32_t i, char ret[PATH_MAX],
+                           struct dc_err *err);

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * archive/member_scan.h - lists a directory tree as the members of a virtual tar file.
+ *
+ * The order is depth first, with each directory sorted by name. Memory does not depend on the
+ * number of files, the size of a directory or the number of hard links.
+ */
+#pragma once
+#include "archive/member_list.h"
+#include "archive/omitted_items.h"
+#include "archive/safe_paths.h"
+#include "base/volume/export_cancel.h"
+
+/*
+ * Fills and finishes the empty `list`, and polls `watch` for each file. Other temporary files
+ * go to the list's spill directory. Omitted items are recorded in `left`.
+ */
+int member_scan_tree(const struct tree *root, const struct dc_export_cancel_hook *watch,
+                     struct member_list *list, struct dc_left_out *left, struct dc_err *err);
