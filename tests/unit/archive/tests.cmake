@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_test(unit archive_entry_path LINK decant_archive)
 decant_test(unit archive_deferred_dir_meta SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_archive)
+decant_test(unit archive_large_trees SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_export)
+foreach(call dc_file_create_spill dc_file_write_at fdopendir pack_add_sparse_map sorter_add spool_append spool_in_spill_dir)
+    target_link_options(test_archive_large_trees PRIVATE -Wl,--wrap=${call})
+endforeach()
 foreach(module archive archive_faults archive_gnu archive_entry_metadata archive_pack archive_refused archive_sink archive_sparse)
     decant_test(unit ${module}
         SOURCES archive_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c
