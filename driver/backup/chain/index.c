@@ -11,10 +11,9 @@
 #include "base/num.h"
 
 #define FIRST_WORD "decant-chain"
-#define VERSION    2
-#define TEXT_MAX   (32 * DC_MIB)
+#define TEXT_MAX   (40 * DC_MIB)
 #define HEX_DIGITS "0123456789abcdef"
-#define WORDS_MAX  4
+#define WORDS_MAX  5
 
 void dc_chain_index_done(struct dc_chain_index *x)
 {
@@ -92,6 +91,33 @@ __attribute__((format(printf, 2, 3))) static void write_line(struct writer *w,
         (void)dc_digest_add(w->digest, line, strlen(line), &w->err);
 }
 
+static void write_header(struct writer *w, const struct dc_chain_index *x)
+{
+    char key[1 + DC_SHA256_HEX] = "";
+
+    write_line(w, FIRST_WORD " %d\n", x->block_bytes > 0 ? 3 : 2);
+    if (x->has_content_key) {
+        key[0] = ' ';
+        dc_sha256_to_hex(x->content_key, key + 1);
+    }
+    if (x->block_bytes > 0)
+        write_line(w, "block-size %" PRIu64 "%s\n", x->block_bytes, key);
+}
+
+static void write_block(struct writer *w, const struct dc_chain_index *x, unsigned object,
+                        const struct dc_chain_block *b)
+{
+    char sha256[DC_SHA256_HEX], content[2 + 2 * DC_CHAIN_CONTENT_BYTES] = "";
+
+    dc_sha256_to_hex(b->sha256, sha256);
+    for (size_t i = 0; x->has_content_key && i < sizeof b->content; i++) {
+        content[0] = ' ';
+        content[1 + 2 * i] = HEX_DIGITS[b->content[i] >> 4];
+        content[2 + 2 * i] = HEX_DIGITS[b->content[i] & 15];
+    }
+    write_line(w, "%u %" PRIu64 " %" PRIu32 " %s%s\n", object, b->off, b->len, sha256, content);
+}
+
 /* Writes everything before the "end" line, and returns its checksum in ret. */
 static int write_lines(const struct dc_chain_index *x, struct dc_buf *text,
                        char ret[DC_SHA256_HEX], struct dc_err *err)
@@ -104,7 +130,7 @@ static int write_lines(const struct dc_chain_index *x, struct dc_buf *text,
 
     if (dc_digest_new("sha256", &w.digest, err) != 0)
         return -1;
-    write_line(&w, FIRST_WORD " %d\n", VERSION);
+    write_header(&w, x);
     for (size_t i = 0; i < x->n_blocks; i++)
         used[x->blocks[i].object] = true;
     for (unsigned i = 0; i < x->n_objects; i++) {
@@ -118,13 +144,8 @@ static int write_lines(const struct dc_chain_index *x, struct dc_buf *text,
         if (x->objects[i].payload.start > 0)
             write_line(&w, "key %" PRIu32 " %s\n", x->objects[i].payload.start, hex);
     }
-    for (size_t i = 0; i < x->n_blocks; i++) {
-        const struct dc_chain_block *b = &x->blocks[i];
-
-        dc_sha256_to_hex(b->sha256, hex);
-        write_line(&w, "%u %" PRIu64 " %" PRIu32 " %s\n", number[b->object], b->off, b->len,
-                   hex);
-    }
+    for (size_t i = 0; i < x->n_blocks; i++)
+        write_block(&w, x, number[x->blocks[i].object], &x->blocks[i]);
     if (w.err.kind == DC_OK && dc_sha256_finish_and_reset(w.digest, sha256, &w.err) == 0)
         dc_sha256_to_hex(sha256, ret);
     dc_digest_free(w.digest);
@@ -153,23 +174,43 @@ static int fail_bad_line(const struct dc_chain_parser *p, struct dc_err *err)
     if (p->lines == 0)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "a file whose name ends in " DC_CHAIN_ENDING
-                       " has to begin with \"" FIRST_WORD " 1\" or \"" FIRST_WORD
-                       " 2\"; this is something else, or from a later version of Decant");
+                       " has to begin with \"" FIRST_WORD
+                       "\" and the version 1, 2 or 3; this is something else, or from a later "
+                       "version of Decant");
     return dc_fail(err, DC_CORRUPT, 0, "line %zu of the chain's index is damaged",
                    p->lines + 1);
 }
 
-static bool is_sha256(const char *word)
+/* Parses exactly len bytes of lower-case hex. */
+static bool parse_hex(const char *word, uint8_t *ret, size_t len)
 {
-    return strlen(word) == DC_SHA256_HEX - 1 && !word[strspn(word, HEX_DIGITS)];
+    if (strspn(word, HEX_DIGITS) != 2 * len || word[2 * len])
+        return false;
+    for (size_t i = 0; i < 2 * len; i++) {
+        const int digit = word[i] <= '9' ? word[i] - '0' : word[i] - 'a' + 10;
+
+        ret[i / 2] = (uint8_t)(i % 2 == 0 ? digit << 4 : ret[i / 2] | digit);
+    }
+    return true;
 }
 
-static void parse_hex(const char *word, uint8_t ret[DC_SHA256_BYTES])
+static bool is_sha256(const char *word)
 {
-    char digest[DC_DIGEST_TEXT];
+    uint8_t ignored[DC_SHA256_BYTES];
 
-    (void)snprintf(digest, sizeof digest, "sha256:%s", word);
-    dc_sha256_bytes(digest, ret);
+    return parse_hex(word, ignored, sizeof ignored);
+}
+
+/* Parses the second line of version 3, which has n words. */
+static bool parse_block_size(const struct dc_chain_parser *p, char *const words[WORDS_MAX],
+                             size_t n)
+{
+    struct dc_chain_index *x = p->index;
+
+    x->has_content_key = !p->key;
+    return n == (p->key ? 2 : 3) && strcmp(words[0], "block-size") == 0 &&
+           dc_parse_u64(words[1], &x->block_bytes) && x->block_bytes > 0 &&
+           (p->key || parse_hex(words[2], x->content_key, sizeof x->content_key));
 }
 
 /* Parses a "key" line, which applies to the preceding object. */
@@ -178,11 +219,10 @@ static bool parse_key(struct dc_chain_index *x, char *const words[WORDS_MAX])
     uint64_t start;
 
     if (x->n_objects == 0 || x->n_blocks > 0 || !dc_parse_u64(words[1], &start) || start == 0 ||
-        start > UINT32_MAX || !is_sha256(words[2]))
+        start > UINT32_MAX)
         return false;
     x->objects[x->n_objects - 1].payload.start = (uint32_t)start;
-    parse_hex(words[2], x->objects[x->n_objects - 1].payload.key);
-    return true;
+    return parse_hex(words[2], x->objects[x->n_objects - 1].payload.key, DC_AGE_KEY);
 }
 
 /* Returns the plaintext size of an object. */
@@ -203,12 +243,12 @@ static bool parse_block(const struct dc_chain_parser *p, char *const words[WORDS
     if (!dc_parse_u64(words[0], &object) || !dc_parse_u64(words[1], &ret->off) ||
         !dc_parse_u64(words[2], &len) || object >= x->n_objects || len == 0 ||
         len > UINT32_MAX || !dc_add(ret->off, len, &end) ||
-        end > get_plaintext_size(p, &x->objects[object]) || !is_sha256(words[3]))
+        end > get_plaintext_size(p, &x->objects[object]))
         return false;
     ret->object = (uint32_t)object;
     ret->len = (uint32_t)len;
-    parse_hex(words[3], ret->sha256);
-    return true;
+    return parse_hex(words[3], ret->sha256, sizeof ret->sha256) &&
+           (!x->has_content_key || parse_hex(words[4], ret->content, sizeof ret->content));
 }
 
 static int parse_first_line(struct dc_chain_parser *p, struct dc_err *err)
@@ -217,6 +257,7 @@ static int parse_first_line(struct dc_chain_parser *p, struct dc_err *err)
         return dc_age_fail_without_key(err);
     p->index->version = !p->key && strcmp(p->line, FIRST_WORD " 1") == 0 ? 1
                         : strcmp(p->line, FIRST_WORD " 2") == 0          ? 2
+                        : strcmp(p->line, FIRST_WORD " 3") == 0          ? 3
                                                                          : 0;
     return p->index->version > 0 ? 0 : fail_bad_line(p, err);
 }
@@ -224,7 +265,7 @@ static int parse_first_line(struct dc_chain_parser *p, struct dc_err *err)
 static int parse_line(struct dc_chain_parser *p, struct dc_err *err)
 {
     struct dc_chain_index *x = p->index;
-    struct dc_chain_block block;
+    struct dc_chain_block block = {0};
     char *words[WORDS_MAX], *rest = p->line;
     size_t n = 0;
     uint64_t size;
@@ -233,13 +274,17 @@ static int parse_line(struct dc_chain_parser *p, struct dc_err *err)
         return parse_first_line(p, err);
     while (rest && n < WORDS_MAX)
         words[n++] = strsep(&rest, " ");
+    if (rest)
+        return fail_bad_line(p, err);
+    if (x->version == 3 && p->lines == 1)
+        return parse_block_size(p, words, n) ? 0 : fail_bad_line(p, err);
     if (strcmp(words[0], "end") == 0 && x->n_blocks > 0 &&
         (x->version == 1 ? n == 1 : n == 2 && is_sha256(words[1]))) {
         (void)snprintf(p->checksum, sizeof p->checksum, "%s", n == 2 ? words[1] : "");
         p->ended = true;
         return 0;
     }
-    const bool has_version = n == 4 && !rest && x->version > 1 && dc_chain_is_version(words[3]);
+    const bool has_version = n == 4 && x->version > 1 && dc_chain_is_version(words[3]);
     if ((n == 3 || has_version) && strcmp(words[0], "object") == 0 &&
         dc_parse_u64(words[1], &size) && dc_chain_is_reference(words[2]))
         return dc_chain_add_object(x, words[2], size, err) == 0
@@ -247,7 +292,7 @@ static int parse_line(struct dc_chain_parser *p, struct dc_err *err)
                    : -1;
     if (n == 3 && p->key && strcmp(words[0], "key") == 0 && parse_key(x, words))
         return 0;
-    if (n == WORDS_MAX && !rest && parse_block(p, words, &block))
+    if (n == (x->has_content_key ? 5 : 4) && parse_block(p, words, &block))
         return dc_chain_set_block(x, x->n_blocks, &block, err);
     return fail_bad_line(p, err);
 }

@@ -6,13 +6,16 @@
  * Concatenating the blocks gives a zstd or gzip file. An index lists every object that it
  * needs, so earlier indexes are not required. The format is text, with decimal numbers:
  *
- *   decant-chain 2
+ *   decant-chain 3
+ *   block-size BYTES [KEY]         the uncompressed size of a disk's blocks, and CONTENT's key
  *   object SIZE REFERENCE [ID]     one per object (see names.h); ID is its version ID
- *   OBJECT OFFSET LENGTH SHA256    one per block; objects are numbered from 0
+ *   OBJECT OFFSET LENGTH SHA256 [CONTENT]    one per block; objects are numbered from 0
  *   end SHA256                     checksum of all preceding lines
  *
- * Version 1 has no checksum after "end". It is accepted if its lines are consistent with the
- * order in which blocks are written.
+ * CONTENT is a checksum of the uncompressed block (see push/block_checksum.h), used to detect
+ * changes. Version 2 has neither CONTENT nor a block size. Version 1 has no checksum after
+ * "end" either. It is accepted if its lines are consistent with the order in which blocks are
+ * written.
  *
  * An encrypted index is this text in an age file. Its objects are age files too, and each
  * object line is followed by:
@@ -20,7 +23,7 @@
  *   key START KEY                  offset of the first chunk, and the payload key
  *
  * SIZE is then the encrypted size, while OFFSET and LENGTH refer to the plaintext. SHA256 is a
- * keyed checksum of the uncompressed block (see push/disk_file.h), used to detect changes.
+ * keyed checksum of the uncompressed block, so CONTENT and its key are omitted.
  */
 #pragma once
 #include <stdbool.h>
@@ -32,9 +35,10 @@
 #include "base/text/buf.h"
 #include "chain/names.h"
 
-/* An index with this many blocks takes 12 MiB in memory and 25 MiB as text. */
-#define DC_CHAIN_BLOCKS_MAX  ((size_t)256 * 1024)
-#define DC_CHAIN_OBJECTS_MAX 128u
+/* An index with this many blocks takes 16 MiB in memory and up to 32 MiB as text. */
+#define DC_CHAIN_BLOCKS_MAX    ((size_t)256 * 1024)
+#define DC_CHAIN_OBJECTS_MAX   128u
+#define DC_CHAIN_CONTENT_BYTES 16
 /* Maximum line length. */
 #define DC_CHAIN_LINE (2 * DC_CHAIN_NAME + DC_CHAIN_VERSION + 64)
 
@@ -49,6 +53,7 @@ struct dc_chain_block {
     uint64_t off;
     uint32_t len, object;
     uint8_t sha256[DC_SHA256_BYTES];
+    uint8_t content[DC_CHAIN_CONTENT_BYTES]; /* Only set if the index has a content key. */
 };
 
 /* A zeroed index is empty. */
@@ -58,6 +63,10 @@ struct dc_chain_index {
     struct dc_chain_block *blocks;
     size_t n_blocks, capacity;
     unsigned version; /* Format version of the parsed text. */
+    /* Non-zero in version 3. An index without a block size is written as version 2. */
+    uint64_t block_bytes;
+    bool has_content_key;
+    uint8_t content_key[DC_AGE_KEY];
 };
 void dc_chain_index_done(struct dc_chain_index *x);
 

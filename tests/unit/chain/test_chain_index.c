@@ -80,6 +80,26 @@ static void versions_1_and_2(void **state)
     }
 }
 
+#define CONTENT "00112233445566778899aabbccddeeff"
+#define HEAD_3  "decant-chain 3\nblock-size 1048576 " SUM "\nobject 10 d.zst\n"
+#define SEAL_3  "end 57d24edcb379f15f2261a7630e87be2e308aa8703fab828e9135e4944d45e9ca\n"
+
+static void version_3_has_a_block_size_and_content_checksums(void **state)
+{
+    static const char stored[] = HEAD_3 "0 0 10 " SUM " " CONTENT "\n" SEAL_3;
+    DC_AUTO(dc_chain_index_done) struct dc_chain_index x = {0};
+    dc_autobuf struct dc_buf text = {0};
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(parse(stored, &x), DC_OK);
+    assert_int_equal(x.block_bytes, DC_MIB);
+    assert_int_equal(x.content_key[31], 0xff);
+    assert_int_equal(x.blocks[0].content[10], 0xaa);
+    assert_int_equal(dc_chain_index_write(&x, &text, &err), 0);
+    assert_string_equal(text.data, stored);
+}
+
 static void unused_objects_are_left_out(void **state)
 {
     DC_AUTO(dc_chain_index_done) struct dc_chain_index x = {0}, again = {0};
@@ -145,8 +165,11 @@ static void refused(void **state)
         enum dc_err_kind kind;
     } rows[] = {
         {"", DC_UNSUPPORTED},
-        {"decant-chain 3\n", DC_UNSUPPORTED},
+        {"decant-chain 4\n", DC_UNSUPPORTED},
         {"decant-chain 2\nobject 10 d.zst\n0 0 10 " SUM "\nend\n", DC_CORRUPT},
+        {HEAD_3 "0 0 10 " SUM "\n" SEAL_3, DC_CORRUPT},
+        {HEAD_3 "0 0 10 " SUM " " SUM "\n" SEAL_3, DC_CORRUPT},
+        {"decant-chain 3\nobject 10 d.zst\n0 0 10 " SUM " " CONTENT "\n" SEAL_3, DC_CORRUPT},
         {HEAD "0 0 10 " SUM "\nend " SUM "\n", DC_CORRUPT},
         {HEAD "0 0 10 " SUM "\n", DC_CORRUPT},
         {HEAD "end\n", DC_CORRUPT},
@@ -195,6 +218,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(versions_1_and_2),
+        cmocka_unit_test(version_3_has_a_block_size_and_content_checksums),
         cmocka_unit_test(unused_objects_are_left_out),
         cmocka_unit_test(lines_missing_doubled_or_swapped),
         cmocka_unit_test(refused),
