@@ -165,8 +165,8 @@ static enum fill_state fill_start(struct dc_fill *f)
 }
 
 /*
- * Takes the checksum from an encrypted source, which verifies it itself because no other stage
- * sees the encrypted bytes.
+ * Takes the checksum from a source that verifies it itself, because no other stage sees
+ * encrypted bytes or the index of a chain.
  */
 static int take_stored_checksum(struct dc_fill *f, const struct dc_source *source)
 {
@@ -189,7 +189,8 @@ static int check_checksum(struct dc_fill *f)
     struct dc_stage *digest = p->digest;
     const char *wanted = f->request.checksum;
 
-    if (f->request.spec.source.key && f->request.algorithm[0])
+    if (f->request.algorithm[0] &&
+        (f->request.spec.source.key || (p->source && p->source->digest[0])))
         return take_stored_checksum(f, p->source);
     if (!digest)
         return 0;

@@ -50,7 +50,7 @@ struct source_chain {
     struct dc_source *index_source; /* NULL once the index has been read. */
     struct dc_chain_parser parser;
     struct dc_chain_index index;
-    struct stored_checksum checksum; /* Checksum of the index, if it is encrypted. */
+    struct stored_checksum checksum; /* Checksum of the index. */
 
     unsigned compared; /* Number of earlier indexes compared with this one. */
     struct dc_chain_index earlier;
@@ -99,6 +99,23 @@ static bool has_enough_for_probe(const struct source_chain *s)
     return s->is_probe && s->index.n_blocks >= PROBE_MAX_BLOCKS;
 }
 
+/*
+ * The expected checksum of an unencrypted chain is either that of its index, which contains
+ * those of the blocks, or that of the concatenated blocks, which a later stage verifies.
+ */
+static int end_index_checksum(struct source_chain *s, struct dc_err *err)
+{
+    struct dc_err ignored = {0};
+
+    if (s->spec.spec.key)
+        return stored_checksum_end(&s->checksum, &s->src, err);
+    if (s->checksum.digest && (stored_checksum_end(&s->checksum, &s->src, &ignored) != 0 ||
+                               strcmp(s->src.digest, s->checksum.wanted) != 0))
+        s->src.digest[0] = '\0';
+    stored_checksum_done(&s->checksum);
+    return 0;
+}
+
 /* Feeds an index to the parser. Returns DC_PULL_END when done. */
 static enum dc_pull read_text(struct source_chain *s, struct dc_source *from,
                               struct dc_err *err)
@@ -110,7 +127,7 @@ static enum dc_pull read_text(struct source_chain *s, struct dc_source *from,
         enum dc_pull got = pull_bytes(s, from, &piece, err);
 
         if (got == DC_PULL_END && dc_chain_parse_end(&s->parser, err) == 0 &&
-            stored_checksum_end(&s->checksum, &s->src, err) == 0)
+            end_index_checksum(s, err) == 0)
             break;
         if (got == DC_PULL_WAIT)
             return got;
@@ -378,7 +395,7 @@ int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec
     s->options.outcome = NULL;
     s->options.buffer_bytes = 2 * options->buffer_bytes / RUNS_MAX;
     if (dc_source_copy_make(spec, &s->spec, err) != 0 ||
-        stored_checksum_init(&s->checksum, spec->key ? options->checksum : NULL, err) != 0 ||
+        stored_checksum_init(&s->checksum, options->checksum, err) != 0 ||
         dc_digest_new("sha256", &s->digest, err) != 0 ||
         (s->owns_http && dc_http_new(loop, &s->options.http, err) != 0) ||
         open_object(s, spec->url, &s->index_source, err) != 0)

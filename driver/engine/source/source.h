@@ -100,7 +100,10 @@ struct dc_source {
      * server sends only a fixed date in 1970.
      */
     bool has_weak_version;
-    /* The checksum requested by `options.checksum`, or "" until it has been computed. */
+    /*
+     * The checksum requested by `options.checksum`, or "" until it has been computed. For an
+     * unencrypted chain, it is only set if the index has the expected checksum.
+     */
     char digest[DC_DIGEST_TEXT];
     /* An identifier that changes whenever the content does, or "" if none is available. */
     char version[256];
@@ -155,8 +158,8 @@ struct dc_source_options {
     enum dc_range_outcome *outcome; /* Optional output. Must outlive the source. */
     uint32_t standby_ms;            /* Minimum time between two standby requests. */
     /*
-     * For encrypted sources: "ALG" or "ALG:HEX" checksum of the encrypted file or index, which
-     * later stages never see. Copied. May be NULL.
+     * The "ALG" or "ALG:HEX" checksum of an encrypted file or of a chain's index, which later
+     * stages never see. Copied. May be NULL.
      */
     const char *checksum;
     bool detects_overwrite; /* Enables source/http/overwrite_check.h. */

@@ -54,9 +54,10 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
     spec.url = url;
     spec.key = b->encrypted ? spec.key : NULL;
     dc_source_options_default(&options);
-    options.checksum = b->encrypted && !b->is_pushed ? ret->checksum : NULL;
+    options.checksum = b->is_pushed ? NULL : ret->checksum;
     if (!url || dc_source_open(store->loop, &spec, &options, waker, &source, err) != 0)
         return -1;
+    ret->source = source;
     ret->top = &source->st;
     if (!b->encrypted && !b->is_pushed &&
         dc_filter_digest_open(ret->top, "sha256", store->loop, waker, &ret->digest, err) != 0)
@@ -116,7 +117,7 @@ static int compare_checksum(const struct backups_volume *v, struct dc_err *err)
 {
     char is[DC_DIGEST_TEXT];
 
-    if (!v->digest)
+    if (!v->digest || v->source->digest[0]) /* The source has verified it. */
         return 0;
     if (dc_filter_digest_text(v->digest, 0, is, err) != 0)
         return -1;

@@ -11,6 +11,7 @@
 struct backups_volume {
     struct backups_store *store;
     struct dc_stage *top;
+    const struct dc_source *source; /* The first stage, which `top` owns. */
     /*
      * Hashes the stored bytes. NULL for encrypted and pushed backups, which the source stage
      * verifies itself.
