@@ -503,7 +503,8 @@ enum copy_exit copy_run_push(const struct copy_settings *s)
                                 .memory_bytes = s->memory,
                                 .connections = (unsigned)s->connections,
                                 .max_tries = MAX_TRIES,
-                                .read_back = s->verify,
+                                .read_back =
+                                    s->verify ? DC_READ_BACK_ALL : DC_READ_BACK_NOTHING,
                                 .stopped = is_stopped,
                                 .progress = on_progress,
                                 .arg = &c};

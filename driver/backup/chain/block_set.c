@@ -5,10 +5,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int compare_blocks(const void *left, const void *right)
+static int compare_checksums(const struct dc_block_set *s, const struct dc_chain_block *a,
+                             const struct dc_chain_block *b)
 {
-    const struct dc_chain_block *a = left, *b = right;
-    const int order = memcmp(a->sha256, b->sha256, sizeof a->sha256);
+    return s->is_by_content ? memcmp(a->content, b->content, sizeof a->content)
+                            : memcmp(a->sha256, b->sha256, sizeof a->sha256);
+}
+
+static int compare_blocks(const struct dc_block_set *s, const struct dc_chain_block *a,
+                          const struct dc_chain_block *b)
+{
+    const int order = compare_checksums(s, a, b);
 
     if (order != 0)
         return order;
@@ -17,13 +24,18 @@ static int compare_blocks(const void *left, const void *right)
     return (a->off > b->off) - (a->off < b->off);
 }
 
+static int compare_for_sorting(const void *a, const void *b, void *set)
+{
+    return compare_blocks(set, a, b);
+}
+
 void dc_block_set_take(struct dc_chain_index *from, struct dc_block_set *ret)
 {
-    *ret = (struct dc_block_set){from->blocks, from->n_blocks};
+    *ret = (struct dc_block_set){from->blocks, from->n_blocks, from->has_content_key};
     from->blocks = NULL;
     from->n_blocks = from->capacity = 0;
     if (ret->n > 0)
-        qsort(ret->blocks, ret->n, sizeof *ret->blocks, compare_blocks);
+        qsort_r(ret->blocks, ret->n, sizeof *ret->blocks, compare_for_sorting, ret);
 }
 
 void dc_block_set_done(struct dc_block_set *s)
@@ -41,23 +53,24 @@ static const struct dc_chain_block *find_from(const struct dc_block_set *s,
     for (size_t end = s->n; first < end;) {
         const size_t middle = first + (end - first) / 2;
 
-        if (compare_blocks(&s->blocks[middle], from) < 0)
+        if (compare_blocks(s, &s->blocks[middle], from) < 0)
             first = middle + 1;
         else
             end = middle;
     }
-    if (first == s->n || memcmp(s->blocks[first].sha256, from->sha256, DC_SHA256_BYTES) != 0)
+    if (first == s->n || compare_checksums(s, &s->blocks[first], from) != 0)
         return NULL;
     return &s->blocks[first];
 }
 
 const struct dc_chain_block *dc_block_set_find(const struct dc_block_set *s,
-                                               const uint8_t sha256[DC_SHA256_BYTES],
+                                               const struct dc_chain_block *wanted,
                                                const struct dc_chain_block *before)
 {
-    struct dc_chain_block any = {0};
+    struct dc_chain_block any = *wanted;
 
-    memcpy(any.sha256, sha256, sizeof any.sha256);
+    any.object = 0;
+    any.off = 0;
     struct dc_chain_block next = any;
     if (before) {
         next.object = before->object;

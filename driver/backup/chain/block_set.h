@@ -10,15 +10,17 @@
 struct dc_block_set {
     struct dc_chain_block *blocks;
     size_t n;
+    bool is_by_content; /* Blocks are identified by `content` instead of `sha256`. */
 };
 
 /* Moves the blocks out of an index into a set. The index keeps its objects. */
 void dc_block_set_take(struct dc_chain_index *from, struct dc_block_set *ret);
 void dc_block_set_done(struct dc_block_set *s);
 /*
- * Returns a block with this checksum, or NULL. Among duplicates, prefers the one stored next
- * after `before` (which may be NULL), so that a restore can fetch both in one request.
+ * Returns a block with the checksum of `wanted`, or NULL. Among duplicates, prefers the one
+ * stored next after `before` (which may be NULL), so that a restore can fetch both in one
+ * request.
  */
 const struct dc_chain_block *dc_block_set_find(const struct dc_block_set *s,
-                                               const uint8_t sha256[DC_SHA256_BYTES],
+                                               const struct dc_chain_block *wanted,
                                                const struct dc_chain_block *before);

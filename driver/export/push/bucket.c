@@ -6,260 +6,38 @@
  *
  * A reader thread produces the parts in order. Parts that the store already has are recognised
  * by checksum, so resuming needs no local state and is safe even if the disk has changed.
+ * Likewise, if a chain's object is complete but its index may be missing, the parts are only
+ * compared with it. If they differ, the push starts again and replaces it.
  *
  * A part's checksum must be signed before the part is sent. If there is not enough memory for
- * one part per connection, each part is read twice: by the reader thread for its checksum, and
- * by the loop thread while sending. Extra connections are kept only if they outweigh that cost.
+ * one part per connection, each part is read and compressed twice: for its checksum, and while
+ * it is sent. Extra connections are kept only if they outweigh that cost.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/cgroup.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "chain/backup_names.h"
-#include "chain/block_set.h"
 #include "chain/index.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "net/connection_tuner.h"
 #include "push/base_backup.h"
+#include "push/changed_blocks.h"
 #include "push/disk_file.h"
 #include "push/encrypted_stream.h"
 #include "push/object_lock.h"
 #include "push/part_reader.h"
 #include "push/push.h"
+#include "push/read_back.h"
 #include "push/resumable_upload.h"
 #include "push/standalone.h"
 #include "push/store_directory.h"
 #include "push/write_and_verify.h"
-
-/*
- * Streams the blocks of a compressed disk that the backup chain does not have yet.
- *
- * A block is one compressed piece, or several if the index would otherwise be too long. It is
- * unchanged if its checksum matches the index entry at the same position or, for a file tree
- * (see export/tar_block_boundaries.h), at any position. The index is updated along the way, and
- * finally describes this disk.
- *
- * A changed block is compressed a second time, so that no block has to be held in memory.
- */
-
-struct dc_changed_blocks {
-    struct dc_disk_file *file;
-    struct dc_chain_index *index; /* The index's last object is the one being written. */
-    struct dc_block_set earlier;  /* For a file tree, the blocks of the base index. */
-    uint64_t pieces, block_pieces;
-    size_t block;       /* Number of the current block. */
-    uint64_t next, end; /* The current block's remaining pieces. */
-    uint64_t block_len; /* Compressed size of the current block so far. */
-    /* Whether each block is part of this stream. Set before any of its bytes are returned. */
-    bool *has_block;
-    struct dc_digest *block_digest, *disk_digest, *trial;
-    _Atomic uint64_t disk_done; /* Disk bytes read so far. Any thread may read this. */
-    uint64_t unchanged;         /* Compressed bytes skipped as unchanged. */
-};
-
-/* file must have a compressed format. Both file and index are borrowed. */
-static int changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file *file,
-                               struct dc_chain_index *index, struct dc_err *err)
-{
-    struct dc_tree_cuts *cuts = &file->disk.cuts;
-    struct dc_tree_reader *tree = file->disk.disk.tree;
-
-    if (tree && tree->ops->cut(tree, DC_CHAIN_BLOCKS_MAX, cuts, err) != 0)
-        return -1;
-    *c =
-        (struct dc_changed_blocks){.file = file,
-                                   .index = index,
-                                   .pieces = dc_exported_piece_count(&file->disk, file->format),
-                                   .block_pieces = cuts->blocks > 0 ? cuts->block_pieces : 1};
-    if (cuts->blocks > 0)
-        dc_block_set_take(index, &c->earlier);
-    /* Use powers of two, so that block boundaries survive when a disk grows slightly. */
-    while (c->block_pieces * DC_CHAIN_BLOCKS_MAX < c->pieces)
-        c->block_pieces *= 2;
-    if (c->block_pieces * DC_PACKING_MAX > UINT32_MAX)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "a chain is for disks of up to 512 TiB");
-    c->has_block = calloc(c->pieces / c->block_pieces + 1, sizeof *c->has_block);
-    if (!c->has_block)
-        return dc_fail(err, DC_NO_MEMORY, 0, "blocks of a chain");
-    struct dc_digest **digests[] = {&c->block_digest, &c->disk_digest, &c->trial};
-    for (size_t i = 0; i < DC_LEN(digests); i++)
-        if (dc_digest_new("sha256", digests[i], err) != 0)
-            return -1;
-    return 0;
-}
-
-/* Accepts a zeroed struct. */
-static void changed_blocks_done(struct dc_changed_blocks *c)
-{
-    free(c->has_block);
-    dc_block_set_done(&c->earlier);
-    dc_digest_free(c->block_digest);
-    dc_digest_free(c->disk_digest);
-    dc_digest_free(c->trial);
-    *c = (struct dc_changed_blocks){0};
-}
-
-static uint64_t changed_blocks_progress(const void *arg)
-{
-    const struct dc_changed_blocks *c = arg;
-
-    return c->disk_done;
-}
-
-static struct dc_file_position changed_blocks_position(const void *arg)
-{
-    const struct dc_changed_blocks *c = arg;
-    const struct dc_disk_file *f = c->file;
-
-    if (f->piece_used < f->piece_len)
-        return (struct dc_file_position){c->next - 1, f->piece_used};
-    return (struct dc_file_position){c->next, 0};
-}
-
-/* Returns the checksum of the whole compressed disk, once the stream has ended. */
-static int changed_blocks_digest(const struct dc_changed_blocks *c, char ret[DC_DIGEST_TEXT],
-                                 struct dc_err *err)
-{
-    return dc_digest_finish(c->disk_digest, ret, err);
-}
-
-/*
- * Compresses a piece into the file's buffer, and adds it to the block's checksum and to
- * `whole`. With encryption, `whole` is not updated, and the comparison pass (c->trial) skips
- * compression.
- */
-static int pack_piece(struct dc_changed_blocks *c, uint64_t piece, struct dc_digest *whole,
-                      size_t *ret, struct dc_err *err)
-{
-    struct dc_disk_file *f = c->file;
-
-    if (f->sums)
-        return dc_disk_file_sum_piece(f, piece, c->block_digest, whole == c->trial ? NULL : ret,
-                                      err);
-    if (dc_exported_read_piece(&f->disk, f->format, piece, f->piece, ret, err) != 0 ||
-        dc_digest_add(c->block_digest, f->piece, *ret, err) != 0)
-        return -1;
-    return dc_digest_add(whole, f->piece, *ret, err);
-}
-
-/* Returns the length and checksum of the current block, and resets both. */
-static int measure_block(struct dc_changed_blocks *c, struct dc_chain_block *ret,
-                         struct dc_err *err)
-{
-    ret->len = (uint32_t)c->block_len;
-    c->block_len = 0;
-    return dc_sha256_finish_and_reset(c->block_digest, ret->sha256, err);
-}
-
-static void end_block(struct dc_changed_blocks *c)
-{
-    c->block++;
-    c->next = c->end;
-    c->disk_done = dc_exported_piece_start(&c->file->disk, c->end);
-}
-
-/* Returns the chain's existing copy of a block, or NULL. */
-static const struct dc_chain_block *find_unchanged(const struct dc_changed_blocks *c,
-                                                   const struct dc_chain_block *is)
-{
-    const struct dc_chain_block *here = &c->index->blocks[c->block];
-
-    if (c->earlier.n > 0)
-        return dc_block_set_find(&c->earlier, is->sha256, here - 1);
-    return memcmp(is->sha256, here->sha256, sizeof is->sha256) == 0 ? here : NULL;
-}
-
-static int skip_if_unchanged(struct dc_changed_blocks *c,
-                             const struct dc_export_cancel_hook *watch, struct dc_err *err)
-{
-    struct dc_chain_block is;
-    size_t len;
-
-    dc_digest_copy(c->trial, c->disk_digest);
-    for (uint64_t piece = c->next; piece < c->end; piece++) {
-        if (dc_export_check_cancelled(watch, err) != 0 ||
-            pack_piece(c, piece, c->trial, &len, err) != 0)
-            return -1;
-    }
-    if (measure_block(c, &is, err) != 0)
-        return -1;
-    const struct dc_chain_block *found = find_unchanged(c, &is);
-    if (!found)
-        return 0;
-    is = *found;
-    if (dc_chain_set_block(c->index, c->block, &is, err) != 0)
-        return -1;
-    dc_digest_copy(c->disk_digest, c->trial);
-    c->unchanged += is.len;
-    end_block(c);
-    return 0;
-}
-
-/*
- * Skips to the next changed block. Block 0 always counts as changed, because an object cannot
- * be empty. At the end of the disk, c->next equals c->end.
- */
-static int find_changed_block(struct dc_changed_blocks *c,
-                              const struct dc_export_cancel_hook *watch, struct dc_err *err)
-{
-    while (c->next == c->end && c->end < c->pieces) {
-        c->end = DC_MIN(c->end + c->block_pieces, c->pieces);
-        if (c->block > 0 && (c->earlier.n > 0 || c->block < c->index->n_blocks) &&
-            skip_if_unchanged(c, watch, err) != 0)
-            return -1;
-    }
-    return 0;
-}
-
-static int read_changed_piece(struct dc_changed_blocks *c, struct dc_err *err)
-{
-    struct dc_chain_block block = {.object = c->index->n_objects - 1};
-    struct dc_chain_object *own = &c->index->objects[block.object];
-
-    /* Write the flag only once, because another thread may read it afterwards. */
-    if (!c->has_block[c->block])
-        c->has_block[c->block] = true;
-    if (pack_piece(c, c->next++, c->disk_digest, &c->file->piece_len, err) != 0)
-        return -1;
-    c->block_len += c->file->piece_len;
-    if (c->next < c->end)
-        return 0;
-    block.off = own->size;
-    if (measure_block(c, &block, err) != 0 ||
-        dc_chain_set_block(c->index, c->block, &block, err) != 0)
-        return -1;
-    own->size += block.len;
-    end_block(c);
-    return 0;
-}
-
-/* The read callback of struct dc_part_file. arg is a struct dc_changed_blocks. */
-static int changed_blocks_read(void *arg, const struct dc_export_cancel_hook *watch, void *to,
-                               size_t cap, size_t *ret, struct dc_err *err)
-{
-    struct dc_changed_blocks *c = arg;
-    struct dc_disk_file *f = c->file;
-
-    if (f->piece_used == f->piece_len) {
-        f->piece_used = f->piece_len = 0;
-        if (find_changed_block(c, watch, err) != 0 ||
-            (c->next < c->end && read_changed_piece(c, err) != 0))
-            return -1;
-    }
-    *ret = DC_MIN(cap, f->piece_len - f->piece_used);
-    memcpy(to, f->piece + f->piece_used, *ret);
-    f->piece_used += *ret;
-    if (*ret > 0)
-        return 0;
-    c->index->n_blocks = c->block; /* Drop leftover blocks if the disk has shrunk. */
-    return dc_export_disk_check_unchanged(&f->disk.disk, err);
-}
-
-/* --- The push --- */
 
 /*
  * S3 requires at least 5 MiB for all parts but the last. Some stores also require equal sizes.
@@ -270,6 +48,8 @@ enum { CONNECTIONS_FIRST = 4 };
 #define MEMORY (64 * DC_MIB)
 /* Memory per connection when parts are re-read instead of buffered. */
 #define LANE_MEMORY DC_MIB
+/* One thread compresses for this much of the memory for parts. */
+#define MEMORY_PER_THREAD (4 * DC_MIB)
 
 /* One upload connection and the part that it is sending, if any. */
 struct lane {
@@ -289,7 +69,12 @@ struct push {
     struct dc_chain_index index;
     /* Fingerprints of the objects that the index references. */
     struct dc_base_versions versions;
-    struct dc_object object; /* Set when the upload is complete. */
+    struct dc_age_keys keys;  /* Zeroed without encryption. */
+    struct dc_object object;  /* Set when the upload is complete, or the object exists. */
+    struct dc_multipart sent; /* The size and checksum of each part, wherever it came from. */
+    /* What happens to an object that an interrupted push has completed. */
+    enum { MAY_KEEP_OBJECT, COMPARES_OBJECT, REPLACES_OBJECT } existing;
+    bool must_start_again; /* The existing object turned out to be different. */
     /* For a chain, uploaded instead of `file`. Otherwise zeroed. */
     struct dc_changed_blocks changes;
     /* Encrypts `file` or `changes`. Zeroed without encryption. */
@@ -297,7 +82,7 @@ struct push {
     struct dc_resumable_upload to;
     struct dc_part_reader *reader;
     struct lane *lanes;
-    unsigned n_lanes, parts;          /* `parts` counts the parts read so far. */
+    unsigned n_lanes;
     unsigned n_held;                  /* Number of parts allocated at a time. */
     struct dc_connection_tuner tuner; /* Tunes how many connections are used. */
     /* A throughput measurement, which lasts for one part per connection. */
@@ -314,12 +99,20 @@ struct push {
     struct dc_push_result result;
 };
 
+static bool is_stopped(void *arg, struct dc_err *err)
+{
+    const struct push *p = arg;
+
+    (void)err;
+    return p->spec->stopped(p->spec->arg);
+}
+
 static void report_progress(struct push *p)
 {
     p->result.progress.wait_reason = p->store->wait_reason;
     /* Skipping unchanged blocks is progress even though no part is sent. */
     if (p->changes.file)
-        p->result.progress.disk = changed_blocks_progress(&p->changes);
+        p->result.progress.disk = dc_changed_blocks_progress(&p->changes);
     if (p->spec->progress)
         p->spec->progress(p->spec->arg, &p->result.progress);
 }
@@ -421,6 +214,13 @@ static int end_part(struct push *p, struct lane *l, struct dc_err *err)
     return 0;
 }
 
+static int reject_existing_object(struct push *p, struct dc_err *err)
+{
+    p->must_start_again = true;
+    dc_err_clear(err);
+    return dc_fail(err, DC_CHANGED, 0, "the existing object is different");
+}
+
 /*
  * Starts sending the next part that the store lacks. Sets *ret_ended when there are no more
  * parts.
@@ -430,18 +230,24 @@ static int start_next_part(struct push *p, struct lane *l, bool *ret_ended, stru
     struct dc_part *part;
 
     while ((part = dc_part_reader_take(p->reader, ret_ended, err))) {
-        p->parts = part->number;
         p->to.cannot_resume |= part->number > DC_PARTS_MAX;
         if (part->number > DC_PARTS_MAX)
             return dc_fail(err, DC_UNSUPPORTED, 0,
                            "%s: the file is larger than 48.8 TiB, the limit for an object; use "
                            "a compressed format",
                            dc_directory_object_path(&p->directory, p->to.name));
-        if (!dc_resumable_upload_has_part(&p->to, part)) {
+        if (dc_multipart_set_part(&p->sent, part->number, part->len, "", part->digest, err) !=
+            0)
+            return -1;
+        if (p->existing == COMPARES_OBJECT) {
+            if (part->len > p->object.size - p->result.progress.sent)
+                return reject_existing_object(p, err);
+        } else if (dc_resumable_upload_has_part(&p->to, part)) {
+            dc_sha256_bytes(part->digest, p->to.upload.parts[part->number - 1].sha256);
+        } else {
             start_part(p, l, part);
             return 0;
         }
-        dc_sha256_bytes(part->digest, p->to.upload.parts[part->number - 1].sha256);
         p->result.progress.resumed += part->len;
         count_part(p, part);
         dc_part_reader_put_back(p->reader, part);
@@ -511,23 +317,24 @@ static void on_read_back_progress(void *arg, uint64_t bytes)
 {
     struct push *p = arg;
 
-    p->result.progress.checked = bytes;
+    /* A non-zero value signals that verification has begun. */
+    p->result.progress.checked = DC_MAX(bytes, (uint64_t)1);
     report_progress(p);
 }
 
-static int check_object(struct push *p, struct dc_err *err)
+static int check_object(struct push *p, enum dc_read_back_mode mode, struct dc_err *err)
 {
-    struct dc_written_object w = {.name = p->to.name,
-                                  .reads_back = p->spec->read_back,
-                                  .progress = on_read_back_progress,
-                                  .arg = p,
-                                  .bytes = p->result.progress.sent};
+    const struct dc_read_back what = {.name = p->to.name,
+                                      .version = p->object.version,
+                                      .sent = &p->sent,
+                                      .mode = mode,
+                                      .connections = p->tuner.connections,
+                                      .progress = on_read_back_progress,
+                                      .arg = p};
 
-    memcpy(w.digest, p->result.digest, sizeof w.digest);
-    memcpy(w.version, p->object.version, sizeof w.version);
-    if (w.reads_back)
-        on_read_back_progress(p, 1); /* A non-zero value signals that verification has begun. */
-    return dc_verify_written_object(&p->directory, &w, err);
+    if (dc_lock_version(&p->directory, p->to.name, p->object.version, err) != 0)
+        return -1;
+    return dc_read_back(&p->directory, &what, err);
 }
 
 /* --- Chains --- */
@@ -550,11 +357,12 @@ static int lock_earlier_objects(struct push *p, struct dc_err *err)
 
 static int begin_chain(struct push *p, struct dc_err *err)
 {
+    const struct dc_export_cancel_hook watch = {.stopped = is_stopped, .arg = p};
     const struct dc_push_spec *s = p->spec;
     const char *ending = s->format == DC_EXPORT_GZIP ? ".gz" : ".zst";
     char whole_ending[16];
 
-    if (!p->file.piece)
+    if (!p->file.compressors)
         return dc_fail(err, DC_PRECONDITION, 0, "a chain is compressed with zstd or gzip");
     p->base = dc_standalone_resolve_base(&p->directory, s->changes_since, p->base_buffer,
                                          &p->new_chain);
@@ -569,7 +377,16 @@ static int begin_chain(struct push *p, struct dc_err *err)
     p->to.name = p->blocks = dc_chain_replace_extension(p->store->name, whole_ending, err);
     if (!p->blocks || dc_chain_add_object(&p->index, p->blocks, 0, err) != 0)
         return -1;
-    return changed_blocks_init(&p->changes, &p->file, &p->index, err);
+    return dc_changed_blocks_init(&p->changes, &p->file, &p->index,
+                                  s->to.key ? &p->keys.identities[0] : NULL, &watch, err);
+}
+
+/*
+ * Returns whether the result is the checksum of the uploaded object, rather than of an index.
+ */
+static bool has_stream_digest(const struct push *p)
+{
+    return !p->blocks || (!p->spec->to.key && p->index.n_objects == 1);
 }
 
 static int write_index(struct push *p, struct dc_buf *ret, struct dc_err *err)
@@ -589,11 +406,12 @@ static int write_index(struct push *p, struct dc_buf *ret, struct dc_err *err)
 static int end_chain(struct push *p, struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = {0};
-    struct dc_written_object w = {.name = p->store->name, .reads_back = p->spec->read_back};
+    struct dc_written_object w = {.name = p->store->name,
+                                  .reads_back = p->spec->read_back != DC_READ_BACK_NOTHING};
 
     /* Free the part buffers to make room for the index text. */
     dc_part_reader_free(dc_steal(p->reader));
-    dc_block_set_done(&p->changes.earlier);
+    dc_changed_blocks_free_base(&p->changes);
     if (dc_chain_set_version(&p->index, p->index.n_objects - 1, p->object.version, err) != 0 ||
         write_index(p, &text, err) != 0 ||
         dc_write_etag_list(&p->directory, &p->index, &p->versions, p->object.etag, err) != 0 ||
@@ -602,9 +420,10 @@ static int end_chain(struct push *p, struct dc_err *err)
     p->result.progress.sent += text.len;
     p->result.unchanged = p->changes.unchanged;
     report_progress(p);
-    memcpy(p->result.digest, w.digest, sizeof w.digest);
+    if (!has_stream_digest(p))
+        memcpy(p->result.digest, w.digest, sizeof w.digest);
     memcpy(p->object.version, w.version, sizeof w.version);
-    return p->spec->to.key ? 0 : changed_blocks_digest(&p->changes, p->result.digest, err);
+    return dc_changed_blocks_digest(&p->changes, p->result.digest, err);
 }
 
 /* --- Complete backups --- */
@@ -665,14 +484,6 @@ static int write_marker(const struct push *p, struct dc_err *err)
 
 /* --- Running a push --- */
 
-static bool is_stopped(void *arg, struct dc_err *err)
-{
-    const struct push *p = arg;
-
-    (void)err;
-    return p->spec->stopped(p->spec->arg);
-}
-
 static size_t part_size(const struct push *p)
 {
     uint64_t least = dc_disk_file_max_size(&p->file) / DC_PARTS_MAX + 1;
@@ -686,11 +497,7 @@ static int start_reader(struct push *p, struct dc_err *err)
                                        .get_progress = dc_disk_file_progress,
                                        .arg = &p->file,
                                        .get_position = dc_disk_file_position};
-    const struct dc_part_file changes = {.read = changed_blocks_read,
-                                         .get_progress = changed_blocks_progress,
-                                         .arg = &p->changes,
-                                         .get_position = changed_blocks_position};
-    struct dc_part_file file = p->changes.file ? changes : whole;
+    struct dc_part_file file = p->blocks ? dc_changed_blocks_get_stream(&p->changes) : whole;
     const size_t part = part_size(p);
     const uint64_t affordable = p->spec->memory_bytes / LANE_MEMORY;
     unsigned most = dc_connection_limit(p->spec->connections);
@@ -703,24 +510,23 @@ static int start_reader(struct push *p, struct dc_err *err)
     p->n_lanes = most;
     p->tuner.connections = DC_MIN(most, (unsigned)CONNECTIONS_FIRST);
     for (unsigned i = 0; i < p->n_lanes; i++)
-        p->lanes[i].rereading =
-            (struct dc_part_rereader){.file = &p->file,
-                                      .has_block = p->changes.has_block,
-                                      .block_pieces = p->changes.block_pieces};
+        p->lanes[i].rereading = (struct dc_part_rereader){
+            .file = &p->file, .only = p->changes.stored.words ? &p->changes.stored : NULL};
     for (unsigned i = 0; p->spec->to.key && i < p->n_lanes; i++)
         p->lanes[i].resealing =
             (struct dc_part_reencryptor){.file = &p->sealed, .plain = &p->lanes[i].rereading};
     if (p->spec->to.key)
         file = dc_encrypted_stream_wrap(&p->sealed, &file, part);
-    file.skips_digest = p->changes.file && !p->spec->read_back;
-    file.md5 = !p->to.upload.has_sha256;
+    file.skips_digest = !has_stream_digest(p);
+    file.md5 = p->existing != COMPARES_OBJECT && !p->to.upload.has_sha256;
     if (dc_part_reader_new(p->spec->loop, &file, part, &p->reader, err) != 0)
         return -1;
     resize_part_pool(p);
     return 0;
 }
 
-static int upload_and_complete(struct push *p, struct dc_err *err)
+/* Reads all parts, and sends those that the store lacks. */
+static int process_parts(struct push *p, struct dc_err *err)
 {
     int rc = start_reader(p, err) == 0 ? send_parts(p, err) : -1;
 
@@ -733,8 +539,70 @@ static int upload_and_complete(struct push *p, struct dc_err *err)
     if (rc != 0 || check_target(p, err) != 0 ||
         (p->spec->check && p->spec->check(p->spec->arg, err) != 0))
         return -1;
-    return dc_resumable_upload_complete(&p->to, p->parts, &p->object, err);
+    memcpy(p->result.digest, dc_part_reader_digest(p->reader), sizeof p->result.digest);
+    return 0;
 }
+
+/* --- An object that an interrupted push has completed --- */
+
+struct object_head {
+    struct dc_call_range range;
+    uint8_t bytes[DC_AGE_WRITTEN_HEADER_MAX];
+};
+
+static int copy_head(struct dc_call_range *range, const void *data, size_t len,
+                     struct dc_err *err)
+{
+    (void)err;
+    memcpy(dc_container_of(range, struct object_head, range)->bytes + range->at, data, len);
+    return 0;
+}
+
+static int use_existing_key(struct push *p, struct dc_err *err)
+{
+    struct object_head head = {
+        .range = {.end = DC_MIN(p->object.size, sizeof head.bytes), .take = copy_head}};
+
+    if (dc_directory_read_range(&p->directory, p->to.name, NULL, &head.range, err) != 0)
+        return -1;
+    return dc_encrypted_stream_copy_header(&p->sealed, &p->keys, head.bytes,
+                                           (size_t)head.range.at, err);
+}
+
+/*
+ * Only an unfinished chain's object is kept. Any other push replaces its object, whose date may
+ * matter to lifecycle rules. An object that cannot be read is replaced too.
+ */
+static void find_existing_object(struct push *p)
+{
+    struct dc_err ignored = {0};
+
+    if (p->existing == MAY_KEEP_OBJECT && p->blocks && !p->replaces_chain && !p->to.upload.id &&
+        dc_directory_stat_object(&p->directory, p->to.name, &p->object, &ignored) == 0 &&
+        p->object.size > 0 && (!p->spec->to.key || use_existing_key(p, &ignored) == 0))
+        p->existing = COMPARES_OBJECT;
+}
+
+/*
+ * The earlier push may have failed because it read the object back, so trust the store's
+ * checksum only if this one takes the same sample.
+ */
+static int compare_existing_object(struct push *p, struct dc_err *err)
+{
+    const bool takes_sample = p->spec->read_back == DC_READ_BACK_SAMPLE;
+
+    if (process_parts(p, err) != 0)
+        return -1;
+    if (p->result.progress.sent == p->object.size &&
+        check_object(p, takes_sample ? DC_READ_BACK_SAMPLE : DC_READ_BACK_ALL, err) == 0)
+        return 0;
+    /* An outage says nothing about the object, and the next push can still keep it. */
+    if (err->kind == DC_CANCELLED || err->kind == DC_TIMEOUT || err->kind == DC_REMOTE)
+        return -1;
+    return reject_existing_object(p, err);
+}
+
+/* --- Uploading --- */
 
 /*
  * Encrypted uploads are never resumed, because reusing a file key for possibly different data
@@ -753,29 +621,39 @@ static int push_parts(struct push *p, struct dc_err *err)
 {
     p->to.upload.part_bytes = part_size(p);
     if (dc_resumable_upload_find(&p->to, err) != 0 || check_target(p, err) != 0 ||
-        (!p->replaces_chain && write_marker(p, err) != 0) || begin_upload(p, err) != 0)
+        (!p->replaces_chain && write_marker(p, err) != 0))
         return -1;
-    if (upload_and_complete(p, err) != 0) {
+    find_existing_object(p);
+    if (p->existing == COMPARES_OBJECT)
+        return compare_existing_object(p, err);
+    if (begin_upload(p, err) != 0)
+        return -1;
+    if (process_parts(p, err) != 0 ||
+        dc_resumable_upload_complete(&p->to, p->sent.n, &p->object, err) != 0) {
         if (p->to.cannot_resume || p->spec->to.key || err->kind == DC_EXISTS ||
             (p->spec->abandoned && p->spec->abandoned(p->spec->arg)))
             dc_resumable_upload_abort(&p->to);
         return -1;
     }
-    memcpy(p->result.digest, dc_part_reader_digest(p->reader), sizeof p->result.digest);
-    return check_object(p, err);
+    return check_object(p, p->spec->read_back, err);
 }
 
 static int begin_encryption(struct push *p, struct dc_err *err)
 {
-    DC_AUTO(dc_age_keys_done) struct dc_age_keys keys = {0};
-
-    if (!p->file.piece)
+    if (!p->file.compressors)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "encrypted backups must be compressed with zstd or gzip");
-    if (dc_age_keys_parse(p->spec->to.key, &keys, err) != 0 ||
-        dc_disk_file_set_key(&p->file, &keys.identities[0], err) != 0)
+    if (dc_age_keys_parse(p->spec->to.key, &p->keys, err) != 0)
         return -1;
-    return dc_encrypted_stream_init(&p->sealed, &keys.identities[0], err);
+    return dc_encrypted_stream_init(&p->sealed, &p->keys.identities[0], err);
+}
+
+static unsigned count_threads(const struct dc_push_spec *s)
+{
+    const uint64_t affordable =
+        (s->memory_bytes ? s->memory_bytes : MEMORY) / MEMORY_PER_THREAD;
+
+    return (unsigned)DC_MIN(dc_count_processors(), DC_MAX(affordable, (uint64_t)1));
 }
 
 static int open_push(struct push *p, struct dc_err *err)
@@ -795,6 +673,7 @@ static int open_push(struct push *p, struct dc_err *err)
     p->to = (struct dc_resumable_upload){.directory = &p->directory, .name = p->store->name};
     if (dc_disk_file_open(s->path, s->spill_dir, s->format, s->content, &watch, &p->file,
                           err) != 0 ||
+        dc_disk_file_start_compressors(&p->file, count_threads(s), err) != 0 ||
         dc_lock_begin(&p->directory, &s->lock, err) != 0)
         return -1;
     p->result.progress.disk_size = p->file.disk.disk.size;
@@ -803,25 +682,40 @@ static int open_push(struct push *p, struct dc_err *err)
     return s->to.key ? begin_encryption(p, err) : 0;
 }
 
+static void run_push(struct push *p, struct dc_err *err)
+{
+    const bool chain = dc_chain_is_index(p->spec->to.url);
+
+    if (open_push(p, err) == 0 && (!chain || begin_chain(p, err) == 0) &&
+        push_parts(p, err) == 0 && chain && end_chain(p, err) == 0 && p->replaces_chain)
+        (void)write_marker(p, err);
+    if (err->kind == DC_OK)
+        memcpy(p->result.version, p->object.version, sizeof p->result.version);
+    else
+        p->result.digest[0] = '\0';
+    dc_part_reader_free(p->reader);
+    dc_multipart_done(&p->to.upload);
+    dc_multipart_done(&p->sent);
+    dc_encrypted_stream_done(&p->sealed);
+    dc_age_keys_done(&p->keys);
+    dc_changed_blocks_done(&p->changes);
+    dc_chain_index_done(&p->index);
+    dc_disk_file_close(&p->file);
+    dc_store_close(&p->store);
+    free(p->blocks);
+}
+
 int dc_push_to_bucket(const struct dc_push_spec *spec, struct dc_push_result *ret,
                       struct dc_err *err)
 {
     struct push p = {.spec = spec};
-    const bool chain = dc_chain_is_index(spec->to.url);
 
-    if (open_push(&p, err) == 0 && (!chain || begin_chain(&p, err) == 0) &&
-        push_parts(&p, err) == 0 && chain && end_chain(&p, err) == 0 && p.replaces_chain)
-        (void)write_marker(&p, err);
-    if (err->kind == DC_OK)
-        memcpy(p.result.version, p.object.version, sizeof p.result.version);
-    dc_part_reader_free(p.reader);
-    dc_multipart_done(&p.to.upload);
-    dc_encrypted_stream_done(&p.sealed);
-    changed_blocks_done(&p.changes);
-    dc_chain_index_done(&p.index);
-    dc_disk_file_close(&p.file);
-    dc_store_close(&p.store);
-    free(p.blocks);
+    run_push(&p, err);
+    if (p.must_start_again) {
+        dc_err_clear(err);
+        p = (struct push){.spec = spec, .existing = REPLACES_OBJECT};
+        run_push(&p, err);
+    }
     p.result.progress.wait_reason = "";
     (void)snprintf(p.result.full_backup_reason, sizeof p.result.full_backup_reason, "%s",
                    p.new_chain.msg);

@@ -1,19 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 /* push/disk_file.h - reads a disk or file tree sequentially in one of the export formats. */
 #pragma once
-#include "age/keys.h"
 #include "export/exported_file.h"
 #include "push/part_reader.h"
+#include "push/piece_queue.h"
 #include "push/push.h"
+
+/* The unread rest of a compressed piece. */
+struct dc_piece_cursor {
+    const char *data;
+    size_t left;
+    struct dc_file_position position; /* The position of the next byte. */
+};
+
+/* Points the cursor at the start of a piece with this number. */
+void dc_piece_cursor_set(struct dc_piece_cursor *c, const struct dc_piece *p, uint64_t number);
+/* Copies up to cap bytes, and returns their number. */
+size_t dc_piece_cursor_read(struct dc_piece_cursor *c, void *to, size_t cap);
 
 struct dc_disk_file {
     struct dc_exported_disk disk;
     enum dc_export_format format;
     bool begun;
-    uint64_t at; /* The next byte offset or, for compressed formats, the next piece number. */
-    char *piece; /* Buffer for the current compressed piece. NULL for uncompressed formats. */
-    size_t piece_len, piece_used;
-    struct dc_piece_sums *sums; /* NULL unless dc_disk_file_set_key() was called. */
+    uint64_t at; /* The next byte offset in an uncompressed format. */
+    /* For a compressed format. Zeroed until dc_disk_file_start_compressors(). */
+    struct dc_compressors *compressors;
+    struct dc_piece_queue pieces;
+    struct dc_piece_cursor cursor;
 };
 
 /*
@@ -23,6 +36,12 @@ struct dc_disk_file {
 int dc_disk_file_open(const char *path, const char *spill_dir, enum dc_export_format format,
                       enum dc_push_content content, const struct dc_export_cancel_hook *watch,
                       struct dc_disk_file *ret, struct dc_err *err);
+/*
+ * Must be called before a compressed format is read, and does nothing for the others. f must
+ * not move afterwards.
+ */
+int dc_disk_file_start_compressors(struct dc_disk_file *f, unsigned threads,
+                                   struct dc_err *err);
 void dc_disk_file_close(struct dc_disk_file *f); /* Accepts a zeroed struct. */
 
 /* Returns an upper bound on the file's size. */
@@ -44,32 +63,17 @@ int dc_disk_file_read(void *arg, const struct dc_export_cancel_hook *watch, void
 /* Returns the current read position. arg is a struct dc_disk_file. */
 struct dc_file_position dc_disk_file_position(const void *arg);
 
-/* --- Keyed checksums of uncompressed pieces, which avoid compressing unchanged data --- */
-
-int dc_disk_file_set_key(struct dc_disk_file *f, const struct dc_age_identity *id,
-                         struct dc_err *err);
-/*
- * Adds a piece's keyed checksum and the format name to `block`. If ret_packed is not NULL, also
- * compresses the same data into f->piece.
- */
-int dc_disk_file_sum_piece(struct dc_disk_file *f, uint64_t piece, struct dc_digest *block,
-                           size_t *ret_packed, struct dc_err *err);
-
 /* --- Re-reading an unbuffered part on another thread --- */
 
 struct dc_part_rereader {
     const struct dc_disk_file *file;
-    /*
-     * If not NULL, the stream contains only the blocks marked here, each of `block_pieces`
-     * pieces.
-     */
-    const bool *has_block;
-    uint64_t block_pieces;
+    const struct dc_piece_set *only; /* If not NULL, the stream contains only these pieces. */
 
     /* --- Private --- */
-    struct dc_file_position next;
-    char *piece;
-    size_t piece_len, piece_used;
+    uint64_t at; /* The next byte offset in an uncompressed format. */
+    struct dc_piece_queue pieces;
+    struct dc_piece_cursor cursor;
+    size_t skip; /* Bytes of the next piece that belong to the previous part. */
     struct dc_digest *digest;
 };
 

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * push/encrypted_stream.c - encrypts a compressed stream with age, on the thread that
- * compresses it.
- */
+/* push/encrypted_stream.c - encrypts a compressed stream with age. */
 #include "push/encrypted_stream.h"
 
 #include <assert.h>
@@ -46,6 +43,26 @@ int dc_encrypted_stream_init(struct dc_encrypted_stream *s, const struct dc_age_
     if (!s->sealed || !s->ahead || !s->spare)
         return dc_fail(err, DC_NO_MEMORY, 0, "encryption");
     return dc_age_header_make(id, DC_AGE_VOLUME, s->header, &s->payload, err);
+}
+
+int dc_encrypted_stream_copy_header(struct dc_encrypted_stream *s,
+                                    const struct dc_age_keys *keys, const void *head,
+                                    size_t len, struct dc_err *err)
+{
+    struct dc_age_payload payload;
+    unsigned identity;
+
+    if (dc_age_header_open(keys, DC_AGE_VOLUME, head, DC_MIN(len, sizeof s->header), &payload,
+                           &identity, err) != 0)
+        return -1;
+    if (payload.start == 0 || identity > 0)
+        (void)dc_fail(err, DC_CHANGED, 0, "the file is not encrypted with the current key");
+    if (err->kind == DC_OK) {
+        s->payload = payload;
+        memcpy(s->header, head, payload.start);
+    }
+    explicit_bzero(&payload, sizeof payload);
+    return err->kind == DC_OK ? 0 : -1;
 }
 
 void dc_encrypted_stream_done(struct dc_encrypted_stream *s)

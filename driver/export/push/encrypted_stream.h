@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/encrypted_stream.h - encrypts a compressed stream with age, on the thread that
- * compresses it.
+ * push/encrypted_stream.h - encrypts a compressed stream with age.
  *
- * Every push uses a new file key, so it cannot resume an earlier one. An unbuffered part is
+ * Every push uses a new file key, so it cannot resume an earlier upload. An unbuffered part is
  * encrypted again for each attempt, with the same key and nonces. To prevent nonce reuse on
  * different data, a chunk is sent only if its tag matches the one recorded on the first pass.
  */
@@ -34,6 +33,13 @@ struct dc_encrypted_stream {
 
 int dc_encrypted_stream_init(struct dc_encrypted_stream *s, const struct dc_age_identity *id,
                              struct dc_err *err);
+/*
+ * Takes the header and key of an existing file from its first len bytes, to compute the
+ * checksums that it should have. The stream must then never be sent, since its data may differ.
+ */
+int dc_encrypted_stream_copy_header(struct dc_encrypted_stream *s,
+                                    const struct dc_age_keys *keys, const void *head,
+                                    size_t len, struct dc_err *err);
 /* Returns a stream that yields the encrypted form of `plain`. */
 struct dc_part_file dc_encrypted_stream_wrap(struct dc_encrypted_stream *s,
                                              const struct dc_part_file *plain,

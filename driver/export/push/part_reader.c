@@ -13,11 +13,22 @@
 #include "decant/cleanup.h"
 #include "net/connection_tuner.h"
 #include "net/wakeup.h"
+#include "push/work_pool.h"
 
-#define STEP ((size_t)DC_MIB) /* Bytes per read. */
+#define STEP ((size_t)DC_MIB) /* Bytes that are hashed while the next ones are read. */
 
 /* One per connection, plus the one being read. */
 #define PART_POOL_MAX (DC_TUNER_MAX_CONNECTIONS + 1)
+
+/* One checksum of the stream, which is computed on a thread of its own. */
+struct hash_job {
+    struct dc_work work;
+    struct dc_digest *digest; /* NULL if this checksum is not needed. */
+    const char *data;
+    size_t len;
+    struct dc_err err;
+};
+enum { PART_SHA256, PART_MD5, STREAM_SHA256, HASH_JOBS };
 
 struct dc_part_reader {
     struct dc_part_file file;
@@ -31,16 +42,12 @@ struct dc_part_reader {
     _Atomic bool adds_md5;
 
     /* Owned by the reader thread until it ends the `full` channel. */
-    struct dc_digest *whole;
+    struct dc_work_pool hashers;
+    struct hash_job hashes[HASH_JOBS];
     char digest[DC_DIGEST_TEXT];
     struct dc_err err;
-    char scratch[]; /* Scratch buffer for hashing unbuffered parts. */
+    char scratch[]; /* Two steps of an unbuffered part. */
 };
-
-static void free_digest(struct dc_digest **d)
-{
-    dc_digest_free(*d);
-}
 
 static bool is_stopped(void *arg, struct dc_err *err)
 {
@@ -50,13 +57,57 @@ static bool is_stopped(void *arg, struct dc_err *err)
     return dc_channel_get_state(&r->idle) == DC_CHANNEL_CANCELLED;
 }
 
+static void run_hash_job(struct dc_work *work, unsigned thread)
+{
+    struct hash_job *h = dc_container_of(work, struct hash_job, work);
+
+    (void)thread;
+    (void)dc_digest_add(h->digest, h->data, h->len, &h->err);
+}
+
+static int await_hashes(struct dc_part_reader *r, struct dc_err *err)
+{
+    for (struct hash_job *h = r->hashes; h < r->hashes + HASH_JOBS; h++) {
+        dc_work_wait(&r->hashers, &h->work);
+        if (err->kind == DC_OK && h->err.kind != DC_OK)
+            *err = h->err;
+    }
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+static void start_hashes(struct dc_part_reader *r, const char *data, size_t len)
+{
+    for (struct hash_job *h = r->hashes; h < r->hashes + HASH_JOBS; h++) {
+        h->work.run = run_hash_job;
+        h->data = data;
+        h->len = len;
+        if (h->digest)
+            dc_work_submit(&r->hashers, &h->work);
+    }
+}
+
+/* Reads cap bytes, or fewer at the end of the stream. */
+static int read_step(struct dc_part_reader *r, char *to, size_t cap, size_t *ret,
+                     struct dc_err *err)
+{
+    const struct dc_export_cancel_hook watch = {.stopped = is_stopped, .arg = r};
+    size_t got = 1;
+
+    for (*ret = 0; *ret < cap && got > 0; *ret += got) {
+        if (r->file.read(r->file.arg, &watch, to + *ret, cap - *ret, &got, err) != 0)
+            return -1;
+        if (is_stopped(r, err))
+            return dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    }
+    return 0;
+}
+
 /* Reads and hashes the next part. p->len is 0 at the end of the stream. */
 static int fill_part(struct dc_part_reader *r, struct dc_part *p, struct dc_err *err)
 {
-    const struct dc_export_cancel_hook watch = {.stopped = is_stopped, .arg = r};
-    DC_AUTO(free_digest) struct dc_digest *own = NULL;
-    DC_AUTO(free_digest) struct dc_digest *md5 = NULL;
-    size_t got = 1;
+    struct dc_digest **sha256 = &r->hashes[PART_SHA256].digest;
+    struct dc_digest **md5 = &r->hashes[PART_MD5].digest;
+    size_t got = STEP;
 
     p->len = 0;
     p->md5[0] = '\0';
@@ -64,26 +115,24 @@ static int fill_part(struct dc_part_reader *r, struct dc_part *p, struct dc_err 
         p->position = r->file.get_position(r->file.arg);
     if (r->file.begin_metadata)
         r->file.begin_metadata(r->file.arg, p->is_buffered ? NULL : p->data);
-    if (dc_digest_new("sha256", &own, err) != 0 ||
-        (r->adds_md5 && dc_digest_new("md5", &md5, err) != 0))
+    dc_digest_free(dc_steal(*sha256));
+    dc_digest_free(dc_steal(*md5));
+    if (dc_digest_new("sha256", sha256, err) != 0 ||
+        (r->adds_md5 && dc_digest_new("md5", md5, err) != 0))
         return -1;
-    while (p->len < r->part_bytes && got > 0) {
-        size_t cap = DC_MIN(r->part_bytes - p->len, STEP);
-        char *to = p->is_buffered ? p->data + p->len : r->scratch;
+    while (p->len < r->part_bytes && got == STEP) {
+        char *to = p->is_buffered ? p->data + p->len : r->scratch + p->len % (2 * STEP);
 
-        if (r->file.read(r->file.arg, &watch, to, cap, &got, err) != 0 ||
-            dc_digest_add(own, to, got, err) != 0 ||
-            (!r->file.skips_digest && dc_digest_add(r->whole, to, got, err) != 0) ||
-            (md5 && dc_digest_add(md5, to, got, err) != 0))
+        (void)read_step(r, to, DC_MIN(r->part_bytes - p->len, STEP), &got, err);
+        if (await_hashes(r, err) != 0)
             return -1;
+        start_hashes(r, to, got);
         p->len += got;
-        if (is_stopped(r, err))
-            return dc_fail(err, DC_CANCELLED, 0, "interrupted");
     }
     p->disk_progress = r->file.get_progress(r->file.arg);
-    if (md5 && dc_digest_finish(md5, p->md5, err) != 0)
+    if (await_hashes(r, err) != 0 || (*md5 && dc_digest_finish(*md5, p->md5, err) != 0))
         return -1;
-    return dc_digest_finish(own, p->digest, err);
+    return dc_digest_finish(*sha256, p->digest, err);
 }
 
 static void read_parts(void *arg, unsigned index)
@@ -99,7 +148,7 @@ static void read_parts(void *arg, unsigned index)
         p->number = number;
         more = fill_part(r, p, &r->err) == 0 && p->len == r->part_bytes;
         if (!more && r->err.kind == DC_OK && !r->file.skips_digest)
-            (void)dc_digest_finish(r->whole, r->digest, &r->err);
+            (void)dc_digest_finish(r->hashes[STREAM_SHA256].digest, r->digest, &r->err);
         if (r->err.kind == DC_OK && p->len > 0)
             (void)dc_channel_put(&r->full, link);
         if (!more)
@@ -147,7 +196,7 @@ void dc_part_reader_set_parts(struct dc_part_reader *r, unsigned n, bool are_kep
 int dc_part_reader_new(struct dc_loop *loop, const struct dc_part_file *file, size_t part_bytes,
                        struct dc_part_reader **ret, struct dc_err *err)
 {
-    struct dc_part_reader *r = calloc(1, sizeof *r + STEP);
+    struct dc_part_reader *r = calloc(1, sizeof *r + 2 * STEP);
 
     if (!r)
         return dc_fail(err, DC_NO_MEMORY, 0, "reader of parts");
@@ -158,7 +207,9 @@ int dc_part_reader_new(struct dc_loop *loop, const struct dc_part_file *file, si
     dc_channel_init(&r->idle);
     dc_channel_init(&r->full);
     if (dc_wakeup_open(&r->wakeup, loop, (struct dc_waker){.wake = ignore_wakeup}, err) != 0 ||
-        dc_digest_new("sha256", &r->whole, err) != 0) {
+        (!file->skips_digest &&
+         dc_digest_new("sha256", &r->hashes[STREAM_SHA256].digest, err) != 0) ||
+        dc_work_pool_init(&r->hashers, HASH_JOBS, err) != 0) {
         dc_part_reader_free(r);
         return -1;
     }
@@ -218,7 +269,9 @@ void dc_part_reader_free(struct dc_part_reader *r)
     dc_threads_join(&r->thread);
     for (unsigned i = 0; i < PART_POOL_MAX; i++)
         free(r->all[i]);
-    dc_digest_free(r->whole);
+    dc_work_pool_done(&r->hashers);
+    for (unsigned i = 0; i < HASH_JOBS; i++)
+        dc_digest_free(r->hashes[i].digest);
     dc_wakeup_close(&r->wakeup);
     dc_channel_done(&r->idle);
     dc_channel_done(&r->full);

@@ -4,8 +4,8 @@
  *
  *   disk -> export format -> parts -> server
  *
- * The calling thread runs the loop until the upload is complete, while a second thread reads
- * the disk.
+ * The calling thread runs the loop until the upload is complete, while other threads read,
+ * compress and hash the disk.
  */
 #pragma once
 #include <stdbool.h>
@@ -33,6 +33,14 @@ enum dc_push_content {
     DC_PUSH_IMAGE, /* A disk, ignoring any files next to disk.img. */
     DC_PUSH_TREE,  /* A file tree, as a tar archive. */
     DC_PUSH_ANY,
+};
+
+/* How much of an object is read back from a bucket, to verify it. */
+enum dc_read_back_mode {
+    DC_READ_BACK_NOTHING,
+    /* A sample if the store reports the expected checksum of the object, and otherwise all. */
+    DC_READ_BACK_SAMPLE,
+    DC_READ_BACK_ALL,
 };
 
 /* Parameters of a push. Strings are borrowed. */
@@ -68,10 +76,11 @@ struct dc_push_spec {
     /*
      * Memory for buffering parts, or 0 for 64 MiB. A part is 8 MiB or 1/10,000 of the file,
      * whichever is larger. The disk is read twice if two parts do not fit, or if using more
-     * connections than buffers is faster.
+     * connections than buffers is faster. One thread compresses for each 4 MiB, up to the
+     * number of processors, and needs another 3 MiB.
      */
     uint64_t memory_bytes;
-    bool read_back;       /* For a bucket, read the object back and verify its checksum. */
+    enum dc_read_back_mode read_back;
     unsigned connections; /* Maximum number of connections, or 0 for 32. */
     unsigned max_tries;   /* Maximum retries per request. */
     /* All callbacks run on the loop's thread. */
@@ -96,8 +105,9 @@ struct dc_push_result {
     bool tree; /* The source was a file tree rather than a disk. */
     struct dc_volume_content content;
     /*
-     * Digest of the complete exported file, even for an incremental backup. For a registry, the
-     * manifest digest. With encryption, the digest of the stored object or index.
+     * Digest of the exported file or, for a registry, of the manifest. For an encrypted chain
+     * or an incremental backup, the digest of the index, except that an unencrypted chain of
+     * version 2 reports that of all its blocks.
      */
     char digest[DC_DIGEST_TEXT];
     uint64_t unchanged; /* Compressed bytes reused from base backups. */
@@ -111,7 +121,7 @@ struct dc_push_result {
  * Uploads to an object store, which verifies each part's checksum. The object appears only when
  * it is complete. Matching parts of an interrupted push are reused. If the destination is a
  * chain index, which requires a compressed format, the data is written first and the index
- * last.
+ * last. Data that an interrupted push has completed is kept if it is the same.
  *
  * Fails with DC_CANCELLED if stopped, and with DC_EXISTS if the object belongs to a complete
  * backup.

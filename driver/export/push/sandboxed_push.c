@@ -23,7 +23,8 @@ struct order {
     enum dc_push_content content;
     struct dc_object_lock lock;
     unsigned connections, max_tries;
-    bool read_back, continues, is_standalone;
+    enum dc_read_back_mode read_back;
+    bool continues, is_standalone;
     char disk_name[32], source_id[DC_PUSH_SOURCE_SIZE];
     /* One spare byte, so that a truncated name is still rejected as too long. */
     char changes_since[DC_CHAIN_NAME + 2];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/write_and_verify.h - writes small objects, and verifies uploaded objects of any size. */
+/* push/write_and_verify.h - writes a small object, locks it and reads it back. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -13,24 +13,16 @@
 struct dc_written_object {
     const char *name;
     bool reads_back;
-    /* Optional. Receives the number of bytes read back so far. */
-    void (*progress)(void *arg, uint64_t bytes);
-    void *arg;
 
     /* dc_put_text() sets these. */
-    uint64_t bytes;
     char digest[DC_DIGEST_TEXT];
     char version[DC_VERSION_SIZE];
 };
 
 /*
- * Ensures that the object has f->lock and, with `reads_back`, verifies its contents. Fails with
- * DC_CHANGED if they differ.
+ * Writes an object in one request, and ensures that it has f->lock. With `reads_back`, fails
+ * with DC_CHANGED if it then reads differently.
  */
-int dc_verify_written_object(const struct dc_store_directory *f,
-                             const struct dc_written_object *w, struct dc_err *err);
-
-/* Writes an object in one request, and then calls dc_verify_written_object(). */
 int dc_put_text(const struct dc_store_directory *f, const struct dc_buf *text,
                 struct dc_written_object *w, struct dc_err *err);
 

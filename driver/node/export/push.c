@@ -104,7 +104,9 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
                                 .changes_since = since[0] ? since : NULL,
                                 .memory_bytes = DC_PUSH_BUFFER_BYTES,
                                 .to = req->destination,
-                                .read_back = chain || export->push->read_back,
+                                .read_back = chain                     ? DC_READ_BACK_SAMPLE
+                                             : export->push->read_back ? DC_READ_BACK_ALL
+                                                                       : DC_READ_BACK_NOTHING,
                                 .max_tries = MAX_TRIES,
                                 .stopped = is_stopped,
                                 .abandoned = is_abandoned,

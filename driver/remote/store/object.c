@@ -10,6 +10,7 @@
 
 #include "base/crypto/md5.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 
 const char *dc_object_lock_mode(const struct dc_object_lock *lock)
 {
@@ -55,6 +56,23 @@ int dc_multipart_set_part(struct dc_multipart *u, uint64_t number, uint64_t byte
         dc_sha256_bytes(digest, p->sha256);
     u->n = DC_MAX(u->n, (unsigned)number);
     return 0;
+}
+
+bool dc_multipart_has_checksum(const struct dc_multipart *u, unsigned n, const char *checksum)
+{
+    dc_autobuf struct dc_buf all = DC_BUF(DC_PARTS_MAX * DC_SHA256_BYTES);
+    char digest[DC_DIGEST_TEXT] = "sha256:", sum[DC_SHA256_BASE64], wanted[64];
+    uint8_t bytes[DC_SHA256_BYTES];
+    struct dc_err ignored = {0};
+
+    for (unsigned i = 0; i < n; i++)
+        (void)dc_buf_add(&all, u->parts[i].sha256, DC_SHA256_BYTES);
+    if (all.failed || dc_sha256_hex(all.data, all.len, digest + strlen(digest), &ignored) != 0)
+        return false;
+    dc_sha256_bytes(digest, bytes);
+    dc_sha256_to_base64(bytes, sum);
+    (void)snprintf(wanted, sizeof wanted, "%s-%u", sum, n);
+    return strcmp(checksum, wanted) == 0 || strcmp(checksum, sum) == 0;
 }
 
 void dc_multipart_done(struct dc_multipart *u)

@@ -89,5 +89,11 @@ bool dc_etag_to_md5(const char *etag, char ret[DC_DIGEST_TEXT]);
 int dc_multipart_set_part(struct dc_multipart *u, uint64_t number, uint64_t bytes,
                           const char *etag, const char *digest, struct dc_err *err);
 
+/*
+ * Returns whether checksum is the composite checksum of the first n parts: the base64 SHA-256
+ * of their checksums, which most stores follow with "-n".
+ */
+bool dc_multipart_has_checksum(const struct dc_multipart *u, unsigned n, const char *checksum);
+
 /* Frees and resets the upload state, except for `part_bytes`. Accepts a zeroed struct. */
 void dc_multipart_done(struct dc_multipart *u);

@@ -53,6 +53,7 @@ static struct fixture *measure(size_t part_bytes)
     assert_int_equal(
         dc_disk_file_open(f->path, NULL, DC_EXPORT_ZSTD, DC_PUSH_DISK, &watch, &f->disk, &err),
         0);
+    assert_int_equal(dc_disk_file_start_compressors(&f->disk, 3, &err), 0);
     assert_int_equal(dc_encrypted_stream_init(&f->sealed, &id, &err), 0);
     f->part_bytes = part_bytes ? part_bytes : f->sealed.payload.start + DC_AGE_ENCRYPTED_CHUNK;
     const struct dc_part_file plain = {

@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
+#include "base/num.h"
 #include "lib/http_server.h"
-#include "push/store_directory.h"
-#include "push/write_and_verify.h"
+#include "push/read_back.h"
 
 enum { SIZE = 300000 };
 static char body[SIZE + 1];
@@ -27,9 +27,26 @@ static void count(void *arg, uint64_t bytes)
     *(uint64_t *)arg = bytes;
 }
 
-/* What comes of it, of an object that is to have SIZE bytes. */
-static void read_object(const struct t_reply *script, size_t n, struct dc_err *err,
-                        size_t *ret_requests)
+/* Records the checksums of the body, which is sent in equal parts. */
+static void describe_parts(unsigned parts, struct dc_multipart *ret)
+{
+    const size_t len = SIZE / parts;
+    char digest[DC_DIGEST_TEXT] = "sha256:";
+    struct dc_err err = {0};
+
+    for (size_t i = 0; i < SIZE; i++)
+        body[i] = (char)(i * i >> 7);
+    for (unsigned i = 0; i < parts; i++) {
+        assert_int_equal(dc_sha256_hex(body + i * len, len, digest + strlen("sha256:"), &err),
+                         0);
+        assert_int_equal(dc_multipart_set_part(ret, i + 1, len, "", digest, &err), 0);
+    }
+}
+
+/* Reads back an object that should have SIZE bytes, and returns how many were read. */
+static uint64_t read_parts(const struct t_reply *script, size_t n, unsigned parts,
+                           enum dc_read_back_mode mode, struct dc_err *err,
+                           size_t *ret_requests)
 {
     struct t_server *server = t_server_start(script, n);
     char url[200];
@@ -37,27 +54,34 @@ static void read_object(const struct t_reply *script, size_t n, struct dc_err *e
     struct dc_store_access s = {.spec = &spec, .stopped = never, .max_tries = 3};
     struct dc_store *store = NULL;
     uint64_t seen = 0;
-    struct dc_written_object what = {.name = "key",
-                                     .reads_back = true,
-                                     .bytes = SIZE,
-                                     .digest = "sha256:",
-                                     .progress = count,
-                                     .arg = &seen};
+    DC_AUTO(dc_multipart_done) struct dc_multipart sent = {0};
+    const struct dc_read_back what = {.name = "key",
+                                      .sent = &sent,
+                                      .mode = mode,
+                                      .connections = 4,
+                                      .progress = count,
+                                      .arg = &seen};
 
-    for (size_t i = 0; i < SIZE; i++)
-        body[i] = (char)(i * i >> 7);
-    assert_int_equal(dc_sha256_hex(body, SIZE, what.digest + strlen(what.digest), err), 0);
+    describe_parts(parts, &sent);
     (void)snprintf(url, sizeof url, "s3+%s", t_server_url(server, "/bucket/key"));
     assert_int_equal(dc_loop_new(&s.loop, err), 0);
     assert_int_equal(dc_store_open(&s, &store, err), 0);
     const struct dc_store_directory folder = dc_store_get_directory(store);
-    int rc = dc_verify_written_object(&folder, &what, err);
+    int rc = dc_read_back(&folder, &what, err);
     assert_int_equal(rc, err->kind == DC_OK ? 0 : -1);
-    assert_int_equal(seen, rc == 0 ? SIZE : seen);
     *ret_requests = t_server_requests(server);
     dc_store_close(&store);
     dc_loop_free(s.loop);
     t_server_stop(server);
+    return seen;
+}
+
+static void read_object(const struct t_reply *script, size_t n, struct dc_err *err,
+                        size_t *ret_requests)
+{
+    const uint64_t seen = read_parts(script, n, 1, DC_READ_BACK_ALL, err, ret_requests);
+
+    assert_true(err->kind != DC_OK || seen == SIZE);
 }
 
 static void good(void **state)
@@ -106,9 +130,61 @@ static void bad(void **state)
     assert_int_equal(err.kind, DC_NOT_FOUND);
 }
 
+/* The SHA-256 of the SHA-256s of ten parts, computed with Python's hashlib. */
+#define COMPOSITE "x-amz-checksum-sha256: KEJSoF+DP7W781T3qJ2Ol5qqkTMcSgbHbJbO/2BKQfA="
+
+static void only_the_expected_checksum_reduces_the_read_back_to_a_sample(void **state)
+{
+    static const struct {
+        const char *headers;
+        enum dc_read_back_mode mode;
+        uint64_t bytes;
+    } rows[] = {
+        {COMPOSITE "-10\r\n", DC_READ_BACK_SAMPLE, SIZE / 10},
+        {COMPOSITE "\r\n", DC_READ_BACK_SAMPLE, SIZE / 10},
+        {COMPOSITE "-9\r\n", DC_READ_BACK_SAMPLE, SIZE},
+        {NULL, DC_READ_BACK_SAMPLE, SIZE},
+        {COMPOSITE "-10\r\n", DC_READ_BACK_ALL, SIZE},
+        {NULL, DC_READ_BACK_NOTHING, 0},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct t_reply reply = {.headers = rows[i].headers, .body = body, .len = SIZE};
+        struct dc_err err = {0};
+        size_t requests;
+
+        assert_int_equal(read_parts(&reply, 1, 10, rows[i].mode, &err, &requests),
+                         rows[i].bytes);
+        assert_int_equal(err.kind, DC_OK);
+    }
+}
+
+static void damage_is_found_in_a_sample_and_in_each_part(void **state)
+{
+    static char damaged[SIZE];
+    const struct t_reply reply = {.headers = COMPOSITE "-10\r\n", .body = damaged, .len = SIZE};
+    struct dc_err err = {0};
+    size_t requests;
+
+    (void)state;
+    (void)read_parts(&reply, 1, 10, DC_READ_BACK_SAMPLE, &err, &requests);
+    assert_int_equal(err.kind, DC_CHANGED);
+    for (size_t part = 0; part < 10; part++) {
+        memcpy(damaged, body, SIZE);
+        damaged[part * SIZE / 10] ^= 1;
+        dc_err_clear(&err);
+        (void)read_parts(&reply, 1, 10, DC_READ_BACK_ALL, &err, &requests);
+        assert_int_equal(err.kind, DC_CHANGED);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(good), cmocka_unit_test(bad)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(good), cmocka_unit_test(bad),
+        cmocka_unit_test(only_the_expected_checksum_reduces_the_read_back_to_a_sample),
+        cmocka_unit_test(damage_is_found_in_a_sample_and_in_each_part)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -136,27 +136,6 @@ const struct s3_action s3_part = {
 /* --- CompleteMultipartUpload --- */
 
 /*
- * Returns whether checksum is the composite checksum of the first n parts: the SHA-256 of their
- * checksums, followed by "-n".
- */
-static bool is_checksum_of(const char *checksum, const struct dc_multipart *u, unsigned n)
-{
-    dc_autobuf struct dc_buf all = DC_BUF(DC_PARTS_MAX * DC_SHA256_BYTES);
-    char digest[DC_DIGEST_TEXT] = "sha256:", sum[DC_SHA256_BASE64], wanted[64];
-    uint8_t bytes[DC_SHA256_BYTES];
-    struct dc_err ignored = {0};
-
-    for (unsigned i = 0; i < n; i++)
-        (void)dc_buf_add(&all, u->parts[i].sha256, DC_SHA256_BYTES);
-    if (all.failed || dc_sha256_hex(all.data, all.len, digest + strlen(digest), &ignored) != 0)
-        return false;
-    dc_sha256_bytes(digest, bytes);
-    dc_sha256_to_base64(bytes, sum);
-    (void)snprintf(wanted, sizeof wanted, "%s-%u", sum, n);
-    return strcmp(checksum, wanted) == 0;
-}
-
-/*
  * Returns whether etag is the usual multipart ETag: the MD5 of the parts' MD5s, followed by
  * "-n".
  */
@@ -183,7 +162,7 @@ static int verify_completed_object(struct s3_call *s, struct dc_err *err)
 {
     const struct dc_store_call *c = s->call;
 
-    if (s->http.sha256[0] ? is_checksum_of(s->http.sha256, c->upload, c->part)
+    if (s->http.sha256[0] ? dc_multipart_has_checksum(c->upload, c->part, s->http.sha256)
                           : is_etag_of(s->http.etag, c->upload, c->part))
         return s3_parse_object_headers(s, err);
     return dc_fail(err, DC_CHANGED, 0, "%s: somebody else has ended the upload; push it again",

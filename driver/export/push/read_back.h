@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+/* push/read_back.h - reads a stored object, and compares it with the checksums of its parts. */
+#pragma once
+#include "push/push.h"
+#include "push/store_directory.h"
+
+struct dc_read_back {
+    const char *name;
+    const char *version;
+    const struct dc_multipart *sent; /* The size and SHA-256 of each part. */
+    enum dc_read_back_mode mode;
+    unsigned connections;
+    /* Optional. Receives the number of bytes read so far. */
+    void (*progress)(void *arg, uint64_t bytes);
+    void *arg;
+};
+
+/*
+ * Fails with DC_CHANGED if the object differs. A sample is one part. Its choice depends on the
+ * contents, so damage that one attempt has found is found again by the next.
+ */
+int dc_read_back(const struct dc_store_directory *f, const struct dc_read_back *what,
+                 struct dc_err *err);
