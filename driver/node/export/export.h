@@ -18,7 +18,7 @@
 /* Buffer memory per push. Agents have little memory. */
 #define DC_PUSH_BUFFER_BYTES (32 * DC_MIB)
 /* Extra memory per push, for its child process, compressors and incremental backup index. */
-#define DC_PUSH_OVERHEAD_BYTES (48 * DC_MIB)
+#define DC_PUSH_OVERHEAD_BYTES (64 * DC_MIB)
 
 struct dc_request;
 struct dc_rpc_method;
