@@ -198,12 +198,17 @@ static int read_sample(const struct dc_store_directory *f, struct reading *r,
     return r->block < o->index->n_blocks ? read_piece(f, r, bytes, err) : 0;
 }
 
-static int read_all(const struct dc_store_directory *f, struct reading *r, struct dc_err *err)
+static int read_all(const struct dc_store_directory *f, struct reading *r,
+                    const struct dc_base_versions *versions, struct dc_err *err)
 {
     r->block = find_block(r->object, 0, 0);
     while (r->block < r->object->index->n_blocks) {
+        const uint64_t from = r->object->index->blocks[r->block].off;
+
         if (read_piece(f, r, DC_DIRECTORY_READ_BYTES, err) != 0)
             return -1;
+        if (versions->on_verified)
+            versions->on_verified(versions->arg, r->range.end - from);
     }
     return 0;
 }
@@ -259,7 +264,7 @@ static int check_object(const struct dc_store_directory *f, const struct base_ob
                        wanted->reference, wanted->size);
     if (dc_digest_new("sha256", &r.digest, err) != 0)
         return -1;
-    int rc = is_known ? read_sample(f, &r, err) : read_all(f, &r, err);
+    int rc = is_known ? read_sample(f, &r, err) : read_all(f, &r, versions, err);
     dc_digest_free(r.digest);
     dc_age_reader_free(r.reader);
     return rc;

@@ -20,6 +20,9 @@
 /* The fingerprint of each object in an index, or "" if unknown. May be zero-initialised. */
 struct dc_base_versions {
     char fingerprints[DC_CHAIN_OBJECTS_MAX][DC_SHA256_HEX];
+    /* Optional. Told about each range that is read of an object that is verified in full. */
+    void (*on_verified)(void *arg, uint64_t bytes);
+    void *arg;
 };
 
 /*

@@ -355,6 +355,14 @@ static int lock_earlier_objects(struct push *p, struct dc_err *err)
     return dc_lock_chain(&p->directory, &p->index, err);
 }
 
+static void on_base_verified(void *arg, uint64_t bytes)
+{
+    struct push *p = arg;
+
+    p->result.progress.base_checked += bytes;
+    report_progress(p);
+}
+
 static int begin_chain(struct push *p, struct dc_err *err)
 {
     const struct dc_export_cancel_hook watch = {.stopped = is_stopped, .arg = p};
@@ -364,6 +372,7 @@ static int begin_chain(struct push *p, struct dc_err *err)
 
     if (!p->file.compressors)
         return dc_fail(err, DC_PRECONDITION, 0, "a chain is compressed with zstd or gzip");
+    p->versions = (struct dc_base_versions){.on_verified = on_base_verified, .arg = p};
     p->base = dc_standalone_resolve_base(&p->directory, s->changes_since, p->base_buffer,
                                          &p->new_chain);
     if (p->base && dc_base_index_read(&p->directory, p->base, &p->index, &p->versions,

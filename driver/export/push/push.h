@@ -24,6 +24,7 @@ struct dc_push_progress {
     uint64_t resumed;         /* The part of `sent` that was reused from an interrupted push. */
     uint64_t disk, disk_size; /* Disk bytes covered by the data sent, and the disk's size. */
     uint64_t checked;         /* Bytes read back for verification, or 0 before that starts. */
+    uint64_t base_checked; /* Bytes of base backups that were verified because they changed. */
     unsigned retries;
     const char *wait_reason; /* Status text that explains a pending retry, or "". */
 };

@@ -32,6 +32,7 @@ struct push_run {
     struct dc_loop *loop;
     struct dc_bandwidth_share bandwidth;
     struct dc_export_progress progress;
+    bool verifies; /* The new object is being read back. */
 };
 
 static bool is_stopped(void *arg)
@@ -62,23 +63,25 @@ static void on_progress(void *arg, const struct dc_push_progress *now)
 {
     struct push_run *p = arg;
     struct dc_export_progress *to = &p->progress;
-    const bool changes_phase = (now->checked > 0) != (to->verified > 0);
+    const bool changes_phase = (now->checked > 0) != p->verifies;
+    const uint64_t verified = now->base_checked + now->checked;
 
     if (to->size == now->disk_size && to->stored == now->sent && to->read == now->disk &&
-        to->verified == now->checked && strcmp(to->waits, now->wait_reason) == 0)
+        to->verified == verified && strcmp(to->waits, now->wait_reason) == 0)
         return;
     to->size = now->disk_size;
     to->read = now->disk;
     to->stored = now->sent;
     to->resumed = now->resumed;
-    to->verified = now->checked;
+    to->verified = verified;
+    p->verifies = now->checked > 0;
     to->retries = now->retries;
     (void)snprintf(to->waits, sizeof to->waits, "%s", now->wait_reason);
     dc_job_export_progress(p->agent->table, p->job, to);
     if (changes_phase)
         dc_job_set_phase(p->agent->table, p->job,
-                         to->verified > 0 ? DECANT__V1ALPHA1__FILL_PHASE__FLUSHING
-                                          : DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+                         p->verifies ? DECANT__V1ALPHA1__FILL_PHASE__FLUSHING
+                                     : DECANT__V1ALPHA1__FILL_PHASE__WRITING);
 }
 
 static uint64_t get_rate_limit(void *arg)
