@@ -25,6 +25,11 @@ void dc_failing_update(struct dc_failing *f, const struct dc_report *report,
         return;
     }
     f->waits_for_user = false;
+    /* The first amount may be old, because the controller may have restarted. */
+    const bool has_baseline = f->tracker.highest > 0;
+
+    if (dc_track_progress(&f->tracker, progress) && has_baseline)
+        f->progress_ms = wall_ms;
     /*
      * Repeating the work of an earlier attempt is not a failure, but only new progress resets
      * the timer.

@@ -8,6 +8,7 @@
 #pragma once
 #include "observe/entry.h"
 #include "runtime/progress_state.h"
+#include "runtime/progress_tracker.h"
 
 /* The failure state of one PVC. Initialise it with zeros. */
 struct dc_failing {
@@ -16,6 +17,8 @@ struct dc_failing {
     enum dc_phase furthest;
     bool waits_for_user;
     uint64_t progress, most_stored;
+    struct dc_progress_tracker tracker;
+    int64_t progress_ms; /* Wall time of the last progress that this process saw, or 0. */
 };
 
 void dc_failing_update(struct dc_failing *f, const struct dc_report *report,

@@ -175,6 +175,16 @@ static bool add_prepared_condition(json_t *status, const struct dc_status_fields
                             reasons[state], "", f->since);
 }
 
+static void add_progress_time(json_t *status, int64_t wall_ms)
+{
+    char time[DC_RFC3339_SIZE];
+
+    if (wall_ms == 0)
+        return;
+    dc_clock_rfc3339(wall_ms, false, time);
+    (void)json_object_set_new(status, "lastProgressTime", json_string(time));
+}
+
 json_t *dc_status_make(const struct dc_status_fields *f)
 {
     const char *done = f->report->phase == DC_PHASE_Succeeded ? "True" : "False";
@@ -203,6 +213,7 @@ json_t *dc_status_make(const struct dc_status_fields *f)
     put_field(status, f, "strategy",
               clones ? json_string(dc_strategy_name(f->facts.strategy)) : NULL);
     put_field(status, f, "strategyReason", clones ? text_or_null(f->facts.why) : NULL);
+    add_progress_time(status, f->progress_ms);
     /* These fields are always removed when they have no value. */
     json_t *gone = format_rate(f);
     (void)json_object_set_new(status, "rate", gone ? gone : json_null());
@@ -519,6 +530,7 @@ void dc_population_report(struct dc_claims *c, const struct dc_view *view,
                               .facts = *facts,
                               .last_error = dc_text(p->last_error),
                               .failing_since = p->failing.is_current ? failing_since : NULL,
+                              .progress_ms = p->failing.progress_ms,
                               .since = p->since}));
 }
 

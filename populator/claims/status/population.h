@@ -66,5 +66,6 @@ struct dc_status_fields {
     const char *last_error;
     const char *since;         /* The condition's lastTransitionTime, in RFC 3339 format. */
     const char *failing_since; /* An RFC 3339 time, or NULL. */
+    int64_t progress_ms; /* Wall time of the last progress, or 0 to keep the stored one. */
 };
 json_t *dc_status_make(const struct dc_status_fields *f);

@@ -75,6 +75,46 @@ static void test_failing_at_the_same_byte(void **state)
     assert_int_equal(f.since_ms, 4);
 }
 
+static void test_time_of_progress(void **state)
+{
+    static const struct dc_report running = {.phase = DC_PHASE_Filling, .reason = "Filling"};
+    static const struct {
+        uint64_t bytes;
+        bool is_progress;
+    } reports[] = {
+        {100, false}, /* An earlier controller may have seen it. */
+        {100, false},
+        {110, true},
+        /* The same ten bytes are lost again and again. */
+        {100, false},
+        {105, true},
+        {110, true},
+        {100, false},
+        {110, true},
+        {100, false},
+        {110, true},
+        {100, false},
+        {101, false},
+        {110, false},
+        /* Getting further forgives that. */
+        {111, true},
+        {0, false},
+        {1, true},
+    };
+    struct dc_failing f = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof reports / sizeof *reports; i++) {
+        const int64_t now_ms = (int64_t)i + 1;
+
+        dc_failing_update(&f, &running,
+                          &(struct dc_fill_findings){.durable_bytes = reports[i].bytes},
+                          now_ms);
+        if ((f.progress_ms == now_ms) != reports[i].is_progress)
+            fail_msg("report %zu", i);
+    }
+}
+
 /* All written is not all verified. */
 static void test_not_yet_all(void **state)
 {
@@ -179,6 +219,7 @@ int main(void)
         cmocka_unit_test(test_filling),
         cmocka_unit_test(test_not_yet_all),
         cmocka_unit_test(test_failing_at_the_same_byte),
+        cmocka_unit_test(test_time_of_progress),
         cmocka_unit_test(test_size_unknown),
         cmocka_unit_test(test_succeeded),
         cmocka_unit_test(test_strategy),

@@ -77,6 +77,12 @@ spec:
                   format: int64
                   minimum: 0
                   description: Number of the attempt, starting with 1.
+                lastProgressTime:
+                  type: string
+                  format: date-time
+                  description: >-
+                    When data was last read, written or verified. An attempt that keeps starting over without getting
+                    further stops counting as progress.
                 failingSince:
                   type: string
                   format: date-time
