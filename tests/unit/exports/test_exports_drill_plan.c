@@ -40,6 +40,7 @@ void __wrap_dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export,
     while (!dc_json_text_is(facts, "volume", states[ret->state]))
         ret->state++;
     COPY_TEXT(ret->why, "volume");
+    ret->progress_s = dc_json_int(facts, "progress");
 }
 
 __typeof__(dc_ex_drill_find_leftovers) __wrap_dc_ex_drill_find_leftovers;
@@ -66,6 +67,8 @@ static void describe_drill(struct scene *s, const struct dc_ex_drill *d)
     scene_add(s, running, "%s#%d.%d.%d", dc_json_str(running, "backup"),
               (int)dc_json_int(status, "drill.id"), (int)dc_json_int(running, "older"),
               (int)dc_json_int(running, "volume"));
+    scene_add(s, json_object_get(running, "progressTime"), "progress=%d",
+              (int)dc_time_s(running, "progressTime"));
     scene_add(s, failure, "retry%d=%d", (int)dc_json_int(failure, "count"),
               (int)dc_time_s(failure, "retryTime"));
     scene_add(s, dc_json_at(status, "drill.completionTime"), "complete");
@@ -109,6 +112,11 @@ static void advance(struct scene *s)
     COPY_TEXT(m.failure.reason, "memory.failure");
     COPY_TEXT(m.failure.text, "memory.failure");
     s->view->wall_ms = dc_json_int(facts, "now") * 1000;
+    if (dc_json_at(facts, "overdue_ms")) {
+        s->view->awaited = "drill";
+        s->view->awaited_since_ms =
+            s->view->now_ms - (uint64_t)dc_json_int(facts, "overdue_ms");
+    }
     dc_set_status(&s->out, json_pack("{sO}", "snapshots", d.list));
     dc_ex_drill_advance(&d, &s->out);
     dc_ex_drill_report(&d, &s->out);
@@ -178,12 +186,37 @@ static void only_a_restore_of_every_volume_is_a_success(void **state)
         {"now=4201 says='raise it' " WAS_WAITING "e.status.conditions.0.reason=Restoring",
          TIMED_OUT},
         {"now=4201 left={} says='earlier drill'", TIMED_OUT},
+        {"now=4201 left={} says=quota " WAS_WAITING, TIMED_OUT},
         {"now=4201 says=quota " WAS_WAITING, TIMED_OUT},
         {"now=4201 volume=hindered says=hindered " WAS_WAITING, TIMED_OUT},
     };
 
     (void)state;
     scene_check(EXPORT RUNNING, rows, DC_LEN(rows), advance);
+}
+
+#define LIMITED "e.spec.drill.timeoutSeconds=21600 "
+#define STALLED "False/DrillFailed retry1=28801 b:tried DrillFailed"
+
+static void only_a_users_timeout_ends_a_drill_that_makes_progress(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"now=25200 timer=true", CONTINUES " wake=1000"},
+        {"now=25201 timer=true", CONTINUES " wake=300000"},
+        {"now=25201 overdue_ms=300000 says='no progress for 6 hours: filling'", STALLED},
+        {"now=25201 overdue_ms=300000 says='hours: quota' " WAS_WAITING, STALLED},
+        {"now=25201 overdue_ms=300000 progress=4199", STALLED},
+        {"now=25201 overdue_ms=300000 progress=4200", CONTINUES " progress=4200"},
+        {"now=25201 overdue_ms=300000 " DRILL "running.progressTime=" AT(02),
+         CONTINUES " progress=7200"},
+        {"now=25201 volume=filled memory.volumes=[{},{}]",
+         "False/Restoring b#7.0.1 progress=25201"},
+        {LIMITED "now=25200 progress=25000", CONTINUES},
+        {LIMITED "now=25201 says='remove it' " DRILL "running.progressTime=" AT(02), STALLED},
+    };
+
+    (void)state;
+    scene_check(EXPORT RUNNING "e.spec.drill.timeoutSeconds=null", rows, DC_LEN(rows), advance);
 }
 
 static void a_drill_waits_for_backups_and_leftovers(void **state)
@@ -197,6 +230,8 @@ static void a_drill_waits_for_backups_and_leftovers(void **state)
         {"volume=absent memory.failure=denied says=denied",
          "False/DrillWaiting b#7.0.0 create DrillWaiting"},
         {"volume=hindered " CHILD("Copying"), "False/Restoring b#8.0.0 load"},
+        {"volume=hindered progress=1 " CHILD("Copying"),
+         "False/DrillWaiting b#7.0.0 DrillWaiting"},
         {CHILD("CopyStalled"), "False/DrillWaiting b#8.0.0 load DrillWaiting"},
         {"volume=hindered " CHILD("CopyFailed"),
          "False/DrillWaiting b#8.0.0 load DrillWaiting"},
@@ -226,6 +261,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_drill_starts_when_it_is_due),
         cmocka_unit_test(only_a_restore_of_every_volume_is_a_success),
+        cmocka_unit_test(only_a_users_timeout_ends_a_drill_that_makes_progress),
         cmocka_unit_test(a_drill_waits_for_backups_and_leftovers),
         cmocka_unit_test(a_drill_releases_its_references),
     };

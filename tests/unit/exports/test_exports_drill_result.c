@@ -36,6 +36,7 @@ static void describe_result(struct scene *s)
                                dc_json_at(s->objects, "volume"), &result);
     scene_add(s, true, "%s", states[result.state]);
     scene_add(s, result.why[0], "%.12s", result.why);
+    scene_add(s, result.progress_s != 0, "at %d", (int)result.progress_s);
 }
 
 static void only_a_pvc_populated_from_the_backup_is_a_success(void **state)
@@ -66,6 +67,7 @@ static void only_an_error_in_the_backup_is_damage(void **state)
     static const struct scene_row rows[] = {
         {"", "running state"},
         {"p.status=null", "running"},
+        {"p.status.lastProgressTime=1970-01-01T00:01:00Z", "running state at 60"},
         {"p.status.phase=Failed", "failed state"},
         {"p.status.phase=Failed pvc.metadata.uid=later", "running"},
         {"p.status.lastError=state", "hindered state"},

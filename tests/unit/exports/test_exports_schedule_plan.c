@@ -24,6 +24,7 @@ static struct dc_ex_scheduled calm(void)
                                     .deadline_s = 200000,
                                     .storing = "",
                                     .child = DC_EX_CHILD_NONE,
+                                    .began_s = 100000,
                                     .progress_s = 100000,
                                     .message = "",
                                     .url = DC_EX_URL_FRESH,

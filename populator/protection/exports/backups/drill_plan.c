@@ -23,6 +23,13 @@
 #define RETRY_S         INT64_C(3600)
 #define RETRY_DOUBLINGS 10
 #define GRACE_MIN_S     120
+/* Without spec.drill.timeoutSeconds, a drill fails after this long without progress. */
+#define STALL_HOURS 6
+#define STALL_S     (STALL_HOURS * INT64_C(3600))
+/* After an outage of the controller, the Population needs a moment to show the progress. */
+#define STALL_CONFIRM_MS 300000
+/* The status is large, so progress is recorded in it at most this often. */
+#define PROGRESS_STEP_S 600
 /* Kept short, because each of over a thousand status entries may have such a message. */
 #define DAMAGE_SIZE  300
 #define MESSAGE_SIZE 1200
@@ -53,10 +60,29 @@ const json_t *dc_ex_drill_get_volume(const struct dc_ex_drill *d)
     return json_array_get(d->memory->volumes, (size_t)dc_json_int(d->status, "running.volume"));
 }
 
+static bool has_user_timeout(const struct dc_ex_drill *d)
+{
+    return dc_json_at(d->export, "spec.drill.timeoutSeconds") != NULL;
+}
+
+static int64_t get_timeout(const struct dc_ex_drill *d)
+{
+    return has_user_timeout(d) ? dc_json_int(d->export, "spec.drill.timeoutSeconds") : STALL_S;
+}
+
+/* Returns the time from which the timeout counts. */
+static int64_t get_timeout_start(const struct dc_ex_drill *d)
+{
+    const bool counts_from_progress =
+        !has_user_timeout(d) && dc_json_str(d->status, "running.progressTime");
+
+    return dc_time_s(d->status,
+                     counts_from_progress ? "running.progressTime" : "running.startTime");
+}
+
 static int64_t get_timeout_end(const struct dc_ex_drill *d)
 {
-    return dc_time_s(d->status, "running.startTime") +
-           dc_json_int(d->export, "spec.drill.timeoutSeconds");
+    return get_timeout_start(d) + get_timeout(d);
 }
 
 /* Takes ownership of `value`. */
@@ -167,11 +193,12 @@ static bool is_backup_stuck(const struct dc_ex_drill *d)
 
 /*
  * Returns true if the drill should yield to a backup, which may need the quota or space that
- * the drill's PVC uses.
+ * the drill's PVC uses. A PVC that has received data is given up only for a backup that is
+ * stuck.
  */
 static bool should_yield_to_backup(const struct dc_ex_drill *d)
 {
-    if (d->volume.state == DC_EX_DRILL_FILLING)
+    if (d->volume.state == DC_EX_DRILL_FILLING || d->volume.progress_s > 0)
         return is_backup_stuck(d);
     return is_backup_stuck(d) || has_waiting_backup(d, "Copying");
 }
@@ -201,12 +228,32 @@ static void time_out(struct dc_ex_drill *d, struct dc_outcome *out)
      */
     if (!why[0] && dc_json_text_is(told, "reason", "DrillWaiting"))
         why = dc_json_text_or_empty(told, "message");
-    if (!why[0])
-        why = d->leftovers.remain
-                  ? "the PVC of an earlier drill has not been deleted; a pod may be using it"
-                  : "raise it if the volumes need longer";
-    (void)snprintf(text, sizeof text, "spec.drill.timeoutSeconds has elapsed: %s", why);
+    if (!why[0] && d->leftovers.remain)
+        why = "the PVC of an earlier drill has not been deleted; a pod may be using it";
+    if (has_user_timeout(d))
+        (void)snprintf(text, sizeof text, "spec.drill.timeoutSeconds has elapsed: %s",
+                       why[0] ? why
+                              : "raise it if the volumes need longer, or remove it to let a "
+                                "drill continue while it makes progress");
+    else
+        (void)snprintf(text, sizeof text, "there was no progress for %d hours: %s", STALL_HOURS,
+                       why[0] ? why : d->volume.why);
     give_up(d, text, out);
+}
+
+static bool has_timed_out(const struct dc_ex_drill *d, struct dc_outcome *out)
+{
+    return dc_ex_now(d->view) > get_timeout_end(d) &&
+           (has_user_timeout(d) || dc_is_overdue(out, d->view, "drill", STALL_CONFIRM_MS));
+}
+
+static void record_progress(struct dc_ex_drill *d)
+{
+    const int64_t progress_s =
+        d->volume.state == DC_EX_DRILL_FILLED ? dc_ex_now(d->view) : d->volume.progress_s;
+
+    if (!has_user_timeout(d) && progress_s >= get_timeout_start(d) + PROGRESS_STEP_S)
+        put_field(d, get_running(d), "progressTime", dc_ex_format_time(progress_s));
 }
 
 /*
@@ -239,6 +286,7 @@ static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
     char why[MESSAGE_SIZE];
 
     observe_backup(d);
+    record_progress(d);
     (void)snprintf(why, sizeof why, "volume %.253s: %s",
                    dc_json_text_or_empty(dc_ex_drill_get_volume(d), "name"), d->volume.why);
     if (!dc_json_find(d->list, "name", get_backup(d)))
@@ -254,7 +302,7 @@ static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
         pass_backup(d, out);
     else if (d->volume.state == DC_EX_DRILL_FILLED)
         put_field(d, get_running(d), "volume", json_integer(next));
-    else if (dc_ex_now(d->view) > get_timeout_end(d))
+    else if (has_timed_out(d, out))
         time_out(d, out);
     else if ((d->volume.state == DC_EX_DRILL_FILLING ||
               d->volume.state == DC_EX_DRILL_HINDERED) &&
@@ -285,8 +333,7 @@ static int64_t find_deadline(const struct dc_ex_drill *d)
         DC_MAX(dc_time_s(d->status, "completionTime"), dc_time_s(d->status, "enabledTime"));
     const int64_t overdue_s = dc_schedule_overdue(&d->cron, since_s, GRACE_MIN_S);
 
-    return (overdue_s == DC_SCHEDULE_NEVER ? since_s : overdue_s) +
-           dc_json_int(d->export, "spec.drill.timeoutSeconds");
+    return (overdue_s == DC_SCHEDULE_NEVER ? since_s : overdue_s) + get_timeout(d);
 }
 
 static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome *out)
@@ -429,6 +476,8 @@ void dc_ex_drill_set_timer(const struct dc_ex_drill *d, struct dc_outcome *out)
 
     if (dc_ex_now(d->view) <= deadline_s)
         dc_ex_wake_at(out, d->view, deadline_s + 1);
-    if (d->status)
-        dc_ex_wake_at(out, d->view, get_running(d) ? get_timeout_end(d) + 1 : d->due_s);
+    if (get_running(d) && dc_ex_now(d->view) <= get_timeout_end(d))
+        dc_ex_wake_at(out, d->view, get_timeout_end(d) + 1);
+    else if (d->status)
+        dc_ex_wake_at(out, d->view, d->due_s);
 }

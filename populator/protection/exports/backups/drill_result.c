@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/text/text.h"
+#include "runtime/schedule/schedule.h"
 #include "runtime/storage/claim_data.h"
 
 static bool has_drill_name(const json_t *export, const json_t *object)
@@ -77,6 +78,7 @@ static void observe_fill(struct dc_view *v, const json_t *import, const json_t *
     ret->state = DC_EX_DRILL_FILLING;
     if (!dc_is_owned_by(population, claim))
         return;
+    ret->progress_s = dc_time_s(population, "status.lastProgressTime");
     if (error && is_damage(error, import)) {
         ret->state = DC_EX_DRILL_DAMAGED;
         message = dc_json_text_or_empty(error, "message");

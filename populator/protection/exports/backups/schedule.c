@@ -24,8 +24,10 @@
 #include "exports/export/bucket_calls.h"
 #include "exports/export/object_lock.h"
 #include "exports/export/related_objects.h"
+#include "exports/reader/volume.h"
 #include "kube/response_status.h"
 #include "runtime/names.h"
+#include "runtime/progress_tracker.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "shared/source_spec/backup_source.h"
 
@@ -56,9 +58,10 @@ struct state {
     enum { CHECKS_CHILD, CHECKS_CLONE, ROLE_CHECKED } role_check;
     struct dc_ex_failure role;
 
-    /* The UID of the last child VolumeExport, its progress, and when that last increased. */
+    /* The UID of the last child VolumeExport, its progress, and when it last made any. */
     char child[DC_UID_SIZE];
-    int64_t progress, progress_s;
+    struct dc_progress_tracker progress;
+    int64_t progress_s;
 
     struct dc_ex_child_waits waits;
 
@@ -119,9 +122,6 @@ static const json_t *find_next(struct dc_view *v, const json_t *schedule, const 
     return next;
 }
 
-/*
- * Tracks the child's highest progress, so that an upload that keeps restarting counts as stuck.
- */
 static void record_child_progress(struct state *s, const json_t *child, int64_t now_s)
 {
     const int64_t progress =
@@ -133,14 +133,13 @@ static void record_child_progress(struct state *s, const json_t *child, int64_t 
     s->progress_s += dc_ex_take_excused_time(&s->waits, child, now_s);
     if (is_new) {
         (void)snprintf(s->child, sizeof s->child, "%s", dc_uid(child));
+        s->progress = (struct dc_progress_tracker){0};
         dc_ex_forget_failure(&s->failure);
         if (s->url == DC_EX_URL_FRESH)
             s->url = DC_EX_URL_STALE;
     }
-    if (is_new || progress > s->progress) {
-        s->progress = progress;
+    if (dc_track_progress(&s->progress, (uint64_t)progress) || is_new)
         s->progress_s = now_s;
-    }
 }
 
 static void observe_child(struct dc_view *v, const json_t *export, const json_t *child,
@@ -155,6 +154,8 @@ static void observe_child(struct dc_view *v, const json_t *export, const json_t 
         child && dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(child), o->storing));
     o->message = dc_json_text_or_empty(ready, "message");
     o->child_waits = dc_ex_get_child_wait(child) != NULL;
+    o->began_s = dc_time_s(child, "metadata.creationTimestamp");
+    o->progress_s = DC_MAX(o->progress_s, dc_ex_get_copy_progress_time(v, child));
 }
 
 static bool lacks_bucket_or_secret(const json_t *child)

@@ -72,6 +72,7 @@ struct dc_ex_scheduled {
 
     const char *storing; /* The snapshot that is being stored, or "". */
     enum dc_ex_child child;
+    int64_t began_s;     /* When the child was created. */
     int64_t progress_s;  /* When the child last made progress. */
     const char *message; /* The message of the child's Ready condition. */
     bool child_waits;    /* The child's push is queued, or waits for the destination. */

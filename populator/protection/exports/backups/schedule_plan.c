@@ -13,7 +13,8 @@
 
 /*
  * How long a backup may go without progress before it is abandoned for a later snapshot:
- * FAILING_S if it reports an error, and otherwise SILENT_S.
+ * SILENT_S, unless it reports an error. Then it gets as long as the work has taken that would
+ * be lost, between FAILING_S and SILENT_S.
  */
 #define FAILING_S 3600
 #define SILENT_S  (24 * 3600)
@@ -135,7 +136,9 @@ static void describe_health(const struct dc_ex_scheduled *o, bool failed,
 /* Returns the time at which a child without progress may be abandoned. */
 static int64_t get_abandon_time(const struct dc_ex_scheduled *o)
 {
-    return o->progress_s + (o->child == DC_EX_CHILD_FAILS ? FAILING_S : SILENT_S) + 1;
+    const int64_t failing_s = DC_MIN(DC_MAX(o->progress_s - o->began_s, FAILING_S), SILENT_S);
+
+    return o->progress_s + (o->child == DC_EX_CHILD_FAILS ? failing_s : SILENT_S) + 1;
 }
 
 static bool should_abandon_child(const struct dc_ex_scheduled *o)

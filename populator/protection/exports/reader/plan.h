@@ -67,7 +67,7 @@ struct dc_ex_observed {
     bool has_own_copy;        /* We created the PVC from a snapshot and may delete it. */
     /* The volume mounts a snapshot whose source volume may be gone, so it must not be read. */
     bool is_broken_view;
-    bool copy_is_late;       /* The temporary PVC was created hours ago. */
+    bool copy_is_late;       /* The temporary PVC has made no progress for hours. */
     const char *unsupported; /* Why the volume cannot be exported, or "". */
     const char *user;        /* A pod that uses the PVC, or "". */
 

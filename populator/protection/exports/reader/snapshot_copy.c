@@ -17,6 +17,9 @@
 #include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
 
+/* A copy that makes no progress for this long is reported as stalled. */
+#define STALL_S (3 * 3600)
+
 /* --- The source snapshot --- */
 
 /*
@@ -125,17 +128,41 @@ void dc_ex_observe_copy(const struct dc_ex_export *x, struct dc_ex_volume *volum
 /* --- The temporary PVC --- */
 
 /* Ignores a Population left by an earlier PVC of the same name. */
-void dc_ex_observe_fill(struct dc_view *v, struct dc_ex_volume *volume)
+static const json_t *find_population(struct dc_view *v, const json_t *claim)
 {
     const json_t *population =
-        dc_view_get(v, DC_KUBE_POPULATION, dc_namespace(volume->claim), volume->id);
+        dc_view_get(v, DC_KUBE_POPULATION, dc_namespace(claim), dc_name(claim));
+
+    return dc_is_owned_by(population, claim) ? population : NULL;
+}
+
+int64_t dc_ex_get_copy_progress_time(struct dc_view *v, const json_t *export)
+{
+    const json_t *server;
+    int64_t latest_s = 0;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "status.servers"), i, server) {
+        const json_t *claim = dc_view_get(v, DC_KUBE_PVC, dc_namespace(export),
+                                          dc_json_text_or_empty(server, "id"));
+
+        if (claim)
+            latest_s = DC_MAX(latest_s,
+                              dc_time_s(find_population(v, claim), "status.lastProgressTime"));
+    }
+    return latest_s;
+}
+
+void dc_ex_observe_fill(struct dc_view *v, struct dc_ex_volume *volume)
+{
+    const json_t *population = find_population(v, volume->claim);
+    const int64_t progress_s = DC_MAX(dc_time_s(volume->claim, "metadata.creationTimestamp"),
+                                      dc_time_s(population, "status.lastProgressTime"));
     const char *message = dc_json_text_or_empty(
         dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated"),
         "message");
 
-    if (!dc_json_find(dc_json_at(population, "metadata.ownerReferences"), "uid",
-                      dc_uid(volume->claim)))
-        return;
+    volume->observed.copy_is_late = dc_ex_now(v) - progress_s > STALL_S;
     volume->observed.copy_has_failed = dc_json_text_is(population, "status.phase", "Failed");
     if (volume->observed.copy_has_failed ||
         dc_json_text_is(population, "status.lastError", message))

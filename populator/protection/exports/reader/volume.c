@@ -22,9 +22,6 @@
 #include "shared/volumes/node_selection.h"
 #include "shared/volumes/read_lock.h"
 
-/* A snapshot copy that takes longer than this is reported as stalled. */
-#define COPY_S (3 * 3600)
-
 /* --- The PVC --- */
 
 static enum dc_fill_mode get_mode(struct dc_view *v, const json_t *volume)
@@ -129,9 +126,6 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
     volume->volume =
         dc_view_get(x->view, DC_KUBE_PV, NULL, dc_json_str(volume->claim, "spec.volumeName"));
     dc_ex_judge_claim(x, volume);
-    o->copy_is_late =
-        o->exists && copies &&
-        o->now_s - dc_time_s(volume->claim, "metadata.creationTimestamp") > COPY_S;
     if (copies && !o->exists)
         dc_ex_observe_copy(x, volume);
     else if (copies && !o->bound)

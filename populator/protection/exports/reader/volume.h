@@ -138,6 +138,8 @@ const json_t *dc_ex_find_workload(struct dc_view *v, const json_t *export);
 void dc_ex_observe_copy(const struct dc_ex_export *x, struct dc_ex_volume *volume);
 /* Finds out why a temporary PVC is not bound yet. */
 void dc_ex_observe_fill(struct dc_view *v, struct dc_ex_volume *volume);
+/* Returns when any temporary PVC of a WorkloadSnapshot's export last received data, or 0. */
+int64_t dc_ex_get_copy_progress_time(struct dc_view *v, const json_t *export);
 void dc_ex_copy_snapshot(const struct dc_ex_export *x, const struct dc_ex_volume *volume,
                          struct dc_outcome *out);
 

@@ -318,8 +318,9 @@ spec:
                       format: int64
                       minimum: 60
                       maximum: 604800
-                      default: 21600
-                      description: The drill fails if one backup is not restored within this time.
+                      description: >-
+                        The drill fails if one backup is not restored within this time, even if it makes progress.
+                        Default: no limit, but the drill fails after six hours without progress.
                     acknowledgedDamage:
                       type: array
                       maxItems: 1100
@@ -482,6 +483,7 @@ spec:
                       properties:
                         backup: {type: string, maxLength: 253, description: Name of the backup.}
                         startTime: {type: string, format: date-time, description: When the restore of this backup started.}
+                        progressTime: {type: string, format: date-time, description: "When the restore last made progress, to within ten minutes. Not updated if timeoutSeconds is set."}
                         volume: {type: integer, minimum: 0, description: Number of volumes restored so far.}
                         older: {type: integer, minimum: 0, description: "Position of this backup among the older backups that the drill tests, or 0 for the latest backup."}
                     failure:
