@@ -233,6 +233,7 @@ struct sim_scenario {
     unsigned allows; /* enum sim_allowance                                              */
     /* At least 3, including the calm run; 0 for all. Runs with failing reads are added. */
     unsigned max_runs;
+    bool calm_only;    /* It takes long, and has its own restarts: no other runs.          */
     bool certificates; /* the controller makes its own; else it has a --tls-dir           */
 };
 

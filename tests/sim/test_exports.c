@@ -8,6 +8,7 @@
 #include "sim/exports_catalogue.h"
 #include "sim/exports_drills.h"
 #include "sim/exports_fixture.h"
+#include "sim/exports_long_transfers.h"
 #include "vmexports/controller.h"
 
 #define CLAIM  "PersistentVolumeClaim"
@@ -736,6 +737,14 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(follows_a_schedule, .max_runs = 12),
     WITH_AGENTS(follows_for_weeks, .max_runs = 1),
     WITH_AGENTS(gives_up_a_push, .max_runs = 2),
+    WITH_AGENTS(backs_up_for_weeks, .calm_only = true),
+    WITH_AGENTS(repeats_a_push_for_days, .calm_only = true),
+    WITH_AGENTS(gives_up_a_push_that_keeps_restarting, .calm_only = true),
+    WITH_AGENTS(copies_a_snapshot_for_days, .calm_only = true),
+    WITH_AGENTS(keeps_finished_volumes, .max_runs = 6),
+    DRILL(drills_for_weeks, .calm_only = true),
+    DRILL(ends_a_drill_at_the_users_timeout, .calm_only = true),
+    DRILL(restores_for_days, .calm_only = true),
     WITH_AGENTS(adopts_earlier_backups, .max_runs = 6),
     WITH_AGENTS(two_schedules_compete, .max_runs = 4),
     WITH_AGENTS(stays_with_its_bundle, .max_runs = 4),

@@ -530,6 +530,8 @@ static void explore(const struct sim_scenario *scenario)
 
     if (limit && scenario->max_runs)
         s.limit = DC_MIN(s.limit, scenario->max_runs - 1);
+    if (scenario->calm_only)
+        s.limit = 0;
     run_once(scenario, (struct plan){CALM, 0});
     dc_autofree struct plan *plans =
         calloc(3 * state.writes + 2 * SIM_KINDS + s.seeds, sizeof *plans);

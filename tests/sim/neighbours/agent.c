@@ -40,7 +40,7 @@ struct fill {
     const char *upload;   /* "namespace/name"                               */
     struct sim_source *source;
     struct dc_err err;
-    uint64_t change, timer;
+    uint64_t change, timer, verified_bytes;
 };
 
 struct dc_rpc_client {
@@ -214,6 +214,7 @@ static Decant__V1alpha1__FillStatus *make_status(const struct fill *f)
                                       : PHASE(FAILED);
     s.image_bytes = f->content ? DC_MIB : 0;
     s.durable_bytes = f->state == SUCCEEDED ? s.image_bytes : s.image_bytes / 2;
+    s.verified_bytes = f->verified_bytes;
     s.error = f->state == FAILED ? make_error(&f->err) : NULL;
     if (f->state == SUCCEEDED && f->source && f->source->labels)
         s.labels = (char *)(uintptr_t)f->source->labels;
@@ -308,6 +309,17 @@ bool sim_is_being_written(const char *handle)
 {
     each_fill(f) if (f->state == RUNS && is_same(f->handle, handle)) return true;
     return false;
+}
+
+void sim_advance_fills(uint64_t bytes)
+{
+    each_fill(f)
+    {
+        if (f->state != RUNS || !f->handle)
+            continue;
+        f->verified_bytes += bytes;
+        announce_fill(f);
+    }
 }
 
 size_t sim_running_fills(void)

@@ -57,6 +57,8 @@ void sim_allow_used_volumes(void);
 /* Fills that write, or wait for an upload, or serve a volume to another node. */
 size_t sim_running_fills(void);
 bool sim_is_being_written(const char *handle);
+/* Each fill that writes reports that it has read back so many more bytes. */
+void sim_advance_fills(uint64_t bytes);
 
 struct sim_call {
     const char *node;

@@ -39,13 +39,14 @@ struct job {
     bool chain;
     int64_t until_s;     /* of the lock; 0: none */
     const char *version; /* NULL: not known */
-    uint64_t timer;
+    uint64_t timer, advanced_bytes;
 };
 
 static struct {
     struct job jobs[MOST];
     size_t reused;
     json_t *versions; /* of downloads, by id and version: the content */
+    json_t *pushed;   /* the URL of each push that has begun */
 } world;
 
 static char *borrow(const char *text)
@@ -173,6 +174,39 @@ static void finish_push(void *arg)
     j->phase = PHASE(SUCCEEDED);
 }
 
+void sim_advance_pushes(uint64_t bytes)
+{
+    for (struct job *j = world.jobs; j < world.jobs + MOST; j++)
+        if (j->phase == PHASE(PUSHING))
+            j->advanced_bytes += bytes;
+}
+
+void sim_end_push(const char *ending, enum dc_err_kind error)
+{
+    for (struct job *j = world.jobs; j < world.jobs + MOST; j++) {
+        if (j->phase != PHASE(PUSHING) || !dc_ends_with(j->url, ending))
+            continue;
+        sim_cancel(j->timer);
+        if (error == DC_OK)
+            finish_push(j);
+        else
+            fail_job(j, error, "the push has failed");
+        return;
+    }
+    sim_fail("nothing is being pushed to %s", ending);
+}
+
+unsigned sim_count_pushes(const char *ending)
+{
+    const json_t *url;
+    unsigned n = 0;
+    size_t i;
+
+    json_array_foreach (world.pushed, i, url)
+        n += dc_ends_with(json_string_value(url), ending);
+    return n;
+}
+
 static void finish_attaching(void *arg)
 {
     struct job *j = arg;
@@ -239,6 +273,7 @@ static void begin_job(struct job *j, const struct sim_call *call,
             j->until_s = lock_of(to->bucket);
             j->key = key_of(to->bucket);
         }
+        assert_int_equal(json_array_append_new(world.pushed, json_string(j->url)), 0);
         j->base = sim_text("%s", j->chain ? req->chain->changes_since : "");
         return;
     }
@@ -264,6 +299,7 @@ static void answer_status(struct sim_call *call, const struct job *j, bool as_fi
     s.phase = j->phase;
     s.size = j->phase == PHASE(ATTACHING) ? 0 : DC_MIB;
     s.read_bytes = s.stored_bytes = j->phase == PHASE(SUCCEEDED) ? s.size : s.size / 2;
+    s.stored_bytes += j->advanced_bytes;
     if (sim_bucket_is.denies && j->phase != PHASE(SUCCEEDED))
         s.stored_bytes = 0;
     s.error = j->phase == PHASE(FAILED) ? dc_fill_error_new(&j->err) : NULL;
@@ -420,6 +456,7 @@ static void begin_run(void)
     memset(&world, 0, sizeof world);
     begin_objects();
     world.versions = sim_keep(json_object());
+    world.pushed = sim_keep(json_array());
     sim_bucket_is = (struct sim_bucket){.push_ms = 5 * SIM_SECOND, .fill_ms = 3 * SIM_SECOND};
     sim_serve_calls(serve_call);
 }

@@ -43,6 +43,12 @@ extern struct sim_bucket sim_bucket_is;
 /* Exports that have a volume attached; and what the one with this id serves, or NULL. */
 size_t sim_attached_exports(void);
 const char *sim_served(const char *id);
+/* Each running push reports so many more stored bytes. One that begins again has lost them. */
+void sim_advance_pushes(uint64_t bytes);
+/* The running push to a URL that ends so is complete now, or fails with this error. */
+void sim_end_push(const char *ending, enum dc_err_kind error);
+/* How many pushes to a URL that ends so have begun. */
+unsigned sim_count_pushes(const char *ending);
 /* The agent or worker loses its exports, as in a restart. */
 void sim_restart_exports(const char *node);
 
