@@ -334,18 +334,33 @@ struct sweep {
     time_t oldest; /* Files modified before this time are removed. */
 };
 
-static bool is_stale(const struct sweep *s, const char *name)
+/*
+ * Some files are written only when a fill begins, so they are as recent as any other file of
+ * that fill. Its ID is the first `len` bytes of `name`.
+ */
+static bool has_recent_progress(const struct sweep *s, const char *name, size_t len)
 {
+    char sibling[2 * NAME_MAX];
     struct stat st;
 
+    for (size_t i = 0; i < DC_LEN(progress_suffixes); i++) {
+        (void)snprintf(sibling, sizeof sibling, "%.*s%s", (int)len, name, progress_suffixes[i]);
+        if (fstatat(s->dir, sibling, &st, AT_SYMLINK_NOFOLLOW) == 0 ? st.st_mtime >= s->oldest
+                                                                    : errno != ENOENT)
+            return true;
+    }
+    return false;
+}
+
+static bool is_stale(const struct sweep *s, const char *name)
+{
     if (name[0] == '.') /* No fill ID starts with a dot. */
         return false;
     if (dc_ends_with(name, TMP))
         return true;
     for (size_t i = 0; i < DC_LEN(progress_suffixes); i++) {
         if (dc_ends_with(name, progress_suffixes[i]))
-            return fstatat(s->dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-                   st.st_mtime < s->oldest;
+            return !has_recent_progress(s, name, strlen(name) - strlen(progress_suffixes[i]));
     }
     return false;
 }

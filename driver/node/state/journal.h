@@ -100,8 +100,9 @@ void dc_progress_forget(const char *dir, const char *fill_id);
 
 #define DC_PROGRESS_DAYS 7u
 /*
- * Removes progress files older than DC_PROGRESS_DAYS, and temporary files left by a crash. Call
- * while no fill runs. Failures to remove a file are only logged.
+ * Removes the progress files of fills that have written none for DC_PROGRESS_DAYS, and
+ * temporary files left by a crash. Call while no fill runs. Failures to remove a file are only
+ * logged.
  */
 int dc_progress_sweep(const char *dir, struct dc_err *err);
 

@@ -303,6 +303,8 @@ static void swept(void **state)
     } files[] = {
         {"old.progress", DC_PROGRESS_DAYS + 1, false},
         {"new.progress", DC_PROGRESS_DAYS - 1, true},
+        {"old.upload", DC_PROGRESS_DAYS + 1, false},
+        {"new.upload", 21, true}, /* the upload has been running for three weeks */
         {"f-1.progress.tmp", 0, false},
         {"f-1.json.tmp", 0, false},
         {"f-1.json", 100, true},
