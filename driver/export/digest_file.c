@@ -34,6 +34,7 @@ static int add_zeros(const struct reading *r, uint64_t n, struct dc_err *err)
             dc_digest_add(r->digest, r->zeros, part, err) != 0)
             return -1;
         n -= part;
+        r->exported->scanned += part;
     }
     return 0;
 }
@@ -43,12 +44,14 @@ static int read_all(const struct reading *r, enum dc_export_format format, struc
     uint64_t size = dc_exported_size(r->exported, format);
     struct dc_export_piece p;
 
+    r->exported->scan_total = size;
     for (uint64_t at = 0; at < size; at += p.zeros + p.len) {
         if (dc_export_check_cancelled(r->watch, err) != 0 ||
             dc_exported_read(r->exported, format, at, size, r->buf, PIECE, &p, err) != 0 ||
             add_zeros(r, p.zeros, err) != 0 ||
             dc_digest_add(r->digest, r->buf, p.len, err) != 0)
             return -1;
+        r->exported->scanned += p.len;
         if (r->maps)
             dc_data_map_mark(&r->exported->map, at + p.zeros, r->buf, p.len);
     }
@@ -69,12 +72,14 @@ static int measure_compressed_pieces(const struct reading *r, enum dc_export_for
     dc_packed_map_done(&p->map); /* Discard the result of an interrupted pass. */
     if (dc_packed_map_init(&p->map, pieces, err) != 0)
         return -1;
+    r->exported->scan_total = r->exported->disk.size;
     for (uint64_t i = 0; i < pieces; i++) {
         if (dc_export_check_cancelled(r->watch, err) != 0 ||
             dc_exported_read_piece(r->exported, format, i, piece, &len, err) != 0 ||
             dc_digest_add(r->digest, piece, len, err) != 0)
             return -1;
         dc_packed_map_add(&p->map, len);
+        r->exported->scanned = dc_exported_piece_start(r->exported, i + 1);
     }
     p->measured = true;
     return 0;
@@ -106,6 +111,7 @@ int dc_exported_digest(struct dc_exported_disk *e, enum dc_export_format format,
         (r.maps && dc_data_map_init(&e->map, e->disk.size, err) != 0))
         return -1;
     r.digest = digest;
+    e->scanned = 0;
     bool measures = dc_exported_piece_count(e, format) > 0 && !dc_exported_ready(e, format);
     if ((measures ? measure_compressed_pieces : read_all)(&r, format, err) != 0 ||
         (r.maps && finish_map(e, err) != 0))

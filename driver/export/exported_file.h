@@ -64,6 +64,8 @@ struct dc_exported_disk {
      * last are DC_PACKING_PIECE bytes.
      */
     struct dc_tree_cuts cuts;
+    /* The progress of the latest dc_exported_digest() in bytes. Any thread may read it. */
+    _Atomic uint64_t scanned, scan_total;
 };
 
 /* Opens a disk for export. See dc_export_disk_open() for path and opener. */

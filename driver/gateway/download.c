@@ -30,6 +30,14 @@ struct download {
 
 /* --- Responses without file content --- */
 
+static void ask_to_wait(const struct download *d, const char *why)
+{
+    struct dc_err err = {0};
+
+    (void)dc_fail(&err, DC_UNAVAILABLE, 0, "%s; try again soon", why);
+    dc_gw_export_refuse(d->r, 503, d->reader.scan, &err);
+}
+
 /* Responds with "HEX  NAME", the format of sha256sum. */
 static void reply_checksum(struct dc_gw_request *r, const struct download *d)
 {
@@ -38,8 +46,7 @@ static void reply_checksum(struct dc_gw_request *r, const struct download *d)
     if (hex)
         dc_gw_reply(r, 200, "OK", NULL, "%s  %s", hex + 1, d->file.name);
     else
-        dc_gw_reply(r, 503, "Unavailable", "Retry-After: 5\r\n",
-                    "the checksum is being computed; try again soon");
+        ask_to_wait(d, "the checksum is being computed");
 }
 
 /*
@@ -196,9 +203,9 @@ static void answer_stream(struct dc_gw_request *r, struct download *d, const cha
     bool chunked = !head && strcmp(r->info->http_version, "1.0") != 0;
 
     if (range && strncasecmp(range, FROM_START, strlen(FROM_START)) != 0)
-        dc_gw_reply(r, 503, "Unavailable", "Retry-After: 5\r\n",
+        ask_to_wait(d,
                     "the disk is being compressed for the first time, and until then only the "
-                    "whole file can be downloaded; try again soon");
+                    "whole file can be downloaded");
     else if (send_head(r, d, 200, chunked ? "Transfer-Encoding: chunked\r\n" : "") && !head)
         send_pieces(r, d, chunked);
 }
@@ -252,7 +259,7 @@ static void answer_download(struct dc_gw_request *r, struct download *d)
     int status = 500;
 
     if (dc_gw_export_open(&d->reader, r->gw, &d->file, d->token, &status, &err) != 0)
-        dc_gw_export_refuse(r, status, &err);
+        dc_gw_export_refuse(r, status, d->reader.scan, &err);
     else if (d->reader.is_listing && !has_trailing_slash(d->file.path))
         redirect_to_directory(r, &d->file);
     else if (d->file.checksum)

@@ -2,6 +2,7 @@
 /* gateway/download_request.c - parses the path, range and token of a download request. */
 #include "gateway/download_request.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -200,11 +201,17 @@ bool dc_gw_export_token(struct dc_gw_request *r, char ret[DC_GW_EXPORT_TOKEN_MAX
     return false;
 }
 
-void dc_gw_export_refuse(struct dc_gw_request *r, int status, const struct dc_err *err)
+void dc_gw_export_refuse(struct dc_gw_request *r, int status, struct dc_gw_scan scan,
+                         const struct dc_err *err)
 {
+    char wait[128] = "Retry-After: 5\r\n";
     const char *headers = status == 401   ? "WWW-Authenticate: Bearer realm=\"decant\"\r\n"
-                          : status == 503 ? "Retry-After: 5\r\n"
+                          : status == 503 ? wait
                                           : NULL;
 
+    if (scan.total > 0)
+        (void)snprintf(wait + strlen(wait), sizeof wait - strlen(wait),
+                       "Decant-Scan-Progress: %" PRIu64 "/%" PRIu64 "\r\n", scan.done,
+                       scan.total);
     dc_gw_reply(r, status, dc_err_reason(err->kind), headers, "%s", err->msg);
 }

@@ -64,4 +64,11 @@ bool dc_gw_etag_listed(const char *header, const char *etag);
  * none, responds with 401 and returns false.
  */
 bool dc_gw_export_token(struct dc_gw_request *r, char ret[DC_GW_EXPORT_TOKEN_MAX]);
-void dc_gw_export_refuse(struct dc_gw_request *r, int status, const struct dc_err *err);
+
+/* How far the agent has got in reading the whole volume, in bytes. Zeros if unknown. */
+struct dc_gw_scan {
+    uint64_t done, total;
+};
+/* Sends an error response. A 503 includes the scan, so that clients see why to keep waiting. */
+void dc_gw_export_refuse(struct dc_gw_request *r, int status, struct dc_gw_scan scan,
+                         const struct dc_err *err);

@@ -132,6 +132,7 @@ static int describe_file(struct dc_gw_export_reader *r, int *ret_status, struct 
     r->total = got->total;
     r->pieces = got->pieces;
     r->is_listing = got->page;
+    r->scan = (struct dc_gw_scan){got->scanned_bytes, got->scan_total};
     (void)snprintf(r->etag, sizeof r->etag, "%s", got->etag);
     (void)snprintf(r->digest, sizeof r->digest, "%s", got->digest);
     protobuf_c_message_free_unpacked(reply, NULL);

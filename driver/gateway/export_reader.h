@@ -40,9 +40,10 @@ struct dc_gw_export_reader {
     bool ready;                /* If false, the file can only be streamed piece by piece. */
     uint64_t total, pieces;    /* `total` is valid only if `ready` is set. */
     char etag[80], digest[80]; /* `digest` is empty until the agent has computed it. */
-    bool by_piece;             /* `next` and `end` count pieces instead of bytes. */
-    uint64_t next, end;        /* The range that has yet to be requested. */
-    unsigned next_piece;       /* Index of the next piece to deliver. */
+    struct dc_gw_scan scan;
+    bool by_piece;       /* `next` and `end` count pieces instead of bytes. */
+    uint64_t next, end;  /* The range that has yet to be requested. */
+    unsigned next_piece; /* Index of the next piece to deliver. */
     struct dc_gw_export_piece piece[DC_GW_AHEAD];
     struct dc_monitor monitor;
 };

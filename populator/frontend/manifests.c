@@ -37,6 +37,7 @@ struct manifests {
     struct dc_gw_manifest_path path;
     char token[DC_GW_EXPORT_TOKEN_MAX];
     json_t *export, *items; /* Owned references. */
+    struct dc_gw_scan scan; /* The sum for all volumes. */
 };
 
 static json_t *name_object(const char *prefix, const struct manifests *m)
@@ -71,6 +72,8 @@ static int open_file(struct manifests *m, struct dc_gw_export_reader *ret, const
     (void)snprintf(file.export, sizeof file.export, "%s", m->path.export);
     (void)snprintf(file.volume, sizeof file.volume, "%s", volume);
     int rc = dc_gw_export_open(ret, m->r->gw, &file, m->token, ret_status, err);
+    m->scan.done += ret->scan.done;
+    m->scan.total += ret->scan.total;
     dc_gw_export_close(ret);
     return rc;
 }
@@ -144,6 +147,7 @@ static int add_volumes(struct manifests *m, const json_t *link, int *ret_status,
     int first_status = 0, status = 0;
     size_t i;
 
+    m->scan = (struct dc_gw_scan){0};
     json_array_foreach (json_object_get(link, "volumes"), i, volume) {
         each = (struct dc_err){0};
         if (add_volume(m, link, volume, &status, &each) == 0)
@@ -291,7 +295,7 @@ static void answer_manifests(struct manifests *m)
     int status = 500;
 
     if (!m->items || collect_items(m, &status, &err) != 0) {
-        dc_gw_export_refuse(m->r, status, &err);
+        dc_gw_export_refuse(m->r, status, m->scan, &err);
         return;
     }
     DC_AUTO(dc_secret_free) char *text = (yaml ? write_yaml : write_list)(m->items);

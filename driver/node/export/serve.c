@@ -295,6 +295,8 @@ static int serve_image(const struct export_read *a, Decant__V1alpha1__ReadExport
     dc_monitor_unlock(&a->all->monitor);
     r->pieces = dc_exported_piece_count(&a->e->exported, a->format);
     r->ready = dc_exported_ready(&a->e->exported, a->format);
+    r->scanned_bytes = a->e->exported.scanned;
+    r->scan_total = a->e->exported.scan_total;
     if (describe_file(a, r, err) != 0)
         return -1;
     if (a->req->piece > 0)

@@ -119,6 +119,7 @@ struct dc_http_head {
     const char *content_type;     /* NULL if absent or too long. */
     const char *authenticate;  /* WWW-Authenticate, preferring a Bearer challenge, or NULL. */
     const char *image_digest;  /* Docker-Content-Digest, or NULL. */
+    const char *scan_progress; /* Decant-Scan-Progress from decant-gateway, or NULL. */
     const char *bucket_region; /* x-amz-bucket-region, or NULL. */
     const char *version;       /* x-amz-version-id, or NULL. */
     const char *sha256;        /* x-amz-checksum-sha256 in base64, or NULL. */

@@ -189,6 +189,8 @@ static void parse_store_header(struct http_head *h, const char *name, const char
     } else if (strcasecmp(name, "www-authenticate") == 0) {
         if (!h->parsed.authenticate || strncasecmp(value, "bearer ", 7) == 0)
             h->parsed.authenticate = copy_value(h->authenticate, sizeof h->authenticate, value);
+    } else if (strcasecmp(name, "decant-scan-progress") == 0) {
+        h->parsed.scan_progress = copy_value(h->scan_progress, sizeof h->scan_progress, value);
     } else if (strcasecmp(name, "x-amz-bucket-region") == 0) {
         h->parsed.bucket_region = copy_value(h->bucket_region, sizeof h->bucket_region, value);
     } else if (strcasecmp(name, "x-amz-version-id") == 0) {

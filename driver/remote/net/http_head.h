@@ -24,6 +24,7 @@ struct http_head {
     char content_type[128];
     char authenticate[2048];
     char image_digest[160];
+    char scan_progress[48];
     char bucket_region[64];
     char sha256[64];
     char range[64];

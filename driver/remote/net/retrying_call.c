@@ -197,6 +197,7 @@ static bool on_head(void *arg, const struct dc_http_head *head)
     copy_field(c->range, sizeof c->range, head->range);
     copy_field(c->sha256, sizeof c->sha256, head->sha256);
     copy_field(c->version, sizeof c->version, head->version);
+    copy_field(c->scan_progress, sizeof c->scan_progress, head->scan_progress);
     c->date_s = head->date_s;
     copy_field(c->modified, sizeof c->modified, head->last_modified);
     copy_field(c->image_digest, sizeof c->image_digest, head->image_digest);

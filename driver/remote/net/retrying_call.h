@@ -137,7 +137,7 @@ struct dc_call {
      */
     char *foreign_url;
     int64_t date_s;
-    char modified[40], image_digest[160], content_type[128], version[256];
+    char modified[40], image_digest[160], content_type[128], version[256], scan_progress[48];
     /* A registry's limits on upload chunks, or 0 if not reported. */
     uint64_t chunk_min, chunk_max;
     int64_t length;     /* Content-Length, or -1. */

@@ -108,6 +108,8 @@ static void check_digest(struct dc_exported_disk *e, enum dc_export_format forma
 
     if (dc_exported_digest(e, format, &watch, digest, &err) != 0)
         fail_msg("%s", err.msg);
+    assert_int_equal(e->scanned, e->scan_total);
+    assert_true(e->scan_total == dc_exported_size(e, format) || e->scan_total == e->disk.size);
     (void)snprintf(command, sizeof command, "sha256sum %s", path);
     FILE *out = popen(command, "re"); /* NOLINT(cert-env33-c): the test's own words */
     assert_int_equal(fread(sum + 7, 1, 64, out), 64);

@@ -270,6 +270,8 @@ static void packed(void **state)
     check_unpacked("zstd", copy);
 
     stack_expect(s, "-r 5-", FILES "disk.img.gz", 503, "Retry-After: 5");
+    assert_non_null(strstr(s->said, "Decant-Scan-Progress: "));
+    assert_non_null(strstr(s->said, "/11534848\r\n"));
     await_server_log(s->gateway, "status=503 bytes=0 node=node-1 error=\"");
     await_length(s, FILES "disk.img.gz");
     (void)snprintf(arguments, sizeof arguments, "--no-include -r 0-7000 -o %s", copy);
