@@ -48,8 +48,8 @@ spec:
                     (!has(self.destination) || self.destination == oldSelf.destination) &&
                     has(self.tokenSecretRef) == has(oldSelf.tokenSecretRef) &&
                     (!has(self.tokenSecretRef) || self.tokenSecretRef == oldSelf.tokenSecretRef) &&
-                    self.ttlDuration == oldSelf.ttlDuration
-                  message: spec cannot be changed, except snapshotsToKeep, retention, holds, fullEvery, adoptFrom, volumesToForget, lastCopyTTLSeconds, include and drill; create another VolumeExport
+                    (!has(self.destination) || self.ttlDuration == oldSelf.ttlDuration)
+                  message: spec cannot be changed, except snapshotsToKeep, retention, holds, fullEvery, adoptFrom, volumesToForget, lastCopyTTLSeconds, include, drill and the ttlDuration of a download; create another VolumeExport
                 - rule: "!has(self.destination) || self.source.kind != 'WorkloadSnapshot' || has(self.destination.s3)"
                   message: a WorkloadSnapshot has several volumes, which are stored in a bucket; use destination.s3
                 - rule: >-
@@ -342,8 +342,8 @@ spec:
                   default: 2h
                   description: >-
                     Lifetime of the export, such as 45m or 36h. For downloads, it starts when the export is created,
-                    and running downloads are interrupted when it ends. With a destination, it starts when all data
-                    is stored.
+                    and running downloads are interrupted when it ends, unless you raise it. With a destination, it
+                    starts when all data is stored, and is immutable.
             status:
               type: object
               default: {observedGeneration: 0} # so that a new object does not look healthy

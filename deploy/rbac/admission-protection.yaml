@@ -274,8 +274,12 @@ spec:
     resourceRules:
       - apiGroups: [protection.decant.dev]
         apiVersions: [v1alpha1]
-        operations: [CREATE]
+        operations: [CREATE, UPDATE]
         resources: [volumeexports]
+  # Extending a link takes the same permissions as creating one.
+  matchConditions:
+    - name: sets-the-lifetime
+      expression: oldObject == null || object.spec.ttlDuration != oldObject.spec.ttlDuration
   validations:
     # Who may write the status is decant-controller, which creates one for each snapshot of a schedule. Whoever has created
     # the VolumeExport of the schedule was checked.
