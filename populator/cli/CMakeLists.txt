@@ -65,7 +65,7 @@ decant_room(cli
         status/kept_volumes.c status/list_caches.c status/list_images.c
         status/protection_watch.c status/status.c status/status_protection.c
         status/list_protection.c status/status_table.c
-        transfer/download_clone.c
+        transfer/download_clone.c transfer/download_renewal.c
         transfer/download.c transfer/download_export.c transfer/download_file.c
         transfer/download_format.c transfer/gateway_client.c transfer/measure_archive.c
         transfer/port_forward.c transfer/upload.c transfer/upload_content.c

@@ -127,10 +127,10 @@ serve()
     url=http://127.0.0.1:$(<port)
 }
 
-# serve_cluster: points decant at canned_api_server with cluster.yaml. It logs writes in the file writes.
+# serve_cluster [SERVER]: points decant at canned_api_server with cluster.yaml, or at SERVER. It logs writes in the file writes.
 serve_cluster()
 {
-    "$here/canned_api_server" cluster.yaml >api.port 2>writes &
+    "$here/${1:-canned_api_server}" cluster.yaml >api.port 2>writes &
     servers+=($!)
     wait_for api.port
     export KUBECONFIG=$dir/kubeconfig

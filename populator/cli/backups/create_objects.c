@@ -427,6 +427,7 @@ struct watched {
     bool populated;
     char printed_state[256]; /* The phase and reason that were last printed. */
     uint64_t done, printed_ms;
+    int64_t progress_s;
 };
 
 /* Poll one PVC and print its progress. Sets *ret_moved if the PVC has made progress. */
@@ -458,7 +459,9 @@ static int poll_pvc(struct creation *c, const char *name, struct watched *w, boo
         memcpy(w->printed_state, says, sizeof says);
         w->printed_ms = dc_clock_ms();
     }
-    *ret_moved = *ret_moved || w->populated || is.done > w->done;
+    *ret_moved =
+        *ret_moved || w->populated || is.done > w->done || is.progress_s != w->progress_s;
+    w->progress_s = is.progress_s;
     w->done = DC_MAX(w->done, is.done);
     return w->populated ? report_object(c, claim, "filled", err) : 0;
 }

@@ -30,6 +30,7 @@ struct cli_session {
     bool has_no_controller; /* Set by cli_warn_if_no_controller(). */
     char state[1024];       /* The last state that cli_wait() printed. */
     uint64_t state_printed_ns;
+    uint64_t progress_ns; /* See cli_note_progress(). */
     /* The transfer that cli_describe_transfer() last reported. */
     uint64_t transferred_bytes;
     struct copy_rate transfer_rate;

@@ -19,6 +19,7 @@
 #include "kube/patch.h"
 #include "kube/resource.h"
 #include "runtime/names.h"
+#include "runtime/schedule/schedule.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/wrong_api_group.h"
 #include "shared/source_spec/content_record.h"
@@ -126,6 +127,7 @@ bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_m
         .waiting_s = age_s(claim ? claim : object, "metadata.creationTimestamp", now_ms),
         .pvc = claim,
         .failing_s = age_s(status, "failingSince", now_ms),
+        .progress_s = dc_time_s(status, "lastProgressTime"),
     };
     if (!status)
         return claim && read_without_population(claim, ret);

@@ -38,6 +38,8 @@ struct cli_claim {
     const char *reason, *message, *last_error;
     int64_t waiting_s; /* Age of the PVC, or -1 if unknown. */
     int64_t failing_s; /* Time since status.failingSince, or -1 if the PVC is not failing. */
+    /* status.lastProgressTime by the controller's clock, or 0. It changes with any progress. */
+    int64_t progress_s;
     enum dc_state state;
     const json_t *pvc;    /* NULL if only the Population exists. */
     const json_t *import; /* NULL unless cli_claim_list_add_imports() has found it. */

@@ -133,6 +133,16 @@ static void print_state(struct cli_session *s, const char *state)
     s->state_printed_ns = dc_clock_ns();
 }
 
+void cli_note_progress(struct cli_session *s)
+{
+    s->progress_ns = dc_clock_ns();
+}
+
+uint64_t cli_get_stall_deadline(const struct cli_session *s)
+{
+    return s->progress_ns + s->settings->stall_timeout_s * DC_NS_PER_S;
+}
+
 enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg,
                            uint64_t until_ns, struct dc_err *err)
 {
@@ -160,7 +170,8 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
             lease_checked_ns = answered_ns;
             cli_warn_if_no_controller(s);
         }
-        if (until_ns > 0 && now_ns >= until_ns)
+        if (until_ns > 0 && now_ns >= until_ns &&
+            (s->progress_ns == 0 || now_ns >= cli_get_stall_deadline(s)))
             (void)dc_fail(err, DC_TIMEOUT, 0, "no progress for %" PRIu64 " s (--patience): %s",
                           s->settings->stall_timeout_s,
                           skip_step_marker(state.data ? state.data : s->state));

@@ -25,9 +25,15 @@ void cli_describe_step(struct dc_buf *state, const char *step);
 void cli_describe_transfer(struct cli_session *s, uint64_t done, uint64_t total,
                            struct dc_buf *state);
 
+/* Record that the transfer has just made progress, which restarts --patience. */
+void cli_note_progress(struct cli_session *s);
+/* Return when --patience runs out unless there is more progress. */
+uint64_t cli_get_stall_deadline(const struct cli_session *s);
+
 /*
  * Call check until it returns CLI_DONE or CLI_FAILED, and print each new state to standard
  * error. Tolerates a restart of the API server. until_ns is the deadline from --patience, or 0.
+ * Progress that `check` notes postpones it.
  */
 enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg,
                            uint64_t until_ns, struct dc_err *err);

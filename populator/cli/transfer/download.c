@@ -4,14 +4,16 @@
  *
  * The command finds or creates a VolumeExport, waits until it is ready, downloads the missing
  * bytes from the gateway, and verifies the checksum. It retries after a lost connection until
- * there has been no progress for --patience seconds. A later run resumes the partial file; the
- * checksum detects if the disk has changed in between.
+ * there has been no progress for --patience seconds, where the agent's scan of the volume
+ * counts as progress. A later run resumes the partial file; the checksum detects if the disk
+ * has changed in between.
  */
 #include "cli/commands.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -21,9 +23,11 @@
 #include "base/time/clock.h"
 #include "cli/common/find_installation.h"
 #include "cli/common/text_output.h"
+#include "cli/common/wait.h"
 #include "cli/transfer/download.h"
 #include "copy/progress.h"
 #include "net/retrying_call.h"
+#include "runtime/progress_tracker.h"
 
 #define RETRY_DELAY_MS 1000u
 #define STALL_S        60
@@ -42,7 +46,8 @@ struct download {
     const char *url, *const *headers; /* URL and headers of the current request. */
     bool write_failed; /* The request failed because the output file could not be written. */
     bool use_port_forward;
-    uint64_t last_progress_ns, begun_ns, resumed;
+    uint64_t begun_ns, resumed;
+    struct dc_progress_tracker scan;
     enum copy_exit code;
 };
 
@@ -54,6 +59,23 @@ static void show_progress(struct download *d, enum dc_fill_state state, uint64_t
     else
         d->progress.written = d->progress.pulled = done;
     copy_display_update(&d->display, &d->progress);
+}
+
+/* `header` is "DONE/TOTAL" in bytes, or "" if the gateway reports no scan. */
+static void follow_scan(struct download *d, const char *header)
+{
+    struct dc_fill_progress scan = {.state = DC_FILL_OPENING};
+    char size[DC_SIZE_TEXT], *rest;
+
+    scan.pulled = strtoull(header, &rest, 10);
+    if (*rest != '/')
+        return;
+    scan.total = strtoull(rest + 1, NULL, 10);
+    if (dc_track_progress(&d->scan, scan.pulled))
+        cli_note_progress(&d->session);
+    (void)snprintf(scan.waits, sizeof scan.waits, "the node agent is scanning %s",
+                   dc_size_text(scan.total, size));
+    copy_display_update(&d->display, &scan);
 }
 
 /* --- HTTP request callbacks --- */
@@ -82,6 +104,7 @@ static bool on_refused(struct dc_call *c, struct dc_err *err)
 {
     const char *text = dc_call_text(c);
 
+    follow_scan(c->server->arg, c->scan_progress);
     (void)dc_fail(err, c->status == 401 ? DC_DENIED : DC_PRECONDITION, 0, "%.*s",
                   (int)strcspn(text, "\n"), text);
     return false;
@@ -102,7 +125,7 @@ static int on_download_data(struct dc_call_range *r, const void *data, size_t le
     d->write_failed = cli_target_write(&d->target, data, len, err) != 0;
     if (d->write_failed)
         return -1;
-    d->last_progress_ns = dc_clock_ns();
+    cli_note_progress(&d->session);
     d->progress.image = d->progress.total = r->total;
     show_progress(d, DC_FILL_WRITING, d->target.size);
     return 0;
@@ -200,7 +223,7 @@ static bool on_digest(void *arg, uint64_t done)
     struct download *d = arg;
     struct dc_err ignored = {0}; /* An event loop error would recur in a later call. */
 
-    d->last_progress_ns = dc_clock_ns();
+    cli_note_progress(&d->session);
     show_progress(d, DC_FILL_VERIFYING, done);
     (void)dc_loop_step(d->session.loop, 0, &ignored);
     return !d->session.interrupted;
@@ -240,20 +263,18 @@ static int retry_step(struct download *d,
                       enum step (*step)(struct download *d, struct dc_err *err),
                       struct dc_err *err)
 {
-    const uint64_t patience_ns = d->s->stall_timeout_s * DC_NS_PER_S;
-
     for (;;) {
-        if (cli_export_await(&d->export, d->last_progress_ns + patience_ns, err) != 0 ||
+        if (cli_export_await(&d->export, cli_get_stall_deadline(&d->session), err) != 0 ||
             ensure_port_forward(d, err) != 0)
             return -1;
         enum step got = step(d, err);
         if (got != STEP_AGAIN)
             return got == STEP_DONE ? 0 : -1;
-        if (dc_clock_ns() >= d->last_progress_ns + patience_ns)
-            return dc_fail(err, DC_TIMEOUT, 0,
-                           "nothing has moved for %" PRIu64 " s (--patience); the same command "
-                           "resumes where it stopped",
-                           d->s->stall_timeout_s);
+        if (dc_clock_ns() >= cli_get_stall_deadline(&d->session))
+            return dc_fail(
+                err, DC_TIMEOUT, 0, "nothing has moved for %" PRIu64 " s (--patience)%s",
+                d->s->stall_timeout_s,
+                d->target.stream_digest ? "" : "; the same command resumes where it stopped");
         if (cli_pause(&d->session, RETRY_DELAY_MS, err) != 0)
             return -1;
     }
@@ -275,9 +296,12 @@ static int print_report(const struct download *d, struct dc_err *err)
 
         text = cli_format_json(j);
     } else if (d->s->format == CLI_FORMAT_MANIFESTS) {
-        text =
-            dc_asprintf("%s: apply it on the other cluster, before VolumeExport %s expires\n",
-                        d->target.path, d->export.name);
+        char time[DC_RFC3339_SIZE];
+
+        dc_clock_rfc3339(d->export.expires_s * 1000, false, time);
+        text = dc_asprintf("%s: apply it on the other cluster, before VolumeExport %s expires "
+                           "at %s. Delete the export when the import has finished\n",
+                           d->target.path, d->export.name, time);
     } else {
         text = dc_asprintf("%s: %s in %.1f s, verified\n", d->target.path,
                            dc_size_text(d->target.size, size), seconds);
@@ -309,10 +333,12 @@ static int run_download(struct download *d, struct dc_err *err)
     d->begun_ns = dc_clock_ns();
     if (cli_export_find_or_create(&d->export, err) != 0)
         return -1;
-    d->last_progress_ns = dc_clock_ns();
+    cli_note_progress(&d->session);
     copy_display_open(&d->display, d->session.loop, (enum copy_progress)d->s->progress);
     int rc = retry_step(d, manifests ? get_manifests : get_file, err);
-    if (rc == 0 && !manifests)
+    if (rc == 0 && manifests)
+        cli_export_hand_over(&d->export);
+    else if (rc == 0)
         rc = retry_step(d, check_file, err);
     copy_display_close(&d->display, rc == 0);
     return rc == 0 && cli_target_finish(&d->target, err) == 0 ? print_report(d, err) : -1;
@@ -350,7 +376,7 @@ enum copy_exit cli_download(const struct cli_settings *s)
     if (run_download(&d, &err) != 0)
         code = get_exit_code(&d, &err);
     if (d.export.session)
-        cli_export_end(&d.export);
+        cli_export_end(&d.export, &err);
     cli_forward_close(d.forward);
     dc_http_free(d.server.http);
     cli_target_close(&d.target);

@@ -14,6 +14,7 @@
 #include "base/crypto/digest.h"
 #include "cli/common/cluster_session.h"
 #include "cli/options.h"
+#include "cli/transfer/download_renewal.h"
 #include "decant/err.h"
 
 /* --- The format: download_format.c --- */
@@ -37,10 +38,13 @@ struct cli_export {
     const char *ns, *claim; /* Namespace and name of the PVC; borrowed. */
     char name[254];         /* Name of the VolumeExport. */
     struct cli_formats formats;
-    bool created; /* This run created the VolumeExport, and should delete it. */
+    bool created; /* This command created the VolumeExport, and should delete it. */
     bool refused; /* The controller has reported that the volume cannot be exported. */
     /* Set once the export is ready. `ca` is NULL to use the system's CAs. */
     char *url, *token, *ca;
+    uint64_t bytes;    /* The size of all volumes. */
+    int64_t expires_s; /* A Unix time. */
+    struct cli_renewal renewal;
 };
 
 /*
@@ -52,11 +56,13 @@ int cli_export_find_or_create(struct cli_export *e, struct dc_err *err);
  * at `until_ns`.
  */
 int cli_export_await(struct cli_export *e, uint64_t until_ns, struct dc_err *err);
+/* Make the command's own export last long enough to be imported elsewhere. */
+void cli_export_hand_over(struct cli_export *e);
 /*
- * Free `e`, and delete the VolumeExport if this run created it and was not interrupted. Errors
- * are ignored, since the export expires anyway.
+ * Free `e`, and delete the VolumeExport if this command created it, unless a later run can
+ * resume after `outcome`. Errors are ignored, since the export expires anyway.
  */
-void cli_export_end(struct cli_export *e);
+void cli_export_end(struct cli_export *e, const struct dc_err *outcome);
 
 /*
  * Return the URL for `format`, which may be "manifests", or NULL if there is none. External

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crypto/hash.h"
 #include "base/num.h"
 #include "base/text/base64.h"
 #include "base/text/buf.h"
@@ -21,6 +22,7 @@
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "cli/transfer/download_clone.h"
+#include "runtime/schedule/schedule.h"
 
 /* Send a request in the export's namespace. On DC_KUBE_DONE, *ret is a new reference. */
 static enum dc_kube_answer send_request(struct cli_export *e, enum dc_kube_verb verb,
@@ -33,6 +35,22 @@ static enum dc_kube_answer send_request(struct cli_export *e, enum dc_kube_verb 
     return cli_send_request(e->session, &request, ret, err);
 }
 
+/* Identifies the command by its output file, without publishing the path. */
+static json_t *make_marker(const struct cli_export *e)
+{
+    return json_sprintf("%016" PRIx64, dc_hash_text(e->settings->file));
+}
+
+/* Whether an earlier run of the same command has left the export behind. */
+static bool is_left_behind(const struct cli_export *e, const json_t *export)
+{
+    dc_autojson json_t *marker = make_marker(e);
+
+    return strcmp(e->settings->file, "-") != 0 &&
+           json_equal(marker, json_object_get(dc_json_at(export, "metadata.annotations"),
+                                              CLI_ANNOTATION_RENEWABLE));
+}
+
 static json_t *make_export(const struct cli_export *e)
 {
     const bool clones = e->settings->from_snapshot;
@@ -41,11 +59,12 @@ static json_t *make_export(const struct cli_export *e)
         clones ? json_sprintf("%.200s-download-%" PRId64, e->claim, dc_clock_wall_ms())
                : json_string(e->claim);
 
-    return json_pack("{ss ss s{ss ss so*} s{s{ss so}}}", "apiVersion",
+    return json_pack("{ss ss s{ss ss s{so ss*}} s{s{ss so}}}", "apiVersion",
                      DC_PROTECTION_GROUP "/v1alpha1", "kind", "VolumeExport", "metadata",
                      "name", e->name, "namespace", e->ns, "annotations",
-                     clones ? json_pack("{ss}", CLI_ANNOTATION_CLONE_OF, e->claim) : NULL,
-                     "spec", "source", "kind", "PersistentVolumeClaim", "name", source);
+                     CLI_ANNOTATION_RENEWABLE, make_marker(e), CLI_ANNOTATION_CLONE_OF,
+                     clones ? e->claim : NULL, "spec", "source", "kind",
+                     "PersistentVolumeClaim", "name", source);
 }
 
 /* The export of a download that has just ended takes a moment to disappear. */
@@ -121,6 +140,7 @@ static int export_clone(struct cli_export *e, struct dc_err *err)
      * gets current data.
      */
     e->created = true;
+    cli_renewal_start(&e->renewal, e->session, export);
     return cli_provide_download_clone(e->session, e->claim, export, err);
 }
 
@@ -144,7 +164,11 @@ int cli_export_find_or_create(struct cli_export *e, struct dc_err *err)
     if (mismatch)
         return dc_fail(err, DC_PRECONDITION, 0, "VolumeExport %s/%s %s", e->ns, e->name,
                        mismatch);
-    return found ? 0 : create_export(e, &found, err);
+    e->created = is_left_behind(e, found);
+    if (!found && create_export(e, &found, err) != 0)
+        return -1;
+    cli_renewal_start(&e->renewal, e->session, found);
+    return 0;
 }
 
 /* --- Waiting until the export is ready --- */
@@ -229,6 +253,18 @@ static void print_omissions(const struct cli_export *e, const json_t *export)
     }
 }
 
+static uint64_t sum_volume_sizes(const json_t *export)
+{
+    const json_t *volume;
+    uint64_t bytes = 0;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "status.links.internal.volumes"), i, volume)
+        bytes += (uint64_t)dc_json_int(json_array_get(json_object_get(volume, "formats"), 0),
+                                       "size");
+    return bytes;
+}
+
 static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct cli_export *e = arg;
@@ -238,9 +274,12 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
         return CLI_FAILED;
     if (dc_json_has_condition(export, "Ready")) {
         print_omissions(e, export);
+        e->bytes = sum_volume_sizes(export);
+        e->expires_s = dc_time_s(export, "status.ttlExpirationTime");
         return read_url_and_token(e, export, err) == 0 ? CLI_DONE : CLI_FAILED;
     }
-    if (dc_json_text_is(export, "status.phase", "Terminated")) {
+    if (dc_json_text_is(export, "status.phase", "Terminated") &&
+        !cli_renewal_outdates_status(&e->renewal, export)) {
         (void)dc_fail(err, DC_PRECONDITION, 0,
                       "VolumeExport %s has expired. Try again after running: kubectl delete "
                       "volumeexport %s %s",
@@ -268,12 +307,31 @@ int cli_export_await(struct cli_export *e, uint64_t until_ns, struct dc_err *err
     return cli_wait(e->session, check_export, e, until_ns, err) == CLI_DONE ? 0 : -1;
 }
 
-void cli_export_end(struct cli_export *e)
+void cli_export_hand_over(struct cli_export *e)
+{
+    const int64_t expires_s = cli_renewal_hand_over(&e->renewal, e->bytes);
+
+    if (expires_s > 0)
+        e->expires_s = expires_s;
+}
+
+/*
+ * A new export would repeat the agent's scan, and a new clone would have other data than the
+ * partial file. An export that was never ready has nothing to lose.
+ */
+static bool can_resume(const struct cli_export *e, const struct dc_err *outcome)
+{
+    return e->session->interrupted ||
+           (e->url && (outcome->kind == DC_TIMEOUT || outcome->kind == DC_UNAVAILABLE));
+}
+
+void cli_export_end(struct cli_export *e, const struct dc_err *outcome)
 {
     dc_autojson json_t *deleted = NULL;
     struct dc_err ignored = {0};
 
-    if (e->created && e->session->interrupted)
+    cli_renewal_stop(&e->renewal);
+    if (e->created && can_resume(e, outcome))
         cli_set_interrupt_message(
             e->session,
             "VolumeExport %s remains until it expires, and on some storage it keeps pods from "

@@ -46,7 +46,6 @@ struct upload {
     bool use_system_cas;
     bool has_sent_data; /* This run has sent some data. */
     uint64_t resumed;
-    uint64_t last_progress_ns; /* Time of the last progress. */
     uint64_t begun_ns;
     unsigned token_rejections; /* Number of consecutive token rejections. */
     enum copy_exit code;
@@ -55,11 +54,6 @@ struct upload {
 static void show_progress(struct upload *u)
 {
     copy_display_update(&u->display, &u->progress);
-}
-
-static uint64_t get_deadline(const struct upload *u)
-{
-    return u->last_progress_ns + u->s->stall_timeout_s * DC_NS_PER_S;
 }
 
 /* --- Checksum --- */
@@ -183,7 +177,7 @@ static void on_sent(void *arg, uint64_t upto)
 {
     struct upload *u = arg;
 
-    u->last_progress_ns = dc_clock_ns();
+    cli_note_progress(&u->session);
     u->progress.written = u->progress.pulled = upto;
     u->progress.state = upto == u->image.size ? DC_FILL_FLUSHING : DC_FILL_WRITING;
     show_progress(u);
@@ -264,7 +258,7 @@ static enum step attempt_upload(struct upload *u, struct dc_err *err)
 {
     struct cli_gateway_reply reply;
 
-    switch (cli_upload_await_ready(&u->target, get_deadline(u), err)) {
+    switch (cli_upload_await_ready(&u->target, cli_get_stall_deadline(&u->session), err)) {
     case CLI_UPLOAD_READY:
         break;
     case CLI_UPLOAD_POPULATED:
@@ -300,7 +294,7 @@ static int send_all(struct upload *u, struct dc_err *err)
 
         if (step != STEP_AGAIN)
             return step == STEP_DONE ? 0 : -1;
-        if (dc_clock_ns() >= get_deadline(u))
+        if (dc_clock_ns() >= cli_get_stall_deadline(&u->session))
             return dc_fail(err, DC_TIMEOUT, 0,
                            "nothing has moved for %" PRIu64 " s (--patience)",
                            u->s->stall_timeout_s);
@@ -450,15 +444,16 @@ static int run_upload(struct upload *u, struct dc_err *err)
         return -1;
     if (s->dry_run)
         return 0;
-    u->begun_ns = u->last_progress_ns = dc_clock_ns();
+    u->begun_ns = dc_clock_ns();
+    cli_note_progress(&u->session);
     u->progress = (struct dc_fill_progress){0};
     copy_display_open(&u->display, u->session.loop, (enum copy_progress)s->progress);
     int rc = send_all(u, err);
     copy_display_close(&u->display, rc == 0);
     if (rc != 0)
         return -1;
-    u->last_progress_ns = dc_clock_ns();
-    if (cli_upload_await_bound(&u->target, get_deadline(u), err) == 0)
+    cli_note_progress(&u->session);
+    if (cli_upload_await_bound(&u->target, cli_get_stall_deadline(&u->session), err) == 0)
         return print_report(u, err);
     if (u->target.failed)
         u->code = COPY_EXIT_WRONG;

@@ -85,9 +85,10 @@ struct cli_upload_claim {
     bool failed; /* Populating the PVC has failed permanently. */
     /* How to reach the gateway, as last read. `ca` is NULL to use the system's CAs. */
     char *url, *token, *ca;
-    json_t *observed; /* The Upload, as last read. */
-    bool filled;      /* The PVC already contains its data. */
-    bool has_data;    /* The PVC was already bound or populated when the command started. */
+    json_t *observed;   /* The Upload, as last read. */
+    int64_t progress_s; /* The last value of cli_claim.progress_s. */
+    bool filled;        /* The PVC already contains its data. */
+    bool has_data;      /* The PVC was already bound or populated when the command started. */
     enum cli_content content;
     struct cli_new_pvc pvc; /* The PVC to create, unless `claim_uid` is set. */
 };

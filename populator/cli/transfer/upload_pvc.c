@@ -345,6 +345,10 @@ static enum cli_progress check_bound(void *arg, struct dc_buf *state, struct dc_
     (void)get_object(a, DC_KUBE_POPULATION, a->claim, &population, &(struct dc_err){0});
     if (!cli_claim_read(claim, population, dc_clock_wall_ms(), &c))
         return CLI_WAITS;
+    /* The agent may convert, zero or verify the volume long after the last byte has arrived. */
+    if (c.progress_s != a->progress_s)
+        cli_note_progress(a->session);
+    a->progress_s = c.progress_s;
     a->failed = cli_claim_has_failed(&c);
     if (a->failed)
         (void)dc_buf_addf(state, "%s: ", c.reason);
