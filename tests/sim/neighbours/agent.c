@@ -17,6 +17,7 @@
 #include "sim/neighbours/fill_target.h"
 #include "sim/neighbours/handovers.h"
 #include "sim/neighbours/neighbours.h"
+#include "sim/neighbours/sources.h"
 
 #define SYSTEM  "decant-system"
 #define HIDDEN  "decant-volumes"
@@ -60,11 +61,6 @@ struct dc_rpc_async {
 static struct {
     struct fill fills[MOST];
     size_t n_fills;
-    struct {
-        const char *url;
-        struct sim_source source;
-    } sources[MOST];
-    size_t n_sources;
     json_t *uploads; /* "namespace/name" -> what is sent */
     struct dc_rpc_async *calls;
     bool (*serve)(struct sim_call *call);
@@ -99,50 +95,7 @@ void sim_answer(struct sim_call *call, const ProtobufCMessage *reply)
     call->reply = copy_message(reply);
 }
 
-/* --- Sources --- */
-
-struct sim_source *sim_source(const char *url)
-{
-    for (size_t i = 0; i < world.n_sources; i++)
-        if (is_same(world.sources[i].url, url))
-            return &world.sources[i].source;
-    assert_true(world.n_sources < MOST);
-    url = world.sources[world.n_sources].url = sim_text("%s", url);
-    world.sources[world.n_sources].source =
-        (struct sim_source){.content = url, .bytes = DC_MIB, .fill_ms = 3 * SIM_SECOND};
-    return &world.sources[world.n_sources++].source;
-}
-
-static const char *get_url(const Decant__V1alpha1__Source *source)
-{
-    if (source->kind_case == KIND(HTTP) && source->http->single_request_url[0])
-        return source->http->single_request_url;
-    if (source->kind_case == KIND(HTTP))
-        return source->http->url[0] ? source->http->url : source->http->encrypted_url;
-    if (source->kind_case != KIND(REGISTRY))
-        return "blank";
-    const char *image = source->registry->image; /* with options behind its name */
-    return sim_text("%.*s", (int)strcspn(image, "?"), image);
-}
-
-static struct sim_source *find_source(const Decant__V1alpha1__Source *source)
-{
-    return sim_source(get_url(source));
-}
-
-/* With the words of driver/engine/source/http/response.c, by which the status of a released agent's error is known. */
-static int request_source(const struct sim_source *source, struct dc_err *err)
-{
-    int status = source->http_status;
-
-    if (status == 0)
-        return 0;
-    if (status >= 500)
-        return dc_fail_http(err, DC_REMOTE, status, "the server answers %d; trying again",
-                            status);
-    return dc_fail_http(err, status == 404 ? DC_NOT_FOUND : DC_DENIED, status,
-                        "the server answers %d (refused)", status);
-}
+/* --- Probes --- */
 
 static Decant__V1alpha1__FillError *make_error(const struct dc_err *err)
 {
@@ -177,10 +130,10 @@ static void probe_source(struct sim_call *call)
 {
     const Decant__V1alpha1__ProbeSourceRequest *req = (const void *)call->request;
     Decant__V1alpha1__ProbeSourceResponse reply = DECANT__V1ALPHA1__PROBE_SOURCE_RESPONSE__INIT;
-    struct sim_source *source = find_source(req->source);
+    struct sim_source *source = sim_find_source(req->source);
     struct dc_err err = {0};
 
-    if (request_source(source, &err) == 0) {
+    if (sim_request_source(source, &err) == 0) {
         reply.format = (char *)(uintptr_t) "raw";
         reply.served_bytes = reply.virtual_bytes = source->bytes;
         reply.validator = (char *)(uintptr_t)source->content;
@@ -280,7 +233,7 @@ static void finish_fill(void *arg)
         (void)dc_err_set_checksum_differs(&f->err);
     } else if (f->source && !is_same(f->source->content, f->content)) {
         fail_fill(f, DC_CHANGED, "the source has changed");
-    } else if (f->source && !f->source->labels && request_source(f->source, &f->err) != 0) {
+    } else if (f->source && !f->source->labels && sim_request_source(f->source, &f->err) != 0) {
         f->state = FAILED;
     } else if (accept_target(f)) {
         sim_require(sim_content_at(f->handle), "I4: volume %s was deleted under its fill",
@@ -385,9 +338,9 @@ static void run_fill(struct fill *f, const json_t *pod,
     } else if (from->kind_case == KIND(REMOTE)) {
         content = find_served(f->id);
     } else {
-        f->source = find_source(from);
+        f->source = sim_find_source(from);
         f->source->fills++;
-        sim_record_version(get_url(from), f->source->content);
+        sim_record_version(sim_get_source_url(from), f->source->content);
         content = req->validator[0] ? req->validator : f->source->content;
     }
     if (!content)
@@ -592,7 +545,7 @@ static uint64_t begin_probe(const struct dc_rpc_async *call)
     if (!node || !is_same(call->method, "ProbeSource"))
         return 0;
     struct sim_source *source =
-        find_source(((const Decant__V1alpha1__ProbeSourceRequest *)call->request)->source);
+        sim_find_source(((const Decant__V1alpha1__ProbeSourceRequest *)call->request)->source);
     source->probes++;
     assert_true(dc_json_put(world.probes, node, json_integer(sim_probes_on(node) + 1)));
     return source->probe_ms;
@@ -797,6 +750,7 @@ static void begin_run(void)
     world.uploads = sim_keep(json_object());
     world.probes = sim_keep(json_object());
     sim_erase_handovers();
+    sim_erase_sources();
     for (int i = 1; i <= 2; i++) {
         const json_t *pod =
             sim_create("{kind: Pod, metadata: {namespace: " SYSTEM
