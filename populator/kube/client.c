@@ -365,11 +365,6 @@ static enum dc_http_take http_body(void *arg, const void *data, size_t len)
     return taken ? DC_HTTP_TAKEN : DC_HTTP_STOP;
 }
 
-void dc_kube_read_items(struct dc_kube_call *call, const struct dc_kube_reader *reader)
-{
-    call->items = (struct dc_kube_items){.reader = *reader, .item = DC_BUF(REPLY_MAX)};
-}
-
 /*
  * Send the request, or queue it if too many are in flight. Time in the queue counts towards its
  * timeout.
@@ -427,6 +422,8 @@ static int build_call(struct dc_kube_call *call, const struct dc_kube_request *r
         copy_text(r->ref.name, &call->name, err) != 0 ||
         copy_text(r->ref.subresource, &call->subresource, err) != 0)
         return -1;
+    if (r->reader)
+        call->items = (struct dc_kube_items){.reader = *r->reader, .item = DC_BUF(REPLY_MAX)};
     call->keeps_managed_fields = dc_kube_keeps_managed_fields(r);
     call->summary = (struct dc_kube_request_summary){
         .verb = dc_kube_verb_name(r->verb),

@@ -49,6 +49,8 @@ enum dc_kube_propagation {
     DC_KUBE_ORPHAN,     /* Keep dependents. */
 };
 
+struct dc_kube_reader; /* See kube/list_item_reader.h. */
+
 /* An API request. dc_kube_start() copies everything that it needs. */
 struct dc_kube_request {
     enum dc_kube_verb verb;
@@ -59,7 +61,8 @@ struct dc_kube_request {
     const char *continue_token; /* For LIST: the previous page's metadata.continue, or NULL. */
     uint32_t limit;             /* For LIST: the page size, or 0 for 500. */
     bool metadata_only;         /* For GET and LIST: return only the objects' metadata. */
-    const char *uid;            /* Optional precondition for DELETE. */
+    const struct dc_kube_reader *reader;  /* Optional, for LIST: filters the items. */
+    const char *uid;                      /* Optional precondition for DELETE. */
     const char *resource_version;         /* Optional precondition for DELETE. */
     enum dc_kube_propagation propagation; /* For DELETE. */
     bool dry_run; /* Run validation and admission, including quotas, but store nothing. */

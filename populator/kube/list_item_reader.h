@@ -13,8 +13,6 @@
 #include "decant/err.h"
 #include "kube/json_span.h"
 
-struct dc_kube_call;
-
 struct dc_kube_reader {
     /*
      * Set *ret to the fields of the object to keep, including its name, namespace, UID and
@@ -27,12 +25,6 @@ struct dc_kube_reader {
 /* Run the reader on an object that has already been parsed. */
 int dc_kube_reader_apply(const struct dc_kube_reader *reader, const json_t *object,
                          json_t **ret, struct dc_err *err);
-
-/*
- * Filter the items of a LIST response through `reader`. Call immediately after dc_kube_start().
- * Defined in kube/client.c.
- */
-void dc_kube_read_items(struct dc_kube_call *call, const struct dc_kube_reader *reader);
 
 /* Parser state for one response. Set `reader` and item.max, and zero the rest. */
 struct dc_kube_items {

@@ -347,6 +347,7 @@ static void list_start(struct dc_kube_watch *w, const char *page)
     struct dc_err err = {0};
 
     request.continue_token = page;
+    request.reader = w->reader.read ? &w->reader : NULL;
     if (!page) {
         w->pages = 0;
         w->listing_ns = dc_clock_ns();
@@ -355,8 +356,6 @@ static void list_start(struct dc_kube_watch *w, const char *page)
     }
     if (dc_kube_start(w->kube, &request, list_done, w, &w->call, &err) != 0)
         dc_kube_watch_abandon_list(w, &err);
-    else if (w->reader.read)
-        dc_kube_read_items(w->call, &w->reader);
 }
 
 /* --- Checking the resourceVersion before resuming --- */

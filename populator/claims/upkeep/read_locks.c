@@ -8,6 +8,7 @@
 #include "base/text/text_list.h"
 #include "claims/apply/temporary_pvc.h"
 #include "claims/context.h"
+#include "runtime/frame/listed_pods.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/traits.h"
 #include "shared/agent_client/job_calls.h"
@@ -124,38 +125,34 @@ static bool is_in_use(struct dc_view *view, const json_t *volume)
            dc_find_unscheduled_pod(view, ns, claim);
 }
 
-static bool lists_no_user(const struct dc_answer *pods, const json_t *volume)
+static bool lists_no_user(const json_t *pods, const json_t *volume)
 {
     const json_t *pod;
     size_t i;
 
-    json_array_foreach (json_object_get(pods->body, "items"), i, pod)
+    json_array_foreach (pods, i, pod)
         if (!dc_json_text_is(pod, "status.phase", "Succeeded") &&
             !dc_json_text_is(pod, "status.phase", "Failed") &&
             dc_json_find(dc_json_at(pod, "spec.volumes"), "persistentVolumeClaim.claimName",
                          dc_json_text_or_empty(volume, "spec.claimRef.name")))
             return false;
-    return pods->answer == DC_KUBE_DONE;
+    return pods != NULL;
 }
 
 /* The cache may lack a pod that was admitted just before the lock, so the pods are listed. */
 static void attach_when_unused(struct dc_view *view, const json_t *volume, const char *node,
                                struct dc_outcome *out)
 {
-    const struct dc_kube_request list_pods = {
-        .verb = DC_KUBE_LIST,
-        .ref = {.kind = DC_KUBE_POD, .ns = dc_json_str(volume, "spec.claimRef.namespace")}};
-
     if (is_in_use(view, volume))
         return;
     if (view->step == STEP_CHECK_FENCE) {
-        if (record_fence(view) && lists_no_user(&view->answers[1], volume))
+        if (record_fence(view) && lists_no_user(dc_get_listed_pods(&view->answers[1]), volume))
             dc_create(out, DC_KUBE_VOLUMEATTACHMENT, make_attachment(volume, node));
         else
             dc_wake_in(out, SETTLE_MS);
     } else if (dc_is_overdue(out, view, "fence", SETTLE_MS)) {
         read_fence(out);
-        dc_add_request(out, &list_pods, NULL);
+        dc_list_pods(out, dc_json_str(volume, "spec.claimRef.namespace"), &dc_pods_with_claims);
     }
 }
 

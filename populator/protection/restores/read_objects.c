@@ -10,6 +10,7 @@
 #include "restores/backup.h"
 #include "restores/objects.h"
 #include "restores/restores.h"
+#include "runtime/frame/listed_pods.h"
 #include "workloads/workload.h"
 
 /*
@@ -43,6 +44,9 @@ static const struct {
     {"workload", DC_KUBE_PVC, "spec.target.name"},
 };
 
+static const struct dc_kube_reader *const readers[DC_KUBE_KINDS] = {[DC_KUBE_POD] =
+                                                                        &dc_all_pods};
+
 static bool is_workload_list(size_t i)
 {
     return reads[i].kind == DC_KUBE_STATEFULSET || reads[i].kind == DC_KUBE_DEPLOYMENT;
@@ -72,6 +76,7 @@ void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore)
                     dc_kube_resource(reads[i].kind)->namespaced ? dc_namespace(restore) : NULL,
                     reads[i].name ? dc_json_text_or_empty(restore, reads[i].name) : NULL, NULL},
             .limit = dc_json_at(restore, "status.phase") ? OBJECTS_MAX_BEGUN : OBJECTS_MAX,
+            .reader = readers[reads[i].kind],
         };
 
         if (is_needed(restore, i, &request.ref.kind))

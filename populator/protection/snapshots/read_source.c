@@ -12,6 +12,7 @@
 
 #include <stdio.h>
 
+#include "runtime/frame/listed_pods.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/lineage.h"
 #include "snapshots/snapshot_limit.h"
@@ -53,7 +54,8 @@ void dc_ws_read_source(struct dc_view *v, const json_t *snapshot, json_t **kept,
                     .field_selector = kind == DC_KUBE_PVC && name ? field : NULL},
         [PODS] = {.verb = DC_KUBE_LIST,
                   .ref = {DC_KUBE_POD, ns, NULL, NULL},
-                  .limit = OBJECTS_MAX},
+                  .limit = OBJECTS_MAX,
+                  .reader = &dc_pods_with_claims},
         [CLASSES] = {.verb = DC_KUBE_LIST, .ref = {DC_KUBE_SNAPSHOTCLASS, NULL, NULL, NULL}},
         [GROUP_CLASSES] = {.verb = DC_KUBE_LIST,
                            .ref = {DC_KUBE_GROUPSNAPSHOTCLASS, NULL, NULL, NULL}},
@@ -197,7 +199,9 @@ static void read_volumes(const json_t *kept, const json_t *names, struct dc_outc
 static void list_workloads(const json_t *snapshot, struct dc_outcome *out)
 {
     struct dc_kube_request list = {
-        .verb = DC_KUBE_LIST, .ref = {DC_KUBE_STATEFULSET, dc_namespace(snapshot), NULL, NULL}};
+        .verb = DC_KUBE_LIST,
+        .ref = {DC_KUBE_STATEFULSET, dc_namespace(snapshot), NULL, NULL},
+        .limit = OBJECTS_MAX};
 
     dc_add_request(out, &list, NULL);
     list.ref.kind = DC_KUBE_DEPLOYMENT;

@@ -4,6 +4,7 @@
 
 #include "base/num.h"
 #include "runtime/condition.h"
+#include "runtime/frame/listed_pods.h"
 #include "runtime/stop_names.h"
 #include "workloads/run_state.h"
 #include "workloads/workload.h"
@@ -12,13 +13,10 @@
 
 void dc_stop_read(const json_t *operation, struct dc_outcome *out)
 {
-    const struct dc_kube_request pods = {
-        .verb = DC_KUBE_LIST, .ref = {DC_KUBE_POD, dc_namespace(operation), NULL, NULL}};
-
     dc_stop_foreach_record (json_object_get(operation, "status"), record)
         dc_read(out, dc_stop_get_kind(operation, record), dc_namespace(operation),
                 dc_json_text_or_empty(dc_stop_get_reference(operation, record), "name"));
-    dc_add_request(out, &pods, NULL);
+    dc_list_pods(out, dc_namespace(operation), &dc_all_pods);
 }
 
 /* If only the list of pods has failed, the workloads can still be started. */
@@ -32,8 +30,7 @@ void dc_stop_take_responses(struct dc_view *v, struct dc_stop *stop)
             (a->answer != DC_KUBE_DONE || json_array_append(workloads, a->body) != 0))
             return;
     stop->workloads = dc_view_hold(v, dc_steal(workloads));
-    if (pods->answer == DC_KUBE_DONE)
-        stop->pods = json_object_get(pods->body, "items");
+    stop->pods = dc_get_listed_pods(pods);
 }
 
 /* --- Observing --- */

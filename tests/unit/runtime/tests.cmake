@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module runtime_cached_pod runtime_containers runtime_destroy runtime_health runtime_key_list
+foreach(module runtime_cached_pod runtime_containers runtime_destroy runtime_health runtime_key_list runtime_listed_pods
     runtime_private_storage runtime_schedule)
     decant_test(unit ${module} LINK decant_runtime)
 endforeach()

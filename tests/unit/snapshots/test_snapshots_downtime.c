@@ -127,6 +127,7 @@ static const struct scene_case a_copy_counts_only_if_no_pod_could_write[] = {
     {"it has stopped", SCALED, "copy.phase=Copying"},
     {"its pod remains", SCALED POD, ""},
     {"unknown pods are not absent ones", SCALED "read.pods=timeout", "retries"},
+    {"nor are those on another page", SCALED "paged=pods", "retries"},
     {"a pod appears during the read", SCALED POD_SPEC "meanwhile=pod.kind=Pod", ""},
     {"the snapshot changes during the read",
      SCALED "meanwhile='s.metadata.resourceVersion=two db.spec.replicas=1'",

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_runtime_listed_pods.c - what is kept of the pods in an uncached list. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "runtime/frame/listed_pods.h"
+
+/* Single quotes stand for double ones. `expected` is NULL if the pod is skipped. */
+static void expect_pod(const struct dc_kube_reader *reader, const char *given,
+                       const char *expected)
+{
+    dc_autofree char *text = strdup(given), *kept = NULL;
+    dc_autojson json_t *pod = NULL;
+    struct dc_err err = {0};
+
+    for (char *at = text; (at = strchr(at, '\''));)
+        *at = '"';
+    assert_int_equal(
+        reader->read(reader->arg, (struct dc_span){text, strlen(text)}, &pod, &err), 0);
+    assert_int_equal(pod != NULL, expected != NULL);
+    if (!pod)
+        return;
+    kept = json_dumps(pod, JSON_COMPACT);
+    for (char *at = kept; (at = strchr(at, '"'));)
+        *at = '\'';
+    assert_string_equal(kept, expected);
+}
+
+static void containers_keep_their_name_and_resources(void **state)
+{
+    (void)state;
+    expect_pod(&dc_all_pods,
+               "{'metadata':{'name':'p','managedFields':[{'manager':'m'}]},'spec':{"
+               "'initContainers':[{'name':'i'}],'containers':[{'name':'a','args':[']','{'],"
+               "'resources':{'requests':{'cpu':'1'}}},{'env':[{'name':'X'}],'name':'b'}],"
+               "'ephemeralContainers':[],'nodeName':'n'},'status':{'containers':[1]}}",
+               "{'metadata':{'name':'p','managedFields':[]},'spec':{'initContainers':[],"
+               "'containers':[{'name':'a','resources':{'requests':{'cpu':'1'}}},{'name':'b'}],"
+               "'ephemeralContainers':[],'nodeName':'n'},'status':{'containers':[1]}}");
+    expect_pod(&dc_all_pods, "{'spec':{'containers':null}}", "{'spec':{'containers':null}}");
+    expect_pod(&dc_all_pods, "{'metadata':{}}", "{'metadata':{}}");
+}
+
+static void pods_without_a_pvc_are_skipped(void **state)
+{
+    static const char claim[] =
+        "{'spec':{'volumes':[{'emptyDir':{}},{'persistentVolumeClaim':{}}]}}";
+    static const char ephemeral[] = "{'spec':{'volumes':[{'ephemeral':{}}]}}";
+
+    (void)state;
+    expect_pod(&dc_pods_with_claims, "{'spec':{'volumes':[{'configMap':{}}]}}", NULL);
+    expect_pod(&dc_pods_with_claims, "{'spec':{}}", NULL);
+    expect_pod(&dc_pods_with_claims, claim, claim);
+    expect_pod(&dc_pods_with_claims, ephemeral, ephemeral);
+}
+
+static void a_partial_list_is_no_list(void **state)
+{
+    dc_autojson json_t *body = json_pack("{s[] s{}}", "items", "metadata");
+
+    (void)state;
+    assert_non_null(
+        dc_get_listed_pods(&(struct dc_answer){.answer = DC_KUBE_DONE, .body = body}));
+    assert_null(
+        dc_get_listed_pods(&(struct dc_answer){.answer = DC_KUBE_UNKNOWN, .body = body}));
+    assert_true(
+        dc_json_put(json_object_get(body, "metadata"), "continue", json_string("next")));
+    assert_null(dc_get_listed_pods(&(struct dc_answer){.answer = DC_KUBE_DONE, .body = body}));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(containers_keep_their_name_and_resources),
+        cmocka_unit_test(pods_without_a_pvc_are_skipped),
+        cmocka_unit_test(a_partial_list_is_no_list),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
