@@ -6,7 +6,7 @@ decant_room(runtime CONVERSION
         containers/due_queue.c containers/key_list.c containers/map.c
         frame/apply_outcome.c frame/cache_settings.c frame/cached_pod.c frame/caches.c
         frame/health.c frame/outcome.c frame/restored_objects.c frame/state_metrics.c
-        frame/list_slots.c frame/listed_pods.c frame/view.c frame/work_queue.c
+        frame/list_slots.c frame/listed_pods.c frame/shared_list.c frame/view.c frame/work_queue.c
         process/controllers.c process/http.c process/leader.c process/metrics.c
         process/program.c process/runtime.c process/settings.c
         schedule/schedule.c schedule/scheduled_snapshot.c

@@ -451,11 +451,12 @@ static void write_once_if_the_generation_is_pruned(void)
 
 enum { LISTING = 1, READING };
 
-/* A source with the label "greedy" never stops listing. */
+/* Each source has a list of its own. One with the label "greedy" never stops listing. */
 static void list_and_read(struct dc_view *v, const json_t *object, struct dc_outcome *out)
 {
     const struct dc_kube_request list = {.verb = DC_KUBE_LIST,
-                                         .ref = {DC_KUBE_POD, NS, NULL, NULL}};
+                                         .ref = {DC_KUBE_POD, NS, NULL, NULL},
+                                         .label_selector = sim_text("app=%s", dc_name(object))};
 
     if (!object || dc_json_at(object, "status.conditions"))
         return;
@@ -482,6 +483,65 @@ static void hold_few_lists_at_once(void)
     for (size_t i = 0; i < DC_LEN(sources_made); i++)
         sim_await(says(sources_made[i], "Read"));
     sim_require_if_calm(world.most_lists_held == 2);
+}
+
+/* All list the same pods, and then the PVCs of one of three applications. */
+static void list_twice(struct dc_view *v, const json_t *object, struct dc_outcome *out)
+{
+    struct dc_kube_request list = {.verb = DC_KUBE_LIST, .ref = {DC_KUBE_POD, NS, NULL, NULL}};
+
+    if (!object || dc_json_at(object, "status.conditions"))
+        return;
+    const bool has_list = v->n_answers > 0 && v->answers[0].answer == DC_KUBE_DONE;
+    const char *app = sim_text("a%d", dc_name(object)[strlen(dc_name(object)) - 1] % 3);
+
+    if (has_list && v->step == READING) {
+        assert_string_equal(dc_name(json_array_get(dc_json_at(v->answers[0].body, "items"), 0)),
+                            app);
+        say(v, object, "Read", out);
+        return;
+    }
+    out->step = has_list ? READING : LISTING;
+    if (has_list) {
+        assert_true(dc_json_text_is(v->answers[0].body, "kind", "PodList"));
+        list.ref.kind = DC_KUBE_PVC;
+        list.label_selector = sim_text("app=%s", app);
+    }
+    dc_add_request(out, &list, NULL);
+}
+
+static bool delay_pods(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (request->verb != DC_KUBE_LIST || request->kind != DC_KUBE_POD)
+        return false;
+    *ret = (struct sim_reply){200, sim_yaml("{kind: PodList, items: []}"), 5 * SIM_SECOND};
+    return true;
+}
+
+static void share_lists(void)
+{
+    const json_t *sources_made[60] = {begin_with(list_twice)};
+
+    sim_stop_controller();
+    for (int i = 0; i < 3; i++)
+        sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
+                   ", name: a%d, labels: {app: a%d}}, spec: {accessModes: [ReadWriteOnce], "
+                   "resources: {requests: {storage: 1Gi}}}}",
+                   i, i);
+    for (size_t i = 1; i < DC_LEN(sources_made); i++)
+        sources_made[i] = create_source(sim_text("s%zu", i));
+    const size_t pods = sim_requests(DC_KUBE_LIST, DC_KUBE_POD);
+    sim_start_controller(NULL);
+    sim_await(sim_requests(DC_KUBE_LIST, DC_KUBE_POD) > pods);
+
+    /* Those that go away do not take the response with them. */
+    const size_t claims = sim_requests(DC_KUBE_LIST, DC_KUBE_PVC);
+    for (size_t i = 0; i < DC_LEN(sources_made); i += 2)
+        sim_delete(sources_made[i]);
+    for (size_t i = 1; i < DC_LEN(sources_made); i += 2)
+        sim_await(says(sources_made[i], "Read"));
+    sim_require_if_calm(sim_requests(DC_KUBE_LIST, DC_KUBE_POD) == pods + 1);
+    sim_require_if_calm(sim_requests(DC_KUBE_LIST, DC_KUBE_PVC) == claims + 3);
 }
 
 static void let_no_lister_starve_another(void)
@@ -520,6 +580,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(find_what_a_crash_has_left, .max_runs = 0),
     SCENARIO(find_many_leftovers, .max_runs = 1),
     SCENARIO(hold_few_lists_at_once, .max_runs = 4),
+    SCENARIO(share_lists, .serve = delay_pods, .max_runs = 4),
     SCENARIO(let_no_lister_starve_another, .max_runs = 1),
     SCENARIO(back_off, .serve = refuse_claims, .max_runs = 1),
     SCENARIO(end_jobs_that_hang, .max_runs = 1),

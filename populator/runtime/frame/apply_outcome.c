@@ -14,6 +14,7 @@
 #include "decant/log.h"
 #include "runtime/certs/cert_secrets.h"
 #include "runtime/frame/health.h"
+#include "runtime/frame/shared_list.h"
 #include "runtime/frame/work_queue.h"
 #include "runtime/process/runtime.h"
 
@@ -35,7 +36,8 @@ enum stage { ADD_FINALIZER, WRITE_STATUS, SEND_REQUESTS, REMOVE_FINALIZER, ENDED
 
 struct call {
     struct dc_turn *turn;
-    struct dc_kube_call *call; /* NULL unless the request is in flight. */
+    struct dc_kube_call *call;        /* NULL unless the request is in flight. */
+    struct dc_list_receiver receiver; /* Used instead of `call` for a large list. */
     char version[24]; /* The object's cached resourceVersion when the request was sent. */
 };
 
@@ -275,8 +277,8 @@ static void on_response(void *arg, const struct dc_kube_reply *reply)
     struct dc_turn *t = call->turn;
     const size_t i = (size_t)(call - t->calls);
 
+    work_of(t)->calls -= call->call != NULL;
     call->call = NULL;
-    work_of(t)->calls--;
     t->answers[i] = (struct dc_answer){reply->answer, json_incref(reply->body), reply->err};
     (void)record_response(call, &t->out.requests[i], reply);
     finish_operation(t);
@@ -431,7 +433,40 @@ static void send_events(const struct dc_turn *t)
                    dc_json_text_or_empty(event, "message"));
 }
 
-static bool start_requests(struct dc_turn *t)
+/* Returns the receiver with which `first` waits for the same list, or NULL. */
+static const struct dc_list_receiver *find_receiver(const struct dc_turn *first,
+                                                    const struct dc_kube_request *list)
+{
+    const struct dc_kube_request *same = first ? dc_find_same_list(&first->out, list) : NULL;
+    const struct call *call = same ? &first->calls[same - first->out.requests] : NULL;
+
+    return call && call->receiver.list ? &call->receiver : NULL;
+}
+
+static int start_request(struct dc_turn *t, size_t i, const struct dc_turn *first)
+{
+    const struct dc_kube_request *request = &t->out.requests[i];
+    struct dc_err *err = &t->answers[i].err;
+    struct call *call = &t->calls[i];
+    struct dc_work *w = work_of(t);
+
+    if (!dc_is_large_list(request))
+        return start_call(t, call, request, on_response, err);
+    const struct dc_list_receiver *other = find_receiver(first, request);
+
+    *call = (struct call){.turn = t, .receiver = {.done = on_response, .arg = call}};
+    if (other) {
+        dc_shared_list_join(&call->receiver, other);
+    } else if (dc_shared_list_start(w->runtime->kube, request, &w->calls, &call->receiver,
+                                    err) != 0) {
+        fail_turn(t, err);
+        return -1;
+    }
+    return 0;
+}
+
+/* `first` is the turn whose lists are shared, or NULL. */
+static bool start_requests(struct dc_turn *t, const struct dc_turn *first)
 {
     const size_t n = t->out.n_requests;
     struct dc_err err = {0};
@@ -445,8 +480,7 @@ static bool start_requests(struct dc_turn *t)
     }
     for (size_t i = 0; i < n; i++) {
         t->answers[i].answer = DC_KUBE_INVALID;
-        t->waiting += start_call(t, &t->calls[i], &t->out.requests[i], on_response,
-                                 &t->answers[i].err) == 0;
+        t->waiting += start_request(t, i, first) == 0;
     }
     if (t->out.job)
         start_job(t);
@@ -463,7 +497,7 @@ static bool send_requests(struct dc_turn *t)
     /* A workload is down while its operation waits. */
     return !dc_list_slot_acquire(t->entry, &t->out,
                                  dc_json_bool(t->object, "status.stopped")) ||
-           start_requests(t);
+           start_requests(t, NULL);
 }
 
 static bool begin_stage(struct dc_turn *t)
@@ -509,12 +543,18 @@ void dc_turn_begin(struct dc_entry_head *e, const json_t *object, struct dc_outc
     run_stages(t);
 }
 
-void dc_turn_resume(struct dc_turn *t)
+void dc_turns_resume(struct dc_turn **group, size_t n)
 {
-    if (start_requests(t))
-        return;
-    t->stage++;
-    run_stages(t);
+    const struct dc_turn *first = NULL;
+
+    for (struct dc_turn **t = group; t < group + n; t++) {
+        if (start_requests(*t, first)) {
+            first = first ? first : *t;
+        } else {
+            (*t)->stage++;
+            run_stages(*t);
+        }
+    }
 }
 
 void dc_turn_get_results(const struct dc_turn *t, struct dc_view *view)
@@ -527,8 +567,9 @@ void dc_turn_get_results(const struct dc_turn *t, struct dc_view *view)
     view->job = t->out.job;
 }
 
-static void cancel_call(struct dc_turn *t, const struct call *call)
+static void cancel_call(struct dc_turn *t, struct call *call)
 {
+    dc_shared_list_leave(&call->receiver);
     work_of(t)->calls -= call->call != NULL;
     dc_kube_cancel(call->call);
 }

@@ -420,8 +420,7 @@ static void before_sleep(struct dc_loop_hook *hook)
         w->timer_ms = due_ms;
         dc_loop_timer_arm(w->runtime->loop, &w->timer, due_ms - DC_MIN(due_ms, dc_clock_ms()));
     }
-    while ((e = dc_list_slot_assign_next(w)))
-        dc_turn_resume(e->turn);
+    dc_list_slots_assign(w, dc_turns_resume);
 }
 
 /* The timer only wakes the event loop. before_sleep() does the work. */
@@ -484,7 +483,7 @@ int dc_work_start(struct dc_runtime *rt, const struct dc_controller *c, const vo
         return dc_fail(err, DC_NO_MEMORY, 0, "controller %s", c->name);
     w->controller = c;
     w->runtime = rt;
-    TAILQ_INIT(&w->list_queue);
+    dc_list_slots_init(w);
     w->needed = w->kinds = kinds_of(c);
     for (size_t i = 0; i < c->n_watches; i++)
         if (c->watches[i].sync_optional)

@@ -30,6 +30,15 @@ struct dc_dependency {
     struct dc_entry_head *entry;
 };
 
+TAILQ_HEAD(dc_list_queue, dc_entry_head);
+
+/* See list_slots.c. */
+struct dc_list_slot {
+    struct dc_list_queue
+        queue;        /* The entries that have this slot and wait for further lists. */
+    unsigned readers; /* The number of its other entries. */
+};
+
 /* A work queue entry. The reconciler's state and then the key follow it in memory. */
 struct dc_entry_head {
     struct dc_entries *entries;
@@ -46,10 +55,10 @@ struct dc_entry_head {
     uint64_t paced_ms;
     uint64_t events_hash; /* Hash of the Events that were last sent. */
     TAILQ_ENTRY(dc_entry_head) list_link;
+    struct dc_list_slot *list_slot;         /* NULL if the entry has none. */
+    const struct dc_outcome *awaited_lists; /* NULL unless the entry is in a list queue. */
     uint32_t n_reads;
-    /* How many rounds of reads the entry has sent with its list slot, or 0 without one. */
-    uint8_t list_rounds;
-    bool awaits_list_slot;
+    uint8_t list_rounds;          /* Rounds of reads since the one for which it got its slot. */
     uint16_t failures, conflicts; /* Consecutive failures, and consecutive conflicts. */
     bool busy;                    /* A reconcile or its outcome is in progress. */
     bool again;     /* The entry was woken while busy, and needs another reconcile. */
@@ -68,9 +77,8 @@ struct dc_work {
     struct dc_loop_hook hook;
     struct dc_loop_timer timer;
     uint64_t timer_ms;
-    /* The entries that wait for a list slot, and the number of those that have one. */
-    TAILQ_HEAD(, dc_entry_head) list_queue;
-    unsigned listers;
+    struct dc_list_queue list_queue; /* The entries that wait for a list slot. */
+    struct dc_list_slot list_slots[2];
     unsigned calls;          /* Number of API requests in flight. */
     _Atomic unsigned synced; /* Number of synced caches. May be read from any thread. */
     bool begun;              /* Reconciling has started, so changes create queue entries. */
@@ -92,16 +100,22 @@ void dc_work_report_unready(const struct dc_work *work, struct dc_buf *ret);
 
 /* Whether the outcome has requests, all of which are reads, and no job. */
 bool dc_outcome_only_reads(const struct dc_outcome *out);
+bool dc_is_large_list(const struct dc_kube_request *request);
+/* Returns the outcome's request that is equivalent to this large list, or NULL. */
+const struct dc_kube_request *dc_find_same_list(const struct dc_outcome *out,
+                                                const struct dc_kube_request *list);
+
+void dc_list_slots_init(struct dc_work *w);
 /*
  * Returns true if the outcome's requests may be sent. Otherwise the entry is queued, at the
- * front if `is_urgent`.
+ * front if `is_urgent`, and `out` must stay in place.
  */
 bool dc_list_slot_acquire(struct dc_entry_head *e, const struct dc_outcome *out,
                           bool is_urgent);
 /* Frees the entry's slot, or removes the entry from the queue. */
 void dc_list_slot_release(struct dc_entry_head *e);
-/* Gives a free slot to the first queued entry and returns that, or returns NULL. */
-struct dc_entry_head *dc_list_slot_assign_next(struct dc_work *w);
+/* Gives each free slot to a group of queued entries. The first has all lists of the others. */
+void dc_list_slots_assign(struct dc_work *w, void (*resume)(struct dc_turn **group, size_t n));
 
 /* --- apply_outcome.c --- */
 
@@ -114,8 +128,8 @@ void dc_entry_wake(struct dc_entry_head *e);
  * entry.
  */
 void dc_turn_begin(struct dc_entry_head *e, const json_t *object, struct dc_outcome *out);
-/* Send the requests of a turn that has waited for a list slot. */
-void dc_turn_resume(struct dc_turn *turn);
+/* Send the requests of turns that have got a list slot together. */
+void dc_turns_resume(struct dc_turn **group, size_t n);
 /* Pass the responses and job of a finished turn to the view. `turn` may be NULL. */
 void dc_turn_get_results(const struct dc_turn *turn, struct dc_view *view);
 /* Cancel and fail the turn's job, because it has timed out. */
