@@ -20,39 +20,79 @@ static bool is_in_phase(const json_t *object, const char *one, const char *other
 
 /* --- Restores, exports and clones that read a snapshot --- */
 
-static void index_if_active(const json_t *reader, struct dc_keys *ret)
+/* --- Readers of a snapshot --- */
+
+static bool is_active(const json_t *reader)
 {
-    if (!is_in_phase(reader, "Succeeded", "Failed") &&
-        !dc_json_text_is(reader, "status.phase", "Terminated"))
-        dc_keys_add(ret, dc_namespace(reader), "active");
+    return !is_in_phase(reader, "Succeeded", "Failed") &&
+           !dc_json_text_is(reader, "status.phase", "Terminated");
 }
 
-static const struct dc_index active_restores = {DC_KUBE_WORKLOADRESTORE, index_if_active};
-static const struct dc_index active_exports = {DC_KUBE_VOLUMEEXPORT, index_if_active};
-
-static bool is_read_by(const json_t *snapshot, const json_t *reader)
+static void add_restored_snapshots(const json_t *restore, struct dc_keys *ret)
 {
-    const char *name = dc_name(snapshot);
-    const char *source = dc_json_text_or_empty(reader, "spec.source.name");
+    if (!is_active(restore))
+        return;
+    dc_keys_add(ret, dc_namespace(restore), dc_json_str(restore, "spec.snapshotName"));
+    dc_keys_add(ret, dc_namespace(restore), dc_json_str(restore, "status.undo.snapshotName"));
+}
 
-    if (dc_json_text_is(reader, "spec.source.kind", "VolumeSnapshot"))
+static void add_source_label(const json_t *export, struct dc_keys *ret)
+{
+    char label[DC_LABEL_SIZE];
+
+    dc_keys_add(ret, dc_namespace(export),
+                dc_label_value(dc_json_text_or_empty(export, "spec.source.name"), label));
+}
+
+const json_t *dc_ws_list_exports_of(struct dc_view *v, const char *ns, const char *source)
+{
+    static const struct dc_index by_source = {DC_KUBE_VOLUMEEXPORT, add_source_label};
+    char label[DC_LABEL_SIZE];
+
+    return dc_view_find(v, &by_source, ns, source ? dc_label_value(source, label) : NULL);
+}
+
+static bool is_read_by(const json_t *snapshot, const json_t *export)
+{
+    const char *source = dc_json_text_or_empty(export, "spec.source.name");
+
+    if (dc_json_text_is(export, "spec.source.kind", "VolumeSnapshot"))
         return dc_json_find(dc_json_at(snapshot, "status.volumes"), "volumeSnapshotName",
                             source) != NULL;
-    if (dc_json_text_is(reader, "spec.source.kind", "WorkloadSnapshot"))
-        return strcmp(source, name) == 0 || dc_scheduled_is_awaited(reader, snapshot);
-    return dc_json_text_is(reader, "spec.snapshotName", name) ||
-           dc_json_text_is(reader, "status.undo.snapshotName", name);
+    return dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") &&
+           (strcmp(source, dc_name(snapshot)) == 0 ||
+            dc_scheduled_is_awaited(export, snapshot));
 }
 
-static bool is_read_by_any(const json_t *snapshot, const json_t *readers)
+static bool is_read_as(struct dc_view *v, const json_t *snapshot, const char *source)
 {
-    const json_t *reader;
+    const json_t *exports = dc_ws_list_exports_of(v, dc_namespace(snapshot), source), *export;
     size_t i;
 
-    json_array_foreach (readers, i, reader)
-        if (is_read_by(snapshot, reader))
+    json_array_foreach (exports, i, export)
+        if (is_active(export) && is_read_by(snapshot, export))
             return true;
     return false;
+}
+
+static bool is_being_exported(struct dc_view *v, const json_t *snapshot)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume)
+        if (is_read_as(v, snapshot, dc_json_str(volume, "volumeSnapshotName")))
+            return true;
+    return is_read_as(v, snapshot, dc_name(snapshot)) ||
+           is_read_as(v, snapshot, dc_json_label(snapshot, DC_LABEL_SCHEDULE));
+}
+
+static bool is_being_restored(struct dc_view *v, const json_t *snapshot)
+{
+    static const struct dc_index by_snapshot = {DC_KUBE_WORKLOADRESTORE,
+                                                add_restored_snapshots};
+
+    return dc_view_count(v, &by_snapshot, dc_namespace(snapshot), dc_name(snapshot)) != 0;
 }
 
 /* Other namespaces do not count, or any tenant could block the deletion of a snapshot. */
@@ -100,8 +140,20 @@ const json_t *dc_ws_find_good_backup(const json_t *snapshot, const json_t *expor
                : NULL;
 }
 
-static const json_t *list_kept_in_bucket(const json_t *snapshot, const json_t *exports)
+static void add_schedules_of_backups(const json_t *export, struct dc_keys *ret)
 {
+    const json_t *backup;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "status.snapshots"), i, backup)
+        dc_keys_add(ret, dc_namespace(export), dc_json_str(backup, "schedule.uid"));
+}
+
+const json_t *dc_ws_find_any_good_backup(struct dc_view *v, const json_t *snapshot)
+{
+    static const struct dc_index by_schedule = {DC_KUBE_VOLUMEEXPORT, add_schedules_of_backups};
+    const json_t *exports = dc_view_find(v, &by_schedule, dc_namespace(snapshot),
+                                         dc_json_str(snapshot, "status.schedule.uid"));
     const json_t *export;
     size_t i;
 
@@ -109,7 +161,7 @@ static const json_t *list_kept_in_bucket(const json_t *snapshot, const json_t *e
         const json_t *backup = dc_ws_find_good_backup(snapshot, export);
 
         if (backup)
-            return json_object_get(backup, "lastCopyOf");
+            return backup;
     }
     return NULL;
 }
@@ -151,11 +203,9 @@ static struct dc_ws_member observe_member(const json_t *snapshot, bool in_use)
         .deadline_s = start_s + dc_json_int(snapshot, "spec.deadlineSeconds")};
 }
 
-struct dc_ws_member *dc_ws_observe_members(struct dc_view *v, const char *ns,
-                                           const json_t *members)
+struct dc_ws_member *dc_ws_observe_members(struct dc_view *v, const json_t *members)
 {
-    const json_t *restores = dc_view_find(v, &active_restores, ns, "active");
-    const json_t *exports = dc_view_find(v, &active_exports, ns, "active"), *member;
+    const json_t *member;
     struct dc_ws_member *taken =
         members ? calloc(json_array_size(members) + 1, sizeof *taken) : NULL;
     size_t i;
@@ -166,10 +216,11 @@ struct dc_ws_member *dc_ws_observe_members(struct dc_view *v, const char *ns,
         const json_t *schedule = dc_view_by_uid(
             v, DC_KUBE_WORKLOADSNAPSHOT, dc_json_text_or_empty(member, "status.schedule.uid"));
 
-        taken[i] = observe_member(member, is_read_by_any(member, restores) ||
-                                              is_read_by_any(member, exports) ||
+        taken[i] = observe_member(member, is_being_restored(v, member) ||
+                                              is_being_exported(v, member) ||
                                               is_being_cloned(v, member));
-        taken[i].kept_in_bucket = list_kept_in_bucket(member, exports);
+        taken[i].kept_in_bucket =
+            json_object_get(dc_ws_find_any_good_backup(v, member), "lastCopyOf");
         taken[i].last_copy_ttl_s = dc_json_int(schedule, "spec.lastCopyTTLSeconds");
     }
     return taken;
@@ -178,8 +229,7 @@ struct dc_ws_member *dc_ws_observe_members(struct dc_view *v, const char *ns,
 bool dc_ws_is_held_or_read(struct dc_view *v, const json_t *snapshot)
 {
     dc_autojson json_t *one = json_pack("[O]", snapshot);
-    dc_autofree struct dc_ws_member *member =
-        dc_ws_observe_members(v, dc_namespace(snapshot), one);
+    dc_autofree struct dc_ws_member *member = dc_ws_observe_members(v, one);
 
     return !member || dc_ws_is_pinned(member);
 }
@@ -218,7 +268,7 @@ bool dc_ws_is_exempt_from_ttl(struct dc_view *v, const json_t *snapshot)
                     dc_view_labelled(v, DC_KUBE_WORKLOADSNAPSHOT, ns, DC_LABEL_SCHEDULE, label),
                     is_sibling, snapshot)
               : json_pack("[O]", snapshot);
-    dc_autofree struct dc_ws_member *taken = dc_ws_observe_members(v, ns, siblings);
+    dc_autofree struct dc_ws_member *taken = dc_ws_observe_members(v, siblings);
     const size_t n = json_array_size(siblings);
 
     for (size_t i = 0; taken && i < n; i++)

@@ -336,8 +336,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
                                struct dc_outcome *out)
 {
     const json_t *members = dc_scheduled_members(v, schedule);
-    dc_autofree struct dc_ws_member *taken =
-        dc_ws_observe_members(v, dc_namespace(schedule), members);
+    dc_autofree struct dc_ws_member *taken = dc_ws_observe_members(v, members);
     const int64_t created_s = dc_time_s(schedule, "metadata.creationTimestamp");
     const int64_t last_s = dc_time_s(schedule, "status.lastScheduleTime");
     struct memory *m = state;

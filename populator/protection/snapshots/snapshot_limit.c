@@ -285,20 +285,6 @@ static bool has_same_source(const json_t *snapshot, const json_t *other)
     return json_equal(dc_json_at(snapshot, "spec.source"), dc_json_at(other, "spec.source"));
 }
 
-/* A snapshot that is in a bucket is released as soon as the next backup is stored. */
-static bool is_in_bucket(struct dc_view *v, const json_t *snapshot)
-{
-    const json_t *exports =
-        dc_view_in_namespace(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(snapshot));
-    const json_t *export;
-    size_t i;
-
-    json_array_foreach (exports, i, export)
-        if (dc_ws_find_good_backup(snapshot, export))
-            return true;
-    return false;
-}
-
 static const char *find_group_blocking_claim(struct dc_view *v, const json_t *claim,
                                              const struct dc_ws_member *taken, size_t n)
 {
@@ -311,10 +297,12 @@ static const char *find_group_blocking_claim(struct dc_view *v, const json_t *cl
     for (size_t i = n; limit > 0 && i-- > 0;) {
         const json_t *item = dc_json_find(taken[i].volumes, "claimName", dc_name(claim));
 
+        /* A snapshot that is in a bucket is released as soon as the next backup is stored. */
         if (!dc_json_bool(taken[i].object, "status.volumeGroupSnapshot.used") ||
             !dc_json_find(contents, "spec.volumeSnapshotRef.name",
                           dc_json_text_or_empty(item, "volumeSnapshotName")) ||
-            !dc_ws_find_last_copy(taken, n, i) || is_in_bucket(v, taken[i].object))
+            !dc_ws_find_last_copy(taken, n, i) ||
+            dc_ws_find_any_good_backup(v, taken[i].object))
             continue;
         if (++needed >= limit)
             return taken[i].name;
@@ -340,7 +328,7 @@ const char *dc_ws_find_blocking_group(struct dc_view *v, const json_t *snapshot,
     (void)json_array_append_new(members,
                                 json_pack("{s{ss sb sO}}", "status", "phase", "Succeeded",
                                           "readyToUse", true, "volumes", volumes));
-    dc_autofree struct dc_ws_member *taken = dc_ws_observe_members(v, ns, members);
+    dc_autofree struct dc_ws_member *taken = dc_ws_observe_members(v, members);
 
     json_array_foreach (taken ? volumes : NULL, i, item)
         if (!found)

@@ -23,7 +23,7 @@
 static inline struct dc_ws_member *observe_schedule(struct scene *s, size_t *ret_n)
 {
     const json_t *members = dc_scheduled_members(s->view, scene_get(s, "db"));
-    struct dc_ws_member *taken = dc_ws_observe_members(s->view, "n", members);
+    struct dc_ws_member *taken = dc_ws_observe_members(s->view, members);
 
     *ret_n = json_array_size(members);
     taken[*ret_n] = (struct dc_ws_member){.name = "z",

@@ -117,6 +117,8 @@ static void only_our_exact_copy_counts(void **state)
         {EARLIER SUM "=" DC_EMPTY_TREE_SUM, "claim is_complete has_become_empty"},
         {EARLIER SUM "=1:02", "claim is_complete"},
         {EARLIER SUM "=" DC_EMPTY_TREE_SUM WAS_EMPTY, "claim is_complete"},
+        {EARLIER SUM "=" DC_EMPTY_TREE_SUM " t.status.volumes.0.contentSum=null",
+         "claim is_complete"},
         {EARLIER SUM "=" DC_EMPTY_TREE_SUM WAS_EMPTY " t.status.volumes.0.emptied=true",
          "claim is_complete has_become_empty"},
     };

@@ -116,6 +116,7 @@ static void a_snapshot_that_is_being_read_is_kept(void **state)
         {EXPORT, "delete:s2"},
         {EXPORT "e.status.phase=Terminated", "delete:s1"},
         {EXPORT "e.spec.source.kind=PersistentVolumeClaim", "delete:s1"},
+        {EXPORT "e.spec.source.kind=VolumeSnapshot", "delete:s1"},
         {EXPORT "e.spec.source={'kind':'VolumeSnapshot','name':'v1'}", "delete:s2"},
         {EXPORT "e.spec.source.name=db e.spec.destination={} s1.status.schedule.request=a",
          "delete:s2"},

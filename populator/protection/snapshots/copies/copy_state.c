@@ -56,21 +56,24 @@ static bool is_sum_of_nothing(const char *sum)
 }
 
 /* Each empty copy passes the finding on, because the snapshot with data may be deleted. */
-static bool had_data(struct dc_view *v, const json_t *source)
+static void add_claims_with_data(const json_t *snapshot, struct dc_keys *ret)
 {
-    const json_t *all = dc_view_in_namespace(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(source)),
-                 *other;
+    const json_t *volume;
     size_t i;
 
-    json_array_foreach (all, i, other) {
-        const json_t *volume =
-            dc_json_find(dc_json_at(other, "status.volumes"), "claimUID", dc_uid(source));
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume) {
         const char *sum = dc_json_str(volume, "contentSum");
 
         if (dc_json_bool(volume, "emptied") || (sum && !is_sum_of_nothing(sum)))
-            return true;
+            dc_keys_add(ret, dc_namespace(snapshot), dc_json_str(volume, "claimUID"));
     }
-    return false;
+}
+
+static bool had_data(struct dc_view *v, const json_t *source)
+{
+    static const struct dc_index by_claim = {DC_KUBE_WORKLOADSNAPSHOT, add_claims_with_data};
+
+    return dc_view_count(v, &by_claim, dc_namespace(source), dc_uid(source)) != 0;
 }
 
 /* Checks a copy that the status does not record as complete yet. */
@@ -121,19 +124,14 @@ struct dc_ws_copy dc_ws_observe_copy(struct dc_view *v, const json_t *snapshot,
 bool dc_ws_are_copies_stored(struct dc_view *v, const json_t *snapshot)
 {
     const char *schedule = dc_json_label(snapshot, DC_LABEL_SCHEDULE);
-    char label[DC_LABEL_SIZE];
     bool is_stored = false;
     size_t i;
 
-    if (!schedule || dc_json_bool(snapshot, "spec.copy.keep"))
+    if (dc_json_bool(snapshot, "spec.copy.keep"))
         return false;
-    const json_t *exports =
-                     dc_view_in_namespace(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(snapshot)),
-                 *export;
+    const json_t *exports = dc_ws_list_exports_of(v, dc_namespace(snapshot), schedule), *export;
     json_array_foreach (exports, i, export) {
-        if (!dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") ||
-            strcmp(schedule, dc_label_value(dc_json_text_or_empty(export, "spec.source.name"),
-                                            label)) != 0)
+        if (!dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot"))
             continue;
         if (!dc_ws_find_good_backup(snapshot, export))
             return false;
