@@ -34,6 +34,7 @@ struct dc_codec_limits {
     unsigned threads;
     /* Reservation to grow before any large allocation. Outlives the codec. */
     struct dc_memory_charge *window;
+    const void *argument; /* See `dc_decode_options`. */
 };
 
 struct dc_codec {
@@ -48,6 +49,7 @@ struct dc_codec {
     enum dc_codec_status (*step)(void *codec, struct dc_codec_io *io, struct dc_err *err);
     /* Frees the state. Required, and must accept NULL. */
     void (*close)(void *codec);
+    bool locates_errors; /* Its error messages say where the damage is. */
 };
 
 extern const struct dc_codec dc_codec_bzip2, dc_codec_deflate64, dc_codec_gzip_zlib,

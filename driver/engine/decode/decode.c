@@ -19,10 +19,6 @@
 #include "decode/input_queue.h"
 #include "net/wakeup.h"
 
-enum {
-    KEEPS = 4, /* One buffer being filled, one queued and two waiting for delivery. */
-};
-
 /*
  * Limit on ignored trailing data. Like gzip -d and bzip2 -d, we skip signatures and padding,
  * which are small or all zeros. Anything larger is probably a member with a damaged header, and
@@ -68,7 +64,7 @@ struct decode {
     bool full;               /* The last step filled the output, so the codec may have more. */
 
     struct input_queue input; /* Its lock also protects the fields below. */
-    struct out outs[KEEPS];
+    struct out outs[DC_DECODE_KEEPS];
     /* Index of the oldest kept buffer, number kept, and number ready for delivery. */
     unsigned outs_at, n_outs, n_done;
     bool finished; /* All input has been decompressed. */
@@ -141,7 +137,7 @@ static enum dc_codec_status run_codec(struct decode *d, struct dc_codec_io *io,
     }
     if (where == DC_CODEC_TRAILING)
         where = skip_trailing_data(d, io, err);
-    if (where == DC_CODEC_FAIL)
+    if (where == DC_CODEC_FAIL && !d->codec->locates_errors)
         (void)add_position_to_error(d, io, in_before, err);
     d->used += in_before - io->in_left;
     d->full = io->out_left == 0;
@@ -184,7 +180,7 @@ static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
 
 static struct out *get_output_buffer(struct decode *d, unsigned i)
 {
-    return &d->outs[(d->outs_at + i) % KEEPS];
+    return &d->outs[(d->outs_at + i) % DC_DECODE_KEEPS];
 }
 
 /*
@@ -238,7 +234,7 @@ static void emit_span(struct decode *d, struct dc_span *span, size_t len)
  */
 static bool keep_output_buffer(struct decode *d, const struct dc_span *span)
 {
-    if (d->n_outs == KEEPS)
+    if (d->n_outs == DC_DECODE_KEEPS)
         return false;
     *get_output_buffer(d, d->n_outs++) = (struct out){.span = *span};
     dc_monitor_wake_one(&d->input.monitor);
@@ -258,7 +254,7 @@ static enum dc_pull return_unpacked(struct decode *d, struct dc_span *span, bool
 
         *span = oldest->span;
         emit_span(d, span, oldest->have);
-        d->outs_at = (d->outs_at + 1) % KEEPS;
+        d->outs_at = (d->outs_at + 1) % DC_DECODE_KEEPS;
         d->n_outs--;
         d->n_done--;
         if (!kept)
@@ -392,7 +388,7 @@ int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
 
     if (!d)
         return dc_fail(err, DC_NO_MEMORY, 0, "decoder");
-    d->st = (struct dc_stage){.ops = &codec->stage, .up = up, .keeps = KEEPS};
+    d->st = (struct dc_stage){.ops = &codec->stage, .up = up, .keeps = DC_DECODE_KEEPS};
     d->codec = codec;
     d->window.account = options->account;
     if (dc_wakeup_open(&d->wakeup, options->loop, options->waker, err) != 0 ||
@@ -404,7 +400,8 @@ int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
         .max_memory = DC_MAX(memory, options->history_bytes),
         .parallel = DC_MAX(memory, options->parallel_bytes),
         .threads = options->threads > 0 ? options->threads : dc_count_processors(),
-        .window = &d->window};
+        .window = &d->window,
+        .argument = options->argument};
     if (codec->open(&room, &d->state, err) != 0)
         return -1;
     d->thread = (struct dc_threads){.run = run_decoder, .arg = d};

@@ -18,6 +18,9 @@
 struct dc_codec;
 struct dc_loop;
 
+/* A decoder's `keeps`: one buffer being filled, one queued and two waiting for delivery. */
+enum { DC_DECODE_KEEPS = 4 };
+
 struct dc_decode_options {
     uint64_t memory_bytes; /* Normal memory limit for the whole stage. */
     /*
@@ -30,6 +33,7 @@ struct dc_decode_options {
     struct dc_memory_account *account; /* Charged for decompression windows. May be NULL. */
     /* Threads for formats that can use them, or 0 for dc_count_processors(). */
     unsigned threads;
+    const void *argument; /* Passed to the codec while it is opened. */
     struct dc_loop *loop; /* Runs `waker`. Tests may pass NULL to disable wakeups. */
     struct dc_waker waker;
 };

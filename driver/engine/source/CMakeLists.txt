@@ -3,6 +3,8 @@ decant_room(source
     SOURCES backup_chain.c blank.c decrypt.c disk_search.c file.c mounted_image.c nbd.c
         nbd_requests.c nbd_socket.c oci_archive.c push_source.c receive_buffer.c registry.c
         registry_layer.c sibling_file.c source.c stream.c vmdk_extents.c
+        backup/block_check.c backup/request_plan.c backup/runs.c backup/scattered_reader.c
+        backup/serial_reader.c
         http/bucket_object.c http/connection_tuner.c http/fetch.c http/file_version.c
         http/head_cache.c http/http.c http/http_source.c http/overlap.c
         http/overwrite_check.c http/overwrite_evidence.c http/parallel_ranges.c http/prefix_hash.c

@@ -3,9 +3,8 @@
  * source/backup_chain.c - reads an incremental backup, whose compressed blocks are spread over
  * several objects, as one stream. See chain/index.h.
  *
- * The index is read first. Then each run of blocks that are adjacent in one object is fetched
- * with one range request. Short runs are prefetched, so that scattered changes do not cost a
- * round trip each.
+ * The index is read first. Then a reader fetches the stored bytes (backup/readers.h), and the
+ * block check verifies them (backup/block_check.h).
  *
  * Every block is verified against its checksum. The source uses the index's validator. A
  * version 1 index has no checksum of its own, so it is first compared with the indexes of the
@@ -14,23 +13,22 @@
  * An encrypted index contains each object's payload key. Decryption then authenticates the
  * blocks, and the objects' headers are not fetched.
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "chain/index.h"
 #include "decant/cleanup.h"
+#include "decode/decode.h"
 #include "location/source_kinds.h"
 #include "location/spec_fields.h"
 #include "net/http.h"
+#include "source/backup/block_check.h"
+#include "source/backup/readers.h"
 #include "source/decrypt.h"
 #include "source/source.h"
 
-#define RUNS_MAX 8u
-/* Maximum prefetch distance. Servers close connections that are left unread. */
-#define PREFETCH_BYTES (8 * DC_MIB)
-#define INDEX_PIECE    (32 * DC_KIB)
+#define INDEX_PIECE (32 * DC_KIB)
 /*
  * A probe stops reading the index after this many blocks and leaves the size unknown, because
  * an agent probes many sources at once.
@@ -39,13 +37,11 @@
 
 struct source_chain {
     struct dc_source src;
-    struct dc_loop *loop;
-    struct dc_waker waker;
     struct dc_source_copy spec;
-    struct dc_source_options options; /* Options for reading the backup's objects. */
+    struct chain_access access;
     bool owns_http;
-    bool is_probe;      /* Only the start of the stream is needed. */
-    uint64_t head_left; /* Bytes left to deliver in a probe. */
+    bool is_probe;            /* Only the start of the stream is needed. */
+    struct chain_cursor from; /* The blocks to deliver. */
 
     struct dc_source *index_source; /* NULL once the index has been read. */
     struct dc_chain_parser parser;
@@ -56,40 +52,14 @@ struct source_chain {
     struct dc_chain_index earlier;
     struct dc_source *earlier_source; /* The earlier index being read, or NULL. */
 
-    struct run {
-        struct dc_source *source;
-        size_t end; /* One past the run's last block. */
-    } runs[RUNS_MAX];
-    unsigned n_runs;
-    size_t requested;         /* Number of blocks requested so far. */
-    uint64_t requested_bytes; /* Total size of the requested blocks. */
-
-    size_t block;         /* Index of the block being delivered. */
-    uint64_t block_bytes; /* Bytes of the current block delivered so far. */
-    struct dc_digest *digest;
+    struct dc_source *reader; /* NULL until the first block is wanted. */
+    struct dc_stage *blocks;  /* The block check, which owns the reader. */
 };
 
-static int open_object(const struct source_chain *s, const char *url, struct dc_source **ret,
-                       struct dc_err *err)
+static int open_index(const struct source_chain *s, const char *url, struct dc_source **ret,
+                      struct dc_err *err)
 {
-    struct dc_source_spec spec = s->spec.spec;
-
-    spec.url = url;
-    return (dc_source_has_trait(&spec, DC_TRAIT_PATH)
-                ? dc_source_file_open
-                : dc_source_http_open)(s->loop, &spec, &s->options, s->waker, ret, err);
-}
-
-/* Pulls from an object, expanding holes into zero bytes. */
-static enum dc_pull pull_bytes(struct source_chain *s, struct dc_source *from,
-                               struct dc_span *span, struct dc_err *err)
-{
-    enum dc_pull got = dc_stage_pull(&from->st, span, err);
-
-    if (got == DC_PULL_SPAN && span->kind == DC_SPAN_ZERO)
-        memset(span->buf, 0, (size_t)span->len);
-    memcpy(s->src.wait_reason, from->wait_reason, sizeof s->src.wait_reason);
-    return got;
+    return chain_open_url(&s->access, url, &s->access.options, s->access.waker, ret, err);
 }
 
 /* --- The index --- */
@@ -124,8 +94,9 @@ static enum dc_pull read_text(struct source_chain *s, struct dc_source *from,
     struct dc_span piece = {.buf = text, .cap = sizeof text};
 
     while (!has_enough_for_probe(s)) {
-        enum dc_pull got = pull_bytes(s, from, &piece, err);
+        enum dc_pull got = chain_pull_bytes(from, &piece, err);
 
+        memcpy(s->src.wait_reason, from->wait_reason, sizeof s->src.wait_reason);
         if (got == DC_PULL_END && dc_chain_parse_end(&s->parser, err) == 0 &&
             end_index_checksum(s, err) == 0)
             break;
@@ -149,6 +120,7 @@ static enum dc_pull read_index(struct source_chain *s, struct dc_err *err)
         s->src.info.served_bytes += s->index.blocks[i].len;
     dc_source_copy_version(&s->src, s->index_source);
     s->src.has_info = true;
+    s->access.has_ranges = s->index_source->info.seekable;
     dc_stage_close(&dc_steal(s->index_source)->st);
     return DC_PULL_END;
 }
@@ -169,7 +141,7 @@ static int open_earlier_index(struct source_chain *s, struct dc_err *err)
         return dc_fail(err, DC_NOT_FOUND, 0, "%.200s has no index", object);
     dc_autofree char *url = dc_chain_object_version_url(s->spec.spec.url, reference, NULL, err);
     s->parser = (struct dc_chain_parser){.index = &s->earlier};
-    return url ? open_object(s, url, &s->earlier_source, err) : -1;
+    return url ? open_index(s, url, &s->earlier_source, err) : -1;
 }
 
 static void close_earlier_index(struct source_chain *s)
@@ -203,117 +175,40 @@ static enum dc_pull compare_earlier_indexes(struct source_chain *s, struct dc_er
     return DC_PULL_END;
 }
 
-/* --- Runs of adjacent blocks --- */
+/* --- The blocks --- */
 
-/*
- * Adds the object's name to `err`. An object that does not match the index is reported as
- * corrupt, because restarting would not help.
- */
-static enum dc_pull fail_block(const struct source_chain *s, size_t block, struct dc_err *err)
+static bool is_single_run(struct chain_cursor cursor)
 {
-    if (err->kind == DC_CHANGED)
-        err->kind = DC_CORRUPT;
-    (void)dc_wrap(err, "%.200s, which the chain needs",
-                  s->index.objects[s->index.blocks[block].object].reference);
-    return DC_PULL_FAIL;
+    struct chain_run run;
+
+    (void)chain_take_run(&cursor, &run);
+    return !chain_take_run(&cursor, &run);
 }
 
-static int open_run(struct source_chain *s, struct dc_err *err)
+static int open_blocks(struct source_chain *s, struct dc_err *err)
 {
-    const struct dc_chain_block *blocks = s->index.blocks, *first = &blocks[s->requested];
-    const struct dc_chain_object *object = &s->index.objects[first->object];
-    dc_autofree char *url =
-        dc_chain_object_version_url(s->spec.spec.url, object->reference, object->version, err);
-    struct run *run = &s->runs[s->n_runs];
-    uint64_t len = 0;
+    const bool is_serial =
+        dc_source_has_trait(&s->spec.spec, DC_TRAIT_PATH) || is_single_run(s->from);
 
-    for (run->end = s->requested; run->end < s->index.n_blocks; run->end++) {
-        if (blocks[run->end].object != first->object ||
-            blocks[run->end].off != first->off + len)
-            break;
-        len += blocks[run->end].len;
-    }
-    s->options.total_bytes = object->size;
-    if (!url || open_object(s, url, &run->source, err) != 0)
+    if ((is_serial ? chain_serial_reader_open
+                   : chain_scattered_reader_open)(&s->access, s->from, &s->reader, err) != 0)
         return -1;
-    s->n_runs++;
-    const struct dc_age_range plain = {first->off, first->off + len};
-    if ((s->spec.spec.key
-             ? source_decrypt_range(&object->payload, object->size, plain, &run->source, err)
-             : dc_stage_seek(&run->source->st, first->off, len, err)) != 0)
-        return -1;
-    s->requested = run->end;
-    s->requested_bytes += len;
-    return 0;
-}
-
-static bool should_prefetch_run(const struct source_chain *s)
-{
-    const uint64_t ahead = s->requested_bytes - s->src.pulled;
-
-    return s->requested < s->index.n_blocks && s->n_runs < RUNS_MAX &&
-           ahead < DC_MIN(PREFETCH_BYTES, s->head_left);
-}
-
-static void close_first_run(struct source_chain *s)
-{
-    s->src.retries += s->runs[0].source->retries;
-    dc_stage_close(&s->runs[0].source->st);
-    memmove(s->runs, s->runs + 1, --s->n_runs * sizeof *s->runs);
-}
-
-/* --- Blocks --- */
-
-/* Hashes data of the current block, and verifies the checksum once the block is complete. */
-static int check_bytes(struct source_chain *s, const struct dc_span *span, struct dc_err *err)
-{
-    const struct dc_chain_block *b = &s->index.blocks[s->block];
-    uint8_t sha256[DC_SHA256_BYTES];
-
-    if (!s->spec.spec.key && dc_digest_add(s->digest, span->buf, (size_t)span->len, err) != 0)
-        return -1;
-    s->block_bytes += span->len;
-    if (s->block_bytes < b->len)
+    if (chain_block_check_open(&s->access, s->from, &s->reader->st, &s->blocks, err) == 0)
         return 0;
-    s->block_bytes = 0;
-    if (dc_sha256_finish_and_reset(s->digest, sha256, err) != 0)
-        return -1;
-    if (!s->spec.spec.key && memcmp(sha256, b->sha256, sizeof sha256) != 0)
-        return dc_fail(err, DC_CORRUPT, 0,
-                       "the block at byte %" PRIu64 " has another checksum than the index "
-                       "says; the object was replaced, or is damaged",
-                       b->off);
-    s->block++;
-    return 0;
+    dc_stage_close(&dc_steal(s->reader)->st);
+    return -1;
 }
 
-/*
- * Pulls from the oldest run of blocks. Returns DC_PULL_END at its end, when its connection can
- * be reused.
- */
-static enum dc_pull pull_run(struct source_chain *s, struct dc_span *span, struct dc_err *err)
+static enum dc_pull pull_blocks(struct source_chain *s, struct dc_span *span,
+                                struct dc_err *err)
 {
-    const bool complete = s->block == s->runs[0].end;
-    const size_t block = s->block - complete;
-    const uint64_t left = s->index.blocks[block].len - s->block_bytes;
-    struct dc_span part = {.buf = span->buf,
-                           .cap = (size_t)DC_MIN(DC_MIN(left, s->head_left), span->cap)};
-    enum dc_pull got = pull_bytes(s, s->runs[0].source, &part, err);
+    const enum dc_pull got = dc_stage_pull(s->blocks, span, err);
 
-    if (got == DC_PULL_END && !complete)
-        (void)dc_fail(err, DC_CORRUPT, 0, "it ends too early");
-    else if (got == DC_PULL_SPAN)
-        (void)check_bytes(s, &part, err);
-    if (err->kind != DC_OK)
-        return fail_block(s, block, err);
-    if (got != DC_PULL_SPAN)
-        return got;
-    span->kind = DC_SPAN_DATA;
-    span->off = s->src.pulled;
-    span->len = part.len;
-    s->src.pulled += part.len;
-    s->head_left -= part.len;
-    return DC_PULL_SPAN;
+    memcpy(s->src.wait_reason, s->reader->wait_reason, sizeof s->src.wait_reason);
+    s->src.retries = s->reader->retries;
+    if (got == DC_PULL_SPAN)
+        s->src.pulled += span->len;
+    return got;
 }
 
 /* --- The stage --- */
@@ -325,33 +220,23 @@ static enum dc_pull chain_pull(struct dc_stage *st, struct dc_span *span, struct
 
     if (got == DC_PULL_END)
         got = compare_earlier_indexes(s, err);
-    while (got == DC_PULL_END && s->head_left > 0) {
-        while (should_prefetch_run(s))
-            if (open_run(s, err) != 0)
-                return fail_block(s, s->requested, err);
-        if (s->n_runs == 0)
-            break;
-        got = pull_run(s, span, err);
-        if (got == DC_PULL_END)
-            close_first_run(s);
-    }
-    return got;
+    if (got != DC_PULL_END)
+        return got;
+    return s->blocks || open_blocks(s, err) == 0 ? pull_blocks(s, span, err) : DC_PULL_FAIL;
 }
 
 static void chain_close(struct dc_stage *st)
 {
     struct source_chain *s = (struct source_chain *)st;
 
-    while (s->n_runs > 0)
-        close_first_run(s);
+    dc_stage_close(s->blocks);
     if (s->index_source)
         dc_stage_close(&s->index_source->st);
     close_earlier_index(s);
     if (s->owns_http)
-        dc_http_free(s->options.http);
+        dc_http_free(s->access.options.http);
     dc_chain_parser_done(&s->parser);
     stored_checksum_done(&s->checksum);
-    dc_digest_free(s->digest);
     dc_chain_index_done(&s->index);
     dc_source_copy_done(&s->spec);
     free(s);
@@ -378,29 +263,32 @@ int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "chain source");
     *s = (struct source_chain){
-        .src.st.ops = &chain_ops,
-        .loop = loop,
-        .waker = waker,
-        .options = *options,
+        .src.st = {.ops = &chain_ops, .keeps = DC_DECODE_KEEPS},
+        .access = {.index = &s->index,
+                   .spec = &s->spec.spec,
+                   .options = *options,
+                   .loop = loop,
+                   .waker = waker,
+                   .owner = &s->src},
         .owns_http = !options->http && dc_source_has_trait(spec, DC_TRAIT_WEB),
         .is_probe = options->head_bytes > 0,
-        .head_left = options->head_bytes ? options->head_bytes : UINT64_MAX,
+        .from = {.index = &s->index,
+                 .left = options->head_bytes ? options->head_bytes : UINT64_MAX},
         .parser.index = &s->index};
+    struct dc_source_options *inner = &s->access.options;
     if (options->head_bytes > 0) /* The caller of a probe does its own retries. */
-        s->options.max_tries = 0;
-    s->options.head_bytes = s->options.total_bytes = 0;
-    s->options.max_kept_buffers = 0;
+        inner->max_tries = 0;
+    inner->head_bytes = inner->total_bytes = 0;
+    inner->max_kept_buffers = 0;
     /* The blocks are scattered over many objects, so range requests are essential. */
-    s->options.ranges = DC_RANGES_TRUSTED;
-    s->options.outcome = NULL;
-    s->options.buffer_bytes = 2 * options->buffer_bytes / RUNS_MAX;
+    inner->ranges = DC_RANGES_TRUSTED;
+    inner->outcome = NULL;
     if (dc_source_copy_make(spec, &s->spec, err) != 0 ||
         stored_checksum_init(&s->checksum, options->checksum, err) != 0 ||
-        dc_digest_new("sha256", &s->digest, err) != 0 ||
-        (s->owns_http && dc_http_new(loop, &s->options.http, err) != 0) ||
-        open_object(s, spec->url, &s->index_source, err) != 0)
+        (s->owns_http && dc_http_new(loop, &inner->http, err) != 0) ||
+        open_index(s, spec->url, &s->index_source, err) != 0)
         return -1;
-    s->options.validator = s->options.checksum = NULL;
+    inner->validator = inner->checksum = NULL;
     s->parser.key = s->spec.spec.key;
     *ret = &dc_steal(s)->src;
     return 0;

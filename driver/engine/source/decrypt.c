@@ -156,14 +156,6 @@ static void decrypt_close_at(struct source_decrypt **s)
         decrypt_close(&(*s)->src.st);
 }
 
-static int wrap_source(struct source_decrypt *s, struct dc_source **source)
-{
-    s->src.st.ops = &decrypt_ops;
-    s->stored = *source;
-    *source = &s->src;
-    return 0;
-}
-
 int source_decrypt_whole(const char *key, const struct dc_source_options *options,
                          struct dc_source **source, struct dc_err *err)
 {
@@ -175,20 +167,8 @@ int source_decrypt_whole(const char *key, const struct dc_source_options *option
     if (dc_age_reader_new(key, DC_AGE_VOLUME, &s->reader, err) != 0 ||
         stored_checksum_init(&s->checksum, options->checksum, err) != 0)
         return -1;
-    return wrap_source(dc_steal(s), source);
-}
-
-int source_decrypt_range(const struct dc_age_payload *payload, uint64_t size,
-                         struct dc_age_range plain, struct dc_source **source,
-                         struct dc_err *err)
-{
-    DC_AUTO(decrypt_close_at) struct source_decrypt *s = calloc(1, sizeof *s);
-    const struct dc_age_range stored = dc_age_ciphertext_range(payload, size, plain);
-
-    if (!s)
-        return dc_fail(err, DC_NO_MEMORY, 0, "decryption");
-    if (dc_age_reader_new_range(payload, size, plain, &s->reader, err) != 0 ||
-        dc_stage_seek(&(*source)->st, stored.at, stored.end - stored.at, err) != 0)
-        return -1;
-    return wrap_source(dc_steal(s), source);
+    s->src.st.ops = &decrypt_ops;
+    s->stored = *source;
+    *source = &dc_steal(s)->src;
+    return 0;
 }

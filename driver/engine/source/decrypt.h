@@ -10,13 +10,6 @@
  */
 int source_decrypt_whole(const char *key, const struct dc_source_options *options,
                          struct dc_source **source, struct dc_err *err);
-/*
- * Like source_decrypt_whole(), but seeks to and decrypts only the plaintext range `plain`.
- * `size` is the size of the encrypted object.
- */
-int source_decrypt_range(const struct dc_age_payload *payload, uint64_t size,
-                         struct dc_age_range plain, struct dc_source **source,
-                         struct dc_err *err);
 
 /* --- Verifying `dc_source_options.checksum` --- */
 

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+/* source/backup/block_check.c - verifies or decrypts the blocks of a backup chain. */
+#include "source/backup/block_check.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "decode/codec.h"
+
+struct block_check {
+    struct chain_cursor cursor;
+    struct chain_run run; /* `run.plain` is the part that has not been delivered yet. */
+    struct dc_age_reader *decryptor; /* Decrypts the current run. NULL for a plain one. */
+    struct dc_digest *digest;
+    size_t block;         /* The plain block that is being hashed. */
+    uint64_t block_bytes; /* Its bytes so far. */
+};
+
+static int check_open(const struct dc_codec_limits *room, void **ret, struct dc_err *err)
+{
+    dc_autofree struct block_check *c = calloc(1, sizeof *c);
+
+    if (!c)
+        return dc_fail(err, DC_NO_MEMORY, 0, "chain source");
+    c->cursor = *(const struct chain_cursor *)room->argument;
+    c->block = c->cursor.block;
+    if (dc_digest_new("sha256", &c->digest, err) != 0)
+        return -1;
+    *ret = dc_steal(c);
+    return 0;
+}
+
+static void consume_input(struct dc_codec_io *io, size_t len)
+{
+    io->in += len;
+    io->in_left -= len;
+}
+
+static void put_output(struct block_check *c, struct dc_codec_io *io, const void *data,
+                       size_t len)
+{
+    memcpy(io->out, data, len);
+    io->out += len;
+    io->out_left -= len;
+    c->run.plain.at += len;
+}
+
+static int verify_block(struct block_check *c, const struct dc_chain_block *b,
+                        struct dc_err *err)
+{
+    uint8_t sha256[DC_SHA256_BYTES];
+
+    c->block++;
+    c->block_bytes = 0;
+    if (dc_sha256_finish_and_reset(c->digest, sha256, err) != 0)
+        return -1;
+    if (memcmp(sha256, b->sha256, sizeof sha256) == 0)
+        return 0;
+    return dc_fail(err, DC_CORRUPT, 0,
+                   "the block at byte %" PRIu64 " has another checksum than the index says; "
+                   "the object was replaced, or is damaged",
+                   b->off);
+}
+
+static int copy_plain(struct block_check *c, struct dc_codec_io *io, struct dc_err *err)
+{
+    const struct dc_chain_block *b = &c->cursor.index->blocks[c->block];
+    const size_t len =
+        (size_t)DC_MIN(b->len - c->block_bytes, (uint64_t)DC_MIN(io->in_left, io->out_left));
+
+    c->block_bytes += len;
+    if (dc_digest_add(c->digest, io->in, len, err) != 0 ||
+        (c->block_bytes == b->len && verify_block(c, b, err) != 0))
+        return -1;
+    put_output(c, io, io->in, len);
+    consume_input(io, len);
+    return 0;
+}
+
+static int decrypt(struct block_check *c, struct dc_codec_io *io, struct dc_err *err)
+{
+    const void *plain;
+    void *buffer;
+    size_t len = dc_age_reader_take(c->decryptor, io->out_left, &plain);
+
+    if (len > 0) {
+        put_output(c, io, plain, len);
+        return 0;
+    }
+    len = dc_age_reader_get_buffer(c->decryptor, &buffer);
+    len = DC_MIN(len, io->in_left);
+    memcpy(buffer, io->in, len);
+    consume_input(io, len);
+    return dc_age_reader_add(c->decryptor, len, err);
+}
+
+static int begin_decrypting(struct block_check *c, struct dc_err *err)
+{
+    const struct dc_chain_object *o = &c->cursor.index->objects[c->run.object];
+
+    dc_age_reader_free(dc_steal(c->decryptor));
+    return o->payload.start == 0 ? 0
+                                 : dc_age_reader_new_range(&o->payload, o->size, c->run.plain,
+                                                           &c->decryptor, err);
+}
+
+static enum dc_codec_status check_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
+{
+    struct block_check *c = codec;
+
+    for (size_t before = SIZE_MAX; io->out_left > 0 && io->in_left + io->out_left < before;) {
+        const bool has_ended = c->run.plain.at == c->run.plain.end;
+
+        before = io->in_left + io->out_left;
+        if (has_ended && !chain_take_run(&c->cursor, &c->run))
+            return DC_CODEC_BETWEEN;
+        if ((has_ended && begin_decrypting(c, err) != 0) ||
+            (c->decryptor ? decrypt : copy_plain)(c, io, err) != 0) {
+            (void)chain_fail_object(c->cursor.index, c->run.object, err);
+            return DC_CODEC_FAIL;
+        }
+    }
+    return DC_CODEC_INSIDE;
+}
+
+static void check_close(void *codec)
+{
+    struct block_check *c = codec;
+
+    if (!c)
+        return;
+    dc_age_reader_free(c->decryptor);
+    dc_digest_free(c->digest);
+    free(c);
+}
+
+static const struct dc_codec block_check_codec = {
+    .stage = {.name = "chain blocks", .pull = dc_decode_pull, .close = dc_decode_close},
+    .open = check_open,
+    .step = check_step,
+    .close = check_close,
+    .locates_errors = true,
+};
+
+int chain_block_check_open(const struct chain_access *access, struct chain_cursor from,
+                           struct dc_stage *reader, struct dc_stage **ret, struct dc_err *err)
+{
+    /* The stage allocates only its input buffers, which take a small share of this. */
+    const struct dc_decode_options options = {.memory_bytes = 12 * access->options.buffer_bytes,
+                                              .argument = &from,
+                                              .loop = access->loop,
+                                              .waker = access->waker};
+
+    return dc_decode_open(reader, &block_check_codec, &options, ret, err);
+}
