@@ -6,6 +6,7 @@
 #include "copy/arguments.h"
 
 #include "base/num.h"
+#include "chain/names.h"
 #include "files/file_options.h"
 #include "location/source_kinds.h"
 
@@ -24,6 +25,7 @@ enum {
     FILES = 1 << 10,
     IMAGE = 1 << 11,
     MANY_FILES = 1 << 12,
+    UNINDEXED_ARCHIVE = 1 << 13, /* An archive that is not a backup chain. */
     NOT_IMAGE = LOCAL | STREAM | BLANK | WEB | NBD,
     NOT_REMOTE = LOCAL | STREAM | BLANK | IMAGE_FILE,
     NOT_HTTP = NOT_REMOTE | NBD,
@@ -39,7 +41,7 @@ static const struct {
 } traits[] = {
     {FILES | MANY_FILES, true, "is a tree of files"},
     {IMAGE, true, "is read as a disk image"},
-    {ARCHIVE, false, "is a directory, for --content archive"},
+    {ARCHIVE | UNINDEXED_ARCHIVE, false, "is a directory, for --content archive"},
     {REGISTRY, true, "is an image in a registry"},
     {IMAGE_FILE, true, "is a file"},
     {WEB, true, "is a web address"},
@@ -87,7 +89,7 @@ static const struct {
     {"preallocate", FILES | DEVICE | ARCHIVE, FOR_REGULAR},
     {"tail", FILES | REGULAR | ARCHIVE, "is for a block device"},
     {"journal", STREAM, "needs a source that can be read again"},
-    {"journal", ARCHIVE, FOR_IMAGES},
+    {"journal", UNINDEXED_ARCHIVE, FOR_IMAGES " and backup chains"},
     {"journal", FILES, "is not needed, as files are resumed without it"},
     {"checksum", MANY_FILES, "is for a single file"},
     {"compression", FILES, "is for backups"},
@@ -137,8 +139,11 @@ static unsigned classify_arguments(const struct copy_source *source,
     if (dc_source_has_trait(&source->spec, DC_TRAIT_TREE))
         return source->spec.url && dc_files_is_single(source->spec.url) ? FILES
                                                                         : FILES | MANY_FILES;
-    return classify_source(&source->spec) | (target ? of_target[target->kind] : 0) |
-           (target && target->kind == DC_TARGET_DIRECTORY ? 0 : IMAGE);
+    const unsigned is = classify_source(&source->spec) | (target ? of_target[target->kind] : 0);
+    if (!(is & ARCHIVE))
+        return is | IMAGE;
+    return source->spec.url && dc_chain_is_index(source->spec.url) ? is
+                                                                   : is | UNINDEXED_ARCHIVE;
 }
 
 /*

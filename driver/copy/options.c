@@ -527,9 +527,11 @@ static struct dc_opt *add_target_opts(struct dc_opt *o, struct copy_settings *s)
         .kind = DC_OPT_STRING,
         .value = &s->journal,
         .arg = "PATH",
-        .help = "File in which to record the progress. After a crash or an interruption, the "
-                "same command resumes the copy, or starts over if the source has changed. The "
-                "file is deleted when the copy is complete. Default: none."};
+        .help =
+            "File in which to record the progress. After a crash or an interruption, the "
+            "same command resumes the copy, or starts over if the source has changed. The "
+            "file is deleted when the copy is complete. With --content archive, SOURCE must be "
+            "a backup chain. Default: none."};
     *o++ =
         (struct dc_opt){.name = "verify",
                         .kind = DC_OPT_FLAG,

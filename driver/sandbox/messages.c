@@ -76,6 +76,7 @@ static const struct {
     FIELD(progress.restarted, FLAG),
     FIELD(progress.resumable, FLAG),
     FIELD(progress.touched, FLAG),
+    FIELD(progress.downloads_again, FLAG),
     FIELD(progress.format, OUR_TEXT),
     FIELD(progress.digest, OUR_TEXT),
     FIELD(progress.content_sum, OUR_TEXT),

@@ -160,8 +160,8 @@ static void finish_job(struct dc_sandboxed *c, const struct dc_err *why)
         report.info = (struct dc_source_info){0};
         report.version[0] = report.progress.digest[0] = '\0';
         report.progress.touched = c->requests.touched;
-        /* For a directory target, the child manages the journal itself. */
-        if (!sandbox_job_has_directory(&c->job))
+        /* The child manages the journal of a file import itself. */
+        if (!sandbox_job_has_directory(&c->job) || c->requests.has_journal)
             report.progress.resumable = c->requests.has_journal;
     }
     report.progress.state = DC_FILL_ENDED;

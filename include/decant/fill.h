@@ -123,8 +123,9 @@ struct dc_fill_spec {
 
     /*
      * The file in which to save progress so that an interrupted fill can resume, or NULL. The
-     * fill creates the file, and removes it on success. Not allowed for streams and
-     * directories.
+     * fill creates the file, and removes it on success. Not allowed for streams. A directory
+     * can have a journal only if the source is a backup chain. It never starts over, but fails
+     * with DC_PRECONDITION. The caller then empties the directory and removes the journal.
      *
      * A journal of a different source or target causes DC_PRECONDITION. If the source or target
      * has been modified, the fill starts over. Unless `journal_target` or `group` is set, a

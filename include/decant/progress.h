@@ -26,9 +26,10 @@ enum dc_fill_wait {
  */
 struct dc_fill_progress {
     enum dc_fill_state state;
-    uint64_t total;    /* The size of the source before decompression, or 0 if unknown. */
-    uint64_t image;    /* The virtual size of the image, or 0 while it is unknown. */
-    uint64_t pulled;   /* Bytes read from the source, before decompression. */
+    uint64_t total; /* The size of the source before decompression, or 0 if unknown. */
+    uint64_t image; /* The virtual size of the image, or 0 while it is unknown. */
+    /* Bytes read from the source before decompression, or skipped by a resumed restore. */
+    uint64_t pulled;
     uint64_t written;  /* Bytes of the target whose writes have completed. */
     uint64_t durable;  /* Bytes of the target that are flushed to stable storage. */
     uint64_t zero;     /* The part of `written` that was zeroed, inside or after the image. */
@@ -94,4 +95,10 @@ struct dc_fill_progress {
      * has `sums_content`, and "" otherwise.
      */
     char content_sum[48];
+
+    /*
+     * The `resumed` bytes are not written again, but the source has to be read from its start,
+     * for example because it is compressed.
+     */
+    bool downloads_again;
 };

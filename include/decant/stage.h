@@ -51,6 +51,17 @@ struct dc_span {
     bool whole_holes;
 };
 
+/* A frame boundary in compressed data, at which decompression can begin. */
+struct dc_stream_point {
+    uint64_t in, out; /* Its offset before and after decompression. */
+};
+
+/* An offset in decompressed data, and a point at or before it. */
+struct dc_stream_position {
+    struct dc_stream_point point;
+    uint64_t at;
+};
+
 enum dc_pull {
     DC_PULL_SPAN, /* `*span` holds the next span. */
     DC_PULL_WAIT, /* No data is ready. The stage calls its waker when there may be more. */

@@ -66,6 +66,8 @@ int deferred_dirs_add(struct deferred_dirs *l, const char *path, mode_t mode,
     memcpy(d->bytes, path, path_len);
     if (acl_len > 0)
         memcpy(d->bytes + path_len, acl, acl_len);
+    if (l->on_add)
+        l->on_add(l->arg, path, mode, mtime, acl, acl_len);
     return sorter_add(&l->sorter, d, bytes, err);
 }
 

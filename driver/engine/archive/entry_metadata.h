@@ -36,6 +36,10 @@ struct deferred_dirs {
     size_t max_bytes;    /* Memory limit in bytes, or 0 for DEFERRED_MEMORY_MAX. */
     uint64_t n_recorded; /* Directories recorded so far. */
     struct sorter sorter;
+    /* Optional. Called with the arguments of each deferred_dirs_add(). */
+    void (*on_add)(void *arg, const char *path, mode_t mode, const struct timespec *mtime,
+                   const void *acl, size_t acl_len);
+    void *arg;
 };
 
 /*

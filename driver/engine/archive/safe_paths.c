@@ -369,6 +369,25 @@ int tree_make_file(struct tree *t, const char *path, int *ret_fd, struct dc_err 
     return 0;
 }
 
+int tree_reopen_file(struct tree *t, const char *path, int *ret_fd, struct dc_err *err)
+{
+    const char *name = NULL;
+    struct stat st;
+    int dir = -1;
+
+    if (tree_make_parent(t, path, &dir, &name, err) != 0)
+        return -1;
+    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode))
+        return dc_fail(err, DC_DEVICE, 0, "the file of the interrupted restore is missing");
+    if ((st.st_mode & 07777) != 0600 && fchmodat(dir, name, 0600, AT_SYMLINK_NOFOLLOW) != 0)
+        return dc_fail(err, tree_target_error_kind(errno), errno, "make the file writable");
+    int fd = openat(dir, name, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return dc_fail(err, tree_target_error_kind(errno), errno, "open the file");
+    *ret_fd = fd;
+    return 0;
+}
+
 int tree_make_symlink(struct tree *t, const char *path, const char *target, struct dc_err *err)
 {
     const char *name = NULL;

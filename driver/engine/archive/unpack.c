@@ -15,6 +15,7 @@
 #include "archive/entry_path.h"
 #include "archive/file_readback.h"
 #include "archive/overrides.h"
+#include "archive/unpack_log.h"
 
 #include "base/err.h"
 #include "base/num.h"
@@ -81,7 +82,7 @@ static int read_input(struct unpack *u, const char **ret, size_t *ret_len, struc
     const char *p = NULL;
     size_t len = 0;
 
-    if (u->input->next(u->input->arg, &p, &len, err) != 0)
+    if (unpack_log_read(u->input->log, u->input, &p, &len, err) != 0)
         return -1;
     if (len == 0)
         u->ended = true;
@@ -209,10 +210,17 @@ static int count_bytes(struct unpack *u, size_t len, struct dc_err *err)
     return check_room(u, err);
 }
 
-static int write_at(int fd, const char *p, size_t len, uint64_t off, struct dc_err *err)
+static int write_at(struct unpack *u, int fd, const char *p, size_t len, uint64_t off,
+                    struct dc_err *err)
 {
     size_t done = dc_file_write_at(fd, p, len, off);
 
+    /* The files may fit without the log. */
+    if (done < len && u->input->log && tree_target_error_kind(errno) == DC_NO_SPACE) {
+        if (unpack_log_remove(u->input->log, err) != 0)
+            return -1;
+        done = dc_file_write_at(fd, p, len, off);
+    }
     if (done < len)
         return dc_fail(err, tree_target_error_kind(errno), errno, "write its bytes at %llu",
                        (unsigned long long)(off + done));
@@ -225,7 +233,8 @@ static int content_write(struct unpack *u, int fd, uint64_t size, struct dc_err 
     const void *p = NULL;
     size_t len = 0;
     la_int64_t at = 0;
-    uint64_t behind = 0;
+    const uint64_t written = unpack_log_get_written(u->input->log);
+    uint64_t behind = 0, stored = 0;
     int rc;
 
     while ((rc = archive_read_data_block(u->reader, &p, &len, &at)) == ARCHIVE_OK) {
@@ -233,10 +242,17 @@ static int content_write(struct unpack *u, int fd, uint64_t size, struct dc_err 
             return reader_fail(u, err);
         if (at < 0 || (uint64_t)at > size || len > size - (uint64_t)at)
             return dc_fail(err, DC_CORRUPT, 0, "it has bytes beyond its size");
-        if (count_bytes(u, len, err) != 0 || write_at(fd, p, len, (uint64_t)at, err) != 0)
+        if (count_bytes(u, len, err) != 0)
+            return -1;
+        stored += len;
+        /* A block never spans the end of the replayed input, since that ends a buffer. */
+        if (stored <= written)
+            continue;
+        if (write_at(u, fd, p, len, (uint64_t)at, err) != 0)
             return -1;
         if (u->readback && file_readback_add(u->readback, p, len, (uint64_t)at, err) != 0)
             return -1;
+        unpack_log_add_content(u->input->log, stored, (const char *)p + len);
         behind += len;
         if (behind >= WRITE_BEHIND) {
             /* The final flush reports any error. */
@@ -247,6 +263,17 @@ static int content_write(struct unpack *u, int fd, uint64_t size, struct dc_err 
     return rc == ARCHIVE_EOF ? 0 : reader_fail(u, err);
 }
 
+static int open_file(struct unpack *u, const char *path, int *ret_fd, struct dc_err *err)
+{
+    if (unpack_log_get_written(u->input->log) == 0)
+        return tree_make_file(u->tree, path, ret_fd, err);
+    if (tree_reopen_file(u->tree, path, ret_fd, err) == 0)
+        return 0;
+    /* Without the log, the next attempt starts over. */
+    (void)unpack_log_remove(u->input->log, &(struct dc_err){0});
+    return -1;
+}
+
 static int extract_file(struct unpack *u, const char *path, struct archive_entry *e,
                         struct dc_err *err)
 {
@@ -255,7 +282,7 @@ static int extract_file(struct unpack *u, const char *path, struct archive_entry
 
     if (size < 0)
         return dc_fail(err, DC_CORRUPT, 0, "its size is below zero");
-    if (tree_make_file(u->tree, path, &fd, err) != 0)
+    if (open_file(u, path, &fd, err) != 0)
         return -1;
     /* Set the size first, so that an oversized file fails immediately. */
     if (ftruncate(fd, size) != 0)
@@ -454,6 +481,7 @@ static int entries_read(struct unpack *u, struct dc_err *err)
         u->header_from = u->bytes_read;
         u->header_lines = 0;
         u->in_header = true;
+        unpack_log_begin_header(u->input->log, (uint64_t)archive_filter_bytes(u->reader, 0));
         int rc = archive_read_next_header(u->reader, &e);
         u->in_header = false;
         if (rc == ARCHIVE_EOF)
@@ -461,6 +489,9 @@ static int entries_read(struct unpack *u, struct dc_err *err)
         if ((rc != ARCHIVE_OK && rc != ARCHIVE_WARN) || u->is_padded)
             return reader_fail(u, err);
         u->entry_at = archive_read_header_position(u->reader);
+        unpack_log_end_header(u->input->log, (uint64_t)u->entry_at,
+                              (uint64_t)archive_filter_bytes(u->reader, 0),
+                              (uint64_t)archive_entry_size(e));
         if (header_check(u, rc, e, err) != 0 || process_entry(u, e, err) != 0)
             return -1;
         /* Skip any unread data of this entry. */
@@ -521,8 +552,12 @@ static int archive_unpack(struct unpack *u, struct dc_err *err)
     u->readback = readback;
     ceph_fuse_init(&u->ceph_fuse, u->tree);
     u->dir_bytes = measure_directory(u);
-    if (reader_open(u, err) != 0 || entries_read(u, err) != 0 ||
-        check_end_marker(u, err) != 0 || overrides_check_patterns(&u->overrides, err) != 0 ||
+    const struct unpack_log_subject logged = {u->counts, &u->entries_made, &u->deferred,
+                                              readback};
+    if (unpack_log_begin(u->input->log, &logged, err) != 0 || reader_open(u, err) != 0 ||
+        entries_read(u, err) != 0 || check_end_marker(u, err) != 0 ||
+        unpack_log_remove(u->input->log, err) != 0 ||
+        overrides_check_patterns(&u->overrides, err) != 0 ||
         (readback && file_readback_compare(readback, err) != 0) ||
         tree_flush_cached_dir(u->tree, err) != 0)
         return -1;
@@ -548,6 +583,7 @@ int unpack_run(const struct unpack_input *input, struct tree *t,
     locale_t before = plain ? uselocale(plain) : (locale_t)0;
 
     int rc = archive_unpack(&u, err);
+    unpack_log_end(input->log);
     deferred_dirs_done(&u.deferred);
     ceph_fuse_done(&u.ceph_fuse);
     if (plain) {

@@ -2,6 +2,7 @@
 /* archive/unpack.h - extracts a tar archive, using blocking I/O. */
 #pragma once
 #include <stdint.h>
+#include <string.h>
 
 #include "archive/entry_metadata.h"
 #include "archive/safe_paths.h"
@@ -13,6 +14,18 @@ struct unpack_counts {
     struct meta_skipped left;
 };
 
+static inline void unpack_counts_read(struct unpack_counts *c, struct dc_archive_counts *ret)
+{
+    *ret = (struct dc_archive_counts){.entries = c->entries,
+                                      .bytes = c->bytes,
+                                      .attributes_skipped = c->left.n,
+                                      .owners_skipped = c->left.owners};
+    if (ret->attributes_skipped > 0)
+        memcpy(ret->first_skipped, c->left.first, sizeof ret->first_skipped);
+}
+
+struct unpack_log;
+
 struct unpack_input {
     /*
      * Waits for the next input, which stays valid until the next call. Sets *ret_len to 0 at
@@ -20,6 +33,7 @@ struct unpack_input {
      */
     int (*next)(void *arg, const char **ret, size_t *ret_len, struct dc_err *err);
     void *arg;
+    struct unpack_log *log; /* See archive/unpack_log.h. May be NULL. */
 };
 
 /*

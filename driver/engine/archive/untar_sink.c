@@ -15,8 +15,10 @@
 
 #include "archive/safe_paths.h"
 #include "archive/unpack.h"
+#include "archive/unpack_log.h"
 #include "base/num.h"
 #include "base/system/thread.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 
 enum { SLOTS_MAX = 64 };
@@ -27,7 +29,8 @@ struct slot {
     struct dc_link link; /* Used in the channels to and from the worker thread. */
     struct slot *next;   /* Links the free list. */
     char *buf;
-    size_t len; /* Bytes in the buffer. Positive while it is in flight. */
+    size_t len;                   /* Bytes in the buffer. Positive while it is in flight. */
+    struct dc_stream_point block; /* See dc_sink_archive_mark_block(). Zeroed if none. */
 };
 
 struct sink_archive {
@@ -43,10 +46,20 @@ struct sink_archive {
     struct dc_channel filled, read;
     struct unpack_counts counts;
 
+    struct dc_stream_point next_block; /* For the next span. */
+    /* A checkpoint travels through the channels like a buffer. */
+    struct {
+        struct dc_link link;
+        bool is_complete;
+        struct dc_archive_position position;
+        uint64_t taken_ns;
+    } checkpoint;
+
     /* Owned by the worker thread while it runs. */
     struct tree tree;
-    struct dc_link *held; /* The buffer being read. */
-    struct dc_err err;    /* Other threads may read this once `work` is WORK_FAILED. */
+    struct unpack_log *log; /* NULL if there are no checkpoints. */
+    struct dc_link *held;   /* The buffer being read. */
+    struct dc_err err;      /* Other threads may read this once `work` is WORK_FAILED. */
     _Atomic enum work work;
 };
 
@@ -63,16 +76,32 @@ static void wake_owner(const struct sink_archive *s)
     (void)eventfd_write(s->k.fd, 1);
 }
 
+static int run_checkpoint(struct sink_archive *s, struct dc_err *err)
+{
+    const uint64_t began_ns = dc_clock_ns();
+    const int rc = s->log ? unpack_log_checkpoint(s->log, &s->checkpoint.position, err) : 0;
+
+    s->checkpoint.taken_ns = dc_clock_ns() - began_ns;
+    if (dc_channel_put(&s->read, dc_steal(s->held)))
+        wake_owner(s);
+    return rc;
+}
+
 static int read_next(void *arg, const char **ret, size_t *ret_len, struct dc_err *err)
 {
     struct sink_archive *s = arg;
 
     if (s->held && dc_channel_put(&s->read, s->held))
         wake_owner(s);
-    s->held = dc_channel_take(&s->filled);
+    while ((s->held = dc_channel_take(&s->filled)) == &s->checkpoint.link) {
+        if (run_checkpoint(s, err) != 0)
+            return -1;
+    }
     if (!s->held && dc_channel_get_state(&s->filled) == DC_CHANNEL_CANCELLED)
         return dc_fail(err, DC_CANCELLED, 0, "unpacking was stopped");
     const struct slot *slot = s->held ? dc_container_of(s->held, struct slot, link) : NULL;
+    if (slot && slot->block.in > 0 && s->log)
+        unpack_log_mark_block(s->log, slot->block);
     *ret = slot ? slot->buf : NULL;
     *ret_len = slot ? slot->len : 0;
     return 0;
@@ -80,7 +109,7 @@ static int read_next(void *arg, const char **ret, size_t *ret_len, struct dc_err
 
 static int unpack_and_flush(struct sink_archive *s, struct dc_err *err)
 {
-    const struct unpack_input input = {.next = read_next, .arg = s};
+    const struct unpack_input input = {.next = read_next, .arg = s, .log = s->log};
 
     if ((s->options.unpack ? s->options.unpack : unpack_run)(&input, &s->tree, &s->options,
                                                              &s->counts, err) != 0)
@@ -154,8 +183,11 @@ static int archive_put(struct dc_sink *k, struct dc_span *span, struct dc_err *e
     struct slot *slot = slot_of(s, span);
 
     (void)err;
-    assert(span->kind == DC_SPAN_DATA && span->off == k->submitted && !s->ended);
+    assert(span->kind == DC_SPAN_DATA &&
+           span->off == s->options.from.stream.at + k->submitted && !s->ended);
     slot->len = span->len;
+    slot->block = s->next_block;
+    s->next_block = (struct dc_stream_point){0};
     k->in_flight++;
     (void)dc_channel_put(&s->filled, &slot->link);
     return 0;
@@ -179,10 +211,13 @@ static void reclaim_buffers(struct sink_archive *s)
      */
     (void)eventfd_read(s->k.fd, &count);
     while ((link = dc_channel_poll(&s->read))) {
-        struct slot *slot = dc_container_of(link, struct slot, link);
-
-        s->k.written += slot->len;
         s->k.in_flight--;
+        if (link == &s->checkpoint.link) {
+            s->checkpoint.is_complete = true;
+            continue;
+        }
+        struct slot *slot = dc_container_of(link, struct slot, link);
+        s->k.written += slot->len;
         slot_free(s, slot);
     }
 }
@@ -230,6 +265,7 @@ static void archive_close(struct dc_sink *k)
     dc_channel_done(&s->filled);
     dc_channel_done(&s->read);
     dc_close_at(&k->fd);
+    unpack_log_free(s->log);
     tree_close(&s->tree);
     free(s->mem);
     free(s);
@@ -275,6 +311,15 @@ static int slots_make(struct sink_archive *s, struct dc_err *err)
     return 0;
 }
 
+/* The log does not record the state of other formats and of overrides. */
+static bool can_log(const struct dc_archive_options *options)
+{
+    const struct dc_archive_overrides *o = &options->overrides;
+
+    return !options->unpack && !o->include && !o->exclude && !o->has_owner && !o->file_mode &&
+           !o->directory_mode;
+}
+
 /* If dir is -1, name is a path. If name is NULL, nothing is extracted. */
 static int open_sink(int dir, const char *name, const struct dc_archive_options *options,
                      struct dc_sink **ret, struct dc_err *err)
@@ -293,6 +338,12 @@ static int open_sink(int dir, const char *name, const struct dc_archive_options 
     if (slots_make(s, err) != 0 ||
         (name && (dir < 0 ? tree_open(name, &s->tree, err)
                           : tree_open_below(dir, name, &s->tree, err)) != 0))
+        return -1;
+    if (options->from.stream.at > 0 && !can_log(options))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "an archive cannot be resumed with these options");
+    if (options->log_name && can_log(options) &&
+        unpack_log_open(&s->tree, options->log_name, &options->from, &s->log, err) != 0)
         return -1;
     s->k.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (s->k.fd < 0)
@@ -325,14 +376,34 @@ int dc_sink_archive_open_dry(const struct dc_archive_options *options, struct dc
     return open_sink(-1, NULL, options, ret, err);
 }
 
+void dc_sink_archive_mark_block(struct dc_sink *k, struct dc_stream_point point)
+{
+    archive_of(k)->next_block = point;
+}
+
+void dc_sink_archive_request_checkpoint(struct dc_sink *k)
+{
+    struct sink_archive *s = archive_of(k);
+
+    assert(!s->ended);
+    k->in_flight++;
+    (void)dc_channel_put(&s->filled, &s->checkpoint.link);
+}
+
+bool dc_sink_archive_take_checkpoint(struct dc_sink *k, struct dc_archive_position *ret,
+                                     uint64_t *ret_ns)
+{
+    struct sink_archive *s = archive_of(k);
+
+    if (!s->checkpoint.is_complete)
+        return false;
+    s->checkpoint.is_complete = false;
+    *ret = s->checkpoint.position;
+    *ret_ns = s->checkpoint.taken_ns;
+    return true;
+}
+
 void dc_sink_archive_counts(struct dc_sink *k, struct dc_archive_counts *ret)
 {
-    struct unpack_counts *c = &archive_of(k)->counts;
-
-    *ret = (struct dc_archive_counts){.entries = c->entries,
-                                      .bytes = c->bytes,
-                                      .attributes_skipped = c->left.n,
-                                      .owners_skipped = c->left.owners};
-    if (ret->attributes_skipped > 0)
-        memcpy(ret->first_skipped, c->left.first, sizeof ret->first_skipped);
+    unpack_counts_read(&archive_of(k)->counts, ret);
 }

@@ -51,6 +51,25 @@ struct dc_archive_overrides {
     uint32_t file_mode, directory_mode;
 };
 
+/* Extraction progress. `bytes` counts file contents only. */
+struct dc_archive_counts {
+    uint64_t entries, bytes;
+    /* Extended attributes skipped because the file system rejected them or had no room. */
+    uint64_t attributes_skipped;
+    uint64_t owners_skipped; /* entries whose owner the storage has refused */
+    /* The first skipped attribute, as in "user.colour of dir/file", or "". */
+    char first_skipped[200];
+};
+
+/* A position from which an interrupted extraction can continue. All zeros is the start. */
+struct dc_archive_position {
+    struct dc_stream_position stream; /* Everything before `stream.at` has been extracted. */
+    uint64_t entry_at;                /* Offset of the entry that contains `stream.at`. */
+    uint64_t header_record;           /* Offset of that entry's header in the log, or 0. */
+    uint64_t log_bytes;
+    struct dc_archive_counts counts; /* Covers the entries before `entry_at`. */
+};
+
 struct tree;
 struct unpack_counts;
 struct unpack_input;
@@ -92,22 +111,18 @@ struct dc_archive_options {
     /* The memory limit of the decoders in `unpack`, and their account, which may be NULL. */
     uint64_t decoder_bytes;
     struct dc_memory_account *memory;
+    /*
+     * Enables checkpoints (archive/unpack_log.h) for a tar archive without `overrides`: a name
+     * that is not in the archive. The input then begins at `from.stream.at`.
+     */
+    const char *log_name;
+    struct dc_archive_position from;
 };
 /*
  * Sets the defaults: eight 256 KiB buffers, no limits, `xattrs`, and `owners` if running as
  * root.
  */
 void dc_archive_options_default(struct dc_archive_options *ret);
-
-/* Extraction progress. `bytes` counts file contents only. */
-struct dc_archive_counts {
-    uint64_t entries, bytes;
-    /* Extended attributes skipped because the file system rejected them or had no room. */
-    uint64_t attributes_skipped;
-    uint64_t owners_skipped; /* entries whose owner the storage has refused */
-    /* The first skipped attribute, as in "user.colour of dir/file", or "". */
-    char first_skipped[200];
-};
 
 /*
  * Opens a sink for an existing directory, or fails with DC_NOT_FOUND. A worker thread extracts
@@ -128,6 +143,20 @@ int dc_sink_archive_open_below(int dir, const char *name,
 /* Opens a sink that only passes each entry to options->choose, without creating anything. */
 int dc_sink_archive_open_dry(const struct dc_archive_options *options, struct dc_sink **ret,
                              struct dc_err *err);
+
+/*
+ * Reports that the input is verified up to `point`, which lies within the next span.
+ * Checkpoints never go beyond such a point.
+ */
+void dc_sink_archive_mark_block(struct dc_sink *k, struct dc_stream_point point);
+/* Queues a checkpoint, which counts as in flight. Only one may be pending at a time. */
+void dc_sink_archive_request_checkpoint(struct dc_sink *k);
+/*
+ * Returns true once the checkpoint is complete, with its position and duration. The position
+ * has not necessarily advanced.
+ */
+bool dc_sink_archive_take_checkpoint(struct dc_sink *k, struct dc_archive_position *ret,
+                                     uint64_t *ret_ns);
 
 /* Gets the progress of an archive sink. Its owner may call this at any time. */
 void dc_sink_archive_counts(struct dc_sink *k, struct dc_archive_counts *ret);

@@ -45,6 +45,7 @@ static const struct signature {
 struct out {
     struct dc_span span;
     size_t have;
+    struct dc_stream_point frame_end; /* The last boundary up to the end of this buffer. */
 };
 
 struct decode {
@@ -52,12 +53,16 @@ struct decode {
     const struct dc_codec *codec;
     struct dc_wakeup wakeup;
     struct dc_threads thread;
-    uint64_t out; /* Bytes delivered. */
+    uint64_t out; /* Offset of the next byte to deliver. */
+    struct dc_stream_point delivered_frame_end;
+    struct dc_codec_limits limits;
 
     /* Owned by whichever thread is running the codec. */
     void *state; /* The codec's private state. */
     struct dc_memory_charge window;
-    uint64_t used, made; /* Input and output byte counts, for error messages. */
+    uint64_t used, made;  /* Offsets in the input and the output. */
+    uint64_t wanted_from; /* Output before this offset is discarded. */
+    struct dc_stream_point frame_end;
     enum dc_codec_status status;
     uint64_t trailing_bytes; /* Trailing bytes seen, not counting leading zeros. */
     uint8_t recent[16];      /* The most recent trailing bytes. */
@@ -170,11 +175,18 @@ static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
                              .out = (uint8_t *)out->span.buf + out->have,
                              .out_left = out->span.cap - out->have,
                              .last = input_queue_is_last(&d->input)};
+    const uint64_t unwanted = d->wanted_from - DC_MIN(d->wanted_from, d->made);
     size_t before = io.in_left;
+    if (unwanted > 0)
+        io.out_left = (size_t)DC_MIN(unwanted, (uint64_t)io.out_left);
     dc_monitor_unlock(&d->input.monitor);
     d->status = run_codec(d, &io, err);
     dc_monitor_lock(&d->input.monitor);
-    out->have = out->span.cap - io.out_left;
+    if (unwanted == 0)
+        out->have = out->span.cap - io.out_left;
+    if (d->status == DC_CODEC_BETWEEN)
+        d->frame_end = (struct dc_stream_point){d->used, d->made};
+    out->frame_end = d->frame_end;
     return input_queue_consume(&d->input, before - io.in_left);
 }
 
@@ -220,12 +232,13 @@ static void run_decoder(void *arg, unsigned index)
     dc_monitor_unlock(&d->input.monitor);
 }
 
-static void emit_span(struct decode *d, struct dc_span *span, size_t len)
+static void emit_span(struct decode *d, struct dc_span *span, const struct out *out)
 {
     span->kind = DC_SPAN_DATA;
     span->off = d->out;
-    span->len = len;
-    d->out += len;
+    span->len = out->have;
+    d->out += out->have;
+    d->delivered_frame_end = out->frame_end;
 }
 
 /*
@@ -253,7 +266,7 @@ static enum dc_pull return_unpacked(struct decode *d, struct dc_span *span, bool
         const struct out *oldest = get_output_buffer(d, 0);
 
         *span = oldest->span;
-        emit_span(d, span, oldest->have);
+        emit_span(d, span, oldest);
         d->outs_at = (d->outs_at + 1) % DC_DECODE_KEEPS;
         d->n_outs--;
         d->n_done--;
@@ -319,7 +332,7 @@ static enum dc_pull pull_sync(struct decode *d, struct dc_span *span, struct dc_
         return DC_PULL_FAIL;
     if (out.have == 0)
         return d->finished ? DC_PULL_END : DC_PULL_WAIT;
-    emit_span(d, span, out.have);
+    emit_span(d, span, &out);
     return DC_PULL_SPAN;
 }
 
@@ -328,6 +341,32 @@ enum dc_pull dc_decode_pull(struct dc_stage *st, struct dc_span *span, struct dc
     struct decode *d = (struct decode *)st;
 
     return span->keep ? pull_async(d, span, err) : pull_sync(d, span, err);
+}
+
+struct dc_stream_point dc_decode_get_last_frame_end(const struct dc_stage *st)
+{
+    return ((const struct decode *)st)->delivered_frame_end;
+}
+
+int dc_decode_resume(struct dc_stage *st, struct dc_stream_position to, struct dc_err *err)
+{
+    struct decode *d = (struct decode *)st;
+
+    assert(d->n_outs == 0 && to.point.out <= to.at);
+    if (dc_stage_seek(st->up, to.point.in, UINT64_MAX, err) != 0)
+        return -1;
+    dc_monitor_lock(&d->input.monitor);
+    input_queue_reset(&d->input);
+    d->used = to.point.in;
+    d->made = to.point.out;
+    d->out = d->wanted_from = to.at;
+    d->frame_end = d->delivered_frame_end = to.point;
+    d->status = DC_CODEC_INSIDE;
+    d->full = d->finished = false;
+    dc_monitor_unlock(&d->input.monitor);
+    st->last = DC_PULL_WAIT;
+    d->codec->close(dc_steal(d->state));
+    return d->codec->open(&d->limits, &d->state, err);
 }
 
 void dc_decode_close(struct dc_stage *st)
@@ -395,14 +434,14 @@ int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
         input_queue_init(&d->input, up, options->memory_bytes, &taken, err) != 0)
         return -1;
     uint64_t memory = options->memory_bytes - DC_MIN(options->memory_bytes, taken);
-    const struct dc_codec_limits room = {
+    d->limits = (struct dc_codec_limits){
         .memory = memory,
         .max_memory = DC_MAX(memory, options->history_bytes),
         .parallel = DC_MAX(memory, options->parallel_bytes),
         .threads = options->threads > 0 ? options->threads : dc_count_processors(),
         .window = &d->window,
         .argument = options->argument};
-    if (codec->open(&room, &d->state, err) != 0)
+    if (codec->open(&d->limits, &d->state, err) != 0)
         return -1;
     d->thread = (struct dc_threads){.run = run_decoder, .arg = d};
     int rc = dc_threads_start(&d->thread, 1);

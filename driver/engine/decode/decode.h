@@ -49,6 +49,14 @@ int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
                    const struct dc_decode_options *options, struct dc_stage **ret,
                    struct dc_err *err);
 
+/* Returns the last frame boundary within the data that the decoder has delivered. */
+struct dc_stream_point dc_decode_get_last_frame_end(const struct dc_stage *st);
+/*
+ * Seeks upstream to `to.point`, so that the next span begins at `to.at`. The decoder must not
+ * have been pulled with `keep` yet.
+ */
+int dc_decode_resume(struct dc_stage *st, struct dc_stream_position to, struct dc_err *err);
+
 /*
  * Opens a stage that lends buffers of its own to `up`. Decompression and hashing then run in
  * their threads even if the reader cannot lend any. Takes a small share of `memory_bytes`.

@@ -42,10 +42,17 @@ int input_queue_init(struct input_queue *f, struct dc_stage *up, uint64_t memory
     /* The caller frees these with input_queue_done(). */
     if (!f->bytes || !f->idle || !f->queue)
         return dc_fail(err, DC_NO_MEMORY, 0, "decoder");
-    for (unsigned i = 0; i < f->n; i++)
-        f->idle[f->n_idle++] = f->bytes + i * f->size;
+    input_queue_reset(f);
     *ret_taken = f->n * f->size;
     return 0;
+}
+
+void input_queue_reset(struct input_queue *f)
+{
+    for (f->n_idle = 0; f->n_idle < f->n; f->n_idle++)
+        f->idle[f->n_idle] = f->bytes + f->n_idle * f->size;
+    f->len = 0;
+    f->ended = false;
 }
 
 void input_queue_done(struct input_queue *f)

@@ -38,6 +38,8 @@ struct input_queue {
  */
 int input_queue_init(struct input_queue *f, struct dc_stage *up, uint64_t memory,
                      uint64_t *ret_taken, struct dc_err *err);
+/* Discards the queued input. Call after a seek upstream, with the lock held. */
+void input_queue_reset(struct input_queue *f);
 void input_queue_done(struct input_queue *f); /* Accepts a zeroed struct. */
 
 /*

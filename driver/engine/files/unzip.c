@@ -368,7 +368,8 @@ int dc_unzip_run(const struct unpack_input *input, struct tree *t,
     z->header = DC_BUF(DC_TAR_HEADER_MAX);
     if (store_zip(z, options, err) == 0 && find_directory(z, err) == 0) {
         rest.room_bytes -= rest.room_bytes > 0 ? z->size : 0;
-        rc = unpack_run(&(struct unpack_input){produce_tar, z}, t, &rest, counts, err);
+        rc = unpack_run(&(struct unpack_input){.next = produce_tar, .arg = z}, t, &rest, counts,
+                        err);
     }
     close_decoder(z);
     dc_buf_free(&z->header);

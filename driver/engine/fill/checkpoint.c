@@ -7,8 +7,9 @@
  *
  * A checksum must also cover the data from an earlier run, whatever the validators say. For a
  * raw image, the digest continues from its saved state and the download resumes at exactly that
- * byte, even inside a granule. Other sources are read again for the digest, and the checksum of
- * the skipped data must equal the one in the journal.
+ * byte, even inside a granule. A backup chain continues its digest too (fill/chain_resume.h).
+ * Other sources are read again for the digest, and the checksum of the skipped data must equal
+ * the one in the journal.
  *
  * The target is identified by sampled sectors (fill/target_samples.h). If they match, the fill
  * resumes even under a new device number. Samples miss small modifications, so a target that no
@@ -74,6 +75,12 @@ bool checkpoint_needs_recheck(const struct dc_fill *f)
            f->request.algorithm[0];
 }
 
+bool checkpoint_skips_written(const struct dc_fill *f)
+{
+    return f->ranges.order == READ_RANGES || f->checkpoint.chain.is_tracked ||
+           (f->ranges.order == READ_IMAGE_TABLES && !f->request.algorithm[0]);
+}
+
 int checkpoint_discard(struct dc_fill *f, struct dc_err *err)
 {
     if (f->checkpoint.saved && journal_remove(f->request.spec.journal_path, err) != 0)
@@ -91,28 +98,6 @@ static int set_target_identity(struct dc_fill *f, struct dc_err *err)
     (void)snprintf(f->checkpoint.target, sizeof f->checkpoint.target, "%s",
                    f->request.spec.journal_target ? f->request.spec.journal_target : own);
     return 0;
-}
-
-static char *encode_hex(const uint8_t *bytes, size_t len)
-{
-    char *text = malloc(2 * len + 1);
-
-    for (size_t i = 0; text && i < len; i++)
-        (void)snprintf(text + 2 * i, 3, "%02x", bytes[i]);
-    return text;
-}
-
-static size_t decode_hex(const char *text, uint8_t *ret, size_t max)
-{
-    static const char digits[] = "0123456789abcdef";
-    size_t len = strlen(text) / 2;
-
-    if (strlen(text) % 2 != 0 || len > max || strspn(text, digits) != 2 * len)
-        return 0;
-    for (size_t i = 0; i < len; i++)
-        ret[i] = (uint8_t)((strchr(digits, text[2 * i]) - digits) << 4 |
-                           (strchr(digits, text[2 * i + 1]) - digits));
-    return len;
 }
 
 enum resume_result { RESUME_OK, RESUME_START_OVER, RESUME_FAILED };
@@ -162,8 +147,9 @@ static enum resume_result restore_digest(struct dc_fill *f, const struct journal
                                                                    : RESUME_START_OVER;
     if (!j->durable[0] && !j->bits)
         return RESUME_OK;
-    saved->len =
-        j->digest_state ? decode_hex(j->digest_state, saved->state, sizeof saved->state) : 0;
+    saved->len = j->digest_state
+                     ? journal_decode_hex(j->digest_state, saved->state, sizeof saved->state)
+                     : 0;
     saved->at = j->digest_at;
     saved->sum = f->checkpoint.written.sum;
     if (strcmp(j->digest, f->request.algorithm) != 0 || saved->len == 0 ||
@@ -194,7 +180,8 @@ void checkpoint_capture_digest(struct dc_fill *f)
 
 bool checkpoint_must_wait(const struct dc_fill *f)
 {
-    return continues_digest(f) && dc_filter_zero_holds_bytes(f->source.readers[0].pipe.top);
+    return (continues_digest(f) || f->checkpoint.chain.is_tracked) &&
+           dc_filter_zero_holds_bytes(f->source.readers[0].pipe.top);
 }
 
 /*
@@ -222,9 +209,9 @@ static char *format_hashed_ranges(const struct dc_fill *f)
  * Sets the journal's durable ranges, content checksum and digest state. Returns false if out of
  * memory.
  */
-static bool describe_durable(const struct dc_fill *f, struct journal *j)
+static bool describe_durable(const struct dc_fill *f, const struct written_map *written,
+                             struct journal *j)
 {
-    const struct written_map *written = &f->checkpoint.written;
     const struct dc_fill *reading = get_reading_fill(f);
     struct dc_stage *digest = reading->source.readers[0].pipe.digest;
     const bool many = !continues_digest(f) && written_count_ranges(written) > MAX_RANGES;
@@ -243,14 +230,32 @@ static bool describe_durable(const struct dc_fill *f, struct journal *j)
         j->durable = written_format_ranges(written, many ? 0 : MAX_RANGES);
         j->bits = many ? written_format_bitmap(written) : NULL;
     }
-    if (written->sums)
+    if (f->checkpoint.written.sums)
         (void)dc_sum_text(&saved.sum, j->sum);
     if (saved.len > 0) {
         memcpy(j->digest, f->request.algorithm, sizeof j->digest);
         j->digest_at = saved.at;
-        j->digest_state = encode_hex(saved.state, saved.len);
+        j->digest_state = journal_encode_hex(saved.state, saved.len);
     }
     return j->durable && (j->bits || !many) && (j->digest_state || saved.len == 0);
+}
+
+/* Like describe_durable(), but leaves out what follows the block at which a chain resumes. */
+static bool describe_chain(const struct dc_fill *f, struct journal *j)
+{
+    const struct checkpoint *c = &f->checkpoint;
+    DC_AUTO(written_close) struct written_map kept = {0};
+
+    memcpy(j->chain_index, f->source.readers[0].pipe.source->index_sha256,
+           sizeof j->chain_index);
+    j->chain = c->chain.saved;
+    j->unpacked = c->chain.unpacked;
+    if (written_copy_without(&c->written, j->chain.at, f->image.bytes, &kept,
+                             &(struct dc_err){0}) != 0)
+        return false;
+    kept.sum = c->earlier_sum;
+    written_sum_before(&c->written, j->chain.at, &kept.sum);
+    return describe_durable(f, &kept, j);
 }
 
 /* Returns the length of a file target, or UINT64_MAX for a device. */
@@ -325,6 +330,13 @@ static enum resume_result resume_from(struct dc_fill *f, const struct journal *j
     }
     if (j->samples.n == 0 && !written->sums && !is_old_journal_plausible(f))
         return RESUME_START_OVER;
+    if (j->chain_index[0] && chain_resume_is_possible(f)) {
+        f->checkpoint.rechecks = false;
+        return j->chain.at % written->granule == 0 && j->chain.at <= written->size &&
+                       chain_resume_load(f, j)
+                   ? RESUME_OK
+                   : RESUME_START_OVER;
+    }
     use = restore_digest(f, j, err);
     if (use == RESUME_FAILED)
         (void)dc_wrap(err, "journal %s", f->request.spec.journal_path);
@@ -344,9 +356,10 @@ static int open_map(struct dc_fill *f, const struct journal *j, struct dc_err *e
      * If the image size is unknown, use a fixed size, since the file system's free space can
      * change between runs.
      */
-    uint64_t size = f->out.target.device            ? f->out.target.size
-                    : f->image.state >= IMAGE_SIZED ? f->image.bytes
-                                                    : WRITTEN_UNSIZED;
+    uint64_t size = f->out.target.device                 ? f->out.target.size
+                    : f->image.state >= IMAGE_SIZED      ? f->image.bytes
+                    : spec->file_bytes > WRITTEN_UNSIZED ? WRITTEN_MAX
+                                                         : WRITTEN_UNSIZED;
 
     /* Older journals also use this size for larger volumes. */
     if (j && j->volume == WRITTEN_UNSIZED)
@@ -354,6 +367,9 @@ static int open_map(struct dc_fill *f, const struct journal *j, struct dc_err *e
     written_close(&f->checkpoint.written);
     f->checkpoint.samples = j ? j->samples : (struct samples){0};
     f->checkpoint.digest = (struct saved_digest){0};
+    f->checkpoint.earlier_sum = (struct dc_sum){0};
+    f->checkpoint.chain =
+        (struct chain_resume){.is_tracked = !j && chain_resume_is_possible(f)};
     f->checkpoint.needs_readback = j && may_prove;
     const bool may_recheck = checkpoint_needs_recheck(f) && !f->sharing.leader;
     f->checkpoint.rechecks = j && may_recheck;
@@ -382,8 +398,27 @@ int checkpoint_resume(struct dc_fill *f, const struct journal *j, struct dc_err 
     }
     f->checkpoint.resumed =
         f->checkpoint.written.complete_bytes + count_partial_bytes(&f->checkpoint.written, j);
+    f->checkpoint.downloads_again = !checkpoint_skips_written(get_reading_fill(f));
     f->checkpoint.earlier_sum = f->checkpoint.written.sum;
     f->checkpoint.source_sum = (struct dc_sum){0};
+    f->out.touched = true;
+    return 0;
+}
+
+int checkpoint_resume_archive(struct dc_fill *f, const struct journal *j, struct dc_err *err)
+{
+    const bool is_possible = chain_resume_is_possible(f);
+
+    f->checkpoint.chain = (struct chain_resume){.is_tracked = is_possible};
+    if (!j)
+        return 0;
+    /* The hash of the index and the log in the target identify both sides. */
+    if (!is_possible || j->unpacked.log_bytes == 0 || !chain_resume_load(f, j))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the journal %s is of another backup or target; empty the directory and "
+                       "remove the journal to start over",
+                       f->request.spec.journal_path);
+    f->checkpoint.resumed = j->chain.at;
     f->out.touched = true;
     return 0;
 }
@@ -403,7 +438,8 @@ int checkpoint_save(struct dc_fill *f, struct dc_err *err)
         samples_adopt(&f->checkpoint.samples, &f->sharing.leader->checkpoint.samples,
                       &f->checkpoint.written);
     j.samples = f->checkpoint.samples;
-    if (!f->out.target.device) /* Trailing holes count as durable without extending the file. */
+    /* Trailing holes count as durable without extending the file. */
+    if (f->request.spec.target == DC_TARGET_FILE)
         j.length = DC_MIN(find_length(&f->out.target), written_end(&f->checkpoint.written));
     memcpy(j.source, f->request.source_name, sizeof j.source);
     memcpy(j.resource, f->request.resource_name, sizeof j.resource);
@@ -413,7 +449,8 @@ int checkpoint_save(struct dc_fill *f, struct dc_err *err)
         memcpy(j.validator, f->source.info.validator, sizeof j.validator);
     memcpy(j.validators, f->source.validators, sizeof j.validators);
     memcpy(j.format, f->source.info.format, sizeof j.format);
-    if (!describe_durable(f, &j))
+    if (!(f->checkpoint.chain.is_tracked ? describe_chain(f, &j)
+                                         : describe_durable(f, &f->checkpoint.written, &j)))
         (void)dc_fail(err, DC_NO_MEMORY, 0, "journal");
     else
         rc = journal_save(f->request.spec.journal_path, &j, err);

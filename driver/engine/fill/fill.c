@@ -103,6 +103,7 @@ static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
     /* Include the main stream, even while it is paused. */
     p->connections = f->source.parallel_ranges.running + !readers_are_finished(f);
     p->resumed = f->checkpoint.resumed;
+    p->downloads_again = p->resumed > 0 && f->checkpoint.downloads_again;
     p->verified =
         f->verify.readback ? dc_readback_bytes(f->verify.readback) : f->verify.verified;
     p->restarted = f->checkpoint.restarted;
@@ -126,7 +127,8 @@ static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
         if (f->request.spec.target == DC_TARGET_DIRECTORY)
             report_skipped_metadata(f->out.sink, p);
     }
-    if (f->sharing.role != SHARING_READS || f->checkpoint.resumed > 0)
+    if (f->request.spec.target != DC_TARGET_DIRECTORY &&
+        (f->sharing.role != SHARING_READS || f->checkpoint.resumed > 0))
         limit_to_image(f, p);
 }
 
@@ -270,6 +272,7 @@ static enum fill_state fill_drain(struct dc_fill *f)
         return FILL_ABORT;
     sharing_allow_catchup(f, all);
     checkpoint_capture_digest(f);
+    chain_resume_capture(f);
     return FILL_SYNC;
 }
 

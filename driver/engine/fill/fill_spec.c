@@ -8,6 +8,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "chain/names.h"
 #include "decant/cleanup.h"
 #include "files/file_options.h"
 #include "format/image_format.h"
@@ -34,8 +35,10 @@ static int target_check(const struct dc_fill_spec *spec, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0, "zero_limit must be a multiple of 4096");
     if (spec->keep_tail && spec->target != DC_TARGET_DEVICE)
         return dc_fail(err, DC_BAD_INPUT, 0, "only block devices have a tail to be kept");
-    if (spec->target == DC_TARGET_DIRECTORY && spec->journal_path)
-        return dc_fail(err, DC_BAD_INPUT, 0, "an archive cannot be resumed");
+    if (spec->target == DC_TARGET_DIRECTORY && spec->journal_path &&
+        !(spec->source.url && dc_chain_is_index(spec->source.url)))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "an archive cannot be resumed, unless it is a backup chain");
     if (spec->verify && dc_source_has_trait(&spec->source, DC_TRAIT_TREE))
         return dc_fail(err, DC_BAD_INPUT, 0, "only disks and archives can be read back");
     return 0;

@@ -18,6 +18,65 @@
 
 /* --- Serialization --- */
 
+char *journal_encode_hex(const void *bytes, size_t len)
+{
+    char *text = calloc(2 * len + 1, 1);
+
+    for (size_t i = 0; text && i < len; i++)
+        (void)snprintf(text + 2 * i, 3, "%02x", ((const uint8_t *)bytes)[i]);
+    return text;
+}
+
+size_t journal_decode_hex(const char *text, uint8_t *ret, size_t max)
+{
+    static const char digits[] = "0123456789abcdef";
+    size_t len = strlen(text) / 2;
+
+    if (strlen(text) % 2 != 0 || len > max || strspn(text, digits) != 2 * len)
+        return 0;
+    for (size_t i = 0; i < len; i++)
+        ret[i] = (uint8_t)((strchr(digits, text[2 * i]) - digits) << 4 |
+                           (strchr(digits, text[2 * i + 1]) - digits));
+    return len;
+}
+
+/* The numbers in the object "chain". */
+#define CHAIN_NUMBER(key, member)             \
+    {                                         \
+        key, offsetof(struct journal, member) \
+    }
+static const struct {
+    const char *key;
+    size_t offset;
+} chain_numbers[] = {
+    CHAIN_NUMBER("blockIn", chain.point.in),
+    CHAIN_NUMBER("blockOut", chain.point.out),
+    CHAIN_NUMBER("at", chain.at),
+    CHAIN_NUMBER("entryAt", unpacked.entry_at),
+    CHAIN_NUMBER("headerRecord", unpacked.header_record),
+    CHAIN_NUMBER("logBytes", unpacked.log_bytes),
+    CHAIN_NUMBER("entries", unpacked.counts.entries),
+    CHAIN_NUMBER("bytes", unpacked.counts.bytes),
+    CHAIN_NUMBER("attributesSkipped", unpacked.counts.attributes_skipped),
+    CHAIN_NUMBER("ownersSkipped", unpacked.counts.owners_skipped),
+};
+
+static bool add_chain(const struct journal *j, json_t *root)
+{
+    const char *name = j->unpacked.counts.first_skipped; /* Not necessarily UTF-8. */
+    dc_autofree char *hex = journal_encode_hex(name, strlen(name));
+    json_t *chain = json_pack("{ss ss}", "index", j->chain_index, "firstSkipped", hex);
+    bool ok = json_object_set_new(root, "chain", chain) == 0;
+
+    for (size_t i = 0; ok && i < DC_LEN(chain_numbers); i++) {
+        uint64_t n;
+
+        memcpy(&n, (const char *)j + chain_numbers[i].offset, sizeof n);
+        ok = json_object_set_new(chain, chain_numbers[i].key, json_integer((json_int_t)n)) == 0;
+    }
+    return ok;
+}
+
 /*
  * With a bitmap, "volume" is stored as 0, so that older versions start over. They would
  * otherwise ignore the bitmap but keep its checksum.
@@ -42,7 +101,8 @@ static json_t *journal_to_json(const struct journal *j)
 char *journal_print(const struct journal *j, struct dc_err *err)
 {
     dc_autojson json_t *root = journal_to_json(j);
-    dc_autofree char *body = root ? dc_json_text(root) : NULL;
+    const bool is_complete = root && (!j->chain_index[0] || add_chain(j, root));
+    dc_autofree char *body = is_complete ? dc_json_text(root) : NULL;
     char sum[DC_SHA256_HEX];
 
     if (!body) {
@@ -88,6 +148,25 @@ static bool parse_durable_ranges(const json_t *root, struct journal *j)
            parse_size_field(root, j->bits ? "bitsVolume" : "volume", &j->volume) && j->durable;
 }
 
+static bool parse_chain(const json_t *root, struct journal *j)
+{
+    const json_t *chain = json_object_get(root, "chain");
+    char *name = j->unpacked.counts.first_skipped;
+
+    if (!chain)
+        return true;
+    for (size_t i = 0; i < DC_LEN(chain_numbers); i++) {
+        uint64_t n;
+
+        if (!parse_size_field(chain, chain_numbers[i].key, &n))
+            return false;
+        memcpy((char *)j + chain_numbers[i].offset, &n, sizeof n);
+    }
+    (void)journal_decode_hex(dc_json_text_or_empty(chain, "firstSkipped"), (uint8_t *)name,
+                             sizeof j->unpacked.counts.first_skipped - 1);
+    return parse_text_field(chain, "index", j->chain_index, sizeof j->chain_index);
+}
+
 static bool journal_from_json(const json_t *root, struct journal *j)
 {
     return parse_text_field(root, "source", j->source, sizeof j->source) &&
@@ -102,7 +181,7 @@ static bool journal_from_json(const json_t *root, struct journal *j)
            parse_size_field(root, "length", &j->length) &&
            samples_parse(dc_json_text_or_empty(root, "samples"), &j->samples) &&
            parse_size_field(root, "digestAt", &j->digest_at) && parse_durable_ranges(root, j) &&
-           copy_text_field(root, "digestState", &j->digest_state);
+           parse_chain(root, j) && copy_text_field(root, "digestState", &j->digest_state);
 }
 
 int journal_parse(const char *text, struct journal *ret, struct dc_err *err)

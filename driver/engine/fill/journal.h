@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "archive/untar_sink.h"
 #include "base/crypto/digest.h"
 #include "decant/err.h"
 #include "decant/source.h"
@@ -37,6 +38,11 @@ struct journal {
     /* Hashes of some durable sectors. Empty in journals from version 0.2.0. */
     struct samples samples;
     uint64_t length; /* Minimum length of a file target, or 0 if unknown. */
+    /* For fill/chain_resume.h: the hash of the chain's index, or "" if no block is recorded. */
+    char chain_index[DC_SHA256_HEX];
+    struct dc_stream_position chain;
+    /* The rest of the position if the target is a directory. Its `stream` is not stored. */
+    struct dc_archive_position unpacked;
 };
 
 /*
@@ -57,6 +63,11 @@ void journal_done(struct journal *j); /* Accepts a zeroed struct. */
 #define JOURNAL_TEXT_MAX (4u << 20)
 int journal_read_text(const char *path, char **ret, struct dc_err *err);
 int journal_write_text(const char *path, const char *text, struct dc_err *err);
+
+/* Returns hexadecimal text that the caller frees, or NULL if out of memory. */
+char *journal_encode_hex(const void *bytes, size_t len);
+/* Returns the number of bytes, or 0 if the text is invalid or exceeds `max`. */
+size_t journal_decode_hex(const char *text, uint8_t *ret, size_t max);
 
 /* Convert a journal to and from text, without file access. */
 char *journal_print(const struct journal *j, struct dc_err *err);

@@ -4,6 +4,8 @@
  */
 
 #include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
 
@@ -100,6 +102,7 @@ int fill_sink_watch(struct dc_fill *f)
 static int sink_open(struct dc_fill *f)
 {
     struct dc_archive_options options;
+    char log_name[NAME_MAX];
 
     if (f->request.spec.target != DC_TARGET_DIRECTORY) {
         /*
@@ -126,12 +129,22 @@ static int sink_open(struct dc_fill *f)
     options.memory = f->request.spec.source.memory;
     if (dc_files_set_overrides(&f->request.spec, &options, &f->err) != 0)
         return -1;
+    /* No backup can contain a file that is named after the hash of its own index. */
+    if (f->checkpoint.chain.is_tracked) {
+        (void)snprintf(log_name, sizeof log_name, ".decant-restore-%.32s",
+                       f->source.readers[0].pipe.source->index_sha256);
+        options.log_name = log_name;
+        options.from = f->checkpoint.chain.unpacked;
+    }
     return dc_sink_archive_open(f->request.spec.target_path, &options, &f->out.sink, &f->err);
 }
 
 int fill_sink_open(struct dc_fill *f)
 {
-    return sink_open(f) == 0 ? fill_sink_watch(f) : -1;
+    if (sink_open(f) == 0)
+        return fill_sink_watch(f);
+    f->checkpoint.resumed = 0; /* An archive sink may have rejected the journal. */
+    return -1;
 }
 
 /*
@@ -148,8 +161,11 @@ static int open_with_journal(struct dc_fill *f)
         return -1;
     bool covered = f->request.spec.journal_path || f->request.spec.verify ||
                    f->request.spec.sums_content || f->request.spec.group;
+    const bool is_archive = f->request.spec.target == DC_TARGET_DIRECTORY;
     if (target_open(f, found) == 0 &&
-        (!covered || checkpoint_resume(f, found ? &j : NULL, &f->err) == 0))
+        (!covered || (is_archive && f->request.spec.journal_path
+                          ? checkpoint_resume_archive
+                          : checkpoint_resume)(f, found ? &j : NULL, &f->err) == 0))
         rc = 0;
     journal_done(&j);
     return rc;

@@ -2,6 +2,7 @@
 /* fill/pipeline.c - detects the source's format and builds the matching pipeline. */
 #include "fill/pipeline.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -400,7 +401,7 @@ static int add_decoder(struct pipeline *p, const struct dc_codec *codec, struct 
                        "layers; unpack it once before it is served");
     if (dc_decode_open(p->top, codec, &options, &made, err) != 0)
         return -1;
-    p->top = made;
+    p->top = p->decoder = made;
     p->n_decoders++;
     if (archive_add_sum(p, err) != 0 ||
         dc_filter_peek_open(p->top, HEAD_BYTES, &made, err) != 0)
@@ -579,6 +580,18 @@ static enum dc_pull head_complete(struct pipeline *p, struct dc_err *err)
     return got;
 }
 
+/*
+ * Removes the digest stage if the source has found the expected checksum to be that of a
+ * chain's index. Call before the first decoder is added, while the stage holds no buffers.
+ */
+static void drop_needless_digest(struct pipeline *p)
+{
+    if (!p->digest || p->peek->up != p->digest || !p->source->digest[0])
+        return;
+    p->peek->up = dc_steal(p->digest->up);
+    dc_stage_close(dc_steal(p->digest));
+}
+
 static enum dc_pull read_head(struct pipeline *p, struct dc_source_info *ret_info,
                               struct dc_err *err)
 {
@@ -593,6 +606,7 @@ static enum dc_pull read_head(struct pipeline *p, struct dc_source_info *ret_inf
         *ret_info = p->source->info;
         if (got != DC_PULL_SPAN || (p->disk && p->disk->is_xva_disk))
             return got;
+        drop_needless_digest(p);
         int rc = (p->has_stated_compression ? check_stated_compression
                                             : identify_layer)(p, head, len, &codec, err);
         *ret_info = p->source->info;
@@ -644,6 +658,17 @@ enum dc_pull pipeline_detect_format(struct pipeline *p, struct dc_source_info *r
     return archive_compare_sum(p, err);
 }
 
+int pipeline_resume_decoder(struct pipeline *p, struct dc_stream_position to,
+                            struct dc_err *err)
+{
+    assert(p->top == p->peek && p->peek->up == p->decoder);
+    p->peek->up = NULL;
+    dc_stage_close(dc_steal(p->peek));
+    p->top = p->decoder;
+    p->start = to.at;
+    return dc_decode_resume(p->decoder, to, err);
+}
+
 static int zero_detect(struct pipeline *p, size_t block_bytes, size_t granule,
                        struct dc_err *err)
 {
@@ -661,6 +686,7 @@ int pipeline_build(struct pipeline *p, size_t block_bytes, size_t granule, struc
 
     if (dc_format_raw_open(p->top, block_bytes, &made, err) != 0)
         return -1;
+    dc_format_raw_set_start(made, p->start);
     p->top = made;
     if (p->raw_by_guess) {
         enum dc_raw_footer footer = !p->may_have_footer         ? DC_FOOTER_NONE

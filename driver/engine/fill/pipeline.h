@@ -59,6 +59,8 @@ struct pipeline {
     struct dc_stage *digest;  /* Hashes the bytes as served. NULL if no digest is needed. */
     struct dc_stage *peek;    /* Holds the first bytes of the current layer. */
     struct dc_stage *top;     /* The last stage. Closing it closes all others. */
+    struct dc_stage *decoder; /* The last decoder, or NULL. */
+    uint64_t start;           /* Offset of the first byte that `top` delivers. */
     unsigned n_decoders;      /* Number of decoders added so far. */
     /* Memory limit for the decoders. Set before the first pipeline_detect_format(). */
     uint64_t unpack_bytes;
@@ -145,7 +147,7 @@ static inline struct dc_decode_options pipeline_decode_options(const struct pipe
  */
 static inline bool pipeline_reads_all(const struct pipeline *p)
 {
-    return p->digest || p->extents.spec.spec.key;
+    return p->digest || p->extents.spec.spec.key || p->source->digest[0];
 }
 
 /*
@@ -172,6 +174,12 @@ int pipeline_open_source(struct dc_loop *loop, const struct dc_source_spec *spec
  */
 enum dc_pull pipeline_detect_format(struct pipeline *p, struct dc_source_info *ret_info,
                                     struct dc_err *err);
+/*
+ * Continues a compressed raw image or tar archive at `to`. Call after its format is detected,
+ * and before pipeline_build().
+ */
+int pipeline_resume_decoder(struct pipeline *p, struct dc_stream_position to,
+                            struct dc_err *err);
 /*
  * Appends the raw format and zero detection stages. All spans but the last consist of whole
  * blocks.

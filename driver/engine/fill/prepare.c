@@ -86,6 +86,8 @@ static int format_open(struct dc_fill *f)
 
     if (f->ranges.order == READ_IMAGE_STREAM)
         return image_read_stream(f, c, &f->err);
+    if (chain_resume_seek(f, &f->err) != 0)
+        return -1;
     if (f->out.sink->stream)
         return 0; /* The archive sink takes the bytes unchanged. */
     return pipeline_build(&c->pipe, f->out.options.slot_bytes, f->out.target.zero_granule,

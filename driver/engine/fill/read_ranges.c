@@ -135,7 +135,7 @@ int readers_begin(struct dc_fill *f, struct dc_err *err)
     struct reader *c = &f->source.readers[first];
 
     c->finished = false;
-    c->pos = 0;
+    c->pos = c->pipe.start;
     c->end = OPEN_END;
     f->source.n_readers = first + 1;
     if (c->pipe.source && c->pipe.source->on_etag_change == DC_ETAG_CHANGE_UNDECIDED)

@@ -89,22 +89,16 @@ void sharing_enter(struct dc_fill *f)
     memcpy(f->report.shared_with, l->request.id, sizeof f->report.shared_with);
 }
 
-/* Returns true if a resumed download of this source can skip data that is already written. */
-static bool can_skip_written(const struct dc_fill *l)
-{
-    return l->ranges.order == READ_RANGES ||
-           (l->ranges.order == READ_IMAGE_TABLES && !l->request.algorithm[0]);
-}
-
 bool sharing_take_over(struct dc_fill *f)
 {
     struct dc_fill_group *g = f->request.spec.group;
     struct dc_fill *l = f->sharing.leader;
 
+    /* A follower records no block at which it could continue a stream. */
     if (f->checkpoint.written.complete_bytes <
             l->checkpoint.written.complete_bytes + TAKE_OVER_MIN_BYTES ||
-        !can_skip_written(l) || g->leader != l || !accepts_followers(l) ||
-        l->image.state >= IMAGE_ENDED)
+        !checkpoint_skips_written(l) || l->ranges.order == READ_STREAM || g->leader != l ||
+        !accepts_followers(l) || l->image.state >= IMAGE_ENDED)
         return false;
     g->leader = NULL; /* `f` becomes the leader when it restarts. */
     l->sharing.yields = true;

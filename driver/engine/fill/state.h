@@ -9,6 +9,7 @@
  *   pipeline.c: the stages of one reader
  *   fill_spec.c: validates the spec
  *   readers.c: the memory budget, opening and closing readers
+ *   chain_resume.c: the block at which a backup chain resumes
  *   checkpoint.c: saves the journal and resumes from it
  *   open_target.c: opens the target and the sink
  *   image_fill.c: reads an image's tables and clusters
@@ -24,6 +25,7 @@
 
 #include "files/files_fill.h"
 #include "fill/catchup_map.h"
+#include "fill/chain_resume.h"
 #include "fill/deferred_zeros.h"
 #include "fill/fill_spec.h"
 #include "fill/journal.h"
@@ -83,6 +85,9 @@ struct verification {
 
 struct dc_fill;
 
+/* Checkpoint interval, which bounds the work lost in a crash. */
+#define CHECKPOINT_NS (1 * DC_NS_PER_S)
+
 struct saved_digest {
     uint64_t at; /* Source bytes hashed. */
     size_t len;  /* Size of `state`, or 0 if nothing is saved. */
@@ -94,8 +99,9 @@ struct saved_digest {
 struct checkpoint {
     struct written_map written; /* Unused if `written.n` is 0. */
     uint64_t resumed;           /* Bytes kept from an earlier run. */
-    struct samples samples;     /* Hashes of some written sectors. */
-    bool needs_readback; /* Read the image back at the end, because the fill was resumed. */
+    bool downloads_again;   /* The source is read from its start although `resumed` is not 0. */
+    struct samples samples; /* Hashes of some written sectors. */
+    bool needs_readback;    /* Read the image back at the end, because the fill was resumed. */
     /* An earlier run was discarded because the source or the target had changed. */
     bool restarted;
     bool saved;       /* A journal file exists. */
@@ -109,6 +115,7 @@ struct checkpoint {
     struct dc_sum earlier_sum, source_sum;
     /* For raw images: the last digest state that covered exactly the written bytes. */
     struct saved_digest digest;
+    struct chain_resume chain;
 };
 
 /*
@@ -118,6 +125,13 @@ struct checkpoint {
 int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found,
                     struct dc_err *err);
 int checkpoint_resume(struct dc_fill *f, const struct journal *j, struct dc_err *err);
+/*
+ * Like checkpoint_resume(), for a directory. Fails with DC_PRECONDITION instead of starting
+ * over, because only the caller may remove the files of an earlier run.
+ */
+int checkpoint_resume_archive(struct dc_fill *f, const struct journal *j, struct dc_err *err);
+/* Returns true if a resumed download of this source leaves out data that is already written. */
+bool checkpoint_skips_written(const struct dc_fill *f);
 /*
  * Returns true if an earlier run's data must be compared with the source, even if the
  * validators match.

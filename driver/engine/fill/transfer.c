@@ -37,8 +37,6 @@ enum {
  * further request until the next checkpoint.
  */
 #define TAIL_PIECE_MIN (64 * DC_MIB)
-/* Checkpoint interval, which bounds the work lost in a crash. */
-#define CHECKPOINT_NS (1 * DC_NS_PER_S)
 
 enum step {
     STEP_MOVED,
@@ -350,6 +348,7 @@ static enum step reader_pull(struct dc_fill *f, struct reader *c, struct dc_span
             dc_sink_give_back(f->out.sink, span);
             return rc == 0 ? STEP_MOVED : STEP_FAIL;
         }
+        chain_resume_track(f);
         return clip_and_write_span(f, c, span);
     case DC_PULL_WAIT:
         if (!span->buf) {
@@ -371,11 +370,16 @@ static enum step reader_pull(struct dc_fill *f, struct reader *c, struct dc_span
 static enum step reader_step(struct dc_fill *f, struct reader *c)
 {
     struct dc_span span = {0};
+    uint64_t off, len;
 
     if (c->is_finishing) {
         const enum dc_pull got = reader_finish(f, c, &f->err);
 
         return got == DC_PULL_END ? STEP_MOVED : got == DC_PULL_WAIT ? STEP_WAIT : STEP_FAIL;
+    }
+    if (c->zero_len == 0 && chain_resume_take_zeros(f, &off, &len)) {
+        accumulate_zeros(c, off, len);
+        c->zero_closed = true;
     }
     if (!c->zero_closed && c->pos >= c->end && c->zero_len > 0)
         c->zero_closed = true;
@@ -474,6 +478,13 @@ static bool put_all_pending_zeros(struct dc_fill *f)
     return true;
 }
 
+static enum fill_state begin_checkpoint(struct dc_fill *f)
+{
+    if (put_all_pending_zeros(f))
+        return FILL_DRAIN;
+    return f->err.kind == DC_OK ? FILL_WRITE : FILL_ABORT;
+}
+
 static enum step put_deferred_zeros(struct dc_fill *f)
 {
     struct dc_span span = {0};
@@ -516,6 +527,8 @@ enum fill_state fill_write(struct dc_fill *f)
     f->sharing.starved = false;
     if (f->image.state >= IMAGE_ENDED)
         return write_tail(f);
+    if (chain_resume_poll_archive(f) && checkpoint_save(f, &f->err) != 0)
+        return FILL_ABORT;
     if (!readers_are_finished(f))
         dc_sink_flush_ahead(f->out.sink);
     for (int i = 0; i < SPANS_PER_BATCH && f->out.sink->submitted < until; i++) {
@@ -524,9 +537,7 @@ enum fill_state fill_write(struct dc_fill *f)
         if (readers_are_finished(f) && deferred_zeros_is_empty(&f->out.deferred))
             return write_tail(f);
         if (checkpoint_due(f) && !checkpoint_must_wait(f))
-            return put_all_pending_zeros(f) ? FILL_DRAIN
-                   : f->err.kind == DC_OK   ? FILL_WRITE
-                                            : FILL_ABORT;
+            return begin_checkpoint(f);
         if (f->sharing.needs_drain)
             return FILL_SETTLE;
         switch (readers_step(f)) {

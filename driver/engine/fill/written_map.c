@@ -114,6 +114,26 @@ void written_sum_all(const struct written_map *c, struct dc_sum *ret)
     }
 }
 
+void written_sum_before(const struct written_map *c, uint64_t end, struct dc_sum *sum)
+{
+    for (size_t i = 0; c->sums && i < end / c->granule; i++)
+        dc_sum_merge(sum, &c->sums[i]);
+}
+
+int written_copy_without(const struct written_map *c, uint64_t from, uint64_t to,
+                         struct written_map *ret, struct dc_err *err)
+{
+    if (written_open(c->size, false, ret, err) != 0)
+        return -1;
+    for (size_t i = 0; i < c->n; i++) {
+        const uint64_t at = (uint64_t)i * c->granule;
+
+        if (c->missing[i] == 0 && (at < from || at >= to))
+            written_add(ret, at, c->granule);
+    }
+    return 0;
+}
+
 bool written_has(const struct written_map *c, uint64_t off, uint64_t len)
 {
     uint64_t end = 0;

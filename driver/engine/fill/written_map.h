@@ -26,8 +26,9 @@ struct written_map {
 
 /* Size of the map when the image size is unknown. */
 #define WRITTEN_UNSIZED (2ull << 40)
+#define WRITTEN_MAX     (32ull << 40)
 
-/* Creates an empty map for `size` bytes. Only the first 32 TiB are tracked. */
+/* Creates an empty map for `size` bytes. Only the first WRITTEN_MAX are tracked. */
 int written_open(uint64_t size, bool sums, struct written_map *ret, struct dc_err *err);
 void written_close(struct written_map *c); /* Accepts a zeroed struct. */
 
@@ -54,6 +55,15 @@ bool written_get_status(const struct written_map *c, uint64_t off, uint64_t *ret
  */
 bool written_find_gap(const struct written_map *c, uint64_t from, uint64_t *ret_off,
                       uint64_t *ret_len);
+
+/*
+ * Copies the map without the granules that overlap [from, to), where `from` is a granule
+ * boundary. The copy has no checksums.
+ */
+int written_copy_without(const struct written_map *c, uint64_t from, uint64_t to,
+                         struct written_map *ret, struct dc_err *err);
+/* Adds to `*sum` what this run has written before the granule boundary `end`. */
+void written_sum_before(const struct written_map *c, uint64_t end, struct dc_sum *sum);
 
 /* Returns the size of granule `i`. The last granule may be short. */
 uint32_t written_granule_bytes(const struct written_map *c, size_t i);

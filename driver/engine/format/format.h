@@ -33,6 +33,8 @@ int dc_format_check(const struct dc_source_info *info, const void *head, size_t 
  */
 int dc_format_raw_open(struct dc_stage *up, size_t block_bytes, struct dc_stage **ret,
                        struct dc_err *err);
+/* Sets the offset of the first span, if upstream does not begin at 0. */
+void dc_format_raw_set_start(struct dc_stage *st, uint64_t off);
 
 /* Whether an apparently raw image may end with the footer of a fixed VHD. */
 

@@ -180,6 +180,12 @@ int dc_format_raw_open(struct dc_stage *up, size_t block_bytes, struct dc_stage 
     return 0;
 }
 
+void dc_format_raw_set_start(struct dc_stage *st, uint64_t off)
+{
+    assert(st->ops == &raw_ops && st->calls == 0);
+    ((struct format_raw *)st)->pos = off;
+}
+
 /* --- The end of a raw image --- */
 
 /*

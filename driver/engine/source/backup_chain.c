@@ -48,12 +48,19 @@ struct source_chain {
     struct dc_chain_index index;
     struct stored_checksum checksum; /* Checksum of the index. */
 
+    struct dc_digest *index_digest;
+
     unsigned compared; /* Number of earlier indexes compared with this one. */
     struct dc_chain_index earlier;
     struct dc_source *earlier_source; /* The earlier index being read, or NULL. */
 
     struct dc_source *reader; /* NULL until the first block is wanted. */
     struct dc_stage *blocks;  /* The block check, which owns the reader. */
+    uint32_t earlier_retries;
+
+    /* The block that was last looked up, and its offset in the stream. */
+    size_t found_block;
+    uint64_t found_at;
 };
 
 static int open_index(const struct source_chain *s, const char *url, struct dc_source **ret,
@@ -104,23 +111,41 @@ static enum dc_pull read_text(struct source_chain *s, struct dc_source *from,
             return got;
         if (got != DC_PULL_SPAN ||
             stored_checksum_add(&s->checksum, text, (size_t)piece.len, err) != 0 ||
+            dc_digest_add(s->index_digest, text, (size_t)piece.len, err) != 0 ||
             dc_chain_parse(&s->parser, text, (size_t)piece.len, err) != 0)
             return DC_PULL_FAIL;
     }
     return DC_PULL_END;
 }
 
+static bool starts_block(struct dc_source *src, uint64_t off)
+{
+    struct source_chain *s = (struct source_chain *)src;
+
+    if (off < s->found_at)
+        s->found_at = s->found_block = 0;
+    while (s->found_block < s->index.n_blocks &&
+           s->found_at + s->index.blocks[s->found_block].len <= off)
+        s->found_at += s->index.blocks[s->found_block++].len;
+    return s->found_block < s->index.n_blocks && s->found_at == off;
+}
+
 static enum dc_pull read_index(struct source_chain *s, struct dc_err *err)
 {
     enum dc_pull got = read_text(s, s->index_source, err);
+    uint8_t sha256[DC_SHA256_BYTES];
 
     if (got != DC_PULL_END)
         return got;
+    if (dc_sha256_finish_and_reset(s->index_digest, sha256, err) != 0)
+        return DC_PULL_FAIL;
+    dc_sha256_to_hex(sha256, s->src.index_sha256);
     for (size_t i = 0; s->parser.ended && i < s->index.n_blocks; i++)
         s->src.info.served_bytes += s->index.blocks[i].len;
     dc_source_copy_version(&s->src, s->index_source);
     s->src.has_info = true;
     s->access.has_ranges = s->index_source->info.seekable;
+    s->src.starts_block = s->access.has_ranges ? starts_block : NULL;
     dc_stage_close(&dc_steal(s->index_source)->st);
     return DC_PULL_END;
 }
@@ -205,9 +230,11 @@ static enum dc_pull pull_blocks(struct source_chain *s, struct dc_span *span,
     const enum dc_pull got = dc_stage_pull(s->blocks, span, err);
 
     memcpy(s->src.wait_reason, s->reader->wait_reason, sizeof s->src.wait_reason);
-    s->src.retries = s->reader->retries;
-    if (got == DC_PULL_SPAN)
+    s->src.retries = s->earlier_retries + s->reader->retries;
+    if (got == DC_PULL_SPAN) {
+        span->off = s->src.pulled;
         s->src.pulled += span->len;
+    }
     return got;
 }
 
@@ -225,6 +252,21 @@ static enum dc_pull chain_pull(struct dc_stage *st, struct dc_span *span, struct
     return s->blocks || open_blocks(s, err) == 0 ? pull_blocks(s, span, err) : DC_PULL_FAIL;
 }
 
+static int chain_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
+{
+    struct source_chain *s = (struct source_chain *)st;
+
+    if (!s->src.has_info || len != UINT64_MAX || !starts_block(&s->src, off))
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "a chain can only be read from a block to its end");
+    dc_stage_close(dc_steal(s->blocks));
+    s->reader = NULL;
+    s->earlier_retries = s->src.retries;
+    s->from.block = s->found_block;
+    s->src.pulled = off;
+    return 0;
+}
+
 static void chain_close(struct dc_stage *st)
 {
     struct source_chain *s = (struct source_chain *)st;
@@ -237,6 +279,7 @@ static void chain_close(struct dc_stage *st)
         dc_http_free(s->access.options.http);
     dc_chain_parser_done(&s->parser);
     stored_checksum_done(&s->checksum);
+    dc_digest_free(s->index_digest);
     dc_chain_index_done(&s->index);
     dc_source_copy_done(&s->spec);
     free(s);
@@ -245,6 +288,7 @@ static void chain_close(struct dc_stage *st)
 static const struct dc_stage_ops chain_ops = {
     .name = "chain",
     .pull = chain_pull,
+    .seek = chain_seek,
     .close = chain_close,
 };
 
@@ -285,6 +329,7 @@ int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec
     inner->outcome = NULL;
     if (dc_source_copy_make(spec, &s->spec, err) != 0 ||
         stored_checksum_init(&s->checksum, options->checksum, err) != 0 ||
+        dc_digest_new("sha256", &s->index_digest, err) != 0 ||
         (s->owns_http && dc_http_new(loop, &inner->http, err) != 0) ||
         open_index(s, spec->url, &s->index_source, err) != 0)
         return -1;

@@ -110,6 +110,13 @@ struct dc_source {
     /* Implements dc_source_check_unchanged(). NULL if the source needs no such check. */
     enum dc_pull (*check_unchanged)(struct dc_source *src, struct dc_err *err);
     bool was_overwritten; /* The source failed because that check found a change. */
+    /*
+     * Returns true if a block of a backup chain begins at `off`. The source can seek there
+     * although it is not `seekable`, and counts the skipped bytes as pulled. NULL for other
+     * sources, and if the server offers no ranges.
+     */
+    bool (*starts_block)(struct dc_source *src, uint64_t off);
+    char index_sha256[DC_SHA256_HEX]; /* For a backup chain: the hash of its stored index. */
 };
 
 /*

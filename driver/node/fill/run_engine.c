@@ -28,11 +28,12 @@ static void log_resumed(struct fill_run *r, const struct dc_fill_progress *p)
         return;
     r->resume_logged = true;
     (void)snprintf(bytes, sizeof bytes, "%llu", (unsigned long long)p->resumed);
-    dc_log(DC_LOG_INFO, "node",
-           p->restarted ? "the volume, the source or a size has changed: the fill starts over"
-                        : "the fill resumes where it was stopped",
-           {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
-           {"resumed", bytes});
+    dc_log(
+        DC_LOG_INFO, "node",
+        p->restarted ? "the volume, the source or a size has changed: the fill starts over"
+        : p->downloads_again ? "the fill keeps what it has written, but must download it again"
+                             : "the fill resumes where it was stopped",
+        {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim}, {"resumed", bytes});
 }
 
 /*

@@ -21,6 +21,7 @@
 #include "base/system/files.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
+#include "chain/names.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "decant/log.h"
@@ -280,19 +281,25 @@ static int unpack_tree(struct fill_run *r, struct dc_err *err)
     return dc_exact_copy_verify(r, &before, err);
 }
 
-/* Unpacks an archive. Archives cannot resume, so the files of earlier attempts are removed. */
-static int fill_tree(struct fill_run *r, struct dc_err *err)
+/*
+ * Unpacks an archive. Only the restore of a backup chain can resume. Otherwise the files of
+ * earlier attempts are removed.
+ */
+static int fill_tree(struct fill_run *r, bool resume, struct dc_err *err)
 {
     r->spec.target = DC_TARGET_DIRECTORY;
     r->spec.target_path = r->work.path;
-    r->spec.journal_path = NULL;
+    if (r->files || !dc_source_has_trait(&r->spec.source, DC_TRAIT_SIBLINGS) ||
+        !dc_chain_is_index(r->spec.source.url))
+        r->spec.journal_path = NULL;
     r->spec.preallocate = false;
     if (r->files) {
         r->spec.owner = r->files->owner[0] ? r->files->owner : NULL;
         r->spec.file_mode = r->files->file_mode;
         r->spec.directory_mode = r->files->directory_mode;
     }
-    if (dc_work_directory_begin(&r->work, false, err) != 0 || unpack_tree(r, err) != 0) {
+    if (dc_work_directory_begin(&r->work, resume && r->spec.journal_path, err) != 0 ||
+        unpack_tree(r, err) != 0) {
         tree_detect_full_backend(r->work.volume, err);
         dc_volume_classify_no_space(r->work.volume, r->capacity, err);
         return -1;
@@ -342,7 +349,7 @@ static int copy_tree(struct fill_run *r, struct dc_err *err)
                                              .fd = dc_tree_stream_fd(pack),
                                              .compression = "none"};
     r->spec.device_nodes = r->spec.outside_links = true;
-    int rc = fill_tree(r, err);
+    int rc = fill_tree(r, false, err);
     if (dc_tree_stream_end(pack, &own) == 0)
         return rc;
     *err = own; /* The read error explains why the archive was truncated. */
@@ -354,7 +361,7 @@ static int copy_remote_tree(struct fill_run *r, struct dc_err *err)
 {
     r->spec.source.compression = "none";
     r->spec.device_nodes = r->spec.outside_links = true;
-    return fill_tree(r, err);
+    return fill_tree(r, false, err);
 }
 
 /* --- Resuming and starting over --- */
@@ -372,7 +379,7 @@ static int fill_file_system(struct fill_run *r, bool resume, struct dc_err *err)
         return copy_tree(r, err);
     if (r->remote_tree)
         return copy_remote_tree(r, err);
-    return r->archive ? fill_tree(r, err) : fill_file(r, resume, err);
+    return r->archive ? fill_tree(r, resume, err) : fill_file(r, resume, err);
 }
 
 /*

@@ -347,7 +347,7 @@ int dc_work_directory_begin(struct dc_work_directory *w, bool resumes, struct dc
             (void)remove_directory(w, &(struct dc_err){0});
         return -1;
     }
-    if (w->content != DC_WORK_ARCHIVE)
+    if (w->content != DC_WORK_ARCHIVE || resumes)
         return 0;
     return copy_root_metadata(w, err) == 0 ? tree_clear(w->fd, NULL, err) : -1;
 }

@@ -17,7 +17,7 @@
 
 enum dc_work_content {
     DC_WORK_DISK,
-    /* Each attempt starts with an empty work directory, which acts as the archive's root. */
+    /* The work directory acts as the archive's root. It is emptied unless the fill resumes. */
     DC_WORK_ARCHIVE,
     DC_WORK_FILES, /* Each attempt resumes with the contents of the work directory. */
 };
@@ -55,7 +55,7 @@ int dc_work_directory_adopt(struct dc_work_directory *w, const char *const *name
                             struct dc_err *err);
 /*
  * Creates the work directory. Call before the first write of each attempt, with `resumes` set
- * if disk.img has a journal. Fails with DC_NOT_EMPTY on an entry that neither this fill nor the
+ * if the fill has a journal. Fails with DC_NOT_EMPTY on an entry that neither this fill nor the
  * storage created.
  */
 int dc_work_directory_begin(struct dc_work_directory *w, bool resumes, struct dc_err *err);

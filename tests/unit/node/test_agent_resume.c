@@ -3,6 +3,8 @@
 #include "agent_fixture.h"
 
 #include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,9 +12,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/crypto/digest.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/tar.h"
 
 #define IMAGE_BYTES (3u << 20)
 #define FILE_BYTES  (7u << 20) /* RESUME_CAPACITY less 6 %, in whole MiB */
@@ -129,6 +134,112 @@ static void file_after_a_takeover(void **state)
     resume_teardown(&w);
 }
 
+/* Writes a chain whose blocks are zstd frames with one uncompressed block (RFC 8878). */
+static void make_chain(const struct t_tar *tar, struct dc_buf *object, struct dc_buf *text)
+{
+    enum { BLOCK = 64 * 1024, HEADER = 9 };
+    dc_autobuf struct dc_buf lines = DC_BUF(DC_MIB);
+    struct dc_err err = {0};
+
+    for (size_t at = 0; at < tar->len; at += BLOCK) {
+        const size_t len = DC_MIN(tar->len - at, (size_t)BLOCK), size = len << 3 | 1;
+        const uint8_t header[HEADER] = {
+            0x28, 0xb5, 0x2f, 0xfd, 0, 0x38, size & 0xff, size >> 8 & 0xff, size >> 16 & 0xff};
+        const size_t off = object->len;
+        char hex[DC_SHA256_HEX];
+
+        assert_true(dc_buf_add(object, header, HEADER) &&
+                    dc_buf_add(object, tar->data + at, len));
+        assert_int_equal(dc_sha256_hex(object->data + off, HEADER + len, hex, &err), 0);
+        assert_true(dc_buf_addf(&lines, "0 %zu %zu %s\n", off, HEADER + len, hex));
+    }
+    assert_true(dc_buf_addf(text, "decant-chain 1\nobject %zu files.zst\n%send\n", object->len,
+                            lines.data));
+}
+
+static void restore_files(struct resume_fixture *w, int64_t generation)
+{
+    fill_request(&w->r, "fill-1", generation, false,
+                 t_server_url(w->web, "/files.decant-chain"));
+    w->r.volume.capacity_bytes = RESUME_CAPACITY;
+    w->r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE;
+    begin_fill(&w->f, &w->r);
+}
+
+static void remove_unpack_log(const struct resume_fixture *w)
+{
+    char pattern[PATH_MAX];
+    glob_t found;
+
+    snprintf(pattern, sizeof pattern, "%s/.decant-fill-*/.decant-restore-*", w->f.plugin.kept);
+    assert_int_equal(glob(pattern, 0, NULL, &found), 0);
+    assert_int_equal(unlink(found.gl_pathv[0]), 0);
+    globfree(&found);
+}
+
+/* Returns the offset in the backup at which the second try has continued. */
+static size_t interrupt_restore_of_files(bool loses_log)
+{
+    enum { FILES = 7, BYTES = 128 * 1024 - T_TAR_BLOCK };
+    dc_autobuf struct dc_buf object = DC_BUF(DC_MIB);
+    dc_autobuf struct dc_buf index = DC_BUF(DC_MIB);
+    struct t_tar tar = {0};
+    struct resume_fixture w;
+    char name[16];
+
+    for (int i = 0; i < FILES; i++) {
+        snprintf(name, sizeof name, "%d", i);
+        t_tar_add(&tar, &(struct t_tar_entry){.name = name, .size = BYTES});
+    }
+    t_tar_end(&tar);
+    make_chain(&tar, &object, &index);
+    free(tar.data);
+    const struct t_reply of_index = {.body = index.data, .len = index.len, .etag = RESUME_ETAG};
+    const struct t_reply of_object = {
+        .body = object.data, .len = object.len, .etag = RESUME_ETAG};
+    struct t_reply script[] = {
+        of_index, of_object, of_index, of_object, loses_log ? of_index : of_object, of_object};
+    script[1].stall = true;
+    script[1].stall_after = object.len - 10000;
+    resume_setup(&w, NULL, 0);
+    w.f.plugin.has_tree = true;
+    w.web = t_server_start(script, DC_LEN(script));
+    agent_start(&w.f);
+    restore_files(&w, 1);
+    assert_true(soon_there(w.progress));
+    for (int i = 0; i < 60000 && holds(w.progress, "\"blockIn\":0,"); i++)
+        (void)nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+    agent_stop(&w.f);
+    if (loses_log)
+        remove_unpack_log(&w);
+
+    agent_start(&w.f);
+    restore_files(&w, 2);
+    expect_end(&w.f, "fill-1", NULL);
+    const size_t continued_at = resume_asked(&w, 4);
+    for (int i = 0; i < FILES; i++) {
+        char path[PATH_MAX];
+        struct stat st;
+
+        snprintf(path, sizeof path, "%s/%d", w.f.plugin.kept, i);
+        assert_true(stat(path, &st) == 0 && st.st_size == BYTES);
+    }
+    resume_teardown(&w);
+    return continued_at;
+}
+
+static void backup_of_files_after_a_stop(void **state)
+{
+    (void)state;
+    assert_true(interrupt_restore_of_files(false) > 0);
+}
+
+static void backup_of_files_without_its_log(void **state)
+{
+    (void)state;
+    assert_int_equal(interrupt_restore_of_files(true), 0);
+}
+
 /* Who cancels a fill, also one that an agent of before had, does not come back for it. */
 static void cancelled_for_good(void **state)
 {
@@ -209,9 +320,14 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(block_after_a_stop),    cmocka_unit_test(file_after_a_kill),
-        cmocka_unit_test(file_after_a_takeover), cmocka_unit_test(cancelled_for_good),
-        cmocka_unit_test(forgotten_fills),       cmocka_unit_test(swept_at_the_start),
+        cmocka_unit_test(block_after_a_stop),
+        cmocka_unit_test(file_after_a_kill),
+        cmocka_unit_test(file_after_a_takeover),
+        cmocka_unit_test(cancelled_for_good),
+        cmocka_unit_test(forgotten_fills),
+        cmocka_unit_test(swept_at_the_start),
+        cmocka_unit_test(backup_of_files_after_a_stop),
+        cmocka_unit_test(backup_of_files_without_its_log),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }
