@@ -258,7 +258,7 @@ static const struct dc_manual_row examples[] = {
     {"decant copy https://example.org/disk.img /dev/vdb",
      "Write an image to a block device. The space after the image becomes zeros."},
     {"decant copy --journal vdb.journal https://example.org/disk.qcow2 /dev/vdb",
-     "The same with a qcow2 image. After a crash or Ctrl-C, the same command resumes the "
+     "Write the disk in a qcow2 image. After a crash or Ctrl-C, the same command resumes the "
      "copy."},
     {"decant copy --checksum sha256 --output json --progress none disk.img /dev/vdb | jq "
      ".digest",
@@ -441,11 +441,8 @@ static struct dc_opt *add_archive_opts(struct dc_opt *o, struct copy_settings *s
                            .value = &s->device_nodes,
                            .help = "Create the device nodes and FIFOs of an archive. Default: "
                                    "refuse archives that contain any."};
-    *o++ = (struct dc_opt){.name = "outside-links",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->outside_links,
-                           .help = "Has no effect. Symbolic links in an archive are always "
-                                   "created unchanged, and never followed while unpacking."};
+    *o++ = (struct dc_opt){
+        .name = "outside-links", .kind = DC_OPT_FLAG, .value = &s->outside_links};
     return o;
 }
 

@@ -19,25 +19,51 @@ static const struct dc_manual_row environment[] = {
 static const struct dc_manual_row examples[] = {
     {"kubectl decant import https://example.org/debian.qcow2 --to disk",
      "Create a PVC that contains a disk image."},
+    {"kubectl decant import hf://example/model --to model --exclude '*.bin'",
+     "Create a PVC that contains some of a model's files."},
+    {"kubectl decant import s3://images/a.img --to disk --secret bucket-login",
+     "Import from a private bucket."},
     {"kubectl decant upload ./site --to web", "Create a PVC that contains a local directory."},
+    {"kubectl decant upload fedora.qcow2 --to fedora --size 10Gi --checksum sha256",
+     "Create a PVC and populate it from a local file, with a checksum. After an interruption, "
+     "the same command resumes the upload."},
+    {"kubectl decant clone disk --to disk-2", "Copy a PVC."},
     {"kubectl decant clone disk --to disk-2 --dry-run -o yaml",
      "Print the manifests that copy a PVC."},
+    {"kubectl decant download fedora --to fedora.qcow2",
+     "Save the disk in a PVC as a local file, and verify it. After an interruption, the same "
+     "command resumes the download."},
     {"kubectl decant status -n shop -w", "Watch the PVCs in a namespace."},
     {"kubectl decant status -n shop -w disk && virtctl start vm",
      "Wait until a PVC is populated. Exits with 9 if that fails."},
     {"kubectl decant status -A -o json | jq '.items[] | select(.phase == \"Failed\")'",
      "List the PVCs that need attention, for use in a script."},
-    {"kubectl decant upload fedora.qcow2 --to fedora --size 10Gi --checksum sha256",
-     "Create a PVC and populate it from a local file, with a checksum. After an interruption, "
-     "the same command resumes the upload."},
-    {"kubectl decant download fedora --to fedora.qcow2",
-     "Save the disk in a PVC as a local file, and verify it. After an interruption, the same "
-     "command resumes the download."},
+    {"kubectl decant retry disk", "Populate a PVC again after you have fixed its source."},
+    {"kubectl decant protection -A", "Find the PVCs that have no recent backup."},
+    {"kubectl decant cache -A", "List the cached volumes of all namespaces."},
+    {"kubectl decant images -A", "List the golden images of all namespaces."},
     {"kubectl decant snapshot statefulset/db -n shop -w", "Take a snapshot of a workload."},
-    {"kubectl decant restore db-20260131-120000 --stop -n shop -w", "Roll the workload back."},
+    {"kubectl decant snapshot pvc/site --stop -w",
+     "Copy a PVC whose storage has no snapshots, while its workload is stopped."},
+    {"kubectl decant snapshots -n shop", "List the snapshots in a namespace."},
+    {"kubectl decant restore db-20260131-120000 --stop -n shop -w",
+     "Roll a workload back to a snapshot or backup."},
+    {"kubectl decant restore site-20260131-120000 --to pvc/site-old -w",
+     "Restore a copy beside the live PVC."},
+    {"kubectl decant move statefulset/db --storage-class fast --stop -w",
+     "Move a workload's volumes to another StorageClass."},
+    {"kubectl decant move pvc/site --size 2Gi --stop -w",
+     "Resize a PVC whose storage cannot expand volumes."},
+    {"kubectl decant undo move-db-20260131-120000 --stop -w",
+     "Return to the volumes from before a move."},
+    {"kubectl decant schedule sts/db --cron @daily --to s3://backups/db --secret login",
+     "Back up a StatefulSet every night."},
     {"kubectl decant backup pvc/site --to s3://backups/site --secret bucket-login",
      "Back up a PVC once. Add --stop if its storage has no snapshots."},
-    {"kubectl decant backup db -n shop -w", "Back up now, and wait until the bucket has it."},
+    {"kubectl decant backup db -n shop -w",
+     "Run a schedule, and wait until the bucket has the backup."},
+    {"kubectl decant hold backup/db-20260131-120000 -w",
+     "Keep a backup until you release it with --release."},
     {"kubectl decant doctor", "Check the installation in this cluster."},
     {"kubectl decant doctor --storage-class fast", "Test Decant with a StorageClass."},
     {NULL, NULL},
@@ -85,8 +111,8 @@ OPTION(timeout, timeout_s, DURATION, "timeout", "DURATION", .max = YEAR_S,
        .help = "Stop waiting after this time, such as 90s or 1h30m, and exit with 8. The "
                "operation continues in the cluster. Default: no limit.");
 
-OPTION(watch_anyway, watch, FLAG, "watch", NULL, .letter = 'w',
-       .help = "Has no effect, because this command waits by default.");
+/* For commands that wait by default. */
+OPTION(watch_anyway, watch, FLAG, "watch", NULL, .letter = 'w');
 OPTION(no_wait, no_wait, FLAG, "no-wait", NULL,
        .help = "Exit as soon as the operation has started.");
 OPTION(dry_run, dry_run, CHOICE, "dry-run", "none|client|server", .implied = "client",
@@ -123,7 +149,7 @@ OPTION(undo, undo, CHOICE, "undo", "if-possible|required|never",
        .help = "Whether to keep the replaced volumes for a day, for `decant undo`. "
                "Default: if-possible.");
 OPTION(undo_timeout, undo_timeout_s, DURATION, "undo-timeout", "DURATION", .min = 1,
-       .max = 86400, .help = "Has no effect, because a restore does not wait for a snapshot.");
+       .max = 86400);
 OPTION(claims, claims, LIST, "pvc", "PVC", .help = "Select only this PVC. Default: all PVCs.");
 OPTION(new_class, storage_class, STRING, "storage-class", "CLASS",
        .help = "StorageClass of the new volumes. Default: unchanged.");
@@ -303,9 +329,8 @@ static const struct command {
                  &trust_system_cas, STARTING, &ns, CLUSTER}},
     {"decant clone", "Copy a PVC or a VolumeSnapshot to a new PVC.", cli_clone,
      WORD(object, "PVC",
-          .help = "PVC to copy, NAMESPACE/PVC, or volumesnapshot/NAME. The copy needs another "
-                  "name or "
-                  "namespace: moving a PVC under its own name is not supported."),
+          .help = "PVC to copy, NAMESPACE/PVC, or volumesnapshot/NAME. To move a PVC under its "
+                  "own name, use `decant move`."),
      .options = {NEW_PVC, &source_ns, STARTING, &ns, CLUSTER}},
     {"decant upload", "Populate a PVC from your computer.", cli_upload,
      WORD(file, "FILE",

@@ -9,16 +9,19 @@
 
 #define HELP_WIDTH 80
 
-/* Prints an indented paragraph, wrapped at HELP_WIDTH. */
-static void help_wrap(const char *text, size_t indent, FILE *out)
+#define TEXT_INDENT "      "
+
+/* Prints a paragraph, wrapped at HELP_WIDTH, with `prefix` before each line. */
+static void help_wrap(const char *text, const char *prefix, FILE *out)
 {
+    const size_t indent = strlen(prefix);
     size_t col = indent;
 
-    fprintf(out, "%*s", (int)indent, "");
+    fputs(prefix, out);
     while (*text) {
         size_t word = strcspn(text, " ");
         if (col > indent && col + 1 + word > HELP_WIDTH) {
-            fprintf(out, "\n%*s", (int)indent, "");
+            fprintf(out, "\n%s", prefix);
             col = indent;
         } else if (col > indent) {
             fputc(' ', out);
@@ -46,28 +49,56 @@ static void help_sections(const struct dc_manual_section *sections, FILE *out)
         fprintf(out, "\n%s\n", s->title);
         for (const struct dc_manual_row *r = s->rows; r->term; r++) {
             fprintf(out, "  %s\n", r->term);
-            help_wrap(r->text, 6, out);
+            help_wrap(r->text, TEXT_INDENT, out);
         }
     }
 }
 
-void dc_program_help(const struct dc_program *p, FILE *out)
+static bool runs_command(const char *line, const struct dc_program *p)
 {
-    fprintf(out, "%s - %s\n\nusage: ", p->name, p->summary);
+    const char *name = strstr(line, p->name);
+
+    return name && (name[strlen(p->name)] == ' ' || name[strlen(p->name)] == '\0');
+}
+
+static void help_examples(const struct dc_tool *tool, const struct dc_program *p, FILE *out)
+{
+    const char *title = "Examples:\n";
+
+    for (const struct dc_manual_section *s = tool->sections; s && s->title; s++) {
+        for (const struct dc_manual_row *r = s->rows; r->term; r++) {
+            if (!runs_command(r->term, p))
+                continue;
+            fputs(title, out);
+            help_wrap(r->text, "  # ", out);
+            fprintf(out, "  %s\n\n", r->term);
+            title = "";
+        }
+    }
+}
+
+void dc_program_help(const struct dc_tool *tool, const struct dc_program *p, FILE *out)
+{
+    fprintf(out, "%s - %s\n\n", p->name, p->summary);
+    if (tool)
+        help_examples(tool, p, out);
+    fputs("usage: ", out);
     help_usage(p, out);
     fputc('\n', out);
     for (const struct dc_positional_arg *w = p->positional_args; w && w->name; w++) {
         fprintf(out, "  %s\n", w->name);
-        help_wrap(w->help, 6, out);
+        help_wrap(w->help, TEXT_INDENT, out);
     }
     for (const struct dc_opt *o = p->opts; o->name; o++) {
         const char *arg = o->implied ? NULL : o->arg;
         char letter[] = "  (-x)";
 
+        if (!o->help)
+            continue;
         letter[4] = o->letter;
         fprintf(out, "  --%s%s%s%s%s\n", o->name, arg ? " " : "", arg ? arg : "",
                 o->letter ? letter : "", o->required ? "  (required)" : "");
-        help_wrap(o->help, 6, out);
+        help_wrap(o->help, TEXT_INDENT, out);
     }
     fprintf(out, "  --help, --version\n");
     help_sections(p->sections, out);
@@ -82,7 +113,7 @@ void dc_tool_group_help(const struct dc_tool *t, const char *group, FILE *out)
             continue;
         fprintf(out, "  ");
         help_usage(p, out);
-        help_wrap(p->summary, 6, out);
+        help_wrap(p->summary, TEXT_INDENT, out);
     }
     fprintf(out, "\nEach command has its own --help.\n");
 }
@@ -106,7 +137,7 @@ void dc_tool_overview(const struct dc_tool *t, FILE *out)
         for (const struct dc_manual_row *r = s->rows; r->term; r++)
             fprintf(out, "  %-21s%s\n", r->term, r->text);
     }
-    fprintf(out, "Run \"%s help COMMAND\" for options, or \"%s help all\" for examples.\n",
+    fprintf(out, "Run \"%s help COMMAND\" for its examples and options, or \"%s help all\".\n",
             t->name, t->name);
 }
 
@@ -167,7 +198,8 @@ static void man_program(const struct dc_program *p, FILE *out)
         char name[64];
 
         (void)snprintf(name, sizeof name, "--%s", o->name);
-        man_item(name, o->implied ? NULL : o->arg, o->letter, o->help, out);
+        if (o->help)
+            man_item(name, o->implied ? NULL : o->arg, o->letter, o->help, out);
     }
 }
 

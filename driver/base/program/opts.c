@@ -126,6 +126,7 @@ static int opt_set(const struct dc_opt *o, const char *value, struct dc_err *err
 }
 
 struct parse {
+    const struct dc_tool *tool; /* NULL for a program without commands. */
     const struct dc_program *p;
     int argc, i; /* i indexes the current argument, and advances over an option's value. */
     char **argv;
@@ -275,7 +276,7 @@ static enum dc_opts_result parse_program(struct parse *w)
     const int rc = args_parse(w, &err);
 
     if (w->wants_help || has_argument(w->argc, w->argv, "--help"))
-        dc_program_help(w->p, stdout);
+        dc_program_help(w->tool, w->p, stdout);
     else if (has_argument(w->argc, w->argv, "--version"))
         printf("%s %s\n", w->p->name, DECANT_VERSION);
     else
@@ -366,7 +367,10 @@ static void report_unknown_command(const struct dc_tool *tool, const char *word,
     (void)dc_fail(err, DC_BAD_INPUT, 0, "unknown command \"%s\"", word);
 }
 
-/* Print the help for whatever argv selects, or else report that it selects no command. */
+/*
+ * Prints the help for whatever argv selects. Unless help was requested, a missing command is
+ * still a usage error, so that a script with an empty variable fails.
+ */
 static enum dc_opts_result explain_usage(const struct dc_tool *tool, int argc, char **argv,
                                          bool wants_help)
 {
@@ -377,17 +381,18 @@ static enum dc_opts_result explain_usage(const struct dc_tool *tool, int argc, c
 
     (void)snprintf(name, sizeof name, "%s%s%s", tool->name, at.is_group ? " " : "",
                    at.is_group ? argv[at.first] : "");
-    if (at.command)
-        dc_program_help(at.command, stdout);
-    else if (unknown < argc)
+    if (!at.command && unknown < argc) {
         report_unknown_command(tool, argv[unknown], &err);
-    else if (!wants_help)
-        (void)dc_fail(&err, DC_BAD_INPUT, 0, "a command is missing");
+        return report_usage_error(name, &err);
+    }
+    if (at.command)
+        dc_program_help(tool, at.command, stdout);
     else if (at.is_group)
         dc_tool_group_help(tool, name, stdout);
     else
         dc_tool_overview(tool, stdout);
-    return err.kind == DC_OK ? finish_output(name) : report_usage_error(name, &err);
+    const enum dc_opts_result result = finish_output(name);
+    return wants_help ? result : DC_OPTS_EXIT_USAGE;
 }
 
 static enum dc_opts_result print_completion(const struct dc_tool *tool, const char *shell,
@@ -411,8 +416,8 @@ enum dc_opts_result dc_tool_parse(const struct dc_tool *tool, int argc, char **a
 
     *ret = at.command;
     if (at.command)
-        return parse_program(
-            &(struct parse){.p = at.command, .argc = argc, .argv = argv, .place = at});
+        return parse_program(&(struct parse){
+            .tool = tool, .p = at.command, .argc = argc, .argv = argv, .place = at});
     if (strcmp(word, "completion") == 0)
         return print_completion(tool, next, wants_help);
     if (has_argument(argc, argv, "--completion"))

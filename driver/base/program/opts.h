@@ -36,7 +36,11 @@ struct dc_opt {
     const char *arg; /* Placeholder in --help, such as "DIR". NULL for flags. */
     bool required;
     uint64_t min, max; /* Range of a numeric option. A max of 0 means no limit. */
-    const char *help;  /* One paragraph, including the unit and the default. */
+    /*
+     * One paragraph, including the unit and the default. NULL for an option without effect,
+     * which is accepted but not listed.
+     */
+    const char *help;
     /* The value of a bare --name. Other values are given as --name=VALUE. May be NULL. */
     const char *implied;
     const char *alias; /* A second name that is accepted. May be NULL. */
@@ -128,7 +132,8 @@ const char *dc_tool_complete(const struct dc_tool *tool, int argc, char **argv,
 
 /* --- help.c: help, manual page and completion scripts --- */
 
-void dc_program_help(const struct dc_program *p, FILE *out);
+/* Starts with the rows of the tool's sections that run the command. `tool` may be NULL. */
+void dc_program_help(const struct dc_tool *tool, const struct dc_program *p, FILE *out);
 void dc_tool_help(const struct dc_tool *t, FILE *out);
 /* Lists the commands whose names start with `group`, such as "decant backups". */
 void dc_tool_group_help(const struct dc_tool *t, const char *group, FILE *out);

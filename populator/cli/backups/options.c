@@ -10,12 +10,15 @@ const struct dc_manual_section *backups_sections(void)
         {"decant backups list s3://backups/db",
          "Show the backups that a schedule has stored there."},
         {"kubectl decant backups list volumeexport/db -n shop",
-         "The same, with the URL and credentials of a VolumeExport."},
+         "Use the URL and credentials of a VolumeExport."},
         {"decant backups verify s3://backups/db",
-         "Read every block of the latest one. Exits with 4 if it is damaged, with 3 if the "
+         "Read every block of the latest backup. Exits with 4 if it is damaged, with 3 if the "
          "bucket cannot be read, and with 9 if there is no complete backup."},
+        {"decant backups files s3://backups/db", "List the files in the latest backup."},
         {"decant backups extract s3://backups/db --file etc/app.conf --to app.conf",
-         "Save one file of it."},
+         "Save one file from the latest backup."},
+        {"decant backups prune s3://backups/db --keep-last 7 --dry-run",
+         "Show which backups would be deleted to keep only the latest seven."},
         {"decant backups recover s3://backups/db -n shop --create-secrets -w",
          "Bring the workload back on the cluster of the kubeconfig, and wait for its volumes."},
         {NULL, NULL}};

@@ -171,7 +171,7 @@ static void letters_are_shown(void **state)
     FILE *out = open_memstream(&text, &len);
 
     (void)state;
-    dc_program_help(p, out);
+    dc_program_help(NULL, p, out);
     dc_tool_manual(&tool, out);
     assert_string_equal(dc_tool_complete(&tool, 3, (char *[]){"tool", "do", "-n"}, "", out),
                         "NAME");

@@ -129,7 +129,7 @@ static char *text_of(void (*tell)(const struct dc_tool *t, FILE *out), const str
 
     assert_non_null(out);
     if (p)
-        dc_program_help(p, out);
+        dc_program_help(t, p, out);
     else
         tell(t, out);
     assert_int_equal(fclose(out), 0);
@@ -163,7 +163,9 @@ static void help_and_manual_are_the_table(void **state)
 
             (void)snprintf(line, sizeof line, "\n  --%s%s%s%s", o->name, o->arg ? " " : "",
                            o->arg ? o->arg : "", o->letter ? "  (-" : "\n");
-            assert_non_null(strstr(help, line));
+            assert_int_equal(strstr(help, line) != NULL, o->help != NULL);
+            if (!o->help) /* It has no effect, and is not listed. */
+                continue;
             (void)snprintf(item, sizeof item, "\\fB\\-\\-%.*s", (int)strcspn(o->name, "-"),
                            o->name);
             assert_non_null(strstr(manual, item));
