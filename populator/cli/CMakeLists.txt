@@ -58,7 +58,7 @@ decant_room(cli
         doctor/support/bundle.c doctor/support/redact.c doctor/support/tarball.c
         populate/clone.c populate/import.c populate/populate.c populate/retry.c
         populate/verify_content.c
-        protect/backup_now.c protect/hold.c protect/list_snapshots.c protect/schedule.c
+        protect/backup_now.c protect/hold.c protect/list_snapshots.c protect/change_schedule.c protect/schedule.c protect/schedule_options.c
         protect/move.c protect/move_edits.c protect/move_warnings.c protect/space_checks.c
         protect/operation.c protect/restore_changes.c protect/restore_spec.c
         protect/snapshot_and_restore.c

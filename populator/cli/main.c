@@ -49,7 +49,7 @@ static const struct dc_manual_row protection[] = {
     {"snapshot, snapshots", "Take a snapshot of a workload; list snapshots"},
     {"restore, undo", "Roll back to a snapshot or backup; revert that"},
     {"move", "Move PVCs to another StorageClass, size or node"},
-    {"schedule, backup", "Set up scheduled backups; back up immediately"},
+    {"schedule, backup", "Manage scheduled backups; back up immediately"},
     {"backups", "List, verify and recover the backups in a bucket"},
     {"hold", "Keep a snapshot or backup beyond its retention"},
     {0},

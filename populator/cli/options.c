@@ -58,6 +58,9 @@ static const struct dc_manual_row examples[] = {
      "Return to the volumes from before a move."},
     {"kubectl decant schedule sts/db --cron @daily --to s3://backups/db --secret login",
      "Back up a StatefulSet every night."},
+    {"kubectl decant schedule db --cron '0 3 * * *' --keep 14",
+     "Change the time of a schedule, and how many backups it keeps."},
+    {"kubectl decant schedule db --suspend", "Pause a schedule until you pass --resume."},
     {"kubectl decant backup pvc/site --to s3://backups/site --secret bucket-login",
      "Back up a PVC once. Add --stop if its storage has no snapshots."},
     {"kubectl decant backup db -n shop -w",
@@ -124,8 +127,16 @@ OPTION(ca_config_map, ca_config_map, STRING, "ca-config-map", "CONFIGMAP",
        .help = "ConfigMap with the CA certificate of the server. Default: the system's CAs.");
 
 /* Options for snapshots and backups. */
-OPTION(cron, cron, STRING, "cron", "EXPRESSION", .required = true,
-       .help = "When to take snapshots, such as '0 2 * * *' or @daily.");
+OPTION(cron, cron, STRING, "cron", "EXPRESSION",
+       .help = "When to take snapshots, such as '0 2 * * *' or @daily. Required for a new "
+               "schedule.");
+OPTION(suspend, suspend, FLAG, "suspend", NULL,
+       .help = "Take no scheduled snapshots or backups until --resume.");
+OPTION(resume, resume, FLAG, "resume", NULL, .help = "Resume a suspended schedule.");
+OPTION(remove_schedule, remove, FLAG, "remove", NULL,
+       .help =
+           "Remove the schedule, and cancel a running backup. Its snapshots and backups are "
+           "kept.");
 OPTION(time_zone, time_zone, STRING, "time-zone", "ZONE",
        .help = "Time zone of --cron, such as Europe/Berlin. Default: UTC.");
 OPTION(to_bucket, url, STRING, "to", "URL",
@@ -375,9 +386,14 @@ static const struct command {
     {"decant undo", "Bring back the data that a restore or move replaced.", cli_undo,
      WORD(object, "RESTORE", .help = "WorkloadRestore to undo."),
      .options = {&stop, &name, &dry_run, WAITING, &ns, CLUSTER}},
-    {"decant schedule", "Set up scheduled backups.", cli_schedule, SNAPSHOT_SOURCE,
+    {"decant schedule", "Set up, change or remove scheduled backups.", cli_schedule,
+     WORD(object, "KIND/NAME",
+          .help = "For a new schedule: vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME, "
+                  "pvc/NAME, or namespace/NAME for all PVCs. To change a schedule, only its "
+                  "name."),
      .options = {&cron, &time_zone, &to_bucket, &secret, &ca_config_map, &key_secret, &keep,
-                 &related, STOPPING, &name, &dry_run, STARTING, &ns, CLUSTER}},
+                 &related, STOPPING, &suspend, &resume, &remove_schedule, &name, &dry_run,
+                 STARTING, &ns, CLUSTER}},
     {"decant backup", "Back up a workload or PVC now.", cli_backup_now,
      WORD(object, "WHAT",
           .help = "pvc/NAME, statefulset/NAME, deployment/NAME, vm/NAME, pod/NAME, "

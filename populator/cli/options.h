@@ -54,6 +54,7 @@ struct cli_settings {
     struct dc_opt_list include, exclude;
     const char *source_ns;                     /* --source-namespace. */
     const char *cron, *time_zone, *key_secret; /* Options of decant schedule. */
+    bool suspend, resume, remove;
     uint64_t keep; /* Number of backups that a schedule keeps, or 0 if not given. */
 };
 

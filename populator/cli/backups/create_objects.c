@@ -385,6 +385,12 @@ static int create_objects(struct creation *c, bool dry_run, struct dc_err *err)
                            dc_json_text_or_empty(object, "kind"), name_of(object));
         if (!dry_run && report_object(c, object, "created", err) != 0)
             return -1;
+        if (!dry_run && dc_json_bool(object, "spec.suspend") &&
+            create.ref.kind == DC_KUBE_WORKLOADSNAPSHOT)
+            cli_notify(&c->session,
+                       "schedule %s is suspended. When the recovered workload goes live, run: "
+                       "kubectl decant schedule %s --resume %s",
+                       name_of(object), name_of(object), c->session.kubectl_options);
     }
     return 0;
 }

@@ -74,3 +74,17 @@ int cli_patch_object(struct cli_session *s, enum dc_kube_kind kind, const char *
         return dc_fail(err, DC_NO_MEMORY, 0, "patch");
     return cli_send_request(s, &request, &after, err) == DC_KUBE_DONE ? 0 : -1;
 }
+
+int cli_delete_object(struct cli_session *s, enum dc_kube_kind kind, const json_t *object,
+                      struct dc_err *err)
+{
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_DELETE, .ref = dc_ref_of(kind, object), .uid = dc_uid(object)};
+    dc_autojson json_t *response = NULL;
+    const enum dc_kube_answer answer = cli_send_request(s, &request, &response, err);
+
+    if (answer != DC_KUBE_DONE && answer != DC_KUBE_NOT_FOUND)
+        return -1;
+    dc_err_clear(err);
+    return 0;
+}

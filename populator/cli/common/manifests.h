@@ -19,3 +19,8 @@ int cli_print_manifests(struct cli_session *s, const struct cli_manifest *m, siz
 /* Apply a merge patch, which is consumed, to an object in the session's namespace. */
 int cli_patch_object(struct cli_session *s, enum dc_kube_kind kind, const char *name,
                      json_t *patch, struct dc_err *err);
+/*
+ * Delete this very object, and not a later one with its name. Succeeds if it is already gone.
+ */
+int cli_delete_object(struct cli_session *s, enum dc_kube_kind kind, const json_t *object,
+                      struct dc_err *err);

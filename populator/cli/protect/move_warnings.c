@@ -85,8 +85,7 @@ static void warn_about_schedules(struct cli_session *s, const json_t *snapshots,
             cli_notify(s,
                        "warning: StorageClass %s has no usable snapshots, so schedule %s needs "
                        "--stop to protect PVC %s. To stop the workload for each of its "
-                       "snapshots, run: kubectl patch workloadsnapshot %s %s --type=merge -p "
-                       "'{\"spec\":{\"copy\":{\"consistency\":\"Stop\"}}}'",
+                       "snapshots, run: kubectl decant schedule %s --stop %s",
                        dc_json_text_or_empty(volume, CLASS), dc_name(schedule),
                        dc_json_text_or_empty(volume, "claimName"), dc_name(schedule),
                        s->kubectl_options);

@@ -7,7 +7,6 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/err.h"
 #include "base/num.h"
@@ -19,6 +18,8 @@
 #include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
 #include "cli/common/storage_warnings.h"
+#include "cli/protect/change_schedule.h"
+#include "cli/protect/schedule_options.h"
 #include "cli/protect/snapshot_spec.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
@@ -46,72 +47,19 @@ struct schedule {
 
 /* --- Checks --- */
 
-static const char *const related_kinds[] = {"Services", "ServiceAccounts", "ConfigMaps",
-                                            "Secrets", "Schedule"};
-
-/*
- * Return the related_kinds in a comma-separated list as a bit set, or 0 if a word is unknown.
- */
-static unsigned parse_related_kinds(const char *text)
-{
-    unsigned all = 0;
-
-    while (*text) {
-        const size_t len = strcspn(text, ",");
-        size_t i = 0;
-
-        while (i < DC_LEN(related_kinds) && (strlen(related_kinds[i]) != len ||
-                                             strncasecmp(text, related_kinds[i], len) != 0))
-            i++;
-        if (i == DC_LEN(related_kinds))
-            return 0;
-        all |= 1u << i;
-        text += len + (text[len] == ',');
-    }
-    return all;
-}
-
-static int check_related_kinds(const struct cli_settings *s, struct dc_err *err)
-{
-    for (size_t i = 0; i < s->include.n; i++) {
-        const unsigned kinds = parse_related_kinds(s->include.item[i]);
-
-        if (kinds == 0)
-            return dc_fail(err, DC_BAD_INPUT, 0,
-                           "--include %s: expected Services, ServiceAccounts, ConfigMaps, "
-                           "Secrets or Schedule",
-                           s->include.item[i]);
-        if (!s->url)
-            return dc_fail(err, DC_BAD_INPUT, 0, "--include applies to a bucket. Set --to");
-        if (kinds != parse_related_kinds("Schedule") &&
-            (cli_get_namespace_argument(s->object) ||
-             cli_strip_kind(s->object, DC_KUBE_PVC) != s->object))
-            return dc_fail(err, DC_BAD_INPUT, 0,
-                           "--include adds the objects that a workload uses, but %s selects "
-                           "only PVCs. Specify the workload",
-                           s->object);
-        if ((kinds & parse_related_kinds("Secrets")) && !s->key_secret)
-            return dc_fail(err, DC_BAD_INPUT, 0,
-                           "only encrypted backups can include Secrets. Set --key-secret");
-    }
-    return 0;
-}
-
 static int check_options(const struct cli_settings *s, struct dc_err *err)
 {
-    struct dc_schedule parsed;
+    const struct cli_schedule_traits traits = {
+        .has_bucket = s->url != NULL,
+        .is_encrypted = s->key_secret != NULL,
+        .has_only_claims = cli_get_namespace_argument(s->object) ||
+                           cli_strip_kind(s->object, DC_KUBE_PVC) != s->object};
 
     if (!s->url && (s->secret || s->key_secret || s->ca_config_map))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "--secret, --key-secret and --ca-config-map apply to a bucket. Set --to");
-    if (check_related_kinds(s, err) != 0)
-        return -1;
-    if (!s->cron || strcmp(s->cron, DC_SCHEDULE_MANUAL) == 0)
-        return 0;
-    if (dc_schedule_parse(s->cron, &parsed, err) != 0)
-        return dc_wrap(err, "--cron");
-    return parsed.timed ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "--cron is empty");
+    return cli_check_related_kinds(s, &traits, err) == 0 ? cli_check_cron(s, err) : -1;
 }
 
 /*
@@ -255,19 +203,6 @@ static json_t *make_snapshot_spec(const struct cli_settings *s, json_t *spec)
     return json_object_update_new(spec, timing) == 0 ? json_pack("{sO}", "spec", spec) : NULL;
 }
 
-static bool add_related_kinds(const struct cli_settings *s, json_t *export)
-{
-    unsigned kinds = 0;
-
-    for (size_t i = 0; i < s->include.n; i++)
-        kinds |= parse_related_kinds(s->include.item[i]);
-    for (size_t i = 0; i < DC_LEN(related_kinds); i++)
-        if ((kinds & (1u << i)) && !dc_json_append(json_object_get(export, "spec"), "include",
-                                                   json_string(related_kinds[i])))
-            return false;
-    return true;
-}
-
 static json_t *make_export_spec(const struct cli_settings *s, const char *name)
 {
     const char *url = cli_strip_bucket_scheme(s->url);
@@ -350,7 +285,58 @@ static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
         (void)json_object_del(changes, "schedule");
         (void)json_object_del(changes, "timeZone");
     }
+    /* A single backup also runs while its schedule is suspended. */
+    if (c->session->settings->cron && dc_json_bool(stored, "spec.suspend"))
+        (void)json_object_set_new(changes, "suspend", json_false());
     return changes;
+}
+
+/* Appends the options of decant schedule NAME that make these changes. */
+static void append_change_options(const struct cli_settings *o, const json_t *changes,
+                                  struct dc_err *err)
+{
+    if (json_object_get(changes, "schedule"))
+        dc_err_append(err, " --cron '%s'", o->cron);
+    if (json_object_get(changes, "timeZone"))
+        dc_err_append(err, " --time-zone '%s'", o->time_zone);
+    if (json_object_get(changes, "snapshotsToKeep"))
+        dc_err_append(err, " --keep %" PRIu64, o->keep);
+    for (size_t i = 0; json_object_get(changes, "include") && i < o->include.n; i++)
+        dc_err_append(err, " --include %s", o->include.item[i]);
+    if (json_object_get(changes, "copy"))
+        dc_err_append(err, " --stop");
+    if (json_object_get(changes, "copy") && o->stop_timeout_s > 0)
+        dc_err_append(err, " --stop-timeout %" PRIu64 "s", o->stop_timeout_s);
+    if (json_object_get(changes, "copy") && o->storage_class)
+        dc_err_append(err, " --storage-class %s", o->storage_class);
+    if (json_object_get(changes, "suspend"))
+        dc_err_append(err, " --resume");
+}
+
+static void suggest_change(const struct schedule *c, const json_t *stored,
+                           const json_t *changes, struct dc_err *err)
+{
+    const bool adds_stop = json_object_get(changes, "copy") && !dc_json_at(stored, "spec.copy");
+    dc_autojson json_t *exports = NULL;
+
+    /*
+     * Without --to, the user meant a number of snapshots, but the change would delete backups.
+     */
+    if (!c->session->settings->url && json_object_get(changes, "snapshotsToKeep") &&
+        (cli_find_schedule_exports(c->session, c->name, &exports, &(struct dc_err){0}) != 0 ||
+         json_array_size(exports) > 0)) {
+        dc_err_append(err,
+                      "It stores backups in a bucket, so repeat the command with its --to, "
+                      "or without --keep");
+        return;
+    }
+    dc_err_append(err, "To %s, first run: kubectl decant schedule %s",
+                  adds_stop ? "stop the workload for every scheduled snapshot"
+                  : json_object_get(changes, "suspend") ? "resume it"
+                                                        : "change them",
+                  c->name);
+    append_change_options(c->session->settings, changes, err);
+    dc_err_append(err, " %s", c->session->kubectl_options);
 }
 
 /*
@@ -362,21 +348,22 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
 {
     const struct dc_kube_resource *r = dc_kube_resource(m.kind);
     dc_autojson json_t *changes = find_changes(c, m, stored);
-    dc_autofree char *patch = changes ? dc_json_text(changes) : NULL;
     const bool moves = json_object_get(changes, "destination") != NULL;
     const bool is_unrelated =
         json_object_get(changes, "source") ||
         !(dc_json_at(stored, "spec.schedule") || dc_json_at(stored, "spec.destination"));
 
-    if (!patch)
+    if (!changes)
         return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
     if (dc_json_is_deleting(stored))
         return dc_fail(err, DC_EXISTS, 0, "%s %s is being deleted. Try again when it is gone",
                        r->kind, c->name);
     if (json_object_size(changes) == 0 && !is_unrelated)
         return 0;
-    (void)dc_fail(err, DC_EXISTS, 0, "%s %s already exists with different settings. ", r->kind,
-                  c->name);
+    (void)dc_fail(err, DC_EXISTS, 0, "%s %s already exists%s. ", r->kind, c->name,
+                  json_object_get(changes, "suspend") && json_object_size(changes) == 1
+                      ? ", but is suspended"
+                      : " with different settings");
     if (is_unrelated || (moves && json_array_size(dc_json_at(stored, "status.snapshots")) > 0))
         dc_err_append(err, "Choose another --name to create a second schedule");
     else if (moves)
@@ -384,12 +371,7 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
                       "It has no backups. To replace it, first run: kubectl delete %s %s %s",
                       r->plural, c->name, c->session->kubectl_options);
     else
-        dc_err_append(
-            err, "To %s, first run: kubectl patch %s %s %s --type=merge -p '{\"spec\":%s}'",
-            json_object_get(changes, "copy") && !dc_json_at(stored, "spec.copy")
-                ? "stop the workload for every scheduled snapshot"
-                : "change them",
-            r->plural, c->name, c->session->kubectl_options, patch);
+        suggest_change(c, stored, changes, err);
     return -1;
 }
 
@@ -477,17 +459,10 @@ static void report_cause(const struct cli_session *s, const json_t *condition)
 /* Deleting a schedule or its export deletes no snapshot or backup. */
 static int delete_created_objects(struct schedule *c, struct dc_err *err)
 {
-    for (size_t i = c->n; i-- > 0;) {
-        const struct dc_kube_request request = {
-            .verb = DC_KUBE_DELETE,
-            .ref = dc_ref_of(c->manifests[i].kind, c->created[i]),
-            .uid = dc_uid(c->created[i])};
-        dc_autojson json_t *response = NULL;
-
+    for (size_t i = c->n; i-- > 0;)
         if (c->created[i] &&
-            cli_send_request(c->session, &request, &response, err) != DC_KUBE_DONE)
+            cli_delete_object(c->session, c->manifests[i].kind, c->created[i], err) != 0)
             return -1;
-    }
     return 0;
 }
 
@@ -565,7 +540,7 @@ static int set_up_objects(struct schedule *c, json_t *spec, struct dc_err *err)
 
     c->manifests[0] = (struct cli_manifest){DC_KUBE_WORKLOADSNAPSHOT, snapshot};
     c->manifests[1] = (struct cli_manifest){DC_KUBE_VOLUMEEXPORT,
-                                            add_related_kinds(o, export) ? export : NULL};
+                                            cli_add_related_kinds(o, export) ? export : NULL};
     c->n = o->url ? 2 : 1;
     if (o->dry_run)
         return cli_print_manifests(s, c->manifests, c->n, err);
@@ -611,6 +586,13 @@ enum copy_exit cli_schedule(const struct cli_settings *s)
     enum copy_exit code;
     char result[1024];
 
+    if (cli_is_schedule_change(s))
+        return cli_change_schedule(s);
+    if (!s->cron) {
+        fprintf(stderr, "%s: --cron EXPRESSION is required\nTry \"%s --help\".\n", s->command,
+                s->command);
+        return COPY_EXIT_USAGE;
+    }
     if (cli_set_up_schedule(&session, s, &code, &err) == 0 && !s->dry_run) {
         (void)snprintf(result, sizeof result,
                        "Schedule %s is set up. To test it, run: kubectl decant backup %s -w %s",

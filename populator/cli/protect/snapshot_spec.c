@@ -26,7 +26,14 @@ int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
         text);
 }
 
-static json_t *make_copy(const struct cli_settings *s)
+int cli_check_copy_options(const struct cli_settings *s, struct dc_err *err)
+{
+    if (s->stop || (!s->storage_class && s->stop_timeout_s == 0))
+        return 0;
+    return dc_fail(err, DC_BAD_INPUT, 0, "--storage-class and --stop-timeout require --stop");
+}
+
+json_t *cli_make_copy(const struct cli_settings *s)
 {
     return json_pack("{ss ss* so*}", "consistency", "Stop", "storageClassName",
                      s->storage_class, "timeoutSeconds",
@@ -38,9 +45,8 @@ int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc
 {
     json_t *source = NULL;
 
-    if (!s->stop && (s->storage_class || s->stop_timeout_s > 0))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "--storage-class and --stop-timeout require --stop");
+    if (cli_check_copy_options(s, err) != 0)
+        return -1;
     if (cli_get_namespace_argument(s->object)) {
         source = json_pack("{ss s{}}", "kind", "PersistentVolumeClaim", "selector");
     } else if (cli_parse_workload(s->object, &source, err) != 0) {
@@ -49,7 +55,7 @@ int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc
     }
     dc_autojson json_t *spec = json_pack("{so}", "source", source);
 
-    if (!spec || (s->stop && !dc_json_put(spec, "copy", make_copy(s))))
+    if (!spec || (s->stop && !dc_json_put(spec, "copy", cli_make_copy(s))))
         return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadSnapshot");
     *ret = dc_steal(spec);
     return 0;

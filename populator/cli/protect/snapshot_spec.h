@@ -10,3 +10,7 @@
 int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc_err *err);
 /* With --stop, check that Decant may stop workloads, and that the copies have storage. */
 int cli_check_stop(struct cli_session *s, const json_t *spec, struct dc_err *err);
+/* Fail if an option is given that requires --stop. */
+int cli_check_copy_options(const struct cli_settings *s, struct dc_err *err);
+/* Return spec.copy for --stop and its options. */
+json_t *cli_make_copy(const struct cli_settings *s);

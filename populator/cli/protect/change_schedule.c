@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/protect/change_schedule.c - decant schedule NAME: changes, suspends, resumes or removes
+ * an existing schedule.
+ */
+#include "cli/protect/change_schedule.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/err.h"
+#include "cli/common/manifests.h"
+#include "cli/common/preflight.h"
+#include "cli/protect/schedule_options.h"
+#include "cli/protect/snapshot_spec.h"
+#include "kube/object.h"
+
+struct change {
+    struct cli_session session;
+    const struct cli_settings *options;
+    const char *name;
+    json_t *schedule; /* As it was before the change. */
+    json_t *exports;  /* The VolumeExports that store its backups. */
+    enum copy_exit code;
+};
+
+static bool changes_settings(const struct cli_settings *o)
+{
+    return o->cron || o->time_zone || o->keep > 0 || o->include.n > 0 || o->stop;
+}
+
+bool cli_is_schedule_change(const struct cli_settings *o)
+{
+    return o->suspend || o->resume || o->remove ||
+           (!strchr(o->object, '/') && !o->url && changes_settings(o));
+}
+
+static int check_options(const struct cli_settings *o, struct dc_err *err)
+{
+    if (strchr(o->object, '/') || o->name)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "to change a schedule, specify only its name, as in: kubectl decant "
+                       "schedule %s --%s",
+                       o->name ? o->name : strchr(o->object, '/') + 1,
+                       o->remove   ? "remove"
+                       : o->resume ? "resume"
+                                   : "suspend");
+    if (o->suspend + o->resume + o->remove > 1 || (o->remove && changes_settings(o)))
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s",
+                       o->remove ? "--remove cannot be combined with another change"
+                                 : "--suspend contradicts --resume");
+    if (o->url || o->secret || o->key_secret || o->ca_config_map)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the bucket, credentials and encryption key of a schedule cannot be "
+                       "changed. Remove the schedule with --remove, and set it up again");
+    if (o->dry_run)
+        return dc_fail(err, DC_BAD_INPUT, 0, "--dry-run applies only to a new schedule");
+    return cli_check_copy_options(o, err) == 0 ? cli_check_cron(o, err) : -1;
+}
+
+int cli_find_schedule_exports(struct cli_session *s, const char *schedule, json_t **ret,
+                              struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = s->ns}};
+    dc_autojson json_t *all = NULL, *found = json_array();
+    json_t *export;
+    size_t i;
+
+    if (cli_list(s, &list, &all, err) != DC_KUBE_DONE)
+        return -1;
+    json_array_foreach (all, i, export)
+        if (dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") &&
+            dc_json_text_is(export, "spec.source.name", schedule) &&
+            dc_json_at(export, "spec.destination") && json_array_append(found, export) != 0)
+            return dc_fail(err, DC_NO_MEMORY, 0, "list of VolumeExports");
+    *ret = dc_steal(found);
+    return 0;
+}
+
+static int find_objects(struct change *c, struct dc_err *err)
+{
+    struct cli_session *s = &c->session;
+
+    if (cli_get_optional(s, DC_KUBE_WORKLOADSNAPSHOT, c->name, &c->schedule, err) != 0)
+        return -1;
+    if (!dc_json_at(c->schedule, "spec.schedule")) {
+        /* With --cron, the user may have meant a workload, and left out its kind. */
+        c->code = c->options->cron ? COPY_EXIT_USAGE : COPY_EXIT_OK;
+        return dc_fail(err, DC_NOT_FOUND, 0, "namespace %s has no schedule %s%s", s->ns,
+                       c->name,
+                       c->options->cron ? ". To set one up, specify a workload such as "
+                                          "statefulset/NAME, deployment/NAME or pvc/NAME"
+                                        : "");
+    }
+    return cli_find_schedule_exports(s, c->name, &c->exports, err);
+}
+
+/* --- Removing --- */
+
+static enum cli_progress check_removed(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct change *c = arg;
+
+    for (size_t i = 0; i <= json_array_size(c->exports); i++) {
+        const json_t *export = json_array_get(c->exports, i);
+        const json_t *deleted = export ? export : c->schedule;
+        dc_autojson json_t *found = NULL;
+
+        if (cli_get_optional(&c->session,
+                             export ? DC_KUBE_VOLUMEEXPORT : DC_KUBE_WORKLOADSNAPSHOT,
+                             dc_name(deleted), &found, err) != 0)
+            return CLI_FAILED;
+        if (found && strcmp(dc_uid(found), dc_uid(deleted)) == 0) {
+            cli_describe_step(state, "waiting for the controller to clean up");
+            return CLI_WAITS;
+        }
+    }
+    return CLI_DONE;
+}
+
+/* The schedule goes last, so that the same command can finish an interrupted removal. */
+static int remove_schedule(struct change *c, struct dc_err *err)
+{
+    for (size_t i = 0; i < json_array_size(c->exports); i++)
+        if (cli_delete_object(&c->session, DC_KUBE_VOLUMEEXPORT, json_array_get(c->exports, i),
+                              err) != 0)
+            return -1;
+    if (cli_delete_object(&c->session, DC_KUBE_WORKLOADSNAPSHOT, c->schedule, err) != 0)
+        return -1;
+    cli_set_interrupt_message(&c->session, "The removal continues in the cluster.\n");
+    return c->options->no_wait || cli_wait(&c->session, check_removed, c, 0, err) == CLI_DONE
+               ? 0
+               : -1;
+}
+
+/* --- Changing --- */
+
+static int check_cluster(struct change *c, struct dc_err *err)
+{
+    const struct cli_settings *o = c->options;
+    const json_t *export = json_array_get(c->exports, 0);
+    const struct cli_schedule_traits traits = {
+        .has_bucket = export != NULL,
+        .is_encrypted = dc_json_at(export, "spec.destination.encryption") != NULL,
+        .has_only_claims =
+            dc_json_text_is(c->schedule, "spec.source.kind", "PersistentVolumeClaim")};
+
+    if ((o->keep > 0 || o->include.n > 0) && json_array_size(c->exports) > 1)
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "schedule %s is stored in several buckets, so --keep and --include are "
+            "ambiguous. Edit one of its VolumeExports: kubectl edit volumeexport %s %s",
+            c->name, dc_name(export), c->session.kubectl_options);
+    if (cli_check_related_kinds(o, &traits, err) != 0) {
+        c->code = COPY_EXIT_USAGE;
+        return -1;
+    }
+    if (o->resume && export &&
+        cli_require_role(&c->session, "decant-exports", "create", DC_KUBE_VOLUMEEXPORT, err) !=
+            0)
+        return -1;
+    return cli_check_stop(&c->session, json_object_get(c->schedule, "spec"), err);
+}
+
+static enum cli_progress check_accepted(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct change *c = arg;
+    dc_autojson json_t *now = NULL;
+
+    if (cli_get(&c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, &now, err) != DC_KUBE_DONE)
+        return CLI_FAILED;
+    if (dc_json_int(now, "status.observedGeneration") <
+        dc_json_int(now, "metadata.generation")) {
+        cli_describe_step(state, "waiting for the controller");
+        return CLI_WAITS;
+    }
+    const json_t *scheduled = cli_get_condition(now, "Scheduled");
+    if (!dc_json_text_is(scheduled, "reason", "InvalidSchedule") || c->options->suspend)
+        return CLI_DONE;
+    c->code = COPY_EXIT_WRONG;
+    (void)dc_fail(err, DC_PRECONDITION, 0, "%s", dc_json_text_or_empty(scheduled, "message"));
+    return CLI_FAILED;
+}
+
+static json_t *make_keep(const struct cli_settings *o)
+{
+    return o->keep > 0 ? json_integer((json_int_t)o->keep) : NULL;
+}
+
+/* Only the controller knows the time zones. A mistyped one must not end the backups. */
+static void restore_times(struct change *c, struct dc_err *err)
+{
+    json_t *before =
+        json_pack("{s{sO sO?}}", "spec", "schedule", dc_json_at(c->schedule, "spec.schedule"),
+                  "timeZone", dc_json_at(c->schedule, "spec.timeZone"));
+
+    if (cli_patch_object(&c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, before,
+                         &(struct dc_err){0}) == 0)
+        dc_err_append(err, ". The schedule keeps its previous times");
+}
+
+static int change_times(struct change *c, struct dc_err *err)
+{
+    const struct cli_settings *o = c->options;
+
+    if (!o->cron && !o->time_zone)
+        return 0;
+    if (cli_patch_object(
+            &c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name,
+            json_pack("{s{ss* ss*}}", "spec", "schedule", o->cron, "timeZone", o->time_zone),
+            err) != 0)
+        return -1;
+    if (o->no_wait || cli_wait(&c->session, check_accepted, c, 0, err) == CLI_DONE)
+        return 0;
+    if (c->code == COPY_EXIT_WRONG)
+        restore_times(c, err);
+    return -1;
+}
+
+static int change_export(struct change *c, const json_t *export, struct dc_err *err)
+{
+    const struct cli_settings *o = c->options;
+    dc_autojson json_t *patch = json_pack("{s{so*}}", "spec", "snapshotsToKeep", make_keep(o));
+
+    if (!export || (o->keep == 0 && o->include.n == 0))
+        return 0;
+    return cli_patch_object(&c->session, DC_KUBE_VOLUMEEXPORT, dc_name(export),
+                            cli_add_related_kinds(o, patch) ? dc_steal(patch) : NULL, err);
+}
+
+/* The times come first, so that nothing else changes if the controller rejects them. */
+static int change_schedule(struct change *c, struct dc_err *err)
+{
+    const struct cli_settings *o = c->options;
+    const json_t *export = json_array_get(c->exports, 0);
+    dc_autojson json_t *patch =
+        json_pack("{s{so* so* so*}}", "spec", "snapshotsToKeep", export ? NULL : make_keep(o),
+                  "copy", o->stop ? cli_make_copy(o) : NULL, "suspend",
+                  o->suspend || o->resume ? json_boolean(o->suspend) : NULL);
+
+    if (check_cluster(c, err) != 0)
+        return -1;
+    cli_set_interrupt_message(
+        &c->session, "The change may be incomplete. Run the same command to continue.\n");
+    if (change_times(c, err) != 0 || change_export(c, export, err) != 0 ||
+        cli_patch_object(&c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, dc_steal(patch),
+                         err) != 0)
+        return -1;
+    return o->no_wait || cli_wait(&c->session, check_accepted, c, 0, err) == CLI_DONE ? 0 : -1;
+}
+
+static const char *describe_result(const struct change *c)
+{
+    const struct cli_settings *o = c->options;
+
+    if (o->remove)
+        return "is removed. Its snapshots and backups are kept";
+    if (o->suspend || o->resume)
+        return o->suspend ? "is suspended" : "is resumed";
+    return dc_json_bool(c->schedule, "spec.suspend") ? "is changed, and remains suspended"
+                                                     : "is changed";
+}
+
+enum copy_exit cli_change_schedule(const struct cli_settings *o)
+{
+    struct change c = {.session.settings = o, .options = o, .name = o->object};
+    struct dc_err err = {0};
+    char result[512];
+
+    if (check_options(o, &err) != 0) {
+        c.code = COPY_EXIT_USAGE;
+    } else if (cli_session_open(&c.session, o, &err) == 0 && find_objects(&c, &err) == 0 &&
+               (o->remove ? remove_schedule(&c, &err) : change_schedule(&c, &err)) == 0) {
+        (void)snprintf(result, sizeof result, "Schedule %s %s", c.name, describe_result(&c));
+        (void)cli_print_result(o->output, c.name, result, &err);
+    }
+    json_decref(c.schedule);
+    json_decref(c.exports);
+    return cli_finish(&c.session, c.code, &err);
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/protect/schedule_options.c - --cron and --include, for new and existing schedules. */
+#include "cli/protect/schedule_options.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "base/err.h"
+#include "base/num.h"
+#include "runtime/schedule/schedule.h"
+
+int cli_check_cron(const struct cli_settings *s, struct dc_err *err)
+{
+    struct dc_schedule parsed;
+
+    if (!s->cron || strcmp(s->cron, DC_SCHEDULE_MANUAL) == 0)
+        return 0;
+    if (dc_schedule_parse(s->cron, &parsed, err) != 0)
+        return dc_wrap(err, "--cron");
+    return parsed.timed ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "--cron is empty");
+}
+
+static const char *const related_kinds[] = {"Services", "ServiceAccounts", "ConfigMaps",
+                                            "Secrets", "Schedule"};
+
+/*
+ * Return the related_kinds in a comma-separated list as a bit set, or 0 if a word is unknown.
+ */
+static unsigned parse_related_kinds(const char *text)
+{
+    unsigned all = 0;
+
+    while (*text) {
+        const size_t len = strcspn(text, ",");
+        size_t i = 0;
+
+        while (i < DC_LEN(related_kinds) && (strlen(related_kinds[i]) != len ||
+                                             strncasecmp(text, related_kinds[i], len) != 0))
+            i++;
+        if (i == DC_LEN(related_kinds))
+            return 0;
+        all |= 1u << i;
+        text += len + (text[len] == ',');
+    }
+    return all;
+}
+
+int cli_check_related_kinds(const struct cli_settings *s, const struct cli_schedule_traits *t,
+                            struct dc_err *err)
+{
+    for (size_t i = 0; i < s->include.n; i++) {
+        const unsigned kinds = parse_related_kinds(s->include.item[i]);
+
+        if (kinds == 0)
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "--include %s: expected Services, ServiceAccounts, ConfigMaps, "
+                           "Secrets or Schedule",
+                           s->include.item[i]);
+        if (!t->has_bucket)
+            return dc_fail(err, DC_BAD_INPUT, 0, "--include applies to a bucket. Set --to");
+        if (kinds != parse_related_kinds("Schedule") && t->has_only_claims)
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "--include adds the objects that a workload uses, but %s selects "
+                           "only PVCs. Specify the workload",
+                           s->object);
+        if ((kinds & parse_related_kinds("Secrets")) && !t->is_encrypted)
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "only encrypted backups can include Secrets. Set --key-secret");
+    }
+    return 0;
+}
+
+bool cli_add_related_kinds(const struct cli_settings *s, json_t *export)
+{
+    unsigned kinds = 0;
+
+    for (size_t i = 0; i < s->include.n; i++)
+        kinds |= parse_related_kinds(s->include.item[i]);
+    for (size_t i = 0; i < DC_LEN(related_kinds); i++)
+        if ((kinds & (1u << i)) && !dc_json_append(json_object_get(export, "spec"), "include",
+                                                   json_string(related_kinds[i])))
+            return false;
+    return true;
+}

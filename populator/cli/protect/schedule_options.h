@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/protect/schedule_options.h - --cron and --include, for new and existing schedules. */
+#pragma once
+#include "cli/common/cluster_session.h"
+
+struct cli_schedule_traits {
+    bool has_bucket, is_encrypted;
+    bool has_only_claims; /* Its source is one or more PVCs, rather than a workload. */
+};
+
+int cli_check_cron(const struct cli_settings *s, struct dc_err *err);
+/* Checks that --include is valid for such a schedule. */
+int cli_check_related_kinds(const struct cli_settings *s, const struct cli_schedule_traits *t,
+                            struct dc_err *err);
+/* Adds --include to a VolumeExport, or to a patch for one. Returns false if out of memory. */
+bool cli_add_related_kinds(const struct cli_settings *s, json_t *export);
