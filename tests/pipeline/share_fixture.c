@@ -134,9 +134,14 @@ void t_share_until(struct t_share *s, unsigned i, uint64_t written)
 
 void t_share_wait(struct t_share *s)
 {
+    t_server_go(s->web);
+    t_share_wait_held(s);
+}
+
+void t_share_wait_held(struct t_share *s)
+{
     uint64_t end = dc_clock_ns() + 60 * DC_NS_PER_S;
 
-    t_server_go(s->web);
     for (unsigned i = 0; i < T_MEMBERS; i++) {
         while (s->member[i].started && !s->member[i].ended && dc_clock_ns() < end)
             t_share_turn(s, 1000);

@@ -43,6 +43,8 @@ void t_share_turn(struct t_share *s, int ms);
 void t_share_until(struct t_share *s, unsigned i, uint64_t written);
 /* Releases what the server holds back, and waits up to 60 seconds for all fills to end. */
 void t_share_wait(struct t_share *s);
+/* Waits without releasing anything, so that cancelled fills all stop at the same byte. */
+void t_share_wait_held(struct t_share *s);
 /* It ended well, and its target holds the image. */
 void t_share_check(const struct t_share *s, unsigned i, const char *image, size_t len);
 void t_share_check_all(const struct t_share *s, unsigned n, const char *image, size_t len);

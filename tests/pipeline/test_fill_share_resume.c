@@ -45,7 +45,8 @@ static void stop_all(struct t_share *s, unsigned n)
 {
     for (unsigned i = 0; i < n; i++)
         dc_fill_cancel(s->member[i].fill);
-    t_share_wait(s);
+    t_share_wait_held(s);
+    t_server_go(s->web);
     for (unsigned i = 0; i < n; i++) {
         t_share_failed(s, i, DC_CANCELLED);
         s->member[i].err = (struct dc_err){0};

@@ -157,7 +157,7 @@ static void test_resumed(void **state)
     while (s.member[0].progress.durable < 5 * DC_MIB && dc_clock_ns() < end)
         t_share_turn(&s, 20);
     dc_fill_cancel(s.member[0].fill);
-    t_share_wait(&s);
+    t_share_wait_held(&s);
     t_share_failed(&s, 0, DC_CANCELLED);
     s.member[0].err = (struct dc_err){0};
     s.member[0].started = s.member[0].ended = false;
