@@ -23,6 +23,8 @@ enum { FIRST_CONNECTIONS = 8, ROUND_MIN_MS = 100, RECEIVE_BYTES = 64 * 1024 };
 /* Holds a block of 512 KiB, even if that is encrypted and cannot be compressed. */
 #define REQUEST_MIN_BYTES (640 * DC_KIB)
 #define REQUEST_MAX_BYTES (16 * DC_MIB)
+/* The window holds this many requests of the current size for each connection. */
+#define WINDOW_REQUESTS 4
 
 struct request {
     struct dc_source *source;
@@ -37,6 +39,7 @@ struct scattered_reader {
     struct dc_loop_timer timer;
     struct dc_err err;
     bool is_awaited; /* The last pull returned DC_PULL_WAIT. */
+    uint64_t awaited_since_ms;
 
     struct reorder_window window;
     struct dc_memory_charge memory;
@@ -52,6 +55,7 @@ struct scattered_reader {
         uint64_t since_ms, bytes;
         unsigned requests;
         bool has_retried;
+        uint64_t awaited_ms; /* How long the reader had to wait for data. */
     } round;
 
     struct request_plan plan;
@@ -68,12 +72,24 @@ static uint64_t get_max_request_bytes(const struct scattered_reader *r)
 
 /*
  * Limits requests to half a second at the rate of one connection. Longer ones would delay the
- * tuner, and leave connections idle at the end.
+ * tuner, and leave connections idle at the end. They grow only while the reader waits for them,
+ * because a slow reader lets the whole window fill up.
  */
-static void set_request_size(struct scattered_reader *r, uint64_t bytes_per_s)
+static void set_request_size(struct scattered_reader *r, uint64_t bytes_per_s, bool may_grow)
 {
-    r->plan.request_bytes =
-        DC_MIN(DC_MAX(bytes_per_s / 2, REQUEST_MIN_BYTES), get_max_request_bytes(r));
+    const uint64_t wanted = DC_MIN(bytes_per_s / 2, r->plan.request_bytes * (may_grow ? 4 : 1));
+
+    r->plan.request_bytes = DC_MIN(DC_MAX(wanted, REQUEST_MIN_BYTES), get_max_request_bytes(r));
+}
+
+/* Also adds the time that the reader has waited since the last call to the round. */
+static void set_awaited(struct scattered_reader *r, bool is_awaited)
+{
+    const uint64_t now_ms = dc_clock_ms();
+
+    r->round.awaited_ms += r->is_awaited ? now_ms - r->awaited_since_ms : 0;
+    r->awaited_since_ms = now_ms;
+    r->is_awaited = is_awaited;
 }
 
 static void count_finished_request(struct scattered_reader *r, uint32_t retries)
@@ -83,9 +99,13 @@ static void count_finished_request(struct scattered_reader *r, uint32_t retries)
     r->round.has_retried |= retries > 0;
     if (++r->round.requests < r->tuner.connections || taken_ms < ROUND_MIN_MS)
         return;
-    const struct dc_throughput_sample sample = {
-        .now_ms = now_ms, .rate = r->round.bytes * 1000 / taken_ms, .parts = r->round.requests};
-    set_request_size(r, sample.rate / r->tuner.connections);
+    set_awaited(r, r->is_awaited);
+    const struct dc_throughput_sample sample = {.now_ms = now_ms,
+                                                .rate = r->round.bytes * 1000 / taken_ms,
+                                                .parts = r->round.requests,
+                                                .has_local_bottleneck =
+                                                    r->round.awaited_ms < taken_ms / 2};
+    set_request_size(r, sample.rate / r->tuner.connections, !sample.has_local_bottleneck);
     if (!r->round.has_retried)
         dc_connection_tuner_update(&r->tuner, &sample,
                                    dc_connection_limit(r->shared->max_connections));
@@ -95,15 +115,15 @@ static void count_finished_request(struct scattered_reader *r, uint32_t retries)
     r->round.since_ms = now_ms;
 }
 
-/* Returns the usable size of the window, which grows with the number of connections. */
+/* Returns the usable size of the window, which grows with the requests and their number. */
 static uint64_t reserve_window(struct scattered_reader *r)
 {
     if (chain_is_reading_head(r->access, &r->src))
         return CHAIN_HEAD_READ_AHEAD;
     const uint64_t used = r->memory.account ? r->memory.account->used : 0;
     const uint64_t unused = r->shared->account_limit - DC_MIN(used, r->shared->account_limit);
-    uint64_t wanted =
-        DC_MIN(2 * get_max_request_bytes(r) * r->tuner.connections, r->memory.bytes + unused);
+    uint64_t wanted = DC_MIN(WINDOW_REQUESTS * r->plan.request_bytes * r->tuner.connections,
+                             r->memory.bytes + unused);
 
     while ((wanted = DC_MIN(wanted, r->memory_limit)) > r->memory.bytes &&
            dc_memory_grow(&r->memory, wanted, &(struct dc_err){0}) != 0)
@@ -231,7 +251,7 @@ static void on_timer(struct dc_loop_timer *t)
     }
     start_requests(r);
     if (r->is_awaited && (r->err.kind != DC_OK || count_ready_bytes(r) > 0)) {
-        r->is_awaited = false;
+        set_awaited(r, false);
         r->access->waker.wake(r->access->waker.arg);
     }
 }
@@ -274,7 +294,7 @@ static enum dc_pull scattered_pull(struct dc_stage *st, struct dc_span *span,
     span->off = r->src.pulled;
     span->len = deliver_bytes(r, span->buf, span->cap);
     start_requests(r);
-    r->is_awaited = span->len == 0;
+    set_awaited(r, span->len == 0);
     report_status(r);
     if (r->err.kind != DC_OK) {
         *err = r->err;
@@ -333,7 +353,7 @@ int chain_scattered_reader_open(const struct chain_access *access, struct chain_
     r->tuner.connections = FIRST_CONNECTIONS;
     r->round.since_ms = dc_clock_ms();
     r->plan.cursor = from;
-    set_request_size(r, 0);
+    set_request_size(r, 0, false);
     if (!reorder_window_init(&r->window, 0, DC_MAX(r->memory_limit, CHAIN_HEAD_READ_AHEAD)))
         return dc_fail(err, DC_NO_MEMORY, 0, "reorder buffer");
     *ret = &dc_steal(r)->src;
