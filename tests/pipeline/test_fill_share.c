@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/buf.h"
 #include "fill/state.h"
 #include "lib/pack.h"
 #include "lib/qcow2_make.h"
@@ -254,6 +255,39 @@ static void test_one_after_another(void **state)
     t_share_close(&s);
 }
 
+/* The agent sets a fill's share of its rate limit after the fill has started. */
+static void a_later_rate_limit_applies_to_the_objects_of_a_chain(void **state)
+{
+    dc_autobuf struct dc_buf index = DC_BUF(1024);
+    struct t_packed object = {0};
+    char sha256[DC_SHA256_HEX];
+    struct t_share s;
+
+    (void)state;
+    t_pack_gzip(&object, image, BYTES);
+    assert_int_equal(dc_sha256_hex(object.data, object.len, sha256, &(struct dc_err){0}), 0);
+    assert_true(dc_buf_addf(&index, "decant-chain 1\nobject %zu d.gz\n0 0 %zu %s\nend\n",
+                            object.len, object.len, sha256));
+    struct t_reply script[] = {t_share_reply(index.data, index.len),
+                               t_share_reply(object.data, object.len)};
+    script[0].hold_after = 1;
+    t_share_open(&s, script, DC_LEN(script));
+    (void)snprintf(s.url, sizeof s.url, "%s", t_server_url(s.web, "/d.decant-chain"));
+    t_share_start(&s, 0);
+    for (int i = 0; i < 6000 && t_server_requests(s.web) == 0; i++)
+        t_share_turn(&s, 10);
+    dc_fill_limit(s.member[0].fill, 4 * DC_KIB);
+    t_server_go(s.web);
+    for (int i = 0; i < 6000 && t_server_requests(s.web) == 1; i++)
+        t_share_turn(&s, 10);
+    assert_true(dc_http_is_limited(s.member[0].fill->source.http, 4 * DC_KIB));
+    dc_fill_limit(s.member[0].fill, 0);
+    t_share_wait(&s);
+    t_share_check(&s, 0, image, BYTES);
+    t_share_close(&s);
+    free(object.data);
+}
+
 static int make(void **state)
 {
     (void)state;
@@ -271,11 +305,17 @@ static int unmake(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_together),   cmocka_unit_test(test_staggered),
-        cmocka_unit_test(test_checkpoint), cmocka_unit_test(test_mixed),
-        cmocka_unit_test(test_gzip),       cmocka_unit_test(test_qcow2),
-        cmocka_unit_test(test_tiny),       cmocka_unit_test(test_verified),
-        cmocka_unit_test(test_others),     cmocka_unit_test(test_one_after_another),
+        cmocka_unit_test(test_together),
+        cmocka_unit_test(test_staggered),
+        cmocka_unit_test(test_checkpoint),
+        cmocka_unit_test(test_mixed),
+        cmocka_unit_test(test_gzip),
+        cmocka_unit_test(test_qcow2),
+        cmocka_unit_test(test_tiny),
+        cmocka_unit_test(test_verified),
+        cmocka_unit_test(test_others),
+        cmocka_unit_test(test_one_after_another),
+        cmocka_unit_test(a_later_rate_limit_applies_to_the_objects_of_a_chain),
     };
 
     return cmocka_run_group_tests_name("fill_share", tests, make, unmake);

@@ -153,6 +153,8 @@ int fill_source_open(struct dc_fill *f, struct dc_err *err)
     if (dc_kind_has_trait(kind, DC_TRAIT_NETWORK)) {
         if (!f->source.http && dc_http_new(f->loop, &f->source.http, err) != 0)
             return -1;
+        /* A chain opens objects later, from a copy of the spec that has an outdated limit. */
+        dc_http_follow_rate_limit(f->source.http, &f->request.spec.source.bytes_per_s);
         f->source.options.http = f->source.http;
     }
     if (dc_kind_has_trait(kind, DC_TRAIT_LAYERS)) {

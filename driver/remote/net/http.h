@@ -50,7 +50,10 @@ int dc_http_apply_network_settings(struct dc_http *http, const struct dc_source_
  * unlimited. May be called again.
  */
 void dc_http_set_rate_limit(struct dc_http *http, uint64_t bytes_per_s);
-/* Reads the limit from a variable that outlives the pool. The loop's thread may change it. */
+/*
+ * Reads the limit from a variable that outlives the pool, instead of the argument of
+ * dc_http_set_rate_limit(). The loop's thread may change it.
+ */
 void dc_http_follow_rate_limit(struct dc_http *http, const uint64_t *bytes_per_s);
 /* Returns whether the rate limit is the likely bottleneck at the observed rate bytes_per_s. */
 bool dc_http_is_limited(const struct dc_http *http, uint64_t bytes_per_s);

@@ -144,7 +144,8 @@ void dc_http_set_rate_limit(struct dc_http *http, uint64_t bytes_per_s)
 {
     struct dc_rate rate;
 
-    dc_rate_init(&rate, bytes_per_s, dc_clock_ns());
+    dc_rate_init(&rate, http->followed_rate ? *http->followed_rate : bytes_per_s,
+                 dc_clock_ns());
     if (rate.per_s == http->rate.per_s)
         return; /* The rate is unchanged, so keep the current token balance. */
     http->rate = rate;
