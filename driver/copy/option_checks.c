@@ -129,7 +129,8 @@ static unsigned classify_source(const struct dc_source_spec *spec)
     return dc_source_has_trait(spec, DC_TRAIT_ZEROS) ? BLANK : LOCAL;
 }
 
-static unsigned classify_arguments(const struct copy_source *source,
+static unsigned classify_arguments(const struct copy_settings *s,
+                                   const struct copy_source *source,
                                    const struct copy_target *target)
 {
     static const unsigned of_target[] = {[DC_TARGET_DEVICE] = DEVICE,
@@ -142,8 +143,10 @@ static unsigned classify_arguments(const struct copy_source *source,
     const unsigned is = classify_source(&source->spec) | (target ? of_target[target->kind] : 0);
     if (!(is & ARCHIVE))
         return is | IMAGE;
-    return source->spec.url && dc_chain_is_index(source->spec.url) ? is
-                                                                   : is | UNINDEXED_ARCHIVE;
+    const bool is_backup = s->compression == COPY_COMPRESSION_GZIP ||
+                           s->compression == COPY_COMPRESSION_ZSTD ||
+                           (source->spec.url && dc_chain_is_index(source->spec.url));
+    return is_backup ? is : is | UNINDEXED_ARCHIVE;
 }
 
 /*
@@ -165,7 +168,7 @@ static int report_option_conflict(const struct copy_settings *s,
 int copy_check_options(const struct copy_settings *s, const struct copy_source *source,
                        const struct copy_target *target, struct dc_err *err)
 {
-    unsigned is = classify_arguments(source, target);
+    unsigned is = classify_arguments(s, source, target);
 
     for (size_t i = 0; i < DC_LEN(rules); i++) {
         unsigned clash = rules[i].not_with & is;

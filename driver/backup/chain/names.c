@@ -152,3 +152,8 @@ char *dc_chain_object_version_url(const char *url, const char *reference, const 
 {
     return locate_object(url, reference, version, true, err);
 }
+
+bool dc_chain_has_blocks(const char *url, const char *compression)
+{
+    return url && (dc_chain_is_index(url) || (compression && strcmp(compression, "none") != 0));
+}

@@ -24,6 +24,11 @@
 
 bool dc_chain_is_index(const char *url);
 /*
+ * Returns whether a source consists of separately compressed blocks: an index, or an object
+ * that is declared to be a compressed backup. Both arguments may be NULL.
+ */
+bool dc_chain_has_blocks(const char *url, const char *compression);
+/*
  * Returns whether name consists of letters, digits, '.', '-' and '_', and does not start with
  * '.'.
  */

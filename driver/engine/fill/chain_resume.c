@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "base/time/clock.h"
 #include "fill/state.h"
 #include "filter/filter.h"
@@ -13,13 +14,42 @@
 enum { ARCHIVE_CHECKPOINT_SHARE = 20 };
 #define ARCHIVE_INTERVAL_MAX_NS (60 * DC_NS_PER_S)
 
+/* Returns the SHA-256 that identifies the backup, or NULL if it cannot resume at a block. */
+static const char *get_identity(const struct dc_fill *f)
+{
+    const struct pipeline *p = &f->source.readers[0].pipe;
+
+    if (p->source->starts_block)
+        return p->source->index_sha256;
+    return f->request.spec.source.compression && p->source->info.seekable && p->digest &&
+                   dc_starts_with(f->request.checksum, "sha256:")
+               ? f->request.checksum + strlen("sha256:")
+               : NULL;
+}
+
+/* `off` is the end of a frame. */
+static bool can_continue_at(struct dc_source *source, uint64_t off)
+{
+    return source->starts_block ? source->starts_block(source, off)
+                                : off < source->info.served_bytes;
+}
+
 bool chain_resume_is_possible(const struct dc_fill *f)
 {
     const struct pipeline *p = &f->source.readers[0].pipe;
 
     return f->request.spec.journal_path && !f->sharing.leader &&
-           f->ranges.order == READ_STREAM && p->source->starts_block && p->n_decoders == 1 &&
+           f->ranges.order == READ_STREAM && get_identity(f) && p->n_decoders == 1 &&
            p->top->up == p->decoder;
+}
+
+void chain_resume_begin(struct dc_fill *f)
+{
+    struct chain_resume *r = &f->checkpoint.chain;
+
+    *r = (struct chain_resume){.is_tracked = chain_resume_is_possible(f)};
+    if (r->is_tracked)
+        memcpy(r->identity, get_identity(f), sizeof r->identity);
 }
 
 bool chain_resume_load(struct dc_fill *f, const struct journal *j)
@@ -29,9 +59,8 @@ bool chain_resume_load(struct dc_fill *f, const struct journal *j)
 
     if (j->digest_state)
         digest.len = journal_decode_hex(j->digest_state, digest.state, sizeof digest.state);
-    if (strcmp(j->chain_index, p->source->index_sha256) != 0 ||
-        j->chain.point.out > j->chain.at ||
-        !p->source->starts_block(p->source, j->chain.point.in))
+    if (strcmp(j->chain_index, get_identity(f)) != 0 || j->chain.point.out > j->chain.at ||
+        !can_continue_at(p->source, j->chain.point.in))
         return false;
     if (p->digest && (strcmp(j->digest, f->request.algorithm) != 0 || digest.len == 0 ||
                       digest.at < j->chain.point.in))
@@ -43,6 +72,7 @@ bool chain_resume_load(struct dc_fill *f, const struct journal *j)
                                                 .saved = j->chain,
                                                 .resumed_at = j->chain.at,
                                                 .unpacked = j->unpacked};
+    memcpy(f->checkpoint.chain.identity, j->chain_index, sizeof j->chain_index);
     f->checkpoint.chain.unpacked.stream = j->chain;
     return true;
 }
@@ -59,6 +89,7 @@ int chain_resume_seek(struct dc_fill *f, struct dc_err *err)
     f->image.bytes = r->resumed_at;
     if (pipeline_resume_decoder(p, r->saved, err) != 0)
         return -1;
+    p->source->pulled = r->saved.point.in; /* The earlier run has pulled the skipped bytes. */
     return p->digest
                ? dc_filter_digest_load(p->digest, digest->state, digest->len, &hashed, err)
                : 0;
@@ -87,7 +118,7 @@ void chain_resume_track(struct dc_fill *f)
     if (!r->is_tracked)
         return;
     const struct dc_stream_point next = dc_decode_get_last_frame_end(p->decoder);
-    if (next.in <= r->latest.in || !p->source->starts_block(p->source, next.in))
+    if (next.in <= r->latest.in || !can_continue_at(p->source, next.in))
         return;
     if (f->out.sink->stream)
         dc_sink_archive_mark_block(f->out.sink, next);

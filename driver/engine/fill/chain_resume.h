@@ -9,6 +9,9 @@
  *
  * The checksum of the whole stream continues from its saved state. The journal also contains a
  * hash of the index, so data from another backup is never kept, whatever the validators say.
+ *
+ * The object of a full backup can be restored without its index. Each frame then counts as a
+ * block, and the expected checksum of the stream takes the place of the index's hash.
  */
 #pragma once
 #include "fill/journal.h"
@@ -18,6 +21,7 @@ struct dc_fill;
 
 struct chain_resume {
     bool is_tracked;               /* The journal of this fill records a block. */
+    char identity[DC_SHA256_HEX];  /* If so, the hash that identifies the backup. */
     struct dc_stream_point latest; /* The last block boundary that has been decompressed. */
     /* For disks: the position that the next checkpoint will record. */
     struct dc_stream_position reached;
@@ -30,8 +34,10 @@ struct chain_resume {
     uint64_t due_ns;
 };
 
-/* Returns true if the fill reads a chain in such a way that it could resume at a block. */
+/* Returns true if the fill reads a backup in such a way that it could resume at a block. */
 bool chain_resume_is_possible(const struct dc_fill *f);
+/* Begins to track blocks, if that is possible. */
+void chain_resume_begin(struct dc_fill *f);
 /*
  * Adopts the position in a journal. Returns false, without changing anything, if the journal is
  * for another index or lacks the state of the checksum.

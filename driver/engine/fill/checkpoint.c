@@ -246,8 +246,7 @@ static bool describe_chain(const struct dc_fill *f, struct journal *j)
     const struct checkpoint *c = &f->checkpoint;
     DC_AUTO(written_close) struct written_map kept = {0};
 
-    memcpy(j->chain_index, f->source.readers[0].pipe.source->index_sha256,
-           sizeof j->chain_index);
+    memcpy(j->chain_index, c->chain.identity, sizeof j->chain_index);
     j->chain = c->chain.saved;
     j->unpacked = c->chain.unpacked;
     if (written_copy_without(&c->written, j->chain.at, f->image.bytes, &kept,
@@ -368,8 +367,9 @@ static int open_map(struct dc_fill *f, const struct journal *j, struct dc_err *e
     f->checkpoint.samples = j ? j->samples : (struct samples){0};
     f->checkpoint.digest = (struct saved_digest){0};
     f->checkpoint.earlier_sum = (struct dc_sum){0};
-    f->checkpoint.chain =
-        (struct chain_resume){.is_tracked = !j && chain_resume_is_possible(f)};
+    f->checkpoint.chain = (struct chain_resume){0};
+    if (!j)
+        chain_resume_begin(f);
     f->checkpoint.needs_readback = j && may_prove;
     const bool may_recheck = checkpoint_needs_recheck(f) && !f->sharing.leader;
     f->checkpoint.rechecks = j && may_recheck;
@@ -407,13 +407,12 @@ int checkpoint_resume(struct dc_fill *f, const struct journal *j, struct dc_err 
 
 int checkpoint_resume_archive(struct dc_fill *f, const struct journal *j, struct dc_err *err)
 {
-    const bool is_possible = chain_resume_is_possible(f);
-
-    f->checkpoint.chain = (struct chain_resume){.is_tracked = is_possible};
+    chain_resume_begin(f);
     if (!j)
         return 0;
     /* The hash of the index and the log in the target identify both sides. */
-    if (!is_possible || j->unpacked.log_bytes == 0 || !chain_resume_load(f, j))
+    if (!f->checkpoint.chain.is_tracked || j->unpacked.log_bytes == 0 ||
+        !chain_resume_load(f, j))
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the journal %s is of another backup or target; empty the directory and "
                        "remove the journal to start over",

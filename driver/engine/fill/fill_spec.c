@@ -36,9 +36,9 @@ static int target_check(const struct dc_fill_spec *spec, struct dc_err *err)
     if (spec->keep_tail && spec->target != DC_TARGET_DEVICE)
         return dc_fail(err, DC_BAD_INPUT, 0, "only block devices have a tail to be kept");
     if (spec->target == DC_TARGET_DIRECTORY && spec->journal_path &&
-        !(spec->source.url && dc_chain_is_index(spec->source.url)))
+        !dc_chain_has_blocks(spec->source.url, spec->source.compression))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "an archive cannot be resumed, unless it is a backup chain");
+                       "an archive cannot be resumed, unless it is a backup");
     if (spec->verify && dc_source_has_trait(&spec->source, DC_TRAIT_TREE))
         return dc_fail(err, DC_BAD_INPUT, 0, "only disks and archives can be read back");
     return 0;

@@ -129,10 +129,10 @@ static int sink_open(struct dc_fill *f)
     options.memory = f->request.spec.source.memory;
     if (dc_files_set_overrides(&f->request.spec, &options, &f->err) != 0)
         return -1;
-    /* No backup can contain a file that is named after the hash of its own index. */
+    /* No backup can contain a file that is named after its own hash. */
     if (f->checkpoint.chain.is_tracked) {
         (void)snprintf(log_name, sizeof log_name, ".decant-restore-%.32s",
-                       f->source.readers[0].pipe.source->index_sha256);
+                       f->checkpoint.chain.identity);
         options.log_name = log_name;
         options.from = f->checkpoint.chain.unpacked;
     }

@@ -290,7 +290,7 @@ static int fill_tree(struct fill_run *r, bool resume, struct dc_err *err)
     r->spec.target = DC_TARGET_DIRECTORY;
     r->spec.target_path = r->work.path;
     if (r->files || !dc_source_has_trait(&r->spec.source, DC_TRAIT_SIBLINGS) ||
-        !dc_chain_is_index(r->spec.source.url))
+        !dc_chain_has_blocks(r->spec.source.url, r->spec.source.compression))
         r->spec.journal_path = NULL;
     r->spec.preallocate = false;
     if (r->files) {
