@@ -110,11 +110,12 @@ json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json
 /*
  * Return the progress of backing up the schedule's snapshot `name`, and describe it in `text`.
  * `snapshot` is NULL if it does not exist, and `exports` lists the namespace's VolumeExports.
- * Read the schedule, snapshot and exports in that order.
+ * Read the schedule, snapshot and exports in that order. *n_exports is the number of the
+ * schedule's exports, which is updated. The backup fails if that decreases.
  */
 enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
                                       const json_t *snapshot, const json_t *exports,
-                                      struct dc_buf *text);
+                                      size_t *n_exports, struct dc_buf *text);
 
 /* --- decant hold --- */
 

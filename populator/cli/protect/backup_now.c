@@ -80,12 +80,22 @@ static bool has_unusable_destination(const json_t *export, const char *snapshot)
 
 enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
                                       const json_t *snapshot, const json_t *exports,
-                                      struct dc_buf *text)
+                                      size_t *n_exports, struct dc_buf *text)
 {
     const json_t *export;
     const char *left_out = NULL;
-    size_t i, stored = 0;
+    size_t i, stored = 0, found = 0;
 
+    json_array_foreach (exports, i, export)
+        found += is_export_of(export, schedule);
+    if (found < *n_exports) {
+        (void)dc_buf_addf(text,
+                          "backup %s is not confirmed as stored, because its VolumeExport was "
+                          "deleted",
+                          name);
+        return CLI_FAILED;
+    }
+    *n_exports = found;
     json_array_foreach (exports, i, export) {
         const json_t *entry =
             dc_json_find(dc_json_at(export, "status.snapshots"), "name", name);
@@ -134,6 +144,7 @@ struct request {
     char previous_request[DC_SCHEDULED_NAME_SIZE];
     /* Name of the new snapshot, or "" until it is known. */
     char snapshot[DC_SCHEDULED_NAME_SIZE];
+    size_t n_exports; /* How many VolumeExports are known to store the schedule. */
     bool has_printed_warning;
 };
 
@@ -204,7 +215,18 @@ static uint64_t estimate_stored_size(const json_t *upload)
     return total;
 }
 
-/* Replaces `state` with a short progress message, unless the schedule or an export fails. */
+static bool is_upload_waiting(const json_t *upload)
+{
+    static const char *const reasons[] = {"Queued", "QueueStalled", "WaitingForMemory",
+                                          "WaitingForDestination"};
+
+    for (size_t i = 0; i < DC_LEN(reasons); i++)
+        if (dc_json_text_is(cli_get_condition(upload, "Ready"), "reason", reasons[i]))
+            return true;
+    return false;
+}
+
+/* Replaces `state` with a short progress message, unless something fails or has to wait. */
 static void describe_routine_wait(struct request *r, const json_t *schedule,
                                   const json_t *snapshot, const json_t *exports,
                                   struct dc_buf *state)
@@ -216,7 +238,7 @@ static void describe_routine_wait(struct request *r, const json_t *schedule,
     size_t i;
 
     if (dc_json_text_is(health, "reason", "Refused") ||
-        dc_json_text_is(health, "reason", "Stalled"))
+        dc_json_text_is(health, "reason", "Stalled") || is_upload_waiting(upload))
         return;
     json_array_foreach (exports, i, export)
         if (is_taken && is_export_of(export, schedule) &&
@@ -279,7 +301,7 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
     if (cli_list(&r->session, &list, &exports, err) != DC_KUBE_DONE)
         return -1;
     cli_warn_once(&r->session, snapshot, "status.startWarning", &r->has_printed_warning);
-    *ret = cli_backup_progress(schedule, r->snapshot, snapshot, exports, text);
+    *ret = cli_backup_progress(schedule, r->snapshot, snapshot, exports, &r->n_exports, text);
     if (*ret == CLI_WAITS)
         describe_routine_wait(r, schedule, snapshot, exports, text);
     else
@@ -367,7 +389,8 @@ static int find_schedule(struct request *r, enum copy_exit *ret_code, struct dc_
 
 enum copy_exit cli_backup_now(const struct cli_settings *settings)
 {
-    struct request r = {.settings = settings, .session.settings = settings};
+    struct request r = {
+        .settings = settings, .session.settings = settings, .n_exports = settings->url != NULL};
     enum cli_progress progress = CLI_DONE;
     enum copy_exit code = COPY_EXIT_OK;
     struct dc_err err = {0};

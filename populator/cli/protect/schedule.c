@@ -589,8 +589,9 @@ enum copy_exit cli_schedule(const struct cli_settings *s)
     if (cli_is_schedule_change(s))
         return cli_change_schedule(s);
     if (!s->cron) {
-        fprintf(stderr, "%s: --cron EXPRESSION is required\nTry \"%s --help\".\n", s->command,
-                s->command);
+        fprintf(stderr,
+                "%s: --cron EXPRESSION is required for a new schedule\nTry \"%s --help\".\n",
+                s->command, s->command);
         return COPY_EXIT_USAGE;
     }
     if (cli_set_up_schedule(&session, s, &code, &err) == 0 && !s->dry_run) {

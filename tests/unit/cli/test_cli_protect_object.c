@@ -157,10 +157,18 @@ static void progress_of_a_backup(void **state)
                                          "db'},'destination':{}},'status':{",
                                          rows[i].export));
         dc_autobuf struct dc_buf text = DC_BUF(1024);
+        size_t n_exports = 0;
 
-        assert_int_equal(cli_backup_progress(schedule, "s", snapshot, exports, &text),
-                         rows[i].progress);
+        assert_int_equal(
+            cli_backup_progress(schedule, "s", snapshot, exports, &n_exports, &text),
+            rows[i].progress);
         assert_non_null(strstr(text.data, rows[i].text));
+        if (n_exports == 0)
+            continue;
+        /* The export is deleted while the command waits. */
+        assert_int_equal(cli_backup_progress(schedule, "s", snapshot, NULL, &n_exports, &text),
+                         CLI_FAILED);
+        assert_non_null(strstr(text.data, "its VolumeExport was deleted"));
     }
 }
 
