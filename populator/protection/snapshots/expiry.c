@@ -20,8 +20,6 @@ static bool is_in_phase(const json_t *object, const char *one, const char *other
 
 /* --- Restores, exports and clones that read a snapshot --- */
 
-/* --- Readers of a snapshot --- */
-
 static bool is_active(const json_t *reader)
 {
     return !is_in_phase(reader, "Succeeded", "Failed") &&

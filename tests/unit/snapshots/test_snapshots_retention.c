@@ -236,6 +236,10 @@ static void only_a_scheduled_run_that_stopped_nothing_counts_as_refused(void **s
 #define STORED                                                                     \
     "e.kind=VolumeExport e.status.conditions=[{'type':'Intact','status':'True'}] " \
     "e.status.snapshots=[{'name':'s1','schedule':{'uid':'db'},'lastCopyOf':['data']}] "
+/* An export of the same schedule that lacks the snapshot. */
+#define OTHER_EXPORT(name)                                                                     \
+    name ".kind=VolumeExport " name ".status.snapshots=[{'name':'s0','schedule':{'uid':'db'}}" \
+                                    "] "
 #define BACKUP STORED "e.status.snapshots.0."
 #define TTL                                                                                    \
     "s1.status.creationTime=1970-01-01T00:00:10Z s2.status.creationTime=1970-01-01T00:00:11Z " \
@@ -246,6 +250,7 @@ static void a_last_copy_is_released_by_its_backup_or_its_ttl(void **state)
     static const struct scene_row rows[] = {
         {STORED, "delete:s1"},
         {STORED "another.kind=VolumeExport", "delete:s1"},
+        {OTHER_EXPORT("a") STORED OTHER_EXPORT("z"), "delete:s1"},
         {STORED "s1.spec.hold=true", ""},
         {STORED "e.status.conditions.0.status='False'", "spare:s1"},
         {BACKUP "name=s2", "spare:s1"},
