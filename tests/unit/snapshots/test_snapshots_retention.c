@@ -239,7 +239,7 @@ static void only_a_scheduled_run_that_stopped_nothing_counts_as_refused(void **s
 /* An export of the same schedule that lacks the snapshot. */
 #define OTHER_EXPORT(name)                                                                     \
     name ".kind=VolumeExport " name ".status.snapshots=[{'name':'s0','schedule':{'uid':'db'}}" \
-                                    "] "
+         "] "
 #define BACKUP STORED "e.status.snapshots.0."
 #define TTL                                                                                    \
     "s1.status.creationTime=1970-01-01T00:00:10Z s2.status.creationTime=1970-01-01T00:00:11Z " \
