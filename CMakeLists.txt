@@ -9,7 +9,7 @@ project(decant VERSION ${version} LANGUAGES C DESCRIPTION "Fills Kubernetes volu
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS include/decant/decant.h)
 
 include(GNUInstallDirs)
-include(tests/lint/rooms.cmake)
+include(tests/lint/targets.cmake)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_EXTENSIONS ON)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(base CONVERSION
+decant_library(base CONVERSION
     SOURCES err.c error_advice.c fair_share.c log.c num.c
         crypto/checksum_list.c crypto/crc.c crypto/digest.c crypto/gmac.c crypto/md5.c
         crypto/md5_lanes.c crypto/pem.c crypto/signed_token.c

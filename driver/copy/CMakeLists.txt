@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(copy
+decant_library(copy
     SOURCES aws_settings.c copy.c exit_codes.c files.c option_checks.c options.c progress.c push.c
         registry_credentials.c report.c settings_file.c signals.c source.c target.c
         web_identity.c

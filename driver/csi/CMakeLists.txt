@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(csi
+decant_library(csi
     SOURCES driver.c parameters.c request.c
         copy/copy_jobs.c copy/freeze.c copy/reflink.c copy/snapshot_copy.c
         service/attachments.c service/cloud_disk_emulation.c service/controller.c

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # libdecant: the agent's room and all that it stands on, as one library for other people's node
 # plugins. The targets are called libdecant and libdecant-static: decant is a program.
-decant_room(embed
+decant_library(embed
     SOURCES embed.c unsized.c version.c
     LINK decant_node)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(export CONVERSION
+decant_library(export CONVERSION
     SOURCES compression.c data_map.c digest_file.c disk.c exported_file.c qcow2_layout.c
         tar_block_boundaries.c tree_file.c tree_reader.c tree_stream.c
     LINK decant_base decant_archive PkgConfig::ZLIB PkgConfig::ZSTD)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(gateway CONVERSION
+decant_library(gateway CONVERSION
     SOURCES agent_upload.c agents.c download.c download_request.c export_reader.c http_put.c
         ipv6_relay.c listener.c locate_agent.c metrics.c peer_health.c request.c resolve.c tus.c
         virtctl.c

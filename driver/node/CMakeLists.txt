@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(node
+decant_library(node
     SOURCES address_policy.c agent.c disk_image.c driver_cache.c http.c job_threads.c metrics.c
         request.c run_job.c source_volume.c volume.c
         clone/exact_copy.c clone/exact_verdict.c clone/tree_scan.c
@@ -22,7 +22,7 @@ decant_program(decant-node node SOURCES main.c)
 target_link_libraries(decant-node PRIVATE sandboxed_child)
 
 # decant-node and deploy/image/build find it here.
-decant_program(decant-confined node SOURCES tasks/main.c FOLDER lib/decant)
+decant_program(decant-confined node SOURCES tasks/main.c DESTINATION lib/decant)
 target_link_libraries(decant-confined PRIVATE sandboxed_child)
 set_target_properties(decant-confined PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant)
 target_link_options(decant-confined PRIVATE LINKER:--as-needed)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(rpc CONVERSION
+decant_library(rpc CONVERSION
     SOURCES async.c call.c client.c client_certificate.c creds.c deadlock_detection.c fill_error.c
         health.c legacy_export.c message_codec.c msg.c redact.c runtime.c server.c status.c
         tls_diagnosis.c trim_memory.c unix.c wire.c workers.c

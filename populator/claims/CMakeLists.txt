@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(claims CONVERSION
+decant_library(claims CONVERSION
     SOURCES controller.c reconcile.c
         apply/agent_actions.c apply/apply.c apply/create_actions.c apply/fill_status.c
         apply/rebind.c apply/rebind_check.c apply/temporary_pvc.c apply/worker_sharing.c

@@ -30,7 +30,7 @@ string(REGEX REPLACE "(..)" "'\\\\x\\1'," crds "${crds}")
 file(CONFIGURE OUTPUT crds.c @ONLY
     CONTENT "#include \"cli/doctor/check.h\"\n\nconst char cli_crds[] = {@crds@0};\n")
 
-decant_room(cli
+decant_library(cli
     SOURCES options.c shell_completion.c
         ${CMAKE_CURRENT_BINARY_DIR}/crds.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c
         backups/create_objects.c backups/extract_directory.c backups/files.c backups/last_copies.c backups/list.c
@@ -71,7 +71,7 @@ decant_room(cli
         transfer/port_forward.c transfer/upload.c transfer/upload_content.c
         transfer/upload_file.c transfer/upload_pvc.c
     LINK decant_base decant_net decant_catalogue decant_copy decant_recovery decant_restores decant_kube decant_shared decant_plan decant_runtime PkgConfig::ARCHIVE)
-decant_program(decant cli SOURCES main.c FOLDER ${CMAKE_INSTALL_BINDIR})
+decant_program(decant cli SOURCES main.c DESTINATION ${CMAKE_INSTALL_BINDIR})
 target_link_libraries(decant PRIVATE sandboxed_child)
 # Of the room runtime it needs no gRPC, which would open descriptors before main() has looked at the standard ones.
 target_link_options(decant PRIVATE LINKER:--as-needed)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(frontend CONVERSION
+decant_library(frontend CONVERSION
     SOURCES admit_claim.c api_client.c api_server.c auth.c front_proxy.c manifests.c server.c
         tls_profile.c
     LINK decant_gateway decant_kube decant_profiles decant_runtime decant_spec)

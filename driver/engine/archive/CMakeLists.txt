@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(archive CONVERSION
+decant_library(archive CONVERSION
     SOURCES ceph_fuse.c deferred_dir_meta.c entry_cache.c entry_metadata.c entry_path.c file_readback.c
         hard_links.c list_entries.c member_list.c member_scan.c omitted_items.c overrides.c pack.c
         pack_entry.c patterns.c safe_paths.c sorter.c spool.c tar_entries.c tar_header.c unpack.c

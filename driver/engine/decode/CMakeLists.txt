@@ -4,7 +4,7 @@ if(ISAL_FOUND)
     set(isal_source gzip_isal.c)
     set(isal_library PkgConfig::ISAL)
 endif()
-decant_room(decode CONVERSION
+decant_library(decode CONVERSION
     SOURCES tar_reader.c block_decoder.c bzip2.c decode.c deflate64.c gzip_zlib.c input_queue.c xz.c zstd.c
         bzip2_block.c bzip2_parallel.c bzip2_scanner.c
         read_ahead.c ${isal_source}

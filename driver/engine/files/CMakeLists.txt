@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(files CONVERSION
+decant_library(files CONVERSION
     SOURCES download.c file_digest.c file_list.c file_meta.c file_writer.c files_fill.c
         files_probe.c
         layer_entries.c layer_merge.c layer_probe.c layer_unpack.c list_artifact.c list_bucket.c

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(format CONVERSION
+decant_library(format CONVERSION
     SOURCES image_load.c image_map.c
         image_map_builder.c image_partial_blocks.c image_read.c
         image_read_order.c image_stream.c image_unpack_threads.c

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(push CONVERSION
+decant_library(push CONVERSION
     SOURCES base_backup.c block_checksum.c block_layout.c bucket.c changed_blocks.c
         directory_ownership.c disk_file.c encrypted_stream.c object.c object_lock.c
         owned_versions.c owner_marker.c part_reader.c piece_queue.c read_back.c registry.c

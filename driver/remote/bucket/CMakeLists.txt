@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(bucket CONVERSION
+decant_library(bucket CONVERSION
     SOURCES client.c error_response.c object_url.c session.c token_exchange.c
     LINK decant_net decant_xml)

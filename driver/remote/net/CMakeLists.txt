@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(net
+decant_library(net
     SOURCES address_policy.c ca_bundle.c connection_tuner.c curl_idle.c curl_loop.c http.c http_err.c
         http_head.c http_limits.c http_proxy.c http_setup.c http_transfer.c http_trust.c loop.c
         proxy.c retrying_call.c s3_signature.c service_name.c signed_url.c temporary_credentials.c

@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(registry CONVERSION
+decant_library(registry CONVERSION
     SOURCES auth_challenge.c client.c disk_name.c docker_config.c manifest.c reference.c
     LINK decant_net)

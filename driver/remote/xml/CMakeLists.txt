@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(xml CONVERSION
+decant_library(xml CONVERSION
     SOURCES xml.c
     LINK decant_base PkgConfig::EXPAT)

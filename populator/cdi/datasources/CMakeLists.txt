@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(datasources CONVERSION
+decant_library(datasources CONVERSION
     SOURCES controller.c resolve.c
     LINK decant_base decant_net decant_kube decant_runtime)

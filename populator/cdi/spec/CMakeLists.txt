@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(spec CONVERSION SOURCES spec.c storage.c LINK decant_base decant_kube decant_runtime decant_profiles)
+decant_library(spec CONVERSION SOURCES spec.c storage.c LINK decant_base decant_kube decant_runtime decant_profiles)

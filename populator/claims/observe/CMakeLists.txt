@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(observe CONVERSION
+decant_library(observe CONVERSION
     SOURCES attach_slots.c attachment_takeover.c backlog.c cache.c clone.c clone_exactness.c
         clone_fallback.c
         clone_grants.c entry.c node_tally.c observation.c observe.c placement.c proxy_claim.c

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(plan CONVERSION
+decant_library(plan CONVERSION
     SOURCES fencing.c history.c plan.c plan_access_mode.c plan_action.c plan_attachment.c
         plan_cache.c plan_cleanup.c plan_clone.c plan_clone_fallback.c plan_copy.c
         plan_etcd_recovery.c plan_fill.c plan_nodes.c plan_provision.c plan_quota.c

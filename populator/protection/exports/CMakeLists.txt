@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(exports CONVERSION
+decant_library(exports CONVERSION
     SOURCES bucket_layout.c controller.c coverage_metrics.c reconcile_helpers.c
         backups/backup_list.c backups/bucket_status.c backups/bucket_sync.c backups/drill.c
         backups/child_waits.c backups/drill_record.c backups/drill_result.c backups/drill_volume.c

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(restores CONVERSION
+decant_library(restores CONVERSION
     SOURCES backup_contents.c backup_exclusion.c backup_listing.c hidden_attributes.c
         controller.c initial_status.c move.c objects.c observe.c
         observe_volume.c old_volumes.c plan.c read_objects.c requests.c sources.c status.c

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(snapshots CONVERSION
+decant_library(snapshots CONVERSION
     SOURCES copies/copy_requests.c copies/copy_state.c copies/record_workloads.c
         copies/stop.c copies/stop_plan.c
         controller.c expiry.c find_hooks.c group_plan.c hook_state.c initial_status.c objects.c

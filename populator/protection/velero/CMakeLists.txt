@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(velero CONVERSION
+decant_library(velero CONVERSION
     SOURCES api_client.c related_objects.c restore.c service.c verdict.c
     LINK decant_base decant_runtime decant_rpc PkgConfig::OPENSSL_SSL)
 

@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_room(vmexports CONVERSION
+decant_library(vmexports CONVERSION
     SOURCES controller.c
     LINK decant_base decant_net decant_kube decant_runtime)
