@@ -131,7 +131,7 @@ Csi__V1__Topology *dc_csi_topology(const struct dc_csi_driver *d, const char *zo
     return t;
 }
 
-static bool matches_topology(const struct dc_csi_node *node, const Csi__V1__Topology *t)
+static bool matches_topology(const struct dc_csi_served_node *node, const Csi__V1__Topology *t)
 {
     for (size_t i = 0; i < t->n_segments; i++)
         if (strcmp(t->segments[i]->key, node->driver->topology_key) != 0 ||
@@ -140,8 +140,8 @@ static bool matches_topology(const struct dc_csi_node *node, const Csi__V1__Topo
     return true;
 }
 
-const struct dc_csi_node *dc_csi_match_node(const struct dc_csi_driver *d,
-                                            const Csi__V1__Topology *t)
+const struct dc_csi_served_node *dc_csi_match_node(const struct dc_csi_driver *d,
+                                                   const Csi__V1__Topology *t)
 {
     for (size_t i = 0; i < d->n_nodes; i++)
         if (matches_topology(&d->nodes[i], t))
@@ -149,7 +149,7 @@ const struct dc_csi_node *dc_csi_match_node(const struct dc_csi_driver *d,
     return NULL;
 }
 
-const struct dc_csi_node *dc_csi_find_node(const struct dc_csi_driver *d, const char *id)
+const struct dc_csi_served_node *dc_csi_find_node(const struct dc_csi_driver *d, const char *id)
 {
     for (size_t i = 0; i < d->n_nodes; i++)
         if (strcmp(d->nodes[i].id, id) == 0)
@@ -159,7 +159,7 @@ const struct dc_csi_node *dc_csi_find_node(const struct dc_csi_driver *d, const 
 
 static int add_peer(struct dc_csi_driver *d, const char *text, struct dc_err *err)
 {
-    struct dc_csi_node node = {.driver = d};
+    struct dc_csi_served_node node = {.driver = d};
     int socket_at = 0;
 
     if (sscanf(text, "%63[^,],%63[^,],%n", node.id, node.zone, &socket_at) != 2 ||

@@ -13,7 +13,7 @@
 #define DC_TOPOLOGY_KEY_SIZE (sizeof "topology." + DC_CSI_NAME_MAX + sizeof "/node")
 
 /* A node that this process serves. With zones there can be several, each on its own socket. */
-struct dc_csi_node {
+struct dc_csi_served_node {
     struct dc_csi_driver *driver;
     char id[DC_ZONE_SIZE];
     char zone[DC_ZONE_SIZE]; /* Empty if the driver has no zones. */
@@ -26,11 +26,11 @@ struct dc_csi_driver {
     const char *node_id;
     char topology_key[DC_TOPOLOGY_KEY_SIZE]; /* "topology.NAME/node" or "topology.NAME/zone". */
     const char *socket;                      /* Socket path, as reported to kubelet. */
-    struct dc_store *store;
+    struct dc_csi_store *store;
     struct dc_volume_locks locks;
     struct dc_copy_jobs copies;
     /* The first entry is the node called `node_id`. */
-    struct dc_csi_node nodes[1 + DC_OPT_LIST_MAX];
+    struct dc_csi_served_node nodes[1 + DC_OPT_LIST_MAX];
     size_t n_nodes;
     /* Makes checking the attachment limit and adding an attachment atomic. */
     pthread_mutex_t attach_slots;
@@ -59,7 +59,8 @@ void dc_csi_driver_done(struct dc_csi_driver *d);
 int dc_csi_set_zones(struct dc_csi_driver *d, const char *zone, const struct dc_opt_list *peers,
                      struct dc_err *err);
 /* NULL if this process does not serve the node. */
-const struct dc_csi_node *dc_csi_find_node(const struct dc_csi_driver *d, const char *id);
+const struct dc_csi_served_node *dc_csi_find_node(const struct dc_csi_driver *d,
+                                                  const char *id);
 
 /*
  * Sets the directory for internal staging paths, and creates it if needed. The store must be
@@ -81,12 +82,12 @@ int dc_csi_check_capabilities(const struct dc_csi_driver *d, size_t n,
  */
 Csi__V1__Topology *dc_csi_topology(const struct dc_csi_driver *d, const char *zone);
 /* Returns the first of the driver's nodes that matches all segments, or NULL. */
-const struct dc_csi_node *dc_csi_match_node(const struct dc_csi_driver *d,
-                                            const Csi__V1__Topology *t);
+const struct dc_csi_served_node *dc_csi_match_node(const struct dc_csi_driver *d,
+                                                   const Csi__V1__Topology *t);
 
 /*
- * Method tables. The service pointer is a struct dc_csi_node for the node service, and the
- * driver for the others.
+ * Method tables. The service pointer is a struct dc_csi_served_node for the node service, and
+ * the driver for the others.
  */
 extern const struct dc_rpc_method dc_csi_identity_methods[];
 extern const struct dc_rpc_method dc_csi_controller_methods[];
@@ -97,7 +98,7 @@ extern const struct dc_rpc_method dc_csi_node_methods[];
  * Checks that `publish_context`, with `n` entries, matches the volume's current attachment to
  * this node. Sets `*ret_readonly` if that is read-only.
  */
-int dc_csi_check_attached(const struct dc_csi_node *node, const char *id, size_t n,
+int dc_csi_check_attached(const struct dc_csi_served_node *node, const char *id, size_t n,
                           const void *publish_context, bool *ret_readonly, struct dc_err *err);
 
 struct dc_condition;

@@ -79,7 +79,8 @@ struct peer_server {
     struct dc_rpc_server *server;
 };
 
-static int start_peer(struct dc_csi_node *node, struct peer_server *ret, struct dc_err *err)
+static int start_peer(struct dc_csi_served_node *node, struct peer_server *ret,
+                      struct dc_err *err)
 {
     *ret = (struct peer_server){
         .services = {{&csi__v1__identity__descriptor, dc_csi_identity_methods, node->driver},

@@ -47,7 +47,7 @@ static const char *skip_literal(const char *p, const char *end)
     return p;
 }
 
-struct dc_span dc_span_first(const char *text, size_t len)
+struct dc_json_span dc_span_first(const char *text, size_t len)
 {
     const char *behind = NULL;
 
@@ -57,12 +57,12 @@ struct dc_span dc_span_first(const char *text, size_t len)
         behind = skip_string(text, text + len);
     else if (len > 0)
         behind = (*text == '{' || *text == '[' ? skip_nested : skip_literal)(text, text + len);
-    return behind && behind != text ? (struct dc_span){text, (size_t)(behind - text)}
-                                    : (struct dc_span){0};
+    return behind && behind != text ? (struct dc_json_span){text, (size_t)(behind - text)}
+                                    : (struct dc_json_span){0};
 }
 
 /* Advance *item to the next key or value inside `outer`. Returns false at the end. */
-static bool next_element(struct dc_span outer, char opening, struct dc_span *item)
+static bool next_element(struct dc_json_span outer, char opening, struct dc_json_span *item)
 {
     if (outer.len == 0 || outer.at[0] != opening)
         return false;
@@ -72,9 +72,9 @@ static bool next_element(struct dc_span outer, char opening, struct dc_span *ite
     return item->at;
 }
 
-struct dc_span dc_span_member(struct dc_span object, const char *key)
+struct dc_json_span dc_span_member(struct dc_json_span object, const char *key)
 {
-    struct dc_span item = {0};
+    struct dc_json_span item = {0};
 
     while (next_element(object, '{', &item)) {
         const bool is_wanted = dc_span_is(item, key);
@@ -85,24 +85,24 @@ struct dc_span dc_span_member(struct dc_span object, const char *key)
     return item;
 }
 
-bool dc_span_next(struct dc_span array, struct dc_span *item)
+bool dc_span_next(struct dc_json_span array, struct dc_json_span *item)
 {
     return next_element(array, '[', item);
 }
 
-bool dc_span_is(struct dc_span value, const char *text)
+bool dc_span_is(struct dc_json_span value, const char *text)
 {
     const size_t len = strlen(text);
 
     return value.len == len + 2 && value.at[0] == '"' && memcmp(value.at + 1, text, len) == 0;
 }
 
-bool dc_span_is_true(struct dc_span value)
+bool dc_span_is_true(struct dc_json_span value)
 {
     return value.len == strlen("true") && memcmp(value.at, "true", value.len) == 0;
 }
 
-json_t *dc_span_parse(struct dc_span value)
+json_t *dc_span_parse(struct dc_json_span value)
 {
     return value.at ? json_loadb(value.at, value.len, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL)
                     : NULL;

@@ -18,7 +18,7 @@ int dc_kube_reader_apply(const struct dc_kube_reader *reader, const json_t *obje
 
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "text of an object");
-    return reader->read(reader->arg, (struct dc_span){text, strlen(text)}, ret, err);
+    return reader->read(reader->arg, (struct dc_json_span){text, strlen(text)}, ret, err);
 }
 
 static void track_nesting(struct dc_kube_items *s, char c)
@@ -48,7 +48,7 @@ static int read_item(struct dc_kube_items *s)
     if (s->item.failed)
         return dc_fail(&s->err, DC_UNAVAILABLE, 0, "an object above %llu MiB, or out of memory",
                        s->item.max / DC_MIB);
-    if (s->reader.read(s->reader.arg, (struct dc_span){s->item.data, s->item.len}, &object,
+    if (s->reader.read(s->reader.arg, (struct dc_json_span){s->item.data, s->item.len}, &object,
                        &s->err) != 0)
         return -1;
     dc_buf_reset(&s->item);

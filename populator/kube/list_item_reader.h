@@ -18,7 +18,7 @@ struct dc_kube_reader {
      * Set *ret to the fields of the object to keep, including its name, namespace, UID and
      * resourceVersion, or to NULL to skip it. Must have no side effects.
      */
-    int (*read)(const void *arg, struct dc_span object, json_t **ret, struct dc_err *err);
+    int (*read)(const void *arg, struct dc_json_span object, json_t **ret, struct dc_err *err);
     const void *arg;
 };
 

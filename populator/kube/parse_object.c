@@ -52,7 +52,7 @@ static size_t strip_managed_fields(const char *text, size_t len, char *ret)
 
     while ((at = memmem(text, (size_t)(end - text), FIELDS, strlen(FIELDS))) != NULL) {
         const char *inside = at + strlen(FIELDS);
-        const struct dc_span array = dc_span_first(inside - 1, (size_t)(end - inside) + 1);
+        const struct dc_json_span array = dc_span_first(inside - 1, (size_t)(end - inside) + 1);
 
         if (!array.at)
             break; /* The text is truncated, which the parser will report. */

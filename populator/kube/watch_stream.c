@@ -66,9 +66,9 @@ static int parse_event(const struct dc_kube_watch *w, const char *line, size_t l
 {
     if (!w->reader.read)
         return dc_kube_parse(line, len, ret, err);
-    const struct dc_span event = dc_span_first(line, len);
-    const struct dc_span type = dc_span_member(event, "type");
-    const struct dc_span text = dc_span_member(event, "object");
+    const struct dc_json_span event = dc_span_first(line, len);
+    const struct dc_json_span type = dc_span_member(event, "type");
+    const struct dc_json_span text = dc_span_member(event, "object");
     json_t *object = NULL;
 
     if (!type.at || dc_span_is(type, "ERROR") || dc_span_is(type, "BOOKMARK"))

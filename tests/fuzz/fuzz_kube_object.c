@@ -35,12 +35,14 @@ static void keep_text(const char *text)
     assert(json_equal(read, object));
     pack_object(object);
 
-    const struct dc_span spec = dc_span_member(dc_span_first(written, strlen(written)), "spec");
+    const struct dc_json_span spec =
+        dc_span_member(dc_span_first(written, strlen(written)), "spec");
     dc_autojson json_t *found = dc_span_parse(spec);
     assert(json_equal(found, json_object_get(object, "spec")));
 }
 
-static int read_item(const void *arg, struct dc_span object, json_t **ret, struct dc_err *err)
+static int read_item(const void *arg, struct dc_json_span object, json_t **ret,
+                     struct dc_err *err)
 {
     (void)arg, (void)err;
     *ret = dc_span_parse(dc_span_member(object, "metadata"));

@@ -57,7 +57,7 @@ struct dc_copy_item {
 };
 
 struct dc_copy_plan {
-    const struct dc_store *store;
+    const struct dc_csi_store *store;
     struct dc_volume_locks *locks;
     const char *id;   /* Key under which a retried call finds the job. */
     const char *args; /* Arbitrary text that a retried call must match. */

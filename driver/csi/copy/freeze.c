@@ -74,7 +74,7 @@ static int flush_volume(const struct dc_freeze *s, struct dc_err *err)
     return 0;
 }
 
-int dc_freeze_open(const struct dc_store *store, const char *id, struct dc_freeze *ret,
+int dc_freeze_open(const struct dc_csi_store *store, const char *id, struct dc_freeze *ret,
                    struct dc_err *err)
 {
     struct dc_freeze s = {.store = store, .image = -1, .device = -1, .mount = -1};
@@ -118,7 +118,7 @@ static int remove_frozen_marker(const struct dc_freeze *s, struct dc_err *err)
     return 0;
 }
 
-static int has_frozen_marker(const struct dc_store *store, const char *id, bool *ret,
+static int has_frozen_marker(const struct dc_csi_store *store, const char *id, bool *ret,
                              struct dc_err *err)
 {
     dc_autoclose int dir = -1;
@@ -190,7 +190,7 @@ void dc_freeze_done(struct dc_freeze *s)
 
 /* --- After a crash --- */
 
-static int recover_frozen(const struct dc_store *store, const char *id, struct dc_err *err)
+static int recover_frozen(const struct dc_csi_store *store, const char *id, struct dc_err *err)
 {
     struct dc_freeze s = {.store = store, .image = -1, .device = -1, .mount = -1};
     bool marked;
@@ -212,7 +212,7 @@ static int recover_frozen(const struct dc_store *store, const char *id, struct d
     return rc;
 }
 
-int dc_freeze_recover(const struct dc_store *store, struct dc_err *err)
+int dc_freeze_recover(const struct dc_csi_store *store, struct dc_err *err)
 {
     dc_autoids struct dc_ids ids = {0};
 

@@ -25,7 +25,7 @@
 /* --- freeze.c: flushing and freezing a volume --- */
 
 struct dc_freeze {
-    const struct dc_store *store;
+    const struct dc_csi_store *store;
     char id[DC_VOLUME_ID];
     int image;  /* Descriptor of the image file. */
     int device; /* Descriptor of the writable loop device, or -1. */
@@ -35,7 +35,7 @@ struct dc_freeze {
 };
 
 /* Opens the volume's image, device and mount, and flushes them. Does not freeze anything. */
-int dc_freeze_open(const struct dc_store *store, const char *id, struct dc_freeze *ret,
+int dc_freeze_open(const struct dc_csi_store *store, const char *id, struct dc_freeze *ret,
                    struct dc_err *err);
 /*
  * Freezes the file system if it is mounted, and flushes. Fails with DC_BUSY if it is already
@@ -49,7 +49,7 @@ void dc_freeze_done(struct dc_freeze *s);
  * Thaws the volumes that a killed driver left frozen. Errors for single volumes are only
  * logged.
  */
-int dc_freeze_recover(const struct dc_store *store, struct dc_err *err);
+int dc_freeze_recover(const struct dc_csi_store *store, struct dc_err *err);
 
 /* --- reflink.c: duplicating an image --- */
 
@@ -96,7 +96,7 @@ struct dc_image_copy {
 };
 
 struct dc_snapshot_copy {
-    const struct dc_store *store;
+    const struct dc_csi_store *store;
     struct dc_image_copy *parts;
     size_t n;
     int64_t taken_ns;

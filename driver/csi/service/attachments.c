@@ -249,7 +249,7 @@ int dc_csi_controller_unpublish(void *service, struct dc_rpc_call *call,
 
 /* --- Helpers for other calls --- */
 
-int dc_csi_check_attached(const struct dc_csi_node *node, const char *id, size_t n,
+int dc_csi_check_attached(const struct dc_csi_served_node *node, const char *id, size_t n,
                           const void *publish_context, bool *ret_readonly, struct dc_err *err)
 {
     const struct dc_csi_driver *d = node->driver;

@@ -52,7 +52,7 @@ static int check_usable(const struct dc_volume *v, const char *zone, struct dc_e
 int dc_csi_check_attachable(const struct dc_csi_driver *d, const struct dc_volume *v,
                             const char *node, struct dc_err *err)
 {
-    const struct dc_csi_node *served = dc_csi_find_node(d, node);
+    const struct dc_csi_served_node *served = dc_csi_find_node(d, node);
 
     return check_usable(v, served ? served->zone : d->nodes[0].zone, err);
 }

@@ -31,7 +31,7 @@ static int stage_volume(void *service, struct dc_rpc_call *call, const ProtobufC
 {
     const Csi__V1__NodeStageVolumeRequest *req = (const Csi__V1__NodeStageVolumeRequest *)msg;
     autorelease struct dc_volume_lock busy = {0};
-    const struct dc_csi_node *node = service;
+    const struct dc_csi_served_node *node = service;
     struct dc_csi_driver *d = node->driver;
     struct dc_stage_request want = {.path = req->staging_target_path,
                                     .default_fs = d->default_fs};
@@ -61,7 +61,7 @@ static int unstage_volume(void *service, struct dc_rpc_call *call, const Protobu
     const Csi__V1__NodeUnstageVolumeRequest *req =
         (const Csi__V1__NodeUnstageVolumeRequest *)msg;
     autorelease struct dc_volume_lock busy = {0};
-    const struct dc_csi_node *node = service;
+    const struct dc_csi_served_node *node = service;
     struct dc_csi_driver *d = node->driver;
 
     (void)call;
@@ -84,7 +84,7 @@ static int publish_volume(void *service, struct dc_rpc_call *call, const Protobu
     const Csi__V1__NodePublishVolumeRequest *req =
         (const Csi__V1__NodePublishVolumeRequest *)msg;
     autorelease struct dc_volume_lock busy = {0};
-    const struct dc_csi_node *node = service;
+    const struct dc_csi_served_node *node = service;
     struct dc_csi_driver *d = node->driver;
     struct dc_stage_request want = {.default_fs = d->default_fs};
     struct dc_cap cap;
@@ -116,7 +116,7 @@ static int unpublish_volume(void *service, struct dc_rpc_call *call,
     const Csi__V1__NodeUnpublishVolumeRequest *req =
         (const Csi__V1__NodeUnpublishVolumeRequest *)msg;
     autorelease struct dc_volume_lock busy = {0};
-    const struct dc_csi_node *node = service;
+    const struct dc_csi_served_node *node = service;
     struct dc_csi_driver *d = node->driver;
 
     (void)call;
@@ -151,7 +151,7 @@ static int get_stats(void *service, struct dc_rpc_call *call, const ProtobufCMes
         (const Csi__V1__NodeGetVolumeStatsRequest *)msg;
     Csi__V1__NodeGetVolumeStatsResponse *r = (Csi__V1__NodeGetVolumeStatsResponse *)reply;
     autorelease struct dc_volume_lock busy = {0};
-    const struct dc_csi_node *node = service;
+    const struct dc_csi_served_node *node = service;
     struct dc_csi_driver *d = node->driver;
     struct dc_condition condition;
     struct dc_usage usage;
@@ -184,7 +184,7 @@ static int expand_volume(void *service, struct dc_rpc_call *call, const Protobuf
     const Csi__V1__NodeExpandVolumeRequest *req = (const Csi__V1__NodeExpandVolumeRequest *)msg;
     Csi__V1__NodeExpandVolumeResponse *r = (Csi__V1__NodeExpandVolumeResponse *)reply;
     autorelease struct dc_volume_lock busy = {0};
-    const struct dc_csi_node *node = service;
+    const struct dc_csi_served_node *node = service;
     struct dc_csi_driver *d = node->driver;
     struct dc_cap cap;
     uint64_t capacity;
@@ -216,7 +216,7 @@ static int get_capabilities(void *service, struct dc_rpc_call *call,
         RPC(VOLUME_CONDITION),     RPC(SINGLE_NODE_MULTI_WRITER),
     };
 #undef RPC
-    const struct dc_csi_node *node = service;
+    const struct dc_csi_served_node *node = service;
     const struct dc_csi_driver *d = node->driver;
     Csi__V1__NodeGetCapabilitiesResponse *r = (Csi__V1__NodeGetCapabilitiesResponse *)reply;
     Csi__V1__NodeServiceCapability cap = CSI__V1__NODE_SERVICE_CAPABILITY__INIT;
@@ -242,7 +242,7 @@ static int get_info(void *service, struct dc_rpc_call *call, const ProtobufCMess
                     ProtobufCMessage *reply, struct dc_err *err)
 {
     Csi__V1__NodeGetInfoResponse *r = (Csi__V1__NodeGetInfoResponse *)reply;
-    const struct dc_csi_node *node = service;
+    const struct dc_csi_served_node *node = service;
     const struct dc_csi_driver *d = node->driver;
 
     (void)call;

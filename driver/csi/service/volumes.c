@@ -22,10 +22,10 @@ static int check_parameters(const Csi__V1__CreateVolumeRequest *req, struct dc_p
     return dc_check_map_field("secrets", req->n_secrets, req->secrets, err);
 }
 
-static const struct dc_csi_node *choose_node(const struct dc_csi_driver *d,
-                                             const Csi__V1__TopologyRequirement *t)
+static const struct dc_csi_served_node *choose_node(const struct dc_csi_driver *d,
+                                                    const Csi__V1__TopologyRequirement *t)
 {
-    const struct dc_csi_node *node = NULL;
+    const struct dc_csi_served_node *node = NULL;
 
     for (size_t i = 0; t && !node && d->n_nodes > 1 && i < t->n_preferred; i++)
         node = dc_csi_match_node(d, t->preferred[i]);
@@ -37,7 +37,7 @@ static const struct dc_csi_node *choose_node(const struct dc_csi_driver *d,
 static int place_volume(const struct dc_csi_driver *d, const Csi__V1__TopologyRequirement *t,
                         struct dc_volume *v, struct dc_err *err)
 {
-    const struct dc_csi_node *node = choose_node(d, t);
+    const struct dc_csi_served_node *node = choose_node(d, t);
 
     if (!node)
         return dc_fail(err, DC_EXHAUSTED, 0,

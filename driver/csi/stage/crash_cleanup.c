@@ -31,7 +31,7 @@ static int undo_expansion(const struct dc_session *session, struct dc_err *err)
     return rw || ro ? 0 : dc_expand_undo(session->image, session->v.size, err);
 }
 
-static int sweep_volume(struct dc_store *store, const char *private, const char *id,
+static int sweep_volume(struct dc_csi_store *store, const char *private, const char *id,
                         struct dc_err *err)
 {
     dc_autosession struct dc_session session = {.image = -1};
@@ -58,7 +58,7 @@ static int remove_idle(void *arg, const char *name, struct dc_err *err)
     return 0;
 }
 
-int dc_clean_after_crash(struct dc_store *store, const char *private, struct dc_err *err)
+int dc_clean_after_crash(struct dc_csi_store *store, const char *private, struct dc_err *err)
 {
     dc_autoids struct dc_ids ids = {0};
 

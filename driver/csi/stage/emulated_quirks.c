@@ -18,8 +18,8 @@
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 
-int dc_simulate_old_data(const struct dc_store *store, const struct dc_volume *v, uint64_t from,
-                         struct dc_err *err)
+int dc_simulate_old_data(const struct dc_csi_store *store, const struct dc_volume *v,
+                         uint64_t from, struct dc_err *err)
 {
     static const char old[] = "data of a volume that was deleted";
     dc_autoclose int image = -1;
@@ -33,7 +33,7 @@ int dc_simulate_old_data(const struct dc_store *store, const struct dc_volume *v
     return 0;
 }
 
-bool dc_shows_shared_directory(const struct dc_store *store, const struct dc_volume *v)
+bool dc_shows_shared_directory(const struct dc_csi_store *store, const struct dc_volume *v)
 {
     struct dc_err absent = {0};
     struct dc_volume origin;
@@ -43,7 +43,7 @@ bool dc_shows_shared_directory(const struct dc_store *store, const struct dc_vol
     return v->parameters.directory[0] || absent.kind == DC_NOT_FOUND;
 }
 
-int dc_shared_directory(const struct dc_store *store, const struct dc_volume *v, char *ret,
+int dc_shared_directory(const struct dc_csi_store *store, const struct dc_volume *v, char *ret,
                         size_t size, struct dc_err *err)
 {
     (void)snprintf(ret, size, "%s/../shared-%s", dc_store_volumes(store)->path,
@@ -63,7 +63,7 @@ int dc_shared_directory(const struct dc_store *store, const struct dc_volume *v,
     return 0;
 }
 
-int64_t dc_simulate_snapshot_size(const struct dc_store *store, const struct dc_volume *v)
+int64_t dc_simulate_snapshot_size(const struct dc_csi_store *store, const struct dc_volume *v)
 {
     dc_autoclose int image = -1;
     struct stat st;
@@ -79,8 +79,8 @@ int64_t dc_simulate_snapshot_size(const struct dc_store *store, const struct dc_
 
 /* --- Restores --- */
 
-int dc_choose_restore_quirks(const struct dc_store *store, struct dc_volume *v, bool read_only,
-                             struct dc_err *err)
+int dc_choose_restore_quirks(const struct dc_csi_store *store, struct dc_volume *v,
+                             bool read_only, struct dc_err *err)
 {
     struct dc_parameters *p = &v->parameters;
     const bool is_clone = dc_volume_id_ok(v->source);
@@ -146,7 +146,7 @@ static int drop_owners_and_modes(const char *path, const struct stat *st, int ty
     return chmod(path, S_ISDIR(st->st_mode) ? 0755 : st->st_mode & 0755);
 }
 
-int dc_simulate_lossy_restore(const struct dc_store *store, struct dc_volume *v,
+int dc_simulate_lossy_restore(const struct dc_csi_store *store, struct dc_volume *v,
                               const char *path, struct dc_err *err)
 {
     if (nftw(path, drop_attributes_and_links, 16, FTW_PHYS | FTW_MOUNT) != 0 ||

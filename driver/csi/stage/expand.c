@@ -40,7 +40,7 @@ int dc_expand_undo(int image, uint64_t size, struct dc_err *err)
  * Grows the image before updating the record, so that the recorded size never exceeds the real
  * one.
  */
-static int grow_image(struct dc_store *store, struct dc_volume *v, int image,
+static int grow_image(struct dc_csi_store *store, struct dc_volume *v, int image,
                       struct dc_capacity to, struct dc_err *err)
 {
     struct dc_volume grown = *v;
@@ -69,8 +69,9 @@ static int grow_image(struct dc_store *store, struct dc_volume *v, int image,
     return 0;
 }
 
-int dc_expand_image(struct dc_store *store, const char *id, const Csi__V1__CapacityRange *range,
-                    uint64_t *ret_capacity, struct dc_err *err)
+int dc_expand_image(struct dc_csi_store *store, const char *id,
+                    const Csi__V1__CapacityRange *range, uint64_t *ret_capacity,
+                    struct dc_err *err)
 {
     dc_autosession struct dc_session session = {.image = -1};
     struct dc_capacity to;
@@ -94,10 +95,10 @@ int dc_expand_image(struct dc_store *store, const char *id, const Csi__V1__Capac
  * mounted at a Block volume's staging path.
  */
 static int find_location(struct dc_session *session, const char *path,
-                         const struct dc_location **ret, struct dc_err *err)
+                         const struct dc_csi_location **ret, struct dc_err *err)
 {
-    const struct dc_location *staged = &session->locations.staged;
-    const struct dc_location *place = dc_locations_at(&session->locations, path);
+    const struct dc_csi_location *staged = &session->locations.staged;
+    const struct dc_csi_location *place = dc_locations_at(&session->locations, path);
     struct dc_path_info info = {0};
     bool ours = false;
 
@@ -114,12 +115,12 @@ static int find_location(struct dc_session *session, const char *path,
     return 0;
 }
 
-int dc_expand_at_path(struct dc_store *store, const char *id, const char *path,
+int dc_expand_at_path(struct dc_csi_store *store, const char *id, const char *path,
                       const Csi__V1__CapacityRange *range, uint64_t *ret_capacity,
                       struct dc_err *err)
 {
     dc_autosession struct dc_session session = {.image = -1};
-    const struct dc_location *place;
+    const struct dc_csi_location *place;
 
     if (dc_session_init(&session, store, id, err) != 0 ||
         find_location(&session, path, &place, err) != 0)

@@ -41,8 +41,8 @@ static int detect_content(struct dc_volume *v, int image, struct dc_err *err)
         v->id);
 }
 
-static int make_fs(struct dc_store *store, struct dc_volume *v, int image, const char *device,
-                   const char *fs, struct dc_err *err)
+static int make_fs(struct dc_csi_store *store, struct dc_volume *v, int image,
+                   const char *device, const char *fs, struct dc_err *err)
 {
     if (strcmp(fs, "xfs") == 0 && v->size < DC_XFS_MIN_BYTES)
         return dc_fail(err, DC_NO_SPACE, 0, "volume %s has %llu bytes, xfs needs %llu", v->id,
@@ -58,8 +58,9 @@ static int make_fs(struct dc_store *store, struct dc_volume *v, int image, const
     return 0;
 }
 
-int dc_format_volume(struct dc_store *store, struct dc_volume *v, int image, const char *device,
-                     const char *fs, const char *default_fs, struct dc_err *err)
+int dc_format_volume(struct dc_csi_store *store, struct dc_volume *v, int image,
+                     const char *device, const char *fs, const char *default_fs,
+                     struct dc_err *err)
 {
     struct dc_volume now = *v;
 
@@ -80,7 +81,7 @@ int dc_format_volume(struct dc_store *store, struct dc_volume *v, int image, con
 /* --- After a restore from a smaller volume --- */
 
 /* Call after growing, so that a crash at worst repeats the resize. */
-static int clear_grow_flag(struct dc_store *store, struct dc_volume *v, struct dc_err *err)
+static int clear_grow_flag(struct dc_csi_store *store, struct dc_volume *v, struct dc_err *err)
 {
     struct dc_volume now = *v;
 
@@ -91,7 +92,7 @@ static int clear_grow_flag(struct dc_store *store, struct dc_volume *v, struct d
     return 0;
 }
 
-int dc_grow_restored_device(struct dc_store *store, struct dc_volume *v, int image,
+int dc_grow_restored_device(struct dc_csi_store *store, struct dc_volume *v, int image,
                             const char *device, struct dc_err *err)
 {
     if (!v->grow || strcmp(v->fs, "ext4") != 0)
@@ -101,7 +102,7 @@ int dc_grow_restored_device(struct dc_store *store, struct dc_volume *v, int ima
     return clear_grow_flag(store, v, err);
 }
 
-int dc_grow_restored_mounted(struct dc_store *store, struct dc_volume *v, const char *path,
+int dc_grow_restored_mounted(struct dc_csi_store *store, struct dc_volume *v, const char *path,
                              struct dc_err *err)
 {
     if (!v->grow || strcmp(v->fs, "xfs") != 0)

@@ -14,8 +14,9 @@
  * mkfs runs only if the image was never written, or if the record shows an interrupted mkfs.
  * Fails with DC_PRECONDITION if the volume contains anything else.
  */
-int dc_format_volume(struct dc_store *store, struct dc_volume *v, int image, const char *device,
-                     const char *fs, const char *default_fs, struct dc_err *err);
+int dc_format_volume(struct dc_csi_store *store, struct dc_volume *v, int image,
+                     const char *device, const char *fs, const char *default_fs,
+                     struct dc_err *err);
 
 /* --- Growing the file system of a volume created from a smaller source --- */
 
@@ -26,8 +27,8 @@ int dc_format_volume(struct dc_store *store, struct dc_volume *v, int image, con
  */
 
 /* Grows ext4 if needed. Call before mounting `device`. */
-int dc_grow_restored_device(struct dc_store *store, struct dc_volume *v, int image,
+int dc_grow_restored_device(struct dc_csi_store *store, struct dc_volume *v, int image,
                             const char *device, struct dc_err *err);
 /* Grows XFS if needed. Call after mounting it at `path`. */
-int dc_grow_restored_mounted(struct dc_store *store, struct dc_volume *v, const char *path,
+int dc_grow_restored_mounted(struct dc_csi_store *store, struct dc_volume *v, const char *path,
                              struct dc_err *err);

@@ -17,7 +17,7 @@
 static int check_staging(const struct dc_session *session, const char *staging,
                          const struct dc_cap *cap, struct dc_err *err)
 {
-    const struct dc_location *staged = &session->locations.staged;
+    const struct dc_csi_location *staged = &session->locations.staged;
 
     if (staging[0] == '\0')
         return dc_fail(
@@ -33,11 +33,11 @@ static int check_staging(const struct dc_session *session, const char *staging,
 }
 
 /* Applies the CSI spec's rules for a second NodePublishVolume on the same node. */
-static int check_targets(const struct dc_session *session, const struct dc_location *want,
+static int check_targets(const struct dc_session *session, const struct dc_csi_location *want,
                          struct dc_err *err)
 {
     for (size_t i = 0; i < session->locations.n; i++) {
-        const struct dc_location *p = &session->locations.published[i];
+        const struct dc_csi_location *p = &session->locations.published[i];
         bool same = strcmp(p->cap, want->cap) == 0;
 
         if (strcmp(p->path, want->path) == 0) {
@@ -59,8 +59,8 @@ static int check_targets(const struct dc_session *session, const struct dc_locat
  * Gets the source of the bind mount: the staging directory or a loop device. Read-only Block
  * targets use a separate read-only device.
  */
-static int find_source(struct dc_session *session, const struct dc_location *want, char *ret,
-                       size_t size, dev_t *ret_dev, struct dc_err *err)
+static int find_source(struct dc_session *session, const struct dc_csi_location *want,
+                       char *ret, size_t size, dev_t *ret_dev, struct dc_err *err)
 {
     struct dc_path_info info;
     struct dc_loop_device lo;
@@ -81,7 +81,7 @@ static int find_source(struct dc_session *session, const struct dc_location *wan
     return 0;
 }
 
-static int make_target(const struct dc_location *want, struct dc_err *err)
+static int make_target(const struct dc_csi_location *want, struct dc_err *err)
 {
     if (!want->block) {
         if (mkdir(want->path, 0750) != 0 && errno != EEXIST)
@@ -97,7 +97,7 @@ static int make_target(const struct dc_location *want, struct dc_err *err)
     return 0;
 }
 
-static int bind_target(struct dc_session *session, const struct dc_location *want,
+static int bind_target(struct dc_session *session, const struct dc_csi_location *want,
                        struct dc_err *err)
 {
     struct dc_path_info info;
@@ -175,7 +175,7 @@ static int unpublish_target(struct dc_session *session, const char *target, stru
 {
     if (dc_session_unmount(session, target, err) != 0 || remove_target(target, err) != 0)
         return -1;
-    struct dc_location *place = dc_locations_at(&session->locations, target);
+    struct dc_csi_location *place = dc_locations_at(&session->locations, target);
     if (place)
         place->readonly = false; /* Lets drop_readonly_device() ignore this target. */
     if (drop_readonly_device(session, err) != 0)
@@ -183,16 +183,16 @@ static int unpublish_target(struct dc_session *session, const char *target, stru
     return place ? forget_target(session, target, err) : 0;
 }
 
-int dc_publish_volume(struct dc_store *store, const char *id, const char *staging,
+int dc_publish_volume(struct dc_csi_store *store, const char *id, const char *staging,
                       const char *target, const struct dc_cap *cap, bool readonly,
                       struct dc_err *err)
 {
     dc_autosession struct dc_session session = {.image = -1};
     /* dc_locations_add() copies the path. */
-    struct dc_location want = {.path = (char *)(uintptr_t)target,
-                               .block = cap->block,
-                               .readonly = readonly || cap->reader_only,
-                               .many_targets = cap->many_targets};
+    struct dc_csi_location want = {.path = (char *)(uintptr_t)target,
+                                   .block = cap->block,
+                                   .readonly = readonly || cap->reader_only,
+                                   .many_targets = cap->many_targets};
     struct dc_err ignored = {0};
 
     memcpy(want.cap, cap->digest, sizeof want.cap);
@@ -223,7 +223,7 @@ int dc_publish_volume(struct dc_store *store, const char *id, const char *stagin
     return 0;
 }
 
-int dc_unpublish_volume(struct dc_store *store, const char *id, const char *target,
+int dc_unpublish_volume(struct dc_csi_store *store, const char *id, const char *target,
                         struct dc_err *err)
 {
     dc_autosession struct dc_session session = {.image = -1};
@@ -255,7 +255,7 @@ struct staging_state {
     size_t n;                /* Number of published targets. */
 };
 
-static int read_staging(struct dc_store *store, const char *id, const char *path,
+static int read_staging(struct dc_csi_store *store, const char *id, const char *path,
                         struct staging_state *ret, struct dc_err *err)
 {
     dc_autosession struct dc_session session = {.image = -1};
@@ -272,7 +272,7 @@ static int read_staging(struct dc_store *store, const char *id, const char *path
 }
 
 /* Unstages the volume from its internal path if it has no targets left. */
-static int unstage_unused(struct dc_store *store, const char *id, const char *path,
+static int unstage_unused(struct dc_csi_store *store, const char *id, const char *path,
                           struct dc_err *err)
 {
     struct staging_state now;
@@ -288,7 +288,7 @@ static int unstage_unused(struct dc_store *store, const char *id, const char *pa
     return 0;
 }
 
-int dc_publish_unstaged(struct dc_store *store, const char *private, const char *id,
+int dc_publish_unstaged(struct dc_csi_store *store, const char *private, const char *id,
                         const char *target, const struct dc_stage_request *want, bool readonly,
                         struct dc_err *err)
 {
@@ -318,7 +318,7 @@ int dc_publish_unstaged(struct dc_store *store, const char *private, const char 
     return rc;
 }
 
-int dc_unpublish_unstaged(struct dc_store *store, const char *private, const char *id,
+int dc_unpublish_unstaged(struct dc_csi_store *store, const char *private, const char *id,
                           const char *target, struct dc_err *err)
 {
     dc_autofree char *path = NULL;

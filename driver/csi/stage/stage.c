@@ -20,7 +20,7 @@
 static int check_staged(const struct dc_session *session, const char *path,
                         const struct dc_cap *cap, struct dc_err *err)
 {
-    const struct dc_location *staged = &session->locations.staged;
+    const struct dc_csi_location *staged = &session->locations.staged;
     struct dc_path_info info;
 
     if (!staged->path)
@@ -146,15 +146,15 @@ static int check_stage(struct dc_session *session, const struct dc_stage_request
     return want->readonly && !want->cap->block ? check_formatted(session, err) : 0;
 }
 
-int dc_stage_volume(struct dc_store *store, const char *id, const struct dc_stage_request *want,
-                    struct dc_err *err)
+int dc_stage_volume(struct dc_csi_store *store, const char *id,
+                    const struct dc_stage_request *want, struct dc_err *err)
 {
     dc_autosession struct dc_session session = {.image = -1};
     const struct dc_cap *cap = want->cap;
     /* dc_locations_stage() copies the path. */
-    struct dc_location place = {.path = (char *)(uintptr_t)want->path,
-                                .block = cap->block,
-                                .many_targets = cap->many_targets};
+    struct dc_csi_location place = {.path = (char *)(uintptr_t)want->path,
+                                    .block = cap->block,
+                                    .many_targets = cap->many_targets};
     struct dc_mount_opts opts = {0};
     struct dc_err ignored = {0};
     struct dc_loop_device lo;
@@ -180,7 +180,7 @@ int dc_stage_volume(struct dc_store *store, const char *id, const struct dc_stag
     return rc;
 }
 
-int dc_unstage_volume(struct dc_store *store, const char *id, const char *path,
+int dc_unstage_volume(struct dc_csi_store *store, const char *id, const char *path,
                       struct dc_err *err)
 {
     dc_autosession struct dc_session session = {.image = -1};
@@ -198,7 +198,7 @@ int dc_unstage_volume(struct dc_store *store, const char *id, const char *path,
     return dc_session_unstage(&session, err);
 }
 
-int dc_check_unused(struct dc_store *store, const char *id, struct dc_err *err)
+int dc_check_unused(struct dc_csi_store *store, const char *id, struct dc_err *err)
 {
     dc_autosession struct dc_session session = {.image = -1};
     struct dc_path_info info = {0};

@@ -32,15 +32,15 @@ struct dc_stage_request {
     /* Used to format an empty volume if `cap` has no file system type. */
     const char *default_fs;
 };
-int dc_stage_volume(struct dc_store *store, const char *id, const struct dc_stage_request *want,
-                    struct dc_err *err);
-int dc_unstage_volume(struct dc_store *store, const char *id, const char *path,
+int dc_stage_volume(struct dc_csi_store *store, const char *id,
+                    const struct dc_stage_request *want, struct dc_err *err);
+int dc_unstage_volume(struct dc_csi_store *store, const char *id, const char *path,
                       struct dc_err *err);
 
-int dc_publish_volume(struct dc_store *store, const char *id, const char *staging,
+int dc_publish_volume(struct dc_csi_store *store, const char *id, const char *staging,
                       const char *target, const struct dc_cap *cap, bool readonly,
                       struct dc_err *err);
-int dc_unpublish_volume(struct dc_store *store, const char *id, const char *target,
+int dc_unpublish_volume(struct dc_csi_store *store, const char *id, const char *target,
                         struct dc_err *err);
 
 /*
@@ -48,14 +48,14 @@ int dc_unpublish_volume(struct dc_store *store, const char *id, const char *targ
  * `private`/ID, and the last one unstages it. dc_unpublish_unstaged() also handles normally
  * staged volumes.
  */
-int dc_publish_unstaged(struct dc_store *store, const char *private, const char *id,
+int dc_publish_unstaged(struct dc_csi_store *store, const char *private, const char *id,
                         const char *target, const struct dc_stage_request *want, bool readonly,
                         struct dc_err *err);
-int dc_unpublish_unstaged(struct dc_store *store, const char *private, const char *id,
+int dc_unpublish_unstaged(struct dc_csi_store *store, const char *private, const char *id,
                           const char *target, struct dc_err *err);
 
 /* Fails with DC_PRECONDITION if the volume is staged or published. */
-int dc_check_unused(struct dc_store *store, const char *id, struct dc_err *err);
+int dc_check_unused(struct dc_csi_store *store, const char *id, struct dc_err *err);
 
 /* --- expand.c: online volume expansion --- */
 
@@ -71,15 +71,16 @@ int dc_check_unused(struct dc_store *store, const char *id, struct dc_err *err);
  * Grows the image to satisfy `range`, and returns its new capacity. Fails with DC_NO_SPACE for
  * an impossible size, or DC_EXHAUSTED if the disk is full.
  */
-int dc_expand_image(struct dc_store *store, const char *id, const Csi__V1__CapacityRange *range,
-                    uint64_t *ret_capacity, struct dc_err *err);
+int dc_expand_image(struct dc_csi_store *store, const char *id,
+                    const Csi__V1__CapacityRange *range, uint64_t *ret_capacity,
+                    struct dc_err *err);
 
 /*
  * Grows the device and file system at a staging or target path to the volume's size. Fails with
  * DC_NOT_FOUND if the volume is not there, or DC_NO_SPACE if its size is outside the optional
  * `range`.
  */
-int dc_expand_at_path(struct dc_store *store, const char *id, const char *path,
+int dc_expand_at_path(struct dc_csi_store *store, const char *id, const char *path,
                       const Csi__V1__CapacityRange *range, uint64_t *ret_capacity,
                       struct dc_err *err);
 
@@ -101,7 +102,7 @@ struct dc_condition {
  * Detects a missing or truncated image, a lost loop device or mount, and file system errors. It
  * may observe the intermediate state of a concurrent call.
  */
-int dc_volume_health(struct dc_store *store, const char *id, struct dc_condition *ret,
+int dc_volume_health(struct dc_csi_store *store, const char *id, struct dc_condition *ret,
                      struct dc_err *err);
 
 /* Space and inode usage. The inode counts are 0 for a Block volume. */
@@ -115,7 +116,7 @@ struct dc_usage {
  * Gets usage and condition. Fails with DC_NOT_FOUND unless the volume is staged or published at
  * `path`.
  */
-int dc_volume_usage(struct dc_store *store, const char *id, const char *path,
+int dc_volume_usage(struct dc_csi_store *store, const char *id, const char *path,
                     struct dc_usage *ret, struct dc_condition *ret_condition,
                     struct dc_err *err);
 
@@ -126,4 +127,4 @@ int dc_volume_usage(struct dc_store *store, const char *id, const char *path,
  * dc_publish_unstaged()). Call after dc_store_open() and before serving. Errors for single
  * volumes are only logged.
  */
-int dc_clean_after_crash(struct dc_store *store, const char *private, struct dc_err *err);
+int dc_clean_after_crash(struct dc_csi_store *store, const char *private, struct dc_err *err);

@@ -57,7 +57,7 @@ static bool has_errors(dev_t dev)
 }
 
 /* Detects a failed file system, from I/O errors or from its superblock options. */
-static int check_fs(const struct dc_location *staged, dev_t dev, struct dc_condition *c,
+static int check_fs(const struct dc_csi_location *staged, dev_t dev, struct dc_condition *c,
                     struct dc_err *err)
 {
     char options[DC_SUPER_MAX] = "";
@@ -83,7 +83,7 @@ static int check_fs(const struct dc_location *staged, dev_t dev, struct dc_condi
 static int check_mount(struct dc_session *session, const struct dc_loop_device *lo,
                        struct dc_condition *c, struct dc_err *err)
 {
-    const struct dc_location *staged = &session->locations.staged;
+    const struct dc_csi_location *staged = &session->locations.staged;
     struct dc_err own = {0};
     struct dc_path_info info;
 
@@ -127,7 +127,7 @@ static int check_health(struct dc_session *session, struct dc_condition *ret,
     return 0;
 }
 
-int dc_volume_health(struct dc_store *store, const char *id, struct dc_condition *ret,
+int dc_volume_health(struct dc_csi_store *store, const char *id, struct dc_condition *ret,
                      struct dc_err *err)
 {
     dc_autosession struct dc_session session = {.image = -1};
@@ -159,7 +159,7 @@ static int usage_of_fs(const char *path, struct dc_usage *ret, struct dc_err *er
  * Gets the usage at a recorded location. If nothing is mounted there and the volume is healthy,
  * the record is stale.
  */
-static int get_usage_at(struct dc_session *session, const struct dc_location *place,
+static int get_usage_at(struct dc_session *session, const struct dc_csi_location *place,
                         const struct dc_condition *condition, struct dc_usage *ret,
                         struct dc_err *err)
 {
@@ -185,7 +185,7 @@ static int get_usage_at(struct dc_session *session, const struct dc_location *pl
     return dc_fail(err, DC_NOT_FOUND, 0, "volume %s is not at %s", session->v.id, place->path);
 }
 
-int dc_volume_usage(struct dc_store *store, const char *id, const char *path,
+int dc_volume_usage(struct dc_csi_store *store, const char *id, const char *path,
                     struct dc_usage *ret, struct dc_condition *ret_condition,
                     struct dc_err *err)
 {
@@ -195,8 +195,8 @@ int dc_volume_usage(struct dc_store *store, const char *id, const char *path,
 
     if (dc_session_init_damaged(&session, store, id, err) != 0)
         return -1;
-    const struct dc_location *staged = &session.locations.staged,
-                             *place = dc_locations_at(&session.locations, path);
+    const struct dc_csi_location *staged = &session.locations.staged,
+                                 *place = dc_locations_at(&session.locations, path);
     if (!place && staged->path && strcmp(staged->path, path) == 0)
         place = staged;
     if (!place)

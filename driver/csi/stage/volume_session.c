@@ -14,7 +14,7 @@ void dc_session_done(struct dc_session *session)
         (void)close(session->image);
 }
 
-int dc_session_init(struct dc_session *session, struct dc_store *store, const char *id,
+int dc_session_init(struct dc_session *session, struct dc_csi_store *store, const char *id,
                     struct dc_err *err)
 {
     session->store = store;
@@ -24,8 +24,8 @@ int dc_session_init(struct dc_session *session, struct dc_store *store, const ch
     return dc_store_load_locations(store, id, &session->locations, err);
 }
 
-int dc_session_init_damaged(struct dc_session *session, struct dc_store *store, const char *id,
-                            struct dc_err *err)
+int dc_session_init_damaged(struct dc_session *session, struct dc_csi_store *store,
+                            const char *id, struct dc_err *err)
 {
     struct dc_err lost = {0};
 

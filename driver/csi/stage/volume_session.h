@@ -10,18 +10,18 @@
 #include "decant/err.h"
 
 struct dc_session {
-    struct dc_store *store;
+    struct dc_csi_store *store;
     struct dc_volume v;
     struct dc_locations locations;
     int image; /* -1 if the image is missing, which only dc_session_init_damaged() allows. */
 };
 
 /* Loads the volume's records and opens its image. Initialise `session` with {.image = -1}. */
-int dc_session_init(struct dc_session *session, struct dc_store *store, const char *id,
+int dc_session_init(struct dc_session *session, struct dc_csi_store *store, const char *id,
                     struct dc_err *err);
 /* Like dc_session_init(), but tolerates a missing image. For inspection and cleanup. */
-int dc_session_init_damaged(struct dc_session *session, struct dc_store *store, const char *id,
-                            struct dc_err *err);
+int dc_session_init_damaged(struct dc_session *session, struct dc_csi_store *store,
+                            const char *id, struct dc_err *err);
 void dc_session_done(struct dc_session *session);
 #define dc_autosession DC_AUTO(dc_session_done)
 

@@ -68,7 +68,7 @@ int dc_attachments_decode(const char *text, struct dc_attachments *ret, struct d
     return 0;
 }
 
-int dc_attachments_load(const struct dc_store *store, const char *id,
+int dc_attachments_load(const struct dc_csi_store *store, const char *id,
                         struct dc_attachments *ret, struct dc_err *err)
 {
     dc_autofree char *text = NULL;
@@ -87,7 +87,7 @@ int dc_attachments_load(const struct dc_store *store, const char *id,
     return 0;
 }
 
-int dc_attachments_save(const struct dc_store *store, const char *id,
+int dc_attachments_save(const struct dc_csi_store *store, const char *id,
                         const struct dc_attachments *a, struct dc_err *err)
 {
     dc_autoclose int dir = -1;

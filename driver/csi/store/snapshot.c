@@ -6,8 +6,8 @@
 #include "decant/cleanup.h"
 #include "decant/log.h"
 
-static int load_snapshot(const struct dc_store *store, const char *id, struct dc_snapshot *ret,
-                         struct dc_err *err)
+static int load_snapshot(const struct dc_csi_store *store, const char *id,
+                         struct dc_snapshot *ret, struct dc_err *err)
 {
     dc_autofree char *text = NULL;
 
@@ -19,7 +19,7 @@ static int load_snapshot(const struct dc_store *store, const char *id, struct dc
 }
 
 /* Sets `*ret` to false if the snapshot belongs to a group that does not exist. */
-static int check_group_exists(const struct dc_store *store, const struct dc_snapshot *s,
+static int check_group_exists(const struct dc_csi_store *store, const struct dc_snapshot *s,
                               bool *ret, struct dc_err *err)
 {
     struct dc_err absent = {0};
@@ -35,7 +35,7 @@ static int check_group_exists(const struct dc_store *store, const struct dc_snap
     return 0;
 }
 
-int dc_snapshot_load(const struct dc_store *store, const char *id, struct dc_snapshot *ret,
+int dc_snapshot_load(const struct dc_csi_store *store, const char *id, struct dc_snapshot *ret,
                      struct dc_err *err)
 {
     struct dc_snapshot s;
@@ -50,7 +50,7 @@ int dc_snapshot_load(const struct dc_store *store, const char *id, struct dc_sna
     return 0;
 }
 
-int dc_snapshot_commit(const struct dc_store *store, const struct dc_snapshot *s,
+int dc_snapshot_commit(const struct dc_csi_store *store, const struct dc_snapshot *s,
                        struct dc_err *err)
 {
     dc_autofree char *meta = dc_snapshot_encode(s);
@@ -60,7 +60,7 @@ int dc_snapshot_commit(const struct dc_store *store, const struct dc_snapshot *s
     return dc_object_dir_commit(dc_store_snapshots(store), s->id, meta, err);
 }
 
-int dc_snapshot_remove(const struct dc_store *store, const char *id, struct dc_err *err)
+int dc_snapshot_remove(const struct dc_csi_store *store, const char *id, struct dc_err *err)
 {
     struct dc_err why = {0};
     struct dc_snapshot s;
@@ -77,14 +77,14 @@ int dc_snapshot_remove(const struct dc_store *store, const char *id, struct dc_e
     return dc_object_dir_remove(dc_store_snapshots(store), id, err);
 }
 
-int dc_snapshot_list(const struct dc_store *store, struct dc_ids *ret, struct dc_err *err)
+int dc_snapshot_list(const struct dc_csi_store *store, struct dc_ids *ret, struct dc_err *err)
 {
     return dc_object_dir_list(dc_store_snapshots(store), ret, err);
 }
 
 /* --- Groups --- */
 
-int dc_group_load(const struct dc_store *store, const char *id, struct dc_group *ret,
+int dc_group_load(const struct dc_csi_store *store, const char *id, struct dc_group *ret,
                   struct dc_err *err)
 {
     dc_autofree char *text = NULL;
@@ -97,7 +97,8 @@ int dc_group_load(const struct dc_store *store, const char *id, struct dc_group 
 }
 
 /* Scans all snapshots for members, because the group's record may not exist. */
-static int remove_members(const struct dc_store *store, const char *group, struct dc_err *err)
+static int remove_members(const struct dc_csi_store *store, const char *group,
+                          struct dc_err *err)
 {
     dc_autoids struct dc_ids ids = {0};
 
@@ -119,7 +120,7 @@ static int remove_members(const struct dc_store *store, const char *group, struc
     return 0;
 }
 
-static int commit_all(const struct dc_store *store, const struct dc_group *g,
+static int commit_all(const struct dc_csi_store *store, const struct dc_group *g,
                       const struct dc_snapshot *members, struct dc_err *err)
 {
     dc_autofree char *meta = dc_group_encode(g);
@@ -138,7 +139,7 @@ static int commit_all(const struct dc_store *store, const struct dc_group *g,
     return dc_object_dir_commit(dc_store_groups(store), g->id, meta, err);
 }
 
-int dc_group_commit(const struct dc_store *store, const struct dc_group *g,
+int dc_group_commit(const struct dc_csi_store *store, const struct dc_group *g,
                     const struct dc_snapshot *members, struct dc_err *err)
 {
     struct dc_err ignored = {0}; /* Cleanup must not replace the original error. */
@@ -155,7 +156,7 @@ int dc_group_commit(const struct dc_store *store, const struct dc_group *g,
     return -1;
 }
 
-int dc_group_remove(const struct dc_store *store, const char *id, struct dc_err *err)
+int dc_group_remove(const struct dc_csi_store *store, const char *id, struct dc_err *err)
 {
     if (!dc_id_ok(DC_GROUP_PREFIX, id))
         return 0;

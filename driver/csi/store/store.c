@@ -14,33 +14,33 @@
 #include "csi/system/loop_device.h"
 #include "decant/log.h"
 
-struct dc_store {
+struct dc_csi_store {
     struct dc_object_dir volumes, snapshots, groups;
     int lock;
     char boot[DC_BOOT_ID];
 };
 
-const struct dc_object_dir *dc_store_volumes(const struct dc_store *store)
+const struct dc_object_dir *dc_store_volumes(const struct dc_csi_store *store)
 {
     return &store->volumes;
 }
 
-const struct dc_object_dir *dc_store_snapshots(const struct dc_store *store)
+const struct dc_object_dir *dc_store_snapshots(const struct dc_csi_store *store)
 {
     return &store->snapshots;
 }
 
-const struct dc_object_dir *dc_store_groups(const struct dc_store *store)
+const struct dc_object_dir *dc_store_groups(const struct dc_csi_store *store)
 {
     return &store->groups;
 }
 
-int dc_store_check_present(const struct dc_store *store, struct dc_err *err)
+int dc_store_check_present(const struct dc_csi_store *store, struct dc_err *err)
 {
     return dc_object_dir_check_present(&store->volumes, err);
 }
 
-int dc_store_free_bytes(const struct dc_store *store, uint64_t *ret, struct dc_err *err)
+int dc_store_free_bytes(const struct dc_csi_store *store, uint64_t *ret, struct dc_err *err)
 {
     struct statvfs vfs;
 
@@ -50,7 +50,7 @@ int dc_store_free_bytes(const struct dc_store *store, uint64_t *ret, struct dc_e
     return 0;
 }
 
-int dc_store_load(const struct dc_store *store, const char *id, struct dc_volume *ret,
+int dc_store_load(const struct dc_csi_store *store, const char *id, struct dc_volume *ret,
                   struct dc_err *err)
 {
     dc_autofree char *text = NULL;
@@ -62,7 +62,8 @@ int dc_store_load(const struct dc_store *store, const char *id, struct dc_volume
     return 0;
 }
 
-int dc_store_save(const struct dc_store *store, const struct dc_volume *v, struct dc_err *err)
+int dc_store_save(const struct dc_csi_store *store, const struct dc_volume *v,
+                  struct dc_err *err)
 {
     dc_autofree char *text = dc_volume_encode(v);
 
@@ -71,7 +72,7 @@ int dc_store_save(const struct dc_store *store, const struct dc_volume *v, struc
     return dc_object_dir_set_meta(&store->volumes, v->id, text, err);
 }
 
-int dc_store_open_image(const struct dc_store *store, const char *id, int *ret_fd,
+int dc_store_open_image(const struct dc_csi_store *store, const char *id, int *ret_fd,
                         struct dc_err *err)
 {
     return dc_object_dir_open_image(&store->volumes, id, O_RDWR, ret_fd, err);
@@ -91,7 +92,8 @@ static int make_image(int dir, uint64_t size, struct dc_err *err)
     return 0;
 }
 
-int dc_store_commit(const struct dc_store *store, const struct dc_volume *v, struct dc_err *err)
+int dc_store_commit(const struct dc_csi_store *store, const struct dc_volume *v,
+                    struct dc_err *err)
 {
     dc_autofree char *meta = dc_volume_encode(v);
 
@@ -100,7 +102,8 @@ int dc_store_commit(const struct dc_store *store, const struct dc_volume *v, str
     return dc_object_dir_commit(&store->volumes, v->id, meta, err);
 }
 
-int dc_store_create(const struct dc_store *store, const struct dc_volume *v, struct dc_err *err)
+int dc_store_create(const struct dc_csi_store *store, const struct dc_volume *v,
+                    struct dc_err *err)
 {
     struct dc_err ignored = {0};
     dc_autoclose int dir = -1;
@@ -113,14 +116,14 @@ int dc_store_create(const struct dc_store *store, const struct dc_volume *v, str
     return dc_wrap(err, "create volume %s", v->id);
 }
 
-int dc_store_remove(const struct dc_store *store, const char *id, struct dc_err *err)
+int dc_store_remove(const struct dc_csi_store *store, const char *id, struct dc_err *err)
 {
     return dc_object_dir_remove(&store->volumes, id, err);
 }
 
 /* --- Staging and target paths --- */
 
-int dc_store_load_locations(const struct dc_store *store, const char *id,
+int dc_store_load_locations(const struct dc_csi_store *store, const char *id,
                             struct dc_locations *ret, struct dc_err *err)
 {
     dc_autofree char *text = NULL;
@@ -139,7 +142,7 @@ int dc_store_load_locations(const struct dc_store *store, const char *id,
     return 0;
 }
 
-int dc_store_save_locations(const struct dc_store *store, const char *id,
+int dc_store_save_locations(const struct dc_csi_store *store, const char *id,
                             const struct dc_locations *p, struct dc_err *err)
 {
     dc_autofree char *text = dc_locations_encode(p, store->boot);
@@ -157,7 +160,7 @@ int dc_store_save_locations(const struct dc_store *store, const char *id,
     return dc_file_write_unsynced(dir, "places.json", text, err);
 }
 
-int dc_store_list(const struct dc_store *store, struct dc_ids *ret, struct dc_err *err)
+int dc_store_list(const struct dc_csi_store *store, struct dc_ids *ret, struct dc_err *err)
 {
     return dc_object_dir_list(&store->volumes, ret, err);
 }
@@ -167,7 +170,7 @@ int dc_store_list(const struct dc_store *store, struct dc_ids *ret, struct dc_er
 /* Detaches the loop devices of a volume that is neither staged nor published. */
 static int sweep_volume(void *arg, const char *id, struct dc_err *err)
 {
-    const struct dc_store *store = arg;
+    const struct dc_csi_store *store = arg;
     dc_autolocations struct dc_locations p = {0};
 
     if (dc_store_load_locations(store, id, &p, err) != 0)
@@ -178,7 +181,7 @@ static int sweep_volume(void *arg, const char *id, struct dc_err *err)
 /* Removes a snapshot left over from the interrupted creation or deletion of its group. */
 static int sweep_snapshot(void *arg, const char *id, struct dc_err *err)
 {
-    const struct dc_store *store = arg;
+    const struct dc_csi_store *store = arg;
     dc_autofree char *text = NULL;
     dc_autoclose int group = -1;
     struct dc_err absent = {0};
@@ -203,7 +206,7 @@ static int sweep_group(void *arg, const char *id, struct dc_err *err)
     return 0; /* Groups are always complete: their record is created last and deleted first. */
 }
 
-static int sweep_leftovers(struct dc_store *store, struct dc_err *err)
+static int sweep_leftovers(struct dc_csi_store *store, struct dc_err *err)
 {
     if (dc_object_dir_sweep(&store->groups, sweep_group, store, err) != 0 ||
         dc_object_dir_sweep(&store->snapshots, sweep_snapshot, store, err) != 0 ||
@@ -226,7 +229,7 @@ static int lock_dir(int top, const char *dir, int *ret, struct dc_err *err)
     return 0;
 }
 
-static int open_object_dirs(struct dc_store *store, int top, const char *dir,
+static int open_object_dirs(struct dc_csi_store *store, int top, const char *dir,
                             struct dc_err *err)
 {
     if (dc_object_dir_open(&store->volumes, top, dir, "volumes", "volume", DC_VOLUME_PREFIX,
@@ -251,18 +254,18 @@ static int read_boot_id(char ret[DC_BOOT_ID], struct dc_err *err)
     return 0;
 }
 
-static void close_at(struct dc_store **store)
+static void close_at(struct dc_csi_store **store)
 {
     dc_store_close(*store);
 }
 
-int dc_store_open(const char *dir, struct dc_store **ret, struct dc_err *err)
+int dc_store_open(const char *dir, struct dc_csi_store **ret, struct dc_err *err)
 {
     if (mkdir(dir, 0700) != 0 && errno != EEXIST)
         return dc_fail(err, dc_file_error_kind(errno), errno, "make the data directory %s",
                        dir);
 
-    DC_AUTO(close_at) struct dc_store *store = calloc(1, sizeof *store);
+    DC_AUTO(close_at) struct dc_csi_store *store = calloc(1, sizeof *store);
     dc_autofree char *real = realpath(dir, NULL);
     dc_autoclose int top = real ? open(real, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     if (!store)
@@ -277,7 +280,7 @@ int dc_store_open(const char *dir, struct dc_store **ret, struct dc_err *err)
     return 0;
 }
 
-void dc_store_close(struct dc_store *store)
+void dc_store_close(struct dc_csi_store *store)
 {
     if (!store)
         return;
@@ -291,7 +294,7 @@ void dc_store_close(struct dc_store *store)
 
 /* --- Disk space --- */
 
-int dc_disk_space_check(const struct dc_store *store, uint64_t need, struct dc_err *err)
+int dc_disk_space_check(const struct dc_csi_store *store, uint64_t need, struct dc_err *err)
 {
     uint64_t free_bytes, all;
 
@@ -306,7 +309,7 @@ int dc_disk_space_check(const struct dc_store *store, uint64_t need, struct dc_e
         (unsigned long long)need, (unsigned long long)free_bytes, DC_CSI_RESERVE_BYTES);
 }
 
-int dc_disk_space_wrap(const struct dc_store *store, struct dc_err *err)
+int dc_disk_space_wrap(const struct dc_csi_store *store, struct dc_err *err)
 {
     struct dc_err ignored = {0}; /* On failure, the message is left unchanged. */
     uint64_t free_bytes;

@@ -24,48 +24,49 @@
 #include "decant/cleanup.h"
 #include "decant/err.h"
 
-struct dc_store;
+struct dc_csi_store;
 
 /*
  * Opens the store and cleans up after any crash. Creates `dir`, but not its parents. Fails with
  * DC_BUSY if another driver is using it.
  */
-int dc_store_open(const char *dir, struct dc_store **ret, struct dc_err *err);
-void dc_store_close(struct dc_store *store); /* Accepts NULL. */
+int dc_store_open(const char *dir, struct dc_csi_store **ret, struct dc_err *err);
+void dc_store_close(struct dc_csi_store *store); /* Accepts NULL. */
 
 /* Fails with DC_UNAVAILABLE if the data directory was removed or replaced. */
-int dc_store_check_present(const struct dc_store *store, struct dc_err *err);
+int dc_store_check_present(const struct dc_csi_store *store, struct dc_err *err);
 /* Gets the free space of the store's file system. */
-int dc_store_free_bytes(const struct dc_store *store, uint64_t *ret, struct dc_err *err);
+int dc_store_free_bytes(const struct dc_csi_store *store, uint64_t *ret, struct dc_err *err);
 
 /* Loads a volume's record, or fails with DC_NOT_FOUND. `id` may be any untrusted string. */
-int dc_store_load(const struct dc_store *store, const char *id, struct dc_volume *ret,
+int dc_store_load(const struct dc_csi_store *store, const char *id, struct dc_volume *ret,
                   struct dc_err *err);
 /* Atomically creates a sparse volume of `v->size` bytes. Its ID must be unused. */
-int dc_store_create(const struct dc_store *store, const struct dc_volume *v,
+int dc_store_create(const struct dc_csi_store *store, const struct dc_volume *v,
                     struct dc_err *err);
 /* Atomically turns volumes/ID.new into the volume. See csi/store/object_dir.h. */
-int dc_store_commit(const struct dc_store *store, const struct dc_volume *v,
+int dc_store_commit(const struct dc_csi_store *store, const struct dc_volume *v,
                     struct dc_err *err);
 /* Rewrites a volume's record. */
-int dc_store_save(const struct dc_store *store, const struct dc_volume *v, struct dc_err *err);
+int dc_store_save(const struct dc_csi_store *store, const struct dc_volume *v,
+                  struct dc_err *err);
 /* Detaches a volume's loop devices and deletes it. A missing volume is not an error. */
-int dc_store_remove(const struct dc_store *store, const char *id, struct dc_err *err);
+int dc_store_remove(const struct dc_csi_store *store, const char *id, struct dc_err *err);
 /* Opens the volume's image for reading and writing. */
-int dc_store_open_image(const struct dc_store *store, const char *id, int *ret_fd,
+int dc_store_open_image(const struct dc_csi_store *store, const char *id, int *ret_fd,
                         struct dc_err *err);
 
-int dc_store_load_locations(const struct dc_store *store, const char *id,
+int dc_store_load_locations(const struct dc_csi_store *store, const char *id,
                             struct dc_locations *ret, struct dc_err *err);
-int dc_store_save_locations(const struct dc_store *store, const char *id,
+int dc_store_save_locations(const struct dc_csi_store *store, const char *id,
                             const struct dc_locations *p, struct dc_err *err);
 
 /* Lists the IDs of all volumes, sorted. */
-int dc_store_list(const struct dc_store *store, struct dc_ids *ret, struct dc_err *err);
+int dc_store_list(const struct dc_csi_store *store, struct dc_ids *ret, struct dc_err *err);
 
-const struct dc_object_dir *dc_store_volumes(const struct dc_store *store);
-const struct dc_object_dir *dc_store_snapshots(const struct dc_store *store);
-const struct dc_object_dir *dc_store_groups(const struct dc_store *store);
+const struct dc_object_dir *dc_store_volumes(const struct dc_csi_store *store);
+const struct dc_object_dir *dc_store_snapshots(const struct dc_csi_store *store);
+const struct dc_object_dir *dc_store_groups(const struct dc_csi_store *store);
 
 /* --- Disk space --- */
 
@@ -73,9 +74,9 @@ const struct dc_object_dir *dc_store_groups(const struct dc_store *store);
 #define DC_CSI_RESERVE_BYTES (16 * DC_MIB)
 
 /* Fails with DC_EXHAUSTED unless `need` bytes plus the reserve are free. */
-int dc_disk_space_check(const struct dc_store *store, uint64_t need, struct dc_err *err);
+int dc_disk_space_check(const struct dc_csi_store *store, uint64_t need, struct dc_err *err);
 /* Adds the amount of free space to an error message. Returns -1. */
-int dc_disk_space_wrap(const struct dc_store *store, struct dc_err *err);
+int dc_disk_space_wrap(const struct dc_csi_store *store, struct dc_err *err);
 
 /* --- snapshot.c: snapshots and group snapshots --- */
 
@@ -88,23 +89,23 @@ int dc_disk_space_wrap(const struct dc_store *store, struct dc_err *err);
  */
 
 /* Loads a snapshot's record, or fails with DC_NOT_FOUND. `id` may be any untrusted string. */
-int dc_snapshot_load(const struct dc_store *store, const char *id, struct dc_snapshot *ret,
+int dc_snapshot_load(const struct dc_csi_store *store, const char *id, struct dc_snapshot *ret,
                      struct dc_err *err);
 /* Atomically turns snapshots/ID.new into the snapshot. */
-int dc_snapshot_commit(const struct dc_store *store, const struct dc_snapshot *s,
+int dc_snapshot_commit(const struct dc_csi_store *store, const struct dc_snapshot *s,
                        struct dc_err *err);
 /* Deletes a snapshot if it exists. Fails with DC_BAD_INPUT if it belongs to a group. */
-int dc_snapshot_remove(const struct dc_store *store, const char *id, struct dc_err *err);
+int dc_snapshot_remove(const struct dc_csi_store *store, const char *id, struct dc_err *err);
 /* Lists all snapshot IDs, sorted, including members whose group is missing. */
-int dc_snapshot_list(const struct dc_store *store, struct dc_ids *ret, struct dc_err *err);
+int dc_snapshot_list(const struct dc_csi_store *store, struct dc_ids *ret, struct dc_err *err);
 
-int dc_group_load(const struct dc_store *store, const char *id, struct dc_group *ret,
+int dc_group_load(const struct dc_csi_store *store, const char *id, struct dc_group *ret,
                   struct dc_err *err);
 /* Commits each member's snapshots/ID.new and then the group. Rolls back on failure. */
-int dc_group_commit(const struct dc_store *store, const struct dc_group *g,
+int dc_group_commit(const struct dc_csi_store *store, const struct dc_group *g,
                     const struct dc_snapshot *members, struct dc_err *err);
 /* Deletes a group and its members. A missing group is not an error. */
-int dc_group_remove(const struct dc_store *store, const char *id, struct dc_err *err);
+int dc_group_remove(const struct dc_csi_store *store, const char *id, struct dc_err *err);
 
 /* --- attachment.c: attachment records for --attach-required --- */
 
@@ -132,10 +133,10 @@ struct dc_attachments {
 };
 
 /* Loads a volume's attachments. The list may be empty. */
-int dc_attachments_load(const struct dc_store *store, const char *id,
+int dc_attachments_load(const struct dc_csi_store *store, const char *id,
                         struct dc_attachments *ret, struct dc_err *err);
 /* Saves the attachments durably. An empty list removes the file, which works on a full disk. */
-int dc_attachments_save(const struct dc_store *store, const char *id,
+int dc_attachments_save(const struct dc_csi_store *store, const char *id,
                         const struct dc_attachments *a, struct dc_err *err);
 
 /* Returns the attachment to `node`, or NULL. */

@@ -272,10 +272,10 @@ int dc_group_decode(const char *text, struct dc_group *ret, struct dc_err *err)
 
 /* --- Staging and target paths --- */
 
-static void clear_location(struct dc_location *place)
+static void clear_location(struct dc_csi_location *place)
 {
     free(place->path);
-    *place = (struct dc_location){0};
+    *place = (struct dc_csi_location){0};
 }
 
 void dc_locations_free(struct dc_locations *p)
@@ -287,7 +287,7 @@ void dc_locations_free(struct dc_locations *p)
     *p = (struct dc_locations){0};
 }
 
-struct dc_location *dc_locations_at(const struct dc_locations *p, const char *path)
+struct dc_csi_location *dc_locations_at(const struct dc_locations *p, const char *path)
 {
     for (size_t i = 0; i < p->n; i++)
         if (strcmp(p->published[i].path, path) == 0)
@@ -295,13 +295,13 @@ struct dc_location *dc_locations_at(const struct dc_locations *p, const char *pa
     return NULL;
 }
 
-int dc_locations_add(struct dc_locations *p, const struct dc_location *place,
+int dc_locations_add(struct dc_locations *p, const struct dc_csi_location *place,
                      struct dc_err *err)
 {
     if (p->n >= DC_LOCATIONS_MAX)
         return dc_fail(err, DC_EXHAUSTED, 0, "the volume has %d targets on this node already",
                        DC_LOCATIONS_MAX);
-    struct dc_location *grown = realloc(p->published, (p->n + 1) * sizeof *grown);
+    struct dc_csi_location *grown = realloc(p->published, (p->n + 1) * sizeof *grown);
     if (!grown)
         return dc_fail(err, DC_NO_MEMORY, 0, "record a target");
     p->published = grown;
@@ -315,7 +315,7 @@ int dc_locations_add(struct dc_locations *p, const struct dc_location *place,
 
 void dc_locations_drop(struct dc_locations *p, const char *path)
 {
-    struct dc_location *place = dc_locations_at(p, path);
+    struct dc_csi_location *place = dc_locations_at(p, path);
 
     if (!place)
         return;
@@ -323,10 +323,10 @@ void dc_locations_drop(struct dc_locations *p, const char *path)
     *place = p->published[--p->n];
 }
 
-int dc_locations_stage(struct dc_locations *p, const struct dc_location *place,
+int dc_locations_stage(struct dc_locations *p, const struct dc_csi_location *place,
                        struct dc_err *err)
 {
-    struct dc_location copy = {0};
+    struct dc_csi_location copy = {0};
 
     if (place) {
         copy = *place;
@@ -339,7 +339,7 @@ int dc_locations_stage(struct dc_locations *p, const struct dc_location *place,
     return 0;
 }
 
-static json_t *encode_location(const struct dc_location *place)
+static json_t *encode_location(const struct dc_csi_location *place)
 {
     return json_pack("{ss sb sb sb ss}", "path", place->path, "block", place->block, "readonly",
                      place->readonly, "manyTargets", place->many_targets, "capability",
@@ -363,9 +363,9 @@ char *dc_locations_encode(const struct dc_locations *p, const char *boot_id)
 }
 
 /* Parses one location. `ret->path` points into `j`. */
-static int read_location(const json_t *j, struct dc_location *ret, struct dc_err *err)
+static int read_location(const json_t *j, struct dc_csi_location *ret, struct dc_err *err)
 {
-    struct dc_location place = {
+    struct dc_csi_location place = {
         .path = (char *)(uintptr_t)dc_json_str(j, "path"), /* Never modified. */
         .block = dc_json_bool(j, "block"),
         .readonly = dc_json_bool(j, "readonly"),
@@ -381,7 +381,7 @@ static int read_location(const json_t *j, struct dc_location *ret, struct dc_err
 static int read_locations(const json_t *j, struct dc_locations *p, struct dc_err *err)
 {
     const json_t *staged = json_object_get(j, "staged"), *item;
-    struct dc_location place;
+    struct dc_csi_location place;
     size_t i;
 
     if (staged &&

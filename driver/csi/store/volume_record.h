@@ -94,7 +94,7 @@ int dc_group_id(const char *name, char ret[DC_VOLUME_ID], struct dc_err *err);
 char *dc_group_encode(const struct dc_group *g); /* NULL if out of memory. */
 int dc_group_decode(const char *text, struct dc_group *ret, struct dc_err *err);
 
-struct dc_location {
+struct dc_csi_location {
     char *path; /* Owned. */
     bool block, readonly, many_targets;
     char cap[DC_SHA256_HEX]; /* Digest of the requested capability. */
@@ -105,8 +105,8 @@ struct dc_location {
  * dc_locations_free().
  */
 struct dc_locations {
-    struct dc_location staged; /* `staged.path` is NULL if the volume is not staged. */
-    struct dc_location *published;
+    struct dc_csi_location staged; /* `staged.path` is NULL if the volume is not staged. */
+    struct dc_csi_location *published;
     size_t n;
 };
 
@@ -114,16 +114,16 @@ void dc_locations_free(struct dc_locations *p);
 #define dc_autolocations DC_AUTO(dc_locations_free)
 
 /* Returns the target published at `path`, or NULL. */
-struct dc_location *dc_locations_at(const struct dc_locations *p, const char *path);
+struct dc_csi_location *dc_locations_at(const struct dc_locations *p, const char *path);
 /*
  * Adds a copy of a target that is not yet listed. Fails with DC_EXHAUSTED beyond
  * DC_LOCATIONS_MAX.
  */
-int dc_locations_add(struct dc_locations *p, const struct dc_location *place,
+int dc_locations_add(struct dc_locations *p, const struct dc_csi_location *place,
                      struct dc_err *err);
 void dc_locations_drop(struct dc_locations *p, const char *path);
 /* Sets the staging location to a copy of `place`, or clears it if `place` is NULL. */
-int dc_locations_stage(struct dc_locations *p, const struct dc_location *place,
+int dc_locations_stage(struct dc_locations *p, const struct dc_csi_location *place,
                        struct dc_err *err);
 
 char *dc_locations_encode(const struct dc_locations *p, const char *boot_id);

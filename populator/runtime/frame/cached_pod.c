@@ -23,7 +23,7 @@
 #define NAME_COST 64u /* Minimum cost of a name, since each also needs an index row. */
 
 struct reading {
-    struct dc_span metadata, spec, status;
+    struct dc_json_span metadata, spec, status;
     bool failed; /* A value was invalid JSON, or memory ran out. */
 };
 
@@ -32,9 +32,10 @@ static void put_value(struct reading *r, json_t *to, const char *key, json_t *va
     r->failed |= !dc_json_put(to, key, value);
 }
 
-static void copy_member(struct reading *r, json_t *to, struct dc_span from, const char *key)
+static void copy_member(struct reading *r, json_t *to, struct dc_json_span from,
+                        const char *key)
 {
-    const struct dc_span value = dc_span_member(from, key);
+    const struct dc_json_span value = dc_span_member(from, key);
 
     if (value.at)
         put_value(r, to, key, dc_span_parse(value));
@@ -43,9 +44,9 @@ static void copy_member(struct reading *r, json_t *to, struct dc_span from, cons
 /* --- The pod's PVCs --- */
 
 /* Return the name of the volume's PVC, or NULL for another type of volume. */
-static json_t *read_claim_name(struct reading *r, struct dc_span volume)
+static json_t *read_claim_name(struct reading *r, struct dc_json_span volume)
 {
-    const struct dc_span claim = dc_span_member(volume, "persistentVolumeClaim");
+    const struct dc_json_span claim = dc_span_member(volume, "persistentVolumeClaim");
     json_t *name;
 
     if (claim.at) {
@@ -70,17 +71,17 @@ static json_t *read_claim_name(struct reading *r, struct dc_span volume)
  */
 static json_t *read_volumes(struct reading *r)
 {
-    const struct dc_span all = dc_span_member(r->spec, "volumes");
+    const struct dc_json_span all = dc_span_member(r->spec, "volumes");
     dc_autojson json_t *volumes = json_object();
     size_t cost = 0;
 
-    for (struct dc_span volume = {0}; cost <= NAMES_MAX && dc_span_next(all, &volume);) {
+    for (struct dc_json_span volume = {0}; cost <= NAMES_MAX && dc_span_next(all, &volume);) {
         json_t *claim = read_claim_name(r, volume);
 
         if (!claim)
             continue;
-        const struct dc_span name = dc_span_member(volume, "name");
-        const struct dc_span read_only =
+        const struct dc_json_span name = dc_span_member(volume, "name");
+        const struct dc_json_span read_only =
             dc_span_member(dc_span_member(volume, "persistentVolumeClaim"), "readOnly");
 
         cost += DC_MAX(json_string_length(claim), (size_t)NAME_COST);
@@ -96,10 +97,10 @@ static json_t *read_volumes(struct reading *r)
  * Set "reads" or "writes" on each volume in a list of volumeMounts or volumeDevices. Devices
  * have no readOnly field, so they count as written.
  */
-static void record_volume_access(struct reading *r, json_t *volumes, struct dc_span uses)
+static void record_volume_access(struct reading *r, json_t *volumes, struct dc_json_span uses)
 {
-    for (struct dc_span use = {0}; dc_span_next(uses, &use);) {
-        const struct dc_span name = dc_span_member(use, "name");
+    for (struct dc_json_span use = {0}; dc_span_next(uses, &use);) {
+        const struct dc_json_span name = dc_span_member(use, "name");
         json_t *volume = name.at ? json_object_getn(volumes, name.at, name.len) : NULL;
 
         if (volume)
@@ -114,9 +115,9 @@ static void record_container_access(struct reading *r, json_t *volumes)
     static const char *const lists[] = {"containers", "initContainers", "ephemeralContainers"};
 
     for (size_t i = 0; i < DC_LEN(lists); i++) {
-        const struct dc_span all = dc_span_member(r->spec, lists[i]);
+        const struct dc_json_span all = dc_span_member(r->spec, lists[i]);
 
-        for (struct dc_span container = {0}; dc_span_next(all, &container);) {
+        for (struct dc_json_span container = {0}; dc_span_next(all, &container);) {
             record_volume_access(r, volumes, dc_span_member(container, "volumeMounts"));
             record_volume_access(r, volumes, dc_span_member(container, "volumeDevices"));
         }
@@ -180,13 +181,13 @@ static json_t *read_basic_fields(struct reading *r)
  */
 static void add_agent(struct reading *r, json_t *pod)
 {
-    const struct dc_span conditions = dc_span_member(r->status, "conditions");
+    const struct dc_json_span conditions = dc_span_member(r->status, "conditions");
     json_t *status = json_object_get(pod, "status");
 
     copy_member(r, json_object_get(pod, "metadata"), r->metadata, "creationTimestamp");
     copy_member(r, json_object_get(pod, "spec"), r->spec, "serviceAccountName");
     copy_member(r, status, r->status, "podIP");
-    for (struct dc_span each = {0}; dc_span_next(conditions, &each);)
+    for (struct dc_json_span each = {0}; dc_span_next(conditions, &each);)
         if (dc_span_is(dc_span_member(each, "type"), "Ready") &&
             dc_span_is(dc_span_member(each, "status"), "True"))
             put_value(r, status, "conditions",
@@ -202,11 +203,11 @@ static void copy_label_or_annotation(struct reading *r, json_t *pod, const char 
 
 static void add_server_fields(struct reading *r, json_t *pod)
 {
-    const struct dc_span containers = dc_span_member(r->spec, "containers");
+    const struct dc_json_span containers = dc_span_member(r->spec, "containers");
 
     add_agent(r, pod);
     copy_label_or_annotation(r, pod, "labels", "app.kubernetes.io/name");
-    for (struct dc_span each = {0}; dc_span_next(containers, &each);) {
+    for (struct dc_json_span each = {0}; dc_span_next(containers, &each);) {
         json_t *container = json_object();
 
         copy_member(r, container, each, "ports");
@@ -216,7 +217,7 @@ static void add_server_fields(struct reading *r, json_t *pod)
 
 static void add_bundled_agent(struct reading *r, json_t *pod)
 {
-    const struct dc_span annotations = dc_span_member(r->metadata, "annotations");
+    const struct dc_json_span annotations = dc_span_member(r->metadata, "annotations");
 
     add_agent(r, pod);
     copy_label_or_annotation(r, pod, "labels", DC_LABEL_BUNDLE);
@@ -232,9 +233,9 @@ static bool may_be_bundled(const struct reading *r)
 {
     if (!dc_span_member(dc_span_member(r->metadata, "labels"), DC_LABEL_BUNDLE).at)
         return false;
-    const struct dc_span volumes = dc_span_member(r->spec, "volumes");
+    const struct dc_json_span volumes = dc_span_member(r->spec, "volumes");
 
-    for (struct dc_span volume = {0}; dc_span_next(volumes, &volume);)
+    for (struct dc_json_span volume = {0}; dc_span_next(volumes, &volume);)
         if (dc_span_member(volume, "hostPath").at)
             return true;
     return false;
@@ -248,30 +249,30 @@ bool dc_is_whole_pod(const json_t *pod)
            dc_json_label(pod, DC_LABEL_EXPORT_UID);
 }
 
-static bool is_worker(struct dc_span labels)
+static bool is_worker(struct dc_json_span labels)
 {
     return dc_span_is(dc_span_member(labels, DC_LABEL_MANAGED_BY), DC_CONTROLLER) ||
            dc_span_member(labels, DC_LABEL_EXPORT_UID).at;
 }
 
-static bool is_agent_or_gateway(struct dc_span labels)
+static bool is_agent_or_gateway(struct dc_json_span labels)
 {
-    const struct dc_span name = dc_span_member(labels, "app.kubernetes.io/name");
+    const struct dc_json_span name = dc_span_member(labels, "app.kubernetes.io/name");
 
     return dc_span_is(name, "decant-node") || dc_span_is(name, "decant-gateway");
 }
 
-int dc_read_pod(const void *arg, struct dc_span text, json_t **ret, struct dc_err *err)
+int dc_read_pod(const void *arg, struct dc_json_span text, json_t **ret, struct dc_err *err)
 {
     const struct dc_runtime_config *config = arg;
     struct reading r = {.metadata = dc_span_member(text, "metadata"),
                         .spec = dc_span_member(text, "spec")};
-    const struct dc_span ns = dc_span_member(r.metadata, "namespace");
+    const struct dc_json_span ns = dc_span_member(r.metadata, "namespace");
     const bool is_ours =
         !config || dc_span_is(ns, config->ns) || dc_span_is(ns, config->volumes_ns);
     /* Trust labels only in Decant's namespaces, since any user can set them. */
-    const struct dc_span labels =
-        is_ours ? dc_span_member(r.metadata, "labels") : (struct dc_span){0};
+    const struct dc_json_span labels =
+        is_ours ? dc_span_member(r.metadata, "labels") : (struct dc_json_span){0};
     const bool is_bundled = may_be_bundled(&r);
     dc_autojson json_t *volumes = read_volumes(&r), *pod = NULL;
 

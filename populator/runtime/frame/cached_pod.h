@@ -30,6 +30,6 @@ extern const struct dc_index dc_pods_by_claim;
  * The struct dc_kube_reader callback for pods. `arg` is a struct dc_runtime_config, or NULL to
  * treat all namespaces as Decant's.
  */
-int dc_read_pod(const void *arg, struct dc_span text, json_t **ret, struct dc_err *err);
+int dc_read_pod(const void *arg, struct dc_json_span text, json_t **ret, struct dc_err *err);
 /* Whether a result of dc_read_pod() is a worker pod, which is cached in full. */
 bool dc_is_whole_pod(const json_t *pod);

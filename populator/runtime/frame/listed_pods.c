@@ -10,7 +10,7 @@
 
 #define PODS_MAX 20000
 
-static struct dc_span get_spec_member(struct dc_span pod, const char *key)
+static struct dc_json_span get_spec_member(struct dc_json_span pod, const char *key)
 {
     return dc_span_member(dc_span_member(pod, "spec"), key);
 }
@@ -18,7 +18,7 @@ static struct dc_span get_spec_member(struct dc_span pod, const char *key)
 /* Empties an array in the pod's spec. Returns the new length of the text. */
 static size_t empty_array(char *text, size_t len, const char *key)
 {
-    const struct dc_span array = get_spec_member((struct dc_span){text, len}, key);
+    const struct dc_json_span array = get_spec_member((struct dc_json_span){text, len}, key);
 
     if (!array.at || array.at[0] != '[')
         return len;
@@ -27,12 +27,12 @@ static size_t empty_array(char *text, size_t len, const char *key)
     return len - (last - first - 1);
 }
 
-static bool add_containers(json_t *pod, struct dc_span containers)
+static bool add_containers(json_t *pod, struct dc_json_span containers)
 {
     json_t *to = dc_json_at(pod, "spec.containers");
 
-    for (struct dc_span each = {0}; dc_span_next(containers, &each);) {
-        const struct dc_span resources = dc_span_member(each, "resources");
+    for (struct dc_json_span each = {0}; dc_span_next(containers, &each);) {
+        const struct dc_json_span resources = dc_span_member(each, "resources");
         json_t *container =
             json_pack("{so}", "name", dc_span_parse(dc_span_member(each, "name")));
 
@@ -43,7 +43,8 @@ static bool add_containers(json_t *pod, struct dc_span containers)
     return true;
 }
 
-static int read_any_pod(const void *arg, struct dc_span text, json_t **ret, struct dc_err *err)
+static int read_any_pod(const void *arg, struct dc_json_span text, json_t **ret,
+                        struct dc_err *err)
 {
     static const char *const lists[] = {"containers", "initContainers", "ephemeralContainers"};
     dc_autofree char *brief = malloc(text.len);
@@ -64,12 +65,12 @@ static int read_any_pod(const void *arg, struct dc_span text, json_t **ret, stru
     return 0;
 }
 
-static int read_pod_with_claims(const void *arg, struct dc_span text, json_t **ret,
+static int read_pod_with_claims(const void *arg, struct dc_json_span text, json_t **ret,
                                 struct dc_err *err)
 {
-    const struct dc_span volumes = get_spec_member(text, "volumes");
+    const struct dc_json_span volumes = get_spec_member(text, "volumes");
 
-    for (struct dc_span volume = {0}; dc_span_next(volumes, &volume);)
+    for (struct dc_json_span volume = {0}; dc_span_next(volumes, &volume);)
         if (dc_span_member(volume, "persistentVolumeClaim").at ||
             dc_span_member(volume, "ephemeral").at)
             return read_any_pod(arg, text, ret, err);

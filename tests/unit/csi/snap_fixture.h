@@ -12,7 +12,7 @@
 
 struct snap_bench {
     char dir[FIXTURE_DIR];
-    struct dc_store *store;
+    struct dc_csi_store *store;
     struct dc_volume_locks locks;
     struct dc_copy_jobs copies;
     bool gone; /* the caller is */

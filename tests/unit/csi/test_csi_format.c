@@ -21,7 +21,7 @@
 struct bench {
     char dir[FIXTURE_DIR];
     char device[60]; /* "/proc/self/fd/N" */
-    struct dc_store *store;
+    struct dc_csi_store *store;
     struct dc_volume v;
     int image;
     struct dc_err err;

@@ -18,7 +18,7 @@
 
 struct bench {
     char dir[FIXTURE_DIR];
-    struct dc_store *store;
+    struct dc_csi_store *store;
     struct dc_err err;
 };
 
@@ -157,7 +157,7 @@ static void test_leavings_in_the_way(void **state)
 static void test_second_driver(void **state)
 {
     struct bench *b = *state;
-    struct dc_store *other = NULL;
+    struct dc_csi_store *other = NULL;
 
     assert_int_equal(dc_store_open(b->dir, &other, &b->err), -1);
     assert_int_equal(b->err.kind, DC_BUSY);
@@ -186,7 +186,7 @@ static void test_places_are_kept(void **state)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("staged", DC_MIB);
-    struct dc_location place = {.path = (char[]){"/stage"}, .cap = "aa"};
+    struct dc_csi_location place = {.path = (char[]){"/stage"}, .cap = "aa"};
     dc_autolocations struct dc_locations p = {0};
     dc_autolocations struct dc_locations got = {0};
 

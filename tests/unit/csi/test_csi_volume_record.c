@@ -206,9 +206,9 @@ static void test_damaged_volumes(void **state)
 
 static void test_places(void **state)
 {
-    struct dc_location staged = {.path = (char[]){"/s"}, .block = true, .cap = "aa"};
-    struct dc_location one = {.path = (char[]){"/one"}, .readonly = true, .cap = "bb"};
-    struct dc_location two = {.path = (char[]){"/two"}, .many_targets = true, .cap = "cc"};
+    struct dc_csi_location staged = {.path = (char[]){"/s"}, .block = true, .cap = "aa"};
+    struct dc_csi_location one = {.path = (char[]){"/one"}, .readonly = true, .cap = "bb"};
+    struct dc_csi_location two = {.path = (char[]){"/two"}, .many_targets = true, .cap = "cc"};
     dc_autolocations struct dc_locations p = {0};
     dc_autolocations struct dc_locations got = {0};
     struct dc_err err = {0};
@@ -238,7 +238,7 @@ static void test_places(void **state)
 
 static void test_places_of_another_boot_are_over(void **state)
 {
-    struct dc_location staged = {.path = (char[]){"/s"}, .cap = "aa"};
+    struct dc_csi_location staged = {.path = (char[]){"/s"}, .cap = "aa"};
     dc_autolocations struct dc_locations p = {0};
     dc_autolocations struct dc_locations got = {0};
     struct dc_err err = {0};
@@ -264,10 +264,11 @@ static void test_places_are_bounded(void **state)
     (void)state;
     for (int i = 0; i < DC_LOCATIONS_MAX; i++) {
         (void)snprintf(path, sizeof path, "/%d", i);
-        assert_int_equal(dc_locations_add(&p, &(struct dc_location){.path = path}, &err), 0);
+        assert_int_equal(dc_locations_add(&p, &(struct dc_csi_location){.path = path}, &err),
+                         0);
     }
-    assert_int_equal(dc_locations_add(&p, &(struct dc_location){.path = (char[]){"/x"}}, &err),
-                     -1);
+    assert_int_equal(
+        dc_locations_add(&p, &(struct dc_csi_location){.path = (char[]){"/x"}}, &err), -1);
     assert_int_equal(err.kind, DC_EXHAUSTED);
 }
 

@@ -14,7 +14,7 @@
 static const char text[] = " {\"a\":\"\\\"b\\\":1 }\\\\\", \"in\" : "
                            "{\"b\":[\"]\"]},\n\"x\":\"b\",\"b\":[true,{},-1.5]}";
 
-static void assert_span(struct dc_span span, const char *want)
+static void assert_span(struct dc_json_span span, const char *want)
 {
     assert_int_equal(span.len, strlen(want));
     assert_memory_equal(span.at, want, span.len);
@@ -22,8 +22,9 @@ static void assert_span(struct dc_span span, const char *want)
 
 static void finds_members_and_items(void **state)
 {
-    const struct dc_span all = dc_span_first(text, strlen(text)), b = dc_span_member(all, "b");
-    struct dc_span item = {0};
+    const struct dc_json_span all = dc_span_first(text, strlen(text)),
+                              b = dc_span_member(all, "b");
+    struct dc_json_span item = {0};
 
     (void)state;
     assert_span(b, "[true,{},-1.5]");
@@ -41,14 +42,14 @@ static void finds_members_and_items(void **state)
 
 static void finds_nothing_elsewhere(void **state)
 {
-    const struct dc_span all = dc_span_first(text, strlen(text));
+    const struct dc_json_span all = dc_span_first(text, strlen(text));
 
     (void)state;
     assert_null(dc_span_member(all, "c").at);
     assert_null(dc_span_member(dc_span_member(all, "c"), "b").at);
     assert_null(dc_span_member(dc_span_member(all, "x"), "b").at);
-    assert_false(dc_span_next(all, &(struct dc_span){0}));
-    assert_null(dc_span_parse((struct dc_span){0}));
+    assert_false(dc_span_next(all, &(struct dc_json_span){0}));
+    assert_null(dc_span_parse((struct dc_json_span){0}));
     for (size_t len = 0; len < strlen(text); len++)
         assert_null(dc_span_first(text, len).at);
 }

@@ -14,7 +14,8 @@
 #define ITEMS    "\"items\":[{\"n\":\"],\\\"{\\\\\"},{\"skip\":[{}]},{\"n\":[2,[3]]}]"
 #define METADATA "\"metadata\":{\"continue\":\"[{,\",\"list\":[{},{}]}"
 
-static int read_object(const void *arg, struct dc_span object, json_t **ret, struct dc_err *err)
+static int read_object(const void *arg, struct dc_json_span object, json_t **ret,
+                       struct dc_err *err)
 {
     (void)arg;
     if (dc_span_member(object, "bad").at)

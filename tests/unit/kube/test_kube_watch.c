@@ -400,7 +400,7 @@ static void lists_again_when_events_beside_it_are_lost(void **state)
     t_server_stop(dc_steal(watch_server));
 }
 
-static int read_all_but_b(const void *arg, struct dc_span object, json_t **ret,
+static int read_all_but_b(const void *arg, struct dc_json_span object, json_t **ret,
                           struct dc_err *err)
 {
     (void)arg, (void)err;

@@ -45,9 +45,10 @@ static json_t *read_pod(const char *ns, const char *labels, int claims, int digi
     dc_buf_adds(&text, "],'nodeName':'n','serviceAccountName':'s','containers':[{'env':[{}],"
                        "'ports':[{'name':'fills'}]}]},'status':{'phase':'Running','podIP':'ip',"
                        "'conditions':[{'type':'Initialized'}," READY "]}}");
-    assert_int_equal(
-        dc_read_pod(&config, (struct dc_span){swap_quotes(text.data), text.len}, &pod, &err),
-        0);
+    assert_int_equal(dc_read_pod(&config,
+                                 (struct dc_json_span){swap_quotes(text.data), text.len}, &pod,
+                                 &err),
+                     0);
     return pod;
 }
 

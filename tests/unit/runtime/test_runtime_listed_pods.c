@@ -21,7 +21,7 @@ static void expect_pod(const struct dc_kube_reader *reader, const char *given,
     for (char *at = text; (at = strchr(at, '\''));)
         *at = '"';
     assert_int_equal(
-        reader->read(reader->arg, (struct dc_span){text, strlen(text)}, &pod, &err), 0);
+        reader->read(reader->arg, (struct dc_json_span){text, strlen(text)}, &pod, &err), 0);
     assert_int_equal(pod != NULL, expected != NULL);
     if (!pod)
         return;
