@@ -12,7 +12,7 @@
 #include "decant/err.h"
 #include "decant/source.h"
 
-enum dc_trait {
+enum dc_source_trait {
     /* Where the bytes come from. */
     DC_TRAIT_NETWORK = 1 << 0, /* A network server. */
     DC_TRAIT_WEB = 1 << 1,     /* An HTTP server, so proxies apply. */

@@ -30,7 +30,7 @@ static void read_tail(const uint8_t *data, size_t size)
 
 static void read_name(const char *path)
 {
-    struct dc_piece piece;
+    struct dc_disk_piece piece;
     size_t stem = 0;
     unsigned number = 0;
 

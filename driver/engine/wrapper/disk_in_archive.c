@@ -108,7 +108,7 @@ int dc_wrapper_check_name(const char *path, uint64_t bytes, struct dc_err *err)
     /* Minimum size of a split VMDK's first extent, if there is a second one. */
     const uint64_t extent = 2047 * DC_MIB;
     const char *slash = strrchr(path, '/');
-    struct dc_piece piece;
+    struct dc_disk_piece piece;
 
     if (!dc_name_is_split_piece(path, &piece) ||
         (piece.may_be_whole && dc_name_is_disk(path) && bytes > 0 && bytes < extent))

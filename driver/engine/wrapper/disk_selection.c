@@ -56,7 +56,7 @@ const char *skip_dot_slash(const char *path)
 static int reject_split_disk(const struct disk_selection *c, const char *path, bool named,
                              struct dc_err *err)
 {
-    struct dc_piece piece;
+    struct dc_disk_piece piece;
 
     if (c->any_file || !dc_name_is_split_piece(path, &piece) || piece.may_be_whole ||
         !(named ? dc_names_share_split_file(path, skip_dot_slash(c->wanted)) : piece.of_disk))

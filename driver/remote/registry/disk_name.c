@@ -84,7 +84,7 @@ bool dc_name_is_companion_file(const char *path)
 /* --- Split files --- */
 
 /* Matches VMDK extents such as "d-s001.vmdk" or "d-f002.vmdk.gz". */
-static bool is_extent(const char *name, struct dc_piece *ret)
+static bool is_extent(const char *name, struct dc_disk_piece *ret)
 {
     static const char *const vmdk[] = {".vmdk", NULL};
     const size_t mark = strlen("-f001.vmdk");
@@ -94,11 +94,12 @@ static bool is_extent(const char *name, struct dc_piece *ret)
     if (len <= mark || find_ending(name, len, vmdk) == 0)
         return false;
     const char *at = name + len - mark;
-    *ret = (struct dc_piece){.stem = len - mark + 2,
-                             .of_disk = true,
-                             .may_be_whole = strncmp(at + 2, "001", 3) == 0,
-                             .advice = "put all files of the disk into one folder or archive, "
-                                       "and give its descriptor, the small .vmdk"};
+    *ret = (struct dc_disk_piece){.stem = len - mark + 2,
+                                  .of_disk = true,
+                                  .may_be_whole = strncmp(at + 2, "001", 3) == 0,
+                                  .advice =
+                                      "put all files of the disk into one folder or archive, "
+                                      "and give its descriptor, the small .vmdk"};
     return at[0] == '-' && (at[1] == 's' || at[1] == 'f') && strspn(at + 2, DIGITS) == 3;
 }
 
@@ -115,7 +116,7 @@ static bool is_counter(const char *text)
     return text[0] == 'a' && text[1] >= 'a' && text[1] <= 'z' && !text[2];
 }
 
-static bool has_counter(const char *name, struct dc_piece *ret)
+static bool has_counter(const char *name, struct dc_disk_piece *ret)
 {
     static const char *const archives[] = {".zip", ".7z", ".tar", ".tgz", ".ova", ".iso",
                                            ".gz",  ".xz", ".zst", ".bz2", NULL};
@@ -124,10 +125,10 @@ static bool has_counter(const char *name, struct dc_piece *ret)
     if (!dot)
         return false;
     size_t len = (size_t)(dot - name);
-    *ret = (struct dc_piece){.stem = len + 1,
-                             .of_disk = has_disk_ending(name, len),
-                             .may_be_whole = strcmp(dot, ".000000000") == 0,
-                             .advice = JOIN};
+    *ret = (struct dc_disk_piece){.stem = len + 1,
+                                  .of_disk = has_disk_ending(name, len),
+                                  .may_be_whole = strcmp(dot, ".000000000") == 0,
+                                  .advice = JOIN};
     if (dot[1] == 'z' && strspn(dot + 2, DIGITS) == 2 && !dot[4]) {
         ret->advice = "join them first with: zip -s 0 PARTS.zip --out WHOLE.zip";
         return true;
@@ -136,11 +137,11 @@ static bool has_counter(const char *name, struct dc_piece *ret)
 }
 
 /* Matches the numbered block files of an XVA export or a macOS sparse bundle. */
-static bool is_block(const char *path, const char *name, struct dc_piece *ret)
+static bool is_block(const char *path, const char *name, struct dc_disk_piece *ret)
 {
     const char *directory = strstr(path, "Ref:"), *bands = strstr(path, ".sparsebundle/bands/");
 
-    *ret = (struct dc_piece){.of_disk = true};
+    *ret = (struct dc_disk_piece){.of_disk = true};
     if (directory && directory < name && strspn(name, DIGITS) == 8 && !name[8])
         ret->advice = "this is a part of an export of XenServer or XCP-ng (XVA); give the "
                       "export as it was written: a tar that begins with ova.xml";
@@ -150,10 +151,10 @@ static bool is_block(const char *path, const char *name, struct dc_piece *ret)
     return ret->advice;
 }
 
-bool dc_name_is_split_piece(const char *path, struct dc_piece *ret)
+bool dc_name_is_split_piece(const char *path, struct dc_disk_piece *ret)
 {
     const char *name = base_name(path);
-    struct dc_piece piece;
+    struct dc_disk_piece piece;
 
     if (is_apple_double(name) ||
         !(is_extent(name, &piece) || has_counter(name, &piece) || is_block(path, name, &piece)))
@@ -165,7 +166,7 @@ bool dc_name_is_split_piece(const char *path, struct dc_piece *ret)
 
 bool dc_names_share_split_file(const char *path, const char *other)
 {
-    struct dc_piece a, b;
+    struct dc_disk_piece a, b;
 
     return dc_name_is_split_piece(path, &a) && dc_name_is_split_piece(other, &b) &&
            a.stem == b.stem && strncmp(path, other, a.stem) == 0;

@@ -332,7 +332,7 @@ int dc_oci_manifest_parse(const json_t *document, struct dc_oci_manifest *ret,
 static int reject_split_disk(const struct dc_oci_manifest *m, const char *name,
                              struct dc_err *err)
 {
-    struct dc_piece piece;
+    struct dc_disk_piece piece;
 
     for (size_t i = 0; i < m->n; i++) {
         const char *has = m->layers[i].name;

@@ -120,7 +120,7 @@ static void pieces_by_name(void **state)
                                          "image.001",      "a.img.1",        "a.img.2024",
                                          "a.img.20240101", "a.img.gz",       "a.img.part",
                                          "00000001",       ".001",           ""};
-    struct dc_piece piece;
+    struct dc_disk_piece piece;
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(pieces); i++) {
