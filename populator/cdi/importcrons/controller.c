@@ -354,15 +354,11 @@ static const struct dc_reconciler crons = {
 static const struct dc_reconciler *const reconcilers[] = {&crons};
 
 static const struct dc_watch watches[] = {
-    {.kind = DC_KUBE_DATASOURCE},
-    {.kind = DC_KUBE_DATAVOLUME},
-    {.kind = DC_KUBE_IMPORT},
-    {.kind = DC_KUBE_CLONE},
-    {.kind = DC_KUBE_PVC},
-    {.kind = DC_KUBE_PV},
-    {.kind = DC_KUBE_SNAPSHOT},
-    {.kind = DC_KUBE_STORAGECLASS},
-    {.kind = DC_KUBE_STORAGEPROFILE},
+    {.kind = DC_KUBE_DATASOURCE}, {.kind = DC_KUBE_DATAVOLUME},
+    {.kind = DC_KUBE_IMPORT},     {.kind = DC_KUBE_CLONE},
+    {.kind = DC_KUBE_PVC},        {.kind = DC_KUBE_PV},
+    {.kind = DC_KUBE_SNAPSHOT},   {.kind = DC_KUBE_STORAGECLASS},
+    {.kind = DC_KUBE_CSIDRIVER},  {.kind = DC_KUBE_STORAGEPROFILE},
     {.kind = DC_KUBE_CDICONFIG},
 };
 

@@ -184,7 +184,8 @@ static bool can_snapshot_replace_claim(struct dc_view *v, const json_t *claim)
 {
     const json_t *volume =
         dc_view_get(v, DC_KUBE_PV, NULL, dc_json_text_or_empty(claim, "spec.volumeName"));
-    const struct dc_storage_traits traits = dc_volume_traits(volume, dc_class_of(v, claim));
+    const struct dc_storage_traits traits =
+        dc_lookup_volume_traits(v, volume, dc_class_of(v, claim));
 
     return volume && dc_judge_snapshots(&traits) == DC_SNAPSHOT_INDEPENDENT;
 }

@@ -132,7 +132,7 @@ static void reconcile_class(struct dc_view *v, const json_t *class, void *state,
     else if (!annotate_for_disk_images(v, class, profile, out))
         write_status(
             v, out, DC_KUBE_STORAGEPROFILE, profile,
-            dc_profile_status_make(class, profile,
+            dc_profile_status_make(class, dc_view_all(v, DC_KUBE_CSIDRIVER), profile,
                                    dc_view_get(v, DC_KUBE_CDICONFIG, NULL, DC_CDI_CONFIG_NAME),
                                    find_snapshot_class(v, class, profile), v->now));
 }
@@ -225,6 +225,7 @@ static const struct dc_reconciler classes = {.kind = DC_KUBE_STORAGECLASS,
                                              .reconcile = reconcile_class};
 static const struct dc_reconciler *const reconcilers[] = {&cluster, &classes};
 static const struct dc_watch watches[] = {{.kind = DC_KUBE_STORAGEPROFILE},
+                                          {.kind = DC_KUBE_CSIDRIVER},
                                           {.kind = DC_KUBE_SNAPSHOTCLASS},
                                           {.kind = DC_KUBE_CDICONFIG},
                                           {.kind = DC_KUBE_CDI}};

@@ -42,10 +42,16 @@ static json_t *make_claim_property_sets(const char *pairs,
     return dc_steal(sets);
 }
 
-json_t *dc_profile_get_property_sets(const json_t *class, const json_t *profile)
+static bool declares_access_modes(const json_t *object)
+{
+    return dc_parse_access_modes(dc_json_annotation(object, DC_ANNOTATION_ACCESS_MODES)) != 0;
+}
+
+json_t *dc_profile_get_property_sets(const json_t *class, const json_t *csi_drivers,
+                                     const json_t *profile)
 {
     json_t *given = dc_json_at(profile, "spec.claimPropertySets");
-    const struct dc_storage_traits traits = dc_class_traits(class);
+    const struct dc_storage_traits traits = dc_class_traits(class, csi_drivers);
     const struct dc_profile_defaults *driver;
 
     if (json_array_size(given) > 0)
@@ -53,12 +59,10 @@ json_t *dc_profile_get_property_sets(const json_t *class, const json_t *profile)
     (void)dc_find_profile_defaults(class, &driver);
     dc_autojson json_t *sets = make_claim_property_sets(driver ? driver->modes : "", &traits);
     if (json_array_size(sets) > 0 ||
-        !dc_parse_access_modes(dc_json_annotation(class, DC_ANNOTATION_ACCESS_MODES)))
+        !(declares_access_modes(class) ||
+          declares_access_modes(dc_find_csi_driver(class, csi_drivers))))
         return dc_steal(sets);
-    /*
-     * None of the driver's defaults applies, so offer the modes from the StorageClass's
-     * annotation.
-     */
+    /* None of the driver's defaults applies, so offer the modes from the annotation. */
     return make_claim_property_sets(driver && driver->modes[1] == 'b' ? "ObXbRb" : "OfXfRf",
                                     &traits);
 }
@@ -212,7 +216,8 @@ static void list_ignored(const json_t *profile, const json_t *config, bool snaps
                        "expected a quantity such as 4Gi");
 }
 
-json_t *dc_profile_status_make(const json_t *class, const json_t *profile, const json_t *config,
+json_t *dc_profile_status_make(const json_t *class, const json_t *csi_drivers,
+                               const json_t *profile, const json_t *config,
                                const char *snapshot_class, const char *now)
 {
     bool snapshots = snapshot_class[0];
@@ -221,7 +226,7 @@ json_t *dc_profile_status_make(const json_t *class, const json_t *profile, const
         "{ss ss so ss ss ss* s[o]}", "storageClass",
         dc_json_text_or_empty(class, "metadata.name"), "provisioner",
         dc_json_text_or_empty(class, "provisioner"), "claimPropertySets",
-        dc_profile_get_property_sets(class, profile), "cloneStrategy",
+        dc_profile_get_property_sets(class, csi_drivers, profile), "cloneStrategy",
         choose_strategy(class, profile, snapshots), "dataImportCronSourceFormat",
         choose_format(class, profile, snapshots), "snapshotClass",
         snapshots ? snapshot_class : NULL, "conditions", make_condition(class, profile, now));

@@ -37,7 +37,8 @@ extern const struct dc_controller dc_profiles_controller; /* Takes no settings. 
  * Return the claimPropertySets in order of preference, as a new reference, or NULL if out of
  * memory.
  */
-json_t *dc_profile_get_property_sets(const json_t *class, const json_t *profile);
+json_t *dc_profile_get_property_sets(const json_t *class, const json_t *csi_drivers,
+                                     const json_t *profile);
 /*
  * Return the first of `sets` with this volume mode and access mode, or NULL. A NULL mode
  * matches any. The result is borrowed.
@@ -61,7 +62,8 @@ uint64_t dc_profile_min_bytes(const json_t *class, const json_t *profile);
  * Build a StorageProfile's status. `snapshot_class` is the name of the preferred
  * VolumeSnapshotClass, or "".
  */
-json_t *dc_profile_status_make(const json_t *class, const json_t *profile, const json_t *config,
+json_t *dc_profile_status_make(const json_t *class, const json_t *csi_drivers,
+                               const json_t *profile, const json_t *config,
                                const char *snapshot_class, const char *now);
 /*
  * Whether `snapshot_class` suits the StorageClass better than `before`, the best so far, which

@@ -46,6 +46,8 @@ struct dc_dv_storage {
     const json_t *profile; /* The StorageProfile, or NULL. */
     const json_t *config;  /* The CDIConfig, or NULL. */
     unsigned overhead;     /* File system overhead, in thousandths. */
+    /* All CSIDrivers, whose annotations can declare access modes. */
+    const json_t *csi_drivers;
 };
 struct dc_dv_storage dc_dv_choose_storage(struct dc_view *v, const json_t *dv);
 /*

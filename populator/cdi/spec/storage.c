@@ -33,6 +33,7 @@ struct dc_dv_storage dc_dv_find_storage(dc_dv_get_fn *get, void *arg, const json
     return (struct dc_dv_storage){
         .class_name = dc_name(virt),
         .class = get(arg, DC_KUBE_STORAGECLASS, name),
+        .csi_drivers = get(arg, DC_KUBE_CSIDRIVER, NULL),
         .profile = get(arg, DC_KUBE_STORAGEPROFILE, name),
         .config = config,
         .overhead = dc_cdi_overhead(config, name),
@@ -140,8 +141,8 @@ bool dc_dv_preallocates(const json_t *dv, const struct dc_dv_defaults *d)
 static const char *find_cloned_mode(const struct dc_dv_defaults *d)
 {
     const char *mode = d->files ? "Filesystem" : d->block ? "Block" : NULL;
-    dc_autojson json_t *sets =
-        dc_profile_get_property_sets(d->storage.class, d->storage.profile);
+    dc_autojson json_t *sets = dc_profile_get_property_sets(
+        d->storage.class, d->storage.csi_drivers, d->storage.profile);
 
     return json_array_size(sets) == 0 || dc_profile_choose(sets, mode, NULL) ? mode : NULL;
 }
@@ -172,8 +173,8 @@ bool dc_dv_lacks_class(const json_t *dv, const struct dc_dv_defaults *d)
 bool dc_dv_guesses_modes(const json_t *dv, const struct dc_dv_defaults *d)
 {
     const json_t *storage = dc_json_at(dv, "spec.storage");
-    dc_autojson json_t *sets =
-        dc_profile_get_property_sets(d->storage.class, d->storage.profile);
+    dc_autojson json_t *sets = dc_profile_get_property_sets(
+        d->storage.class, d->storage.csi_drivers, d->storage.profile);
 
     return storage && d->storage.class &&
            json_array_size(json_object_get(storage, "accessModes")) == 0 &&
@@ -186,8 +187,8 @@ json_t *dc_dv_storage_spec_make(const json_t *dv, const struct dc_dv_defaults *d
     const char *class_name = dc_json_str(storage, "storageClassName");
     const char *mode = choose_mode(dv, d);
     json_t *access = json_object_get(storage, "accessModes");
-    dc_autojson json_t *sets =
-        dc_profile_get_property_sets(d->storage.class, d->storage.profile);
+    dc_autojson json_t *sets = dc_profile_get_property_sets(
+        d->storage.class, d->storage.csi_drivers, d->storage.profile);
     const json_t *set = dc_profile_choose(sets, mode, json_array_get(access, 0));
 
     if (!set)

@@ -47,7 +47,7 @@ struct dc_zeroing dc_choose_zeroing(const struct dc_action_run *run)
     if ((!validator[0] || is_date) && !is_constant)
         run->entry->unwritten[0] = '\0';
     return (struct dc_zeroing){
-        .reads_as_zeros = is_unwritten && dc_volume_is_zeroed(s->volume, s->class),
+        .reads_as_zeros = is_unwritten && dc_volume_is_zeroed(run->view, s->volume, s->class),
         .tail_is_exempt =
             has_clean_tail && dc_class_exempts_tail(s->class) && can_exempt_tail(s),
     };

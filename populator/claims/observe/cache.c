@@ -371,7 +371,7 @@ static const char *choose_node(struct dc_view *view, struct dc_entry *e,
 
 static bool restores_in_any_zone(struct dc_view *view, const struct dc_observation *s)
 {
-    return dc_class_traits(s->class).snapshots_cross_zones &&
+    return dc_lookup_class_traits(view, s->class).snapshots_cross_zones &&
            dc_json_find(dc_view_all(view, DC_KUBE_SNAPSHOTCLASS), "driver",
                         s->observed.class.provisioner);
 }

@@ -613,7 +613,7 @@ static void observe_topology(struct dc_view *view, struct dc_observation *s)
 
     /* A snapshot with a node is managed by that node's own csi-snapshotter. */
     o->crosses_zones = !o->by_volume && !(o->snapshot && o->node[0]) &&
-                       dc_class_traits(s->class).snapshots_cross_zones;
+                       dc_lookup_class_traits(view, s->class).snapshots_cross_zones;
     if (!o->node[0] ||
         dc_class_allows_node(s->class, dc_view_get(view, DC_KUBE_NODE, NULL, o->node)))
         return;

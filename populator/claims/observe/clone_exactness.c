@@ -35,8 +35,9 @@ static struct dc_storage_traits get_source_traits(struct dc_view *view,
             dc_json_text_is(s->class, "provisioner", o->driver)
                 ? s->class
                 : dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, s->observed.copy_source.class);
-    return s->source_volume ? dc_volume_traits(s->source_volume, class)
-                            : dc_former_volume_traits(o->driver, o->block, class);
+    return s->source_volume ? dc_lookup_volume_traits(view, s->source_volume, class)
+                            : dc_former_volume_traits(o->driver, o->block, class,
+                                                      dc_view_all(view, DC_KUBE_CSIDRIVER));
 }
 
 /* This also finds the views of version 0.4, which did not record their source. */
@@ -88,8 +89,9 @@ void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s)
 
     o->is_broken_view = !o->snapshot && dc_is_broken_view(view, s->source_volume);
     o->lossy = t.exact_restores == DC_LOSSY || t.exact_restores == DC_EXACT_WHEN_READ_ONLY;
-    o->unrestorable = t.snapshots_restorable == DC_TRAIT_NO &&
-                      dc_class_traits(s->class).snapshots_restorable != DC_TRAIT_YES;
+    o->unrestorable =
+        t.snapshots_restorable == DC_TRAIT_NO &&
+        dc_lookup_class_traits(view, s->class).snapshots_restorable != DC_TRAIT_YES;
     o->offers_view =
         o->lossy && dc_should_read_through_view(
                         &t, dc_get_source_state(view, s->source_volume) != DC_VIEW_SOURCE_GONE);

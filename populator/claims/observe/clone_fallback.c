@@ -68,7 +68,8 @@ static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_obs
     if (!prepares_source && o->temporary_pvc.phase == DC_TEMPORARY_PVC_BOUND) {
         wait_for_claim(view, e, s->temporary_pvc, "VolumeResizeFailed", o);
     } else if (!prepares_source && !s->volume) {
-        w->slow = dc_class_traits(dc_class_of(view, s->temporary_pvc)).restores_slowly;
+        w->slow =
+            dc_lookup_class_traits(view, dc_class_of(view, s->temporary_pvc)).restores_slowly;
         wait_for_claim(view, e, s->temporary_pvc, "ProvisioningFailed", o);
     } else if (prepares_source && h->exists && !h->ready) {
         w->slow = h->working;
@@ -76,7 +77,8 @@ static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_obs
         w->problem = h->error;
         track_wait_start(&e->fallback, s->snapshot, "snapshot", o);
     } else if (prepares_source && is_scratch_volume_pending(&o->copy_source)) {
-        w->slow = dc_class_traits(dc_class_of(view, s->copy_source)).restores_slowly;
+        w->slow =
+            dc_lookup_class_traits(view, dc_class_of(view, s->copy_source)).restores_slowly;
         wait_for_claim(view, e, s->copy_source, "ProvisioningFailed", o);
     }
 }

@@ -131,9 +131,10 @@ static bool wants_many_writers(const struct dc_observation *s)
  * Checks the PVC's access mode against the storage's traits. Only ReadOnlyMany may need a test:
  * the temporary PVC requests every other mode itself, so the provisioner checks those.
  */
-static void observe_access_modes(const struct dc_observation *s, struct dc_obs_class *ret)
+static void observe_access_modes(struct dc_view *view, const struct dc_observation *s,
+                                 struct dc_obs_class *ret)
 {
-    const struct dc_storage_traits traits = dc_class_traits(s->class);
+    const struct dc_storage_traits traits = dc_lookup_class_traits(view, s->class);
     const unsigned modes =
         s->observed.claim.block ? traits.block_modes : traits.filesystem_modes;
 
@@ -144,11 +145,11 @@ static void observe_access_modes(const struct dc_observation *s, struct dc_obs_c
         ret->read_only = modes ? DC_READ_ONLY_REFUSED : DC_READ_ONLY_UNTESTED;
 }
 
-static enum dc_clone_tail find_clone_tail(const json_t *class, bool block)
+static enum dc_clone_tail find_clone_tail(struct dc_view *view, const json_t *class, bool block)
 {
     if (!block || dc_class_exempts_tail(class))
         return DC_CLONE_TAIL_ACCEPTABLE;
-    const struct dc_storage_traits traits = dc_class_traits(class);
+    const struct dc_storage_traits traits = dc_lookup_class_traits(view, class);
 
     if (traits.new_space == DC_SPACE_ZEROS || traits.clones_end_in_zeros)
         return DC_CLONE_TAIL_ACCEPTABLE;
@@ -174,7 +175,7 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
         .is_static = dc_class_is_static(class),
         .per_tenant = dc_class_is_per_tenant(class),
         .storage = dc_storage_of_class(view, class, s->observed.claim.block),
-        .clone_tail = find_clone_tail(class, s->observed.claim.block),
+        .clone_tail = find_clone_tail(view, class, s->observed.claim.block),
         .read_only = DC_READ_ONLY_WORKS,
         .fillable_volume = "",
         .header_bytes = s->observed.claim.block ? dc_class_header_bytes(class) : 0,
@@ -183,7 +184,7 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
         .shared = s->shared,
     };
     if (s->observed.claim.read_only || wants_many_writers(s))
-        observe_access_modes(s, ret);
+        observe_access_modes(view, s, ret);
     if (ret->is_static && !s->temporary_pvc)
         ret->fillable_volume = dc_find_fillable_static_pv(view, dc_name(class), s->claim);
     ret->needs_unique_name = !s->temporary_pvc && needs_unique_name(view, e, s);
@@ -731,7 +732,8 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
         o->attachment.needed && !dc_writer_is_pod(o->temporary_pvc.route.writer) &&
         !o->temporary_pvc.upload_in_progress && dc_source_is_upload(ret);
     o->attachment.awaits_copy =
-        o->attachment.needed && !dc_volume_traits(ret->volume, ret->class).restores_at_once;
+        o->attachment.needed &&
+        !dc_lookup_volume_traits(view, ret->volume, ret->class).restores_at_once;
     dc_observe_cache(view, e, ret);
     dc_observe_clone(view, e, ret);
     observe_returned(view, e, ret);

@@ -28,7 +28,8 @@ static void observe_fencing(struct dc_view *view, struct dc_observation *s, bool
     o->writer.lost = dc_is_writer_lost(o, &facts);
     if (!o->writer.lost)
         return;
-    facts.detach_stops_writes = dc_volume_traits(s->volume, s->class).detach_stops_writes;
+    facts.detach_stops_writes =
+        dc_lookup_volume_traits(view, s->volume, s->class).detach_stops_writes;
     facts.attaches_to_one_node =
         !dc_json_strings_contain(dc_json_at(s->volume, "spec.accessModes"), "ReadWriteMany");
     o->writer.can_be_fenced = dc_can_fence_writer(o, &facts);

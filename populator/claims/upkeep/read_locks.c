@@ -53,10 +53,10 @@ static bool may_need_fence(struct dc_view *view)
     size_t i;
 
     json_array_foreach (classes, i, object)
-        if (dc_class_traits(object).forbids_duplicates)
+        if (dc_class_traits(object, drivers).forbids_duplicates)
             return true;
     json_array_foreach (drivers, i, object)
-        if (dc_driver_traits(dc_name(object))->forbids_duplicates)
+        if (dc_former_volume_traits(dc_name(object), false, NULL, drivers).forbids_duplicates)
             return true;
     return false;
 }

@@ -18,8 +18,9 @@ static void add_warning(struct cli_storage_warnings *w, const char *text, bool n
 struct cli_storage_warnings cli_find_storage_warnings(const json_t *class,
                                                       const json_t *csi_driver, bool block)
 {
-    const struct dc_storage_traits traits =
-        dc_former_volume_traits(dc_json_text_or_empty(class, "provisioner"), block, class);
+    dc_autojson json_t *drivers = json_pack("[O*]", csi_driver);
+    const struct dc_storage_traits traits = dc_former_volume_traits(
+        dc_json_text_or_empty(class, "provisioner"), block, class, drivers);
     struct cli_storage_warnings w = {0};
     char loss[DC_LOSS_TEXT_SIZE];
 

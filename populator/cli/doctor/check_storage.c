@@ -130,9 +130,7 @@ static void check_class_annotations(const json_t *class, struct cli_findings *f)
     } settings[] = {
         {DC_ANNOTATION_FILL_MODE, "direct", "worker"},
         {DC_ANNOTATION_PER_TENANT, "true", "false"},
-        {DC_ANNOTATION_ZEROED, "true", "false"},
         {DC_ANNOTATION_PRIVATE, "true", "false"},
-        {DC_ANNOTATION_BACKGROUND_RESTORES, "true", "false"},
         {DC_ANNOTATION_ZERO_BEYOND_IMAGE, "true", "false"},
     };
 
@@ -156,11 +154,12 @@ static void check_class_annotations(const json_t *class, struct cli_findings *f)
  * Suggest turning off unnecessary zeroing, unless an administrator has already set the
  * annotation to either value.
  */
-static void check_zeroing(const json_t *class, struct cli_findings *f)
+static void check_zeroing(const struct cli_observation *s, const json_t *class,
+                          struct cli_findings *f)
 {
     const char *name = dc_json_text_or_empty(class, "metadata.name");
 
-    if (dc_class_traits(class).new_space != DC_SPACE_ERASED ||
+    if (dc_class_traits(class, s->list[CLI_DRIVERS].body).new_space != DC_SPACE_ERASED ||
         dc_json_annotation(class, DC_ANNOTATION_ZERO_BEYOND_IMAGE))
         return;
     dc_autofree char *advice = dc_asprintf(DC_EXEMPT_TAIL_COMMAND, name);
@@ -199,7 +198,7 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
     if (dc_get_real_class_name(class))
         return false;
     check_class_annotations(class, f);
-    cli_check_trait_annotations(class, f);
+    cli_check_trait_annotations("StorageClass", class, f);
     if (dc_class_has_per_pvc_secret(class, shared, sizeof shared)) {
         cli_add_finding(f, CLI_NOTE, "drivers",
                         "derive Secret names from the PVC's namespace or annotations",
@@ -240,17 +239,19 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
 
 void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f)
 {
-    const json_t *class;
+    const json_t *class, *driver;
     size_t good = 0, i;
 
     if (!cli_check_response(&s->list[CLI_CLASSES], "drivers", "StorageClasses", "", f) ||
         !cli_check_response(&s->list[CLI_DRIVERS], "drivers", "CSIDriver objects", "", f))
         return;
+    json_array_foreach (s->list[CLI_DRIVERS].body, i, driver)
+        cli_check_trait_annotations("CSIDriver", driver, f);
     json_array_foreach (s->list[CLI_CLASSES].body, i, class) {
         if (!check_class(s, class, f))
             continue;
         good++;
-        check_zeroing(class, f);
+        check_zeroing(s, class, f);
         check_backups(s, class, f);
     }
     if (good == 0)

@@ -56,7 +56,8 @@ static bool is_probable_view(const struct cli_observation *s, const json_t *volu
     const json_t *modes = dc_json_at(volume, "spec.accessModes");
     const json_t *class = dc_json_find(s->list[CLI_CLASSES].body, "metadata.name",
                                        dc_json_text_or_empty(volume, "spec.storageClassName"));
-    const struct dc_storage_traits traits = dc_volume_traits(volume, class);
+    const struct dc_storage_traits traits =
+        dc_volume_traits(volume, class, s->list[CLI_DRIVERS].body);
 
     return json_array_size(modes) == 1 && dc_json_strings_contain(modes, "ReadOnlyMany") &&
            !dc_json_at(volume, CEPHFS_PATH) &&

@@ -6,48 +6,75 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text_list.h"
 #include "kube/object.h"
+#include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
 
+static const char *const trait_keys[] = {
+    DC_ANNOTATION_OUTLIVES_NODES,        DC_ANNOTATION_DETACH_STOPS_WRITES,
+    DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME,
+    DC_ANNOTATION_MAX_SNAPSHOTS,         DC_ANNOTATION_ACCESS_MODES,
+    DC_ANNOTATION_EXACT_RESTORES,        DC_ANNOTATION_SNAPSHOTS_RESTORABLE,
+    DC_ANNOTATION_SNAPSHOTS_ATOMIC,      DC_ANNOTATION_READ_ONLY_VIEWS,
+    DC_ANNOTATION_EXACT_CLONES,          DC_ANNOTATION_SLOW_RESTORES,
+    DC_ANNOTATION_SAFE_DUPLICATES,       DC_ANNOTATION_ZEROED,
+    DC_ANNOTATION_BACKGROUND_RESTORES};
+
 /* Describe the valid values of an annotation. Returns NULL if it is already set to one. */
-static const char *describe_expected_value(const json_t *class, const char *key)
+static const char *describe_expected_value(const json_t *object, const char *key)
 {
     unsigned limit;
 
     if (strcmp(key, DC_ANNOTATION_MAX_SNAPSHOTS) == 0)
-        return dc_get_declared_snapshot_limit(class, &limit) ? NULL
-                                                             : "a number, or 0 for no limit";
+        return dc_get_declared_snapshot_limit(object, &limit) ? NULL
+                                                              : "a number, or 0 for no limit";
     if (strcmp(key, DC_ANNOTATION_ACCESS_MODES) == 0)
-        return dc_parse_access_modes(dc_json_annotation(class, key))
+        return dc_parse_access_modes(dc_json_annotation(object, key))
                    ? NULL
                    : "a list such as ReadWriteOnce,ReadOnlyMany";
-    if (dc_annotation_equals(class, key, "true") || dc_annotation_equals(class, key, "false"))
+    if (dc_annotation_equals(object, key, "true") || dc_annotation_equals(object, key, "false"))
         return NULL;
     if (strcmp(key, DC_ANNOTATION_EXACT_RESTORES) != 0)
         return "true or false";
-    return dc_annotation_equals(class, key, "read-only") ? NULL : "true, false or read-only";
+    return dc_annotation_equals(object, key, "read-only") ? NULL : "true, false or read-only";
 }
 
-void cli_check_trait_annotations(const json_t *class, struct cli_findings *f)
+void cli_check_trait_annotations(const char *kind, const json_t *object, struct cli_findings *f)
 {
-    static const char *const keys[] = {
-        DC_ANNOTATION_OUTLIVES_NODES,        DC_ANNOTATION_DETACH_STOPS_WRITES,
-        DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME,
-        DC_ANNOTATION_MAX_SNAPSHOTS,         DC_ANNOTATION_ACCESS_MODES,
-        DC_ANNOTATION_EXACT_RESTORES,        DC_ANNOTATION_SNAPSHOTS_RESTORABLE,
-        DC_ANNOTATION_SNAPSHOTS_ATOMIC,      DC_ANNOTATION_READ_ONLY_VIEWS,
-        DC_ANNOTATION_EXACT_CLONES,          DC_ANNOTATION_SLOW_RESTORES,
-        DC_ANNOTATION_SAFE_DUPLICATES};
-
-    for (size_t i = 0; i < DC_LEN(keys); i++) {
-        const char *value = dc_json_annotation(class, keys[i]);
-        const char *expected = describe_expected_value(class, keys[i]);
+    for (size_t i = 0; i < DC_LEN(trait_keys); i++) {
+        const char *value = dc_json_annotation(object, trait_keys[i]);
+        const char *expected = describe_expected_value(object, trait_keys[i]);
 
         if (value && expected)
             cli_add_finding(f, CLI_NOTE, "drivers", "correct or remove the annotation",
-                            "StorageClass %s: %s is \"%.40s\"; expected %s", dc_name(class),
-                            keys[i], value, expected);
+                            "%s %s: %s is \"%.40s\"; expected %s", kind, dc_name(object),
+                            trait_keys[i], value, expected);
     }
+}
+
+static bool is_valid_on_driver(const json_t *class, const char *key)
+{
+    /* private-storage: "false" has no meaning on a CSIDriver. */
+    if (strcmp(key, DC_ANNOTATION_PRIVATE) == 0)
+        return dc_annotation_equals(class, key, "true");
+    return dc_strings_contain(trait_keys, DC_LEN(trait_keys), key) &&
+           !describe_expected_value(class, key);
+}
+
+json_t *cli_select_driver_annotations(json_t *annotations, const json_t *csi_driver)
+{
+    dc_autojson json_t *class = json_pack("{s{sO}}", "metadata", "annotations", annotations);
+    dc_autojson json_t *selected = json_object();
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (annotations, key, value)
+        if (is_valid_on_driver(class, key) &&
+            !dc_annotation_equals(csi_driver, key, json_string_value(value)) &&
+            json_object_set(selected, key, value) != 0)
+            return NULL;
+    return class ? dc_steal(selected) : NULL;
 }
 
 struct trait {
@@ -63,11 +90,13 @@ static struct trait make_trait(const char *annotation, enum dc_trait value)
                           value != DC_TRAIT_UNKNOWN, NULL, annotation};
 }
 
-static json_t *describe_source(const json_t *class, const struct trait *trait,
-                               const char *driver_source)
+static json_t *describe_source(const json_t *class, const json_t *csi_driver,
+                               const struct trait *trait, const char *driver_source)
 {
     if (trait->annotation && !describe_expected_value(class, trait->annotation))
         return json_sprintf("annotation %s", trait->annotation);
+    if (trait->annotation && !describe_expected_value(csi_driver, trait->annotation))
+        return json_sprintf("annotation %s of the CSIDriver", trait->annotation);
     if (trait->source)
         return json_string(trait->source);
     return json_string(trait->is_set && driver_source ? driver_source : "default");
@@ -78,7 +107,7 @@ static const char *format_bool(bool value)
     return value ? "true" : "false";
 }
 
-json_t *cli_describe_traits(const json_t *class)
+json_t *cli_describe_traits(const json_t *class, const json_t *csi_drivers)
 {
     static const char *const lifetimes[] = {[DC_LIFETIME_UNKNOWN] = "unknown",
                                             [DC_OUTLIVES_NODES] = "true",
@@ -89,7 +118,8 @@ json_t *cli_describe_traits(const json_t *class)
     /* Indexed by the bits of enum dc_access_mode. */
     static const char *const modes[] = {"unknown", "RWO",     "ROX",     "RWO,ROX",
                                         "RWX",     "RWO,RWX", "ROX,RWX", "RWO,ROX,RWX"};
-    const struct dc_storage_traits t = dc_class_traits(class);
+    const struct dc_storage_traits t = dc_class_traits(class, csi_drivers);
+    const json_t *csi_driver = dc_find_csi_driver(class, csi_drivers);
     dc_autojson json_t *items = json_array();
     char limit[16] = "none";
 
@@ -129,10 +159,10 @@ json_t *cli_describe_traits(const json_t *class)
     };
 
     for (size_t i = 0; i < DC_LEN(traits); i++)
-        if (json_array_append_new(items,
-                                  json_pack("{ss ss so}", "trait", traits[i].name, "value",
-                                            traits[i].value, "source",
-                                            describe_source(class, &traits[i], t.source))) != 0)
+        if (json_array_append_new(items, json_pack("{ss ss so}", "trait", traits[i].name,
+                                                   "value", traits[i].value, "source",
+                                                   describe_source(class, csi_driver,
+                                                                   &traits[i], t.source))) != 0)
             return NULL;
     return dc_steal(items);
 }

@@ -7,9 +7,18 @@
  * Describe the StorageClass's capabilities as a new array of {"trait", "value", "source"}, or
  * return NULL if out of memory.
  */
-json_t *cli_describe_traits(const json_t *class);
+json_t *cli_describe_traits(const json_t *class, const json_t *csi_drivers);
+
+/*
+ * Returns the annotations that would give all StorageClasses of a driver the traits that
+ * `annotations` declares for one of them, as a new object. It omits invalid values, and those
+ * that the CSIDriver already has. Returns NULL if out of memory.
+ */
+json_t *cli_select_driver_annotations(json_t *annotations, const json_t *csi_driver);
 
 /*
  * Reports the annotations of runtime/storage/traits.h that the controller ignores as invalid.
+ * `kind` is "StorageClass" or "CSIDriver".
  */
-void cli_check_trait_annotations(const json_t *class, struct cli_findings *f);
+void cli_check_trait_annotations(const char *kind, const json_t *object,
+                                 struct cli_findings *f);

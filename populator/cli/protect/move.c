@@ -130,6 +130,7 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
                        *classes = cli_try_list(s, DC_KUBE_STORAGECLASS);
     dc_autojson json_t *nodes = cli_try_list(s, DC_KUBE_NODE),
                        *csi_nodes = cli_try_list(s, DC_KUBE_CSINODE);
+    dc_autojson json_t *csi_drivers = cli_try_list(s, DC_KUBE_CSIDRIVER);
     dc_autojson json_t *volumes = read_volumes(s, move, workload, claims);
     dc_autojson json_t *sets =
         dc_wr_stops_users(move) ? cli_try_list(s, DC_KUBE_STATEFULSET) : NULL;
@@ -139,6 +140,7 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
                                      .pods = pods,
                                      .volumes = volumes,
                                      .classes = classes,
+                                     .csi_drivers = csi_drivers,
                                      .nodes = nodes,
                                      .csi_nodes = csi_nodes,
                                      .stateful_sets = sets,

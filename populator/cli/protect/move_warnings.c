@@ -15,10 +15,11 @@
 /* --- Schedules --- */
 
 /* `snapshot_classes` is NULL if the user may not list them. */
-static bool lacks_snapshots(const json_t *class, const json_t *snapshot_classes)
+static bool lacks_snapshots(const json_t *class, const json_t *csi_drivers,
+                            const json_t *snapshot_classes)
 {
     if (dc_class_lacks_csi(class) || dc_get_real_class_name(class) ||
-        dc_class_traits(class).snapshots_restorable == DC_TRAIT_NO)
+        dc_class_traits(class, csi_drivers).snapshots_restorable == DC_TRAIT_NO)
         return true;
     return class && snapshot_classes &&
            !dc_json_find(snapshot_classes, "driver",
@@ -36,7 +37,8 @@ static json_t *list_volumes_without_snapshots(struct cli_session *s, const json_
     json_array_foreach (json_object_get(status, "volumes"), i, volume) {
         const char *class = dc_json_text_or_empty(volume, CLASS);
 
-        if (lacks_snapshots(dc_json_find(f->classes, "metadata.name", class), snapshot_classes))
+        if (lacks_snapshots(dc_json_find(f->classes, "metadata.name", class), f->csi_drivers,
+                            snapshot_classes))
             (void)json_array_append(volumes, volume);
     }
     return volumes;

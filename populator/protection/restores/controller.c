@@ -305,6 +305,7 @@ static void begin_restore(struct dc_view *v, const json_t *restore, const json_t
         .deployments = json_object_get(found, "deployments"),
         .volumes = json_object_get(found, "volumes"),
         .classes = dc_view_all(v, DC_KUBE_STORAGECLASS),
+        .csi_drivers = dc_view_all(v, DC_KUBE_CSIDRIVER),
         .nodes = is_move ? dc_view_all(v, DC_KUBE_NODE) : NULL,
         .csi_nodes = is_move ? dc_view_all(v, DC_KUBE_CSINODE) : NULL,
         .lacks_fence_policy = !json_object_get(found, "fences"),
@@ -401,10 +402,12 @@ static bool add_cached_objects(struct dc_view *v, const json_t *restore, json_t 
             return false;
     }
     return json_object_update_new(
-               found, json_pack("{sO sO* sO*}", "classes", dc_view_all(v, DC_KUBE_STORAGECLASS),
-                                "nodes", dc_view_all(v, DC_KUBE_NODE), "copyingSnapshot",
-                                dc_lock_find_cached_conflict(v, restore,
-                                                             DC_KUBE_WORKLOADSNAPSHOT))) == 0;
+               found,
+               json_pack("{sO sO sO* sO*}", "classes", dc_view_all(v, DC_KUBE_STORAGECLASS),
+                         "csiDrivers", dc_view_all(v, DC_KUBE_CSIDRIVER), "nodes",
+                         dc_view_all(v, DC_KUBE_NODE), "copyingSnapshot",
+                         dc_lock_find_cached_conflict(v, restore, DC_KUBE_WORKLOADSNAPSHOT))) ==
+           0;
 }
 
 /*

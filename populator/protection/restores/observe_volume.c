@@ -390,5 +390,6 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
         x->old_pv && !dc_wr_is_kept_for_data(x->old_pv) &&
         (dc_wr_keeps_old_volumes(s->restore) || dc_wr_has_own_retain_policy(x->old_pv));
     v->claim.endangers_snapshots =
-        dc_wr_endangers_snapshots(x->old_pv, json_object_get(s->found, "classes"));
+        dc_wr_endangers_snapshots(x->old_pv, json_object_get(s->found, "classes"),
+                                  json_object_get(s->found, "csiDrivers"));
 }

@@ -19,21 +19,24 @@ enum { LISTING_SNAPSHOTS = 1 }; /* A value of view->step. */
 enum { ITEMS_PER_PAGE = 250, RETRY_MS = 60000 };
 enum { UID_LENGTH = 36 };
 
-static bool has_independent_snapshots(const json_t *volume, const json_t *class)
+static bool has_independent_snapshots(const json_t *volume, const json_t *class,
+                                      const json_t *csi_drivers)
 {
-    const struct dc_storage_traits traits = dc_volume_traits(volume, class);
+    const struct dc_storage_traits traits = dc_volume_traits(volume, class, csi_drivers);
 
     return dc_judge_snapshots(&traits) == DC_SNAPSHOT_INDEPENDENT;
 }
 
-bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes)
+bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes,
+                               const json_t *csi_drivers)
 {
     const json_t *class = dc_json_find(classes, "metadata.name",
                                        dc_json_text_or_empty(volume, "spec.storageClassName"));
 
     return dc_json_at(volume, "spec.csi") &&
            dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY) &&
-           !dc_volume_is_retained(volume) && !has_independent_snapshots(volume, class);
+           !dc_volume_is_retained(volume) &&
+           !has_independent_snapshots(volume, class, csi_drivers);
 }
 
 static bool is_replaced(const json_t *volume)
@@ -268,7 +271,8 @@ static void reconcile_volume(struct dc_view *v, const json_t *volume, void *stat
     }
     if (dc_has_views(v, volume))
         return;
-    if (has_independent_snapshots(volume, dc_class_of(v, volume)))
+    if (has_independent_snapshots(volume, dc_class_of(v, volume),
+                                  dc_view_all(v, DC_KUBE_CSIDRIVER)))
         restore_policy(volume, out);
     else if (dc_view_has_kind(v, DC_KUBE_SNAPSHOTCONTENT) &&
              json_array_size(dc_list_snapshots_of(v, volume)) == 0)

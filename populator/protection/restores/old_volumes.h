@@ -24,8 +24,9 @@
 /* Returns the reclaim policy that the PV would have if no restore had retained it. */
 const char *dc_wr_get_own_policy(const json_t *volume);
 bool dc_wr_has_own_retain_policy(const json_t *volume);
-/* Whether deleting the PV's PVC may destroy snapshots. `classes` has all StorageClasses. */
-bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes);
+/* Whether deleting the PV's PVC may destroy snapshots. The arrays have all such objects. */
+bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes,
+                               const json_t *csi_drivers);
 /* Whether a restore has retained the PV for the sake of its data. */
 bool dc_wr_is_kept_for_data(const json_t *volume);
 /* Whether the PV is one of the old volumes of this undo snapshot. */

@@ -28,7 +28,7 @@ extern const struct dc_controller dc_uninstall_controller;
  *   volumes, revisions, undos      PVs, ControllerRevisions and the undo snapshot, by name
  *   claimMetadata                  the metadata of PVCs with its managedFields, by name
  *   provisioned                    the PVs of unfinished copies, by the name of the copy
- *   classes, nodes                 arrays of all StorageClasses and Nodes
+ *   classes, csiDrivers, nodes     arrays of all StorageClasses, CSIDrivers and Nodes
  */
 struct dc_wr_observation {
     struct dc_wr_observed observed;

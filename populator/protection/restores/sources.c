@@ -229,7 +229,8 @@ bool dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f)
             dc_json_bool(volume, "reused"))
             continue;
         const struct dc_storage_traits traits = dc_volume_traits(
-            pv, find_named(f->classes, dc_json_text_or_empty(pv, "spec.storageClassName")));
+            pv, find_named(f->classes, dc_json_text_or_empty(pv, "spec.storageClassName")),
+            f->csi_drivers);
 
         if (dc_describe_snapshot_loss(&traits, true, loss))
             return dc_json_put(status, "notPreserved", json_string(loss));

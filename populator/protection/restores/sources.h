@@ -27,7 +27,7 @@ struct dc_wr_findings {
     /* The PVs of the target's PVCs and of an undo snapshot, by name. */
     const json_t *volumes;
     /* Arrays of all such objects. If one is NULL, the checks that need it are skipped. */
-    const json_t *classes, *nodes, *csi_nodes;
+    const json_t *classes, *nodes, *csi_nodes, *csi_drivers;
     /* All workloads in the namespace. They are read only if dc_wr_stops_users(). */
     const json_t *stateful_sets, *deployments;
     bool lacks_fence_policy;

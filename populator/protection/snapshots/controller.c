@@ -190,6 +190,7 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_POD},
     {.kind = DC_KUBE_NODE, .matters = dc_node_change_is_relevant},
     {.kind = DC_KUBE_STORAGECLASS},
+    {.kind = DC_KUBE_CSIDRIVER},
     {.kind = DC_KUBE_WORKLOADRESTORE, .matters = has_other_phase},
     {.kind = DC_KUBE_VOLUMEEXPORT, .matters = has_other_backups},
 };

@@ -301,9 +301,11 @@ static bool needs_copy(const json_t *snapshot, const json_t *volume,
                        const struct dc_ws_findings *f)
 {
     const char *driver = dc_json_str(volume, "spec.csi.driver");
-    const struct dc_storage_traits traits = dc_volume_traits(
-        volume, dc_json_find(f->storage_classes, "metadata.name",
-                             dc_json_text_or_empty(volume, "spec.storageClassName")));
+    const struct dc_storage_traits traits =
+        dc_volume_traits(volume,
+                         dc_json_find(f->storage_classes, "metadata.name",
+                                      dc_json_text_or_empty(volume, "spec.storageClassName")),
+                         f->csi_drivers);
 
     return dc_json_at(snapshot, "spec.copy") &&
            (!driver || !dc_json_find(f->classes, "driver", driver) ||

@@ -22,7 +22,7 @@ struct dc_ws_findings {
     /* VolumeGroupSnapshotClasses, or NULL if that kind is not installed. */
     const json_t *group_classes;
     const json_t *revisions; /* A VM's ControllerRevisions, keyed by name. */
-    const json_t *storage_classes;
+    const json_t *storage_classes, *csi_drivers;
     /* All workloads in the namespace. Read only for a snapshot with spec.copy. */
     const json_t *stateful_sets, *deployments;
     /* The result of dc_ws_find_blocking_group(), or NULL. */

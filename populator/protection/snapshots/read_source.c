@@ -266,6 +266,7 @@ static void make_first_status(struct dc_view *v, const json_t *snapshot, const j
                                       .pods = get_stored_response(kept, PODS),
                                       .volumes = volumes,
                                       .storage_classes = dc_view_all(v, DC_KUBE_STORAGECLASS),
+                                      .csi_drivers = dc_view_all(v, DC_KUBE_CSIDRIVER),
                                       .classes = get_stored_response(kept, CLASSES),
                                       .instance = get_stored_response(kept, INSTANCE),
                                       .group_classes = get_stored_response(kept, GROUP_CLASSES),

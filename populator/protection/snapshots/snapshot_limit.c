@@ -38,7 +38,9 @@ static bool is_at_limit(struct dc_view *v, const struct dc_ws_limit_check *c,
     const json_t *volume =
         dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
     const json_t *class = dc_class_of(v, volume), *content;
-    const unsigned limit = dc_volume_traits(volume, class).max_snapshots;
+    const unsigned limit = dc_lookup_volume_traits(v, volume, class).max_snapshots;
+    const json_t *driver =
+        dc_view_get(v, DC_KUBE_CSIDRIVER, NULL, dc_json_str(volume, "spec.csi.driver"));
     unsigned declared;
     size_t i;
 
@@ -46,7 +48,8 @@ static bool is_at_limit(struct dc_view *v, const struct dc_ws_limit_check *c,
                                 .contents = dc_list_snapshots_of(v, volume)};
     json_array_foreach (ret->contents, i, content)
         ret->count += dc_json_str(content, "status.snapshotHandle") != NULL;
-    if (c->starting && dc_get_declared_snapshot_limit(class, &declared))
+    if (c->starting && (dc_get_declared_snapshot_limit(class, &declared) ||
+                        dc_get_declared_snapshot_limit(driver, &declared)))
         return declared > 0 && ret->count >= declared;
     if (c->starting)
         return *c->is_default_confirmed && limit > 0 && ret->count == limit;
@@ -290,7 +293,8 @@ static const char *find_group_blocking_claim(struct dc_view *v, const json_t *cl
 {
     const json_t *volume =
         dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
-    const unsigned limit = dc_volume_traits(volume, dc_class_of(v, volume)).max_snapshots;
+    const unsigned limit =
+        dc_lookup_volume_traits(v, volume, dc_class_of(v, volume)).max_snapshots;
     const json_t *contents = dc_list_snapshots_of(v, volume);
     unsigned needed = WORKING_SNAPSHOTS;
 

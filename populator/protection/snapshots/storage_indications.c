@@ -42,8 +42,8 @@ static bool add_for_volume(json_t *status, const struct dc_ws_findings *f, const
 {
     const json_t *volume = json_object_get(f->volumes, claim);
     const char *class = dc_json_text_or_empty(volume, "spec.storageClassName");
-    const struct dc_storage_traits t =
-        dc_volume_traits(volume, dc_json_find(f->storage_classes, "metadata.name", class));
+    const struct dc_storage_traits t = dc_volume_traits(
+        volume, dc_json_find(f->storage_classes, "metadata.name", class), f->csi_drivers);
     char loss[DC_LOSS_TEXT_SIZE];
 
     if (t.snapshots_restorable == DC_TRAIT_NO)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/storage/traits.c - applies a StorageClass's annotations to the traits of its driver.
+ * runtime/storage/traits.c - applies annotations and parameters to the traits of a driver.
  */
 #include "runtime/storage/traits.h"
 
@@ -46,35 +46,35 @@ unsigned dc_parse_access_modes(const char *list)
     return modes;
 }
 
-static void override_volumes(const json_t *class, struct dc_storage_traits *t)
+static void override_volumes(const json_t *object, struct dc_storage_traits *t)
 {
     const unsigned modes =
-        dc_parse_access_modes(dc_json_annotation(class, DC_ANNOTATION_ACCESS_MODES));
+        dc_parse_access_modes(dc_json_annotation(object, DC_ANNOTATION_ACCESS_MODES));
 
-    t->detach_stops_writes = dc_get_bool_annotation(class, DC_ANNOTATION_DETACH_STOPS_WRITES,
+    t->detach_stops_writes = dc_get_bool_annotation(object, DC_ANNOTATION_DETACH_STOPS_WRITES,
                                                     t->detach_stops_writes);
     t->forbids_duplicates =
-        !dc_get_bool_annotation(class, DC_ANNOTATION_SAFE_DUPLICATES, !t->forbids_duplicates);
-    if (dc_annotation_equals(class, DC_ANNOTATION_OUTLIVES_NODES, "true"))
+        !dc_get_bool_annotation(object, DC_ANNOTATION_SAFE_DUPLICATES, !t->forbids_duplicates);
+    if (dc_annotation_equals(object, DC_ANNOTATION_OUTLIVES_NODES, "true"))
         t->lifetime = DC_OUTLIVES_NODES;
-    if (dc_annotation_equals(class, DC_ANNOTATION_OUTLIVES_NODES, "false"))
+    if (dc_annotation_equals(object, DC_ANNOTATION_OUTLIVES_NODES, "false"))
         t->lifetime = DC_LOST_WITH_NODE;
-    if (dc_annotation_equals(class, DC_ANNOTATION_ZEROED, "true"))
+    if (dc_annotation_equals(object, DC_ANNOTATION_ZEROED, "true"))
         t->new_space = DC_SPACE_ZEROS;
-    if (dc_annotation_equals(class, DC_ANNOTATION_ZEROED, "false") &&
+    if (dc_annotation_equals(object, DC_ANNOTATION_ZEROED, "false") &&
         t->new_space == DC_SPACE_ZEROS)
         t->new_space = DC_SPACE_UNKNOWN;
-    /* oldData is a parameter of decant-csi. */
-    if (dc_annotation_equals(class, DC_ANNOTATION_ZEROED, "false") ||
-        dc_parameter_is_on(dc_class_parameter(class, "oldData")))
+    /* oldData is a StorageClass parameter of decant-csi. */
+    if (dc_annotation_equals(object, DC_ANNOTATION_ZEROED, "false") ||
+        dc_parameter_is_on(dc_class_parameter(object, "oldData")))
         t->clones_end_in_zeros = false;
     if (modes != 0)
         t->block_modes = t->filesystem_modes = modes;
 }
 
-bool dc_get_declared_snapshot_limit(const json_t *class, unsigned *ret)
+bool dc_get_declared_snapshot_limit(const json_t *object, unsigned *ret)
 {
-    const char *limit = dc_json_annotation(class, DC_ANNOTATION_MAX_SNAPSHOTS);
+    const char *limit = dc_json_annotation(object, DC_ANNOTATION_MAX_SNAPSHOTS);
     uint64_t count;
 
     if (!limit || !dc_parse_u64(limit, &count) || count > UINT_MAX)
@@ -101,11 +101,11 @@ const char *dc_exactness_name(enum dc_exactness exactness)
     return names[exactness];
 }
 
-static void override_trait(const json_t *class, const char *annotation, enum dc_trait *trait)
+static void override_trait(const json_t *object, const char *annotation, enum dc_trait *trait)
 {
-    if (dc_annotation_equals(class, annotation, "true"))
+    if (dc_annotation_equals(object, annotation, "true"))
         *trait = DC_TRAIT_YES;
-    if (dc_annotation_equals(class, annotation, "false"))
+    if (dc_annotation_equals(object, annotation, "false"))
         *trait = DC_TRAIT_NO;
 }
 
@@ -113,41 +113,41 @@ static void override_trait(const json_t *class, const char *annotation, enum dc_
  * Applies the exact-restores annotation. "false" describes only writable restores. Unless more
  * is known, mounting the snapshot read-only is then preferred, but does not count as exact.
  */
-static void override_exactness(const json_t *class, struct dc_storage_traits *t)
+static void override_exactness(const json_t *object, struct dc_storage_traits *t)
 {
-    if (dc_annotation_equals(class, DC_ANNOTATION_EXACT_RESTORES, "true"))
+    if (dc_annotation_equals(object, DC_ANNOTATION_EXACT_RESTORES, "true"))
         t->exact_restores = DC_EXACT;
-    if (dc_annotation_equals(class, DC_ANNOTATION_EXACT_RESTORES, "false") &&
+    if (dc_annotation_equals(object, DC_ANNOTATION_EXACT_RESTORES, "false") &&
         (t->exact_restores == DC_EXACT || t->exact_restores == DC_EXACTNESS_UNKNOWN)) {
         t->exact_restores = DC_LOSSY;
         t->read_only_views = DC_TRAIT_YES;
     }
-    override_trait(class, DC_ANNOTATION_READ_ONLY_VIEWS, &t->read_only_views);
-    if (dc_annotation_equals(class, DC_ANNOTATION_EXACT_RESTORES, "read-only")) {
+    override_trait(object, DC_ANNOTATION_READ_ONLY_VIEWS, &t->read_only_views);
+    if (dc_annotation_equals(object, DC_ANNOTATION_EXACT_RESTORES, "read-only")) {
         t->exact_restores = DC_EXACT_WHEN_READ_ONLY;
         t->read_only_views = DC_TRAIT_YES;
     }
     if (t->exact_restores == DC_EXACT_WHEN_READ_ONLY && t->read_only_views == DC_TRAIT_NO)
         t->exact_restores = DC_LOSSY;
-    override_trait(class, DC_ANNOTATION_EXACT_CLONES, &t->exact_clones);
+    override_trait(object, DC_ANNOTATION_EXACT_CLONES, &t->exact_clones);
 }
 
-static void override_snapshots(const json_t *class, struct dc_storage_traits *t)
+static void override_snapshots(const json_t *object, struct dc_storage_traits *t)
 {
-    (void)dc_get_declared_snapshot_limit(class, &t->max_snapshots);
+    (void)dc_get_declared_snapshot_limit(object, &t->max_snapshots);
     t->snapshots_cross_zones = dc_get_bool_annotation(
-        class, DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES, t->snapshots_cross_zones);
+        object, DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES, t->snapshots_cross_zones);
     t->snapshots_outlive_volume = dc_get_bool_annotation(
-        class, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, t->snapshots_outlive_volume);
-    t->restores_at_once =
-        !dc_get_bool_annotation(class, DC_ANNOTATION_BACKGROUND_RESTORES, !t->restores_at_once);
+        object, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, t->snapshots_outlive_volume);
+    t->restores_at_once = !dc_get_bool_annotation(object, DC_ANNOTATION_BACKGROUND_RESTORES,
+                                                  !t->restores_at_once);
     t->restores_slowly =
-        dc_get_bool_annotation(class, DC_ANNOTATION_SLOW_RESTORES, t->restores_slowly);
+        dc_get_bool_annotation(object, DC_ANNOTATION_SLOW_RESTORES, t->restores_slowly);
     /* If snapshots are known to outlive their volume, they can evidently be restored. */
     if (t->snapshots_outlive_volume && t->snapshots_restorable == DC_TRAIT_UNKNOWN)
         t->snapshots_restorable = DC_TRAIT_YES;
-    override_trait(class, DC_ANNOTATION_SNAPSHOTS_RESTORABLE, &t->snapshots_restorable);
-    override_trait(class, DC_ANNOTATION_SNAPSHOTS_ATOMIC, &t->snapshots_atomic);
+    override_trait(object, DC_ANNOTATION_SNAPSHOTS_RESTORABLE, &t->snapshots_restorable);
+    override_trait(object, DC_ANNOTATION_SNAPSHOTS_ATOMIC, &t->snapshots_atomic);
 }
 
 static void apply_sharing_parameters(const json_t *class, struct dc_storage_traits *t)
@@ -201,10 +201,29 @@ static void apply_disk_traits(struct dc_storage_traits *t)
     t->read_only_views = DC_TRAIT_NO;
 }
 
-static struct dc_storage_traits resolve_traits(struct volume_facts volume, const json_t *class)
+/* `object` is a CSIDriver or a StorageClass. */
+static void apply_annotations(const json_t *object, bool is_block, struct dc_storage_traits *t)
+{
+    override_volumes(object, t);
+    override_snapshots(object, t);
+    if (!is_block)
+        override_exactness(object, t);
+}
+
+const json_t *dc_find_csi_driver(const json_t *class, const json_t *csi_drivers)
+{
+    return dc_json_find(csi_drivers, "metadata.name",
+                        dc_json_text_or_empty(class, "provisioner"));
+}
+
+static struct dc_storage_traits resolve_traits(struct volume_facts volume, const json_t *class,
+                                               const json_t *csi_drivers)
 {
     struct dc_storage_traits traits = *dc_driver_traits(volume.driver);
+    const json_t *csi_driver = dc_json_find(csi_drivers, "metadata.name", volume.driver);
 
+    if (csi_driver)
+        apply_annotations(csi_driver, volume.is_block, &traits);
     /* Zeros on the device decrypt to noise. */
     if (traits.encrypts_with_luks && dc_parameter_is_on(volume.encrypted))
         traits.new_space = DC_SPACE_ERASED;
@@ -213,10 +232,7 @@ static struct dc_storage_traits resolve_traits(struct volume_facts volume, const
         apply_disk_traits(&traits);
     apply_sharing_parameters(class, &traits);
     apply_snapshot_parameters(class, &traits);
-    override_volumes(class, &traits);
-    override_snapshots(class, &traits);
-    if (!volume.is_block)
-        override_exactness(class, &traits);
+    apply_annotations(class, volume.is_block, &traits);
     return traits;
 }
 
@@ -234,7 +250,7 @@ static bool formats_disks(const json_t *class)
 }
 
 struct dc_storage_traits dc_former_volume_traits(const char *driver, bool block,
-                                                 const json_t *class)
+                                                 const json_t *class, const json_t *csi_drivers)
 {
     const json_t *own = dc_json_text_is(class, "provisioner", driver) ? class : NULL;
     const struct volume_facts facts = {.driver = driver,
@@ -242,16 +258,16 @@ struct dc_storage_traits dc_former_volume_traits(const char *driver, bool block,
                                        .is_block = block,
                                        .is_formatted_disk = formats_disks(own)};
 
-    return resolve_traits(facts, own);
+    return resolve_traits(facts, own, csi_drivers);
 }
 
-struct dc_storage_traits dc_class_traits(const json_t *class)
+struct dc_storage_traits dc_class_traits(const json_t *class, const json_t *csi_drivers)
 {
     const struct volume_facts facts = {.driver = dc_json_text_or_empty(class, "provisioner"),
                                        .encrypted = dc_class_parameter(class, "encrypted"),
                                        .is_formatted_disk = formats_disks(class)};
 
-    return resolve_traits(facts, class);
+    return resolve_traits(facts, class, csi_drivers);
 }
 
 /*
@@ -304,7 +320,8 @@ static const char *find_provisioner(const json_t *volume, const json_t *class)
                : dc_json_text_or_empty(class, "provisioner");
 }
 
-struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class)
+struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class,
+                                          const json_t *csi_drivers)
 {
     const char *driver = dc_json_str(volume, "spec.csi.driver");
     const struct volume_facts facts = {
@@ -312,7 +329,7 @@ struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *cl
         .encrypted = dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"),
         .is_block = dc_json_text_is(volume, "spec.volumeMode", "Block"),
         .is_formatted_disk = is_formatted_disk(volume)};
-    struct dc_storage_traits traits = resolve_traits(facts, class);
+    struct dc_storage_traits traits = resolve_traits(facts, class, csi_drivers);
 
     if (traits.lifetime == DC_LIFETIME_UNKNOWN && selects_nodes_by_name(volume))
         traits.lifetime = DC_LOST_WITH_NODE;

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/storage/traits.h - how the storage of a StorageClass behaves: as an administrator has
- * declared it in annotations, or else as drivers.h knows it. The class may be NULL.
+ * runtime/storage/traits.h - how the storage of a StorageClass behaves.
+ *
+ * Each of these overrides the previous one: the table in drivers.h, the CSIDriver's
+ * annotations, the StorageClass's parameters, and its annotations. `csi_drivers` is an array of
+ * CSIDriver objects. It and the StorageClass may be NULL.
  */
 #pragma once
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/storage_class.h"
 
 /*
- * StorageClass annotations that override the driver's traits. storage_class.h has further ones,
- * for zeroing and restores.
+ * The annotations of StorageClasses and CSIDrivers that declare traits. storage_class.h has
+ * further ones, for zeroing and restores.
  */
 #define DC_ANNOTATION_OUTLIVES_NODES           DC_PREFIX "outlives-nodes"
 #define DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES    DC_PREFIX "snapshots-cross-zones"
@@ -28,27 +31,40 @@
  * Returns the traits of a StorageClass. Whether restores are exact, snapshots are atomic, and
  * snapshots can be mounted in place is reported for Filesystem volumes.
  */
-struct dc_storage_traits dc_class_traits(const json_t *class);
+struct dc_storage_traits dc_class_traits(const json_t *class, const json_t *csi_drivers);
 
 /*
  * Returns the traits of a PV. Its own driver and attributes take precedence, because its
  * StorageClass can be replaced.
  */
-struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class);
+struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class,
+                                          const json_t *csi_drivers);
 
 /* Returns the traits of a volume whose PV is gone. A class of another driver is ignored. */
 struct dc_storage_traits dc_former_volume_traits(const char *driver, bool block,
+                                                 const json_t *class,
+                                                 const json_t *csi_drivers);
+
+/*
+ * Like dc_class_traits() and dc_volume_traits(), with the cached CSIDrivers. The controller
+ * must watch that kind.
+ */
+struct dc_storage_traits dc_lookup_class_traits(struct dc_view *view, const json_t *class);
+struct dc_storage_traits dc_lookup_volume_traits(struct dc_view *view, const json_t *volume,
                                                  const json_t *class);
+
+/* Returns the CSIDriver of a StorageClass, or NULL. */
+const json_t *dc_find_csi_driver(const json_t *class, const json_t *csi_drivers);
 
 /* Return the annotation's value for a trait, or "unknown". */
 const char *dc_trait_name(enum dc_trait trait);
 const char *dc_exactness_name(enum dc_exactness exactness);
 
 /*
- * Reads the StorageClass's max-snapshots annotation, where 0 means no limit. Returns false, and
- * leaves *ret unchanged, if it is missing or invalid.
+ * Reads the max-snapshots annotation of a StorageClass or CSIDriver, where 0 means no limit.
+ * Returns false, and leaves *ret unchanged, if it is missing or invalid.
  */
-bool dc_get_declared_snapshot_limit(const json_t *class, unsigned *ret);
+bool dc_get_declared_snapshot_limit(const json_t *object, unsigned *ret);
 
 /* Parses a list such as "ReadWriteOnce, ROX". Returns 0 if it is NULL or invalid. */
 unsigned dc_parse_access_modes(const char *list);

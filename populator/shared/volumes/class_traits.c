@@ -45,17 +45,18 @@ bool dc_volume_is_private_disk(struct dc_view *view, const json_t *volume)
            dc_volume_is_private(volume, dc_class_of(view, volume), true);
 }
 
-bool dc_volume_is_zeroed(const json_t *volume, const json_t *class)
+bool dc_volume_is_zeroed(struct dc_view *view, const json_t *volume, const json_t *class)
 {
     return dc_json_text_is(volume, "spec.volumeMode", "Block") &&
            !dc_json_annotation(volume, DC_ANNOTATION_BOUND_BY_CONTROLLER) &&
-           dc_volume_traits(volume, class).new_space == DC_SPACE_ZEROS;
+           dc_lookup_volume_traits(view, volume, class).new_space == DC_SPACE_ZEROS;
 }
 
 uint64_t dc_class_header_bytes(const json_t *class)
 {
-    const bool has_luks = dc_class_traits(class).encrypts_with_luks &&
-                          dc_parameter_is_on(dc_class_parameter(class, "encrypted"));
+    const bool has_luks =
+        dc_driver_traits(dc_json_text_or_empty(class, "provisioner"))->encrypts_with_luks &&
+        dc_parameter_is_on(dc_class_parameter(class, "encrypted"));
 
     return has_luks ? LUKS_HEADER_BYTES : 0;
 }
@@ -73,5 +74,5 @@ bool dc_class_clones_volumes(struct dc_view *view, const json_t *class)
     for (size_t i = 0; i < DC_LEN(asked); i++)
         if (asked[i])
             return strcmp(asked[i], "csi-clone") == 0;
-    return dc_class_traits(class).prefers_volume_clones;
+    return dc_lookup_class_traits(view, class).prefers_volume_clones;
 }

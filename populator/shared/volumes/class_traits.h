@@ -25,7 +25,7 @@ bool dc_driver_has_private_volumes(struct dc_view *view, const char *driver);
 bool dc_volume_is_private_disk(struct dc_view *view, const json_t *volume);
 
 /* Returns whether a Block volume that was provisioned without a data source reads as zeros. */
-bool dc_volume_is_zeroed(const json_t *volume, const json_t *class);
+bool dc_volume_is_zeroed(struct dc_view *view, const json_t *volume, const json_t *class);
 
 /*
  * Returns the space that a LUKS header takes on each device of the StorageClass, or 0 without

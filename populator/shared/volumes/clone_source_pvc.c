@@ -91,7 +91,8 @@ bool dc_volume_forbids_duplicates(struct dc_view *view, const json_t *volume)
     const json_t *original = dc_view_get(
         view, DC_KUBE_PV, NULL, dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF));
 
-    return dc_volume_traits(volume, dc_class_of(view, original ? original : volume))
+    return dc_lookup_volume_traits(view, volume,
+                                   dc_class_of(view, original ? original : volume))
         .forbids_duplicates;
 }
 

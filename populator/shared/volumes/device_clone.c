@@ -132,7 +132,8 @@ static const json_t *choose_snapshot_class(const struct dc_device_clone_spec *sp
 const char *dc_device_clone_explain_no_snapshot(struct dc_view *view, const json_t *volume)
 {
     const struct dc_device_clone_spec spec = {.view = view, .volume = volume};
-    const struct dc_storage_traits traits = dc_volume_traits(volume, dc_class_of(view, volume));
+    const struct dc_storage_traits traits =
+        dc_lookup_volume_traits(view, volume, dc_class_of(view, volume));
 
     if (!choose_snapshot_class(&spec))
         return "it has no usable VolumeSnapshotClass";

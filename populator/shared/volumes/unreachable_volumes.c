@@ -16,7 +16,8 @@ static const json_t *get_terms(const json_t *volume)
 
 static bool is_node_local(struct dc_view *view, const json_t *volume)
 {
-    return dc_volume_traits(volume, dc_class_of(view, volume)).lifetime == DC_LOST_WITH_NODE;
+    return dc_lookup_volume_traits(view, volume, dc_class_of(view, volume)).lifetime ==
+           DC_LOST_WITH_NODE;
 }
 
 bool dc_volume_has_no_node(struct dc_view *view, const json_t *volume)

@@ -100,10 +100,10 @@ static void test_ceph(void **state)
                      16 * DC_MIB);
     assert_int_equal(
         dc_class_header_bytes(put_class("ebs.csi.aws.com", "", "'encrypted':'true'")), 0);
-    assert_true(dc_volume_is_zeroed(put_volume("", ""), NULL));
-    assert_false(dc_volume_is_zeroed(put_volume("", "'encrypted':'1'"), NULL));
+    assert_true(dc_volume_is_zeroed(view, put_volume("", ""), NULL));
+    assert_false(dc_volume_is_zeroed(view, put_volume("", "'encrypted':'1'"), NULL));
     assert_false(dc_volume_is_zeroed(
-        put_volume("'" DC_ANNOTATION_BOUND_BY_CONTROLLER "':'yes'", ""), NULL));
+        view, put_volume("'" DC_ANNOTATION_BOUND_BY_CONTROLLER "':'yes'", ""), NULL));
 }
 
 /* What an administrator or the class asks for, and nothing by which a claim is known. */

@@ -361,7 +361,7 @@ static void installations_are_found(void **state)
 static void expect_trait(const json_t *class, const char *name, const char *value,
                          const char *source)
 {
-    dc_autojson json_t *traits = cli_describe_traits(class);
+    dc_autojson json_t *traits = cli_describe_traits(class, NULL);
     const json_t *trait = dc_json_find(traits, "trait", name);
 
     assert_string_equal(dc_json_text_or_empty(trait, "value"), value);
@@ -377,7 +377,7 @@ static void traits_are_validated_and_attributed(void **state)
     dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
 
     (void)state;
-    cli_check_trait_annotations(class, f);
+    cli_check_trait_annotations("StorageClass", class, f);
     assert_int_equal(f->n, 2);
     assert_true(found(f, CLI_NOTE, "is \"many\"; expected a number"));
     assert_true(found(f, CLI_NOTE, "is \"yes\"; expected true or false"));

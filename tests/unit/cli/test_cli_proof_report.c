@@ -11,6 +11,22 @@
 
 #include "cli/common/text_output.h"
 #include "cli/doctor/class_test/class_test.h"
+#include "runtime/storage/traits.h"
+
+/* Returns what the test prints as its report, in a static buffer. */
+static const char *print_report(struct class_test *p)
+{
+    dc_autoclose int saved = dup(STDOUT_FILENO), output = memfd_create("output", 0);
+    static char text[8192];
+
+    memset(text, 0, sizeof text);
+    assert_int_equal(dup2(output, STDOUT_FILENO), STDOUT_FILENO);
+    const int rc = class_test_print_report(p, &(struct dc_err){0});
+    assert_int_equal(dup2(saved, STDOUT_FILENO), STDOUT_FILENO);
+    assert_int_equal(rc, 0);
+    assert_true(pread(output, text, sizeof text - 1, 0) > 0);
+    return text;
+}
 
 static bool report_contains(const char *expected)
 {
@@ -20,13 +36,37 @@ static bool report_contains(const char *expected)
         json_pack("{s{ss} ss}", "metadata", "name", "fast", "provisioner", "example");
     struct class_test p = {
         .settings = &settings, .class = class, .lines = none, .advice = none, .retained = none};
-    dc_autoclose int saved = dup(STDOUT_FILENO), output = memfd_create("output", 0);
-    char text[4096] = "";
 
-    assert_int_equal(dup2(output, STDOUT_FILENO), STDOUT_FILENO);
-    const int rc = class_test_print_report(&p, &(struct dc_err){0});
-    assert_int_equal(dup2(saved, STDOUT_FILENO), STDOUT_FILENO);
-    return rc == 0 && pread(output, text, sizeof text - 1, 0) > 0 && strstr(text, expected);
+    return strstr(print_report(&p), expected);
+}
+
+static void prints_traits_to_paste_into_the_csi_driver(void **state)
+{
+    const struct cli_settings settings = {0};
+    dc_autojson json_t *advice = json_array();
+    dc_autojson json_t *class =
+        json_pack("{s{ss s{ss ss ss}} ss}", "metadata", "name", "fast", "annotations",
+                  DC_ANNOTATION_MAX_SNAPSHOTS, "8", DC_ANNOTATION_SLOW_RESTORES, "invalid",
+                  DC_ANNOTATION_FILL_MODE, "worker", "provisioner", "example");
+    dc_autojson json_t *drivers =
+        json_pack("[{s{ss s{ss}}}]", "metadata", "name", "example", "annotations",
+                  DC_ANNOTATION_SNAPSHOTS_RESTORABLE, "true");
+    struct class_test p = {
+        .settings = &settings, .class = class, .csi_drivers = drivers, .advice = advice};
+
+    (void)state;
+    class_test_conclude(&p, DC_ANNOTATION_EXACT_RESTORES, "true", "measured");
+    class_test_conclude(&p, DC_ANNOTATION_SNAPSHOTS_RESTORABLE, "true", "already declared");
+    class_test_advise(&p, DC_ANNOTATION_ZEROED, "true", "only a guess");
+    const char *text = print_report(&p), *snippet = strstr(text, "CSIDriver example:");
+
+    assert_non_null(strstr(text, DC_ANNOTATION_SNAPSHOTS_RESTORABLE " of the CSIDriver"));
+    assert_non_null(snippet);
+    assert_string_equal(snippet, "CSIDriver example:\nmetadata:\n  annotations:\n"
+                                 "    " DC_ANNOTATION_MAX_SNAPSHOTS ": \"8\"\n"
+                                 "    " DC_ANNOTATION_EXACT_RESTORES ": \"true\"\n");
+    p.csi_drivers = NULL;
+    assert_null(strstr(print_report(&p), "CSIDriver"));
 }
 
 static void prints_json_and_yaml(void **state)
@@ -39,7 +79,9 @@ static void prints_json_and_yaml(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(prints_json_and_yaml)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(prints_traits_to_paste_into_the_csi_driver),
+        cmocka_unit_test(prints_json_and_yaml)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

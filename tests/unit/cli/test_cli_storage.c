@@ -14,6 +14,8 @@
     "pv@" DC_ANNOTATION_PROVISIONED_BY "=unlisted"
 #define DRIVER(name)          "class.provisioner=" name " "
 #define DECLARE(trait, value) "class@" DC_ANNOTATION_##trait "='" value "' "
+#define DRIVER_DECLARES(trait, value) \
+    "unlisted.kind=CSIDriver unlisted@" DC_ANNOTATION_##trait "='" value "' "
 
 static void exactness_needs_an_exact_copy(void **state)
 {
@@ -35,9 +37,11 @@ static void exactness_needs_an_exact_copy(void **state)
 
 static void add_trusted_counts(struct scene *s)
 {
+    dc_autojson json_t *drivers = scene_list(s, DC_KUBE_CSIDRIVER);
+
     for (size_t classes = 1; classes <= 2; classes++)
-        scene_add(s, class_test_may_trust_lifetime(scene_get(s, "class"), classes), "%zu",
-                  classes);
+        scene_add(s, class_test_may_trust_lifetime(scene_get(s, "class"), drivers, classes),
+                  "%zu", classes);
 }
 
 static void one_restore_overrules_no_statement(void **state)
@@ -47,6 +51,8 @@ static void one_restore_overrules_no_statement(void **state)
         {DRIVER("ebs.csi.aws.com"), "1 2"},
         {DRIVER("driver.longhorn.io"), ""},
         {DECLARE(SNAPSHOTS_OUTLIVE_VOLUME, "false"), ""},
+        {DRIVER_DECLARES(SNAPSHOTS_OUTLIVE_VOLUME, "false"), ""},
+        {DRIVER_DECLARES(SNAPSHOTS_OUTLIVE_VOLUME, "true"), "1 2"},
     };
 
     (void)state;

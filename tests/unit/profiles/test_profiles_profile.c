@@ -9,7 +9,9 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "base/text/text_list.h"
 #include "profiles/profiles.h"
+#include "runtime/storage/traits.h"
 
 #define CLASS(provisioner, notes)                           \
     "{\"metadata\":{\"name\":\"c\",\"annotations\":{" notes \
@@ -68,7 +70,7 @@ static void statuses(void **state)
         dc_autojson json_t *class = parse(rows[i].class), *profile = parse(rows[i].profile);
         dc_autojson json_t *sets = parse(rows[i].sets);
         dc_autojson json_t *status =
-            dc_profile_status_make(class, profile, NULL, rows[i].snapshot_class, "now");
+            dc_profile_status_make(class, NULL, profile, NULL, rows[i].snapshot_class, "now");
         const json_t *condition = json_array_get(json_object_get(status, "conditions"), 0);
 
         assert_non_null(status);
@@ -83,7 +85,7 @@ static void statuses(void **state)
         /* Written once more it is the same, later too. */
         (void)json_object_set(profile, "status", status);
         dc_autojson json_t *again =
-            dc_profile_status_make(class, profile, NULL, rows[i].snapshot_class, "later");
+            dc_profile_status_make(class, NULL, profile, NULL, rows[i].snapshot_class, "later");
         assert_true(json_equal(again, status));
     }
 }
@@ -102,7 +104,7 @@ static void choices(void **state)
         {"Block", "ReadOnlyMany", -1},
     };
     dc_autojson json_t *class = parse(CLASS("rbd.csi.ceph.com", ""));
-    dc_autojson json_t *sets = dc_profile_get_property_sets(class, NULL);
+    dc_autojson json_t *sets = dc_profile_get_property_sets(class, NULL, NULL);
 
     (void)state;
     assert_int_equal(json_array_size(sets), 3);
@@ -112,6 +114,20 @@ static void choices(void **state)
         assert_ptr_equal(dc_profile_choose(sets, rows[i].volume, access),
                          rows[i].set < 0 ? NULL : json_array_get(sets, (size_t)rows[i].set));
     }
+}
+
+static void csi_driver_declares_access_modes(void **state)
+{
+    dc_autojson json_t *class = parse(CLASS("csi.example.org", ""));
+    dc_autojson json_t *drivers =
+        json_pack("[{s{ss s{ss}}}]", "metadata", "name", "csi.example.org", "annotations",
+                  DC_ANNOTATION_ACCESS_MODES, "RWX");
+    dc_autojson json_t *sets = dc_profile_get_property_sets(class, drivers, NULL);
+
+    (void)state;
+    assert_int_equal(json_array_size(sets), 1);
+    assert_true(dc_json_strings_contain(dc_json_at(json_array_get(sets, 0), "accessModes"),
+                                        "ReadWriteMany"));
 }
 
 static void smallest_volume(void **state)
@@ -131,6 +147,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(statuses),
         cmocka_unit_test(choices),
+        cmocka_unit_test(csi_driver_declares_access_modes),
         cmocka_unit_test(smallest_volume),
     };
 

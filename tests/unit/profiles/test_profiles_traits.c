@@ -25,7 +25,7 @@ static struct dc_storage_traits with_annotation(const char *driver, const char *
     dc_autojson json_t *class = json_pack("{ss s{s{ss}}}", "provisioner", driver, "metadata",
                                           "annotations", key, value);
 
-    return dc_class_traits(class);
+    return dc_class_traits(class, NULL);
 }
 
 static struct dc_storage_traits with_parameter(const char *driver, const char *key,
@@ -34,12 +34,12 @@ static struct dc_storage_traits with_parameter(const char *driver, const char *k
     dc_autojson json_t *class =
         json_pack("{ss s{ss}}", "provisioner", driver, "parameters", key, value);
 
-    return dc_class_traits(class);
+    return dc_class_traits(class, NULL);
 }
 
 static void unknown_storage_gets_safe_values(void **state)
 {
-    const struct dc_storage_traits t = dc_class_traits(NULL);
+    const struct dc_storage_traits t = dc_class_traits(NULL, NULL);
 
     (void)state;
     assert_int_equal(t.lifetime, DC_LIFETIME_UNKNOWN);
@@ -97,6 +97,64 @@ static void invalid_annotations_are_ignored(void **state)
                      false);
 }
 
+static json_t *make_drivers(const char *name, const char *key, const char *value)
+{
+    return json_pack("[{s{ss s{ss}}}]", "metadata", "name", name, "annotations", key, value);
+}
+
+static void csi_driver_declares_traits_of_its_classes_and_pvs(void **state)
+{
+    dc_autojson json_t *drivers = make_drivers(UNKNOWN, DC_ANNOTATION_SAFE_DUPLICATES, "false");
+    dc_autojson json_t *class = json_pack("{ss}", "provisioner", UNKNOWN);
+    dc_autojson json_t *other_class = json_pack("{ss}", "provisioner", EBS);
+    dc_autojson json_t *volume = json_pack("{s{s{ss}}}", "spec", "csi", "driver", UNKNOWN);
+
+    (void)state;
+    assert_false(dc_class_traits(class, NULL).forbids_duplicates);
+    assert_true(dc_class_traits(class, drivers).forbids_duplicates);
+    assert_false(dc_class_traits(other_class, drivers).forbids_duplicates);
+    /* A PV keeps its driver's traits when its StorageClass is deleted or replaced. */
+    assert_true(dc_volume_traits(volume, NULL, drivers).forbids_duplicates);
+    assert_true(dc_volume_traits(volume, other_class, drivers).forbids_duplicates);
+    assert_true(dc_former_volume_traits(UNKNOWN, false, NULL, drivers).forbids_duplicates);
+}
+
+static void storage_class_overrides_csi_driver(void **state)
+{
+    static const struct {
+        const char *name, *annotation, *encrypted;
+        enum dc_new_space expected;
+    } rows[] = {
+        {"no annotation", NULL, NULL, DC_SPACE_ZEROS},
+        {"valid annotation", "false", NULL, DC_SPACE_UNKNOWN},
+        {"invalid annotation", "no", NULL, DC_SPACE_ZEROS},
+        {"encryption parameter", NULL, "true", DC_SPACE_ERASED},
+    };
+    dc_autojson json_t *drivers = make_drivers(RBD, DC_ANNOTATION_ZEROED, "true");
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *class =
+            json_pack("{ss s{s{ss*}} s{ss*}}", "provisioner", RBD, "metadata", "annotations",
+                      DC_ANNOTATION_ZEROED, rows[i].annotation, "parameters", "encrypted",
+                      rows[i].encrypted);
+
+        if (dc_class_traits(class, drivers).new_space != rows[i].expected)
+            fail_msg("%s", rows[i].name);
+    }
+}
+
+static void csi_driver_overrides_the_table_except_for_block_metadata(void **state)
+{
+    dc_autojson json_t *drivers = make_drivers(EBS, DC_ANNOTATION_EXACT_RESTORES, "false");
+
+    (void)state;
+    assert_int_equal(dc_former_volume_traits(EBS, false, NULL, drivers).exact_restores,
+                     DC_LOSSY);
+    assert_int_equal(dc_former_volume_traits(EBS, true, NULL, drivers).exact_restores,
+                     DC_EXACT);
+}
+
 static void parameters_count(void **state)
 {
     (void)state;
@@ -114,10 +172,10 @@ static void volumes_keep_their_own_driver(void **state)
 {
     dc_autojson json_t *class = json_pack("{ss}", "provisioner", "kubernetes.io/aws-ebs");
     dc_autojson json_t *volume = json_pack("{s{s{ss}}}", "spec", "csi", "driver", "topolvm.io");
-    const struct dc_storage_traits in_tree = dc_volume_traits(NULL, class);
+    const struct dc_storage_traits in_tree = dc_volume_traits(NULL, class, NULL);
 
     (void)state;
-    assert_int_equal(dc_volume_traits(volume, class).lifetime, DC_LOST_WITH_NODE);
+    assert_int_equal(dc_volume_traits(volume, class, NULL).lifetime, DC_LOST_WITH_NODE);
     assert_int_equal(in_tree.lifetime, DC_OUTLIVES_NODES);
     assert_false(in_tree.isolates_volumes || in_tree.serves_agents);
 }
@@ -140,8 +198,8 @@ static void a_deleted_class_permits_no_deletion(void **state)
                                            "csi", "driver", "ebs.csi.aws.com");
 
     (void)state;
-    assert_true(dc_volume_traits(volume, class).snapshots_outlive_volume);
-    assert_false(dc_volume_traits(volume, NULL).snapshots_outlive_volume);
+    assert_true(dc_volume_traits(volume, class, NULL).snapshots_outlive_volume);
+    assert_false(dc_volume_traits(volume, NULL, NULL).snapshots_outlive_volume);
 }
 
 static void snapshots_are_trusted_only_on_evidence(void **state)
@@ -205,7 +263,7 @@ static void parameters_limit_snapshots(void **state)
         with_parameter("local.csi.openebs.io", "thinprovision", "yes").snapshots_restorable,
         DC_TRAIT_YES);
     assert_int_equal(
-        dc_former_volume_traits("local.csi.openebs.io", true, NULL).snapshots_restorable,
+        dc_former_volume_traits("local.csi.openebs.io", true, NULL, NULL).snapshots_restorable,
         DC_TRAIT_UNKNOWN);
     assert_int_equal(
         with_parameter("io.openebs.csi-mayastor", "thin", "false").snapshots_restorable,
@@ -253,10 +311,10 @@ static void disks_are_exact(void **state)
             "{s{ss s[s] s{ss ss}}}", "spec", "volumeMode", rows[i].volume_mode, "accessModes",
             rows[i].access_mode, "csi", "driver", rows[i].driver, "fsType", rows[i].type);
 
-        assert_int_equal(dc_volume_traits(volume, NULL).exact_restores, rows[i].expected);
+        assert_int_equal(dc_volume_traits(volume, NULL, NULL).exact_restores, rows[i].expected);
         dc_json_put(dc_json_at(volume, "spec.csi"), "volumeAttributes",
                     json_pack("{ss}", "share", "/data"));
-        assert_true(i == 0 || dc_volume_traits(volume, NULL).exact_restores != DC_EXACT);
+        assert_true(i == 0 || dc_volume_traits(volume, NULL, NULL).exact_restores != DC_EXACT);
     }
 }
 
@@ -270,6 +328,9 @@ int main(void)
         cmocka_unit_test(a_deleted_class_permits_no_deletion),
         cmocka_unit_test(only_limits_on_the_count_are_recognised),
         cmocka_unit_test(volumes_keep_their_own_driver),
+        cmocka_unit_test(csi_driver_declares_traits_of_its_classes_and_pvs),
+        cmocka_unit_test(storage_class_overrides_csi_driver),
+        cmocka_unit_test(csi_driver_overrides_the_table_except_for_block_metadata),
         cmocka_unit_test(parameters_count),
         cmocka_unit_test(invalid_annotations_are_ignored),
         cmocka_unit_test(valid_annotations_override),

@@ -11,6 +11,9 @@
     "class.kind=StorageClass class.provisioner=d old.spec.storageClassName=class " \
     "class@" DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME                                \
     "='true' class@" DC_ANNOTATION_EXACT_RESTORES "='true' "
+#define BY_DRIVER                                   \
+    "class@" DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME \
+    "=null d.kind=CSIDriver d@" DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME "='true' "
 #define KEPT                                                                      \
     "old.spec." POLICY "Retain old.status.phase=Released old@" DC_ANNOTATION_KEPT \
     "=HasSnapshots "                                                              \
@@ -29,8 +32,9 @@
 static void describe_dangers(struct scene *s)
 {
     dc_autojson json_t *classes = scene_list(s, DC_KUBE_STORAGECLASS);
+    dc_autojson json_t *drivers = scene_list(s, DC_KUBE_CSIDRIVER);
 
-    scene_add(s, dc_wr_endangers_snapshots(scene_get(s, "old"), classes), "snapshots");
+    scene_add(s, dc_wr_endangers_snapshots(scene_get(s, "old"), classes, drivers), "snapshots");
     scene_add(s, !dc_wr_is_kept_for_data(scene_get(s, "old")), "data");
     scene_add(s, true, "%s", dc_wr_get_own_policy(scene_get(s, "old")));
 }
@@ -41,6 +45,7 @@ static void deleting_a_pv_can_destroy_snapshots_and_data(void **state)
         {"", "snapshots data Delete"},
         {"old.spec.csi=null", "data Delete"},
         {INDEPENDENT, "data Delete"},
+        {INDEPENDENT BY_DRIVER, "data Delete"},
         {"old.metadata=null", "data Delete"},
         {"old.spec." POLICY "Retain", "data Retain"},
         {KEPT, "data Delete"},

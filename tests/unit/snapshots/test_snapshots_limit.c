@@ -20,6 +20,9 @@
     "class.kind=StorageClass pv.spec.storageClassName=class "
 // clang-format on
 #define LIMIT "starting=s4 class@" DC_ANNOTATION_MAX_SNAPSHOTS "="
+#define DRIVER_LIMIT                                                       \
+    "starting=s4 d.kind=CSIDriver d.metadata.name=csi.vsphere.vmware.com " \
+    "d@" DC_ANNOTATION_MAX_SNAPSHOTS "="
 // clang-format off
 #define REJECTED \
     SNAPSHOT(4) "s4.status.phase=InProgress v4.kind=VolumeSnapshot " \
@@ -69,6 +72,8 @@ static void an_eviction_needs_evidence_of_the_limit(void **state)
         {LIMIT "'3'", "waits record:s4,s1 wake=300000"},
         {LIMIT "'1'", "waits record:s4,s1 wake=300000"},
         {LIMIT "'4'", ""},
+        {DRIVER_LIMIT "'3'", "waits record:s4,s1 wake=300000"},
+        {DRIVER_LIMIT "'3' " LIMIT "'4'", ""},
         {LIMIT "'0'", ""},
         {LIMIT "'3' c3.status=null", ""},
         {LIMIT "'3' waited=300000", ""},

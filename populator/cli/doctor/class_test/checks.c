@@ -113,7 +113,7 @@ static int require_block_mode(const struct class_test *p, struct dc_err *err)
 
 static int check_zeros(struct class_test *p, struct dc_err *err)
 {
-    const enum dc_new_space space = dc_class_traits(p->class).new_space;
+    const enum dc_new_space space = dc_class_traits(p->class, p->csi_drivers).new_space;
     const bool is_assumed = space == DC_SPACE_ZEROS;
 
     if (test_plain_pvc(p, "old", true, "write-disk", err) != 0) {
@@ -254,12 +254,9 @@ static int require_agent(struct class_test *p, struct dc_err *err)
     const struct dc_kube_request list = {.ref = {DC_KUBE_POD, p->system_ns, NULL, NULL},
                                          .label_selector = "app.kubernetes.io/name=decant-node",
                                          .metadata_only = true};
-    dc_autojson json_t *agents = NULL, *driver = NULL;
-    struct dc_err ignored = {0}; /* Not every driver has a CSIDriver object. */
+    dc_autojson json_t *agents = NULL;
 
-    if (class_test_get_object(p, DC_KUBE_CSIDRIVER, NULL, dc_json_str(p->class, "provisioner"),
-                              &driver, &ignored) == 0 &&
-        dc_driver_bundle(driver)[0])
+    if (dc_driver_bundle(dc_find_csi_driver(p->class, p->csi_drivers))[0])
         return 0;
 
     if (cli_list(p->session, &list, &agents, err) != DC_KUBE_DONE)
@@ -485,7 +482,7 @@ static int check_file_restore(struct class_test *p, struct dc_err *err)
         return -1;
     if (compare_metadata(p, err) == 0)
         return 0;
-    if (dc_class_traits(p->class).exact_restores != DC_LOSSY)
+    if (dc_class_traits(p->class, p->csi_drivers).exact_restores != DC_LOSSY)
         return -1;
     err->kind = DC_UNSUPPORTED;
     return dc_wrap(err, "snapshots, backups and restores report this loss");

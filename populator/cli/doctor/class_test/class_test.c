@@ -21,10 +21,12 @@
 
 static int read_class(struct class_test *p, struct dc_err *err)
 {
+    const struct dc_kube_request drivers = {.ref.kind = DC_KUBE_CSIDRIVER};
     dc_autojson json_t *named = NULL;
 
     if (class_test_get_object(p, DC_KUBE_STORAGECLASS, NULL, p->settings->storage_class, &named,
-                              err) != 0)
+                              err) != 0 ||
+        cli_list(p->session, &drivers, &p->csi_drivers, err) != DC_KUBE_DONE)
         return -1;
     const char *name =
         dc_get_real_class_name(named) ? dc_get_real_class_name(named) : dc_name(named);
@@ -188,6 +190,7 @@ enum copy_exit cli_test_storage_class(struct cli_session *session,
         (void)dc_dir_erase(AT_FDCWD, p.directory, &ignored);
     }
     json_decref(p.class);
+    json_decref(p.csi_drivers);
     json_decref(p.discarded);
     json_decref(p.template);
     return p.exit;

@@ -32,6 +32,7 @@ struct class_test {
     char id[32];              /* Name prefix of all objects that the test creates. */
     char directory[PATH_MAX]; /* Temporary directory for local files. */
     json_t *class;
+    json_t *csi_drivers; /* An array of all CSIDrivers. */
     /*
      * The StorageClass for PVCs that Decant populates: the tested one or, without CSI, its
      * companion (front class).

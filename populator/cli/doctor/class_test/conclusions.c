@@ -23,14 +23,17 @@ enum dc_exactness class_test_judge_exactness(enum class_test_copy writable,
     return writable == CLASS_TEST_EXACT ? DC_EXACT : DC_EXACTNESS_UNKNOWN;
 }
 
-bool class_test_may_trust_lifetime(const json_t *class, size_t snapshot_classes)
+bool class_test_may_trust_lifetime(const json_t *class, const json_t *csi_drivers,
+                                   size_t snapshot_classes)
 {
-    const struct dc_storage_traits traits = dc_class_traits(class);
+    const struct dc_storage_traits traits = dc_class_traits(class, csi_drivers);
 
     if (traits.snapshots_outlive_volume)
         return true;
     return snapshot_classes == 1 && !traits.sources.outlive_volume &&
-           !dc_json_annotation(class, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME);
+           !dc_json_annotation(class, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME) &&
+           !dc_json_annotation(dc_find_csi_driver(class, csi_drivers),
+                               DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME);
 }
 
 bool class_test_may_delete(const json_t *volume, const json_t *class, enum dc_storage measured)
@@ -40,5 +43,5 @@ bool class_test_may_delete(const json_t *volume, const json_t *class, enum dc_st
         dc_json_annotation(volume, DC_ANNOTATION_BOUND_BY_CONTROLLER))
         return false;
     return measured == DC_STORAGE_PRIVATE ||
-           dc_volume_is_private(volume, class, dc_class_traits(class).isolates_volumes);
+           dc_volume_is_private(volume, class, dc_class_traits(class, NULL).isolates_volumes);
 }

@@ -34,7 +34,8 @@ enum dc_exactness class_test_judge_exactness(enum class_test_copy writable,
  * snapshots outlive their volume. It is not if the driver table or an annotation denies that,
  * because storage may delete snapshots later, or if the driver has other VolumeSnapshotClasses.
  */
-bool class_test_may_trust_lifetime(const json_t *class, size_t snapshot_classes);
+bool class_test_may_trust_lifetime(const json_t *class, const json_t *csi_drivers,
+                                   size_t snapshot_classes);
 
 /*
  * Whether the PV of one of the test's PVCs may be deleted, whatever its reclaim policy. If not,

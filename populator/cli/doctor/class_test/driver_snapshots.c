@@ -88,7 +88,7 @@ static void advise_on_snapshot_limit(struct class_test *p, unsigned limit)
 
 int class_test_check_snapshot_count(struct class_test *p, struct dc_err *err)
 {
-    const unsigned assumed = dc_class_traits(p->class).max_snapshots;
+    const unsigned assumed = dc_class_traits(p->class, p->csi_drivers).max_snapshots;
 
     for (unsigned taken = 0; taken < SNAPSHOTS; taken++) {
         char role[32];
@@ -193,7 +193,7 @@ static int check_alternatives(struct class_test *p, const struct dc_storage_trai
 
 int class_test_check_restores(struct class_test *p, struct dc_err *err)
 {
-    const struct dc_storage_traits assumed = dc_class_traits(p->class);
+    const struct dc_storage_traits assumed = dc_class_traits(p->class, p->csi_drivers);
 
     if (class_test_take_snapshot(p, "exact", "files", err) != 0) {
         p->lacks_snapshots = err->kind == DC_UNSUPPORTED;
@@ -248,7 +248,7 @@ static int delete_copies(struct class_test *p, struct dc_err *err)
 
 static int report_dependent_snapshots(struct class_test *p, struct dc_err *err)
 {
-    const bool is_known = !dc_class_traits(p->class).snapshots_outlive_volume;
+    const bool is_known = !dc_class_traits(p->class, p->csi_drivers).snapshots_outlive_volume;
 
     if (err->kind == DC_OK)
         (void)dc_fail(err, DC_CORRUPT, 0, "the files have lost %s", p->success_message);
@@ -278,11 +278,11 @@ int class_test_check_snapshot_lifetime(struct class_test *p, struct dc_err *err)
         return report_dependent_snapshots(p, err);
     if (try_copy(p, &orphan, err) != p->restore)
         return report_dependent_snapshots(p, err);
-    if (!class_test_may_trust_lifetime(p->class, p->snapshot_classes))
+    if (!class_test_may_trust_lifetime(p->class, p->csi_drivers, p->snapshot_classes))
         class_test_advise(
             p, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, "true",
             "only if the driver's manual promises it for every VolumeSnapshotClass");
-    else if (!dc_class_traits(p->class).snapshots_outlive_volume)
+    else if (!dc_class_traits(p->class, p->csi_drivers).snapshots_outlive_volume)
         class_test_conclude(p, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, "true",
                             "a replaced volume is then not kept for its snapshots");
     return pass_with(p, "a snapshot can be restored after its volume is deleted");

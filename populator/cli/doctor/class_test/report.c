@@ -11,6 +11,7 @@
 #include "cli/doctor/class_test/class_test.h"
 #include "cli/doctor/storage_traits.h"
 #include "kube/object.h"
+#include "runtime/storage/traits.h"
 
 static const char *get_verdict_name(enum dc_err_kind kind)
 {
@@ -97,6 +98,27 @@ int class_test_record(struct class_test *p, struct dc_err *err)
     return 0;
 }
 
+/*
+ * Returns the StorageClass's declared and measured traits that its CSIDriver lacks, as a new
+ * object of annotations. Returns NULL if out of memory.
+ */
+static json_t *list_driver_annotations(const struct class_test *p)
+{
+    const json_t *csi_driver = dc_find_csi_driver(p->class, p->csi_drivers), *item;
+    json_t *declared = dc_json_at(p->class, "metadata.annotations");
+    dc_autojson json_t *annotations = declared ? json_copy(declared) : json_object();
+    size_t i;
+
+    if (!csi_driver)
+        return json_object();
+    json_array_foreach (p->advice, i, item)
+        if (dc_json_bool(item, "measured") &&
+            json_object_set(annotations, dc_json_str(item, "annotation"),
+                            json_object_get(item, "value")) != 0)
+            return NULL;
+    return cli_select_driver_annotations(annotations, csi_driver);
+}
+
 /* Users publish these reports, so omit the values of the StorageClass's parameters. */
 static void add_json(struct class_test *p, struct dc_buf *page)
 {
@@ -110,14 +132,15 @@ static void add_json(struct class_test *p, struct dc_buf *page)
     if (p->node[0])
         (void)class_test_get_object(p, DC_KUBE_NODE, NULL, p->node, &node, &ignored);
     dc_autojson json_t *report =
-        json_pack("{ss ss so s{ss ss* ss* ss*} sO sO sO so}", "storageClass", dc_name(p->class),
-                  "provisioner", dc_json_str(p->class, "provisioner"), "parameters", parameters,
-                  "versions", "decant", DECANT_VERSION, "kubelet",
+        json_pack("{ss ss so s{ss ss* ss* ss*} sO sO sO so so}", "storageClass",
+                  dc_name(p->class), "provisioner", dc_json_str(p->class, "provisioner"),
+                  "parameters", parameters, "versions", "decant", DECANT_VERSION, "kubelet",
                   dc_json_str(node, "status.nodeInfo.kubeletVersion"), "kernel",
                   dc_json_str(node, "status.nodeInfo.kernelVersion"), "runtime",
                   dc_json_str(node, "status.nodeInfo.containerRuntimeVersion"), "checks",
                   p->lines, "settings", p->advice, "retained", p->retained, "traits",
-                  cli_describe_traits(p->class));
+                  cli_describe_traits(p->class, p->csi_drivers), "driverAnnotations",
+                  list_driver_annotations(p));
     dc_autofree char *text = cli_format_json(report);
 
     page->failed = !text || !dc_buf_adds(page, text);
@@ -125,7 +148,7 @@ static void add_json(struct class_test *p, struct dc_buf *page)
 
 static void add_traits(const struct class_test *p, struct dc_buf *page)
 {
-    dc_autojson json_t *traits = cli_describe_traits(p->class);
+    dc_autojson json_t *traits = cli_describe_traits(p->class, p->csi_drivers);
     const json_t *item;
     size_t i;
 
@@ -157,6 +180,26 @@ static void add_settings(const struct class_test *p, bool recorded, struct dc_bu
     }
 }
 
+static void add_driver_annotations(const struct class_test *p, struct dc_buf *page)
+{
+    dc_autojson json_t *annotations = list_driver_annotations(p);
+    const char *key;
+    json_t *value;
+
+    page->failed |= !annotations;
+    if (json_object_size(annotations) == 0)
+        return;
+    (void)dc_buf_addf(page,
+                      "\nIf all StorageClasses of this driver behave alike, add this to "
+                      "CSIDriver %s:\nmetadata:\n  annotations:\n",
+                      dc_json_text_or_empty(p->class, "provisioner"));
+    json_object_foreach (annotations, key, value) {
+        dc_autofree char *quoted = json_dumps(value, JSON_ENCODE_ANY);
+
+        page->failed |= !quoted || !dc_buf_addf(page, "    %s: %s\n", key, quoted);
+    }
+}
+
 static void add_advice(const struct class_test *p, struct dc_buf *page)
 {
     const json_t *item;
@@ -166,6 +209,7 @@ static void add_advice(const struct class_test *p, struct dc_buf *page)
         (void)dc_buf_adds(page, "\nNo settings are needed.\n");
     add_settings(p, true, page);
     add_settings(p, false, page);
+    add_driver_annotations(p, page);
     json_array_foreach (p->retained, i, item)
         (void)dc_buf_addf(page, "%s  %s\n", i == 0 ? "\nRetained, for you to remove:\n" : "",
                           json_string_value(item));

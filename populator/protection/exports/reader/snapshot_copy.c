@@ -190,7 +190,7 @@ static json_t *make_clone(const json_t *export, const struct dc_ex_volume *volum
  */
 static const char *choose_access_mode(struct dc_view *v, const json_t *source)
 {
-    const struct dc_storage_traits traits = dc_class_traits(dc_class_of(v, source));
+    const struct dc_storage_traits traits = dc_lookup_class_traits(v, dc_class_of(v, source));
 
     return !dc_json_text_is(source, "spec.volumeMode", "Block") &&
                    dc_should_read_through_view(&traits, true)

@@ -14,6 +14,10 @@ rules:
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [get, list]
+  # The access modes that a driver declares for those PVCs.
+  - apiGroups: [storage.k8s.io]
+    resources: [csidrivers]
+    verbs: [list]
   - apiGroups: [cdi.kubevirt.io]
     resources: [storageprofiles]
     verbs: [get]
