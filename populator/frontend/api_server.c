@@ -52,11 +52,13 @@ static void reply_status(struct dc_gw_request *r, int code, const char *reason,
 
 static void reply_resources(struct dc_gw_request *r)
 {
+    json_t *resource =
+        json_pack("{ss ss sb ss s[s] s[ss]}", "name", RESOURCE, "singularName",
+                  "uploadtokenrequest", "namespaced", true, "kind", "UploadTokenRequest",
+                  "verbs", "create", "shortNames", "utr", "utrs");
     dc_autojson json_t *list =
-        json_pack("{ss ss ss s[{ss ss sb ss s[s] s[ss]}]}", "kind", "APIResourceList",
-                  "apiVersion", "v1", "groupVersion", GROUP "/" VERSION, "resources", "name",
-                  RESOURCE, "singularName", "uploadtokenrequest", "namespaced", 1, "kind",
-                  "UploadTokenRequest", "verbs", "create", "shortNames", "utr", "utrs");
+        json_pack("{ss ss ss s[o]}", "kind", "APIResourceList", "apiVersion", "v1",
+                  "groupVersion", GROUP "/" VERSION, "resources", resource);
 
     dc_gw_reply_json(r, 200, NULL, list);
 }

@@ -19,6 +19,7 @@
 #include "frontend/server.h"
 #include "gateway/download_request.h"
 #include "gateway/export_reader.h"
+#include "kube/object.h"
 #include "kube/resource.h"
 #include "kube/yaml_write.h"
 
@@ -101,15 +102,15 @@ static bool add_import(const struct manifests *m, const json_t *link, const char
                        const char *url, const char *digest, bool tree)
 {
     bool has_ca = dc_json_text_or_empty(link, "cert")[0] != '\0';
+    json_t *http = json_pack("{ss s[o] so*}", "url", url, "secretExtraHeaders",
+                             name_object("header-secret-", m), "certConfigMap",
+                             has_ca ? name_object("export-ca-cm-", m) : NULL);
+    json_t *spec = json_pack("{so ss ss ss* so*}", "http", http, "checksum", digest,
+                             "contentType", tree ? "archive" : "kubevirt", "deviceNodes",
+                             tree ? "create" : NULL, "exact", make_exact_spec(m, volume, tree));
 
     return add_item(
-        m, json_pack("{ss ss s{ss} s{s{ss s[o] so*} ss ss ss* so*}}", "apiVersion",
-                     dc_kube_resource(DC_KUBE_IMPORT)->api_version, "kind", "Import",
-                     "metadata", "name", volume, "spec", "http", "url", url,
-                     "secretExtraHeaders", name_object("header-secret-", m), "certConfigMap",
-                     has_ca ? name_object("export-ca-cm-", m) : NULL, "checksum", digest,
-                     "contentType", tree ? "archive" : "kubevirt", "deviceNodes",
-                     tree ? "create" : NULL, "exact", make_exact_spec(m, volume, tree)));
+        m, dc_assemble_object(DC_KUBE_IMPORT, json_pack("{ss}", "name", volume), spec));
 }
 
 /* Adds the Import for one volume: qcow2 for a disk, which omits zeros, or tar for files. */

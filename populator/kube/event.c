@@ -246,6 +246,16 @@ static char *event_name(struct dc_kube_events *e, const char *name, int64_t wall
                        (uint64_t)wall_ms * 1000000 + e->serial++ % 1000000);
 }
 
+static json_t *build_object_reference(const json_t *object)
+{
+    return json_pack("{ss ss ss* ss ss ss*}", "apiVersion", dc_json_str(object, "apiVersion"),
+                     "kind", dc_json_str(object, "kind"), "namespace",
+                     dc_json_str(object, "metadata.namespace"), "name",
+                     dc_json_str(object, "metadata.name"), "uid",
+                     dc_json_str(object, "metadata.uid"), "resourceVersion",
+                     dc_json_str(object, "metadata.resourceVersion"));
+}
+
 static json_t *event_json(const struct slot *s, const json_t *object,
                           enum dc_kube_event_type type, const char *reason)
 {
@@ -253,20 +263,16 @@ static json_t *event_json(const struct slot *s, const json_t *object,
     char now[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(s->last_ms, false, now);
-    return json_pack("{s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, s:s*, s:s, s:s, s:s*},"
-                     " s:s, s:s, s:o, s:{s:s}, s:s, s:s, s:s, s:s, s:i}",
-                     "apiVersion", "v1", "kind", "Event",             /*  */
-                     "metadata", "name", s->name, "namespace", s->ns, /*  */
-                     "involvedObject", "apiVersion", dc_json_str(object, "apiVersion"), "kind",
-                     dc_json_str(object, "kind"), "namespace",
-                     dc_json_str(object, "metadata.namespace"), "name",
-                     dc_json_str(object, "metadata.name"), "uid",
-                     dc_json_str(object, "metadata.uid"), "resourceVersion",
-                     dc_json_str(object, "metadata.resourceVersion"), /*  */
-                     "type", type == DC_KUBE_WARNING ? "Warning" : "Normal", "reason", reason,
-                     "message", message_json(s), "source", "component", e->component,
-                     "reportingComponent", e->component, "reportingInstance", e->instance,
-                     "firstTimestamp", now, "lastTimestamp", now, "count", 1);
+    json_t *metadata = json_pack("{ss ss}", "name", s->name, "namespace", s->ns);
+    json_t *source = json_pack("{ss}", "component", e->component);
+
+    return json_pack("{ss ss so so ss ss so so ss ss ss ss si}", "apiVersion", "v1", "kind",
+                     "Event", "metadata", metadata, "involvedObject",
+                     build_object_reference(object), "type",
+                     type == DC_KUBE_WARNING ? "Warning" : "Normal", "reason", reason,
+                     "message", message_json(s), "source", source, "reportingComponent",
+                     e->component, "reportingInstance", e->instance, "firstTimestamp", now,
+                     "lastTimestamp", now, "count", 1);
 }
 
 /* --- Recording an Event --- */

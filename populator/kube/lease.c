@@ -16,6 +16,7 @@
 #include "base/num.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
+#include "kube/object.h"
 #include "kube/transport.h"
 
 #define DURATION_MS 15000
@@ -133,13 +134,15 @@ static json_t *lease_body(const struct dc_kube_lease *l, const char *holder,
 
     dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
     const char *since = is_ours(l) ? get_spec_string(l->observed, "acquireTime") : now;
-    return json_pack("{s:s, s:s, s:{s:s, s:s, s:s*}, s:{s:s, s:i, s:s, s:s, s:I}}",
-                     "apiVersion", "coordination.k8s.io/v1", "kind", "Lease", "metadata",
-                     "name", l->name, "namespace", l->ns, "resourceVersion",
-                     json_string_value(json_object_get(meta, "resourceVersion")), "spec",
-                     "holderIdentity", holder, "leaseDurationSeconds",
-                     (int)DC_MAX(duration_ms / 1000, 1), "acquireTime", since[0] ? since : now,
-                     "renewTime", now, "leaseTransitions", (json_int_t)l->transitions);
+    json_t *metadata =
+        json_pack("{ss ss ss*}", "name", l->name, "namespace", l->ns, "resourceVersion",
+                  json_string_value(json_object_get(meta, "resourceVersion")));
+    json_t *spec =
+        json_pack("{ss si ss ss sI}", "holderIdentity", holder, "leaseDurationSeconds",
+                  (int)DC_MAX(duration_ms / 1000, 1), "acquireTime", since[0] ? since : now,
+                  "renewTime", now, "leaseTransitions", (json_int_t)l->transitions);
+
+    return dc_assemble_object(DC_KUBE_LEASE, metadata, spec);
 }
 
 static void store_observed_lease(struct dc_kube_lease *l, json_t *lease)

@@ -42,6 +42,14 @@ json_t *dc_owner_ref(enum dc_kube_kind kind, const json_t *owner, bool blocks)
                      "blockOwnerDeletion", blocks ? json_true() : NULL);
 }
 
+json_t *dc_plain_owner_ref(enum dc_kube_kind kind, const json_t *owner)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(kind);
+
+    return json_pack("{ss ss ss ss}", "apiVersion", r->api_version, "kind", r->kind, "name",
+                     dc_name(owner), "uid", dc_uid(owner));
+}
+
 json_t *dc_object_new(enum dc_kube_kind kind, const char *ns, const char *name, json_t *rest)
 {
     const struct dc_kube_resource *r = dc_kube_resource(kind);
@@ -51,6 +59,26 @@ json_t *dc_object_new(enum dc_kube_kind kind, const char *ns, const char *name, 
                   "metadata", "namespace", ns, "name", name);
 
     return json_object_update_recursive(object, members) == 0 ? dc_steal(object) : NULL;
+}
+
+json_t *dc_assemble_object(enum dc_kube_kind kind, json_t *metadata, json_t *spec)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(kind);
+
+    return json_pack("{ss ss so so}", "apiVersion", r->api_version, "kind", r->kind, "metadata",
+                     metadata, "spec", spec);
+}
+
+json_t *dc_build_data_source(enum dc_kube_kind kind, const char *name)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(kind);
+
+    return json_pack("{ss ss ss}", "apiGroup", r->group, "kind", r->kind, "name", name);
+}
+
+json_t *dc_build_storage_request(json_t *size)
+{
+    return json_pack("{s{so}}", "requests", "storage", size);
 }
 
 const json_t *dc_find_owner(const json_t *object, const char *kind)

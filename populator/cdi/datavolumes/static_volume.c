@@ -79,15 +79,16 @@ static json_t *make_spec(const json_t *dv, const json_t *volume)
 {
     json_t *access = json_object_get(get_claim_spec(dv), "accessModes");
     json_t *size = dc_json_at(get_claim_spec(dv), "resources.requests.storage");
+    json_t *resources = dc_build_storage_request(
+        json_incref(size ? size : dc_json_at(volume, "spec.capacity.storage")));
 
-    return json_pack(
-        "{ss ss sO* sO* sO s{s{sO}}}", "volumeName", dc_name(volume), "storageClassName",
-        dc_json_text_or_empty(volume, "spec.storageClassName"), "volumeMode",
-        dc_json_at(volume, "spec.volumeMode"), "volumeAttributesClassName",
-        dc_json_at(volume, "spec.volumeAttributesClassName"), "accessModes",
-        json_array_size(access) > 0 ? access : dc_json_at(volume, "spec.accessModes"),
-        "resources", "requests", "storage",
-        size ? size : dc_json_at(volume, "spec.capacity.storage"));
+    if (json_array_size(access) == 0)
+        access = dc_json_at(volume, "spec.accessModes");
+    return json_pack("{ss ss sO* sO* sO so}", "volumeName", dc_name(volume), "storageClassName",
+                     dc_json_text_or_empty(volume, "spec.storageClassName"), "volumeMode",
+                     dc_json_at(volume, "spec.volumeMode"), "volumeAttributesClassName",
+                     dc_json_at(volume, "spec.volumeAttributesClassName"), "accessModes",
+                     access, "resources", resources);
 }
 
 json_t *dc_dv_static_claim_make(const json_t *dv, const json_t *volume)

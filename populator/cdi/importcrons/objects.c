@@ -270,12 +270,13 @@ json_t *dc_ic_build_snapshot(const json_t *cron, const char *image, const json_t
         DC_DV_ANNOTATION_SOURCE_SIZE, dc_json_str(claim, "status.capacity.storage"));
 
     copy_labels(claim, labels);
+    json_t *metadata = json_pack("{sO so so*}", "labels", labels, "annotations", annotations,
+                                 "ownerReferences", build_owner_unless_retained(cron));
+    json_t *spec = json_pack("{ss s{ss}}", "volumeSnapshotClassName", class, "source",
+                             "persistentVolumeClaimName", image);
+
     return dc_object_new(DC_KUBE_SNAPSHOT, dc_namespace(cron), image,
-                         json_pack("{s{sO so so*} s{ss s{ss}}}", "metadata", "labels", labels,
-                                   "annotations", annotations, "ownerReferences",
-                                   build_owner_unless_retained(cron), "spec",
-                                   "volumeSnapshotClassName", class, "source",
-                                   "persistentVolumeClaimName", image));
+                         json_pack("{so so}", "metadata", metadata, "spec", spec));
 }
 
 /* --- The DataSource --- */
@@ -309,11 +310,14 @@ json_t *dc_ic_build_datasource(const json_t *cron, const struct dc_ic_image *ima
 json_t *dc_ic_datasource_patch(const json_t *cron, const json_t *datasource,
                                const struct dc_ic_image *image)
 {
-    return json_pack("{s{ss so} s{s{so sn sn}}}", "metadata", "resourceVersion",
-                     dc_json_text_or_empty(datasource, "metadata.resourceVersion"), "labels",
-                     make_labels(cron), "spec", "source", get_source_field(image),
-                     make_reference(cron, image), image->snapshot ? "pvc" : "snapshot",
-                     "dataSource");
+    json_t *metadata = json_pack("{ss so}", "resourceVersion",
+                                 dc_json_text_or_empty(datasource, "metadata.resourceVersion"),
+                                 "labels", make_labels(cron));
+    json_t *source =
+        json_pack("{so sn sn}", get_source_field(image), make_reference(cron, image),
+                  image->snapshot ? "pvc" : "snapshot", "dataSource");
+
+    return json_pack("{so s{so}}", "metadata", metadata, "spec", "source", source);
 }
 
 /* --- Permission to clone from another namespace --- */
@@ -343,16 +347,19 @@ json_t *dc_ic_build_access_review(const json_t *cron, enum dc_ic_permission righ
     const char *ns = dc_namespace(cron);
     json_t *user = json_sprintf("system:serviceaccount:%s:%s", ns, account_of(cron));
     json_t *group = json_sprintf("system:serviceaccounts:%s", ns);
+    json_t *groups =
+        json_pack("[s o s]", "system:serviceaccounts", group, "system:authenticated");
+    json_t *attributes = json_pack(
+        "{ss ss ss ss* ss ss}", "verb", "create", "group", permissions[right].group, "resource",
+        permissions[right].resource, "subresource", permissions[right].subresource, "namespace",
+        dc_json_text_or_empty(cron, SOURCE ".namespace"), "name",
+        dc_json_text_or_empty(cron, SOURCE ".name"));
+    json_t *spec = json_pack("{so so so}", "user", user, "groups", groups, "resourceAttributes",
+                             attributes);
 
-    return json_pack("{ss ss s{so s[s,o,s] s{ss ss ss ss* ss ss}}}", "apiVersion",
+    return json_pack("{ss ss so}", "apiVersion",
                      dc_kube_resource(DC_KUBE_SUBJECTACCESSREVIEW)->api_version, "kind",
-                     "SubjectAccessReview", "spec", "user", user, "groups",
-                     "system:serviceaccounts", group, "system:authenticated",
-                     "resourceAttributes", "verb", "create", "group", permissions[right].group,
-                     "resource", permissions[right].resource, "subresource",
-                     permissions[right].subresource, "namespace",
-                     dc_json_text_or_empty(cron, SOURCE ".namespace"), "name",
-                     dc_json_text_or_empty(cron, SOURCE ".name"));
+                     "SubjectAccessReview", "spec", spec);
 }
 
 void dc_ic_describe_missing_permission(const json_t *cron, char *ret, size_t size)

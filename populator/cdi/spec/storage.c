@@ -199,11 +199,13 @@ json_t *dc_dv_storage_spec_make(const json_t *dv, const struct dc_dv_defaults *d
         mode = set ? dc_json_text_or_empty(set, "volumeMode") : "Filesystem";
     if (json_array_size(access) == 0)
         access = json_object_get(set, "accessModes");
-    return json_pack("{so ss ss* sO* s{sO* s{so}}}", "accessModes",
-                     access ? json_incref(access) : json_pack("[s]", "ReadWriteOnce"),
-                     "volumeMode", mode, "storageClassName", class_name,
-                     "volumeAttributesClassName",
-                     json_object_get(storage, "volumeAttributesClassName"), "resources",
-                     "limits", dc_json_at(storage, "resources.limits"), "requests", "storage",
-                     make_size(dv, d, strcmp(mode, "Block") == 0));
+    json_t *resources =
+        json_pack("{sO* s{so}}", "limits", dc_json_at(storage, "resources.limits"), "requests",
+                  "storage", make_size(dv, d, strcmp(mode, "Block") == 0));
+
+    return json_pack(
+        "{so ss ss* sO* so}", "accessModes",
+        access ? json_incref(access) : json_pack("[s]", "ReadWriteOnce"), "volumeMode", mode,
+        "storageClassName", class_name, "volumeAttributesClassName",
+        json_object_get(storage, "volumeAttributesClassName"), "resources", resources);
 }

@@ -76,10 +76,11 @@ static json_t *make_spec(const json_t *claim, enum dc_kube_kind kind)
 json_t *dc_ut_source_make(const json_t *claim, enum dc_kube_kind kind, const char *name,
                           json_t *spec)
 {
+    json_t *metadata =
+        json_pack("{s[o]}", "ownerReferences", dc_plain_owner_ref(DC_KUBE_PVC, claim));
+
     return dc_object_new(kind, dc_namespace(claim), name,
-                         json_pack("{s{s[{ss ss ss ss}]} so}", "metadata", "ownerReferences",
-                                   "apiVersion", "v1", "kind", "PersistentVolumeClaim", "name",
-                                   dc_name(claim), "uid", dc_uid(claim), "spec", spec));
+                         json_pack("{so so}", "metadata", metadata, "spec", spec));
 }
 
 /*
@@ -111,15 +112,17 @@ static void annotate_claim(struct dc_outcome *out, const json_t *claim, const ch
     if (has_annotation(claim, DC_ANNOTATION_CDI_POD_READY, ready) &&
         has_annotation(claim, DC_ANNOTATION_CDI_POD_PHASE, phase))
         return;
+    json_t *annotations =
+        json_pack("{ss ss so* so* so*}", DC_ANNOTATION_CDI_POD_READY, ready,
+                  DC_ANNOTATION_CDI_POD_PHASE, phase, DC_ANNOTATION_CDI_CLONE_DONE,
+                  annotation_if(cloned, claim, DC_ANNOTATION_CDI_CLONE_DONE, "true"),
+                  DC_ANNOTATION_CDI_CLONE_PHASE,
+                  annotation_if(cloned, claim, DC_ANNOTATION_CDI_CLONE_PHASE, phase),
+                  DC_ANNOTATION_CDI_PROGRESS,
+                  annotation_if(filled, claim, DC_ANNOTATION_CDI_PROGRESS, "100.0%"));
+
     dc_merge(out, DC_KUBE_PVC, claim,
-             json_pack("{s{s{ss ss so* so* so*}}}", "metadata", "annotations",
-                       DC_ANNOTATION_CDI_POD_READY, ready, DC_ANNOTATION_CDI_POD_PHASE, phase,
-                       DC_ANNOTATION_CDI_CLONE_DONE,
-                       annotation_if(cloned, claim, DC_ANNOTATION_CDI_CLONE_DONE, "true"),
-                       DC_ANNOTATION_CDI_CLONE_PHASE,
-                       annotation_if(cloned, claim, DC_ANNOTATION_CDI_CLONE_PHASE, phase),
-                       DC_ANNOTATION_CDI_PROGRESS,
-                       annotation_if(filled, claim, DC_ANNOTATION_CDI_PROGRESS, "100.0%")));
+             json_pack("{s{so}}", "metadata", "annotations", annotations));
 }
 
 static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,

@@ -623,12 +623,14 @@ int dc_attachment_make(const json_t *temporary_pvc, const json_t *volume, const 
         return dc_fail(err, DC_BAD_INPUT, 0, "PV %s cannot be attached: it is %s", pv,
                        driver ? "bound to a temporary PVC without Decant's labels"
                               : "not a CSI volume");
-    json_t *made = json_pack(
-        "{s:s, s:s, s:{s:s, s:{s:s, s:s, s:s}, s:{s:s}}, s:{s:s, s:s, s:{s:s}}}", "apiVersion",
-        "storage.k8s.io/v1", "kind", "VolumeAttachment", "metadata", "name", name, "labels",
-        DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_CLAIM_UID, of, DC_LABEL_NO_BACKUP, "true",
-        "annotations", DC_ANNOTATION_CLAIM, claim ? claim : "", "spec", "attacher", driver,
-        "nodeName", node, "source", "persistentVolumeName", pv);
+    json_t *labels = json_pack("{ss ss ss}", DC_LABEL_MANAGED_BY, DC_CONTROLLER,
+                               DC_LABEL_CLAIM_UID, of, DC_LABEL_NO_BACKUP, "true");
+    json_t *metadata = json_pack("{ss so s{ss}}", "name", name, "labels", labels, "annotations",
+                                 DC_ANNOTATION_CLAIM, claim ? claim : "");
+    json_t *spec = json_pack("{ss ss s{ss}}", "attacher", driver, "nodeName", node, "source",
+                             "persistentVolumeName", pv);
+    json_t *made = dc_assemble_object(DC_KUBE_VOLUMEATTACHMENT, metadata, spec);
+
     if (!made || !name[0]) {
         json_decref(made);
         return dc_fail(err, DC_NO_MEMORY, 0, "VolumeAttachment of %s", pv);

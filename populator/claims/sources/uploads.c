@@ -249,12 +249,14 @@ static json_t *make_url(const struct dc_view *view, const json_t *upload)
 /* Builds the token's Secret. Takes ownership of `data`. */
 static json_t *make_secret(const json_t *upload, const char *name, json_t *data)
 {
-    return json_pack("{ss ss s{ss ss s{ss ss} s[{ss ss ss ss}]} ss so}", "apiVersion", "v1",
-                     "kind", "Secret", "metadata", "name", name, "namespace",
-                     dc_namespace(upload), "labels", "app.kubernetes.io/managed-by",
-                     DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true", "ownerReferences", "apiVersion",
-                     DC_KUBE_GROUP "/v1alpha1", "kind", "Upload", "name", dc_name(upload),
-                     "uid", dc_uid(upload), "type", "Opaque", "stringData", data);
+    json_t *labels = json_pack("{ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
+                               DC_LABEL_NO_BACKUP, "true");
+    json_t *metadata =
+        json_pack("{ss ss so s[o]}", "name", name, "namespace", dc_namespace(upload), "labels",
+                  labels, "ownerReferences", dc_plain_owner_ref(DC_KUBE_UPLOAD, upload));
+
+    return json_pack("{ss ss so ss so}", "apiVersion", "v1", "kind", "Secret", "metadata",
+                     metadata, "type", "Opaque", "stringData", data);
 }
 
 /* Creates a token, signed with the controller's TLS key, which the agents trust. */

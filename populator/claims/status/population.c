@@ -189,10 +189,11 @@ json_t *dc_status_make(const struct dc_status_fields *f)
 {
     const char *done = f->report->phase == DC_PHASE_Succeeded ? "True" : "False";
     bool clones = f->facts.strategy != DC_STRATEGY_NONE;
+    json_t *populated = json_pack("{ss ss ss ss ss}", "type", "Populated", "status", done,
+                                  "reason", f->report->reason, "message", f->report->message,
+                                  "lastTransitionTime", f->since);
     dc_autojson json_t *status = json_pack(
-        "{ss s[{ss ss ss ss ss}]}", "phase", dc_phase_name(f->report->phase), "conditions",
-        "type", "Populated", "status", done, "reason", f->report->reason, "message",
-        f->report->message, "lastTransitionTime", f->since);
+        "{ss s[o]}", "phase", dc_phase_name(f->report->phase), "conditions", populated);
 
     if (!status || !add_prepared_condition(status, f))
         return NULL;
@@ -227,11 +228,13 @@ json_t *dc_status_make(const struct dc_status_fields *f)
 
 json_t *dc_population_make(const char *ns, const char *name, const char *uid)
 {
-    return json_pack("{ss ss s{ss ss s{ss} s[{ss ss ss ss}]}}", "apiVersion",
-                     DC_KUBE_GROUP "/v1alpha1", "kind", "Population", "metadata", "name", name,
-                     "namespace", ns, "labels", DC_LABEL_NO_BACKUP, "true", "ownerReferences",
-                     "apiVersion", "v1", "kind", "PersistentVolumeClaim", "name", name, "uid",
-                     uid);
+    json_t *owner = json_pack("{ss ss ss ss}", "apiVersion", "v1", "kind",
+                              "PersistentVolumeClaim", "name", name, "uid", uid);
+    json_t *metadata = json_pack("{ss ss s{ss} s[o]}", "name", name, "namespace", ns, "labels",
+                                 DC_LABEL_NO_BACKUP, "true", "ownerReferences", owner);
+
+    return json_pack("{ss ss so}", "apiVersion", DC_KUBE_GROUP "/v1alpha1", "kind",
+                     "Population", "metadata", metadata);
 }
 
 /* --- Events --- */

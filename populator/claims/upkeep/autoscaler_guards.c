@@ -50,30 +50,31 @@ static json_t *make_resources(const json_t *template)
 static json_t *make_container(const json_t *template)
 {
     const json_t *worker = dc_find_worker_container(dc_json_at(template, "template.spec"));
+    json_t *capabilities = json_pack("{s[s]}", "drop", "ALL");
+    json_t *security_context =
+        json_pack("{sb sb so}", "allowPrivilegeEscalation", false, "readOnlyRootFilesystem",
+                  true, "capabilities", capabilities);
 
-    return json_pack("{ss ss* ss* s[ss] so s{sb sb s{s[s]}}}", "name", "guard", /*  */
-                     "image", dc_json_str(worker, "image"),                     /*  */
-                     "imagePullPolicy", dc_json_str(worker, "imagePullPolicy"), /*  */
-                     "command", DC_WITNESS, "wait",                             /*  */
-                     "resources", make_resources(template),                     /*  */
-                     "securityContext", "allowPrivilegeEscalation", 0, "readOnlyRootFilesystem",
-                     1, "capabilities", "drop", "ALL");
+    return json_pack(
+        "{ss ss* ss* s[ss] so so}", "name", "guard", "image", dc_json_str(worker, "image"),
+        "imagePullPolicy", dc_json_str(worker, "imagePullPolicy"), "command", DC_WITNESS,
+        "wait", "resources", make_resources(template), "securityContext", security_context);
 }
 
 static json_t *make_spec(const json_t *template, const char *node)
 {
     const json_t *worker = dc_json_at(template, "template.spec");
+    json_t *tolerate_all = json_pack("[{ss}]", "operator", "Exists");
+    json_t *security_context =
+        json_pack("{sb si s{ss}}", "runAsNonRoot", true, "runAsUser", DC_WORKER_UID,
+                  "seccompProfile", "type", "RuntimeDefault");
 
-    return json_pack("{ss s[o] sO* ss* s[{ss}] sb sb si s{sb si s{ss}}}", "nodeName",
-                     node,                                                            /*  */
-                     "containers", make_container(template),                          /*  */
-                     "imagePullSecrets", dc_json_at(worker, "imagePullSecrets"),      /*  */
-                     "serviceAccountName", dc_json_str(worker, "serviceAccountName"), /*  */
-                     "tolerations", "operator", "Exists", /* Tolerate every taint. */
-                     "automountServiceAccountToken", 0, "enableServiceLinks", 0, /*  */
-                     "terminationGracePeriodSeconds", 0,                         /*  */
-                     "securityContext", "runAsNonRoot", 1, "runAsUser", DC_WORKER_UID,
-                     "seccompProfile", "type", "RuntimeDefault");
+    return json_pack("{ss s[o] sO* ss* so sb sb si so}", "nodeName", node, "containers",
+                     make_container(template), "imagePullSecrets",
+                     dc_json_at(worker, "imagePullSecrets"), "serviceAccountName",
+                     dc_json_str(worker, "serviceAccountName"), "tolerations", tolerate_all,
+                     "automountServiceAccountToken", false, "enableServiceLinks", false,
+                     "terminationGracePeriodSeconds", 0, "securityContext", security_context);
 }
 
 /*
@@ -82,23 +83,20 @@ static json_t *make_spec(const json_t *template, const char *node)
  */
 static json_t *build_guard_pod(const json_t *template, const json_t *home, const json_t *node)
 {
-    /*  */
-    dc_autojson json_t *metadata =
-        json_pack("{ss+ ss s{ss} s{ss ss} s[{ss ss ss ss sb}]}", "name", PREFIX, dc_uid(node),
-                  "namespace", dc_name(home),                         /*  */
-                  "labels", "app.kubernetes.io/name", "decant-guard", /*  */
-                  "annotations", "cluster-autoscaler.kubernetes.io/safe-to-evict", "false",
-                  "karpenter.sh/do-not-disrupt", "true", /*  */
-                  "ownerReferences", "apiVersion", "v1", "kind", "Namespace", "name",
-                  dc_name(home), "uid", dc_uid(home), "controller", 1);
+    json_t *annotations = json_pack("{ss ss}", "cluster-autoscaler.kubernetes.io/safe-to-evict",
+                                    "false", "karpenter.sh/do-not-disrupt", "true");
+    dc_autojson json_t *metadata = json_pack(
+        "{ss+ ss s{ss} so s[o]}", "name", PREFIX, dc_uid(node), "namespace", dc_name(home),
+        "labels", "app.kubernetes.io/name", "decant-guard", "annotations", annotations,
+        "ownerReferences", dc_owner_ref(DC_KUBE_NAMESPACE, home, false));
 
     if (!dc_opt_out_of_meshes(metadata))
         return NULL;
     /* A cluster's policies may demand the labels that worker pods have. */
     (void)json_object_update_missing(json_object_get(metadata, "labels"),
                                      dc_json_at(template, "template.metadata.labels"));
-    return json_pack("{ss ss sO so}", "apiVersion", "v1", "kind", "Pod", "metadata", metadata,
-                     "spec", make_spec(template, dc_name(node)));
+    return dc_assemble_object(DC_KUBE_POD, dc_steal(metadata),
+                              make_spec(template, dc_name(node)));
 }
 
 /* Builds a guard pod that is scheduled like a worker pod for this PV. */

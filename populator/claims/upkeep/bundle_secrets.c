@@ -37,13 +37,16 @@ static json_t *make_owners(const json_t *driver, const json_t *copy)
 static json_t *make_copy(const json_t *driver, const char *ns, const json_t *original,
                          const json_t *copy)
 {
-    return json_pack("{ss ss ss so s{ss ss ss* so s{ss ss}}}", "apiVersion", "v1", "kind",
-                     "Secret", "type", "kubernetes.io/tls", "data",
-                     json_deep_copy(json_object_get(original, "data")), "metadata", "namespace",
-                     ns, "name", DC_AGENT_SECRET, "resourceVersion",
-                     dc_json_str(copy, "metadata.resourceVersion"), "ownerReferences",
-                     make_owners(driver, copy), "labels", DC_LABEL_MANAGED_BY, DC_CONTROLLER,
-                     DC_LABEL_NO_BACKUP, "true");
+    json_t *labels =
+        json_pack("{ss ss}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true");
+    json_t *metadata =
+        json_pack("{ss ss ss* so so}", "namespace", ns, "name", DC_AGENT_SECRET,
+                  "resourceVersion", dc_json_str(copy, "metadata.resourceVersion"),
+                  "ownerReferences", make_owners(driver, copy), "labels", labels);
+
+    return json_pack("{ss ss ss so so}", "apiVersion", "v1", "kind", "Secret", "type",
+                     "kubernetes.io/tls", "data",
+                     json_deep_copy(json_object_get(original, "data")), "metadata", metadata);
 }
 
 static bool has_same_data(const json_t *copy, const json_t *original)

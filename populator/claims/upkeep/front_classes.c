@@ -33,16 +33,22 @@ static bool needs_front_class(struct dc_view *view, const json_t *class)
  */
 static json_t *make_front_class(const json_t *class, const char *name)
 {
-    return json_pack(
-        "{ss ss s{ss s{ss ss} s[o]} ss s{ss} ss* sO* sO* sO*}", "apiVersion",
-        "storage.k8s.io/v1", "kind", "StorageClass", "metadata", "name", name, "labels",
-        DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true", "ownerReferences",
-        dc_owner_ref(DC_KUBE_STORAGECLASS, class, false), "provisioner", DC_FRONT_PROVISIONER,
-        "parameters", "storageClassName", dc_name(class), "volumeBindingMode",
-        dc_class_is_static(class) ? "Immediate" : dc_json_str(class, "volumeBindingMode"),
-        "allowedTopologies", json_object_get(class, "allowedTopologies"), "reclaimPolicy",
-        json_object_get(class, "reclaimPolicy"), "allowVolumeExpansion",
-        json_object_get(class, "allowVolumeExpansion"));
+    const char *binding_mode =
+        dc_class_is_static(class) ? "Immediate" : dc_json_str(class, "volumeBindingMode");
+    json_t *labels =
+        json_pack("{ss ss}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true");
+    json_t *metadata =
+        json_pack("{ss so s[o]}", "name", name, "labels", labels, "ownerReferences",
+                  dc_owner_ref(DC_KUBE_STORAGECLASS, class, false));
+    json_t *parameters = json_pack("{ss}", "storageClassName", dc_name(class));
+
+    return json_pack("{ss ss so ss so ss* sO* sO* sO*}", "apiVersion", "storage.k8s.io/v1",
+                     "kind", "StorageClass", "metadata", metadata, "provisioner",
+                     DC_FRONT_PROVISIONER, "parameters", parameters, "volumeBindingMode",
+                     binding_mode, "allowedTopologies",
+                     json_object_get(class, "allowedTopologies"), "reclaimPolicy",
+                     json_object_get(class, "reclaimPolicy"), "allowVolumeExpansion",
+                     json_object_get(class, "allowVolumeExpansion"));
 }
 
 static void add_waiting_key(const json_t *claim, struct dc_keys *ret)

@@ -91,14 +91,16 @@ static const char *format_attachment_name(const json_t *volume, char ret[NAME_SI
 static json_t *make_attachment(const json_t *volume, const char *node)
 {
     char name[NAME_SIZE];
+    json_t *labels =
+        json_pack("{ss ss ss}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_READS_VOLUME,
+                  dc_uid(volume), DC_LABEL_NO_BACKUP, "true");
+    json_t *metadata =
+        json_pack("{ss so}", "name", format_attachment_name(volume, name), "labels", labels);
+    json_t *spec =
+        json_pack("{ss ss s{ss}}", "attacher", dc_json_text_or_empty(volume, "spec.csi.driver"),
+                  "nodeName", node, "source", "persistentVolumeName", dc_name(volume));
 
-    return json_pack("{ss ss s{ss s{ss ss ss}} s{ss ss s{ss}}}", "apiVersion",
-                     "storage.k8s.io/v1", "kind", "VolumeAttachment", "metadata", "name",
-                     format_attachment_name(volume, name), "labels", DC_LABEL_MANAGED_BY,
-                     DC_CONTROLLER, DC_LABEL_READS_VOLUME, dc_uid(volume), DC_LABEL_NO_BACKUP,
-                     "true", "spec", "attacher",
-                     dc_json_text_or_empty(volume, "spec.csi.driver"), "nodeName", node,
-                     "source", "persistentVolumeName", dc_name(volume));
+    return dc_assemble_object(DC_KUBE_VOLUMEATTACHMENT, metadata, spec);
 }
 
 static void add_original_key(const json_t *volume, struct dc_keys *ret)
@@ -185,11 +187,15 @@ static void unlock_when_detached(const struct dc_view *view, const json_t *volum
         out->step = STEP_CHECK_DETACHED;
         return;
     }
+    json_t *removed_labels = json_pack("{sn}", DC_LABEL_READ_BY);
+    json_t *removed_annotations =
+        json_pack("{sn sn sn}", DC_ANNOTATION_READ_ON, DC_ANNOTATION_READ_GENERATION,
+                  DC_ANNOTATION_READ_FOR);
+
     dc_merge(out, DC_KUBE_PV, volume,
-             json_pack("{s{sO s{sn} s{sn sn sn}}}", "metadata", "resourceVersion",
-                       dc_json_at(volume, "metadata.resourceVersion"), "labels",
-                       DC_LABEL_READ_BY, "annotations", DC_ANNOTATION_READ_ON,
-                       DC_ANNOTATION_READ_GENERATION, DC_ANNOTATION_READ_FOR));
+             json_pack("{s{sO so so}}", "metadata", "resourceVersion",
+                       dc_json_at(volume, "metadata.resourceVersion"), "labels", removed_labels,
+                       "annotations", removed_annotations));
 }
 
 /* --- The reconciler --- */

@@ -32,14 +32,19 @@ static json_t *describe_volume(json_t *claim)
     const char *request = dc_json_str(original, "storage");
 
     remove_own_annotations(claim);
-    return json_pack(
-        "{ss s{s{sO* sO*} s{sO* sO* sO* sO* s{s{ss}}}}}", "claimName", dc_name(claim), "claim",
-        "metadata", "labels", dc_json_at(claim, "metadata.labels"), "annotations",
-        dc_json_at(claim, "metadata.annotations"), "spec", "accessModes",
-        dc_json_at(claim, "spec.accessModes"), "volumeMode",
-        dc_json_at(claim, "spec.volumeMode"), CLASS, json_object_get(original, CLASS),
-        "dataSourceRef", json_object_get(original, "dataSourceRef"), "resources", "requests",
-        "storage", request ? request : dc_json_str(claim, "spec.resources.requests.storage"));
+    json_t *size =
+        json_string(request ? request : dc_json_str(claim, "spec.resources.requests.storage"));
+    json_t *metadata = json_pack("{sO* sO*}", "labels", dc_json_at(claim, "metadata.labels"),
+                                 "annotations", dc_json_at(claim, "metadata.annotations"));
+    json_t *spec =
+        json_pack("{sO* sO* sO* sO* so}", "accessModes", dc_json_at(claim, "spec.accessModes"),
+                  "volumeMode", dc_json_at(claim, "spec.volumeMode"), CLASS,
+                  json_object_get(original, CLASS), "dataSourceRef",
+                  json_object_get(original, "dataSourceRef"), "resources",
+                  dc_build_storage_request(size));
+
+    return json_pack("{ss s{so so}}", "claimName", dc_name(claim), "claim", "metadata",
+                     metadata, "spec", spec);
 }
 
 static bool restore_template_classes(json_t *workload)

@@ -195,15 +195,18 @@ json_t *dc_recovery_import(const json_t *volume, const struct dc_recovery_place 
 
     if (!path)
         return NULL;
-    return json_pack(
-        "{s{so sO* sO* sO*} sO ss ss* so so*}", "s3", "url",
-        dc_recovery_join_url(dc_json_text_or_empty(bucket, "url"), path), "serviceAccountName",
-        json_object_get(bucket, "serviceAccountName"), "secretRef",
-        json_object_get(bucket, "secretRef"), "certConfigMap",
-        json_object_get(bucket, "certConfigMap"), "checksum",
-        json_object_get(stored, "checksum"), "contentType", is_tree ? "archive" : "kubevirt",
-        "deviceNodes", is_tree ? "create" : NULL, "exact",
-        json_is_object(exact) ? json_deep_copy(exact)
-                              : json_pack("{ss}", "compression", from->compression),
-        "decryption", decrypts ? json_pack("{ss}", "secretRef", from->key_secret) : NULL);
+    json_t *s3 = json_pack("{so sO* sO* sO*}", "url",
+                           dc_recovery_join_url(dc_json_text_or_empty(bucket, "url"), path),
+                           "serviceAccountName", json_object_get(bucket, "serviceAccountName"),
+                           "secretRef", json_object_get(bucket, "secretRef"), "certConfigMap",
+                           json_object_get(bucket, "certConfigMap"));
+    json_t *exact_spec = json_is_object(exact)
+                             ? json_deep_copy(exact)
+                             : json_pack("{ss}", "compression", from->compression);
+    json_t *decryption = decrypts ? json_pack("{ss}", "secretRef", from->key_secret) : NULL;
+
+    return json_pack("{so sO ss ss* so so*}", "s3", s3, "checksum",
+                     json_object_get(stored, "checksum"), "contentType",
+                     is_tree ? "archive" : "kubevirt", "deviceNodes", is_tree ? "create" : NULL,
+                     "exact", exact_spec, "decryption", decryption);
 }

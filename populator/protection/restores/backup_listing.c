@@ -62,16 +62,15 @@ const json_t *dc_wr_find_listing(const json_t *restore, const json_t *imports)
 
 json_t *dc_wr_build_listing(const json_t *restore, const struct dc_wr_findings *f)
 {
-    const struct dc_kube_resource *resource = dc_kube_resource(DC_KUBE_IMPORT);
     char name[DC_WR_LISTING_NAME_SIZE];
     struct dc_ws_refusal ignored;
+    json_t *metadata =
+        json_pack("{ss ss s{ss} so}", "name", dc_wr_format_listing_name(restore, name),
+                  "namespace", dc_namespace(restore), "labels", DC_WR_LABEL_UID,
+                  dc_uid(restore), "ownerReferences", dc_wr_build_owner_references(restore));
 
-    return json_pack("{ss ss s{ss ss s{ss} so} so}", "apiVersion", resource->api_version,
-                     "kind", resource->kind, "metadata", "name",
-                     dc_wr_format_listing_name(restore, name), "namespace",
-                     dc_namespace(restore), "labels", DC_WR_LABEL_UID, dc_uid(restore),
-                     "ownerReferences", dc_wr_build_owner_references(restore), "spec",
-                     dc_wr_build_backup_spec(restore, f, &ignored));
+    return dc_assemble_object(DC_KUBE_IMPORT, metadata,
+                              dc_wr_build_backup_spec(restore, f, &ignored));
 }
 
 static const json_t *find_failed_probe(const json_t *listing)

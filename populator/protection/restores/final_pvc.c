@@ -324,12 +324,13 @@ json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume)
         !dc_json_put(spec, "volumeName",
                      json_string(dc_json_text_or_empty(volume, "volumeName"))))
         return NULL;
-    return json_pack("{ss ss s{ss ss sO sO* sO*} sO}", "apiVersion", "v1", "kind",
-                     "PersistentVolumeClaim", "metadata", "name",
-                     dc_json_text_or_empty(volume, "claimName"), "namespace",
-                     dc_namespace(restore), "labels", labels, "annotations",
-                     dc_json_at(claim, "metadata.annotations"), "ownerReferences",
-                     dc_json_at(claim, "metadata.ownerReferences"), "spec", spec);
+    json_t *metadata =
+        json_pack("{ss ss sO sO* sO*}", "name", dc_json_text_or_empty(volume, "claimName"),
+                  "namespace", dc_namespace(restore), "labels", labels, "annotations",
+                  dc_json_at(claim, "metadata.annotations"), "ownerReferences",
+                  dc_json_at(claim, "metadata.ownerReferences"));
+
+    return dc_assemble_object(DC_KUBE_PVC, metadata, dc_steal(spec));
 }
 
 void dc_wr_release_fields(struct dc_outcome *out, const struct dc_wr_observation *s,

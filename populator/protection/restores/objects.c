@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "chain/lineage.h"
+#include "kube/object.h"
 #include "kube/patch.h"
 #include "runtime/cache_names.h"
 #include "runtime/move_names.h"
@@ -81,16 +82,16 @@ json_t *dc_wr_build_source(const json_t *restore, const json_t *volume, const js
         name ? dc_json_find(dc_json_at(snapshot, "status.volumes"), "volumeSnapshotName", name)
              : NULL;
     const char *class = dc_json_text_or_empty(taken, "claim.spec.storageClassName");
-    const struct dc_kube_resource *r = dc_kube_resource(dc_wr_get_source_kind(restore));
+    json_t *annotations =
+        json_pack("{ss* sO*}", DC_ANNOTATION_SNAPSHOT_STORAGE_CLASS, class[0] ? class : NULL,
+                  DC_ANNOTATION_CONTENT_SUM, json_object_get(volume, "contentSum"));
+    json_t *metadata = json_pack(
+        "{ss ss s{ss} so so}", "name", dc_json_text_or_empty(volume, "copyName"), "namespace",
+        ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore), "ownerReferences",
+        dc_wr_build_owner_references(restore), "annotations", annotations);
 
-    return json_pack("{ss ss s{ss ss s{ss} so s{ss* sO*}} so}", "apiVersion", r->api_version,
-                     "kind", r->kind, "metadata", "name",
-                     dc_json_text_or_empty(volume, "copyName"), "namespace", ns_of(restore),
-                     "labels", DC_WR_LABEL_UID, uid_of(restore), "ownerReferences",
-                     dc_wr_build_owner_references(restore), "annotations",
-                     DC_ANNOTATION_SNAPSHOT_STORAGE_CLASS, class[0] ? class : NULL,
-                     DC_ANNOTATION_CONTENT_SUM, json_object_get(volume, "contentSum"), "spec",
-                     make_source_spec(restore, volume));
+    return dc_assemble_object(dc_wr_get_source_kind(restore), metadata,
+                              make_source_spec(restore, volume));
 }
 
 /* Returns the spec of the final PVC, enlarged to restoreSize if necessary. */
@@ -127,16 +128,16 @@ json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume)
 
     if (!dc_json_put(spec, "selector", dc_make_copy_selector()) ||
         !dc_json_put(spec, "dataSourceRef",
-                     json_pack("{ss ss ss}", "apiGroup", DC_KUBE_GROUP, "kind",
-                               dc_kube_resource(dc_wr_get_source_kind(restore))->kind, "name",
-                               name)))
+                     dc_build_data_source(dc_wr_get_source_kind(restore), name)))
         return NULL;
-    return json_pack("{ss ss s{ss ss s{ss ss} so so} sO}", "apiVersion", "v1", "kind",
-                     "PersistentVolumeClaim", "metadata", "name", name, "namespace",
-                     ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore),
-                     DC_LABEL_TEMPORARY, "true", "annotations",
-                     build_copy_annotations(restore, volume), "ownerReferences",
-                     dc_wr_build_owner_references(restore), "spec", spec);
+    json_t *labels =
+        json_pack("{ss ss}", DC_WR_LABEL_UID, uid_of(restore), DC_LABEL_TEMPORARY, "true");
+    json_t *metadata =
+        json_pack("{ss ss so so so}", "name", name, "namespace", ns_of(restore), "labels",
+                  labels, "annotations", build_copy_annotations(restore, volume),
+                  "ownerReferences", dc_wr_build_owner_references(restore));
+
+    return dc_assemble_object(DC_KUBE_PVC, metadata, dc_steal(spec));
 }
 
 /* --- The new PV --- */

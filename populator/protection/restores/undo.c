@@ -140,17 +140,18 @@ static json_t *make_source(const struct dc_wr_observation *s)
  */
 json_t *dc_wr_build_undo_snapshot(const struct dc_wr_observation *s)
 {
-    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_WORKLOADSNAPSHOT);
     const bool expires = !dc_json_text_is(s->restore, "status.operation", DC_WR_MOVE) &&
                          !dc_json_at(s->restore, "status.notPreserved");
+    json_t *metadata = json_pack("{ss ss s{ss} s[s]}", "name", s->undo_name, "namespace",
+                                 dc_namespace(s->restore), "labels", DC_WR_LABEL_UID,
+                                 dc_uid(s->restore), "finalizers", DC_WR_UNDO_FINALIZER);
+    json_t *undo = json_pack("{ss sO*}", "restoreName", dc_name(s->restore), "operation",
+                             dc_json_at(s->restore, "status.operation"));
+    json_t *ttl = expires ? dc_json_at(s->restore, "spec.undo.ttlSeconds") : NULL;
+    json_t *spec =
+        json_pack("{so sO* so}", "source", make_source(s), "ttlSeconds", ttl, "undo", undo);
 
-    return json_pack(
-        "{ss ss s{ss ss s{ss} s[s]} s{so sO* s{ss sO*}}}", "apiVersion", r->api_version, "kind",
-        r->kind, "metadata", "name", s->undo_name, "namespace", dc_namespace(s->restore),
-        "labels", DC_WR_LABEL_UID, dc_uid(s->restore), "finalizers", DC_WR_UNDO_FINALIZER,
-        "spec", "source", make_source(s), "ttlSeconds",
-        expires ? dc_json_at(s->restore, "spec.undo.ttlSeconds") : NULL, "undo", "restoreName",
-        dc_name(s->restore), "operation", dc_json_at(s->restore, "status.operation"));
+    return dc_assemble_object(DC_KUBE_WORKLOADSNAPSHOT, metadata, spec);
 }
 
 /*
@@ -172,11 +173,13 @@ static json_t *record_volume(const struct dc_wr_observation *s, const json_t *cl
 
 json_t *dc_wr_build_undo_status(const struct dc_wr_observation *s, const char *now)
 {
-    dc_autojson json_t *status =
-        json_pack("{ss sb ss ss s[{ss ss ss ss ss}]}", "phase", "Succeeded", "readyToUse", true,
-                  "startTime", now, "creationTime", now, "conditions", "type", "Ready",
-                  "status", "True", "reason", "Ready", "lastTransitionTime", now, "message",
+    json_t *ready =
+        json_pack("{ss ss ss ss ss}", "type", "Ready", "status", "True", "reason", "Ready",
+                  "lastTransitionTime", now, "message",
                   "the replaced volumes are kept until this snapshot expires or is deleted");
+    dc_autojson json_t *status =
+        json_pack("{ss sb ss ss s[o]}", "phase", "Succeeded", "readyToUse", true, "startTime",
+                  now, "creationTime", now, "conditions", ready);
     const json_t *claim;
     size_t i;
 

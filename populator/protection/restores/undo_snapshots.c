@@ -69,16 +69,19 @@ static enum use find_use(struct dc_view *v, const json_t *undo)
 
 static json_t *build_reader_pvc(const json_t *undo, const json_t *entry, const json_t *volume)
 {
+    json_t *metadata =
+        json_pack("{s{ss} s[o]}", "labels", DC_LABEL_TEMPORARY, "true", "ownerReferences",
+                  dc_owner_ref(DC_KUBE_WORKLOADSNAPSHOT, undo, false));
+    json_t *spec =
+        json_pack("{ss ss sO* sO* sO*}", "volumeName", dc_name(volume), "storageClassName",
+                  dc_json_text_or_empty(volume, "spec.storageClassName"), "volumeMode",
+                  dc_json_at(volume, "spec.volumeMode"), "accessModes",
+                  dc_json_at(volume, "spec.accessModes"), "resources",
+                  dc_json_at(entry, "claim.spec.resources"));
+
     return dc_object_new(DC_KUBE_PVC, dc_namespace(undo),
                          dc_json_text_or_empty(entry, "copyName"),
-                         json_pack("{s{s{ss} s[o]} s{ss ss sO* sO* sO*}}", "metadata", "labels",
-                                   DC_LABEL_TEMPORARY, "true", "ownerReferences",
-                                   dc_owner_ref(DC_KUBE_WORKLOADSNAPSHOT, undo, false), "spec",
-                                   "volumeName", dc_name(volume), "storageClassName",
-                                   dc_json_text_or_empty(volume, "spec.storageClassName"),
-                                   "volumeMode", dc_json_at(volume, "spec.volumeMode"),
-                                   "accessModes", dc_json_at(volume, "spec.accessModes"),
-                                   "resources", dc_json_at(entry, "claim.spec.resources")));
+                         json_pack("{so so}", "metadata", metadata, "spec", spec));
 }
 
 static void bind_reader_pvc(const json_t *volume, const json_t *claim, struct dc_outcome *out)

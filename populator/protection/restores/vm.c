@@ -59,12 +59,14 @@ bool dc_wr_vm_has_spec(const json_t *vm, const json_t *wanted)
 json_t *dc_wr_build_vm_owner_patch(const json_t *vm, const json_t *object)
 {
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_VIRTUALMACHINE);
+    json_t *owner = json_pack("{ss ss sO sO sb}", "apiVersion", r->api_version, "kind", r->kind,
+                              "name", dc_json_at(vm, "metadata.name"), "uid",
+                              dc_json_at(vm, "metadata.uid"), "controller", true);
+    json_t *metadata =
+        json_pack("{ss* s[o]}", "resourceVersion",
+                  dc_json_str(object, "metadata.resourceVersion"), "ownerReferences", owner);
 
-    return json_pack("{s{ss* s[{ss ss sO sO sb}]}}", "metadata", "resourceVersion",
-                     dc_json_str(object, "metadata.resourceVersion"), "ownerReferences",
-                     "apiVersion", r->api_version, "kind", r->kind, "name",
-                     dc_json_at(vm, "metadata.name"), "uid", dc_json_at(vm, "metadata.uid"),
-                     "controller", true);
+    return json_pack("{so}", "metadata", metadata);
 }
 
 /* --- Definitions --- */

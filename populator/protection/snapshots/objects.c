@@ -19,26 +19,26 @@
 
 json_t *dc_ws_owned_metadata(const json_t *snapshot, const char *name)
 {
-    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_WORKLOADSNAPSHOT);
-    const char *owner = dc_name(snapshot);
-    const char *uid = dc_uid(snapshot);
     char label[DC_LABEL_SIZE];
+    json_t *labels =
+        json_pack("{ss ss}", DC_WS_LABEL_NAME, dc_label_value(dc_name(snapshot), label),
+                  DC_WS_LABEL_UID, dc_uid(snapshot));
 
-    return json_pack("{ss ss s{ss ss} s[{ss ss ss ss}]}", "name", name, "namespace",
-                     dc_namespace(snapshot), "labels", DC_WS_LABEL_NAME,
-                     dc_label_value(owner, label), DC_WS_LABEL_UID, uid, "ownerReferences",
-                     "apiVersion", r->api_version, "kind", r->kind, "name", owner, "uid", uid);
+    return json_pack("{ss ss so s[o]}", "name", name, "namespace", dc_namespace(snapshot),
+                     "labels", labels, "ownerReferences",
+                     dc_plain_owner_ref(DC_KUBE_WORKLOADSNAPSHOT, snapshot));
 }
 
 json_t *dc_ws_build_volume_snapshot(const json_t *snapshot, const json_t *volume)
 {
-    return json_pack(
-        "{ss ss so s{ss s{ss}}}", "apiVersion", dc_kube_resource(DC_KUBE_SNAPSHOT)->api_version,
-        "kind", "VolumeSnapshot", "metadata",
-        dc_ws_owned_metadata(snapshot, dc_json_text_or_empty(volume, "volumeSnapshotName")),
-        "spec", "volumeSnapshotClassName",
-        dc_json_text_or_empty(volume, "volumeSnapshotClassName"), "source",
-        "persistentVolumeClaimName", dc_json_text_or_empty(volume, "claimName"));
+    json_t *metadata =
+        dc_ws_owned_metadata(snapshot, dc_json_text_or_empty(volume, "volumeSnapshotName"));
+    json_t *spec =
+        json_pack("{ss s{ss}}", "volumeSnapshotClassName",
+                  dc_json_text_or_empty(volume, "volumeSnapshotClassName"), "source",
+                  "persistentVolumeClaimName", dc_json_text_or_empty(volume, "claimName"));
+
+    return dc_assemble_object(DC_KUBE_SNAPSHOT, metadata, spec);
 }
 
 /* --- The status --- */
@@ -152,15 +152,15 @@ const char *dc_ws_group_label(const json_t *snapshot, char ret[DC_WS_GROUP_LABEL
 json_t *dc_ws_build_group_snapshot(const json_t *snapshot)
 {
     const json_t *group = dc_json_at(snapshot, "status.volumeGroupSnapshot");
-    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_GROUPSNAPSHOT);
     char label[DC_WS_GROUP_LABEL_SIZE];
+    json_t *metadata = dc_ws_owned_metadata(snapshot, dc_json_text_or_empty(group, "name"));
+    json_t *selector =
+        json_pack("{s{ss}}", "matchLabels", dc_ws_group_label(snapshot, label), "true");
+    json_t *spec = json_pack("{ss s{so}}", "volumeGroupSnapshotClassName",
+                             dc_json_text_or_empty(group, "volumeGroupSnapshotClassName"),
+                             "source", "selector", selector);
 
-    return json_pack("{ss ss so s{ss s{s{s{ss}}}}}", "apiVersion", r->api_version, "kind",
-                     r->kind, "metadata",
-                     dc_ws_owned_metadata(snapshot, dc_json_text_or_empty(group, "name")),
-                     "spec", "volumeGroupSnapshotClassName",
-                     dc_json_text_or_empty(group, "volumeGroupSnapshotClassName"), "source",
-                     "selector", "matchLabels", dc_ws_group_label(snapshot, label), "true");
+    return dc_assemble_object(DC_KUBE_GROUPSNAPSHOT, metadata, spec);
 }
 
 json_t *dc_ws_group_label_patch(const json_t *snapshot, bool add)

@@ -88,15 +88,16 @@ json_t *dc_ws_build_scheduled_snapshot(const json_t *schedule, const char *name)
     static const char *const own[] = {"schedule",          "timeZone",  "suspend",
                                       "snapshotsToKeep",   "retention", "backupRequest",
                                       "lastCopyTTLSeconds"};
-    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_WORKLOADSNAPSHOT);
     dc_autojson json_t *spec = json_deep_copy(json_object_get(schedule, "spec"));
     char label[DC_LABEL_SIZE];
 
     for (size_t i = 0; i < DC_LEN(own); i++)
         (void)json_object_del(spec, own[i]); /* May be absent. */
-    return json_pack("{ss ss s{ss ss s{ss}} sO}", "apiVersion", r->api_version, "kind", r->kind,
-                     "metadata", "name", name, "namespace", dc_namespace(schedule), "labels",
-                     DC_LABEL_SCHEDULE, dc_label_value(dc_name(schedule), label), "spec", spec);
+    json_t *metadata =
+        json_pack("{ss ss s{ss}}", "name", name, "namespace", dc_namespace(schedule), "labels",
+                  DC_LABEL_SCHEDULE, dc_label_value(dc_name(schedule), label));
+
+    return dc_assemble_object(DC_KUBE_WORKLOADSNAPSHOT, metadata, dc_steal(spec));
 }
 
 /*

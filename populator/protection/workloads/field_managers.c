@@ -31,10 +31,12 @@ static bool manages_spec(const json_t *entries)
  */
 static json_t *make_own_entry(enum dc_kube_kind kind)
 {
-    return json_pack("{ss ss ss ss s{s{s{s{}}}}}", "manager", DC_CONTROLLER, "operation",
-                     "Update", "apiVersion", dc_kube_resource(kind)->api_version, "fieldsType",
-                     "FieldsV1", "fieldsV1", "f:metadata", "f:labels",
-                     "f:" DC_PROTECTION_GROUP "/restore-uid");
+    json_t *labels = json_pack("{s{}}", "f:" DC_PROTECTION_GROUP "/restore-uid");
+    json_t *fields = json_pack("{s{so}}", "f:metadata", "f:labels", labels);
+
+    return json_pack("{ss ss ss ss so}", "manager", DC_CONTROLLER, "operation", "Update",
+                     "apiVersion", dc_kube_resource(kind)->api_version, "fieldsType",
+                     "FieldsV1", "fieldsV1", fields);
 }
 
 /* Of two entries for the same manager and operation, the API server keeps the later one. */

@@ -66,10 +66,12 @@ void dc_secret_read_leaf(struct dc_rotation *r, enum dc_leaf i, const json_t *ob
 
 json_t *dc_make_ca_secret(const struct dc_rotation *r)
 {
-    return json_pack("{s:s, s:s, s:s, s:{s:s, s:s, s:s*, s:s*, s:s*}}", "apiVersion", "v1",
-                     "kind", "Secret", "type", "Opaque", "stringData", "tls.crt", r->ca.now.crt,
-                     "tls.key", r->ca.now.key, "next.crt", r->ca.next.crt, "next.key",
-                     r->ca.next.key, "previous.crt", r->ca.previous);
+    json_t *data = json_pack("{ss ss ss* ss* ss*}", "tls.crt", r->ca.now.crt, "tls.key",
+                             r->ca.now.key, "next.crt", r->ca.next.crt, "next.key",
+                             r->ca.next.key, "previous.crt", r->ca.previous);
+
+    return json_pack("{ss ss ss so}", "apiVersion", "v1", "kind", "Secret", "type", "Opaque",
+                     "stringData", data);
 }
 
 json_t *dc_make_leaf_secret(const struct dc_rotation *r, enum dc_leaf i)
@@ -77,10 +79,12 @@ json_t *dc_make_leaf_secret(const struct dc_rotation *r, enum dc_leaf i)
     char written[24];
 
     (void)snprintf(written, sizeof written, "%" PRId64, r->leaf[i].written_s);
-    return json_pack("{s:s, s:s, s:s, s:{s:{s:s}}, s:{s:s, s:s, s:s}}", "apiVersion", "v1",
-                     "kind", "Secret", "type", "kubernetes.io/tls", "metadata", "annotations",
-                     ANNOTATION_WRITTEN, written, "stringData", "ca.crt", r->leaf[i].bundle,
-                     "tls.crt", r->leaf[i].pair.crt, "tls.key", r->leaf[i].pair.key);
+    json_t *metadata = json_pack("{s{ss}}", "annotations", ANNOTATION_WRITTEN, written);
+    json_t *data = json_pack("{ss ss ss}", "ca.crt", r->leaf[i].bundle, "tls.crt",
+                             r->leaf[i].pair.crt, "tls.key", r->leaf[i].pair.key);
+
+    return json_pack("{ss ss ss so so}", "apiVersion", "v1", "kind", "Secret", "type",
+                     "kubernetes.io/tls", "metadata", metadata, "stringData", data);
 }
 
 /*

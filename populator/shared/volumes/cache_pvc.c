@@ -339,6 +339,18 @@ bool dc_cache_name_copy(const json_t *cached, const json_t *volume, const json_t
  * The PVC gets a selector that matches nothing, so that Kubernetes cannot bind it to an
  * Available PV.
  */
+static json_t *build_cache_pvc_spec(const json_t *claim)
+{
+    json_t *size = dc_json_at(claim, "spec.resources.requests.storage");
+    json_t *source =
+        json_pack("{ss ss ss}", "apiGroup", DC_KUBE_GROUP, "kind", dc_claim_source_kind(claim),
+                  "name", dc_claim_source_name(claim));
+    json_t *selector = json_pack("{s{ss}}", "matchLabels", DC_LABEL_CACHE, "none");
+
+    return json_pack("{so so so}", "resources", dc_build_storage_request(json_incref(size)),
+                     "dataSourceRef", source, "selector", selector);
+}
+
 void dc_cache_create_pvc(struct dc_view *view, const struct dc_cache_pvc_spec *wish,
                          struct dc_outcome *out)
 {
@@ -367,14 +379,7 @@ void dc_cache_create_pvc(struct dc_view *view, const struct dc_cache_pvc_spec *w
                               format_time(wish->seen_ms), DC_ANNOTATION_IMMEDIATE, "true",
                               DC_ANNOTATION_SELECTED_NODE,
                               wish->node[0] ? wish->node : NULL)) &&
-        add_members(claim, "spec",
-                    json_pack("{s{s{sO}} s{ss ss ss} s{s{ss}}}", "resources", "requests",
-                              "storage",
-                              dc_json_at(wish->claim, "spec.resources.requests.storage"),
-                              "dataSourceRef", "apiGroup", DC_KUBE_GROUP, "kind",
-                              dc_claim_source_kind(wish->claim), "name",
-                              dc_claim_source_name(wish->claim), "selector", "matchLabels",
-                              DC_LABEL_CACHE, "none"));
+        add_members(claim, "spec", build_cache_pvc_spec(wish->claim));
 
     dc_create_claim(view, wish->claim, made ? dc_steal(claim) : NULL, out);
 }

@@ -44,20 +44,21 @@ int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
                         struct dc_err *err)
 {
     char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
+    json_t *labels =
+        json_pack("{ss ss}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true");
+    json_t *annotations = json_pack(
+        "{ss ss* ss*}", DC_ANNOTATION_ORIGIN, spec->origin, DC_ANNOTATION_SELECTED_NODE,
+        spec->node[0] ? spec->node : NULL, DC_ANNOTATION_VIEW_OF, spec->view_of);
     json_t *meta =
-        json_pack("{ss ss s{ss ss} s{ss ss* ss*}}", "name",
-                  dc_copy_source_name(spec->uid, name), "namespace", spec->volumes_ns, "labels",
-                  DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true", "annotations",
-                  DC_ANNOTATION_ORIGIN, spec->origin, DC_ANNOTATION_SELECTED_NODE,
-                  spec->node[0] ? spec->node : NULL, DC_ANNOTATION_VIEW_OF, spec->view_of);
+        json_pack("{ss ss so so}", "name", dc_copy_source_name(spec->uid, name), "namespace",
+                  spec->volumes_ns, "labels", labels, "annotations", annotations);
+    json_t *size = json_sprintf("%llu", (unsigned long long)spec->bytes);
     json_t *body = json_pack(
-        "{s[s] ss ss s{s{so}} s{ss ss ss}}", "accessModes",
-        spec->view_of ? "ReadOnlyMany" : "ReadWriteOnce", "storageClassName", spec->class,
-        "volumeMode", spec->block ? "Block" : "Filesystem", "resources", "requests", "storage",
-        json_sprintf("%llu", (unsigned long long)spec->bytes), "dataSource", "apiGroup",
-        DC_SNAPSHOT_GROUP, "kind", "VolumeSnapshot", "name", spec->snapshot);
-    json_t *made = json_pack("{ss ss so so}", "apiVersion", "v1", "kind",
-                             "PersistentVolumeClaim", "metadata", meta, "spec", body);
+        "{s[s] ss ss so so}", "accessModes", spec->view_of ? "ReadOnlyMany" : "ReadWriteOnce",
+        "storageClassName", spec->class, "volumeMode", spec->block ? "Block" : "Filesystem",
+        "resources", dc_build_storage_request(size), "dataSource",
+        dc_build_data_source(DC_KUBE_SNAPSHOT, spec->snapshot));
+    json_t *made = dc_assemble_object(DC_KUBE_PVC, meta, body);
 
     if (!made || (spec->provisioner &&
                   !dc_annotate_for_new_volume(dc_json_at(made, "metadata.annotations"),
@@ -102,13 +103,16 @@ bool dc_volume_forbids_duplicates(struct dc_view *view, const json_t *volume)
  */
 static void keep_second_volume(const json_t *volume, struct dc_outcome *out)
 {
-    dc_merge(out, DC_KUBE_PV, volume,
-             json_pack("{s{sO s{sn sn sn} s{ss}} s{s{ss sn sn}}}", "metadata",
-                       "resourceVersion", dc_json_at(volume, "metadata.resourceVersion"),
-                       "labels", DC_LABEL_MANAGED_BY, DC_LABEL_CLAIM_UID, DC_LABEL_EXPORT_UID,
-                       "annotations", DC_ANNOTATION_KEPT,
-                       dc_kept_reasons[DC_KEPT_DUPLICATE].name, "spec", "claimRef", "name",
-                       "kept-duplicate", "uid", "resourceVersion"));
+    json_t *removed_labels =
+        json_pack("{sn sn sn}", DC_LABEL_MANAGED_BY, DC_LABEL_CLAIM_UID, DC_LABEL_EXPORT_UID);
+    json_t *metadata =
+        json_pack("{sO so s{ss}}", "resourceVersion",
+                  dc_json_at(volume, "metadata.resourceVersion"), "labels", removed_labels,
+                  "annotations", DC_ANNOTATION_KEPT, dc_kept_reasons[DC_KEPT_DUPLICATE].name);
+    json_t *spec = json_pack("{s{ss sn sn}}", "claimRef", "name", "kept-duplicate", "uid",
+                             "resourceVersion");
+
+    dc_merge(out, DC_KUBE_PV, volume, json_pack("{so so}", "metadata", metadata, "spec", spec));
 }
 
 void dc_second_volume_remove(struct dc_view *view, const json_t *volume,
@@ -186,12 +190,13 @@ int dc_second_volume_make(struct dc_view *view, const struct dc_second_volume_sp
         ok = dc_json_put(
             dc_json_at(body, "azureFile"), "secretNamespace",
             json_string(dc_json_text_or_empty(spec->origin, "spec.claimRef.namespace")));
-    json_t *made =
-        json_pack("{ss ss s{so s{ss ss ss} s{ss}} so}", "apiVersion", "v1", "kind",
-                  "PersistentVolume", "metadata", "name", make_volume_name(spec), "labels",
-                  DC_LABEL_MANAGED_BY, DC_CONTROLLER, spec->label, spec->value,
-                  DC_LABEL_NO_BACKUP, "true", "annotations", DC_ANNOTATION_SECOND_VOLUME_OF,
-                  dc_json_text_or_empty(spec->origin, "metadata.name"), "spec", body);
+    json_t *labels = json_pack("{ss ss ss}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, spec->label,
+                               spec->value, DC_LABEL_NO_BACKUP, "true");
+    json_t *metadata =
+        json_pack("{so so s{ss}}", "name", make_volume_name(spec), "labels", labels,
+                  "annotations", DC_ANNOTATION_SECOND_VOLUME_OF, dc_name(spec->origin));
+    json_t *made = dc_assemble_object(DC_KUBE_PV, metadata, body);
+
     if (!ok || !made) {
         json_decref(made);
         return dc_fail(err, DC_NO_MEMORY, 0, "PersistentVolume for temporary PVC %s",
@@ -206,15 +211,16 @@ static int make_claim(const struct dc_second_volume_spec *spec, json_t *volume_n
                       json_t **ret, struct dc_err *err)
 {
     const char *mode = dc_json_str(spec->origin, "spec.volumeMode");
+    json_t *size = json_string(dc_json_text_or_empty(spec->origin, "spec.capacity.storage"));
     json_t *body =
-        json_pack("{so ss so ss s{s{ss}}}", "accessModes", copy_access_modes(spec->origin),
+        json_pack("{so ss so ss so}", "accessModes", copy_access_modes(spec->origin),
                   "storageClassName", "", "volumeName", volume_name, "volumeMode",
-                  mode ? mode : "Filesystem", "resources", "requests", "storage",
-                  dc_json_text_or_empty(spec->origin, "spec.capacity.storage"));
-    json_t *made = json_pack("{ss ss s{ss ss s{ss ss}} so}", "apiVersion", "v1", "kind",
-                             "PersistentVolumeClaim", "metadata", "name", spec->claim,
-                             "namespace", spec->volumes_ns, "labels", DC_LABEL_MANAGED_BY,
-                             DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true", "spec", body);
+                  mode ? mode : "Filesystem", "resources", dc_build_storage_request(size));
+    json_t *labels =
+        json_pack("{ss ss}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true");
+    json_t *metadata = json_pack("{ss ss so}", "name", spec->claim, "namespace",
+                                 spec->volumes_ns, "labels", labels);
+    json_t *made = dc_assemble_object(DC_KUBE_PVC, metadata, body);
 
     if (!made)
         return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC %s", spec->claim);

@@ -296,26 +296,25 @@ static json_t *make_metadata(const struct dc_device_clone_spec *spec, const char
                              const char *node)
 {
     const json_t *claim = spec->claim;
+    json_t *labels = json_pack("{ss ss* so}", DC_LABEL_NO_BACKUP, "true", DC_LABEL_EXPORT_UID,
+                               dc_json_label(claim, DC_LABEL_EXPORT_UID), DC_LABEL_GENERATION,
+                               json_sprintf("%" PRId64, spec->generation));
+    json_t *annotations = json_pack("{ss*}", DC_ANNOTATION_SELECTED_NODE, node);
 
-    return json_pack(
-        "{ss ss s{ss ss* so} s{ss*} s[{ss ss ss ss}]}", "name", name, "namespace",
-        dc_json_text_or_empty(claim, "metadata.namespace"), "labels", DC_LABEL_NO_BACKUP,
-        "true", DC_LABEL_EXPORT_UID, dc_json_label(claim, DC_LABEL_EXPORT_UID),
-        DC_LABEL_GENERATION, json_sprintf("%" PRId64, spec->generation), "annotations",
-        DC_ANNOTATION_SELECTED_NODE, node, "ownerReferences", "apiVersion", "v1", "kind",
-        "PersistentVolumeClaim", "name", dc_json_text_or_empty(claim, "metadata.name"), "uid",
-        dc_json_text_or_empty(claim, "metadata.uid"));
+    return json_pack("{ss ss so so s[o]}", "name", name, "namespace", dc_namespace(claim),
+                     "labels", labels, "annotations", annotations, "ownerReferences",
+                     dc_plain_owner_ref(DC_KUBE_PVC, claim));
 }
 
 static json_t *make_snapshot(const struct dc_device_clone_spec *spec)
 {
     char name[DC_DEVICE_CLONE_NAME_SIZE];
+    json_t *metadata = make_metadata(spec, get_name(spec->claim, SNAPSHOT_SUFFIX, name), NULL);
+    json_t *snapshot_spec =
+        json_pack("{ss s{ss}}", "volumeSnapshotClassName", dc_name(choose_snapshot_class(spec)),
+                  "source", "persistentVolumeClaimName", dc_name(spec->claim));
 
-    return json_pack("{ss ss so s{ss s{ss}}}", "apiVersion", DC_SNAPSHOT_GROUP "/v1", "kind",
-                     "VolumeSnapshot", "metadata",
-                     make_metadata(spec, get_name(spec->claim, SNAPSHOT_SUFFIX, name), NULL),
-                     "spec", "volumeSnapshotClassName", dc_name(choose_snapshot_class(spec)),
-                     "source", "persistentVolumeClaimName", dc_name(spec->claim));
+    return dc_assemble_object(DC_KUBE_SNAPSHOT, metadata, snapshot_spec);
 }
 
 /*
@@ -327,18 +326,18 @@ static json_t *make_claim(const struct dc_device_clone_spec *spec, const json_t 
     const char *class = choose_class(spec);
     const json_t *tenant = snapshot ? NULL : find_tenant_pvc(spec);
     char name[DC_DEVICE_CLONE_NAME_SIZE];
-    json_t *source = snapshot ? json_pack("{ss ss ss}", "apiGroup", DC_SNAPSHOT_GROUP, "kind",
-                                          "VolumeSnapshot", "name", dc_name(snapshot))
+    json_t *source = snapshot ? dc_build_data_source(DC_KUBE_SNAPSHOT, dc_name(snapshot))
                               : json_pack("{ss ss}", "kind", "PersistentVolumeClaim", "name",
                                           dc_name(tenant ? tenant : spec->claim));
-    dc_autojson json_t *clone = json_pack(
-        "{ss ss so s{s[s] ss ss sO* so}}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
-        "metadata",
+    json_t *metadata =
         make_metadata(spec, get_name(spec->claim, snapshot ? SNAPSHOT_SUFFIX : "", name),
-                      choose_node(spec, class)),
-        "spec", "accessModes", "ReadWriteOnce", "storageClassName", class, "volumeMode",
+                      choose_node(spec, class));
+    json_t *claim_spec = json_pack(
+        "{s[s] ss ss sO* so}", "accessModes", "ReadWriteOnce", "storageClassName", class,
+        "volumeMode",
         dc_json_text_is(spec->volume, "spec.volumeMode", "Block") ? "Block" : "Filesystem",
         "resources", dc_json_at(spec->claim, "spec.resources"), "dataSource", source);
+    dc_autojson json_t *clone = dc_assemble_object(DC_KUBE_PVC, metadata, claim_spec);
     json_t *annotations = dc_json_at(clone, "metadata.annotations");
 
     if (tenant &&

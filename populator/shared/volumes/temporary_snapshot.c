@@ -119,11 +119,15 @@ static json_t *make_metadata(const struct dc_shared_snapshot_spec *spec, const c
 
     if (ns || spec->snapshot || !dc_get_snapshotter_secret(spec->class, &secret, &secret_ns))
         secret = secret_ns = NULL;
-    return json_pack("{ss ss* s{ss ss ss*} s{ss ss ss* ss*}}", "name", name, "namespace", ns,
-                     "labels", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true",
-                     MANAGED_BY, ns || !spec->node[0] ? NULL : spec->node, "annotations",
-                     DC_ANNOTATION_FOR, spec->members, DC_ANNOTATION_ORIGIN, origin,
-                     SECRET_NAME, secret, SECRET_NAMESPACE, secret_ns);
+    json_t *labels =
+        json_pack("{ss ss ss*}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true",
+                  MANAGED_BY, ns || !spec->node[0] ? NULL : spec->node);
+    json_t *annotations =
+        json_pack("{ss ss ss* ss*}", DC_ANNOTATION_FOR, spec->members, DC_ANNOTATION_ORIGIN,
+                  origin, SECRET_NAME, secret, SECRET_NAMESPACE, secret_ns);
+
+    return json_pack("{ss ss* so so}", "name", name, "namespace", ns, "labels", labels,
+                     "annotations", annotations);
 }
 
 int dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec, json_t **ret,

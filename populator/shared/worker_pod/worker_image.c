@@ -80,11 +80,15 @@ static json_t *make_resources(void)
 /* Builds a helper container. Takes ownership of `command`. */
 static json_t *make_container(const char *name, const char *image, json_t *command)
 {
-    return json_pack("{ss ss so ss s[{ss ss}] so s{sb sb s{s[s]}}}", "name", name, "image",
-                     image, "command", command, "workingDir", "/", "volumeMounts", "name",
-                     VOLUME, "mountPath", MOUNT_PATH, "resources", make_resources(),
-                     "securityContext", "allowPrivilegeEscalation", 0, "readOnlyRootFilesystem",
-                     1, "capabilities", "drop", "ALL");
+    json_t *mount = json_pack("{ss ss}", "name", VOLUME, "mountPath", MOUNT_PATH);
+    json_t *capabilities = json_pack("{s[s]}", "drop", "ALL");
+    json_t *security_context =
+        json_pack("{sb sb so}", "allowPrivilegeEscalation", false, "readOnlyRootFilesystem",
+                  true, "capabilities", capabilities);
+
+    return json_pack("{ss ss so ss s[o] so so}", "name", name, "image", image, "command",
+                     command, "workingDir", "/", "volumeMounts", mount, "resources",
+                     make_resources(), "securityContext", security_context);
 }
 
 static bool add_containers(json_t *pod, const json_t *worker, const char *image)

@@ -606,13 +606,17 @@ static int make_secret(const struct secret_spec *spec, const struct dc_rotation 
                        "cannot issue a certificate for a worker pod: Secret " DC_CA_SECRET
                        " has no valid CA certificate and key in tls.crt and tls.key");
     }
+    json_t *labels =
+        json_pack("{ss ss}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true");
+    json_t *metadata = json_pack("{ss ss so sO}", "name", spec->name, "namespace", spec->ns,
+                                 "labels", labels, "ownerReferences", spec->owners);
+    json_t *data = json_pack("{ss ss ss}", "ca.crt", bundle ? bundle : "", "tls.crt", pair.crt,
+                             "tls.key", pair.key);
     /* The Secret is immutable, so that the kubelet does not have to watch it (KEP-1412). */
-    json_t *made = json_pack("{ss ss ss sb s{ss ss s{ss ss} sO} s{ss ss ss}}", "apiVersion",
-                             "v1", "kind", "Secret", "type", "kubernetes.io/tls", "immutable",
-                             1, "metadata", "name", spec->name, "namespace", spec->ns, "labels",
-                             DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true",
-                             "ownerReferences", spec->owners, "stringData", "ca.crt",
-                             bundle ? bundle : "", "tls.crt", pair.crt, "tls.key", pair.key);
+    json_t *made = json_pack("{ss ss ss sb so so}", "apiVersion", "v1", "kind", "Secret",
+                             "type", "kubernetes.io/tls", "immutable", true, "metadata",
+                             metadata, "stringData", data);
+
     if (!bundle || !made) {
         json_decref(made);
         return dc_fail(err, DC_NO_MEMORY, 0, "certificate of a worker pod");

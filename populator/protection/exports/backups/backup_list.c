@@ -148,16 +148,15 @@ static const char *format_child_name(const json_t *export, const char *snapshot,
 
 json_t *dc_ex_build_child_export(const json_t *export, const char *snapshot)
 {
-    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_VOLUMEEXPORT);
     char name[NAME_SIZE];
+    json_t *metadata =
+        dc_ex_owned_metadata(export, format_child_name(export, snapshot, name), NULL);
+    json_t *source = json_pack("{ss ss}", "kind", "WorkloadSnapshot", "name", snapshot);
+    json_t *spec = json_pack("{so so sO* ss}", "source", source, "destination",
+                             make_destination(export, snapshot), "include",
+                             dc_json_at(export, "spec.include"), "ttlDuration", "168h");
 
-    return json_pack(
-        "{ss ss so s{s{ss ss} so sO* ss}}", "apiVersion", r->api_version, "kind", r->kind,
-        "metadata",
-        dc_ex_owned_metadata(export, format_child_name(export, snapshot, name), NULL), "spec",
-        "source", "kind", "WorkloadSnapshot", "name", snapshot, "destination",
-        make_destination(export, snapshot), "include", dc_json_at(export, "spec.include"),
-        "ttlDuration", "168h");
+    return dc_assemble_object(DC_KUBE_VOLUMEEXPORT, metadata, spec);
 }
 
 /*

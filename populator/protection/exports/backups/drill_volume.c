@@ -75,17 +75,18 @@ static const char *choose_class(struct dc_view *v, const json_t *export, const j
 static json_t *make_claim(struct dc_view *v, const json_t *export, const json_t *import,
                           const json_t *volume)
 {
-    return json_pack("{ss ss s{ss ss so s{ss} s[o]} s{ss* sO* s[s] s{s{sO}} s{ss ss ss}}}",
-                     "apiVersion", "v1", "kind", "PersistentVolumeClaim", "metadata", "name",
-                     dc_name(import), "namespace", dc_namespace(import), "labels",
-                     make_labels(export), "annotations", DC_ANNOTATION_IMMEDIATE, "true",
-                     "ownerReferences", dc_owner_ref(DC_KUBE_IMPORT, import, false), "spec",
-                     "storageClassName", choose_class(v, export, volume), "volumeMode",
-                     dc_json_at(volume, "claim.spec.volumeMode"), "accessModes",
-                     "ReadWriteOnce", "resources", "requests", "storage",
-                     dc_json_at(volume, "claim.spec.resources.requests.storage"),
-                     "dataSourceRef", "apiGroup", DC_KUBE_GROUP, "kind", "Import", "name",
-                     dc_name(import));
+    json_t *size = dc_json_at(volume, "claim.spec.resources.requests.storage");
+    json_t *metadata = json_pack(
+        "{ss ss so s{ss} s[o]}", "name", dc_name(import), "namespace", dc_namespace(import),
+        "labels", make_labels(export), "annotations", DC_ANNOTATION_IMMEDIATE, "true",
+        "ownerReferences", dc_owner_ref(DC_KUBE_IMPORT, import, false));
+    json_t *spec =
+        json_pack("{ss* sO* s[s] so so}", "storageClassName", choose_class(v, export, volume),
+                  "volumeMode", dc_json_at(volume, "claim.spec.volumeMode"), "accessModes",
+                  "ReadWriteOnce", "resources", dc_build_storage_request(json_incref(size)),
+                  "dataSourceRef", dc_build_data_source(DC_KUBE_IMPORT, dc_name(import)));
+
+    return dc_assemble_object(DC_KUBE_PVC, metadata, spec);
 }
 
 void dc_ex_drill_create(struct dc_view *v, const json_t *export, const char *name,

@@ -445,10 +445,10 @@ static json_t *build_dry_run_object(const struct dc_view *v, const json_t *expor
     (void)dc_scheduled_name(dc_ex_source_name(export), dc_ex_now(v), name);
     if (kind == DC_KUBE_VOLUMEEXPORT)
         return dc_ex_build_child_export(export, name);
-    return json_pack("{ss ss so s{s{ss ss}}}", "apiVersion",
-                     dc_kube_resource(kind)->api_version, "kind", "Clone", "metadata",
-                     dc_ex_owned_metadata(export, dc_ex_id(export, id), NULL), "spec", "source",
-                     "kind", "VolumeSnapshot", "name", name);
+    json_t *metadata = dc_ex_owned_metadata(export, dc_ex_id(export, id), NULL);
+    json_t *spec = json_pack("{s{ss ss}}", "source", "kind", "VolumeSnapshot", "name", name);
+
+    return dc_assemble_object(DC_KUBE_CLONE, metadata, spec);
 }
 
 static void check_role(const struct dc_view *v, const json_t *export, const struct state *s,

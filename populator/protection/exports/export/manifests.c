@@ -149,13 +149,16 @@ static bool annotate_placement(json_t *claim, const json_t *workload)
 /* storageClassName is omitted, so that the target cluster's default applies. */
 json_t *dc_ex_build_pvc_manifest(const char *name, const json_t *claim)
 {
-    return json_pack("{ss ss s{ss s{ss}} s{sO* sO* s{s{sO}} s{ss ss ss}}}", "apiVersion", "v1",
-                     "kind", "PersistentVolumeClaim", "metadata", "name", name, "annotations",
-                     DC_ANNOTATION_IMMEDIATE, "true", "spec", "accessModes",
-                     dc_json_at(claim, "spec.accessModes"), "volumeMode",
-                     dc_json_at(claim, "spec.volumeMode"), "resources", "requests", "storage",
-                     dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
-                     "apiGroup", DC_KUBE_GROUP, "kind", "Import", "name", name);
+    json_t *size = dc_json_at(claim, "spec.resources.requests.storage");
+    json_t *metadata =
+        json_pack("{ss s{ss}}", "name", name, "annotations", DC_ANNOTATION_IMMEDIATE, "true");
+    json_t *spec =
+        json_pack("{sO* sO* so so}", "accessModes", dc_json_at(claim, "spec.accessModes"),
+                  "volumeMode", dc_json_at(claim, "spec.volumeMode"), "resources",
+                  dc_build_storage_request(json_incref(size)), "dataSourceRef",
+                  dc_build_data_source(DC_KUBE_IMPORT, name));
+
+    return dc_assemble_object(DC_KUBE_PVC, metadata, spec);
 }
 
 bool dc_ex_copy_portable_metadata(json_t *metadata, const char *member, json_t *from)
@@ -527,14 +530,13 @@ static json_t *make_import(const json_t *export, const json_t *volume)
     const char *name = dc_json_text_or_empty(volume, "name");
     const bool tree = dc_json_text_is(volume, "content", "archive");
     dc_autojson json_t *from = dc_ex_volume_destination(export, volume);
+    json_t *spec = json_pack("{sO sO sO ss* so sO*}", "s3", json_object_get(from, "s3"),
+                             "checksum", json_object_get(volume, "digest"), "contentType",
+                             json_object_get(volume, "content"), "deviceNodes",
+                             tree ? "create" : NULL, "exact", make_exact(export, volume, tree),
+                             "decryption", json_object_get(from, "encryption"));
 
-    return json_pack("{ss ss s{ss} s{sO sO sO ss* so sO*}}", "apiVersion",
-                     dc_kube_resource(DC_KUBE_IMPORT)->api_version, "kind", "Import",
-                     "metadata", "name", name, "spec", "s3", json_object_get(from, "s3"),
-                     "checksum", json_object_get(volume, "digest"), "contentType",
-                     json_object_get(volume, "content"), "deviceNodes", tree ? "create" : NULL,
-                     "exact", make_exact(export, volume, tree), "decryption",
-                     json_object_get(from, "encryption"));
+    return dc_assemble_object(DC_KUBE_IMPORT, json_pack("{ss}", "name", name), spec);
 }
 
 /*

@@ -178,10 +178,10 @@ static json_t *make_metadata(const json_t *export, const char *id)
 
 static json_t *make_clone(const json_t *export, const struct dc_ex_volume *volume)
 {
-    return json_pack("{ss ss so s{s{ss ss}}}", "apiVersion",
-                     dc_kube_resource(DC_KUBE_CLONE)->api_version, "kind", "Clone", "metadata",
-                     make_metadata(export, volume->id), "spec", "source", "kind",
-                     "VolumeSnapshot", "name", volume->copy.snapshot);
+    json_t *spec = json_pack("{s{ss ss}}", "source", "kind", "VolumeSnapshot", "name",
+                             volume->copy.snapshot);
+
+    return dc_assemble_object(DC_KUBE_CLONE, make_metadata(export, volume->id), spec);
 }
 
 /*
@@ -214,13 +214,14 @@ static json_t *make_claim(struct dc_view *v, const json_t *export,
     if (!dc_json_put(metadata, "annotations",
                      json_pack("{ss}", DC_ANNOTATION_IMMEDIATE, "true")))
         return NULL;
-    return json_pack("{ss ss sO s{sO* sO* s[s] s{s{sO}} s{ss ss ss} so}}", "apiVersion", "v1",
-                     "kind", "PersistentVolumeClaim", "metadata", metadata, "spec",
-                     "storageClassName", dc_json_at(source, "spec.storageClassName"),
-                     "volumeMode", dc_json_at(source, "spec.volumeMode"), "accessModes",
-                     choose_access_mode(v, source), "resources", "requests", "storage", size,
-                     "dataSourceRef", "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name",
-                     volume->id, "selector", dc_make_copy_selector());
+    json_t *spec = json_pack(
+        "{sO* sO* s[s] so so so}", "storageClassName",
+        dc_json_at(source, "spec.storageClassName"), "volumeMode",
+        dc_json_at(source, "spec.volumeMode"), "accessModes", choose_access_mode(v, source),
+        "resources", dc_build_storage_request(json_deep_copy(size)), "dataSourceRef",
+        dc_build_data_source(DC_KUBE_CLONE, volume->id), "selector", dc_make_copy_selector());
+
+    return dc_assemble_object(DC_KUBE_PVC, dc_steal(metadata), spec);
 }
 
 void dc_ex_copy_snapshot(const struct dc_ex_export *x, const struct dc_ex_volume *volume,

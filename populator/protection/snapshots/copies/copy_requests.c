@@ -62,12 +62,12 @@ static json_t *build_metadata(const json_t *snapshot, const json_t *volume)
 
 void dc_ws_create_clone(const json_t *snapshot, const json_t *volume, struct dc_outcome *out)
 {
+    json_t *spec =
+        json_pack("{sb s{ss ss}}", "exact", true, "source", "kind", "PersistentVolumeClaim",
+                  "name", dc_json_text_or_empty(volume, "claimName"));
+
     dc_create(out, DC_KUBE_CLONE,
-              json_pack("{ss ss so s{sb s{ss ss}}}", "apiVersion",
-                        dc_kube_resource(DC_KUBE_CLONE)->api_version, "kind", "Clone",
-                        "metadata", build_metadata(snapshot, volume), "spec", "exact", true,
-                        "source", "kind", "PersistentVolumeClaim", "name",
-                        dc_json_text_or_empty(volume, "claimName")));
+              dc_assemble_object(DC_KUBE_CLONE, build_metadata(snapshot, volume), spec));
 }
 
 void dc_ws_create_copy(struct dc_view *v, const json_t *snapshot, const json_t *volume,
@@ -82,18 +82,17 @@ void dc_ws_create_copy(struct dc_view *v, const json_t *snapshot, const json_t *
                      json_pack("{ss ss ss}", DC_ANNOTATION_COPY_PAUSED, "true",
                                DC_ANNOTATION_IMMEDIATE, "true", DC_ANNOTATION_NEAR_CLAIM,
                                dc_json_text_or_empty(volume, "claimName")));
-    json_t *spec = json_pack(
-        "{ss* sO* s[s] s{s{sO}} s{ss ss ss} so}", "storageClassName",
-        class ? class : dc_json_str(source, "spec.storageClassName"), "volumeMode",
-        dc_json_at(source, "spec.volumeMode"), "accessModes", "ReadWriteOnce", "resources",
-        "requests", "storage", json_object_get(volume, "restoreSize"), "dataSourceRef",
-        "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name",
-        dc_json_text_or_empty(volume, "copyName"), "selector", dc_make_copy_selector());
+    json_t *resources =
+        dc_build_storage_request(json_incref(json_object_get(volume, "restoreSize")));
+    json_t *clone =
+        dc_build_data_source(DC_KUBE_CLONE, dc_json_text_or_empty(volume, "copyName"));
+    json_t *spec = json_pack("{ss* sO* s[s] so so so}", "storageClassName",
+                             class ? class : dc_json_str(source, "spec.storageClassName"),
+                             "volumeMode", dc_json_at(source, "spec.volumeMode"), "accessModes",
+                             "ReadWriteOnce", "resources", resources, "dataSourceRef", clone,
+                             "selector", dc_make_copy_selector());
 
-    dc_create_claim(v, source,
-                    json_pack("{ss ss sO so}", "apiVersion", "v1", "kind",
-                              "PersistentVolumeClaim", "metadata", metadata, "spec", spec),
-                    out);
+    dc_create_claim(v, source, dc_assemble_object(DC_KUBE_PVC, dc_steal(metadata), spec), out);
 }
 
 bool dc_ws_record_copy(const json_t *status, json_t *volume, const struct dc_ws_copy *copy)
