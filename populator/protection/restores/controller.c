@@ -49,14 +49,15 @@
 /* How long a move waits for other pods and finalizers before it has stopped anything. */
 #define MOVE_WAIT_MS 1800000
 
-enum step { WOKEN, READ_NAMESPACE, READ_NAMED, READ_TARGET, ACTED };
+enum step { WOKEN, READ_NAMESPACE, READ_REFERENCED, READ_TARGET, ACTED };
 
 struct context {
     struct dc_family *finished;
 };
 
 struct state {
-    json_t *found; /* Results of the first round of reads, kept for the second. */
+    /* The results of the first round of reads, kept during the second. */
+    struct dc_wr_related related;
     struct dc_wr_memory memory;
     enum dc_wr_action action; /* The action in progress. */
     size_t n_surplus;         /* The result of dc_wr_add_requests() for `action`. */
@@ -287,28 +288,29 @@ static void create_listing(const json_t *restore, const struct dc_wr_findings *f
     }
 }
 
-static void begin_restore(struct dc_view *v, const json_t *restore, const json_t *found,
-                          struct state *s, struct dc_outcome *out)
+static void begin_restore(struct dc_view *v, const json_t *restore,
+                          const struct dc_wr_related *related, struct state *s,
+                          struct dc_outcome *out)
 {
     const bool is_move = dc_json_at(restore, "spec.move") != NULL;
     const struct dc_wr_findings f = {
-        .snapshot = json_object_get(found, "snapshot"),
-        .workload = json_object_get(found, "workload"),
-        .claims = json_object_get(found, "claims"),
-        .pods = json_object_get(found, "pods"),
-        .missing = json_object_get(found, "missing"),
-        .restores = json_object_get(found, "restores"),
-        .data_volumes = json_object_get(found, "dataVolumes"),
-        .imports = json_object_get(found, "imports"),
-        .exports = json_object_get(found, "exports"),
-        .stateful_sets = json_object_get(found, "statefulSets"),
-        .deployments = json_object_get(found, "deployments"),
-        .volumes = json_object_get(found, "volumes"),
+        .snapshot = related->snapshot,
+        .workload = related->workload,
+        .claims = related->claims,
+        .pods = related->pods,
+        .missing = related->missing_references,
+        .restores = related->restores,
+        .data_volumes = related->data_volumes,
+        .imports = related->imports,
+        .exports = related->exports,
+        .stateful_sets = related->stateful_sets,
+        .deployments = related->deployments,
+        .volumes = related->volumes,
         .classes = dc_view_all(v, DC_KUBE_STORAGECLASS),
         .csi_drivers = dc_view_all(v, DC_KUBE_CSIDRIVER),
         .nodes = is_move ? dc_view_all(v, DC_KUBE_NODE) : NULL,
         .csi_nodes = is_move ? dc_view_all(v, DC_KUBE_CSINODE) : NULL,
-        .lacks_fence_policy = !json_object_get(found, "fences"),
+        .lacks_fence_policy = !related->has_fence_policy,
     };
     struct dc_ws_refusal refusal = {0};
     const enum dc_wr_listing listing =
@@ -346,13 +348,14 @@ static void begin_wait(const struct dc_view *v, const struct dc_wr_observation *
  * Plans the next step. An action is taken only if the status was already stored when the read
  * began; the locking described in workloads/lock.h depends on this.
  */
-static void continue_restore(struct dc_view *v, const json_t *restore, const json_t *found,
-                             struct state *s, struct dc_outcome *out)
+static void continue_restore(struct dc_view *v, const json_t *restore,
+                             const struct dc_wr_related *related, struct state *s,
+                             struct dc_outcome *out)
 {
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
     struct dc_wr_plan plan;
 
-    dc_wr_observe(restore, found, &s->memory, &seen);
+    dc_wr_observe(restore, related, &s->memory, &seen);
     seen.view = v;
     out->incomplete |= !dc_wr_check_swap(&seen);
     dc_wr_plan_next(&seen.observed, &plan);
@@ -388,26 +391,33 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
     }
 }
 
-static bool add_cached_objects(struct dc_view *v, const json_t *restore, json_t *found)
+static bool add_cached_objects(struct dc_view *v, const json_t *restore,
+                               struct dc_wr_related *related)
 {
     const json_t *volume;
     size_t i;
 
+    related->pending_volumes = json_object();
     json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume) {
         const char *copy = dc_json_text_or_empty(volume, "copyName");
         const json_t *pv = find_pending_volume(v, dc_namespace(restore), copy);
 
-        if (pv &&
-            !dc_json_put(dc_json_object_at(found, "provisioned"), copy, json_pack("O", pv)))
+        if (pv && !dc_json_put(related->pending_volumes, copy, json_pack("O", pv)))
             return false;
     }
-    return json_object_update_new(
-               found,
-               json_pack("{sO sO sO* sO*}", "classes", dc_view_all(v, DC_KUBE_STORAGECLASS),
-                         "csiDrivers", dc_view_all(v, DC_KUBE_CSIDRIVER), "nodes",
-                         dc_view_all(v, DC_KUBE_NODE), "copyingSnapshot",
-                         dc_lock_find_cached_conflict(v, restore, DC_KUBE_WORKLOADSNAPSHOT))) ==
-           0;
+    related->classes = dc_view_all(v, DC_KUBE_STORAGECLASS);
+    related->csi_drivers = dc_view_all(v, DC_KUBE_CSIDRIVER);
+    related->nodes = dc_view_all(v, DC_KUBE_NODE);
+    related->copying_snapshot =
+        dc_lock_find_cached_conflict(v, restore, DC_KUBE_WORKLOADSNAPSHOT);
+    return related->classes && related->csi_drivers;
+}
+
+static void move_related(struct dc_wr_related *to, struct dc_wr_related *from)
+{
+    dc_wr_related_done(to);
+    *to = *from;
+    *from = (struct dc_wr_related){0};
 }
 
 /*
@@ -417,40 +427,41 @@ static bool add_cached_objects(struct dc_view *v, const json_t *restore, json_t 
 static bool handle_read_responses(struct dc_view *v, const json_t *restore, struct state *s,
                                   struct dc_outcome *out)
 {
-    dc_autojson json_t *found = v->step == READ_NAMED ? dc_steal(s->found) : json_object();
+    DC_AUTO(dc_wr_related_done) struct dc_wr_related related = {0};
     const json_t *listed;
 
+    if (v->step == READ_REFERENCED)
+        move_related(&related, &s->related);
     /*
      * After a request with an unknown result, read again. The runtime has already backed off.
      */
     for (size_t i = 0; i < v->n_answers; i++)
         if (v->answers[i].answer == DC_KUBE_UNKNOWN)
             return false;
-    if ((v->step == READ_NAMED
-             ? dc_wr_store_referenced_responses(found, v, &out->failure)
-             : dc_wr_store_namespace_responses(found, restore, v, &out->failure)) != 0)
+    if ((v->step == READ_REFERENCED
+             ? dc_wr_store_referenced_responses(&related, v, &out->failure)
+             : dc_wr_store_namespace_responses(&related, restore, v, &out->failure)) != 0)
         return true;
 
     /*
      * The cached restore must match the listed one. If the cache is stale, its next update
      * triggers another reconcile.
      */
-    listed = dc_wr_find_by_name(json_object_get(found, "restores"), dc_name(restore));
+    listed = dc_wr_find_by_name(related.restores, dc_name(restore));
     if (hash_version(0, listed) != hash_version(0, restore))
         return !dc_kube_is_older_version(dc_json_str(listed, "metadata.resourceVersion"),
                                          dc_json_str(restore, "metadata.resourceVersion"));
     if (v->step == READ_NAMESPACE)
-        dc_wr_read_referenced_objects(out, restore, found);
+        dc_wr_read_referenced_objects(out, restore, &related);
     if (out->n_requests > 0) {
-        json_decref(s->found);
-        s->found = dc_steal(found);
-        out->step = READ_NAMED;
+        move_related(&s->related, &related);
+        out->step = READ_REFERENCED;
         out->tolerates_4xx = true;
     } else if (dc_json_at(restore, "status.phase")) {
-        out->incomplete |= !add_cached_objects(v, restore, found);
-        continue_restore(v, restore, found, s, out);
+        out->incomplete |= !add_cached_objects(v, restore, &related);
+        continue_restore(v, restore, &related, s, out);
     } else {
-        begin_restore(v, restore, found, s, out);
+        begin_restore(v, restore, &related, s, out);
     }
     return !s->waits;
 }
@@ -633,7 +644,7 @@ static void reconcile_restore(struct dc_view *v, const json_t *restore, void *st
         s->waits = false;
     if (v->step == ACTED && record_responses(v, s, out))
         return;
-    if ((v->step == READ_NAMESPACE || v->step == READ_NAMED) &&
+    if ((v->step == READ_NAMESPACE || v->step == READ_REFERENCED) &&
         handle_read_responses(v, restore, s, out))
         return;
     if (s->waits && s->cached == cached)
@@ -645,7 +656,7 @@ static void reconcile_restore(struct dc_view *v, const json_t *restore, void *st
 static void clear_state(void *context, void *state)
 {
     (void)context;
-    json_decref(((struct state *)state)->found);
+    dc_wr_related_done(&((struct state *)state)->related);
 }
 
 static int open_context(void *context, struct dc_work *work, const void *settings,

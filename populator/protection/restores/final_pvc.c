@@ -187,8 +187,7 @@ static bool record_owners(json_t *claim, const struct dc_wr_observation *s,
 /* Returns the metadata of the PVC with its managedFields, or NULL if that was not read. */
 static const json_t *find_metadata(const struct dc_wr_observation *s, const json_t *claim)
 {
-    const json_t *object =
-        json_object_get(json_object_get(s->found, "claimMetadata"), dc_name(claim));
+    const json_t *object = json_object_get(s->related->claim_metadata, dc_name(claim));
 
     return dc_json_text_is(object, "metadata.uid", dc_uid(claim)) ? object : NULL;
 }
@@ -280,12 +279,12 @@ static bool record_provisioning(json_t *claim, const struct dc_wr_observation *s
                                 const struct dc_wr_objects *x)
 {
     const char *provisioner = dc_json_annotation(x->pv, DC_ANNOTATION_PROVISIONED_BY);
-    const json_t *class = dc_json_find(json_object_get(s->found, "classes"), "metadata.name",
+    const json_t *class = dc_json_find(s->related->classes, "metadata.name",
                                        dc_json_text_or_empty(x->pv, "spec.storageClassName"));
     const char *node = dc_json_str(x->volume, "nodeName");
 
     if (!node && dc_json_text_is(class, "volumeBindingMode", "WaitForFirstConsumer"))
-        node = find_node(json_object_get(s->found, "nodes"), x->pv,
+        node = find_node(s->related->nodes, x->pv,
                          dc_json_annotation(x->claim, DC_ANNOTATION_SELECTED_NODE));
     return set_annotation(claim, DC_ANNOTATION_PROVISIONER, provisioner) &&
            set_annotation(claim, DC_ANNOTATION_BETA_PROVISIONER, provisioner) &&

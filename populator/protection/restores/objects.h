@@ -144,8 +144,8 @@ json_t *dc_wr_state_label_patch(const json_t *claim, const char *vm);
  */
 bool dc_wr_add_revisions(json_t *status, const json_t *snapshot, const json_t *vm);
 
-/* Compares status.revisions with `found`, which maps names to existing ControllerRevisions. */
-enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *found,
+/* Compares status.revisions with `existing`, which maps names to ControllerRevisions. */
+enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *existing,
                                            const json_t *vm);
 
 /*

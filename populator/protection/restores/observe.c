@@ -43,7 +43,7 @@ static void observe_pods(struct dc_wr_observation *s, const json_t *states)
     size_t i;
 
     o->blocking_pod = o->unrelated_pod = "";
-    json_array_foreach (json_object_get(s->found, "pods"), i, pod) {
+    json_array_foreach (s->related->pods, i, pod) {
         if (o->unrelated_pod[0] || !is_blocking_pod(pod, s, states))
             continue;
         o->blocking_pod = dc_name(pod);
@@ -98,8 +98,7 @@ static void observe_workload(struct dc_wr_observation *s)
     struct dc_wr_observed *o = &s->observed;
 
     o->workload = find_workload_state(s);
-    o->revisions =
-        dc_wr_revisions_state(s->restore, json_object_get(s->found, "revisions"), s->workload);
+    o->revisions = dc_wr_revisions_state(s->restore, s->related->revisions, s->workload);
     o->stopped = dc_wr_has_recorded_uids(s->restore)
                      ? dc_json_bool(s->restore, "status.stopped")
                      : o->has_finalizer;
@@ -107,8 +106,8 @@ static void observe_workload(struct dc_wr_observation *s)
         .operation = s->restore,
         .target = o->workload == DC_WR_DIFFERENT || o->workload == DC_WR_RESTORED ? s->workload
                                                                                   : NULL,
-        .workloads = json_object_get(s->found, "workloads"),
-        .pods = json_object_get(s->found, "pods"),
+        .workloads = s->related->workloads,
+        .pods = s->related->pods,
         .stays_down = strcmp(o->reason, DC_WR_VOLUME_LOST) == 0};
     o->state = dc_stop_observe(&s->stop);
 }
@@ -123,7 +122,7 @@ static void observe_vm_storage(struct dc_wr_observation *s, json_t *states)
     json_t *claim;
     size_t i;
 
-    json_array_foreach (json_object_get(s->found, "claims"), i, claim) {
+    json_array_foreach (s->related->claims, i, claim) {
         if (!dc_wr_is_outdated_state_pvc(s->restore, claim))
             continue;
         o->vm.other_state = true;
@@ -185,7 +184,7 @@ static void add_unrestored_pvc(struct dc_wr_observation *s, json_t *name)
 /* Without a workload, only the snapshot knows which PVCs belong with the restored ones. */
 static void list_excluded_pvcs(struct dc_wr_observation *s)
 {
-    const json_t *snapshot = json_object_get(s->found, "snapshot"), *excluded;
+    const json_t *snapshot = s->related->snapshot, *excluded;
     size_t i;
 
     if ((!s->workload && dc_json_at(s->restore, "spec.target.name")) ||
@@ -211,15 +210,15 @@ static void list_unrestored_pvcs(struct dc_wr_observation *s)
         list_excluded_pvcs(s);
         return;
     }
-    if (!dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), workload,
-                            json_object_get(s->found, "claims"), &used))
+    if (!dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), workload, s->related->claims,
+                            &used))
         return;
     json_array_foreach (used.claims, i, each) {
         const char *name = json_string_value(each);
 
         if (dc_json_find(dc_json_at(s->restore, "status.volumes"), "claimName", name) ||
-            dc_wr_is_outdated_state_pvc(
-                s->restore, dc_wr_find_by_name(json_object_get(s->found, "claims"), name)))
+            dc_wr_is_outdated_state_pvc(s->restore,
+                                        dc_wr_find_by_name(s->related->claims, name)))
             continue;
         add_unrestored_pvc(s, each);
     }
@@ -227,37 +226,36 @@ static void list_unrestored_pvcs(struct dc_wr_observation *s)
 
 /* --- Entry points --- */
 
-void dc_wr_observe(const json_t *restore, const json_t *found,
+void dc_wr_observe(const json_t *restore, const struct dc_wr_related *related,
                    const struct dc_wr_memory *memory, struct dc_wr_observation *ret)
 {
     const json_t *status = json_object_get(restore, "status");
     const json_t *volumes = json_object_get(status, "volumes");
     const json_t *condition =
         dc_json_find(json_object_get(status, "conditions"), "type", "Complete");
-    const json_t *rival =
-        dc_lock_find_conflict(restore, status, json_object_get(found, "restores"));
+    const json_t *rival = dc_lock_find_conflict(restore, status, related->restores);
     dc_autojson json_t *states = json_array();
     struct dc_wr_observed *o = &ret->observed;
 
     memset(ret, 0, sizeof *ret);
     ret->restore = restore;
-    ret->found = found;
-    ret->workload = json_object_get(found, "workload");
+    ret->related = related;
+    ret->workload = related->workload;
     *o = (struct dc_wr_observed){
         .phase = dc_wr_parse_phase(dc_json_text_or_empty(status, "phase")),
         .volumes = ret->volumes,
         .n_volumes = DC_MIN(json_array_size(volumes), (size_t)DC_WS_VOLUMES),
         .has_finalizer = dc_kube_has_finalizer(restore, DC_WR_FINALIZER),
         .deleting = dc_json_is_deleting(restore),
-        .namespace_deleting = dc_json_is_deleting(json_object_get(found, "namespace")),
+        .namespace_deleting = dc_json_is_deleting(related->namespace),
         .replacing = dc_json_bool(status, "replacing"),
         .is_move = dc_json_at(restore, "spec.move") != NULL,
         .fenced = dc_json_bool(status, "fenced"),
         .can_fence = json_object_get(status, "fenced") != NULL,
-        .lost_node = dc_stop_find_lost_node(status, json_object_get(found, "nodes")),
+        .lost_node = dc_stop_find_lost_node(status, related->nodes),
         .not_preserved = dc_json_str(status, "notPreserved"),
         .conflict = {dc_name(rival), rival && dc_lock_has_precedence(rival, restore),
-                     dc_json_str(found, "copyingSnapshot.metadata.name")},
+                     dc_json_str(related->copying_snapshot, "metadata.name")},
         .may_stop = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget"),
         .memory = memory,
         .reason = dc_json_text_or_empty(condition, "reason"),

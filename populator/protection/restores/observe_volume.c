@@ -32,12 +32,6 @@ const json_t *dc_wr_find_by_name(const json_t *objects, const char *name)
     return NULL;
 }
 
-static const json_t *find_in_list(const struct dc_wr_observation *s, const char *list,
-                                  const char *name)
-{
-    return dc_wr_find_by_name(json_object_get(s->found, list), name);
-}
-
 static bool is_bound(const json_t *claim)
 {
     return dc_json_text_is(claim, "status.phase", "Bound");
@@ -103,7 +97,8 @@ static bool is_clone_of(const json_t *clone, const json_t *volume)
  */
 static const json_t *find_population(const struct dc_wr_observation *s, const json_t *copy)
 {
-    const json_t *population = copy ? find_in_list(s, "populations", dc_name(copy)) : NULL;
+    const json_t *population =
+        copy ? dc_wr_find_by_name(s->related->populations, dc_name(copy)) : NULL;
 
     return dc_json_find(dc_json_at(population, "metadata.ownerReferences"), "uid", dc_uid(copy))
                ? population
@@ -121,7 +116,7 @@ static bool is_used_by_pod(const struct dc_wr_observation *s, const char *claim)
     size_t i;
 
     /* A pod that has finished and is being deleted is one that the move has stopped. */
-    json_array_foreach (json_object_get(s->found, "pods"), i, pod)
+    json_array_foreach (s->related->pods, i, pod)
         if (dc_json_str(pod, "spec.nodeName") &&
             (dc_json_is_deleting(pod) ? dc_ws_pod_uses_pvc : dc_ws_pod_holds_pvc)(pod, claim))
             return true;
@@ -152,7 +147,7 @@ static const char *check_move(const struct dc_wr_observation *s, const struct dc
         return "a pod has used it since it was copied";
     if (!pv && dc_copy_is_prepared(find_population(s, x->copy)))
         pv = x->pending_pv;
-    if (!dc_wr_can_reach_volume(s->restore, x->volume, pv, json_object_get(s->found, "nodes")))
+    if (!dc_wr_can_reach_volume(s->restore, x->volume, pv, s->related->nodes))
         return "the new volume was provisioned where its pod cannot use it; check the free "
                "capacity and the topology of the StorageClass";
     return NULL;
@@ -198,9 +193,9 @@ static const char *find_problem(const struct dc_wr_observation *s,
                                 const struct dc_wr_objects *x, const json_t *pv)
 {
     const json_t *population = find_population(s, x->copy);
-    const json_t *snapshot = json_object_get(s->found, "snapshot");
+    const json_t *snapshot = s->related->snapshot;
     const json_t *clone =
-        find_in_list(s, "clones", dc_json_text_or_empty(x->volume, "copyName"));
+        dc_wr_find_by_name(s->related->clones, dc_json_text_or_empty(x->volume, "copyName"));
 
     if (dc_json_bool(x->volume, "reused"))
         return x->copy ? "an export or another restore is reading its old volume" : "";
@@ -343,12 +338,19 @@ static void observe_pv(const struct dc_wr_observation *s, struct dc_wr_objects *
     ret->volume.dropped = taken && dc_json_text_is(x->pv, POLICY, "Delete");
 }
 
+/* Returns the namespace's Imports or Clones, whichever kind populates the temporary PVCs. */
+static const json_t *get_sources(const struct dc_wr_observation *s)
+{
+    return dc_wr_get_source_kind(s->restore) == DC_KUBE_IMPORT ? s->related->imports
+                                                               : s->related->clones;
+}
+
 void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observation *s)
 {
-    const json_t *pvs = json_object_get(s->found, "volumes");
+    const json_t *pvs = s->related->volumes;
     const char *copy_name = dc_json_text_or_empty(volume, "copyName");
     const char *name = dc_json_text_or_empty(volume, "claimName");
-    const char *pv_name = dc_wr_get_new_pv_name(volume, json_object_get(s->found, "claims"));
+    const char *pv_name = dc_wr_get_new_pv_name(volume, s->related->claims);
     const json_t *pv = pv_name ? json_object_get(pvs, pv_name) : NULL;
     bool noted = json_object_get(volume, "volumeName") != NULL;
     struct dc_wr_objects *x = &s->objects[i];
@@ -356,10 +358,10 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
 
     *x = (struct dc_wr_objects){
         .volume = volume,
-        .copy = find_in_list(s, "claims", copy_name),
-        .claim = find_in_list(s, "claims", name),
-        .data_volume = find_in_list(s, "dataVolumes", name),
-        .pending_pv = json_object_get(json_object_get(s->found, "provisioned"), copy_name),
+        .copy = dc_wr_find_by_name(s->related->claims, copy_name),
+        .claim = dc_wr_find_by_name(s->related->claims, name),
+        .data_volume = dc_wr_find_by_name(s->related->data_volumes, name),
+        .pending_pv = json_object_get(s->related->pending_volumes, copy_name),
         .pv = is_available(s, volume, pv) && (noted || is_populated_for_restore(s, volume, pv))
                   ? pv
                   : NULL,
@@ -369,8 +371,7 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
         .copy = {.exists = is_own_copy(s->restore, x->copy),
                  .deleting = dc_json_is_deleting(x->copy),
                  .bound = is_bound(x->copy),
-                 .lacks_source = !find_in_list(
-                     s, dc_kube_resource(dc_wr_get_source_kind(s->restore))->plural, copy_name),
+                 .lacks_source = !dc_wr_find_by_name(get_sources(s), copy_name),
                  .paused = dc_copy_is_paused(x->copy),
                  .provisioned = dc_copy_is_prepared(find_population(s, x->copy)),
                  .rejected = dc_copy_is_rejected(find_population(s, x->copy)),
@@ -390,6 +391,5 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
         x->old_pv && !dc_wr_is_kept_for_data(x->old_pv) &&
         (dc_wr_keeps_old_volumes(s->restore) || dc_wr_has_own_retain_policy(x->old_pv));
     v->claim.endangers_snapshots =
-        dc_wr_endangers_snapshots(x->old_pv, json_object_get(s->found, "classes"),
-                                  json_object_get(s->found, "csiDrivers"));
+        dc_wr_endangers_snapshots(x->old_pv, s->related->classes, s->related->csi_drivers);
 }

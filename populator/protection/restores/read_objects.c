@@ -3,7 +3,8 @@
  * restores/read_objects.c - reads in two rounds: the namespace's objects, then the objects that
  * they reference.
  */
-#include <string.h>
+#include <stddef.h>
+#include <stdlib.h>
 
 #include "base/num.h"
 #include "base/text/text_list.h"
@@ -22,30 +23,37 @@
 
 /* --- The namespace --- */
 
+#define MEMBER(name) offsetof(struct dc_wr_related, name)
+
 /* The first round of reads. */
 static const struct {
-    const char *member; /* The key in `found` that receives the result. */
+    size_t member; /* The member of struct dc_wr_related that receives the result. */
     enum dc_kube_kind kind;
     /* The JSON path of the object's name in the restore, or NULL to list the namespace. */
     const char *name;
 } reads[] = {
-    {"restores", DC_KUBE_WORKLOADRESTORE, NULL},
-    {"claims", DC_KUBE_PVC, NULL},
-    {"pods", DC_KUBE_POD, NULL},
-    {"populations", DC_KUBE_POPULATION, NULL},
-    {"clones", DC_KUBE_CLONE, NULL},
-    {"imports", DC_KUBE_IMPORT, NULL},
-    {"exports", DC_KUBE_VOLUMEEXPORT, NULL},
-    {"dataVolumes", DC_KUBE_DATAVOLUME, NULL},
-    {"statefulSets", DC_KUBE_STATEFULSET, NULL},
-    {"deployments", DC_KUBE_DEPLOYMENT, NULL},
-    {"namespace", DC_KUBE_NAMESPACE, "metadata.namespace"},
-    {"snapshot", DC_KUBE_WORKLOADSNAPSHOT, "spec.snapshotName"},
-    {"workload", DC_KUBE_PVC, "spec.target.name"},
+    {MEMBER(restores), DC_KUBE_WORKLOADRESTORE, NULL},
+    {MEMBER(claims), DC_KUBE_PVC, NULL},
+    {MEMBER(pods), DC_KUBE_POD, NULL},
+    {MEMBER(populations), DC_KUBE_POPULATION, NULL},
+    {MEMBER(clones), DC_KUBE_CLONE, NULL},
+    {MEMBER(imports), DC_KUBE_IMPORT, NULL},
+    {MEMBER(exports), DC_KUBE_VOLUMEEXPORT, NULL},
+    {MEMBER(data_volumes), DC_KUBE_DATAVOLUME, NULL},
+    {MEMBER(stateful_sets), DC_KUBE_STATEFULSET, NULL},
+    {MEMBER(deployments), DC_KUBE_DEPLOYMENT, NULL},
+    {MEMBER(namespace), DC_KUBE_NAMESPACE, "metadata.namespace"},
+    {MEMBER(snapshot), DC_KUBE_WORKLOADSNAPSHOT, "spec.snapshotName"},
+    {MEMBER(workload), DC_KUBE_PVC, "spec.target.name"},
 };
 
 static const struct dc_kube_reader *const readers[DC_KUBE_KINDS] = {[DC_KUBE_POD] =
                                                                         &dc_all_pods};
+
+static json_t **get_member(struct dc_wr_related *related, size_t i)
+{
+    return (json_t **)(void *)((char *)related + reads[i].member);
+}
 
 static bool is_workload_list(size_t i)
 {
@@ -85,12 +93,12 @@ void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore)
 }
 
 /*
- * Stores one response in `found`. Any error but 404 fails the whole read, except that a
+ * Stores one response in `related`. Any error but 404 fails the whole read, except that a
  * Namespace we may not read is assumed not to be terminating. Workloads that we may not list
  * are not stopped, so their pods block the restore.
  */
-static int store_response(json_t *found, size_t i, const struct dc_answer *reply,
-                          struct dc_err *err)
+static int store_response(struct dc_wr_related *related, size_t i,
+                          const struct dc_answer *reply, struct dc_err *err)
 {
     json_t *body = reads[i].name ? reply->body : json_object_get(reply->body, "items");
 
@@ -105,33 +113,54 @@ static int store_response(json_t *found, size_t i, const struct dc_answer *reply
     if (dc_json_text_or_empty(reply->body, "metadata.continue")[0])
         return dc_fail(err, DC_EXHAUSTED, 0, "the namespace has more than %zu %s; delete some",
                        json_array_size(body), dc_kube_resource(reads[i].kind)->plural);
-    if (json_object_set(found, reads[i].member, body) != 0)
+    if (!body)
         return dc_fail(err, DC_NO_MEMORY, 0, "objects of the API server");
+    *get_member(related, i) = json_incref(body);
     return 0;
 }
 
-int dc_wr_store_namespace_responses(json_t *found, const json_t *restore,
+int dc_wr_store_namespace_responses(struct dc_wr_related *related, const json_t *restore,
                                     const struct dc_view *v, struct dc_err *err)
 {
     enum dc_kube_kind kind;
 
     for (size_t i = 0, n = 0; i < DC_LEN(reads) && n < v->n_answers; i++)
         if (is_needed(restore, i, &kind) &&
-            store_response(found, i, &v->answers[n++], err) != 0)
+            store_response(related, i, &v->answers[n++], err) != 0)
             return -1;
     return 0;
 }
 
 /* --- Referenced objects --- */
 
-/*
- * Adds a request and appends `asked` to found["asked"]. `asked` is the key in `found` that
- * receives the response, or the reference whose existence is being checked.
- */
-static void read_object(struct dc_outcome *out, json_t *found,
-                        const struct dc_kube_request *request, json_t *asked)
+/* What the response to a request of the second round is needed for. */
+enum purpose {
+    VOLUME,
+    CLAIM_METADATA,
+    WORKLOAD,
+    REVISION,
+    UNDO_SNAPSHOT,
+    FENCE_POLICY,
+    REFERENCE
+};
+
+struct dc_wr_read {
+    enum purpose purpose;
+    /* For REFERENCE: the entry of the snapshot's status.references that is being checked. */
+    json_t *reference;
+};
+
+static void read_object(struct dc_outcome *out, struct dc_wr_related *related,
+                        const struct dc_kube_request *request, struct dc_wr_read read)
 {
-    out->incomplete |= !dc_json_append(found, "asked", asked);
+    struct dc_wr_read *all = reallocarray(related->reads, related->n_reads + 1, sizeof *all);
+
+    if (!all) {
+        out->incomplete = true;
+        return;
+    }
+    related->reads = all;
+    related->reads[related->n_reads++] = read;
     dc_add_request(out, request, NULL);
 }
 
@@ -149,7 +178,8 @@ static bool find_kind(const json_t *reference, enum dc_kube_kind *ret)
 }
 
 /* Checks whether the workload's Secrets, ConfigMaps and ServiceAccounts exist. */
-static void read_references(struct dc_outcome *out, const json_t *restore, json_t *found)
+static void read_references(struct dc_outcome *out, const json_t *restore,
+                            struct dc_wr_related *related)
 {
     struct dc_kube_request request = {
         .verb = DC_KUBE_GET, .ref.ns = dc_namespace(restore), .metadata_only = true};
@@ -158,38 +188,40 @@ static void read_references(struct dc_outcome *out, const json_t *restore, json_
 
     if (!dc_wr_get_workload_kind(restore, &request.ref.kind))
         return;
-    json_array_foreach (dc_json_at(found, "snapshot.status.references"), i, reference) {
+    json_array_foreach (dc_json_at(related->snapshot, "status.references"), i, reference) {
         request.ref.name = dc_json_text_or_empty(reference, "name");
         if (i < DC_WS_REFERENCES && find_kind(reference, &request.ref.kind))
-            read_object(out, found, &request, json_incref(reference));
+            read_object(out, related, &request, (struct dc_wr_read){REFERENCE, reference});
     }
 }
 
-static void read_named(struct dc_outcome *out, json_t *found, const char *key,
-                       struct dc_kube_ref ref)
+static void read_named(struct dc_outcome *out, struct dc_wr_related *related,
+                       enum purpose purpose, struct dc_kube_ref ref)
 {
     if (ref.name && dc_kube_is_name(ref.name))
-        read_object(out, found, &(struct dc_kube_request){.verb = DC_KUBE_GET, .ref = ref},
-                    json_string(key));
+        read_object(out, related, &(struct dc_kube_request){.verb = DC_KUBE_GET, .ref = ref},
+                    (struct dc_wr_read){purpose, NULL});
 }
 
-static void read_volume(struct dc_outcome *out, json_t *found, const char *name)
+static void read_volume(struct dc_outcome *out, struct dc_wr_related *related, const char *name)
 {
-    read_named(out, found, "volumes", (struct dc_kube_ref){DC_KUBE_PV, NULL, name, NULL});
+    read_named(out, related, VOLUME, (struct dc_kube_ref){DC_KUBE_PV, NULL, name, NULL});
 }
 
-static void read_claim_metadata(struct dc_outcome *out, json_t *found, const json_t *claim)
+static void read_claim_metadata(struct dc_outcome *out, struct dc_wr_related *related,
+                                const json_t *claim)
 {
     const struct dc_kube_request request = {
         .verb = DC_KUBE_GET, .ref = dc_ref_of(DC_KUBE_PVC, claim), .metadata_only = true};
 
-    read_object(out, found, &request, json_string("claimMetadata"));
+    read_object(out, related, &request, (struct dc_wr_read){CLAIM_METADATA, NULL});
 }
 
 /* Reads the new PVs and, once they matter, the old PVs and the PVCs' field managers. */
-static void read_volumes(struct dc_outcome *out, const json_t *restore, json_t *found)
+static void read_volumes(struct dc_outcome *out, const json_t *restore,
+                         struct dc_wr_related *related)
 {
-    const json_t *claims = json_object_get(found, "claims"), *volume;
+    const json_t *claims = related->claims, *volume;
     size_t i;
 
     json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume) {
@@ -197,91 +229,133 @@ static void read_volumes(struct dc_outcome *out, const json_t *restore, json_t *
             dc_wr_find_by_name(claims, dc_json_text_or_empty(volume, "claimName"));
         const char *name = dc_wr_get_new_pv_name(volume, claims);
 
-        read_volume(out, found, name);
+        read_volume(out, related, name);
         if (name || dc_json_at(restore, "spec.move"))
-            read_volume(out, found, dc_json_str(old, "spec.volumeName"));
+            read_volume(out, related, dc_json_str(old, "spec.volumeName"));
         if (name && old)
-            read_claim_metadata(out, found, old);
+            read_claim_metadata(out, related, old);
     }
 }
 
-static void read_for_new_restore(struct dc_outcome *out, const json_t *restore, json_t *found)
+static void read_for_new_restore(struct dc_outcome *out, const json_t *restore,
+                                 struct dc_wr_related *related)
 {
-    const json_t *claims = json_object_get(found, "claims"), *each;
-    const json_t *listing = dc_wr_find_listing(restore, json_object_get(found, "imports"));
+    const json_t *claims = related->claims, *each;
+    const json_t *listing = dc_wr_find_listing(restore, related->imports);
     const json_t *taken = listing ? dc_json_at(listing, "status.backup.volumes")
-                                  : dc_json_at(found, "snapshot.status.volumes");
+                                  : dc_json_at(related->snapshot, "status.volumes");
     dc_autojson json_t *used =
         dc_json_at(restore, "spec.move")
-            ? dc_wr_list_target_claims(restore, json_object_get(found, "workload"), claims)
+            ? dc_wr_list_target_claims(restore, related->workload, claims)
             : NULL;
     size_t i;
 
-    read_references(out, restore, found);
+    read_references(out, restore, related);
     json_array_foreach (claims, i, each)
         if (dc_json_strings_contain(used, dc_name(each)) ||
             dc_json_find(taken, "claimName", dc_name(each)))
-            read_volume(out, found, dc_json_str(each, "spec.volumeName"));
+            read_volume(out, related, dc_json_str(each, "spec.volumeName"));
     json_array_foreach (taken, i, each)
-        read_volume(out, found, dc_json_str(each, "volumeName"));
+        read_volume(out, related, dc_json_str(each, "volumeName"));
     if (dc_json_at(restore, "spec.move"))
         read_named(
-            out, found, "fences",
+            out, related, FENCE_POLICY,
             (struct dc_kube_ref){DC_KUBE_ADMISSIONBINDING, NULL, DC_WR_FENCE_POLICY, NULL});
 }
 
-void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore, json_t *found)
+void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore,
+                                   struct dc_wr_related *related)
 {
     struct dc_kube_ref ref = {DC_KUBE_REVISION, dc_namespace(restore), NULL, NULL};
 
     if (!dc_json_at(restore, "status.phase")) {
-        read_for_new_restore(out, restore, found);
+        read_for_new_restore(out, restore, related);
         return;
     }
-    read_volumes(out, restore, found);
+    read_volumes(out, restore, related);
     dc_stop_foreach_record (json_object_get(restore, "status"), record)
-        read_named(out, found, "workloads",
+        read_named(out, related, WORKLOAD,
                    (struct dc_kube_ref){dc_stop_get_kind(restore, record), ref.ns,
                                         dc_json_str(record, "name"), NULL});
     for (size_t i = 0; i < DC_WS_MATCHERS; i++) {
         ref.name =
             dc_json_str(json_array_get(dc_json_at(restore, "status.revisions"), i), "name");
-        read_named(out, found, "revisions", ref);
+        read_named(out, related, REVISION, ref);
         /* The undo snapshot records the revisions that the VM has at present. */
-        ref.name = dc_ws_revision_name(json_object_get(found, "workload"), dc_ws_matcher(i));
-        read_named(out, found, "revisions", ref);
+        ref.name = dc_ws_revision_name(related->workload, dc_ws_matcher(i));
+        read_named(out, related, REVISION, ref);
     }
     ref.kind = DC_KUBE_WORKLOADSNAPSHOT;
     ref.name = dc_json_str(restore, "status.undo.snapshotName");
-    read_named(out, found, "undos", ref);
+    read_named(out, related, UNDO_SNAPSHOT, ref);
 }
 
-/* Workloads go into an array, because a StatefulSet and a Deployment can have the same name. */
-static bool store_object(json_t *found, const char *key, json_t *object)
+static bool add_by_name(json_t **map, json_t *object)
 {
-    if (strcmp(key, "workloads") == 0)
-        return dc_json_append(found, key, json_incref(object));
-    return json_object_set(dc_json_object_at(found, key), dc_name(object), object) == 0;
+    if (!*map)
+        *map = json_object();
+    return json_object_set(*map, dc_name(object), object) == 0;
+}
+
+static bool append_object(json_t **array, json_t *object)
+{
+    if (!*array)
+        *array = json_array();
+    return json_array_append(*array, object) == 0;
+}
+
+/* Returns false if out of memory. */
+static bool store_object(struct dc_wr_related *related, enum purpose purpose, json_t *object)
+{
+    if (purpose == VOLUME)
+        return add_by_name(&related->volumes, object);
+    if (purpose == CLAIM_METADATA)
+        return add_by_name(&related->claim_metadata, object);
+    if (purpose == REVISION)
+        return add_by_name(&related->revisions, object);
+    if (purpose == UNDO_SNAPSHOT)
+        return add_by_name(&related->undo_snapshots, object);
+    /* A StatefulSet and a Deployment can have the same name. */
+    if (purpose == WORKLOAD)
+        return append_object(&related->workloads, object);
+    related->has_fence_policy = true;
+    return true;
 }
 
 /* A referenced object counts as missing only after a 404, not when access is denied. */
-int dc_wr_store_referenced_responses(json_t *found, const struct dc_view *v, struct dc_err *err)
+int dc_wr_store_referenced_responses(struct dc_wr_related *related, const struct dc_view *v,
+                                     struct dc_err *err)
 {
-    bool kept = true;
+    bool stored = true;
 
-    for (size_t i = 0; kept && i < v->n_answers; i++) {
+    for (size_t i = 0; stored && i < DC_MIN(v->n_answers, related->n_reads); i++) {
         const struct dc_answer *a = &v->answers[i];
-        json_t *asked = json_array_get(json_object_get(found, "asked"), i);
+        const struct dc_wr_read *read = &related->reads[i];
 
-        if (!json_is_string(asked)) {
-            kept = a->answer != DC_KUBE_NOT_FOUND ||
-                   dc_json_append(found, "missing", json_incref(asked));
+        if (read->purpose == REFERENCE) {
+            stored = a->answer != DC_KUBE_NOT_FOUND ||
+                     append_object(&related->missing_references, read->reference);
         } else if (a->answer == DC_KUBE_DONE) {
-            kept = store_object(found, json_string_value(asked), a->body);
+            stored = store_object(related, read->purpose, a->body);
         } else if (a->answer != DC_KUBE_NOT_FOUND) {
             *err = a->err;
             return -1;
         }
     }
-    return kept ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "objects of the API server");
+    return stored ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "objects of the API server");
+}
+
+void dc_wr_related_done(struct dc_wr_related *related)
+{
+    for (size_t i = 0; i < DC_LEN(reads); i++)
+        json_decref(*get_member(related, i));
+    json_decref(related->volumes);
+    json_decref(related->revisions);
+    json_decref(related->undo_snapshots);
+    json_decref(related->claim_metadata);
+    json_decref(related->workloads);
+    json_decref(related->missing_references);
+    json_decref(related->pending_volumes);
+    free(related->reads);
+    *related = (struct dc_wr_related){0};
 }

@@ -60,9 +60,8 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
     const struct dc_wr_objects *x = &s->objects[i];
 
     if (step == DC_WR_COPY) {
-        add_create(
-            out, s, dc_wr_get_source_kind(s->restore),
-            dc_wr_build_source(s->restore, x->volume, json_object_get(s->found, "snapshot")));
+        add_create(out, s, dc_wr_get_source_kind(s->restore),
+                   dc_wr_build_source(s->restore, x->volume, s->related->snapshot));
         if (!x->copy)
             dc_create_claim(s->view, json_object_get(x->volume, "claim"),
                             dc_wr_build_temporary_pvc(s->restore, x->volume), out);
@@ -148,8 +147,8 @@ static void add_revisions(struct dc_outcome *out, const struct dc_wr_observation
     size_t i;
 
     json_array_foreach (dc_json_at(s->restore, "status.revisions"), i, wanted) {
-        const json_t *revision = json_object_get(json_object_get(s->found, "revisions"),
-                                                 dc_json_text_or_empty(wanted, "name"));
+        const json_t *revision =
+            json_object_get(s->related->revisions, dc_json_text_or_empty(wanted, "name"));
 
         if (!revision && !owns)
             add_create(out, s, DC_KUBE_REVISION, dc_wr_build_revision(s->restore, wanted));
@@ -164,7 +163,7 @@ static void label_state_pvcs(struct dc_outcome *out, const struct dc_wr_observat
     const json_t *claim;
     size_t i, n = 0;
 
-    json_array_foreach (json_object_get(s->found, "claims"), i, claim)
+    json_array_foreach (s->related->claims, i, claim)
         if (dc_wr_is_outdated_state_pvc(s->restore, claim) && n++ < OTHER_STATES)
             add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_PVC, claim),
                         dc_wr_state_label_patch(claim, NULL));

@@ -16,24 +16,47 @@ extern const struct dc_controller dc_uninstall_controller;
 
 #define DC_WR_UNDO_NAME_SIZE 254
 
+/*
+ * The objects that one reconcile of a restore has read. A member is NULL if its object does not
+ * exist or was not needed. The struct owns the members that are not const.
+ */
+struct dc_wr_related {
+    /* From the first round of reads: arrays of all such objects in the namespace. */
+    json_t *restores, *claims, *pods, *populations, *clones, *imports, *exports, *data_volumes;
+    json_t *stateful_sets, *deployments;
+    /* From the first round: the restore's Namespace, WorkloadSnapshot and target workload. */
+    json_t *namespace, *snapshot, *workload;
+
+    /* From the second round: PVs, ControllerRevisions and the undo snapshot, by name. */
+    json_t *volumes, *revisions, *undo_snapshots;
+    /* The metadata of PVCs including managedFields, by name. */
+    json_t *claim_metadata;
+    /* An array of the workloads that status.workloads lists. */
+    json_t *workloads;
+    /* An array of the entries of the snapshot's status.references that do not exist. */
+    json_t *missing_references;
+    bool has_fence_policy;
+
+    /* The requests of the second round, in the order of their responses. */
+    struct dc_wr_read *reads;
+    size_t n_reads;
+
+    /* From the caches: arrays of all StorageClasses, CSIDrivers and Nodes. */
+    const json_t *classes, *csi_drivers, *nodes;
+    /* A WorkloadSnapshot that holds the workload's lock. */
+    const json_t *copying_snapshot;
+    /* The PVs of unfinished copies, by the name of the copy. */
+    json_t *pending_volumes;
+};
+
 /* --- observe.c and observe_volume.c: gathering the plan's input --- */
 
-/*
- * The plan's input and the objects behind it. `found` has these keys, where the objects exist:
- *   restores, claims, pods, populations, clones, imports, dataVolumes
- *                                  arrays of the objects in the namespace
- *   namespace, snapshot, workload  single objects
- *   workloads                      an array of the workloads in status.workloads
- *   copyingSnapshot                a WorkloadSnapshot that holds the lock
- *   volumes, revisions, undos      PVs, ControllerRevisions and the undo snapshot, by name
- *   claimMetadata                  the metadata of PVCs with its managedFields, by name
- *   provisioned                    the PVs of unfinished copies, by the name of the copy
- *   classes, csiDrivers, nodes     arrays of all StorageClasses, CSIDrivers and Nodes
- */
+/* The plan's input and the objects behind it. */
 struct dc_wr_observation {
     struct dc_wr_observed observed;
     struct dc_view *view; /* Set by the caller before dc_wr_add_requests(). */
-    const json_t *restore, *found, *workload;
+    const json_t *restore, *workload;
+    const struct dc_wr_related *related;
     struct dc_stop stop;
     /* The objects for each entry of status.volumes. Missing objects are NULL. */
     struct dc_wr_objects {
@@ -53,8 +76,8 @@ struct dc_wr_observation {
     char missing[DC_WS_TEXT_SIZE / 2], not_restored_text[DC_WS_TEXT_SIZE / 2];
 };
 
-/* Fills *ret, which borrows from `restore`, `found` and `memory`. */
-void dc_wr_observe(const json_t *restore, const json_t *found,
+/* Fills *ret, which borrows from `restore`, `related` and `memory`. */
+void dc_wr_observe(const json_t *restore, const struct dc_wr_related *related,
                    const struct dc_wr_memory *memory, struct dc_wr_observation *ret);
 void dc_wr_observation_done(struct dc_wr_observation *s);
 /* Fills s->objects[i] and s->volumes[i] for `volume`, an entry of status.volumes. */
@@ -146,13 +169,15 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
 
 /*
  * Each round has one function that adds the requests and one that stores the responses in
- * `found`. See struct dc_wr_observation for its keys.
+ * `related`, which must start out zeroed.
  */
 void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore);
-int dc_wr_store_namespace_responses(json_t *found, const json_t *restore,
+int dc_wr_store_namespace_responses(struct dc_wr_related *related, const json_t *restore,
                                     const struct dc_view *v, struct dc_err *err);
 /* Requests the objects referenced by the results of the first round, if any. */
 void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore,
-                                   json_t *found);
-int dc_wr_store_referenced_responses(json_t *found, const struct dc_view *v,
+                                   struct dc_wr_related *related);
+int dc_wr_store_referenced_responses(struct dc_wr_related *related, const struct dc_view *v,
                                      struct dc_err *err);
+/* Frees what `related` owns, and zeroes it. */
+void dc_wr_related_done(struct dc_wr_related *related);

@@ -103,8 +103,7 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
             return NULL;
     }
     /* A pod may have gone to another node while the volumes were being provisioned. */
-    if (s->observed.is_move && !plan->replacing &&
-        !dc_stop_add_nodes(status, json_object_get(s->found, "pods")))
+    if (s->observed.is_move && !plan->replacing && !dc_stop_add_nodes(status, s->related->pods))
         return NULL;
     if (!record_stop(status, s, plan, now) || !record_unrestored_pvcs(status, s) ||
         !dc_wr_set_undo_status(status, s, plan, now) ||

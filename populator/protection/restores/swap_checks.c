@@ -37,8 +37,7 @@ static uint64_t sum_reused_volumes(const struct dc_wr_observation *s, const json
 static void check_kept_limit(struct dc_wr_observation *s)
 {
     const char *ns = dc_namespace(s->restore);
-    const char *own_limit =
-        dc_json_annotation(json_object_get(s->found, "namespace"), DC_ANNOTATION_KEPT_LIMIT);
+    const char *own_limit = dc_json_annotation(s->related->namespace, DC_ANNOTATION_KEPT_LIMIT);
     const json_t *kept = dc_list_kept_volumes(s->view, ns);
     const uint64_t added = sum_old_volumes(s), reused = sum_reused_volumes(s, kept);
     const uint64_t total = dc_sum_kept_bytes(kept) - reused + added;
@@ -69,32 +68,30 @@ static const json_t *find_new_volume(const struct dc_wr_objects *x,
     return v->copy.provisioned ? x->pending_pv : NULL;
 }
 
-static bool add_volume(json_t *swap, const struct dc_wr_observation *s, size_t i)
+static bool append_claim(json_t *claims, const json_t *claim)
 {
-    const struct dc_wr_objects *x = &s->objects[i];
-    const struct dc_wr_volume *v = &s->volumes[i];
-
-    if (v->claim.is == DC_WR_NEW_CLAIM)
-        return true;
-    return (v->claim.is != DC_WR_OLD ||
-            dc_json_append(swap, "old", json_pack("O", x->claim))) &&
-           (!x->copy || dc_json_append(swap, "copies", json_pack("O", x->copy))) &&
-           dc_json_append(swap, "new", dc_wr_build_final_pvc(s->restore, x->volume)) &&
-           dc_json_put(dc_json_object_at(swap, "volumes"), v->name,
-                       json_pack("O?", find_new_volume(x, v)));
+    return json_array_append_new(claims, json_pack("O", claim)) == 0;
 }
 
 bool dc_wr_check_swap(struct dc_wr_observation *s)
 {
-    dc_autojson json_t *parts = json_object();
+    dc_autojson json_t *old_claims = json_array(), *copies = json_array();
+    dc_autojson json_t *new_claims = json_array(), *volumes = json_object();
+    const struct dc_swap swap = {old_claims, copies, new_claims, volumes};
 
-    for (size_t i = 0; i < s->observed.n_volumes; i++)
-        if (!add_volume(parts, s, i))
+    for (size_t i = 0; i < s->observed.n_volumes; i++) {
+        const struct dc_wr_objects *x = &s->objects[i];
+        const struct dc_wr_volume *v = &s->volumes[i];
+
+        if (v->claim.is == DC_WR_NEW_CLAIM)
+            continue;
+        if ((v->claim.is == DC_WR_OLD && !append_claim(old_claims, x->claim)) ||
+            (x->copy && !append_claim(copies, x->copy)) ||
+            json_array_append_new(new_claims, dc_wr_build_final_pvc(s->restore, x->volume)) !=
+                0 ||
+            !dc_json_put(volumes, v->name, json_pack("O?", find_new_volume(x, v))))
             return false;
-    const struct dc_swap swap = {
-        json_object_get(parts, "old"), json_object_get(parts, "copies"),
-        json_object_get(parts, "new"), json_object_get(parts, "volumes")};
-
+    }
     if (!s->observed.stopped)
         check_kept_limit(s);
     dc_stop_check(s->view, &s->stop, &swap, &s->observed.checks);

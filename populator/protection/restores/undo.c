@@ -41,7 +41,7 @@ static bool omits_pvc(const struct dc_wr_observation *s, const json_t *snapshot)
     const json_t *claim;
     size_t i;
 
-    json_array_foreach (json_object_get(s->found, "claims"), i, claim)
+    json_array_foreach (s->related->claims, i, claim)
         if (is_changed(s, claim) &&
             !dc_json_find(dc_json_at(snapshot, "status.volumes"), "claimName", dc_name(claim)))
             return true;
@@ -49,10 +49,10 @@ static bool omits_pvc(const struct dc_wr_observation *s, const json_t *snapshot)
 }
 
 /*
- * Describes why the undo snapshot is unusable, or leaves `ret` empty. `found` is the
+ * Describes why the undo snapshot is unusable, or leaves `ret` empty. `existing` is the
  * WorkloadSnapshot with the expected name, whoever created it.
  */
-static void find_problem(const struct dc_wr_observation *s, const json_t *found,
+static void find_problem(const struct dc_wr_observation *s, const json_t *existing,
                          char ret[DC_WS_TEXT_SIZE])
 {
     const struct dc_wr_observed *o = &s->observed;
@@ -63,7 +63,7 @@ static void find_problem(const struct dc_wr_observation *s, const json_t *found,
     else if (o->memory->undo_refusal[0])
         (void)snprintf(ret, DC_WS_TEXT_SIZE, "the undo snapshot was refused: %.400s",
                        o->memory->undo_refusal);
-    else if (found && !s->undo)
+    else if (existing && !s->undo)
         (void)snprintf(ret, DC_WS_TEXT_SIZE, "somebody else has created WorkloadSnapshot %s",
                        s->undo_name);
     else if (dc_kube_has_finalizer(s->undo, DC_WR_UNDO_FINALIZER) &&
@@ -83,7 +83,7 @@ const json_t *dc_wr_get_undo_record(const struct dc_wr_observation *s)
 
 static const json_t *get_snapshot_by_name(const struct dc_wr_observation *s)
 {
-    return json_object_get(json_object_get(s->found, "undos"), s->undo_name);
+    return json_object_get(s->related->undo_snapshots, s->undo_name);
 }
 
 void dc_wr_find_undo_snapshot(struct dc_wr_observation *s)
@@ -127,7 +127,7 @@ static json_t *make_source(const struct dc_wr_observation *s)
     const json_t *claim;
     size_t i;
 
-    json_array_foreach (json_object_get(s->found, "claims"), i, claim)
+    json_array_foreach (s->related->claims, i, claim)
         if (is_changed(s, claim) &&
             !dc_json_append(source, "names", json_string(dc_name(claim))))
             return NULL;
@@ -161,7 +161,7 @@ json_t *dc_wr_build_undo_snapshot(const struct dc_wr_observation *s)
 static json_t *record_volume(const struct dc_wr_observation *s, const json_t *claim)
 {
     const char *name = dc_json_str(claim, "spec.volumeName");
-    const json_t *volume = json_object_get(json_object_get(s->found, "volumes"), name);
+    const json_t *volume = json_object_get(s->related->volumes, name);
 
     return json_pack("{ss ss ss* so sb sO* so}", "claimName", dc_name(claim), "claimUID",
                      dc_uid(claim), "volumeName", dc_json_str(volume, "metadata.name"),
@@ -183,14 +183,13 @@ json_t *dc_wr_build_undo_status(const struct dc_wr_observation *s, const char *n
     const json_t *claim;
     size_t i;
 
-    json_array_foreach (json_object_get(s->found, "claims"), i, claim)
+    json_array_foreach (s->related->claims, i, claim)
         if (is_changed(s, claim) && !dc_json_append(status, "volumes", record_volume(s, claim)))
             return NULL;
     if (s->workload && !dc_json_put(status, "workload", dc_ws_record_workload(s->workload)))
         return NULL;
-    return dc_ws_add_revisions(status, s->workload, json_object_get(s->found, "revisions"))
-               ? dc_steal(status)
-               : NULL;
+    return dc_ws_add_revisions(status, s->workload, s->related->revisions) ? dc_steal(status)
+                                                                           : NULL;
 }
 
 bool dc_wr_set_undo_status(json_t *status, const struct dc_wr_observation *s,

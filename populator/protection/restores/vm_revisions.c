@@ -51,7 +51,7 @@ bool dc_wr_add_revisions(json_t *status, const json_t *snapshot, const json_t *v
     return true;
 }
 
-enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *found,
+enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *existing,
                                            const json_t *vm)
 {
     enum dc_wr_revisions state = DC_WR_REVISIONS_DONE;
@@ -59,7 +59,8 @@ enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *
     size_t i;
 
     json_array_foreach (dc_json_at(restore, "status.revisions"), i, wanted) {
-        const json_t *revision = json_object_get(found, dc_json_text_or_empty(wanted, "name"));
+        const json_t *revision =
+            json_object_get(existing, dc_json_text_or_empty(wanted, "name"));
 
         if (!revision)
             return DC_WR_REVISIONS_MISSING;

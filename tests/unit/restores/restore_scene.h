@@ -58,31 +58,44 @@
     "pod.kind=Pod pod.spec.nodeName=node " \
     "pod.spec.volumes=[{'persistentVolumeClaim':{'claimName':'data'}}] "
 
+/* Lets the scene's view own `value`, which may be NULL. */
+static inline json_t *hold_in_view(struct scene *s, json_t *value)
+{
+    if (value)
+        assert_non_null(dc_view_hold(s->view, value));
+    return value;
+}
+
 /* The key `memory` of the scene describes the controller's in-memory state. */
 static inline void observe_restore(struct scene *s, struct dc_wr_observation *ret)
 {
     static struct dc_wr_memory memory;
-    json_t *found = json_pack(
-        "{so so so so so so so sO* sO* sO s{sO*}}", "claims", scene_list(s, DC_KUBE_PVC),
-        "pods", scene_list(s, DC_KUBE_POD), "clones", scene_list(s, DC_KUBE_CLONE),
-        "populations", scene_list(s, DC_KUBE_POPULATION), "dataVolumes",
-        scene_list(s, DC_KUBE_DATAVOLUME), "classes", scene_list(s, DC_KUBE_STORAGECLASS),
-        "restores", scene_list(s, DC_KUBE_WORKLOADRESTORE), "snapshot",
-        scene_get(s, "snapshot"), "workload", scene_get(s, "db"), "volumes", s->objects,
-        "undos", "r-undo-r", scene_get(s, "undo"));
+    static struct dc_wr_related related;
 
-    assert_true(dc_json_put(found, "nodes", scene_list(s, DC_KUBE_NODE)));
-    assert_true(
-        dc_json_put(found, "provisioned",
-                    json_pack("{sO*}", "copy", json_object_get(s->objects, "pending"))));
-    assert_int_equal(json_object_set(found, "claimMetadata", s->objects), 0);
-    (void)json_object_set(found, "namespace", scene_get(s, "ns"));
+    related = (struct dc_wr_related){
+        .restores = hold_in_view(s, scene_list(s, DC_KUBE_WORKLOADRESTORE)),
+        .claims = hold_in_view(s, scene_list(s, DC_KUBE_PVC)),
+        .pods = hold_in_view(s, scene_list(s, DC_KUBE_POD)),
+        .populations = hold_in_view(s, scene_list(s, DC_KUBE_POPULATION)),
+        .clones = hold_in_view(s, scene_list(s, DC_KUBE_CLONE)),
+        .data_volumes = hold_in_view(s, scene_list(s, DC_KUBE_DATAVOLUME)),
+        .namespace = hold_in_view(s, json_incref(scene_get(s, "ns"))),
+        .snapshot = hold_in_view(s, json_incref(scene_get(s, "snapshot"))),
+        .workload = hold_in_view(s, json_incref(scene_get(s, "db"))),
+        .volumes = s->objects,
+        .undo_snapshots = hold_in_view(s, json_pack("{sO*}", "r-undo-r", scene_get(s, "undo"))),
+        .claim_metadata = s->objects,
+        .classes = hold_in_view(s, scene_list(s, DC_KUBE_STORAGECLASS)),
+        .nodes = hold_in_view(s, scene_list(s, DC_KUBE_NODE)),
+        .pending_volumes =
+            hold_in_view(s, json_pack("{sO*}", "copy", json_object_get(s->objects, "pending"))),
+    };
     memory = (struct dc_wr_memory){
         .verdict = dc_json_bool(s->objects, "memory.untried") ? DC_WR_UNTRIED : DC_WR_PASSED,
         .updated = dc_json_bool(s->objects, "memory.updated"),
         .has_stuck_copy = dc_json_bool(s->objects, "memory.stuck")};
     (void)snprintf(memory.undo_refusal, sizeof memory.undo_refusal, "%s",
                    dc_json_text_or_empty(s->objects, "memory.refusal"));
-    dc_wr_observe(scene_get(s, "r"), dc_view_hold(s->view, found), &memory, ret);
+    dc_wr_observe(scene_get(s, "r"), &related, &memory, ret);
     ret->view = s->view;
 }

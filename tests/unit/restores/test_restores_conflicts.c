@@ -92,16 +92,19 @@ static void any_pod_that_holds_an_old_pvc_blocks_the_restore(void **state)
 static void store_response(struct scene *s)
 {
     struct dc_answer response = {.answer = DC_KUBE_DONE, .body = s->objects};
-    dc_autojson json_t *found = json_pack("{s[s]}", "asked", "volumes");
+    DC_AUTO(dc_wr_related_done) struct dc_wr_related related = {0};
+    dc_autojson json_t *restore = json_pack("{s{ss s[{ss}]}}", "status", "phase", "InProgress",
+                                            "volumes", "volumeName", "pv");
     struct dc_err first = {0}, second = {0};
 
     if (dc_json_at(s->objects, "code"))
         response.answer =
             dc_json_int(s->objects, "code") == 403 ? DC_KUBE_DENIED : DC_KUBE_UNKNOWN;
+    dc_wr_read_referenced_objects(&s->out, restore, &related);
     s->view->answers = &response;
     s->view->n_answers = 1;
-    scene_add(s, dc_wr_store_namespace_responses(found, NULL, s->view, &first) == 0, "list");
-    scene_add(s, dc_wr_store_referenced_responses(found, s->view, &second) == 0, "get");
+    scene_add(s, dc_wr_store_namespace_responses(&related, NULL, s->view, &first) == 0, "list");
+    scene_add(s, dc_wr_store_referenced_responses(&related, s->view, &second) == 0, "get");
 }
 
 #define NO_ITEMS "items=[] "
@@ -109,9 +112,8 @@ static void store_response(struct scene *s)
 static void an_incomplete_read_does_not_mean_that_objects_are_absent(void **state)
 {
     static const struct scene_row rows[] = {
-        {"", "list get"},
-        {"metadata.continue=next", "get"},
-        {"code=403", ""},
+        {"", "list get"},      {"metadata.continue=next", "get"},
+        {"items=null", "get"}, {"code=403", ""},
         {"code=500", ""},
     };
 

@@ -70,16 +70,18 @@ static void each_step_is_seen(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        dc_autofree char *text = dc_asprintf(
-            "{\"clones\":[{\"metadata\":{\"name\":\"copy\"}}],\"claims\":[%s],\"volumes\":%s}",
-            rows[i].claims, rows[i].volumes);
+        dc_autofree char *claims_text = dc_asprintf("[%s]", rows[i].claims);
         dc_autofree char *restore_text =
             dc_asprintf(RESTORE("%s", "%s"), rows[i].more, rows[i].noted);
-        dc_autojson json_t *found = parse(text), *restore = parse(restore_text);
+        dc_autojson json_t *restore = parse(restore_text);
+        DC_AUTO(dc_wr_related_done)
+        struct dc_wr_related related = {.clones = parse("[{\"metadata\":{\"name\":\"copy\"}}]"),
+                                        .claims = parse(claims_text),
+                                        .volumes = parse(rows[i].volumes)};
         const struct dc_wr_memory memory = {0};
         DC_AUTO(dc_wr_observation_done) struct dc_wr_observation s;
 
-        dc_wr_observe(restore, found, &memory, &s);
+        dc_wr_observe(restore, &related, &memory, &s);
         assert_int_equal(s.observed.n_volumes, 1);
         assert_int_equal(dc_wr_next_step(&s.observed, 0), rows[i].step);
     }

@@ -158,25 +158,28 @@ static void answer_reads(struct scene *s, bool shows_kinds)
 static void list_reads(struct scene *s)
 {
     const json_t *restore = scene_get(s, "r"), *reference;
-    dc_autojson json_t *found = json_object();
+    DC_AUTO(dc_wr_related_done) struct dc_wr_related related = {0};
     struct dc_err err = {0};
     size_t i;
     int rc;
 
     dc_wr_read_namespace(&s->out, restore);
     answer_reads(s, dc_json_int(s->objects, "round") == 1);
-    SCENE_CALL(rc = dc_wr_store_namespace_responses(found, restore, s->view, &err));
+    SCENE_CALL(rc = dc_wr_store_namespace_responses(&related, restore, s->view, &err));
     if (rc == 0) {
-        SCENE_CALL(dc_wr_read_referenced_objects(&s->out, restore, found));
+        SCENE_CALL(dc_wr_read_referenced_objects(&s->out, restore, &related));
         answer_reads(s, dc_json_int(s->objects, "round") == 2);
-        SCENE_CALL(rc = dc_wr_store_referenced_responses(found, s->view, &err));
+        SCENE_CALL(rc = dc_wr_store_referenced_responses(&related, s->view, &err));
     }
     assert_int_equal(rc, err.kind == DC_OK ? 0 : -1);
     s->lacked_memory |= err.kind == DC_NO_MEMORY;
     scene_add(s, rc != 0, "error=%s", dc_err_name(err.kind));
-    scene_add(s, dc_json_at(found, "volumes.old"), "found=old");
-    scene_add(s, json_array_size(json_object_get(found, "workloads")) > 0, "found=db");
-    json_array_foreach (json_object_get(found, "missing"), i, reference)
+    scene_add(s, json_object_get(related.volumes, "old"), "found=old");
+    scene_add(s, json_array_size(related.workloads) > 0, "found=db");
+    scene_add(s, json_object_get(related.revisions, "a"), "found=revision");
+    scene_add(s, json_object_get(related.undo_snapshots, "undo"), "found=undo");
+    scene_add(s, related.has_fence_policy, "found=fence");
+    json_array_foreach (related.missing_references, i, reference)
         scene_add(s, true, "missing=%s", dc_json_str(reference, "name"));
 }
 
@@ -226,6 +229,16 @@ static const struct scene_case every_object_that_matters_is_read[] = {
      NOT_COPIED
      "r.status.revisions=[{'name':'a'},{'name':'in/valid'}] db.spec.preference.revisionName=b",
      "a b"},
+    {"an existing undo snapshot is kept",
+     LOW_MEMORY NOT_COPIED "r.status.undo.snapshotName=undo undo.kind=WorkloadSnapshot",
+     "undo found=undo"},
+    {"an existing revision is kept",
+     LOW_MEMORY NOT_COPIED "r.status.revisions=[{'name':'a'}] a.kind=ControllerRevision",
+     "a found=revision"},
+    {"a new move finds the fence policy",
+     MOVE NEW_RESTORE
+     "fence.kind=ValidatingAdmissionPolicyBinding fence.metadata.name=" DC_WR_FENCE_POLICY,
+     "old " DC_WR_FENCE_POLICY " found=old found=fence"},
     {"a new restore reads the snapshot's PVs",
      NEW_RESTORE "snapshot.status.volumes=[{'claimName':'data','volumeName':'kept'}]",
      "old kept found=old"},

@@ -100,19 +100,19 @@ static void merge(json_t *object, json_t *patch) // NOLINT(misc-no-recursion)
 }
 
 /* Objects get their key as name, and as UID unless they have one. */
-static void make_list(json_t *found, const char *member)
+static void make_list(json_t *objects, const char *member)
 {
     json_t *list = json_array(), *object;
     const char *name;
 
-    json_object_foreach (json_object_get(found, member), name, object) {
+    json_object_foreach (json_object_get(objects, member), name, object) {
         json_t *whole =
             json_pack("{s{ss ss ss}}", "metadata", "name", name, "namespace", "n", "uid", name);
 
         merge(whole, object);
         assert_int_equal(json_array_append_new(list, whole), 0);
     }
-    assert_true(dc_json_put(found, member, list));
+    assert_true(dc_json_put(objects, member, list));
 }
 
 /* What the last look has led to. */
@@ -151,18 +151,32 @@ static void look(enum dc_wr_verdict verdict, const char *const *changes)
     DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
     const struct dc_wr_memory memory = {.verdict = verdict};
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation s = {0};
-    dc_autojson json_t *found = parse(copied);
+    dc_autojson json_t *objects = parse(copied);
     struct dc_wr_plan plan;
 
     for (; *changes; changes++) {
         dc_autojson json_t *patch = parse(*changes);
 
-        merge(found, patch);
+        merge(objects, patch);
     }
     for (size_t i = 0; i < DC_LEN(lists); i++)
-        make_list(found, lists[i]);
+        make_list(objects, lists[i]);
     (void)free_result(NULL);
-    dc_wr_observe(json_object_get(found, "restore"), found, &memory, &s);
+    const struct dc_wr_related related = {
+        .restores = json_object_get(objects, "restores"),
+        .claims = json_object_get(objects, "claims"),
+        .pods = json_object_get(objects, "pods"),
+        .populations = json_object_get(objects, "populations"),
+        .clones = json_object_get(objects, "clones"),
+        .data_volumes = json_object_get(objects, "dataVolumes"),
+        .namespace = json_object_get(objects, "namespace"),
+        .snapshot = json_object_get(objects, "snapshot"),
+        .workload = json_object_get(objects, "workload"),
+        .volumes = json_object_get(objects, "volumes"),
+        .revisions = json_object_get(objects, "revisions"),
+    };
+
+    dc_wr_observe(json_object_get(objects, "restore"), &related, &memory, &s);
     dc_wr_plan_next(&s.observed, &plan);
     result.status = dc_wr_build_status(&s, &plan, "now");
     s.view = view_begin();
