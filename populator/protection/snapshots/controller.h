@@ -38,16 +38,34 @@ enum dc_ws_requests {
     DC_WS_UNLABELLING,
 };
 
+/*
+ * What is kept between the two rounds of reads of a snapshot's source. The members are owned,
+ * and NULL if the object does not exist or was not needed.
+ */
+struct dc_ws_source_reads {
+    /* The stopped workloads from before the first round; see dc_add_stop_records(). */
+    json_t *stop_records;
+    /* Whether the first round has filled the members below. */
+    bool has_first_round;
+    /* Arrays of PVCs, pods, VolumeSnapshotClasses and VolumeGroupSnapshotClasses. */
+    json_t *claims, *pods, *classes, *group_classes;
+    json_t *workload;
+    json_t *instance; /* A VM's VirtualMachineInstance. */
+};
+
+/* Frees the members, and zeroes the struct. */
+void dc_ws_source_reads_done(struct dc_ws_source_reads *reads);
 /* Adds the requests that read a new snapshot's source, and resets *kept. */
-void dc_ws_read_source(struct dc_view *v, const json_t *snapshot, json_t **kept,
-                       struct dc_outcome *out);
+void dc_ws_read_source(struct dc_view *v, const json_t *snapshot,
+                       struct dc_ws_source_reads *kept, struct dc_outcome *out);
 /*
  * Handles the responses to dc_ws_read_source(). It adds further reads to `out`, sets the
  * initial status (without conditions), or fills *refusal. *kept stores responses between calls.
  * Returns false, leaving `out` unchanged, if there are no responses or a read failed.
  */
-bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot, json_t **kept,
-                            struct dc_ws_refusal *refusal, struct dc_outcome *out);
+bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
+                            struct dc_ws_source_reads *kept, struct dc_ws_refusal *refusal,
+                            struct dc_outcome *out);
 
 /* The following pure function is exported for unit tests. */
 

@@ -27,10 +27,22 @@
  */
 enum { CLAIMS, PODS, CLASSES, GROUP_CLASSES, WORKLOAD, INSTANCE, READS };
 
+void dc_ws_source_reads_done(struct dc_ws_source_reads *reads)
+{
+    json_decref(reads->stop_records);
+    json_decref(reads->claims);
+    json_decref(reads->pods);
+    json_decref(reads->classes);
+    json_decref(reads->group_classes);
+    json_decref(reads->workload);
+    json_decref(reads->instance);
+    *reads = (struct dc_ws_source_reads){0};
+}
+
 /* --- First round: the workload and its namespace --- */
 
-void dc_ws_read_source(struct dc_view *v, const json_t *snapshot, json_t **kept,
-                       struct dc_outcome *out)
+void dc_ws_read_source(struct dc_view *v, const json_t *snapshot,
+                       struct dc_ws_source_reads *kept, struct dc_outcome *out)
 {
     const json_t *source = dc_json_at(snapshot, "spec.source");
     const char *ns = dc_namespace(snapshot), *name = dc_json_str(source, "name");
@@ -66,9 +78,9 @@ void dc_ws_read_source(struct dc_view *v, const json_t *snapshot, json_t **kept,
                      : kind == DC_KUBE_VIRTUALMACHINE ? READS
                                                       : INSTANCE;
 
-    json_decref(*kept);
-    *kept = json_object();
-    out->incomplete |= !dc_add_stop_records(v, *kept);
+    dc_ws_source_reads_done(kept);
+    kept->stop_records = json_object();
+    out->incomplete |= !dc_add_stop_records(v, kept->stop_records);
     out->step = DC_WS_READING_SOURCE;
     for (size_t i = 0; i < n; i++)
         dc_add_request(out, &requests[i], NULL);
@@ -126,32 +138,33 @@ static bool has_failed(const struct dc_view *v)
     return false;
 }
 
-/*
- * Returns an array with each response's items or object (JSON null if not found), or NULL if
- * out of memory.
- */
-static json_t *store_responses(const struct dc_view *v)
+/* Returns the body of a response of the first round, or NULL if there is no such object. */
+static json_t *get_response_body(const struct dc_view *v, size_t read)
 {
-    dc_autojson json_t *kept = json_array();
-
-    for (size_t i = 0; i < v->n_answers; i++) {
-        json_t *body = v->answers[i].answer == DC_KUBE_DONE ? v->answers[i].body : NULL;
-        json_t *value = i < WORKLOAD ? json_object_get(body, "items") : body;
-
-        value = value ? value : json_null();
-        /* revert_temporary_stop() changes the workload. */
-        if (json_array_append_new(kept, i == WORKLOAD ? json_deep_copy(value)
-                                                      : json_incref(value)) != 0)
-            return NULL;
-    }
-    return dc_steal(kept);
+    return read < v->n_answers && v->answers[read].answer == DC_KUBE_DONE
+               ? v->answers[read].body
+               : NULL;
 }
 
-static const json_t *get_stored_response(const json_t *kept, size_t read)
+static json_t *hold_listed_items(const struct dc_view *v, size_t read)
 {
-    const json_t *value = json_array_get(kept, read);
+    return json_incref(json_object_get(get_response_body(v, read), "items"));
+}
 
-    return json_is_null(value) ? NULL : value;
+/* Returns false if out of memory. */
+static bool store_responses(const struct dc_view *v, struct dc_ws_source_reads *reads)
+{
+    const json_t *workload = get_response_body(v, WORKLOAD);
+
+    reads->has_first_round = true;
+    reads->claims = hold_listed_items(v, CLAIMS);
+    reads->pods = hold_listed_items(v, PODS);
+    reads->classes = hold_listed_items(v, CLASSES);
+    reads->group_classes = hold_listed_items(v, GROUP_CLASSES);
+    reads->instance = json_incref(get_response_body(v, INSTANCE));
+    /* revert_temporary_stop() changes the workload. */
+    reads->workload = json_deep_copy(workload);
+    return !workload || reads->workload;
 }
 
 /*
@@ -168,17 +181,29 @@ static bool revert_temporary_stop(struct dc_view *v, const json_t *snapshot, jso
            dc_workload_revert_stop(workload, json_object_get(records, dc_uid(workload)));
 }
 
+/* Returns false if the responses could not be stored. */
+static bool store_first_round(struct dc_view *v, const json_t *snapshot,
+                              struct dc_ws_source_reads *reads, struct dc_outcome *out)
+{
+    if (!store_responses(v, reads))
+        return false;
+    out->incomplete |=
+        !revert_temporary_stop(v, snapshot, reads->stop_records, reads->workload);
+    return true;
+}
+
 /* --- Second round: PVs and ControllerRevisions --- */
 
-static void read_volumes(const json_t *kept, const json_t *names, struct dc_outcome *out)
+static void read_volumes(const struct dc_ws_source_reads *reads, const json_t *names,
+                         struct dc_outcome *out)
 {
-    const json_t *workload = get_stored_response(kept, WORKLOAD), *name;
+    const json_t *workload = reads->workload, *name;
     size_t i;
 
     json_array_foreach (names, i, name) {
-        const char *volume = dc_json_str(dc_json_find(get_stored_response(kept, CLAIMS),
-                                                      "metadata.name", json_string_value(name)),
-                                         "spec.volumeName");
+        const char *volume =
+            dc_json_str(dc_json_find(reads->claims, "metadata.name", json_string_value(name)),
+                        "spec.volumeName");
 
         if (volume)
             dc_read(out, DC_KUBE_PV, NULL, volume);
@@ -255,21 +280,22 @@ static json_t *build_status(struct dc_view *v, const json_t *snapshot,
     return status && dc_ws_continue_histories(v, snapshot, f, status) ? dc_steal(status) : NULL;
 }
 
-static void make_first_status(struct dc_view *v, const json_t *snapshot, const json_t *kept,
+static void make_first_status(struct dc_view *v, const json_t *snapshot,
+                              const struct dc_ws_source_reads *reads,
                               const struct dc_ws_volumes *found, struct dc_ws_refusal *refusal,
                               struct dc_outcome *out)
 {
     dc_autojson json_t *volumes = index_responses(v, DC_KUBE_PV, "spec.claimRef.name");
     dc_autojson json_t *revisions = index_responses(v, DC_KUBE_REVISION, "metadata.name");
-    struct dc_ws_findings findings = {.workload = get_stored_response(kept, WORKLOAD),
-                                      .claims = get_stored_response(kept, CLAIMS),
-                                      .pods = get_stored_response(kept, PODS),
+    struct dc_ws_findings findings = {.workload = reads->workload,
+                                      .claims = reads->claims,
+                                      .pods = reads->pods,
                                       .volumes = volumes,
                                       .storage_classes = dc_view_all(v, DC_KUBE_STORAGECLASS),
                                       .csi_drivers = dc_view_all(v, DC_KUBE_CSIDRIVER),
-                                      .classes = get_stored_response(kept, CLASSES),
-                                      .instance = get_stored_response(kept, INSTANCE),
-                                      .group_classes = get_stored_response(kept, GROUP_CLASSES),
+                                      .classes = reads->classes,
+                                      .instance = reads->instance,
+                                      .group_classes = reads->group_classes,
                                       .stateful_sets =
                                           get_listed_workloads(v, "StatefulSetList"),
                                       .deployments = get_listed_workloads(v, "DeploymentList"),
@@ -289,11 +315,20 @@ static void make_first_status(struct dc_view *v, const json_t *snapshot, const j
         dc_set_status(out, dc_steal(status));
 }
 
-bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot, json_t **kept,
-                            struct dc_ws_refusal *refusal, struct dc_outcome *out)
+static struct dc_ws_source_reads take_reads(struct dc_ws_source_reads *from)
+{
+    const struct dc_ws_source_reads reads = *from;
+
+    *from = (struct dc_ws_source_reads){0};
+    return reads;
+}
+
+bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
+                            struct dc_ws_source_reads *kept, struct dc_ws_refusal *refusal,
+                            struct dc_outcome *out)
 {
     const bool is_first = v->step == DC_WS_READING_SOURCE;
-    dc_autojson json_t *source = dc_steal(*kept);
+    DC_AUTO(dc_ws_source_reads_done) struct dc_ws_source_reads reads = take_reads(kept);
     DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes found = {0};
 
     if (is_first)
@@ -302,28 +337,22 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot, json_t **
         check_stop_permission(v, snapshot, refusal);
     if (refusal->reason)
         return true;
-    if ((!is_first && (v->step != DC_WS_READING_VOLUMES || !source)) || has_failed(v))
+    if ((!is_first && (v->step != DC_WS_READING_VOLUMES || !reads.has_first_round)) ||
+        has_failed(v))
         return false;
-    if (is_first) {
-        dc_autojson json_t *records = source;
-
-        source = store_responses(v);
-        out->incomplete |=
-            !revert_temporary_stop(v, snapshot, records, json_array_get(source, WORKLOAD));
-    }
-    if (!source || !dc_ws_find_volumes(dc_json_at(snapshot, "spec.source"),
-                                       get_stored_response(source, WORKLOAD),
-                                       get_stored_response(source, CLAIMS), &found)) {
+    if ((is_first && !store_first_round(v, snapshot, &reads, out)) ||
+        !dc_ws_find_volumes(dc_json_at(snapshot, "spec.source"), reads.workload, reads.claims,
+                            &found)) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "PVCs of the source");
         return true;
     }
     if (is_first)
-        read_volumes(source, found.claims, out);
+        read_volumes(&reads, found.claims, out);
     if (is_first && dc_json_at(snapshot, "spec.copy"))
         list_workloads(snapshot, out);
     if (out->n_requests > 0)
-        *kept = dc_steal(source);
+        *kept = take_reads(&reads);
     else
-        make_first_status(v, snapshot, source, &found, refusal, out);
+        make_first_status(v, snapshot, &reads, &found, refusal, out);
     return true;
 }

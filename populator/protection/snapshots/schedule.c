@@ -394,7 +394,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
 static void clear_memory(void *context, void *state)
 {
     (void)context;
-    json_decref(((struct memory *)state)->check.source);
+    dc_ws_source_reads_done(&((struct memory *)state)->check.source);
 }
 
 static bool is_schedule(const struct dc_runtime_config *config, const json_t *snapshot)

@@ -9,7 +9,7 @@
 
 /* When zero-initialised, the check runs immediately. */
 struct dc_ws_check {
-    json_t *source; /* Owned. The responses kept between two rounds of reads. */
+    struct dc_ws_source_reads source;
     bool has_passed;
     bool has_result; /* The check has passed, or has failed repeatedly. */
     unsigned tries;

@@ -45,7 +45,7 @@ enum order {
 
 /* State that is kept only in this process. */
 struct memory {
-    json_t *source;   /* What read_source.c keeps between its rounds. */
+    struct dc_ws_source_reads source;
     int64_t began_ms; /* The wall time of the first attempt to read the source, or 0. */
     /* The API server's error for a VolumeSnapshot or group request, or "". */
     char refusal[DC_WS_TEXT_SIZE];
@@ -725,7 +725,7 @@ static void clear_memory(void *context, void *state)
 
     (void)context;
     dc_ws_runs_abandon(m->runs);
-    json_decref(m->source);
+    dc_ws_source_reads_done(&m->source);
 }
 
 static bool is_single_snapshot(const struct dc_runtime_config *config, const json_t *snapshot)

@@ -43,7 +43,7 @@ static void read_source(struct dc_view *v, const json_t *snapshot, void *state,
 static void free_responses(void *context, void *state)
 {
     (void)context;
-    json_decref(*(json_t **)state);
+    dc_ws_source_reads_done(state);
 }
 
 static void add_each(struct scene *s, const char *label, const json_t *list, const char *key)
@@ -63,8 +63,9 @@ static void add_refusal(struct scene *s, const struct dc_ws_refusal *refusal)
 
 static void begin_snapshot(struct scene *s)
 {
-    static const struct dc_reconciler reader = {
-        .state_size = sizeof(json_t *), .reconcile = read_source, .clear = free_responses};
+    static const struct dc_reconciler reader = {.state_size = sizeof(struct dc_ws_source_reads),
+                                                .reconcile = read_source,
+                                                .clear = free_responses};
     static const char *const fields[] = {"workload.spec.replicas", NULL};
     struct dc_ws_refusal refusal = {0};
 
