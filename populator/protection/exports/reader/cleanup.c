@@ -8,6 +8,7 @@
  * moved while the agent or the controller was down.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
@@ -27,22 +28,43 @@
 /* After this many failed attempts, a call is left to the next orphan search. */
 #define TRIES_MAX 8
 
+/* A job that an agent has to stop. */
+struct unwanted_job {
+    struct unwanted_job *next;
+    char *bundle; /* NULL unless the agent is bundled with a CSI driver. */
+    char *node, *id;
+    int64_t generation;
+    bool is_export_deleted;
+};
+
 struct state {
-    /*
-     * The jobs to stop, as {"bundle", "node", "id", "generation", "deleted"}. NULL until they
-     * are listed.
-     */
-    json_t *unwanted;
-    unsigned tries;     /* Failed attempts of the current call. */
-    uint64_t search_ms; /* When the next orphan search is due. */
+    bool has_listed_jobs;
+    struct unwanted_job *unwanted; /* In the order in which they are stopped. */
+    unsigned tries;                /* Failed attempts of the current call. */
+    uint64_t search_ms;            /* When the next orphan search is due. */
     uint64_t turn_ms;
     char stopping[DC_EX_ID_SIZE]; /* The job that was last stopped to release its read lock. */
 };
 
+/* Frees a job, and returns the next one. */
+static struct unwanted_job *free_job(struct unwanted_job *job)
+{
+    struct unwanted_job *next = job->next;
+
+    free(job->bundle);
+    free(job->node);
+    free(job->id);
+    free(job);
+    return next;
+}
+
 static void clear_state(void *context, void *state)
 {
+    struct state *s = state;
+
     (void)context;
-    json_decref(((struct state *)state)->unwanted);
+    while (s->unwanted)
+        s->unwanted = free_job(s->unwanted);
 }
 
 /* Returns true if the last call failed and will be retried after a delay. */
@@ -58,8 +80,8 @@ static bool repeats_call(const struct dc_view *v, struct state *s, struct dc_out
         return true;
     }
     s->tries = 0;
-    if (v->step == DC_EX_STEP_STOP)
-        (void)json_array_remove(s->unwanted, 0);
+    if (v->step == DC_EX_STEP_STOP && s->unwanted)
+        s->unwanted = free_job(s->unwanted);
     return false;
 }
 
@@ -71,14 +93,14 @@ static bool stop_next(struct dc_view *v, struct state *s, struct dc_outcome *out
 {
     struct dc_agent_pod agent;
 
-    for (const json_t *next; (next = json_array_get(s->unwanted, 0));
-         (void)json_array_remove(s->unwanted, 0))
-        if (dc_find_agent_on_node(v, dc_json_str(next, "bundle"),
-                                  dc_json_text_or_empty(next, "node"), &agent)) {
-            dc_ex_stop(v, &agent, dc_json_text_or_empty(next, "id"),
-                       dc_json_int(next, "generation"), dc_json_bool(next, "deleted"), out);
+    for (; s->unwanted; s->unwanted = free_job(s->unwanted)) {
+        const struct unwanted_job *job = s->unwanted;
+
+        if (dc_find_agent_on_node(v, job->bundle, job->node, &agent)) {
+            dc_ex_stop(v, &agent, job->id, job->generation, job->is_export_deleted, out);
             return true;
         }
+    }
     return false;
 }
 
@@ -86,9 +108,22 @@ static bool stop_next(struct dc_view *v, struct state *s, struct dc_outcome *out
 static void add_unwanted(struct state *s, const char *bundle, const char *node, const char *id,
                          int64_t generation, bool is_deleted)
 {
-    (void)json_array_append_new(
-        s->unwanted, json_pack("{ss* ss ss sI sb}", "bundle", bundle, "node", node, "id", id,
-                               "generation", (json_int_t)generation, "deleted", is_deleted));
+    struct unwanted_job *job = malloc(sizeof *job), **last = &s->unwanted;
+
+    if (!job)
+        return;
+    *job = (struct unwanted_job){.bundle = bundle ? strdup(bundle) : NULL,
+                                 .node = strdup(node),
+                                 .id = strdup(id),
+                                 .generation = generation,
+                                 .is_export_deleted = is_deleted};
+    if ((bundle && !job->bundle) || !job->node || !job->id) {
+        (void)free_job(job);
+        return;
+    }
+    while (*last)
+        last = &(*last)->next;
+    *last = job;
 }
 
 /* --- Leftovers --- */
@@ -178,7 +213,7 @@ static void list_servers(const json_t *export, struct state *s)
     char id[DC_EX_ID_SIZE];
     size_t i;
 
-    s->unwanted = json_array();
+    s->has_listed_jobs = true;
     json_array_foreach (dc_json_at(export, "status.servers"), i, server)
         if (dc_json_text_or_empty(server, "node")[0] && !dc_json_str(server, "worker"))
             add_unwanted(s, dc_json_str(server, "bundle"), dc_json_str(server, "node"),
@@ -195,7 +230,7 @@ static void reconcile_leftovers(struct dc_view *v, const json_t *export, void *s
         out->finished = true;
         return;
     }
-    if (!s->unwanted)
+    if (!s->has_listed_jobs)
         list_servers(export ? export : v->gone, s);
     if (!repeats_call(v, s, out) && !delete_workers(v, out) && !stop_next(v, s, out) &&
         !release_next_lock(v, s, out))
@@ -221,8 +256,7 @@ static void list_orphans(struct dc_view *v, const struct dc_agent_pod *agent, st
     const char *node = agent->node;
     char bundle[DC_BUNDLE_SIZE];
 
-    json_decref(s->unwanted);
-    s->unwanted = json_array();
+    clear_state(NULL, s);
     s->search_ms = v->now_ms + SEARCH_MS;
     for (size_t i = 0; list && i < list->n_fills; i++) {
         const Decant__V1alpha1__FillStatus *fill = list->fills[i];
