@@ -19,6 +19,7 @@
 #include "observe/observation.h"
 #include "plan/history.h"
 #include "runtime/containers/key_list.h"
+#include "runtime/containers/map.h"
 #include "shared/agent_client/agent_calls.h"
 #include "shared/source_spec/token_exchange.h"
 
@@ -33,11 +34,9 @@ struct dc_probes {
  * claims/history/handover_queries.h.
  */
 struct dc_handover_queries {
-    /*
-     * Maps each handover key to {"number", "asked", "handover"}, or to true if no query is
-     * needed.
-     */
-    json_t *keys;
+    /* Both contain every query. The list is in the order of the queries' numbers. */
+    struct dc_map by_key;
+    TAILQ_HEAD(, dc_handover_query) in_order;
     uint64_t last_number;
     struct dc_loop_timer batch_timer;
 

@@ -189,10 +189,10 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     if (rt->config->release)
         dc_loop_timer_arm(rt->loop, &c->release_timer, DC_RELEASE_MS);
     c->observer.proxy_errors = json_object();
-    c->handover_queries.keys = json_object();
+    TAILQ_INIT(&c->handover_queries.in_order);
     c->handover_queries.batch_timer.fire = dc_send_handover_queries;
     c->observer.unused_spares = rt->unused_spares = json_object();
-    if (!c->observer.proxy_errors || !c->handover_queries.keys || !rt->unused_spares)
+    if (!c->observer.proxy_errors || !rt->unused_spares)
         return dc_fail(err, DC_NO_MEMORY, 0, "volume populator");
     if (dc_claims_metrics_new(rt->metrics, &c->metrics, err) != 0 ||
         dc_agents_new(rt->loop, &tls, &c->agents, err) != 0)
@@ -209,7 +209,7 @@ static void close_context(void *context)
     dc_loop_timer_disarm(loop, &c->backlog_timer);
     dc_loop_timer_disarm(loop, &c->release_timer);
     dc_loop_timer_disarm(loop, &c->handover_queries.batch_timer);
-    json_decref(c->handover_queries.keys);
+    dc_forget_all_handover_keys(c);
     json_decref(dc_steal(dc_work_runtime(c->work)->unused_spares));
     dc_fill_streams_free(c);
     dc_agents_free(c->agents);

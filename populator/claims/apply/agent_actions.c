@@ -552,9 +552,14 @@ static int issue_reader_certificate(struct dc_action_run *run, struct dc_err *er
                        "Secret " DC_CA_SECRET
                        " has no valid CA certificate and key in tls.crt and tls.key");
     dc_autofree char *bundle = dc_rotation_bundle(&ca);
-    run->entry->last.reader =
-        json_pack("{ss ss ss}", "certificate", pair.crt, "key", pair.key, "ca", bundle);
-    return run->entry->last.reader ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificate of a copy");
+    struct dc_reader_certificate *reader = bundle ? malloc(sizeof *reader) : NULL;
+
+    if (!reader)
+        return dc_fail(err, DC_NO_MEMORY, 0, "certificate of a copy");
+    *reader = (struct dc_reader_certificate){.pair = pair, .ca = dc_steal(bundle)};
+    pair = (struct dc_key_pair){0};
+    run->entry->last.reader = reader;
+    return 0;
 }
 
 static int start_export(struct dc_action_run *run, struct dc_err *err)
@@ -581,10 +586,16 @@ static int start_export(struct dc_action_run *run, struct dc_err *err)
     return 0;
 }
 
+static void free_reader_certificate_at(struct dc_reader_certificate **certificate)
+{
+    dc_reader_certificate_free(*certificate);
+}
+
 static int start_remote_fill(struct dc_action_run *run, struct dc_err *err)
 {
     Decant__V1alpha1__RemoteSource remote = DECANT__V1ALPHA1__REMOTE_SOURCE__INIT;
-    dc_autojson json_t *reader = dc_steal(run->entry->last.reader);
+    DC_AUTO(free_reader_certificate_at)
+    struct dc_reader_certificate *reader = dc_steal(run->entry->last.reader);
     char target[DC_AGENT_TARGET_SIZE], name[DC_WORKER_NAME_SIZE];
     struct dc_agent_pod pod;
 
@@ -594,9 +605,11 @@ static int start_remote_fill(struct dc_action_run *run, struct dc_err *err)
     if (pod.temporary_pvc_uid)
         remote.name = cast_away_const(dc_worker_name(pod.temporary_pvc_uid, name));
     remote.endpoint = target;
-    remote.ca = cast_away_const(dc_json_text_or_empty(reader, "ca"));
-    remote.certificate = cast_away_const(dc_json_text_or_empty(reader, "certificate"));
-    remote.private_key = cast_away_const(dc_json_text_or_empty(reader, "key"));
+    if (reader) {
+        remote.ca = reader->ca;
+        remote.certificate = reader->pair.crt;
+        remote.private_key = reader->pair.key;
+    }
     remote.mode = get_volume_mode(run->s->copied);
     return start_fill(run, &remote, err);
 }

@@ -15,6 +15,7 @@
 #include "claims/apply/record_content.h"
 #include "claims/apply/temporary_pvc.h"
 #include "claims/apply/worker_sharing.h"
+#include "claims/history/handover_queries.h"
 #include "claims/history/handovers.h"
 #include "claims/sources/probe.h"
 #include "claims/sources/shared_listings.h"
@@ -205,7 +206,7 @@ static int make_temporary_pvc_patch(const struct dc_action_run *run, json_t **re
                                                                       DC_ANNOTATION_POPULATED)
                                                  : f->digest;
         if (run->s->handover)
-            digest = dc_json_str(run->s->handover, "digest");
+            digest = run->s->handover->digest;
         const struct dc_fill_result result = {dc_text(digest), find_content_sum_to_record(run),
                                               labels};
 
@@ -267,7 +268,7 @@ static void keep_volume(struct dc_action_run *run)
 {
     const char *owner =
         run->s->handover
-            ? dc_json_text_or_empty(run->s->handover, "claim")
+            ? run->s->handover->claim
             : dc_text(dc_json_annotation(run->s->temporary_pvc, DC_ANNOTATION_CLAIM));
 
     dc_keep_volume(run->out, run->s->volume, run->action->permit.keep_reason, owner);
@@ -552,7 +553,7 @@ static void reset_action_steps(struct dc_action_run *run)
 
     dc_worker_share_failed(run->claims, last->pod_sharers);
     json_decref(dc_steal(last->pod_sharers));
-    json_decref(dc_steal(last->reader));
+    dc_reader_certificate_free(dc_steal(last->reader));
 }
 
 /*

@@ -6,8 +6,10 @@
 #include "claims/history/handover_queries.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/crypto/hash.h"
 #include "decant/log.h"
 
 #define QUESTIONS "handover questions"
@@ -17,6 +19,17 @@
 /* How long to collect queries into a batch. A new leader has many at once. */
 #define GATHER_MS 20u
 #define CALL_MS   10000u
+
+struct dc_handover_query {
+    struct dc_map_link link;
+    TAILQ_ENTRY(dc_handover_query) order;
+    /* No agent needs to be asked. Such a query has the number 0. */
+    bool is_trusted;
+    uint64_t number, asked_ms;
+    bool has_handover;
+    struct dc_handover handover;
+    char key[];
+};
 
 struct queried_agent {
     bool is_agent;
@@ -41,20 +54,69 @@ static void count_answers(struct dc_claims *c)
     all->is_counted = true;
 }
 
-static const json_t *get_or_add_query(struct dc_claims *c, struct dc_view *view,
-                                      const char *key)
+static struct dc_handover_query *find_query(const struct dc_handover_queries *all,
+                                            const char *key)
 {
-    struct dc_handover_queries *all = &c->handover_queries;
+    for (struct dc_map_link *link = NULL;
+         (link = dc_map_find(&all->by_key, link, dc_hash_text(key)));) {
+        struct dc_handover_query *query = dc_container_of(link, struct dc_handover_query, link);
 
-    if (!json_object_get(all->keys, key)) {
-        view->incomplete |=
-            !dc_json_put(all->keys, key,
-                         json_pack("{sI sI}", "number", (json_int_t)++all->last_number, "asked",
-                                   (json_int_t)view->now_ms));
-        if (!all->batch_timer.armed)
-            dc_loop_timer_arm(dc_work_runtime(c->work)->loop, &all->batch_timer, GATHER_MS);
+        if (strcmp(query->key, key) == 0)
+            return query;
     }
-    return json_object_get(all->keys, key);
+    return NULL;
+}
+
+/* Returns NULL if out of memory. */
+static struct dc_handover_query *add_query(struct dc_handover_queries *all, const char *key)
+{
+    const size_t key_size = strlen(key) + 1;
+    struct dc_handover_query *query = calloc(1, sizeof *query + key_size);
+
+    if (!query)
+        return NULL;
+    memcpy(query->key, key, key_size);
+    dc_map_add(&all->by_key, &query->link, dc_hash_text(key));
+    TAILQ_INSERT_TAIL(&all->in_order, query, order);
+    return query;
+}
+
+static void free_handover(struct dc_handover *handover)
+{
+    free(handover->volume_uid);
+    free(handover->claim_uid);
+    free(handover->claim);
+    free(handover->digest);
+}
+
+static void remove_query(struct dc_handover_queries *all, struct dc_handover_query *query)
+{
+    dc_map_remove(&all->by_key, &query->link);
+    TAILQ_REMOVE(&all->in_order, query, order);
+    free_handover(&query->handover);
+    free(query);
+}
+
+/* If out of memory, marks the view as incomplete and returns an empty query. */
+static const struct dc_handover_query *get_or_add_query(struct dc_claims *c,
+                                                        struct dc_view *view, const char *key)
+{
+    static const struct dc_handover_query empty;
+    struct dc_handover_queries *all = &c->handover_queries;
+    struct dc_handover_query *query = find_query(all, key);
+
+    if (query)
+        return query;
+    query = add_query(all, key);
+    if (!query) {
+        view->incomplete = true;
+        return &empty;
+    }
+    query->number = ++all->last_number;
+    query->asked_ms = view->now_ms;
+    if (!all->batch_timer.armed)
+        dc_loop_timer_arm(dc_work_runtime(c->work)->loop, &all->batch_timer, GATHER_MS);
+    return query;
 }
 
 void dc_send_handover_queries(struct dc_loop_timer *timer)
@@ -69,14 +131,14 @@ struct dc_handover_result dc_query_handover(struct dc_claims *c, struct dc_view 
                                             const char *key, const json_t *writer)
 {
     const struct dc_handover_queries *all = &c->handover_queries;
-    const json_t *question = get_or_add_query(c, view, key);
+    const struct dc_handover_query *stored = get_or_add_query(c, view, key);
     const struct queried_agent *own =
         dc_work_state(c->work, &dc_handover_query_reconciler, dc_uid(writer));
-    struct dc_handover_result t = {.handover = json_object_get(question, "handover"),
-                                   .asked_ms = (uint64_t)dc_json_int(question, "asked")};
+    struct dc_handover_result t = {.handover = stored->has_handover ? &stored->handover : NULL,
+                                   .asked_ms = stored->asked_ms};
     const struct dc_history_query query = {
-        .is_trusted = json_is_true(question),
-        .number = (uint64_t)dc_json_int(question, "number"),
+        .is_trusted = stored->is_trusted,
+        .number = stored->number,
         .waited_ms = view->now_ms - t.asked_ms,
         .has_handover = t.handover != NULL,
         .writer = own ? &own->progress : NULL,
@@ -96,33 +158,63 @@ struct dc_handover_result dc_query_handover(struct dc_claims *c, struct dc_view 
 
 void dc_trust_handover_key(struct dc_claims *c, const char *key)
 {
-    /* If this fails, the agents are simply queried. */
-    (void)dc_json_put(c->handover_queries.keys, key, json_true());
+    dc_forget_handover_key(c, key);
+    struct dc_handover_query *query = add_query(&c->handover_queries, key);
+
+    /* If out of memory, the agents are simply queried. */
+    if (query)
+        query->is_trusted = true;
 }
 
 void dc_forget_handover_key(struct dc_claims *c, const char *key)
 {
-    (void)json_object_del(c->handover_queries.keys, key);
+    struct dc_handover_query *query = find_query(&c->handover_queries, key);
+
+    if (query)
+        remove_query(&c->handover_queries, query);
+}
+
+void dc_forget_all_handover_keys(struct dc_claims *c)
+{
+    struct dc_handover_queries *all = &c->handover_queries;
+
+    for (struct dc_handover_query *query = TAILQ_FIRST(&all->in_order), *next; query;
+         query = next) {
+        next = TAILQ_NEXT(query, order);
+        remove_query(all, query);
+    }
+    dc_map_done(&all->by_key);
 }
 
 /* --- One agent --- */
 
+/* Returns false if out of memory. */
 static bool store_handover(struct dc_claims *c, const Decant__V1alpha1__Handover *h)
 {
-    json_t *question = json_object_get(c->handover_queries.keys, h->key);
-    const char *earlier = dc_json_str(json_object_get(question, "handover"), "claim_uid");
+    struct dc_handover_query *query = find_query(&c->handover_queries, h->key);
+
+    dc_wake_topic(c->work, h->key);
+    if (!query || query->is_trusted)
+        return true;
     /*
      * If agents have recorded different PVCs for one key, it is unknown which PVC got the
      * volume.
      */
-    const bool is_disputed = earlier && strcmp(earlier, h->claim_uid) != 0;
+    const bool is_disputed =
+        query->has_handover && strcmp(query->handover.claim_uid, h->claim_uid) != 0;
+    struct dc_handover copy = {.volume_uid = strdup(h->volume_uid),
+                               .claim_uid = strdup(is_disputed ? "" : h->claim_uid),
+                               .claim = strdup(h->claim),
+                               .digest = strdup(h->digest)};
 
-    dc_wake_topic(c->work, h->key);
-    return !json_is_object(question) ||
-           dc_json_put(question, "handover",
-                       json_pack("{ss ss ss ss}", "volume_uid", h->volume_uid, "claim_uid",
-                                 is_disputed ? "" : h->claim_uid, "claim", h->claim, "digest",
-                                 h->digest));
+    if (!copy.volume_uid || !copy.claim_uid || !copy.claim || !copy.digest) {
+        free_handover(&copy);
+        return false;
+    }
+    free_handover(&query->handover);
+    query->handover = copy;
+    query->has_handover = true;
+    return true;
 }
 
 static void handle_query_response(struct dc_view *view, struct queried_agent *w)
@@ -144,7 +236,6 @@ static void handle_query_response(struct dc_view *view, struct queried_agent *w)
     w->retry_ms = view->now_ms + dc_plan_backoff_ms(w->progress.failures, view->jitter);
 }
 
-/* jansson keeps the keys in the order of their insertion, which is that of their numbers. */
 static void ask_agent(struct dc_view *view, struct queried_agent *w,
                       const struct dc_agent_pod *agent, struct dc_outcome *out)
 {
@@ -152,16 +243,14 @@ static void ask_agent(struct dc_view *view, struct queried_agent *w,
     const struct dc_claims *c = view->context;
     uint64_t last = 0;
     char *keys[BATCH];
-    const char *key;
-    json_t *question;
+    struct dc_handover_query *query;
 
     req.keys = keys;
-    json_object_foreach (c->handover_queries.keys, key, question) {
-        const uint64_t number = (uint64_t)dc_json_int(question, "number");
-
-        if (number > w->progress.answered && req.n_keys < BATCH) {
-            keys[req.n_keys++] = (char *)(uintptr_t)key;
-            last = number;
+    for (query = TAILQ_FIRST(&c->handover_queries.in_order); query;
+         query = TAILQ_NEXT(query, order)) {
+        if (query->number > w->progress.answered && req.n_keys < BATCH) {
+            keys[req.n_keys++] = query->key;
+            last = query->number;
         }
     }
     if (req.n_keys == 0)

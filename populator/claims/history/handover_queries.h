@@ -17,9 +17,18 @@ extern const struct dc_reconciler dc_handover_query_reconciler;
  */
 void dc_send_handover_queries(struct dc_loop_timer *timer);
 
+/* An agent's record that a PV was bound to a user's PVC. */
+struct dc_handover {
+    char *volume_uid;
+    char *claim_uid; /* "" if agents have recorded different PVCs. */
+    char *claim;     /* NAMESPACE/NAME */
+    char *digest;
+};
+
 struct dc_handover_result {
     struct dc_history_verdict verdict;
-    const json_t *handover; /* The fields of the message Handover, or NULL. */
+    /* NULL if no agent has reported one. It is valid until the key is trusted or forgotten. */
+    const struct dc_handover *handover;
     uint64_t asked_ms;
     const char *silent_agent;
 };
@@ -37,3 +46,4 @@ struct dc_handover_result dc_query_handover(struct dc_claims *c, struct dc_view 
  */
 void dc_trust_handover_key(struct dc_claims *c, const char *key);
 void dc_forget_handover_key(struct dc_claims *c, const char *key);
+void dc_forget_all_handover_keys(struct dc_claims *c);

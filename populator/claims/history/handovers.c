@@ -79,8 +79,8 @@ void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_obs
     if (dc_needs_history_query(o, &facts))
         t = dc_query_handover(c, view, format_key(view, s, key), find_writing_agent(view, s));
     facts.agents = t.verdict;
-    facts.recorded_claim_uid = dc_json_text_or_empty(t.handover, "claim_uid");
-    facts.recorded_volume_uid = dc_json_text_or_empty(t.handover, "volume_uid");
+    facts.recorded_claim_uid = t.handover ? t.handover->claim_uid : "";
+    facts.recorded_volume_uid = t.handover ? t.handover->volume_uid : "";
     o->volume.history = dc_judge_attempt_history(o, &facts);
     o->volume.asked_ms = t.asked_ms;
     o->volume.silent_agent = t.silent_agent;

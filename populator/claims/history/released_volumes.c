@@ -98,7 +98,7 @@ static void reconcile_volume(struct dc_view *view, const json_t *volume, void *s
      */
     if (!permit.may_release) {
         dc_keep_volume(out, volume, permit.keep_reason,
-                       dc_json_text_or_empty(agents.handover, "claim"));
+                       agents.handover ? agents.handover->claim : "");
     } else if (dc_allow_deletion(&patch, volume, permit)) {
         dc_forget_handover_key(view->context, holder);
         dc_patch(out, DC_KUBE_PV, volume, &patch);

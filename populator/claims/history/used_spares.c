@@ -14,12 +14,13 @@
 #define ABSENCE_POLL_MS 10000u
 
 /* Whether the PVC that had the spare before etcd was restored is taking it again. */
-static bool is_reclaimed(struct dc_view *view, const json_t *spare, const json_t *handover)
+static bool is_reclaimed(struct dc_view *view, const json_t *spare,
+                         const struct dc_handover *handover)
 {
     char name[DC_TEMPORARY_PVC_NAME_SIZE];
     const json_t *temporary_pvc =
         dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
-                    dc_temporary_pvc_name(dc_json_text_or_empty(handover, "claim_uid"), name));
+                    dc_temporary_pvc_name(handover ? handover->claim_uid : "", name));
 
     return dc_cache_label_is(temporary_pvc, DC_LABEL_SPARE, dc_uid(spare));
 }
@@ -65,8 +66,7 @@ static void reconcile_spare(struct dc_view *view, const json_t *spare, void *sta
     else if (is_reclaimed(view, spare, t.handover))
         return;
     else if (!dc_json_annotation(volume, DC_ANNOTATION_KEPT))
-        dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED,
-                       dc_json_text_or_empty(t.handover, "claim"));
+        dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED, t.handover ? t.handover->claim : "");
     else if (!dc_json_is_deleting(spare))
         dc_destroy_claim(out, spare, volume, (struct dc_permit){0});
 }

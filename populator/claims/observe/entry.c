@@ -166,6 +166,15 @@ void dc_fill_reset_for_retry(struct dc_fill_findings *f, const char *temporary_p
 
 /* --- The entry --- */
 
+void dc_reader_certificate_free(struct dc_reader_certificate *certificate)
+{
+    if (!certificate)
+        return;
+    dc_key_pair_done(&certificate->pair);
+    free(certificate->ca);
+    free(certificate);
+}
+
 void dc_entry_done(struct dc_entry *e)
 {
     char *const texts[] = {e->ns,
@@ -184,7 +193,7 @@ void dc_entry_done(struct dc_entry *e)
     for (size_t i = 0; i < DC_LEN(texts); i++)
         free(texts[i]);
     json_decref(e->last.pod_sharers);
-    json_decref(e->last.reader);
+    dc_reader_certificate_free(e->last.reader);
     json_decref(e->rejected);
     json_decref(e->replaced);
     free(e->fallback.counted_uid);

@@ -13,6 +13,16 @@
 
 #include "observe/backlog.h"
 #include "observe/findings.h"
+#include "runtime/certs/ca.h"
+
+/* The client certificate for a copy from another node, and the CAs that it trusts. */
+struct dc_reader_certificate {
+    struct dc_key_pair pair;
+    char *ca;
+};
+
+/* `certificate` may be NULL. */
+void dc_reader_certificate_free(struct dc_reader_certificate *certificate);
 
 /* The most recently started action. */
 struct dc_last_action {
@@ -32,7 +42,7 @@ struct dc_last_action {
     /* The set of agents (bundle) to which the agent on `release_node` belongs. */
     char *release_bundle;
     json_t *pod_sharers; /* The other temporary PVCs that share the new worker pod. */
-    json_t *reader;      /* The {certificate, key, ca} for a copy from another node. */
+    struct dc_reader_certificate *reader;
 };
 
 /* Whether an entry has one of the limited probe slots. See claims/sources/probe.h. */

@@ -116,7 +116,7 @@ struct dc_observation {
     const json_t *second_volume;
     const json_t *class; /* The StorageClass in which the PV is provisioned. */
     /* An agent's record that the PV went to a user. See claims/history/handovers.h. */
-    const json_t *handover;
+    const struct dc_handover *handover;
     /* An unrelated PV that was bound by accident, and is being given back. */
     const json_t *returned;
     const json_t *copied;          /* The PV that is being copied. */

@@ -158,8 +158,8 @@ static void begin_world(void)
     add_second_agent();
     observe_merge(w, DC_KUBE_NODE, NULL, "node-1",
                   "{'metadata':{'name':'node-2','uid':'n-2'}}");
-    claims = (struct dc_claims){
-        .handover_queries = {.keys = json_object(), .batch_timer.armed = true}};
+    claims = (struct dc_claims){.handover_queries = {.batch_timer.armed = true}};
+    TAILQ_INIT(&claims.handover_queries.in_order);
     runtime.unused_spares = json_pack("{sb}", "p-1", true);
     w->view->context = &claims;
     asked[0] = recorded[0] = '\0';
@@ -173,7 +173,7 @@ static void end_world(void)
 {
     free(agents[0]);
     free(agents[1]);
-    json_decref(claims.handover_queries.keys);
+    dc_forget_all_handover_keys(&claims);
     json_decref(runtime.unused_spares);
     observe_teardown(&(void *){w});
 }
@@ -350,13 +350,13 @@ static void only_a_new_attempt_is_trusted(void **state)
 
     dc_trust_new_attempt(&run, s.temporary_pvc);
     dc_finish_handover(&run);
-    assert_int_equal(json_object_size(claims.handover_queries.keys), 1);
+    assert_int_equal(claims.handover_queries.by_key.count, 1);
     assert_int_equal(observe_history(), DC_HISTORY_UNUSED);
     /* A static PV outlives its attempt, so its old answer must not be used again. */
     s.observed.temporary_pvc.route.supply = DC_SUPPLY_STATIC;
     dc_trust_handover_key(&claims, "v-1/");
     dc_finish_handover(&run);
-    assert_null(json_object_get(claims.handover_queries.keys, "v-1/"));
+    assert_int_equal(claims.handover_queries.by_key.count, 1);
     end_world();
 }
 

@@ -25,12 +25,15 @@ __typeof__(dc_forget_handover_key) __wrap_dc_forget_handover_key;
 struct dc_handover_result __wrap_dc_query_handover(struct dc_claims *c, struct dc_view *view,
                                                    const char *key, const json_t *writer)
 {
-    struct dc_handover_result result = {.verdict.history = DC_HISTORY_UNUSED,
-                                        .handover = dc_json_at(current->objects, "handover")};
+    static struct dc_handover handover;
+    struct dc_handover_result result = {.verdict.history = DC_HISTORY_UNUSED};
 
     (void)c, (void)view, (void)key, (void)writer;
-    if (result.handover)
+    handover.claim = (char *)(uintptr_t)dc_json_str(current->objects, "handover.claim");
+    if (handover.claim) {
+        result.handover = &handover;
         result.verdict.history = DC_HISTORY_GIVEN_TO_OTHER;
+    }
     if (dc_json_text_is(current->objects, "agents", "slow"))
         result.verdict.history = DC_HISTORY_PENDING;
     if (dc_json_text_is(current->objects, "agents", "down"))
