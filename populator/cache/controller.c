@@ -53,8 +53,8 @@ static struct dc_opt *add_options(struct dc_opt *o, void *settings)
         .value = &limits->shared,
         .arg = "NAME",
         .help = "Namespace whose Imports share cached volumes and spares with those of the "
-                "other namespaces named here; * for all. Each PVC still asks the source with "
-                "its own credentials. May be repeated. Default: none."};
+                "other namespaces listed here; * for all. Each PVC still checks the source "
+                "with its own credentials. May be repeated. Default: none."};
     return o;
 }
 
@@ -164,7 +164,7 @@ static void refuse_claim(const struct dc_view *view, const json_t *claim,
     char message[256], needs[DC_SIZE_TEXT], limit[DC_SIZE_TEXT];
 
     (void)snprintf(message, sizeof message,
-                   "no room can be made for %s within the limit of %s for the %s (%s)",
+                   "there is not enough space for %s within the limit of %s for the %s (%s)",
                    dc_size_text(plan->item->bytes, needs),
                    dc_size_text(plan->namespace_limit_reached ? limits->namespace_bytes
                                                               : limits->cluster_bytes,
@@ -208,7 +208,7 @@ static void apply_plan(struct dc_view *view, const json_t *claim,
     case DC_CACHE_IDLE:
         break;
     case DC_CACHE_DELETE:
-        dc_log(DC_LOG_INFO, "control", "deleting a claim of the cache",
+        dc_log(DC_LOG_INFO, "control", "deleting a cached volume or spare",
                {"claim", dc_name(claim)}, {"ns", plan->item->ns}, {"reason", plan->why});
         if (plan->item->spare && plan->item->displaced)
             pause_spares(view, dc_cache_parent_of(claim),

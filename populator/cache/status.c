@@ -85,7 +85,7 @@ static json_t *describe_cache_state(const json_t *import, const struct summary *
         return make_state("Filling",
                           "a cached volume is being populated, and PVCs are waiting for it");
     if (sum->volumes == 0)
-        return make_state("Empty", "the next PVC populates the cache");
+        return make_state("Empty", "the cache is populated when the next PVC is created");
     if (sum->spare_failure)
         return json_pack("{ss ss+}", "state", "Ready", "message",
                          "a spare volume could not be created; retrying after this error: ",

@@ -320,7 +320,7 @@ static bool add_profile(json_t *response, const json_t *claim, struct reader *r)
     if (r->err.kind != DC_OK)
         return add_warning(response, r->err.msg);
     if (!defaults.storage.class)
-        return add_warning(response, "the PVC has no existing StorageClass");
+        return add_warning(response, "the PVC has no StorageClass, or it does not exist");
     dc_autojson json_t *wanted = dc_dv_storage_spec_make(dv, &defaults);
     return wanted && add_storage(response, claim, wanted);
 }

@@ -250,7 +250,7 @@ enum dc_gw_review dc_gw_review(struct dc_gw_api_client *r, const char *token,
     if (!who)
         return DC_GW_REVIEW_FAILED;
     if (!dc_json_bool(who, "status.authenticated")) {
-        (void)dc_fail(err, DC_DENIED, 0, "the cluster does not know this token");
+        (void)dc_fail(err, DC_DENIED, 0, "the API server did not accept this token");
         return DC_GW_REVIEW_UNKNOWN;
     }
     const json_t *user = dc_json_at(who, "status.user");
@@ -261,9 +261,10 @@ enum dc_gw_review dc_gw_review(struct dc_gw_api_client *r, const char *token,
                                            .name = slash + 1};
     enum dc_gw_review answer = dc_gw_check_permission(r, user, &right, err);
     if (answer == DC_GW_REVIEW_NO)
-        (void)dc_fail(err, DC_DENIED, 0,
-                      "%s may not update Upload %s; ask for the role edit in namespace %s",
-                      dc_json_text_or_empty(user, "username"), upload, ns);
+        (void)dc_fail(
+            err, DC_DENIED, 0,
+            "%s is not allowed to update Upload %s; ask for the role edit in namespace %s",
+            dc_json_text_or_empty(user, "username"), upload, ns);
     return answer;
 }
 

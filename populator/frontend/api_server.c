@@ -104,7 +104,7 @@ static json_t *find_user(struct dc_gw_request *r)
     if (dc_gw_front_proxy_user(config, client ? client->peer_cert : NULL, r->info->http_headers,
                                (size_t)r->info->num_headers, &user, &err) == 0)
         return user;
-    dc_log_err(DC_LOG_WARN, "gateway", "a request for a token was refused", &err, NULL);
+    dc_log_err(DC_LOG_WARN, "gateway", "refused a request for an upload token", &err, NULL);
     if (err.kind == DC_DENIED)
         reply_status(r, 401, "Unauthorized", err.msg);
     else
@@ -120,10 +120,9 @@ static bool may_create(struct dc_gw_request *r, const json_t *user, const char *
 {
     const struct dc_gw_permission right = {
         .verb = "create", .group = GROUP, .version = VERSION, .resource = RESOURCE, .ns = ns};
-    dc_autofree char *message =
-        dc_asprintf("%s may not create " RESOURCE "." GROUP " in namespace %s; ask for the "
-                    "role edit there",
-                    dc_json_text_or_empty(user, "username"), ns);
+    dc_autofree char *message = dc_asprintf("%s is not allowed to create " RESOURCE "." GROUP
+                                            " in namespace %s; ask for the role edit there",
+                                            dc_json_text_or_empty(user, "username"), ns);
     struct dc_err err = {0};
 
     switch (dc_gw_check_permission(dc_gw_server_of(r)->api_client, user, &right, &err)) {
@@ -172,7 +171,7 @@ static void create_token(struct dc_gw_request *r, const char *ns)
         reply_status(r, 422, "Invalid", "spec.pvcName: expected the name of a PVC");
         return;
     }
-    dc_log(DC_LOG_INFO, "gateway", "a token for uploads was requested", {"claim", claim},
+    dc_log(DC_LOG_INFO, "gateway", "an upload token was requested", {"claim", claim},
            {"user", dc_json_text_or_empty(user, "username")});
     reply_token(r, request, claim);
 }

@@ -197,7 +197,7 @@ static int check_controller_token(struct dc_gw_request *r, const char *pass, str
     if (!r->upload[0])
         memcpy(r->upload, upload, sizeof r->upload);
     if (strcmp(r->upload, upload) != 0)
-        return dc_fail(err, DC_DENIED, 0, "the token is for Upload %s, and not for %s", upload,
+        return dc_fail(err, DC_DENIED, 0, "the token is for Upload %s, not for %s", upload,
                        r->upload);
     return 0;
 }

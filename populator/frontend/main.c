@@ -128,7 +128,7 @@ static enum dc_opts_result parse_options(struct settings *s, int argc, char **ar
 {
     struct dc_opt opts[OPTIONS] = {0}; /* A zeroed entry ends the table. */
     const struct dc_program program = {
-        .name = "decant-gateway", .summary = "passes uploads to the agents", .opts = opts};
+        .name = "decant-gateway", .summary = "forwards uploads to the agents", .opts = opts};
 
     (void)add_service_options(add_connection_options(opts, s), s);
     return dc_opts_parse(&program, argc, argv);
@@ -142,8 +142,8 @@ static void wait_for_shutdown(struct dc_gw_server *server, const sigset_t *signa
     while (sigtimedwait(signals, NULL, &look) < 0) {
         dc_err_clear(&err);
         if (dc_gw_refresh_certs(server, &err) != 0)
-            dc_log_err(DC_LOG_WARN, "gateway", "ignoring: the certificate stays as it was",
-                       &err, NULL);
+            dc_log_err(DC_LOG_WARN, "gateway",
+                       "cannot load the new certificate; keeping the previous one", &err, NULL);
     }
 }
 

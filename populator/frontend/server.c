@@ -140,7 +140,7 @@ static void log_request(const struct dc_gw_request *r, const char *protocol)
 
     (void)snprintf(status, sizeof status, "%d", r->status);
     (void)snprintf(bytes, sizeof bytes, "%llu", (unsigned long long)(r->body_read + r->sent));
-    dc_log(DC_LOG_INFO, "gateway", r->replied ? "request answered" : "the client went away",
+    dc_log(DC_LOG_INFO, "gateway", r->replied ? "request answered" : "the client disconnected",
            {"door", protocol}, {"method", r->method}, {"upload", r->upload},
            {"from", r->info->remote_addr}, {"status", status}, {"bytes", bytes},
            {"node", r->location.node[0] ? r->location.node : NULL},
@@ -197,8 +197,8 @@ static void report_tls_profile(void *arg, const struct dc_err *err)
     struct dc_gw_server *server = arg;
 
     if (!server->tls_profile_fails)
-        dc_log_err(DC_LOG_WARN, "gateway", "ignoring: the TLS profile stays as it was", err,
-                   NULL);
+        dc_log_err(DC_LOG_WARN, "gateway",
+                   "cannot apply the TLS profile; keeping the previous one", err, NULL);
     server->tls_profile_fails = true;
 }
 

@@ -110,9 +110,9 @@ static void add_cipher(struct limits *l, const SSL_CIPHER *cipher)
 
 static void warn_of_old_versions(void)
 {
-    dc_log(
-        DC_LOG_WARN, "gateway",
-        "tlsSecurityProfile allows versions before TLS 1.2, which the gateway does not serve");
+    dc_log(DC_LOG_WARN, "gateway",
+           "tlsSecurityProfile allows versions before TLS 1.2, which the gateway does not "
+           "support");
 }
 
 static int read_custom(const json_t *custom, struct limits *ret, struct dc_err *err)
@@ -134,7 +134,7 @@ static int read_custom(const json_t *custom, struct limits *ret, struct dc_err *
             add_cipher(ret, cipher);
         else
             dc_log(DC_LOG_WARN, "gateway",
-                   "tlsSecurityProfile names a cipher that the gateway does not have",
+                   "tlsSecurityProfile lists a cipher that the gateway does not support",
                    {"cipher", text});
     }
     SSL_CTX_free(ctx);

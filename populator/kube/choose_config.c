@@ -40,7 +40,7 @@ static int load_from_path_list(const char *list, const char *context,
         if (!*path || !has_content(path))
             continue;
         if (n == FILES_MAX)
-            return dc_fail(err, DC_BAD_INPUT, 0, "KUBECONFIG names more than %d files",
+            return dc_fail(err, DC_BAD_INPUT, 0, "KUBECONFIG lists more than %d files",
                            FILES_MAX);
         found[n++] = path;
     }
@@ -74,11 +74,10 @@ int dc_kube_config_load(const char *path, const char *context, struct dc_kube_co
         return dc_kube_config_in_cluster(host, getenv("KUBERNETES_SERVICE_PORT"),
                                          DC_KUBE_SERVICE_ACCOUNT, ret, err);
     if (list && *list)
-        return dc_fail(err, DC_NOT_FOUND, 0,
-                       "KUBECONFIG=%s names no file that exists and is not empty", list);
-    return dc_fail(
-        err, DC_NOT_FOUND, 0,
-        "no Kubernetes API server is configured: no file was given, KUBECONFIG is not set, "
-        "there is no ~/.kube/config, or an empty one, and this is not a pod "
-        "(KUBERNETES_SERVICE_HOST)");
+        return dc_fail(err, DC_NOT_FOUND, 0, "KUBECONFIG=%s lists only missing or empty files",
+                       list);
+    return dc_fail(err, DC_NOT_FOUND, 0,
+                   "no Kubernetes API server is configured: no kubeconfig file was specified, "
+                   "KUBECONFIG is not set, ~/.kube/config is missing or empty, and this is not "
+                   "a pod (KUBERNETES_SERVICE_HOST is not set)");
 }

@@ -324,7 +324,8 @@ static void http_done(void *arg, int status, const struct dc_err *err)
         return;
     }
     if (call->reply.failed) {
-        (void)dc_fail(&large, DC_UNAVAILABLE, 0, "answer above %llu MiB, or out of memory",
+        (void)dc_fail(&large, DC_UNAVAILABLE, 0,
+                      "the response is larger than %llu MiB, or memory ran out",
                       REPLY_MAX / DC_MIB);
         call_finish_unknown(call, status, &large);
         return;

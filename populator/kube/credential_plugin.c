@@ -55,7 +55,7 @@ static int make_args(const char *dir, const json_t *exec, struct words *ret, str
     size_t i;
 
     if (!command[0] || json_array_size(args) > WORDS_MAX)
-        return dc_fail(err, DC_BAD_INPUT, 0, "exec: a command and at most %d args are expected",
+        return dc_fail(err, DC_BAD_INPUT, 0, "exec: expected a command and at most %d args",
                        WORDS_MAX);
     if (words_new(WORDS_MAX + 1, ret, err) != 0 ||
         words_append(ret, beside ? dc_asprintf("%s/%s", dir, command) : strdup(command), err) !=
@@ -65,7 +65,8 @@ static int make_args(const char *dir, const json_t *exec, struct words *ret, str
         const char *text = json_string_value(item);
 
         if (!text)
-            return dc_fail(err, DC_BAD_INPUT, 0, "exec: args must be texts (in quotes)");
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "exec: args must be strings; put them in quotes");
         if (words_append(ret, strdup(text), err) != 0)
             return -1;
     }
@@ -153,7 +154,8 @@ static int make_env(const json_t *exec, const json_t *cluster, bool interactive,
     while (environ[own])
         own++;
     if (json_array_size(env) > WORDS_MAX)
-        return dc_fail(err, DC_BAD_INPUT, 0, "exec: at most %d env are expected", WORDS_MAX);
+        return dc_fail(err, DC_BAD_INPUT, 0, "exec: expected at most %d entries in env",
+                       WORDS_MAX);
     if (words_new(own + WORDS_MAX + 1, ret, err) != 0)
         return -1;
     if (words_append(ret, make_exec_info(exec, cluster, interactive), err) != 0)
@@ -190,7 +192,7 @@ static int parse_credentials(const json_t *exec, const json_t *answer,
 
     if (!dc_json_text_is(answer, "kind", "ExecCredential") ||
         strcmp(version, dc_json_text_or_empty(exec, "apiVersion")) != 0)
-        return dc_fail(err, DC_CORRUPT, 0, "its answer is not an ExecCredential of %s",
+        return dc_fail(err, DC_CORRUPT, 0, "its output is not an ExecCredential of %s",
                        dc_json_text_or_empty(exec, "apiVersion"));
     if (copy_member(status, "token", &ret->token, err) != 0 ||
         copy_member(status, "clientCertificateData", &ret->cert_pem, err) != 0 ||
@@ -198,14 +200,14 @@ static int parse_credentials(const json_t *exec, const json_t *answer,
         return -1;
     if (!ret->cert_pem != !ret->key_pem)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "its answer has a certificate or a key: both are expected, or none");
+                       "its output must contain both a certificate and a key, or neither");
     if (!ret->token && !ret->cert_pem)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "its answer has no token, and no certificate with key");
+                       "its output contains neither a token nor a certificate with a key");
     const char *until = dc_json_text_or_empty(status, "expirationTimestamp");
     if (until[0] && !dc_clock_parse(until, &ret->expires_ms))
-        return dc_fail(err, DC_CORRUPT, 0, "expirationTimestamp \"%.40s\" is not a time",
-                       until);
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "expirationTimestamp \"%.40s\" is not a valid timestamp", until);
     return 0;
 }
 

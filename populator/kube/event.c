@@ -286,7 +286,7 @@ static int check_event(const json_t *object, const char *reason, struct dc_err *
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "Event %s: its object needs apiVersion, kind, name and uid", reason);
     if (len == 0 || len >= DC_KUBE_EVENT_REASON)
-        return dc_fail(err, DC_BAD_INPUT, 0, "Event: a reason has 1 to %d bytes",
+        return dc_fail(err, DC_BAD_INPUT, 0, "Event: the reason must be 1 to %d bytes long",
                        DC_KUBE_EVENT_REASON - 1);
     return 0;
 }
@@ -365,6 +365,6 @@ int dc_kube_record_event(struct dc_kube_events *e, const json_t *object,
         return 0;
     }
     if (!s || e->in_flight >= IN_FLIGHT)
-        return dc_fail(err, DC_BUSY, 0, "Event %s: too many are under way", reason);
+        return dc_fail(err, DC_BUSY, 0, "Event %s: too many events are being sent", reason);
     return make_event(s, hash, object, type, reason, message, err);
 }

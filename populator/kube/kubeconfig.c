@@ -77,7 +77,7 @@ static int get_optional_string(const json_t *map, const char *key, const char **
     const json_t *v = json_object_get(map, key);
 
     if (v && !json_is_null(v) && !json_is_string(v))
-        return dc_fail(err, DC_BAD_INPUT, 0, "\"%s\" must be a text (in quotes)", key);
+        return dc_fail(err, DC_BAD_INPUT, 0, "\"%s\" must be a string; put it in quotes", key);
     *ret = json_string_length(v) > 0 ? json_string_value(v) : NULL;
     return 0;
 }
@@ -148,7 +148,7 @@ static int read_cluster(const struct kubeconfig *k, const char *name, struct dc_
         c->server[len - 1] = '\0';
     if (c->server_name && strpbrk(c->server_name, "/?#@ "))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "cluster \"%s\": tls-server-name must be the name of a host", name);
+                       "cluster \"%s\": tls-server-name must be a host name", name);
     c->use_proxy_env = true;
     c->insecure = dc_json_bool(cluster, "insecure-skip-tls-verify");
     return 0;
@@ -183,7 +183,8 @@ static int read_exec(const struct kubeconfig *k, const json_t *user, const char 
     json_t *chosen = NULL;
 
     if (!json_is_object(exec) || c->token || c->token_file || c->cert_pem || c->cert_file)
-        return dc_fail(err, DC_BAD_INPUT, 0, "\"exec\" goes with no other credentials");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "\"exec\" cannot be combined with other credentials");
     if (find_named(k, "clusters", "cluster", cluster, &chosen, err) != 0)
         return -1;
     if (dc_json_bool(exec, "provideClusterInfo") && embed_ca(chosen, c, err) != 0)
@@ -208,8 +209,9 @@ static int read_user(const struct kubeconfig *k, const char *name, const char *c
         copy_pem(user, "client-key", &c->key_file, &c->key_pem, err) != 0)
         return dc_wrap(err, "user \"%s\"", name);
     if ((c->cert_file || c->cert_pem) != (c->key_file || c->key_pem))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "user \"%s\": a client certificate and its key belong together", name);
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "user \"%s\": a client certificate and its key must be specified together", name);
     const json_t *exec = json_object_get(user, "exec");
     if (exec && !json_is_null(exec) && read_exec(k, user, cluster, c, err) != 0)
         return dc_wrap(err, "user \"%s\"", name);
@@ -303,7 +305,8 @@ int dc_kube_config_files(const char *const *paths, size_t n, const char *context
         if (add_file(all, paths[i], err) != 0)
             return -1;
     if (read_context(&k, context, &c, err) != 0)
-        return dc_wrap(err, "%s%s", paths[0], n > 1 ? " and others of KUBECONFIG" : "");
+        return dc_wrap(err, "%s%s", paths[0],
+                       n > 1 ? " and the other files in KUBECONFIG" : "");
     *ret = c;
     c = (struct dc_kube_config){0};
     return 0;

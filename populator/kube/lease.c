@@ -105,7 +105,7 @@ static void lose_lease(struct dc_kube_lease *l, const char *why)
     l->call = NULL;
     dc_loop_timer_disarm(l->loop, &l->timer);
     dc_loop_timer_disarm(l->loop, &l->expiry_timer);
-    (void)dc_fail(&err, DC_UNAVAILABLE, 0, "the lease %s/%s is lost: %s", l->ns, l->name, why);
+    (void)dc_fail(&err, DC_UNAVAILABLE, 0, "lost the Lease %s/%s: %s", l->ns, l->name, why);
     l->spec.lost(l->spec.arg, &err);
 }
 

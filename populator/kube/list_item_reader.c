@@ -46,7 +46,8 @@ static int read_item(struct dc_kube_items *s)
     json_t *object = NULL;
 
     if (s->item.failed)
-        return dc_fail(&s->err, DC_UNAVAILABLE, 0, "an object above %llu MiB, or out of memory",
+        return dc_fail(&s->err, DC_UNAVAILABLE, 0,
+                       "an object is larger than %llu MiB, or memory ran out",
                        s->item.max / DC_MIB);
     if (s->reader.read(s->reader.arg, (struct dc_json_span){s->item.data, s->item.len}, &object,
                        &s->err) != 0)
@@ -85,7 +86,7 @@ bool dc_kube_items_add(struct dc_kube_items *s, const char *data, size_t len,
 int dc_kube_items_finish(struct dc_kube_items *s, json_t *list, struct dc_err *err)
 {
     if (s->kept && json_array_extend(json_object_get(list, "items"), s->kept) != 0)
-        return dc_fail(err, DC_CORRUPT, 0, "the answer is not a list");
+        return dc_fail(err, DC_CORRUPT, 0, "the response is not a list");
     return 0;
 }
 

@@ -242,7 +242,7 @@ int dc_kube_item_new(struct dc_kube_store *s, json_t *object, struct dc_kube_ite
     size_t len =
         strlen(ns) + strlen(name) + strlen(uid) + strlen(version) + text_len + strlen("/") + 4;
     if (len > TEXT_MAX)
-        return dc_fail(err, DC_CORRUPT, 0, "an object of more than %llu MiB",
+        return dc_fail(err, DC_CORRUPT, 0, "an object is larger than %llu MiB",
                        TEXT_MAX / DC_MIB);
     struct dc_kube_item *item = calloc(1, sizeof *item + len);
     if (!item || (packs && !text) || !set_type_fields(s, object)) {
@@ -277,7 +277,8 @@ static json_t *unpack_item(const struct dc_kube_item *item)
 
     if (!text || dc_json_parse(text, strlen(text), &tree, &err) != 0 ||
         !set_type_fields(item->store, tree)) {
-        dc_log_err(DC_LOG_ERROR, "kube", "ending: no memory to look at an object", &err, NULL);
+        dc_log_err(DC_LOG_ERROR, "kube", "exiting: out of memory while parsing a cached object",
+                   &err, NULL);
         abort();
     }
     return tree;

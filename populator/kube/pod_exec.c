@@ -123,7 +123,7 @@ static bool process_frames(struct dc_kube_exec *x)
         dc_buf_drop(&x->in, len);
     }
     if (len == SIZE_MAX)
-        (void)dc_fail(&x->err, DC_CORRUPT, 0, "a message of more than %u bytes", MESSAGE_MAX);
+        (void)dc_fail(&x->err, DC_CORRUPT, 0, "a message is larger than %u bytes", MESSAGE_MAX);
     return len == 0;
 }
 
@@ -183,7 +183,7 @@ static void on_done(void *arg, int status, const struct dc_err *err)
             explain_refusal(x, status);
         else
             (void)dc_fail(&x->err, DC_UNAVAILABLE, 0,
-                          "the connection ended before the command did");
+                          "the connection closed before the command finished");
     }
     x->done(x->arg, x->exit_code, x->output.data ? x->output.data : "", &x->err);
     free_exec(x);

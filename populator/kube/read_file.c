@@ -44,7 +44,7 @@ int dc_kube_file_read(const char *path, size_t max, char **ret, size_t *ret_len,
         if (got == 0)
             break;
         if (b.len + (size_t)got > max)
-            return dc_fail(err, DC_BAD_INPUT, 0, "%s has more than %zu bytes", path, max);
+            return dc_fail(err, DC_BAD_INPUT, 0, "%s is larger than %zu bytes", path, max);
         if (!dc_buf_add(&b, part, (size_t)got))
             return dc_fail(err, DC_NO_MEMORY, 0, "read %s", path);
     }

@@ -34,14 +34,14 @@ static int check_request(const struct dc_kube_request *r, struct dc_err *err)
                *plural = dc_kube_resource(r->ref.kind)->plural;
 
     if ((verbs[r->verb].wants_name || r->ref.subresource) != (r->ref.name != NULL))
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s %s: %s name is expected", verb, plural,
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s %s: expected %s name", verb, plural,
                        r->ref.name ? "no" : "a");
     if (r->verb == DC_KUBE_CREATE && dc_kube_resource(r->ref.kind)->namespaced && !r->ref.ns)
-        return dc_fail(err, DC_BAD_INPUT, 0, "create %s: a namespace is expected", plural);
+        return dc_fail(err, DC_BAD_INPUT, 0, "create %s: expected a namespace", plural);
     if (verbs[r->verb].wants_body != (r->body != NULL) ||
         (r->verb == DC_KUBE_JSON_PATCH) != json_is_array(r->body))
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s %s: the body is not what the verb needs", verb,
-                       plural);
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s %s: the request body does not match the verb",
+                       verb, plural);
     return 0;
 }
 
@@ -80,7 +80,8 @@ static int build_path(struct dc_kube_wire *wire, const struct dc_kube_request *r
     if (r->dry_run && verbs[r->verb].wants_body)
         add_param(&b, "dryRun", "All");
     if (b.failed)
-        return dc_fail(err, DC_BAD_INPUT, 0, "selectors and page of a list are too long");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the selectors and continue token of a list request are too long");
     wire->path = dc_buf_steal(&b);
     return wire->path ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "request");
 }

@@ -51,8 +51,9 @@ static int check_ref(const struct dc_kube_ref *ref, struct dc_err *err)
     const struct dc_kube_resource *r = dc_kube_resource(ref->kind);
 
     if (ref->ns && !r->namespaced)
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s have no namespace, \"%s\" is given", r->plural,
-                       ref->ns);
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s are not namespaced, but the namespace \"%s\" was specified",
+                       r->plural, ref->ns);
     if (r->namespaced && ref->name && !ref->ns)
         return dc_fail(err, DC_BAD_INPUT, 0, "%s \"%s\" needs a namespace", r->plural,
                        ref->name);

@@ -165,11 +165,10 @@ static int fail_denied(const struct dc_kube_request_summary *asked, int http,
     const char *sub = asked->ref.subresource;
 
     if (http == 401)
-        return dc_fail(
-            err, DC_DENIED, 0,
-            "%s %s: the API server does not accept our credentials; check the token or "
-            "client certificate (expired?)",
-            asked->verb, target);
+        return dc_fail(err, DC_DENIED, 0,
+                       "%s %s: the API server rejected the credentials; check whether the "
+                       "token or client certificate has expired",
+                       asked->verb, target);
     if (!dc_kube_status_is_rbac_denial(body))
         return dc_fail(err, DC_DENIED, 0, "%s %s: %s", asked->verb, target, message);
     return dc_fail(
@@ -201,8 +200,9 @@ int dc_kube_status_fail(const struct dc_kube_request_summary *asked, int http,
                                                             : "",
                        message);
     if (is_failed_test(asked, http, body))
-        return dc_fail(err, DC_BUSY, 0, "%s %s: it has changed (a test failed)", asked->verb,
-                       target);
+        return dc_fail(err, DC_BUSY, 0,
+                       "%s %s: the object has changed (a test in the JSON Patch failed)",
+                       asked->verb, target);
     return dc_fail(err, error_kind_for_response(answer, http), 0, "%s %s: %s (%d)", asked->verb,
                    target, message, http);
 }

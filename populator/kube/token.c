@@ -48,8 +48,7 @@ static int read_token(struct dc_kube_token *t, const struct stat *now, struct dc
     text[strcspn(text, " \t\r\n")] = '\0';
     if (!*text) {
         free(text);
-        return dc_fail(err, DC_UNAVAILABLE, 0, "%s is empty, a bearer token is expected",
-                       t->path);
+        return dc_fail(err, DC_UNAVAILABLE, 0, "%s is empty; expected a bearer token", t->path);
     }
     dc_secret_free(&t->text);
     t->text = text;

@@ -196,7 +196,7 @@ static int load_page(struct dc_kube_watch *w, const struct dc_kube_reply *reply,
         return -1;
     }
     if (!is_list(w, reply->body))
-        return dc_fail(err, DC_CORRUPT, 0, "list %s: the answer is not a list",
+        return dc_fail(err, DC_CORRUPT, 0, "list %s: the response is not a list",
                        dc_kube_resource(w->list.ref.kind)->plural);
     if (record_list_version(w, reply->body, err) != 0 ||
         dc_kube_cache_list_page(w->cache, items, err) != 0)

@@ -159,9 +159,10 @@ static void end_watch_during_list(struct dc_kube_watch *w, enum verdict verdict,
     if (verdict != LIST_AGAIN)
         return;
     if (err->kind == DC_OK)
-        (void)dc_fail(err, DC_UNAVAILABLE, 0,
-                      "watch %s: the server has forgotten the events since the list began",
-                      dc_kube_resource(w->list.ref.kind)->plural);
+        (void)dc_fail(
+            err, DC_UNAVAILABLE, 0,
+            "watch %s: the resourceVersion of the list has already expired on the server",
+            dc_kube_resource(w->list.ref.kind)->plural);
     dc_kube_watch_abandon_list(w, err);
 }
 
@@ -272,7 +273,7 @@ static void on_read_timer(struct dc_loop_timer *t)
     enum verdict verdict = read_lines(w, &err);
 
     if (verdict == GO_ON && w->full && w->lines.at == 0) {
-        (void)dc_fail(&err, DC_CORRUPT, 0, "watch %s: an event of more than %llu MiB",
+        (void)dc_fail(&err, DC_CORRUPT, 0, "watch %s: an event is larger than %llu MiB",
                       dc_kube_resource(w->list.ref.kind)->plural, EVENT_MAX / DC_MIB);
         verdict = LIST_AGAIN;
     }
@@ -304,7 +305,7 @@ static void on_stall_timer(struct dc_loop_timer *t)
     bool answered = w->status == 200;
     dc_kube_stream_close(w);
     if (!answered) {
-        (void)dc_fail(&err, DC_TIMEOUT, 0, "watch %s: no answer for %" PRIu64 " ms",
+        (void)dc_fail(&err, DC_TIMEOUT, 0, "watch %s: no response for %" PRIu64 " ms",
                       dc_kube_resource(w->list.ref.kind)->plural, quiet_ms);
         dc_kube_watch_report_error(w, &err);
     }

@@ -98,7 +98,7 @@ static int plain_scalar(const yaml_event_t *ev, json_t **ret, struct dc_err *err
         long long n = strtoll(s, NULL, 10);
         if (errno == ERANGE)
             return fail_at(&ev->start_mark, err,
-                           "number above 64 bits; quote it if it is a text");
+                           "the number does not fit in 64 bits; quote it if it is a string");
         *ret = json_integer(n);
     } else if (looks_float(s)) {
         *ret = json_real(strtod(s, NULL)); /* NULL if the value overflows a double. */
@@ -172,7 +172,7 @@ static int begin_container(struct loader *l, json_t *v, const yaml_event_t *ev,
         json_decref(v);
         return fail_at(&ev->start_mark, err,
                        l->depth == DC_YAML_MAX_DEPTH ? "nested too deeply"
-                                                     : "a key must be a plain text");
+                                                     : "a key must be a plain string");
     }
     l->open[l->depth] = v;
     l->key[l->depth] = NULL;

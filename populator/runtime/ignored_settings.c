@@ -56,7 +56,7 @@ void dc_ignored_add_unknown(struct dc_ignored *all, const json_t *object, const 
     (void)snprintf(prefix, sizeof prefix, "%s.", path);
     json_object_foreach (dc_json_at(object, path), name, value)
         if (dc_is_set(value) && !is_listed(known, name))
-            dc_ignored_add(all, prefix, name, "the field is not known");
+            dc_ignored_add(all, prefix, name, "Decant does not know this field");
 }
 
 json_t *dc_ignored_report(const struct dc_ignored *all, json_t *status, const json_t *object,

@@ -577,7 +577,7 @@ static void writes_are_refused(void)
         sim_within(PROMPTLY, sim_events(cron, "ImportRefused") == 1);
     refused_kind = DC_KUBE_DATASOURCE;
     sim_await(has_condition(cron, "UpToDate", "False/Outdated",
-                            "DataSource os cannot be pointed at"));
+                            "DataSource os cannot be updated to reference"));
     refused_kind = SIM_KINDS;
     await_version(cron, "v2");
 }

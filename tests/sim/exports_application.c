@@ -197,7 +197,8 @@ void stores_secrets_encrypted(void)
                         "ServiceAccount/runner Secret/password Secret/registry ");
     assert_string_equal(dc_json_str(get_stored(name, "Secret"), "data.a"), PASSWORD);
     const json_t *left_out = dc_json_at(sim_latest(export), "status.objectsLeftOut");
-    assert_true(sim_contains(left_out, "Secret key: it is the key of this backup"));
+    assert_true(
+        sim_contains(left_out, "Secret key: it contains the encryption key of this backup"));
     assert_true(sim_contains(left_out, "Secret token: it is the token of a ServiceAccount"));
 }
 
@@ -253,10 +254,11 @@ void goes_on_without_some_objects(void)
     sim_await(has_backup(export, name) && sim_events(export, "ObjectsLeftOut") == 1);
     assert_string_equal(list_stored(name), "ConfigMap/settings ConfigMap/extras ");
     const char *status = sim_dump(dc_json_at(sim_latest(export), "status"));
-    assert_non_null(strstr(status, "Services: Decant may not list them"));
-    assert_non_null(strstr(status, "ConfigMap huge: with it, the manifests would exceed"));
+    assert_non_null(strstr(status, "Services: Decant is not allowed to list them"));
+    assert_non_null(
+        strstr(status, "ConfigMap huge: including it would make the manifests exceed"));
     sim_await(strstr(sim_dump(dc_json_at(sim_latest(export), "status")),
-                     "Decant may not create and delete Imports"));
+                     "Decant is not allowed to create and delete Imports"));
 }
 
 static void create_large_map(const char *name, const char *line, size_t bytes)

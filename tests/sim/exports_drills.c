@@ -393,7 +393,7 @@ void removes_only_its_own(void)
     sim_await(sim_running_fills() == 1);
     sim_patch(sim_get(DC_KUBE_IMPORT, NS, sim_name(find_drill_claim())),
               "{spec: {s3: {url: 'https://s3.example.org/other/disk'}}}");
-    sim_await(proven_is("False", "DrillFailed", "somebody has changed"));
+    sim_await(proven_is("False", "DrillFailed", "was changed, replaced or deleted"));
     sim_within(2 * SIM_HOUR, get_status("drill.running") && find_drill_claim());
     sim_delete(alike);
     sim_delete(world.export);

@@ -83,7 +83,7 @@ void retention_waits_for_locks(void)
         dc_json_find(dc_json_at(sim_latest(export), "status.snapshots"), "name", names[1]);
     assert_int_equal(find_lock(sim_text("/%s", names[0]), "data.zst"),
                      dc_time_s(second, "lockedUntil"));
-    sim_await(export_says(export, sim_text("deleting %s waits for its lock", names[1])) &&
+    sim_await(export_says(export, sim_text("%s is deleted when its lock expires", names[1])) &&
               dc_json_text_is(get_ready(export), "status", "True"));
     const char *later = take_scheduled(schedule, (struct snapshot){0});
     sim_within(SIM_HOUR, has_backup(export, later));

@@ -308,10 +308,12 @@ static void list_ignored_annotations(const json_t *dv, struct dc_ignored *ret)
         {"v1.multus-cni.io/default-network", NULL, ON_WORKERS},
         {"sidecar.istio.io/inject", "true", ON_WORKERS},
         {"linkerd.io/inject", "enabled", ON_WORKERS},
-        {DC_DV_PREFIX "storage.pod.retainAfterCompletion", "true", "no pod is kept"},
+        {DC_DV_PREFIX "storage.pod.retainAfterCompletion", "true",
+         "Decant always deletes finished worker pods"},
         {DC_DV_PREFIX "storage.deleteAfterCompletion", "true",
-         "a complete DataVolume stays until you delete it"},
-        {DC_DV_ANNOTATION_POPULATOR, "false", "the PVC is bound when it is populated"},
+         "a completed DataVolume is kept until you delete it"},
+        {DC_DV_ANNOTATION_POPULATOR, "false",
+         "the PVC is always bound after it has been populated"},
     };
 
     for (size_t i = 0; i < DC_LEN(annotations); i++) {

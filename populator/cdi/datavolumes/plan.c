@@ -103,8 +103,8 @@ static void report_no_claim(const struct dc_dv_observed *o, struct dc_dv_conditi
     if (lacks_modes(o) && o->class_without_modes)
         set_condition(
             c, false, "ErrClaimNotValid",
-            "StorageProfile %s provides no accessModes for this PVC, and the provisioner of "
-            "the class has no CSIDriver object: set spec.claimPropertySets in the profile",
+            "StorageProfile %s provides no accessModes for this PVC, and the StorageClass's "
+            "provisioner has no CSIDriver object. Set spec.claimPropertySets in the profile",
             o->class_without_modes);
     else if (lacks_modes(o))
         set_condition(
@@ -113,10 +113,9 @@ static void report_no_claim(const struct dc_dv_observed *o, struct dc_dv_conditi
             "provides the accessModes and volumeMode that spec.storage omits");
     else
         set_condition(c, false, "NotFound", "No PVC found%s",
-                      o->pre_populated
-                          ? "; waiting for a restore to create it, as the annotation "
-                            "cdi.kubevirt.io/storage.prePopulated asks"
-                          : "");
+                      o->pre_populated ? "; waiting for a restore to create it, because of the "
+                                         "annotation cdi.kubevirt.io/storage.prePopulated"
+                                       : "");
 }
 
 /* Compute the Bound condition, which virt-controller checks for ErrExceededQuota. */
@@ -140,12 +139,12 @@ static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c
             c, false, "ErrClaimNotValid",
             "%s; create the DataVolume again with spec.storage.resources.requests.storage",
             o->source == DC_DV_CLONE
-                ? "the VolumeSnapshot does not report its size, and its PVC is gone"
+                ? "the VolumeSnapshot does not report its size, and its PVC has been deleted"
                 : "the size of the image is not known until it is read");
     else if (dc_dv_lacks_size(o))
         set_condition(c, false, "CloneSourceNotBound",
-                      "waiting for the source of the clone, because spec.storage has no size: "
-                      "it does not exist yet, or has no volume");
+                      "spec.storage has no size, so Decant needs that of the clone's source. "
+                      "Waiting until the source exists and has a volume");
     else if (o->claim.owner == DC_DV_NO_CLAIM)
         report_no_claim(o, c);
     else if (!dc_dv_is_mirrored(o) && o->claim.owner == DC_DV_FOREIGN)
@@ -155,10 +154,10 @@ static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c
                       "cdi.kubevirt.io/allowClaimAdoption=true to use the PVC as it is",
                       o->name);
     else if (o->claim.lost)
-        set_condition(c, false, "ClaimLost",
-                      "the PVC %s lost its volume, and the data with it; delete the PVC to "
-                      "populate a new one",
-                      o->name);
+        set_condition(
+            c, false, "ClaimLost",
+            "PVC %s has lost its PV and the data on it. Delete the PVC to populate a new one",
+            o->name);
     else if (o->claim.bound)
         set_condition(c, true, "Bound", "PVC %s Bound", o->name);
     else

@@ -43,16 +43,17 @@ static void announce_action(int action, const char *image, const json_t *answer,
 {
     if (action == DC_IC_CREATE_IMAGE &&
         dc_json_annotation(answer, DC_IC_ANNOTATION_CLONED_FROM))
-        dc_add_event(out, DC_KUBE_NORMAL, "ImportStarted",
-                     "image %s: a stored version is cloned", image);
+        dc_add_event(out, DC_KUBE_NORMAL, "ImportStarted", "image %s: cloning a stored version",
+                     image);
     else if (action == DC_IC_CREATE_IMAGE)
-        dc_add_event(out, DC_KUBE_NORMAL, "ImportStarted",
-                     "image %s: a new version is imported", image);
+        dc_add_event(out, DC_KUBE_NORMAL, "ImportStarted", "image %s: importing a new version",
+                     image);
     else if (action == DC_IC_MOVE_DATASOURCE)
         dc_add_event(out, DC_KUBE_NORMAL, "DataSourceUpdated",
-                     "image %s: the DataSource points to this image from now on", image);
+                     "image %s: pointing the DataSource to this image", image);
     else if (action == DC_IC_REMOVE_IMAGE)
-        dc_add_event(out, DC_KUBE_NORMAL, "ImageRemoved", "image %s: it is outdated", image);
+        dc_add_event(out, DC_KUBE_NORMAL, "ImageRemoved",
+                     "image %s: deleting this outdated version", image);
 }
 
 /*

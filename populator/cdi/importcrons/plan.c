@@ -275,15 +275,17 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
                       "the source has a new version, which cannot be recorded: %s",
                       o->poll.problem);
     else if (is_overdue(o))
-        set_condition(c, false, "PollFailed", "%s",
-                      o->poll.problem[0]
-                          ? o->poll.problem
-                          : "polling the source is overdue by an hour or more; check the "
-                            "Import dataimportcron-UID");
+        set_condition(
+            c, false, "PollFailed", "%s",
+            o->poll.problem[0]
+                ? o->poll.problem
+                : "polling the source is overdue by an hour or more; check the status of the "
+                  "Import whose name is dataimportcron- followed by this object's UID");
     else if (o->datasource.refusal && o->datasource.state != DC_IC_UNMANAGED &&
              !dc_ic_is_image_current(o))
-        set_condition(c, false, "Outdated", "DataSource %s cannot be pointed at %s: %s",
-                      datasource, o->image.name, o->datasource.refusal);
+        set_condition(c, false, "Outdated",
+                      "DataSource %s cannot be updated to reference %s: %s", datasource,
+                      o->image.name, o->datasource.refusal);
     else if (o->datasource.state == DC_IC_UNMANAGED)
         set_condition(c, true, "UpToDate",
                       "%s is the latest version; DataSource %s is not updated, because it has "

@@ -163,7 +163,7 @@ static void list_ignored(const json_t *cdi, struct dc_ignored *ret)
         {"spec.priorityClass", SET_AT_INSTALLATION},
         {"spec.customizeComponents", "it changes CDI's own Deployments"},
         {"spec.certConfig", "Decant renews its own certificates"},
-        {"spec.uninstallStrategy", "deleting this object uninstalls nothing"},
+        {"spec.uninstallStrategy", "deleting this object does not uninstall Decant"},
         {"spec.config.scratchSpaceStorageClass", "Decant needs no scratch volumes"},
         {"spec.config.logVerbosity", "use the option --log-level of Decant's programs"},
     };
@@ -174,7 +174,7 @@ static void list_ignored(const json_t *cdi, struct dc_ignored *ret)
             dc_ignored_add(ret, "", fields[i].path, fields[i].why);
     if (ttl && json_integer_value(ttl) >= 0)
         dc_ignored_add(ret, "spec.config.", "dataVolumeTTLSeconds",
-                       "complete DataVolumes stay until you delete them");
+                       "completed DataVolumes are kept until you delete them");
     list_ignored_gates(cdi, ret);
     dc_ignored_add_unknown(ret, cdi, "spec",
                            "certConfig cloneStrategyOverride config customizeComponents "
@@ -196,9 +196,9 @@ json_t *dc_cdi_status_make(const json_t *cdi, bool counts, const char *now)
 {
     const json_t *before = dc_json_at(cdi, "status.conditions");
     const char *reason = counts ? "Deployed" : "ExistingCDI";
-    const char *message = counts ? "Decant serves CDI's API"
-                                 : "another CDI object exists, and only one has an effect: "
-                                   "delete this one";
+    const char *message =
+        counts ? "Decant serves CDI's API"
+               : "another CDI object exists, and only one takes effect. Delete this one";
     struct dc_ignored ignored = {0};
     json_t *status = json_pack(
         "{ss ss ss ss s[ooo]}", "phase", counts ? "Deployed" : "Error", "operatorVersion",

@@ -152,12 +152,15 @@ static json_t *make_condition(const json_t *class, const json_t *profile, const 
     static const struct {
         const char *reason, *message;
     } matches[] = {
-        [DC_DRIVER_KNOWN] = {"RecognizedProvisioner", "the driver is known"},
+        [DC_DRIVER_KNOWN] = {"RecognizedProvisioner",
+                             "Decant knows the capabilities of this driver"},
         [DC_DRIVER_UNKNOWN] = {"UnrecognizedProvisioner",
-                               "the driver is not known: set spec.claimPropertySets"},
-        [DC_DRIVER_PARAMETERS_UNKNOWN] = {"UnrecognizedStorageClassParameters",
-                                          "the driver is not known with these parameters: set "
-                                          "spec.claimPropertySets"},
+                               "Decant does not know the capabilities of this driver. Set "
+                               "spec.claimPropertySets"},
+        [DC_DRIVER_PARAMETERS_UNKNOWN] =
+            {"UnrecognizedStorageClassParameters",
+             "Decant does not know the capabilities of this driver with these parameters. Set "
+             "spec.claimPropertySets"},
     };
     const struct dc_profile_defaults *ignored;
     enum dc_driver_match match = dc_find_profile_defaults(class, &ignored);

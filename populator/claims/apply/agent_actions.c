@@ -86,7 +86,8 @@ static int extract_secret(struct dc_credentials *found, const struct dc_credenti
     return dc_fail(err, DC_NOT_FOUND, 0, "waiting for %s %s in namespace %s, which %s",
                    dc_ref_is_config_map(need) ? "ConfigMap" : "Secret", need->name,
                    need->ns ? need->ns : ns,
-                   a->answer == DC_KUBE_NOT_FOUND ? "does not exist" : "may not be read");
+                   a->answer == DC_KUBE_NOT_FOUND ? "does not exist"
+                                                  : "Decant is not allowed to read");
 }
 
 /* Records that credentials are missing. `need` is NULL for those of a ServiceAccount. */
@@ -684,9 +685,10 @@ void dc_run_start_fill(struct dc_action_run *run)
     e->last.without_volume = run->action->without_volume;
     e->last.single_request = false;
     if (!dc_observation_source_spec(s))
-        dc_fail(&err, DC_CORRUPT, 0,
-                "temporary PVC %s has no readable annotation with its source",
-                dc_name(s->temporary_pvc));
+        dc_fail(
+            &err, DC_CORRUPT, 0,
+            "the annotation that records the source of temporary PVC %s is missing or invalid",
+            dc_name(s->temporary_pvc));
     else if (temporary_pvc->strategy == DC_STRATEGY_COPY && !s->copied)
         dc_fail(&err, DC_UNAVAILABLE, 0, "the source PV %s has been deleted",
                 temporary_pvc->copied);

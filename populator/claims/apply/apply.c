@@ -472,11 +472,12 @@ static void give_up_cache(struct dc_action_run *run)
      * The evicted PVC may belong to another tenant, so the message reveals nothing about this
      * PVC.
      */
-    dc_cache_mark_unusable(run->view, claim, reason,
-                           a->evicts_other
-                               ? "another PVC needs the quota or storage capacity that it uses"
-                               : a->report.message,
-                           run->out);
+    dc_cache_mark_unusable(
+        run->view, claim, reason,
+        a->evicts_other
+            ? "another PVC needs the quota or storage capacity that this volume uses"
+            : a->report.message,
+        run->out);
 }
 
 /* --- Dispatch --- */

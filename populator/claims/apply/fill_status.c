@@ -352,7 +352,8 @@ static void on_list(void *arg, const ProtobufCMessage *msg)
 
 static void fail_all_subscribers(struct dc_fill_stream *s, const struct dc_err *err)
 {
-    static const struct dc_err ended = {.kind = DC_UNAVAILABLE, .msg = "the stream has ended"};
+    static const struct dc_err ended = {.kind = DC_UNAVAILABLE,
+                                        .msg = "the agent closed the status stream"};
 
     while (s->first) {
         struct dc_entry *e = s->first;
@@ -508,7 +509,8 @@ void dc_fill_begin(struct dc_entry *e, const char *temporary_pvc_uid, int64_t ge
 
 void dc_fill_handle_start_result(struct dc_entry *e, const struct dc_err *err)
 {
-    static const struct dc_err ended = {.kind = DC_UNAVAILABLE, .msg = "the stream has ended"};
+    static const struct dc_err ended = {.kind = DC_UNAVAILABLE,
+                                        .msg = "the agent closed the status stream"};
     struct dc_fill_findings *f = &e->fill;
 
     f->starting = false;

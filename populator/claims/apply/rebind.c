@@ -123,7 +123,8 @@ static bool pass_checks(struct dc_action_run *run)
             dc_rebind_check_passes(&checks.all[i], &run->view->answers[i],
                                    dc_name(run->s->volume)))
             continue;
-        (void)dc_fail(&run->out->failure, DC_BUSY, 0, "%s is not as the cache has it",
+        (void)dc_fail(&run->out->failure, DC_BUSY, 0,
+                      "the controller's cached copy of %s is out of date",
                       checks.all[i].ref.name);
         return false;
     }
@@ -216,8 +217,8 @@ static bool check_label_response(struct dc_action_run *run)
 
     if (a->answer == DC_KUBE_DENIED || a->answer == DC_KUBE_INVALID)
         dc_log_err(DC_LOG_WARN, "control",
-                   "ignoring: the claim does not get the labels and annotations that describe "
-                   "its image",
+                   "cannot add the labels and annotations that describe the image to the PVC; "
+                   "continuing without them",
                    &a->err, NULL);
     else if (a->answer != DC_KUBE_DONE)
         run->out->failure = a->err;

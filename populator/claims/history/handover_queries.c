@@ -231,7 +231,7 @@ static void handle_query_response(struct dc_view *view, struct queried_agent *w)
         return;
     if (answer && w->progress.failures == 1)
         dc_log_err(DC_LOG_WARN, "control",
-                   "an agent did not report which volumes have gone to users", &answer->err,
+                   "cannot ask an agent which PVs have been bound to users' PVCs", &answer->err,
                    (const struct dc_field[]){{"node", w->node}, {NULL, NULL}});
     w->retry_ms = view->now_ms + dc_plan_backoff_ms(w->progress.failures, view->jitter);
 }

@@ -143,7 +143,7 @@ bool dc_record_handover(struct dc_action_run *run)
         if (answer && answer->err.kind != DC_UNSUPPORTED)
             dc_log_err(
                 DC_LOG_WARN, "control",
-                "no agent has recorded that the volume is being handed over to the user's PVC",
+                "no agent has recorded yet that the PV is about to be bound to the user's PVC",
                 &answer->err,
                 (const struct dc_field[]){{"claim", e->name}, {"ns", e->ns}, {NULL, NULL}});
         return true;

@@ -136,8 +136,8 @@ static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_o
     if (s->observed.class.is_static || s->observed.class.directory_per_namespace ||
         dc_class_has_tenant_keys(class)) {
         s->observed.cache.state = DC_CACHED_UNUSABLE;
-        s->observed.cache.problem =
-            "the StorageClass has static volumes, or a directory or key for each namespace";
+        s->observed.cache.problem = "the StorageClass uses static PVs, or a separate directory "
+                                    "or encryption key for each namespace";
         return false;
     }
     return find_version(view, e, s) && dc_cache_hash_source(s->source, shared, key->source) &&
@@ -224,7 +224,7 @@ static void observe_state(struct dc_view *view, const json_t *cached, struct dc_
     else if (!dc_json_annotation(cached, DC_ANNOTATION_CACHE_ADMITTED))
         wait_until_timeout(
             view, get_time(cached, "metadata.creationTimestamp"),
-            "no room was reserved for it; the controller \"cache\" may be disabled", c);
+            "no space was reserved for it; the controller \"cache\" may be disabled", c);
     else
         c->state = content == DC_CONTENT_FILLED ? DC_CACHED_READY : DC_CACHED_PENDING;
 }
@@ -260,11 +260,10 @@ static void reject_cache_of_old_namespace(struct dc_view *view, struct dc_observ
         dc_cache_is_shared(s->source, s->observer->shared_caches) ||
         dc_cache_owner_of(view, s->cache.claim, s->source) == DC_OWNER_SAME)
         return;
-    wait_until_timeout(
-        view, get_time(s->claim, "metadata.creationTimestamp"),
-        "it may belong to an earlier namespace with this name, or the controller may "
-        "not list namespaces",
-        c);
+    wait_until_timeout(view, get_time(s->claim, "metadata.creationTimestamp"),
+                       "it may belong to an earlier namespace with this name, or the "
+                       "controller is not allowed to list namespaces",
+                       c);
 }
 
 static void reject_class_without_room(const struct dc_view *view, struct dc_observation *s)
@@ -278,7 +277,7 @@ static void reject_class_without_room(const struct dc_view *view, struct dc_obse
     if (c->state != DC_CACHED_NONE)
         return;
     c->state = DC_CACHED_UNUSABLE;
-    c->problem = "a ResourceQuota of the volumes namespace leaves no room for it";
+    c->problem = "a ResourceQuota in the volumes namespace does not allow another volume";
 }
 
 /* --- Spares --- */

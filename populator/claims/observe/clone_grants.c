@@ -231,13 +231,11 @@ static const char *explain_unchecked_datavolume(struct dc_view *view, const json
     if (!dc_clone_policy_is_ours(policy) || !dc_clone_binding_is_ours(binding) ||
         may_be_changed_back(view, policy))
         return "delete the ValidatingAdmissionPolicy " DC_CLONE_POLICY_NAME
-               " and its binding, which somebody has changed, apply deploy/cdi/admission.yaml "
-               "(Helm: upgrade the release), "
-               "and then create the DataVolume again";
+               " and its binding, which have been modified, apply deploy/cdi/admission.yaml "
+               "(Helm: upgrade the release), and then create the DataVolume again";
     if (!is_before(policy, dv) || !is_before(binding, dv))
-        return "create the DataVolume again, because the policy that checks who may clone is "
-               "not "
-               "older than this one";
+        return "create the DataVolume again, because it was created before the admission "
+               "policy that checks who may clone";
     return "";
 }
 

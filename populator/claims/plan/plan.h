@@ -184,9 +184,9 @@ struct dc_action {
 
 /* Reasons for not caching a source, which are reported on both PVCs and Imports. */
 #define DC_PLAN_ENCRYPTED "encrypted sources are not cached"
-#define DC_PLAN_NO_VERSION                                                                 \
-    "the source has no strong ETag, date or digest that tells its versions apart, or the " \
-    "node agents are older than the controller"
+#define DC_PLAN_NO_VERSION                                                                    \
+    "the source has no strong ETag, date or digest that identifies its version, or the node " \
+    "agents are older than the controller"
 
 /*
  * Chooses the next action from the observation alone. `*ret` borrows strings from `o`.

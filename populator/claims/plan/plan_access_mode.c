@@ -63,7 +63,7 @@ static bool choose_node(const struct dc_observed *o, struct dc_action *a)
         return plan_discard(o, a);
     }
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "NoNode",
-                "waiting for a node that can attach PV %s, which shows that it is usable",
+                "waiting for a node that can attach PV %s, to verify that it is usable",
                 o->temporary_pvc.volume_name);
     return plan_choose_action(a, DC_ACT_REST);
 }

@@ -17,7 +17,7 @@
 /* The pause between evictions, in which the quota is updated and the PVC retries. */
 #define EVICTION_PAUSE_MS 5000u
 
-#define NO_PROBE "no node agent can ask the source for its version"
+#define NO_PROBE "no node agent is available to check the version of the source"
 
 /* --- Before the temporary PVC exists --- */
 
@@ -99,7 +99,7 @@ void plan_report_cache(const struct dc_observed *o, struct dc_action *a)
         plan_report(
             a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NotCached",
             "reading the source of %s %s, because its cache cannot be used: %.400s", kind, name,
-            c->state == DC_CACHED_UNUSABLE ? c->problem : "no volume could be kept in it");
+            c->state == DC_CACHED_UNUSABLE ? c->problem : "the cache could not keep a volume");
 }
 
 /* --- Running attempts, and the cache's own PVCs --- */
@@ -129,7 +129,7 @@ bool plan_check_cache(const struct dc_observed *o, struct dc_action *a)
     }
     if (c->is_cache_pvc && !c->admitted) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NONE, "WaitingForCache",
-                    "waiting for room in the cache");
+                    "waiting for space in the cache");
         return plan_choose_action(a, DC_ACT_REST);
     }
     if (!is_cached_lost(o))

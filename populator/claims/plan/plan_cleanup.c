@@ -212,8 +212,8 @@ static bool limit_deletion_delay(const struct dc_observed *o, struct dc_action *
     }
     const struct dc_report was = a->report;
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CleanupDelayed",
-                "the PVC has stopped waiting for its temporary objects in the volumes "
-                "namespace, which are removed as soon as possible: %.400s",
+                "the PVC's temporary objects in the volumes namespace could not be removed "
+                "yet. Decant keeps trying, without blocking the PVC: %.400s",
                 o->fill.waits_for == DC_WAIT_TARGET
                     ? "writes to the storage do not complete; check whether it is full"
                     : was.message);

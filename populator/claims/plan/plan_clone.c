@@ -214,7 +214,7 @@ static bool reject_small_claim(const struct dc_observed *o, struct dc_action *a)
                 "the PVC requests %s, but %s %s has %s%s",
                 dc_size_text(o->claim.request_bytes, has), plan_origin_kind(o), s->name,
                 dc_size_text(s->bytes, holds),
-                s->block != o->claim.block ? ", and the file system itself needs room" : "");
+                s->block != o->claim.block ? ", and the file system itself needs space" : "");
     plan_advise_owner(o, a, ": recreate the PVC with at least %llu bytes",
                       (unsigned long long)get_needed_bytes(o));
     plan_add_error(a, "", PLAN_TOO_SMALL);

@@ -44,7 +44,7 @@ static bool is_refused(const struct dc_observed *o, bool likely, struct dc_actio
 static const char *get_problem(const struct dc_observed *o)
 {
     return o->driver_wait.failures > 0 ? o->driver_wait.problem
-                                       : "nothing was reported in time";
+                                       : "no result was reported before the timeout";
 }
 
 /* Whether the source is a PVC that may be copied directly once it is unused. */
@@ -103,8 +103,8 @@ static bool report_stuck(const struct dc_observed *o, const char *what, struct d
         what, get_problem(o),
         s->requested_strategy == DC_STRATEGY_CSI
             ? "remove spec.strategy to let Decant copy the source"
-            : "check the driver and its sidecars, and that the source's pool has room and a "
-              "StorageClass with reclaimPolicy Delete; then annotate the PVC with "
+            : "check the driver and its sidecars, and that the source's pool has free space "
+              "and a StorageClass with reclaimPolicy Delete; then annotate the PVC with "
               "populator.cdi.kubevirt.io/retry");
     return true;
 }

@@ -11,7 +11,7 @@ bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a)
 
     if (!plan_has_text(g->new_node)) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoNode",
-                    "the PVC does not wait for a consumer, but there is no node with driver "
+                    "the PVC is to be populated immediately, but there is no node with driver "
                     "%s%s that StorageClass %s allows: check %s%sthe driver's DaemonSet, and "
                     "allowedTopologies of the class",
                     o->class.provisioner,
@@ -113,7 +113,7 @@ bool plan_await_source_agent(const struct dc_observed *o, struct dc_action *a)
                 "waiting for the decant-node agent on node %s, from which PV %s is copied: it "
                 "is not ready; %s",
                 l->node, o->temporary_pvc.copied,
-                l->gone ? "bring it back" : plan_agent_advice(l->down));
+                l->gone ? "restart the agent or its node" : plan_agent_advice(l->down));
     if (l->gone)
         plan_advise_owner(o, a, ", or delete the PVC if the volume was lost with its node");
     return plan_choose_action(a, DC_ACT_REST);

@@ -164,9 +164,9 @@ static bool handle_failed_probe(const struct dc_observed *o, struct dc_action *a
                     "waiting for a backup, and checking again automatically: %s", p->message);
     plan_add_error(a, p->message, p->cause);
     if (o->source.node_pulls)
-        plan_report(
-            a, DC_PHASE_Resolving, DC_EVENT_NONE, "Probing",
-            "the registry does not answer the agent; the node may still pull the image");
+        plan_report(a, DC_PHASE_Resolving, DC_EVENT_NONE, "Probing",
+                    "the agent cannot reach the registry, but the node may still be able to "
+                    "pull the image");
     if (plan_must_wait(o, p->at_ms, dc_plan_backoff_ms(p->tries, o->jitter), a))
         return true;
     return start_probe(o, a);

@@ -58,7 +58,7 @@ static const char *explain_lost_source(const struct dc_observed *o)
     if (o->temporary_pvc.snapshot_gone)
         return "the source snapshot was deleted";
     if (o->origin.by_volume && o->origin.written)
-        return "the source came into use before it was cloned";
+        return "a pod started using the source before it was cloned";
     return NULL;
 }
 

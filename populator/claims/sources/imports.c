@@ -230,8 +230,9 @@ static void probe_import(struct dc_action_run *run, const json_t *import, struct
             store_own_probe_result(i);
         if (action.kind != DC_ACT_PROBE || !run->out->job)
             return;
-        dc_log(DC_LOG_INFO, "control", "probing an Import", {"import", dc_name(import)},
-               {"ns", dc_namespace(import)}, {"node", i->entry.probe.node});
+        dc_log(DC_LOG_INFO, "control", "inspecting the source of an Import",
+               {"import", dc_name(import)}, {"ns", dc_namespace(import)},
+               {"node", i->entry.probe.node});
         (void)snprintf(run->claims->last_probe_node, sizeof run->claims->last_probe_node, "%s",
                        action.node);
     }

@@ -114,13 +114,14 @@ void dc_probe_explain_deadline(const struct dc_entry *e, struct dc_err *err)
         return;
     dc_err_clear(err);
     if (e->probe_deadline_ms == LONG_DEADLINE_MS)
-        (void)dc_fail(err, DC_TIMEOUT, 0,
-                      "the probe did not finish within %u minutes; check the server",
-                      LONG_DEADLINE_MS / 60000);
+        (void)dc_fail(
+            err, DC_TIMEOUT, 0,
+            "inspecting the source did not finish within %u minutes. Check the server",
+            LONG_DEADLINE_MS / 60000);
     else
         (void)dc_fail(err, DC_TIMEOUT, 0,
-                      "the probe did not finish within %u seconds; it gets more time when "
-                      "fewer slow sources are being probed",
+                      "inspecting the source did not finish within %u seconds. Decant allows "
+                      "more time when it has fewer slow sources to inspect",
                       SHORT_DEADLINE_MS / 1000);
 }
 

@@ -362,8 +362,8 @@ static void handle_secret_response(const struct dc_view *view, const json_t *upl
         u->token = u->sent;
         u->failures = 0;
     } else if (!u->secret_missing && a->answer != DC_KUBE_EXISTS) {
-        dc_log_err(DC_LOG_WARN, "control",
-                   "ignoring: an Upload could not be given its URL and token", &a->err, fields);
+        dc_log_err(DC_LOG_WARN, "control", "cannot write the URL and token of an Upload",
+                   &a->err, fields);
         u->due_ms = view->now_ms + RETRY_MS;
         if (!dc_is_refusal(view, a) && ++u->failures < FAILURES_MAX)
             return;

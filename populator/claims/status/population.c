@@ -333,7 +333,7 @@ static const char *handle_write_response(const struct dc_view *view, struct dc_p
         p->due_ms = view->now_ms + (is_final_status(p) ? 0 : WRITE_EVERY_MS);
         return NULL;
     }
-    log_failure(p, "ignoring: a Population could not be written", &a->err);
+    log_failure(p, "cannot write the status of a Population", &a->err);
     p->due_ms = view->now_ms + RETRY_MS;
     /* Do not retry for a finished PVC, since the status is only informational. */
     p->gone = p->gone || p->ending;

@@ -38,7 +38,7 @@ static void record_check_failure(const struct dc_view *view, const char *node, s
                                  const struct dc_err *err, struct dc_outcome *out)
 {
     if (++a->failures == 1)
-        dc_log_err(DC_LOG_WARN, "control", "an agent did not report its fills", err,
+        dc_log_err(DC_LOG_WARN, "control", "cannot list the transfers of an agent", err,
                    (const struct dc_field[]){{"node", node}, {NULL, NULL}});
     if (a->failures < FAILURES_TO_REPORT)
         return;
@@ -124,7 +124,7 @@ static void cancel_orphans(void *context, const json_t *pod, void *state)
     if (!dc_agent_pod_ready(pod, &agent))
         return;
     json_object_foreach (orphans, id, generation) {
-        dc_log(DC_LOG_INFO, "control", "cancelling an orphaned fill", {"fill", id},
+        dc_log(DC_LOG_INFO, "control", "cancelling an orphaned transfer", {"fill", id},
                {"node", agent.node});
         dc_call_cancel_job((struct dc_job_call){c->agents, &agent, NULL}, id,
                            json_integer_value(generation), false);

@@ -121,7 +121,7 @@ static void end_release(void *context, const json_t *object, void *state)
     (void)object;
     if (!((const struct release *)state)->done)
         return;
-    dc_log(DC_LOG_INFO, "control", "all claims that were not filled are released");
+    dc_log(DC_LOG_INFO, "control", "all unpopulated PVCs are released");
     dc_loop_stop(dc_work_runtime(c->work)->loop);
 }
 
@@ -139,13 +139,14 @@ void dc_on_release_timeout(struct dc_loop_timer *timer)
     struct dc_err err = {0};
 
     if (waiting > 0)
-        (void)dc_fail(&err, DC_UNAVAILABLE, 0,
-                      "%zu claims are not released: the log above says what they wait for",
-                      waiting);
+        (void)dc_fail(
+            &err, DC_UNAVAILABLE, 0,
+            "%zu PVCs are not released yet; the log above shows what they are waiting for",
+            waiting);
     else
         (void)dc_fail(
             &err, DC_UNAVAILABLE, 0,
-            "all claims are released, but the cleanup has not ended: see the log above, "
-            "and kubectl get pv for unfinished volumes that their driver has not deleted");
+            "all PVCs are released, but the cleanup has not finished. See the log above, and "
+            "check with kubectl get pv for PVs that their driver has not deleted");
     dc_runtime_fail(dc_work_runtime(c->work), &err);
 }

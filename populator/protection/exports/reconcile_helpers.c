@@ -53,8 +53,8 @@ void dc_ex_record_rejection(struct dc_ex_failure *f, struct dc_view *v, const ch
     if (!refusal)
         return;
     (void)snprintf(text, sizeof text,
-                   "Decant may not create %s in this namespace. To allow it: kubectl create "
-                   "rolebinding decant-exports -n %s --clusterrole=decant-exports "
+                   "Decant is not allowed to create %s in this namespace. To allow it: kubectl "
+                   "create rolebinding decant-exports -n %s --clusterrole=decant-exports "
                    "--serviceaccount=%s:decant-controller",
                    what, dc_namespace(dc_view_by_uid(v, DC_KUBE_VOLUMEEXPORT, v->key)),
                    v->config->ns);

@@ -116,10 +116,10 @@ enum dc_wr_listing dc_wr_check_listing(const json_t *restore, const struct dc_wr
     if (!listing)
         return DC_WR_LISTING_MISSING;
     if (!is_of_backup(listing, spec))
-        (void)dc_wr_refuse(r, "CopyFailed",
-                           "somebody has changed Import %s, which reads the backup; create the "
-                           "restore again",
-                           dc_name(listing));
+        (void)dc_wr_refuse(
+            r, "CopyFailed",
+            "Import %s, which reads the backup, was modified. Create the restore again",
+            dc_name(listing));
     else if (waits_in_vain(listing, is_overdue))
         (void)dc_wr_refuse(
             r, "CopyFailed",

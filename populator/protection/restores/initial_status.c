@@ -133,7 +133,8 @@ static bool find_names(const json_t *restore, const struct dc_wr_findings *f, st
         const char *claim = json_string_value(json_array_get(ret->chosen, i));
 
         if (!dc_json_find(volumes, "claimName", claim))
-            return dc_wr_refuse(r, "ClaimNotInSnapshot", "the %s has no PVC %s", source, claim);
+            return dc_wr_refuse(r, "ClaimNotInSnapshot", "the %s does not contain PVC %s",
+                                source, claim);
     }
     if (only_stops_target(restore, f)) {
         ret->from = ret->to;
@@ -141,10 +142,11 @@ static bool find_names(const json_t *restore, const struct dc_wr_findings *f, st
     }
     if (dc_wr_get_workload_kind(restore, &ignored))
         return strcmp(kind, taken) == 0 ||
-               dc_wr_refuse(r, "WrongKind",
-                            "the %s is of a %s, and cannot be restored as a %s; expected "
-                            "target.kind %s, or PersistentVolumeClaim to restore only its PVCs",
-                            source, taken, kind, taken);
+               dc_wr_refuse(
+                   r, "WrongKind",
+                   "the %s was taken of a %s, and cannot be restored as a %s; expected "
+                   "target.kind %s, or PersistentVolumeClaim to restore only its PVCs",
+                   source, taken, kind, taken);
     ret->from = ret->to = "";
     if (!name)
         return true;
@@ -180,11 +182,10 @@ static bool check_target(const json_t *restore, const struct names *n,
     bool stops = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget");
 
     if (f->workload && strcmp(n->from, n->to) != 0)
-        return dc_wr_refuse(
-            r, "TargetExists",
-            "%s %s exists, and the snapshot is of %s; restore that one, or choose an "
-            "unused name",
-            kind, n->to, n->from);
+        return dc_wr_refuse(r, "TargetExists",
+                            "%s %s exists, and the snapshot was taken of %s. Restore that "
+                            "workload, or choose an unused name",
+                            kind, n->to, n->from);
     if (dc_workload_is_vm(f->workload) && dc_workload_is_running(f->workload) && !stops)
         return dc_wr_refuse(r, "TargetRuns", "%s %s is running; stop it, or " LET_IT_STOP, kind,
                             n->to);

@@ -95,7 +95,8 @@ static bool check_old_claim(const struct move *m, const json_t *claim)
         return dc_wr_refuse(m->refusal, "CannotMove", "PVC %s has no volume to move",
                             dc_name(claim));
     if (dc_find_owner(claim, "Pod"))
-        return dc_wr_refuse(m->refusal, "CannotMove", "PVC %s is deleted with its pod",
+        return dc_wr_refuse(m->refusal, "CannotMove",
+                            "PVC %s is an ephemeral volume, which is deleted with its pod",
                             dc_name(claim));
     if (!is_reachable)
         return dc_wr_refuse(

@@ -142,7 +142,7 @@ static const char *check_move(const struct dc_wr_observation *s, const struct dc
     if (!s->observed.is_move || !x->copy)
         return NULL;
     if (!s->observed.fenced && !dc_copy_is_paused(x->copy))
-        return "somebody has started its copy while pods could still write";
+        return "its copy was resumed while pods could still write to it";
     if (is_bound(x->copy) && is_used_by_pod(s, dc_name(x->claim)))
         return "a pod has used it since it was copied";
     if (!pv && dc_copy_is_prepared(find_population(s, x->copy)))
@@ -201,9 +201,9 @@ static const char *find_problem(const struct dc_wr_observation *s,
         return x->copy ? "an export or another restore is reading its old volume" : "";
     if (pv && !is_populated_for_restore(s, x->volume, pv))
         return "its copy is bound to a PersistentVolume that was not populated from the "
-               "snapshot; remove Available PVs of that StorageClass";
+               "snapshot; remove the Available PVs of that StorageClass";
     if (x->copy && !is_own_copy(s->restore, x->copy))
-        return "somebody else has created the PVC of its copy";
+        return "an unrelated PVC has the name of its temporary PVC";
     if (clone && !is_clone_of(clone, x->volume))
         return "the Clone of its copy references a source other than the snapshot";
     if (dc_json_text_is(x->copy, "status.phase", "Lost"))

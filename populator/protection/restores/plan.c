@@ -150,10 +150,10 @@ static void report_replacing(const struct dc_wr_observed *o, enum dc_wr_step ste
             p, NULL, "; waiting until PVC %s is bound. If it stays unbound, check its events",
             name);
     else if (step == DC_WR_WAIT_FOR_FOREIGN)
-        set_condition_message(
-            p, "ClaimExists",
-            "somebody else has created PVC %s during the restore; waiting for you to delete it",
-            name);
+        set_condition_message(p, "ClaimExists",
+                              "another PVC named %s was created during the restore. Delete it "
+                              "to let the restore continue",
+                              name);
 }
 
 /* Appends the API server's last error to the message. */
@@ -183,7 +183,7 @@ static bool report_volume_problem(const struct dc_wr_observed *o, const struct d
             v->copy.problem[0] ? v->copy.problem : "its new volume was deleted");
     else if (v->claim.is == DC_WR_FOREIGN_CLAIM)
         set_condition_message(p, "ClaimExists",
-                              "somebody else has created PVC %s since the restore began",
+                              "another PVC named %s was created after the restore began",
                               v->name);
     else
         return false;
@@ -228,8 +228,9 @@ static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_w
         if (report_volume_problem(o, &o->volumes[i], p))
             return true;
     if (o->workload == DC_WR_FOREIGN)
-        set_condition_message(p, "TargetExists",
-                              "somebody else has created the target since the restore began");
+        set_condition_message(
+            p, "TargetExists",
+            "a workload with the target's name was created after the restore began");
     else if (o->limit_problem[0])
         set_condition_message(p, "KeptVolumesLimit", "%s", o->limit_problem);
     else if (o->revisions == DC_WR_REVISIONS_FOREIGN)
@@ -239,11 +240,12 @@ static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_w
             "it");
     else if (o->memory->verdict == DC_WR_INVALID)
         set_condition_message(p, "Refused",
-                              "the API server rejects an object of the restore; %s",
+                              "the API server rejected an object that the restore needs; %s",
                               o->memory->refusal);
     else if ((o->is_move || o->stopped) && o->memory->verdict == DC_WR_DENIED &&
              o->memory->role == DC_WR_ROLE_UNKNOWN)
-        set_condition_message(p, "Refused", "the API server rejects a step; %s",
+        set_condition_message(p, "Refused",
+                              "the API server rejected a request of the restore; %s",
                               o->memory->refusal);
     else if (o->checks.result == DC_STOP_WAIT && o->memory->has_stuck_pod)
         set_condition_message(p, "SourceInUse", "timed out: %s", o->checks.message);
@@ -258,7 +260,7 @@ static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_w
                               "targetReadinessPolicy: StopTarget (--stop)");
     else if (o->blocking_pod[0] && o->memory->has_stuck_pod)
         set_condition_message(p, "SourceInUse",
-                              "pod %s uses a PVC, and has not gone away; delete it",
+                              "pod %s uses a PVC and has not terminated. Delete the pod",
                               o->blocking_pod);
     else
         return o->is_move && report_move_problem(o, p);
@@ -330,8 +332,7 @@ static bool plan_stop(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         p->polls = true;
         set_condition_message(
             p, "TargetRuns",
-            "the target was started meanwhile; "
-            "waiting for you to stop it%s",
+            "the target was started during the restore; waiting for you to stop it%s",
             o->state.deletes_claims
                 ? ". Set its whenScaled to Retain first, or Kubernetes deletes its PVCs"
                 : "");
@@ -485,13 +486,13 @@ static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         p->phase = DC_WR_FAILED;
         set_condition_message(
             p, "TargetExists",
-            "all volumes are restored, but somebody else has created the target meanwhile; its "
-            "definition is left as it is");
+            "all volumes are restored. A workload with the target's name was created during "
+            "the restore, and its definition was left unchanged");
     } else if (action != DC_WR_NO_ACTION && refused && o->deleting) {
         p->phase = DC_WR_FAILED;
-        set_condition_message(p, "Refused",
-                              "all volumes are restored, but not the definition; %s",
-                              o->memory->refusal);
+        set_condition_message(
+            p, "Refused", "all volumes are restored, but the workload's definition is not; %s",
+            o->memory->refusal);
     } else if (action != DC_WR_NO_ACTION) {
         p->action = action;
         p->stopped = o->stopped && action <= DC_WR_START;
@@ -587,11 +588,10 @@ static bool plan_for_conflict(const struct dc_wr_observed *o, struct dc_wr_plan 
             o->conflict.name);
     } else {
         p->polls = true;
-        set_condition_message(
-            p, o->replacing ? "Replacing" : "Copying",
-            "waiting until WorkloadRestore %s has ended, which has the same target or PVCs. If "
-            "it does not, check its status",
-            o->conflict.name);
+        set_condition_message(p, o->replacing ? "Replacing" : "Copying",
+                              "waiting for WorkloadRestore %s, which has the same target or "
+                              "PVCs. If it does not finish, check its status",
+                              o->conflict.name);
     }
     return true;
 }

@@ -64,12 +64,12 @@ static void find_problem(const struct dc_wr_observation *s, const json_t *existi
         (void)snprintf(ret, DC_WS_TEXT_SIZE, "the undo snapshot was refused: %.400s",
                        o->memory->undo_refusal);
     else if (existing && !s->undo)
-        (void)snprintf(ret, DC_WS_TEXT_SIZE, "somebody else has created WorkloadSnapshot %s",
+        (void)snprintf(ret, DC_WS_TEXT_SIZE, "an unrelated WorkloadSnapshot named %s exists",
                        s->undo_name);
     else if (dc_kube_has_finalizer(s->undo, DC_WR_UNDO_FINALIZER) &&
              (o->undo.deleting || o->undo.outdated))
         (void)snprintf(ret, DC_WS_TEXT_SIZE, "%s",
-                       o->undo.deleting ? "somebody has deleted the undo snapshot"
+                       o->undo.deleting ? "the undo snapshot was deleted"
                                         : "the WorkloadSnapshot CRD is outdated");
 }
 

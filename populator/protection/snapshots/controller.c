@@ -32,8 +32,8 @@ static const struct dc_metric restart_deadline = {
 
 static const struct dc_metric not_ready = {
     .name = "decant_workload_not_ready",
-    .help = "1 for each snapshot or restore whose workload is not Ready again yet, by the "
-            "reason of its condition WorkloadReady.",
+    .help = "1 for each snapshot or restore whose workload has not become Ready again, by the "
+            "reason of its WorkloadReady condition.",
     .kind = DC_METRIC_GAUGE,
     .labels = {"namespace", "kind", "name", "reason"},
     .series_max = SERIES_MAX,

@@ -162,7 +162,8 @@ bool dc_ws_add_vm_hooks(json_t *status, const json_t *vm, const json_t *instance
     char text[DC_WS_TEXT_SIZE];
 
     if (!instance)
-        return add_source_indication(status, "Stopped", "the VM was off: its data is complete");
+        return add_source_indication(status, "Stopped",
+                                     "the VM was off, so its data is consistent");
     if (dc_json_has_condition(instance, "Paused")) {
         (void)snprintf(text, sizeof text,
                        "the VM was paused, and could not flush its caches: %s",

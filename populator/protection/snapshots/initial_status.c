@@ -144,7 +144,7 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
         return make_no_group(
             "SnapshotLimitReached",
             json_sprintf("the volumes are snapshotted separately, because the snapshot limit "
-                         "leaves no room to keep another group. Delete WorkloadSnapshot %s "
+                         "does not allow another group snapshot. Delete WorkloadSnapshot %s "
                          "once you do not need its last copy of a PVC",
                          f->blocking_group));
     return json_pack("{sb so ss}", "used", true, "name",
@@ -465,10 +465,11 @@ static bool add_indications(json_t *status, const json_t *pods)
                          hooks)))
         return false;
     return excluded == 0 ||
-           add_indication(status, "PartialSnapshot",
-                          json_sprintf("volumes that are not in this snapshot: %zu; see "
-                                       "excludedVolumes",
-                                       excluded));
+           add_indication(
+               status, "PartialSnapshot",
+               json_sprintf(
+                   "volumes that are not in this snapshot: %zu; see status.excludedVolumes",
+                   excluded));
 }
 
 /* --- The complete status --- */
@@ -515,11 +516,12 @@ static bool add_references(json_t *status, const json_t *workload)
     if (json_array_size(references) == 0)
         return references != NULL;
     return json_object_set(status, "references", references) == 0 &&
-           add_indication(status, "ReferencesNotIncluded",
-                          json_sprintf("Secrets, ConfigMaps and ServiceAccounts that the "
-                                       "workload needs, but that the snapshot records only by "
-                                       "name: %zu; back them up yourself, see references",
-                                       json_array_size(references)));
+           add_indication(
+               status, "ReferencesNotIncluded",
+               json_sprintf("Secrets, ConfigMaps and ServiceAccounts that the workload needs, "
+                            "but that the snapshot records only by name: %zu. They are listed "
+                            "in status.references; back them up separately",
+                            json_array_size(references)));
 }
 
 /*

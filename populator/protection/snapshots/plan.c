@@ -163,7 +163,7 @@ static void plan_end(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     } else if (f->is_vm) {
         add_source_indication(
             p, "QuiesceTimeout",
-            "the guest was writing again before all volume snapshots were taken");
+            "the guest's file systems were thawed before all volume snapshots were taken");
     } else {
         add_source_indication(
             p, "QuiesceTimeout",
@@ -190,11 +190,12 @@ static bool has_unreported_failure(const struct dc_ws_freeze *f)
 
 static void indicate_failed_thaw(const struct dc_ws_freeze *f, struct dc_ws_plan *p)
 {
-    add_source_indication(
-        p, "PostHookFailed",
-        "%s: %s. It is retried while status.pendingThaws lists it; check that it is thawed",
-        f->is_vm ? "the file systems could not be thawed" : "a post-snapshot hook failed",
-        f->ran.post_text);
+    add_source_indication(p, "PostHookFailed",
+                          "%s: %s. Decant retries while status.pendingThaws lists it. Check "
+                          "that the workload is not still frozen",
+                          f->is_vm ? "the file systems could not be thawed"
+                                   : "a post-snapshot hook failed",
+                          f->ran.post_text);
 }
 
 /*

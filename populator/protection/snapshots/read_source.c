@@ -116,7 +116,8 @@ static void check_responses(const struct dc_answer *answers, size_t n, const jso
     } else if (!is_last_page(answers[CLAIMS].body) || !is_last_page(answers[PODS].body)) {
         ret->reason = "TooManyObjects";
         (void)snprintf(ret->message, sizeof ret->message,
-                       "the namespace has more than %d PVCs or pods; expected fewer",
+                       "the namespace has more than %d PVCs or pods, which is the limit. "
+                       "Delete unused ones, and create the snapshot again",
                        OBJECTS_MAX);
     }
     for (size_t i = 0; i < n && !ret->reason; i++)

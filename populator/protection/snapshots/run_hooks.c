@@ -147,7 +147,8 @@ static int start_exec(struct run *run, struct dc_err *err)
     size_t i;
 
     if (json_array_size(words) > WORDS_MAX)
-        return dc_fail(err, DC_BAD_INPUT, 0, "a hook has more than %d words", WORDS_MAX);
+        return dc_fail(err, DC_BAD_INPUT, 0, "a hook command has more than %d arguments",
+                       WORDS_MAX);
     json_array_foreach (words, i, word)
         command[i] = json_string_value(word);
     return dc_kube_exec_start(t->all->runner->kube, &spec, on_exec, run, &run->exec, err);

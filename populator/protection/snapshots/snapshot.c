@@ -297,7 +297,8 @@ static void observe_members(struct dc_view *v, struct observation *s, struct dc_
     if (dc_ws_group_has_all_members(volumes))
         s->named = volumes;
     else if (dc_is_overdue(out, v, "the VolumeSnapshots of the group", MEMBERS_MS))
-        s->observed.refusal = "the VolumeGroupSnapshot lacks a VolumeSnapshot that can be read";
+        s->observed.refusal =
+            "the VolumeGroupSnapshot has no readable VolumeSnapshot for one of the PVCs";
 }
 
 static void index_if_frozen(const json_t *snapshot, struct dc_keys *ret)

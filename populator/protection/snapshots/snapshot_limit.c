@@ -158,7 +158,7 @@ static void drop_volumes(const struct dc_ws_limit_check *c, size_t index,
             out->incomplete |= !dc_json_append(
                 status, "excludedVolumes",
                 json_pack("{ss ss ss}", "name", claim, "reason", "SnapshotEvicted", "message",
-                          "its VolumeSnapshot was deleted to make room for later snapshots"));
+                          "its VolumeSnapshot was deleted to stay within the snapshot limit"));
         else
             out->incomplete |= !dc_json_append(status, "volumes", json_incref(item));
     }
@@ -256,11 +256,11 @@ bool dc_ws_evict_if_at_limit(struct dc_view *v, const struct dc_ws_limit_check *
         return true;
     }
     if ((!victim && !pending) || was_eviction_futile(check, &full, record)) {
-        dc_add_event(out, DC_KUBE_WARNING, "SnapshotLimitReached",
-                     "PVC %s has reached its limit of %u snapshots, and this schedule may "
-                     "delete none of them. "
-                     "Delete a snapshot of the PVC, or release a hold",
-                     full.claim, full.count);
+        dc_add_event(
+            out, DC_KUBE_WARNING, "SnapshotLimitReached",
+            "PVC %s has reached its limit of %u snapshots, and this schedule is not allowed to "
+            "delete any of them. Delete a snapshot of the PVC, or release a hold",
+            full.claim, full.count);
         return false;
     }
     if (pending)

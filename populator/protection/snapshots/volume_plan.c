@@ -125,7 +125,7 @@ static void plan_succeeded(const struct dc_ws_observed *o, const struct sum *s,
     else
         set_condition_message(
             p, "VolumeSnapshotMissing",
-            "a %s %s: %s; without it the snapshot cannot be restored as a whole",
+            "a %s %s: %s. Without it, the snapshot cannot be restored completely",
             get_kind_name(o, s), s->lost[0] ? "was deleted" : "cannot be read",
             s->lost[0] ? s->lost : s->error);
 }

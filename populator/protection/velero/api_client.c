@@ -57,7 +57,7 @@ static int fail_tls(struct dc_err *err, const struct dc_velero_account *a, const
 
     ERR_clear_error();
     return dc_fail(err, DC_UNAVAILABLE, 0, "%s %s:%s: %s", what, a->host, a->port,
-                   reason ? reason : "the connection ended");
+                   reason ? reason : "the connection was closed");
 }
 
 static int make_context(const struct dc_velero_account *a, SSL_CTX **ret, struct dc_err *err)
@@ -75,7 +75,7 @@ static int make_context(const struct dc_velero_account *a, SSL_CTX **ret, struct
     X509_VERIFY_PARAM *who = SSL_CTX_get0_param(ctx);
     if (X509_VERIFY_PARAM_set1_ip_asc(who, a->host) != 1 &&
         X509_VERIFY_PARAM_set1_host(who, a->host, 0) != 1)
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s is not a host", a->host);
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s is not a valid host", a->host);
     ERR_clear_error();
     *ret = dc_steal(ctx);
     return 0;
@@ -109,7 +109,7 @@ static int read_token(const struct dc_velero_account *a, char **ret, struct dc_e
     dc_autoclose int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
 
     if (!token || fd < 0 || dc_file_read_at(fd, token, TOKEN_MAX, 0) == 0)
-        return dc_fail(err, DC_NOT_FOUND, 0, "%s has no token of a service account", a->dir);
+        return dc_fail(err, DC_NOT_FOUND, 0, "%s contains no ServiceAccount token", a->dir);
     token[strcspn(token, "\r\n")] = '\0';
     *ret = dc_steal(token);
     return 0;
@@ -133,8 +133,8 @@ static int send_get_request(const struct dc_velero_account *a, BIO *bio, const c
         return fail_tls(err, a, "write to");
     while ((n = BIO_read(bio, bytes, sizeof bytes)) > 0)
         if (!dc_buf_add(answer, bytes, (size_t)n))
-            return dc_fail(err, DC_EXHAUSTED, 0, "%s: the answer has more than %u bytes", path,
-                           ANSWER_MAX);
+            return dc_fail(err, DC_EXHAUSTED, 0, "%s: the response is larger than %u bytes",
+                           path, ANSWER_MAX);
     return answer->len > 0 ? 0 : fail_tls(err, a, "read from");
 }
 

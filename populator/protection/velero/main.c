@@ -136,7 +136,8 @@ static int run_plugin(char **argv)
         parent = getenv("TMPDIR");
     dc_autofree char *dir = dc_asprintf("%s/decant-velero-XXXXXX", parent ? parent : "/tmp");
     if (!dir || !mkdtemp(dir)) {
-        (void)fprintf(stderr, "decant-velero: no directory for a socket in %s: %s\n",
+        (void)fprintf(stderr,
+                      "decant-velero: cannot create a directory for the socket in %s: %s\n",
                       parent ? parent : "/tmp", strerror(errno));
         return 1;
     }

@@ -182,7 +182,7 @@ static int find_source(const struct dc_velero_plugin *p, json_t *object, json_t 
     if (!dc_velero_lacks_source(object))
         return 0;
     if (dc_velero_read_claim(&p->account, object, ret, &why) != 0) {
-        dc_log_err(DC_LOG_WARN, "velero", "cannot ask for the source of a claim", &why, NULL);
+        dc_log_err(DC_LOG_WARN, "velero", "cannot read the data source of a PVC", &why, NULL);
         return 0;
     }
     if (*ret && dc_velero_is_ours(*ret) && !dc_velero_save_source(object, *ret))
@@ -202,7 +202,8 @@ static bool is_unfilled(const struct dc_velero_plugin *p, const json_t *claim)
     if (!dc_velero_is_ours(claim) || !dc_json_text_is(claim, "status.phase", "Bound"))
         return false;
     if (dc_velero_read_volume(&p->account, claim, &volume, &why) != 0)
-        dc_log_err(DC_LOG_WARN, "velero", "cannot ask whether a claim was filled", &why, NULL);
+        dc_log_err(DC_LOG_WARN, "velero", "cannot check whether a PVC was populated", &why,
+                   NULL);
     return dc_judge_claim_data(claim, volume) == DC_DATA_MISSING;
 }
 
@@ -218,12 +219,13 @@ static int backup_object(void *service, struct dc_rpc_call *call, const Protobuf
         find_source(service, object, &live, err) != 0)
         return -1;
     if (dc_velero_is_ours(object) && !dc_json_text_is(object, "status.phase", "Bound"))
-        log_object(DC_LOG_WARN, "backed up without data", object,
-                   "it is still being filled; after a restore it is filled from its source");
+        log_object(
+            DC_LOG_WARN, "backed up without data", object,
+            "it is still being populated; after a restore it is populated from its source");
     bool unfilled = is_unfilled(service, live ? live : object);
     if (unfilled)
         log_object(DC_LOG_WARN, "backed up without the data of its source", object,
-                   "it is bound to a volume that was not filled");
+                   "it is bound to a volume that was not populated");
     if (unfilled && !dc_velero_annotate_unpopulated(object))
         return dc_fail(err, DC_NO_MEMORY, 0, "claim");
     dc_autojson json_t *related = dc_velero_list_related(live ? live : object);
@@ -319,7 +321,7 @@ static int restore_claim(struct dc_velero_plugin *p, json_t *claim, const json_t
     struct dc_err why = {0};
 
     if (dc_velero_read_facts(&p->account, &facts, &why) != 0)
-        dc_log_err(DC_LOG_WARN, "velero", "cannot ask where the data of a claim is", &why,
+        dc_log_err(DC_LOG_WARN, "velero", "cannot determine where the data of a PVC is", &why,
                    NULL);
 
     const struct dc_velero_plan plan = dc_velero_plan_claim(&facts);

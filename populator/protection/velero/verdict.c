@@ -91,7 +91,7 @@ static struct dc_velero_plan plan_population(const json_t *from_backup)
                ? decide(DC_VELERO_SKIP,
                         "its data is not restored: its DataVolume creates it again")
                : decide(DC_VELERO_FILL,
-                        "its data is not restored: it is filled from its source again");
+                        "its data is not restored: it is populated from its source again");
 }
 
 /*
@@ -125,7 +125,7 @@ struct dc_velero_plan dc_velero_plan_claim(const struct dc_velero_facts *f)
     /* The data mover has been started, and would wait in vain for a skipped PVC. */
     if (dc_is_supplied_by_data_mover(f->claim))
         return decide(keeps_source ? DC_VELERO_KEEP : DC_VELERO_WITHOUT_SOURCE,
-                      "Velero's data mover fills its volume");
+                      "Velero's data mover populates its volume");
     if (is_temporary(f->from_backup))
         return decide(DC_VELERO_SKIP, "it is a temporary PVC");
     if (!dc_json_text_is(f->from_backup, "status.phase", "Bound"))

@@ -97,11 +97,10 @@ static void reconcile_vmexport(struct dc_view *v, const json_t *vmexport, void *
     const json_t *export = dc_view_get(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(vmexport), name);
 
     if (export && is_foreign(vmexport, export)) {
-        report_refusal(
-            v, vmexport,
-            "somebody else has created a VolumeExport with the name that this export "
-            "needs, vmexport- and its UID; delete that one",
-            out);
+        report_refusal(v, vmexport,
+                       "an unrelated VolumeExport has the name that this export needs "
+                       "(vmexport- followed by its UID). Delete that VolumeExport",
+                       out);
     } else if (has_expired(vmexport, export)) {
         dc_delete(out, DC_KUBE_VMEXPORT, vmexport);
     } else if (export) {

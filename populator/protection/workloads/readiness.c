@@ -208,7 +208,7 @@ static void await_stable_pods(const struct dc_view *v, const json_t *operation,
         dc_wake_in(out, (uint64_t)(m->stable_ms - v->wall_ms));
     else
         dc_set_condition(out, v, operation, DC_WORKLOAD_READY, true, "PodsReady",
-                         "the pods that were Ready are Ready again");
+                         "all pods that were Ready before the stop are Ready again");
 }
 
 static bool is_stopped_by(struct dc_view *v, const json_t *operation, enum dc_kube_kind kind)

@@ -38,8 +38,8 @@ bool dc_turn_set_queued(json_t *status, bool is_queued, int64_t wall_ms)
     if (is_queued)
         return dc_condition_put(status, QUEUED, "True", "NodeBusy",
                                 "other volumes are being copied on the same node", now);
-    return !find_condition(status) ||
-           dc_condition_put(status, QUEUED, "False", "LeftQueue", "the wait has ended", now);
+    return !find_condition(status) || dc_condition_put(status, QUEUED, "False", "LeftQueue",
+                                                       "the operation has left the queue", now);
 }
 
 /* Of the restores, only moves record nodes. */

@@ -182,7 +182,7 @@ static bool add_volume(struct dc_ws_volumes *v, const json_t *volume, const char
         return add_claim(v, claim);
     if (json_object_get(volume, "ephemeral"))
         return exclude_volume(v, name, "EphemeralVolume",
-                              "each pod has its own, which is deleted with the pod");
+                              "it is an ephemeral volume, which is deleted with its pod");
     if (is_without_data(volume))
         return true;
     (void)snprintf(text, sizeof text, "a volume of type %s is not a PersistentVolumeClaim",

@@ -40,7 +40,8 @@ static int fail_openssl(struct dc_err *err, const char *what)
     const char *why = ERR_reason_error_string(code);
 
     ERR_clear_error();
-    return dc_fail(err, DC_INTERNAL, 0, "%s: %s", what, why ? why : "OpenSSL does not say why");
+    return dc_fail(err, DC_INTERNAL, 0, "%s: %s", what,
+                   why ? why : "OpenSSL reported no reason");
 }
 
 /* --- Inspecting certificates --- */
@@ -255,7 +256,7 @@ int dc_ca_make(int64_t now_s, uint64_t life_s, struct dc_key_pair *ret, struct d
     if (!add_extension(&m, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") ||
         !add_extension(&m, NID_key_usage, "critical,keyCertSign,cRLSign") ||
         !add_extension(&m, NID_subject_key_identifier, "hash"))
-        return fail_openssl(err, "extensions of an authority");
+        return fail_openssl(err, "extensions of a CA certificate");
     return sign_certificate(&m, ret, err);
 }
 
@@ -281,10 +282,9 @@ int dc_ca_issue(const struct dc_key_pair *ca, const struct dc_leaf_spec *spec, i
     struct dc_cert_facts facts;
 
     if (!issuer || !signer || !dc_cert_inspect(ca->crt, ca->key, &facts) || !facts.is_ca)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "expected the certificate of an authority and its key");
+        return dc_fail(err, DC_BAD_INPUT, 0, "expected a CA certificate and its key");
     if (facts.until_s <= now_s)
-        return dc_fail(err, DC_BAD_INPUT, 0, "the authority's certificate has expired");
+        return dc_fail(err, DC_BAD_INPUT, 0, "the CA certificate has expired");
     struct cert_builder m = {
         .issuer = issuer,
         .signer = signer,

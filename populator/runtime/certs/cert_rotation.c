@@ -49,8 +49,8 @@ static int parse_time(const char *option, const char *text, uint64_t *ret_s, str
             return 0;
         }
     return dc_fail(err, DC_BAD_INPUT, 0,
-                   "--%s %s: expected a time of up to 36500d, as 12h or 90d; units are s, m, "
-                   "h, d",
+                   "--%s %s: expected a duration of up to 36500d, such as 12h or 90d; units "
+                   "are s, m, h, d",
                    option, text);
 }
 

@@ -132,9 +132,8 @@ static void warn_of_mixed_owners(struct dc_certs *c)
 
     if (one && !c->foreign_reported)
         dc_log(DC_LOG_WARN, "control",
-               "one of the two certificates was supplied by an administrator and the other is "
-               "ours: "
-               "both must know the authority of the other",
+               "only one of the controller's and the agents' certificates was supplied by an "
+               "administrator; each Secret must contain the other's CA in ca.crt",
                {"ns", c->spec.ns}, {"controller", names[CONTROLLER]}, {"agents", names[NODE]});
     c->foreign_reported = one;
 }
@@ -230,8 +229,8 @@ static void report_failure(struct dc_certs *c, const struct dc_err *why)
     struct dc_err err = *why;
 
     (void)dc_wrap(&err, "Secret %s/%s", c->spec.ns, names[c->at]);
-    dc_log_err(DC_LOG_ERROR, "control", "certificates cannot be kept; trying again", &err,
-               NULL);
+    dc_log_err(DC_LOG_ERROR, "control", "cannot create or renew the certificates; retrying",
+               &err, NULL);
     end_round(c, RETRY_MS);
 }
 
@@ -392,8 +391,7 @@ static void on_watch_error(void *arg, const struct dc_err *err)
 {
     struct dc_certs *c = arg;
 
-    dc_log_err(DC_LOG_WARN, "control", "ignoring: a watch failed and is tried again", err,
-               NULL);
+    dc_log_err(DC_LOG_WARN, "control", "a watch failed; retrying", err, NULL);
     if (!c->call && c->timer.at_ns > dc_clock_ns() + POLL_S * DC_NS_PER_S)
         dc_loop_timer_arm(c->spec.loop, &c->timer, POLL_S * 1000);
 }
@@ -415,7 +413,7 @@ static void watch_secret(struct dc_certs *c, size_t i)
                                             .field_selector = selector,
                                             .metadata_only = true};
     if (dc_kube_watch_start(c->spec.kube, &spec, &events, &c->watch[i], &err) != 0)
-        dc_log_err(DC_LOG_WARN, "control", "ignoring: a Secret is not watched", &err, NULL);
+        dc_log_err(DC_LOG_WARN, "control", "cannot watch a certificate Secret", &err, NULL);
 }
 
 /* --- Public functions --- */

@@ -125,7 +125,7 @@ static void report_failure(const struct dc_turn *t)
     };
 
     dc_log_err(DC_LOG_WARN, work_of(t)->controller->name,
-               "a step has failed and is tried again later", &t->failure, fields);
+               "a reconcile step failed; retrying later", &t->failure, fields);
     if (r->failure_event)
         send_event(t, true, r->failure_event, t->failure.msg);
     if (!e->last_error)
@@ -317,7 +317,7 @@ void dc_turn_expire(struct dc_turn *t)
 {
     struct dc_err err = {0};
 
-    (void)dc_fail(&err, DC_TIMEOUT, 0, "no answer within %" PRIu64 " s",
+    (void)dc_fail(&err, DC_TIMEOUT, 0, "no response within %" PRIu64 " s",
                   job_timeout_ms(t->out.job) / 1000);
     fail_turn(t, &err);
     drop_job(t);

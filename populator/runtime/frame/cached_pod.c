@@ -291,7 +291,7 @@ int dc_read_pod(const void *arg, struct dc_json_span text, json_t **ret, struct 
     if (pod)
         put_claims(&r, json_object_get(pod, "spec"), volumes);
     if (r.failed || !r.metadata.at)
-        return dc_fail(err, DC_UNAVAILABLE, 0, "a pod that cannot be read, or out of memory");
+        return dc_fail(err, DC_UNAVAILABLE, 0, "cannot parse a pod, or out of memory");
     *ret = dc_steal(pod);
     return 0;
 }

@@ -65,7 +65,7 @@ struct dc_caches {
 static void *require_memory(void *memory)
 {
     if (!memory) {
-        dc_log(DC_LOG_ERROR, "control", "ending: no memory to keep an index");
+        dc_log(DC_LOG_ERROR, "control", "exiting: out of memory while updating an index");
         abort();
     }
     return memory;
@@ -403,8 +403,7 @@ const char *dc_caches_gateway_ca(const struct dc_caches *c)
 static void on_watch_error(void *arg, const struct dc_err *err)
 {
     (void)arg;
-    dc_log_err(DC_LOG_WARN, "control", "ignoring: a watch failed and is tried again", err,
-               NULL);
+    dc_log_err(DC_LOG_WARN, "control", "a watch failed; retrying", err, NULL);
 }
 
 void dc_caches_on_etcd_restore(struct dc_caches *c,

@@ -60,7 +60,7 @@ static int read_any_pod(const void *arg, struct dc_json_span text, json_t **ret,
     if (dc_kube_parse(brief, len, &pod, err) != 0)
         return -1;
     if (!add_containers(pod, get_spec_member(text, "containers")))
-        return dc_fail(err, DC_UNAVAILABLE, 0, "a pod that cannot be read, or out of memory");
+        return dc_fail(err, DC_UNAVAILABLE, 0, "cannot parse a pod, or out of memory");
     *ret = dc_steal(pod);
     return 0;
 }

@@ -145,8 +145,8 @@ static void end_operation(const struct dc_view *v, const struct operation *opera
     const bool was_halfway =
         dc_json_bool(object, "status.stopped") || dc_json_bool(object, "status.replacing");
     const char *message = was_halfway ? NOT_REPEATED
-                              "It was saved halfway, so the workload may be stopped or lack "
-                              "PVCs. Create a new restore, and then start the workload"
+                              "It was saved while in progress, so the workload may be stopped "
+                              "or lack PVCs. Create a new restore, and then start the workload"
                                       : NOT_REPEATED
                               "To repeat the operation, create an object with another name";
 

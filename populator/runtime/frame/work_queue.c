@@ -381,7 +381,8 @@ static void count_synced_caches(struct dc_work *w)
         n += (w->needed & DC_KIND_BIT(kind)) && dc_caches_are_synced(w->runtime->caches, kind);
     w->synced = n;
     if (n == count_kinds(w))
-        dc_log(DC_LOG_INFO, w->controller->name, "all watches have their first list; working");
+        dc_log(DC_LOG_INFO, w->controller->name,
+               "all caches are synced; starting to reconcile");
 }
 
 bool dc_work_is_active(const struct dc_work *w)
@@ -534,8 +535,8 @@ void dc_work_report_unready(const struct dc_work *w, struct dc_buf *ret)
     const unsigned filled = w->synced;
 
     if (filled < count_kinds(w))
-        dc_buf_addf(ret, "%s: %u of %u watches have their first list\n", w->controller->name,
-                    filled, count_kinds(w));
+        dc_buf_addf(ret, "%s: %u of %u caches are synced\n", w->controller->name, filled,
+                    count_kinds(w));
 }
 
 /* --- For controllers --- */

@@ -66,9 +66,9 @@ static void start_or_fail(struct slot *s)
 static void keep_controller_off(struct slot *s, enum state state)
 {
     static const char *const why[] = {
-        [MISSING] = "a controller is off: the cluster does not have its kind",
-        [FOREIGN] = "a controller is off: its kind belongs to somebody else",
-        [FORBIDDEN] = "a controller is off: the roles for its kind are not installed",
+        [MISSING] = "a controller is disabled, because its CRD is not installed",
+        [FOREIGN] = "a controller is disabled, because its CRD belongs to another project",
+        [FORBIDDEN] = "a controller is disabled, because its RBAC roles are not installed",
     };
     char name[DC_CRD_NAME_SIZE];
 
@@ -97,8 +97,8 @@ static bool check_crd(struct slot *s, const struct dc_kube_reply *reply)
          * An older release's roles cannot read CRDs. The watches will show whether the kind
          * exists.
          */
-        dc_log_err(DC_LOG_WARN, "control", "ignoring: the owner of a kind is unknown",
-                   &reply->err, NULL);
+        dc_log_err(DC_LOG_WARN, "control",
+                   "cannot determine which project owns a CRD; continuing", &reply->err, NULL);
         return true;
     }
     /* Any other result is an API server failure, which leader election already logs. */
@@ -210,8 +210,8 @@ static void end_if_taken_over(const struct slot *s, const json_t *crd)
         if (strcmp(dc_kube_crd_name(kind, name), dc_name(crd)) != 0 || dc_is_our_crd(kind, crd))
             continue;
         (void)dc_fail(&err, DC_UNAVAILABLE, 0,
-                      "CRD %s has passed to somebody else; ending, to start again without the "
-                      "controller %s",
+                      "CRD %s was taken over by another project; exiting, to restart without "
+                      "the controller %s",
                       name, s->controller->name);
         dc_runtime_fail(s->runtime, &err);
     }
@@ -346,7 +346,7 @@ static void report_off(const struct slot *s, struct dc_buf *ret)
         dc_buf_addf(ret, "%s: %s %s\n", s->controller->name,
                     dc_kube_crd_name(s->controller->kinds[kind], name),
                     state == MISSING   ? "is not installed"
-                    : state == FOREIGN ? "belongs to somebody else"
+                    : state == FOREIGN ? "belongs to another project"
                                        : "is installed without its roles");
 }
 

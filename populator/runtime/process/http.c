@@ -95,7 +95,8 @@ static int serve_metrics(void *arg, struct dc_buf *ret, struct dc_err *err)
     struct dc_runtime_http *h = arg;
 
     if (is_hanging(h) || !request_metrics_update(h))
-        return dc_fail(err, DC_TIMEOUT, 0, "the loop has not answered within %u ms", HANG_MS);
+        return dc_fail(err, DC_TIMEOUT, 0, "the event loop has not responded within %u ms",
+                       HANG_MS);
     dc_runtime_metrics_write(h->runtime->metrics, ret);
     return OK;
 }
@@ -104,7 +105,7 @@ static int serve_healthz(void *arg, struct dc_buf *ret, struct dc_err *err)
 {
     (void)err;
     if (is_hanging(arg))
-        dc_buf_addf(ret, "the loop has not answered within %u ms\n", HANG_MS);
+        dc_buf_addf(ret, "the event loop has not responded within %u ms\n", HANG_MS);
     return finish_health_response(ret);
 }
 
@@ -114,9 +115,9 @@ static int serve_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
 
     (void)err;
     if (is_hanging(h))
-        dc_buf_addf(ret, "the loop has not answered within %u ms\n", HANG_MS);
+        dc_buf_addf(ret, "the event loop has not responded within %u ms\n", HANG_MS);
     else if (h->runtime->ending)
-        dc_buf_adds(ret, "the controller is ending\n");
+        dc_buf_adds(ret, "the controller is shutting down\n");
     else
         dc_controllers_report_unready(h->controllers, ret);
     return finish_health_response(ret);
@@ -142,11 +143,12 @@ int dc_runtime_http_start(const char *endpoint, struct dc_runtime *rt,
         .runtime = rt,
         .controllers = controllers,
         .work.run = update_state,
-        .routes = {{"/metrics", "numbers for Prometheus", DC_METRICS_TYPE, serve_metrics, h,
+        .routes = {{"/metrics", "Prometheus metrics", DC_METRICS_TYPE, serve_metrics, h,
                     .may_block = true},
                    {"/healthz", "200 unless a restart would help", NULL, serve_healthz, h,
                     false},
-                   {"/readyz", "200 while it leads or could", NULL, serve_readyz, h, false},
+                   {"/readyz", "200 while it is the leader or ready to take over", NULL,
+                    serve_readyz, h, false},
                    {0}},
     };
     dc_monitor_init(&h->lock);

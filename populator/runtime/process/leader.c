@@ -39,11 +39,10 @@ static int lock_name(const struct dc_leader_spec *spec, int *ret, struct dc_err 
         return dc_fail(err, DC_INTERNAL, errno, "socket");
     socklen_t len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)n);
     if (bind(fd, (const struct sockaddr *)&at, len) != 0)
-        return dc_fail(
-            err, errno == EADDRINUSE ? DC_BUSY : DC_INTERNAL, errno,
-            "a controller named %s runs already on this machine; give this one another "
-            "name with --instance",
-            spec->instance);
+        return dc_fail(err, errno == EADDRINUSE ? DC_BUSY : DC_INTERNAL, errno,
+                       "a controller named %s is already running on this machine; give this "
+                       "one another name with --instance",
+                       spec->instance);
     *ret = dc_steal_fd(&fd);
     return 0;
 }
@@ -54,8 +53,8 @@ static void on_acquired(void *arg, int64_t transitions)
     char n[24];
 
     (void)snprintf(n, sizeof n, "%" PRId64, transitions);
-    dc_log(DC_LOG_INFO, "control", "this controller leads", {"instance", l->spec.instance},
-           {"transitions", n});
+    dc_log(DC_LOG_INFO, "control", "this controller is the leader",
+           {"instance", l->spec.instance}, {"transitions", n});
     l->spec.leads(l->spec.arg);
 }
 
@@ -70,14 +69,15 @@ static void on_lease_error(void *arg, const struct dc_err *err)
 {
     (void)arg;
     dc_log_err(DC_LOG_WARN, "control",
-               "no controller can hold the Lease while this lasts; trying again", err, NULL);
+               "cannot access the Lease, so no controller can become the leader; retrying", err,
+               NULL);
 }
 
 static void on_other_leader(void *arg, const char *holder)
 {
     const struct dc_leader *l = arg;
 
-    dc_log(DC_LOG_INFO, "control", "another controller leads; this one waits",
+    dc_log(DC_LOG_INFO, "control", "another controller is the leader; waiting",
            {"instance", l->spec.instance}, {"leader", holder[0] ? holder : "(nobody)"});
 }
 

@@ -14,7 +14,7 @@
 
 static const struct dc_metric families[DC_RUNTIME_FAMILIES] = {
     [DC_RUNTIME_RETRIES] = {.name = "decant_controller_retries_total",
-                            .help = "What was tried once more.",
+                            .help = "Retried operations, by kind.",
                             .kind = DC_METRIC_COUNTER,
                             .labels = {"kind"}},
     [DC_RUNTIME_API] = {.name = "decant_controller_api_requests_total",
@@ -24,14 +24,14 @@ static const struct dc_metric families[DC_RUNTIME_FAMILIES] = {
                         .labels = {"verb", "resource", "code"},
                         .series_max = API_SERIES},
     [DC_RUNTIME_API_SECONDS] = {.name = "decant_controller_api_request_seconds",
-                                .help = "How long they took.",
+                                .help = "Duration of requests to the API server.",
                                 .labels = {"verb", "resource"},
                                 DC_METRIC_SECONDS(dc_short_bounds)},
-    [DC_RUNTIME_WATCH_RESTARTS] = {.name = "decant_controller_watch_restarts_total",
-                                   .help = "Watches begun again, from where they were or with "
-                                           "a list.",
-                                   .kind = DC_METRIC_COUNTER,
-                                   .labels = {"resource", "how"}},
+    [DC_RUNTIME_WATCH_RESTARTS] =
+        {.name = "decant_controller_watch_restarts_total",
+         .help = "Restarted watches, by whether they resumed or listed again.",
+         .kind = DC_METRIC_COUNTER,
+         .labels = {"resource", "how"}},
     [DC_RUNTIME_WATCH_CONNECTED] = {.name = "decant_controller_watch_connected",
                                     .help = "1 while a watch is open.",
                                     .kind = DC_METRIC_GAUGE,
@@ -41,9 +41,10 @@ static const struct dc_metric families[DC_RUNTIME_FAMILIES] = {
          .help = "Unfinished objects: progressing, waiting for a user, or stuck.",
          .kind = DC_METRIC_GAUGE,
          .labels = {"kind", "state"}},
-    [DC_RUNTIME_LEADING] = {.name = "decant_controller_leading",
-                            .help = "1 while this controller leads, 0 while another one does.",
-                            .kind = DC_METRIC_GAUGE},
+    [DC_RUNTIME_LEADING] =
+        {.name = "decant_controller_leading",
+         .help = "1 while this controller is the leader, 0 while another one is.",
+         .kind = DC_METRIC_GAUGE},
 };
 
 int dc_runtime_metrics_new(struct dc_runtime_metrics **ret, struct dc_err *err)

@@ -33,7 +33,7 @@ static void trim_heap(struct dc_loop_timer *t)
 static void event_failed(void *arg, const struct dc_err *err)
 {
     (void)arg;
-    dc_log_err(DC_LOG_WARN, "control", "ignoring: an Event could not be written", err, NULL);
+    dc_log_err(DC_LOG_WARN, "control", "cannot write an Event", err, NULL);
 }
 
 /* --- Certificates --- */

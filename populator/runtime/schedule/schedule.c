@@ -140,7 +140,7 @@ static int parse_duration(const char *text, int64_t *ret, struct dc_err *err)
         if (unit == at || *at == '-' || *at == '+' || *at == ' ' || unit_s == 0 || n < 0 ||
             n > DAYS_AHEAD * 24)
             return dc_fail(err, DC_BAD_INPUT, 0,
-                           "@every \"%s\": expected a time such as 12h or 1h30m", text);
+                           "@every \"%s\": expected a duration such as 12h or 1h30m", text);
         all += n * unit_s;
         at = unit + 1;
     }
@@ -170,7 +170,7 @@ static int parse_shorthand(const char *text, struct dc_schedule *ret, struct dc_
         }
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "\"%s\": expected @yearly, @monthly, @weekly, @daily, @hourly or @every "
-                   "with a time",
+                   "with a duration",
                    text);
 }
 
@@ -319,8 +319,8 @@ int dc_schedule_read(const json_t *object, int64_t now_s, struct dc_schedule *re
         return dc_wrap(err, "spec.schedule");
     if (s.says_utc && zone[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "spec.schedule and spec.timeZone both name a time zone; remove that of "
-                       "spec.schedule");
+                       "spec.schedule and spec.timeZone both specify a time zone; remove the "
+                       "one in spec.schedule");
     if (dc_zone_load(zone, &s.zone, err) != 0)
         return dc_wrap(err, "spec.timeZone");
     if (s.timed && dc_schedule_next(&s, now_s) == DC_SCHEDULE_NEVER)

@@ -87,7 +87,7 @@ static bool evidence_fits(struct dc_evidence e, const json_t *object)
 static int refuse_object(const json_t *object, struct dc_err *err)
 {
     return dc_fail(err, DC_PRECONDITION, 0,
-                   "%s is left alone, because it may contain a user's data", dc_name(object));
+                   "%s was not deleted, because it may contain a user's data", dc_name(object));
 }
 
 static void add_deletion(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object,

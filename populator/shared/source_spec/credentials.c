@@ -235,8 +235,8 @@ static int decode_secret_text(const json_t *coded, size_t max, char **ret, struc
     if (dc_base64_decode(text_or_empty(coded), &text, &len, err) != 0)
         return -1;
     if (len > max)
-        return dc_fail(err, DC_BAD_INPUT, 0, "it has %s; limit: %s", dc_size_text(len, size),
-                       dc_size_text(max, most));
+        return dc_fail(err, DC_BAD_INPUT, 0, "its size is %s; limit: %s",
+                       dc_size_text(len, size), dc_size_text(max, most));
     const char *nul = memchr(text, 0, len);
     if (nul)
         return dc_fail(err, DC_BAD_INPUT, 0, "it is not text: byte %zu is NUL",
@@ -535,7 +535,8 @@ int dc_credentials_read_object(struct dc_credentials *c, const struct dc_credent
     case DC_NEEDS_COPIED_PUBLISH:
         return read_csi_secret(&c->copied_publish, need, data, err);
     }
-    return dc_fail(err, DC_INTERNAL, 0, "a need of kind %d", (int)need->kind);
+    return dc_fail(err, DC_INTERNAL, 0, "unknown kind of credential reference: %d",
+                   (int)need->kind);
 }
 
 /*

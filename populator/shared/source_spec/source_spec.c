@@ -179,8 +179,8 @@ static int check_exact(const json_t *spec, const struct dc_import_kind *kind,
                        struct dc_err *err)
 {
     if (json_object_get(spec, "exact") && !(kind->traits & (DC_IMPORT_FILE | DC_IMPORT_IMAGE)))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "spec.exact cannot be combined with %s; leave it out", kind->member);
+        return dc_fail(err, DC_BAD_INPUT, 0, "spec.exact cannot be combined with %s; remove it",
+                       kind->member);
     return 0;
 }
 
@@ -217,7 +217,7 @@ static int check_files(const json_t *spec, const struct dc_import_kind *kind, bo
         if (json_object_get(spec, of_one_file[i]) &&
             !(strstr(of_one_file[i], "checksum") && json_object_get(spec, "http")))
             return dc_fail(err, DC_BAD_INPUT, 0,
-                           "spec.%s cannot be combined with contentType files; leave it out",
+                           "spec.%s cannot be combined with contentType files; remove it",
                            of_one_file[i]);
     if (json_array_size(dc_json_at(spec, "files.include")) > DC_MAX_PATTERNS ||
         json_array_size(dc_json_at(spec, "files.exclude")) > DC_MAX_PATTERNS)
@@ -298,7 +298,7 @@ static int check_import(const json_t *spec, bool block, struct dc_err *err)
         check_key(spec, kind, err) != 0)
         return -1;
     if (dc_json_text_is(spec, "contentType", "archive") && !(kind->traits & DC_IMPORT_FILE))
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s has no archive: leave contentType out",
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s cannot provide an archive: remove contentType",
                        kind->field);
     return check_server(spec, kind, err);
 }
@@ -317,8 +317,7 @@ static int check_clone(const json_t *spec, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0, "spec.source.name is missing");
     if (strategy[0] && strcmp(strategy, "csi") != 0 && strcmp(strategy, "copy") != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "spec.strategy is \"%s\": expected csi or copy, or leave it out",
-                       strategy);
+                       "spec.strategy is \"%s\": expected csi or copy, or omit it", strategy);
     return 0;
 }
 

@@ -169,11 +169,12 @@ static bool end_job_if_failed(struct dc_token_exchange_job *j,
     if (reply->answer == DC_KUBE_NOT_FOUND)
         (void)dc_fail(&j->err, DC_NOT_FOUND, 0, "it does not exist in namespace %s", j->ns);
     else if (reply->answer == DC_KUBE_DENIED && dc_kube_status_is_rbac_denial(reply->body))
-        (void)dc_fail(&j->err, DC_DENIED, 0,
-                      "Decant may not ask for its tokens; to allow that, an administrator of "
-                      "the namespace runs: kubectl create rolebinding decant-logins -n %s "
-                      "--clusterrole=decant-logins --serviceaccount=%s:decant-controller",
-                      j->ns, j->queue->runtime->config->ns);
+        (void)dc_fail(
+            &j->err, DC_DENIED, 0,
+            "Decant is not allowed to request its tokens. To allow that, an administrator of "
+            "the namespace has to run: kubectl create rolebinding decant-logins -n %s "
+            "--clusterrole=decant-logins --serviceaccount=%s:decant-controller",
+            j->ns, j->queue->runtime->config->ns);
     else
         j->err = reply->err;
     end_job(j);
@@ -211,7 +212,7 @@ static int start_exchange(struct dc_token_exchange_job *j, const char *token,
     struct dc_token_exchanges *l = j->queue;
 
     if (!token[0])
-        return dc_fail(err, DC_REMOTE, 0, "the API server has answered without a token");
+        return dc_fail(err, DC_REMOTE, 0, "the API server's response contains no token");
     j->token = strdup(token);
     if (!j->token)
         return dc_fail(err, DC_NO_MEMORY, 0, "token");

@@ -259,7 +259,7 @@ const char *dc_device_clone_problem(const struct dc_device_clone_spec *spec)
         problem = dc_json_text_or_empty(find_content(spec), "status.error.message");
     if (!choose_class(spec)[0])
         return "it has no StorageClass for temporary volumes";
-    return problem[0] ? problem : "nothing was reported in time";
+    return problem[0] ? problem : "no result was reported before the timeout";
 }
 
 const char *dc_device_clone_choose(const struct dc_device_clone_spec *spec,

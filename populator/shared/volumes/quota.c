@@ -372,10 +372,10 @@ int dc_check_front_quota(struct dc_view *v, const json_t *claim, struct dc_err *
         (limits.n > 0 && !charge_earlier_claims(v, claim, class, &limits)))
         return dc_fail(err, DC_NO_MEMORY, 0, "quota of StorageClass %s", class);
     if (!dc_caches_are_synced(v->caches, DC_KUBE_RESOURCEQUOTA))
-        return dc_fail(err, DC_UNAVAILABLE, 0,
-                       "the controller has not been able to list ResourceQuotas yet. If this "
-                       "persists, restore its RBAC rules with helm upgrade or kubectl apply "
-                       "-k, as you installed Decant");
+        return dc_fail(
+            err, DC_UNAVAILABLE, 0,
+            "the controller has not been able to list ResourceQuotas yet. If this persists, "
+            "restore its RBAC rules with helm upgrade or kubectl apply -k");
     const struct limit *exceeded = find_exceeded_limit(v, &limits, claim, get_request(claim));
 
     if (!exceeded)

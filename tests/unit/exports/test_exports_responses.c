@@ -254,7 +254,7 @@ static const struct scene_case an_object_is_included_or_its_omission_is_reported
     {"it is missing", "x=null", "(Secret x: it does not exist)"},
     {"it is missing and optional", "x=null wanted.0.optional=true", ""},
     {"it is denied and optional", "read.secrets=denied wanted.0.optional=true",
-     "(Secret x: Decant may not read it)"},
+     "(Secret x: Decant is not allowed to read it)"},
     {"it times out", "read.secrets=timeout", "reads-on Earlier"},
     {"it keeps timing out", "read.secrets=timeout failures=3", "reads-on Unavailable"},
     {"the request was not sent", "unsent=true", "reads-on Earlier"},
@@ -267,7 +267,7 @@ static const struct scene_case an_object_is_included_or_its_omission_is_reported
     {"the Services have another page", SERVICES "paged=services", "reads-on"},
     {"the Services time out", SERVICES "read.services=timeout", "reads-on Earlier"},
     {"the Services are denied", SERVICES "read.services=denied",
-     "(Services: Decant may not list them)"},
+     "(Services: Decant is not allowed to list them)"},
     {"their page has expired", SERVICES "read.services=expired", "starts-over"},
 };
 

@@ -107,7 +107,7 @@ static void plan_schedule(struct scene *s)
     scene_add(s, p.storing[0], "storing=%s", p.storing);
     scene_add(s, p.wake_s != o.deadline_s + 1, "wake=%lld",
               p.wake_s == INT64_MAX ? -1 : (long long)p.wake_s);
-    scene_add(s, strstr(p.message, "lock, which ends at 1970-01-01T02:00:00Z"), "locked");
+    scene_add(s, strstr(p.message, "lock expires at 1970-01-01T02:00:00Z"), "locked");
     scene_add(s, !strstr(p.message, dc_json_text_or_empty(s->objects, "says")), "%s",
               p.message);
 }

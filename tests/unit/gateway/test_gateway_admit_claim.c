@@ -254,9 +254,9 @@ static void profiles(void **state)
         {"{}", "{" ASKS("1Gi") "}", NULL, ""},
         {"{" APPLY "}", "{" ASKS("1Gi") "}", "{'spec':{'webhookPvcRendering':'Disabled'}}", ""},
         {"{" APPLY "}", "{" IN("none") ASKS("1Gi") "}", NULL,
-         "the PVC has no existing StorageClass"},
+         "the PVC has no StorageClass, or it does not exist"},
         {"{" APPLY "}", "{" IN("") ASKS("1Gi") "}", NULL,
-         "the PVC has no existing StorageClass"},
+         "the PVC has no StorageClass, or it does not exist"},
         {"{" APPLY "}", "{" IN("down") ASKS("1Gi") "}", NULL, "no answer"},
     };
 

@@ -124,12 +124,13 @@ static void what_goes_wrong(void **state)
         {"true", DC_CORRUPT, "its answer"},
         {"echo no", DC_CORRUPT, "its answer"},
         {"echo '{}'", DC_CORRUPT, "not an ExecCredential"},
-        {"echo '" ANSWER "}}'", DC_CORRUPT, "no token"},
-        {"echo '" ANSWER "\"clientCertificateData\":\"C\"}}'", DC_CORRUPT, "both are expected"},
+        {"echo '" ANSWER "}}'", DC_CORRUPT, "neither a token"},
+        {"echo '" ANSWER "\"clientCertificateData\":\"C\"}}'", DC_CORRUPT,
+         "both a certificate and a key"},
         {"echo '" ANSWER "\"token\":\"t\",\"clientKeyData\":\"K\"}}'", DC_CORRUPT,
-         "both are expected"},
+         "both a certificate and a key"},
         {"echo '" ANSWER "\"token\":\"t\",\"expirationTimestamp\":\"soon\"}}'", DC_CORRUPT,
-         "is not a time"},
+         "is not a valid timestamp"},
         {"echo '{\"apiVersion\":\"client.authentication.k8s.io/v1beta1\",\"kind\":"
          "\"ExecCredential\",\"status\":{\"token\":\"t\"}}'",
          DC_CORRUPT, "not an ExecCredential of " V1},
@@ -169,7 +170,7 @@ static void what_is_no_exec(void **state)
         get(json_pack("{ss ss s[i]}", "apiVersion", V1, "command", "sh", "args", 1), ".", &c,
             &args),
         -1);
-    assert_non_null(strstr(args.msg, "args must be texts"));
+    assert_non_null(strstr(args.msg, "args must be strings"));
     assert_int_equal(get(json_pack("{ss}", "apiVersion", V1), ".", &c, &command), -1);
     assert_non_null(strstr(command.msg, "a command"));
 }

@@ -106,7 +106,7 @@ static void what_is_no_end_of_the_command(void **state)
     } rows[] = {
         {{UPGRADED, BODY(FRAME("\004", "\001", "one"))},
          DC_UNAVAILABLE,
-         "before the command did",
+         "before the command finished",
          DC_KUBE_EXEC_MAY_RUN},
         {{UPGRADED, BODY(FRAME("\004", "\001", "one") "\210\000")},
          DC_UNAVAILABLE,
@@ -114,7 +114,7 @@ static void what_is_no_end_of_the_command(void **state)
          DC_KUBE_EXEC_MAY_RUN},
         {{UPGRADED, BODY("\202\177\001\001\001\001\001\001\001\001x")},
          DC_CORRUPT,
-         "message of",
+         "message is larger than",
          DC_KUBE_EXEC_MAY_RUN},
         {{UPGRADED, BODY(FRAME("\037", "\003", "{\"status\":\"Failure\",\"message\":\"\"}"))},
          DC_UNAVAILABLE,

@@ -395,7 +395,7 @@ static void lists_again_when_events_beside_it_are_lost(void **state)
     t_server_go(watch_server);
     assert_true(kube_reaches(&fx, &s.synced, 1, 60000));
     assert_string_equal(s.told, "+b2 ");
-    assert_non_null(strstr(s.trouble, "forgotten the events"));
+    assert_non_null(strstr(s.trouble, "has already expired"));
     stop(&s);
     t_server_stop(dc_steal(watch_server));
 }
@@ -472,7 +472,7 @@ static void leaves_a_silent_connection(void **state)
     assert_true(asked(3, "&resourceVersion=15 HTTP"));
     assert_true(asked(5, "&resourceVersion=15 HTTP"));
     assert_int_equal(s.troubles, 1); /* nothing to tell is ordinary */
-    assert_non_null(strstr(s.trouble, "no answer for"));
+    assert_non_null(strstr(s.trouble, "no response for"));
     stop(&s);
 }
 

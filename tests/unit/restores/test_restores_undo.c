@@ -69,9 +69,9 @@ static void an_unusable_snapshot_is_reported(void **state)
         {"", ""},
         {"undo=null", ""},
         {OF_0_4_0 "undo" DELETING, ""},
-        {"undo" DELETING, "somebody has deleted the undo snapshot"},
+        {"undo" DELETING, "the undo snapshot was deleted"},
         {"undo.spec=null", "the WorkloadSnapshot CRD is outdated"},
-        {"undo.metadata=null", "somebody else has created WorkloadSnapshot r-undo-r"},
+        {"undo.metadata=null", "an unrelated WorkloadSnapshot named r-undo-r exists"},
         {"memory.refusal=why", "the undo snapshot was refused: why"},
         {"r.status.undo={'phase':'Skipped','message':'why'}", "why"},
     };

@@ -161,7 +161,7 @@ static void a_copy_must_come_from_the_snapshot(void **state)
         {"new.metadata=null",
          "fails: its copy is bound to a PersistentVolume that was not populated from the "
          "snapshot; remove Available PVs of that StorageClass"},
-        {"copy.metadata=null", "fails: somebody else has created the PVC of its copy"},
+        {"copy.metadata=null", "fails: an unrelated PVC has the name of its temporary PVC"},
         {"clone.spec.source.kind=PersistentVolumeClaim", WRONG_SOURCE},
         {"clone.spec.source.namespace=m", WRONG_SOURCE},
         {"clone.spec.source.name=other", WRONG_SOURCE},
@@ -209,7 +209,7 @@ static void a_copy_must_come_from_the_snapshot(void **state)
         {MOVE PENDING POD PAUSED "r.status.fenced=null", "why"},
         {MOVE PENDING "copy=null r.status.fenced=null", ""},
         {MOVE "r.status.fenced=null",
-         "fails: somebody has started its copy while pods could still write"},
+         "fails: its copy was resumed while pods could still write to it"},
         {POD, "why"},
         {MOVE POD, USED},
         {MOVE POD "pod" DELETING, USED},

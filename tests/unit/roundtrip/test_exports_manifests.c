@@ -207,7 +207,7 @@ static void left_out(void **state)
     assert_true(dc_json_put(dc_json_at(export, "status"), "definitions", all));
     dc_autofree char *whole = dc_ex_manifests_make(export, &err);
     assert_non_null(whole);
-    assert_non_null(strstr(whole, "lacks these volumes, which are no claims: logs, nfs\n"));
+    assert_non_null(strstr(whole, "lacks these volumes, which are not PVCs: logs, nfs\n"));
     assert_true(
         dc_json_put(dc_json_at(export, "status"), "push", load("{'missingVolumes':['logs']}")));
     dc_autofree char *text = dc_ex_manifests_make(export, &err);

@@ -170,7 +170,7 @@ static void kinds_that_are_ours(void **state)
 static void kinds_that_come_later(void **state)
 {
     static const char foreign[] =
-        "first: datavolumes.cdi.kubevirt.io belongs to somebody else\n";
+        "first: datavolumes.cdi.kubevirt.io belongs to another project\n";
     static const struct {
         struct t_reply script[5];
         const char *why;

@@ -110,7 +110,7 @@ static void evidence_must_identify_the_object(void **state)
             assert_string_equal(out.requests[1].resource_version, "7");
         } else {
             assert_string_equal(out.failure.msg,
-                                " is left alone, because it may contain a user's data");
+                                " was not deleted, because it may contain a user's data");
         }
     }
 }

@@ -186,7 +186,7 @@ static void ready_when_all_lists_are_in(void **state)
     begin(&r);
     assert_int_equal(get(&r, "/healthz", true), 200);
     assert_int_equal(get(&r, "/readyz", true), 503);
-    page_says("watches have their first list");
+    page_says("caches are synced");
     end(&r);
 
     static const struct t_reply empty[] = {EMPTY("20")};
@@ -196,7 +196,7 @@ static void ready_when_all_lists_are_in(void **state)
         assert_true(dc_clock_ns() < until);
     dc_runtime_resign(r.runtime);
     assert_int_equal(get(&r, "/readyz", true), 503);
-    page_says("the controller is ending");
+    page_says("the controller is shutting down");
     assert_int_equal(get(&r, "/healthz", true), 200);
     end(&r);
 }
@@ -228,10 +228,10 @@ static void a_loop_that_hangs(void **state)
          (status = get(&r, "/healthz", false)) == 200 && dc_clock_ns() < until;)
         nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
     assert_int_equal(status, 503);
-    page_says("has not answered");
+    page_says("has not responded");
     assert_true(dc_loop_busy_ms(r.fx.loop) >= 1000);
     assert_int_equal(get(&r, "/readyz", false), 503);
-    page_says("has not answered");
+    page_says("has not responded");
     assert_int_equal(get(&r, "/metrics", false), 500);
     turn(&r);
     assert_int_equal(get(&r, "/healthz", true), 200); /* it has come back */

@@ -232,7 +232,7 @@ static void describe_reports(struct scene *s)
 }
 
 #define STARTED       "copy.endTime=" AT(30) " "
-#define STARTED_EVENT "(the workloads were scaled back after 10 s)"
+#define STARTED_EVENT "(the workloads were scaled up again after 10 s)"
 
 static const struct scene_case the_user_learns_of_the_downtime[] = {
     {"stopping", LOW_MEMORY,

@@ -93,8 +93,8 @@ static void success_needs_every_volume_snapshot_to_be_ready(void **state)
         {"running 9 rY", "running:InProgress 1", "are taken"},
         {"running 9 p-!", "running:InProgress create 1", "error: denied"},
         {"succeeded 30 rr", "succeeded:Ready cut ready 0", "complete"},
-        {"succeeded 30 rx", "succeeded:VolumeSnapshotMissing cut 0", "as a whole"},
-        {"succeeded 30 rc", "succeeded:VolumeSnapshotMissing cut 0", "as a whole"},
+        {"succeeded 30 rx", "succeeded:VolumeSnapshotMissing cut 0", "restored completely"},
+        {"succeeded 30 rc", "succeeded:VolumeSnapshotMissing cut 0", "restored completely"},
     };
 
     (void)state;

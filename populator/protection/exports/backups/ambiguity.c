@@ -64,7 +64,7 @@ void dc_ex_report_ambiguity(struct dc_view *v, const json_t *export, const char 
 {
     const json_t *before =
         dc_json_find(dc_json_at(export, "status.conditions"), "type", CONDITION);
-    char buffer[TEXT_SIZE] = "a restore selects this export's latest backup";
+    char buffer[TEXT_SIZE] = "restores select the latest backup of this export";
 
     if (!dc_json_str(export, "status.lastBackupTime"))
         return;

@@ -195,7 +195,7 @@ static const char *describe_backup_problem(const json_t *export, const json_t *s
     if (dc_ex_count_backups_with_problem(export, status, DC_EX_HARM_LOSS, &name) > 0) {
         (void)snprintf(
             ret, TEXT_SIZE,
-            "backup %.253s is gone from the bucket (see status.lost). Look for a lifecycle "
+            "backup %.253s is missing from the bucket (see status.lost). Look for a lifecycle "
             "rule or another writer; then add the names to spec.drill.acknowledgedDamage",
             name);
         return "BackupLost";
@@ -207,9 +207,10 @@ static const char *describe_backup_problem(const json_t *export, const json_t *s
     }
     if (dc_ex_count_backups_with_problem(export, status, DC_EX_HARM_REFUSAL, &name) == 0)
         return NULL;
-    (void)snprintf(ret, TEXT_SIZE,
-                   "the store denies access to backup %.253s; decant backups list shows why",
-                   name);
+    (void)snprintf(
+        ret, TEXT_SIZE,
+        "the store denies access to backup %.253s; kubectl decant backups list shows why",
+        name);
     return "BackupUnreadable";
 }
 

@@ -134,10 +134,10 @@ static void record_locked_backup(const struct dc_view *v, struct dc_ex_sync *y,
     const int64_t until_s = dc_ex_clamp_time(b->locked_until);
     dc_clock_rfc3339(until_s * 1000, false, until);
     if (y->locked_until_s != until_s || strcmp(y->locked, b->name) != 0)
-        dc_add_event(
-            out, DC_KUBE_NORMAL, "BackupLocked",
-            "the backup %s is outdated, but locked in the bucket until %s; it is deleted then",
-            b->name, until);
+        dc_add_event(out, DC_KUBE_NORMAL, "BackupLocked",
+                     "backup %s is outdated, but is locked in the bucket until %s. It will be "
+                     "deleted then",
+                     b->name, until);
     (void)dc_escape_unprintable(b->name, y->locked, sizeof y->locked);
     y->locked_until_s = until_s;
     y->due_s = DC_MIN(y->due_s, DC_MAX(until_s, dc_ex_now(v)) + SPARE_S);
@@ -150,7 +150,7 @@ static void report_ownership_changes(const json_t *export, const struct dc_ex_sy
 
     if (a->n_disowned > 0)
         dc_add_event(out, DC_KUBE_WARNING, "NotDeleted",
-                     "the prefix %.253s is left alone, because %.200s; delete it yourself if "
+                     "the prefix %.253s was not deleted, because %.200s. Delete it yourself if "
                      "nobody needs it",
                      a->disowned[0]->name, a->disowned[0]->outdated);
     if (!dc_ex_wants_adoption(export) || !json_object_get(y->answered, "adopted"))

@@ -40,9 +40,9 @@ static void handle_write_response(const struct dc_view *v, struct dc_ex_drill_me
     else if (refusal->answer == DC_KUBE_DENIED && dc_kube_status_is_rbac_denial(refusal->body))
         dc_ex_record_failure(
             &m->failure, v, "Forbidden",
-            "Decant may not create and delete Imports in this namespace. An "
-            "administrator has to update the role decant-exports with helm upgrade or kubectl "
-            "apply -k, as Decant was installed, and bind it here");
+            "Decant is not allowed to create and delete Imports in this namespace. An "
+            "administrator has to update the role decant-exports (with helm upgrade or kubectl "
+            "apply -k), and bind it in this namespace");
     else
         dc_ex_record_failure(&m->failure, v, "Refused", refusal->err.msg);
 }

@@ -211,7 +211,7 @@ static const char *find_blocker(const struct dc_ex_drill *d)
     if (d->memory->failure.reason[0])
         return d->memory->failure.text;
     if (get_running(d) && is_backup_stuck(d))
-        return "it was stopped to make room for a backup that cannot copy its volumes";
+        return "it was stopped to free storage for a backup that could not copy its volumes";
     return d->volume.state == DC_EX_DRILL_HINDERED ? d->volume.why : "";
 }
 

@@ -100,14 +100,15 @@ void dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export, const c
     *ret = (struct dc_ex_drill_volume){.state = DC_EX_DRILL_FAILED};
     if ((import && !is_import_unmodified(export, import, volume)) ||
         (claim && !is_claim_of(claim, import))) {
-        (void)snprintf(ret->why, sizeof ret->why,
-                       "somebody has changed, replaced or deleted the Import or the PVC %s",
-                       name);
+        (void)snprintf(
+            ret->why, sizeof ret->why,
+            "the Import or the PVC %s was changed, replaced or deleted during the drill", name);
     } else if (!claim) {
         ret->state = DC_EX_DRILL_ABSENT;
     } else if (dc_observe_claim_data(v, claim) == DC_DATA_MISSING) {
         (void)snprintf(ret->why, sizeof ret->why,
-                       "Kubernetes has bound PVC %s to a volume that existed before", name);
+                       "Kubernetes has bound PVC %s to an existing PV instead of a new one",
+                       name);
     } else if (dc_observe_claim_data(v, claim) == DC_DATA_PRESENT) {
         ret->state = DC_EX_DRILL_FILLED;
     } else {

@@ -15,8 +15,8 @@
 static void describe_failure(struct dc_ex_renewal *r)
 {
     (void)snprintf(r->problem, sizeof r->problem,
-                   "the lock of backup %s cannot be extended, and ends at its lockedUntil in "
-                   "status.snapshots: %s",
+                   "the lock of backup %s cannot be extended, so it expires at the lockedUntil "
+                   "time in status.snapshots: %s",
                    r->due.name, r->failure.text);
 }
 

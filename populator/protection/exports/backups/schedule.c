@@ -232,7 +232,7 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
     else if (s->role.reason[0] && !o->last[0] && !o->storing[0])
         set_problem(o, text, s->role.reason, "%s", s->role.text);
     else if (strcmp(lost, o->last) > 0)
-        set_problem(o, text, "BackupLost", "the latest backup, %s, is gone from the bucket",
+        set_problem(o, text, "BackupLost", "the latest backup, %s, is missing from the bucket",
                     lost);
     else if (dc_json_str(last, "damage"))
         set_problem(o, text, "Damaged",
@@ -337,10 +337,9 @@ static bool waits_for_crd(const struct dc_view *v, const json_t *export,
     if (dc_is_overdue(out, v, "its status", CRD_MS) && !v->last_error) {
         plan->is_good = false;
         plan->reason = "Unsupported";
-        (void)snprintf(
-            plan->message, sizeof plan->message,
-            "the CRD of VolumeExports is older than the controller, and nothing is stored: an "
-            "administrator has to apply deploy/crds");
+        (void)snprintf(plan->message, sizeof plan->message,
+                       "the CRD of VolumeExports is older than the controller, so nothing is "
+                       "stored. An administrator has to apply deploy/crds");
         dc_wake_in(out, CRD_RETRY_MS);
     }
     return true;

@@ -77,7 +77,7 @@ static void describe_lateness(const struct dc_ex_scheduled *o, struct dc_ex_sche
     if (o->child == DC_EX_CHILD_NONE)
         report(p, false, "Overdue",
                "a complete backup was due by %s, and the schedule has taken no snapshot for "
-               "it: see kubectl describe wsnap",
+               "it: check the schedule with kubectl describe workloadsnapshots",
                deadline);
     else if (o->child_waits)
         report(p, false, "Overdue",
@@ -86,7 +86,7 @@ static void describe_lateness(const struct dc_ex_scheduled *o, struct dc_ex_sche
     else
         report(p, false, "Overdue",
                "a complete backup was due by %s, and snapshot %s is still being stored: "
-               "kubectl get vex shows the progress",
+               "kubectl get volumeexports shows the progress",
                deadline, o->storing);
 }
 
@@ -98,7 +98,7 @@ static void describe_lock(const struct dc_ex_scheduled *o, struct dc_ex_schedule
     dc_clock_rfc3339(o->locked_until_s * 1000, false, until);
     if (strcmp(p->reason, DC_EX_ON_SCHEDULE) == 0)
         (void)snprintf(p->message + len, sizeof p->message - len,
-                       "; deleting %s waits for its lock, which ends at %s", o->locked, until);
+                       "; %s is deleted when its lock expires at %s", o->locked, until);
 }
 
 static void describe_health(const struct dc_ex_scheduled *o, bool failed,

@@ -558,13 +558,14 @@ static void add_warnings(struct dc_buf *text, const json_t *export)
         (void)dc_buf_addf(text, "%s%.*s\n",
                           dc_json_at(export, "status.push.missingVolumes")
                               ? DC_MANIFESTS_PARTIAL
-                              : "# This backup lacks these volumes, which are no claims: ",
+                              : "# This backup lacks these volumes, which are not PVCs: ",
                           (int)strcspn(missing, "\r\n"), missing);
     if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_SEPARATE))
         (void)dc_buf_adds(text, "# About this backup: " DC_SEPARATE_TEXT "\n");
     if (by_name)
         (void)dc_buf_addf(
-            text, "# Of the virtual machine, this backup has only the name of: %s\n", by_name);
+            text, "# This backup records only the names of these objects of the VM: %s\n",
+            by_name);
     json_array_foreach (dc_json_at(export, "status.contents"), i, content) {
         const char *left = dc_json_text_or_empty(content, "leftOut");
 

@@ -321,8 +321,8 @@ static bool lacks_protection(const struct dc_view *v,
     else if (status && status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED &&
              !status->version[0])
         dc_ex_record_failure(&m->failure, v, dc_err_reason(DC_RESTARTED),
-                             "the agent was restarted before it had reported which version is "
-                             "locked; the volume is stored again");
+                             "the agent was restarted before it reported which object version "
+                             "is locked, so the volume is uploaded again");
     else
         return false;
     m->is_legacy_agent = false;

@@ -66,7 +66,7 @@ static void plan_transfer(const struct dc_ex_observed *o, const struct dc_ex_pus
         return;
     if (o->verifies)
         dc_ex_plan_report(plan, DC_EX_RUNNING, "Verifying",
-                          "the volume is stored, and is being read back");
+                          "the volume is stored, and is being read back for verification");
     else
         dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
                           "the volume is being stored at its destination");
@@ -77,7 +77,7 @@ static void plan_manifests(const struct dc_ex_observed *o, const struct dc_ex_pu
                            bool is_due, struct dc_ex_plan *plan)
 {
     dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
-                      is_due ? "all volumes are stored; their manifests follow"
+                      is_due ? "all volumes are stored; storing their manifests"
                              : "the volumes are being stored at their destination");
     dc_ex_plan_release(o, plan);
     if (plan->action == DC_EX_NO_ACTION && is_due && !dc_ex_waits_for_retry(o, plan) &&

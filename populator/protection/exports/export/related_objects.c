@@ -99,7 +99,7 @@ static void keep_object(struct dc_ex_application *a, json_t *definition)
         (void)dc_buf_add(&a->documents, text.data, text.len);
     else
         record_omission(a, dc_json_text_or_empty(object, "kind"), dc_name(object),
-                        "with it, the manifests would exceed 960 KiB");
+                        "including it would make the manifests exceed 960 KiB");
 }
 
 /* Returns the reason to omit an object without reading it, or NULL to read it. */
@@ -110,11 +110,11 @@ static const char *find_reason_to_omit(const json_t *export, const struct part *
     const bool is_secret = part->kind == DC_KUBE_SECRET;
 
     if (is_secret && dc_json_text_is(to, "encryption.secretRef", name))
-        return "it is the key of this backup";
+        return "it contains the encryption key of this backup";
     if (is_secret && dc_json_text_is(to, "s3.secretRef", name))
         return "it contains the credentials for the bucket, which a recovery needs first";
     if (part->kind == DC_KUBE_CONFIGMAP && dc_json_text_is(to, "s3.certConfigMap", name))
-        return "it has the CA of the bucket, which a recovery needs first";
+        return "it contains the CA certificate of the bucket, which a recovery needs first";
     if (is_secret && !dc_json_str(to, "encryption.secretRef"))
         return "the backup is not encrypted";
     if (!dc_kube_is_name(name))
@@ -174,9 +174,9 @@ static void handle_service_list(const struct dc_answer *answer, const json_t *ex
 
     free(dc_steal(a->page));
     if (answer->answer != DC_KUBE_DONE) {
-        record_omission(
-            a, "Service", NULL,
-            "Decant may not list them; apply the role decant-exports of this version");
+        record_omission(a, "Service", NULL,
+                        "Decant is not allowed to list them; apply the role decant-exports of "
+                        "this version");
         return;
     }
     json_array_foreach (json_object_get(answer->body, "items"), i, service)
@@ -220,7 +220,7 @@ static void handle_object_response(const struct dc_answer *answer, struct dc_ex_
         if (!dc_json_bool(wanted, "optional"))
             record_omission(a, kind, name, "it does not exist");
     } else if (answer->answer != DC_KUBE_DONE) {
-        record_omission(a, kind, name, "Decant may not read it");
+        record_omission(a, kind, name, "Decant is not allowed to read it");
     } else if (part->kind == DC_KUBE_SECRET && dc_ex_is_account_token(answer->body)) {
         record_omission(a, kind, name, "it is the token of a ServiceAccount");
     } else {

@@ -266,7 +266,7 @@ static void list_orphans(struct dc_view *v, const struct dc_agent_pod *agent, st
             fill->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED ||
             dc_ex_is_job_wanted(v, node, export))
             continue;
-        dc_log(DC_LOG_INFO, "exports", "ending an orphaned export", {"export", export},
+        dc_log(DC_LOG_INFO, "exports", "stopping an orphaned export", {"export", export},
                {"node", node});
         add_unwanted(s, dc_pod_bundle(agent->pod, bundle), node, fill->fill_id,
                      fill->generation, !dc_ex_find_live_export(v, export));

@@ -81,10 +81,10 @@ static void copy_snapshot(const struct dc_ex_observed *o, struct dc_ex_plan *p)
                           "PVC %s cannot be populated from %s: %s", o->claim, o->snapshot,
                           o->copy_trouble);
     else if (o->copy_is_late)
-        dc_ex_plan_report(
-            p, DC_EX_PENDING, "CopyStalled",
-            "PVC %s has waited for the data of %s for hours: see kubectl describe pvc %s",
-            o->claim, o->snapshot, o->claim);
+        dc_ex_plan_report(p, DC_EX_PENDING, "CopyStalled",
+                          "PVC %s has been waiting for the data of %s for hours. Run: kubectl "
+                          "describe pvc %s",
+                          o->claim, o->snapshot, o->claim);
     else if (o->copy_trouble[0])
         dc_ex_plan_report(p, DC_EX_PENDING, "Copying",
                           "PVC %s is waiting for the data of %s: %s", o->claim, o->snapshot,

@@ -91,8 +91,9 @@ static bool observe_workload(const struct dc_ex_export *x, struct dc_ex_volume *
     volume->copy.snapshot = dc_json_text_or_empty(recorded, "volumeSnapshotName");
     volume->copy.size = json_object_get(recorded, "restoreSize");
     volume->copy.claim = json_object_get(recorded, "claim");
-    return recorded || record_obstacle(volume, "SourceNotFound",
-                                       "the WorkloadSnapshot has no such volume any more");
+    return recorded ||
+           record_obstacle(volume, "SourceNotFound",
+                           "the WorkloadSnapshot does not contain this volume any more");
 }
 
 static bool observe_snapshot(const struct dc_ex_export *x, struct dc_ex_volume *volume)

@@ -39,11 +39,11 @@ static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *v
     struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
 
     if (mode == DC_MODE_WORKER)
-        return "is not in direct mode";
+        return "is not enabled for direct mode";
     if (mode == DC_MODE_KNOWN && volume->memory->refused)
-        return "has refused the node agent";
+        return "has rejected the node agent";
     if (dc_attach_needed(v, volume->volume) && !volume->forbids_duplicates)
-        return "has to attach volumes";
+        return "requires VolumeAttachments";
     return dc_add_volume_secret_refs(volume->volume, true, needs, 0) > 0 ? "needs Secrets"
                                                                          : NULL;
 }

@@ -122,8 +122,8 @@ void dc_ws_describe_rejection(const struct dc_view *v, const json_t *snapshot,
 {
     if (answer->answer == DC_KUBE_DENIED && dc_kube_status_is_rbac_denial(answer->body))
         (void)snprintf(ret, DC_WS_TEXT_SIZE,
-                       "Decant may not stop and start workloads in this namespace. To allow "
-                       "it, run: kubectl create rolebinding decant-restores -n %s "
+                       "Decant is not allowed to stop and start workloads in this namespace. "
+                       "To allow it, run: kubectl create rolebinding decant-restores -n %s "
                        "--clusterrole=decant-restores --serviceaccount=%s:decant-controller",
                        dc_namespace(snapshot), v->config->ns);
     else

@@ -113,7 +113,7 @@ struct dc_ws_copy dc_ws_observe_copy(struct dc_view *v, const json_t *snapshot,
     copy.is_paused = dc_copy_is_paused(copy.claim);
     if (!dc_json_str(snapshot, "status.copy.startTime") &&
         (!copy.is_paused || dc_json_str(copy.claim, "spec.volumeName")))
-        copy.failure = "somebody has started its copy while pods could still write";
+        copy.failure = "its copy was resumed while pods could still write to it";
     else if (dc_json_str(volume, "copyUID"))
         copy.is_complete = dc_json_text_is(copy.claim, "status.phase", "Bound");
     else

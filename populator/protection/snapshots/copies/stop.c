@@ -137,7 +137,7 @@ static void add_phase_event(const struct dc_ws_stop_facts *f, enum dc_ws_copy_ph
                      "stopping the workloads in status.copy.workloads");
     else if (phase == DC_WS_COPY_FINISHED && dc_json_bool(f->snapshot, "status.stopped"))
         dc_add_event(out, DC_KUBE_NORMAL, "WorkloadStarted",
-                     "the workloads were scaled back after %lld s",
+                     "the workloads were scaled up again after %lld s",
                      (long long)(f->now_s - dc_time_s(f->snapshot, "status.copy.stopTime")));
 }
 
