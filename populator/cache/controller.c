@@ -152,7 +152,7 @@ static void count_hit(void *context, const json_t *old, const json_t *now)
 #define REFUSAL_KEPT_MS 300000
 #define SPARE_POLL_MS   1000
 
-struct store {
+struct reconcile_state {
     const char *deletion_reason; /* Static reason for the last deletion, for the metric. */
     char spare_of[256];          /* The cached PVC for which a spare was last requested. */
 };
@@ -230,7 +230,7 @@ static void apply_plan(struct dc_view *view, const json_t *claim,
     }
 }
 
-static void record_spare_response(struct dc_view *view, const struct store *store)
+static void record_spare_response(struct dc_view *view, const struct reconcile_state *store)
 {
     const struct cache *c = view->context;
     const struct dc_answer *a = view->answers;
@@ -291,7 +291,7 @@ static void reconcile_cache(struct dc_view *view, const json_t *object, void *st
 {
     DC_AUTO(dc_cache_observation_done) struct dc_cache_observation s = {0};
     const struct cache *c = view->context;
-    struct store *store = state;
+    struct reconcile_state *store = state;
     struct dc_cache_plan plan;
 
     (void)object;
@@ -319,7 +319,7 @@ static void reconcile_cache(struct dc_view *view, const json_t *object, void *st
 
 static const struct dc_reconciler store_reconciler = {
     .single = true,
-    .state_size = sizeof(struct store),
+    .state_size = sizeof(struct reconcile_state),
     .reconcile = reconcile_cache,
 };
 

@@ -147,7 +147,7 @@ static bool is_being_cloned(struct dc_view *view, const json_t *claim)
  * Round the size up to whole GiB, as many drivers do. That also makes the byte limit bound the
  * number of volumes.
  */
-static uint64_t count_bytes(const json_t *claim)
+static uint64_t get_counted_size(const json_t *claim)
 {
     uint64_t bytes = DC_MIN(dc_cache_requested_bytes(claim), UINT64_MAX - DC_GIB);
 
@@ -158,15 +158,16 @@ static uint64_t count_bytes(const json_t *claim)
  * Until a cached PVC is bound, it needs the exact source that it references. Afterwards, any
  * source with the same spec keeps it.
  */
-static bool is_wanted(const struct dc_view *view, const json_t *claim,
-                      const struct sources *sources)
+static bool has_matching_source(const struct dc_view *view, const json_t *claim,
+                                const struct sources *sources)
 {
     if (view->config->release)
         return false;
     return dc_json_str(claim, "spec.volumeName") ? sources->best != NULL : sources->named;
 }
 
-static bool is_replaced(struct dc_view *view, const json_t *claim, const json_t *clone)
+static bool has_outdated_clone_source(struct dc_view *view, const json_t *claim,
+                                      const json_t *clone)
 {
     char version[DC_CACHE_HASH_SIZE];
 
@@ -192,7 +193,7 @@ static struct dc_cache_item observe_item(struct dc_view *view, const json_t *cla
         .ns = get_label(claim, DC_LABEL_CLAIM_NS),
         .source = get_label(claim, DC_LABEL_CACHE_SOURCE),
         .version = get_label(claim, DC_LABEL_CACHE_VERSION),
-        .bytes = count_bytes(claim),
+        .bytes = get_counted_size(claim),
         .created_ms = made_ms,
         .seen_ms = dc_cache_read_timestamp(claim, DC_ANNOTATION_CACHE_SEEN),
         .used_ms = dc_cache_read_timestamp(claim, DC_ANNOTATION_CACHE_USED),
@@ -219,10 +220,10 @@ static void observe_users(struct dc_view *view, const json_t *claim, struct dc_c
     item->busy = !view->config->release && (item->spare ? dc_spare_is_reserved(view, claim)
                                                         : is_being_cloned(view, claim));
     /* Replace a spare that failed with one namespace's credentials if another's can be used. */
-    item->unwanted =
-        !is_wanted(view, claim, &sources) || (item->spare && item->given_up && !item->changed &&
-                                              strcmp(item->ns, item->spares_ns) != 0);
-    item->replaced = is_replaced(view, claim, sources.best);
+    item->unwanted = !has_matching_source(view, claim, &sources) ||
+                     (item->spare && item->given_up && !item->changed &&
+                      strcmp(item->ns, item->spares_ns) != 0);
+    item->replaced = has_outdated_clone_source(view, claim, sources.best);
 }
 
 /* Find an item by binary search. The view has sorted the PVCs by name. */

@@ -43,8 +43,8 @@ static bool set_plan(struct dc_cache_plan *p, enum dc_cache_step step,
 }
 
 /* Whether `ms` have passed since `since_ms`. If not, schedule another plan for that time. */
-static bool has_passed(const struct dc_cache_world *w, int64_t since_ms, int64_t ms,
-                       struct dc_cache_plan *p)
+static bool has_time_passed(const struct dc_cache_world *w, int64_t since_ms, int64_t ms,
+                            struct dc_cache_plan *p)
 {
     int64_t left_ms = since_ms + ms - w->now_ms;
 
@@ -69,7 +69,7 @@ struct item_state {
     unsigned __int128 spares; /* Bit n is set if spare n exists. */
 };
 
-struct survey {
+struct cache_inventory {
     const struct dc_cache_world *w;
     struct item_state *item_states; /* Indexed like w->items. */
     struct cache_usage *namespaces; /* Usage of each namespace, sorted by name. */
@@ -77,7 +77,7 @@ struct survey {
     struct cache_usage all;
 };
 
-static struct item_state *get_item_state(const struct survey *s,
+static struct item_state *get_item_state(const struct cache_inventory *s,
                                          const struct dc_cache_item *item)
 {
     return &s->item_states[item - s->w->items];
@@ -106,7 +106,7 @@ static int compare_namespaces(const void *a, const void *b)
  * Flag the outdated items of one source, which are sorted by version. An item is outdated if
  * any PVC of its version found the source changed, or if another version was seen later.
  */
-static void find_outdated(const struct survey *s, const item_ref *items, size_t n)
+static void find_outdated(const struct cache_inventory *s, const item_ref *items, size_t n)
 {
     item_ref newest = NULL;
     /* The last time that any version other than the newest was seen. */
@@ -192,7 +192,7 @@ static int compare_usage_namespace(const void *ns, const void *room)
     return strcmp(ns, ((const struct cache_usage *)room)->ns);
 }
 
-static struct cache_usage find_namespace_usage(const struct survey *s, const char *ns)
+static struct cache_usage find_namespace_usage(const struct cache_inventory *s, const char *ns)
 {
     const struct cache_usage *found =
         bsearch(ns, s->namespaces, s->n_namespaces, sizeof *found, compare_usage_namespace);
@@ -205,7 +205,7 @@ static struct cache_usage find_namespace_usage(const struct survey *s, const cha
  * Compute each item's state and each namespace's usage. `items` is scratch space for one
  * pointer per item.
  */
-static void survey_items(struct survey *s, item_ref *items)
+static void take_inventory(struct cache_inventory *s, item_ref *items)
 {
     const struct dc_cache_world *w = s->w;
 
@@ -240,7 +240,7 @@ static bool is_expired(const struct dc_cache_world *w, const struct dc_cache_ite
                        struct dc_cache_plan *p)
 {
     return w->limits->max_days > 0 && item->filled && !item->spare && !item->copy &&
-           has_passed(w, item->created_ms, (int64_t)w->limits->max_days * DAY_MS, p);
+           has_time_passed(w, item->created_ms, (int64_t)w->limits->max_days * DAY_MS, p);
 }
 
 /*
@@ -248,7 +248,8 @@ static bool is_expired(const struct dc_cache_world *w, const struct dc_cache_ite
  * source changed stays until its cached volume is deleted, because it is what marks that as
  * outdated.
  */
-static const char *get_deletion_reason(const struct survey *s, const struct dc_cache_item *item,
+static const char *get_deletion_reason(const struct cache_inventory *s,
+                                       const struct dc_cache_item *item,
                                        struct dc_cache_plan *p)
 {
     const struct dc_cache_item *of = item->parent;
@@ -273,12 +274,12 @@ static const char *get_deletion_reason(const struct survey *s, const struct dc_c
     if (!(depends && item->changed) && get_item_state(s, item)->outdated)
         return "outdated";
     if (item->given_up &&
-        has_passed(s->w, item->used_ms, item->admitted ? GIVEN_UP_MS : REFUSED_MS, p))
+        has_time_passed(s->w, item->used_ms, item->admitted ? GIVEN_UP_MS : REFUSED_MS, p))
         return item->admitted ? "failed" : "refused";
     return is_expired(s->w, item, p) ? "expired" : NULL;
 }
 
-static bool delete_useless(const struct survey *s, struct dc_cache_plan *p)
+static bool delete_unneeded_item(const struct cache_inventory *s, struct dc_cache_plan *p)
 {
     each_item (item, s->w) {
         const char *why =
@@ -304,7 +305,7 @@ static bool record_use(const struct dc_cache_world *w, struct dc_cache_plan *p)
 
 /* --- Eviction and admission --- */
 
-static bool fits(const struct cache_usage *r, uint64_t beside, uint64_t bytes)
+static bool fits_in_limit(const struct cache_usage *r, uint64_t beside, uint64_t bytes)
 {
     return add_bytes(beside, bytes) <= r->limit;
 }
@@ -318,15 +319,16 @@ static bool evict_to_fit(const struct dc_cache_world *w, const struct cache_usag
 {
     const struct dc_cache_item *victim = r->victim;
 
-    if (fits(r, r->staying, bytes) || !victim)
+    if (fits_in_limit(r, r->staying, bytes) || !victim)
         return false;
-    if (!victim->spare && !victim->given_up && !has_passed(w, victim->used_ms, RECENT_MS, p))
+    if (!victim->spare && !victim->given_up &&
+        !has_time_passed(w, victim->used_ms, RECENT_MS, p))
         return false;
     return set_plan(p, DC_CACHE_DELETE, victim, "evicted");
 }
 
 /* Evict an item if usage exceeds a limit, as after the limit was lowered. */
-static bool enforce_limits(const struct survey *s, struct dc_cache_plan *p)
+static bool enforce_limits(const struct cache_inventory *s, struct dc_cache_plan *p)
 {
     for (size_t i = 0; i < s->n_namespaces; i++)
         if (evict_to_fit(s->w, &s->namespaces[i], 0, p))
@@ -334,7 +336,7 @@ static bool enforce_limits(const struct survey *s, struct dc_cache_plan *p)
     return evict_to_fit(s->w, &s->all, 0, p);
 }
 
-static const struct dc_cache_item *find_waiting(const struct dc_cache_world *w)
+static const struct dc_cache_item *find_oldest_waiting_item(const struct dc_cache_world *w)
 {
     const struct dc_cache_item *first = NULL;
 
@@ -349,34 +351,35 @@ static const struct dc_cache_item *find_waiting(const struct dc_cache_world *w)
  * Admit, refuse or make room for the PVC that has waited longest. The wait is limited, because
  * a volume stuck in deletion would block all PVCs behind it.
  */
-static bool admit_waiting(const struct survey *s, struct dc_cache_plan *p)
+static bool admit_waiting_item(const struct cache_inventory *s, struct dc_cache_plan *p)
 {
     const struct dc_cache_world *w = s->w;
-    const struct dc_cache_item *item = find_waiting(w);
+    const struct dc_cache_item *item = find_oldest_waiting_item(w);
 
     if (!item)
         return false;
     const struct cache_usage own = find_namespace_usage(s, item->ns), all = s->all;
-    bool fits_own = fits(&own, own.used, item->bytes);
+    bool fits_own = fits_in_limit(&own, own.used, item->bytes);
 
-    if (fits_own && fits(&all, all.used, item->bytes))
+    if (fits_own && fits_in_limit(&all, all.used, item->bytes))
         return set_plan(p, DC_CACHE_ADMIT, item, NULL);
-    bool may_own = fits(&own, own.unevictable, item->bytes),
-         may_all = fits(&all, all.unevictable, item->bytes);
-    if (item->copy || !may_own || !may_all || has_passed(w, item->seen_ms, REFUSED_MS / 2, p)) {
+    bool may_own = fits_in_limit(&own, own.unevictable, item->bytes),
+         may_all = fits_in_limit(&all, all.unevictable, item->bytes);
+    if (item->copy || !may_own || !may_all ||
+        has_time_passed(w, item->seen_ms, REFUSED_MS / 2, p)) {
         (void)set_plan(p, DC_CACHE_REFUSE, item, NULL);
         p->namespace_limit_reached = !may_own || (may_all && !fits_own);
     } else {
         /* Evict from the namespace first, which may also satisfy the cluster's limit. */
-        (void)evict_to_fit(w, fits(&own, own.staying, item->bytes) ? &all : &own, item->bytes,
-                           p);
+        (void)evict_to_fit(w, fits_in_limit(&own, own.staying, item->bytes) ? &all : &own,
+                           item->bytes, p);
     }
     return true;
 }
 
 /* --- Spares --- */
 
-static void add_spare(const struct survey *s, struct dc_cache_plan *p)
+static void add_spare(const struct cache_inventory *s, struct dc_cache_plan *p)
 {
     each_item (item, s->w) {
         const struct item_state *standing = get_item_state(s, item);
@@ -388,10 +391,11 @@ static void add_spare(const struct survey *s, struct dc_cache_plan *p)
             number++;
         if (number == wanted || standing->outdated ||
             (item->spare_refused_ms > 0 &&
-             !has_passed(s->w, item->spare_refused_ms, REFUSED_MS, p)))
+             !has_time_passed(s->w, item->spare_refused_ms, REFUSED_MS, p)))
             continue;
         const struct cache_usage own = find_namespace_usage(s, item->spares_ns);
-        if (!fits(&own, own.used, item->bytes) || !fits(&s->all, s->all.used, item->bytes))
+        if (!fits_in_limit(&own, own.used, item->bytes) ||
+            !fits_in_limit(&s->all, s->all.used, item->bytes))
             continue;
         (void)set_plan(p, DC_CACHE_ADD_SPARE, item, NULL);
         p->number = number;
@@ -404,14 +408,14 @@ bool dc_cache_plan_next(const struct dc_cache_world *w, struct dc_cache_plan *re
     dc_autofree struct item_state *standings = calloc(w->n + 1, sizeof *standings);
     dc_autofree struct cache_usage *rooms = calloc(w->n + 1, sizeof *rooms);
     dc_autofree item_ref *items = calloc(w->n + 1, sizeof(item_ref));
-    struct survey s = {.w = w, .item_states = standings, .namespaces = rooms};
+    struct cache_inventory s = {.w = w, .item_states = standings, .namespaces = rooms};
 
     if (!standings || !rooms || !items)
         return false;
-    survey_items(&s, items);
+    take_inventory(&s, items);
     *ret = (struct dc_cache_plan){.step = DC_CACHE_IDLE};
-    if (!delete_useless(&s, ret) && !record_use(w, ret) && !enforce_limits(&s, ret) &&
-        !admit_waiting(&s, ret))
+    if (!delete_unneeded_item(&s, ret) && !record_use(w, ret) && !enforce_limits(&s, ret) &&
+        !admit_waiting_item(&s, ret))
         add_spare(&s, ret);
     return true;
 }

@@ -12,7 +12,7 @@
 #include "runtime/process/runtime.h"
 #include "shared/volumes/cache_pvc.h"
 
-struct summary {
+struct cache_summary {
     json_int_t volumes, spares;
     uint64_t bytes;
     int64_t used_ms;
@@ -21,10 +21,10 @@ struct summary {
     const char *spare_failure; /* Why a spare could not be created, or NULL. */
 };
 
-static struct summary summarize_cache(const struct dc_view *view,
-                                      const struct dc_cache_observation *s)
+static struct cache_summary summarize_cache(const struct dc_view *view,
+                                            const struct dc_cache_observation *s)
 {
-    struct summary sum = {0};
+    struct cache_summary sum = {0};
 
     for (size_t i = 0; i < s->n; i++) {
         const struct dc_cache_item *item = &s->items[i];
@@ -64,40 +64,41 @@ static bool lacks_version(const json_t *import)
            !dc_json_bool(import, "status.cacheable");
 }
 
-static json_t *make_state(const char *state, const char *message)
+static json_t *build_state_fields(const char *state, const char *message)
 {
     return json_pack("{ss ss}", "state", state, "message", message);
 }
 
-static json_t *describe_cache_state(const json_t *import, const struct summary *sum)
+static json_t *describe_cache_state(const json_t *import, const struct cache_summary *sum)
 {
     if (dc_json_at(import, "spec.blank"))
-        return make_state("NotCached", "a blank volume has nothing to cache");
+        return build_state_fields("NotCached", "a blank volume has nothing to cache");
     if (dc_json_at(import, "spec.decryption"))
-        return make_state("NotCached", DC_PLAN_ENCRYPTED);
+        return build_state_fields("NotCached", DC_PLAN_ENCRYPTED);
     if (lacks_version(import))
-        return make_state("NotCached", DC_PLAN_NO_VERSION);
+        return build_state_fields("NotCached", DC_PLAN_NO_VERSION);
     if (sum->given_up)
-        return make_state(
+        return build_state_fields(
             dc_json_annotation(sum->given_up, DC_ANNOTATION_CACHE_ADMITTED) ? "Failed" : "Full",
             dc_json_annotation(sum->given_up, DC_ANNOTATION_CACHE_MESSAGE));
     if (sum->fills)
-        return make_state("Filling",
-                          "a cached volume is being populated, and PVCs are waiting for it");
+        return build_state_fields(
+            "Filling", "a cached volume is being populated, and PVCs are waiting for it");
     if (sum->volumes == 0)
-        return make_state("Empty", "the cache is populated when the next PVC is created");
+        return build_state_fields("Empty",
+                                  "the cache is populated when the next PVC is created");
     if (sum->spare_failure)
         return json_pack("{ss ss+}", "state", "Ready", "message",
                          "a spare volume could not be created; retrying after this error: ",
                          sum->spare_failure);
-    return make_state(
+    return build_state_fields(
         "Ready",
         sum->spares < sum->volumes * dc_json_int(import, "spec.cache.spares")
             ? "PVCs are cloned from the cache; more spares are created as its limits allow"
             : "PVCs are cloned from the cache");
 }
 
-static json_t *make_cache(const json_t *import, const struct summary *sum)
+static json_t *build_cache_status(const json_t *import, const struct cache_summary *sum)
 {
     dc_autojson json_t *cache = describe_cache_state(import, sum);
     char used[DC_RFC3339_SIZE];
@@ -137,10 +138,10 @@ static void reconcile_import(struct dc_view *view, const json_t *import, void *s
     bool shared = dc_cache_is_shared(import, &dc_cache_limits_of(view)->shared);
     bool seen =
         dc_cache_hash_source(import, shared, source) && dc_cache_observe(view, source, &s);
-    const struct summary sum = summarize_cache(view, &s);
+    const struct cache_summary sum = summarize_cache(view, &s);
 
     dc_view_subscribe(view, DC_CACHE_REFUSALS);
-    if (!seen || !dc_json_put(status, "cache", make_cache(import, &sum))) {
+    if (!seen || !dc_json_put(status, "cache", build_cache_status(import, &sum))) {
         dc_set_status(out, NULL);
         return;
     }

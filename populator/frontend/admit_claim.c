@@ -49,7 +49,7 @@ static bool add_patch(json_t *response, struct dc_kube_patch *p)
            dc_json_put(response, "patchType", json_string("JSONPatch"));
 }
 
-static json_t *make_answer(json_t *response)
+static json_t *build_admission_review(json_t *response)
 {
     return json_pack("{ss ss sO}", "apiVersion", "admission.k8s.io/v1", "kind",
                      "AdmissionReview", "response", response);
@@ -59,12 +59,12 @@ json_t *dc_gw_admit_unchanged(const json_t *review)
 {
     dc_autojson json_t *response = make_response(review, true);
 
-    return response ? make_answer(response) : NULL;
+    return response ? build_admission_review(response) : NULL;
 }
 
 /* --- Adding the data source --- */
 
-enum target {
+enum claim_category {
     OTHER,          /* Leave the PVC unchanged. */
     UPLOAD,         /* A new PVC that needs an Upload as its source. */
     IMPORT,         /* A new PVC that needs an Import as its source. */
@@ -119,7 +119,7 @@ static bool is_clone(const json_t *claim)
            !dc_json_annotation(claim, ANNOTATION_CLONED);
 }
 
-static enum target classify_annotated(const json_t *claim)
+static enum claim_category classify_annotated(const json_t *claim)
 {
     const char *source = get_annotation(claim, ANNOTATION_SOURCE);
 
@@ -134,7 +134,7 @@ static enum target classify_annotated(const json_t *claim)
                : INVALID_IMPORT;
 }
 
-static enum target classify_claim(const json_t *claim, bool create)
+static enum claim_category classify_claim(const json_t *claim, bool create)
 {
     if (!dc_json_annotation(claim, ANNOTATION_TARGET))
         return create ? classify_annotated(claim) : OTHER;
@@ -147,7 +147,8 @@ static enum target classify_claim(const json_t *claim, bool create)
 }
 
 /* Builds the dataSourceRef. `uid` is the review's UID, because the PVC has none yet. */
-static json_t *make_ref(const json_t *claim, enum target target, const char *uid)
+static json_t *build_source_ref(const json_t *claim, enum claim_category target,
+                                const char *uid)
 {
     return json_pack("{ss ss so}", "apiGroup", DC_KUBE_GROUP, "kind", sources[target].kind,
                      "name",
@@ -155,20 +156,20 @@ static json_t *make_ref(const json_t *claim, enum target target, const char *uid
                                       : json_sprintf("claim-%s", uid));
 }
 
-static bool add_source(json_t *response, const json_t *claim, enum target target,
+static bool add_source(json_t *response, const json_t *claim, enum claim_category target,
                        const char *uid)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
     if (target != HAS_UPLOAD)
-        dc_kube_patch_add(&p, make_ref(claim, target, uid), "spec", "dataSourceRef");
+        dc_kube_patch_add(&p, build_source_ref(claim, target, uid), "spec", "dataSourceRef");
     if (!dc_json_at(claim, "metadata.labels"))
         dc_kube_patch_add(&p, json_object(), "metadata", "labels");
     dc_kube_patch_add(&p, json_string("true"), "metadata", "labels", sources[target].label);
     return add_patch(response, &p);
 }
 
-static json_t *describe_refusal(const json_t *claim, enum target target)
+static json_t *describe_refusal(const json_t *claim, enum claim_category target)
 {
     const char *source = get_annotation(claim, ANNOTATION_SOURCE);
 
@@ -186,7 +187,7 @@ static json_t *describe_refusal(const json_t *claim, enum target target)
                        "the image to import");
 }
 
-static bool add_refusal(json_t *response, const json_t *claim, enum target target)
+static bool add_refusal(json_t *response, const json_t *claim, enum claim_category target)
 {
     return dc_json_put(
         response, "status",
@@ -197,7 +198,7 @@ json_t *dc_gw_admit_claim(const json_t *review)
 {
     const char *uid = dc_json_str(review, "request.uid");
     const json_t *claim = dc_json_at(review, "request.object");
-    enum target target =
+    enum claim_category target =
         classify_claim(claim, dc_json_text_is(review, "request.operation", "CREATE"));
     bool refused = target == REFUSED || target == INVALID_IMPORT;
     dc_autojson json_t *response = make_response(review, !refused);
@@ -207,13 +208,13 @@ json_t *dc_gw_admit_claim(const json_t *review)
     if (refused ? !add_refusal(response, claim, target)
                 : target != OTHER && !add_source(response, claim, target, uid))
         return NULL;
-    return make_answer(response);
+    return build_admission_review(response);
 }
 
 /* --- Applying the StorageProfile --- */
 
 /* Caches the objects read during one review. */
-struct reader {
+struct object_cache {
     dc_gw_read_fn *read_object;
     void *arg;
     json_t *objects; /* Keyed by kind and name. JSON null marks a missing object. */
@@ -222,7 +223,7 @@ struct reader {
 
 static const json_t *get_object(void *arg, enum dc_kube_kind kind, const char *name)
 {
-    struct reader *r = arg;
+    struct object_cache *r = arg;
     dc_autofree char *key = dc_asprintf("%d/%s", (int)kind, name ? name : "");
     json_t *object = key ? json_object_get(r->objects, key) : NULL;
 
@@ -255,7 +256,7 @@ static bool wants_profile(const json_t *review, const json_t *claim)
  * Returns true if the size refers to an existing volume and needs no overhead. Some drivers
  * cannot restore a snapshot at a different size.
  */
-static bool keeps_size(const json_t *spec)
+static bool needs_no_overhead(const json_t *spec)
 {
     const json_t *ref = json_object_get(spec, "dataSourceRef");
     const char *kind =
@@ -283,7 +284,7 @@ static bool add_storage(json_t *response, const json_t *claim, const json_t *wan
     static const char size[] = "resources.requests.storage";
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
     const json_t *spec = json_object_get(claim, "spec");
-    bool resizes = dc_json_at(spec, size) && !keeps_size(spec) &&
+    bool resizes = dc_json_at(spec, size) && !needs_no_overhead(spec) &&
                    !json_equal(dc_json_at(spec, size), dc_json_at(wanted, size));
     bool changes = resizes;
 
@@ -307,7 +308,7 @@ static bool add_warning(json_t *response, const char *why)
                        json_pack("[s+]", "the label " LABEL_PROFILE " has no effect: ", why));
 }
 
-static bool add_profile(json_t *response, const json_t *claim, struct reader *r)
+static bool add_profile(json_t *response, const json_t *claim, struct object_cache *r)
 {
     dc_autojson json_t *dv = make_datavolume(claim);
     const json_t *config = get_object(r, DC_KUBE_CDICONFIG, DC_CDI_CONFIG_NAME);
@@ -330,9 +331,9 @@ json_t *dc_gw_apply_profile(const json_t *review, dc_gw_read_fn *read_object, vo
     const json_t *claim = dc_json_at(review, "request.object");
     dc_autojson json_t *response = make_response(review, true);
     dc_autojson json_t *objects = json_object();
-    struct reader r = {.read_object = read_object, .arg = arg, .objects = objects};
+    struct object_cache r = {.read_object = read_object, .arg = arg, .objects = objects};
 
     if (!response || (wants_profile(review, claim) && !add_profile(response, claim, &r)))
         return NULL;
-    return make_answer(response);
+    return build_admission_review(response);
 }

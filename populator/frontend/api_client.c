@@ -42,7 +42,7 @@ struct api_call {
     bool over;
 };
 
-static void *loop_main(void *arg)
+static void *run_loop_thread(void *arg)
 {
     struct dc_gw_api_client *r = arg;
     struct dc_err err = {0};
@@ -68,7 +68,7 @@ int dc_gw_api_client_new(const char *kubeconfig, struct dc_gw_api_client **ret,
         dc_gw_api_client_free(r);
         return -1;
     }
-    int rc = pthread_create(&r->thread, NULL, loop_main, r);
+    int rc = pthread_create(&r->thread, NULL, run_loop_thread, r);
     if (rc != 0) {
         dc_gw_api_client_free(r);
         return dc_fail(err, DC_NO_MEMORY, rc, "thread for the API server");
@@ -193,7 +193,7 @@ static json_t *post_review(struct dc_gw_api_client *r, enum dc_kube_kind kind, j
     return a.body;
 }
 
-static json_t *token_review(const char *token)
+static json_t *review_token(const char *token)
 {
     return json_pack("{ss ss s{ss}}", "apiVersion", "authentication.k8s.io/v1", "kind",
                      "TokenReview", "spec", "token", token);
@@ -203,7 +203,7 @@ static json_t *token_review(const char *token)
  * Builds a SubjectAccessReview. It includes the user's groups and extra attributes, which
  * authorizers may need.
  */
-static json_t *access_review(const json_t *user, const struct dc_gw_permission *right)
+static json_t *review_access(const json_t *user, const struct dc_gw_permission *right)
 {
     dc_autojson json_t *spec =
         json_pack("{s{ss ss ss ss* ss ss*}}", "resourceAttributes", "namespace", right->ns,
@@ -229,7 +229,7 @@ enum dc_gw_review dc_gw_check_permission(struct dc_gw_api_client *r, const json_
                                          struct dc_err *err)
 {
     dc_autojson json_t *may =
-        post_review(r, DC_KUBE_SUBJECTACCESSREVIEW, access_review(user, right), err);
+        post_review(r, DC_KUBE_SUBJECTACCESSREVIEW, review_access(user, right), err);
 
     if (!may)
         return DC_GW_REVIEW_FAILED;
@@ -246,7 +246,7 @@ enum dc_gw_review dc_gw_review(struct dc_gw_api_client *r, const char *token,
         (void)dc_fail(err, DC_BAD_INPUT, 0, "%s: expected namespace/name", upload);
         return DC_GW_REVIEW_FAILED;
     }
-    dc_autojson json_t *who = post_review(r, DC_KUBE_TOKENREVIEW, token_review(token), err);
+    dc_autojson json_t *who = post_review(r, DC_KUBE_TOKENREVIEW, review_token(token), err);
     if (!who)
         return DC_GW_REVIEW_FAILED;
     if (!dc_json_bool(who, "status.authenticated")) {

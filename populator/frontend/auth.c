@@ -85,7 +85,7 @@ static int set_upload_from_pvc(struct dc_gw_request *r, const json_t *pvc, const
 }
 
 /* Appends up to `max` bytes of `text`, HTML-escaped. */
-static void write_html(const char *text, size_t max, struct dc_buf *b)
+static void append_html_escaped(const char *text, size_t max, struct dc_buf *b)
 {
     static const char *const entities[] = {
         ['<'] = "&lt;", ['>'] = "&gt;", ['&'] = "&amp;", ['"'] = "&#34;", ['\''] = "&#39;"};
@@ -104,7 +104,7 @@ static void write_html(const char *text, size_t max, struct dc_buf *b)
  * Validates the content type annotation. The error escapes it, because it is user input that
  * clients may show on a web page.
  */
-static int check_content(const json_t *pvc, const char *claim, struct dc_err *err)
+static int check_content_type(const json_t *pvc, const char *claim, struct dc_err *err)
 {
     const char *content = dc_json_annotation(pvc, DC_ANNOTATION_CDI_CONTENT);
     dc_autobuf struct dc_buf shown = DC_BUF(CONTENT_MAX * 8);
@@ -112,7 +112,7 @@ static int check_content(const json_t *pvc, const char *claim, struct dc_err *er
     if (!content || !content[0] || strcmp(content, "kubevirt") == 0 ||
         strcmp(content, "archive") == 0)
         return 0;
-    write_html(content, CONTENT_MAX, &shown);
+    append_html_escaped(content, CONTENT_MAX, &shown);
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "PVC %s does not accept uploads: its annotation " DC_ANNOTATION_CDI_CONTENT
                    " is %.*s; expected kubevirt or archive",
@@ -144,7 +144,7 @@ static int use_claim_token(struct dc_gw_request *r, const json_t *claims, struct
         return dc_fail(err, DC_PRECONDITION, 0,
                        "PVC %s is already populated; a PVC accepts only one upload", claim);
     *ret_status = BAD_REQUEST;
-    return check_content(pvc, claim, err);
+    return check_content_type(pvc, claim, err);
 }
 
 /* --- Controller and Kubernetes tokens --- */

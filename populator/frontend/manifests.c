@@ -41,7 +41,7 @@ struct manifests {
     struct dc_gw_scan scan; /* The sum for all volumes. */
 };
 
-static json_t *name_object(const char *prefix, const struct manifests *m)
+static json_t *format_object_name(const char *prefix, const struct manifests *m)
 {
     return json_sprintf("%s%s", prefix, m->path.name);
 }
@@ -54,8 +54,8 @@ static bool add_item(const struct manifests *m, json_t *item)
 static bool add_secret(const struct manifests *m)
 {
     return add_item(m, json_pack("{ss ss s{so} ss s{so}}", "apiVersion", "v1", "kind", "Secret",
-                                 "metadata", "name", name_object("header-secret-", m), "type",
-                                 "Opaque", "stringData", "token",
+                                 "metadata", "name", format_object_name("header-secret-", m),
+                                 "type", "Opaque", "stringData", "token",
                                  json_sprintf("%s: %s", DC_GW_EXPORT_TOKEN, m->token)));
 }
 
@@ -103,8 +103,8 @@ static bool add_import(const struct manifests *m, const json_t *link, const char
 {
     bool has_ca = dc_json_text_or_empty(link, "cert")[0] != '\0';
     json_t *http = json_pack("{ss s[o] so*}", "url", url, "secretExtraHeaders",
-                             name_object("header-secret-", m), "certConfigMap",
-                             has_ca ? name_object("export-ca-cm-", m) : NULL);
+                             format_object_name("header-secret-", m), "certConfigMap",
+                             has_ca ? format_object_name("export-ca-cm-", m) : NULL);
     json_t *spec = json_pack("{so ss ss ss* so*}", "http", http, "checksum", digest,
                              "contentType", tree ? "archive" : "kubevirt", "deviceNodes",
                              tree ? "create" : NULL, "exact", make_exact_spec(m, volume, tree));
@@ -206,7 +206,8 @@ static bool add_definitions(const struct manifests *m, const json_t *link)
 
 /* --- Collecting the objects --- */
 
-static int add_all(struct manifests *m, const json_t *link, int *ret_status, struct dc_err *err)
+static int add_all_manifests(struct manifests *m, const json_t *link, int *ret_status,
+                             struct dc_err *err)
 {
     const char *ca = dc_json_text_or_empty(link, "cert");
 
@@ -214,8 +215,8 @@ static int add_all(struct manifests *m, const json_t *link, int *ret_status, str
         return -1;
     if ((!ca[0] ||
          add_item(m, json_pack("{ss ss s{so} s{ss}}", "apiVersion", "v1", "kind", "ConfigMap",
-                               "metadata", "name", name_object("export-ca-cm-", m), "data",
-                               "ca.pem", ca))) &&
+                               "metadata", "name", format_object_name("export-ca-cm-", m),
+                               "data", "ca.pem", ca))) &&
         add_secret(m) && add_definitions(m, link))
         return 0;
     *ret_status = 500;
@@ -223,8 +224,8 @@ static int add_all(struct manifests *m, const json_t *link, int *ret_status, str
 }
 
 /* Adds only the Secret, after an agent has verified the token. */
-static int add_secret_alone(struct manifests *m, const json_t *link, int *ret_status,
-                            struct dc_err *err)
+static int add_only_secret(struct manifests *m, const json_t *link, int *ret_status,
+                           struct dc_err *err)
 {
     const json_t *volume = json_array_get(json_object_get(link, "volumes"), 0);
     const json_t *format = json_array_get(json_object_get(volume, "formats"), 0);
@@ -250,7 +251,7 @@ static int collect_items(struct manifests *m, int *ret_status, struct dc_err *er
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "the gateway has no address outside the cluster; use the URL in "
                        "status.links.internal");
-    return (m->path.secret ? add_secret_alone : add_all)(m, link, ret_status, err);
+    return (m->path.secret ? add_only_secret : add_all_manifests)(m, link, ret_status, err);
 }
 
 /* --- Rendering the response --- */

@@ -171,7 +171,7 @@ static int on_request(struct mg_connection *conn)
  * Returns the first directory with a certificate. A missing optional Secret is mounted as an
  * empty directory.
  */
-static const char *cert_dir(const struct dc_gw_config *config)
+static const char *find_cert_directory(const struct dc_gw_config *config)
 {
     for (size_t i = 0; i < config->certs.n; i++) {
         dc_autofree char *path = dc_asprintf("%s/tls.crt", config->certs.item[i]);
@@ -189,7 +189,8 @@ int dc_gw_refresh_certs(struct dc_gw_server *server, struct dc_err *err)
     if (server->api.server &&
         dc_gw_listener_refresh(&server->api, certs->item[certs->n - 1], err) != 0)
         return -1;
-    return dc_gw_listener_refresh(&server->public_listener, cert_dir(server->config), err);
+    return dc_gw_listener_refresh(&server->public_listener, find_cert_directory(server->config),
+                                  err);
 }
 
 static void report_tls_profile(void *arg, const struct dc_err *err)
@@ -265,7 +266,7 @@ static int start_public_listener(struct dc_gw_server *server, struct dc_err *err
     static const struct mg_callbacks callbacks = {
         .begin_request = on_request, .log_message = dc_gw_log_message, .init_ssl = init_tls};
     const struct dc_gw_listener_spec spec = {.address = server->config->listen,
-                                             .cert_dir = cert_dir(server->config),
+                                             .cert_dir = find_cert_directory(server->config),
                                              .threads = server->config->requests,
                                              .callbacks = &callbacks,
                                              .user_data = &server->gw};

@@ -17,25 +17,25 @@
 extern char **environ;
 
 /* A NULL-terminated argv or environment for posix_spawn(). */
-struct words {
+struct string_list {
     char **word;
     size_t n;
 };
 
-static void words_done(struct words *w)
+static void string_list_done(struct string_list *w)
 {
     for (size_t i = 0; i < w->n; i++)
         free(w->word[i]);
     free(w->word);
 }
 
-static int words_new(size_t max, struct words *ret, struct dc_err *err)
+static int string_list_new(size_t max, struct string_list *ret, struct dc_err *err)
 {
     ret->word = calloc(max + 1, sizeof *ret->word);
     return ret->word ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "exec");
 }
 
-static int words_append(struct words *w, char *word, struct dc_err *err)
+static int string_list_append(struct string_list *w, char *word, struct dc_err *err)
 {
     if (!word)
         return dc_fail(err, DC_NO_MEMORY, 0, "exec");
@@ -47,7 +47,8 @@ static int words_append(struct words *w, char *word, struct dc_err *err)
  * Build the plugin's argv. A relative path is resolved against the kubeconfig's directory, and
  * a bare name is looked up in PATH.
  */
-static int make_args(const char *dir, const json_t *exec, struct words *ret, struct dc_err *err)
+static int make_args(const char *dir, const json_t *exec, struct string_list *ret,
+                     struct dc_err *err)
 {
     const char *command = dc_json_text_or_empty(exec, "command");
     const json_t *item, *args = json_object_get(exec, "args");
@@ -57,9 +58,9 @@ static int make_args(const char *dir, const json_t *exec, struct words *ret, str
     if (!command[0] || json_array_size(args) > WORDS_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "exec: expected a command and at most %d args",
                        WORDS_MAX);
-    if (words_new(WORDS_MAX + 1, ret, err) != 0 ||
-        words_append(ret, beside ? dc_asprintf("%s/%s", dir, command) : strdup(command), err) !=
-            0)
+    if (string_list_new(WORDS_MAX + 1, ret, err) != 0 ||
+        string_list_append(ret, beside ? dc_asprintf("%s/%s", dir, command) : strdup(command),
+                           err) != 0)
         return -1;
     json_array_foreach (args, i, item) {
         const char *text = json_string_value(item);
@@ -67,7 +68,7 @@ static int make_args(const char *dir, const json_t *exec, struct words *ret, str
         if (!text)
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "exec: args must be strings; put them in quotes");
-        if (words_append(ret, strdup(text), err) != 0)
+        if (string_list_append(ret, strdup(text), err) != 0)
             return -1;
     }
     return 0;
@@ -135,7 +136,7 @@ static char *make_exec_info(const json_t *exec, const json_t *cluster, bool inte
  * Whether the environment `w` already sets the NAME of `variable`, which has the form
  * NAME=value.
  */
-static bool has_variable(const struct words *w, const char *variable)
+static bool has_variable(const struct string_list *w, const char *variable)
 {
     size_t len = strcspn(variable, "=") + 1;
 
@@ -146,7 +147,7 @@ static bool has_variable(const struct words *w, const char *variable)
 }
 
 static int make_env(const json_t *exec, const json_t *cluster, bool interactive,
-                    struct words *ret, struct dc_err *err)
+                    struct string_list *ret, struct dc_err *err)
 {
     const json_t *item, *env = json_object_get(exec, "env");
     size_t own = 0, i;
@@ -156,18 +157,19 @@ static int make_env(const json_t *exec, const json_t *cluster, bool interactive,
     if (json_array_size(env) > WORDS_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "exec: expected at most %d entries in env",
                        WORDS_MAX);
-    if (words_new(own + WORDS_MAX + 1, ret, err) != 0)
+    if (string_list_new(own + WORDS_MAX + 1, ret, err) != 0)
         return -1;
-    if (words_append(ret, make_exec_info(exec, cluster, interactive), err) != 0)
+    if (string_list_append(ret, make_exec_info(exec, cluster, interactive), err) != 0)
         return -1;
     json_array_foreach (env, i, item)
-        if (words_append(ret,
-                         dc_asprintf("%s=%s", dc_json_text_or_empty(item, "name"),
-                                     dc_json_text_or_empty(item, "value")),
-                         err) != 0)
+        if (string_list_append(ret,
+                               dc_asprintf("%s=%s", dc_json_text_or_empty(item, "name"),
+                                           dc_json_text_or_empty(item, "value")),
+                               err) != 0)
             return -1;
     for (i = 0; i < own; i++)
-        if (!has_variable(ret, environ[i]) && words_append(ret, strdup(environ[i]), err) != 0)
+        if (!has_variable(ret, environ[i]) &&
+            string_list_append(ret, strdup(environ[i]), err) != 0)
             return -1;
     return 0;
 }
@@ -214,7 +216,7 @@ static int parse_credentials(const json_t *exec, const json_t *answer,
 static int run_plugin(const char *dir, const json_t *exec, const json_t *cluster,
                       struct dc_kube_config *ret, struct dc_err *err)
 {
-    DC_AUTO(words_done) struct words args = {0}, env = {0};
+    DC_AUTO(string_list_done) struct string_list args = {0}, env = {0};
     DC_AUTO(dc_child_output_done) struct dc_buf out = {0};
     dc_autojson json_t *answer = NULL;
     bool interactive = false;

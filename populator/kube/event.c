@@ -28,7 +28,7 @@
  */
 #define NAME_PREFIX 200
 
-struct slot {
+struct event_slot {
     struct dc_kube_events *events;
     uint64_t hash; /* Hash of UID, type, reason and message; 0 for a free slot. */
     char *ns, *name, *message;
@@ -50,15 +50,15 @@ struct dc_kube_events {
     unsigned in_flight;
     uint64_t serial; /* Counter that makes Event names unique. */
     size_t n;
-    struct slot slots[];
+    struct event_slot slots[];
 };
 
-static void slot_clear(struct slot *s)
+static void slot_clear(struct event_slot *s)
 {
     free(s->ns);
     free(s->name);
     free(s->message);
-    *s = (struct slot){.events = s->events};
+    *s = (struct event_slot){.events = s->events};
 }
 
 void dc_kube_events_free(struct dc_kube_events *e)
@@ -128,7 +128,7 @@ static char *truncate_message(const char *message)
  * Convert the message to JSON. If it is not valid UTF-8, replace its non-ASCII bytes so that
  * the Event can still be sent.
  */
-static json_t *message_json(const struct slot *s)
+static json_t *build_message(const struct event_slot *s)
 {
     json_t *j = json_string(s->message);
 
@@ -141,7 +141,7 @@ static json_t *message_json(const struct slot *s)
 
 static void on_event_sent(void *arg, const struct dc_kube_reply *reply)
 {
-    struct slot *s = arg;
+    struct event_slot *s = arg;
     struct dc_kube_events *e = s->events;
 
     s->call = NULL;
@@ -161,7 +161,7 @@ static void on_event_sent(void *arg, const struct dc_kube_reply *reply)
     slot_clear(s);
 }
 
-static int slot_send(struct slot *s, enum dc_kube_verb verb, const json_t *body,
+static int slot_send(struct event_slot *s, enum dc_kube_verb verb, const json_t *body,
                      struct dc_err *err)
 {
     const struct dc_kube_request request = {
@@ -180,13 +180,13 @@ static int slot_send(struct slot *s, enum dc_kube_verb verb, const json_t *body,
     return 0;
 }
 
-static int send_event_count(struct slot *s, struct dc_err *err)
+static int send_event_count(struct event_slot *s, struct dc_err *err)
 {
     char last[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(s->last_ms, false, last);
     dc_autojson json_t *body = json_pack("{s:i, s:s, s:o}", "count", (int)s->count,
-                                         "lastTimestamp", last, "message", message_json(s));
+                                         "lastTimestamp", last, "message", build_message(s));
     if (!body)
         return dc_fail(err, DC_NO_MEMORY, 0, "Event");
     return slot_send(s, DC_KUBE_MERGE_PATCH, body, err);
@@ -200,7 +200,7 @@ static void timer_fired(struct dc_loop_timer *t)
     bool more = false;
 
     for (size_t i = 0; i < e->n; i++) {
-        struct slot *s = &e->slots[i];
+        struct event_slot *s = &e->slots[i];
         struct dc_err err = {0};
 
         if (!s->created || s->call || s->sent == s->count)
@@ -236,7 +236,7 @@ static uint64_t hash_event(const json_t *object, enum dc_kube_event_type type,
 }
 
 /* Return a unique name of the form NAME.HEX, which stays valid if NAME has to be truncated. */
-static char *event_name(struct dc_kube_events *e, const char *name, int64_t wall_ms)
+static char *format_event_name(struct dc_kube_events *e, const char *name, int64_t wall_ms)
 {
     size_t len = strnlen(name, NAME_PREFIX);
 
@@ -256,8 +256,8 @@ static json_t *build_object_reference(const json_t *object)
                      dc_json_str(object, "metadata.resourceVersion"));
 }
 
-static json_t *event_json(const struct slot *s, const json_t *object,
-                          enum dc_kube_event_type type, const char *reason)
+static json_t *build_event(const struct event_slot *s, const json_t *object,
+                           enum dc_kube_event_type type, const char *reason)
 {
     const struct dc_kube_events *e = s->events;
     char now[DC_RFC3339_SIZE];
@@ -270,7 +270,7 @@ static json_t *event_json(const struct slot *s, const json_t *object,
                      "Event", "metadata", metadata, "involvedObject",
                      build_object_reference(object), "type",
                      type == DC_KUBE_WARNING ? "Warning" : "Normal", "reason", reason,
-                     "message", message_json(s), "source", source, "reportingComponent",
+                     "message", build_message(s), "source", source, "reportingComponent",
                      e->component, "reportingInstance", e->instance, "firstTimestamp", now,
                      "lastTimestamp", now, "count", 1);
 }
@@ -294,12 +294,12 @@ static int check_event(const json_t *object, const char *reason, struct dc_err *
 /*
  * Return the slot with this hash, or else a free one, or else the least recently used idle one.
  */
-static struct slot *find_slot(struct dc_kube_events *e, uint64_t hash)
+static struct event_slot *find_slot(struct dc_kube_events *e, uint64_t hash)
 {
-    struct slot *best = NULL;
+    struct event_slot *best = NULL;
 
     for (size_t i = 0; i < e->n; i++) {
-        struct slot *s = &e->slots[i];
+        struct event_slot *s = &e->slots[i];
 
         if (s->hash == hash)
             return s;
@@ -311,7 +311,7 @@ static struct slot *find_slot(struct dc_kube_events *e, uint64_t hash)
     return best;
 }
 
-static int make_event(struct slot *s, uint64_t hash, const json_t *object,
+static int make_event(struct event_slot *s, uint64_t hash, const json_t *object,
                       enum dc_kube_event_type type, const char *reason, const char *message,
                       struct dc_err *err)
 {
@@ -326,9 +326,9 @@ static int make_event(struct slot *s, uint64_t hash, const json_t *object,
      */
     s->ns = strdup(ns ? ns : "default");
     s->message = truncate_message(message);
-    s->name = event_name(s->events, dc_json_str(object, "metadata.name"), s->last_ms);
+    s->name = format_event_name(s->events, dc_json_str(object, "metadata.name"), s->last_ms);
     dc_autojson json_t *body =
-        s->ns && s->name && s->message ? event_json(s, object, type, reason) : NULL;
+        s->ns && s->name && s->message ? build_event(s, object, type, reason) : NULL;
     if (!body)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "Event %s", reason);
     if (!body || slot_send(s, DC_KUBE_CREATE, body, err) != 0) {
@@ -346,7 +346,7 @@ int dc_kube_record_event(struct dc_kube_events *e, const json_t *object,
     if (check_event(object, reason, err) != 0)
         return -1;
     uint64_t hash = hash_event(object, type, reason, message);
-    struct slot *s = find_slot(e, hash);
+    struct event_slot *s = find_slot(e, hash);
     if (s && s->hash == hash) {
         s->count++;
         s->last_ms = dc_clock_wall_ms();

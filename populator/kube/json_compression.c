@@ -32,7 +32,7 @@ void dc_kube_text_codes_done(struct dc_kube_text_codes *c)
  * Whether other objects may share this value. One with a digit is usually a timestamp, a UID or
  * a numbered name.
  */
-static bool may_recur(const char *value, size_t len)
+static bool is_likely_repeated(const char *value, size_t len)
 {
     for (size_t i = 0; i < len; i++)
         if (value[i] >= '0' && value[i] <= '9')
@@ -50,7 +50,7 @@ static size_t find_code(struct dc_kube_text_codes *c, const char *string, size_t
     if (known)
         return (size_t)json_integer_value(known);
     if (next == CODES || len > STRING_MAX ||
-        (is_value && (c->n_values == VALUES_MAX || !may_recur(string, len))) ||
+        (is_value && (c->n_values == VALUES_MAX || !is_likely_repeated(string, len))) ||
         json_array_append_new(c->strings, json_stringn(string, len)) != 0)
         return CODES;
     c->n_values += is_value;

@@ -51,7 +51,7 @@ static const char *get_spec_string(const json_t *lease, const char *key)
     return dc_json_text_or_empty(json_object_get(lease, "spec"), key);
 }
 
-static bool is_ours(const struct dc_kube_lease *l)
+static bool is_held_by_us(const struct dc_kube_lease *l)
 {
     return strcmp(get_spec_string(l->observed, "holderIdentity"), l->holder) == 0;
 }
@@ -126,14 +126,14 @@ static void send_request(struct dc_kube_lease *l, struct dc_kube_request *r,
 }
 
 /* Build the Lease object. `duration_ms` is how long others must wait after the last update. */
-static json_t *lease_body(const struct dc_kube_lease *l, const char *holder,
-                          uint32_t duration_ms)
+static json_t *build_lease(const struct dc_kube_lease *l, const char *holder,
+                           uint32_t duration_ms)
 {
     const json_t *meta = json_object_get(l->observed, "metadata");
     char now[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
-    const char *since = is_ours(l) ? get_spec_string(l->observed, "acquireTime") : now;
+    const char *since = is_held_by_us(l) ? get_spec_string(l->observed, "acquireTime") : now;
     json_t *metadata =
         json_pack("{ss ss ss*}", "name", l->name, "namespace", l->ns, "resourceVersion",
                   json_string_value(json_object_get(meta, "resourceVersion")));
@@ -210,8 +210,8 @@ static void take_lease(struct dc_kube_lease *l)
     struct dc_kube_request r = {.verb = l->observed ? DC_KUBE_REPLACE : DC_KUBE_CREATE};
     json_t *was = json_object_get(json_object_get(l->observed, "spec"), "leaseTransitions");
 
-    l->transitions = json_integer_value(was) + (l->observed && !is_ours(l));
-    dc_autojson json_t *body = lease_body(l, l->holder, l->spec.duration_ms);
+    l->transitions = json_integer_value(was) + (l->observed && !is_held_by_us(l));
+    dc_autojson json_t *body = build_lease(l, l->holder, l->spec.duration_ms);
     r.body = body;
     if (body)
         send_request(l, &r, on_written);
@@ -233,7 +233,7 @@ static void report_holder(struct dc_kube_lease *l)
 }
 
 /* How long the current holder keeps the Lease without renewing it. */
-static uint64_t duration_ns(const struct dc_kube_lease *l)
+static uint64_t get_lease_duration_ns(const struct dc_kube_lease *l)
 {
     json_t *seconds =
         json_object_get(json_object_get(l->observed, "spec"), "leaseDurationSeconds");
@@ -244,7 +244,7 @@ static uint64_t duration_ns(const struct dc_kube_lease *l)
 static bool has_expired(const struct dc_kube_lease *l)
 {
     return get_spec_string(l->observed, "holderIdentity")[0] == '\0' ||
-           dc_clock_ns() - l->changed_ns >= duration_ns(l);
+           dc_clock_ns() - l->changed_ns >= get_lease_duration_ns(l);
 }
 
 static void on_read(void *arg, const struct dc_kube_reply *reply)
@@ -258,16 +258,16 @@ static void on_read(void *arg, const struct dc_kube_reply *reply)
         return;
     }
     store_observed_lease(l, reply->answer == DC_KUBE_DONE ? reply->body : NULL);
-    if (l->until_ns && l->observed && !is_ours(l)) {
+    if (l->until_ns && l->observed && !is_held_by_us(l)) {
         lose_lease(l, "another controller has taken it");
         return;
     }
-    if (!l->observed || is_ours(l) || has_expired(l)) {
+    if (!l->observed || is_held_by_us(l) || has_expired(l)) {
         take_lease(l);
         return;
     }
     if (l->spec.takes_over) {
-        l->from_ns = dc_clock_ns() + duration_ns(l);
+        l->from_ns = dc_clock_ns() + get_lease_duration_ns(l);
         take_lease(l);
         return;
     }
@@ -289,7 +289,7 @@ static void on_poll_timer(struct dc_loop_timer *t)
 
     if (l->call)
         return;
-    if (l->until_ns && is_ours(l))
+    if (l->until_ns && is_held_by_us(l))
         take_lease(l);
     else
         read_lease(l);
@@ -320,7 +320,7 @@ static void on_release_read(void *arg, const struct dc_kube_reply *reply)
 
     l->call = NULL;
     store_observed_lease(l, reply->answer == DC_KUBE_DONE ? reply->body : NULL);
-    if (is_ours(l))
+    if (is_held_by_us(l))
         write_release(l);
     if (!l->call)
         on_released(l);
@@ -344,7 +344,7 @@ static void on_release_response(void *arg, const struct dc_kube_reply *reply)
 
 static void write_release(struct dc_kube_lease *l)
 {
-    dc_autojson json_t *body = lease_body(l, "", 1000);
+    dc_autojson json_t *body = build_lease(l, "", 1000);
     struct dc_kube_request r = {.verb = DC_KUBE_REPLACE, .body = body};
 
     if (body)

@@ -74,7 +74,7 @@ void dc_kube_store_done(struct dc_kube_store *s)
 
 /* --- Hash tables by name and by UID --- */
 
-static bool key_is(const char *key, const char *ns, const char *name)
+static bool has_key(const char *key, const char *ns, const char *name)
 {
     size_t len = strlen(ns);
 
@@ -88,7 +88,7 @@ struct dc_kube_item *dc_kube_store_find(const struct dc_kube_store *s, const cha
     uint64_t hash = dc_hash_add_text(dc_hash_add_text(dc_hash_text(ns), "/"), name);
     struct dc_kube_item *item = s->by_name[hash & (s->buckets - 1)];
 
-    while (item && (item->name_hash != hash || !key_is(item->key, ns, name)))
+    while (item && (item->name_hash != hash || !has_key(item->key, ns, name)))
         item = item->name_chain;
     return item;
 }

@@ -90,7 +90,7 @@ static int build_path(struct dc_kube_wire *wire, const struct dc_kube_request *r
  * Build meta/v1 DeleteOptions. The API server ignores the query parameters of a DELETE that has
  * a body.
  */
-static json_t *delete_options(const struct dc_kube_request *r)
+static json_t *build_delete_options(const struct dc_kube_request *r)
 {
     static const char *const policies[] = {[DC_KUBE_BACKGROUND] = "Background",
                                            [DC_KUBE_FOREGROUND] = "Foreground",
@@ -113,7 +113,7 @@ static int build_body(struct dc_kube_wire *wire, const struct dc_kube_request *r
     const json_t *body = r->body;
 
     if (r->verb == DC_KUBE_DELETE)
-        body = options = delete_options(r);
+        body = options = build_delete_options(r);
     if (!verbs[r->verb].content_type)
         return 0;
     wire->body = body ? dc_json_text(body) : NULL;

@@ -22,7 +22,7 @@
  *     no response for AWAY_MS           relist, since a restored etcd may have caught up
  *     silence for stall_ms              reopen; report it if there was no response at all
  *     410 as a status or an event       relist
- *     410 during a list                 continue with its new token; see list_done()
+ *     410 during a list                 continue with its new token; see on_list_response()
  *     a list exceeds LONG_LIST_MS       open the watch early, before its events expire
  *     the resourceVersion went back     relist, and report all objects as changed
  *     an invalid or oversized event     relist, since its content is unknown
@@ -57,8 +57,8 @@
  */
 #define LONG_LIST_MS 15000
 
-static void list_start(struct dc_kube_watch *w, const char *page);
-static void check_start(struct dc_kube_watch *w);
+static void start_list(struct dc_kube_watch *w, const char *page);
+static void start_version_check(struct dc_kube_watch *w);
 
 #define TO(s) (1u << WATCH_##s)
 static const struct {
@@ -88,14 +88,14 @@ void dc_kube_watch_enter(struct dc_kube_watch *w, enum dc_kube_watch_state next)
     w->state = next;
     switch (next) {
     case WATCH_LIST:
-        list_start(w, NULL);
+        start_list(w, NULL);
         break;
     case WATCH_STREAM:
         if (!w->req)
             dc_kube_stream_open(w);
         break;
     case WATCH_CHECK:
-        check_start(w);
+        start_version_check(w);
         break;
     case WATCH_BACKOFF:
         wait_ms = dc_kube_backoff_ms(w->failures);
@@ -150,7 +150,7 @@ static bool has_version_regressed(const struct dc_kube_watch *w, const json_t *l
 
 /*
  * Record the first page's resourceVersion as the start of the watch. If later pages are from a
- * newer state (see list_done()), the watch supplies the changes in between.
+ * newer state (see on_list_response()), the watch supplies the changes in between.
  */
 static int record_list_version(struct dc_kube_watch *w, const json_t *list, struct dc_err *err)
 {
@@ -207,7 +207,7 @@ static int load_page(struct dc_kube_watch *w, const struct dc_kube_reply *reply,
     return 0;
 }
 
-static void list_commit(struct dc_kube_watch *w)
+static void commit_list(struct dc_kube_watch *w)
 {
     struct dc_err gone_back = w->etcd_restore;
 
@@ -226,7 +226,7 @@ static void list_commit(struct dc_kube_watch *w)
     }
 }
 
-static void set_absent(struct dc_kube_watch *w, bool absent)
+static void set_kind_absent(struct dc_kube_watch *w, bool absent)
 {
     const bool changes = w->absent != absent;
 
@@ -247,21 +247,21 @@ void dc_kube_watch_abandon_list(struct dc_kube_watch *w, const struct dc_err *wh
     dc_kube_watch_back_off(w, WATCH_LIST, why);
 }
 
-static void list_finish(struct dc_kube_watch *w)
+static void finish_list(struct dc_kube_watch *w)
 {
     w->list.limit = w->page;
-    set_absent(w, false);
+    set_kind_absent(w, false);
     w->crd_deleted = false;
     w->refused = 0;
-    list_commit(w);
+    commit_list(w);
     dc_kube_watch_enter(w, WATCH_STREAM);
 }
 
-static void list_continue(struct dc_kube_watch *w, const char *page)
+static void continue_list(struct dc_kube_watch *w, const char *page)
 {
     if (w->packs && w->stats.lists == 0)
         dc_kube_cache_list_publish(w->cache);
-    list_start(w, page);
+    start_list(w, page);
     if (w->call && !w->req && dc_clock_ns() - w->listing_ns >= LONG_LIST_MS * DC_NS_PER_MS)
         dc_kube_stream_open(w);
 }
@@ -279,9 +279,9 @@ static void await_kind(struct dc_kube_watch *w)
 /* Treat a kind that the cluster does not serve as an empty list. */
 static void handle_missing_kind(struct dc_kube_watch *w)
 {
-    set_absent(w, true);
+    set_kind_absent(w, true);
     await_kind(w);
-    list_commit(w);
+    commit_list(w);
     dc_kube_watch_enter(w, WATCH_BACKOFF);
 }
 
@@ -305,7 +305,7 @@ static void adjust_page_size(struct dc_kube_watch *w, const struct dc_kube_reply
  * (apiserver/pkg/storage/etcd3/store.go). Use that token, since an unpaginated list could
  * exceed the response size limit.
  */
-static void list_done(void *arg, const struct dc_kube_reply *reply)
+static void on_list_response(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_kube_watch *w = arg;
     const char *page = NULL;
@@ -324,16 +324,16 @@ static void list_done(void *arg, const struct dc_kube_reply *reply)
     }
     if (load_page(w, reply, &page, &err) == 0) {
         if (page)
-            list_continue(w, page);
+            continue_list(w, page);
         else
-            list_finish(w);
+            finish_list(w);
         return;
     }
     if (reply->answer == DC_KUBE_EXPIRED && !w->expired) {
         page = dc_json_text_or_empty(reply->body, "metadata.continue");
         w->expired = true; /* A second 410 in a row restarts the list. */
         if (*page) {
-            list_start(w, page);
+            start_list(w, page);
             return;
         }
     }
@@ -341,7 +341,7 @@ static void list_done(void *arg, const struct dc_kube_reply *reply)
     dc_kube_watch_abandon_list(w, &err);
 }
 
-static void list_start(struct dc_kube_watch *w, const char *page)
+static void start_list(struct dc_kube_watch *w, const char *page)
 {
     struct dc_kube_request request = w->list;
     struct dc_err err = {0};
@@ -354,13 +354,13 @@ static void list_start(struct dc_kube_watch *w, const char *page)
         w->expired = false;
         dc_kube_cache_list_begin(w->cache);
     }
-    if (dc_kube_start(w->kube, &request, list_done, w, &w->call, &err) != 0)
+    if (dc_kube_start(w->kube, &request, on_list_response, w, &w->call, &err) != 0)
         dc_kube_watch_abandon_list(w, &err);
 }
 
 /* --- Checking the resourceVersion before resuming --- */
 
-static void check_done(void *arg, const struct dc_kube_reply *reply)
+static void on_version_check(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_kube_watch *w = arg;
     bool away = dc_clock_ns() - w->closed_ns >= AWAY_MS * DC_NS_PER_MS;
@@ -374,14 +374,14 @@ static void check_done(void *arg, const struct dc_kube_reply *reply)
         dc_kube_watch_enter(w, WATCH_STREAM);
 }
 
-static void check_start(struct dc_kube_watch *w)
+static void start_version_check(struct dc_kube_watch *w)
 {
     struct dc_kube_request request = w->list;
     struct dc_err err = {0};
 
     request.limit = 1;
     request.metadata_only = true;
-    if (dc_kube_start(w->kube, &request, check_done, w, &w->call, &err) != 0)
+    if (dc_kube_start(w->kube, &request, on_version_check, w, &w->call, &err) != 0)
         dc_kube_watch_back_off(w, WATCH_CHECK, &err);
 }
 

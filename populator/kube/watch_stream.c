@@ -26,11 +26,11 @@
 #define LIST_AFTER 3u /* Relist after this many refused watches in a row. */
 
 /* The next step after reading some events, or after the watch has ended. */
-enum verdict { GO_ON, WATCH_AGAIN, LIST_AGAIN };
+enum next_step { GO_ON, WATCH_AGAIN, LIST_AGAIN };
 
 /* Handle an ERROR event, with which the server ends the watch: 410 Gone or another failure. */
-static enum verdict handle_error_event(struct dc_kube_watch *w, const json_t *status,
-                                       struct dc_err *err)
+static enum next_step handle_error_event(struct dc_kube_watch *w, const json_t *status,
+                                         struct dc_err *err)
 {
     const struct dc_kube_request_summary asked = {.verb = "watch", .ref = w->list.ref};
     int code = (int)dc_json_int(status, "code");
@@ -83,8 +83,8 @@ static int parse_event(const struct dc_kube_watch *w, const char *line, size_t l
     return *ret ? 0 : dc_fail(err, DC_CORRUPT, 0, "it has no type or no resourceVersion");
 }
 
-static enum verdict process_line(struct dc_kube_watch *w, const char *line, size_t len,
-                                 struct dc_err *err)
+static enum next_step process_line(struct dc_kube_watch *w, const char *line, size_t len,
+                                   struct dc_err *err)
 {
     const char *plural = dc_kube_resource(w->list.ref.kind)->plural;
     dc_autojson json_t *event = NULL;
@@ -114,14 +114,14 @@ static enum verdict process_line(struct dc_kube_watch *w, const char *line, size
 }
 
 /* Process all complete lines, stopping at one that ends the watch. */
-static enum verdict read_lines(struct dc_kube_watch *w, struct dc_err *err)
+static enum next_step read_lines(struct dc_kube_watch *w, struct dc_err *err)
 {
-    enum verdict verdict = GO_ON;
+    enum next_step verdict = GO_ON;
     const char *line;
     size_t len;
 
     if (w->status != 200)
-        return GO_ON; /* The body is an error, which stream_refused() reads. */
+        return GO_ON; /* The body is an error, which handle_error_status() reads. */
     while (verdict == GO_ON) {
         line = dc_kube_lines_next(&w->lines, &len);
         if (!line)
@@ -152,7 +152,7 @@ static uint64_t ms_since(uint64_t then_ns)
  * End a watch that was opened during a slow list; the next page reopens it. If events were
  * lost, discard the list too.
  */
-static void end_watch_during_list(struct dc_kube_watch *w, enum verdict verdict,
+static void end_watch_during_list(struct dc_kube_watch *w, enum next_step verdict,
                                   struct dc_err *err)
 {
     dc_kube_stream_close(w);
@@ -167,7 +167,8 @@ static void end_watch_during_list(struct dc_kube_watch *w, enum verdict verdict,
 }
 
 /* Choose the next state after a watch has ended. `err` is DC_OK if it ended normally. */
-static void handle_stream_end(struct dc_kube_watch *w, enum verdict verdict, struct dc_err *err)
+static void handle_stream_end(struct dc_kube_watch *w, enum next_step verdict,
+                              struct dc_err *err)
 {
     uint64_t lived_ms = w->status == 200 ? ms_since(w->opened_ns) : 0;
     enum dc_kube_watch_state next = verdict == LIST_AGAIN ? WATCH_LIST : WATCH_CHECK;
@@ -195,7 +196,7 @@ static void handle_stream_end(struct dc_kube_watch *w, enum verdict verdict, str
 }
 
 /* Handle a watch response with a status other than 200. */
-static enum verdict stream_refused(struct dc_kube_watch *w, struct dc_err *err)
+static enum next_step handle_error_status(struct dc_kube_watch *w, struct dc_err *err)
 {
     const struct dc_kube_request_summary asked = {.verb = "watch", .ref = w->list.ref};
     dc_autojson json_t *status = NULL;
@@ -219,12 +220,12 @@ static void http_done(void *arg, int status, const struct dc_err *why)
 
     w->req = NULL;
     w->status = status;
-    enum verdict verdict = read_lines(w, &err);
+    enum next_step verdict = read_lines(w, &err);
     if (verdict == GO_ON && why->kind != DC_OK)
         (void)dc_fail(&err, DC_UNAVAILABLE, 0, "watch %s: %s",
                       dc_kube_resource(w->list.ref.kind)->plural, why->msg);
     else if (verdict == GO_ON && status != 200)
-        verdict = stream_refused(w, &err);
+        verdict = handle_error_status(w, &err);
     if (status == 401) {
         dc_kube_token_invalidate(&w->transport->token);
         dc_kube_plugin_invalidate(w->transport->config, w->last_data_ns);
@@ -270,7 +271,7 @@ static void on_read_timer(struct dc_loop_timer *t)
 {
     struct dc_kube_watch *w = dc_container_of(t, struct dc_kube_watch, read_timer);
     struct dc_err err = {0};
-    enum verdict verdict = read_lines(w, &err);
+    enum next_step verdict = read_lines(w, &err);
 
     if (verdict == GO_ON && w->full && w->lines.at == 0) {
         (void)dc_fail(&err, DC_CORRUPT, 0, "watch %s: an event is larger than %llu MiB",

@@ -45,7 +45,7 @@ static int fail_at(const yaml_mark_t *mark, struct dc_err *err, const char *what
     return dc_fail(err, DC_BAD_INPUT, 0, "line %zu: %s", mark->line + 1, what);
 }
 
-static bool one_of(const char *s, const char *const *words)
+static bool is_one_of(const char *s, const char *const *words)
 {
     for (; *words; words++) {
         if (strcmp(s, *words) == 0)
@@ -55,13 +55,13 @@ static bool one_of(const char *s, const char *const *words)
 }
 
 /* Whether the string matches [-+]?[0-9]+, as in YAML 1.2.2, section 10.3.2. */
-static bool looks_integer(const char *s)
+static bool looks_like_integer(const char *s)
 {
     s += *s == '-' || *s == '+';
     return *s && s[strspn(s, "0123456789")] == '\0';
 }
 
-static bool looks_float(const char *s)
+static bool looks_like_float(const char *s)
 {
     s += *s == '-' || *s == '+';
     size_t whole = strspn(s, "0123456789");
@@ -73,7 +73,7 @@ static bool looks_float(const char *s)
     if (*s == 'e' || *s == 'E') {
         s++;
         s += *s == '-' || *s == '+';
-        return looks_integer(s) && *s != '-' && *s != '+';
+        return looks_like_integer(s) && *s != '-' && *s != '+';
     }
     return *s == '\0';
 }
@@ -82,25 +82,25 @@ static bool looks_float(const char *s)
  * Convert an unquoted scalar by the core schema, except that octal and hexadecimal numbers stay
  * strings.
  */
-static int plain_scalar(const yaml_event_t *ev, json_t **ret, struct dc_err *err)
+static int parse_plain_scalar(const yaml_event_t *ev, json_t **ret, struct dc_err *err)
 {
     static const char *const nulls[] = {"", "~", "null", "Null", "NULL", NULL};
     static const char *const trues[] = {"true", "True", "TRUE", NULL};
     static const char *const falses[] = {"false", "False", "FALSE", NULL};
     const char *s = (const char *)ev->data.scalar.value;
 
-    if (one_of(s, nulls)) {
+    if (is_one_of(s, nulls)) {
         *ret = json_null();
-    } else if (one_of(s, trues) || one_of(s, falses)) {
-        *ret = json_boolean(one_of(s, trues));
-    } else if (looks_integer(s)) {
+    } else if (is_one_of(s, trues) || is_one_of(s, falses)) {
+        *ret = json_boolean(is_one_of(s, trues));
+    } else if (looks_like_integer(s)) {
         errno = 0;
         long long n = strtoll(s, NULL, 10);
         if (errno == ERANGE)
             return fail_at(&ev->start_mark, err,
                            "the number does not fit in 64 bits; quote it if it is a string");
         *ret = json_integer(n);
-    } else if (looks_float(s)) {
+    } else if (looks_like_float(s)) {
         *ret = json_real(strtod(s, NULL)); /* NULL if the value overflows a double. */
     } else {
         *ret = json_string(s);
@@ -115,7 +115,7 @@ static int parse_scalar(const yaml_event_t *ev, json_t **ret, struct dc_err *err
 
     if (ev->data.scalar.style != YAML_PLAIN_SCALAR_STYLE)
         v = json_stringn(s, ev->data.scalar.length);
-    else if (plain_scalar(ev, &v, err) != 0)
+    else if (parse_plain_scalar(ev, &v, err) != 0)
         return -1;
     if (!v)
         return fail_at(&ev->start_mark, err, "number out of range, or out of memory");
@@ -140,7 +140,7 @@ static int handle_key(struct loader *l, const yaml_event_t *ev, struct dc_err *e
     return 0;
 }
 
-static bool wants_key(const struct loader *l)
+static bool expects_key(const struct loader *l)
 {
     return l->depth > 0 && json_is_object(l->open[l->depth - 1]) && !l->key[l->depth - 1];
 }
@@ -168,7 +168,7 @@ static int begin_container(struct loader *l, json_t *v, const yaml_event_t *ev,
 {
     if (!v)
         return dc_fail(err, DC_NO_MEMORY, 0, "YAML");
-    if (wants_key(l) || l->depth == DC_YAML_MAX_DEPTH) {
+    if (expects_key(l) || l->depth == DC_YAML_MAX_DEPTH) {
         json_decref(v);
         return fail_at(&ev->start_mark, err,
                        l->depth == DC_YAML_MAX_DEPTH ? "nested too deeply"
@@ -204,7 +204,7 @@ static int handle_scalar(struct loader *l, const yaml_event_t *ev, struct dc_err
      */
     if (!l->all && memchr(ev->data.scalar.value, 0, ev->data.scalar.length))
         return fail_at(&ev->start_mark, err, "NUL character");
-    if (wants_key(l))
+    if (expects_key(l))
         return handle_key(l, ev, err);
     if (parse_scalar(ev, &v, err) != 0)
         return -1;

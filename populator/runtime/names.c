@@ -123,7 +123,7 @@ bool dc_takes_upload(const json_t *claim)
     return dc_is_our_claim(claim) && strcmp(dc_claim_source_kind(claim), "Upload") == 0;
 }
 
-static bool is_ours_in(const json_t *manifest, const char *path)
+static bool has_our_api_group_at(const json_t *manifest, const char *path)
 {
     return dc_json_text_is(manifest, path, DC_KUBE_GROUP);
 }
@@ -132,7 +132,7 @@ static bool is_ours_in(const json_t *manifest, const char *path)
  * Whether managedFields lists the field. The API server records that before it drops the field,
  * whatever its value.
  */
-static bool was_set(const json_t *claim, const char *field)
+static bool is_in_managed_fields(const json_t *claim, const char *field)
 {
     const json_t *fields = dc_json_at(claim, "metadata.managedFields");
 
@@ -157,18 +157,18 @@ enum dc_dropped dc_dropped_source(const json_t *claim)
      */
     if (dc_json_at(claim, "spec.dataSourceRef") || dc_is_restored_by_velero(claim))
         return DC_DROPPED_NOTHING;
-    if (!text && was_set(claim, "f:dataSourceRef"))
+    if (!text && is_in_managed_fields(claim, "f:dataSourceRef"))
         return DC_DROPPED_NAMESPACE;
-    if (!text && was_set(claim, "f:dataSource"))
+    if (!text && is_in_managed_fields(claim, "f:dataSource"))
         return DC_DROPPED_SOURCE;
     if (!text || !strstr(text, DC_KUBE_GROUP) ||
         dc_json_parse(text, strlen(text), &manifest, &ignored) != 0)
         return DC_DROPPED_NOTHING;
-    if (is_ours_in(manifest, "spec.dataSourceRef.apiGroup") &&
+    if (has_our_api_group_at(manifest, "spec.dataSourceRef.apiGroup") &&
         dc_json_text_or_empty(manifest, "spec.dataSourceRef.namespace")[0])
         return DC_DROPPED_NAMESPACE;
-    return is_ours_in(manifest, "spec.dataSource.apiGroup") ? DC_DROPPED_SOURCE
-                                                            : DC_DROPPED_NOTHING;
+    return has_our_api_group_at(manifest, "spec.dataSource.apiGroup") ? DC_DROPPED_SOURCE
+                                                                      : DC_DROPPED_NOTHING;
 }
 
 bool dc_is_ours(const json_t *object, const char **ret_uid)

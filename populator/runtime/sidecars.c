@@ -5,7 +5,7 @@
  */
 #include "runtime/sidecars.h"
 
-static bool set_unless_decided(json_t *metadata, const char *map, const char *key,
+static bool set_unless_present(json_t *metadata, const char *map, const char *key,
                                const char *value)
 {
     return json_object_get(json_object_get(metadata, "labels"), key) ||
@@ -15,8 +15,8 @@ static bool set_unless_decided(json_t *metadata, const char *map, const char *ke
 
 bool dc_opt_out_of_meshes(json_t *metadata)
 {
-    return set_unless_decided(metadata, "labels", "sidecar.istio.io/inject", "false") &&
-           set_unless_decided(metadata, "annotations", "linkerd.io/inject", "disabled");
+    return set_unless_present(metadata, "labels", "sidecar.istio.io/inject", "false") &&
+           set_unless_present(metadata, "annotations", "linkerd.io/inject", "disabled");
 }
 
 json_t *dc_find_worker_container(const json_t *spec)

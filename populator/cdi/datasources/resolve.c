@@ -61,7 +61,7 @@ static const json_t *find_object(struct dc_view *v, enum dc_kube_kind kind,
     return dc_json_is_deleting(object) ? NULL : object;
 }
 
-static void observe_next(struct dc_view *v, struct dc_ds_observed *o)
+static void observe_referenced_datasource(struct dc_view *v, struct dc_ds_observed *o)
 {
     const json_t *next = o->referenced.kind == DC_DS_DATASOURCE
                              ? find_object(v, DC_KUBE_DATASOURCE, &o->referenced)
@@ -104,7 +104,7 @@ void dc_ds_observe(struct dc_view *v, const json_t *datasource, struct dc_ds_obs
                      .referenced =
                          dc_ds_read_source(dc_json_at(datasource, "spec.source"), ns)},
     };
-    observe_next(v, &ret->observed);
+    observe_referenced_datasource(v, &ret->observed);
     observe_origin(v, ret);
 }
 

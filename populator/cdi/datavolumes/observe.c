@@ -214,7 +214,7 @@ static struct dc_ds_ref read_clone(const json_t *clone)
         ns ? ns : dc_namespace(clone), dc_json_text_or_empty(source, "name")};
 }
 
-static bool is_same(const struct dc_ds_ref *a, const struct dc_ds_ref *b)
+static bool is_same_source(const struct dc_ds_ref *a, const struct dc_ds_ref *b)
 {
     return a->kind == b->kind && strcmp(a->ns, b->ns) == 0 && strcmp(a->name, b->name) == 0;
 }
@@ -273,7 +273,7 @@ static const json_t *find_clone_source(struct dc_view *v, const struct dc_ds_ref
     return object;
 }
 
-static bool is_broken(struct dc_view *v, bool snapshot, const json_t *cloned)
+static bool is_clone_source_unusable(struct dc_view *v, bool snapshot, const json_t *cloned)
 {
     if (dc_json_is_deleting(cloned))
         return true;
@@ -297,7 +297,8 @@ static void observe_source(struct dc_view *v, struct dc_dv_observation *s)
     if (s->claim) {
         now = read_clone(s->source);
         s->cloned = find_clone_source(v, &now, o);
-        o->origin_broken = s->cloned && is_broken(v, now.kind == DC_DS_SNAPSHOT, s->cloned);
+        o->origin_broken =
+            s->cloned && is_clone_source_unusable(v, now.kind == DC_DS_SNAPSHOT, s->cloned);
         return;
     }
     if (!dc_json_at(s->dv, "spec.sourceRef")) {
@@ -314,7 +315,7 @@ static void observe_source(struct dc_view *v, struct dc_dv_observation *s)
     }
     s->origin = read_clone(s->source);
     o->reference.state =
-        o->reference.state == DC_DV_REFERENCE_KNOWN && !is_same(&now, &s->origin)
+        o->reference.state == DC_DV_REFERENCE_KNOWN && !is_same_source(&now, &s->origin)
             ? DC_DV_REFERENCE_CHANGED
             : DC_DV_REFERENCE_KNOWN;
 }

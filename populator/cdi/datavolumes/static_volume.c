@@ -33,7 +33,7 @@ static const json_t *get_claim_spec(const json_t *dv)
 /*
  * Whether the PV has the required volume mode. If spec.storage requires none, either will do.
  */
-static bool has_mode(const json_t *dv, const json_t *volume)
+static bool has_volume_mode(const json_t *dv, const json_t *volume)
 {
     const char *mode = dc_json_text_or_empty(get_claim_spec(dv), "volumeMode");
 
@@ -44,7 +44,7 @@ static bool has_mode(const json_t *dv, const json_t *volume)
            dc_json_text_is(volume, "spec.volumeMode", mode);
 }
 
-static bool is_suitable(const json_t *dv, const json_t *volume)
+static bool is_suitable_volume(const json_t *dv, const json_t *volume)
 {
     const json_t *wishes = get_claim_spec(dv), *access;
     const char *class = dc_json_text_or_empty(wishes, "storageClassName");
@@ -54,7 +54,7 @@ static bool is_suitable(const json_t *dv, const json_t *volume)
         if (!dc_json_strings_contain(dc_json_at(volume, "spec.accessModes"),
                                      json_string_value(access)))
             return false;
-    return has_mode(dv, volume) &&
+    return has_volume_mode(dv, volume) &&
            (!class[0] || dc_json_text_is(volume, "spec.storageClassName", class)) &&
            dc_json_quantity(wishes, "resources.requests.storage") <=
                dc_json_quantity(volume, "spec.capacity.storage");
@@ -70,12 +70,12 @@ const json_t *dc_dv_find_static_volume(struct dc_view *v, const json_t *dv)
         return NULL;
     const json_t *volumes = dc_view_find(v, &reserved, dc_namespace(dv), dc_name(dv));
     json_array_foreach (volumes, i, volume)
-        if (is_suitable(dv, volume))
+        if (is_suitable_volume(dv, volume))
             return volume;
     return NULL;
 }
 
-static json_t *make_spec(const json_t *dv, const json_t *volume)
+static json_t *build_pvc_spec(const json_t *dv, const json_t *volume)
 {
     json_t *access = json_object_get(get_claim_spec(dv), "accessModes");
     json_t *size = dc_json_at(get_claim_spec(dv), "resources.requests.storage");
@@ -105,5 +105,5 @@ json_t *dc_dv_static_claim_make(const json_t *dv, const json_t *volume)
         json_pack("{s{so* sO s[o]} so}", "metadata", "labels",
                   json_deep_copy(dc_json_at(dv, "metadata.labels")), "annotations", annotations,
                   "ownerReferences", dc_owner_ref(DC_KUBE_DATAVOLUME, dv, false), "spec",
-                  make_spec(dv, volume))));
+                  build_pvc_spec(dv, volume))));
 }

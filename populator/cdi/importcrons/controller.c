@@ -96,9 +96,9 @@ static void handle_response(const struct dc_view *v, struct state *state,
 }
 
 /* The result of a permission check. It is valid only for the image created right after it. */
-enum right { RIGHT_UNKNOWN, RIGHT_GRANTED, RIGHT_LACKING };
+enum access_review_result { RIGHT_UNKNOWN, RIGHT_GRANTED, RIGHT_LACKING };
 
-static enum right read_access_review(const struct dc_view *v, const json_t *cron)
+static enum access_review_result read_access_review(const struct dc_view *v, const json_t *cron)
 {
     size_t lacking = 0;
 

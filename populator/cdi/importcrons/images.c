@@ -97,7 +97,8 @@ static void observe_snapshot(const json_t *snapshot, struct dc_ic_image *ret)
                                 .snapshot = true};
 }
 
-static void observe_lone_claim(struct dc_view *v, const json_t *claim, struct dc_ic_image *ret)
+static void observe_unowned_claim(struct dc_view *v, const json_t *claim,
+                                  struct dc_ic_image *ret)
 {
     const char *used = dc_json_annotation(claim, DC_IC_ANNOTATION_LAST_USE);
     enum dc_claim_data data = dc_observe_claim_data(v, claim);
@@ -115,8 +116,8 @@ static void observe_lone_claim(struct dc_view *v, const json_t *claim, struct dc
         .deleting = dc_json_is_deleting(claim)};
 }
 
-static const json_t *get_labelled(struct dc_view *v, enum dc_kube_kind kind, const char *ns,
-                                  const char *name)
+static const json_t *filter_by_cron_label(struct dc_view *v, enum dc_kube_kind kind,
+                                          const char *ns, const char *name)
 {
     const json_t *object = dc_view_get(v, kind, ns, name);
 
@@ -131,9 +132,9 @@ static bool has_datavolume(const json_t *object)
 /*
  * Returns the PVC only if no DataVolume owns it. An owned PVC is deleted with its DataVolume.
  */
-static const json_t *find_lone_claim(struct dc_view *v, const char *ns, const char *name)
+static const json_t *find_unowned_claim(struct dc_view *v, const char *ns, const char *name)
 {
-    const json_t *claim = get_labelled(v, DC_KUBE_PVC, ns, name);
+    const json_t *claim = filter_by_cron_label(v, DC_KUBE_PVC, ns, name);
 
     return has_datavolume(claim) ? NULL : claim;
 }
@@ -141,12 +142,12 @@ static const json_t *find_lone_claim(struct dc_view *v, const char *ns, const ch
 const json_t *dc_ic_find_image(struct dc_view *v, const char *ns, const char *name,
                                enum dc_kube_kind *ret_kind)
 {
-    const json_t *snapshot = get_labelled(v, DC_KUBE_SNAPSHOT, ns, name);
-    const json_t *dv = get_labelled(v, DC_KUBE_DATAVOLUME, ns, name);
+    const json_t *snapshot = filter_by_cron_label(v, DC_KUBE_SNAPSHOT, ns, name);
+    const json_t *dv = filter_by_cron_label(v, DC_KUBE_DATAVOLUME, ns, name);
     bool is_snapshot = snapshot && (!dv || dc_json_bool(snapshot, "status.readyToUse"));
 
     *ret_kind = is_snapshot ? DC_KUBE_SNAPSHOT : dv ? DC_KUBE_DATAVOLUME : DC_KUBE_PVC;
-    return is_snapshot ? snapshot : dv ? dv : find_lone_claim(v, ns, name);
+    return is_snapshot ? snapshot : dv ? dv : find_unowned_claim(v, ns, name);
 }
 
 /*
@@ -194,8 +195,8 @@ bool dc_ic_observe_image(struct dc_view *v, const json_t *cron, const char *name
                          struct dc_ic_image *ret)
 {
     const char *ns = dc_namespace(cron);
-    const json_t *snapshot = get_labelled(v, DC_KUBE_SNAPSHOT, ns, name);
-    const json_t *dv = get_labelled(v, DC_KUBE_DATAVOLUME, ns, name);
+    const json_t *snapshot = filter_by_cron_label(v, DC_KUBE_SNAPSHOT, ns, name);
+    const json_t *dv = filter_by_cron_label(v, DC_KUBE_DATAVOLUME, ns, name);
     enum dc_kube_kind kind;
     const json_t *image = dc_ic_find_image(v, ns, name, &kind);
 
@@ -213,7 +214,7 @@ bool dc_ic_observe_image(struct dc_view *v, const json_t *cron, const char *name
         return true;
     }
     if (kind == DC_KUBE_PVC) {
-        observe_lone_claim(v, image, ret);
+        observe_unowned_claim(v, image, ret);
         return true;
     }
     observe_datavolume(v, image, ret);
@@ -226,7 +227,7 @@ bool dc_ic_observe_image(struct dc_view *v, const json_t *cron, const char *name
 
 bool dc_ic_prefer_claim(struct dc_view *v, const char *ns, struct dc_ic_image *image)
 {
-    const json_t *dv = get_labelled(v, DC_KUBE_DATAVOLUME, ns, image->name);
+    const json_t *dv = filter_by_cron_label(v, DC_KUBE_DATAVOLUME, ns, image->name);
     struct dc_ic_image claim;
 
     if (!dv)
@@ -242,9 +243,9 @@ bool dc_ic_prefer_claim(struct dc_view *v, const char *ns, struct dc_ic_image *i
 }
 
 /* Returns an image's StorageClass, or "" if unknown. */
-static const char *class_of(struct dc_view *v, const char *ns, const char *name)
+static const char *get_image_class(struct dc_view *v, const char *ns, const char *name)
 {
-    const json_t *snapshot = get_labelled(v, DC_KUBE_SNAPSHOT, ns, name);
+    const json_t *snapshot = filter_by_cron_label(v, DC_KUBE_SNAPSHOT, ns, name);
     const char *noted = dc_json_annotation(snapshot, DC_IC_ANNOTATION_CLASS);
     const char *class =
         noted ? noted : dc_claim_class_name(v, dc_view_get(v, DC_KUBE_PVC, ns, name));
@@ -267,7 +268,7 @@ void dc_ic_choose_image_name(struct dc_view *v, const json_t *cron, const char *
     if (!class[0])
         return;
     (void)dc_ic_image_name(cron, digest, class, other);
-    const char *has = class_of(v, ns, ret);
+    const char *has = get_image_class(v, ns, ret);
     if (dc_ic_find_image(v, ns, ret, &kind) ? has[0] && strcmp(has, class) != 0
                                             : dc_ic_find_image(v, ns, other, &kind) != NULL)
         memcpy(ret, other, sizeof other);
@@ -301,7 +302,8 @@ static const struct dc_index datasources = {DC_KUBE_DATASOURCE, add_source_key};
  * Returns true if anything but the managed DataSource references the image. That includes
  * pending PVCs that the CSI driver clones directly.
  */
-static bool is_needed(struct dc_view *v, const json_t *cron, const char *kind, const char *name)
+static bool is_image_referenced(struct dc_view *v, const json_t *cron, const char *kind,
+                                const char *name)
 {
     const char *ns = dc_namespace(cron);
     char key[DC_SOURCE_KEY_SIZE];
@@ -321,9 +323,9 @@ static bool is_image_needed(struct dc_view *v, const json_t *cron,
                             const struct dc_ic_image *image)
 {
     return ((image->snapshot || image->has_snapshot) &&
-            is_needed(v, cron, "VolumeSnapshot", image->name)) ||
+            is_image_referenced(v, cron, "VolumeSnapshot", image->name)) ||
            ((!image->snapshot || image->has_claim) &&
-            is_needed(v, cron, "PersistentVolumeClaim", image->name));
+            is_image_referenced(v, cron, "PersistentVolumeClaim", image->name));
 }
 
 /* --- Listing the images --- */
@@ -347,7 +349,7 @@ size_t dc_ic_list_images(struct dc_view *v, const json_t *cron,
 
             /* Count each name once, under the kind that represents the image. */
             if (kind != kinds[k] ||
-                !dc_ic_is_own_image(cron, image, kind, class_of(v, ns, name)))
+                !dc_ic_is_own_image(cron, image, kind, get_image_class(v, ns, name)))
                 continue;
             (void)dc_ic_observe_image(v, cron, name, &ret[n]);
             ret[n].needed = is_image_needed(v, cron, &ret[n]);

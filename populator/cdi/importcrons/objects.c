@@ -121,7 +121,7 @@ void dc_ic_digest_of_claim(const json_t *claim, char ret[DC_DIGEST_TEXT])
 
 /* --- Images --- */
 
-static const char *digits_of(const char *digest)
+static const char *strip_digest_algorithm(const char *digest)
 {
     const char *colon = strchr(digest, ':');
 
@@ -136,7 +136,8 @@ const char *dc_ic_image_name(const json_t *cron, const char *digest, const char 
     dc_hash_version(class, hash);
     (void)snprintf(ret, DC_IC_IMAGE_NAME_SIZE, "%.63s-%.*s%s%.*s",
                    dc_json_text_or_empty(cron, "spec.managedDataSource"), DC_IC_DIGITS,
-                   digits_of(digest), class[0] ? "-" : "", DC_IC_CLASS_DIGITS, digits_of(hash));
+                   strip_digest_algorithm(digest), class[0] ? "-" : "", DC_IC_CLASS_DIGITS,
+                   strip_digest_algorithm(hash));
     return ret;
 }
 
@@ -324,7 +325,7 @@ json_t *dc_ic_datasource_patch(const json_t *cron, const json_t *datasource,
 
 #define SOURCE "spec.template.spec.source.pvc"
 
-static const char *account_of(const json_t *cron)
+static const char *get_service_account(const json_t *cron)
 {
     const char *account = dc_json_text_or_empty(cron, "spec.serviceAccountName");
 
@@ -345,7 +346,7 @@ json_t *dc_ic_build_access_review(const json_t *cron, enum dc_ic_permission righ
     } permissions[] = {[DC_IC_MAY_CLONE] = {"cdi.kubevirt.io", "datavolumes", "source"},
                        [DC_IC_MAY_RUN_PODS] = {"", "pods", NULL}};
     const char *ns = dc_namespace(cron);
-    json_t *user = json_sprintf("system:serviceaccount:%s:%s", ns, account_of(cron));
+    json_t *user = json_sprintf("system:serviceaccount:%s:%s", ns, get_service_account(cron));
     json_t *group = json_sprintf("system:serviceaccounts:%s", ns);
     json_t *groups =
         json_pack("[s o s]", "system:serviceaccounts", group, "system:authenticated");
@@ -367,7 +368,7 @@ void dc_ic_describe_missing_permission(const json_t *cron, char *ret, size_t siz
     (void)snprintf(ret, size,
                    "insufficient permissions in clone source namespace %s: ServiceAccount %s "
                    "needs the permission to create datavolumes/source of cdi.kubevirt.io there",
-                   dc_json_text_or_empty(cron, SOURCE ".namespace"), account_of(cron));
+                   dc_json_text_or_empty(cron, SOURCE ".namespace"), get_service_account(cron));
 }
 
 /* --- The DataImportCron's annotations and status --- */
@@ -385,7 +386,7 @@ json_t *dc_ic_build_digest_patch(const char *digest, int64_t next_s)
                      digest, DC_IC_ANNOTATION_POLLED, digest, DC_IC_ANNOTATION_NEXT_POLL, when);
 }
 
-static json_t *make_time(int64_t s)
+static json_t *format_time(int64_t s)
 {
     char text[DC_RFC3339_SIZE];
 
@@ -479,7 +480,7 @@ json_t *dc_ic_build_status(const struct dc_ic_observed *o, const struct dc_ic_pl
         o->image.snapshot || (!o->has_image && o->wants_snapshots && !o->lacks_class);
     json_t *status = json_pack(
         "{ss so* so* s[oo]}", "sourceFormat", is_snapshot ? "snapshot" : "pvc",
-        "currentImports", imports, "lastExecutionTimestamp", make_time(plan->last_poll_s),
+        "currentImports", imports, "lastExecutionTimestamp", format_time(plan->last_poll_s),
         "conditions", make_condition("Progressing", &plan->progressing, previous, now),
         make_condition("UpToDate", &plan->up_to_date, previous, now));
     struct dc_ignored ignored = {0};

@@ -78,7 +78,8 @@ static void observe_digest(struct dc_view *v, const json_t *cron, struct dc_ic_o
 
 /* --- The poll --- */
 
-static enum dc_ic_poll observe_found(struct dc_ic_observation *s, struct dc_ic_memory *memory)
+static enum dc_ic_poll observe_polled_digest(struct dc_ic_observation *s,
+                                             struct dc_ic_memory *memory)
 {
     dc_ic_digest_of(s->poll, s->found);
     if (s->found[0]) {
@@ -96,7 +97,7 @@ static enum dc_ic_poll observe_found(struct dc_ic_observation *s, struct dc_ic_m
 }
 
 /* Users can edit an Import, so check that its condition refers to the current generation. */
-static bool is_current_answer(const json_t *poll, const json_t *probed)
+static bool is_condition_current(const json_t *poll, const json_t *probed)
 {
     const json_t *seen = json_object_get(probed, "observedGeneration");
 
@@ -151,10 +152,10 @@ static enum dc_ic_poll observe_poll(struct dc_view *v, const json_t *cron,
     if (dc_json_is_deleting(s->poll))
         return DC_IC_POLL_ENDING;
     probed = dc_json_find(dc_json_at(s->poll, "status.conditions"), "type", "Probed");
-    if (!is_current_answer(s->poll, probed))
+    if (!is_condition_current(s->poll, probed))
         return DC_IC_POLL_RUNNING;
     if (dc_json_text_is(probed, "status", "True"))
-        return observe_found(s, memory);
+        return observe_polled_digest(s, memory);
     if (probed)
         (void)snprintf(memory->poll_problem, sizeof memory->poll_problem, "%s",
                        dc_json_text_or_empty(probed, "message"));

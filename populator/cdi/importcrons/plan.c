@@ -32,7 +32,7 @@ static bool is_version_unavailable(const struct dc_ic_observed *o)
     return o->has_image && o->image.obstacle == DC_IC_SOURCE_CHANGED;
 }
 
-static int64_t next_time(const struct dc_ic_observed *o, int64_t after_s)
+static int64_t get_next_poll_time(const struct dc_ic_observed *o, int64_t after_s)
 {
     int64_t next = dc_schedule_next(&o->schedule, after_s);
 
@@ -49,7 +49,7 @@ int64_t dc_ic_poll_due(const struct dc_ic_observed *o)
         return DC_SCHEDULE_NEVER;
     if (o->last_poll_s == 0 || !o->digest[0])
         return 0;
-    next = next_time(o, o->last_poll_s);
+    next = get_next_poll_time(o, o->last_poll_s);
     if (is_version_unavailable(o) && o->digest_was_polled)
         next = DC_MIN(next, o->last_poll_s + REPOLL_S);
     return o->asked_s >= o->last_poll_s && o->asked_s < next ? o->asked_s : next;
@@ -75,7 +75,7 @@ static void plan_times(const struct dc_ic_observed *o, struct dc_ic_plan *p)
 {
     bool found = o->poll.state == DC_IC_POLL_FOUND;
 
-    p->next_poll_s = next_time(o, found ? o->poll.begun_s : o->last_poll_s);
+    p->next_poll_s = get_next_poll_time(o, found ? o->poll.begun_s : o->last_poll_s);
     p->last_poll_s =
         found && (!o->poll.shared || is_poll_recorded(o, p)) ? o->poll.begun_s : o->last_poll_s;
 }
@@ -97,7 +97,8 @@ static int64_t find_deadline(const struct dc_ic_observed *o)
 
 static enum dc_ic_action plan_poll(const struct dc_ic_observed *o, struct dc_ic_plan *p)
 {
-    int64_t again = DC_MIN(o->poll.begun_s + POLL_TIMEOUT_S, next_time(o, o->poll.begun_s));
+    int64_t again =
+        DC_MIN(o->poll.begun_s + POLL_TIMEOUT_S, get_next_poll_time(o, o->poll.begun_s));
 
     if (o->asked_s > o->poll.begun_s)
         again = DC_MIN(again, o->asked_s);
@@ -132,7 +133,7 @@ static bool lacks_snapshot(const struct dc_ic_observed *o)
            !o->image.snapshot && !o->image.has_snapshot;
 }
 
-static bool is_used_last(const struct dc_ic_observed *o)
+static bool is_most_recently_used(const struct dc_ic_observed *o)
 {
     for (size_t i = 0; i < o->n_images; i++)
         if (strcmp(o->images[i].used, o->image.used) > 0)
@@ -149,7 +150,7 @@ static enum dc_ic_action plan_image(const struct dc_ic_observed *o)
     if (!dc_ic_is_image_complete(o) || dc_ic_is_image_current(o) ||
         o->datasource.state != DC_IC_OWN)
         return DC_IC_NO_ACTION;
-    return is_used_last(o) ? DC_IC_MOVE_DATASOURCE : DC_IC_TOUCH_IMAGE;
+    return is_most_recently_used(o) ? DC_IC_MOVE_DATASOURCE : DC_IC_TOUCH_IMAGE;
 }
 
 /* --- Conditions and events --- */
@@ -187,18 +188,20 @@ static void plan_progressing(const struct dc_ic_observed *o, struct dc_ic_condit
 /* A single failed poll is tolerated; two in a row are reported. */
 static bool is_overdue(const struct dc_ic_observed *o)
 {
-    int64_t first = o->last_poll_s > 0 ? next_time(o, o->last_poll_s) : DC_SCHEDULE_NEVER;
+    int64_t first =
+        o->last_poll_s > 0 ? get_next_poll_time(o, o->last_poll_s) : DC_SCHEDULE_NEVER;
 
     if (find_deadline(o) <= o->now_s)
         return true;
-    return o->poll.problem[0] && first != DC_SCHEDULE_NEVER && next_time(o, first) <= o->now_s;
+    return o->poll.problem[0] && first != DC_SCHEDULE_NEVER &&
+           get_next_poll_time(o, first) <= o->now_s;
 }
 
 /*
  * Returns why the image cannot become a snapshot, or "" if nothing prevents that or none is
  * needed.
  */
-static const char *why_no_snapshot(const struct dc_ic_observed *o)
+static const char *explain_missing_snapshot(const struct dc_ic_observed *o)
 {
     if (o->image.snapshot || !o->wants_snapshots)
         return "";
@@ -217,7 +220,7 @@ static bool cannot_record_version(const struct dc_ic_observed *o)
  * Reports the image as up to date, and explains if its format differs from what the
  * StorageProfile asks for.
  */
-static void report_latest(const struct dc_ic_observed *o, struct dc_ic_condition *c)
+static void report_up_to_date(const struct dc_ic_observed *o, struct dc_ic_condition *c)
 {
     if (o->wants_claims && o->image.snapshot)
         set_condition(c, true, "UpToDate",
@@ -226,8 +229,8 @@ static void report_latest(const struct dc_ic_observed *o, struct dc_ic_condition
                       o->image.name, o->refusal[0] ? ": " : "", o->refusal);
     else
         set_condition(c, true, "UpToDate", "%s is the latest version%s%s", o->image.name,
-                      why_no_snapshot(o)[0] ? "; it is kept as a PVC: " : "",
-                      why_no_snapshot(o));
+                      explain_missing_snapshot(o)[0] ? "; it is kept as a PVC: " : "",
+                      explain_missing_snapshot(o));
 }
 
 static const char *explain_missing_digest(const struct dc_ic_observed *o)
@@ -292,7 +295,7 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
                       "no label cdi.kubevirt.io/dataImportCron",
                       o->image.name, datasource);
     else
-        report_latest(o, c);
+        report_up_to_date(o, c);
 }
 
 static void plan_event(const struct dc_ic_observed *o, struct dc_ic_plan *p)

@@ -38,7 +38,8 @@ static bool is_removable(const struct dc_ic_observed *o, const struct dc_ic_imag
  * Counts the complete images that supersede `old`. An older image that is kept only for a
  * running clone does not count.
  */
-static unsigned count_successors(const struct dc_ic_observed *o, const struct dc_ic_image *old)
+static unsigned count_newer_images(const struct dc_ic_observed *o,
+                                   const struct dc_ic_image *old)
 {
     unsigned n = 0;
 
@@ -67,12 +68,13 @@ static const char *find_image_to_delete(const struct dc_ic_observed *o)
         if (!oldest || strcmp(image->used, oldest->used) < 0)
             oldest = image;
     }
-    if (!oldest || o->keeps_all || count_successors(o, oldest) < DC_MAX(o->keep, 1u))
+    if (!oldest || o->keeps_all || count_newer_images(o, oldest) < DC_MAX(o->keep, 1u))
         return NULL;
     return oldest->name;
 }
 
-static bool is_wanted_as_claim(const struct dc_ic_observed *o, const struct dc_ic_image *image)
+static bool is_current_image_kept_as_pvc(const struct dc_ic_observed *o,
+                                         const struct dc_ic_image *image)
 {
     return o->wants_claims && o->has_image && strcmp(image->name, o->image.name) == 0;
 }
@@ -87,7 +89,7 @@ static const char *find_snapshot(const struct dc_ic_observed *o)
          i++) {
         const struct dc_ic_image *image = &o->images[i];
 
-        if (image->snapshot && is_wanted_as_claim(o, image) && !image->deleting &&
+        if (image->snapshot && is_current_image_kept_as_pvc(o, image) && !image->deleting &&
             !image->needed && !o->keeps_all)
             return image->name;
     }
@@ -104,7 +106,7 @@ static const char *find_claim(const struct dc_ic_observed *o)
             continue;
         if (image->has_claim && image->step == DC_IC_COMPLETE && !image->deleting &&
             !image->needed && !is_datasource_target(o, image->name, false) &&
-            !is_wanted_as_claim(o, image))
+            !is_current_image_kept_as_pvc(o, image))
             return image->name;
     }
     return NULL;

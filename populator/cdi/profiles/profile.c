@@ -15,7 +15,7 @@
 
 /* --- Volumes --- */
 
-static const char *access_mode(char letter)
+static const char *expand_access_mode(char letter)
 {
     return letter == 'X' ? "ReadWriteMany" : letter == 'R' ? "ReadOnlyMany" : "ReadWriteOnce";
 }
@@ -32,10 +32,10 @@ static json_t *make_claim_property_sets(const char *pairs,
     for (const char *m = pairs; m[0]; m += 2) {
         const unsigned possible = m[1] == 'b' ? traits->block_modes : traits->filesystem_modes;
 
-        if (possible != 0 && !(possible & dc_parse_access_modes(access_mode(m[0]))))
+        if (possible != 0 && !(possible & dc_parse_access_modes(expand_access_mode(m[0]))))
             continue;
-        if (json_array_append_new(sets, json_pack("{s[s] ss}", "accessModes", access_mode(m[0]),
-                                                  "volumeMode",
+        if (json_array_append_new(sets, json_pack("{s[s] ss}", "accessModes",
+                                                  expand_access_mode(m[0]), "volumeMode",
                                                   m[1] == 'b' ? "Block" : "Filesystem")) != 0)
             return NULL;
     }

@@ -42,7 +42,7 @@ struct dc_dv_storage dc_dv_find_storage(dc_dv_get_fn *get, void *arg, const json
 
 /* --- Size and modes --- */
 
-static const json_t *given_size(const json_t *dv)
+static const json_t *get_requested_size(const json_t *dv)
 {
     const json_t *pvc = dc_json_at(dv, "spec.pvc.resources.requests.storage");
 
@@ -51,7 +51,7 @@ static const json_t *given_size(const json_t *dv)
 
 bool dc_dv_has_size(const json_t *dv)
 {
-    return given_size(dv) != NULL;
+    return get_requested_size(dv) != NULL;
 }
 
 static bool parse_size(const json_t *size, uint64_t *ret)
@@ -92,7 +92,7 @@ static uint64_t add_overhead(const struct dc_dv_defaults *d, uint64_t bytes, boo
 static json_t *make_size(const json_t *dv, const struct dc_dv_defaults *d, bool block)
 {
     uint64_t least = dc_profile_min_bytes(d->storage.class, d->storage.profile), given, bytes;
-    bool is_given = parse_size(given_size(dv), &given);
+    bool is_given = parse_size(get_requested_size(dv), &given);
 
     if (is_given)
         bytes = block ? given : add_overhead(d, given, false);
@@ -101,7 +101,7 @@ static json_t *make_size(const json_t *dv, const struct dc_dv_defaults *d, bool 
     if (bytes < least)
         bytes = least;
     if (is_given && (bytes == given || bytes > INT64_MAX))
-        return json_deep_copy(given_size(dv));
+        return json_deep_copy(get_requested_size(dv));
     if (is_given && bytes % DC_MIB == 0)
         return json_sprintf("%lluMi", (unsigned long long)(bytes / DC_MIB));
     return bytes <= INT64_MAX ? json_integer((json_int_t)bytes) : NULL;
@@ -115,7 +115,7 @@ uint64_t dc_dv_disk_bytes(const json_t *dv, const struct dc_dv_defaults *d)
 {
     uint64_t given;
 
-    if (!parse_size(given_size(dv), &given))
+    if (!parse_size(get_requested_size(dv), &given))
         return d->image || d->block ? dc_claim_needed_bytes(d->bytes, true) : 0;
     if (!dc_json_at(dv, "spec.pvc"))
         return dc_align_down(given, DC_MIB);

@@ -27,7 +27,7 @@ static const char *get_annotation(const json_t *claim, const char *key)
 /*
  * Return the Import field for the annotated source type. As in CDI, an unknown type means http.
  */
-static const char *choose_member(const json_t *claim)
+static const char *choose_source_field(const json_t *claim)
 {
     static const char *const members[] = {"s3", "gcs", "registry"};
     const char *source = get_annotation(claim, DC_ANNOTATION_CDI_IMPORT "source");
@@ -58,7 +58,7 @@ static json_t *list_annotations(const json_t *claim, const char *key)
     return NULL;
 }
 
-static json_t *make_member(const json_t *claim, const char *member)
+static json_t *build_source_field(const json_t *claim, const char *member)
 {
     bool http = strcmp(member, "http") == 0;
 
@@ -90,9 +90,9 @@ json_t *dc_ut_preallocation(const json_t *claim)
 
 json_t *dc_ut_import_spec_make(const json_t *claim)
 {
-    const char *member = choose_member(claim);
+    const char *member = choose_source_field(claim);
     const char *content = get_annotation(claim, DC_ANNOTATION_CDI_CONTENT);
-    json_t *source = make_member(claim, member);
+    json_t *source = build_source_field(claim, member);
 
     return json_pack("{so so* ss* ss* so*}", member, source, "trustSystemCAs",
                      json_object_get(source, "certConfigMap") ? json_true() : NULL, "checksum",

@@ -15,18 +15,18 @@
 #include "runtime/storage/claim_data.h"
 #include "uploadtargets/uploadtargets.h"
 
-static bool is_labelled(const json_t *claim, const char *label)
+static bool has_true_label(const json_t *claim, const char *label)
 {
     const char *value = dc_json_label(claim, label);
 
     return value && strcmp(value, "true") == 0;
 }
 
-static bool is_target(const struct dc_runtime_config *config, const json_t *claim)
+static bool is_managed_claim(const struct dc_runtime_config *config, const json_t *claim)
 {
     (void)config;
-    return is_labelled(claim, DC_LABEL_UPLOAD_TARGET) ||
-           is_labelled(claim, DC_LABEL_ANNOTATED) || dc_is_translated(claim);
+    return has_true_label(claim, DC_LABEL_UPLOAD_TARGET) ||
+           has_true_label(claim, DC_LABEL_ANNOTATED) || dc_is_translated(claim);
 }
 
 /*
@@ -87,8 +87,8 @@ json_t *dc_ut_source_make(const json_t *claim, enum dc_kube_kind kind, const cha
  * Return an annotation's value for a merge patch if `holds` is true. Otherwise remove any value
  * that was copied from another PVC.
  */
-static json_t *annotation_if(bool holds, const json_t *claim, const char *key,
-                             const char *value)
+static json_t *set_or_clear_annotation(bool holds, const json_t *claim, const char *key,
+                                       const char *value)
 {
     if (holds)
         return json_string(value);
@@ -115,11 +115,11 @@ static void annotate_claim(struct dc_outcome *out, const json_t *claim, const ch
     json_t *annotations =
         json_pack("{ss ss so* so* so*}", DC_ANNOTATION_CDI_POD_READY, ready,
                   DC_ANNOTATION_CDI_POD_PHASE, phase, DC_ANNOTATION_CDI_CLONE_DONE,
-                  annotation_if(cloned, claim, DC_ANNOTATION_CDI_CLONE_DONE, "true"),
+                  set_or_clear_annotation(cloned, claim, DC_ANNOTATION_CDI_CLONE_DONE, "true"),
                   DC_ANNOTATION_CDI_CLONE_PHASE,
-                  annotation_if(cloned, claim, DC_ANNOTATION_CDI_CLONE_PHASE, phase),
+                  set_or_clear_annotation(cloned, claim, DC_ANNOTATION_CDI_CLONE_PHASE, phase),
                   DC_ANNOTATION_CDI_PROGRESS,
-                  annotation_if(filled, claim, DC_ANNOTATION_CDI_PROGRESS, "100.0%"));
+                  set_or_clear_annotation(filled, claim, DC_ANNOTATION_CDI_PROGRESS, "100.0%"));
 
     dc_merge(out, DC_KUBE_PVC, claim,
              json_pack("{s{so}}", "metadata", "annotations", annotations));
@@ -156,7 +156,7 @@ static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
 }
 
 const struct dc_reconciler dc_upload_targets = {.kind = DC_KUBE_PVC,
-                                                .selects = is_target,
+                                                .selects = is_managed_claim,
                                                 .log_key = "claim_uid",
                                                 .reconcile = reconcile_claim};
 

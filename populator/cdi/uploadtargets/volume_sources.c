@@ -60,7 +60,8 @@ static const struct translation *find_translation(const json_t *claim)
  * Select unbound PVCs with a CDI source. A bound one is already populated, for example by CDI
  * or a restore.
  */
-static bool is_waiting(const struct dc_runtime_config *config, const json_t *claim)
+static bool is_unbound_with_cdi_source(const struct dc_runtime_config *config,
+                                       const json_t *claim)
 {
     (void)config;
     return find_translation(claim) && !dc_json_str(claim, "spec.volumeName") &&
@@ -111,7 +112,7 @@ static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
 }
 
 static const struct dc_reconciler claims = {.kind = DC_KUBE_PVC,
-                                            .selects = is_waiting,
+                                            .selects = is_unbound_with_cdi_source,
                                             .log_key = "claim_uid",
                                             .reconcile = reconcile_claim};
 

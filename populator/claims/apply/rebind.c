@@ -31,13 +31,13 @@
 
 #define CHECKS_MAX 5
 
-struct checks {
+struct rebind_checks {
     struct dc_rebind_check all[CHECKS_MAX];
     size_t n;
     char attachment[DC_ATTACHMENT_NAME_SIZE], pod[DC_TEMPORARY_PVC_NAME_SIZE];
 };
 
-static void list_checks(const struct dc_action_run *run, struct checks *c)
+static void list_checks(const struct dc_action_run *run, struct rebind_checks *c)
 {
     const struct dc_observation *s = run->s;
     const struct dc_observed *o = &s->observed;
@@ -107,9 +107,9 @@ static void read_live_object(const struct dc_rebind_check *c, struct dc_outcome 
  * Returns true if the live objects are as expected, and false while they are being read or if
  * they differ.
  */
-static bool pass_checks(struct dc_action_run *run)
+static bool verify_live_objects(struct dc_action_run *run)
 {
-    struct checks checks = {0};
+    struct rebind_checks checks = {0};
 
     list_checks(run, &checks);
     if (run->step != DC_STEP_CHECKS) {
@@ -235,7 +235,7 @@ static bool prepare_rebind(struct dc_action_run *run)
         return dc_record_handover(run);
     if (run->step == DC_STEP_LABELS)
         return check_label_response(run) && dc_record_handover(run);
-    return pass_checks(run) && !add_labels(run) && dc_record_handover(run);
+    return verify_live_objects(run) && !add_labels(run) && dc_record_handover(run);
 }
 
 void dc_run_rebind(struct dc_action_run *run)

@@ -10,7 +10,7 @@ static bool has_same_field(const json_t *a, const json_t *b, const char *path)
     return dc_json_text_is(a, path, dc_json_text_or_empty(b, path));
 }
 
-static bool is_unchanged(const json_t *observed, const json_t *live)
+static bool is_object_unchanged(const json_t *observed, const json_t *live)
 {
     return has_same_field(observed, live, "metadata.uid") &&
            has_same_field(observed, live, "metadata.deletionTimestamp") &&
@@ -19,7 +19,8 @@ static bool is_unchanged(const json_t *observed, const json_t *live)
 }
 
 /* The user may already have set volumeName to this PV. Only a different PV is a conflict. */
-static bool is_free(const json_t *observed, const json_t *live, const char *volume_name)
+static bool can_bind_to_volume(const json_t *observed, const json_t *live,
+                               const char *volume_name)
 {
     return dc_json_is_same_object(live, observed) && !dc_json_is_deleting(live) &&
            (dc_json_text_is(live, "spec.volumeName", "") ||
@@ -35,8 +36,8 @@ bool dc_rebind_check_passes(const struct dc_rebind_check *check, const struct dc
     if (answer->answer != DC_KUBE_DONE)
         return false;
     if (check->expects == DC_EXPECT_UNCHANGED)
-        return is_unchanged(check->observed,
-                            json_array_get(json_object_get(answer->body, "items"), 0));
+        return is_object_unchanged(check->observed,
+                                   json_array_get(json_object_get(answer->body, "items"), 0));
     return check->expects == DC_EXPECT_FREE &&
-           is_free(check->observed, answer->body, volume_name);
+           can_bind_to_volume(check->observed, answer->body, volume_name);
 }

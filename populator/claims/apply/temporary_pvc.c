@@ -275,7 +275,7 @@ static void set_annotation(struct dc_kube_patch *patch, const char *key, json_t 
 }
 
 /* Makes the patch fail if the temporary PVC was replaced, or has another generation by now. */
-static void test_attempt(struct dc_kube_patch *patch, const json_t *temporary_pvc)
+static void require_same_attempt(struct dc_kube_patch *patch, const json_t *temporary_pvc)
 {
     const char *generation = dc_json_annotation(temporary_pvc, DC_ANNOTATION_GENERATION);
 
@@ -291,7 +291,7 @@ int dc_temporary_pvc_record_fill(const json_t *temporary_pvc, const struct dc_ac
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    test_attempt(&patch, temporary_pvc);
+    require_same_attempt(&patch, temporary_pvc);
     set_annotation(&patch, DC_ANNOTATION_NODE, json_string(a->node));
     if (a->source_node[0] || dc_json_annotation(temporary_pvc, DC_ANNOTATION_FROM))
         set_annotation(&patch, DC_ANNOTATION_FROM, json_string(a->source_node));
@@ -312,7 +312,7 @@ int dc_temporary_pvc_record_writer(const json_t *temporary_pvc, const char *node
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    test_attempt(&patch, temporary_pvc);
+    require_same_attempt(&patch, temporary_pvc);
     set_annotation(&patch, DC_ANNOTATION_WRITER_NODE, json_string(node));
     return dc_kube_patch_take(&patch, ret, err);
 }
@@ -334,7 +334,7 @@ int dc_temporary_pvc_record_checkpoint(const json_t *temporary_pvc, const char *
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    test_attempt(&patch, temporary_pvc);
+    require_same_attempt(&patch, temporary_pvc);
     set_annotation(&patch, DC_ANNOTATION_CHECKPOINT, json_string(text));
     return dc_kube_patch_take(&patch, ret, err);
 }
@@ -360,7 +360,7 @@ int dc_temporary_pvc_record_done(const json_t *temporary_pvc,
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    test_attempt(&patch, temporary_pvc);
+    require_same_attempt(&patch, temporary_pvc);
     /* The completion marker must not be empty, even if no checksum was requested. */
     set_annotation(&patch, DC_ANNOTATION_POPULATED,
                    json_string(result->digest[0] ? result->digest : "none asked"));
@@ -377,7 +377,7 @@ int dc_temporary_pvc_record_failed(const json_t *temporary_pvc, const struct dc_
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    test_attempt(&patch, temporary_pvc);
+    require_same_attempt(&patch, temporary_pvc);
     set_annotation(&patch, DC_ANNOTATION_FAILED, serialise_json(dc_failure_make(report)));
     return dc_kube_patch_take(&patch, ret, err);
 }
@@ -396,7 +396,7 @@ int dc_temporary_pvc_release(const json_t *temporary_pvc, bool unused, json_t **
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    test_attempt(&patch, temporary_pvc);
+    require_same_attempt(&patch, temporary_pvc);
     remove_finalizers(&patch, temporary_pvc, DC_TEMPORARY_PVC_FINALIZER, unused);
     return dc_kube_patch_take(&patch, ret, err);
 }
@@ -422,7 +422,7 @@ int dc_claim_add_finalizer(const json_t *claim, json_t **ret, struct dc_err *err
     return dc_kube_patch_take(&patch, ret, err);
 }
 
-static void test_claim_uid(struct dc_kube_patch *patch, const json_t *temporary_pvc)
+static void require_claim_ref_uid(struct dc_kube_patch *patch, const json_t *temporary_pvc)
 {
     const char *spare = dc_json_label(temporary_pvc, DC_LABEL_SPARE);
 
@@ -553,7 +553,7 @@ int dc_volume_rebind(const json_t *volume, const json_t *temporary_pvc, const js
     const char *digest = dc_json_annotation(temporary_pvc, DC_ANNOTATION_POPULATED);
 
     dc_kube_patch_test_identity(&patch, volume, true);
-    test_claim_uid(&patch, temporary_pvc);
+    require_claim_ref_uid(&patch, temporary_pvc);
     /*
      * A Released PV may be deleted whatever its claimRef says, and the temporary PVC can
      * disappear as soon as the PV is populated.

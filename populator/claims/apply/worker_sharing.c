@@ -142,7 +142,8 @@ static bool are_compatible(const struct sharer *a, const struct sharer *b)
            (left == right || json_equal(left, right));
 }
 
-static struct sharer *next_waiting(const struct sharer *with, struct dc_key_item *item)
+static struct sharer *find_next_waiting_sharer(const struct sharer *with,
+                                               struct dc_key_item *item)
 {
     for (; item; item = item->next) {
         struct sharer *x = dc_container_of(item, struct sharer, in_list);
@@ -175,16 +176,17 @@ static uint64_t get_arrival_window_ms(const struct dc_claims *c, const struct sh
     return c->creations.count > 1 && begun_ms < BEGIN_MS ? BEGIN_MS - begun_ms : 0;
 }
 
-static uint64_t gather_ms(const struct dc_claims *c, const struct sharer *with, uint64_t now_ms)
+static uint64_t get_batch_wait_ms(const struct dc_claims *c, const struct sharer *with,
+                                  uint64_t now_ms)
 {
     struct dc_worker_candidates crowd = {.now_ms = now_ms,
                                          .first_ms = with->since_ms,
                                          .last_ms = with->since_ms,
                                          .n = 1,
                                          .more_ms = get_arrival_window_ms(c, with, now_ms)};
-    struct sharer *x = next_waiting(with, c->sharers.first);
+    struct sharer *x = find_next_waiting_sharer(with, c->sharers.first);
 
-    for (; x; x = next_waiting(with, x->in_list.next)) {
+    for (; x; x = find_next_waiting_sharer(with, x->in_list.next)) {
         crowd.first_ms = DC_MIN(crowd.first_ms, x->since_ms);
         crowd.last_ms = DC_MAX(crowd.last_ms, x->since_ms);
         crowd.n++;
@@ -227,7 +229,7 @@ static uint64_t wait_for_others(struct dc_claims *c, struct sharer *x,
     x->since_ms = since_ms;
     x->temporary_pvc = json_incref((json_t *)(uintptr_t)s->temporary_pvc);
     x->volume = json_incref((json_t *)(uintptr_t)s->volume);
-    return gather_ms(c, x, now_ms);
+    return get_batch_wait_ms(c, x, now_ms);
 }
 
 json_t *dc_worker_share_take(struct dc_claims *c, const struct dc_entry *e)
@@ -239,7 +241,7 @@ json_t *dc_worker_share_take(struct dc_claims *c, const struct dc_entry *e)
     if (!own || !own->since_ms || !others)
         return NULL;
     while (json_array_size(others) + 1 < DC_SHARED_WORKER_MAX &&
-           (x = next_waiting(own, c->sharers.first)) != NULL) {
+           (x = find_next_waiting_sharer(own, c->sharers.first)) != NULL) {
         if (json_array_append(others, x->temporary_pvc) != 0)
             break;
         x->taken_ms = now_ms;
@@ -272,7 +274,7 @@ void dc_worker_share_failed(struct dc_claims *c, const json_t *others)
 /* --- PVCs that share a pod --- */
 
 /* Whether the PVC still exists, and its fill has not ended. */
-static bool is_busy(const struct dc_claims *c, const char *uid)
+static bool is_still_populating(const struct dc_claims *c, const char *uid)
 {
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
     char name[DC_TEMPORARY_PVC_NAME_SIZE];
@@ -286,7 +288,7 @@ static bool is_busy(const struct dc_claims *c, const char *uid)
 }
 
 /* Returns when a PVC last finished with the pod, or 0 if none has. */
-static uint64_t last_done_ms(const struct dc_claims *c, const json_t *pod)
+static uint64_t get_last_finish_ms(const struct dc_claims *c, const json_t *pod)
 {
     uint64_t last_ms = 0;
     char uid[DC_UID_SIZE];
@@ -312,10 +314,10 @@ static void observe_other_users(const struct dc_claims *c, struct sharer *x,
         x->done_ms = now_ms;
     struct dc_worker_users users = {.now_ms = now_ms,
                                     .done_ms = x->done_ms,
-                                    .last_ms = last_done_ms(c, s->worker),
+                                    .last_ms = get_last_finish_ms(c, s->worker),
                                     .runs = s->observed.worker.state == DC_WORKER_RUNS};
     while (dc_next_member(s->worker, &at, uid))
-        users.busy += strcmp(uid, x->uid) != 0 && is_busy(c, uid);
+        users.busy += strcmp(uid, x->uid) != 0 && is_still_populating(c, uid);
     s->observed.sharing.keep_ms = dc_shared_worker_keep_ms(&users);
     s->observed.sharing.busy_claims = users.busy;
 }
@@ -337,7 +339,7 @@ static void observe_stall(const struct dc_claims *c, struct sharer *x, struct dc
     } else if (o->fill.state == DC_FILL_RUNNING && o->fill.durable_bytes == 0) {
         x->runs_ms = x->runs_ms ? x->runs_ms : o->now_ms;
         wait_ms = dc_shared_worker_progress_timeout_ms(
-            o->now_ms, DC_MAX(x->runs_ms, last_done_ms(c, s->worker)));
+            o->now_ms, DC_MAX(x->runs_ms, get_last_finish_ms(c, s->worker)));
     } else {
         return;
     }

@@ -19,7 +19,7 @@ static bool is_blank(const struct dc_observation *s)
 /*
  * A PV that existed before may contain anybody's data. Preallocation has to write every block.
  */
-static bool can_exempt_tail(const struct dc_observation *s)
+static bool can_skip_zeroing_after_image(const struct dc_observation *s)
 {
     return s->observed.claim.block && !s->observed.temporary_pvc.reuses_volume &&
            !dc_json_annotation(s->volume, DC_ANNOTATION_BOUND_BY_CONTROLLER) &&
@@ -48,8 +48,8 @@ struct dc_zeroing dc_choose_zeroing(const struct dc_action_run *run)
         run->entry->unwritten[0] = '\0';
     return (struct dc_zeroing){
         .reads_as_zeros = is_unwritten && dc_volume_is_zeroed(run->view, s->volume, s->class),
-        .tail_is_exempt =
-            has_clean_tail && dc_class_exempts_tail(s->class) && can_exempt_tail(s),
+        .tail_is_exempt = has_clean_tail && dc_class_exempts_tail(s->class) &&
+                          can_skip_zeroing_after_image(s),
     };
 }
 
@@ -94,7 +94,7 @@ void dc_report_slow_zeroing(const struct dc_action_run *run)
 
     if (s->observed.fill.state != DC_FILL_RUNNING || f->tail.is_reported ||
         f->total_bytes == 0 || (f->durable_bytes <= f->total_bytes && !is_blank(s)) ||
-        !can_exempt_tail(s))
+        !can_skip_zeroing_after_image(s))
         return;
     const uint64_t ms =
         estimate_zeroing_ms(f, s->observed.volume.capacity_bytes, run->view->now_ms);

@@ -24,7 +24,8 @@
 #define RECORDERS ((size_t)8)
 
 /* Returns the PVC that holds the PV until the rebind: the temporary PVC, or the spare's PVC. */
-static const json_t *find_holder(struct dc_view *view, const struct dc_observation *s)
+static const json_t *find_pvc_holding_volume(struct dc_view *view,
+                                             const struct dc_observation *s)
 {
     const char *spare = dc_json_label(s->temporary_pvc, DC_LABEL_SPARE);
 
@@ -35,7 +36,7 @@ static const json_t *find_holder(struct dc_view *view, const struct dc_observati
 static const json_t *find_spare(struct dc_view *view, const struct dc_observation *s)
 {
     if (s->observed.temporary_pvc.route.supply == DC_SUPPLY_SPARE)
-        return find_holder(view, s);
+        return find_pvc_holding_volume(view, s);
     return s->observed.cache.is_spare ? s->claim : NULL;
 }
 
@@ -67,7 +68,7 @@ static const json_t *find_writing_agent(struct dc_view *view, const struct dc_ob
 void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_observation *s)
 {
     struct dc_observed *o = &s->observed;
-    const json_t *holder = find_holder(view, s);
+    const json_t *holder = find_pvc_holding_volume(view, s);
     struct dc_history_facts facts = {
         .holder_uid = dc_uid(holder),
         .is_spare = find_spare(view, s) != NULL,
@@ -100,8 +101,8 @@ void dc_trust_new_attempt(struct dc_action_run *run, const json_t *temporary_pvc
  * Chooses the agents that record a handover, starting with the one that wrote the volume.
  * Returns their number.
  */
-static size_t choose_recorders(const struct dc_action_run *run,
-                               struct dc_agent_pod ret[TRIES + 1])
+static size_t choose_recording_agents(const struct dc_action_run *run,
+                                      struct dc_agent_pod ret[TRIES + 1])
 {
     const struct dc_observation *s = run->s;
     const char *node = s->observed.temporary_pvc.node;
@@ -135,7 +136,7 @@ bool dc_record_handover(struct dc_action_run *run)
 
     if (s->observed.cache.is_cache_pvc || (answer && answer->reply))
         return true;
-    const size_t n = choose_recorders(run, agents);
+    const size_t n = choose_recording_agents(run, agents);
 
     e->last.handover_failures =
         run->step == DC_STEP_HANDOVER ? e->last.handover_failures + 1 : 0;

@@ -14,8 +14,8 @@
 #define ABSENCE_POLL_MS 10000u
 
 /* Whether the PVC that had the spare before etcd was restored is taking it again. */
-static bool is_reclaimed(struct dc_view *view, const json_t *spare,
-                         const struct dc_handover *handover)
+static bool is_taken_by_previous_pvc(struct dc_view *view, const json_t *spare,
+                                     const struct dc_handover *handover)
 {
     char name[DC_TEMPORARY_PVC_NAME_SIZE];
     const json_t *temporary_pvc =
@@ -25,7 +25,7 @@ static bool is_reclaimed(struct dc_view *view, const json_t *spare,
     return dc_cache_label_is(temporary_pvc, DC_LABEL_SPARE, dc_uid(spare));
 }
 
-static void withdraw_clearance(void *context, void *state)
+static void forget_spare_verdict(void *context, void *state)
 {
     const struct dc_claims *c = context;
 
@@ -33,9 +33,9 @@ static void withdraw_clearance(void *context, void *state)
 }
 
 /* Tells the cache whether it may use the spare. A short wait for the agents is not reported. */
-static void publish_clearance(struct dc_view *view, const json_t *spare,
-                              enum dc_history history, uint64_t asked_ms,
-                              struct dc_outcome *out)
+static void publish_spare_verdict(struct dc_view *view, const json_t *spare,
+                                  enum dc_history history, uint64_t asked_ms,
+                                  struct dc_outcome *out)
 {
     const struct dc_claims *c = view->context;
     const bool is_pending = history == DC_HISTORY_PENDING;
@@ -54,7 +54,7 @@ static void reconcile_spare(struct dc_view *view, const json_t *spare, void *sta
     const json_t *volume = dc_new_volume_find(view, spare);
 
     out->finished = true;
-    withdraw_clearance(c, state);
+    forget_spare_verdict(c, state);
     if (!volume)
         return;
     const struct dc_handover_result t = dc_query_handover(c, view, dc_uid(spare), NULL);
@@ -62,8 +62,8 @@ static void reconcile_spare(struct dc_view *view, const json_t *spare, void *sta
         t.verdict, dc_json_annotation(spare, DC_ANNOTATION_ETCD_RESTORED) != NULL);
 
     if (history != DC_HISTORY_GIVEN_TO_OTHER)
-        publish_clearance(view, spare, history, t.asked_ms, out);
-    else if (is_reclaimed(view, spare, t.handover))
+        publish_spare_verdict(view, spare, history, t.asked_ms, out);
+    else if (is_taken_by_previous_pvc(view, spare, t.handover))
         return;
     else if (!dc_json_annotation(volume, DC_ANNOTATION_KEPT))
         dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED, t.handover ? t.handover->claim : "");
@@ -79,6 +79,6 @@ static bool select_spare(const struct dc_runtime_config *config, const json_t *c
 const struct dc_reconciler dc_used_spare_reconciler = {
     .kind = DC_KUBE_PVC,
     .selects = select_spare,
-    .clear = withdraw_clearance,
+    .clear = forget_spare_verdict,
     .reconcile = reconcile_spare,
 };

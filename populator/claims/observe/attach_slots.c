@@ -10,7 +10,7 @@
 
 #define FAILED_TRIES 5u
 
-static bool wants_slot(const struct dc_observation *s)
+static bool needs_attach_slot(const struct dc_observation *s)
 {
     const struct dc_observed *o = &s->observed;
 
@@ -27,8 +27,8 @@ static bool wants_slot(const struct dc_observation *s)
  * Adds up the attach limits of all nodes that can reach the PV, since the scheduler may put a
  * worker pod on any of them. Returns the first node's name as the pool's key.
  */
-static const char *count_pool(struct dc_view *view, const json_t *volume, const char *driver,
-                              struct dc_attach_slots *ret)
+static const char *sum_attach_limits(struct dc_view *view, const json_t *volume,
+                                     const char *driver, struct dc_attach_slots *ret)
 {
     const json_t *nodes = dc_view_all(view, DC_KUBE_NODE), *node;
     const char *first = "";
@@ -65,7 +65,7 @@ void dc_observe_slots(const struct dc_view *view, struct dc_observation *s)
 
     (void)snprintf(reserved, sizeof reserved, "%s", dc_tally_node(tally, o->claim.uid));
     dc_tally_remove(tally, o->claim.uid);
-    if (!o->attachment.needed || !(has_slot || wants_slot(s)))
+    if (!o->attachment.needed || !(has_slot || needs_attach_slot(s)))
         return;
 
     const char *driver = dc_json_text_or_empty(s->volume, "spec.csi.driver"),
@@ -83,7 +83,7 @@ void dc_observe_slots(const struct dc_view *view, struct dc_observation *s)
     struct dc_attach_slots slots = {0};
 
     if (is_pooled)
-        place = count_pool(&quiet, s->volume, driver, &slots);
+        place = sum_attach_limits(&quiet, s->volume, driver, &slots);
     else
         slots = dc_count_attach_slots(&quiet, driver, place);
 

@@ -144,7 +144,7 @@ static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_o
            dc_cache_hash_pvc_settings(s->claim, class, &s->observer->copied, key->shape);
 }
 
-static bool has_version(const json_t *claim, const struct dc_cache_key *key)
+static bool has_same_source_version(const json_t *claim, const struct dc_cache_key *key)
 {
     return dc_cache_label_is(claim, DC_LABEL_CACHE_SOURCE, key->source) &&
            dc_cache_label_is(claim, DC_LABEL_CACHE_VERSION, key->version);
@@ -154,7 +154,7 @@ static bool matches_cache_key(const struct dc_view *view, const json_t *claim,
                               enum dc_cache_role role, const struct dc_cache_key *key)
 {
     return dc_cache_role_of(claim, view->config->volumes_ns) == role &&
-           has_version(claim, key) &&
+           has_same_source_version(claim, key) &&
            dc_cache_label_is(claim, DC_LABEL_CACHE_SHAPE, key->shape);
 }
 
@@ -201,7 +201,8 @@ static void wait_until_timeout(const struct dc_view *view, int64_t since_ms,
     c->problem = problem;
 }
 
-static void observe_state(struct dc_view *view, const json_t *cached, struct dc_obs_cache *c)
+static void observe_cached_volume_state(struct dc_view *view, const json_t *cached,
+                                        struct dc_obs_cache *c)
 {
     const json_t *volume;
     enum dc_cache_content content = dc_cache_content_of(view, cached, &volume);
@@ -238,8 +239,8 @@ static const json_t *get_volume(struct dc_view *view, const json_t *claim)
  * Rejects a cached volume that still needs expansion on a node. A spare passes that need on to
  * its next PVC, but a clone would not.
  */
-static void refuse_unexpanded(struct dc_view *view, const json_t *cached,
-                              struct dc_obs_cache *c)
+static void reject_unexpanded_volume(struct dc_view *view, const json_t *cached,
+                                     struct dc_obs_cache *c)
 {
     if (dc_json_quantity(cached, "status.capacity.storage") >=
         dc_json_quantity(get_volume(view, cached), "spec.capacity.storage"))
@@ -266,7 +267,7 @@ static void reject_cache_of_old_namespace(struct dc_view *view, struct dc_observ
                        c);
 }
 
-static void reject_class_without_room(const struct dc_view *view, struct dc_observation *s)
+static void reject_class_over_quota(const struct dc_view *view, struct dc_observation *s)
 {
     struct dc_obs_cache *c = &s->observed.cache;
 
@@ -299,7 +300,7 @@ static const json_t *find_spare_volume(struct dc_view *view, const json_t *spare
 }
 
 /* A volume that was provisioned for one namespace stays in that namespace's directory (I18). */
-static bool suits_namespace(const json_t *spare, const struct dc_observation *s)
+static bool is_usable_in_namespace(const json_t *spare, const struct dc_observation *s)
 {
     return !s->observed.class.per_tenant ||
            dc_cache_label_is(spare, DC_LABEL_CLAIM_NS, s->observed.claim.ns);
@@ -314,7 +315,7 @@ static const json_t *list_spares(struct dc_view *view, const struct dc_observati
 
     json_array_foreach (claims, i, claim)
         if (matches_cache_key(view, claim, DC_CACHE_SPARE, &s->cache.key) &&
-            suits_namespace(claim, s) &&
+            is_usable_in_namespace(claim, s) &&
             !json_is_false(json_object_get(s->observer->unused_spares, dc_uid(claim))) &&
             dc_cache_requested_bytes(claim) == s->observed.claim.request_bytes)
             (void)json_array_append(volumes,
@@ -324,12 +325,13 @@ static const json_t *list_spares(struct dc_view *view, const struct dc_observati
 
 /* --- Node-local copies of a cached volume --- */
 
-static bool is_local(const json_t *volume)
+static bool has_node_affinity(const json_t *volume)
 {
     return dc_json_at(volume, "spec.nodeAffinity.required") != NULL;
 }
 
-static bool can_copy(struct dc_view *view, const struct dc_observation *s, const json_t *volume)
+static bool can_copy_cached_volume(struct dc_view *view, const struct dc_observation *s,
+                                   const json_t *volume)
 {
     const struct dc_node_requirements reader = {.driver = s->observed.class.provisioner,
                                                 .volume = volume,
@@ -385,11 +387,11 @@ static void observe_local_copy(struct dc_view *view, struct dc_entry *e,
     const json_t *first = s->cache.first, *volume = get_volume(view, first);
     struct dc_obs_cache local = s->observed.cache;
 
-    if (!is_local(volume))
+    if (!has_node_affinity(volume))
         return;
     const bool may_copy = local.state == DC_CACHED_READY && !restores_in_any_zone(view, s) &&
                           dc_cache_requested_bytes(first) == s->observed.claim.request_bytes &&
-                          can_copy(view, s, volume);
+                          can_copy_cached_volume(view, s, volume);
     if (may_copy || json_array_size(s->cache.spares) > 0)
         s->cache.node = choose_node(view, e, s);
     const json_t *node = dc_view_get(view, DC_KUBE_NODE, NULL, s->cache.node);
@@ -400,7 +402,7 @@ static void observe_local_copy(struct dc_view *view, struct dc_entry *e,
         dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns, s->cache.copy_name);
 
     local.local = true;
-    observe_state(view, copy, &local);
+    observe_cached_volume_state(view, copy, &local);
     if (local.state == DC_CACHED_READY ? !dc_volume_fits_node(get_volume(view, copy), node)
                                        : !dc_cache_is_awaited(&local))
         return;
@@ -435,7 +437,7 @@ static void observe_cache_in_use(struct dc_view *view, struct dc_observation *s,
 
     s->cache.claim = cached;
     s->cache.clone = json_object_get(s->recorded_source, "spec");
-    observe_state(view, cached, c);
+    observe_cached_volume_state(view, cached, c);
     c->gone = dc_json_is_deleting(cached) ||
               !dc_json_text_is(s->recorded_source, "clone.origin", dc_uid(cached));
 }
@@ -465,15 +467,16 @@ static void observe_matching_cache(struct dc_view *view, struct dc_entry *e,
     if (c->of_clone && !c->is_cache_pvc && !versioned)
         c->wanted = c->of_clone = false;
     c->stale = versioned && !c->of_clone && dc_probe_fresh_ms(&e->probe, view->now_ms) == 0;
-    c->outdated = c->is_cache_pvc && !(versioned && has_version(s->claim, &s->cache.key));
+    c->outdated =
+        c->is_cache_pvc && !(versioned && has_same_source_version(s->claim, &s->cache.key));
     if (!versioned || c->outdated)
         return;
     s->cache.claim = c->is_cache_pvc ? dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
                                                    dc_cache_parent_of(s->claim))
                                      : find_cached(view, s);
-    observe_state(view, s->cache.claim, c);
+    observe_cached_volume_state(view, s->cache.claim, c);
     c->may_ask = e->cache.requests < REQUESTS_MAX;
-    reject_class_without_room(view, s);
+    reject_class_over_quota(view, s);
     if (!c->is_cache_pvc)
         reject_cache_of_old_namespace(view, s);
     if (!c->of_clone)
@@ -482,7 +485,7 @@ static void observe_matching_cache(struct dc_view *view, struct dc_entry *e,
         return;
     s->cache.first = s->cache.claim;
     s->cache.spares = c->is_cache_pvc ? NULL : list_spares(view, s);
-    refuse_unexpanded(view, s->cache.first, c);
+    reject_unexpanded_volume(view, s->cache.first, c);
     if (!c->is_cache_pvc || c->is_spare)
         observe_local_copy(view, e, s);
     if (c->state == DC_CACHED_READY)
@@ -554,7 +557,7 @@ void dc_observe_spares(struct dc_view *view, struct dc_entry *e, struct dc_obser
         const json_t *volume = json_array_get(s->cache.spares, (first + i) % n);
 
         o->cache.spare = node ? dc_volume_fits_node(volume, node)
-                              : !o->class.wait_for_consumer && !is_local(volume);
+                              : !o->class.wait_for_consumer && !has_node_affinity(volume);
         s->cache.spare_volume = o->cache.spare ? volume : NULL;
     }
     e->cache.awaits_local_copy =

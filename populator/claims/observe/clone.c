@@ -94,7 +94,8 @@ static void set_uid(char ret[DC_UID_SIZE], const char *uid)
 }
 
 /* Finds the origin of a PVC that was restored from one of our snapshots. */
-static void trace_snapshot(struct dc_view *view, const json_t *claim, char ret[DC_UID_SIZE])
+static void find_origin_via_snapshot(struct dc_view *view, const json_t *claim,
+                                     char ret[DC_UID_SIZE])
 {
     const char *name = dc_json_str(claim, "spec.dataSource.name");
     const json_t *snapshot =
@@ -111,14 +112,15 @@ void dc_copy_source_origin(struct dc_view *view, const json_t *copy_source,
     if (noted)
         set_uid(ret, noted);
     else
-        trace_snapshot(view, copy_source, ret);
+        find_origin_via_snapshot(view, copy_source, ret);
 }
 
 /*
  * Finds the origin of the PV that is being copied, which is the source's own PV, an alias of
  * it, or a restored snapshot.
  */
-static void trace_volume(struct dc_view *view, const char *name, char ret[DC_UID_SIZE])
+static void find_origin_via_volume(struct dc_view *view, const char *name,
+                                   char ret[DC_UID_SIZE])
 {
     const json_t *v = dc_view_get(view, DC_KUBE_PV, NULL, name);
     const char *second_volume_of = dc_second_volume_of(v), *uid;
@@ -142,9 +144,9 @@ void dc_temporary_pvc_origin(struct dc_view *view, const struct dc_observation *
     if (noted)
         set_uid(ret, noted);
     else if (s->observed.temporary_pvc.strategy == DC_STRATEGY_CSI)
-        trace_snapshot(view, s->temporary_pvc, ret);
+        find_origin_via_snapshot(view, s->temporary_pvc, ret);
     else
-        trace_volume(view, s->observed.temporary_pvc.copied, ret);
+        find_origin_via_volume(view, s->observed.temporary_pvc.copied, ret);
 }
 
 /* --- The source of a Clone --- */
@@ -152,7 +154,7 @@ void dc_temporary_pvc_origin(struct dc_view *view, const struct dc_observation *
 #define MANAGED_BY    "snapshot.storage.kubernetes.io/managed-by"
 #define DEFAULT_CLASS "snapshot.storage.kubernetes.io/is-default-class"
 
-static bool is_default(const json_t *class)
+static bool is_default_snapshot_class(const json_t *class)
 {
     const char *annotation = dc_json_annotation(class, DEFAULT_CLASS);
 
@@ -198,7 +200,7 @@ static const char *choose_snapshot_class(struct dc_view *view, const char *drive
     size_t i;
 
     json_array_foreach (classes, i, class) {
-        int rank = is_default(class) - (best && is_default(best));
+        int rank = is_default_snapshot_class(class) - (best && is_default_snapshot_class(best));
 
         if (!dc_json_text_is(class, "driver", driver) || (best && rank < 0))
             continue;
@@ -308,7 +310,8 @@ static bool is_cdi_clone(const char *clone)
  * Describes the pod or node that is using the source PVC, or returns "". A node with an
  * attachment but no pod counts as a writer, because it may not have flushed its data.
  */
-static const char *find_user(struct dc_view *view, struct dc_observation *s, bool *ret_writes)
+static const char *describe_source_user(struct dc_view *view, struct dc_observation *s,
+                                        bool *ret_writes)
 {
     const struct dc_obs_origin *o = &s->observed.origin;
     const json_t *pod = dc_pod_writing_claim(view, o->ns, o->name);
@@ -345,7 +348,7 @@ static void observe_claim(struct dc_view *view, struct dc_observation *s,
     o->volume = dc_json_text_or_empty(v, "metadata.name");
     o->block = dc_json_text_is(v, "spec.volumeMode", "Block");
     o->bytes = dc_json_quantity(v, "spec.capacity.storage");
-    o->user = find_user(view, s, &writes);
+    o->user = describe_source_user(view, s, &writes);
     o->written = of_cdi && writes;
     o->unfilled = dc_judge_claim_data(s->origin, v) == DC_DATA_MISSING;
 }
@@ -548,7 +551,7 @@ static const json_t *find_source_claim(struct dc_view *view, const struct dc_obs
  * Returns how many bytes the driver added to the source's request. If the source PVC is gone,
  * assumes the most that rounding up to a GiB or MiB can add.
  */
-static uint64_t find_rounding(const json_t *source_claim, uint64_t bytes)
+static uint64_t get_size_rounding(const json_t *source_claim, uint64_t bytes)
 {
     uint64_t asked = dc_json_quantity(source_claim, "spec.resources.requests.storage");
 
@@ -569,7 +572,7 @@ static void observe_size(const json_t *source_claim, struct dc_observation *s)
     if (o->exists && !s->observed.shared_snapshot.is_outdated)
         reported = DC_MAX(reported, dc_json_quantity(s->snapshot, "status.restoreSize"));
     o->bytes = DC_MAX(o->bytes, reported);
-    o->rounding_bytes = find_rounding(source_claim, o->bytes);
+    o->rounding_bytes = get_size_rounding(source_claim, o->bytes);
     /*
      * Some drivers report the space that a snapshot uses. A round size below the volume's is
      * more likely to mean that the volume has grown since. Cloud disks report the size of the

@@ -88,7 +88,7 @@ static const char *const shipped_policies[] = {
 
 /* --- The policy --- */
 
-static void drop_default(json_t *object, const char *key, const char *value)
+static void remove_default_value(json_t *object, const char *key, const char *value)
 {
     const json_t *has = json_object_get(object, key);
 
@@ -101,19 +101,19 @@ static void drop_default(json_t *object, const char *key, const char *value)
  * Removes the defaults that the API server adds
  * (pkg/apis/admissionregistration/v1/defaults.go).
  */
-static void drop_defaults(json_t *spec)
+static void remove_default_values(json_t *spec)
 {
     json_t *constraints = json_object_get(spec, "matchConstraints"), *rule;
     size_t i;
 
-    drop_default(constraints, "matchPolicy", "Equivalent");
-    drop_default(constraints, "namespaceSelector", NULL);
-    drop_default(constraints, "objectSelector", NULL);
+    remove_default_value(constraints, "matchPolicy", "Equivalent");
+    remove_default_value(constraints, "namespaceSelector", NULL);
+    remove_default_value(constraints, "objectSelector", NULL);
     json_array_foreach (json_object_get(constraints, "resourceRules"), i, rule)
-        drop_default(rule, "scope", "*");
+        remove_default_value(rule, "scope", "*");
 }
 
-static bool is_as_created(const json_t *object)
+static bool is_unmodified(const json_t *object)
 {
     return dc_json_int(object, "metadata.generation") == 1 && !dc_json_is_deleting(object);
 }
@@ -127,7 +127,7 @@ bool dc_clone_policy_is_ours(const json_t *policy)
 
     if (!spec || generation < 1 || dc_json_is_deleting(policy))
         return false;
-    drop_defaults(spec);
+    remove_default_values(spec);
     dc_autofree char *text = json_dumps(spec, JSON_SORT_KEYS | JSON_COMPACT);
     if (!text || dc_sha256_hex(text, strlen(text), hash, &ignored) != 0)
         return false;
@@ -146,7 +146,7 @@ bool dc_clone_binding_is_ours(const json_t *binding)
     dc_autojson json_t *ours =
         json_pack("{ss s[s]}", "policyName", DC_CLONE_POLICY_NAME, "validationActions", "Deny");
 
-    return ours && is_as_created(binding) && json_equal(json_object_get(binding, "spec"), ours);
+    return ours && is_unmodified(binding) && json_equal(json_object_get(binding, "spec"), ours);
 }
 
 /* --- The DataVolume --- */
@@ -156,7 +156,7 @@ bool dc_clone_binding_is_ours(const json_t *binding)
  */
 static bool was_checked_by_policy(const json_t *dv)
 {
-    return is_as_created(dv) && !dc_json_annotation(dv, DC_ANNOTATION_CDI_PRE_POPULATED);
+    return is_unmodified(dv) && !dc_json_annotation(dv, DC_ANNOTATION_CDI_PRE_POPULATED);
 }
 
 /*
@@ -190,7 +190,7 @@ static const json_t *find_datavolume(struct dc_view *view, const struct dc_clone
                : NULL;
 }
 
-static bool is_before(const json_t *policy, const json_t *other)
+static bool is_policy_older_than(const json_t *policy, const json_t *other)
 {
     static const char made[] = "metadata.creationTimestamp";
     int64_t since, created;
@@ -205,13 +205,14 @@ static bool is_before(const json_t *policy, const json_t *other)
  * Only an upgraded policy is older than the CRD that was released with the third spec, because
  * CRDs are applied before policies.
  */
-static bool may_be_changed_back(struct dc_view *view, const json_t *policy)
+static bool may_have_reverted_edit(struct dc_view *view, const json_t *policy)
 {
     char name[DC_CRD_NAME_SIZE];
 
     return dc_json_int(policy, "metadata.generation") > 2 &&
-           !is_before(policy, dc_view_get(view, DC_KUBE_CRD, NULL,
-                                          dc_kube_crd_name(DC_KUBE_IMPORTSOURCE, name)));
+           !is_policy_older_than(policy,
+                                 dc_view_get(view, DC_KUBE_CRD, NULL,
+                                             dc_kube_crd_name(DC_KUBE_IMPORTSOURCE, name)));
 }
 
 /*
@@ -229,11 +230,11 @@ static const char *explain_unchecked_datavolume(struct dc_view *view, const json
         return "apply deploy/cdi/admission.yaml (Helm: upgrade with cdi.enabled=true), which "
                "checks who may clone, and then create the DataVolume again";
     if (!dc_clone_policy_is_ours(policy) || !dc_clone_binding_is_ours(binding) ||
-        may_be_changed_back(view, policy))
+        may_have_reverted_edit(view, policy))
         return "delete the ValidatingAdmissionPolicy " DC_CLONE_POLICY_NAME
                " and its binding, which have been modified, apply deploy/cdi/admission.yaml "
                "(Helm: upgrade the release), and then create the DataVolume again";
-    if (!is_before(policy, dv) || !is_before(binding, dv))
+    if (!is_policy_older_than(policy, dv) || !is_policy_older_than(binding, dv))
         return "create the DataVolume again, because it was created before the admission "
                "policy that checks who may clone";
     return "";

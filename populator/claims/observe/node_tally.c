@@ -14,16 +14,16 @@
 #define KEY_SIZE (16 + 254)
 
 /* The number of PVCs of one group on one node. */
-struct count {
+struct node_counter {
     struct dc_key_item in_list; /* Must be the first member. */
     unsigned n;
     char key[];
 };
 
-struct claim {
+struct counted_claim {
     struct dc_key_item in_list; /* Must be the first member. */
     /* The counters that include this PVC. Unused slots are NULL. */
-    struct count *count[DC_TALLY_GROUPS];
+    struct node_counter *count[DC_TALLY_GROUPS];
     char uid[DC_UID_SIZE];
     char node[];
 };
@@ -40,17 +40,18 @@ uint64_t dc_tally_group(const char *kind, const char *ns, const char *name)
     return hash | 1;
 }
 
-static struct count *find_count(const struct dc_node_tally *tally, uint64_t group,
-                                const char *node, char ret_key[KEY_SIZE])
+static struct node_counter *find_counter(const struct dc_node_tally *tally, uint64_t group,
+                                         const char *node, char ret_key[KEY_SIZE])
 {
     (void)snprintf(ret_key, KEY_SIZE, "%016" PRIx64 "%s", group, node);
-    return (struct count *)dc_key_list_find(&tally->counts, ret_key);
+    return (struct node_counter *)dc_key_list_find(&tally->counts, ret_key);
 }
 
-static struct count *raise_count(struct dc_node_tally *tally, uint64_t group, const char *node)
+static struct node_counter *increment_counter(struct dc_node_tally *tally, uint64_t group,
+                                              const char *node)
 {
     char key[KEY_SIZE];
-    struct count *count = find_count(tally, group, node, key);
+    struct node_counter *count = find_counter(tally, group, node, key);
     size_t size = strlen(key) + 1;
 
     if (count) {
@@ -68,7 +69,7 @@ static struct count *raise_count(struct dc_node_tally *tally, uint64_t group, co
     return NULL;
 }
 
-static void remove_claim(struct dc_node_tally *tally, struct claim *claim)
+static void remove_claim(struct dc_node_tally *tally, struct counted_claim *claim)
 {
     for (size_t i = 0; i < DC_TALLY_GROUPS; i++) {
         if (!claim->count[i] || --claim->count[i]->n > 0)
@@ -80,14 +81,14 @@ static void remove_claim(struct dc_node_tally *tally, struct claim *claim)
     free(claim);
 }
 
-static struct claim *find_claim(const struct dc_node_tally *tally, const char *uid)
+static struct counted_claim *find_claim(const struct dc_node_tally *tally, const char *uid)
 {
-    return (struct claim *)dc_key_list_find(&tally->claims, uid);
+    return (struct counted_claim *)dc_key_list_find(&tally->claims, uid);
 }
 
 void dc_tally_remove(struct dc_node_tally *tally, const char *uid)
 {
-    struct claim *claim = find_claim(tally, uid);
+    struct counted_claim *claim = find_claim(tally, uid);
 
     if (claim)
         remove_claim(tally, claim);
@@ -99,7 +100,8 @@ void dc_tally_put(struct dc_node_tally *tally, const char *uid, const char *node
     size_t size = strlen(node) + 1;
 
     dc_tally_remove(tally, uid);
-    struct claim *claim = strlen(uid) < DC_UID_SIZE ? calloc(1, sizeof *claim + size) : NULL;
+    struct counted_claim *claim =
+        strlen(uid) < DC_UID_SIZE ? calloc(1, sizeof *claim + size) : NULL;
     if (!claim)
         return;
     (void)snprintf(claim->uid, sizeof claim->uid, "%s", uid);
@@ -109,12 +111,12 @@ void dc_tally_put(struct dc_node_tally *tally, const char *uid, const char *node
         return;
     }
     for (size_t i = 0; i < DC_TALLY_GROUPS; i++)
-        claim->count[i] = groups->id[i] ? raise_count(tally, groups->id[i], node) : NULL;
+        claim->count[i] = groups->id[i] ? increment_counter(tally, groups->id[i], node) : NULL;
 }
 
 const char *dc_tally_node(const struct dc_node_tally *tally, const char *uid)
 {
-    const struct claim *claim = find_claim(tally, uid);
+    const struct counted_claim *claim = find_claim(tally, uid);
 
     return claim ? claim->node : "";
 }
@@ -122,7 +124,7 @@ const char *dc_tally_node(const struct dc_node_tally *tally, const char *uid)
 unsigned dc_tally_count(const struct dc_node_tally *tally, uint64_t group, const char *node)
 {
     char key[KEY_SIZE];
-    const struct count *count = group ? find_count(tally, group, node, key) : NULL;
+    const struct node_counter *count = group ? find_counter(tally, group, node, key) : NULL;
 
     return count ? count->n : 0;
 }
@@ -130,5 +132,5 @@ unsigned dc_tally_count(const struct dc_node_tally *tally, uint64_t group, const
 void dc_tally_done(struct dc_node_tally *tally)
 {
     while (tally->claims.first)
-        remove_claim(tally, (struct claim *)tally->claims.first);
+        remove_claim(tally, (struct counted_claim *)tally->claims.first);
 }

@@ -59,7 +59,7 @@ static int64_t get_numeric_annotation(const json_t *object, const char *key, int
                                                                            : otherwise;
 }
 
-static bool is_requested(const json_t *object, const char *key)
+static bool is_annotation_enabled(const json_t *object, const char *key)
 {
     const char *value = dc_json_annotation(object, key);
 
@@ -82,8 +82,8 @@ static void observe_claim(struct dc_view *view, const struct dc_entry *e, const 
         .selector = dc_claim_selects_volumes(u),
         .is_internal = dc_json_label(u, DC_LABEL_TEMPORARY) != NULL,
         .has_provisioner_annotation = dc_json_annotation(u, DC_ANNOTATION_PROVISIONER) != NULL,
-        .immediate = is_requested(u, DC_ANNOTATION_IMMEDIATE) ||
-                     is_requested(u, DC_ANNOTATION_CDI_IMMEDIATE),
+        .immediate = is_annotation_enabled(u, DC_ANNOTATION_IMMEDIATE) ||
+                     is_annotation_enabled(u, DC_ANNOTATION_CDI_IMMEDIATE),
         .source_was_dropped = dropped != DC_DROPPED_NOTHING,
         .cross_namespace = dropped == DC_DROPPED_NAMESPACE,
         .ns = e->ns ? e->ns : "",
@@ -145,7 +145,8 @@ static void observe_access_modes(struct dc_view *view, const struct dc_observati
         ret->read_only = modes ? DC_READ_ONLY_REFUSED : DC_READ_ONLY_UNTESTED;
 }
 
-static enum dc_clone_tail find_clone_tail(struct dc_view *view, const json_t *class, bool block)
+static enum dc_clone_tail classify_clone_extra_space(struct dc_view *view, const json_t *class,
+                                                     bool block)
 {
     if (!block || dc_class_exempts_tail(class))
         return DC_CLONE_TAIL_ACCEPTABLE;
@@ -175,7 +176,7 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
         .is_static = dc_class_is_static(class),
         .per_tenant = dc_class_is_per_tenant(class),
         .storage = dc_storage_of_class(view, class, s->observed.claim.block),
-        .clone_tail = find_clone_tail(view, class, s->observed.claim.block),
+        .clone_tail = classify_clone_extra_space(view, class, s->observed.claim.block),
         .read_only = DC_READ_ONLY_WORKS,
         .fillable_volume = "",
         .header_bytes = s->observed.claim.block ? dc_class_header_bytes(class) : 0,
@@ -228,7 +229,7 @@ static enum dc_temporary_pvc_phase get_binding_phase(const json_t *p, const json
 }
 
 /* Whether the PVC is terminating and a pod still references it. */
-static bool is_used(struct dc_view *view, const char *ns, const json_t *claim)
+static bool is_terminating_but_in_use(struct dc_view *view, const char *ns, const json_t *claim)
 {
     return dc_json_is_deleting(claim) &&
            dc_find_pod_using_claim(view, ns, dc_json_text_or_empty(claim, "metadata.name"),
@@ -349,7 +350,7 @@ size_t dc_list_source_secrets(struct dc_view *view, const struct dc_observation 
  * Whether the failure means that the source has changed. That includes a missing backup, which
  * another cluster may delete while it is being read.
  */
-static bool has_changed(const json_t *spec, const char *reason)
+static bool indicates_changed_source(const json_t *spec, const char *reason)
 {
     return strcmp(reason, dc_err_reason(DC_CHANGED)) == 0 ||
            (json_object_get(spec, DC_FROM_BACKUP) &&
@@ -435,7 +436,7 @@ static void observe_stored_results(struct dc_view *view, struct dc_entry *e,
         .rejected = f->upload_problem,
         .download_waits = f->download_waits,
         .waits_for = f->waits_for,
-        .changed = has_changed(spec, f->reason),
+        .changed = indicates_changed_source(spec, f->reason),
         .restarted = strcmp(f->reason, dc_err_reason(DC_RESTARTED)) == 0,
         .contact_failures = f->contact_failures,
         .at_ms = f->at_ms,
@@ -483,7 +484,7 @@ void dc_observe_attachment(const json_t *attachment, struct dc_obs_attachment *r
 /*
  * Takes the PVC's namespace and name from the temporary PVC, for when the PVC itself is gone.
  */
-static bool learn_from_temporary_pvc(struct dc_entry *e, const json_t *temporary_pvc)
+static bool read_names_from_temporary_pvc(struct dc_entry *e, const json_t *temporary_pvc)
 {
     const char *claim = get_annotation(temporary_pvc, DC_ANNOTATION_CLAIM);
     const char *slash = strchr(claim, '/');
@@ -504,7 +505,7 @@ static int store_names(struct dc_entry *e, struct dc_view *view, struct dc_obser
         ok = dc_entry_set_names(e, dc_json_text_or_empty(s->claim, "metadata.namespace"),
                                 dc_json_text_or_empty(s->claim, "metadata.name"), source);
     else
-        ok = learn_from_temporary_pvc(e, s->temporary_pvc);
+        ok = read_names_from_temporary_pvc(e, s->temporary_pvc);
     s->source_ns =
         s->claim ? dc_source_namespace(s->claim, view->config->volumes_ns) : dc_text(e->ns);
     if (ok)
@@ -544,7 +545,7 @@ static bool has_temporary_pvc(struct dc_view *view, const json_t *claim)
 }
 
 /* Orders objects by creation time, and by UID within the same second. */
-static bool is_before(const json_t *a, const json_t *b)
+static bool was_created_before(const json_t *a, const json_t *b)
 {
     int order = dc_json_compare_creation(a, b);
 
@@ -569,7 +570,7 @@ static const char *find_upload_owner(struct dc_view *view, const json_t *own,
     json_array_foreach (claims, i, claim) {
         bool begun = has_temporary_pvc(view, claim);
 
-        if (begun != best_begun ? begun : is_before(claim, best)) {
+        if (begun != best_begun ? begun : was_created_before(claim, best)) {
             best = claim;
             best_begun = begun;
         }
@@ -624,7 +625,8 @@ static bool references_volume(const json_t *claim, const json_t *volume)
 }
 
 /* Observes a PV that was bound by accident and given back, until its reservation is removed. */
-static void observe_returned(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
+static void observe_returned_volume(struct dc_view *view, struct dc_entry *e,
+                                    struct dc_observation *s)
 {
     const json_t *v = dc_volume_find_returned(view, e->uid);
 
@@ -717,8 +719,9 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     observe_temporary_pvc(view, ret, e, &o->temporary_pvc);
     observe_bundle(view, ret);
     observe_probe_needs(view, ret);
-    o->claim.used = is_used(view, o->claim.ns, ret->claim);
-    o->temporary_pvc.used = is_used(view, view->config->volumes_ns, ret->temporary_pvc);
+    o->claim.used = is_terminating_but_in_use(view, o->claim.ns, ret->claim);
+    o->temporary_pvc.used =
+        is_terminating_but_in_use(view, view->config->volumes_ns, ret->temporary_pvc);
     dc_observe_taken_spare(view, ret);
     observe_volume(view, view->config->volumes_ns, ret, &o->volume);
     if (!o->volume.read_only)
@@ -736,7 +739,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
         !dc_lookup_volume_traits(view, ret->volume, ret->class).restores_at_once;
     dc_observe_cache(view, e, ret);
     dc_observe_clone(view, e, ret);
-    observe_returned(view, e, ret);
+    observe_returned_volume(view, e, ret);
     dc_observe_worker(view, e, ret);
     dc_observe_nodes(view, e, ret);
     dc_observe_attachment_takeover(view, e, ret);

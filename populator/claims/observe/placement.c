@@ -93,7 +93,8 @@ static void count_volume(struct dc_observer *observer, const json_t *claim, cons
 }
 
 /* Counts a bound PVC that has no selected node on some node that can reach its PV. */
-static void count_bound(struct dc_observer *observer, struct dc_view *view, const json_t *claim)
+static void count_bound_pvc(struct dc_observer *observer, struct dc_view *view,
+                            const json_t *claim)
 {
     const char *uid = dc_json_text_or_empty(claim, "metadata.uid");
     const char *name = dc_json_str(claim, "spec.volumeName");
@@ -149,18 +150,18 @@ void dc_placements_update(struct dc_observer *observer, struct dc_view *view,
     } else if (selected) {
         count_volume(observer, claim, selected);
     } else {
-        count_bound(observer, view, claim);
+        count_bound_pvc(observer, view, claim);
     }
 }
 
-struct loading {
+struct tally_load_context {
     struct dc_observer *observer;
     const struct dc_view *view;
 };
 
 static void load_claim(void *arg, const json_t *claim)
 {
-    const struct loading *l = arg;
+    const struct tally_load_context *l = arg;
     DC_AUTO(dc_view_close) struct dc_view quiet = dc_open_untracked_view(l->view);
 
     dc_placements_update(l->observer, &quiet, claim, false);
@@ -170,7 +171,7 @@ void dc_placements_load(struct dc_observer *observer, struct dc_view *view)
 {
     DC_AUTO(dc_view_close) struct dc_view quiet = dc_open_untracked_view(view);
 
-    dc_view_each(&quiet, DC_KUBE_PVC, load_claim, &(struct loading){observer, view});
+    dc_view_each(&quiet, DC_KUBE_PVC, load_claim, &(struct tally_load_context){observer, view});
 }
 
 /* --- The node of a new volume --- */
@@ -196,7 +197,7 @@ static const char *get_zone(const json_t *node)
     return zone ? zone : "";
 }
 
-static unsigned get_number(const json_t *numbers, const char *key)
+static unsigned get_count(const json_t *numbers, const char *key)
 {
     return (unsigned)json_integer_value(json_object_get(numbers, key));
 }
@@ -216,7 +217,7 @@ static json_t *count_by_zone(struct dc_observer *observer, struct dc_view *view,
 
         if (n > 0)
             (void)dc_json_put(counts, get_zone(node),
-                              json_integer(get_number(counts, get_zone(node)) + n));
+                              json_integer(get_count(counts, get_zone(node)) + n));
     }
     return counts;
 }
@@ -270,7 +271,7 @@ static struct dc_node_rank rank_for_volume(const void *arg, const json_t *node, 
     const struct volume_choice *c = arg;
     const struct dc_node_tally *tally = &c->s->observer->volumes;
     const char *name = dc_name(node);
-    unsigned rejections = get_number(c->rejected, name);
+    unsigned rejections = get_count(c->rejected, name);
     unsigned of_pod = dc_tally_count(tally, c->groups.id[OF_POD], name);
     bool joins = of_pod > 0 && of_pod < c->pod_max && rejections == 0;
     bool is_near = c->near && rejections == 0 && !dc_node_is_down(node) &&
@@ -284,12 +285,12 @@ static struct dc_node_rank rank_for_volume(const void *arg, const json_t *node, 
         dc_node_availability(node, c->s->placement),
         rejections + dc_entry_has_failed_on(c->s->entry, name),
         dc_tally_count(tally, c->groups.id[OF_SET], name),
-        get_number(c->set_in_zone, get_zone(node)),
+        get_count(c->set_in_zone, get_zone(node)),
         c->needs_agent && !has_agent,
         has_spare(c, node) ? 0 : 1u + away,
         strcmp(name, c->kept) != 0,
         dc_tally_count(tally, c->groups.id[OF_NAMESPACE], name),
-        get_number(c->ns_in_zone, get_zone(node)),
+        get_count(c->ns_in_zone, get_zone(node)),
         dc_tally_count(tally, c->groups.id[OF_CLUSTER], name),
     }};
 }

@@ -46,7 +46,7 @@ bool dc_route_write(json_t *annotations, struct dc_route route, const char *wait
 }
 
 /* Advances *text past its next word, and sets *ret to that word's index in names. */
-static bool parse_word(const char **text, const char *const *names, unsigned *ret)
+static bool parse_enum_word(const char **text, const char *const *names, unsigned *ret)
 {
     const size_t length = strcspn(*text, "/");
 
@@ -63,8 +63,9 @@ static bool parse_route(const char *text, struct dc_route *ret)
 {
     unsigned supply, writer, storage;
 
-    if (!text || !parse_word(&text, supplies, &supply) ||
-        !parse_word(&text, writers, &writer) || !parse_word(&text, storages, &storage))
+    if (!text || !parse_enum_word(&text, supplies, &supply) ||
+        !parse_enum_word(&text, writers, &writer) ||
+        !parse_enum_word(&text, storages, &storage))
         return false;
     *ret = (struct dc_route){supply, writer, storage};
     return supply != DC_SUPPLY_UNKNOWN && writer != DC_WRITER_UNKNOWN &&

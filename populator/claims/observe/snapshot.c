@@ -138,8 +138,8 @@ static bool is_claim_finished(struct dc_view *view, const char *uid)
  * Whether another PVC still needs the snapshot. Each PVC checks this when it finishes and the
  * last one deletes the snapshot, so they need not wake each other.
  */
-static bool is_shared(const struct dc_view *view, const char *uid, const json_t *object,
-                      bool spoilt)
+static bool is_needed_by_other_pvc(const struct dc_view *view, const char *uid,
+                                   const json_t *object, bool spoilt)
 {
     DC_AUTO(dc_view_close) struct dc_view counts = dc_open_untracked_view(view);
     char member[DC_UID_SIZE];
@@ -158,7 +158,7 @@ static bool is_shared(const struct dc_view *view, const char *uid, const json_t 
  * Returns the namespace of a snapshot or its content. It is part of the index keys, because an
  * index function cannot read the configured volumes namespace.
  */
-static const char *namespace_of(const json_t *object)
+static const char *get_snapshot_namespace(const json_t *object)
 {
     return dc_namespace(object)[0]
                ? dc_namespace(object)
@@ -169,9 +169,9 @@ static void add_unready_key(const json_t *snapshot, struct dc_keys *ret)
 {
     const char *name;
 
-    if (dc_shared_snapshot_is_ours(snapshot, namespace_of(snapshot), &name) &&
+    if (dc_shared_snapshot_is_ours(snapshot, get_snapshot_namespace(snapshot), &name) &&
         !dc_json_is_deleting(snapshot) && !dc_json_bool(snapshot, "status.readyToUse"))
-        dc_keys_add(ret, namespace_of(snapshot),
+        dc_keys_add(ret, get_snapshot_namespace(snapshot),
                     dc_json_annotation(snapshot, DC_ANNOTATION_ORIGIN));
 }
 
@@ -191,7 +191,7 @@ static bool is_stuck(struct dc_view *view, const json_t *snapshot)
 }
 
 /* Whether another snapshot of the same source is in progress and not stuck. */
-static bool is_busy(struct dc_view *view, const char *origin)
+static bool has_other_snapshot_in_progress(struct dc_view *view, const char *origin)
 {
     static const struct dc_index untaken = {DC_KUBE_SNAPSHOT, add_unready_key};
     const json_t *snapshots = dc_view_find(view, &untaken, view->config->volumes_ns, origin);
@@ -249,7 +249,7 @@ static void observe_snapshot(struct dc_view *view, const struct dc_entry *e,
     h->is_inconsistent = known && !s->temporary_pvc &&
                          (e->snapshot.is_inconsistent || s->observed.origin.written ||
                           (e->needs_idle_source && !e->snapshot.watched));
-    h->shared = known && is_shared(view, e->uid, known, h->is_inconsistent);
+    h->shared = known && is_needed_by_other_pvc(view, e->uid, known, h->is_inconsistent);
     h->is_outdated = known && origin[0] && !has_origin(known, origin);
     h->error = dc_json_text_or_empty(s->content, "status.error.message");
 }
@@ -262,9 +262,9 @@ static void add_member_keys(const json_t *object, struct dc_keys *ret)
      * The content of a PVC's snapshot is deleted with that snapshot, so it needs no index
      * entry.
      */
-    if (dc_shared_snapshot_is_ours(object, namespace_of(object), &name) &&
+    if (dc_shared_snapshot_is_ours(object, get_snapshot_namespace(object), &name) &&
         !dc_json_at(object, "spec.source.volumeHandle"))
-        dc_add_member_keys(object, namespace_of(object), ret);
+        dc_add_member_keys(object, get_snapshot_namespace(object), ret);
 }
 
 /*
@@ -376,5 +376,6 @@ void dc_observe_clone_snapshot(struct dc_view *view, struct dc_entry *e,
     e->snapshot.seen = h->exists;
     e->snapshot.is_inconsistent = h->is_inconsistent;
     if (o->clone && !h->exists && !o->snapshot && !e->snapshot.name[0])
-        h->busy = is_busy(view, o->uid) || is_requested_by_other_claim(s);
+        h->busy =
+            has_other_snapshot_in_progress(view, o->uid) || is_requested_by_other_claim(s);
 }

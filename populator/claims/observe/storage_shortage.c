@@ -53,14 +53,14 @@ static bool could_fit_empty_quota(const char *refusal)
 
 /* --- Choosing a cache PVC to evict --- */
 
-struct search {
+struct eviction_search {
     const struct dc_observation *s;
     bool of_class;      /* Consider only PVCs of the same StorageClass. */
     const json_t *node; /* If set, consider only PVs that this node can reach. */
 };
 
-static bool competes_for_room(struct dc_view *view, const struct search *in,
-                              const json_t *claim)
+static bool competes_for_storage(struct dc_view *view, const struct eviction_search *in,
+                                 const json_t *claim)
 {
     const enum dc_cache_role role = dc_cache_role_of(claim, view->config->volumes_ns);
 
@@ -89,9 +89,9 @@ static int64_t get_eviction_time_ms(const json_t *claim)
 }
 
 /* The value of a cache PVC, lowest first. The cache controller evicts in the same order. */
-enum worth { FAILED, EMPTY_SPARE, SPARE, COPY, VOLUME, IN_USE };
+enum eviction_rank { FAILED, EMPTY_SPARE, SPARE, COPY, VOLUME, IN_USE };
 
-static enum worth rank_for_eviction(struct dc_view *view, const json_t *claim)
+static enum eviction_rank rank_for_eviction(struct dc_view *view, const json_t *claim)
 {
     const char *ns = view->config->volumes_ns;
 
@@ -107,19 +107,19 @@ static enum worth rank_for_eviction(struct dc_view *view, const json_t *claim)
     return dc_cache_parent_of(claim) ? COPY : VOLUME;
 }
 
-static void find_eviction_candidate(struct dc_view *view, const struct search *in,
+static void find_eviction_candidate(struct dc_view *view, const struct eviction_search *in,
                                     struct dc_observation *s)
 {
     const json_t *claims = dc_cache_list_pvcs(view, NULL), *claim;
     struct dc_obs_shortage *o = &s->observed.shortage;
-    enum worth least = IN_USE;
+    enum eviction_rank least = IN_USE;
     size_t i;
 
     json_array_foreach (claims, i, claim) {
-        if (!competes_for_room(view, in, claim))
+        if (!competes_for_storage(view, in, claim))
             continue;
         const int64_t going_ms = get_eviction_time_ms(claim);
-        const enum worth worth = going_ms > 0 ? IN_USE : rank_for_eviction(view, claim);
+        const enum eviction_rank worth = going_ms > 0 ? IN_USE : rank_for_eviction(view, claim);
 
         o->eviction_in_progress =
             o->eviction_in_progress || view->wall_ms - going_ms < EVICTION_WAIT_MS;
@@ -138,7 +138,7 @@ static void find_eviction_candidate(struct dc_view *view, const struct search *i
 void dc_observe_shortage(struct dc_view *view, const char *refusal, struct dc_observation *s)
 {
     struct dc_observed *o = &s->observed;
-    struct search in = {.s = s, .of_class = true};
+    struct eviction_search in = {.s = s, .of_class = true};
 
     /* Not our text: the keys of a quota, and the driver's status in csi-provisioner's event. */
     if (refusal && could_fit_empty_quota(refusal)) {

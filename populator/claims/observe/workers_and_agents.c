@@ -115,7 +115,8 @@ static void observe_pod(struct dc_observation *s, struct dc_entry *e, const json
         w->overdue_ms = get_grace_deadline_ms(pod, s->observed.now_ms, &e->worker);
 }
 
-static void observe_state(struct dc_view *view, struct dc_observation *s, const json_t *pod)
+static void observe_worker_state(struct dc_view *view, struct dc_observation *s,
+                                 const json_t *pod)
 {
     struct dc_obs_worker *w = &s->observed.worker;
     struct dc_worker_report report;
@@ -129,7 +130,7 @@ static void observe_state(struct dc_view *view, struct dc_observation *s, const 
 
 /* --- Two pods --- */
 
-static bool is_worse(const json_t *pod, const json_t *other)
+static bool has_worse_state(const json_t *pod, const json_t *other)
 {
     static const int badness[] = {
         [DC_WORKER_RUNS] = 0, [DC_WORKER_WAITS] = 1, [DC_WORKER_ENDED] = 2};
@@ -138,7 +139,7 @@ static bool is_worse(const json_t *pod, const json_t *other)
 }
 
 /* If one pod of a pair has been deleted, the other is useless, so both count as ended. */
-static void observe_half_deleted(struct dc_observation *s)
+static void observe_incomplete_pod_pair(struct dc_observation *s)
 {
     s->observed.worker.state = DC_WORKER_ENDED;
     set_reason(s, "WorkerDeleted", "one of the two worker pods of the copy was deleted");
@@ -167,15 +168,16 @@ void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_obser
     if (!pod)
         return;
     observe_pod(s, e, pod);
-    observe_state(view, s,
-                  s->worker && export_pod && is_worse(export_pod, pod) ? export_pod : pod);
+    observe_worker_state(
+        view, s,
+        s->worker && export_pod && has_worse_state(export_pod, pod) ? export_pod : pod);
     w->lacks_source_pod = s->worker && !export_pod &&
                           s->observed.temporary_pvc.route.writer == DC_WRITER_TWO_WORKERS;
     bool twice = s->worker && export_pod &&
                  s->observed.temporary_pvc.route.writer != DC_WRITER_TWO_WORKERS;
     if (!s->worker || twice ||
         (export_pod && dc_json_is_deleting(export_pod) != dc_json_is_deleting(pod)))
-        observe_half_deleted(s);
+        observe_incomplete_pod_pair(s);
     w->deleting = w->deleting && (!export_pod || dc_json_is_deleting(export_pod));
 }
 

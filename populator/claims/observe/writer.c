@@ -76,7 +76,7 @@ const char *dc_find_healthy_node(struct dc_view *view, const struct dc_observati
                : NULL;
 }
 
-static bool were_earlier_tries_empty(const struct dc_observation *s)
+static bool earlier_attempts_wrote_nothing(const struct dc_observation *s)
 {
     const char *empty_before = dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_EMPTY_BEFORE);
 
@@ -91,7 +91,8 @@ static void observe_failures(struct dc_view *view, struct dc_observation *s)
 
     w->repeats = dc_fill_count_repeats(f);
     w->volume_missing = f->volume_missing;
-    w->nothing_stored = dc_is_nothing_stored(&s->observed.fill, were_earlier_tries_empty(s));
+    w->nothing_stored =
+        dc_is_nothing_stored(&s->observed.fill, earlier_attempts_wrote_nothing(s));
     w->unreachable = s->observed.temporary_pvc.route.writer == DC_WRITER_AGENT &&
                      dc_agent_is_unreachable(view, w->node);
     w->has_other_node = dc_find_healthy_node(view, s) != NULL;

@@ -32,7 +32,7 @@ void dc_probes_init(struct dc_probes *p, unsigned max)
     TAILQ_INIT(&p->waiting);
 }
 
-static bool has_room(const struct dc_probes *p, const struct dc_entry *e)
+static bool has_free_probe_slot(const struct dc_probes *p, const struct dc_entry *e)
 {
     const struct dc_entry *other;
     unsigned all = 0, own = 0;
@@ -65,7 +65,7 @@ static void assign_slot(struct dc_probes *p, struct dc_entry *e)
 
 bool dc_probes_acquire_slot(struct dc_probes *p, struct dc_entry *e)
 {
-    if (e->probe_turn == DC_TURN_NONE && has_room(p, e)) {
+    if (e->probe_turn == DC_TURN_NONE && has_free_probe_slot(p, e)) {
         assign_slot(p, e);
     } else if (e->probe_turn == DC_TURN_NONE) {
         TAILQ_INSERT_TAIL(&p->waiting, e, probe_link);
@@ -81,7 +81,7 @@ struct dc_entry *dc_probes_next(struct dc_probes *p)
 
     TAILQ_FOREACH(e, &p->waiting, probe_link)
     {
-        if (strcmp(e->ns, full) != 0 && has_room(p, e)) {
+        if (strcmp(e->ns, full) != 0 && has_free_probe_slot(p, e)) {
             assign_slot(p, e);
             return e;
         }
@@ -268,7 +268,7 @@ static const json_t *get_condition(const json_t *import)
     return dc_json_find(dc_json_at(import, "status.conditions"), "type", CONDITION);
 }
 
-static bool is_final(const json_t *import)
+static bool has_final_probe_result(const json_t *import)
 {
     const json_t *probed = get_condition(import);
 
@@ -285,12 +285,12 @@ bool dc_import_needs_probe(const json_t *import)
            (dc_backup_is_listing(import) ||
             !dc_import_has_trait(json_object_get(import, "spec"),
                                  DC_IMPORT_ZEROS | DC_IMPORT_SELECTS_BACKUP)) &&
-           !is_final(import);
+           !has_final_probe_result(import);
 }
 
 bool dc_import_is_refused(const json_t *import)
 {
-    return is_final(import) && !dc_json_has_condition(import, CONDITION);
+    return has_final_probe_result(import) && !dc_json_has_condition(import, CONDITION);
 }
 
 static uint64_t get_pvc_size_for_files(const struct dc_probe_findings *probe)

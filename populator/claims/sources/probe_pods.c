@@ -88,7 +88,7 @@ bool dc_acquire_probe_pod(const struct dc_action_run *run, struct dc_agent_pod *
            dc_worker_pod_runs(dc_view_by_uid(run->view, DC_KUBE_POD, p->uid), ret);
 }
 
-static bool has_user_in(struct dc_view *view, const struct dc_probes *probes)
+static bool is_needed_by_probe_in(struct dc_view *view, const struct dc_probes *probes)
 {
     const struct dc_entry *e;
 
@@ -107,7 +107,8 @@ static bool is_in_use(struct dc_view *view)
 {
     const struct dc_claims *c = view->context;
 
-    return has_user_in(view, &c->probes) || has_user_in(view, &c->import_probes);
+    return is_needed_by_probe_in(view, &c->probes) ||
+           is_needed_by_probe_in(view, &c->import_probes);
 }
 
 static void report_problem(const struct dc_view *view, struct probe_pod *p, const char *reason,

@@ -22,7 +22,7 @@ static size_t list_required_secrets(const json_t *import,
 }
 
 /* Returns false unless each of the first n answers contains its object. */
-static bool hash_answers(const struct dc_view *view, size_t n, char ret[DC_VERSIONS_SIZE])
+static bool hash_responses(const struct dc_view *view, size_t n, char ret[DC_VERSIONS_SIZE])
 {
     ret[0] = '\0';
     for (size_t i = 0; i < n; i++) {
@@ -39,7 +39,8 @@ void dc_record_secret_versions(struct dc_action_run *run)
     struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
 
     *poll = (struct dc_secret_poll){0};
-    (void)hash_answers(run->view, list_required_secrets(run->s->source, needs), poll->versions);
+    (void)hash_responses(run->view, list_required_secrets(run->s->source, needs),
+                         poll->versions);
 }
 
 /* Many servers answer 404 to a client that is not allowed to see a file. */
@@ -70,7 +71,7 @@ static bool poll_versions(struct dc_action_run *run, char ret[DC_VERSIONS_SIZE])
     }
     if (view->now_ms < poll->due_ms) {
         dc_wake_in(run->out, poll->due_ms - view->now_ms);
-        return is_answered && hash_answers(view, n, ret) && strcmp(ret, poll->versions) != 0;
+        return is_answered && hash_responses(view, n, ret) && strcmp(ret, poll->versions) != 0;
     }
     for (size_t i = 0; i < n; i++)
         dc_read(run->out, dc_ref_is_config_map(&needs[i]) ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,

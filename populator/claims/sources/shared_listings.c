@@ -15,8 +15,8 @@ static bool has_same_source(const struct dc_entry *a, const struct dc_entry *b)
            a->source_generation == b->source_generation;
 }
 
-static struct dc_entry *find_leader(const struct dc_probes *p, const struct dc_entry *e,
-                                    uint64_t now_ms)
+static struct dc_entry *find_probe_to_share(const struct dc_probes *p, const struct dc_entry *e,
+                                            uint64_t now_ms)
 {
     struct dc_entry *other;
 
@@ -34,8 +34,8 @@ bool dc_listing_follow(struct dc_claims *c, struct dc_entry *e, uint64_t now_ms)
     if (e->listing.leader && has_same_source(e->listing.leader, e))
         return true;
     dc_listing_unfollow(e);
-    struct dc_entry *leader = find_leader(&c->probes, e, now_ms);
-    leader = leader ? leader : find_leader(&c->import_probes, e, now_ms);
+    struct dc_entry *leader = find_probe_to_share(&c->probes, e, now_ms);
+    leader = leader ? leader : find_probe_to_share(&c->import_probes, e, now_ms);
     if (leader)
         LIST_INSERT_HEAD(&leader->listing.followers, e, listing.link);
     e->listing.leader = leader;

@@ -111,7 +111,7 @@ struct dc_claims_metrics {
 /* --- Setup --- */
 
 /* Converts a name such as "ADD_FINALIZER" to a lower-case label value. */
-static void lower_name(const char *name, char *ret, size_t size)
+static void format_label_value(const char *name, char *ret, size_t size)
 {
     size_t i;
 
@@ -120,20 +120,20 @@ static void lower_name(const char *name, char *ret, size_t size)
     ret[i] = '\0';
 }
 
-static void make_actions(struct dc_claims_metrics *m)
+static void create_action_series(struct dc_claims_metrics *m)
 {
     char name[32];
 
     for (unsigned i = 0; i < DC_ACT_COUNT; i++) {
         if (i == DC_ACT_REST || i == DC_ACT_FORGET)
             continue;
-        lower_name(dc_action_name((enum dc_action_kind)i), name, sizeof name);
+        format_label_value(dc_action_name((enum dc_action_kind)i), name, sizeof name);
         m->action[i][0] = dc_series_of(m->family[ACTIONS], name, "failed");
         m->action[i][1] = dc_series_of(m->family[ACTIONS], name, "done");
     }
 }
 
-static void make_series(struct dc_claims_metrics *m, struct dc_family *retried)
+static void create_series(struct dc_claims_metrics *m, struct dc_family *retried)
 {
     static const char *const retries[] = {
 #define X(id, name) name,
@@ -148,7 +148,7 @@ static void make_series(struct dc_claims_metrics *m, struct dc_family *retried)
         [DC_OUTAGE_EXPIRING_CERT] = "certificate_expiring",
     };
 
-    make_actions(m);
+    create_action_series(m);
     for (unsigned i = 0; i < DC_OUTAGES; i++)
         m->outages[i] = dc_series_of(m->family[PROBLEMS], outages[i]);
     for (unsigned i = DC_PHASE_NONE + 1; i < DC_PHASE_COUNT; i++)
@@ -182,7 +182,7 @@ int dc_claims_metrics_new(struct dc_runtime_metrics *shared, struct dc_claims_me
         return dc_fail(err, DC_NO_MEMORY, 0, "metrics");
     if (dc_metrics_add_all(shared->all, families, N_FAMILIES, m->family, err) != 0)
         return -1;
-    make_series(m, shared->family[DC_RUNTIME_RETRIES]);
+    create_series(m, shared->family[DC_RUNTIME_RETRIES]);
     if (dc_metrics_has_overflowed(shared->all))
         return dc_fail(err, DC_NO_MEMORY, 0, "metrics");
     *ret = dc_steal(m);

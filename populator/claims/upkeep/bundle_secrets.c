@@ -34,8 +34,8 @@ static json_t *make_owners(const json_t *driver, const json_t *copy)
 }
 
 /* Builds the copy of the Secret. The result serves both to create it and as a merge patch. */
-static json_t *make_copy(const json_t *driver, const char *ns, const json_t *original,
-                         const json_t *copy)
+static json_t *build_secret_copy(const json_t *driver, const char *ns, const json_t *original,
+                                 const json_t *copy)
 {
     json_t *labels =
         json_pack("{ss ss}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true");
@@ -81,12 +81,12 @@ static void update_copy(const struct dc_view *view, const json_t *driver, const 
         return;
     out->step = STEP_WRITE;
     if (copy)
-        dc_merge(out, DC_KUBE_SECRET, copy, make_copy(driver, ns, original, copy));
+        dc_merge(out, DC_KUBE_SECRET, copy, build_secret_copy(driver, ns, original, copy));
     else
-        dc_create(out, DC_KUBE_SECRET, make_copy(driver, ns, original, NULL));
+        dc_create(out, DC_KUBE_SECRET, build_secret_copy(driver, ns, original, NULL));
 }
 
-static bool is_answered(const struct dc_answer *a)
+static bool is_definite_response(const struct dc_answer *a)
 {
     return a->answer == DC_KUBE_DONE || a->answer == DC_KUBE_NOT_FOUND;
 }
@@ -118,7 +118,8 @@ static void reconcile_bundle(struct dc_view *view, const json_t *driver, void *s
     /* A new CA certificate must reach the copy well before that CA starts signing. */
     dc_wake_in(out, DC_MIN(POLL_MS, dc_rotation_settle_s(&view->config->lifetimes) * 1000 / 4));
     if (view->step == STEP_READ && strcmp(read_ns, ns) == 0 &&
-        is_answered(&view->answers[ORIGINAL]) && is_answered(&view->answers[COPY])) {
+        is_definite_response(&view->answers[ORIGINAL]) &&
+        is_definite_response(&view->answers[COPY])) {
         update_copy(view, driver, ns, out);
         return;
     }

@@ -127,7 +127,7 @@ static bool is_in_use(struct dc_view *view, const json_t *volume)
            dc_find_unscheduled_pod(view, ns, claim);
 }
 
-static bool lists_no_user(const json_t *pods, const json_t *volume)
+static bool has_no_pod_using_pvc(const json_t *pods, const json_t *volume)
 {
     const json_t *pod;
     size_t i;
@@ -148,7 +148,8 @@ static void attach_when_unused(struct dc_view *view, const json_t *volume, const
     if (is_in_use(view, volume))
         return;
     if (view->step == STEP_CHECK_FENCE) {
-        if (record_fence(view) && lists_no_user(dc_get_listed_pods(&view->answers[1]), volume))
+        if (record_fence(view) &&
+            has_no_pod_using_pvc(dc_get_listed_pods(&view->answers[1]), volume))
             dc_create(out, DC_KUBE_VOLUMEATTACHMENT, make_attachment(volume, node));
         else
             dc_wake_in(out, SETTLE_MS);

@@ -19,7 +19,7 @@
 #define POLL_MS   500u
 #define SETTLE_MS 1000u /* Time to send the last Events. */
 
-struct release {
+struct release_state {
     /*
      * The volumes namespace is not terminating. A terminating namespace would block a
      * reinstallation.
@@ -72,7 +72,7 @@ static bool is_idle(struct dc_view *view)
 }
 
 /* Holds up the uninstall if deleting the volumes namespace would destroy a volume. */
-static void check_shielding_claims(struct dc_view *view, struct dc_err *err)
+static void check_pvcs_protecting_volumes(struct dc_view *view, struct dc_err *err)
 {
     const json_t *claims = dc_view_in_namespace(view, DC_KUBE_PVC, view->config->volumes_ns),
                  *claim;
@@ -92,7 +92,7 @@ static void reconcile_release(struct dc_view *view, const json_t *object, void *
                               struct dc_outcome *out)
 {
     const struct dc_answer *a = view->step ? view->answers : NULL;
-    struct release *r = state;
+    struct release_state *r = state;
 
     (void)object;
     out->finished = true;
@@ -101,7 +101,7 @@ static void reconcile_release(struct dc_view *view, const json_t *object, void *
     if (a)
         r->namespace_settled = a->answer != DC_KUBE_UNKNOWN && !dc_json_is_deleting(a->body);
     dc_wake_in(out, POLL_MS);
-    check_shielding_claims(view, &out->failure);
+    check_pvcs_protecting_volumes(view, &out->failure);
     if (out->failure.kind != DC_OK || !is_idle(view)) {
         r->idle_ms = 0;
     } else if (r->namespace_settled) {
@@ -119,7 +119,7 @@ static void end_release(void *context, const json_t *object, void *state)
     const struct dc_claims *c = context;
 
     (void)object;
-    if (!((const struct release *)state)->done)
+    if (!((const struct release_state *)state)->done)
         return;
     dc_log(DC_LOG_INFO, "control", "all unpopulated PVCs are released");
     dc_loop_stop(dc_work_runtime(c->work)->loop);
@@ -127,7 +127,7 @@ static void end_release(void *context, const json_t *object, void *state)
 
 const struct dc_reconciler dc_release_reconciler = {
     .single = true,
-    .state_size = sizeof(struct release),
+    .state_size = sizeof(struct release_state),
     .reconcile = reconcile_release,
     .act = end_release,
 };

@@ -97,7 +97,7 @@ static bool is_of_backup(const json_t *listing, const json_t *spec)
 }
 
 /* A restore must not start by surprise when somebody repairs its backup or its credentials. */
-static bool waits_in_vain(const json_t *listing, bool is_overdue)
+static bool should_stop_waiting(const json_t *listing, bool is_overdue)
 {
     const char *reason = dc_json_str(find_failed_probe(listing), "reason");
 
@@ -120,7 +120,7 @@ enum dc_wr_listing dc_wr_check_listing(const json_t *restore, const struct dc_wr
             r, "CopyFailed",
             "Import %s, which reads the backup, was modified. Create the restore again",
             dc_name(listing));
-    else if (waits_in_vain(listing, is_overdue))
+    else if (should_stop_waiting(listing, is_overdue))
         (void)dc_wr_refuse(
             r, "CopyFailed",
             "nothing was changed, because backup %s cannot be read. Create the "

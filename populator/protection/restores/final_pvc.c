@@ -31,7 +31,7 @@ static json_t *edit_annotations(json_t *claim)
     return dc_json_object_at(dc_json_object_at(claim, "metadata"), "annotations");
 }
 
-static bool copy_request(json_t *claim, const json_t *from)
+static bool copy_storage_request(json_t *claim, const json_t *from)
 {
     return json_object_set(dc_json_at(claim, "spec.resources.requests"), "storage",
                            dc_json_at(from, REQUEST)) == 0;
@@ -53,7 +53,7 @@ static bool replace_existing_value(json_t *map, const char *key, const char *val
 }
 
 /* Separates a renamed PVC from the DataVolume, VM, operator or GitOps tool of the original. */
-static bool detach_copy(json_t *claim, const char *name, const json_t *target)
+static bool detach_from_original_owners(json_t *claim, const char *name, const json_t *target)
 {
     const char *vm = dc_workload_is_vm(target) ? dc_json_str(target, "name") : NULL;
 
@@ -80,7 +80,7 @@ static bool keep_annotations(json_t *claim, json_t *present)
            json_object_update_missing(edit_annotations(claim), annotations) == 0;
 }
 
-static bool keep_source(json_t *spec, const json_t *present)
+static bool keep_data_source(json_t *spec, const json_t *present)
 {
     json_t *source = dc_json_at(present, "spec.dataSourceRef");
 
@@ -104,7 +104,7 @@ static bool keep_spec(json_t *volume, const json_t *present, const json_t *class
         json_object_set(volume, "restoreSize", dc_json_at(claim, REQUEST)) != 0)
         return false;
     if (!dc_json_find(classes, "metadata.name", class))
-        return copy_request(claim, present);
+        return copy_storage_request(claim, present);
     return json_object_set(claim, "spec", json_object_get(present, "spec")) == 0;
 }
 
@@ -116,7 +116,7 @@ static bool follow_replaced_pvc(json_t *volume, const json_t *replaced,
     json_t *claim = json_object_get(volume, "claim");
 
     return present && keep_annotations(claim, present) &&
-           keep_source(json_object_get(claim, "spec"), present) &&
+           keep_data_source(json_object_get(claim, "spec"), present) &&
            (dc_json_at(f->snapshot, "spec.undo") || !has_same_mode(claim, present) ||
             keep_spec(volume, present, f->classes));
 }
@@ -137,7 +137,8 @@ bool dc_wr_add_manifest(json_t *volume, const json_t *restore, const json_t *tak
     if (is_copy || dc_json_at(restore, "spec.backup"))
         (void)json_object_del(dc_json_at(claim, "metadata.annotations"), DC_ANNOTATION_LINEAGE);
     dc_wr_strip_controller_metadata(claim);
-    return (!is_copy || detach_copy(claim, name, dc_json_at(restore, "spec.target"))) &&
+    return (!is_copy ||
+            detach_from_original_owners(claim, name, dc_json_at(restore, "spec.target"))) &&
            (!class || dc_json_put(json_object_get(claim, "spec"), "storageClassName",
                                   json_string(class)));
 }
@@ -148,7 +149,7 @@ bool dc_wr_add_manifest(json_t *volume, const json_t *restore, const json_t *tak
  * StatefulSets and DataVolumes adopt their PVCs themselves. A pod, or a target that has been
  * deleted, would make Kubernetes delete the new PVC.
  */
-static bool is_lasting_owner(const struct dc_wr_observation *s, const json_t *owner)
+static bool should_keep_owner(const struct dc_wr_observation *s, const json_t *owner)
 {
     const json_t *target = dc_json_at(s->restore, "spec.target");
 
@@ -172,7 +173,7 @@ static bool record_owners(json_t *claim, const struct dc_wr_observation *s,
 
     (void)json_object_del(json_object_get(claim, "metadata"), "ownerReferences");
     json_array_foreach (owners, i, owner) {
-        if (!is_lasting_owner(s, owner))
+        if (!should_keep_owner(s, owner))
             continue;
         json_t *copy = json_deep_copy(owner);
 
@@ -245,7 +246,7 @@ static bool record_request(json_t *claim, const struct dc_wr_observation *s,
 
     return is_chosen || request <= dc_json_quantity(claim, REQUEST) ||
            request > dc_json_quantity(x->pv, "spec.capacity.storage") ||
-           copy_request(claim, x->claim);
+           copy_storage_request(claim, x->claim);
 }
 
 /* Returns the preferred node if it can reach the PV, or else the only one that can, or NULL. */

@@ -17,7 +17,7 @@
 #define NAME_SIZE 320
 
 /* Maps the names in the snapshot to the names of the restored objects. */
-struct names {
+struct name_mapping {
     const char *from, *to; /* Workload names. They are equal for an in-place restore. */
     const char *only;      /* The only PVC to restore, or NULL for all. */
     const char *claim;     /* The new name of the PVC `only`. */
@@ -30,7 +30,7 @@ struct names {
  * Renames a StatefulSet's PVC: "data-db-0" becomes "data-copy-0" when db is restored as copy.
  * Returns false if the PVC does not come from a volumeClaimTemplate.
  */
-static bool rename_statefulset_pvc(const json_t *workload, const struct names *n,
+static bool rename_statefulset_pvc(const json_t *workload, const struct name_mapping *n,
                                    const char *claim, char ret[NAME_SIZE])
 {
     const json_t *template;
@@ -49,7 +49,7 @@ static bool rename_statefulset_pvc(const json_t *workload, const struct names *n
     return false;
 }
 
-static const char *rename_claim(const json_t *workload, const struct names *n,
+static const char *rename_claim(const json_t *workload, const struct name_mapping *n,
                                 const char *claim, char ret[NAME_SIZE])
 {
     if (n->only)
@@ -63,7 +63,7 @@ static const char *rename_claim(const json_t *workload, const struct names *n,
 
 /* --- Validation --- */
 
-static const char *get_source_word(const json_t *restore)
+static const char *get_source_noun(const json_t *restore)
 {
     return dc_json_at(restore, "spec.backup") ? "backup" : "snapshot";
 }
@@ -102,7 +102,8 @@ static bool only_stops_target(const json_t *restore, const struct dc_wr_findings
 }
 
 /* Returns the PVC of the snapshot that the target PVC `name` is restored from, or NULL. */
-static const char *find_original(const json_t *snapshot, const json_t *chosen, const char *name)
+static const char *find_original_pvc(const json_t *snapshot, const json_t *chosen,
+                                     const char *name)
 {
     const json_t *volumes = dc_json_at(snapshot, "status.volumes");
 
@@ -116,19 +117,19 @@ static const char *find_original(const json_t *snapshot, const json_t *chosen, c
     return dc_json_str(json_array_get(volumes, 0), "claimName");
 }
 
-static bool find_names(const json_t *restore, const struct dc_wr_findings *f, struct names *ret,
-                       struct dc_ws_refusal *r)
+static bool find_names(const json_t *restore, const struct dc_wr_findings *f,
+                       struct name_mapping *ret, struct dc_ws_refusal *r)
 {
     const json_t *snapshot = f->snapshot, *volumes = dc_json_at(snapshot, "status.volumes");
     const char *kind = dc_json_text_or_empty(restore, "spec.target.kind");
     const char *name = dc_json_str(restore, "spec.target.name");
     const char *taken = dc_json_text_or_empty(snapshot, "spec.source.kind");
-    const char *source = get_source_word(restore);
+    const char *source = get_source_noun(restore);
     enum dc_kube_kind ignored;
 
-    *ret = (struct names){.from = dc_json_text_or_empty(snapshot, "spec.source.name"),
-                          .to = name ? name : "",
-                          .chosen = dc_json_at(restore, "spec.claimNames")};
+    *ret = (struct name_mapping){.from = dc_json_text_or_empty(snapshot, "spec.source.name"),
+                                 .to = name ? name : "",
+                                 .chosen = dc_json_at(restore, "spec.claimNames")};
     for (size_t i = 0; i < json_array_size(ret->chosen); i++) {
         const char *claim = json_string_value(json_array_get(ret->chosen, i));
 
@@ -151,7 +152,7 @@ static bool find_names(const json_t *restore, const struct dc_wr_findings *f, st
     if (!name)
         return true;
     ret->claim = name;
-    ret->only = find_original(snapshot, ret->chosen, name);
+    ret->only = find_original_pvc(snapshot, ret->chosen, name);
     return ret->only ||
            dc_wr_refuse(r, "ClaimNotInSnapshot",
                         "cannot tell which PVC of the %s to restore as %s; select one with "
@@ -175,7 +176,7 @@ static bool check_lock(const json_t *restore, const json_t *status,
  * An existing target must be the workload in the snapshot, and must be stopped unless the
  * restore is allowed to stop it.
  */
-static bool check_target(const json_t *restore, const struct names *n,
+static bool check_target(const json_t *restore, const struct name_mapping *n,
                          const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
     const char *kind = dc_json_text_or_empty(restore, "spec.target.kind");
@@ -234,14 +235,14 @@ static bool check_claim(const struct dc_wr_findings *f, bool has_users, const ch
                user, new);
 }
 
-static bool is_volume_selected(const struct names *n, const json_t *taken)
+static bool is_volume_selected(const struct name_mapping *n, const json_t *taken)
 {
     return (!n->only || dc_json_text_is(taken, "claimName", n->only)) &&
            (!n->chosen ||
             dc_json_strings_contain(n->chosen, dc_json_text_or_empty(taken, "claimName")));
 }
 
-static bool check_claims(const json_t *status, const struct names *n,
+static bool check_claims(const json_t *status, const struct name_mapping *n,
                          const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
     const json_t *workload = dc_json_at(f->snapshot, "status.workload"), *taken;
@@ -269,7 +270,7 @@ static bool check_claims(const json_t *status, const struct names *n,
 static int64_t find_replica(const json_t *snapshot, const char *claim)
 {
     const char *source = dc_json_text_or_empty(snapshot, "spec.source.name");
-    const struct names same = {.from = source, .to = source};
+    const struct name_mapping same = {.from = source, .to = source};
     const char *dash = strrchr(claim, '-');
     char ignored[NAME_SIZE];
     uint64_t ordinal;
@@ -309,7 +310,7 @@ static const char *find_near_claim(const struct dc_wr_findings *f, const char *c
 
 /* --- Building the status --- */
 
-static json_t *make_volume(const json_t *restore, const struct names *n,
+static json_t *make_volume(const json_t *restore, const struct name_mapping *n,
                            const struct dc_wr_findings *f, size_t index)
 {
     const json_t *taken = json_array_get(dc_json_at(f->snapshot, "status.volumes"), index);
@@ -327,7 +328,7 @@ static json_t *make_volume(const json_t *restore, const struct names *n,
         (json_int_t)find_replica(f->snapshot, old), "nearClaim", find_near_claim(f, old));
 }
 
-static bool add_volumes(json_t *status, const json_t *restore, const struct names *n,
+static bool add_volumes(json_t *status, const json_t *restore, const struct name_mapping *n,
                         const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
     const json_t *taken;
@@ -350,7 +351,7 @@ static bool add_volumes(json_t *status, const json_t *restore, const struct name
 }
 
 static void rename_pvc_reference(json_t *object, const char *key, const json_t *taken,
-                                 const struct names *n)
+                                 const struct name_mapping *n)
 {
     const char *old = dc_json_str(object, key);
     char name[NAME_SIZE];
@@ -360,7 +361,7 @@ static void rename_pvc_reference(json_t *object, const char *key, const json_t *
 }
 
 /* Points the workload at the renamed PVCs. A DataVolume has the same name as its PVC. */
-static void rename_claims(json_t *workload, const json_t *taken, const struct names *n)
+static void rename_claims(json_t *workload, const json_t *taken, const struct name_mapping *n)
 {
     json_t *each;
     size_t i;
@@ -377,7 +378,7 @@ static void rename_claims(json_t *workload, const json_t *taken, const struct na
 }
 
 /* Builds the restored workload, in the stopped state, with the new workload and PVC names. */
-static json_t *make_workload(const json_t *taken, const struct names *n)
+static json_t *make_workload(const json_t *taken, const struct name_mapping *n)
 {
     dc_autojson json_t *workload = json_deep_copy(taken);
     bool is_vm = dc_workload_is_vm(workload);
@@ -398,7 +399,7 @@ static json_t *make_workload(const json_t *taken, const struct names *n)
  * Warns that a renamed VM loses its TPM and UEFI state. KubeVirt finds those files by the VM's
  * name and UUID, and both change.
  */
-static bool warn_of_lost_vm_state(json_t *status, const struct names *n)
+static bool warn_of_lost_vm_state(json_t *status, const struct name_mapping *n)
 {
     const json_t *volume;
     size_t i;
@@ -424,7 +425,8 @@ static const char *find_operation(const json_t *restore, const struct dc_wr_find
                : NULL;
 }
 
-static bool add_workload(json_t *status, const struct names *n, const struct dc_wr_findings *f)
+static bool add_workload(json_t *status, const struct name_mapping *n,
+                         const struct dc_wr_findings *f)
 {
     if (!dc_workload_record_run_state(status, f->workload))
         return false;
@@ -446,7 +448,7 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
                   "stopped", false, "targetUID", dc_json_str(f->workload, "metadata.uid"),
                   "operation", find_operation(restore, f));
     enum dc_kube_kind kind;
-    struct names n;
+    struct name_mapping n;
 
     if (!status || !find_names(restore, f, &n, r) || !add_volumes(status, restore, &n, f, r) ||
         !dc_stop_add_users(status, "StatefulSet", f->stateful_sets, f->claims) ||

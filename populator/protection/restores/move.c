@@ -45,7 +45,7 @@ static const json_t *find_class(const struct move *m, const json_t *volume)
     return real ? find_named(m->f->classes, real) : class;
 }
 
-static bool chooses_node(const json_t *class)
+static bool lets_pod_choose_node(const json_t *class)
 {
     return dc_json_text_is(class, "volumeBindingMode", "WaitForFirstConsumer");
 }
@@ -53,7 +53,7 @@ static bool chooses_node(const json_t *class)
 /* --- The old PVC --- */
 
 /* The items of a list lack their kind. */
-static bool add_listed(json_t *all, const char *kind, const json_t *items)
+static bool add_listed_object(json_t *all, const char *kind, const json_t *items)
 {
     const json_t *item;
     size_t i;
@@ -74,8 +74,8 @@ bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
     struct dc_stop_verdict verdict;
 
     if (!dc_json_put(begun, "status", json_pack("O", status)) ||
-        !add_listed(workloads, "StatefulSet", f->stateful_sets) ||
-        !add_listed(workloads, "Deployment", f->deployments))
+        !add_listed_object(workloads, "StatefulSet", f->stateful_sets) ||
+        !add_listed_object(workloads, "Deployment", f->deployments))
         return false;
     dc_stop_check_pods(&stop, &(struct dc_swap){.old_claims = f->claims}, &verdict);
     if (!verdict.reason)
@@ -170,7 +170,7 @@ static bool prepare_volume(const struct move *m, json_t *volume)
                             "StorageClass \"%s\" does not exist; choose one from: kubectl get "
                             "storageclasses",
                             get_class_name(volume));
-    if (class && dc_json_at(m->restore, "spec.move.nodeName") && !chooses_node(class))
+    if (class && dc_json_at(m->restore, "spec.move.nodeName") && !lets_pod_choose_node(class))
         return dc_wr_refuse(
             m->refusal, "CannotMove",
             "StorageClass %s chooses the location of its volumes itself; use one "
@@ -228,7 +228,7 @@ static bool lacks_driver(const struct move *m, const json_t *class, const json_t
 /*
  * A StatefulSet's pods have the PVCs with their ordinal, and share those in the pod template.
  */
-static bool share_pod(const struct move *m, const char *a, const char *b)
+static bool belong_to_same_pod(const struct move *m, const char *a, const char *b)
 {
     const json_t *shared = dc_json_at(m->f->workload, "spec.template.spec.volumes");
     const char *dash = strrchr(a, '-'), *ordinal = dash ? dash : a;
@@ -254,8 +254,8 @@ static bool has_pod_on(const struct move *m, const char *claim, const json_t *no
 }
 
 /* Counts the PVCs of the same pod, or of the other replicas, that will be used on the node. */
-static unsigned count_neighbours(const struct move *m, const char *claim, const json_t *node,
-                                 bool of_same_pod)
+static unsigned count_pvcs_on_node(const struct move *m, const char *claim, const json_t *node,
+                                   bool of_same_pod)
 {
     const json_t *name;
     unsigned n = 0;
@@ -265,14 +265,14 @@ static unsigned count_neighbours(const struct move *m, const char *claim, const 
         const char *other = json_string_value(name);
         const json_t *moved = dc_json_find(m->volumes, "claimName", other);
 
-        n += share_pod(m, claim, other) == of_same_pod &&
+        n += belong_to_same_pod(m, claim, other) == of_same_pod &&
              (moved ? dc_json_text_is(moved, "nodeName", dc_name(node))
                     : has_pod_on(m, other, node));
     }
     return n;
 }
 
-static bool is_repelled_by_replica(const struct move *m, const char *claim, const json_t *node)
+static bool violates_anti_affinity(const struct move *m, const char *claim, const json_t *node)
 {
     const json_t *template = dc_json_at(m->f->workload, "spec.template"), *other;
     size_t i;
@@ -280,7 +280,7 @@ static bool is_repelled_by_replica(const struct move *m, const char *claim, cons
     json_array_foreach (m->f->nodes, i, other)
         if (dc_placement_is_repelled(json_object_get(template, "spec"),
                                      dc_namespace(m->restore), node, template, other) &&
-            count_neighbours(m, claim, other, false) > 0)
+            count_pvcs_on_node(m, claim, other, false) > 0)
             return true;
     return false;
 }
@@ -301,11 +301,12 @@ static const char *find_obstacle(const struct move *m, const json_t *volume, con
     json_array_foreach (m->used, i, name) {
         const char *other = json_string_value(name);
 
-        if (share_pod(m, claim, other) && !dc_json_find(m->volumes, "claimName", other) &&
+        if (belong_to_same_pod(m, claim, other) &&
+            !dc_json_find(m->volumes, "claimName", other) &&
             !dc_volume_fits_node(dc_wr_find_volume_of(m->f, other), node))
             return "it cannot reach the pod's other PVCs; move them too";
     }
-    if (is_repelled_by_replica(m, claim, node))
+    if (violates_anti_affinity(m, claim, node))
         return "the pod's anti-affinity keeps it away from another replica";
     return NULL;
 }
@@ -324,10 +325,10 @@ static unsigned rank_node(const struct move *m, const char *claim, const json_t 
     const json_t *pod_spec = dc_json_at(m->f->workload, "spec.template.spec");
     unsigned rank = has_pod_on(m, claim, node);
 
-    rank = add_preference(rank, count_neighbours(m, claim, node, true) > 0);
+    rank = add_preference(rank, count_pvcs_on_node(m, claim, node, true) > 0);
     rank = add_preference(rank, dc_node_availability(node, pod_spec) == DC_NODE_USABLE);
     rank = add_preference(rank, dc_volume_fits_node(dc_wr_find_volume_of(m->f, claim), node));
-    return add_preference(rank, count_neighbours(m, claim, node, false) == 0);
+    return add_preference(rank, count_pvcs_on_node(m, claim, node, false) == 0);
 }
 
 static bool choose_node(const struct move *m, json_t *volume)
@@ -350,7 +351,7 @@ static bool choose_node(const struct move *m, json_t *volume)
         return dc_wr_refuse(m->refusal, "Unschedulable",
                             "PVC %s cannot be used on %snode %s: %s", claim,
                             wanted ? "" : "any node, such as ", example, obstacle);
-    return !chooses_node(find_class(m, volume)) ||
+    return !lets_pod_choose_node(find_class(m, volume)) ||
            dc_json_put(volume, "nodeName", json_string(dc_name(best)));
 }
 

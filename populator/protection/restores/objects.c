@@ -18,12 +18,12 @@
 #include "shared/volumes/scratch_class.h"
 #include "workloads/lock.h"
 
-static const char *ns_of(const json_t *restore)
+static const char *get_restore_namespace(const json_t *restore)
 {
     return dc_json_text_or_empty(restore, "metadata.namespace");
 }
 
-static const char *uid_of(const json_t *restore)
+static const char *get_restore_uid(const json_t *restore)
 {
     return dc_json_text_or_empty(restore, "metadata.uid");
 }
@@ -52,7 +52,7 @@ json_t *dc_wr_build_owner_references(const json_t *restore)
     return json_pack("[{ss ss ss ss}]", "apiVersion",
                      dc_kube_resource(DC_KUBE_WORKLOADRESTORE)->api_version, "kind",
                      "WorkloadRestore", "name", dc_json_text_or_empty(restore, "metadata.name"),
-                     "uid", uid_of(restore));
+                     "uid", get_restore_uid(restore));
 }
 
 static json_t *make_source_spec(const json_t *restore, const json_t *volume)
@@ -87,8 +87,8 @@ json_t *dc_wr_build_source(const json_t *restore, const json_t *volume, const js
                   DC_ANNOTATION_CONTENT_SUM, json_object_get(volume, "contentSum"));
     json_t *metadata = json_pack(
         "{ss ss s{ss} so so}", "name", dc_json_text_or_empty(volume, "copyName"), "namespace",
-        ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore), "ownerReferences",
-        dc_wr_build_owner_references(restore), "annotations", annotations);
+        get_restore_namespace(restore), "labels", DC_WR_LABEL_UID, get_restore_uid(restore),
+        "ownerReferences", dc_wr_build_owner_references(restore), "annotations", annotations);
 
     return dc_assemble_object(dc_wr_get_source_kind(restore), metadata,
                               make_source_spec(restore, volume));
@@ -113,12 +113,13 @@ static json_t *make_claim_spec(const json_t *volume)
  */
 static json_t *build_copy_annotations(const json_t *restore, const json_t *volume)
 {
-    return json_pack(
-        "{ss* ss ss* ss* so}", DC_ANNOTATION_COPY_PAUSED,
-        dc_json_at(restore, "spec.move") ? "true" : NULL, DC_ANNOTATION_IMMEDIATE, "true",
-        DC_ANNOTATION_SELECTED_NODE, dc_json_str(volume, "nodeName"), DC_ANNOTATION_NEAR_CLAIM,
-        dc_json_str(volume, "nearClaim"), DC_ANNOTATION_PLACEMENT,
-        json_sprintf("%s/%lld", uid_of(restore), (long long)dc_json_int(volume, "replica")));
+    return json_pack("{ss* ss ss* ss* so}", DC_ANNOTATION_COPY_PAUSED,
+                     dc_json_at(restore, "spec.move") ? "true" : NULL, DC_ANNOTATION_IMMEDIATE,
+                     "true", DC_ANNOTATION_SELECTED_NODE, dc_json_str(volume, "nodeName"),
+                     DC_ANNOTATION_NEAR_CLAIM, dc_json_str(volume, "nearClaim"),
+                     DC_ANNOTATION_PLACEMENT,
+                     json_sprintf("%s/%lld", get_restore_uid(restore),
+                                  (long long)dc_json_int(volume, "replica")));
 }
 
 json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume)
@@ -130,11 +131,11 @@ json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume)
         !dc_json_put(spec, "dataSourceRef",
                      dc_build_data_source(dc_wr_get_source_kind(restore), name)))
         return NULL;
-    json_t *labels =
-        json_pack("{ss ss}", DC_WR_LABEL_UID, uid_of(restore), DC_LABEL_TEMPORARY, "true");
+    json_t *labels = json_pack("{ss ss}", DC_WR_LABEL_UID, get_restore_uid(restore),
+                               DC_LABEL_TEMPORARY, "true");
     json_t *metadata =
-        json_pack("{ss ss so so so}", "name", name, "namespace", ns_of(restore), "labels",
-                  labels, "annotations", build_copy_annotations(restore, volume),
+        json_pack("{ss ss so so so}", "name", name, "namespace", get_restore_namespace(restore),
+                  "labels", labels, "annotations", build_copy_annotations(restore, volume),
                   "ownerReferences", dc_wr_build_owner_references(restore));
 
     return dc_assemble_object(DC_KUBE_PVC, metadata, dc_steal(spec));
@@ -142,7 +143,7 @@ json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume)
 
 /* --- The new PV --- */
 
-static json_t *take_patch(struct dc_kube_patch *p)
+static json_t *finish_patch(struct dc_kube_patch *p)
 {
     struct dc_err ignored = {0};
     json_t *body = NULL;
@@ -157,13 +158,13 @@ json_t *dc_wr_volume_policy_patch(const json_t *pv, const char *policy)
 
     dc_kube_patch_test_identity(&p, pv, false);
     dc_set_original_policy(&p, policy);
-    return take_patch(&p);
+    return finish_patch(&p);
 }
 
 static json_t *make_claim_ref(const json_t *restore, const char *name, const char *uid)
 {
     return json_pack("{ss ss ss ss ss*}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
-                     "namespace", ns_of(restore), "name", name, "uid", uid);
+                     "namespace", get_restore_namespace(restore), "name", name, "uid", uid);
 }
 
 /*
@@ -186,7 +187,7 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
     dc_kube_patch_replace(
         &p, make_claim_ref(restore, dc_json_text_or_empty(volume, "claimName"), NULL), "spec",
         "claimRef");
-    return take_patch(&p);
+    return finish_patch(&p);
 }
 
 /*
@@ -202,11 +203,11 @@ json_t *dc_wr_build_pv_deletion_patch(const json_t *restore, const json_t *volum
     if (!dc_allow_deletion(&p, pv, permit))
         dc_mark_volume_kept(&p, pv, permit.keep_reason, "");
     if (dc_json_text_is(pv, "spec.claimRef.uid", ""))
-        dc_kube_patch_replace(
-            &p,
-            make_claim_ref(restore, dc_json_text_or_empty(volume, "copyName"), uid_of(restore)),
-            "spec", "claimRef");
-    return take_patch(&p);
+        dc_kube_patch_replace(&p,
+                              make_claim_ref(restore, dc_json_text_or_empty(volume, "copyName"),
+                                             get_restore_uid(restore)),
+                              "spec", "claimRef");
+    return finish_patch(&p);
 }
 
 /* --- The workload --- */
@@ -215,8 +216,8 @@ json_t *dc_wr_build_workload(const json_t *restore)
 {
     dc_autojson json_t *workload = json_deep_copy(dc_json_at(restore, "status.workload"));
     dc_autojson json_t *more =
-        json_pack("{s{ss s{ss}}}", "metadata", "namespace", ns_of(restore), "annotations",
-                  DC_WR_LABEL_UID, uid_of(restore));
+        json_pack("{s{ss s{ss}}}", "metadata", "namespace", get_restore_namespace(restore),
+                  "annotations", DC_WR_LABEL_UID, get_restore_uid(restore));
 
     return json_object_update_recursive(workload, more) == 0 ? dc_steal(workload) : NULL;
 }
@@ -229,5 +230,5 @@ json_t *dc_wr_template_patch(const json_t *restore, const json_t *workload)
     dc_kube_patch_replace(&p,
                           json_deep_copy(dc_json_at(restore, "status.workload.spec.template")),
                           "spec", "template");
-    return take_patch(&p);
+    return finish_patch(&p);
 }

@@ -159,8 +159,8 @@ static const char *check_move(const struct dc_wr_observation *s, const struct dc
  * with spec.copy, so neither waits indefinitely for a failing provisioner. A driver may need
  * hours to provision a volume from a VolumeSnapshot.
  */
-static bool waits_in_vain(const struct dc_wr_observation *s, const json_t *volume,
-                          const json_t *population)
+static bool should_abandon_waiting_copy(const struct dc_wr_observation *s, const json_t *volume,
+                                        const json_t *population)
 {
     const char *reason = dc_json_text_or_empty(find_populated_condition(population), "reason");
     const bool awaits_empty_volume =
@@ -214,7 +214,7 @@ static const char *find_problem(const struct dc_wr_observation *s,
         return obstacle;
     if (is_bound(x->copy))
         return check_backup(s->restore, pv);
-    if (waits_in_vain(s, x->volume, population))
+    if (should_abandon_waiting_copy(s, x->volume, population))
         return get_cause(
             population, dc_json_text_or_empty(find_populated_condition(population), "message"));
     if (dc_json_text_is(find_populated_condition(population), "reason",

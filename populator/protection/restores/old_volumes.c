@@ -80,8 +80,8 @@ bool dc_wr_has_own_retain_policy(const json_t *volume)
 /* --- Retaining a PV --- */
 
 /* Sets an annotation, or removes it if `value` is NULL. */
-static void annotate(struct dc_kube_patch *patch, const json_t *volume, const char *key,
-                     const char *value)
+static void set_annotation(struct dc_kube_patch *patch, const json_t *volume, const char *key,
+                           const char *value)
 {
     if (value)
         dc_kube_patch_add(patch, json_string(value), "metadata", "annotations", key);
@@ -105,14 +105,14 @@ static void keep_volume(struct dc_outcome *out, const json_t *volume, const json
     dc_kube_patch_test_identity(&patch, volume, true);
     if (!dc_json_at(volume, "metadata.annotations"))
         dc_kube_patch_add(&patch, json_object(), "metadata", "annotations");
-    annotate(&patch, volume, DC_ANNOTATION_KEPT, dc_kept_reasons[reason].name);
-    annotate(&patch, volume, DC_ANNOTATION_KEPT_FOR, describe_claim(volume, owner));
-    annotate(&patch, volume, DC_WR_ANNOTATION_REPLACED, dc_uid(claim));
-    annotate(&patch, volume, DC_WR_ANNOTATION_UNDO, dc_json_str(undo, "metadata.uid"));
-    annotate(&patch, volume, DC_ANNOTATION_RECLAIM_POLICY, dc_wr_get_own_policy(volume));
+    set_annotation(&patch, volume, DC_ANNOTATION_KEPT, dc_kept_reasons[reason].name);
+    set_annotation(&patch, volume, DC_ANNOTATION_KEPT_FOR, describe_claim(volume, owner));
+    set_annotation(&patch, volume, DC_WR_ANNOTATION_REPLACED, dc_uid(claim));
+    set_annotation(&patch, volume, DC_WR_ANNOTATION_UNDO, dc_json_str(undo, "metadata.uid"));
+    set_annotation(&patch, volume, DC_ANNOTATION_RECLAIM_POLICY, dc_wr_get_own_policy(volume));
     /* The lineage may be recorded only on the PVC, which is about to be deleted. */
     if (undo)
-        annotate(&patch, volume, DC_ANNOTATION_LINEAGE, json_string_value(lineage));
+        set_annotation(&patch, volume, DC_ANNOTATION_LINEAGE, json_string_value(lineage));
     dc_set_original_policy(&patch, "Retain");
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
@@ -155,7 +155,7 @@ void dc_wr_set_final_policy(struct dc_outcome *out, const json_t *volume, const 
 
     dc_kube_patch_test_identity(&patch, volume, true);
     for (size_t i = 0; i < DC_LEN(annotations); i++)
-        annotate(&patch, volume, annotations[i], NULL);
+        set_annotation(&patch, volume, annotations[i], NULL);
     dc_set_original_policy(&patch, policy);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
@@ -191,7 +191,8 @@ static bool shares_storage(struct dc_view *v, const json_t *volume)
 }
 
 /* Returns true, and the reason, if the PV must outlive its undo snapshot. */
-static bool must_stay(struct dc_view *v, const json_t *volume, enum dc_kept_reason *ret)
+static bool must_outlive_undo_snapshot(struct dc_view *v, const json_t *volume,
+                                       enum dc_kept_reason *ret)
 {
     /*
      * An administrator has changed the PV, or it is the new PV of a move by release 0.5.0. That
@@ -215,13 +216,13 @@ void dc_wr_free_volume(struct dc_view *v, const json_t *volume, struct dc_outcom
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
     enum dc_kept_reason reason;
 
-    if (!must_stay(v, volume, &reason)) {
+    if (!must_outlive_undo_snapshot(v, volume, &reason)) {
         restore_policy(volume, out);
         return;
     }
     dc_kube_patch_test_identity(&patch, volume, true);
-    annotate(&patch, volume, DC_WR_ANNOTATION_UNDO, NULL);
-    annotate(&patch, volume, DC_ANNOTATION_KEPT, dc_kept_reasons[reason].name);
+    set_annotation(&patch, volume, DC_WR_ANNOTATION_UNDO, NULL);
+    set_annotation(&patch, volume, DC_ANNOTATION_KEPT, dc_kept_reasons[reason].name);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
 
@@ -239,8 +240,8 @@ static bool contains_snapshot_of(const json_t *page, const json_t *volume)
 }
 
 /* The cache may lack a new snapshot, so the API server has to confirm that there is none. */
-static void free_if_confirmed(const struct dc_view *v, const json_t *volume,
-                              struct dc_outcome *out)
+static void free_if_no_snapshot_exists(const struct dc_view *v, const json_t *volume,
+                                       struct dc_outcome *out)
 {
     const json_t *page = v->step == LISTING_SNAPSHOTS && v->answers[0].answer == DC_KUBE_DONE
                              ? v->answers[0].body
@@ -276,7 +277,7 @@ static void reconcile_volume(struct dc_view *v, const json_t *volume, void *stat
         restore_policy(volume, out);
     else if (dc_view_has_kind(v, DC_KUBE_SNAPSHOTCONTENT) &&
              json_array_size(dc_list_snapshots_of(v, volume)) == 0)
-        free_if_confirmed(v, volume, out);
+        free_if_no_snapshot_exists(v, volume, out);
 }
 
 static bool select_volume(const struct dc_runtime_config *config, const json_t *volume)

@@ -66,7 +66,7 @@ static enum dc_wr_step find_step(const struct dc_wr_observed *o)
 }
 
 /* Returns the name of the first PVC at `step`. Some volume must be at that step. */
-static const char *find_claim_at(const struct dc_wr_observed *o, enum dc_wr_step step)
+static const char *find_pvc_at_step(const struct dc_wr_observed *o, enum dc_wr_step step)
 {
     size_t i = 0;
 
@@ -138,7 +138,7 @@ static void report_copying(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 static void report_replacing(const struct dc_wr_observed *o, enum dc_wr_step step,
                              struct dc_wr_plan *p)
 {
-    const char *name = find_claim_at(o, step);
+    const char *name = find_pvc_at_step(o, step);
 
     set_condition_message(p, "Replacing", "the old PVCs are being replaced");
     if (step == DC_WR_WAIT_FOR_OLD || step == DC_WR_WAIT_FOR_VOLUME)
@@ -269,7 +269,7 @@ static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_w
 
 /* --- Stopping --- */
 
-static void fail_unchanged(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+static void fail_before_replacing(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     p->phase = DC_WR_FAILED;
     set_condition_message(p, NULL, "%s", o->is_move ? NOT_MOVED : AS_BEFORE);
@@ -282,7 +282,7 @@ static bool plan_checks(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         return false;
     if (o->checks.result == DC_STOP_REFUSE) {
         set_condition_message(p, o->checks.reason, "%s", o->checks.message);
-        fail_unchanged(o, p);
+        fail_before_replacing(o, p);
         return true;
     }
     p->polls = true;
@@ -607,7 +607,7 @@ static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         set_condition_message(p, "PermissionDenied", DC_WR_NOTHING_CHANGED "%s",
                               o->memory->refusal);
     } else if (!o->replacing && report_permanent_problem(o, p)) {
-        fail_unchanged(o, p);
+        fail_before_replacing(o, p);
     } else if (!o->has_finalizer && !o->deleting) {
         p->action = DC_WR_ADD_FINALIZER;
     } else if (o->replacing) {

@@ -25,7 +25,7 @@ static void add_create(struct dc_outcome *out, const struct dc_wr_observation *s
 }
 
 /* Covers the temporary PVCs and the undo snapshot that this restore created. */
-static struct dc_evidence cover_own_objects(const json_t *restore)
+static struct dc_evidence build_deletion_evidence(const json_t *restore)
 {
     return dc_labelled_by(restore, DC_WR_LABEL_UID, dc_uid(restore));
 }
@@ -54,8 +54,8 @@ static json_t *make_volume_patch(const json_t *restore, const struct dc_wr_objec
 }
 
 /* Adds the requests for one volume's step, which must not be a waiting step. */
-static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i,
-                     enum dc_wr_step step)
+static void add_step_requests(struct dc_outcome *out, const struct dc_wr_observation *s,
+                              size_t i, enum dc_wr_step step)
 {
     const struct dc_wr_objects *x = &s->objects[i];
 
@@ -81,7 +81,7 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
     } else if (step == DC_WR_DELETE_OLD) {
         delete_old_claim(out, s->restore, x);
     } else if (step == DC_WR_DELETE_COPY) {
-        dc_destroy_unchanged(out, DC_KUBE_PVC, x->copy, cover_own_objects(s->restore));
+        dc_destroy_unchanged(out, DC_KUBE_PVC, x->copy, build_deletion_evidence(s->restore));
     } else if (step == DC_WR_CREATE) {
         dc_create_claim(s->view, json_object_get(x->volume, "claim"),
                         dc_wr_build_final_pvc(s->restore, x->volume), out);
@@ -99,16 +99,16 @@ static void add_data_volume(struct dc_outcome *out, const struct dc_wr_observati
                        dc_wr_find_data_volume_template(s->restore, s->objects[i].volume)));
 }
 
-static void add_for_volume(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i,
-                           const struct dc_wr_plan *plan)
+static void add_volume_requests(struct dc_outcome *out, const struct dc_wr_observation *s,
+                                size_t i, const struct dc_wr_plan *plan)
 {
     const struct dc_wr_objects *x = &s->objects[i];
     const struct dc_wr_volume *v = &s->volumes[i];
 
     if (plan->action == DC_WR_STEP && dc_wr_next_step(&s->observed, i) == plan->step)
-        add_step(out, s, i, plan->step);
+        add_step_requests(out, s, i, plan->step);
     else if (plan->action == DC_WR_DISCARD && v->copy.exists && !v->copy.deleting)
-        add_step(out, s, i, DC_WR_DELETE_COPY);
+        add_step_requests(out, s, i, DC_WR_DELETE_COPY);
     else if (plan->action == DC_WR_CREATE_DATA_VOLUMES)
         add_data_volume(out, s, i);
     else if (plan->action == DC_WR_OWN_STATE &&
@@ -199,16 +199,16 @@ static void dry_run_volume(struct dc_outcome *out, const struct dc_wr_observatio
     const struct dc_wr_volume *v = &s->volumes[i];
 
     if (!v->is_reused)
-        add_step(out, s, i, copied ? DC_WR_DELETE_COPY : DC_WR_COPY);
+        add_step_requests(out, s, i, copied ? DC_WR_DELETE_COPY : DC_WR_COPY);
     if (v->claim.endangers_data)
         add_request(out, DC_KUBE_JSON_PATCH, dc_ref_of(DC_KUBE_PV, s->objects[i].old_pv),
                     dc_wr_volume_policy_patch(s->objects[i].old_pv, "Retain"));
     if (copied)
-        add_step(out, s, i, DC_WR_RESERVE);
+        add_step_requests(out, s, i, DC_WR_RESERVE);
     if (v->claim.is == DC_WR_OLD)
-        add_step(out, s, i, DC_WR_DELETE_OLD);
+        add_step_requests(out, s, i, DC_WR_DELETE_OLD);
     if (v->claim.refilled)
-        add_step(out, s, i, DC_WR_ANNOTATE_DATA_VOLUME);
+        add_step_requests(out, s, i, DC_WR_ANNOTATE_DATA_VOLUME);
     add_data_volume(out, s, i);
 }
 
@@ -228,7 +228,7 @@ static void add_dry_run(struct dc_outcome *out, const struct dc_wr_observation *
      * reports AlreadyExists only after all other checks pass.
      */
     for (size_t i = 0; i < s->observed.n_volumes; i++)
-        add_step(out, s, i, DC_WR_CREATE);
+        add_step_requests(out, s, i, DC_WR_CREATE);
     for (size_t i = 0; i < out->n_requests; i++)
         out->requests[i].dry_run = true;
 }
@@ -249,12 +249,12 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
     else if (plan->action == DC_WR_TAKE_UNDO)
         add_undo_snapshot(out, s);
     else if (plan->action == DC_WR_DROP_UNDO)
-        dc_destroy(out, DC_KUBE_WORKLOADSNAPSHOT, s->undo, cover_own_objects(s->restore));
+        dc_destroy(out, DC_KUBE_WORKLOADSNAPSHOT, s->undo, build_deletion_evidence(s->restore));
     else if (plan->action == DC_WR_LABEL_STATE)
         label_state_pvcs(out, s);
     else
         for (size_t i = 0; i < s->observed.n_volumes; i++)
-            add_for_volume(out, s, i, plan);
+            add_volume_requests(out, s, i, plan);
     return plan->action == DC_WR_DRY_RUN && plan->step == DC_WR_COMPLETE ? s->observed.n_volumes
                                                                          : 0;
 }

@@ -79,8 +79,8 @@ json_t *dc_wr_record_claim_with_content(const json_t *claim, const json_t *volum
     return dc_steal(manifest);
 }
 
-static bool add_present_claim(json_t *status, const char *name, const struct dc_wr_findings *f,
-                              struct dc_ws_refusal *r)
+static bool add_existing_pvc(json_t *status, const char *name, const struct dc_wr_findings *f,
+                             struct dc_ws_refusal *r)
 {
     const json_t *claim = find_named(f->claims, name), *volume = dc_wr_find_volume_of(f, name);
 
@@ -114,7 +114,7 @@ json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings
         if (!r->reason && !dc_json_strings_contain(used, json_string_value(name)))
             (void)dc_wr_refuse(r, "ClaimNotFound", "%s does not use PVC %s", text,
                                json_string_value(name));
-        if (r->reason || !add_present_claim(status, json_string_value(name), f, r))
+        if (r->reason || !add_existing_pvc(status, json_string_value(name), f, r))
             return NULL;
     }
     if (r->reason ||

@@ -25,7 +25,7 @@ static const char *const phases[] = {
 };
 
 /* Returns true if the restore replaces this PVC's data or removes its VM state label. */
-static bool is_changed(const struct dc_wr_observation *s, const json_t *claim)
+static bool is_changed_by_restore(const struct dc_wr_observation *s, const json_t *claim)
 {
     if (!dc_json_str(claim, "spec.volumeName"))
         return false;
@@ -42,7 +42,7 @@ static bool omits_pvc(const struct dc_wr_observation *s, const json_t *snapshot)
     size_t i;
 
     json_array_foreach (s->related->claims, i, claim)
-        if (is_changed(s, claim) &&
+        if (is_changed_by_restore(s, claim) &&
             !dc_json_find(dc_json_at(snapshot, "status.volumes"), "claimName", dc_name(claim)))
             return true;
     return false;
@@ -128,7 +128,7 @@ static json_t *make_source(const struct dc_wr_observation *s)
     size_t i;
 
     json_array_foreach (s->related->claims, i, claim)
-        if (is_changed(s, claim) &&
+        if (is_changed_by_restore(s, claim) &&
             !dc_json_append(source, "names", json_string(dc_name(claim))))
             return NULL;
     return dc_steal(source);
@@ -184,7 +184,8 @@ json_t *dc_wr_build_undo_status(const struct dc_wr_observation *s, const char *n
     size_t i;
 
     json_array_foreach (s->related->claims, i, claim)
-        if (is_changed(s, claim) && !dc_json_append(status, "volumes", record_volume(s, claim)))
+        if (is_changed_by_restore(s, claim) &&
+            !dc_json_append(status, "volumes", record_volume(s, claim)))
             return NULL;
     if (s->workload && !dc_json_put(status, "workload", dc_ws_record_workload(s->workload)))
         return NULL;

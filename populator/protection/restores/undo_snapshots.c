@@ -18,7 +18,7 @@
 #include "workloads/readiness.h"
 
 /* Who needs the old PVs. A later value takes precedence. */
-enum use { UNUSED, READ, SWAPPED };
+enum old_volume_use { UNUSED, READ, SWAPPED };
 
 static bool reads_through_pvcs(const json_t *restore, const json_t *undo)
 {
@@ -41,12 +41,12 @@ static bool is_export_of(const json_t *export, const json_t *undo)
            !dc_json_text_is(export, "status.phase", "Terminated");
 }
 
-static enum use find_use(struct dc_view *v, const json_t *undo)
+static enum old_volume_use find_use(struct dc_view *v, const json_t *undo)
 {
     const json_t *restores =
         dc_view_in_namespace(v, DC_KUBE_WORKLOADRESTORE, dc_namespace(undo));
     const json_t *exports = dc_view_in_namespace(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(undo));
-    enum use use = UNUSED;
+    enum old_volume_use use = UNUSED;
     const json_t *each;
     size_t i;
 
@@ -101,7 +101,7 @@ static const json_t *get_volume(struct dc_view *v, const json_t *entry)
 }
 
 static void sync_reader_pvc(struct dc_view *v, const json_t *undo, const json_t *entry,
-                            enum use use, struct dc_outcome *out)
+                            enum old_volume_use use, struct dc_outcome *out)
 {
     const json_t *volume = get_volume(v, entry);
     const json_t *claim =
@@ -124,7 +124,7 @@ static void sync_reader_pvc(struct dc_view *v, const json_t *undo, const json_t 
 /* --- The end of an undo snapshot --- */
 
 /* Whether an undo has taken all old PVs back, or an administrator has removed them. */
-static bool is_used_up(struct dc_view *v, const json_t *undo)
+static bool has_no_old_volumes_left(struct dc_view *v, const json_t *undo)
 {
     const json_t *entries = dc_json_at(undo, "status.volumes"), *entry;
     size_t i;
@@ -150,7 +150,7 @@ static const json_t *find_restore(struct dc_view *v, const json_t *undo)
  * A restore of etcd can hide that an undo has put the old PVs back into use. After a failed
  * swap, the workload may have no other volumes.
  */
-static bool is_pinned(struct dc_view *v, const json_t *undo)
+static bool must_keep_old_volumes(struct dc_view *v, const json_t *undo)
 {
     return dc_json_bool(undo, "spec.hold") ||
            dc_json_annotation(undo, DC_ANNOTATION_ETCD_RESTORED) ||
@@ -177,7 +177,7 @@ static void free_volumes(struct dc_view *v, const json_t *undo, struct dc_outcom
 static void reconcile_undo(struct dc_view *v, const json_t *undo, void *state,
                            struct dc_outcome *out)
 {
-    const enum use use = find_use(v, undo);
+    const enum old_volume_use use = find_use(v, undo);
     const json_t *entry;
     size_t i;
 
@@ -197,9 +197,9 @@ static void reconcile_undo(struct dc_view *v, const json_t *undo, void *state,
     }
     json_array_foreach (dc_json_at(undo, "status.volumes"), i, entry)
         sync_reader_pvc(v, undo, entry, use, out);
-    if (use != UNUSED || is_pinned(v, undo))
+    if (use != UNUSED || must_keep_old_volumes(v, undo))
         return;
-    if (is_used_up(v, undo))
+    if (has_no_old_volumes_left(v, undo))
         dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, undo,
                              dc_user_order(undo, dc_uid(undo)));
     else if (!dc_readiness_find_unmet(find_restore(v, undo)))

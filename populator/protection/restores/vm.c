@@ -10,7 +10,7 @@
 
 /* --- Patches --- */
 
-static json_t *take_patch(struct dc_kube_patch *p)
+static json_t *finish_patch(struct dc_kube_patch *p)
 {
     struct dc_err ignored = {0};
     json_t *body = NULL;
@@ -46,7 +46,7 @@ json_t *dc_wr_build_vm_spec_patch(const json_t *vm, const json_t *wanted)
     /* Test the resourceVersion too, in case the VM was started in the meantime. */
     dc_kube_patch_test_identity(&p, vm, true);
     dc_kube_patch_replace(&p, make_spec(vm, wanted), "spec");
-    return take_patch(&p);
+    return finish_patch(&p);
 }
 
 bool dc_wr_vm_has_spec(const json_t *vm, const json_t *wanted)

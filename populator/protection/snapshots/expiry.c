@@ -50,7 +50,7 @@ const json_t *dc_ws_list_exports_of(struct dc_view *v, const char *ns, const cha
     return dc_view_find(v, &by_source, ns, source ? dc_label_value(source, label) : NULL);
 }
 
-static bool is_read_by(const json_t *snapshot, const json_t *export)
+static bool is_read_by_export(const json_t *snapshot, const json_t *export)
 {
     const char *source = dc_json_text_or_empty(export, "spec.source.name");
 
@@ -62,13 +62,14 @@ static bool is_read_by(const json_t *snapshot, const json_t *export)
             dc_scheduled_is_awaited(export, snapshot));
 }
 
-static bool is_read_as(struct dc_view *v, const json_t *snapshot, const char *source)
+static bool has_active_export_among(struct dc_view *v, const json_t *snapshot,
+                                    const char *source)
 {
     const json_t *exports = dc_ws_list_exports_of(v, dc_namespace(snapshot), source), *export;
     size_t i;
 
     json_array_foreach (exports, i, export)
-        if (is_active(export) && is_read_by(snapshot, export))
+        if (is_active(export) && is_read_by_export(snapshot, export))
             return true;
     return false;
 }
@@ -79,10 +80,10 @@ static bool is_being_exported(struct dc_view *v, const json_t *snapshot)
     size_t i;
 
     json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume)
-        if (is_read_as(v, snapshot, dc_json_str(volume, "volumeSnapshotName")))
+        if (has_active_export_among(v, snapshot, dc_json_str(volume, "volumeSnapshotName")))
             return true;
-    return is_read_as(v, snapshot, dc_name(snapshot)) ||
-           is_read_as(v, snapshot, dc_json_label(snapshot, DC_LABEL_SCHEDULE));
+    return has_active_export_among(v, snapshot, dc_name(snapshot)) ||
+           has_active_export_among(v, snapshot, dc_json_label(snapshot, DC_LABEL_SCHEDULE));
 }
 
 static bool is_being_restored(struct dc_view *v, const json_t *snapshot)

@@ -86,7 +86,7 @@ static json_t *make_hook(const json_t *pod, const char *when, const char *comman
 
 static const char *const lists[] = {"preHooks", "postHooks"};
 
-static bool has_hook_like(const json_t *status, const json_t *hook)
+static bool has_hook_for_same_target(const json_t *status, const json_t *hook)
 {
     const char *pod = dc_json_str(hook, "podName");
     const char *vm = dc_json_str(hook, "virtualMachineName");
@@ -108,12 +108,12 @@ bool dc_ws_share_hooks(const json_t *status, const json_t *other)
 
     for (size_t i = 0; i < DC_LEN(lists); i++)
         json_array_foreach (json_object_get(status, lists[i]), j, hook)
-            if (has_hook_like(other, hook))
+            if (has_hook_for_same_target(other, hook))
                 return true;
     return false;
 }
 
-static bool uses_any(const json_t *pod, const json_t *volumes)
+static bool uses_any_volume(const json_t *pod, const json_t *volumes)
 {
     const json_t *volume;
     size_t i;
@@ -134,7 +134,7 @@ json_t *dc_ws_find_hooks(const json_t *pods, const json_t *volumes, const char *
         const char *command = get_hook_annotation(pod, when, "command");
 
         if (command && command[0] && dc_json_text_is(pod, "status.phase", "Running") &&
-            uses_any(pod, volumes) &&
+            uses_any_volume(pod, volumes) &&
             json_array_append_new(hooks, make_hook(pod, when, command)) != 0)
             return NULL;
     }

@@ -26,7 +26,7 @@
 #define RETRY_FROZEN_MS   (10 * MINUTE_MS)
 #define RETRY_LOST_MS     (24 * 60 * MINUTE_MS)
 
-static void need_thaw(struct dc_ws_target *t)
+static void mark_for_thaw(struct dc_ws_target *t)
 {
     t->needs_thaw = t->has_post && t->pre != DC_WS_HOOK_DENIED;
     t->post_counts = t->is_stuck = false;
@@ -41,7 +41,7 @@ void dc_ws_target_set_desired_state(struct dc_ws_target *t, enum dc_ws_wanted wa
     t->wanted = wanted;
     if (wanted == DC_WS_WANT_NOTHING)
         t->pre = DC_WS_HOOK_NOT_STARTED;
-    need_thaw(t);
+    mark_for_thaw(t);
 }
 
 void dc_ws_target_record_lost_hook(struct dc_ws_target *t, int64_t pre_deadline_ms,
@@ -62,7 +62,7 @@ bool dc_ws_target_is_pending(const struct dc_ws_target *t)
            (t->needs_thaw || t->post_runs || dc_ws_target_may_freeze(t));
 }
 
-static enum dc_ws_step start_pre(struct dc_ws_target *t, int64_t now_ms, int64_t *wake_ms)
+static enum dc_ws_step start_pre_hook(struct dc_ws_target *t, int64_t now_ms, int64_t *wake_ms)
 {
     t->pre = DC_WS_HOOK_RUNNING;
     t->pre_runs = true;
@@ -82,7 +82,7 @@ enum dc_ws_step dc_ws_target_step(struct dc_ws_target *t, int64_t now_ms, bool p
         return DC_WS_STEP_NONE;
     if (t->wanted == DC_WS_WANT_FROZEN && t->has_pre && t->pre == DC_WS_HOOK_NOT_STARTED &&
         !t->pre_runs)
-        return start_pre(t, now_ms, wake_ms);
+        return start_pre_hook(t, now_ms, wake_ms);
     if (!dc_ws_target_is_pending(t))
         return DC_WS_STEP_NONE;
     if (paused || now_ms < t->post_due_ms) {
@@ -99,7 +99,7 @@ void dc_ws_target_end_pre(struct dc_ws_target *t, enum dc_ws_hook_result result)
     t->pre_runs = false;
     if (t->pre == DC_WS_HOOK_RUNNING)
         t->pre = result;
-    need_thaw(t);
+    mark_for_thaw(t);
 }
 
 static int64_t get_retry_timeout(const struct dc_ws_target *t, enum dc_ws_hook_result result)
@@ -112,7 +112,8 @@ static int64_t get_retry_timeout(const struct dc_ws_target *t, enum dc_ws_hook_r
                                                            : RETRY_FROZEN_MS;
 }
 
-static void retry_post(struct dc_ws_target *t, enum dc_ws_hook_result result, int64_t now_ms)
+static void retry_post_hook(struct dc_ws_target *t, enum dc_ws_hook_result result,
+                            int64_t now_ms)
 {
     if (t->failures == 0)
         t->failing_since_ms = t->post_began_ms;
@@ -137,7 +138,7 @@ void dc_ws_target_end_post(struct dc_ws_target *t, enum dc_ws_hook_result result
      * frozen.
      */
     if (t->needs_thaw || result == DC_WS_HOOK_LOST)
-        retry_post(t, result, now_ms);
+        retry_post_hook(t, result, now_ms);
     else
         t->post_due_ms =
             now_ms + (t->pre_runs ? t->limit_ms : DC_MIN(t->limit_ms, DOUBT_REPEAT_MS));

@@ -53,7 +53,7 @@ __attribute__((format(printf, 3, 4))) static bool set_refusal(struct dc_ws_refus
 
 /* --- Choosing snapshot classes and group snapshots --- */
 
-static bool is_default(const json_t *class, const char *annotation)
+static bool is_default_class(const json_t *class, const char *annotation)
 {
     const char *value = dc_json_annotation(class, annotation);
 
@@ -77,7 +77,7 @@ static const char *find_class(const json_t *classes, const char *driver, const c
             continue;
         any = dc_json_str(class, "metadata.name");
         count++;
-        if (is_default(class, annotation)) {
+        if (is_default_class(class, annotation)) {
             chosen = any;
             defaults++;
         }
@@ -86,7 +86,7 @@ static const char *find_class(const json_t *classes, const char *driver, const c
     return count == 1 ? any : defaults == 1 ? chosen : NULL;
 }
 
-static json_t *make_no_group(const char *reason, json_t *message)
+static json_t *build_unused_group_status(const char *reason, json_t *message)
 {
     return json_pack("{sb ss so}", "used", false, "reason", reason, "message", message);
 }
@@ -117,31 +117,33 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
     size_t count;
 
     if (json_array_size(volumes) < 2)
-        return make_no_group("OneVolume", json_string("there is only one volume"));
+        return build_unused_group_status("OneVolume", json_string("there is only one volume"));
     if (dc_json_at(snapshot, "spec.copy"))
-        return make_no_group("Stopped", json_string("the workload is stopped instead"));
+        return build_unused_group_status("Stopped",
+                                         json_string("the workload is stopped instead"));
     if (!f->group_classes)
-        return make_no_group("NoVolumeGroupSnapshots",
-                             json_string("the cluster has no VolumeGroupSnapshots "
-                                         "(" DC_GROUP_SNAPSHOTS "/v1)"));
+        return build_unused_group_status("NoVolumeGroupSnapshots",
+                                         json_string("the cluster has no VolumeGroupSnapshots "
+                                                     "(" DC_GROUP_SNAPSHOTS "/v1)"));
     if (!driver)
-        return make_no_group("SeveralDrivers",
-                             json_string("the volumes belong to several drivers"));
+        return build_unused_group_status("SeveralDrivers",
+                                         json_string("the volumes belong to several drivers"));
     class = find_class(f->group_classes, driver, ANNOTATION_DEFAULT_GROUP_CLASS, &count);
     if (!class && count == 0)
-        return make_no_group("NoGroupSnapshotClass",
-                             json_sprintf("there is no VolumeGroupSnapshotClass for the driver "
-                                          "%s; if it supports them, create one",
-                                          driver));
+        return build_unused_group_status(
+            "NoGroupSnapshotClass",
+            json_sprintf("there is no VolumeGroupSnapshotClass for the driver "
+                         "%s; if it supports them, create one",
+                         driver));
     if (!class)
-        return make_no_group(
+        return build_unused_group_status(
             "SeveralGroupSnapshotClasses",
             json_sprintf("the driver %s has %zu VolumeGroupSnapshotClasses; set the "
                          "annotation " ANNOTATION_DEFAULT_GROUP_CLASS
                          ": \"true\" on one of them",
                          driver, count));
     if (f->blocking_group)
-        return make_no_group(
+        return build_unused_group_status(
             "SnapshotLimitReached",
             json_sprintf("the volumes are snapshotted separately, because the snapshot limit "
                          "does not allow another group snapshot. Delete WorkloadSnapshot %s "
@@ -329,7 +331,7 @@ static bool add_copied_volume(json_t *status, const json_t *snapshot, const json
  * A PVC that stays Pending has no data, and must not stop the scheduled snapshots of the
  * others.
  */
-static bool is_stuck(const json_t *status, const json_t *snapshot, const json_t *claim)
+static bool is_stuck_pending(const json_t *status, const json_t *snapshot, const json_t *claim)
 {
     return claim && !dc_json_str(claim, "spec.volumeName") &&
            dc_json_label(snapshot, DC_LABEL_SCHEDULE) &&
@@ -341,7 +343,7 @@ static bool is_stuck(const json_t *status, const json_t *snapshot, const json_t 
  * A selector also matches a PVC that was replaced, and that only a finished pod keeps from
  * being deleted.
  */
-static bool is_discarded(const json_t *snapshot, const json_t *claim, const json_t *pods)
+static bool is_replaced_pvc(const json_t *snapshot, const json_t *claim, const json_t *pods)
 {
     const json_t *pod;
     size_t i;
@@ -364,14 +366,14 @@ static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *na
         const char *claim_name = json_string_value(name);
         const json_t *claim = dc_json_find(f->claims, "metadata.name", claim_name);
 
-        if (is_discarded(snapshot, claim, f->pods))
+        if (is_replaced_pvc(snapshot, claim, f->pods))
             continue;
         if (dc_ws_is_migration_target(f->workload, f->instance, claim_name))
             return set_refusal(r, "ClaimNotReady",
                                "KubeVirt has not finished migrating a disk to PVC %s; create "
                                "the snapshot again when it has",
                                claim_name);
-        if (is_stuck(status, snapshot, claim)) {
+        if (is_stuck_pending(status, snapshot, claim)) {
             if (!add_excluded_volume(
                     status, claim_name, "ClaimNotReady",
                     "the PVC has never been bound. Check its events, or delete it"))

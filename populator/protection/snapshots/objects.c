@@ -68,7 +68,7 @@ static void update_volume(json_t *volume, const json_t *snapshot)
 }
 
 /* Returns the latest creationTime of the volume snapshots. */
-static const char *find_last_cut(const json_t *status)
+static const char *find_latest_creation_time(const json_t *status)
 {
     const json_t *volumes = json_object_get(status, "volumes");
     const char *last = dc_json_text_or_empty(status, "copy.startTime"), *time;
@@ -95,13 +95,14 @@ json_t *dc_ws_build_status(const json_t *snapshot, const json_t *const *volumes,
             update_volume(volume, volumes[i]);
     if (!dc_json_put(status, "phase", json_string(dc_ws_phase_name(plan->phase))) ||
         !dc_json_put(status, "readyToUse", json_boolean(plan->ready)) ||
-        (plan->cut && !dc_json_put(status, "creationTime", json_string(find_last_cut(status)))))
+        (plan->cut &&
+         !dc_json_put(status, "creationTime", json_string(find_latest_creation_time(status)))))
         return NULL;
     return dc_steal(status);
 }
 
 /* Keeps the name, which is needed to delete the failed VolumeGroupSnapshot. */
-static json_t *make_group_failed(const json_t *group, const struct dc_ws_plan *plan)
+static json_t *build_failed_group_status(const json_t *group, const struct dc_ws_plan *plan)
 {
     return json_pack("{sb sO* ss ss}", "used", false, "name", json_object_get(group, "name"),
                      "reason", plan->group_reason, "message", plan->group_text);
@@ -117,8 +118,9 @@ bool dc_ws_record_plan_in_status(json_t *status, const struct dc_ws_plan *plan, 
                                                       "message", plan->indication_text)))
         return false;
     if (plan->group_reason &&
-        !dc_json_put(status, "volumeGroupSnapshot",
-                     make_group_failed(json_object_get(status, "volumeGroupSnapshot"), plan)))
+        !dc_json_put(
+            status, "volumeGroupSnapshot",
+            build_failed_group_status(json_object_get(status, "volumeGroupSnapshot"), plan)))
         return false;
     if (plan->is_stored &&
         !dc_json_put(json_object_get(status, "copy"), "phase", json_string("Stored")))

@@ -23,7 +23,7 @@
 #define THAWED_BY_GUEST "fsfreeze is limited"
 
 /* The pre or post hook of one pod or VM. */
-struct run {
+struct hook_run {
     struct target *target;
     const json_t *hook;        /* NULL if the target has no such hook. */
     struct dc_kube_exec *exec; /* Set while the hook runs in a pod. */
@@ -36,7 +36,7 @@ struct target {
     const char *name;
     bool is_vm;
     struct dc_ws_target state;
-    struct run pre, post;
+    struct hook_run pre, post;
 };
 
 struct dc_ws_runs {
@@ -60,7 +60,7 @@ static int64_t get_now(const struct dc_ws_runs *all)
     return (int64_t)dc_clock_ms() + all->offset_ms;
 }
 
-static const char *get_ns(const struct dc_ws_runs *all)
+static const char *get_namespace(const struct dc_ws_runs *all)
 {
     return dc_namespace(all->snapshot);
 }
@@ -70,12 +70,12 @@ static void advance_soon(struct dc_ws_runs *all)
     dc_loop_timer_arm(all->runner->loop, &all->timer, 0);
 }
 
-static bool may_fail(const json_t *hook)
+static bool continues_on_error(const json_t *hook)
 {
     return dc_json_text_is(hook, "onError", "Continue");
 }
 
-static void record_hook_message(struct run *run, const char *text)
+static void record_hook_message(struct hook_run *run, const char *text)
 {
     const struct target *t = run->target;
 
@@ -87,7 +87,7 @@ static void record_hook_message(struct run *run, const char *text)
  * Records a hook's result. `text` is its error, and `may_go_on` means that the command may
  * still be running.
  */
-static void end_run(struct run *run, enum dc_ws_hook_result result, const char *text,
+static void end_run(struct hook_run *run, enum dc_ws_hook_result result, const char *text,
                     bool may_go_on)
 {
     struct target *t = run->target;
@@ -130,7 +130,7 @@ static void on_exec(void *arg, int exit_code, const char *output, const struct d
             exit_code == DC_KUBE_EXEC_MAY_RUN);
 }
 
-static int start_exec(struct run *run, struct dc_err *err)
+static int start_exec(struct hook_run *run, struct dc_err *err)
 {
     const struct target *t = run->target;
     const json_t *words = json_object_get(run->hook, "command"), *word;
@@ -138,7 +138,7 @@ static int start_exec(struct run *run, struct dc_err *err)
         dc_json_int(run->hook, "timeoutSeconds") + (run == &t->pre ? OVERTIME_S : 0);
     const char *command[WORDS_MAX + 1] = {NULL};
     const struct dc_kube_exec_spec spec = {
-        .ns = get_ns(t->all),
+        .ns = get_namespace(t->all),
         .pod = t->name,
         .container = dc_json_text_or_empty(run->hook, "containerName"),
         .command = command,
@@ -174,7 +174,7 @@ static enum dc_ws_hook_result classify_vm_response(const struct dc_kube_reply *r
  */
 static void on_vm_response(void *arg, const struct dc_kube_reply *reply)
 {
-    struct run *run = arg;
+    struct hook_run *run = arg;
     const bool before = run == &run->target->pre;
     /*
      * Not our text: KubeVirt only forwards the guest's message, so there is no code to check.
@@ -194,14 +194,15 @@ static json_t *make_freeze_body(const json_t *hook)
                      json_sprintf("%llds", (long long)dc_json_int(hook, "timeoutSeconds")));
 }
 
-static int start_vm_hook(struct run *run, struct dc_err *err)
+static int start_vm_hook(struct hook_run *run, struct dc_err *err)
 {
     const struct target *t = run->target;
     const bool before = run == &t->pre;
     dc_autojson json_t *body = before ? make_freeze_body(run->hook) : json_object();
     const struct dc_kube_request request = {.verb = DC_KUBE_REPLACE,
-                                            .ref = {DC_KUBE_RUNNINGMACHINE, get_ns(t->all),
-                                                    t->name, before ? "freeze" : "unfreeze"},
+                                            .ref = {DC_KUBE_RUNNINGMACHINE,
+                                                    get_namespace(t->all), t->name,
+                                                    before ? "freeze" : "unfreeze"},
                                             .body = body};
 
     return dc_kube_start(t->all->runner->kube, &request, on_vm_response, run, &run->call, err);
@@ -209,7 +210,7 @@ static int start_vm_hook(struct run *run, struct dc_err *err)
 
 /* --- Scheduling the hooks --- */
 
-static void start_run(struct run *run)
+static void start_run(struct hook_run *run)
 {
     struct dc_err err = {0};
 
@@ -236,7 +237,7 @@ static bool is_held_by_other(const struct target *t)
         const bool holds =
             o->reserved || (o->frozen_since[0] && o->wanted != DC_WS_WANT_THAWED);
 
-        if (o == t->all || !holds || strcmp(get_ns(o), get_ns(t->all)) != 0)
+        if (o == t->all || !holds || strcmp(get_namespace(o), get_namespace(t->all)) != 0)
             continue;
         const struct target *same = find_target(o, t->name);
         if (same && same->is_vm == t->is_vm)
@@ -245,7 +246,7 @@ static bool is_held_by_other(const struct target *t)
     return false;
 }
 
-static void set_wanted(struct dc_ws_runs *all, enum dc_ws_wanted wanted)
+static void set_desired_state(struct dc_ws_runs *all, enum dc_ws_wanted wanted)
 {
     all->wanted = wanted;
     for (size_t i = 0; i < all->n; i++)
@@ -331,7 +332,7 @@ static void add_hooks(struct dc_ws_runs *all, const json_t *hooks, bool before)
         t->state = (struct dc_ws_target){
             .has_pre = t->pre.hook != NULL,
             .has_post = t->post.hook != NULL,
-            .post_may_fail = may_fail(t->post.hook),
+            .post_may_fail = continues_on_error(t->post.hook),
             .pre_timeout_ms = dc_json_int(t->pre.hook, "timeoutSeconds") * 1000,
             .limit_ms = dc_json_int(all->snapshot, "spec.freezeTimeoutSeconds") * 1000};
     }
@@ -394,7 +395,7 @@ void dc_ws_runs_sync_with_status(struct dc_ws_runs *all, const json_t *snapshot,
     since_ms = DC_MIN(since_ms, now_ms);
     all->thaw_at_ms = since_ms + dc_json_int(snapshot, "spec.freezeTimeoutSeconds") * 1000;
     all->expired = false;
-    set_wanted(all, DC_WS_WANT_NOTHING);
+    set_desired_state(all, DC_WS_WANT_NOTHING);
     for (struct target *t = all->targets; in_doubt && t < all->targets + all->n; t++)
         if (t->state.has_pre && !t->is_vm)
             dc_ws_target_record_lost_hook(&t->state, since_ms + t->state.pre_timeout_ms,
@@ -411,7 +412,7 @@ void dc_ws_runs_reserve(struct dc_ws_runs *all, bool reserved)
 void dc_ws_runs_freeze(struct dc_ws_runs *all)
 {
     if (all->wanted == DC_WS_WANT_NOTHING)
-        set_wanted(all, DC_WS_WANT_FROZEN);
+        set_desired_state(all, DC_WS_WANT_FROZEN);
 }
 
 void dc_ws_runs_thaw(struct dc_ws_runs *all, bool early)
@@ -419,7 +420,7 @@ void dc_ws_runs_thaw(struct dc_ws_runs *all, bool early)
     if (all->wanted == DC_WS_WANT_THAWED)
         return;
     all->expired = early;
-    set_wanted(all, DC_WS_WANT_THAWED);
+    set_desired_state(all, DC_WS_WANT_THAWED);
 }
 
 void dc_ws_runs_abandon(struct dc_ws_runs *all)
@@ -455,7 +456,7 @@ static void summarize_pre_hook(const struct target *t, struct dc_ws_hook_summary
     if (result == DC_WS_HOOK_NOT_STARTED && t->state.has_pre &&
         t->all->wanted == DC_WS_WANT_FROZEN)
         result = DC_WS_HOOK_RUNNING;
-    if (result > DC_WS_HOOK_DENIED && may_fail(t->pre.hook)) {
+    if (result > DC_WS_HOOK_DENIED && continues_on_error(t->pre.hook)) {
         sum->ignored_text = t->pre.text;
     } else if (is_worse_result(result, sum->pre)) {
         sum->pre = result;
@@ -521,8 +522,8 @@ json_t *dc_ws_runner_find_busy(const struct dc_ws_runner *runner, const char *ns
     dc_autojson json_t *busy = json_array();
 
     for (const struct dc_ws_runs *all = runner->first; all; all = all->next)
-        if ((all->reserved || dc_ws_runs_are_thawing(all)) && strcmp(get_ns(all), ns) == 0 &&
-            json_array_append(busy, all->snapshot) != 0)
+        if ((all->reserved || dc_ws_runs_are_thawing(all)) &&
+            strcmp(get_namespace(all), ns) == 0 && json_array_append(busy, all->snapshot) != 0)
             return NULL;
     return dc_steal(busy);
 }

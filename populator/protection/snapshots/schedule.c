@@ -21,7 +21,7 @@
 /* Values of view->step. */
 enum { STARTING = DC_WS_READING_VOLUMES + 1, REMOVING };
 
-struct memory {
+struct schedule_state {
     struct dc_ws_check check;
     /* The due time and name of the snapshot that is being started. */
     int64_t due_s;
@@ -55,8 +55,9 @@ static const char *find_request(const json_t *schedule, const char *name)
  * An older CRD prunes both startingSnapshot and adoptedUntil from the status. In that case, use
  * the name kept in memory.
  */
-static enum dc_ws_starting observe_starting(struct dc_view *v, struct memory *m,
-                                            const json_t *schedule, int64_t last_s)
+static enum dc_ws_starting observe_starting_snapshot(struct dc_view *v,
+                                                     struct schedule_state *m,
+                                                     const json_t *schedule, int64_t last_s)
 {
     if (!dc_json_at(schedule, "status.phase") || dc_json_str(schedule, "status.adoptedUntil") ||
         m->due_s != last_s)
@@ -74,7 +75,7 @@ static enum dc_ws_starting observe_starting(struct dc_view *v, struct memory *m,
 }
 
 /* Names the snapshot after its due time. If that name exists, tries the following seconds. */
-static void choose_name(struct dc_view *v, struct memory *m, const json_t *schedule,
+static void choose_name(struct dc_view *v, struct schedule_state *m, const json_t *schedule,
                         int64_t due_s)
 {
     m->due_s = due_s;
@@ -131,7 +132,7 @@ static void record_membership(const json_t *schedule, const json_t *members,
  * Records the last response. A failed deletion clears the creation error, so that creation is
  * retried next.
  */
-static void record_response(const struct dc_view *v, struct memory *m)
+static void record_response(const struct dc_view *v, struct schedule_state *m)
 {
     if (v->n_answers == 0 || v->step < STARTING)
         return;
@@ -146,7 +147,7 @@ static void record_response(const struct dc_view *v, struct memory *m)
 
 /* --- Rejected deletions --- */
 
-static void record_rejected_deletion(const struct dc_view *v, struct memory *m)
+static void record_rejected_deletion(const struct dc_view *v, struct schedule_state *m)
 {
     if (v->n_answers == 0 || v->step != REMOVING || !dc_is_refusal(v, v->answers))
         return;
@@ -161,8 +162,8 @@ static void record_rejected_deletion(const struct dc_view *v, struct memory *m)
  * Keeps reporting the same undeletable snapshot until it is gone, so that the status does not
  * change with every attempt.
  */
-static void observe_refused(struct memory *m, struct dc_ws_member *taken,
-                            struct dc_ws_scheduled *o)
+static void observe_undeletable_snapshot(struct schedule_state *m, struct dc_ws_member *taken,
+                                         struct dc_ws_scheduled *o)
 {
     bool was_tried = false;
 
@@ -216,7 +217,7 @@ static json_t *make_request(const json_t *schedule, const char *taken)
 /* --- The status --- */
 
 /* Returns an RFC 3339 string, or NULL if the time is 0. */
-static json_t *make_time(int64_t time_s)
+static json_t *format_time(int64_t time_s)
 {
     char text[DC_RFC3339_SIZE];
 
@@ -237,12 +238,12 @@ static json_t *make_status(const json_t *schedule, const json_t *members, const 
     return json_pack(
         "{ss sb so* so* ss* so* so so sO* sO*}", "phase", "Scheduled", "readyToUse", false,
         "lastRequest", make_request(schedule, takes ? starting : NULL), "lastScheduleTime",
-        takes && plan->is_due ? make_time(plan->due_s)
+        takes && plan->is_due ? format_time(plan->due_s)
                               : json_incref(dc_json_at(schedule, "status.lastScheduleTime")),
         "startingSnapshot", starting[0] ? starting : NULL, "lastSuccessfulTime",
-        make_time(plan->success_s), "overdueTime", make_time(plan->overdue_s), "adoptedUntil",
-        make_time(dc_scheduled_find_adopted_until(schedule, members)), "lastEviction",
-        dc_json_at(schedule, "status.lastEviction"), "skippedUntil",
+        format_time(plan->success_s), "overdueTime", format_time(plan->overdue_s),
+        "adoptedUntil", format_time(dc_scheduled_find_adopted_until(schedule, members)),
+        "lastEviction", dc_json_at(schedule, "status.lastEviction"), "skippedUntil",
         dc_json_at(schedule, "status.skippedUntil"));
 }
 
@@ -281,7 +282,7 @@ static bool skip_runs_before_edit(const struct dc_view *v, const json_t *schedul
 /* --- The reconciler --- */
 
 static void report_plan(struct dc_view *v, const json_t *schedule, const json_t *members,
-                        struct memory *m, const struct dc_ws_schedule_plan *plan,
+                        struct schedule_state *m, const struct dc_ws_schedule_plan *plan,
                         struct dc_outcome *out)
 {
     if (plan->action == DC_WS_SCHEDULE_TAKE)
@@ -299,9 +300,9 @@ static void report_plan(struct dc_view *v, const json_t *schedule, const json_t 
 }
 
 /* Handles a volume at its snapshot limit. Returns true if the plan's action has to wait. */
-static bool make_room(struct dc_view *v, const json_t *schedule,
-                      const struct dc_ws_scheduled *o, struct memory *m,
-                      enum dc_ws_schedule_action action, struct dc_outcome *out)
+static bool handle_snapshot_limit(struct dc_view *v, const json_t *schedule,
+                                  const struct dc_ws_scheduled *o, struct schedule_state *m,
+                                  enum dc_ws_schedule_action action, struct dc_outcome *out)
 {
     const struct dc_ws_limit_check check = {
         .schedule = schedule,
@@ -315,7 +316,7 @@ static bool make_room(struct dc_view *v, const json_t *schedule,
 }
 
 static void apply_plan(struct dc_view *v, const json_t *schedule, const json_t *members,
-                       struct memory *m, const struct dc_ws_schedule_plan *plan,
+                       struct schedule_state *m, const struct dc_ws_schedule_plan *plan,
                        struct dc_outcome *out)
 {
     if (plan->victim)
@@ -340,7 +341,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     dc_autofree struct dc_ws_member *taken = dc_ws_observe_members(v, members);
     const int64_t created_s = dc_time_s(schedule, "metadata.creationTimestamp");
     const int64_t last_s = dc_time_s(schedule, "status.lastScheduleTime");
-    struct memory *m = state;
+    struct schedule_state *m = state;
     struct dc_err problem = {0};
     struct dc_ws_scheduled o = {.now_s = v->wall_ms / 1000,
                                 .created_s = created_s,
@@ -370,8 +371,8 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
         o.keep = (struct dc_retention){0};
     record_response(v, m);
     record_rejected_deletion(v, m);
-    observe_refused(m, taken, &o);
-    o.starting = observe_starting(v, m, schedule, o.last_s);
+    observe_undeletable_snapshot(m, taken, &o);
+    o.starting = observe_starting_snapshot(v, m, schedule, o.last_s);
     o.starts_request =
         dc_json_str(schedule, "spec.backupRequest") && find_request(schedule, m->starting);
     if (o.starting == DC_WS_STARTING_NONE)
@@ -385,7 +386,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
         (!dc_json_at(schedule, "status.phase") ||
          dc_json_bool(schedule, "status.checkingSource")))
         out->incomplete |= !dc_json_put(out->status, "checkingSource", json_true());
-    if (!make_room(v, schedule, &o, m, plan.action, out))
+    if (!handle_snapshot_limit(v, schedule, &o, m, plan.action, out))
         apply_plan(v, schedule, members, m, &plan, out);
     if (is_untried && plan.action == DC_WS_SCHEDULE_NO_ACTION)
         dc_ws_check_start(v, schedule, &m->check, out);
@@ -394,7 +395,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
 static void clear_memory(void *context, void *state)
 {
     (void)context;
-    dc_ws_source_reads_done(&((struct memory *)state)->check.source);
+    dc_ws_source_reads_done(&((struct schedule_state *)state)->check.source);
 }
 
 static bool is_schedule(const struct dc_runtime_config *config, const json_t *snapshot)
@@ -407,7 +408,7 @@ const struct dc_reconciler dc_ws_schedule_reconciler = {
     .kind = DC_KUBE_WORKLOADSNAPSHOT,
     .selects = is_schedule,
     .log_key = "snapshot",
-    .state_size = sizeof(struct memory),
+    .state_size = sizeof(struct schedule_state),
     .clear = clear_memory,
     .reconcile = reconcile_schedule,
 };

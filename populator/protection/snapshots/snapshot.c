@@ -31,7 +31,7 @@
 #define FOLLOW_AGAIN_MS 1000
 
 /* A command from the reconciler to the hook runner. */
-enum order {
+enum hook_command {
     ORDER_NONE,
     ORDER_RESERVE, /* frozenSince is being written. */
     ORDER_FOLLOW,  /* Pick up frozenSince or pendingThaws from the status. */
@@ -44,7 +44,7 @@ enum order {
 };
 
 /* State that is kept only in this process. */
-struct memory {
+struct snapshot_state {
     struct dc_ws_source_reads source;
     int64_t began_ms; /* The wall time of the first attempt to read the source, or 0. */
     /* The API server's error for a VolumeSnapshot or group request, or "". */
@@ -55,7 +55,7 @@ struct memory {
     bool labelled, cleaned;
     /* The hook state, from the first freeze until everything is thawed. */
     struct dc_ws_runs *runs;
-    enum order order;
+    enum hook_command order;
 };
 
 /* The plan's input and the objects behind it, which are borrowed from the view. */
@@ -93,7 +93,7 @@ static const struct dc_err *find_failure(const struct dc_view *v, bool final)
     return found;
 }
 
-static void record_rejection(struct memory *m, const struct dc_err *err)
+static void record_rejection(struct snapshot_state *m, const struct dc_err *err)
 {
     (void)snprintf(m->refusal, sizeof m->refusal, "%s", err ? err->msg : "");
 }
@@ -102,7 +102,7 @@ static void record_rejection(struct memory *m, const struct dc_err *err)
  * Records the responses. If the group snapshot or its label is rejected, the plan falls back to
  * VolumeSnapshots.
  */
-static void record_responses(const struct dc_view *v, struct memory *m)
+static void record_responses(const struct dc_view *v, struct snapshot_state *m)
 {
     const struct dc_err *passing = find_failure(v, false), *final = find_failure(v, true);
 
@@ -137,7 +137,7 @@ static void observe_volume(const json_t *volume, const json_t *snapshot,
  * Returns the seconds from the freeze to the latest volume snapshot. This shows whether
  * KubeVirt's timer thawed the VM first, even while the controller was down.
  */
-static int64_t get_seconds_until_last_cut(const struct observation *s, int64_t since_ms)
+static int64_t get_seconds_until_last_snapshot(const struct observation *s, int64_t since_ms)
 {
     int64_t last_s = 0, cut_ms;
 
@@ -148,8 +148,8 @@ static int64_t get_seconds_until_last_cut(const struct observation *s, int64_t s
     return last_s;
 }
 
-static void observe_freeze(const json_t *snapshot, int64_t now_ms, const struct memory *m,
-                           struct dc_ws_freeze *ret)
+static void observe_freeze(const json_t *snapshot, int64_t now_ms,
+                           const struct snapshot_state *m, struct dc_ws_freeze *ret)
 {
     const json_t *status = json_object_get(snapshot, "status");
     const char *since = dc_json_text_or_empty(status, "frozenSince");
@@ -176,7 +176,7 @@ static void observe_freeze(const json_t *snapshot, int64_t now_ms, const struct 
 }
 
 static void observe_group(const json_t *snapshot, const json_t *group, int64_t now_ms,
-                          const struct memory *m, struct dc_ws_group *ret)
+                          const struct snapshot_state *m, struct dc_ws_group *ret)
 {
     const json_t *status = dc_json_at(snapshot, "status.volumeGroupSnapshot");
     int64_t since_ms;
@@ -201,7 +201,7 @@ static void observe_group(const json_t *snapshot, const json_t *group, int64_t n
 /*
  * Returns the object if it has our label, or NULL. A matching name alone does not make it ours.
  */
-static const json_t *keep_labelled(const json_t *object)
+static const json_t *filter_by_our_label(const json_t *object)
 {
     return dc_json_label(object, DC_WS_LABEL_UID) ? object : NULL;
 }
@@ -223,7 +223,7 @@ static void observe_volumes(struct dc_view *v, const json_t *snapshot, struct ob
 
         ret->is_name_taken[i] = object != NULL;
         ret->volume_snapshots[i] = dc_ws_is_own_volume_snapshot(snapshot, volume, object)
-                                       ? keep_labelled(object)
+                                       ? filter_by_our_label(object)
                                        : NULL;
         observe_volume(volume, ret->volume_snapshots[i], &ret->volumes[i]);
         if (object && !ret->volume_snapshots[i])
@@ -237,8 +237,8 @@ static void observe_volumes(struct dc_view *v, const json_t *snapshot, struct ob
 }
 
 /* Replaces the state of the volumes that are copied, and adds that of the stopped workloads. */
-static void observe_copies(struct dc_view *v, const struct memory *m, struct observation *s,
-                           struct dc_outcome *out)
+static void observe_copies(struct dc_view *v, const struct snapshot_state *m,
+                           struct observation *s, struct dc_outcome *out)
 {
     struct dc_ws_observed *o = &s->observed;
     bool has_copies = false;
@@ -317,7 +317,7 @@ static bool is_about_to_freeze(const struct observation *s)
            !dc_json_is_deleting(s->snapshot);
 }
 
-static void add_holder(const json_t *other, struct observation *s)
+static void count_freezing_snapshot(const json_t *other, struct observation *s)
 {
     if (dc_json_is_same_object(other, s->snapshot))
         return;
@@ -331,7 +331,7 @@ static void add_holder(const json_t *other, struct observation *s)
  * Finds the other snapshots that are freezing this or another workload. Checks the hook runner
  * too, because a status may lag behind it.
  */
-static void observe_holders(struct dc_view *v, struct observation *s)
+static void observe_freezing_snapshots(struct dc_view *v, struct observation *s)
 {
     const struct dc_ws_context *c = v->context;
     const char *ns = dc_namespace(s->snapshot);
@@ -340,10 +340,10 @@ static void observe_holders(struct dc_view *v, struct observation *s)
     size_t i;
 
     json_array_foreach (frozen, i, other)
-        add_holder(other, s);
+        count_freezing_snapshot(other, s);
     json_array_foreach (busy, i, other)
         if (!dc_json_find(frozen, "metadata.uid", dc_uid(other)))
-            add_holder(other, s);
+            count_freezing_snapshot(other, s);
     if (json_array_size(busy) > 0)
         dc_view_subscribe(v, DC_WS_TOPIC_HOOKS);
 }
@@ -353,8 +353,8 @@ static const json_t *find_condition(const json_t *snapshot)
     return dc_json_find(dc_json_at(snapshot, "status.conditions"), "type", "Ready");
 }
 
-static void observe_snapshot(struct dc_view *v, const json_t *snapshot, const struct memory *m,
-                             struct observation *ret)
+static void observe_snapshot(struct dc_view *v, const json_t *snapshot,
+                             const struct snapshot_state *m, struct observation *ret)
 {
     struct dc_ws_observed *o = &ret->observed;
     int64_t since_ms;
@@ -363,9 +363,9 @@ static void observe_snapshot(struct dc_view *v, const json_t *snapshot, const st
     o->ns = dc_namespace(snapshot);
     o->controller_ns = v->config->ns;
     o->phase = dc_ws_parse_phase(dc_json_text_or_empty(snapshot, "status.phase"));
-    ret->group =
-        keep_labelled(dc_view_get(v, DC_KUBE_GROUPSNAPSHOT, dc_namespace(snapshot),
-                                  dc_json_str(snapshot, "status.volumeGroupSnapshot.name")));
+    ret->group = filter_by_our_label(
+        dc_view_get(v, DC_KUBE_GROUPSNAPSHOT, dc_namespace(snapshot),
+                    dc_json_str(snapshot, "status.volumeGroupSnapshot.name")));
     observe_group(snapshot, ret->group, v->wall_ms, m, &o->group);
     observe_volumes(v, snapshot, ret);
     if (dc_clock_parse(dc_json_text_or_empty(snapshot, "status.startTime"), &since_ms))
@@ -379,14 +379,14 @@ static void observe_snapshot(struct dc_view *v, const json_t *snapshot, const st
     o->message = dc_json_text_or_empty(find_condition(snapshot), "message");
     observe_freeze(snapshot, v->wall_ms, m, &o->freeze);
     if (dc_clock_parse(dc_json_text_or_empty(snapshot, "status.frozenSince"), &since_ms))
-        o->freeze.cut_s = get_seconds_until_last_cut(ret, since_ms);
+        o->freeze.cut_s = get_seconds_until_last_snapshot(ret, since_ms);
     dc_ws_summarize_hooks(m->runs, &o->freeze.ran);
     /*
      * Once we have tried to write frozenSince, it may be stored and other snapshots wait for
      * this one, so this one must not wait for them.
      */
     if (is_about_to_freeze(ret) && !m->marked)
-        observe_holders(v, ret);
+        observe_freezing_snapshots(v, ret);
 }
 
 /* --- The status --- */
@@ -460,7 +460,7 @@ static void warn_of_deleted_volume(struct dc_view *v, const json_t *snapshot,
     }
 }
 
-static void begin_snapshot(struct dc_view *v, const json_t *snapshot, struct memory *m,
+static void begin_snapshot(struct dc_view *v, const json_t *snapshot, struct snapshot_state *m,
                            struct dc_outcome *out)
 {
     json_t *schedule = dc_json_at(snapshot, "status.schedule");
@@ -529,8 +529,8 @@ static void set_status(const struct dc_view *v, const struct observation *s,
  * Deletes a copy, VolumeSnapshot or VolumeGroupSnapshot of this snapshot. The name label is the
  * evidence, because the UID changes if a backup tool restores the WorkloadSnapshot.
  */
-static void delete_part(const json_t *snapshot, enum dc_kube_kind kind, const json_t *part,
-                        struct dc_outcome *out)
+static void delete_owned_object(const json_t *snapshot, enum dc_kube_kind kind,
+                                const json_t *part, struct dc_outcome *out)
 {
     char name[DC_LABEL_SIZE];
 
@@ -539,14 +539,14 @@ static void delete_part(const json_t *snapshot, enum dc_kube_kind kind, const js
         dc_labelled_by(snapshot, DC_WS_LABEL_NAME, dc_label_value(dc_name(snapshot), name)));
 }
 
-static void change_copy(struct dc_view *v, const struct observation *s, size_t i, bool create,
-                        struct dc_outcome *out)
+static void create_or_delete_copy(struct dc_view *v, const struct observation *s, size_t i,
+                                  bool create, struct dc_outcome *out)
 {
     const json_t *volume = json_array_get(dc_json_at(s->snapshot, "status.volumes"), i);
     const json_t *claim = s->copies[i].claim;
 
     if (!create && claim && !dc_json_is_deleting(claim))
-        delete_part(s->snapshot, DC_KUBE_PVC, claim, out);
+        delete_owned_object(s->snapshot, DC_KUBE_PVC, claim, out);
     if (!create || claim)
         return;
     if (dc_view_get(v, DC_KUBE_CLONE, s->observed.ns, s->volumes[i].name))
@@ -565,12 +565,12 @@ static void change_volumes(struct dc_view *v, const struct observation *s, bool 
         const json_t *own = s->volume_snapshots[i];
 
         if (s->volumes[i].is_copy)
-            change_copy(v, s, i, create, out);
+            create_or_delete_copy(v, s, i, create, out);
         else if (create && !s->is_name_taken[i])
             dc_create(out, DC_KUBE_SNAPSHOT,
                       dc_ws_build_volume_snapshot(s->snapshot, json_array_get(volumes, i)));
         else if (!create && own && !dc_json_is_deleting(own))
-            delete_part(s->snapshot, DC_KUBE_SNAPSHOT, own, out);
+            delete_owned_object(s->snapshot, DC_KUBE_SNAPSHOT, own, out);
     }
 }
 
@@ -582,7 +582,7 @@ static void advance_copies(struct dc_view *v, const struct observation *s,
         if (action == DC_WS_RESUME && s->copies[i].is_paused)
             dc_copy_resume(s->copies[i].claim, out);
         else if (s->volumes[i].is_copy)
-            change_copy(v, s, i, true, out);
+            create_or_delete_copy(v, s, i, true, out);
 }
 
 static void label_claims(const json_t *snapshot, bool add, struct dc_outcome *out)
@@ -630,7 +630,7 @@ static void apply_action(struct dc_view *v, const struct observation *s,
         dc_create(out, DC_KUBE_GROUPSNAPSHOT, dc_ws_build_group_snapshot(s->snapshot));
         break;
     case DC_WS_GROUP_DELETE:
-        delete_part(s->snapshot, DC_KUBE_GROUPSNAPSHOT, s->group, out);
+        delete_owned_object(s->snapshot, DC_KUBE_GROUPSNAPSHOT, s->group, out);
         break;
     case DC_WS_BEGIN: /* These actions only affect the status or the hooks. */
     case DC_WS_REFUSE:
@@ -643,8 +643,9 @@ static void apply_action(struct dc_view *v, const struct observation *s,
 
 /* --- The reconciler --- */
 
-static enum order choose_hook_command(const struct observation *s, const struct memory *m,
-                                      const struct dc_ws_plan *plan)
+static enum hook_command choose_hook_command(const struct observation *s,
+                                             const struct snapshot_state *m,
+                                             const struct dc_ws_plan *plan)
 {
     const struct dc_ws_freeze *f = &s->observed.freeze;
 
@@ -660,7 +661,7 @@ static enum order choose_hook_command(const struct observation *s, const struct 
 static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *state,
                                struct dc_outcome *out)
 {
-    struct memory *m = state;
+    struct snapshot_state *m = state;
     struct observation s = {0};
     struct dc_ws_plan plan;
 
@@ -701,7 +702,7 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
 static void send_hook_command(void *context, const json_t *snapshot, void *state)
 {
     struct dc_ws_context *c = context;
-    struct memory *m = state;
+    struct snapshot_state *m = state;
     struct dc_err ignored = {0}; /* The next reconcile repeats the command. */
 
     if (m->order == ORDER_END) {
@@ -722,7 +723,7 @@ static void send_hook_command(void *context, const json_t *snapshot, void *state
 
 static void clear_memory(void *context, void *state)
 {
-    struct memory *m = state;
+    struct snapshot_state *m = state;
 
     (void)context;
     dc_ws_runs_abandon(m->runs);
@@ -741,7 +742,7 @@ const struct dc_reconciler dc_ws_snapshot_reconciler = {
     .selects = is_single_snapshot,
     .finalizer = DC_WS_FINALIZER,
     .log_key = "snapshot",
-    .state_size = sizeof(struct memory),
+    .state_size = sizeof(struct snapshot_state),
     .clear = clear_memory,
     .reconcile = reconcile_snapshot,
     .act = send_hook_command,

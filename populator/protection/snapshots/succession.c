@@ -45,7 +45,8 @@ static const json_t *find_reference(const json_t *workload, const char *claim)
  * Returns the item of an earlier snapshot's status.volumes that had the volume's role, or NULL.
  * A role is a PVC name, an entry in the workload's `volumes`, or a VM's state.
  */
-static const json_t *find_same_role(const struct successor *s, const json_t *earlier)
+static const json_t *find_volume_with_same_role(const struct successor *s,
+                                                const json_t *earlier)
 {
     const json_t *items = dc_json_at(earlier, "status.volumes");
     const json_t *item = dc_json_find(items, "claimName", dc_name(s->claim));
@@ -183,7 +184,8 @@ struct predecessor {
     const json_t *snapshot, *item;
 };
 
-static void keep_later(struct predecessor *p, const json_t *snapshot, const json_t *item)
+static void keep_newer_predecessor(struct predecessor *p, const json_t *snapshot,
+                                   const json_t *item)
 {
     if (dc_json_compare_creation(snapshot, p->snapshot) >= 0)
         *p = (struct predecessor){snapshot, item};
@@ -198,16 +200,16 @@ static const json_t *find_predecessor(const struct successor *s, const struct dc
     size_t i;
 
     json_array_foreach (snapshots, i, earlier) {
-        const json_t *item = find_same_role(s, earlier);
+        const json_t *item = find_volume_with_same_role(s, earlier);
         const struct dc_lineage l = dc_ws_parse_lineage(item);
 
         if (!item)
             continue;
-        keep_later(&latest, earlier, item);
+        keep_newer_predecessor(&latest, earlier, item);
         if (dc_lineage_is_same(own, &l))
-            keep_later(&same, earlier, item);
+            keep_newer_predecessor(&same, earlier, item);
         else if (is_restored_from(s, item) || has_same_storage(s, earlier, item))
-            keep_later(&source, earlier, item);
+            keep_newer_predecessor(&source, earlier, item);
     }
     if (same.item || source.item)
         return same.item ? same.item : source.item;

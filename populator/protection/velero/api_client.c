@@ -162,9 +162,9 @@ static int read_list(const struct dc_velero_account *a, const char *path, json_t
 /*
  * Lists the path formed by the four strings. `ns` and `value` are untrusted, and are escaped.
  */
-static int read_selected(const struct dc_velero_account *a, const char *before, const char *ns,
-                         const char *between, const char *value, json_t **ret,
-                         struct dc_err *err)
+static int list_with_selector(const struct dc_velero_account *a, const char *before,
+                              const char *ns, const char *between, const char *value,
+                              json_t **ret, struct dc_err *err)
 {
     dc_autobuf struct dc_buf path = DC_BUF(4096);
 
@@ -182,12 +182,12 @@ static int check_account(const struct dc_velero_account *account, struct dc_err 
     return 0;
 }
 
-static int list_claim(const struct dc_velero_account *account, const char *ns, const char *name,
-                      json_t **ret, struct dc_err *err)
+static int list_pvc_by_name(const struct dc_velero_account *account, const char *ns,
+                            const char *name, json_t **ret, struct dc_err *err)
 {
-    return read_selected(account, "/api/v1/namespaces/", ns,
-                         "/persistentvolumeclaims?fieldSelector=metadata.name%3D", name, ret,
-                         err);
+    return list_with_selector(account, "/api/v1/namespaces/", ns,
+                              "/persistentvolumeclaims?fieldSelector=metadata.name%3D", name,
+                              ret, err);
 }
 
 int dc_velero_read_claim(const struct dc_velero_account *account, const json_t *claim,
@@ -196,7 +196,7 @@ int dc_velero_read_claim(const struct dc_velero_account *account, const json_t *
     dc_autojson json_t *list = NULL;
 
     if (check_account(account, err) != 0 ||
-        list_claim(account, dc_namespace(claim), dc_name(claim), &list, err) != 0)
+        list_pvc_by_name(account, dc_namespace(claim), dc_name(claim), &list, err) != 0)
         return -1;
     *ret = json_incref(json_array_get(json_object_get(list, "items"), 0));
     if (*ret) /* List items have no `kind` field. */
@@ -204,12 +204,12 @@ int dc_velero_read_claim(const struct dc_velero_account *account, const json_t *
     return 0;
 }
 
-static int list_volume(const struct dc_velero_account *account, const json_t *claim,
-                       json_t **ret, struct dc_err *err)
+static int list_pv_by_name(const struct dc_velero_account *account, const json_t *claim,
+                           json_t **ret, struct dc_err *err)
 {
-    return read_selected(account, "/api/v1/persistentvolumes", "",
-                         "?fieldSelector=metadata.name%3D",
-                         dc_json_text_or_empty(claim, "spec.volumeName"), ret, err);
+    return list_with_selector(account, "/api/v1/persistentvolumes", "",
+                              "?fieldSelector=metadata.name%3D",
+                              dc_json_text_or_empty(claim, "spec.volumeName"), ret, err);
 }
 
 int dc_velero_read_volume(const struct dc_velero_account *account, const json_t *claim,
@@ -217,7 +217,7 @@ int dc_velero_read_volume(const struct dc_velero_account *account, const json_t 
 {
     dc_autojson json_t *list = NULL;
 
-    if (check_account(account, err) != 0 || list_volume(account, claim, &list, err) != 0)
+    if (check_account(account, err) != 0 || list_pv_by_name(account, claim, &list, err) != 0)
         return -1;
     *ret = json_incref(json_array_get(json_object_get(list, "items"), 0));
     return 0;
@@ -239,16 +239,16 @@ static int read_volumes(const struct dc_velero_account *account, struct dc_veler
     const bool fits_label = strlen(restore) < DC_LABEL_SIZE;
     dc_autojson json_t *former = NULL, *restored = NULL;
 
-    if (list_volume(account, f->from_backup, &former, err) != 0)
+    if (list_pv_by_name(account, f->from_backup, &former, err) != 0)
         return -1;
 
     json_t *volumes = json_object_get(former, "items");
     if (dc_json_str(f->claim, "spec.volumeName") &&
         !dc_json_find(volumes, "spec.claimRef.namespace",
                       dc_velero_target_namespace(f->from_backup, f->restore)) &&
-        read_selected(account,
-                      "/api/v1/persistentvolumes?labelSelector=velero.io%2Frestore-name", "",
-                      fits_label ? "%3D" : "", fits_label ? restore : "", &restored, err) != 0)
+        list_with_selector(
+            account, "/api/v1/persistentvolumes?labelSelector=velero.io%2Frestore-name", "",
+            fits_label ? "%3D" : "", fits_label ? restore : "", &restored, err) != 0)
         return -1;
     if (has_items(restored) &&
         json_array_extend(volumes, json_object_get(restored, "items")) != 0)
@@ -264,10 +264,10 @@ static int check_source_served(const struct dc_velero_account *account,
     const struct dc_kube_resource *r = dc_velero_source_resource(f->from_backup);
     dc_autojson json_t *list = NULL;
 
-    if (r && read_selected(account,
-                           "/apis/apiextensions.k8s.io/v1/"
-                           "customresourcedefinitions?fieldSelector=metadata.name%3D",
-                           r->plural, ".", r->group, &list, err) != 0)
+    if (r && list_with_selector(account,
+                                "/apis/apiextensions.k8s.io/v1/"
+                                "customresourcedefinitions?fieldSelector=metadata.name%3D",
+                                r->plural, ".", r->group, &list, err) != 0)
         return -1;
 
     const json_t *crd = json_array_get(json_object_get(list, "items"), 0);
@@ -282,13 +282,13 @@ int dc_velero_read_facts(const struct dc_velero_account *account, struct dc_vele
     dc_autojson json_t *claims = NULL, *files = NULL;
 
     if (check_account(account, err) != 0 ||
-        list_claim(account, dc_velero_target_namespace(f->from_backup, f->restore),
-                   dc_name(f->from_backup), &claims, err) != 0)
+        list_pvc_by_name(account, dc_velero_target_namespace(f->from_backup, f->restore),
+                         dc_name(f->from_backup), &claims, err) != 0)
         return -1;
     f->existing = json_incref(json_array_get(json_object_get(claims, "items"), 0));
-    if (read_selected(account, "/apis/velero.io/v1/namespaces/", dc_namespace(f->restore),
-                      "/podvolumebackups?labelSelector=velero.io%2Fpvc-uid%3D",
-                      dc_uid(f->from_backup), &files, err) != 0)
+    if (list_with_selector(account, "/apis/velero.io/v1/namespaces/", dc_namespace(f->restore),
+                           "/podvolumebackups?labelSelector=velero.io%2Fpvc-uid%3D",
+                           dc_uid(f->from_backup), &files, err) != 0)
         return -1;
     f->file_backups = json_incref(json_object_get(files, "items"));
     return read_volumes(account, f, err) != 0 ? -1 : check_source_served(account, f, err);

@@ -158,7 +158,7 @@ static int run_plugin(char **argv)
 
 /* --- Installer --- */
 
-static int fail(const char *what)
+static int report_fatal_error(const char *what)
 {
     (void)fprintf(stderr, "decant-velero: %s: %s\n", what, strerror(errno));
     return 1;
@@ -171,13 +171,13 @@ static int install_into(const char *dir)
     ssize_t n;
 
     if (!path || from < 0)
-        return fail("/proc/self/exe");
+        return report_fatal_error("/proc/self/exe");
     dc_autoclose int to = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0755);
     if (to < 0)
-        return fail(path);
+        return report_fatal_error(path);
     while ((n = sendfile(to, from, NULL, 1 << 20)) > 0)
         ;
-    return n == 0 && fchmod(to, 0755) == 0 ? 0 : fail(path);
+    return n == 0 && fchmod(to, 0755) == 0 ? 0 : report_fatal_error(path);
 }
 
 int main(int argc, char **argv)

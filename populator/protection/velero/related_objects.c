@@ -21,7 +21,7 @@ static bool add_object(json_t *list, const char *group, const char *resource, co
                                                  resource, "namespace", ns, "name", name)) == 0;
 }
 
-static const char *ns_of(const json_t *object)
+static const char *get_namespace(const json_t *object)
 {
     return dc_json_text_or_empty(object, "metadata.namespace");
 }
@@ -91,15 +91,15 @@ static bool add_pvc_dependencies(const json_t *claim, json_t *list)
 
     if (!dc_velero_is_ours(claim))
         return true;
-    return add_object(list, "cdi.kubevirt.io", "datavolumes", ns_of(claim),
+    return add_object(list, "cdi.kubevirt.io", "datavolumes", get_namespace(claim),
                       dc_velero_datavolume_of(claim)) &&
            (!r || dc_velero_is_temporary_source(name) ||
-            add_object(list, r->group, r->plural, ns ? ns : ns_of(claim), name));
+            add_object(list, r->group, r->plural, ns ? ns : get_namespace(claim), name));
 }
 
 static bool add_datavolume_dependencies(const json_t *dv, json_t *list)
 {
-    return add_object(list, "", "persistentvolumeclaims", ns_of(dv),
+    return add_object(list, "", "persistentvolumeclaims", get_namespace(dv),
                       dc_json_str(dv, "metadata.name"));
 }
 
@@ -131,9 +131,9 @@ static bool add_import_dependencies(const json_t *import, json_t *list)
     size_t i;
 
     json_array_foreach (dc_json_at(import, "spec.folders"), i, directory)
-        if (!add_source_dependencies(directory, ns_of(import), list))
+        if (!add_source_dependencies(directory, get_namespace(import), list))
             return false;
-    return add_source_dependencies(dc_json_at(import, "spec"), ns_of(import), list);
+    return add_source_dependencies(dc_json_at(import, "spec"), get_namespace(import), list);
 }
 
 static bool add_clone_dependencies(const json_t *clone, json_t *list)
@@ -143,7 +143,7 @@ static bool add_clone_dependencies(const json_t *clone, json_t *list)
 
     return add_object(list, snapshot ? DC_SNAPSHOT_GROUP : "",
                       snapshot ? "volumesnapshots" : "persistentvolumeclaims",
-                      ns ? ns : ns_of(clone), dc_json_str(clone, "spec.source.name"));
+                      ns ? ns : get_namespace(clone), dc_json_str(clone, "spec.source.name"));
 }
 
 json_t *dc_velero_list_related(const json_t *object)

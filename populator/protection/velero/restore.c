@@ -31,7 +31,7 @@ bool dc_velero_lacks_source(const json_t *claim)
     return false;
 }
 
-static bool annotate(json_t *claim, const char *key, const char *value)
+static bool set_annotation(json_t *claim, const char *key, const char *value)
 {
     json_t *metadata = json_object_get(claim, "metadata");
 
@@ -46,12 +46,12 @@ bool dc_velero_save_source(json_t *claim, const json_t *live)
     dc_autofree char *text = dc_json_text(dc_json_at(live, "spec.dataSourceRef"));
 
     return !dc_json_at(live, "spec.dataSourceRef") ||
-           (text && annotate(claim, SOURCE_ANNOTATION, text));
+           (text && set_annotation(claim, SOURCE_ANNOTATION, text));
 }
 
 bool dc_velero_annotate_unpopulated(json_t *claim)
 {
-    return annotate(claim, UNPOPULATED_ANNOTATION, "true");
+    return set_annotation(claim, UNPOPULATED_ANNOTATION, "true");
 }
 
 void dc_velero_restore_source(json_t *claim, json_t *from_backup)
@@ -134,7 +134,7 @@ static bool prepare_population(json_t *claim, const json_t *from_backup)
     if (dc_has_implicit_source(claim))
         remove_annotation(claim, DC_ANNOTATION_RECOVER_FROM);
     remove_annotation(claim, DC_PROTECTION_GROUP "/lineage");
-    return annotate(claim, DC_ANNOTATION_HAD_DATA, "true");
+    return set_annotation(claim, DC_ANNOTATION_HAD_DATA, "true");
 }
 
 /*
@@ -149,8 +149,8 @@ static bool prepare_binding(json_t *claim, const json_t *from_backup)
         remove_annotation(claim, DC_ANNOTATION_RECOVER_FROM);
     if (!volume || dc_json_annotation(from_backup, UNPOPULATED_ANNOTATION))
         return true;
-    return annotate(claim, DC_ANNOTATION_ACCEPT_VOLUME, volume) &&
-           annotate(claim, DC_ANNOTATION_HAD_DATA, "true");
+    return set_annotation(claim, DC_ANNOTATION_ACCEPT_VOLUME, volume) &&
+           set_annotation(claim, DC_ANNOTATION_HAD_DATA, "true");
 }
 
 static bool annotate_snapshot(json_t *claim)
@@ -158,7 +158,7 @@ static bool annotate_snapshot(json_t *claim)
     dc_autofree char *from = dc_asprintf(DC_RECOVER_SNAPSHOT "%s",
                                          dc_json_text_or_empty(claim, "spec.dataSource.name"));
 
-    return from && annotate(claim, DC_ANNOTATION_RECOVER_FROM, from);
+    return from && set_annotation(claim, DC_ANNOTATION_RECOVER_FROM, from);
 }
 
 static bool set_data_origin(json_t *claim, const json_t *from_backup,
@@ -172,7 +172,7 @@ static bool set_data_origin(json_t *claim, const json_t *from_backup,
     case DC_VELERO_FROM_SNAPSHOT:
         return annotate_snapshot(claim) && put_source(claim, from_backup);
     case DC_VELERO_EMPTY:
-        return annotate(claim, DC_ANNOTATION_RECOVER_FROM, DC_RECOVER_EMPTY) &&
+        return set_annotation(claim, DC_ANNOTATION_RECOVER_FROM, DC_RECOVER_EMPTY) &&
                put_source(claim, from_backup);
     case DC_VELERO_WITHOUT_SOURCE:
         drop_source(claim);
@@ -193,7 +193,7 @@ bool dc_velero_change_claim(json_t *claim, const json_t *from_backup,
     drop_finalizer(claim, DC_CLAIM_FINALIZER);
     return set_data_origin(claim, from_backup, verdict) &&
            (!datavolume || dc_json_annotation(from_backup, UNPOPULATED_ANNOTATION) ||
-            annotate(claim, DC_ANNOTATION_CDI_POPULATED_FOR, datavolume));
+            set_annotation(claim, DC_ANNOTATION_CDI_POPULATED_FOR, datavolume));
 }
 
 /* --- DataVolumes --- */
@@ -207,10 +207,10 @@ bool dc_velero_change_datavolume(json_t *datavolume, const json_t *from_backup,
 {
     drop_finalizer(datavolume, DC_DATAVOLUME_FINALIZER);
     if (has_failed_claim)
-        return annotate(datavolume, DC_ANNOTATION_CDI_PRE_POPULATED, dc_name(datavolume));
+        return set_annotation(datavolume, DC_ANNOTATION_CDI_PRE_POPULATED, dc_name(datavolume));
     if (!dc_velero_is_managed_by_decant(datavolume))
         return true;
     remove_annotation(datavolume, DC_ANNOTATION_CDI_PRE_POPULATED);
     return !dc_json_text_is(from_backup, "status.phase", "Succeeded") ||
-           annotate(datavolume, DC_ANNOTATION_HAD_DATA, "true");
+           set_annotation(datavolume, DC_ANNOTATION_HAD_DATA, "true");
 }

@@ -14,7 +14,7 @@
 #define WITHOUT_DATA \
     "; or, to populate it from its source, restore with --restore-volumes=false"
 
-static struct dc_velero_plan decide(enum dc_velero_verdict verdict, const char *why)
+static struct dc_velero_plan make_plan(enum dc_velero_verdict verdict, const char *why)
 {
     return (struct dc_velero_plan){verdict, why};
 }
@@ -88,10 +88,10 @@ static const char *find_obstacle(const struct dc_velero_facts *f, bool has_faile
 static struct dc_velero_plan plan_population(const json_t *from_backup)
 {
     return dc_velero_datavolume_of(from_backup)
-               ? decide(DC_VELERO_SKIP,
-                        "its data is not restored: its DataVolume creates it again")
-               : decide(DC_VELERO_FILL,
-                        "its data is not restored: it is populated from its source again");
+               ? make_plan(DC_VELERO_SKIP,
+                           "its data is not restored: its DataVolume creates it again")
+               : make_plan(DC_VELERO_FILL,
+                           "its data is not restored: it is populated from its source again");
 }
 
 /*
@@ -119,27 +119,27 @@ struct dc_velero_plan dc_velero_plan_claim(const struct dc_velero_facts *f)
      * is.
      */
     if (f->existing && !dc_json_is_deleting(f->existing))
-        return decide(dc_json_at(f->existing, "spec.volumeName") ? DC_VELERO_KEEP
-                                                                 : DC_VELERO_SKIP,
-                      "it already exists, so Velero leaves its data unchanged");
+        return make_plan(dc_json_at(f->existing, "spec.volumeName") ? DC_VELERO_KEEP
+                                                                    : DC_VELERO_SKIP,
+                         "it already exists, so Velero leaves its data unchanged");
     /* The data mover has been started, and would wait in vain for a skipped PVC. */
     if (dc_is_supplied_by_data_mover(f->claim))
-        return decide(keeps_source ? DC_VELERO_KEEP : DC_VELERO_WITHOUT_SOURCE,
-                      "Velero's data mover populates its volume");
+        return make_plan(keeps_source ? DC_VELERO_KEEP : DC_VELERO_WITHOUT_SOURCE,
+                         "Velero's data mover populates its volume");
     if (is_temporary(f->from_backup))
-        return decide(DC_VELERO_SKIP, "it is a temporary PVC");
+        return make_plan(DC_VELERO_SKIP, "it is a temporary PVC");
     if (!dc_json_text_is(f->from_backup, "status.phase", "Bound"))
         return plan_population(f->from_backup);
     if (dc_json_text_is(f->claim, "spec.dataSource.kind", "VolumeSnapshot"))
-        return decide(keeps_source ? DC_VELERO_FROM_SNAPSHOT : DC_VELERO_LEAVE,
-                      "its data is in a VolumeSnapshot");
+        return make_plan(keeps_source ? DC_VELERO_FROM_SNAPSHOT : DC_VELERO_LEAVE,
+                         "its data is in a VolumeSnapshot");
     if (files && !has_failed_files)
-        return decide(keeps_source ? DC_VELERO_EMPTY : DC_VELERO_WITHOUT_SOURCE,
-                      "Velero copies its files into an empty volume");
+        return make_plan(keeps_source ? DC_VELERO_EMPTY : DC_VELERO_WITHOUT_SOURCE,
+                         "Velero copies its files into an empty volume");
     if (obstacle && !json_equal(dc_json_at(f->restore, "spec.restorePVs"), json_false()))
-        return decide(DC_VELERO_FAIL, obstacle);
+        return make_plan(DC_VELERO_FAIL, obstacle);
     if (has_usable_volume(f))
-        return decide(DC_VELERO_KEEP, "its PersistentVolume exists");
+        return make_plan(DC_VELERO_KEEP, "its PersistentVolume exists");
     return plan_population(f->from_backup);
 }
 
@@ -155,10 +155,10 @@ struct dc_velero_plan dc_velero_plan_object(const json_t *from_backup)
     if (is_in_group(from_backup, DC_KUBE_GROUP) &&
         (dc_json_text_is(from_backup, "kind", "Population") || is_temporary(from_backup) ||
          dc_velero_is_temporary_source(dc_name(from_backup))))
-        return decide(DC_VELERO_SKIP, "Decant creates it when it is needed");
+        return make_plan(DC_VELERO_SKIP, "Decant creates it when it is needed");
     if (is_in_group(from_backup, DC_PROTECTION_GROUP) &&
         !dc_json_at(from_backup, "spec.schedule") &&
         !dc_json_text_is(from_backup, "status.phase", "Scheduled"))
-        return decide(DC_VELERO_SKIP, "it is a one-time operation");
-    return decide(DC_VELERO_LEAVE, "nothing to change");
+        return make_plan(DC_VELERO_SKIP, "it is a one-time operation");
+    return make_plan(DC_VELERO_LEAVE, "nothing to change");
 }

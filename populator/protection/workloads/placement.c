@@ -32,7 +32,7 @@ const char *dc_placement_check_node(const json_t *spec, const json_t *pod, const
 }
 
 /* Returns the pod spec in the template from which the replacement will be created. */
-static const json_t *get_next_spec(const struct dc_placement *p, const json_t *pod)
+static const json_t *get_replacement_pod_spec(const struct dc_placement *p, const json_t *pod)
 {
     const json_t *status = dc_stop_get_status(p->stop);
     const bool restores_template = p->stop->target && !json_object_get(status, "operation");
@@ -57,7 +57,7 @@ static bool reaches_volumes(const struct dc_placement *p, const json_t *pod, con
 static bool fits_node(const struct dc_placement *p, const json_t *pod, const json_t *node)
 {
     return reaches_volumes(p, pod, node) &&
-           !dc_placement_check_node(get_next_spec(p, pod), pod, node);
+           !dc_placement_check_node(get_replacement_pod_spec(p, pod), pod, node);
 }
 
 static const json_t *find_node(const struct dc_placement *p, const json_t *pod)
@@ -73,7 +73,7 @@ bool dc_placement_can_stay(const struct dc_placement *p, const json_t *pod)
 /* --- Anti-affinity --- */
 
 /* Charts often list the pod's own namespace. */
-static bool is_evaluated(const json_t *term, const char *ns)
+static bool is_supported_affinity_term(const json_t *term, const char *ns)
 {
     const json_t *namespaces = json_object_get(term, "namespaces");
 
@@ -92,7 +92,7 @@ bool dc_placement_is_repelled(const json_t *spec, const char *ns, const json_t *
     json_array_foreach (dc_json_at(spec, ANTI_AFFINITY), i, term) {
         const char *key = dc_json_text_or_empty(term, "topologyKey");
 
-        if (is_evaluated(term, ns) &&
+        if (is_supported_affinity_term(term, ns) &&
             dc_selector_matches(json_object_get(term, "labelSelector"), other) &&
             json_equal(json_object_get(dc_json_at(node, "metadata.labels"), key),
                        json_object_get(dc_json_at(other_node, "metadata.labels"), key)))
@@ -102,8 +102,8 @@ bool dc_placement_is_repelled(const json_t *spec, const char *ns, const json_t *
 }
 
 /* Whether `other` keeps a pod with this spec off the node, wherever `other` will run. */
-static bool is_in_the_way(const struct dc_placement *p, const json_t *other, const json_t *spec,
-                          const json_t *node)
+static bool conflicts_with_anti_affinity(const struct dc_placement *p, const json_t *other,
+                                         const json_t *spec, const json_t *node)
 {
     const char *ns = dc_namespace(other);
     const json_t *each;
@@ -125,11 +125,12 @@ static bool is_in_the_way(const struct dc_placement *p, const json_t *other, con
 static const char *check_other_pods(const struct dc_placement *p, const json_t *pod,
                                     const json_t *node)
 {
-    const json_t *spec = get_next_spec(p, pod), *other;
+    const json_t *spec = get_replacement_pod_spec(p, pod), *other;
     size_t i;
 
     json_array_foreach (p->stop->pods, i, other)
-        if (other != pod && dc_ws_pod_is_active(other) && is_in_the_way(p, other, spec, node))
+        if (other != pod && dc_ws_pod_is_active(other) &&
+            conflicts_with_anti_affinity(p, other, spec, node))
             return "is ruled out by the pod's anti-affinity";
     return NULL;
 }
@@ -148,7 +149,7 @@ const char *dc_placement_find_obstacle(const struct dc_placement *p, const json_
         if (!reaches_volumes(p, pod, node))
             continue;
         *ret_node = node;
-        obstacle = dc_placement_check_node(get_next_spec(p, pod), pod, node);
+        obstacle = dc_placement_check_node(get_replacement_pod_spec(p, pod), pod, node);
         if (!obstacle)
             obstacle = check_other_pods(p, pod, node);
         if (!obstacle)
@@ -165,7 +166,7 @@ const char *dc_placement_find_unchecked(const json_t *pod)
     if (dc_json_at(spec, "affinity.podAffinity" REQUIRED))
         return "pod affinity";
     json_array_foreach (dc_json_at(spec, ANTI_AFFINITY), i, each)
-        if (!is_evaluated(each, dc_namespace(pod)))
+        if (!is_supported_affinity_term(each, dc_namespace(pod)))
             return "anti-affinity";
     if (dc_json_find(json_object_get(spec, "topologySpreadConstraints"), "whenUnsatisfiable",
                      "DoNotSchedule"))

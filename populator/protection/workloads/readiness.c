@@ -31,7 +31,7 @@
 
 enum { READING = 1 };
 
-struct memory {
+struct readiness_state {
     /* When the pods will have been Ready for long enough, or 0 while they are not Ready. */
     int64_t stable_ms;
     /* When another operation was last seen to have stopped the workloads, or 0. */
@@ -61,7 +61,7 @@ const json_t *dc_readiness_find_unmet(const json_t *operation)
     return dc_json_text_is(condition, "status", "True") ? NULL : condition;
 }
 
-static void index_if_unmet(const json_t *operation, struct dc_keys *ret)
+static void index_if_not_ready(const json_t *operation, struct dc_keys *ret)
 {
     if (dc_readiness_find_unmet(operation))
         dc_keys_add(ret, NULL, "unmet");
@@ -69,8 +69,8 @@ static void index_if_unmet(const json_t *operation, struct dc_keys *ret)
 
 const json_t *dc_readiness_list_unmet(struct dc_view *v, enum dc_kube_kind kind)
 {
-    static const struct dc_index restores = {DC_KUBE_WORKLOADRESTORE, index_if_unmet};
-    static const struct dc_index snapshots = {DC_KUBE_WORKLOADSNAPSHOT, index_if_unmet};
+    static const struct dc_index restores = {DC_KUBE_WORKLOADRESTORE, index_if_not_ready};
+    static const struct dc_index snapshots = {DC_KUBE_WORKLOADSNAPSHOT, index_if_not_ready};
 
     return dc_view_find(v, kind == DC_KUBE_WORKLOADRESTORE ? &restores : &snapshots, NULL,
                         "unmet");
@@ -172,7 +172,7 @@ static void observe_workloads(const struct dc_view *v, const struct dc_stop *sto
 #define MESSAGE_SIZE 2048
 
 /* Says what has happened to the data. The result may point into `buffer`. */
-static const char *describe_data(const json_t *operation, char buffer[TEXT_SIZE])
+static const char *describe_volume_state(const json_t *operation, char buffer[TEXT_SIZE])
 {
     if (!dc_json_bool(operation, "status.replacing"))
         return "Its volumes are unchanged";
@@ -194,13 +194,14 @@ static void report_problem(const struct dc_view *v, const json_t *operation,
     if (dc_json_text_is(dc_readiness_find_unmet(operation), "reason", p->reason))
         return;
     (void)snprintf(message, sizeof message, "%s %s does not start (%s: %.1000s). %s", p->kind,
-                   p->name, p->reason, p->detail, describe_data(operation, data));
+                   p->name, p->reason, p->detail, describe_volume_state(operation, data));
     dc_set_condition(out, v, operation, DC_WORKLOAD_READY, false, p->reason, message);
     dc_add_event(out, DC_KUBE_WARNING, "WorkloadNotReady", "%s", message);
 }
 
 static void await_stable_pods(const struct dc_view *v, const json_t *operation,
-                              int64_t restarts, struct memory *m, struct dc_outcome *out)
+                              int64_t restarts, struct readiness_state *m,
+                              struct dc_outcome *out)
 {
     if (m->stable_ms == 0)
         m->stable_ms = v->wall_ms + (restarts > 0 ? STABLE_RESTARTED_MS : STABLE_MS);
@@ -217,7 +218,8 @@ static bool is_stopped_by(struct dc_view *v, const json_t *operation, enum dc_ku
 }
 
 static void report_findings(const struct dc_view *v, const json_t *operation,
-                            const struct findings *f, struct memory *m, struct dc_outcome *out)
+                            const struct findings *f, struct readiness_state *m,
+                            struct dc_outcome *out)
 {
     const bool is_ready = f->wanted > 0 && f->missing == 0;
 
@@ -248,8 +250,8 @@ static void watch_pods(struct dc_view *v, const json_t *operation)
                            dc_json_text_or_empty(volume, "claimName"));
 }
 
-static void read_when_due(const struct dc_view *v, const json_t *operation, struct memory *m,
-                          struct dc_outcome *out)
+static void read_when_due(const struct dc_view *v, const json_t *operation,
+                          struct readiness_state *m, struct dc_outcome *out)
 {
     if (v->now_ms < m->next_read_ms) {
         dc_wake_in(out, m->next_read_ms - v->now_ms);
@@ -263,7 +265,7 @@ static void read_when_due(const struct dc_view *v, const json_t *operation, stru
 static void reconcile_readiness(struct dc_view *v, const json_t *operation, void *state,
                                 struct dc_outcome *out)
 {
-    struct memory *m = state;
+    struct readiness_state *m = state;
     const int64_t since_s = dc_time_s(dc_readiness_find_unmet(operation), "lastTransitionTime");
     struct findings f = {.now_s = v->wall_ms / 1000, .since_s = DC_MAX(since_s, m->stopped_s)};
     struct dc_stop stop = {.operation = operation};
@@ -288,7 +290,8 @@ static void reconcile_readiness(struct dc_view *v, const json_t *operation, void
     report_findings(v, operation, &f, m, out);
 }
 
-static bool is_followed(const struct dc_runtime_config *config, const json_t *operation)
+static bool needs_readiness_check(const struct dc_runtime_config *config,
+                                  const json_t *operation)
 {
     (void)config;
     return dc_readiness_find_unmet(operation) != NULL;
@@ -296,16 +299,16 @@ static bool is_followed(const struct dc_runtime_config *config, const json_t *op
 
 const struct dc_reconciler dc_snapshot_readiness_reconciler = {
     .kind = DC_KUBE_WORKLOADSNAPSHOT,
-    .selects = is_followed,
+    .selects = needs_readiness_check,
     .log_key = "snapshot",
-    .state_size = sizeof(struct memory),
+    .state_size = sizeof(struct readiness_state),
     .reconcile = reconcile_readiness,
 };
 
 const struct dc_reconciler dc_restore_readiness_reconciler = {
     .kind = DC_KUBE_WORKLOADRESTORE,
-    .selects = is_followed,
+    .selects = needs_readiness_check,
     .log_key = "restore",
-    .state_size = sizeof(struct memory),
+    .state_size = sizeof(struct readiness_state),
     .reconcile = reconcile_readiness,
 };

@@ -76,7 +76,7 @@ static bool deletes_claims(const json_t *workload)
     return dc_json_text_is(workload, DC_WHEN_SCALED, "Delete");
 }
 
-static bool deletes_claims_again(const json_t *workload, const json_t *record)
+static bool is_deleting_claims_on_scale_again(const json_t *workload, const json_t *record)
 {
     return dc_json_str(record, "whenScaled") && deletes_claims(workload);
 }
@@ -112,7 +112,7 @@ struct dc_stop_state dc_stop_observe(const struct dc_stop *stop)
         s.runs |= dc_workload_is_running(workload);
         s.needs_start |= needs_start(stop, workload, record);
         s.deletes_claims |= deletes_claims(workload);
-        s.deletes_claims_again |= deletes_claims_again(workload, record);
+        s.deletes_claims_again |= is_deleting_claims_on_scale_again(workload, record);
         s.has_changed |= has_changed;
         s.grace_s = DC_MAX(s.grace_s, grace_s);
         /* A VM with the run strategy Manual starts without a change of its generation. */
@@ -165,7 +165,7 @@ void dc_stop_scale_down(const struct dc_stop *stop, struct dc_outcome *out)
     dc_stop_foreach_record (dc_stop_get_status(stop), record) {
         const json_t *workload = dc_stop_find_workload(stop, record);
 
-        if (needs_stop(workload, record) || deletes_claims_again(workload, record))
+        if (needs_stop(workload, record) || is_deleting_claims_on_scale_again(workload, record))
             dc_workload_stop(out, dc_stop_get_kind(stop->operation, record), workload);
     }
 }

@@ -16,7 +16,7 @@
 #include "workloads/turns.h"
 #include "workloads/workload.h"
 
-struct check {
+struct check_context {
     struct dc_view *view;
     const struct dc_stop *stop;
     const struct dc_swap *swap;
@@ -24,10 +24,10 @@ struct check {
 };
 
 /* Of two equally severe results, the later counts. */
-__attribute__((format(printf, 4, 5))) static void report(const struct check *c,
-                                                         enum dc_stop_result result,
-                                                         const char *reason, const char *fmt,
-                                                         ...)
+__attribute__((format(printf, 4, 5))) static void report_problem(const struct check_context *c,
+                                                                 enum dc_stop_result result,
+                                                                 const char *reason,
+                                                                 const char *fmt, ...)
 {
     va_list args;
 
@@ -41,7 +41,7 @@ __attribute__((format(printf, 4, 5))) static void report(const struct check *c,
 }
 
 /* True for a restore or undo, which may be the only way to repair a workload. */
-static bool replaces_data(const struct check *c)
+static bool replaces_data(const struct check_context *c)
 {
     return c->swap && !dc_json_at(c->stop->operation, "spec.move");
 }
@@ -54,7 +54,7 @@ static bool may_stop(const struct dc_stop *stop)
 /* --- Other pods --- */
 
 /* Returns the name of a PVC that the pod keeps from being copied or deleted, or NULL. */
-static const char *find_blocked_claim(const struct check *c, const json_t *pod)
+static const char *find_blocked_claim(const struct check_context *c, const json_t *pod)
 {
     const json_t *volume;
     size_t i;
@@ -70,18 +70,20 @@ static const char *find_blocked_claim(const struct check *c, const json_t *pod)
     return NULL;
 }
 
-static void report_other_pod(const struct check *c, const json_t *pod, const char *claim)
+static void report_other_pod(const struct check_context *c, const json_t *pod,
+                             const char *claim)
 {
     if (dc_json_is_deleting(pod) || dc_find_owner(pod, "Job"))
-        report(c, DC_STOP_WAIT, NULL, "waiting for pod %s, which uses PVC %s, to finish",
-               dc_name(pod), claim);
+        report_problem(c, DC_STOP_WAIT, NULL,
+                       "waiting for pod %s, which uses PVC %s, to finish", dc_name(pod), claim);
     else if (replaces_data(c) && may_stop(c->stop))
-        report(c, DC_STOP_WAIT, NULL,
-               "waiting for pod %s, which uses PVC %s, to terminate. It does not stop with the "
-               "target: delete it, or stop its workload",
-               dc_name(pod), claim);
+        report_problem(
+            c, DC_STOP_WAIT, NULL,
+            "waiting for pod %s, which uses PVC %s, to terminate. It does not stop with the "
+            "target: delete it, or stop its workload",
+            dc_name(pod), claim);
     else
-        report(
+        report_problem(
             c, DC_STOP_REFUSE, c->swap ? "SourceInUse" : "InUse",
             "pod %s uses PVC %s, and would not stop with the target. Stop it first or, to stop "
             "all StatefulSets and Deployments that use the PVC, specify the PVC with --stop",
@@ -91,7 +93,7 @@ static void report_other_pod(const struct check *c, const json_t *pod, const cha
 void dc_stop_check_pods(const struct dc_stop *stop, const struct dc_swap *swap,
                         struct dc_stop_verdict *ret)
 {
-    const struct check c = {NULL, stop, swap, ret};
+    const struct check_context c = {NULL, stop, swap, ret};
     char finished[DC_STOP_TEXT_SIZE - 200] = "";
     const json_t *pod;
     size_t i;
@@ -110,10 +112,11 @@ void dc_stop_check_pods(const struct dc_stop *stop, const struct dc_swap *swap,
             finished[len] = '\0';
     }
     if (finished[0])
-        report(&c, DC_STOP_WAIT, "SourceInUse",
-               "finished pods keep Kubernetes from deleting the old PVCs. Delete them with "
-               "`kubectl delete pod -n %s%s`",
-               dc_namespace(stop->operation), finished);
+        report_problem(
+            &c, DC_STOP_WAIT, "SourceInUse",
+            "finished pods keep Kubernetes from deleting the old PVCs. Delete them with "
+            "`kubectl delete pod -n %s%s`",
+            dc_namespace(stop->operation), finished);
 }
 
 /* --- Deleting the old PVCs, and creating the new ones --- */
@@ -132,7 +135,7 @@ static const char *find_foreign_finalizer(const json_t *claim)
     return NULL;
 }
 
-static const char *find_unfinished_snapshot(const struct check *c, const json_t *claim)
+static const char *find_unfinished_snapshot(const struct check_context *c, const json_t *claim)
 {
     const json_t *all = dc_view_in_namespace(c->view, DC_KUBE_SNAPSHOT, dc_namespace(claim));
     const json_t *snapshot;
@@ -147,7 +150,7 @@ static const char *find_unfinished_snapshot(const struct check *c, const json_t 
 }
 
 /* A dry run of the deletion ignores finalizers. */
-static void check_finalizers(const struct check *c)
+static void check_finalizers(const struct check_context *c)
 {
     const json_t *claim;
     size_t i;
@@ -160,21 +163,22 @@ static void check_finalizers(const struct check *c)
         const char *snapshot = find_unfinished_snapshot(c, claim);
 
         if (snapshot)
-            report(
+            report_problem(
                 c, DC_STOP_WAIT, NULL,
                 "waiting for VolumeSnapshot %s, which blocks the deletion of PVC %s until it "
                 "is ready. If it has failed, delete it",
                 snapshot, dc_name(claim));
         else
-            report(c, DC_STOP_WAIT, NULL,
-                   "waiting for the finalizer %s, which could block the deletion of PVC %s. If "
-                   "it is permanent, remove it or stop the workload yourself",
-                   finalizer, dc_name(claim));
+            report_problem(
+                c, DC_STOP_WAIT, NULL,
+                "waiting for the finalizer %s, which could block the deletion of PVC %s. If "
+                "it is permanent, remove it or stop the workload yourself",
+                finalizer, dc_name(claim));
     }
 }
 
 /* A dry run would charge the final PVCs on top of those that they replace. */
-static void check_quotas(const struct check *c)
+static void check_quotas(const struct check_context *c)
 {
     const json_t *quotas =
         dc_view_in_namespace(c->view, DC_KUBE_RESOURCEQUOTA, dc_namespace(c->stop->operation));
@@ -183,12 +187,12 @@ static void check_quotas(const struct check *c)
     struct dc_err err = {0};
 
     if (dc_check_quotas_for_changes(quotas, &changes, &err) != 0)
-        report(c, DC_STOP_REFUSE, "Refused", "%s", err.msg);
+        report_problem(c, DC_STOP_REFUSE, "Refused", "%s", err.msg);
 }
 
 /* --- Starting again --- */
 
-static const json_t *find_present_volume(const struct check *c, const char *name)
+static const json_t *find_current_volume(const struct check_context *c, const char *name)
 {
     const json_t *claim =
         dc_view_get(c->view, DC_KUBE_PVC, dc_namespace(c->stop->operation), name);
@@ -197,7 +201,7 @@ static const json_t *find_present_volume(const struct check *c, const char *name
 }
 
 /* Returns the PVs with which the pods will start, by PVC name, or NULL if out of memory. */
-static json_t *map_next_volumes(const struct check *c)
+static json_t *map_volumes_after_restart(const struct check_context *c)
 {
     dc_autojson json_t *map = json_object();
     const json_t *pod, *volume;
@@ -210,7 +214,7 @@ static json_t *map_next_volumes(const struct check *c)
 
             if (name &&
                 !dc_json_put(map, name,
-                             json_pack("O?", next ? next : find_present_volume(c, name))))
+                             json_pack("O?", next ? next : find_current_volume(c, name))))
                 return NULL;
         }
     }
@@ -218,7 +222,7 @@ static json_t *map_next_volumes(const struct check *c)
 }
 
 /* See supportsFSGroup() in Kubernetes, pkg/volume/csi/csi_mounter.go. */
-static bool applies_fs_group(const struct check *c, const json_t *pv)
+static bool applies_fs_group(const struct check_context *c, const json_t *pv)
 {
     const json_t *driver =
         dc_view_get(c->view, DC_KUBE_CSIDRIVER, NULL, dc_json_str(pv, "spec.csi.driver"));
@@ -234,7 +238,7 @@ static bool applies_fs_group(const struct check *c, const json_t *pv)
              dc_json_strings_contain(modes, "ReadWriteOncePod")));
 }
 
-static void warn_of_fs_group(const struct check *c, const json_t *pod)
+static void warn_of_fs_group(const struct check_context *c, const json_t *pod)
 {
     const json_t *claim;
     size_t i;
@@ -244,15 +248,15 @@ static void warn_of_fs_group(const struct check *c, const json_t *pod)
     json_array_foreach (c->swap->old_claims, i, claim)
         if (dc_ws_pod_uses_pvc(pod, dc_name(claim)) &&
             applies_fs_group(c, json_object_get(c->swap->volumes, dc_name(claim))) &&
-            !applies_fs_group(c, find_present_volume(c, dc_name(claim))))
-            report(
+            !applies_fs_group(c, find_current_volume(c, dc_name(claim))))
+            report_problem(
                 c, DC_STOP_PROCEED, NULL,
                 "the pod's fsGroup begins to apply to PVC %s, so the kubelet makes its files "
                 "group-writable. Some programs, such as PostgreSQL, then refuse to start",
                 dc_name(claim));
 }
 
-static void check_other_nodes(const struct check *c, const struct dc_placement *p,
+static void check_other_nodes(const struct check_context *c, const struct dc_placement *p,
                               const json_t *pod)
 {
     const json_t *node;
@@ -260,20 +264,22 @@ static void check_other_nodes(const struct check *c, const struct dc_placement *
     const char *unchecked = dc_placement_find_unchecked(pod);
 
     if (!node)
-        report(c, DC_STOP_REFUSE, "Unschedulable",
-               "pod %s could not start again, because no node can reach all of its volumes",
-               dc_name(pod));
+        report_problem(
+            c, DC_STOP_REFUSE, "Unschedulable",
+            "pod %s could not start again, because no node can reach all of its volumes",
+            dc_name(pod));
     else if (obstacle)
-        report(c, DC_STOP_REFUSE, "Unschedulable",
-               "pod %s could not start again on any node that reaches its volumes: node %s %s",
-               dc_name(pod), dc_name(node), obstacle);
+        report_problem(
+            c, DC_STOP_REFUSE, "Unschedulable",
+            "pod %s could not start again on any node that reaches its volumes: node %s %s",
+            dc_name(pod), dc_name(node), obstacle);
     else if (unchecked)
-        report(c, DC_STOP_PROCEED, NULL,
-               "pod %s has to start on another node, and Decant does not check its %s",
-               dc_name(pod), unchecked);
+        report_problem(c, DC_STOP_PROCEED, NULL,
+                       "pod %s has to start on another node, and Decant does not check its %s",
+                       dc_name(pod), unchecked);
 }
 
-static bool must_start_again(const struct check *c, const json_t *pod)
+static bool must_start_again(const struct check_context *c, const json_t *pod)
 {
     const json_t *workload = dc_stop_find_owner(c->stop, pod);
     const json_t *node =
@@ -285,10 +291,10 @@ static bool must_start_again(const struct check *c, const json_t *pod)
            dc_stop_count_ready_pods(c->stop, workload) >= dc_workload_count_replicas(workload);
 }
 
-static void check_restart(const struct check *c)
+static void check_restart(const struct check_context *c)
 {
     const struct dc_placement p = {c->stop, dc_view_all(c->view, DC_KUBE_NODE),
-                                   dc_view_hold(c->view, map_next_volumes(c))};
+                                   dc_view_hold(c->view, map_volumes_after_restart(c))};
     const json_t *pod;
     size_t i;
 
@@ -302,20 +308,20 @@ static void check_restart(const struct check *c)
 /* --- The list --- */
 
 /* An operation keeps its place in the queue while Jobs come and go. */
-static void check_turn(const struct check *c)
+static void check_turn(const struct check_context *c)
 {
     if (!dc_turn_must_wait(c->view, c->stop->operation))
         return;
     if (c->verdict->result == DC_STOP_WAIT && dc_turn_is_queued(c->stop->operation))
         c->verdict->result = DC_STOP_QUEUE;
-    report(c, DC_STOP_QUEUE, NULL,
-           "waiting for other copies on the same node, to keep the downtime short");
+    report_problem(c, DC_STOP_QUEUE, NULL,
+                   "waiting for other copies on the same node, to keep the downtime short");
 }
 
 void dc_stop_check(struct dc_view *v, const struct dc_stop *stop, const struct dc_swap *swap,
                    struct dc_stop_verdict *ret)
 {
-    const struct check c = {v, stop, swap, ret};
+    const struct check_context c = {v, stop, swap, ret};
     const bool has_stopped = dc_json_bool(stop->operation, "status.stopped");
     const bool will_stop = !has_stopped && dc_stop_observe(stop).runs && may_stop(stop);
 

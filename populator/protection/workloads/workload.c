@@ -127,7 +127,7 @@ static bool is_without_data(const json_t *volume)
 }
 
 /* Returns the volume's type, such as "hostPath": its only key other than "name". */
-static const char *type_of(const json_t *volume)
+static const char *get_volume_type(const json_t *volume)
 {
     const char *key;
     json_t *value;
@@ -186,7 +186,7 @@ static bool add_volume(struct dc_ws_volumes *v, const json_t *volume, const char
     if (is_without_data(volume))
         return true;
     (void)snprintf(text, sizeof text, "a volume of type %s is not a PersistentVolumeClaim",
-                   type_of(volume));
+                   get_volume_type(volume));
     return exclude_volume(v, name, "NotAClaim", text);
 }
 
@@ -283,7 +283,7 @@ static bool is_temporary(const json_t *claim)
            (manager && strcmp(manager, DC_CONTROLLER) == 0);
 }
 
-static bool add_all(struct dc_ws_volumes *v, const json_t *claims)
+static bool add_all_pvcs(struct dc_ws_volumes *v, const json_t *claims)
 {
     const json_t *claim;
     size_t i;
@@ -294,7 +294,7 @@ static bool add_all(struct dc_ws_volumes *v, const json_t *claims)
     return true;
 }
 
-static bool add_named(struct dc_ws_volumes *v, const json_t *names)
+static bool add_named_pvcs(struct dc_ws_volumes *v, const json_t *names)
 {
     const json_t *name;
     size_t i;
@@ -310,12 +310,12 @@ static bool add_volumes(struct dc_ws_volumes *v, const json_t *source, const jso
 {
     enum dc_kube_kind kind;
 
-    if (!add_named(v, json_object_get(source, "names")))
+    if (!add_named_pvcs(v, json_object_get(source, "names")))
         return false;
     if (json_object_get(source, "names") && !workload)
         return true;
     if (json_object_get(source, "selector") || !dc_ws_parse_source_kind(source, &kind))
-        return add_all(v, claims);
+        return add_all_pvcs(v, claims);
     if (kind == DC_KUBE_PVC)
         return add_claim(v, dc_json_text_or_empty(source, "name"));
     if (kind == DC_KUBE_POD)
@@ -451,7 +451,8 @@ static bool add_reference(json_t *references, const char *kind, const char *name
 }
 
 /* Adds the references in one field. Optional ones are included only if `all` is set. */
-static bool add_member(json_t *references, bool all, const char *member, const json_t *value)
+static bool add_field_references(json_t *references, bool all, const char *member,
+                                 const json_t *value)
 {
     const bool optional = dc_json_bool(value, "optional");
 
@@ -472,7 +473,8 @@ static bool add_member(json_t *references, bool all, const char *member, const j
     return true;
 }
 
-static bool add_members(json_t *references, bool all, const json_t *value, int depth)
+static bool add_references_of_fields(json_t *references, bool all, const json_t *value,
+                                     int depth)
 {
     const char *key;
     json_t *each;
@@ -481,11 +483,11 @@ static bool add_members(json_t *references, bool all, const json_t *value, int d
     if (depth > DEPTH_MAX)
         return true;
     json_array_foreach (value, i, each)
-        if (!add_members(references, all, each, depth + 1))
+        if (!add_references_of_fields(references, all, each, depth + 1))
             return false;
     json_object_foreach ((json_t *)(uintptr_t)value, key, each)
-        if (!add_member(references, all, key, each) ||
-            !add_members(references, all, each, depth + 1))
+        if (!add_field_references(references, all, key, each) ||
+            !add_references_of_fields(references, all, each, depth + 1))
             return false;
     return true;
 }
@@ -501,7 +503,9 @@ static json_t *find_references(const json_t *workload, bool all)
     if (account && strcmp(account, "default") != 0 &&
         !add_reference(references, "ServiceAccount", account, false))
         return NULL;
-    return references && add_members(references, all, pod, 0) ? dc_steal(references) : NULL;
+    return references && add_references_of_fields(references, all, pod, 0)
+               ? dc_steal(references)
+               : NULL;
 }
 
 json_t *dc_ws_find_references(const json_t *workload)
@@ -516,8 +520,8 @@ json_t *dc_ws_find_all_references(const json_t *workload)
 
 bool dc_ws_add_pull_secrets(json_t *references, const json_t *account)
 {
-    return add_member(references, true, "imagePullSecrets",
-                      json_object_get(account, "imagePullSecrets"));
+    return add_field_references(references, true, "imagePullSecrets",
+                                json_object_get(account, "imagePullSecrets"));
 }
 
 /* --- Instance type and preference --- */

@@ -56,7 +56,7 @@ static bool asn1_time_to_seconds(const ASN1_TIME *time, int64_t *ret)
     return true;
 }
 
-static void common_name(X509_NAME *name, char ret[static 64])
+static void get_common_name(X509_NAME *name, char ret[static 64])
 {
     /* The name may have been truncated. */
     if (X509_NAME_get_text_by_NID(name, NID_commonName, ret, 64) < 0 || strlen(ret) == 63)
@@ -76,7 +76,7 @@ bool dc_cert_inspect(const char *crt, const char *key, struct dc_cert_facts *ret
         f.is_ca = X509_check_ca(x) == 1;
         f.server = X509_check_purpose(x, X509_PURPOSE_SSL_SERVER, 0) == 1;
         f.client = X509_check_purpose(x, X509_PURPOSE_SSL_CLIENT, 0) == 1;
-        common_name(X509_get_subject_name(x), f.name);
+        get_common_name(X509_get_subject_name(x), f.name);
         *ret = f;
     }
     ERR_clear_error();

@@ -119,7 +119,7 @@ static int64_t get_renewal_time_s(const struct dc_cert_facts *f, uint64_t life_s
     return f->until_s - (f->until_s - f->from_s) / 3;
 }
 
-static bool usable_ca(const struct dc_key_pair *ca, int64_t now_s, struct dc_cert_facts *ret)
+static bool is_usable_ca(const struct dc_key_pair *ca, int64_t now_s, struct dc_cert_facts *ret)
 {
     return ca->crt && ca->key && dc_cert_inspect(ca->crt, ca->key, ret) && ret->is_ca &&
            ret->from_s <= now_s + CLOCK_SKEW_S && ret->until_s > now_s;
@@ -137,9 +137,9 @@ char *dc_rotation_bundle(const struct dc_rotation *r)
 }
 
 /* Return when a leaf certificate must be reissued, or 0 for immediately. */
-static int64_t leaf_due_s(const struct dc_rotation *r, enum dc_leaf i,
-                          const struct dc_lifetimes *lifetimes, const struct dc_cert_facts *ca,
-                          int64_t now_s)
+static int64_t get_leaf_renewal_time_s(const struct dc_rotation *r, enum dc_leaf i,
+                                       const struct dc_lifetimes *lifetimes,
+                                       const struct dc_cert_facts *ca, int64_t now_s)
 {
     dc_autofree char *bundle = dc_rotation_bundle(r);
     const char *has = r->leaf[i].bundle;
@@ -201,7 +201,7 @@ static enum dc_rotation_step choose_ca_step(const struct dc_rotation *r,
         return DC_ROTATION_RETIRE;
     }
     if (r->ca.next.crt) {
-        bool good = usable_ca(&r->ca.next, now_s, &next);
+        bool good = is_usable_ca(&r->ca.next, now_s, &next);
 
         *ret_at_s = good ? settled : now_s;
         return good ? DC_ROTATION_SWITCH : DC_ROTATION_ANNOUNCE;
@@ -229,16 +229,16 @@ enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
         *ret_due_s = INT64_MAX;
         return DC_ROTATION_REST;
     }
-    if (!usable_ca(&r->ca.now, now_s, &ca)) {
+    if (!is_usable_ca(&r->ca.now, now_s, &ca)) {
         if (r->ca.owner == DC_OWNER_OTHER)
             return DC_ROTATION_STUCK;
         /* Prefer the next CA, which some peers already trust, to a new one. */
-        return usable_ca(&r->ca.next, now_s, &ca) ? DC_ROTATION_SWITCH : DC_ROTATION_MAKE;
+        return is_usable_ca(&r->ca.next, now_s, &ca) ? DC_ROTATION_SWITCH : DC_ROTATION_MAKE;
     }
     for (size_t i = 0; i < DC_LEAVES; i++) {
         if (r->leaf[i].owner == DC_OWNER_OTHER)
             continue;
-        at = leaf_due_s(r, (enum dc_leaf)i, lifetimes, &ca, now_s);
+        at = get_leaf_renewal_time_s(r, (enum dc_leaf)i, lifetimes, &ca, now_s);
         if (at <= now_s)
             return leaf_steps[i];
         due = DC_MIN(due, at);

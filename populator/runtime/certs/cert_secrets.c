@@ -20,7 +20,7 @@
 
 /* --- Reading --- */
 
-static enum dc_owner owner_of(const json_t *object)
+static enum dc_owner get_secret_owner(const json_t *object)
 {
     const char *by = dc_json_label(object, DC_LABEL_MANAGED_BY);
 
@@ -41,7 +41,7 @@ static void decode_member(const json_t *object, const char *key, char **ret)
 
 void dc_secret_read_ca(struct dc_rotation *r, const json_t *object)
 {
-    r->ca.owner = owner_of(object);
+    r->ca.owner = get_secret_owner(object);
     decode_member(object, "tls.crt", &r->ca.now.crt);
     decode_member(object, "tls.key", &r->ca.now.key);
     if (r->ca.owner != DC_OWNER_US)
@@ -55,7 +55,7 @@ void dc_secret_read_leaf(struct dc_rotation *r, enum dc_leaf i, const json_t *ob
 {
     const char *written = dc_json_annotation(object, ANNOTATION_WRITTEN);
 
-    r->leaf[i].owner = owner_of(object);
+    r->leaf[i].owner = get_secret_owner(object);
     decode_member(object, "ca.crt", &r->leaf[i].bundle);
     decode_member(object, "tls.crt", &r->leaf[i].pair.crt);
     decode_member(object, "tls.key", &r->leaf[i].pair.key);

@@ -58,12 +58,12 @@ struct dc_turn {
     struct dc_err failure;
 };
 
-static struct dc_work *work_of(const struct dc_turn *t)
+static struct dc_work *get_work(const struct dc_turn *t)
 {
     return t->entry->entries->work;
 }
 
-static const struct dc_reconciler *reconciler_of(const struct dc_turn *t)
+static const struct dc_reconciler *get_reconciler(const struct dc_turn *t)
 {
     return t->entry->entries->reconciler;
 }
@@ -108,14 +108,14 @@ static void send_event(const struct dc_turn *t, bool warns, const char *reason,
     struct dc_err ignored = {0};
 
     if (t->object)
-        (void)dc_kube_record_event(work_of(t)->runtime->events, t->object,
+        (void)dc_kube_record_event(get_work(t)->runtime->events, t->object,
                                    warns ? DC_KUBE_WARNING : DC_KUBE_NORMAL, reason, message,
                                    &ignored);
 }
 
 static void report_failure(const struct dc_turn *t)
 {
-    const struct dc_reconciler *r = reconciler_of(t);
+    const struct dc_reconciler *r = get_reconciler(t);
     struct dc_entry_head *e = t->entry;
     const struct dc_field fields[] = {
         {r->log_key ? r->log_key : "uid", dc_entry_key(e)},
@@ -124,7 +124,7 @@ static void report_failure(const struct dc_turn *t)
         {NULL, NULL},
     };
 
-    dc_log_err(DC_LOG_WARN, work_of(t)->controller->name,
+    dc_log_err(DC_LOG_WARN, get_work(t)->controller->name,
                "a reconcile step failed; retrying later", &t->failure, fields);
     if (r->failure_event)
         send_event(t, true, r->failure_event, t->failure.msg);
@@ -219,7 +219,7 @@ static bool record_response(const struct call *call, const struct dc_kube_reques
     struct dc_turn *t = call->turn;
     const bool reads = request->verb == DC_KUBE_GET || request->verb == DC_KUBE_LIST;
     const bool changed =
-        dc_caches_apply_response(work_of(t)->runtime->caches, request, call->version, reply) &&
+        dc_caches_apply_response(get_work(t)->runtime->caches, request, call->version, reply) &&
         !reads && !request->dry_run &&
         !(call->version[0] &&
           dc_json_text_is(reply->body, "metadata.resourceVersion", call->version));
@@ -251,7 +251,7 @@ static void on_own_write(void *arg, const struct dc_kube_reply *reply)
     struct dc_turn *t = call->turn;
 
     call->call = NULL;
-    work_of(t)->calls--;
+    get_work(t)->calls--;
     if (record_response(call, &t->own, reply) && t->stage == WRITE_STATUS &&
         t->out.status_counter)
         dc_series_add(t->out.status_counter, 1);
@@ -277,7 +277,7 @@ static void on_response(void *arg, const struct dc_kube_reply *reply)
     struct dc_turn *t = call->turn;
     const size_t i = (size_t)(call - t->calls);
 
-    work_of(t)->calls -= call->call != NULL;
+    get_work(t)->calls -= call->call != NULL;
     call->call = NULL;
     t->answers[i] = (struct dc_answer){reply->answer, json_incref(reply->body), reply->err};
     (void)record_response(call, &t->out.requests[i], reply);
@@ -339,7 +339,7 @@ static void start_job(struct dc_turn *t)
     struct dc_err err = {0};
 
     job->entry = t;
-    if (job->start(job, work_of(t)->context, &err) != 0) {
+    if (job->start(job, get_work(t)->context, &err) != 0) {
         fail_turn(t, &err);
         drop_job(t);
         return;
@@ -355,7 +355,7 @@ static int start_call(struct dc_turn *t, struct call *call,
                       const struct dc_kube_request *request, dc_kube_done_fn *done,
                       struct dc_err *err)
 {
-    struct dc_work *w = work_of(t);
+    struct dc_work *w = get_work(t);
 
     call->turn = t;
     (void)snprintf(call->version, sizeof call->version, "%s",
@@ -379,7 +379,7 @@ static bool patch_object(struct dc_turn *t, const char *subresource,
         return false;
     }
     t->own = (struct dc_kube_request){.verb = DC_KUBE_JSON_PATCH,
-                                      .ref = dc_ref_of(reconciler_of(t)->kind, t->object)};
+                                      .ref = dc_ref_of(get_reconciler(t)->kind, t->object)};
     t->own.ref.subresource = subresource;
 
     struct dc_kube_request request = t->own;
@@ -393,7 +393,7 @@ static bool change_finalizer(struct dc_turn *t, bool add)
         return false;
 
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
-    const char *finalizer = reconciler_of(t)->finalizer;
+    const char *finalizer = get_reconciler(t)->finalizer;
     return (add ? dc_kube_patch_finalizer_add(&p, t->object, finalizer)
                 : dc_kube_patch_finalizer_remove(&p, t->object, finalizer)) &&
            patch_object(t, NULL, &p);
@@ -448,7 +448,7 @@ static int start_request(struct dc_turn *t, size_t i, const struct dc_turn *firs
     const struct dc_kube_request *request = &t->out.requests[i];
     struct dc_err *err = &t->answers[i].err;
     struct call *call = &t->calls[i];
-    struct dc_work *w = work_of(t);
+    struct dc_work *w = get_work(t);
 
     if (!dc_is_large_list(request))
         return start_call(t, call, request, on_response, err);
@@ -570,7 +570,7 @@ void dc_turn_get_results(const struct dc_turn *t, struct dc_view *view)
 static void cancel_call(struct dc_turn *t, struct call *call)
 {
     dc_shared_list_leave(&call->receiver);
-    work_of(t)->calls -= call->call != NULL;
+    get_work(t)->calls -= call->call != NULL;
     dc_kube_cancel(call->call);
 }
 

@@ -22,17 +22,17 @@
 #define NAMES_MAX (16 * DC_KIB)
 #define NAME_COST 64u /* Minimum cost of a name, since each also needs an index row. */
 
-struct reading {
+struct pod_parser {
     struct dc_json_span metadata, spec, status;
     bool failed; /* A value was invalid JSON, or memory ran out. */
 };
 
-static void put_value(struct reading *r, json_t *to, const char *key, json_t *value)
+static void put_value(struct pod_parser *r, json_t *to, const char *key, json_t *value)
 {
     r->failed |= !dc_json_put(to, key, value);
 }
 
-static void copy_member(struct reading *r, json_t *to, struct dc_json_span from,
+static void copy_member(struct pod_parser *r, json_t *to, struct dc_json_span from,
                         const char *key)
 {
     const struct dc_json_span value = dc_span_member(from, key);
@@ -44,7 +44,7 @@ static void copy_member(struct reading *r, json_t *to, struct dc_json_span from,
 /* --- The pod's PVCs --- */
 
 /* Return the name of the volume's PVC, or NULL for another type of volume. */
-static json_t *read_claim_name(struct reading *r, struct dc_json_span volume)
+static json_t *read_claim_name(struct pod_parser *r, struct dc_json_span volume)
 {
     const struct dc_json_span claim = dc_span_member(volume, "persistentVolumeClaim");
     json_t *name;
@@ -69,7 +69,7 @@ static json_t *read_claim_name(struct reading *r, struct dc_json_span volume)
  * Map the raw JSON name of each PVC volume to {"claim", "readOnly"}. Returns NULL if there are
  * too many.
  */
-static json_t *read_volumes(struct reading *r)
+static json_t *read_volumes(struct pod_parser *r)
 {
     const struct dc_json_span all = dc_span_member(r->spec, "volumes");
     dc_autojson json_t *volumes = json_object();
@@ -97,7 +97,8 @@ static json_t *read_volumes(struct reading *r)
  * Set "reads" or "writes" on each volume in a list of volumeMounts or volumeDevices. Devices
  * have no readOnly field, so they count as written.
  */
-static void record_volume_access(struct reading *r, json_t *volumes, struct dc_json_span uses)
+static void record_volume_access(struct pod_parser *r, json_t *volumes,
+                                 struct dc_json_span uses)
 {
     for (struct dc_json_span use = {0}; dc_span_next(uses, &use);) {
         const struct dc_json_span name = dc_span_member(use, "name");
@@ -110,7 +111,7 @@ static void record_volume_access(struct reading *r, json_t *volumes, struct dc_j
     }
 }
 
-static void record_container_access(struct reading *r, json_t *volumes)
+static void record_container_access(struct pod_parser *r, json_t *volumes)
 {
     static const char *const lists[] = {"containers", "initContainers", "ephemeralContainers"};
 
@@ -131,7 +132,7 @@ static bool is_read_only(const json_t *volume)
            (dc_json_bool(volume, "reads") && !dc_json_bool(volume, "writes"));
 }
 
-static void put_claims(struct reading *r, json_t *spec, json_t *volumes)
+static void put_claims(struct pod_parser *r, json_t *spec, json_t *volumes)
 {
     json_t *claims = volumes ? json_array() : json_pack("[s]", DC_ANY_CLAIM);
     json_t *written = json_copy(claims), *volume;
@@ -162,7 +163,7 @@ const struct dc_index dc_pods_by_claim = {DC_KUBE_POD, add_claim_keys};
 
 /* --- Other fields --- */
 
-static json_t *read_basic_fields(struct reading *r)
+static json_t *read_basic_fields(struct pod_parser *r)
 {
     static const char *const keys[] = {"name", "namespace", "uid", "resourceVersion",
                                        "deletionTimestamp"};
@@ -179,7 +180,7 @@ static json_t *read_basic_fields(struct reading *r)
  * Copy the fields that the controller needs of an agent pod. Keep them few, since each node has
  * one.
  */
-static void add_agent(struct reading *r, json_t *pod)
+static void add_agent(struct pod_parser *r, json_t *pod)
 {
     const struct dc_json_span conditions = dc_span_member(r->status, "conditions");
     json_t *status = json_object_get(pod, "status");
@@ -194,14 +195,14 @@ static void add_agent(struct reading *r, json_t *pod)
                       json_pack("[{ss ss}]", "type", "Ready", "status", "True"));
 }
 
-static void copy_label_or_annotation(struct reading *r, json_t *pod, const char *list,
+static void copy_label_or_annotation(struct pod_parser *r, json_t *pod, const char *list,
                                      const char *key)
 {
     copy_member(r, dc_json_object_at(json_object_get(pod, "metadata"), list),
                 dc_span_member(r->metadata, list), key);
 }
 
-static void add_server_fields(struct reading *r, json_t *pod)
+static void add_server_fields(struct pod_parser *r, json_t *pod)
 {
     const struct dc_json_span containers = dc_span_member(r->spec, "containers");
 
@@ -215,7 +216,7 @@ static void add_server_fields(struct reading *r, json_t *pod)
     }
 }
 
-static void add_bundled_agent(struct reading *r, json_t *pod)
+static void add_bundled_agent(struct pod_parser *r, json_t *pod)
 {
     const struct dc_json_span annotations = dc_span_member(r->metadata, "annotations");
 
@@ -229,7 +230,7 @@ static void add_bundled_agent(struct reading *r, json_t *pod)
  * Whether the pod may contain an agent bundled with a CSI driver. Such a pod needs a hostPath
  * for kubelet's directory, which Pod Security denies to tenants.
  */
-static bool may_be_bundled(const struct reading *r)
+static bool may_be_bundled(const struct pod_parser *r)
 {
     if (!dc_span_member(dc_span_member(r->metadata, "labels"), DC_LABEL_BUNDLE).at)
         return false;
@@ -265,8 +266,8 @@ static bool is_agent_or_gateway(struct dc_json_span labels)
 int dc_read_pod(const void *arg, struct dc_json_span text, json_t **ret, struct dc_err *err)
 {
     const struct dc_runtime_config *config = arg;
-    struct reading r = {.metadata = dc_span_member(text, "metadata"),
-                        .spec = dc_span_member(text, "spec")};
+    struct pod_parser r = {.metadata = dc_span_member(text, "metadata"),
+                           .spec = dc_span_member(text, "spec")};
     const struct dc_json_span ns = dc_span_member(r.metadata, "namespace");
     const bool is_ours =
         !config || dc_span_is(ns, config->ns) || dc_span_is(ns, config->volumes_ns);

@@ -20,7 +20,7 @@
 #include "runtime/process/runtime.h"
 
 /* An index row, which maps one key to one object. */
-struct row {
+struct index_row {
     struct dc_map_link by_key, by_uid;
     char texts[]; /* The UID, namespace and key, separated by NULs. */
 };
@@ -149,32 +149,32 @@ static void add_dependency_hash(struct dc_caches *c, uint64_t mark)
 
 /* --- Indexes --- */
 
-static const char *after_text(const char *text)
+static const char *get_next_string(const char *text)
 {
     return text + strlen(text) + 1;
 }
 
-static bool has_key(const struct row *row, const char *ns, const char *text)
+static bool has_key(const struct index_row *row, const char *ns, const char *text)
 {
-    const char *its_ns = after_text(row->texts);
+    const char *its_ns = get_next_string(row->texts);
 
-    return strcmp(its_ns, or_empty(ns)) == 0 && strcmp(after_text(its_ns), text) == 0;
+    return strcmp(its_ns, or_empty(ns)) == 0 && strcmp(get_next_string(its_ns), text) == 0;
 }
 
 /* Return the object's next index row after `row`, or its first if `row` is NULL. */
-static struct row *next_row_for_uid(const struct index *index, const struct row *row,
-                                    const char *uid)
+static struct index_row *next_row_for_uid(const struct index *index,
+                                          const struct index_row *row, const char *uid)
 {
     const uint64_t hash = dc_hash_text(uid);
 
     for (struct dc_map_link *at = dc_map_find(&index->by_uid, row ? &row->by_uid : NULL, hash);
          at; at = dc_map_find(&index->by_uid, at, hash))
-        if (strcmp(dc_container_of(at, struct row, by_uid)->texts, uid) == 0)
-            return dc_container_of(at, struct row, by_uid);
+        if (strcmp(dc_container_of(at, struct index_row, by_uid)->texts, uid) == 0)
+            return dc_container_of(at, struct index_row, by_uid);
     return NULL;
 }
 
-struct indexing {
+struct index_update {
     struct dc_keys keys;
     struct index *index;
     const char *uid;
@@ -188,9 +188,9 @@ void dc_keys_add(struct dc_keys *keys, const char *ns, const char *text)
 
 static void add_row(struct dc_keys *keys, const char *ns, const char *text)
 {
-    const struct indexing *in = dc_container_of(keys, struct indexing, keys);
+    const struct index_update *in = dc_container_of(keys, struct index_update, keys);
     const char *const texts[] = {in->uid, or_empty(ns), text};
-    struct row *row = NULL;
+    struct index_row *row = NULL;
     size_t size = sizeof *row;
 
     while ((row = next_row_for_uid(in->index, row, in->uid)))
@@ -209,7 +209,7 @@ static void add_row(struct dc_keys *keys, const char *ns, const char *text)
 
 static void add_rows(struct index *index, const json_t *object)
 {
-    struct indexing in = {{add_row}, index, dc_uid(object)};
+    struct index_update in = {{add_row}, index, dc_uid(object)};
 
     if (index->keys) {
         index->keys(object, &in.keys);
@@ -219,7 +219,7 @@ static void add_rows(struct index *index, const json_t *object)
     }
 }
 
-static void remove_row(struct index *index, struct row *row)
+static void remove_row(struct index *index, struct index_row *row)
 {
     dc_map_remove(&index->by_key, &row->by_key);
     dc_map_remove(&index->by_uid, &row->by_uid);
@@ -229,7 +229,7 @@ static void remove_row(struct index *index, struct row *row)
 static void update_index(struct dc_caches *c, struct index *index, const char *uid,
                          const json_t *now)
 {
-    struct row *row;
+    struct index_row *row;
 
     while ((row = next_row_for_uid(index, NULL, uid))) {
         add_dependency_hash(c, row->by_key.hash);
@@ -272,7 +272,7 @@ size_t dc_caches_find(struct dc_caches *c, const struct dc_lookup *lookup, json_
 
     *ret_mark = hash_key(index->seed, lookup->ns, lookup->text);
     for (struct dc_map_link *at = NULL; (at = dc_map_find(&index->by_key, at, *ret_mark));) {
-        const struct row *row = dc_container_of(at, struct row, by_key);
+        const struct index_row *row = dc_container_of(at, struct index_row, by_key);
 
         /*
          * The index lags behind the cache while a relist is being reported, so check that the
@@ -292,7 +292,7 @@ static void free_index(struct index *index)
 {
     for (struct dc_map_link *at = dc_map_next(&index->by_uid, NULL), *next; at; at = next) {
         next = dc_map_next(&index->by_uid, at);
-        free(dc_container_of(at, struct row, by_uid));
+        free(dc_container_of(at, struct index_row, by_uid));
     }
     dc_map_done(&index->by_key);
     dc_map_done(&index->by_uid);
@@ -321,7 +321,7 @@ bool dc_caches_is_crd_missing(const struct dc_caches *c, enum dc_kube_kind kind)
                                           dc_kube_crd_name(kind, name));
 }
 
-static bool is_announced(void *arg)
+static bool is_crd_known_missing(void *arg)
 {
     const struct cached_kind *k = arg;
 
@@ -545,7 +545,7 @@ void dc_caches_free(struct dc_caches *c)
     free(c);
 }
 
-static int make_unwatched(struct cached_kind *k, struct dc_err *err)
+static int create_unwatched_cache(struct cached_kind *k, struct dc_err *err)
 {
     const struct dc_kube_watch_spec spec = dc_kind_spec(k->kind, NULL);
     const struct dc_kube_cache_events events = {on_changed, k};
@@ -560,7 +560,7 @@ int dc_caches_watch_kind(struct dc_caches *c, enum dc_kube_kind kind, struct dc_
     struct cached_kind *k = &c->kinds[kind];
 
     if (!c->runtime || k->lacking)
-        return k->unwatched ? 0 : make_unwatched(k, err);
+        return k->unwatched ? 0 : create_unwatched_cache(k, err);
     if (k->watch) {
         dc_kube_watch_retry_missing_kind(k->watch, true);
         return 0;
@@ -571,7 +571,7 @@ int dc_caches_watch_kind(struct dc_caches *c, enum dc_kube_kind kind, struct dc_
                                                 .on_error = on_watch_error,
                                                 .on_etcd_restore = on_etcd_restore,
                                                 .on_served_change = on_kind_served_change,
-                                                .is_announced = is_announced,
+                                                .is_announced = is_crd_known_missing,
                                                 .arg = k};
     if (dc_kube_watch_start(c->runtime->kube, &spec, &events, &k->watch, err) != 0)
         return -1;

@@ -126,8 +126,8 @@ static void assign_slot(struct dc_entry_head *e, struct dc_list_slot *slot)
 }
 
 /* Takes the first entry and those that need no other lists. Returns their number. */
-static size_t take_group(struct dc_list_queue *queue, struct dc_list_slot *slot,
-                         struct dc_turn *ret[GROUP_MAX])
+static size_t take_entries_sharing_lists(struct dc_list_queue *queue, struct dc_list_slot *slot,
+                                         struct dc_turn *ret[GROUP_MAX])
 {
     struct dc_entry_head *e = TAILQ_FIRST(queue), *next;
     const struct dc_outcome *lists = e ? e->awaited_lists : NULL;
@@ -150,7 +150,7 @@ void dc_list_slots_assign(struct dc_work *w, void (*resume)(struct dc_turn **gro
 
     for (struct dc_list_slot *s = w->list_slots; s < w->list_slots + DC_LEN(w->list_slots); s++)
         while (s->readers == 0 &&
-               (n = take_group(TAILQ_EMPTY(&s->queue) ? &w->list_queue : &s->queue, s, group)) >
-                   0)
+               (n = take_entries_sharing_lists(
+                    TAILQ_EMPTY(&s->queue) ? &w->list_queue : &s->queue, s, group)) > 0)
             resume(group, n);
 }

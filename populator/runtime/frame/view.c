@@ -67,7 +67,7 @@ static void record_dependency(struct dc_view *v, uint64_t mark)
  * Assert that this controller has declared the kind. Otherwise it would work only while another
  * controller happens to watch it.
  */
-static const struct dc_kube_cache *cache_of(const struct dc_view *v, enum dc_kube_kind kind)
+static const struct dc_kube_cache *get_cache(const struct dc_view *v, enum dc_kube_kind kind)
 {
     assert(v->kinds & DC_KIND_BIT(kind));
     return dc_caches_get_cache(v->caches, kind);
@@ -86,7 +86,7 @@ const json_t *dc_view_get(struct dc_view *v, enum dc_kube_kind kind, const char 
     if (!name || !name[0])
         return NULL;
     record_dependency(v, dc_dependency_hash(DC_READ_NAME, kind, ns, name));
-    return hold_object(v, dc_kube_cache_get(cache_of(v, kind), ns, name));
+    return hold_object(v, dc_kube_cache_get(get_cache(v, kind), ns, name));
 }
 
 const json_t *dc_view_by_uid(struct dc_view *v, enum dc_kube_kind kind, const char *uid)
@@ -94,12 +94,12 @@ const json_t *dc_view_by_uid(struct dc_view *v, enum dc_kube_kind kind, const ch
     if (!uid || !uid[0])
         return NULL;
     record_dependency(v, dc_dependency_hash(DC_READ_UID, kind, NULL, uid));
-    return hold_object(v, dc_kube_cache_by_uid(cache_of(v, kind), uid));
+    return hold_object(v, dc_kube_cache_by_uid(get_cache(v, kind), uid));
 }
 
 bool dc_view_has_kind(struct dc_view *v, enum dc_kube_kind kind)
 {
-    (void)cache_of(v, kind);
+    (void)get_cache(v, kind);
     record_dependency(v, dc_dependency_hash(DC_READ_KIND, kind, NULL, NULL));
     return dc_caches_have_kind(v->caches, kind);
 }
@@ -117,14 +117,14 @@ const char *dc_view_gateway_ca(struct dc_view *v)
 
 /* --- Several objects --- */
 
-struct named {
+struct named_object {
     const char *ns, *name;
     json_t *object;
 };
 
 static int compare_names(const void *a, const void *b)
 {
-    const struct named *one = a, *other = b;
+    const struct named_object *one = a, *other = b;
     const int order = strcmp(one->ns, other->ns);
 
     return order != 0 ? order : strcmp(one->name, other->name);
@@ -137,13 +137,13 @@ static int compare_names(const void *a, const void *b)
 static const json_t *hold_sorted(struct dc_view *v, json_t *objects)
 {
     const size_t n = json_array_size(objects);
-    dc_autofree struct named *all = n > 1 ? calloc(n, sizeof *all) : NULL;
+    dc_autofree struct named_object *all = n > 1 ? calloc(n, sizeof *all) : NULL;
 
     v->incomplete |= n > 1 && !all;
     for (size_t i = 0; all && i < n; i++) {
         json_t *object = json_incref(json_array_get(objects, i));
 
-        all[i] = (struct named){dc_namespace(object), dc_name(object), object};
+        all[i] = (struct named_object){dc_namespace(object), dc_name(object), object};
     }
     if (all)
         qsort(all, n, sizeof *all, compare_names);
@@ -152,11 +152,11 @@ static const json_t *hold_sorted(struct dc_view *v, json_t *objects)
     return dc_view_hold(v, objects);
 }
 
-static size_t look_up(struct dc_view *v, const struct dc_lookup *lookup, json_t *ret)
+static size_t query_index(struct dc_view *v, const struct dc_lookup *lookup, json_t *ret)
 {
     uint64_t mark;
 
-    (void)cache_of(v, lookup->index.kind);
+    (void)get_cache(v, lookup->index.kind);
     if (!lookup->text)
         return 0;
 
@@ -170,7 +170,7 @@ static const json_t *find_all(struct dc_view *v, const struct dc_lookup *lookup)
 {
     json_t *objects = json_array();
 
-    (void)look_up(v, lookup, objects);
+    (void)query_index(v, lookup, objects);
     return hold_sorted(v, objects);
 }
 
@@ -183,7 +183,7 @@ const json_t *dc_view_find(struct dc_view *v, const struct dc_index *index, cons
 size_t dc_view_count(struct dc_view *v, const struct dc_index *index, const char *ns,
                      const char *key)
 {
-    return look_up(v, &(struct dc_lookup){*index, NULL, ns, key}, NULL);
+    return query_index(v, &(struct dc_lookup){*index, NULL, ns, key}, NULL);
 }
 
 static void add_owner_keys(const json_t *object, struct dc_keys *ret)
@@ -221,7 +221,7 @@ const json_t *dc_view_in_namespace(struct dc_view *v, enum dc_kube_kind kind, co
 void dc_view_each(struct dc_view *v, enum dc_kube_kind kind,
                   void (*visit)(void *arg, const json_t *object), void *arg)
 {
-    const struct dc_kube_cache *cache = cache_of(v, kind);
+    const struct dc_kube_cache *cache = get_cache(v, kind);
 
     for (void *it = dc_kube_cache_first(cache); it; it = dc_kube_cache_next(cache, it)) {
         dc_autojson json_t *object = json_incref(dc_kube_cache_object(it));
@@ -232,7 +232,7 @@ void dc_view_each(struct dc_view *v, enum dc_kube_kind kind,
 
 const json_t *dc_view_all(struct dc_view *v, enum dc_kube_kind kind)
 {
-    const struct dc_kube_cache *cache = cache_of(v, kind);
+    const struct dc_kube_cache *cache = get_cache(v, kind);
     json_t *objects = dc_caches_sorted(v->caches, kind);
 
     record_dependency(v, dc_dependency_hash(DC_READ_ALL, kind, NULL, NULL));

@@ -31,7 +31,7 @@
 
 /* --- Entries --- */
 
-static struct dc_entry_head *entry_of(const struct dc_map_link *by_key)
+static struct dc_entry_head *get_entry_of_link(const struct dc_map_link *by_key)
 {
     return by_key ? dc_container_of(by_key, struct dc_entry_head, by_key) : NULL;
 }
@@ -41,8 +41,8 @@ static struct dc_entry_head *find_entry(const struct dc_entries *all, const char
     const uint64_t hash = dc_hash_text(key);
 
     for (struct dc_map_link *at = NULL; (at = dc_map_find(&all->by_key, at, hash));)
-        if (strcmp(dc_entry_key(entry_of(at)), key) == 0)
-            return entry_of(at);
+        if (strcmp(dc_entry_key(get_entry_of_link(at)), key) == 0)
+            return get_entry_of_link(at);
     return NULL;
 }
 
@@ -168,7 +168,7 @@ static void queue_changed_object(struct dc_entries *all, const json_t *old, cons
         dc_turn_interrupt(e->turn, !now && !all->reconciler->outlives);
 }
 
-struct owners {
+struct owner_keys {
     struct dc_keys keys;
     struct dc_entries *entries;
     bool adds;
@@ -176,7 +176,7 @@ struct owners {
 
 static void wake_owner(struct dc_keys *keys, const char *ns, const char *key)
 {
-    const struct owners *owners = dc_container_of(keys, struct owners, keys);
+    const struct owner_keys *owners = dc_container_of(keys, struct owner_keys, keys);
     struct dc_entry_head *e = find_entry(owners->entries, key);
 
     (void)ns;
@@ -199,9 +199,9 @@ static void queue_affected_entries(struct dc_entries *all, const struct dc_chang
         queue_changed_object(all, c->old, c->now);
     for (const struct dc_owned *o = r->owned; o && o < r->owned + r->n_owned; o++) {
         if (o->kind == c->kind && c->old)
-            o->owners(config, c->old, &(struct owners){{wake_owner}, all, false}.keys);
+            o->owners(config, c->old, &(struct owner_keys){{wake_owner}, all, false}.keys);
         if (o->kind == c->kind && c->now)
-            o->owners(config, c->now, &(struct owners){{wake_owner}, all, true}.keys);
+            o->owners(config, c->now, &(struct owner_keys){{wake_owner}, all, true}.keys);
     }
 }
 
@@ -303,7 +303,7 @@ static struct dc_entry_head *find_due(struct dc_work *w, uint64_t now_ms, uint64
 }
 
 /* Return the kinds that create queue entries: the reconciler's primary and owned kinds. */
-static uint64_t entry_kinds_of(const struct dc_reconciler *r)
+static uint64_t get_entry_kinds(const struct dc_reconciler *r)
 {
     uint64_t kinds = r->single ? 0 : DC_KIND_BIT(r->kind);
 
@@ -323,7 +323,7 @@ static void begin_entries(struct dc_work *w)
     {
         if (all->reconciler->single)
             (void)wake_or_add(all, "");
-        w->unvisited |= entry_kinds_of(all->reconciler);
+        w->unvisited |= get_entry_kinds(all->reconciler);
     }
     w->begun = true;
 }
@@ -432,14 +432,14 @@ static void on_wake_timer(struct dc_loop_timer *t)
 
 /* --- Starting and stopping --- */
 
-static uint64_t kinds_of(const struct dc_controller *c)
+static uint64_t get_watched_kinds(const struct dc_controller *c)
 {
     uint64_t kinds = 0;
 
     for (size_t i = 0; i < c->n_watches; i++)
         kinds |= DC_KIND_BIT(c->watches[i].kind);
     for (size_t i = 0; i < c->n_reconcilers; i++)
-        kinds |= entry_kinds_of(c->reconcilers[i]);
+        kinds |= get_entry_kinds(c->reconcilers[i]);
     return kinds;
 }
 
@@ -485,7 +485,7 @@ int dc_work_start(struct dc_runtime *rt, const struct dc_controller *c, const vo
     w->controller = c;
     w->runtime = rt;
     dc_list_slots_init(w);
-    w->needed = w->kinds = kinds_of(c);
+    w->needed = w->kinds = get_watched_kinds(c);
     for (size_t i = 0; i < c->n_watches; i++)
         if (c->watches[i].sync_optional)
             w->needed &= ~DC_KIND_BIT(c->watches[i].kind);
@@ -514,7 +514,7 @@ void dc_work_stop(struct dc_work *w)
     FOR_ENTRIES(all, w)
     for (struct dc_map_link *at = dc_map_next(&all->by_key, NULL), *next; at; at = next) {
         next = dc_map_next(&all->by_key, at);
-        free_entry(entry_of(at));
+        free_entry(get_entry_of_link(at));
     }
     if (w->controller->close && w->context)
         w->controller->close(w->context);
@@ -541,7 +541,8 @@ void dc_work_report_unready(const struct dc_work *w, struct dc_buf *ret)
 
 /* --- For controllers --- */
 
-static struct dc_entries *entries_of(const struct dc_work *w, const struct dc_reconciler *r)
+static struct dc_entries *get_reconciler_entries(const struct dc_work *w,
+                                                 const struct dc_reconciler *r)
 {
     const struct dc_entries *all = w->entries;
 
@@ -568,7 +569,7 @@ struct dc_view dc_work_view(const struct dc_work *w)
 
 void dc_wake(struct dc_work *w, const struct dc_reconciler *r, const char *key)
 {
-    struct dc_entry_head *e = key ? find_entry(entries_of(w, r), key) : NULL;
+    struct dc_entry_head *e = key ? find_entry(get_reconciler_entries(w, r), key) : NULL;
 
     if (e)
         dc_entry_wake(e);
@@ -576,7 +577,7 @@ void dc_wake(struct dc_work *w, const struct dc_reconciler *r, const char *key)
 
 void dc_interrupt_job(struct dc_work *w, const struct dc_reconciler *r, const char *key)
 {
-    struct dc_entry_head *e = find_entry(entries_of(w, r), key);
+    struct dc_entry_head *e = find_entry(get_reconciler_entries(w, r), key);
 
     if (e)
         dc_turn_interrupt(e->turn, false);
@@ -586,7 +587,7 @@ void *dc_wake_or_add(struct dc_work *w, const struct dc_reconciler *r, const cha
 {
     assert(r->outlives);
 
-    struct dc_entry_head *e = wake_or_add(entries_of(w, r), key);
+    struct dc_entry_head *e = wake_or_add(get_reconciler_entries(w, r), key);
     return e ? e->state : NULL;
 }
 
@@ -597,37 +598,37 @@ void dc_wake_topic(struct dc_work *w, const char *topic)
 
 void *dc_work_state(const struct dc_work *w, const struct dc_reconciler *r, const char *key)
 {
-    struct dc_entry_head *e = key ? find_entry(entries_of(w, r), key) : NULL;
+    struct dc_entry_head *e = key ? find_entry(get_reconciler_entries(w, r), key) : NULL;
 
     return e ? e->state : NULL;
 }
 
-static const struct dc_entry_head *head_of(const void *state)
+static const struct dc_entry_head *get_entry_head(const void *state)
 {
     return (const void *)((const char *)state - offsetof(struct dc_entry_head, state));
 }
 
 void *dc_work_next(const struct dc_work *w, const struct dc_reconciler *r, const void *state)
 {
-    struct dc_entry_head *e = entry_of(
-        dc_map_next(&entries_of(w, r)->by_key, state ? &head_of(state)->by_key : NULL));
+    struct dc_entry_head *e = get_entry_of_link(dc_map_next(
+        &get_reconciler_entries(w, r)->by_key, state ? &get_entry_head(state)->by_key : NULL));
 
     return e ? e->state : NULL;
 }
 
 const char *dc_work_key(const void *state)
 {
-    return dc_entry_key(head_of(state));
+    return dc_entry_key(get_entry_head(state));
 }
 
 struct dc_work_stats dc_work_stats(const struct dc_work *w, const struct dc_reconciler *r)
 {
-    const struct dc_entries *all = entries_of(w, r);
+    const struct dc_entries *all = get_reconciler_entries(w, r);
     struct dc_work_stats stats = {.entries = all->by_key.count, .retries = all->retries};
     const uint64_t now_ms = dc_clock_ms();
 
     for (struct dc_map_link *at = NULL; (at = dc_map_next(&all->by_key, at));) {
-        const struct dc_entry_head *e = entry_of(at);
+        const struct dc_entry_head *e = get_entry_of_link(at);
 
         if (e->busy) {
             stats.running++;

@@ -26,7 +26,7 @@ enum state {
     RUNNING,
 };
 
-struct slot {
+struct controller_slot {
     struct dc_runtime *runtime;
     const struct dc_controller *controller;
     const void *settings;
@@ -42,10 +42,10 @@ struct dc_controllers {
     struct dc_runtime *runtime;
     struct dc_listener listener; /* Receives changes of CRDs. */
     size_t n;
-    struct slot slots[];
+    struct controller_slot slots[];
 };
 
-static int start_controller(struct slot *s, struct dc_err *err)
+static int start_controller(struct controller_slot *s, struct dc_err *err)
 {
     if (dc_work_start(s->runtime, s->controller, s->settings, &s->work, err) != 0)
         return -1;
@@ -53,7 +53,7 @@ static int start_controller(struct slot *s, struct dc_err *err)
     return 0;
 }
 
-static void start_or_fail(struct slot *s)
+static void start_or_fail(struct controller_slot *s)
 {
     struct dc_err err = {0};
 
@@ -63,7 +63,7 @@ static void start_or_fail(struct slot *s)
 
 /* --- Checking CRDs and roles --- */
 
-static void keep_controller_off(struct slot *s, enum state state)
+static void keep_controller_off(struct controller_slot *s, enum state state)
 {
     static const char *const why[] = {
         [MISSING] = "a controller is disabled, because its CRD is not installed",
@@ -79,10 +79,10 @@ static void keep_controller_off(struct slot *s, enum state state)
     s->state = (int)state;
 }
 
-static void check_next_crd(struct slot *s);
+static void check_next_crd(struct controller_slot *s);
 
 /* Whether the response shows that the controller may serve this kind. */
-static bool check_crd(struct slot *s, const struct dc_kube_reply *reply)
+static bool check_crd(struct controller_slot *s, const struct dc_kube_reply *reply)
 {
     if (reply->answer == DC_KUBE_DONE &&
         dc_is_our_crd(s->controller->kinds[s->kind], reply->body))
@@ -108,7 +108,8 @@ static bool check_crd(struct slot *s, const struct dc_kube_reply *reply)
 }
 
 /* Whether the CRD cache agrees with the response, so that the watch will report any change. */
-static bool will_watch_report_change(const struct slot *s, const struct dc_kube_reply *reply)
+static bool will_watch_report_change(const struct controller_slot *s,
+                                     const struct dc_kube_reply *reply)
 {
     const struct dc_kube_ref crd = {DC_KUBE_CRD, NULL, dc_name(reply->body), NULL};
 
@@ -122,7 +123,7 @@ static bool will_watch_report_change(const struct slot *s, const struct dc_kube_
 
 static void on_crd(void *arg, const struct dc_kube_reply *reply)
 {
-    struct slot *s = arg;
+    struct controller_slot *s = arg;
 
     s->call = NULL;
     if (!check_crd(s, reply)) {
@@ -137,7 +138,7 @@ static void on_crd(void *arg, const struct dc_kube_reply *reply)
 
 static void on_list(void *arg, const struct dc_kube_reply *reply)
 {
-    struct slot *s = arg;
+    struct controller_slot *s = arg;
 
     s->call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND) {
@@ -154,7 +155,7 @@ static void on_list(void *arg, const struct dc_kube_reply *reply)
  * Check that the controller's roles exist. Uninstalling a Helm release removes them, but leaves
  * its CRDs.
  */
-static void check_permissions(struct slot *s)
+static void check_permissions(struct controller_slot *s)
 {
     const struct dc_kube_request request = {.verb = DC_KUBE_LIST,
                                             .ref = {.kind = s->controller->role_kind},
@@ -166,7 +167,7 @@ static void check_permissions(struct slot *s)
         dc_runtime_fail(s->runtime, &err);
 }
 
-static void check_next_crd(struct slot *s)
+static void check_next_crd(struct controller_slot *s)
 {
     char name[DC_CRD_NAME_SIZE];
     struct dc_err err = {0};
@@ -189,7 +190,7 @@ static void check_next_crd(struct slot *s)
 
 static void on_poll_timer(struct dc_loop_timer *t)
 {
-    struct slot *s = dc_container_of(t, struct slot, timer);
+    struct controller_slot *s = dc_container_of(t, struct controller_slot, timer);
 
     s->kind = 0;
     check_next_crd(s);
@@ -199,7 +200,7 @@ static void on_poll_timer(struct dc_loop_timer *t)
  * Exit if another project has taken over one of the controller's CRDs, since a single
  * controller cannot be stopped. It stays off after the restart.
  */
-static void end_if_taken_over(const struct slot *s, const json_t *crd)
+static void end_if_taken_over(const struct controller_slot *s, const json_t *crd)
 {
     char name[DC_CRD_NAME_SIZE];
     struct dc_err err = {0};
@@ -225,7 +226,7 @@ static void on_change(struct dc_listener *listener, const struct dc_change *chan
     /* --release-claims runs no matter who owns the CRDs. */
     if (change->kind != DC_KUBE_CRD || all->runtime->config->release)
         return;
-    for (struct slot *s = all->slots; s < all->slots + all->n; s++)
+    for (struct controller_slot *s = all->slots; s < all->slots + all->n; s++)
         if (s->state == RUNNING && change->now)
             end_if_taken_over(s, change->now);
         else if (s->timer.armed &&
@@ -252,7 +253,7 @@ static bool serves_disabled_kind(const struct dc_runtime *rt, const struct dc_co
     return false;
 }
 
-static int start_slot(struct slot *s, struct dc_err *err)
+static int start_slot(struct controller_slot *s, struct dc_err *err)
 {
     /*
      * A populator-only installation has no permission to read CRDs. It needs none, because its
@@ -290,7 +291,7 @@ int dc_controllers_start(struct dc_runtime *rt, const struct dc_controller_entry
             serves_disabled_kind(rt, e->controller) ||
             (rt->config->release && !e->controller->releases))
             continue;
-        struct slot *s = &all->slots[all->n++];
+        struct controller_slot *s = &all->slots[all->n++];
         s->runtime = rt;
         s->controller = e->controller;
         s->settings = e->settings;
@@ -310,7 +311,7 @@ void dc_controllers_stop(struct dc_controllers *all)
         return;
     dc_caches_unlisten(all->runtime->caches, &all->listener);
     for (size_t i = 0; i < all->n; i++) {
-        struct slot *s = &all->slots[i];
+        struct controller_slot *s = &all->slots[i];
 
         dc_kube_cancel(s->call);
         dc_loop_timer_disarm(s->runtime->loop, &s->timer);
@@ -324,7 +325,7 @@ void dc_controllers_stop(struct dc_controllers *all)
 void dc_controllers_measure(struct dc_controllers *all)
 {
     for (size_t i = 0; i < all->n; i++) {
-        const struct slot *s = &all->slots[i];
+        const struct controller_slot *s = &all->slots[i];
 
         if (s->state != RUNNING)
             continue;
@@ -334,7 +335,7 @@ void dc_controllers_measure(struct dc_controllers *all)
     }
 }
 
-static void report_off(const struct slot *s, struct dc_buf *ret)
+static void report_inactive_controller(const struct controller_slot *s, struct dc_buf *ret)
 {
     int state = s->state;
     size_t kind = s->kind;
@@ -365,5 +366,5 @@ void dc_controllers_report_unready(const struct dc_controllers *all, struct dc_b
         dc_work_report_unready(all->slots[i].work, ret);
     }
     for (size_t i = 0; !any && i < all->n; i++)
-        report_off(&all->slots[i], ret);
+        report_inactive_controller(&all->slots[i], ret);
 }

@@ -23,7 +23,7 @@
  * Lock the instance name, which must be unique because a restarted controller reclaims its
  * Lease without waiting. An abstract socket (unix(7)) is released however the process exits.
  */
-static int lock_name(const struct dc_leader_spec *spec, int *ret, struct dc_err *err)
+static int lock_instance_name(const struct dc_leader_spec *spec, int *ret, struct dc_err *err)
 {
     dc_autofree char *name = dc_asprintf("%s %s %s", spec->server, spec->ns, spec->instance);
     dc_autoclose int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -98,7 +98,7 @@ int dc_leader_start(struct dc_leader *l, struct dc_kube *kube,
     };
 
     *l = (struct dc_leader){.spec = *spec, .lock_fd = -1};
-    if (lock_name(spec, &l->lock_fd, err) != 0)
+    if (lock_instance_name(spec, &l->lock_fd, err) != 0)
         return -1;
     return dc_kube_lease_new(kube, &lease, &l->lease, err);
 }

@@ -30,7 +30,7 @@ static void trim_heap(struct dc_loop_timer *t)
     dc_loop_timer_arm(rt->loop, t, TRIM_MS);
 }
 
-static void event_failed(void *arg, const struct dc_err *err)
+static void on_event_failed(void *arg, const struct dc_err *err)
 {
     (void)arg;
     dc_log_err(DC_LOG_WARN, "control", "cannot write an Event", err, NULL);
@@ -166,12 +166,12 @@ int dc_runtime_get_exit_error(const struct dc_runtime *rt, struct dc_err *err)
 
 /* --- Starting and stopping --- */
 
-static int start_shared(struct dc_runtime *rt, struct dc_err *err)
+static int start_shared_services(struct dc_runtime *rt, struct dc_err *err)
 {
     const struct dc_kube_events_spec events = {
         .component = DC_CONTROLLER,
         .instance = rt->config->instance,
-        .failed = event_failed,
+        .failed = on_event_failed,
     };
 
     rt->caches = dc_caches_new(rt);
@@ -200,7 +200,7 @@ int dc_runtime_new(const struct dc_runtime_config *config, struct dc_loop *loop,
 
                               .trim.fire = trim_heap};
     dc_loop_timer_arm(loop, &rt->trim, TRIM_MS);
-    if (start_shared(rt, err) != 0) {
+    if (start_shared_services(rt, err) != 0) {
         dc_runtime_free(rt);
         return -1;
     }

@@ -42,7 +42,7 @@ static int64_t parse_name(const char *schedule, const char *name)
  * Whether the snapshot has the namespace, source and label of this schedule's snapshots. That
  * alone does not show membership.
  */
-static bool resembles_member(const json_t *schedule, const json_t *snapshot)
+static bool looks_like_scheduled_snapshot(const json_t *schedule, const json_t *snapshot)
 {
     const char *of = dc_json_label(snapshot, DC_LABEL_SCHEDULE);
     char label[DC_LABEL_SIZE];
@@ -74,7 +74,8 @@ bool dc_scheduled_is_member(const json_t *schedule, const json_t *snapshot)
 {
     const char *uid = dc_json_str(snapshot, "status.schedule.uid");
 
-    if (!dc_json_str(schedule, "spec.schedule") || !resembles_member(schedule, snapshot))
+    if (!dc_json_str(schedule, "spec.schedule") ||
+        !looks_like_scheduled_snapshot(schedule, snapshot))
         return false;
     return uid ? dc_json_text_is(schedule, "metadata.uid", uid)
                : is_adopted(schedule, snapshot);
@@ -87,7 +88,8 @@ bool dc_scheduled_lacks_membership(const json_t *schedule, const json_t *snapsho
      * A snapshot requested in the second that the schedule was created looks like an adopted
      * member, but still needs status.schedule.
      */
-    return resembles_member(schedule, snapshot) && !dc_json_at(snapshot, "status.schedule") &&
+    return looks_like_scheduled_snapshot(schedule, snapshot) &&
+           !dc_json_at(snapshot, "status.schedule") &&
            (is_requested || !dc_scheduled_is_member(schedule, snapshot));
 }
 

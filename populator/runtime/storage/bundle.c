@@ -11,7 +11,7 @@
 #define NAMESPACE_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
 #define LABEL_LETTERS     NAMESPACE_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZ_."
 
-static bool is_word(const char *text, const char *letters, char end)
+static bool is_valid_segment(const char *text, const char *letters, char end)
 {
     const size_t len = strspn(text, letters);
 
@@ -22,8 +22,8 @@ const char *dc_driver_bundle(const json_t *driver)
 {
     const char *bundle = dc_json_annotation(driver, DC_ANNOTATION_BUNDLE);
 
-    return bundle && is_word(bundle, NAMESPACE_LETTERS, '/') &&
-                   is_word(strchr(bundle, '/') + 1, LABEL_LETTERS, '\0')
+    return bundle && is_valid_segment(bundle, NAMESPACE_LETTERS, '/') &&
+                   is_valid_segment(strchr(bundle, '/') + 1, LABEL_LETTERS, '\0')
                ? bundle
                : DC_OWN_AGENTS;
 }

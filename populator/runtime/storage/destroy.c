@@ -63,7 +63,7 @@ static bool has_owner(const json_t *object, const char *uid)
     return uid && dc_json_find(dc_json_at(object, "metadata.ownerReferences"), "uid", uid);
 }
 
-static bool evidence_fits(struct dc_evidence e, const json_t *object)
+static bool matches_evidence(struct dc_evidence e, const json_t *object)
 {
     if (!is_in_namespace(object, e.ns))
         return false;
@@ -112,13 +112,13 @@ static const char *get_version(const json_t *object)
 void dc_destroy(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object,
                 struct dc_evidence evidence)
 {
-    add_deletion(out, kind, object, NULL, evidence_fits(evidence, object));
+    add_deletion(out, kind, object, NULL, matches_evidence(evidence, object));
 }
 
 void dc_destroy_unchanged(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object,
                           struct dc_evidence evidence)
 {
-    add_deletion(out, kind, object, get_version(object), evidence_fits(evidence, object));
+    add_deletion(out, kind, object, get_version(object), matches_evidence(evidence, object));
 }
 
 /* Returns the permit if it was issued for this PV, and otherwise one that allows nothing. */

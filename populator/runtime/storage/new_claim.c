@@ -30,8 +30,8 @@ int dc_check_copied_key(const char *key, struct dc_err *err)
     return 0;
 }
 
-static bool is_wanted(const struct dc_opt_list *listed, const json_t *class, const char *where,
-                      const char *key)
+static bool should_copy_key(const struct dc_opt_list *listed, const json_t *class,
+                            const char *where, const char *key)
 {
     struct dc_err ignored = {0};
 
@@ -46,8 +46,8 @@ static bool is_wanted(const struct dc_opt_list *listed, const json_t *class, con
  * Copies the required "labels" or "annotations" from `user`, without overwriting any. Returns
  * false if out of memory.
  */
-static bool copy_wanted(json_t *claim, const json_t *user, const json_t *class,
-                        const char *where, const struct dc_opt_list *listed)
+static bool copy_selected_keys(json_t *claim, const json_t *user, const json_t *class,
+                               const char *where, const struct dc_opt_list *listed)
 {
     json_t *metadata = json_object_get(claim, "metadata"), *value;
     const json_t *own = json_object_get(metadata, where);
@@ -57,7 +57,7 @@ static bool copy_wanted(json_t *claim, const json_t *user, const json_t *class,
 
     json_object_foreach (json_object_get(json_object_get(user, "metadata"), where), key,
                          value) {
-        if (!json_object_get(all, key) && is_wanted(listed, class, where, key) &&
+        if (!json_object_get(all, key) && should_copy_key(listed, class, where, key) &&
             json_object_set(all, key, value) != 0)
             return false;
     }
@@ -112,8 +112,8 @@ void dc_create_claim(struct dc_view *view, const json_t *user, json_t *claim,
     const json_t *class = find_class(view, made);
     const bool complete =
         made && fit_to_class(view, made, class) &&
-        copy_wanted(made, user, class, "labels", &view->config->copy_labels) &&
-        copy_wanted(made, user, class, "annotations", &view->config->copy_annotations);
+        copy_selected_keys(made, user, class, "labels", &view->config->copy_labels) &&
+        copy_selected_keys(made, user, class, "annotations", &view->config->copy_annotations);
 
     dc_create(out, DC_KUBE_PVC, complete ? dc_steal(made) : NULL);
 }

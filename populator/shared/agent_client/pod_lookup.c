@@ -20,7 +20,7 @@
 
 #define AGENT_PORT_NAME "fills"
 
-static int agent_port(const json_t *pod)
+static int get_agent_port(const json_t *pod)
 {
     const int bundled = dc_bundle_port(pod);
     const json_t *container;
@@ -43,7 +43,7 @@ bool dc_agent_pod_ready(const json_t *pod, struct dc_agent_pod *ret)
     struct dc_agent_pod found = {
         .node = dc_json_text_or_empty(pod, "spec.nodeName"),
         .address = dc_json_text_or_empty(pod, "status.podIP"),
-        .port = agent_port(pod),
+        .port = get_agent_port(pod),
         .pod = pod,
     };
 
@@ -65,7 +65,7 @@ bool dc_worker_pod_runs(const json_t *pod, struct dc_agent_pod *ret)
     struct dc_agent_pod found = {
         .node = dc_json_text_or_empty(pod, "spec.nodeName"),
         .address = dc_json_text_or_empty(pod, "status.podIP"),
-        .port = agent_port(pod),
+        .port = get_agent_port(pod),
         .temporary_pvc_uid = dc_json_label(pod, DC_LABEL_TEMPORARY_PVC_UID),
         .pod = pod,
     };

@@ -25,7 +25,7 @@ static char *borrow_text(const char *s)
  */
 typedef Decant__V1alpha1__Volume__VolumeContextEntry entry_t;
 
-struct map {
+struct string_map {
     const ProtobufCMessageDescriptor *desc;
     size_t *n;
     entry_t ***entries;
@@ -33,20 +33,21 @@ struct map {
 
 /* The number of map fields in the Volume message. */
 #define MAPS 5
-static void list_map_fields(Decant__V1alpha1__Volume *v, struct map ret[MAPS])
+static void list_map_fields(Decant__V1alpha1__Volume *v, struct string_map ret[MAPS])
 {
 #define MAP(field)                                                             \
     {                                                                          \
         &decant__v1alpha1__volume__##field##_entry__descriptor, &v->n_##field, \
             (entry_t ***)(void *)&v->field                                     \
     }
-    const struct map maps[MAPS] = {MAP(volume_context), MAP(publish_context), MAP(pod_info),
-                                   MAP(stage_secrets), MAP(publish_secrets)};
+    const struct string_map maps[MAPS] = {MAP(volume_context), MAP(publish_context),
+                                          MAP(pod_info), MAP(stage_secrets),
+                                          MAP(publish_secrets)};
 #undef MAP
     memcpy(ret, maps, sizeof maps);
 }
 
-static int add_entry(const struct map *m, const char *key, const char *value,
+static int add_entry(const struct string_map *m, const char *key, const char *value,
                      struct dc_err *err)
 {
     entry_t **more = realloc(*m->entries, (*m->n + 1) * sizeof *more);
@@ -65,7 +66,7 @@ static int add_entry(const struct map *m, const char *key, const char *value,
     return 0;
 }
 
-static int add_map_entries(const struct map *m, const json_t *texts, struct dc_err *err)
+static int add_map_entries(const struct string_map *m, const json_t *texts, struct dc_err *err)
 {
     const char *key;
     json_t *value;
@@ -77,7 +78,7 @@ static int add_map_entries(const struct map *m, const json_t *texts, struct dc_e
 }
 
 /* Adds the podInfoOnMount keys as the kubelet would, using the agent's pod. */
-static int add_pod_info(const struct map *m, const json_t *pod, struct dc_err *err)
+static int add_pod_info(const struct string_map *m, const json_t *pod, struct dc_err *err)
 {
     static const struct {
         const char *key, *path;
@@ -99,7 +100,7 @@ static int build_map_fields(const struct dc_volume_objects *objects,
 {
     const json_t *metadata = dc_json_at(objects->attachment, "status.attachmentMetadata");
     enum { CONTEXT, PUBLISH, POD, STAGE_SECRETS, PUBLISH_SECRETS };
-    struct map maps[MAPS];
+    struct string_map maps[MAPS];
 
     list_map_fields(v, maps);
     if (add_map_entries(&maps[CONTEXT],
@@ -169,7 +170,7 @@ int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_
 
 void dc_volume_message_done(struct dc_volume_message *m)
 {
-    struct map maps[MAPS];
+    struct string_map maps[MAPS];
 
     list_map_fields(&m->volume, maps);
     for (size_t i = 0; i < MAPS; i++) {

@@ -79,7 +79,7 @@ static const char *choose_scratch_class(const struct dc_device_clone_spec *spec)
 }
 
 /* Returns the user's PVC if the clone has to be provisioned in its namespace, or NULL. */
-static const json_t *find_tenant_pvc(const struct dc_device_clone_spec *spec)
+static const json_t *find_user_pvc(const struct dc_device_clone_spec *spec)
 {
     const json_t *class = dc_class_of(spec->view, spec->volume);
     char ignored[64];
@@ -97,8 +97,8 @@ static const json_t *find_tenant_pvc(const struct dc_device_clone_spec *spec)
 
 static const char *choose_class(const struct dc_device_clone_spec *spec)
 {
-    return find_tenant_pvc(spec) ? dc_name(dc_class_of(spec->view, spec->volume))
-                                 : choose_scratch_class(spec);
+    return find_user_pvc(spec) ? dc_name(dc_class_of(spec->view, spec->volume))
+                               : choose_scratch_class(spec);
 }
 
 /*
@@ -180,7 +180,7 @@ static enum dc_device_clone_step check_bound(const struct dc_device_clone_spec *
     return is_overdue(spec) ? DC_DEVICE_CLONE_REFUSED : DC_DEVICE_CLONE_WAIT;
 }
 
-static bool is_recent(const struct dc_view *view, const json_t *object)
+static bool is_within_fallback_delay(const struct dc_view *view, const json_t *object)
 {
     return view->wall_ms / 1000 - dc_time_s(object, "metadata.creationTimestamp") <
            DC_DEVICE_CLONE_FALLBACK_S;
@@ -197,12 +197,15 @@ static enum dc_device_clone_step check_pending(const struct dc_device_clone_spec
         return failures >= DC_DEVICE_CLONE_FAILURES ? DC_DEVICE_CLONE_REFUSED
                                                     : DC_DEVICE_CLONE_WAIT;
     if (!snapshot)
-        return failures >= (is_recent(spec->view, clone) ? DC_DEVICE_CLONE_FAILURES : 1)
+        return failures >= (is_within_fallback_delay(spec->view, clone)
+                                ? DC_DEVICE_CLONE_FAILURES
+                                : 1)
                    ? DC_DEVICE_CLONE_CREATE
                    : DC_DEVICE_CLONE_WAIT;
     if (dc_json_bool(snapshot, "status.readyToUse"))
         return DC_DEVICE_CLONE_CREATE;
-    return dc_json_at(snapshot, "status.error") && !is_recent(spec->view, snapshot)
+    return dc_json_at(snapshot, "status.error") &&
+                   !is_within_fallback_delay(spec->view, snapshot)
                ? DC_DEVICE_CLONE_REFUSED
                : DC_DEVICE_CLONE_WAIT;
 }
@@ -215,8 +218,8 @@ static enum dc_device_clone_step check_snapshot(const struct dc_device_clone_spe
     if (!content ||
         dc_json_bool(dc_device_snapshot_find(spec->view, spec->claim), "status.readyToUse"))
         return DC_DEVICE_CLONE_CREATE;
-    return is_overdue(spec) ||
-                   (dc_json_at(content, "status.error") && !is_recent(spec->view, content))
+    return is_overdue(spec) || (dc_json_at(content, "status.error") &&
+                                !is_within_fallback_delay(spec->view, content))
                ? DC_DEVICE_CLONE_REFUSED
                : DC_DEVICE_CLONE_WAIT;
 }
@@ -324,7 +327,7 @@ static json_t *make_snapshot(const struct dc_device_clone_spec *spec)
 static json_t *make_claim(const struct dc_device_clone_spec *spec, const json_t *snapshot)
 {
     const char *class = choose_class(spec);
-    const json_t *tenant = snapshot ? NULL : find_tenant_pvc(spec);
+    const json_t *tenant = snapshot ? NULL : find_user_pvc(spec);
     char name[DC_DEVICE_CLONE_NAME_SIZE];
     json_t *source = snapshot ? dc_build_data_source(DC_KUBE_SNAPSHOT, dc_name(snapshot))
                               : json_pack("{ss ss}", "kind", "PersistentVolumeClaim", "name",
@@ -349,8 +352,8 @@ static json_t *make_claim(const struct dc_device_clone_spec *spec, const json_t 
 }
 
 /* Creates a placeholder's VolumeSnapshot or, once that exists, its content. */
-static void snapshot_original(const struct dc_device_clone_spec *spec, const json_t *snapshot,
-                              struct dc_outcome *out)
+static void snapshot_source_volume(const struct dc_device_clone_spec *spec,
+                                   const json_t *snapshot, struct dc_outcome *out)
 {
     char name[DC_DEVICE_CLONE_NAME_SIZE];
     const char *node = dc_json_at(spec->volume, "spec.nodeAffinity.required")
@@ -382,12 +385,12 @@ void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_
     const json_t *clone = dc_device_clone_find(spec->view, spec->claim);
     const json_t *volume = dc_new_volume_find(spec->view, clone);
     const json_t *snapshot = dc_device_snapshot_find(spec->view, spec->claim);
-    const json_t *tenant = find_tenant_pvc(spec);
+    const json_t *tenant = find_user_pvc(spec);
 
     if (volume)
         dc_new_volume_bind(clone, volume, out);
     else if (dc_placeholder_get_origin(spec->claim) && !find_content(spec))
-        snapshot_original(spec, snapshot, out);
+        snapshot_source_volume(spec, snapshot, out);
     else if (clone && !snapshot)
         dc_create(out, DC_KUBE_SNAPSHOT, make_snapshot(spec));
     else

@@ -254,8 +254,8 @@ static uint64_t sum_usage(const json_t *quota, struct resource r, const json_t *
     return sum;
 }
 
-static int check_remainder(const json_t *quota, struct resource r,
-                           const struct dc_claim_changes *changes, struct dc_err *err)
+static int check_quota_resource(const json_t *quota, struct resource r,
+                                const struct dc_claim_changes *changes, struct dc_err *err)
 {
     const char *hard = get_amount_text(quota, "spec.hard", r),
                *used = get_amount_text(quota, "status.used", r);
@@ -280,15 +280,15 @@ static int check_remainder(const json_t *quota, struct resource r,
         r.unit == CLAIMS ? text : dc_size_text(taken + needed, text));
 }
 
-static int check_remainders(const json_t *quotas, const char *class,
-                            const struct dc_claim_changes *changes, struct dc_err *err)
+static int check_remaining_quotas(const json_t *quotas, const char *class,
+                                  const struct dc_claim_changes *changes, struct dc_err *err)
 {
     const json_t *quota;
     size_t i;
 
     json_array_foreach (quotas, i, quota)
-        if (check_remainder(quota, (struct resource){class, CLAIMS}, changes, err) != 0 ||
-            check_remainder(quota, (struct resource){class, BYTES}, changes, err) != 0)
+        if (check_quota_resource(quota, (struct resource){class, CLAIMS}, changes, err) != 0 ||
+            check_quota_resource(quota, (struct resource){class, BYTES}, changes, err) != 0)
             return -1;
     return 0;
 }
@@ -300,10 +300,10 @@ int dc_check_quotas_for_changes(const json_t *quotas, const struct dc_claim_chan
     size_t i;
 
     json_array_foreach (changes->created, i, claim)
-        if (check_remainders(quotas, dc_json_str(claim, "spec.storageClassName"), changes,
-                             err) != 0)
+        if (check_remaining_quotas(quotas, dc_json_str(claim, "spec.storageClassName"), changes,
+                                   err) != 0)
             return -1;
-    return check_remainders(quotas, NULL, changes, err);
+    return check_remaining_quotas(quotas, NULL, changes, err);
 }
 
 /* --- Front classes, which delegate provisioning to another StorageClass --- */

@@ -22,7 +22,7 @@
 
 /* --- Image volume or sidecar --- */
 
-static bool is_at_least(const char *version, unsigned long major, unsigned long minor)
+static bool is_version_at_least(const char *version, unsigned long major, unsigned long minor)
 {
     char *dot;
     unsigned long a = strtoul(version, &dot, 10);
@@ -42,12 +42,12 @@ static bool mounts_images(const json_t *node)
         dc_json_text_or_empty(node, "status.nodeInfo.containerRuntimeVersion");
     static const char containerd[] = "containerd://", crio[] = "cri-o://";
 
-    if (kubelet[0] != 'v' || !is_at_least(kubelet + 1, 1, 36))
+    if (kubelet[0] != 'v' || !is_version_at_least(kubelet + 1, 1, 36))
         return false;
     if (strncmp(runtime, containerd, strlen(containerd)) == 0)
-        return is_at_least(runtime + strlen(containerd), 2, 1);
+        return is_version_at_least(runtime + strlen(containerd), 2, 1);
     return strncmp(runtime, crio, strlen(crio)) == 0 &&
-           is_at_least(runtime + strlen(crio), 1, 33);
+           is_version_at_least(runtime + strlen(crio), 1, 33);
 }
 
 bool dc_worker_mounts_images(struct dc_view *view, const json_t *template)
@@ -112,7 +112,7 @@ static bool add_containers(json_t *pod, const json_t *worker, const char *image)
 /* --- The pod --- */
 
 /* Extracts the architecture from a platform such as "arm64" or "linux/arm64/v8". */
-static json_t *architecture_of(const char *platform)
+static json_t *get_architecture(const char *platform)
 {
     const char *slash = strchr(platform, '/');
     const char *name = slash ? slash + 1 : platform;
@@ -135,7 +135,7 @@ static bool select_nodes(json_t *pod, const char *platform)
         if (!dc_json_put(pod, "nodeSelector", selector))
             return false;
     }
-    return dc_json_put(selector, "kubernetes.io/arch", architecture_of(platform));
+    return dc_json_put(selector, "kubernetes.io/arch", get_architecture(platform));
 }
 
 bool dc_worker_add_image(json_t *pod, json_t *container, const struct dc_worker_spec *spec)

@@ -264,14 +264,14 @@ static bool add_claim(json_t *pod, json_t *container, const char *volume, const 
                                     "claimName", claim, "readOnly", read_only));
 }
 
-static const char *claim_uid(const struct dc_worker_spec *spec)
+static const char *get_claim_uid(const struct dc_worker_spec *spec)
 {
     const char *of = dc_json_label(spec->temporary_pvc, DC_LABEL_CLAIM_UID);
 
     return of ? of : "";
 }
 
-static const char *temporary_pvc_name(const struct dc_worker_spec *spec)
+static const char *get_temporary_pvc_name(const struct dc_worker_spec *spec)
 {
     return dc_json_text_or_empty(spec->temporary_pvc, "metadata.name");
 }
@@ -313,12 +313,12 @@ static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_s
     const char *claim = spec->source_claim;
 
     if (!claim)
-        claim = spec->serves_volume_export ? temporary_pvc_name(spec)
-                                           : dc_copy_source_name(claim_uid(spec), source);
+        claim = spec->serves_volume_export ? get_temporary_pvc_name(spec)
+                                           : dc_copy_source_name(get_claim_uid(spec), source);
     if (spec->additional_pvcs)
         return add_shared_volumes(pod, container, spec);
     if (!spec->serves_source &&
-        !add_claim(pod, container, "decant-volume", temporary_pvc_name(spec),
+        !add_claim(pod, container, "decant-volume", get_temporary_pvc_name(spec),
                    spec->block ? BLOCK_PATH : NULL, VOLUME_PATH, false))
         return false;
     if (!reads)
@@ -356,7 +356,7 @@ static bool add_shared_args(json_t *container, const char *volumes_option)
 static bool add_args(json_t *container, const struct dc_worker_spec *spec)
 {
     const char *id = spec->serves_volume_export
-                         ? temporary_pvc_name(spec)
+                         ? get_temporary_pvc_name(spec)
                          : dc_json_text_or_empty(spec->temporary_pvc, "metadata.uid");
     const char *volume = spec->block ? "--volume=" BLOCK_PATH : "--volume=" VOLUME_PATH;
 
@@ -419,7 +419,7 @@ static bool annotate_shared_pvcs(json_t *annotations, const struct dc_worker_spe
 
     if (!spec->additional_pvcs)
         return true;
-    used = (size_t)snprintf(all, sizeof all, "%s", claim_uid(spec));
+    used = (size_t)snprintf(all, sizeof all, "%s", get_claim_uid(spec));
     json_array_foreach (spec->additional_pvcs, i, temporary_pvc) {
         const char *uid = dc_json_label(temporary_pvc, DC_LABEL_CLAIM_UID);
 
@@ -503,7 +503,7 @@ static bool add_metadata(json_t *meta, const struct dc_worker_spec *spec)
            annotate_shared_pvcs(annotations, spec);
 }
 
-static bool add_host(json_t *pod, const struct dc_worker_spec *spec)
+static bool add_upload_hostname(json_t *pod, const struct dc_worker_spec *spec)
 {
     char host[DC_UPLOAD_HOST_SIZE];
 
@@ -522,7 +522,7 @@ static bool add_spec(json_t *pod, const struct dc_worker_spec *spec)
     return secure_pod(pod, root) &&
            (!spec->serves_source || !has_writable_source(spec) || drop_fs_group(pod)) &&
            secure_container(container, spec, root) && add_args(container, spec) &&
-           add_host(pod, spec) && add_volumes(pod, container, spec) &&
+           add_upload_hostname(pod, spec) && add_volumes(pod, container, spec) &&
            (!spec->image[0] || dc_worker_add_image(pod, container, spec)) &&
            add_tls(pod, container, secret);
 }
@@ -531,8 +531,8 @@ int dc_worker_make_pod(const struct dc_worker_spec *spec, json_t **ret, struct d
 {
     char export_pod[DC_EXPORT_POD_NAME_SIZE];
     const char *name = spec->serves_source && !spec->serves_volume_export
-                           ? dc_export_pod_name(claim_uid(spec), export_pod)
-                           : temporary_pvc_name(spec);
+                           ? dc_export_pod_name(get_claim_uid(spec), export_pod)
+                           : get_temporary_pvc_name(spec);
     dc_autojson json_t *pod =
         instantiate_template(spec->template, dc_namespace(spec->temporary_pvc), name, err);
 

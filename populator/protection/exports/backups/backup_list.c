@@ -29,7 +29,7 @@
 #define STORING_MAX_S (12 * 3600)
 #define NO_SCHEDULE_S 3600
 
-static const json_t *last_of(const json_t *list)
+static const json_t *get_last_entry(const json_t *list)
 {
     return json_array_get(list, json_array_size(list) - 1);
 }
@@ -73,7 +73,7 @@ static bool continues_chain(const json_t *list, size_t i)
     return dc_json_str(json_array_get(list, i), "changesSince") != NULL;
 }
 
-static size_t chain_limit(const json_t *export)
+static size_t get_max_chain_length(const json_t *export)
 {
     int64_t every = dc_json_int(export, "spec.fullEvery");
     int64_t keep = DC_MAX(dc_json_int(export, "spec.snapshotsToKeep"),
@@ -84,7 +84,8 @@ static size_t chain_limit(const json_t *export)
     return keep > 0 ? (size_t)DC_MIN(keep, CHAIN_USUAL) : CHAIN_USUAL;
 }
 
-static bool begins_period(const json_t *export, const json_t *list, const char *snapshot)
+static bool starts_retention_period(const json_t *export, const json_t *list,
+                                    const char *snapshot)
 {
     const size_t n = json_array_size(list);
     dc_autofree struct dc_retained *series = calloc(n + 1, sizeof *series);
@@ -113,8 +114,8 @@ static json_t *choose_base(const json_t *export, const char *snapshot)
 
     while (length <= n && continues_chain(list, n - length))
         length++;
-    return n > 0 && length < chain_limit(export) && dc_ex_can_continue_chain(list) &&
-                   !begins_period(export, list, snapshot)
+    return n > 0 && length < get_max_chain_length(export) && dc_ex_can_continue_chain(list) &&
+                   !starts_retention_period(export, list, snapshot)
                ? dc_json_at(json_array_get(list, n - 1), "name")
                : NULL;
 }
@@ -163,7 +164,7 @@ json_t *dc_ex_build_child_export(const json_t *export, const char *snapshot)
  * A status without backupDeadline is from a release that did not write status.storing. Its
  * child, which may still be running, is recognised by the owner reference.
  */
-static bool is_wanted(const json_t *export, const json_t *other, const char *snapshot)
+static bool is_child_wanted(const json_t *export, const json_t *other, const char *snapshot)
 {
     if (dc_json_str(export, "status.backupDeadline"))
         return dc_json_text_is(export, "status.storing.name", snapshot);
@@ -195,7 +196,7 @@ bool dc_ex_is_child(const json_t *export, const json_t *other)
         !dc_json_text_is(other, "metadata.namespace",
                          dc_json_text_or_empty(export, "metadata.namespace")) ||
         !dc_json_text_is(other, "metadata.name", format_child_name(export, snapshot, name)) ||
-        !is_wanted(export, other, snapshot))
+        !is_child_wanted(export, other, snapshot))
         return false;
     dc_autojson json_t *to = dc_ex_object_destination(dc_ex_destination(export), snapshot);
     dc_autojson json_t *has = json_deep_copy(dc_json_at(other, "spec.destination"));
@@ -216,7 +217,7 @@ static void index_by_child_name(const json_t *export, struct dc_keys *ret)
 
 static const struct dc_index by_child = {DC_KUBE_VOLUMEEXPORT, index_by_child_name};
 
-static bool is_present(const json_t *export, const json_t *child)
+static bool is_child_present(const json_t *export, const json_t *child)
 {
     return dc_ex_is_child(export, child) &&
            (!dc_json_is_deleting(child) ||
@@ -234,11 +235,11 @@ const json_t *dc_ex_find_child(struct dc_view *v, const json_t *export)
     if (snapshot) {
         child = dc_view_get(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(export),
                             format_child_name(export, snapshot, name));
-        return is_present(export, child) ? child : NULL;
+        return is_child_present(export, child) ? child : NULL;
     }
     const json_t *owned = dc_view_owned(v, DC_KUBE_VOLUMEEXPORT, export);
     json_array_foreach (owned, i, child)
-        if (is_present(export, child))
+        if (is_child_present(export, child))
             return child;
     return NULL;
 }
@@ -277,7 +278,7 @@ bool dc_ex_is_newer_than_backups(const json_t *list, const json_t *snapshot)
 {
     const char *name = dc_json_str(snapshot, "metadata.name");
     const char *schedule = dc_json_str(snapshot, "status.schedule.uid");
-    const json_t *last = last_of(list);
+    const json_t *last = get_last_entry(list);
 
     if (!name || dc_json_find(list, "name", name))
         return false;
@@ -313,7 +314,7 @@ static json_t *describe_left_out(const json_t *child)
     return NULL;
 }
 
-static json_t *describe_stored(const json_t *export, const json_t *child)
+static json_t *build_backup_entry(const json_t *export, const json_t *child)
 {
     const json_t *push = dc_json_at(child, "status.push");
 
@@ -340,7 +341,7 @@ size_t dc_ex_list_limit(const json_t *export)
 bool dc_ex_add_stored_backup(const json_t *export, const json_t *child, json_t *list)
 {
     if (dc_ex_has_stored(child) && !dc_json_find(list, "name", dc_ex_source_name(child)) &&
-        json_array_append_new(list, describe_stored(export, child)) != 0)
+        json_array_append_new(list, build_backup_entry(export, child)) != 0)
         return false;
     for (size_t i = 0; json_array_size(list) > DC_EX_LISTED_MAX;) {
         if (dc_json_str(json_array_get(list, i), "hold") && i < LISTED_USUAL)
@@ -362,7 +363,7 @@ int64_t dc_ex_last_backup(const json_t *export, const json_t *list)
 }
 
 /* An upload that has taken days must not make old data look fresh. */
-static int64_t waiting_since(const json_t *export, const json_t *list)
+static int64_t get_wait_start_time(const json_t *export, const json_t *list)
 {
     const int64_t last_s = dc_get_last_capture_time(export, list);
 
@@ -375,7 +376,8 @@ int64_t dc_ex_known_deadline(const json_t *export)
 
     return deadline_s > 0
                ? deadline_s
-               : waiting_since(export, dc_json_at(export, "status.snapshots")) + NO_SCHEDULE_S;
+               : get_wait_start_time(export, dc_json_at(export, "status.snapshots")) +
+                     NO_SCHEDULE_S;
 }
 
 /*
@@ -387,7 +389,7 @@ static int64_t get_longest_backup_duration(const json_t *export, const json_t *l
     const size_t n = json_array_size(list);
     int64_t longest_s = 0;
 
-    for (size_t i = n - DC_MIN(n, chain_limit(export)); i < n; i++) {
+    for (size_t i = n - DC_MIN(n, get_max_chain_length(export)); i < n; i++) {
         const json_t *entry = json_array_get(list, i);
         const int64_t start_s = dc_time_s(entry, "startTime");
 
@@ -399,7 +401,7 @@ static int64_t get_longest_backup_duration(const json_t *export, const json_t *l
 
 int64_t dc_ex_deadline(const json_t *export, const json_t *list, const json_t *schedule)
 {
-    const int64_t since_s = waiting_since(export, list);
+    const int64_t since_s = get_wait_start_time(export, list);
     struct dc_err ignored = {0}; /* The schedule reports its own errors. */
     struct dc_schedule cron;
 

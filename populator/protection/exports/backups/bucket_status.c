@@ -21,19 +21,19 @@
 
 /* --- The list of backups --- */
 
-static json_t *make_text(const char *text)
+static json_t *build_printable_string(const char *text)
 {
     char visible[FIELD_SIZE];
 
     return text[0] ? json_string(dc_escape_unprintable(text, visible, sizeof visible)) : NULL;
 }
 
-static json_t *make_names(char *const *names, size_t n)
+static json_t *build_name_array(char *const *names, size_t n)
 {
     json_t *all = n > 0 ? json_array() : NULL;
 
     for (size_t i = 0; i < n; i++)
-        (void)json_array_append_new(all, make_text(names[i]));
+        (void)json_array_append_new(all, build_printable_string(names[i]));
     return all;
 }
 
@@ -45,7 +45,7 @@ static void set_field(json_t *entry, const char *key, json_t *value)
 }
 
 /* Copies the drill result from the bucket, unless the status has a newer one. */
-static void show_verdict(json_t *entry, const Decant__V1alpha1__Backup *b)
+static void copy_drill_result(json_t *entry, const Decant__V1alpha1__Backup *b)
 {
     const int64_t own_s = dc_time_s(entry, "drillTime");
 
@@ -55,7 +55,7 @@ static void show_verdict(json_t *entry, const Decant__V1alpha1__Backup *b)
         set_field(entry, "suspect", b->suspect ? json_true() : NULL);
     set_field(entry, "drillTime", dc_ex_format_time(b->drill_time));
     set_field(entry, "restoreTime", dc_ex_format_time(b->restore_time));
-    set_field(entry, "damage", make_text(b->damage));
+    set_field(entry, "damage", build_printable_string(b->damage));
 }
 
 static json_t *begin_entry(const json_t *export, const Decant__V1alpha1__Backup *b)
@@ -64,7 +64,7 @@ static json_t *begin_entry(const json_t *export, const Decant__V1alpha1__Backup 
     const char *url = dc_json_text_or_empty(export, "spec.destination.s3.url");
 
     (void)snprintf(object, sizeof object, "%s/%s", b->name, b->manifests);
-    return json_pack("{so so sI so*}", "name", make_text(b->name), "manifests",
+    return json_pack("{so so sI so*}", "name", build_printable_string(b->name), "manifests",
                      dc_recovery_join_url(url, object), "storedBytes",
                      (json_int_t)b->stored_bytes, "completionTime",
                      dc_ex_format_time(b->completion_time));
@@ -81,14 +81,14 @@ static bool add_entry(const json_t *export, const Decant__V1alpha1__Backup *b, j
         set_field(entry, "changesSince", b->continues ? json_incref(before) : NULL);
     if (b->n_missing_volumes > json_array_size(json_object_get(entry, "missingVolumes")))
         set_field(entry, "missingVolumes",
-                  make_names(b->missing_volumes, b->n_missing_volumes));
-    set_field(entry, "lastCopyOf", make_names(b->last_copy_of, b->n_last_copy_of));
-    set_field(entry, "keptAs", make_names(b->kept_as, b->n_kept_as));
-    set_field(entry, "hold", make_text(b->hold));
-    set_field(entry, "key", make_text(b->key));
-    set_field(entry, "access", make_text(b->access));
-    set_field(entry, "outdated", make_text(b->outdated));
-    show_verdict(entry, b);
+                  build_name_array(b->missing_volumes, b->n_missing_volumes));
+    set_field(entry, "lastCopyOf", build_name_array(b->last_copy_of, b->n_last_copy_of));
+    set_field(entry, "keptAs", build_name_array(b->kept_as, b->n_kept_as));
+    set_field(entry, "hold", build_printable_string(b->hold));
+    set_field(entry, "key", build_printable_string(b->key));
+    set_field(entry, "access", build_printable_string(b->access));
+    set_field(entry, "outdated", build_printable_string(b->outdated));
+    copy_drill_result(entry, b);
     return json_array_append_new(list, entry) == 0;
 }
 
@@ -114,7 +114,7 @@ json_t *dc_ex_build_backup_list(const json_t *export, const struct dc_ex_sync *y
 static json_t *make_read_error(const json_t *export, const struct dc_ex_sync *y)
 {
     if (y->read_failed && y->failure.reason[0])
-        return make_text(y->failure.reason);
+        return build_printable_string(y->failure.reason);
     return y->answered && !y->read_failed ? NULL
                                           : json_incref(dc_json_at(export, "status.readError"));
 }
@@ -125,10 +125,10 @@ void dc_ex_add_bucket_status(const json_t *export, const struct dc_ex_sync *y, j
     json_t *adopted = json_object_get(y->answered, "adopted");
 
     set_field(status, "unfinished",
-              a ? make_names(a->unfinished, a->n_unfinished)
+              a ? build_name_array(a->unfinished, a->n_unfinished)
                 : json_incref(dc_json_at(export, "status.unfinished")));
     set_field(status, "lost",
-              a ? make_names(a->lost, a->n_lost)
+              a ? build_name_array(a->lost, a->n_lost)
                 : json_incref(dc_json_at(export, "status.lost")));
     set_field(status, "readError", make_read_error(export, y));
     if (dc_json_at(export, "spec.adoptFrom"))

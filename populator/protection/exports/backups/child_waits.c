@@ -6,7 +6,7 @@
 #include "exports/bucket_layout.h"
 #include "exports/reader/plan.h"
 
-static const json_t *get_ready(const json_t *child)
+static const json_t *get_ready_condition(const json_t *child)
 {
     return dc_json_find(dc_json_at(child, "status.conditions"), "type", "Ready");
 }
@@ -17,19 +17,19 @@ const char *dc_ex_get_child_wait(const json_t *child)
                                           DC_EX_QUEUE_STALLED, DC_EX_WAITING_FOR_DESTINATION};
 
     for (size_t i = 0; i < DC_LEN(reasons); i++)
-        if (dc_json_text_is(get_ready(child), "reason", reasons[i]))
+        if (dc_json_text_is(get_ready_condition(child), "reason", reasons[i]))
             return reasons[i];
     return NULL;
 }
 
-static bool is_in_moving_queue(const json_t *child)
+static bool is_queued_normally(const json_t *child)
 {
-    return dc_json_text_is(get_ready(child), "reason", DC_EX_QUEUED_REASON) ||
-           dc_json_text_is(get_ready(child), "reason", DC_EX_WAITING_FOR_MEMORY);
+    return dc_json_text_is(get_ready_condition(child), "reason", DC_EX_QUEUED_REASON) ||
+           dc_json_text_is(get_ready_condition(child), "reason", DC_EX_WAITING_FOR_MEMORY);
 }
 
 /* Agents up to 0.5 report only the phase. They fail a read-back that stalls. */
-static bool verifies_without_count(const json_t *child)
+static bool verifies_without_progress_reports(const json_t *child)
 {
     const json_t *volume;
     size_t i;
@@ -37,14 +37,15 @@ static bool verifies_without_count(const json_t *child)
     json_array_foreach (dc_json_at(child, "status.push.volumes"), i, volume)
         if (dc_json_at(volume, "verifiedBytes") && !dc_json_at(volume, "completionTime"))
             return false;
-    return dc_json_text_is(get_ready(child), "reason", "Verifying");
+    return dc_json_text_is(get_ready_condition(child), "reason", "Verifying");
 }
 
 int64_t dc_ex_take_excused_time(struct dc_ex_child_waits *w, const json_t *child, int64_t now_s)
 {
     const int64_t passed_s = w->excused_s > 0 ? now_s - w->excused_s : 0;
 
-    w->excused_s = is_in_moving_queue(child) || verifies_without_count(child) ? now_s : 0;
+    w->excused_s =
+        is_queued_normally(child) || verifies_without_progress_reports(child) ? now_s : 0;
     return passed_s;
 }
 
@@ -54,8 +55,8 @@ void dc_ex_report_child_wait(struct dc_ex_child_waits *w, const json_t *child,
     const char *reason = dc_ex_get_child_wait(child);
 
     if (reason && reason != w->reported)
-        dc_add_event(out, is_in_moving_queue(child) ? DC_KUBE_NORMAL : DC_KUBE_WARNING, reason,
+        dc_add_event(out, is_queued_normally(child) ? DC_KUBE_NORMAL : DC_KUBE_WARNING, reason,
                      "snapshot %s is waiting: %s", dc_ex_source_name(child),
-                     dc_json_text_or_empty(get_ready(child), "message"));
+                     dc_json_text_or_empty(get_ready_condition(child), "message"));
     w->reported = reason;
 }

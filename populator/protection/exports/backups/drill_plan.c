@@ -45,7 +45,7 @@ void dc_ex_drill_done(struct dc_ex_drill *d)
     json_decref(d->status);
 }
 
-static json_t *get_running(const struct dc_ex_drill *d)
+static json_t *get_running_drill(const struct dc_ex_drill *d)
 {
     return json_object_get(d->status, "running");
 }
@@ -139,42 +139,43 @@ static void test_next_older_backup(struct dc_ex_drill *d)
         end_drill(d, NULL);
 }
 
-static void record_verdict(struct dc_ex_drill *d, enum dc_ex_verdict verdict, const char *why)
+static void record_drill_result(struct dc_ex_drill *d, enum dc_ex_verdict verdict,
+                                const char *why)
 {
     d->incomplete |=
         !dc_ex_record_verdict(d->list, get_backup(d), verdict, why, dc_ex_now(d->view));
 }
 
-static void pass_backup(struct dc_ex_drill *d, struct dc_outcome *out)
+static void record_backup_passed(struct dc_ex_drill *d, struct dc_outcome *out)
 {
     dc_add_event(out, DC_KUBE_NORMAL, "BackupRestored",
                  "a drill has restored backup %s, and all its volumes match their checksums",
                  get_backup(d));
     if (dc_json_int(d->status, "running.older") == 0)
         d->restored_s = dc_ex_now(d->view);
-    record_verdict(d, DC_EX_RESTORED, NULL);
+    record_drill_result(d, DC_EX_RESTORED, NULL);
     test_next_older_backup(d);
 }
 
-static void reject_backup(struct dc_ex_drill *d, const char *why, struct dc_outcome *out)
+static void record_backup_failed(struct dc_ex_drill *d, const char *why, struct dc_outcome *out)
 {
     char damage[DAMAGE_SIZE];
 
     (void)dc_escape_unprintable(why, damage, sizeof damage);
     dc_add_event(out, DC_KUBE_WARNING, "BackupDamaged", "backup %s cannot be restored: %s",
                  get_backup(d), why);
-    record_verdict(d, DC_EX_DAMAGED, damage);
+    record_drill_result(d, DC_EX_DAMAGED, damage);
     test_next_older_backup(d);
 }
 
-static void give_up(struct dc_ex_drill *d, const char *why, struct dc_outcome *out)
+static void abandon_drill(struct dc_ex_drill *d, const char *why, struct dc_outcome *out)
 {
     char message[MESSAGE_SIZE];
 
     (void)snprintf(message, sizeof message, "the drill of backup %.253s has no result: %.900s",
                    get_backup(d), why);
     dc_add_event(out, DC_KUBE_WARNING, "DrillFailed", "%s", message);
-    record_verdict(d, DC_EX_UNDECIDED, NULL);
+    record_drill_result(d, DC_EX_UNDECIDED, NULL);
     end_drill(d, message);
 }
 
@@ -210,12 +211,12 @@ static const char *find_blocker(const struct dc_ex_drill *d)
         return d->leftovers.why;
     if (d->memory->failure.reason[0])
         return d->memory->failure.text;
-    if (get_running(d) && is_backup_stuck(d))
+    if (get_running_drill(d) && is_backup_stuck(d))
         return "it was stopped to free storage for a backup that could not copy its volumes";
     return d->volume.state == DC_EX_DRILL_HINDERED ? d->volume.why : "";
 }
 
-static void time_out(struct dc_ex_drill *d, struct dc_outcome *out)
+static void fail_with_timeout(struct dc_ex_drill *d, struct dc_outcome *out)
 {
     const char *why = find_blocker(d);
     const json_t *told =
@@ -238,7 +239,7 @@ static void time_out(struct dc_ex_drill *d, struct dc_outcome *out)
     else
         (void)snprintf(text, sizeof text, "there was no progress for %d hours: %s", STALL_HOURS,
                        why[0] ? why : d->volume.why);
-    give_up(d, text, out);
+    abandon_drill(d, text, out);
 }
 
 static bool has_timed_out(const struct dc_ex_drill *d, struct dc_outcome *out)
@@ -253,7 +254,7 @@ static void record_progress(struct dc_ex_drill *d)
         d->volume.state == DC_EX_DRILL_FILLED ? dc_ex_now(d->view) : d->volume.progress_s;
 
     if (!has_user_timeout(d) && progress_s >= get_timeout_start(d) + PROGRESS_STEP_S)
-        put_field(d, get_running(d), "progressTime", dc_ex_format_time(progress_s));
+        put_field(d, get_running_drill(d), "progressTime", dc_ex_format_time(progress_s));
 }
 
 /*
@@ -272,7 +273,7 @@ static void observe_backup(struct dc_ex_drill *d)
         m->id = id;
         (void)snprintf(m->backup, sizeof m->backup, "%s", get_backup(d));
     }
-    if (get_running(d))
+    if (get_running_drill(d))
         dc_ex_drill_name(d->export, id, dc_json_int(d->status, "running.volume"), d->name);
     if (dc_ex_drill_get_volume(d))
         dc_ex_drill_observe_volume(d->view, d->export, d->name, dc_ex_drill_get_volume(d),
@@ -292,18 +293,19 @@ static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
     if (!dc_json_find(d->list, "name", get_backup(d)))
         test_next_older_backup(d); /* Without retention, old backups drop off the list. */
     else if (d->memory->obstacle[0])
-        (d->memory->is_damage ? reject_backup : give_up)(d, d->memory->obstacle, out);
+        (d->memory->is_damage ? record_backup_failed : abandon_drill)(d, d->memory->obstacle,
+                                                                      out);
     else if (d->volume.state == DC_EX_DRILL_DAMAGED)
-        reject_backup(d, why, out);
+        record_backup_failed(d, why, out);
     else if (d->volume.state == DC_EX_DRILL_FAILED)
-        give_up(d, why, out);
+        abandon_drill(d, why, out);
     else if (d->volume.state == DC_EX_DRILL_FILLED &&
              (size_t)next == json_array_size(d->memory->volumes))
-        pass_backup(d, out);
+        record_backup_passed(d, out);
     else if (d->volume.state == DC_EX_DRILL_FILLED)
-        put_field(d, get_running(d), "volume", json_integer(next));
+        put_field(d, get_running_drill(d), "volume", json_integer(next));
     else if (has_timed_out(d, out))
-        time_out(d, out);
+        fail_with_timeout(d, out);
     else if ((d->volume.state == DC_EX_DRILL_FILLING ||
               d->volume.state == DC_EX_DRILL_HINDERED) &&
              should_yield_to_backup(d))
@@ -319,7 +321,7 @@ static int64_t find_due_time(const struct dc_ex_drill *d)
     const int64_t now_s = dc_ex_now(d->view), last_s = dc_time_s(d->status, "startTime");
     const int64_t retry_s = dc_time_s(d->status, "failure.retryTime");
 
-    if (d->invalid.kind != DC_OK || get_running(d) || json_array_size(d->list) == 0)
+    if (d->invalid.kind != DC_OK || get_running_drill(d) || json_array_size(d->list) == 0)
         return DC_EX_NEVER;
     if (last_s == 0)
         return now_s;
@@ -348,7 +350,7 @@ static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome
                        : json_pack("{so}", "enabledTime", dc_ex_format_time(now_s));
     (void)dc_schedule_read(timed, now_s, &d->cron, &d->invalid);
     d->incomplete |= !timed || d->invalid.kind == DC_NO_MEMORY;
-    if (get_running(d)) {
+    if (get_running_drill(d)) {
         follow_backup(d, out);
     } else if (find_due_time(d) <= now_s) {
         const json_t *latest = json_array_get(d->list, json_array_size(d->list) - 1);
@@ -364,7 +366,7 @@ enum dc_ex_drill_step dc_ex_drill_choose_step(const struct dc_ex_drill *d)
 {
     if (d->leftovers.import)
         return DC_EX_DRILL_STEP_DELETE;
-    if (get_running(d) && !d->memory->volumes)
+    if (get_running_drill(d) && !d->memory->volumes)
         return DC_EX_DRILL_STEP_LOAD;
     return dc_ex_drill_get_volume(d) && d->volume.state == DC_EX_DRILL_ABSENT &&
                    !d->leftovers.remain && !should_yield_to_backup(d)
@@ -408,10 +410,10 @@ static const char *describe_problem(const struct dc_ex_drill *d, const json_t *s
     if (dc_ex_now(d->view) > dc_time_s(d->status, "deadline")) {
         (void)snprintf(ret, MESSAGE_SIZE, "a complete drill was due by %.40s: %.1100s",
                        dc_json_text_or_empty(d->status, "deadline"),
-                       hindrance[0]     ? hindrance
-                       : failure[0]     ? failure
-                       : get_running(d) ? "it is still running"
-                                        : "there is no backup");
+                       hindrance[0]           ? hindrance
+                       : failure[0]           ? failure
+                       : get_running_drill(d) ? "it is still running"
+                                              : "there is no backup");
         return "DrillOverdue";
     }
     if (hindrance[0]) {
@@ -427,7 +429,7 @@ static const char *describe_progress(const struct dc_ex_drill *d, char ret[MESSA
     char time[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(d->restored_s * 1000, false, time);
-    if (get_running(d)) {
+    if (get_running_drill(d)) {
         (void)snprintf(ret, MESSAGE_SIZE, "backup %.253s is being restored into PVC %s",
                        get_backup(d), d->name);
         return "Restoring";
@@ -476,7 +478,7 @@ void dc_ex_drill_set_timer(const struct dc_ex_drill *d, struct dc_outcome *out)
 
     if (dc_ex_now(d->view) <= deadline_s)
         dc_ex_wake_at(out, d->view, deadline_s + 1);
-    if (get_running(d) && dc_ex_now(d->view) <= get_timeout_end(d))
+    if (get_running_drill(d) && dc_ex_now(d->view) <= get_timeout_end(d))
         dc_ex_wake_at(out, d->view, get_timeout_end(d) + 1);
     else if (d->status)
         dc_ex_wake_at(out, d->view, d->due_s);

@@ -73,7 +73,7 @@ static int64_t get_read_time(const json_t *entry)
     return dc_time_s(entry, dc_json_str(entry, "drillTime") ? "drillTime" : "completionTime");
 }
 
-static bool goes_before(const json_t *a, const json_t *b)
+static bool should_drill_first(const json_t *a, const json_t *b)
 {
     if (dc_json_bool(a, "suspect") != dc_json_bool(b, "suspect"))
         return dc_json_bool(a, "suspect");
@@ -89,7 +89,7 @@ const char *dc_ex_next_backup_to_test(const json_t *export, const json_t *list, 
 
         if (dc_time_s(entry, "drillTime") < since_s && !dc_ex_is_acknowledged(export, entry) &&
             !dc_json_str(entry, "outdated") && !dc_json_text_is(entry, "access", "Archived") &&
-            (!next || goes_before(entry, next)))
+            (!next || should_drill_first(entry, next)))
             next = entry;
     }
     return dc_json_str(next, "name");
@@ -112,18 +112,18 @@ static json_t *replace_entry(json_t *list, size_t i)
     return copy;
 }
 
-static bool suspect_entry(json_t *list, size_t i)
+static bool mark_entry_suspect(json_t *list, size_t i)
 {
     return !dc_ex_is_trusted(json_array_get(list, i)) ||
            dc_json_put(replace_entry(list, i), "suspect", json_true());
 }
 
-static bool suspect_chain(json_t *list, size_t member)
+static bool mark_chain_suspect(json_t *list, size_t member)
 {
     size_t i = find_chain_start(list, member);
 
     do {
-        if (!suspect_entry(list, i))
+        if (!mark_entry_suspect(list, i))
             return false;
     } while (continues_chain(list, ++i));
     return true;
@@ -151,14 +151,14 @@ bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict ver
     }
     const bool is_known = json_object_get(entry, "damage") != NULL;
     return dc_json_put(entry, "damage", json_string(why)) &&
-           (is_known || suspect_chain(list, at));
+           (is_known || mark_chain_suspect(list, at));
 }
 
 /*
  * Ignores damage found by listing the bucket, because the listing already identifies every
  * affected backup.
  */
-static bool is_doubted_by_drill(const json_t *entry)
+static bool is_suspect_after_drill(const json_t *entry)
 {
     return dc_json_bool(entry, "suspect") ||
            (json_object_get(entry, "damage") &&
@@ -171,7 +171,7 @@ bool dc_ex_inherit_suspicion(json_t *list)
 
     if (json_array_size(list) == 0 || !continues_chain(list, last) ||
         dc_json_str(json_array_get(list, last), "restoreTime") ||
-        !is_doubted_by_drill(json_array_get(list, last - 1)))
+        !is_suspect_after_drill(json_array_get(list, last - 1)))
         return true;
-    return suspect_entry(list, last);
+    return mark_entry_suspect(list, last);
 }

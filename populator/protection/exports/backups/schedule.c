@@ -106,7 +106,8 @@ static const json_t *observe_schedule(struct dc_view *v, const json_t *export,
  * Returns the oldest ready snapshot that was requested and that `export` has yet to store, or
  * else the latest ready one, or NULL. `export` may be NULL.
  */
-static const json_t *find_next(struct dc_view *v, const json_t *schedule, const json_t *export)
+static const json_t *find_next_snapshot(struct dc_view *v, const json_t *schedule,
+                                        const json_t *export)
 {
     const json_t *members = schedule ? dc_scheduled_members(v, schedule) : NULL;
     const json_t *next = NULL;
@@ -166,8 +167,8 @@ static bool lacks_bucket_or_secret(const json_t *child)
            dc_json_find(conditions, "reason", "SecretNotFound");
 }
 
-static void observe_list(const json_t *export, const json_t *list, const json_t *newest,
-                         const struct state *s, struct dc_ex_scheduled *o)
+static void observe_backup_list(const json_t *export, const json_t *list, const json_t *newest,
+                                const struct state *s, struct dc_ex_scheduled *o)
 {
     const json_t *last = json_array_get(list, json_array_size(list) - 1);
     const char *missing =
@@ -262,7 +263,8 @@ static bool observe_recovery(struct dc_view *v, const json_t *export,
 /* --- The status --- */
 
 /* Builds status.storing, or returns NULL if `name` is empty. */
-static json_t *make_storing(const json_t *export, const json_t *newest, const char *name)
+static json_t *build_storing_status(const json_t *export, const json_t *newest,
+                                    const char *name)
 {
     if (!name[0])
         return NULL;
@@ -282,7 +284,7 @@ static json_t *make_storing(const json_t *export, const json_t *newest, const ch
  * Returns the time zone, or NULL for UTC. It is kept in the status because backups outlive
  * their schedule.
  */
-static const char *find_zone(const json_t *export, const json_t *schedule)
+static const char *find_time_zone(const json_t *export, const json_t *schedule)
 {
     return schedule ? dc_json_str(schedule, "spec.timeZone")
                     : dc_json_str(export, "status.timeZone");
@@ -303,7 +305,7 @@ static json_t *begin_status(const json_t *export, const json_t *schedule, const 
         json_pack("{ss sO so* so ss* ss*}", "phase", "Scheduled", "snapshots", list,
                   "lastBackupTime", dc_ex_format_time(dc_ex_last_backup(export, list)),
                   "backupDeadline", dc_ex_format_time(dc_ex_deadline(export, list, schedule)),
-                  "timeZone", find_zone(export, schedule), "replacedOwner",
+                  "timeZone", find_time_zone(export, schedule), "replacedOwner",
                   s->replaced[0] ? s->replaced : dc_json_str(export, "status.replacedOwner"));
     dc_ex_add_bucket_status(export, &s->sync, status);
     return status;
@@ -318,7 +320,8 @@ static void report_plan(const struct dc_view *v, const json_t *export, const jso
     out->incomplete |=
         json_object_update_new(out->status,
                                json_pack("{so* sO*}", "storing",
-                                         make_storing(export, newest, plan->storing), "givenUp",
+                                         build_storing_status(export, newest, plan->storing),
+                                         "givenUp",
                                          dc_json_at(export, gives_up ? "status.storing.schedule"
                                                                      : "status.givenUp"))) != 0;
     dc_ex_set_ready(out, v, export, plan->is_good, usual ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
@@ -553,7 +556,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
                                 .failure_text = s->failure.text,
                                 .retry_s = s->failure.retry_s};
     const json_t *schedule = observe_schedule(v, export, problem, &o);
-    const json_t *newest = find_next(v, schedule, child ? NULL : export);
+    const json_t *newest = find_next_snapshot(v, schedule, child ? NULL : export);
 
     dc_set_status(out, begin_status(export, schedule, child, s));
     json_t *list = json_object_get(out->status, "snapshots");
@@ -569,7 +572,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
     dc_ex_drill_advance(&drill, out);
     out->incomplete |= !list || !dc_ex_renewal_advance(v, export, &s->renewal, list);
     observe_child(v, export, child, &o);
-    observe_list(export, list, newest, s, &o);
+    observe_backup_list(export, list, newest, s, &o);
     observe_bucket(v, export, out->status, s, problem, &o);
     const bool recovers = observe_recovery(v, export, problem, &o);
     const struct dc_ex_syncing sync = {

@@ -56,9 +56,9 @@ bool dc_ex_may_delete_backups(const struct dc_ex_scheduled *o, bool is_recoverin
 
 /* --- The plan --- */
 
-__attribute__((format(printf, 4, 5))) static void report(struct dc_ex_schedule_plan *p, bool is,
-                                                         const char *reason, const char *fmt,
-                                                         ...)
+__attribute__((format(printf, 4, 5))) static void set_condition(struct dc_ex_schedule_plan *p,
+                                                                bool is, const char *reason,
+                                                                const char *fmt, ...)
 {
     va_list args;
 
@@ -75,19 +75,20 @@ static void describe_lateness(const struct dc_ex_scheduled *o, struct dc_ex_sche
 
     dc_clock_rfc3339(o->deadline_s * 1000, false, deadline);
     if (o->child == DC_EX_CHILD_NONE)
-        report(p, false, "Overdue",
-               "a complete backup was due by %s, and the schedule has taken no snapshot for "
-               "it: check the schedule with kubectl describe workloadsnapshots",
-               deadline);
+        set_condition(
+            p, false, "Overdue",
+            "a complete backup was due by %s, and the schedule has taken no snapshot for "
+            "it: check the schedule with kubectl describe workloadsnapshots",
+            deadline);
     else if (o->child_waits)
-        report(p, false, "Overdue",
-               "a complete backup was due by %s, and snapshot %s is waiting: %s", deadline,
-               o->storing, o->message);
+        set_condition(p, false, "Overdue",
+                      "a complete backup was due by %s, and snapshot %s is waiting: %s",
+                      deadline, o->storing, o->message);
     else
-        report(p, false, "Overdue",
-               "a complete backup was due by %s, and snapshot %s is still being stored: "
-               "kubectl get volumeexports shows the progress",
-               deadline, o->storing);
+        set_condition(p, false, "Overdue",
+                      "a complete backup was due by %s, and snapshot %s is still being stored: "
+                      "kubectl get volumeexports shows the progress",
+                      deadline, o->storing);
 }
 
 static void describe_lock(const struct dc_ex_scheduled *o, struct dc_ex_schedule_plan *p)
@@ -105,32 +106,34 @@ static void describe_health(const struct dc_ex_scheduled *o, bool failed,
                             struct dc_ex_schedule_plan *p)
 {
     if (failed)
-        report(p, false, o->failure, "%s", o->failure_text);
+        set_condition(p, false, o->failure, "%s", o->failure_text);
     else if (o->child == DC_EX_CHILD_REFUSED)
-        report(p, false, DC_EX_DIRECTORY_TAKEN,
-               "snapshot %s is skipped, and the next one is tried: %s", o->storing, o->message);
+        set_condition(p, false, DC_EX_DIRECTORY_TAKEN,
+                      "snapshot %s is skipped, and the next one is tried: %s", o->storing,
+                      o->message);
     else if (o->child == DC_EX_CHILD_FAILS || o->child == DC_EX_CHILD_ORPHANED)
-        report(p, false, "Waiting", "snapshot %s is not stored yet: %s", o->storing,
-               o->message);
+        set_condition(p, false, "Waiting", "snapshot %s is not stored yet: %s", o->storing,
+                      o->message);
     else if (o->missing[0] && !o->problem[0])
-        report(p, false, "Incomplete",
-               "the latest backup, %s, lacks PVC %s: see status.excludedVolumes of that "
-               "WorkloadSnapshot. Earlier backups with the PVC are kept",
-               o->last, o->missing);
+        set_condition(p, false, "Incomplete",
+                      "the latest backup, %s, lacks PVC %s: see status.excludedVolumes of that "
+                      "WorkloadSnapshot. Earlier backups with the PVC are kept",
+                      o->last, o->missing);
     else if (o->problem[0])
-        report(p, false, o->problem, "%s", o->problem_text);
+        set_condition(p, false, o->problem, "%s", o->problem_text);
     else if (o->now_s > o->deadline_s)
         describe_lateness(o, p);
     else if (o->child_waits)
-        report(p, o->has_backup, DC_EX_ON_SCHEDULE, "snapshot %s is waiting: %s", o->storing,
-               o->message);
+        set_condition(p, o->has_backup, DC_EX_ON_SCHEDULE, "snapshot %s is waiting: %s",
+                      o->storing, o->message);
     else if (o->child == DC_EX_CHILD_WORKS)
-        report(p, o->has_backup, DC_EX_ON_SCHEDULE, "snapshot %s is being stored", o->storing);
+        set_condition(p, o->has_backup, DC_EX_ON_SCHEDULE, "snapshot %s is being stored",
+                      o->storing);
     else if (o->last[0])
-        report(p, o->has_backup, DC_EX_ON_SCHEDULE, "the latest snapshot in the bucket is %s",
-               o->last);
+        set_condition(p, o->has_backup, DC_EX_ON_SCHEDULE,
+                      "the latest snapshot in the bucket is %s", o->last);
     else
-        report(p, false, DC_EX_ON_SCHEDULE, "no snapshot is in the bucket yet");
+        set_condition(p, false, DC_EX_ON_SCHEDULE, "no snapshot is in the bucket yet");
 }
 
 /* Returns the time at which a child without progress may be abandoned. */
@@ -174,7 +177,8 @@ void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_
     *ret = (struct dc_ex_schedule_plan){.wake_s = DC_EX_NEVER, .storing = ""};
     if (o->child == DC_EX_CHILD_UNKNOWN) {
         ret->storing = o->storing;
-        report(ret, false, "Waiting", "the state of the current backup is not known yet");
+        set_condition(ret, false, "Waiting",
+                      "the state of the current backup is not known yet");
         return;
     }
     /* Keep status.storing, because a newly created child may not be in the cache yet. */

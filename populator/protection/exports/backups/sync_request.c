@@ -88,7 +88,8 @@ static bool add_retention(const struct dc_ex_syncing *s, struct dc_ex_sync_reque
                      dc_json_at(s->export, "spec.drill.acknowledgedDamage"));
 }
 
-static bool add_known(const json_t *list, const json_t *holds, struct dc_ex_sync_request *r)
+static bool add_known_backups(const json_t *list, const json_t *holds,
+                              struct dc_ex_sync_request *r)
 {
     const json_t *entry;
     size_t i;
@@ -138,7 +139,8 @@ bool dc_ex_build_sync_request(const struct dc_ex_syncing *s, const json_t *statu
     m->lists_releases = true;
     m->has_only_adopted = dc_json_at(s->export, "spec.adoptFrom") != NULL;
     m->limit = (uint32_t)dc_ex_list_limit(s->export);
-    return add_retention(s, r) && add_known(json_object_get(status, "snapshots"), holds, r) &&
+    return add_retention(s, r) &&
+           add_known_backups(json_object_get(status, "snapshots"), holds, r) &&
            SET_TEXTS(*m, lost, json_object_get(status, "lost")) &&
            SET_TEXTS(*m, holds, holds) &&
            SET_TEXTS(*m, adopt_from, adopts ? dc_json_at(s->export, "spec.adoptFrom") : NULL);

@@ -24,7 +24,7 @@ void dc_ex_legacy_start_export(const struct dc_view *v, const struct dc_agent_po
  * Lists the objects that must not exist. The manifests may be ours once
  * status.push.storingManifests is set. Returns NULL if out of memory.
  */
-static const json_t *list_probed(struct dc_view *v, const json_t *export)
+static const json_t *list_objects_to_probe(struct dc_view *v, const json_t *export)
 {
     dc_autojson json_t *names = dc_ex_object_names(export, DC_EX_UNWRITTEN_OBJECTS);
     const bool adds_manifests =
@@ -49,9 +49,9 @@ void dc_ex_legacy_probe_prefix(struct dc_view *v, const json_t *export,
                                struct dc_ex_failure *failure, struct dc_outcome *out)
 {
     Decant__V1alpha1__ProbeSourceRequest request = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
-    const struct dc_ex_object_call call = {DC_EX_STEP_PROBE, "ProbeSource", &request.base,
-                                           &request.source,
-                                           get_probed_name(list_probed(v, export), probes)};
+    const struct dc_ex_object_call call = {
+        DC_EX_STEP_PROBE, "ProbeSource", &request.base, &request.source,
+        get_probed_name(list_objects_to_probe(v, export), probes)};
 
     if (!call.object)
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
@@ -65,7 +65,7 @@ const char *dc_ex_legacy_handle_probe(struct dc_view *v, const json_t *export,
 {
     const Decant__V1alpha1__ProbeSourceResponse *reply =
         (const void *)dc_ex_get_agent_reply(v, bucket, NULL, failure);
-    const json_t *names = list_probed(v, export);
+    const json_t *names = list_objects_to_probe(v, export);
     const unsigned done = *probes;
 
     *probes = 0;

@@ -24,13 +24,13 @@
  * Uploading the volumes can take hours, so ownership of the prefix is checked again before
  * storing the manifests.
  */
-enum directory { DIRECTORY_UNKNOWN, DIRECTORY_FOR_VOLUMES, DIRECTORY_FOR_MANIFESTS };
+enum prefix_reservation { DIRECTORY_UNKNOWN, DIRECTORY_FOR_VOLUMES, DIRECTORY_FOR_MANIFESTS };
 
 struct state {
     struct dc_ex_memories volumes; /* Must be the first member. */
     struct dc_ex_bucket bucket;
     /* How far ownership of the prefix is confirmed. Failures reset it. */
-    enum directory directory;
+    enum prefix_reservation directory;
     unsigned probes;    /* The number of the next probe, or 0; see legacy_agent.h. */
     bool unmarked;      /* The prefix was only probed and has no owner marker. */
     int64_t complete_s; /* When the manifests were stored, or 0. */
@@ -56,7 +56,7 @@ static void defer_prefix_reservation(struct dc_ex_export *x)
 
 /* --- status.push --- */
 
-static json_t *make_count(json_int_t n)
+static json_t *positive_integer_or_null(json_int_t n)
 {
     return n > 0 ? json_integer(n) : NULL;
 }
@@ -85,7 +85,7 @@ static json_t *describe_transfer(const struct dc_ex_volume *volume, const json_t
     return json_pack("{ss sI sI so* ss* ss* so*}", "progress", percent, "storedBytes",
                      (json_int_t)m->transfer.stored_bytes, "resumedBytes",
                      (json_int_t)m->transfer.resumed_bytes, "verifiedBytes",
-                     make_count(verified), "digest",
+                     positive_integer_or_null(verified), "digest",
                      stored_s > 0 && m->digest[0] ? m->digest : NULL, "version",
                      stored_s > 0 && m->transfer.version[0] ? m->transfer.version : NULL,
                      "completionTime", dc_ex_format_time(stored_s));
@@ -141,7 +141,7 @@ static unsigned average_progress(const json_t *volumes)
  * Lists the PVCs that the snapshot lacks, or returns NULL. A recorded list is kept, because the
  * snapshot may be deleted before the export.
  */
-static json_t *list_missing(const json_t *before, const json_t *snapshot)
+static json_t *list_missing_pvcs(const json_t *before, const json_t *snapshot)
 {
     json_t *names = json_object_get(before, "missingVolumes"), *volume;
     size_t i;
@@ -182,10 +182,10 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
     return json_pack("{ss sI sI so* sO so* sO* so* so* sO*}", "progress", percent,
                      "storedBytes", sum_field(volumes, "storedBytes"), "resumedBytes",
                      sum_field(volumes, "resumedBytes"), "verifiedBytes",
-                     make_count(sum_field(volumes, "verifiedBytes")), "volumes", volumes,
-                     "missingVolumes", list_missing(before, x->snapshot), "manifests",
-                     complete_s > 0 ? dc_json_at(to, "s3.url") : NULL, "completionTime",
-                     dc_ex_format_time(complete_s), "storingManifests",
+                     positive_integer_or_null(sum_field(volumes, "verifiedBytes")), "volumes",
+                     volumes, "missingVolumes", list_missing_pvcs(before, x->snapshot),
+                     "manifests", complete_s > 0 ? dc_json_at(to, "s3.url") : NULL,
+                     "completionTime", dc_ex_format_time(complete_s), "storingManifests",
                      stores ? json_true() : NULL, "objectsLeftOut",
                      complete_s > 0 && json_array_size(p->left_out) > 0 ? p->left_out : NULL);
 }
@@ -312,9 +312,9 @@ void dc_ex_record_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__Expor
  * Records a failure and returns true if the requested lock or encryption is not assured.
  * Version 0.1 agents support neither. `status` is NULL if there is no response or no lock.
  */
-static bool lacks_protection(const struct dc_view *v,
-                             const Decant__V1alpha1__ExportStatus *status,
-                             struct dc_ex_memory *m)
+static bool lacks_lock_or_encryption(const struct dc_view *v,
+                                     const Decant__V1alpha1__ExportStatus *status,
+                                     struct dc_ex_memory *m)
 {
     if (m->is_legacy_agent)
         dc_ex_record_failure(&m->failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
@@ -338,7 +338,7 @@ static void handle_push_response(const struct dc_view *v, const json_t *export, 
     const bool locks = dc_ex_locked_until(export) > 0;
 
     if ((locks || dc_ex_is_encrypted(export)) &&
-        lacks_protection(v, answered && locks ? &status : NULL, m)) {
+        lacks_lock_or_encryption(v, answered && locks ? &status : NULL, m)) {
         m->generation = s->volumes.generation;
         m->served = DC_EX_STOPPED;
         return;

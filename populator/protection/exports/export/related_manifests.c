@@ -31,8 +31,8 @@ static bool is_number(const char *text)
  * Returns true if the workload's controller adds this label to a pod. *ret_own says whether the
  * label is unique to this workload.
  */
-static bool gets_label(const json_t *workload, const char *key, const char *value,
-                       bool *ret_own)
+static bool is_label_added_by_controller(const json_t *workload, const char *key,
+                                         const char *value, bool *ret_own)
 {
     const char *name = dc_name(workload);
     const size_t len = strlen(name);
@@ -61,16 +61,16 @@ static bool gets_label(const json_t *workload, const char *key, const char *valu
  * Counts the labels in a Service's selector that the workload's pods match, lack, or have with
  * another value.
  */
-struct match {
+struct label_match_counts {
     size_t own, absent, different;
 };
 
-static struct match match_labels(const json_t *service, const json_t *workload)
+static struct label_match_counts match_labels(const json_t *service, const json_t *workload)
 {
     const json_t *pod = dc_json_text_is(workload, "kind", "Pod")
                             ? workload
                             : dc_json_at(workload, "spec.template");
-    struct match m = {0};
+    struct label_match_counts m = {0};
     const char *key;
     json_t *value;
 
@@ -80,7 +80,7 @@ static struct match match_labels(const json_t *service, const json_t *workload)
 
         if (json_equal(value, has) ||
             (json_is_string(value) &&
-             gets_label(workload, key, json_string_value(value), &is_own)))
+             is_label_added_by_controller(workload, key, json_string_value(value), &is_own)))
             m.own += is_own;
         else
             *(has ? &m.different : &m.absent) += 1;
@@ -105,7 +105,7 @@ static bool narrows_selector(const json_t *service, const json_t *workload)
 
 bool dc_ex_is_service_of(const json_t *service, const json_t *workload)
 {
-    const struct match m = match_labels(service, workload);
+    const struct label_match_counts m = match_labels(service, workload);
 
     return dc_json_text_is(workload, "spec.serviceName", dc_name(service)) ||
            (m.own > 0 && m.different == 0 &&
@@ -114,7 +114,7 @@ bool dc_ex_is_service_of(const json_t *service, const json_t *workload)
 
 bool dc_ex_may_be_service_of(const json_t *service, const json_t *workload)
 {
-    const struct match m = match_labels(service, workload);
+    const struct label_match_counts m = match_labels(service, workload);
 
     return m.own > 0 && m.different == 0;
 }

@@ -31,7 +31,7 @@
  * The kinds in reading order. ServiceAccounts come first because they reference more Secrets;
  * ConfigMaps come last because they are the largest.
  */
-static const struct part {
+static const struct related_kind {
     enum dc_kube_kind kind;
     const char *word; /* The kind's name in spec.include. */
 } parts[] = {{DC_KUBE_SERVICEACCOUNT, "ServiceAccounts"},
@@ -52,7 +52,7 @@ void dc_ex_application_done(struct dc_ex_application *a)
     *a = (struct dc_ex_application){0};
 }
 
-static bool includes(const json_t *export, const char *word)
+static bool is_in_spec_include(const json_t *export, const char *word)
 {
     return dc_json_strings_contain(dc_json_at(export, "spec.include"), word);
 }
@@ -103,7 +103,7 @@ static void keep_object(struct dc_ex_application *a, json_t *definition)
 }
 
 /* Returns the reason to omit an object without reading it, or NULL to read it. */
-static const char *find_reason_to_omit(const json_t *export, const struct part *part,
+static const char *find_reason_to_omit(const json_t *export, const struct related_kind *part,
                                        const char *name)
 {
     const json_t *to = dc_ex_destination(export);
@@ -119,7 +119,7 @@ static const char *find_reason_to_omit(const json_t *export, const struct part *
         return "the backup is not encrypted";
     if (!dc_kube_is_name(name))
         return "it does not exist";
-    return includes(export, part->word) ? NULL : NOT_INCLUDED;
+    return is_in_spec_include(export, part->word) ? NULL : NOT_INCLUDED;
 }
 
 /* --- Starting the collection --- */
@@ -132,9 +132,10 @@ static void keep_schedule(struct dc_view *v, const json_t *export, struct dc_ex_
         return;
     const json_t *schedule =
         dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(owner), dc_ex_source_name(owner));
-    if (!includes(export, "Schedule") || !dc_json_str(schedule, "spec.schedule")) {
+    if (!is_in_spec_include(export, "Schedule") || !dc_json_str(schedule, "spec.schedule")) {
         record_omission(a, "Schedule", dc_ex_source_name(owner),
-                        includes(export, "Schedule") ? "it does not exist" : NOT_INCLUDED);
+                        is_in_spec_include(export, "Schedule") ? "it does not exist"
+                                                               : NOT_INCLUDED);
         return;
     }
     keep_object(a, dc_ex_build_schedule_manifest(schedule));
@@ -153,7 +154,7 @@ static int begin_gathering(struct dc_view *v, const json_t *export, struct dc_ex
     a->documents = DC_BUF(DC_EX_MANIFESTS_MAX - DC_MIN(taken, DC_EX_MANIFESTS_MAX));
     a->left_out = json_array();
     a->wanted = dc_ws_find_all_references(workload);
-    if (workload && includes(export, "Services"))
+    if (workload && is_in_spec_include(export, "Services"))
         a->documents.failed |= !(a->page = strdup(""));
     else if (workload)
         record_omission(a, "Service", NULL, NOT_INCLUDED);
@@ -195,9 +196,10 @@ static void handle_service_list(const struct dc_answer *answer, const json_t *ex
  * Finds the next object to read. Returns its entry in `parts` and sets *ret to its index in
  * a->wanted, or returns NULL if none is left.
  */
-static const struct part *find_next(const struct dc_ex_application *a, size_t *ret)
+static const struct related_kind *find_next_object(const struct dc_ex_application *a,
+                                                   size_t *ret)
 {
-    for (const struct part *part = parts; part < parts + DC_LEN(parts); part++)
+    for (const struct related_kind *part = parts; part < parts + DC_LEN(parts); part++)
         for (size_t i = 0; i < json_array_size(a->wanted); i++)
             if (dc_json_text_is(json_array_get(a->wanted, i), "kind",
                                 get_kind_name(part->kind))) {
@@ -210,7 +212,7 @@ static const struct part *find_next(const struct dc_ex_application *a, size_t *r
 static void handle_object_response(const struct dc_answer *answer, struct dc_ex_application *a)
 {
     size_t at = 0;
-    const struct part *part = find_next(a, &at);
+    const struct related_kind *part = find_next_object(a, &at);
 
     if (!part)
         return;
@@ -262,14 +264,14 @@ static bool read_next(const json_t *export, struct dc_ex_application *a, struct 
         .ref = {DC_KUBE_SERVICE, dc_namespace(export), NULL, NULL},
         .continue_token = a->page && a->page[0] ? a->page : NULL,
         .limit = SERVICES_PAGE};
-    const struct part *part;
+    const struct related_kind *part;
     size_t at = 0;
 
     if (a->page) {
         dc_add_request(out, &list, NULL);
         return true;
     }
-    for (; (part = find_next(a, &at)); (void)json_array_remove(a->wanted, at)) {
+    for (; (part = find_next_object(a, &at)); (void)json_array_remove(a->wanted, at)) {
         const char *name = dc_json_text_or_empty(json_array_get(a->wanted, at), "name");
         const char *objection = find_reason_to_omit(export, part, name);
 
@@ -333,7 +335,7 @@ bool dc_ex_accept_manifests(const json_t *export, const struct dc_buf *text,
 }
 
 /* Returns the first omission that the user did not choose with spec.include, or NULL. */
-static const char *find_unexpected(const json_t *left_out)
+static const char *find_unexpected_omission(const json_t *left_out)
 {
     const json_t *line;
     size_t i;
@@ -349,7 +351,7 @@ void dc_ex_report_application(const json_t *export, const json_t *child, struct 
     json_t *before = dc_json_at(export, "status.objectsLeftOut");
     json_t *now =
         dc_ex_has_stored(child) ? dc_json_at(child, "status.push.objectsLeftOut") : before;
-    const char *unexpected = find_unexpected(now);
+    const char *unexpected = find_unexpected_omission(now);
 
     if (now)
         out->incomplete |= json_object_set(out->status, "objectsLeftOut", now) != 0;

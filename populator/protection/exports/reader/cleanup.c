@@ -68,7 +68,7 @@ static void clear_state(void *context, void *state)
 }
 
 /* Returns true if the last call failed and will be retried after a delay. */
-static bool repeats_call(const struct dc_view *v, struct state *s, struct dc_outcome *out)
+static bool retry_failed_call(const struct dc_view *v, struct state *s, struct dc_outcome *out)
 {
     const struct dc_agent_answer *answer = dc_agent_answer(v);
 
@@ -89,7 +89,7 @@ static bool repeats_call(const struct dc_view *v, struct state *s, struct dc_out
  * Stops the next unwanted job, or returns false if there is none. Unready agents are skipped;
  * the orphan search covers them when they return.
  */
-static bool stop_next(struct dc_view *v, struct state *s, struct dc_outcome *out)
+static bool stop_next_job(struct dc_view *v, struct state *s, struct dc_outcome *out)
 {
     struct dc_agent_pod agent;
 
@@ -105,8 +105,8 @@ static bool stop_next(struct dc_view *v, struct state *s, struct dc_outcome *out
 }
 
 /* Queues a job to stop. If out of memory, the next orphan search finds it again. */
-static void add_unwanted(struct state *s, const char *bundle, const char *node, const char *id,
-                         int64_t generation, bool is_deleted)
+static void queue_job_to_stop(struct state *s, const char *bundle, const char *node,
+                              const char *id, int64_t generation, bool is_deleted)
 {
     struct unwanted_job *job = malloc(sizeof *job), **last = &s->unwanted;
 
@@ -216,9 +216,9 @@ static void list_servers(const json_t *export, struct state *s)
     s->has_listed_jobs = true;
     json_array_foreach (dc_json_at(export, "status.servers"), i, server)
         if (dc_json_text_or_empty(server, "node")[0] && !dc_json_str(server, "worker"))
-            add_unwanted(s, dc_json_str(server, "bundle"), dc_json_str(server, "node"),
-                         dc_ex_volume_id(export, (unsigned)i, id),
-                         dc_json_int(server, "generation"), true);
+            queue_job_to_stop(s, dc_json_str(server, "bundle"), dc_json_str(server, "node"),
+                              dc_ex_volume_id(export, (unsigned)i, id),
+                              dc_json_int(server, "generation"), true);
 }
 
 static void reconcile_leftovers(struct dc_view *v, const json_t *export, void *state,
@@ -232,7 +232,7 @@ static void reconcile_leftovers(struct dc_view *v, const json_t *export, void *s
     }
     if (!s->has_listed_jobs)
         list_servers(export ? export : v->gone, s);
-    if (!repeats_call(v, s, out) && !delete_workers(v, out) && !stop_next(v, s, out) &&
+    if (!retry_failed_call(v, s, out) && !delete_workers(v, out) && !stop_next_job(v, s, out) &&
         !release_next_lock(v, s, out))
         out->forget = !export;
 }
@@ -268,8 +268,8 @@ static void list_orphans(struct dc_view *v, const struct dc_agent_pod *agent, st
             continue;
         dc_log(DC_LOG_INFO, "exports", "stopping an orphaned export", {"export", export},
                {"node", node});
-        add_unwanted(s, dc_pod_bundle(agent->pod, bundle), node, fill->fill_id,
-                     fill->generation, !dc_ex_find_live_export(v, export));
+        queue_job_to_stop(s, dc_pod_bundle(agent->pod, bundle), node, fill->fill_id,
+                          fill->generation, !dc_ex_find_live_export(v, export));
     }
 }
 
@@ -280,11 +280,12 @@ static void reconcile_orphans(struct dc_view *v, const json_t *pod, void *state,
     struct state *s = state;
     struct dc_agent_pod agent;
 
-    if (!dc_agent_pod_ready(pod, &agent) || !dc_is_agent(v, pod) || repeats_call(v, s, out))
+    if (!dc_agent_pod_ready(pod, &agent) || !dc_is_agent(v, pod) ||
+        retry_failed_call(v, s, out))
         return;
     if (v->step == DC_EX_STEP_LIST)
         list_orphans(v, &agent, s);
-    if (stop_next(v, s, out) || v->now_ms < s->search_ms)
+    if (stop_next_job(v, s, out) || v->now_ms < s->search_ms)
         return; /* No timer is needed: the runtime resyncs several times an hour. */
     if (!dc_agents_acquire_call_slot(c->agents, v, &s->turn_ms, out))
         return;

@@ -31,7 +31,7 @@
 #define CLONE_MS 5000u
 
 /* Returns the export generation for a new pod. */
-static int64_t next_generation(const struct dc_ex_observed *o)
+static int64_t get_next_generation(const struct dc_ex_observed *o)
 {
     return o->node[0] ? o->generation : o->generation + 1;
 }
@@ -111,7 +111,7 @@ static bool needs_writable(const struct dc_ex_volume *volume)
 }
 
 /* After a failed request, the launch begins again. */
-static enum dc_launch_step get_answered_step(const struct dc_view *v)
+static enum dc_launch_step get_completed_step(const struct dc_view *v)
 {
     const enum dc_kube_answer answer = v->n_answers > 0 ? v->answers->answer : DC_KUBE_UNKNOWN;
 
@@ -131,13 +131,14 @@ static int create_pod(struct dc_view *v, struct dc_ex_volume *volume, const char
                                 [DC_LAUNCH_CREATE_POD] = DC_EX_STEP_WORKER};
     const struct dc_worker_spec spec = {.template = dc_worker_template(v),
                                         .temporary_pvc = volume->worker.claim,
-                                        .generation = next_generation(&volume->observed),
+                                        .generation = get_next_generation(&volume->observed),
                                         .source_pv = volume->volume,
                                         .source_claim = claim,
                                         .replays_journal = needs_writable(volume),
                                         .serves_source = true,
                                         .serves_volume_export = true};
-    const enum dc_launch_step step = dc_launch_worker(v, &spec, get_answered_step(v), out, err);
+    const enum dc_launch_step step =
+        dc_launch_worker(v, &spec, get_completed_step(v), out, err);
 
     if (step == DC_LAUNCH_NONE)
         return -1;
@@ -157,7 +158,7 @@ static int create_reader(struct dc_view *v, struct dc_ex_volume *volume, struct 
         .view = v,
         .claim = volume->worker.claim,
         .volume = volume->snapshot[0] && !is_placeholder ? NULL : volume->volume,
-        .generation = next_generation(&volume->observed)};
+        .generation = get_next_generation(&volume->observed)};
     const enum dc_device_clone_step step = dc_device_clone_next(&spec);
     char name[DC_DEVICE_CLONE_NAME_SIZE];
 
@@ -181,8 +182,8 @@ static int create_reader(struct dc_view *v, struct dc_ex_volume *volume, struct 
     return 0;
 }
 
-static int create_next(const struct dc_ex_export *x, struct dc_ex_volume *volume,
-                       struct dc_outcome *out, struct dc_err *err)
+static int create_next_worker_object(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                                     struct dc_outcome *out, struct dc_err *err)
 {
     const struct dc_second_volume_request request = {
         .spec = {volume->volume, x->view->config->volumes_ns, volume->id, DC_LABEL_EXPORT_UID,
@@ -205,7 +206,7 @@ void dc_ex_create_worker(const struct dc_ex_export *x, struct dc_ex_volume *volu
 {
     struct dc_err err = {0};
 
-    if (create_next(x, volume, out, &err) != 0)
+    if (create_next_worker_object(x, volume, out, &err) != 0)
         dc_ex_fail_step(&volume->memory->failure, x->view, "WorkerRefused", err.msg, out);
 }
 

@@ -50,7 +50,7 @@ static void observe_population(struct dc_view *v, const json_t *snapshot,
         copy->wait_ms = (uint64_t)(activity.failing_ms + limit_ms - v->wall_ms);
 }
 
-static bool is_sum_of_nothing(const char *sum)
+static bool is_checksum_of_empty_tree(const char *sum)
 {
     return sum && strcmp(sum, DC_EMPTY_TREE_SUM) == 0;
 }
@@ -64,12 +64,12 @@ static void add_claims_with_data(const json_t *snapshot, struct dc_keys *ret)
     json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume) {
         const char *sum = dc_json_str(volume, "contentSum");
 
-        if (dc_json_bool(volume, "emptied") || (sum && !is_sum_of_nothing(sum)))
+        if (dc_json_bool(volume, "emptied") || (sum && !is_checksum_of_empty_tree(sum)))
             dc_keys_add(ret, dc_namespace(snapshot), dc_json_str(volume, "claimUID"));
     }
 }
 
-static bool had_data(struct dc_view *v, const json_t *source)
+static bool had_data_in_earlier_snapshot(struct dc_view *v, const json_t *source)
 {
     static const struct dc_index by_claim = {DC_KUBE_WORKLOADSNAPSHOT, add_claims_with_data};
 
@@ -97,7 +97,8 @@ static void observe_new_copy(struct dc_view *v, const json_t *snapshot, const js
     else
         observe_population(v, snapshot, copy);
     copy->content_sum = dc_json_annotation(pv, DC_ANNOTATION_CONTENT_SUM);
-    copy->has_become_empty = is_sum_of_nothing(copy->content_sum) && had_data(v, source);
+    copy->has_become_empty =
+        is_checksum_of_empty_tree(copy->content_sum) && had_data_in_earlier_snapshot(v, source);
 }
 
 struct dc_ws_copy dc_ws_observe_copy(struct dc_view *v, const json_t *snapshot,

@@ -23,7 +23,7 @@
 
 enum { READING = 1, CHECKING, WRITING };
 
-struct memory {
+struct stop_state {
     uint64_t read_hash; /* The result of hash_caches() when the last read began. */
     bool passed_dry_run;
     unsigned releases; /* How often release_fields() has added requests. */
@@ -53,7 +53,8 @@ static uint64_t hash_caches(struct dc_view *v, const json_t *snapshot)
     return hash;
 }
 
-static void record_responses(const struct dc_view *v, const json_t *snapshot, struct memory *m)
+static void record_responses(const struct dc_view *v, const json_t *snapshot,
+                             struct stop_state *m)
 {
     m->passed_dry_run = v->step == CHECKING;
     m->rejection[0] = '\0';
@@ -141,8 +142,8 @@ static void add_phase_event(const struct dc_ws_stop_facts *f, enum dc_ws_copy_ph
                      (long long)(f->now_s - dc_time_s(f->snapshot, "status.copy.stopTime")));
 }
 
-static void send_dry_run(struct dc_view *v, const struct dc_ws_stop_facts *f, struct memory *m,
-                         struct dc_outcome *out)
+static void send_dry_run(struct dc_view *v, const struct dc_ws_stop_facts *f,
+                         struct stop_state *m, struct dc_outcome *out)
 {
     const json_t *volume;
     size_t i;
@@ -167,7 +168,7 @@ static void send_dry_run(struct dc_view *v, const struct dc_ws_stop_facts *f, st
 }
 
 static void apply_action(struct dc_view *v, const struct dc_ws_stop_facts *f,
-                         enum dc_ws_stop_action action, struct memory *m,
+                         enum dc_ws_stop_action action, struct stop_state *m,
                          struct dc_outcome *out)
 {
     switch (action) {
@@ -207,7 +208,7 @@ static void apply_action(struct dc_view *v, const struct dc_ws_stop_facts *f,
 }
 
 /* Returns true if it has added requests, which must be sent before the stop ends. */
-static bool release_fields(const struct dc_ws_stop_facts *f, struct memory *m,
+static bool release_fields(const struct dc_ws_stop_facts *f, struct stop_state *m,
                            struct dc_outcome *out)
 {
     if (dc_json_bool(f->snapshot, "status.stopped") && m->releases < DC_FIELD_RELEASES_MAX)
@@ -223,7 +224,7 @@ static void reconcile_stop(struct dc_view *v, const json_t *snapshot, void *stat
 {
     struct dc_ws_stop_facts f = {
         .snapshot = snapshot, .now_s = v->wall_ms / 1000, .stop.operation = snapshot};
-    struct memory *m = state;
+    struct stop_state *m = state;
     struct dc_ws_stop_plan plan;
 
     if (hash_caches(v, snapshot) == m->read_hash && v->step == READING)
@@ -260,7 +261,7 @@ const struct dc_reconciler dc_ws_stop_reconciler = {
     .finalizer = DC_WS_START_FINALIZER,
     .log_key = "snapshot",
     .failure_event = "RequestFailed",
-    .state_size = sizeof(struct memory),
+    .state_size = sizeof(struct stop_state),
     .reconcile = reconcile_stop,
 };
 

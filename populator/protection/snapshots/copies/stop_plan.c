@@ -98,9 +98,9 @@ static const char *find_writer(const struct dc_ws_stop_facts *f)
 /* --- The phases --- */
 
 /* Sets the message. With a `failure`, the snapshot fails for that reason. */
-__attribute__((format(printf, 3, 4))) static void report(struct dc_ws_stop_plan *p,
-                                                         const char *failure, const char *fmt,
-                                                         ...)
+__attribute__((format(printf, 3, 4))) static void set_progress(struct dc_ws_stop_plan *p,
+                                                               const char *failure,
+                                                               const char *fmt, ...)
 {
     va_list args;
 
@@ -119,8 +119,8 @@ static void wait_for_lock(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pl
     if (dc_json_bool(f->conflict, "status.stopped") ||
         dc_lock_has_precedence(f->conflict, f->snapshot))
         p->phase = DC_WS_COPY_WAITING;
-    report(p, NULL, "waiting for %s %s, which uses the same workload or PVCs",
-           dc_lock_get_kind(f->conflict), dc_name(f->conflict));
+    set_progress(p, NULL, "waiting for %s %s, which uses the same workload or PVCs",
+                 dc_lock_get_kind(f->conflict), dc_name(f->conflict));
 }
 
 /* A restore may be urgent, so it does not wait for a snapshot that is itself waiting. */
@@ -128,11 +128,11 @@ static void wait_before_stop(const struct dc_ws_stop_facts *f, struct dc_ws_stop
 {
     p->is_queued = f->verdict.result == DC_STOP_QUEUE;
     if (dc_json_at(f->conflict, "spec.target"))
-        report(p, "InUse",
-               "WorkloadRestore %s needs the workload. Take the snapshot afterwards",
-               dc_name(f->conflict));
+        set_progress(p, "InUse",
+                     "WorkloadRestore %s needs the workload. Take the snapshot afterwards",
+                     dc_name(f->conflict));
     else
-        report(p, NULL, "%s", f->verdict.message);
+        set_progress(p, NULL, "%s", f->verdict.message);
 }
 
 static void plan_provisioning(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
@@ -140,12 +140,12 @@ static void plan_provisioning(const struct dc_ws_stop_facts *f, struct dc_ws_sto
     p->phase = DC_WS_COPY_PROVISIONING;
     p->is_queued = false;
     if (!f->are_copies_provisioned) {
-        report(p, NULL, "provisioning the copies");
+        set_progress(p, NULL, "provisioning the copies");
     } else if (f->verdict.result != DC_STOP_PROCEED) {
         wait_before_stop(f, p);
     } else {
         p->phase = DC_WS_COPY_STOPPING;
-        report(p, NULL, "stopping the workload");
+        set_progress(p, NULL, "stopping the workload");
     }
 }
 
@@ -154,7 +154,7 @@ static void plan_checks(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan
     if (p->phase == DC_WS_COPY_WAITING || dc_stop_observe(&f->stop).has_changed)
         p->action = DC_WS_STOP_BEGIN_AGAIN;
     else if (f->verdict.result == DC_STOP_REFUSE)
-        report(p, f->verdict.reason, "%s", f->verdict.message);
+        set_progress(p, f->verdict.reason, "%s", f->verdict.message);
     else if (!dc_kube_has_finalizer(f->snapshot, DC_WS_START_FINALIZER))
         p->action = DC_WS_STOP_ADD_FINALIZER;
     else if (!f->passed_dry_run && p->phase == DC_WS_COPY_CHECKING)
@@ -169,28 +169,28 @@ static void plan_stopped(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pla
     const char *pod = find_writer(f);
 
     if (state.restarted) {
-        report(p, "TargetRestarted",
-               "%s was started again before its volumes were copied. Pause the operator, "
-               "autoscaler or GitOps tool that scales it",
-               state.restarted);
+        set_progress(p, "TargetRestarted",
+                     "%s was started again before its volumes were copied. Pause the operator, "
+                     "autoscaler or GitOps tool that scales it",
+                     state.restarted);
     } else if (state.needs_stop && f->verdict.result != DC_STOP_PROCEED) {
         /* Another pod was created just before the stop was held. */
-        report(p, f->verdict.reason, "%s", f->verdict.message);
+        set_progress(p, f->verdict.reason, "%s", f->verdict.message);
     } else if (state.needs_stop) {
         p->action = DC_WS_STOP_WORKLOADS;
     } else if (pod && p->phase == DC_WS_COPY_STOPPING) {
-        report(p, NULL, "waiting for pod %s to terminate", pod);
+        set_progress(p, NULL, "waiting for pod %s to terminate", pod);
     } else if (pod) {
-        report(p, "InUse",
-               "pod %s used the PVCs while they were being copied. Take the snapshot at "
-               "another time",
-               pod);
+        set_progress(p, "InUse",
+                     "pod %s used the PVCs while they were being copied. Take the snapshot at "
+                     "another time",
+                     pod);
     } else if (dc_json_str(f->snapshot, "status.creationTime")) {
         p->phase = DC_WS_COPY_STARTING;
-        report(p, NULL, "starting the workload");
+        set_progress(p, NULL, "starting the workload");
     } else {
         p->phase = DC_WS_COPY_COPYING;
-        report(p, NULL, "copying the volumes");
+        set_progress(p, NULL, "copying the volumes");
     }
 }
 
@@ -201,25 +201,27 @@ static void plan_progress(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pl
     const bool is_locked_out = f->conflict && p->phase < DC_WS_COPY_PROVISIONING;
 
     if (is_overdue && is_locked_out)
-        report(p, "DeadlineExceeded",
-               "timed out while waiting for %s %s, which uses the same workload or PVCs. Check "
-               "its status",
-               dc_lock_get_kind(f->conflict), dc_name(f->conflict));
+        set_progress(
+            p, "DeadlineExceeded",
+            "timed out while waiting for %s %s, which uses the same workload or PVCs. Check "
+            "its status",
+            dc_lock_get_kind(f->conflict), dc_name(f->conflict));
     else if (is_overdue)
-        report(p, "DeadlineExceeded", "timed out while %s. To allow more time, raise %s",
-               dc_json_text_or_empty(f->snapshot, "status.copy.message"),
-               uses_snapshot_deadline(f->snapshot)
-                   ? "spec.deadlineSeconds"
-                   : "--stop-timeout (spec.copy.timeoutSeconds)");
+        set_progress(p, "DeadlineExceeded", "timed out while %s. To allow more time, raise %s",
+                     dc_json_text_or_empty(f->snapshot, "status.copy.message"),
+                     uses_snapshot_deadline(f->snapshot)
+                         ? "spec.deadlineSeconds"
+                         : "--stop-timeout (spec.copy.timeoutSeconds)");
     else if (is_locked_out)
         wait_for_lock(f, p);
     else if (f->rejection)
-        report(p, "NotAllowed", "%s", f->rejection);
+        set_progress(p, "NotAllowed", "%s", f->rejection);
     else if (f->lost_node && p->phase != DC_WS_COPY_COPYING)
-        report(p, "NodeNotReady",
-               "node %s is not Ready, so its pods may keep writing to the volumes. Repair the "
-               "node first",
-               f->lost_node);
+        set_progress(
+            p, "NodeNotReady",
+            "node %s is not Ready, so its pods may keep writing to the volumes. Repair the "
+            "node first",
+            f->lost_node);
     else if (!f->stop.pods && f->verdict.result == DC_STOP_QUEUE)
         wait_before_stop(f, p);
     else if (!f->stop.pods)
@@ -240,7 +242,7 @@ static void plan_start(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan 
     else
         p->phase = DC_WS_COPY_FINISHED;
     if (f->rejection)
-        report(p, NULL, "the workload cannot be started: %s", f->rejection);
+        set_progress(p, NULL, "the workload cannot be started: %s", f->rejection);
 }
 
 void dc_ws_plan_stop(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *ret)
@@ -253,7 +255,7 @@ void dc_ws_plan_stop(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *r
         plan_start(f, ret);
     else if (dc_json_is_deleting(f->snapshot) ||
              !dc_json_text_is(f->snapshot, "status.phase", "InProgress"))
-        report(ret, "CopyFailed", "the snapshot failed or was deleted");
+        set_progress(ret, "CopyFailed", "the snapshot failed or was deleted");
     else
         plan_progress(f, ret);
     ret->is_queued &= !ret->failure;
