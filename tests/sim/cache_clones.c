@@ -58,7 +58,7 @@ void take_spare_of_clone(void)
     assert_false(is_bound(denied));
 }
 
-void withdraw_grant_in_copy(void)
+void withdraw_reference_grant_during_the_copy(void)
 {
     sim_delete(sim_get(DC_KUBE_SNAPSHOTCLASS, NULL, "snapshots"));
     const json_t *clone = prepare_clone();
@@ -72,7 +72,7 @@ void withdraw_grant_in_copy(void)
     assert_true(!is_bound(claim) && is_waiting_for(claim, "CloneNotGranted"));
 }
 
-void notice_written_origin(void)
+void discard_cache_after_its_source_pvc_is_written(void)
 {
     const json_t *clone = prepare_clone(), *golden = sim_get(DC_KUBE_PVC, "images", "golden");
     const json_t *pod = create_user("writer", golden, NULL);
@@ -127,7 +127,7 @@ static const char *get_image(void)
                                  "spec.source.pvc.name");
 }
 
-void spare_golden_image(void)
+void keep_spares_of_a_golden_image(void)
 {
     static const char reference[] = "sourceRef: {kind: DataSource, name: os}";
 
@@ -159,7 +159,7 @@ void spare_golden_image(void)
     sim_await(sim_copies("v2") == 2 && sim_count(DC_KUBE_CLONE, NULL) == 0);
 }
 
-void spare_snapshot_of_datasource(void)
+void keep_spares_of_a_datasource_snapshot(void)
 {
     sim_create_filled_claim("app", "golden", "v1");
     sim_create(

@@ -72,19 +72,19 @@ static void fill_three_nodes(bool scheduled)
     sim_await(sim_copies(URL) == DC_LEN(claims));
 }
 
-void spread_over_nodes(void)
+void spread_cached_volumes_over_nodes(void)
 {
     add_node_and_class();
     fill_three_nodes(false);
 }
 
-void follow_scheduler(void)
+void use_cache_on_the_node_that_the_scheduler_chose(void)
 {
     add_node_and_class();
     fill_three_nodes(true);
 }
 
-void spread_spares(void)
+void spread_spares_over_nodes(void)
 {
     allow_worker_pods();
     add_node_and_class();
@@ -144,7 +144,7 @@ void prefer_node_of_spare(void)
     assert_metric("decant_controller_cache_hits_total{kind=\"spare\"} 4");
 }
 
-void lose_local_copy(void)
+void recover_from_a_lost_local_copy(void)
 {
     sim_allow_faults(false);
     const json_t *import = create_cached("app", "image", URL, 0);
@@ -161,7 +161,7 @@ void lose_local_copy(void)
 }
 
 /* Three images fill the namespace's limit. */
-void copy_without_room(void)
+void copy_from_another_node_when_the_cache_is_full(void)
 {
     const json_t *import = NULL;
 

@@ -8,7 +8,7 @@
 #define DIGEST "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define FOLDER "s3+http://store.example.org/bucket/set/"
 
-void tell_variants_apart(void)
+void cache_variants_of_a_source_separately(void)
 {
     sim_source(URL)->variant = "one";
     const json_t *import = prepare_cache(0, "");
@@ -26,7 +26,7 @@ void tell_variants_apart(void)
     assert_fills(URL, 3);
 }
 
-void keep_cache_from_successor(void)
+void hide_cache_from_a_recreated_namespace(void)
 {
     const json_t *import = prepare_cache(1, ""), *cached = find_cached("image");
 
@@ -84,7 +84,7 @@ void find_damage_in_local_copy(void)
     await_filled(create_on_node("next", import, 1), URL);
 }
 
-void share_listings(void)
+void share_file_listings_between_pvcs(void)
 {
     struct sim_source *source = sim_source(FOLDER);
     const json_t *claims[5];

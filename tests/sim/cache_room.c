@@ -43,7 +43,7 @@ static const json_t *create_bystander(const char *name, const char *more)
 }
 
 /* The cached volume's claim leaves no room for its own hidden claim. */
-void give_up_under_quota(void)
+void give_up_caching_under_a_quota(void)
 {
     const json_t *import = create_cached("app", "image", URL, 2);
 
@@ -63,7 +63,7 @@ void give_up_under_quota(void)
     sim_await(count_spares(URL) == 2);
 }
 
-void yield_to_quota(void)
+void evict_cache_when_a_pvc_hits_the_quota(void)
 {
     const json_t *import = prepare_cache(2, ""), *cached = find_cached("image");
 
@@ -93,7 +93,7 @@ void yield_to_quota(void)
 }
 
 /* Between two tries the claim asks the source again. */
-void give_up_after_refusals(void)
+void give_up_caching_after_repeated_rejections(void)
 {
     const json_t *import = prepare_cache(0, "");
 
@@ -104,7 +104,7 @@ void give_up_after_refusals(void)
     sim_await(has_state(import, "Failed"));
 }
 
-void yield_to_full_storage(void)
+void evict_cache_when_the_storage_is_full(void)
 {
     prepare_cache(1, "");
     sim_pause(&sim_provisioner, true);

@@ -25,7 +25,7 @@ static bool says_quota(const json_t *import)
 }
 
 /* Several are refused, so that one of them comes before the other cache in any order. */
-void go_on_beside_refused_spares(void)
+void keep_caching_when_spares_are_rejected(void)
 {
     const json_t *refused[4];
     const json_t *other = use_image("other", "b", "disk", "");
@@ -46,7 +46,7 @@ void go_on_beside_refused_spares(void)
                        !says_quota(refused[i]));
 }
 
-void take_spares(void)
+void bind_spares_to_new_pvcs(void)
 {
     allow_worker_pods();
     sim_create("{kind: StorageClass, provisioner: " SIM_DRIVER
@@ -128,7 +128,7 @@ static const json_t *find_spare_volume(void)
 }
 
 /* The missing agent could have the only record that the spare has gone to a user. */
-void doubt_spare_until_all_agents_answer(void)
+void use_no_spare_until_all_agents_respond(void)
 {
     const json_t *import = prepare_cache(1, ""), *volume = find_spare_volume();
 

@@ -31,42 +31,42 @@ const json_t *use_image(const char *ns, const char *image, const char *name, con
 
 /* cache_spares.c */
 bool refuse_spares_of_app(const struct sim_request *request, struct sim_reply *ret);
-void go_on_beside_refused_spares(void);
-void take_spares(void);
+void keep_caching_when_spares_are_rejected(void);
+void bind_spares_to_new_pvcs(void);
 void take_spare_of_node(void);
-void doubt_spare_until_all_agents_answer(void);
+void use_no_spare_until_all_agents_respond(void);
 void replace_marked_spare_once(void);
 void lose_spare_while_taking(void);
 void drop_spares_of_old_version(void);
 
 /* cache_nodes.c */
-void spread_over_nodes(void);
-void follow_scheduler(void);
-void spread_spares(void);
+void spread_cached_volumes_over_nodes(void);
+void use_cache_on_the_node_that_the_scheduler_chose(void);
+void spread_spares_over_nodes(void);
 void place_claims_with_spares(void);
 void prefer_node_of_spare(void);
-void lose_local_copy(void);
-void copy_without_room(void);
+void recover_from_a_lost_local_copy(void);
+void copy_from_another_node_when_the_cache_is_full(void);
 
 /* cache_room.c */
 void lift_refusals(void);
 bool serve_quota(const struct sim_request *request, struct sim_reply *ret);
-void give_up_under_quota(void);
-void yield_to_quota(void);
-void give_up_after_refusals(void);
-void yield_to_full_storage(void);
+void give_up_caching_under_a_quota(void);
+void evict_cache_when_a_pvc_hits_the_quota(void);
+void give_up_caching_after_repeated_rejections(void);
+void evict_cache_when_the_storage_is_full(void);
 
 /* cache_proofs.c */
-void tell_variants_apart(void);
-void keep_cache_from_successor(void);
+void cache_variants_of_a_source_separately(void);
+void hide_cache_from_a_recreated_namespace(void);
 void find_damage_in_copy(void);
 void find_damage_in_local_copy(void);
-void share_listings(void);
+void share_file_listings_between_pvcs(void);
 
 /* cache_clones.c */
 void take_spare_of_clone(void);
-void withdraw_grant_in_copy(void);
-void notice_written_origin(void);
+void withdraw_reference_grant_during_the_copy(void);
+void discard_cache_after_its_source_pvc_is_written(void);
 void keep_expansion_of_spare(void);
-void spare_golden_image(void);
-void spare_snapshot_of_datasource(void);
+void keep_spares_of_a_golden_image(void);
+void keep_spares_of_a_datasource_snapshot(void);

@@ -86,7 +86,7 @@ static void imports_an_image(void)
 }
 
 /* All at once, each before what it needs; the sizes are found. */
-static void fills_from_each_source(void)
+static void populates_from_each_kind_of_source(void)
 {
     const json_t *of_datasource = sim_create(
         "{kind: DataVolume, metadata: {namespace: " NS
@@ -192,7 +192,7 @@ static void waits_for_a_secret(void)
 }
 
 /* Kubernetes binds claims to Available volumes, whatever source they name. */
-static void fails_on_an_unfilled_volume(void)
+static void fails_on_an_unpopulated_volume(void)
 {
     create_static_volume("static");
     const json_t *dv = create_datavolume("disk", BLANK, SIZED ", storageClassName: static");
@@ -283,7 +283,7 @@ const json_t *datavolume_of(const json_t *machine)
 }
 
 /* KubeVirt starts the pod that the class waits for only in the phase PendingPopulation. */
-static void machine_comes_before_its_image(void)
+static void vm_is_created_before_its_image(void)
 {
     const json_t *machine =
         create_machine("early", OF_DISK, SIZED ", storageClassName: late", false);
@@ -297,7 +297,7 @@ static void machine_comes_before_its_image(void)
 }
 
 /* KubeVirt needs the labels to create the machine that the class waits for. */
-static void clones_need_no_consumer_to_be_judged(void)
+static void clones_are_validated_without_a_consumer(void)
 {
     static const char label[] = "instancetype.kubevirt.io/default-preference";
 
@@ -359,7 +359,7 @@ static void waits_for_its_profile(void)
 }
 
 /* The API server has asked only about the namespace of the DataSource. */
-static void datasource_leads_elsewhere(void)
+static void datasource_in_another_namespace_needs_permission(void)
 {
     create_datasource("os", "{pvc: {namespace: other, name: disk}}");
     const json_t *dv = sim_create(
@@ -461,7 +461,7 @@ static void preallocates_by_default(void)
     assert_false(has_note(claim_of(thin), CDI "storage.preallocation", "true"));
 }
 
-static void override_comes_before_the_profile(void)
+static void clone_strategy_override_takes_precedence_over_the_profile(void)
 {
     prepare_disk("first");
     const json_t *profile = sim_patch(sim_get(DC_KUBE_STORAGEPROFILE, NULL, "fast"),
@@ -534,7 +534,7 @@ static void settings_reach_the_worker(void)
 }
 
 /* The labels of the image come from its container then. */
-static void only_the_node_can_pull(void)
+static void imports_an_image_that_only_the_node_can_pull(void)
 {
     struct sim_source *source = sim_source("docker://r.example.org/a");
 
@@ -558,7 +558,7 @@ static void only_the_node_can_pull(void)
                      0);
 }
 
-static void says_what_it_cannot_do(void)
+static void reports_unsupported_settings(void)
 {
     sim_create(
         "{kind: StorageClass, metadata: {name: unknown}, provisioner: unknown.example.org}");
@@ -577,7 +577,7 @@ static void says_what_it_cannot_do(void)
 
 /* --- Whose the claim is --- */
 
-static void two_want_one_claim(void)
+static void two_datavolumes_compete_for_one_pvc(void)
 {
     const json_t *claim = guard_object(sim_create_filled_claim(NS, "taken", "theirs"));
     const json_t *dv = create_datavolume("taken", BLANK, SIZED);
@@ -595,7 +595,7 @@ static void two_want_one_claim(void)
 }
 
 /* An annotation counts before the gate. */
-static void feature_gate_adopts(void)
+static void feature_gate_allows_pvc_adoption(void)
 {
     sim_await(sim_get(DC_KUBE_CDI, NULL, "cdi"));
     sim_create_filled_claim(NS, "taken", "theirs");
@@ -645,7 +645,7 @@ static void check_marks(const struct sim_change *change)
                     sim_name(change->after));
 }
 
-static void nothing_inherits_marks_for_pruning(void)
+static void nothing_inherits_gitops_tracking_metadata(void)
 {
     const json_t *dv =
         sim_create("{kind: DataVolume, metadata: {namespace: " NS ", name: disk, " MARKS
@@ -717,31 +717,33 @@ static void waits_for_a_webhook(void)
 
 const struct sim_scenario datavolume_scenarios[] = {
     {SCENARIO(imports_an_image), .check = check_phases},
-    {SCENARIO(fills_from_each_source), .check = check_phases, .max_runs = 4,
+    {SCENARIO(populates_from_each_kind_of_source), .check = check_phases, .max_runs = 4,
      .certificates = true},
     {SCENARIO(retries_a_missing_image), .check = check_phases, .max_runs = 8},
     {SCENARIO(retries_with_released_agents), .max_runs = 1},
     {SCENARIO(wrong_checksum_is_final), .max_runs = 4},
     {SCENARIO(waits_for_a_secret), .max_runs = 1},
-    {SCENARIO(fails_on_an_unfilled_volume), .max_runs = 8},
+    {SCENARIO(fails_on_an_unpopulated_volume), .max_runs = 8},
     {SCENARIO(takes_a_volume_that_has_the_data), .max_runs = 4},
-    {SCENARIO(machine_comes_before_its_image), .max_runs = 4},
-    {SCENARIO(clones_need_no_consumer_to_be_judged), .max_runs = 1},
+    {SCENARIO(vm_is_created_before_its_image), .max_runs = 4},
+    {SCENARIO(clones_are_validated_without_a_consumer), .max_runs = 1},
     {SCENARIO(clone_gets_a_mode_of_its_profile), .max_runs = 1, .certificates = true},
     {SCENARIO(waits_for_its_class), .max_runs = 2},
     {SCENARIO(waits_for_its_profile), .max_runs = 1},
-    {SCENARIO(datasource_leads_elsewhere), .max_runs = 1},
+    {SCENARIO(datasource_in_another_namespace_needs_permission), .max_runs = 1},
     {SCENARIO(datasource_follows_its_source), .max_runs = 8},
     {SCENARIO(preallocates_by_default), .max_runs = 1, .certificates = true},
-    {SCENARIO(override_comes_before_the_profile), .max_runs = 1, .certificates = true},
+    {SCENARIO(clone_strategy_override_takes_precedence_over_the_profile), .max_runs = 1,
+     .certificates = true},
     {SCENARIO(clones_by_the_class_of_the_profile), .max_runs = 1},
     {SCENARIO(settings_reach_the_worker), .max_runs = 1, .certificates = true},
-    {SCENARIO(only_the_node_can_pull), .max_runs = 4, .certificates = true},
-    {SCENARIO(says_what_it_cannot_do), .max_runs = 1},
-    {SCENARIO(two_want_one_claim), .max_runs = 8},
-    {SCENARIO(feature_gate_adopts), .max_runs = 1},
+    {SCENARIO(imports_an_image_that_only_the_node_can_pull), .max_runs = 4,
+     .certificates = true},
+    {SCENARIO(reports_unsupported_settings), .max_runs = 1},
+    {SCENARIO(two_datavolumes_compete_for_one_pvc), .max_runs = 8},
+    {SCENARIO(feature_gate_allows_pvc_adoption), .max_runs = 1},
     {SCENARIO(claim_and_datavolume_are_deleted), .max_runs = 8},
-    {SCENARIO(nothing_inherits_marks_for_pruning), .check = check_marks, .max_runs = 1},
+    {SCENARIO(nothing_inherits_gitops_tracking_metadata), .check = check_marks, .max_runs = 1},
     {SCENARIO(waits_for_a_webhook), .serve = fail_claims, .max_runs = 1},
     {SCENARIO(waits_for_a_quota), .serve = refuse_claims, .max_runs = 2},
     {0},

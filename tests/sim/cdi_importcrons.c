@@ -139,7 +139,7 @@ static void collects_images_of_another_datasource(void)
 }
 
 /* The image that has not been in use for longest goes, which is not the oldest. */
-static void version_comes_back(void)
+static void an_earlier_version_is_reused_when_it_returns(void)
 {
     const json_t *cron = prepare_cron(ONCE ", importsToKeep: 2"),
                  *first = guard_object(get_image());
@@ -182,7 +182,7 @@ static void follows_a_schedule_for_weeks(void)
 }
 
 /* The last poll is dated a year ahead. */
-static void clock_was_wrong(void)
+static void polls_although_the_last_poll_is_in_the_future(void)
 {
     const json_t *cron = prepare_cron("schedule: '@hourly', managedDataSource: os");
 
@@ -192,7 +192,7 @@ static void clock_was_wrong(void)
 }
 
 /* The file comes later than the cron, which takes its images with it. */
-static void source_comes_late(void)
+static void waits_for_a_source_that_appears_later(void)
 {
     sim_source(IMAGE)->http_status = 404;
     const json_t *cron = create_cron(ONCE ", retentionPolicy: None");
@@ -268,7 +268,7 @@ static void class_gets_another_driver(void)
     assert_int_equal(sim_count(DC_KUBE_DATAVOLUME, NS), 1);
 }
 
-static void profile_asks_for_claims_again(void)
+static void profile_switches_back_from_snapshots_to_pvcs(void)
 {
     const json_t *cron = prepare_cron(ONCE), *claim = get_image();
     const json_t *profile = sim_get(DC_KUBE_STORAGEPROFILE, NULL, "fast");
@@ -294,7 +294,7 @@ static void profile_asks_for_claims_again(void)
     assert_true(has_text(cron, "status.sourceFormat", "pvc"));
 }
 
-static void snapshots_go_with_their_cron(void)
+static void snapshots_are_deleted_with_their_cron(void)
 {
     sim_create_filled_claim(NS, "disk", "v1");
     sim_await(sim_get(DC_KUBE_STORAGEPROFILE, NULL, "fast"));
@@ -321,7 +321,7 @@ static const json_t *create_labelled_claim(const char *name, const json_t *annot
 }
 
 /* Earlier releases of CDI kept only the claim of an image; a restore copies its label and annotations. */
-static void copies_are_no_images(void)
+static void copies_of_an_image_are_not_collected(void)
 {
     const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1");
     const char *digest =
@@ -421,7 +421,7 @@ static void restored_snapshot_stays(void)
 }
 
 /* The cache shows the label that somebody has just taken off. */
-static void label_goes_just_in_time(void)
+static void label_is_removed_just_before_the_update(void)
 {
     const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1");
     const json_t *pin = sim_create("{kind: DataSource, metadata: {namespace: " NS
@@ -448,7 +448,7 @@ static void ask_for_zeros(const json_t *cron)
               0);
 }
 
-static void image_was_never_filled(void)
+static void image_was_never_populated(void)
 {
     const json_t *cron = prepare_cron(ONCE);
 
@@ -501,7 +501,7 @@ static void claim_has_the_name_of_an_image(void)
 
 /* --- Crons that compete --- */
 
-static void two_want_one_datasource(void)
+static void two_crons_compete_for_one_datasource(void)
 {
     const json_t *const both[] = {
         create_cron_in(NS, "a", HTTP, ONCE),
@@ -535,7 +535,7 @@ static void crons_share_a_poll(void)
 
 /* --- Never green in silence --- */
 
-static void nobody_answers_the_poll(void)
+static void an_unanswered_poll_is_reported(void)
 {
     static const char *const args[] = {"--disable-controller", "claims", NULL};
     const json_t *cron = prepare_cron("schedule: '@yearly', managedDataSource: os");
@@ -564,7 +564,7 @@ static bool refuse_kind(const struct sim_request *request, struct sim_reply *ret
     return true;
 }
 
-static void writes_are_refused(void)
+static void reports_rejected_writes(void)
 {
     refused_kind = SIM_KINDS;
     const json_t *cron = prepare_cron(ONCE);
@@ -582,7 +582,7 @@ static void writes_are_refused(void)
     await_version(cron, "v2");
 }
 
-static void digest_cannot_be_noted(void)
+static void reports_a_digest_that_cannot_be_recorded(void)
 {
     refused_kind = SIM_KINDS;
     const json_t *cron = prepare_cron(ONCE);
@@ -604,7 +604,7 @@ static bool refuse_delete(const struct sim_request *request, struct sim_reply *r
 }
 
 /* Neither a poll nor an old image that stays keeps the new version out. */
-static void deletes_are_refused(void)
+static void rejected_deletions_do_not_block_a_new_version(void)
 {
     refused_kind = SIM_KINDS;
     const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1"), *first = get_image();
@@ -621,7 +621,7 @@ static void deletes_are_refused(void)
               !has_condition(cron, "UpToDate", "True/UpToDate", "cannot be deleted"));
 }
 
-static void specs_that_cannot_work(void)
+static void reports_invalid_specs(void)
 {
     const json_t *never = create_cron("schedule: '0 0 30 2 *', managedDataSource: os");
     const json_t *stream = create_cron_in(NS, "stream", "{registry: {imageStream: 'a:1'}}",
@@ -637,7 +637,7 @@ static void specs_that_cannot_work(void)
     assert_false(is_outdated_in_metrics(never));
 }
 
-static void names_what_has_no_effect(void)
+static void reports_settings_without_effect(void)
 {
     const json_t *cron =
         create_cron_in(NS, "cron", "{registry: {imageStream: a, secret: login}}",
@@ -650,7 +650,7 @@ static void names_what_has_no_effect(void)
                    has_condition(cron, "SettingsIgnored", "True/SettingsIgnored", named[i]));
 }
 
-static void profile_has_wishes_for_images(void)
+static void images_follow_the_settings_of_the_profile(void)
 {
     sim_create("{kind: VolumeSnapshotClass, metadata: {name: images}, driver: " SIM_DRIVER
                ", deletionPolicy: Delete}");
@@ -675,7 +675,7 @@ static void profile_has_wishes_for_images(void)
 }
 
 /* Also where no policy has asked when the cron was created; and a quota must not make it ask without a pause. */
-static void source_needs_a_right(void)
+static void source_in_another_namespace_needs_permission(void)
 {
     refused_kind = DC_KUBE_DATAVOLUME;
     sim_create_filled_claim("golden", "disk", "v1");
@@ -703,33 +703,37 @@ static void source_needs_a_right(void)
 const struct sim_scenario cron_scenarios[] = {
     {SCENARIO(replaces_an_image), .check = check_images, .explores = is_write_of_cron},
     {SCENARIO(collects_images_of_another_datasource), .max_runs = 1},
-    {SCENARIO(version_comes_back), .check = check_images, .max_runs = 4},
+    {SCENARIO(an_earlier_version_is_reused_when_it_returns), .check = check_images,
+     .max_runs = 4},
     {SCENARIO(follows_a_schedule_for_weeks), .check = check_images, .max_runs = 2},
-    {SCENARIO(clock_was_wrong), .max_runs = 1},
-    {SCENARIO(source_comes_late), .max_runs = 4},
+    {SCENARIO(polls_although_the_last_poll_is_in_the_future), .max_runs = 1},
+    {SCENARIO(waits_for_a_source_that_appears_later), .max_runs = 4},
     {SCENARIO(profile_asks_for_snapshots), .check = check_images, .max_runs = 8},
-    {SCENARIO(profile_asks_for_claims_again), .check = check_images, .max_runs = 4},
+    {SCENARIO(profile_switches_back_from_snapshots_to_pvcs), .check = check_images,
+     .max_runs = 4},
     {SCENARIO(snapshot_may_need_its_volume), .check = check_images, .max_runs = 1},
-    {SCENARIO(snapshots_go_with_their_cron), .max_runs = 2},
-    {SCENARIO(copies_are_no_images), .check = check_images, .max_runs = 2},
+    {SCENARIO(snapshots_are_deleted_with_their_cron), .max_runs = 2},
+    {SCENARIO(copies_of_an_image_are_not_collected), .check = check_images, .max_runs = 2},
     {SCENARIO(needed_images_stay), .check = check_images, .max_runs = 4},
     {SCENARIO(last_good_image_stays), .max_runs = 2},
     {SCENARIO(restored_image_stays), .max_runs = 1},
     {SCENARIO(restored_snapshot_stays), .max_runs = 1},
     {SCENARIO(class_gets_another_driver), .max_runs = 1},
-    {SCENARIO(label_goes_just_in_time), .max_runs = 1},
-    {SCENARIO(image_was_never_filled), .max_runs = 1},
+    {SCENARIO(label_is_removed_just_before_the_update), .max_runs = 1},
+    {SCENARIO(image_was_never_populated), .max_runs = 1},
     {SCENARIO(datavolume_is_newer_than_the_snapshot), .max_runs = 1},
     {SCENARIO(claim_has_the_name_of_an_image), .max_runs = 1},
-    {SCENARIO(two_want_one_datasource), .check = check_images, .max_runs = 8},
+    {SCENARIO(two_crons_compete_for_one_datasource), .check = check_images, .max_runs = 8},
     {SCENARIO(crons_share_a_poll), .max_runs = 4},
-    {SCENARIO(nobody_answers_the_poll), .max_runs = 1},
-    {SCENARIO(writes_are_refused), .serve = refuse_kind, .max_runs = 2},
-    {SCENARIO(digest_cannot_be_noted), .serve = refuse_kind, .max_runs = 2},
-    {SCENARIO(deletes_are_refused), .serve = refuse_delete, .max_runs = 2},
-    {SCENARIO(specs_that_cannot_work), .max_runs = 1},
-    {SCENARIO(names_what_has_no_effect), .max_runs = 1},
-    {SCENARIO(profile_has_wishes_for_images), .max_runs = 1},
-    {SCENARIO(source_needs_a_right), .serve = refuse_kind, .max_runs = 2},
+    {SCENARIO(an_unanswered_poll_is_reported), .max_runs = 1},
+    {SCENARIO(reports_rejected_writes), .serve = refuse_kind, .max_runs = 2},
+    {SCENARIO(reports_a_digest_that_cannot_be_recorded), .serve = refuse_kind, .max_runs = 2},
+    {SCENARIO(rejected_deletions_do_not_block_a_new_version), .serve = refuse_delete,
+     .max_runs = 2},
+    {SCENARIO(reports_invalid_specs), .max_runs = 1},
+    {SCENARIO(reports_settings_without_effect), .max_runs = 1},
+    {SCENARIO(images_follow_the_settings_of_the_profile), .max_runs = 1},
+    {SCENARIO(source_in_another_namespace_needs_permission), .serve = refuse_kind,
+     .max_runs = 2},
     {0},
 };

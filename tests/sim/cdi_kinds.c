@@ -26,7 +26,7 @@ static void delete_kind(const json_t *machine)
 }
 
 /* To orphan the claim does not help: virt-controller makes the DataVolume again, which adopts it. */
-static void machine_keeps_its_disk(void)
+static void vm_keeps_its_disk(void)
 {
     const json_t *machine = prepare_machine(), *first = datavolume_of(machine);
 
@@ -37,7 +37,7 @@ static void machine_keeps_its_disk(void)
 }
 
 /* As by kubectl delete -k deploy/cdi. */
-static void roles_go_with_the_kind(void)
+static void roles_are_removed_with_the_crd(void)
 {
     const json_t *machine = prepare_machine();
 
@@ -62,7 +62,7 @@ static void release_claims(const json_t *dv)
     assert_false(sim_has_finalizer(sim_latest(dv), DC_DATAVOLUME_FINALIZER));
 }
 
-static void kind_goes_after_decant(void)
+static void crd_is_deleted_after_decant(void)
 {
     const json_t *machine = prepare_machine(), *dv = datavolume_of(machine);
 
@@ -76,7 +76,7 @@ static void kind_goes_after_decant(void)
 }
 
 /* CDI's operator labels the CRDs that it finds. */
-static void cdi_takes_over(void)
+static void cdi_takes_over_the_crds(void)
 {
     const json_t *disk = prepare_disk("first");
 
@@ -99,9 +99,10 @@ static void cdi_takes_over(void)
 
 const struct sim_scenario kind_scenarios[] = {
     /* Controllers look for a kind that is missing again and again. */
-    {SCENARIO(machine_keeps_its_disk), .allows = SIM_POLLING},
-    {SCENARIO(roles_go_with_the_kind), .allows = SIM_FORBIDDEN | SIM_POLLING, .max_runs = 3},
-    {SCENARIO(kind_goes_after_decant), .allows = SIM_EXIT | SIM_POLLING, .max_runs = 1},
-    {SCENARIO(cdi_takes_over), .allows = SIM_EXIT, .max_runs = 1},
+    {SCENARIO(vm_keeps_its_disk), .allows = SIM_POLLING},
+    {SCENARIO(roles_are_removed_with_the_crd), .allows = SIM_FORBIDDEN | SIM_POLLING,
+     .max_runs = 3},
+    {SCENARIO(crd_is_deleted_after_decant), .allows = SIM_EXIT | SIM_POLLING, .max_runs = 1},
+    {SCENARIO(cdi_takes_over_the_crds), .allows = SIM_EXIT, .max_runs = 1},
     {0},
 };

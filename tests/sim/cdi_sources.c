@@ -24,7 +24,7 @@ static void await_content(const json_t *claim, const char *content)
 }
 
 /* Each claim comes before its source. */
-static void fills_from_sources_of_cdi(void)
+static void populates_from_cdi_volume_sources(void)
 {
     const json_t *const claims[] = {create_claim("disk", "VolumeImportSource", ""),
                                     create_claim("copy", "VolumeCloneSource", ""),
@@ -95,7 +95,7 @@ static void datavolume_takes_the_front_class(void)
 }
 
 const struct sim_scenario source_scenarios[] = {
-    {SCENARIO(fills_from_sources_of_cdi), .max_runs = 4, .certificates = true},
+    {SCENARIO(populates_from_cdi_volume_sources), .max_runs = 4, .certificates = true},
     {SCENARIO(source_of_cdi_is_corrected), .allows = SIM_INVALID, .max_runs = 3},
     {SCENARIO(claims_of_cdi_are_left_alone), .max_runs = 1},
     {SCENARIO(datavolume_takes_the_front_class), .max_runs = 1},

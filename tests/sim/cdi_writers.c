@@ -64,7 +64,7 @@ static const json_t *begin_clone(void)
     return dv;
 }
 
-static void writer_comes_during_the_snapshot(void)
+static void writer_starts_during_the_snapshot(void)
 {
     const json_t *dv = begin_clone(), *disk = sim_get(DC_KUBE_PVC, NS, "disk");
     const json_t *pod = create_writer("disk");
@@ -77,7 +77,7 @@ static void writer_comes_during_the_snapshot(void)
     expect_clone(dv, "whole");
 }
 
-static void writer_comes_and_goes_unseen(void)
+static void writer_starts_and_stops_unobserved(void)
 {
     const json_t *dv = begin_clone(), *disk = sim_get(DC_KUBE_PVC, NS, "disk");
 
@@ -109,7 +109,7 @@ static bool lose_hidden_claim(const struct sim_request *request, struct sim_repl
     return true;
 }
 
-static void writer_comes_with_the_hidden_claim(void)
+static void writer_starts_when_the_temporary_pvc_is_created(void)
 {
     loses_hidden_claim = false;
     const json_t *dv = begin_clone(), *disk = sim_get(DC_KUBE_PVC, NS, "disk");
@@ -130,8 +130,9 @@ static void writer_comes_with_the_hidden_claim(void)
 
 const struct sim_scenario writer_scenarios[] = {
     {SCENARIO(clone_waits_for_a_writer), .max_runs = 4},
-    {SCENARIO(writer_comes_during_the_snapshot), .max_runs = 4},
-    {SCENARIO(writer_comes_and_goes_unseen), .max_runs = 4},
-    {SCENARIO(writer_comes_with_the_hidden_claim), .serve = lose_hidden_claim, .max_runs = 1},
+    {SCENARIO(writer_starts_during_the_snapshot), .max_runs = 4},
+    {SCENARIO(writer_starts_and_stops_unobserved), .max_runs = 4},
+    {SCENARIO(writer_starts_when_the_temporary_pvc_is_created), .serve = lose_hidden_claim,
+     .max_runs = 1},
     {0},
 };

@@ -71,7 +71,7 @@ static void await_only(size_t volumes)
               sim_count(DC_KUBE_PV, NULL) == volumes);
 }
 
-void clone_rounded_source(void)
+void clone_a_source_whose_size_the_driver_rounded_up(void)
 {
     const json_t *data = create_source(false, STRICT);
     const json_t *small = clone_into("small", OF_DATA, "strict", "1099Mi");
@@ -92,7 +92,7 @@ void clone_rounded_source(void)
     sim_within(2 * SIM_SECOND, is_waiting_for(small, "ClaimTooSmall"));
 }
 
-void restore_and_expand(void)
+void restore_a_snapshot_and_expand_the_volume(void)
 {
     create_source(true, STRICT);
     const json_t *claim = clone_into("disk", OF_DATA, "strict", "4500Mi");
@@ -195,7 +195,7 @@ void copy_by_pod_after_use(void)
     await_only(2);
 }
 
-void refuse_pinned_restore(void)
+void refuse_a_failing_restore_if_the_strategy_is_csi(void)
 {
     create_source(false, STRICT);
     const json_t *claim = clone_into("disk", OF_DATA ", strategy: csi", "fast", "2Gi");
@@ -216,7 +216,7 @@ static void clone_larger_disk(const char *name, const char *spec, const char *st
     expect_clone(claim, 30, strategy, 3, strcmp(strategy, "copy") == 0);
 }
 
-void zero_added_space(void)
+void zero_the_extra_space_of_a_larger_clone(void)
 {
     const json_t *class = create_class("strict", false, "oldData: 'true'");
     const json_t *data =
@@ -240,9 +240,9 @@ void zero_added_space(void)
     await_only(4);
 }
 
-void zero_added_space_by_pod(void)
+void zero_the_extra_space_with_a_worker_pod(void)
 {
-    zero_added_space();
+    zero_the_extra_space_of_a_larger_clone();
 }
 
 /* The scratch volume and the clone must have room for the volume, not just for its files. */

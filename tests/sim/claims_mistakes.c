@@ -41,7 +41,7 @@ static const json_t *create_private_import(const char *name)
         name);
 }
 
-void correct_secret(void)
+void retry_after_the_secret_is_corrected(void)
 {
     sim_serve_calls(deny_wrong_password);
     const json_t *secret = create_wrong_secret(), *unused = create_private_import("unused");
@@ -58,7 +58,7 @@ void correct_secret(void)
     sim_await(dc_json_has_condition(sim_latest(unused), "Probed"));
 }
 
-void correct_secret_during_restart(void)
+void retry_after_the_secret_is_corrected_during_a_restart(void)
 {
     const json_t *secret = create_wrong_secret();
     const json_t *claim = create_claim("disk", create_private_import("image"), "");

@@ -29,7 +29,7 @@ static void expect_fill_on(const json_t *claim, const char *node)
     await_filled(claim, URL);
 }
 
-void place_fills(void)
+void populate_only_on_nodes_that_the_cdi_object_allows(void)
 {
     const json_t *import = create_import("image", URL);
 
@@ -72,7 +72,7 @@ static void expect_member(const json_t *object, const char *key, const char *yam
 }
 
 /* The scheduler has chosen a node that is not allowed, so no agent fills there. */
-void place_worker_pods(void)
+void run_worker_pods_only_on_allowed_nodes(void)
 {
     const json_t *import = create_import("image", URL);
 

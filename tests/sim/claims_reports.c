@@ -14,7 +14,7 @@ static size_t count_population_writes(void)
            sim_requests(DC_KUBE_MERGE_PATCH, DC_KUBE_POPULATION);
 }
 
-void show_progress_once(void)
+void write_the_population_once_for_a_fast_import(void)
 {
     const json_t *import = create_import("image", URL), *waiting[60];
 
@@ -117,7 +117,7 @@ void survive_refused_populations(void)
 }
 
 /* While claims keep coming and wait for the cluster, each gets its Event; and when that is over, its Population. */
-void defer_in_backlog(void)
+void defer_status_writes_while_pvcs_keep_arriving(void)
 {
     const json_t *import = create_import("image", URL), *claims[20];
 
@@ -179,7 +179,7 @@ void refuse_large_certificates(void)
     assert_null(hidden_claim_of(claim));
 }
 
-void probe_imports(void)
+void probe_imports_once_an_agent_is_ready(void)
 {
     /* Without an agent it says so, and is probed when one comes. */
     sim_set_agent_ready("node-1", false);
@@ -234,7 +234,7 @@ static void expect_count(const json_t *import, unsigned reads)
 }
 
 /* However many claims there are, probes download layers once for each version. */
-void count_layers_once(void)
+void download_layers_once_for_all_probes(void)
 {
     sim_source(URL)->has_layers = true;
     sim_source(URL)->probe_ms = 5 * SIM_SECOND;
@@ -264,7 +264,7 @@ void count_layers_once(void)
 #define SILENT "http://silent.example.org/disk.img"
 
 /* Servers that do not answer hold so many probes, on all agents, and keep no claim and no other namespace waiting. */
-void probe_fairly(void)
+void share_probe_slots_fairly_between_namespaces(void)
 {
     sim_source(SILENT)->probe_ms = 20 * SIM_SECOND;
     for (int i = 0; i < 24; i++)
@@ -314,7 +314,7 @@ static bool is_withdrawn(const json_t *upload, const char *reason)
 }
 
 /* Nothing is said of the first claim before all have gone, and for as long again as that took. */
-void withdraw_uploads(void)
+void close_uploads_when_their_pvcs_are_deleted(void)
 {
     const json_t *uploads[4], *claims[4];
 
@@ -359,7 +359,7 @@ void report_refused_token(void)
 }
 
 /* A controller has ended before it could say that a claim is gone. */
-void recall_uploads(void)
+void close_uploads_whose_pvcs_were_deleted_during_a_restart(void)
 {
     const json_t *left = create_upload("left"), *awaited = create_upload("awaited"),
                  *unnamed = create_upload("new");

@@ -42,39 +42,39 @@ extern struct attacher_state {
 void check_invariants(const struct sim_change *change);
 
 /* claims_reports.c */
-void show_progress_once(void);
+void write_the_population_once_for_a_fast_import(void);
 void replace_older_population(void);
 bool serve_refusals(const struct sim_request *request, struct sim_reply *ret);
 void survive_refused_populations(void);
-void defer_in_backlog(void);
+void defer_status_writes_while_pvcs_keep_arriving(void);
 void report_failing_webhook(void);
 void report_refused_token(void);
 void await_long_listing(void);
 void refuse_large_certificates(void);
-void probe_imports(void);
-void count_layers_once(void);
-void probe_fairly(void);
-void withdraw_uploads(void);
-void recall_uploads(void);
+void probe_imports_once_an_agent_is_ready(void);
+void download_layers_once_for_all_probes(void);
+void share_probe_slots_fairly_between_namespaces(void);
+void close_uploads_when_their_pvcs_are_deleted(void);
+void close_uploads_whose_pvcs_were_deleted_during_a_restart(void);
 
 /* claims_mistakes.c */
-void correct_secret(void);
-void correct_secret_during_restart(void);
+void retry_after_the_secret_is_corrected(void);
+void retry_after_the_secret_is_corrected_during_a_restart(void);
 
 /* claims_drivers.c */
-void clone_rounded_source(void);
-void restore_and_expand(void);
+void clone_a_source_whose_size_the_driver_rounded_up(void);
+void restore_a_snapshot_and_expand_the_volume(void);
 void copy_without_expansion(void);
 void copy_without_resizer(void);
 void find_pool_of_snapshot(void);
 void copy_without_snapshot(void);
 void copy_without_snapshotter(void);
 void copy_by_pod_after_use(void);
-void zero_added_space(void);
-void zero_added_space_by_pod(void);
+void zero_the_extra_space_of_a_larger_clone(void);
+void zero_the_extra_space_with_a_worker_pod(void);
 void ignore_used_size_of_snapshot(void);
-void refuse_pinned_restore(void);
+void refuse_a_failing_restore_if_the_strategy_is_csi(void);
 
 /* claims_placement.c */
-void place_fills(void);
-void place_worker_pods(void);
+void populate_only_on_nodes_that_the_cdi_object_allows(void);
+void run_worker_pods_only_on_allowed_nodes(void);

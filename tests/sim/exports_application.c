@@ -222,7 +222,7 @@ void keeps_the_first_manifests(void)
 }
 
 /* The role is that of version 0.1.0, and a ConfigMap is as large as one can be. */
-void goes_on_without_some_objects(void)
+void continues_without_objects_that_it_cannot_include(void)
 {
     const size_t size = 1000 * DC_KIB;
     const json_t *schedule = create_schedule(NS, "db", "@yearly");
@@ -315,7 +315,7 @@ static int send_as_user(enum dc_kube_verb verb, const char *more)
 }
 
 /* Each addition is refused until the user has its permission, and no other helps. */
-void checks_who_asks(void)
+void checks_the_users_permission_for_each_included_kind(void)
 {
     static const struct {
         const char *spec, *group, *resource, *verb;

@@ -10,6 +10,6 @@ void stores_the_application(void);
 void stores_secrets_encrypted(void);
 void stores_an_instance_type(void);
 void keeps_the_first_manifests(void);
-void goes_on_without_some_objects(void);
+void continues_without_objects_that_it_cannot_include(void);
 void reports_a_call_that_is_too_large(void);
-void checks_who_asks(void);
+void checks_the_users_permission_for_each_included_kind(void);

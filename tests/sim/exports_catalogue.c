@@ -224,7 +224,7 @@ void records_separate_snapshots(void)
     }
 }
 
-void verdicts_and_holds_outlive_the_cluster(void)
+void drill_results_and_holds_outlive_the_cluster(void)
 {
     struct shop s = open_shop(to_bucket("db"), "fullEvery: 1");
     const char *held = store(&s), *outdated = store(&s), *good = store(&s), *bad = store(&s);
@@ -348,7 +348,7 @@ void keeps_hidden_backups_locked(void)
     sim_within(SIM_DAY, data->lock.until_s > until_s);
 }
 
-void locks_by_two_clocks(void)
+void locks_correctly_when_the_stores_clock_differs(void)
 {
     const struct shop s = open_shop(LOCKED, "snapshotsToKeep: 2");
     const char *data = in_folder(store(&s), "data.zst");
@@ -362,7 +362,7 @@ void locks_by_two_clocks(void)
     assert_int_equal(sim_bucket_locked_until(data), until_s);
 }
 
-void reads_around_a_refused_backup(void)
+void reads_other_backups_when_one_is_denied(void)
 {
     const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 3, fullEvery: 1");
     const char *refused = store(&s), *archived = store(&s);

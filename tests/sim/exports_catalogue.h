@@ -26,7 +26,7 @@ const char *in_folder(const char *backup, const char *object);
 /* exports_catalogue.c */
 void counts_only_what_the_bucket_has(void);
 void notices_an_emptied_bucket(void);
-void verdicts_and_holds_outlive_the_cluster(void);
+void drill_results_and_holds_outlive_the_cluster(void);
 void notices_a_deleted_key(void);
 void notices_a_replaced_key(void);
 void recognises_its_backup_after_an_outage(void);
@@ -36,13 +36,13 @@ void records_separate_snapshots(void);
 void obeys_legal_holds(void);
 void keeps_the_base_of_a_single_export(void);
 void keeps_hidden_backups_locked(void);
-void locks_by_two_clocks(void);
-void reads_around_a_refused_backup(void);
+void locks_correctly_when_the_stores_clock_differs(void);
+void reads_other_backups_when_one_is_denied(void);
 
 /* exports_imports.c */
-void starts_empty_only_with_proof(void);
+void starts_empty_only_if_no_backup_ever_had_the_volume(void);
 void chooses_a_backup_without_agents(void);
-void fills_claims_from_one_backup(void);
+void populates_pvcs_from_the_same_backup(void);
 void keeps_the_undo_of_a_lossy_backup(void);
 void restores_a_backup_in_place(void);
 void recreates_a_lost_pvc_from_its_backup(void);
@@ -50,16 +50,16 @@ void restores_a_backup_beside_its_pvc(void);
 void restores_the_selected_part_of_a_partial_backup(void);
 void gives_up_on_a_backup_that_it_cannot_read(void);
 void replaces_nothing_without_the_whole_backup(void);
-void waits_for_a_person_at_a_bad_backup(void);
-void damage_holds_up_no_new_replica(void);
-void follows_a_bound_sibling(void);
+void waits_for_the_user_if_a_backup_is_damaged(void);
+void a_damaged_backup_blocks_no_new_replica(void);
+void uses_the_same_backup_as_a_bound_sibling_pvc(void);
 void an_empty_start_hides_no_backup(void);
 void moved_backups_restore_nothing_stale(void);
 void a_rehearsal_stays_out_of_production(void);
 void a_returning_cluster_rolls_nothing_back(void);
 void finds_the_last_copy_of_a_volume(void);
-void refuses_a_backup_that_the_key_does_not_prove(void);
-void starts_over_when_its_backup_goes(void);
+void refuses_a_backup_that_the_key_does_not_authenticate(void);
+void starts_over_when_its_backup_is_deleted(void);
 
 /* exports_property.c */
 void survives_random_days(void);

@@ -28,7 +28,7 @@ void leaves_an_available_volume(void)
 }
 
 /* The label stands in for a PVC of an earlier release, which has no selector. */
-void refuses_an_unfilled_copy(void)
+void refuses_an_unpopulated_copy(void)
 {
     prepare_backups("shop");
     sim_patch(create_available_volume(),

@@ -187,7 +187,7 @@ static void await_drill(void)
 }
 
 /* In a class that retains its volumes. */
-void proves_a_backup(void)
+void drill_verifies_a_backup(void)
 {
     sim_create("{kind: StorageClass, metadata: {name: kept, " SIM_PRIVATE
                "}, provisioner: " SIM_DRIVER ", reclaimPolicy: Retain}");
@@ -209,7 +209,7 @@ void proves_a_backup(void)
 }
 
 /* A key that does not fit is trouble, and no damage. */
-void proves_encrypted_backups(void)
+void drill_verifies_encrypted_backups(void)
 {
     world.encrypts = true;
     give_key(first_key);
@@ -230,7 +230,7 @@ void proves_encrypted_backups(void)
 }
 
 /* Kathmandu is 5:45 ahead of UTC. */
-void proves_adopted_backups_by_local_time(void)
+void drill_verifies_adopted_backups_by_local_time(void)
 {
     begin_backups("");
     const char *whole = store_backup(), *latest = store_backup(),
@@ -310,7 +310,7 @@ void reads_older_backups_in_turn(void)
 }
 
 /* check_drills() sees to it that none of this is taken for damage. */
-void tells_trouble_from_damage(void)
+void distinguishes_temporary_errors_from_damage(void)
 {
     begin_backups("");
     const char *name = store_backup();
@@ -337,7 +337,7 @@ void tells_trouble_from_damage(void)
     assert_int_equal(sim_events(world.export, "BackupDamaged"), 0);
 }
 
-void holds_back_retention(void)
+void a_drill_holds_back_retention(void)
 {
     begin_backups("snapshotsToKeep: 1, fullEvery: 2");
     const char *base = store_backup(), *read = store_backup();
@@ -352,7 +352,7 @@ void holds_back_retention(void)
     assert_true(proven_is("True", "Restored", ""));
 }
 
-void gives_way_to_backups(void)
+void a_drill_yields_to_backups(void)
 {
     begin_backups("");
     store_backup();
@@ -367,7 +367,7 @@ void gives_way_to_backups(void)
 }
 
 /* Whenever drills end, their own objects go and those of others stay. */
-void removes_only_its_own(void)
+void a_drill_deletes_only_its_own_objects(void)
 {
     begin_backups("");
     store_backup();
@@ -401,7 +401,7 @@ void removes_only_its_own(void)
 }
 
 /* Deleting the claim would delete that volume. */
-void spares_a_volume_of_others(void)
+void a_drill_keeps_an_unrelated_volume(void)
 {
     begin_backups("");
     store_backup();

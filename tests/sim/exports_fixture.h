@@ -55,7 +55,7 @@ void check_exports(const struct sim_change *change);
 void check_health(const json_t *export, uint64_t period_ms);
 
 /* Of exports_healing.c. */
-void reports_a_cut_off_agent(void);
+void reports_an_unreachable_agent(void);
 void pushes_from_another_node(void);
 void stays_stuck_until_progress(void);
 void warns_of_a_slow_attach(void);
@@ -76,16 +76,16 @@ void a_lock_that_fails_stops_no_other(void);
 
 /* The scenarios of exports_schedules.c; the last one is served by prune_status(). */
 void follows_a_schedule(void);
-void follows_for_weeks(void);
+void follows_a_schedule_for_weeks(void);
 void gives_up_a_push(void);
 void two_schedules_compete(void);
 void adopts_earlier_backups(void);
 void reports_metrics(void);
-void ignores_impostors(void);
-void carries_on_a_released_schedule(void);
+void ignores_objects_with_forged_names_and_labels(void);
+void continues_a_schedule_of_an_earlier_release(void);
 void waits_for_its_crd(void);
 bool prune_status(const struct sim_request *request, struct sim_reply *ret);
 
 /* exports_copies.c */
 void leaves_an_available_volume(void);
-void refuses_an_unfilled_copy(void);
+void refuses_an_unpopulated_copy(void);

@@ -19,7 +19,7 @@ static const char *get_node(const json_t *export)
         json_array_get(dc_json_at(sim_latest(export), "status.servers"), 0), "node");
 }
 
-void reports_a_cut_off_agent(void)
+void reports_an_unreachable_agent(void)
 {
     sim_create_filled_claim("shop", "disk", "monday");
     const json_t *export = create_export("shop", "out", CLAIM, "disk", "");

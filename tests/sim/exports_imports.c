@@ -61,7 +61,7 @@ static void await_empty(const json_t *claim)
     sim_require_if_calm(sim_events(claim, "StartsEmpty") == 1);
 }
 
-void starts_empty_only_with_proof(void)
+void starts_empty_only_if_no_backup_ever_had_the_volume(void)
 {
     (void)get_bucket(1);
     const struct shop s = open_shop(to_bucket("db"), "");
@@ -257,7 +257,7 @@ void replaces_nothing_without_the_whole_backup(void)
     assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "logs")), "live-logs");
 }
 
-void fills_claims_from_one_backup(void)
+void populates_pvcs_from_the_same_backup(void)
 {
     const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1");
     const char *first = store_in(&s, (struct snapshot){0});
@@ -291,7 +291,7 @@ static const char *get_lineage(const json_t *claim)
     return dc_json_annotation(sim_latest(claim), DC_ANNOTATION_LINEAGE);
 }
 
-void damage_holds_up_no_new_replica(void)
+void a_damaged_backup_blocks_no_new_replica(void)
 {
     const struct shop s = open_shop(to_bucket("db"), "");
 
@@ -300,7 +300,7 @@ void damage_holds_up_no_new_replica(void)
     await_empty(create_claim("new-replica"));
 }
 
-void follows_a_bound_sibling(void)
+void uses_the_same_backup_as_a_bound_sibling_pvc(void)
 {
     const struct shop s = open_shop(to_bucket("db"), "");
 
@@ -409,7 +409,7 @@ void a_rehearsal_stays_out_of_production(void)
     await_backup(claim, own);
 }
 
-void waits_for_a_person_at_a_bad_backup(void)
+void waits_for_the_user_if_a_backup_is_damaged(void)
 {
     const struct shop s = open_shop(to_bucket("db"), "fullEvery: 1");
     const char *good = store_in(&s, (struct snapshot){0}), *after_good = sim_timestamp();
@@ -463,7 +463,7 @@ void finds_the_last_copy_of_a_volume(void)
     sim_await(waits_with(claim, "volumeMode Block"));
 }
 
-void refuses_a_backup_that_the_key_does_not_prove(void)
+void refuses_a_backup_that_the_key_does_not_authenticate(void)
 {
     give_key(first_key);
     struct shop s = open_shop(to_encrypted("db", ""), "");
@@ -483,7 +483,7 @@ void refuses_a_backup_that_the_key_does_not_prove(void)
     await_backup(claim, sealed);
 }
 
-void starts_over_when_its_backup_goes(void)
+void starts_over_when_its_backup_is_deleted(void)
 {
     const struct shop s = open_shop(to_bucket("db"), "fullEvery: 1");
     const char *left = store_in(&s, (struct snapshot){0}),

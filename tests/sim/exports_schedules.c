@@ -112,7 +112,7 @@ static void pass_day(const json_t *export, const json_t *schedule, const struct 
     assert_true(!name || has_backup(export, name) != day->stuck);
 }
 
-void follows_for_weeks(void)
+void follows_a_schedule_for_weeks(void)
 {
     const json_t *schedule = create_schedule("shop", "db", "0 0 * * *");
     const json_t *export = follow(schedule, "snapshotsToKeep: 3, fullEvery: 2");
@@ -265,7 +265,7 @@ void reports_metrics(void)
 }
 
 /* Names, labels and owner references are anybody's to write. */
-void ignores_impostors(void)
+void ignores_objects_with_forged_names_and_labels(void)
 {
     const json_t *schedule = create_schedule("shop", "db", "@hourly"),
                  *export = follow(schedule, "snapshotsToKeep: 1, fullEvery: 1");
@@ -298,7 +298,7 @@ void ignores_impostors(void)
 }
 
 /* Version 0.1 has left a backup without a mark, a child at work, and a status without a deadline. Its agents are replaced last. */
-void carries_on_a_released_schedule(void)
+void continues_a_schedule_of_an_earlier_release(void)
 {
     const json_t *schedule = create_schedule("shop", "db", "@hourly"),
                  *export = follow(schedule, "snapshotsToKeep: 1, fullEvery: 1");

@@ -62,7 +62,7 @@ static const char *get_time(const json_t *schedule, const char *field)
     return dc_json_text_or_empty(dc_json_at(sim_latest(schedule), "status"), field);
 }
 
-void schedule_keeps_two(void)
+void schedule_keeps_the_two_latest_snapshots(void)
 {
     const json_t *schedule = create_schedule("schedule: '@hourly', snapshotsToKeep: 2");
 
@@ -121,7 +121,7 @@ void schedule_waits_for_a_clone(void)
     expect_members(schedule, "3");
 }
 
-void schedule_passes_over_a_pending_claim(void)
+void schedule_skips_a_pending_pvc(void)
 {
     (void)sim_create_filled_claim(NS, "data", "v1");
     sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
@@ -152,7 +152,7 @@ static bool has_gauge(const char *name, const char *value)
 }
 
 /* Each trouble is over before the next one begins. Day 0 is the 5th of January. */
-void schedule_for_weeks(void)
+void schedule_survives_weeks_of_failures(void)
 {
     const json_t *schedule = create_schedule("schedule: '0 2 * * *', snapshotsToKeep: 3");
 
@@ -216,7 +216,7 @@ void schedule_deletes_groups(void)
 }
 
 /* Neither a copy, label and all, nor the snapshots of an earlier schedule of its name. */
-void schedule_knows_its_own(void)
+void schedule_recognises_its_own_snapshots(void)
 {
     const json_t *first = create_schedule("schedule: '@hourly', snapshotsToKeep: 1");
 
@@ -237,7 +237,7 @@ void schedule_knows_its_own(void)
     assert_null(dc_json_at(sim_latest(copy), "status.schedule"));
 }
 
-void schedule_spares_last_copies(void)
+void schedule_keeps_last_copies(void)
 {
     const json_t *old = sim_create_filled_claim(NS, "old", "v0");
 
@@ -269,7 +269,7 @@ void schedule_spares_last_copies(void)
     sim_delete(schedule);
 }
 
-void schedule_spares_what_is_read(void)
+void schedule_keeps_snapshots_that_are_being_read(void)
 {
     const json_t *schedule = create_schedule("schedule: '@hourly', snapshotsToKeep: 1");
     const json_t *restore = sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
@@ -322,7 +322,7 @@ static bool is_over_quota(const struct sim_request *r)
            sim_count(r->kind, NS) >= 3;
 }
 
-void schedule_makes_room(void)
+void schedule_deletes_a_snapshot_to_fit_a_quota(void)
 {
     const json_t *schedule = create_schedule("schedule: '@hourly', snapshotsToKeep: 2");
 
@@ -349,7 +349,7 @@ static bool deletes_an_early_one(const struct sim_request *r)
            strcmp(r->name, "db-20260105-030000") < 0;
 }
 
-void schedule_deletes_what_it_may(void)
+void schedule_continues_when_a_deletion_is_denied(void)
 {
     const json_t *schedule = create_schedule("schedule: '@hourly', snapshotsToKeep: 1");
 
@@ -449,7 +449,7 @@ void schedule_respects_a_declared_limit(void)
     sim_delete(schedule);
 }
 
-void schedule_that_never_comes(void)
+void schedule_for_a_nonexistent_date_is_reported(void)
 {
     const json_t *schedule = create_schedule("schedule: '0 0 30 2 *'");
 
@@ -461,7 +461,7 @@ void schedule_that_never_comes(void)
 }
 
 /* The last one of a schedule outlives it, and the schedule. */
-void time_to_live(void)
+void snapshots_expire_after_their_ttl(void)
 {
     const json_t *schedule = create_schedule("schedule: '@hourly', ttlSeconds: 60");
     const json_t *brief = take_snapshot("brief", OF_DATA, "ttlSeconds: 1800");

@@ -34,21 +34,21 @@ void remove_group_class(void);
 
 /* --- Scenarios of snapshot_schedules.c --- */
 
-void schedule_keeps_two(void);
+void schedule_keeps_the_two_latest_snapshots(void);
 void schedule_keeps_a_lost_volume(void);
 void schedule_waits_for_a_clone(void);
 void schedule_is_checked_at_once(void);
-void schedule_passes_over_a_pending_claim(void);
-void schedule_for_weeks(void);
+void schedule_skips_a_pending_pvc(void);
+void schedule_survives_weeks_of_failures(void);
 void schedule_deletes_groups(void);
-void schedule_knows_its_own(void);
-void schedule_spares_last_copies(void);
-void schedule_spares_what_is_read(void);
+void schedule_recognises_its_own_snapshots(void);
+void schedule_keeps_last_copies(void);
+void schedule_keeps_snapshots_that_are_being_read(void);
 void schedule_outlasts_hung_storage(void);
-void schedule_makes_room(void);
-void schedule_deletes_what_it_may(void);
+void schedule_deletes_a_snapshot_to_fit_a_quota(void);
+void schedule_continues_when_a_deletion_is_denied(void);
 void schedule_meets_the_drivers_limit(void);
 void schedule_evicts_one_at_a_time(void);
 void schedule_respects_a_declared_limit(void);
-void schedule_that_never_comes(void);
-void time_to_live(void);
+void schedule_for_a_nonexistent_date_is_reported(void);
+void snapshots_expire_after_their_ttl(void);

@@ -342,7 +342,7 @@ static void a_hold_outlives_a_restore_of_etcd(void)
     sim_await(sim_bucket_count(folder_of(held)) == 0);
 }
 
-static void a_hold_says_what_it_cannot_do(void)
+static void an_ineffective_hold_is_reported(void)
 {
     begin("schedule: '@yearly', snapshotsToKeep: 1", "snapshotsToKeep: 9, fullEvery: 1");
     const char *name = back_up_now();
@@ -371,7 +371,7 @@ static void a_new_volume_keeps_the_last_backup_of_the_old(void)
 
 /* --- Time zones and periods --- */
 
-static void an_unknown_zone_deletes_nothing(void)
+static void an_unknown_time_zone_deletes_nothing(void)
 {
     begin("schedule: '@daily', timeZone: Europe/Atlantis, retention: {daily: 1}",
           "snapshotsToKeep: 1, retention: {daily: 1}");
@@ -459,7 +459,7 @@ static const char *list_backups(void)
     return text;
 }
 
-static void a_year_in_berlin(void)
+static void retention_follows_local_time_for_a_year(void)
 {
     const bool is_sample = getenv("SIM_RUNS") != NULL; /* as under the sanitizers */
     const char *snapshots = "";
@@ -511,10 +511,10 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(a_hold_keeps_what_the_backup_needs, 6),
     SCENARIO(a_hold_in_the_bucket_is_obeyed, 2),
     SCENARIO(a_hold_outlives_a_restore_of_etcd, 3),
-    SCENARIO(a_hold_says_what_it_cannot_do, 1),
+    SCENARIO(an_ineffective_hold_is_reported, 1),
     SCENARIO(a_new_volume_keeps_the_last_backup_of_the_old, 1),
-    SCENARIO(an_unknown_zone_deletes_nothing, 1),
-    SCENARIO(a_year_in_berlin, 1),
+    SCENARIO(an_unknown_time_zone_deletes_nothing, 1),
+    SCENARIO(retention_follows_local_time_for_a_year, 1),
 };
 
 SIM_MAIN(scenarios)

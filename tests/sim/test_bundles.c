@@ -84,7 +84,7 @@ static const json_t *begin_long_fill(const char *name)
 
 /* --- Who fills --- */
 
-static void fill_by_bundle_of_driver(void)
+static void populate_with_the_agents_bundled_with_the_driver(void)
 {
     begin_scenario();
     install_bundle("a.example.org", "other");
@@ -96,7 +96,7 @@ static void fill_by_bundle_of_driver(void)
     assert_non_null(strstr(sim_metrics(), "decant_controller_agents{state=\"ready\"} 6"));
 }
 
-static void fill_without_own_agents(void)
+static void populate_with_bundled_agents_only(void)
 {
     begin_scenario();
     delete_pods(SYSTEM);
@@ -112,7 +112,7 @@ static void fill_without_own_agents(void)
 }
 
 /* The simulated agents check that no volume gets a second writer. */
-static void finish_where_begun(void)
+static void finish_on_the_agent_that_began(void)
 {
     begin_scenario();
     const json_t *claim = begin_long_fill("before");
@@ -142,7 +142,7 @@ static void wait_for_upgraded_bundle(void)
     assert_true(sim_equal(hidden, sim_latest(claim), "spec.volumeName"));
 }
 
-static void outlive_removed_bundle(void)
+static void continue_after_the_bundle_is_removed(void)
 {
     begin_scenario();
     install_bundle(SIM_DRIVER, "vendor");
@@ -156,7 +156,7 @@ static void outlive_removed_bundle(void)
     sim_await(!sim_latest(dropped) && sim_count(DC_KUBE_PV, NULL) == 1);
 }
 
-static void replace_own_agents(void)
+static void replace_decants_agents_with_a_bundle(void)
 {
     begin_scenario();
     const json_t *claim = begin_long_fill("disk");
@@ -174,7 +174,7 @@ static bool has_copy(const char *ns)
     return sim_equal(get_certificate(ns), get_certificate(SYSTEM), "data");
 }
 
-static void keep_certificate(void)
+static void keep_the_certificate_of_a_bundle_up_to_date(void)
 {
     begin_scenario();
     const json_t *first = name_bundle("a.example.org", "shared/a");
@@ -196,7 +196,7 @@ static void keep_certificate(void)
     sim_await(!get_certificate("shared"));
 }
 
-static void leave_what_is_not_ours(void)
+static void leave_unrelated_secrets_unchanged(void)
 {
     begin_scenario();
     const json_t *supplied = sim_patch(create_certificate("vendor"), "{data: {tls.crt: ZA==}}");
@@ -223,10 +223,14 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_PODS, 
     .neighbours = neighbours, .check = check_invariants, .max_runs = 8
 
 static const struct sim_scenario scenarios[] = {
-    {SCENARIO(fill_by_bundle_of_driver)}, {SCENARIO(fill_without_own_agents)},
-    {SCENARIO(finish_where_begun)},       {SCENARIO(wait_for_upgraded_bundle)},
-    {SCENARIO(outlive_removed_bundle)},   {SCENARIO(replace_own_agents)},
-    {SCENARIO(keep_certificate)},         {SCENARIO(leave_what_is_not_ours)},
+    {SCENARIO(populate_with_the_agents_bundled_with_the_driver)},
+    {SCENARIO(populate_with_bundled_agents_only)},
+    {SCENARIO(finish_on_the_agent_that_began)},
+    {SCENARIO(wait_for_upgraded_bundle)},
+    {SCENARIO(continue_after_the_bundle_is_removed)},
+    {SCENARIO(replace_decants_agents_with_a_bundle)},
+    {SCENARIO(keep_the_certificate_of_a_bundle_up_to_date)},
+    {SCENARIO(leave_unrelated_secrets_unchanged)},
 };
 
 SIM_MAIN(scenarios)

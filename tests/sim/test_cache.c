@@ -159,7 +159,7 @@ static void leave_available_volume(void)
     assert_null(dc_json_at(sim_latest(theirs), "spec.claimRef"));
 }
 
-static void fit_sizes(void)
+static void serve_pvcs_of_different_sizes(void)
 {
     const json_t *import = prepare_cache(0, BLOCK);
     const json_t *larger = create_claim("larger", import, BLOCK ", " SIZE("2Gi"));
@@ -174,7 +174,7 @@ static void fit_sizes(void)
 
 /* --- Versions and access --- */
 
-static void follow_source(void)
+static void renew_the_cache_when_the_source_changes(void)
 {
     const json_t *import = prepare_cache(1, "");
 
@@ -187,7 +187,7 @@ static void follow_source(void)
     assert_fills(URL, 3);
 }
 
-static void change_during_fill(void)
+static void source_changes_while_it_is_being_cached(void)
 {
     const json_t *import = create_cached("app", "image", URL, 0);
 
@@ -201,7 +201,7 @@ static void change_during_fill(void)
     sim_await(has_state(import, "Ready"));
 }
 
-static void ask_source_again(void)
+static void check_the_source_version_again_after_a_wait(void)
 {
     const json_t *import = prepare_cache(1, "");
 
@@ -254,7 +254,7 @@ static const json_t *create_with_login(const char *ns, const char *password)
 }
 
 /* The same spec in three namespaces; and a claim with all the marks of a cached volume. */
-static void keep_teams_apart(void)
+static void keep_the_caches_of_namespaces_apart(void)
 {
     sim_serve_calls(deny_strangers);
     await_filled(create_claim("disk", create_with_login("app", "cmlnaHQ="), ""), URL);
@@ -321,7 +321,7 @@ const json_t *__wrap_dc_view_find(struct dc_view *v, const struct dc_index *inde
 }
 
 /* Each DataVolume of one image has its own Import. A change of one must not make each of them read all the others. */
-static void scale_with_imports(void)
+static void reconcile_many_imports_of_one_image_cheaply(void)
 {
     const size_t n = 30;
     const json_t *import = prepare_cache(0, "");
@@ -335,7 +335,7 @@ static void scale_with_imports(void)
     assert_in_range(imports_read, n, 4 * n);
 }
 
-static void refuse_without_version(void)
+static void do_not_cache_a_source_without_a_version(void)
 {
     const json_t *import = create_cached("app", "image", URL, 1);
 
@@ -383,7 +383,7 @@ static void keep_architectures_apart(void)
     await_claim_of_image("chosen-again", import, 4);
 }
 
-static void refuse_encrypted(void)
+static void do_not_cache_encrypted_sources(void)
 {
     const json_t *import =
         sim_create("{kind: Import, metadata: {namespace: app, name: image}, spec: {http: {url: "
@@ -393,7 +393,7 @@ static void refuse_encrypted(void)
     assert_false(dc_cache_is_allowed(json_object_get(import, "spec")));
 }
 
-static void ignore_plain_import(void)
+static void do_not_cache_an_import_without_spec_cache(void)
 {
     await_filled(create_claim("disk", create_import("image", URL), ""), URL);
     sim_settle();
@@ -438,7 +438,7 @@ static void share_among_namespaces(void)
     assert_false(is_bound(denied));
 }
 
-static void share_past_a_revoked_login(void)
+static void keep_sharing_after_credentials_are_revoked(void)
 {
     sim_allow_faults(false);
     sim_serve_calls(deny_strangers);
@@ -457,7 +457,7 @@ static void share_past_a_revoked_login(void)
     assert_fills(URL, 1);
 }
 
-static void share_only_as_told(void)
+static void share_only_between_the_configured_namespaces(void)
 {
     prepare_cache(1, "");
     await_filled(create_claim("disk", create_cached("outside", "image", URL, 0), ""), "v1");
@@ -574,7 +574,7 @@ static void lose_node_of_cache(void)
     }
 }
 
-static void report_failed_fill(void)
+static void report_a_cached_volume_that_failed(void)
 {
     const json_t *import = create_cached("app", "image", URL, 1);
 
@@ -584,7 +584,7 @@ static void report_failed_fill(void)
     sim_await(has_state(import, "Failed"));
 }
 
-static void do_without_controller(void)
+static void import_directly_if_the_cache_controller_is_disabled(void)
 {
     const json_t *claim = create_claim("disk", create_cached("app", "image", URL, 0), "");
 
@@ -638,7 +638,7 @@ static void evict_spares_first(void)
 
 /* --- Uninstalling --- */
 
-static void release_cache(void)
+static void delete_the_cache_when_uninstalling(void)
 {
     prepare_cache(1, "");
     sim_stop_controller();
@@ -707,44 +707,44 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(copy_from_cache, roomy, 1), .certificates = true},
     {BY_PODS(copy_from_cache, 1)},
     {SCENARIO(leave_available_volume, roomy, 1)},
-    {SCENARIO(fit_sizes, roomy, 1)},
-    {SCENARIO(follow_source, roomy, 1)},
-    {SCENARIO(change_during_fill, roomy, 3)},
-    {SCENARIO(ask_source_again, roomy, 1)},
-    {SCENARIO(keep_teams_apart, roomy, 1)},
+    {SCENARIO(serve_pvcs_of_different_sizes, roomy, 1)},
+    {SCENARIO(renew_the_cache_when_the_source_changes, roomy, 1)},
+    {SCENARIO(source_changes_while_it_is_being_cached, roomy, 3)},
+    {SCENARIO(check_the_source_version_again_after_a_wait, roomy, 1)},
+    {SCENARIO(keep_the_caches_of_namespaces_apart, roomy, 1)},
     {SCENARIO(share_within_namespace, roomy, 1)},
     {WITH_CDI(share_among_datavolumes, 1)},
-    {SCENARIO(scale_with_imports, roomy, 1)},
-    {SCENARIO(refuse_without_version, roomy, 1)},
+    {SCENARIO(reconcile_many_imports_of_one_image_cheaply, roomy, 1)},
+    {SCENARIO(do_not_cache_a_source_without_a_version, roomy, 1)},
     {SCENARIO(keep_architectures_apart, roomy, 1)},
-    {SCENARIO(refuse_encrypted, roomy, 1)},
-    {SCENARIO(ignore_plain_import, roomy, 1)},
+    {SCENARIO(do_not_cache_encrypted_sources, roomy, 1)},
+    {SCENARIO(do_not_cache_an_import_without_spec_cache, roomy, 1)},
     {SCENARIO(share_among_namespaces, roomy, 2), .args = SHARING},
-    {SCENARIO(share_past_a_revoked_login, roomy, 1), .args = SHARING},
-    {SCENARIO(share_only_as_told, roomy, 1), .args = SHARING},
-    {SCENARIO(spread_over_nodes, roomy, 2), .certificates = true},
-    {BY_PODS(spread_spares, 1)},
-    {SCENARIO(follow_scheduler, roomy, 1), .certificates = true},
-    {SCENARIO(spread_spares, roomy, 1), .certificates = true},
+    {SCENARIO(keep_sharing_after_credentials_are_revoked, roomy, 1), .args = SHARING},
+    {SCENARIO(share_only_between_the_configured_namespaces, roomy, 1), .args = SHARING},
+    {SCENARIO(spread_cached_volumes_over_nodes, roomy, 2), .certificates = true},
+    {BY_PODS(spread_spares_over_nodes, 1)},
+    {SCENARIO(use_cache_on_the_node_that_the_scheduler_chose, roomy, 1), .certificates = true},
+    {SCENARIO(spread_spares_over_nodes, roomy, 1), .certificates = true},
     {SCENARIO(place_claims_with_spares, roomy, 1), .certificates = true},
     {SCENARIO(prefer_node_of_spare, roomy, 1), .certificates = true},
-    {SCENARIO(give_up_under_quota, roomy, 1), .serve = serve_quota},
-    {SCENARIO(yield_to_quota, roomy, 1), .serve = serve_quota},
-    {SCENARIO(give_up_after_refusals, roomy, 1), .serve = serve_quota},
-    {SCENARIO(yield_to_full_storage, roomy, 1)},
-    {SCENARIO(tell_variants_apart, roomy, 1)},
-    {SCENARIO(keep_cache_from_successor, roomy, 1)},
+    {SCENARIO(give_up_caching_under_a_quota, roomy, 1), .serve = serve_quota},
+    {SCENARIO(evict_cache_when_a_pvc_hits_the_quota, roomy, 1), .serve = serve_quota},
+    {SCENARIO(give_up_caching_after_repeated_rejections, roomy, 1), .serve = serve_quota},
+    {SCENARIO(evict_cache_when_the_storage_is_full, roomy, 1)},
+    {SCENARIO(cache_variants_of_a_source_separately, roomy, 1)},
+    {SCENARIO(hide_cache_from_a_recreated_namespace, roomy, 1)},
     {SCENARIO(find_damage_in_copy, roomy, 1)},
     {SCENARIO(find_damage_in_local_copy, roomy, 1), .certificates = true},
-    {SCENARIO(share_listings, roomy, 1)},
-    {SCENARIO(lose_local_copy, roomy, 1), .certificates = true},
-    {SCENARIO(copy_without_room, tight, 1), .certificates = true},
+    {SCENARIO(share_file_listings_between_pvcs, roomy, 1)},
+    {SCENARIO(recover_from_a_lost_local_copy, roomy, 1), .certificates = true},
+    {SCENARIO(copy_from_another_node_when_the_cache_is_full, tight, 1), .certificates = true},
     {SCENARIO(take_spare_of_clone, roomy, 2)},
-    {SCENARIO(withdraw_grant_in_copy, roomy, 1)},
-    {SCENARIO(notice_written_origin, roomy, 1)},
+    {SCENARIO(withdraw_reference_grant_during_the_copy, roomy, 1)},
+    {SCENARIO(discard_cache_after_its_source_pvc_is_written, roomy, 1)},
     {SCENARIO(keep_expansion_of_spare, roomy, 1)},
-    {WITH_CDI(spare_golden_image, 1)},
-    {WITH_CDI(spare_snapshot_of_datasource, 1)},
+    {WITH_CDI(keep_spares_of_a_golden_image, 1)},
+    {WITH_CDI(keep_spares_of_a_datasource_snapshot, 1)},
     {SCENARIO(discard_abnormal_cache, roomy, 1)},
     {SCENARIO(renew_old_cache, roomy, 1),
      .args = (const char *const[]){"--cache-max-days=1", NULL}},
@@ -752,20 +752,20 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(survive_unreadable_cache, roomy, 1)},
     {SCENARIO(discard_written_cache, roomy, 1)},
     {SCENARIO(lose_node_of_cache, roomy, 1)},
-    {SCENARIO(report_failed_fill, roomy, 1)},
-    {SCENARIO(do_without_controller, roomy, 1),
+    {SCENARIO(report_a_cached_volume_that_failed, roomy, 1)},
+    {SCENARIO(import_directly_if_the_cache_controller_is_disabled, roomy, 1),
      .args = (const char *const[]){"--disable-controller=cache", NULL}},
     {SCENARIO(evict_least_used, tight, 1)},
     {SCENARIO(evict_spares_first, tight, 1)},
-    {SCENARIO(go_on_beside_refused_spares, roomy, 1), .serve = refuse_spares_of_app},
-    {SCENARIO(take_spares, roomy, 8)},
-    {BY_PODS(take_spares, 1)},
+    {SCENARIO(keep_caching_when_spares_are_rejected, roomy, 1), .serve = refuse_spares_of_app},
+    {SCENARIO(bind_spares_to_new_pvcs, roomy, 8)},
+    {BY_PODS(bind_spares_to_new_pvcs, 1)},
     {SCENARIO(take_spare_of_node, roomy, 1), .certificates = true},
     {SCENARIO(replace_marked_spare_once, roomy, 1)},
-    {SCENARIO(doubt_spare_until_all_agents_answer, roomy, 1)},
+    {SCENARIO(use_no_spare_until_all_agents_respond, roomy, 1)},
     {SCENARIO(lose_spare_while_taking, roomy, 4)},
     {SCENARIO(drop_spares_of_old_version, roomy, 1)},
-    {SCENARIO(release_cache, roomy, 1), .allows = SIM_EXIT},
+    {SCENARIO(delete_the_cache_when_uninstalling, roomy, 1), .allows = SIM_EXIT},
 };
 
 SIM_MAIN(scenarios)

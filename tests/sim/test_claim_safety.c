@@ -42,7 +42,7 @@ static void remove_pod(const json_t *pod)
 }
 
 /* A pod that only reads holds no clone back; a node that has the volume without a pod may not have flushed it. */
-static void tell_readers_from_writers(void)
+static void distinguish_reading_pods_from_writing_pods(void)
 {
     const json_t *data = create_data(), *clone = create_clone(AT_REST, OF_DATA);
     const json_t *reader = start_pod(sim_create(
@@ -67,7 +67,7 @@ static void tell_readers_from_writers(void)
 }
 
 /* A writer comes and goes while one snapshot is taken for two claims. */
-static void discard_spoilt_snapshot(void)
+static void discard_a_snapshot_taken_during_a_write(void)
 {
     const json_t *data = create_data(), *clone = create_clone(AT_REST, OF_DATA);
 
@@ -91,7 +91,7 @@ static void discard_spoilt_snapshot(void)
 }
 
 /* The writer has left again by the time that the worker pod is gone. */
-static void discard_spoilt_copy(void)
+static void discard_a_copy_made_during_a_write(void)
 {
     const json_t *data = create_data();
 
@@ -148,7 +148,7 @@ static void await_volume_after_etcd_restore(void)
 }
 
 /* The plain Clone's snapshot is of a disk in use, and ready only when the writer has left. */
-static void keep_snapshots_apart(void)
+static void do_not_share_a_live_snapshot_with_an_exact_clone(void)
 {
     const json_t *data = create_data(), *writer = start_pod(create_user("writer", data, NULL));
 
@@ -292,7 +292,7 @@ static bool leave_out_socket(struct sim_call *call)
     return true;
 }
 
-static void report_left_out(void)
+static void report_files_that_were_left_out(void)
 {
     sim_serve_calls(leave_out_socket);
     const json_t *claim = create_claim("disk", create_import("image", URL), "");
@@ -344,7 +344,7 @@ static void fill_with_capability(const char *name, const char *spec, const char 
 #define OWNER "{uid: 1000, gid: 1000, mode: 384, mtime: 0}"
 
 /* What a backup has recorded needs a pod that may give files their owners, and make device nodes. */
-static void recover_by_pod(void)
+static void restore_a_backup_with_a_worker_pod(void)
 {
     allow_worker_pods();
     fill_with_capability(
@@ -365,7 +365,7 @@ static bool is_retained(const char *name, const json_t *source, const json_t *ow
 }
 
 /* In a class that retains, an export's temporary volume goes with its claim, and no other does. */
-static void delete_export_volume(void)
+static void delete_an_exports_volume_despite_retain(void)
 {
     const json_t *import = create_import("image", URL);
     const json_t *export =
@@ -425,7 +425,7 @@ static void ignore_forged_labels(void)
 
 /* --- Storage that may be shared (I18) --- */
 
-static void refuse_shared_class(void)
+static void refuse_a_class_with_one_shared_directory(void)
 {
     sim_create("{kind: StorageClass, metadata: {name: teams}, provisioner: " SIM_DRIVER
                ", parameters: {subDir: all}}");
@@ -458,7 +458,7 @@ static void expect_volumes_retained(const json_t *claim)
     expect_only_retained_volumes();
 }
 
-static void retain_without_proof(void)
+static void retain_a_volume_that_may_be_shared(void)
 {
     sim_create("{kind: StorageClass, metadata: {name: kept}, provisioner: " SIM_DRIVER
                ", reclaimPolicy: Retain}");
@@ -486,7 +486,7 @@ static bool find_content(struct sim_call *call)
 }
 
 /* The class deletes volumes, and would delete that content. */
-static void retain_content_of_others(void)
+static void retain_a_volume_that_contained_files(void)
 {
     sim_serve_calls(find_content);
     const json_t *claim = create_claim("disk", create_import("image", URL), "");
@@ -501,7 +501,7 @@ static void retain_content_of_others(void)
 static void retain_content_found_by_pod(void)
 {
     allow_worker_pods();
-    retain_content_of_others();
+    retain_a_volume_that_contained_files();
 }
 
 static void replace_agent_pod(const json_t *pod)
@@ -580,22 +580,22 @@ static const struct sim_neighbour *const neighbours[] = {
     .check = check_invariants, .max_runs = runs
 
 static const struct sim_scenario scenarios[] = {
-    {SCENARIO(tell_readers_from_writers, with_agents, 1)},
-    {SCENARIO(discard_spoilt_snapshot, with_agents, 1)},
-    {SCENARIO(discard_spoilt_copy, with_pods, 1), .certificates = true},
+    {SCENARIO(distinguish_reading_pods_from_writing_pods, with_agents, 1)},
+    {SCENARIO(discard_a_snapshot_taken_during_a_write, with_agents, 1)},
+    {SCENARIO(discard_a_copy_made_during_a_write, with_pods, 1), .certificates = true},
     {SCENARIO(await_volume_after_etcd_restore, with_agents, 1)},
-    {SCENARIO(keep_snapshots_apart, with_agents, 5)},
+    {SCENARIO(do_not_share_a_live_snapshot_with_an_exact_clone, with_agents, 5)},
     {SCENARIO(replay_journal_in_pod, with_pods, 5), .certificates = true},
     {SCENARIO(replay_journal_without_group, with_pods, 1), .certificates = true},
     {SCENARIO(replay_journal_of_snapshot, with_agents, 1)},
     {SCENARIO(replay_journal_of_snapshot_in_pod, with_pods, 1), .certificates = true},
-    {SCENARIO(report_left_out, with_agents, 1)},
-    {SCENARIO(recover_by_pod, with_pods, 1), .certificates = true},
-    {SCENARIO(delete_export_volume, with_agents, 5)},
+    {SCENARIO(report_files_that_were_left_out, with_agents, 1)},
+    {SCENARIO(restore_a_backup_with_a_worker_pod, with_pods, 1), .certificates = true},
+    {SCENARIO(delete_an_exports_volume_despite_retain, with_agents, 5)},
     {SCENARIO(ignore_forged_labels, with_agents, 1)},
-    {SCENARIO(refuse_shared_class, with_agents, 0)},
-    {SCENARIO(retain_without_proof, with_agents, 0)},
-    {SCENARIO(retain_content_of_others, with_agents, 0)},
+    {SCENARIO(refuse_a_class_with_one_shared_directory, with_agents, 0)},
+    {SCENARIO(retain_a_volume_that_may_be_shared, with_agents, 0)},
+    {SCENARIO(retain_a_volume_that_contained_files, with_agents, 0)},
     {SCENARIO(retain_content_found_by_pod, with_pods, 8), .certificates = true},
     {SCENARIO(start_over_after_an_upgrade, with_agents, 8)},
     {SCENARIO(release_beside_retained_volume, with_agents, 3), .allows = SIM_EXIT},

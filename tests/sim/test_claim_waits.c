@@ -38,7 +38,7 @@ static void require_nothing_made(void)
 
 /* --- Sources --- */
 
-static void wait_for_import(void)
+static void wait_for_an_import_that_is_created_later(void)
 {
     const json_t *claim = create_claim(
         "disk", sim_yaml("{kind: Import, metadata: {namespace: app, name: later}}"), "");
@@ -161,7 +161,7 @@ static void edit_url_during_probe(void)
                is_bound(claim) && dc_json_has_condition(sim_latest(import), "Probed"));
 }
 
-static void wait_for_sender(void)
+static void wait_for_an_upload_to_begin(void)
 {
     allow_worker_pods();
     const json_t *upload = create_upload("image"), *claim = create_claim("disk", upload, "");
@@ -174,7 +174,7 @@ static void wait_for_sender(void)
 }
 
 /* A wait for people is no stall. */
-static void wait_without_warning(void)
+static void wait_for_a_user_without_a_stall_warning(void)
 {
     const json_t *upload = create_claim("sent", create_upload("image"), ""),
                  *unused = create_claim("unused", create_import("image", URL), LATE);
@@ -276,7 +276,7 @@ static void wait_for_consumer(void)
 }
 
 /* The node that we choose is on the hidden claim alone. One that is gone is taken off the claim. */
-static void fill_without_consumer(void)
+static void populate_without_a_consumer(void)
 {
     const json_t *import = create_import("image", URL);
     const json_t *asking[] = {
@@ -314,7 +314,7 @@ static const json_t *await_claim(const char *name)
 }
 
 /* Each replica gets a volume from one Import, and keeps it when the set is scaled down and up again. */
-static void fill_replicas(void)
+static void populate_each_replica_from_one_import(void)
 {
     create_import("image", URL);
     const json_t *set = sim_create(
@@ -362,7 +362,7 @@ static void restart_controller(void)
 }
 
 /* Claims of one set are apart and those of one replica together, also where another node has fewer volumes. */
-static void place_by_name(void)
+static void place_the_pvcs_of_replicas_by_their_names(void)
 {
     const json_t *import = create_import("image", URL);
     const char *first = await_node(place_claim("data-db-0", import));
@@ -374,7 +374,7 @@ static void place_by_name(void)
 }
 
 /* Before any of them has a volume. */
-static void place_at_once(void)
+static void place_pvcs_that_are_created_together(void)
 {
     const json_t *import = create_import("image", URL);
     const json_t *one = place_claim("data-db-0", import),
@@ -413,7 +413,7 @@ static const char *await_fill_node(const json_t *claim)
 }
 
 /* Every node reaches the volumes of this class. */
-static void spread_fills(void)
+static void spread_transfers_over_nodes(void)
 {
     const json_t *import = create_import("image", URL);
 
@@ -439,7 +439,7 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSH
     .neighbours = neighbours, .check = check_invariants, .max_runs = runs
 
 static const struct sim_scenario scenarios[] = {
-    {SCENARIO(wait_for_import, with_agents, 5)},
+    {SCENARIO(wait_for_an_import_that_is_created_later, with_agents, 5)},
     {SCENARIO(refuse_small_claims, with_agents, 5)},
     {SCENARIO(use_one_time_link, with_agents, 5)},
     {SCENARIO(use_one_time_link_in_pod, with_pods, 1), .certificates = true},
@@ -447,17 +447,17 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(wait_for_slow_server, with_agents, 1)},
     {SCENARIO(limit_slow_probes, with_agents, 1)},
     {SCENARIO(edit_url_during_probe, with_agents, 5)},
-    {SCENARIO(wait_for_sender, with_pods, 1), .certificates = true},
-    {SCENARIO(wait_without_warning, with_agents, 1), .certificates = true},
+    {SCENARIO(wait_for_an_upload_to_begin, with_pods, 1), .certificates = true},
+    {SCENARIO(wait_for_a_user_without_a_stall_warning, with_agents, 1), .certificates = true},
     {SCENARIO(wait_to_share_snapshot, with_agents, 5), .serve = delay_snapshots},
     {SCENARIO(reuse_name_during_slow_write, with_agents, 1), .serve = delay_first_status},
     {SCENARIO(wait_for_consumer, with_agents, 5)},
-    {SCENARIO(fill_without_consumer, with_agents, 5)},
-    {SCENARIO(fill_replicas, with_agents, 5)},
-    {SCENARIO(place_by_name, with_agents, 1)},
-    {SCENARIO(place_at_once, with_agents, 1)},
+    {SCENARIO(populate_without_a_consumer, with_agents, 5)},
+    {SCENARIO(populate_each_replica_from_one_import, with_agents, 5)},
+    {SCENARIO(place_the_pvcs_of_replicas_by_their_names, with_agents, 1)},
+    {SCENARIO(place_pvcs_that_are_created_together, with_agents, 1)},
     {SCENARIO(avoid_tainted_nodes, with_agents, 1)},
-    {SCENARIO(spread_fills, with_agents, 1)},
+    {SCENARIO(spread_transfers_over_nodes, with_agents, 1)},
 };
 
 SIM_MAIN(scenarios)

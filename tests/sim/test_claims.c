@@ -26,7 +26,7 @@ static void restart_controller(void)
 
 /* --- Imports --- */
 
-static void import_directly(void)
+static void import_in_direct_mode(void)
 {
     const json_t *claim = create_claim("disk", create_import("image", URL), "");
 
@@ -45,7 +45,7 @@ static const char *fill_for_content_type(const json_t *claim)
 }
 
 /* By that annotation KubeVirt tells a disk from files. */
-static void mark_disk_files(void)
+static void annotate_pvcs_that_contain_a_disk_image(void)
 {
     const json_t *image = create_import("image", URL);
     const json_t *tree = sim_create("{kind: Import, metadata: {namespace: app, name: tree}, "
@@ -113,7 +113,7 @@ static void lose_agent_and_source(void)
 }
 
 /* The volume of a class that retains goes too: it holds half an image. */
-static void delete_while_filling(void)
+static void delete_a_pvc_while_it_is_populated(void)
 {
     sim_create("{kind: StorageClass, metadata: {name: kept, " SIM_PRIVATE
                "}, provisioner: " SIM_DRIVER ", reclaimPolicy: Retain}");
@@ -129,7 +129,7 @@ static void delete_while_filling(void)
 }
 
 /* I16: an agent that is away holds a deleted claim, and so its namespace, for two minutes. */
-static void delete_without_agent(void)
+static void delete_a_pvc_while_its_agent_is_down(void)
 {
     sim_source(URL)->fill_ms = SIM_DAY;
     const json_t *claim = create_claim("disk", create_import("image", URL), "");
@@ -157,7 +157,7 @@ static void warn_of_stall(void)
 }
 
 /* I3: it is reserved for the hidden claim by name, so Kubernetes binds the two. */
-static void spare_foreign_volume(void)
+static void never_write_to_an_unrelated_volume(void)
 {
     sim_stop_controller();
     const json_t *claim =
@@ -181,7 +181,7 @@ static void spare_foreign_volume(void)
 }
 
 /* I13: a kept volume proves the source that it was filled from, and no other. */
-static void distrust_kept_volume(void)
+static void do_not_accept_a_volume_populated_from_another_source(void)
 {
     sim_create("{kind: StorageClass, metadata: {name: kept, " SIM_PRIVATE
                "}, provisioner: " SIM_DRIVER ", reclaimPolicy: Retain}");
@@ -217,7 +217,7 @@ static unsigned count_on_node(const char *node)
 }
 
 /* A new controller goes on where the last one has stopped. */
-static void spread_replicas(void)
+static void spread_replicas_over_nodes(void)
 {
     const json_t *import = create_import("image", URL);
 
@@ -286,7 +286,7 @@ static void note_released_failure(const json_t *claim, const char *reason, const
 }
 
 /* What version 0.1 has said and stored. */
-static void understand_released(void)
+static void read_the_state_stored_by_release_0_1(void)
 {
     sim_use_released_agents();
     const json_t *claim = create_claim("disk", create_import("image", URL), "");
@@ -308,7 +308,7 @@ static void understand_released(void)
 
 /* --- Uploads --- */
 
-static void send_upload(void)
+static void populate_from_an_upload(void)
 {
     const json_t *upload = create_upload("image");
     const json_t *claim = create_claim("disk", upload, "");
@@ -325,10 +325,10 @@ static void send_upload(void)
     await_no_leftovers();
 }
 
-static void upload_by_pod(void)
+static void populate_from_an_upload_with_a_worker_pod(void)
 {
     allow_worker_pods();
-    send_upload();
+    populate_from_an_upload();
 }
 
 /* --- Clones --- */
@@ -447,7 +447,7 @@ static const json_t *start_writer(const json_t *data)
     return writer;
 }
 
-static void wait_for_writer(void)
+static void wait_until_the_source_has_no_writer(void)
 {
     const json_t *data = create_data(), *writer = start_writer(data);
 
@@ -477,7 +477,7 @@ static void distrust_unwatched_snapshot(void)
     await_no_leftovers();
 }
 
-static void lose_snapshot(void)
+static void start_over_when_the_snapshot_is_deleted(void)
 {
     create_data();
     sim_pause(&sim_provisioner, true);
@@ -491,7 +491,7 @@ static void lose_snapshot(void)
 }
 
 /* Kubernetes has given the source an Available volume in place of its data. */
-static void refuse_unfilled_source(void)
+static void refuse_an_unpopulated_source(void)
 {
     const json_t *volume = sim_create("{kind: PersistentVolume, metadata: {name: any}, spec: "
                                       "{storageClassName: fast, accessModes: [ReadWriteOnce], "
@@ -525,60 +525,61 @@ static const struct sim_neighbour *const neighbours[] = {
 #define CHECKED(function, who, runs) SCENARIO(function, who, runs), .check = check_invariants
 
 static const struct sim_scenario scenarios[] = {
-    {CHECKED(import_directly, with_agents, 0)},
-    {CHECKED(mark_disk_files, with_agents, 3)},
+    {CHECKED(import_in_direct_mode, with_agents, 0)},
+    {CHECKED(annotate_pvcs_that_contain_a_disk_image, with_agents, 3)},
     {CHECKED(import_attached_with_secret, with_agents, 30)},
     {CHECKED(import_by_shared_pod, with_pods, 20), .certificates = true},
     {CHECKED(lose_agent_and_source, with_agents, 10)},
-    {CHECKED(delete_while_filling, with_agents, 30)},
-    {CHECKED(delete_without_agent, with_agents, 5)},
+    {CHECKED(delete_a_pvc_while_it_is_populated, with_agents, 30)},
+    {CHECKED(delete_a_pvc_while_its_agent_is_down, with_agents, 5)},
     {CHECKED(warn_of_stall, with_agents, 1)},
-    {CHECKED(spare_foreign_volume, with_agents, 15)},
-    {CHECKED(distrust_kept_volume, with_agents, 0)},
-    {CHECKED(spread_replicas, with_agents, 1)},
+    {CHECKED(never_write_to_an_unrelated_volume, with_agents, 15)},
+    {CHECKED(do_not_accept_a_volume_populated_from_another_source, with_agents, 0)},
+    {CHECKED(spread_replicas_over_nodes, with_agents, 1)},
     {CHECKED(report_missing_source, with_agents, 5)},
-    {CHECKED(understand_released, with_agents, 1)},
-    {CHECKED(correct_secret, with_agents, 3)},
-    {CHECKED(correct_secret_during_restart, with_agents, 1)},
-    {CHECKED(send_upload, with_agents, 20), .certificates = true},
-    {CHECKED(upload_by_pod, with_pods, 10), .certificates = true},
+    {CHECKED(read_the_state_stored_by_release_0_1, with_agents, 1)},
+    {CHECKED(retry_after_the_secret_is_corrected, with_agents, 3)},
+    {CHECKED(retry_after_the_secret_is_corrected_during_a_restart, with_agents, 1)},
+    {CHECKED(populate_from_an_upload, with_agents, 20), .certificates = true},
+    {CHECKED(populate_from_an_upload_with_a_worker_pod, with_pods, 10), .certificates = true},
     {CHECKED(clone_by_one_snapshot, with_agents, 20)},
     {CHECKED(clone_granted_snapshot, with_agents, 15)},
     {CHECKED(copy_between_nodes, with_agents, 10), .certificates = true},
     {CHECKED(copy_between_pods, with_pods, 20), .certificates = true},
     {SCENARIO(copy_device_by_pod, with_pods, 5), .check = check_device, .certificates = true},
-    {CHECKED(wait_for_writer, with_agents, 5)},
+    {CHECKED(wait_until_the_source_has_no_writer, with_agents, 5)},
     {CHECKED(distrust_unwatched_snapshot, with_agents, 1)},
-    {CHECKED(lose_snapshot, with_agents, 1)},
-    {CHECKED(refuse_unfilled_source, with_agents, 1)},
-    {CHECKED(clone_rounded_source, with_agents, 1)},
-    {CHECKED(restore_and_expand, with_agents, 0)},
+    {CHECKED(start_over_when_the_snapshot_is_deleted, with_agents, 1)},
+    {CHECKED(refuse_an_unpopulated_source, with_agents, 1)},
+    {CHECKED(clone_a_source_whose_size_the_driver_rounded_up, with_agents, 1)},
+    {CHECKED(restore_a_snapshot_and_expand_the_volume, with_agents, 0)},
     {CHECKED(copy_without_expansion, with_agents, 20)},
     {CHECKED(copy_without_resizer, with_agents, 20)},
     {CHECKED(find_pool_of_snapshot, with_agents, 20)},
     {CHECKED(copy_without_snapshot, with_agents, 10)},
     {CHECKED(copy_without_snapshotter, with_agents, 1)},
     {CHECKED(copy_by_pod_after_use, with_pods, 5), .certificates = true},
-    {CHECKED(zero_added_space, with_agents, 10)},
-    {CHECKED(zero_added_space_by_pod, with_pods, 5), .certificates = true},
+    {CHECKED(zero_the_extra_space_of_a_larger_clone, with_agents, 10)},
+    {CHECKED(zero_the_extra_space_with_a_worker_pod, with_pods, 5), .certificates = true},
     {CHECKED(ignore_used_size_of_snapshot, with_agents, 1)},
-    {CHECKED(refuse_pinned_restore, with_agents, 1)},
-    {CHECKED(place_fills, with_agents, 1)},
-    {CHECKED(place_worker_pods, with_agents, 1), .certificates = true},
-    {CHECKED(show_progress_once, with_agents, 1)},
+    {CHECKED(refuse_a_failing_restore_if_the_strategy_is_csi, with_agents, 1)},
+    {CHECKED(populate_only_on_nodes_that_the_cdi_object_allows, with_agents, 1)},
+    {CHECKED(run_worker_pods_only_on_allowed_nodes, with_agents, 1), .certificates = true},
+    {CHECKED(write_the_population_once_for_a_fast_import, with_agents, 1)},
     {CHECKED(replace_older_population, with_agents, 5)},
     {CHECKED(survive_refused_populations, with_agents, 1), .serve = serve_refusals},
-    {CHECKED(defer_in_backlog, with_agents, 1)},
-    {CHECKED(count_layers_once, with_agents, 5)},
+    {CHECKED(defer_status_writes_while_pvcs_keep_arriving, with_agents, 1)},
+    {CHECKED(download_layers_once_for_all_probes, with_agents, 5)},
     {CHECKED(report_failing_webhook, with_agents, 1), .serve = serve_refusals},
     {CHECKED(report_refused_token, with_agents, 1), .serve = serve_refusals,
      .certificates = true},
     {CHECKED(await_long_listing, with_agents, 1)},
     {CHECKED(refuse_large_certificates, with_agents, 1)},
-    {CHECKED(probe_imports, with_agents, 5)},
-    {CHECKED(probe_fairly, with_agents, 1)},
-    {CHECKED(withdraw_uploads, with_agents, 1), .certificates = true},
-    {CHECKED(recall_uploads, with_agents, 0), .certificates = true},
+    {CHECKED(probe_imports_once_an_agent_is_ready, with_agents, 5)},
+    {CHECKED(share_probe_slots_fairly_between_namespaces, with_agents, 1)},
+    {CHECKED(close_uploads_when_their_pvcs_are_deleted, with_agents, 1), .certificates = true},
+    {CHECKED(close_uploads_whose_pvcs_were_deleted_during_a_restart, with_agents, 0),
+     .certificates = true},
 };
 
 SIM_MAIN(scenarios)

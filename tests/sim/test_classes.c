@@ -80,7 +80,7 @@ static void await_made_for_tenant(const json_t *claim)
                         "app");
 }
 
-static void provision_in_namespace(void)
+static void provision_in_the_users_namespace(void)
 {
     create_class(SIM_DRIVER, "",
                  "parameters: {subDir: '${pvc.metadata.namespace}/${pv.metadata.name}'}");
@@ -88,7 +88,7 @@ static void provision_in_namespace(void)
     await_only(1);
 }
 
-static void restore_in_namespace(void)
+static void restore_a_snapshot_in_the_users_namespace(void)
 {
     create_class(SIM_DRIVER, "", TENANT_KEY);
     create_data("own");
@@ -206,7 +206,7 @@ static void trust_driver_with_private_volumes(void)
 
 /* --- Habits of Ceph --- */
 
-static void clone_volume_itself(void)
+static void clone_a_pvc_without_a_snapshot(void)
 {
     create_class(SIM_DRIVER, DC_ANNOTATION_CLONE_STRATEGY ": csi-clone", "");
     create_user("writer", create_data("own"), NULL);
@@ -216,7 +216,7 @@ static void clone_volume_itself(void)
     assert_int_equal(asked.snapshots, 0);
 }
 
-static void copy_from_view(void)
+static void copy_from_a_read_only_view_of_a_snapshot(void)
 {
     create_class(SIM_DRIVER, DC_ANNOTATION_EXACT_RESTORES ": 'false'", "");
     sim_allow_faults(false);
@@ -266,7 +266,7 @@ static void count_fills(const struct sim_call *call)
         ++*(request->volume->reads_as_zeros ? &asked.zeroed_fills : &asked.other_fills);
 }
 
-static void rely_on_zeros_once(void)
+static void trust_a_new_volume_to_be_zeroed_only_on_the_first_attempt(void)
 {
     create_class(SIM_DRIVER, DC_ANNOTATION_ZEROED ": 'true'", "");
     sim_watch_calls(count_fills);
@@ -292,7 +292,7 @@ static const json_t *find_front(void)
     return sim_get(DC_KUBE_STORAGECLASS, NULL, "own-decant");
 }
 
-static void drop_front_of_late_driver(void)
+static void delete_the_front_class_when_a_csi_driver_appears(void)
 {
     create_class("disks.example.org", "", "");
     sim_await(find_front());
@@ -310,7 +310,7 @@ static const json_t *create_static(const char *name, const char *labels)
                       name, labels, name);
 }
 
-static void share_out_marked_volumes(void)
+static void distribute_labelled_static_pvs_among_pvcs(void)
 {
     allow_worker_pods();
     create_class("kubernetes.io/no-provisioner", "", "volumeBindingMode: WaitForFirstConsumer");
@@ -329,7 +329,7 @@ static void share_out_marked_volumes(void)
     assert_string_equal(sim_content(kept), "old");
 }
 
-static void reuse_marked_volume(void)
+static void reuse_a_labelled_static_pv_after_a_failure(void)
 {
     allow_worker_pods();
     sim_allow_used_volumes();
@@ -457,22 +457,22 @@ static const char *const args[] = {"--copy-label=team", NULL};
     .check = check_and_count, .args = args, .max_runs = 8
 
 static const struct sim_scenario scenarios[] = {
-    {SCENARIO(provision_in_namespace)},
-    {SCENARIO(restore_in_namespace)},
+    {SCENARIO(provision_in_the_users_namespace)},
+    {SCENARIO(restore_a_snapshot_in_the_users_namespace)},
     {SCENARIO(skip_recovery_queue_for_scratch_volumes), .certificates = true},
     {SCENARIO(retain_directory_of_tenant)},
     {SCENARIO(replace_edited_tenant_claim)},
     {SCENARIO(retry_beside_undeletable_proxy), .serve = forbid_deletions},
     {SCENARIO(relay_error_of_provisioner)},
-    {SCENARIO(reuse_marked_volume), .certificates = true},
+    {SCENARIO(reuse_a_labelled_static_pv_after_a_failure), .certificates = true},
     {SCENARIO(trust_driver_with_private_volumes)},
-    {SCENARIO(clone_volume_itself)},
-    {SCENARIO(copy_from_view)},
+    {SCENARIO(clone_a_pvc_without_a_snapshot)},
+    {SCENARIO(copy_from_a_read_only_view_of_a_snapshot)},
     {SCENARIO(copy_to_other_file_system)},
     {SCENARIO(upload_without_topology)},
-    {SCENARIO(rely_on_zeros_once)},
-    {SCENARIO(drop_front_of_late_driver)},
-    {SCENARIO(share_out_marked_volumes), .certificates = true},
+    {SCENARIO(trust_a_new_volume_to_be_zeroed_only_on_the_first_attempt)},
+    {SCENARIO(delete_the_front_class_when_a_csi_driver_appears)},
+    {SCENARIO(distribute_labelled_static_pvs_among_pvcs), .certificates = true},
     {SCENARIO(obey_quota_of_real_class), .certificates = true},
     {SCENARIO(bind_retained_volume_again), .certificates = true},
 };

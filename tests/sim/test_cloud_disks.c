@@ -62,7 +62,7 @@ static void keep_volumes_of_empty_zone(void)
     assert_non_null(sim_latest(cached));
 }
 
-static void wake_empty_zone(void)
+static void wait_for_a_node_in_an_empty_zone(void)
 {
     create_zones("");
     move_node("node-1", "b");
@@ -76,9 +76,9 @@ static void wake_empty_zone(void)
     sim_within(20 * SIM_SECOND, sim_count(DC_KUBE_POD, HIDDEN) == 0);
 }
 
-static void wake_empty_zone_by_worker(void)
+static void scale_up_an_empty_zone_with_a_worker_pod(void)
 {
-    wake_empty_zone();
+    wait_for_a_node_in_an_empty_zone();
 }
 
 static void guard_node_during_snapshot(void)
@@ -135,7 +135,7 @@ static void give_nodes_four_slots(void)
                   sim_name(node));
 }
 
-static void leave_slots_for_pods(void)
+static void leave_attach_slots_for_pods(void)
 {
     const json_t *import = create_import("image", URL), *claims[8];
     size_t most = 0;
@@ -156,9 +156,9 @@ static void leave_slots_for_pods(void)
         await_filled(claims[i], URL);
 }
 
-static void leave_slots_beside_workers(void)
+static void leave_attach_slots_for_pods_beside_workers(void)
 {
-    leave_slots_for_pods();
+    leave_attach_slots_for_pods();
 }
 
 static const json_t *populate_for_pod(void)
@@ -293,7 +293,7 @@ static void read_device_through_snapshot(void)
               sim_count(DC_KUBE_SNAPSHOTCONTENT, NULL) == 0);
 }
 
-static void overtake_failing_imports(void)
+static void let_other_pvcs_overtake_failing_imports(void)
 {
     const json_t *import = create_import("image", URL);
 
@@ -346,7 +346,7 @@ static void check_read_only_copy_in_other_zone(void)
                  URL);
 }
 
-static void overtake_failing_attachments(void)
+static void let_other_pvcs_overtake_failing_attachments(void)
 {
     const json_t *import = create_import("image", URL);
 
@@ -413,13 +413,13 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSH
 
 static const struct sim_scenario scenarios[] = {
     {SCENARIO(keep_volumes_of_empty_zone, with_agents, 3)},
-    {SCENARIO(wake_empty_zone, with_agents, 4)},
-    {SCENARIO(wake_empty_zone_by_worker, with_pods, 3), .certificates = true},
+    {SCENARIO(wait_for_a_node_in_an_empty_zone, with_agents, 4)},
+    {SCENARIO(scale_up_an_empty_zone_with_a_worker_pod, with_pods, 3), .certificates = true},
     {SCENARIO(guard_node_during_snapshot, with_agents, 3)},
     {SCENARIO(restore_across_zones, with_agents, 4)},
     {SCENARIO(copy_across_zones, with_pods, 3), .certificates = true},
-    {SCENARIO(leave_slots_for_pods, with_agents, 3), .certificates = true},
-    {SCENARIO(leave_slots_beside_workers, with_pods, 3), .certificates = true},
+    {SCENARIO(leave_attach_slots_for_pods, with_agents, 3), .certificates = true},
+    {SCENARIO(leave_attach_slots_for_pods_beside_workers, with_pods, 3), .certificates = true},
     {SCENARIO(pass_attachment_to_pod, with_agents, 12)},
     {SCENARIO(detach_if_pod_leaves, with_agents, 4)},
     {SCENARIO(check_read_only_mode, with_agents, 6)},
@@ -427,11 +427,11 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(share_snapshot_of_cache, with_agents, 5)},
     {SCENARIO(read_in_tree_disk, with_pods, 3), .certificates = true},
     {SCENARIO(read_device_through_snapshot, with_pods, 4), .certificates = true},
-    {SCENARIO(overtake_failing_imports, with_agents, 3)},
+    {SCENARIO(let_other_pvcs_overtake_failing_imports, with_agents, 3)},
     {SCENARIO(clean_up_failed_device_snapshot, with_pods, 3), .certificates = true},
     {SCENARIO(keep_attachment_between_pods, with_agents, 3), .certificates = true},
     {SCENARIO(check_read_only_copy_in_other_zone, with_pods, 3), .certificates = true},
-    {SCENARIO(overtake_failing_attachments, with_agents, 3)},
+    {SCENARIO(let_other_pvcs_overtake_failing_attachments, with_agents, 3)},
     {SCENARIO(replace_disk_that_cannot_be_attached, with_agents, 3)},
     {SCENARIO(keep_attachment_of_last_disk, with_agents, 3)},
 };

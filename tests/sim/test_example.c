@@ -11,7 +11,7 @@ static bool is_ready(const json_t *source)
     return dc_json_has_condition(sim_latest(source), "Ready");
 }
 
-static void follow_claim(void)
+static void datasource_follows_its_pvc(void)
 {
     const json_t *source =
         sim_create("{kind: DataSource, metadata: {namespace: images, name: fedora}, "
@@ -38,10 +38,10 @@ static const struct dc_controller_entry controllers[] = {{&dc_datasources_contro
 static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, NULL};
 
 static const struct sim_scenario scenarios[] = {
-    {.name = "follow_claim",
+    {.name = "datasource_follows_its_pvc",
      .controllers = controllers,
      .neighbours = neighbours,
-     .run = follow_claim,
+     .run = datasource_follows_its_pvc,
      .check = check},
 };
 

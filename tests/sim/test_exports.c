@@ -82,7 +82,7 @@ static void serves_a_claim(void)
 }
 
 /* No reconcile sees the pod; and then none runs at all. */
-static void notices_writers(void)
+static void notices_a_pod_that_writes_to_the_volume(void)
 {
     const json_t *claim = sim_create_filled_claim("shop", "disk", "monday");
     const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
@@ -167,7 +167,7 @@ static void serves_a_workload(void)
               0);
 }
 
-static void finds_orphans(void)
+static void stops_orphaned_exports(void)
 {
     sim_create_filled_claim("shop", "disk", "monday");
     const json_t *first = create_export("shop", "first", CLAIM, "disk", "");
@@ -500,19 +500,19 @@ static void compete_for_a_folder(bool at_once)
               export_says(loser, "already contains a complete backup"));
 }
 
-static void two_pushes_compete(void)
+static void two_pushes_compete_for_one_prefix(void)
 {
     compete_for_a_folder(true);
 }
 
-static void released_agents_push(void)
+static void agents_of_an_earlier_release_push(void)
 {
     sim_bucket_is.released = true;
     compete_for_a_folder(false);
 }
 
 /* No mark says whose the folder is: first its volumes keep others out, and then its manifests are no obstacle to itself. */
-static void released_agents_finish(void)
+static void agents_of_an_earlier_release_complete_a_backup(void)
 {
     sim_bucket_is.released = true;
     sim_bucket_is.unreachable = "StoreObject";
@@ -533,7 +533,7 @@ static void released_agents_finish(void)
     assert_null(dc_json_at(sim_latest(first), "status.push.storingManifests"));
 }
 
-static void released_agents_serve(void)
+static void agents_of_an_earlier_release_serve_downloads(void)
 {
     sim_bucket_is.released = true;
     sim_create_filled_claim("shop", "disk", "monday");
@@ -699,14 +699,14 @@ static const struct sim_neighbour *const around_drills[] = {
 /* All runs take minutes: SIM_SEEDS asks for them. */
 static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(serves_a_claim, .max_runs = 10),
-    WITH_AGENTS(notices_writers, .max_runs = 1),
+    WITH_AGENTS(notices_a_pod_that_writes_to_the_volume, .max_runs = 1),
     WITH_AGENTS(waits_for_its_token, .max_runs = 6),
     WITH_AGENTS(reports_a_refused_token, .serve = refuse_secrets, .max_runs = 1),
     WITH_AGENTS(serves_a_snapshot, .allows = SIM_FORBIDDEN, .max_runs = 6),
     WITH_AGENTS(serves_a_workload, .max_runs = 6),
-    WITH_AGENTS(finds_orphans, .max_runs = 8),
+    WITH_AGENTS(stops_orphaned_exports, .max_runs = 8),
     WITH_AGENTS(reports_a_silent_agent, .max_runs = 1),
-    WITH_AGENTS(reports_a_cut_off_agent, .max_runs = 1),
+    WITH_AGENTS(reports_an_unreachable_agent, .max_runs = 1),
     WITH_AGENTS(stays_stuck_until_progress, .max_runs = 1),
     WITH_AGENTS(warns_of_a_slow_attach, .max_runs = 1),
     WITH_AGENTS(pushes_from_another_node, .max_runs = 1),
@@ -724,18 +724,18 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(encrypts_a_workload, .max_runs = 3),
     WITH_AGENTS(released_agents_never_encrypt, .max_runs = 2),
     WITH_AGENTS(leaves_an_available_volume, .max_runs = 1),
-    WITH_AGENTS(refuses_an_unfilled_copy, .max_runs = 1),
-    WITH_AGENTS(two_pushes_compete, .max_runs = 8),
-    WITH_AGENTS(released_agents_push, .max_runs = 8),
-    WITH_AGENTS(released_agents_finish, .max_runs = 1),
-    WITH_AGENTS(released_agents_serve, .max_runs = 3),
+    WITH_AGENTS(refuses_an_unpopulated_copy, .max_runs = 1),
+    WITH_AGENTS(two_pushes_compete_for_one_prefix, .max_runs = 8),
+    WITH_AGENTS(agents_of_an_earlier_release_push, .max_runs = 8),
+    WITH_AGENTS(agents_of_an_earlier_release_complete_a_backup, .max_runs = 1),
+    WITH_AGENTS(agents_of_an_earlier_release_serve_downloads, .max_runs = 3),
     WITH_AGENTS(locks_a_backup, .max_runs = 4),
     WITH_AGENTS(released_agents_lock_nothing, .max_runs = 1),
     WITH_AGENTS(retention_waits_for_locks, .max_runs = 1),
     WITH_AGENTS(kept_backups_stay_locked, .max_runs = 3),
     WITH_AGENTS(a_lock_that_fails_stops_no_other, .max_runs = 1),
     WITH_AGENTS(follows_a_schedule, .max_runs = 12),
-    WITH_AGENTS(follows_for_weeks, .max_runs = 1),
+    WITH_AGENTS(follows_a_schedule_for_weeks, .max_runs = 1),
     WITH_AGENTS(gives_up_a_push, .max_runs = 2),
     WITH_AGENTS(backs_up_for_weeks, .calm_only = true),
     WITH_AGENTS(repeats_a_push_for_days, .calm_only = true),
@@ -749,37 +749,38 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(two_schedules_compete, .max_runs = 4),
     WITH_AGENTS(stays_with_its_bundle, .max_runs = 4),
     WITH_AGENTS(reports_metrics, .max_runs = 1),
-    WITH_AGENTS(ignores_impostors, .max_runs = 1),
-    WITH_AGENTS(carries_on_a_released_schedule, .max_runs = 3),
+    WITH_AGENTS(ignores_objects_with_forged_names_and_labels, .max_runs = 1),
+    WITH_AGENTS(continues_a_schedule_of_an_earlier_release, .max_runs = 3),
     WITH_AGENTS(waits_for_its_crd, .serve = prune_status, .max_runs = 1),
     APPLICATION(stores_the_application, .max_runs = 3),
     APPLICATION(stores_secrets_encrypted, .max_runs = 1),
     APPLICATION(stores_an_instance_type, .max_runs = 1),
     APPLICATION(keeps_the_first_manifests, .max_runs = 1),
     APPLICATION(reports_a_call_that_is_too_large, .max_runs = 1),
-    APPLICATION(goes_on_without_some_objects, .allows = SIM_FORBIDDEN, .max_runs = 1),
-    APPLICATION(checks_who_asks, .max_runs = 1),
-    DRILL(proves_a_backup, .max_runs = 12),
-    DRILL(proves_encrypted_backups, .max_runs = 1),
-    DRILL(proves_adopted_backups_by_local_time, .max_runs = 1),
+    APPLICATION(continues_without_objects_that_it_cannot_include, .allows = SIM_FORBIDDEN,
+                .max_runs = 1),
+    APPLICATION(checks_the_users_permission_for_each_included_kind, .max_runs = 1),
+    DRILL(drill_verifies_a_backup, .max_runs = 12),
+    DRILL(drill_verifies_encrypted_backups, .max_runs = 1),
+    DRILL(drill_verifies_adopted_backups_by_local_time, .max_runs = 1),
     DRILL(finds_a_flipped_bit, .max_runs = 2),
     DRILL(reads_older_backups_in_turn, .max_runs = 1),
-    DRILL(tells_trouble_from_damage, .max_runs = 1),
-    DRILL(holds_back_retention, .max_runs = 1),
-    DRILL(removes_only_its_own, .max_runs = 3),
-    DRILL(spares_a_volume_of_others, .max_runs = 1),
-    DRILL(gives_way_to_backups, .max_runs = 2),
+    DRILL(distinguishes_temporary_errors_from_damage, .max_runs = 1),
+    DRILL(a_drill_holds_back_retention, .max_runs = 1),
+    DRILL(a_drill_deletes_only_its_own_objects, .max_runs = 3),
+    DRILL(a_drill_keeps_an_unrelated_volume, .max_runs = 1),
+    DRILL(a_drill_yields_to_backups, .max_runs = 2),
     WITH_AGENTS(counts_only_what_the_bucket_has, .max_runs = 3),
     WITH_AGENTS(notices_an_emptied_bucket, .max_runs = 2),
-    DRILL(verdicts_and_holds_outlive_the_cluster, .max_runs = 3),
+    DRILL(drill_results_and_holds_outlive_the_cluster, .max_runs = 3),
     WITH_AGENTS(notices_a_deleted_key, .max_runs = 2),
     WITH_AGENTS(notices_a_replaced_key, .max_runs = 2),
     WITH_AGENTS(obeys_legal_holds, .max_runs = 2),
     WITH_AGENTS(keeps_the_base_of_a_single_export, .max_runs = 2),
     WITH_AGENTS(keeps_hidden_backups_locked, .max_runs = 2),
-    WITH_AGENTS(locks_by_two_clocks, .max_runs = 2),
-    WITH_AGENTS(reads_around_a_refused_backup, .max_runs = 2),
-    DRILL(starts_empty_only_with_proof, .max_runs = 3),
+    WITH_AGENTS(locks_correctly_when_the_stores_clock_differs, .max_runs = 2),
+    WITH_AGENTS(reads_other_backups_when_one_is_denied, .max_runs = 2),
+    DRILL(starts_empty_only_if_no_backup_ever_had_the_volume, .max_runs = 3),
     DRILL(chooses_a_backup_without_agents, .certificates = true, .max_runs = 3),
     DRILL(keeps_the_undo_of_a_lossy_backup, .max_runs = 1),
     DRILL(restores_a_backup_in_place, .max_runs = 6),
@@ -788,17 +789,17 @@ static const struct sim_scenario scenarios[] = {
     DRILL(restores_the_selected_part_of_a_partial_backup, .max_runs = 6),
     DRILL(gives_up_on_a_backup_that_it_cannot_read, .max_runs = 6),
     DRILL(replaces_nothing_without_the_whole_backup, .max_runs = 1),
-    DRILL(fills_claims_from_one_backup, .max_runs = 6),
-    DRILL(waits_for_a_person_at_a_bad_backup, .max_runs = 2),
+    DRILL(populates_pvcs_from_the_same_backup, .max_runs = 6),
+    DRILL(waits_for_the_user_if_a_backup_is_damaged, .max_runs = 2),
     DRILL(finds_the_last_copy_of_a_volume, .max_runs = 2),
-    DRILL(refuses_a_backup_that_the_key_does_not_prove, .max_runs = 2),
-    DRILL(damage_holds_up_no_new_replica, .max_runs = 1),
-    DRILL(follows_a_bound_sibling, .max_runs = 3),
+    DRILL(refuses_a_backup_that_the_key_does_not_authenticate, .max_runs = 2),
+    DRILL(a_damaged_backup_blocks_no_new_replica, .max_runs = 1),
+    DRILL(uses_the_same_backup_as_a_bound_sibling_pvc, .max_runs = 3),
     DRILL(an_empty_start_hides_no_backup, .max_runs = 3),
     DRILL(moved_backups_restore_nothing_stale, .max_runs = 3),
     DRILL(a_rehearsal_stays_out_of_production, .max_runs = 3),
     DRILL(a_returning_cluster_rolls_nothing_back, .max_runs = 3),
-    DRILL(starts_over_when_its_backup_goes, .max_runs = 3),
+    DRILL(starts_over_when_its_backup_is_deleted, .max_runs = 3),
     WITH_AGENTS(recognises_its_backup_after_an_outage, .max_runs = 3),
     WITH_AGENTS(reports_mistakes_before_the_first_backup, .max_runs = 3,
                 .allows = SIM_FORBIDDEN),

@@ -120,7 +120,7 @@ static void count_claims(struct dc_view *v, const json_t *object, struct dc_outc
             out);
 }
 
-static void wake_for_what_was_read(void)
+static void reconcile_when_an_object_that_was_read_changes(void)
 {
     const json_t *source = begin_with(count_claims);
     const char *owner = sim_text("ownerReferences: [{apiVersion: cdi.kubevirt.io/v1beta1, "
@@ -152,7 +152,7 @@ static void tell_whether_snapshots_exist(struct dc_view *v, const json_t *object
 }
 
 /* No request is spent on kinds that are missing. */
-static void notice_kinds_that_come(void)
+static void notice_crds_that_are_installed(void)
 {
     memset(&world, 0, sizeof world);
     world.decide = tell_whether_snapshots_exist;
@@ -188,7 +188,7 @@ static bool refuse_snapshots(const struct sim_request *request, struct sim_reply
 }
 
 /* kubectl delete -k takes a kind and the role for it: the API server answers 403, not 404. */
-static void notice_kinds_that_go(void)
+static void notice_crds_that_are_deleted(void)
 {
     memset(&world, 0, sizeof world);
     world.decide = tell_whether_snapshots_exist;
@@ -243,7 +243,7 @@ static void check_order(const struct sim_change *change)
                     "a request came before finalizer and status");
 }
 
-static void carry_out_in_order(void)
+static void apply_an_outcome_in_order(void)
 {
     const json_t *source = begin_with(keep_a_claim);
 
@@ -256,7 +256,7 @@ static void carry_out_in_order(void)
     assert_int_equal(sim_count(DC_KUBE_PVC, NS), 0);
 }
 
-static void see_own_writes(void)
+static void see_our_own_writes_in_the_cache(void)
 {
     memset(&world, 0, sizeof world);
     world.decide = keep_a_claim;
@@ -315,7 +315,7 @@ static bool refuse_claims(const struct sim_request *request, struct sim_reply *r
     return true;
 }
 
-static void back_off(void)
+static void back_off_after_repeated_failures(void)
 {
     const json_t *source = begin_with(keep_a_claim);
 
@@ -395,7 +395,7 @@ static void write_unknown_field(struct dc_view *v, const json_t *object, struct 
 }
 
 /* As with the CRD of an earlier release. */
-static void go_on_when_the_status_is_pruned(void)
+static void continue_when_the_status_is_pruned(void)
 {
     begin_with(write_unknown_field);
     sim_await(sim_get(DC_KUBE_PVC, NS, "disk"));
@@ -518,7 +518,7 @@ static bool delay_pods(const struct sim_request *request, struct sim_reply *ret)
     return true;
 }
 
-static void share_lists(void)
+static void share_one_list_between_reconciles(void)
 {
     const json_t *sources_made[60] = {begin_with(list_twice)};
 
@@ -571,21 +571,21 @@ static const struct sim_neighbour *const neighbours[] = {&sim_binder, NULL};
     }
 
 static const struct sim_scenario scenarios[] = {
-    SCENARIO(wake_for_what_was_read, .max_runs = 6),
-    SCENARIO(notice_kinds_that_come, .max_runs = 6),
-    SCENARIO(notice_kinds_that_go, .serve = refuse_snapshots, .allows = SIM_FORBIDDEN,
+    SCENARIO(reconcile_when_an_object_that_was_read_changes, .max_runs = 6),
+    SCENARIO(notice_crds_that_are_installed, .max_runs = 6),
+    SCENARIO(notice_crds_that_are_deleted, .serve = refuse_snapshots, .allows = SIM_FORBIDDEN,
              .max_runs = 1),
-    SCENARIO(carry_out_in_order, .check = check_order),
-    SCENARIO(see_own_writes, .max_runs = 1),
+    SCENARIO(apply_an_outcome_in_order, .check = check_order),
+    SCENARIO(see_our_own_writes_in_the_cache, .max_runs = 1),
     SCENARIO(find_what_a_crash_has_left, .max_runs = 0),
     SCENARIO(find_many_leftovers, .max_runs = 1),
     SCENARIO(hold_few_lists_at_once, .max_runs = 4),
-    SCENARIO(share_lists, .serve = delay_pods, .max_runs = 4),
+    SCENARIO(share_one_list_between_reconciles, .serve = delay_pods, .max_runs = 4),
     SCENARIO(let_no_lister_starve_another, .max_runs = 1),
-    SCENARIO(back_off, .serve = refuse_claims, .max_runs = 1),
+    SCENARIO(back_off_after_repeated_failures, .serve = refuse_claims, .max_runs = 1),
     SCENARIO(end_jobs_that_hang, .max_runs = 1),
     SCENARIO(notice_a_wait_that_is_overdue, .max_runs = 1),
-    SCENARIO(go_on_when_the_status_is_pruned, .max_runs = 1, .allows = SIM_INVALID),
+    SCENARIO(continue_when_the_status_is_pruned, .max_runs = 1, .allows = SIM_INVALID),
     SCENARIO(observe_each_generation, .max_runs = 1),
     SCENARIO(write_once_if_the_generation_is_pruned, .serve = drop_generation, .max_runs = 1),
 };

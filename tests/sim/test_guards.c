@@ -19,7 +19,7 @@ static const json_t *begin_guarded_fill(void)
     return claim;
 }
 
-static void guard_long_fill(void)
+static void guard_the_node_of_a_long_transfer(void)
 {
     const json_t *claim = begin_guarded_fill(), *guard = get_guard();
 
@@ -75,7 +75,7 @@ static void use_configured_resources(void)
     assert_string_equal(get_request_of_next_guard("cpu=10m"), "0");
 }
 
-static void spare_short_fills_and_waits(void)
+static void create_no_guard_for_short_transfers_and_waits(void)
 {
     allow_worker_pods();
     create_claim("sent", create_upload("sent"), "");
@@ -98,10 +98,10 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_PODS, 
     .neighbours = neighbours, .check = check_invariants, .max_runs = 8
 
 static const struct sim_scenario scenarios[] = {
-    {SCENARIO(guard_long_fill)},
+    {SCENARIO(guard_the_node_of_a_long_transfer)},
     {SCENARIO(stay_evicted_during_drain)},
     {SCENARIO(use_configured_resources)},
-    {SCENARIO(spare_short_fills_and_waits), .certificates = true},
+    {SCENARIO(create_no_guard_for_short_transfers_and_waits), .certificates = true},
 };
 
 SIM_MAIN(scenarios)

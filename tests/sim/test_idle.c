@@ -47,13 +47,13 @@ static void leave_work_behind(void)
     sim_await(sim_copies(URL) == 3);
 }
 
-static void rest_with_all_kinds(void)
+static void stay_idle_with_all_crds(void)
 {
     leave_work_behind();
     expect_silence();
 }
 
-static void rest_without_optional_kinds(void)
+static void stay_idle_without_optional_crds(void)
 {
     static const int optional[] = {
         DC_KUBE_DATAVOLUME,         DC_KUBE_DATASOURCE,     DC_KUBE_IMPORTCRON,
@@ -71,7 +71,7 @@ static void rest_without_optional_kinds(void)
     expect_silence();
 }
 
-static void rest_with_own_certificates(void)
+static void stay_idle_with_supplied_certificates(void)
 {
     expect_silence();
     sim_delete(sim_get(DC_KUBE_SECRET, "decant-system", "decant-node-tls"));
@@ -100,9 +100,9 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, &sim_sched
     .max_runs = 1
 
 static const struct sim_scenario scenarios[] = {
-    {SCENARIO(rest_with_all_kinds)},
-    {SCENARIO(rest_without_optional_kinds)},
-    {SCENARIO(rest_with_own_certificates), .certificates = true},
+    {SCENARIO(stay_idle_with_all_crds)},
+    {SCENARIO(stay_idle_without_optional_crds)},
+    {SCENARIO(stay_idle_with_supplied_certificates), .certificates = true},
 };
 
 SIM_MAIN(scenarios)

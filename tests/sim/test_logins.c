@@ -275,7 +275,7 @@ static bool says(const json_t *object, const char *text)
 
 /* --- Imports --- */
 
-static void says_what_is_missing(void)
+static void reports_missing_configuration(void)
 {
     begin();
     const json_t *import = import_as_reader("disk", "s3", IMAGE);
@@ -301,7 +301,7 @@ static void says_what_is_missing(void)
     await_filled(claim, "s3+" IMAGE);
 }
 
-static void renews_a_fill(void)
+static void renews_the_credentials_of_an_import(void)
 {
     prepare();
     allow_worker_pods();
@@ -319,13 +319,13 @@ static void renews_a_fill(void)
     assert_int_equal(world.asked, asked);
 }
 
-static void renews_a_worker(void)
+static void renews_the_credentials_of_a_worker_pod(void)
 {
-    renews_a_fill();
+    renews_the_credentials_of_an_import();
 }
 
 /* The fill goes on with the login that it has. */
-static void outlasts_an_outage(void)
+static void survives_an_outage_of_the_token_service(void)
 {
     const json_t *binding = prepare();
     sim_source("s3+" IMAGE)->fill_ms = 3 * SIM_HOUR;
@@ -350,7 +350,7 @@ static void outlasts_an_outage(void)
 }
 
 /* A probe that is tried for hours gets new logins too. */
-static void probes_for_hours(void)
+static void renews_the_credentials_of_a_long_probe(void)
 {
     prepare();
     sim_source("s3+" IMAGE)->http_status = 503;
@@ -361,7 +361,7 @@ static void probes_for_hours(void)
     await_filled(claim, "s3+" IMAGE);
 }
 
-static void logs_in_only_where_named(void)
+static void sends_tokens_only_to_the_configured_service(void)
 {
     static const char *const others[][3] = {
         {"s3", "https://s3.example.org.example.net/images/a", "--s3-token-service=https://s3."},
@@ -382,7 +382,7 @@ static void logs_in_only_where_named(void)
     assert_int_equal(sim_probes_on("node-1") + sim_probes_on("node-2"), 0);
 }
 
-static void trusts_the_named_ca(void)
+static void trusts_the_configured_ca(void)
 {
     prepare();
     const json_t *claim = create_claim("disk", import_as_reader("disk", "s3", IMAGE), "");
@@ -397,7 +397,7 @@ static void trusts_the_named_ca(void)
     await_filled(claim, "s3+" IMAGE);
 }
 
-static void passes_a_silent_service(void)
+static void is_not_blocked_by_an_unresponsive_token_service(void)
 {
     prepare();
     for (int i = 0; i < 20; i++)
@@ -470,7 +470,7 @@ static const json_t *import_folders(const char *name, const char *last)
 }
 
 /* The login that ends first says when. */
-static void renews_each_folder(void)
+static void renews_the_credentials_of_each_source_in_spec_folders(void)
 {
     prepare();
     sim_watch_calls(check_folder_call);
@@ -487,7 +487,7 @@ static void renews_each_folder(void)
     assert_int_equal(sim_source("blank")->fills, 1);
 }
 
-static void lends_no_login_to_another_folder(void)
+static void shares_no_credentials_between_sources_in_spec_folders(void)
 {
     prepare();
     const json_t *store = import_folders(
@@ -518,7 +518,7 @@ static int ask_for_token(const char *spec)
         .status;
 }
 
-static void gets_no_token_for_the_api(void)
+static void requests_no_token_that_the_api_server_would_accept(void)
 {
     prepare();
     assert_int_equal(ask_for_token("audiences: [sts.amazonaws.com]"), 201);
@@ -533,7 +533,7 @@ static void gets_no_token_for_the_api(void)
 
 #define TO(key) "destination: {s3: {url: '" BUCKET "/" key "', serviceAccountName: reader}}"
 
-static void renews_a_push(void)
+static void renews_the_credentials_of_a_push(void)
 {
     prepare();
     sim_create_filled_claim("app", "disk", "monday");
@@ -605,19 +605,19 @@ static const struct sim_neighbour *const around_exports[] = {
     .neighbours = around_exports, .check = check_backups, .max_runs = runs
 
 static const struct sim_scenario scenarios[] = {
-    {CLAIMS(says_what_is_missing, with_agents, 4), .allows = SIM_FORBIDDEN},
-    {CLAIMS(renews_a_fill, with_agents, 24)},
-    {CLAIMS(renews_a_worker, with_pods, 3), .certificates = true},
-    {CLAIMS(outlasts_an_outage, with_agents, 1), .allows = SIM_FORBIDDEN},
-    {CLAIMS(probes_for_hours, with_agents, 1)},
-    {CLAIMS(logs_in_only_where_named, with_agents, 1)},
-    {CLAIMS(trusts_the_named_ca, with_ca, 1)},
-    {CLAIMS(passes_a_silent_service, with_agents, 1)},
+    {CLAIMS(reports_missing_configuration, with_agents, 4), .allows = SIM_FORBIDDEN},
+    {CLAIMS(renews_the_credentials_of_an_import, with_agents, 24)},
+    {CLAIMS(renews_the_credentials_of_a_worker_pod, with_pods, 3), .certificates = true},
+    {CLAIMS(survives_an_outage_of_the_token_service, with_agents, 1), .allows = SIM_FORBIDDEN},
+    {CLAIMS(renews_the_credentials_of_a_long_probe, with_agents, 1)},
+    {CLAIMS(sends_tokens_only_to_the_configured_service, with_agents, 1)},
+    {CLAIMS(trusts_the_configured_ca, with_ca, 1)},
+    {CLAIMS(is_not_blocked_by_an_unresponsive_token_service, with_agents, 1)},
     {CLAIMS(logs_in_at_google, with_agents, 3)},
-    {CLAIMS(renews_each_folder, with_agents, 12)},
-    {CLAIMS(lends_no_login_to_another_folder, with_agents, 1)},
-    {CLAIMS(gets_no_token_for_the_api, with_agents, 1)},
-    {EXPORTS(renews_a_push, 3)},
+    {CLAIMS(renews_the_credentials_of_each_source_in_spec_folders, with_agents, 12)},
+    {CLAIMS(shares_no_credentials_between_sources_in_spec_folders, with_agents, 1)},
+    {CLAIMS(requests_no_token_that_the_api_server_would_accept, with_agents, 1)},
+    {EXPORTS(renews_the_credentials_of_a_push, 3)},
     {EXPORTS(backs_up_and_drills, 2)},
 };
 

@@ -185,13 +185,13 @@ static void restore_in_place(void)
     restore_and_start("vm", "root");
 }
 
-static void restore_where_the_class_waits(void)
+static void restore_with_wait_for_first_consumer(void)
 {
     prepare_snapshot("late");
     restore_and_start("vm", "root");
 }
 
-static void restore_a_copy_without_the_right(void)
+static void restore_a_copy_without_permission_to_clone(void)
 {
     prepare_snapshot("fast");
     sim_delete(sim_get(SIM_ROLEBINDING, IMAGES, "cloner"));
@@ -199,7 +199,7 @@ static void restore_a_copy_without_the_right(void)
     assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "root")), "later");
 }
 
-static void restore_a_deleted_machine(void)
+static void restore_a_deleted_vm(void)
 {
     prepare_snapshot("fast");
     sim_delete(get_machine("vm"));
@@ -207,7 +207,7 @@ static void restore_a_deleted_machine(void)
     restore_and_start("vm", "root");
 }
 
-static void restore_it_without_the_image(void)
+static void restore_a_vm_whose_image_is_gone(void)
 {
     prepare_snapshot("fast");
     sim_delete(get_machine("vm"));
@@ -448,10 +448,10 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(boot_from_a_golden_image, 3),
     SCENARIO(wait_for_the_import, 1),
     SCENARIO(restore_in_place, 12),
-    SCENARIO(restore_where_the_class_waits, 3),
-    SCENARIO(restore_a_copy_without_the_right, 4),
-    SCENARIO(restore_a_deleted_machine, 4),
-    SCENARIO(restore_it_without_the_image, 3),
+    SCENARIO(restore_with_wait_for_first_consumer, 3),
+    SCENARIO(restore_a_copy_without_permission_to_clone, 4),
+    SCENARIO(restore_a_deleted_vm, 4),
+    SCENARIO(restore_a_vm_whose_image_is_gone, 3),
     SCENARIO(undo_a_switch_of_claims, 3),
     SCENARIO(undo_without_an_unplugged_disk, 3),
     SCENARIO(restore_a_clone_with_every_kind_of_disk, 3),

@@ -398,7 +398,7 @@ static const json_t *create_pool(const char *name)
                       name, name);
 }
 
-static void name_the_deleted_class_of_a_snapshot(void)
+static void report_the_deleted_class_of_a_snapshot(void)
 {
     static const struct route leave = {"retired", "Block", "storageClassName: fast, move: {}"};
     const json_t *class = create_pool("retired");
@@ -651,7 +651,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(undo_after_a_year, .max_runs = 6),
     SCENARIO(record_an_undo_as_the_users_choice, .max_runs = 1),
     SCENARIO(restore_a_snapshot_from_before_the_move, .max_runs = 3),
-    SCENARIO(name_the_deleted_class_of_a_snapshot, .max_runs = 1),
+    SCENARIO(report_the_deleted_class_of_a_snapshot, .max_runs = 1),
     SCENARIO(leave_a_static_volume, .max_runs = 1),
     SCENARIO(restart_if_a_pod_does_not_end, .max_runs = 1),
     SCENARIO(respect_a_later_retain, .max_runs = 1),

@@ -25,7 +25,7 @@ static void create_snapshot_class(const char *name, const char *driver, bool is_
                name, is_default ? "true" : "false", driver);
 }
 
-static void follow_a_class(void)
+static void profile_follows_its_storage_class(void)
 {
     const json_t *written =
         sim_create("{kind: StorageProfile, metadata: {name: a}, spec: {cloneStrategy: copy}}");
@@ -88,7 +88,7 @@ static void use_disk_images_on_gke(void)
     sim_await(!get_image_class());
 }
 
-static void bring_another_cdi_object(void)
+static void create_a_second_cdi_object(void)
 {
     sim_await(dc_json_text_is(sim_get(DC_KUBE_CDI, NULL, "cdi"), "status.phase", "Deployed"));
 
@@ -111,7 +111,7 @@ static bool has_phase(const json_t *claim, const char *phase)
 }
 
 /* Kubernetes binds the claim to a free volume, which has nothing of the upload. */
-static void take_an_upload(void)
+static void upload_target_bound_to_an_unrelated_volume_is_not_populated(void)
 {
     const json_t *claim =
         sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: app, name: disk, "
@@ -148,19 +148,22 @@ static const struct dc_controller_entry targets[] = {{&dc_uploadtargets_controll
 static const struct sim_neighbour *const storage[] = {SIM_STORAGE, NULL};
 
 static const struct sim_scenario scenarios[] = {
-    {.name = "follow_a_class", .controllers = profiles, .run = follow_a_class, .check = check},
+    {.name = "profile_follows_its_storage_class",
+     .controllers = profiles,
+     .run = profile_follows_its_storage_class,
+     .check = check},
     {.name = "use_disk_images_on_gke",
      .controllers = profiles,
      .run = use_disk_images_on_gke,
      .max_runs = 3},
-    {.name = "bring_another_cdi_object",
+    {.name = "create_a_second_cdi_object",
      .controllers = profiles,
-     .run = bring_another_cdi_object,
+     .run = create_a_second_cdi_object,
      .check = check},
-    {.name = "take_an_upload",
+    {.name = "upload_target_bound_to_an_unrelated_volume_is_not_populated",
      .controllers = targets,
      .neighbours = storage,
-     .run = take_an_upload,
+     .run = upload_target_bound_to_an_unrelated_volume_is_not_populated,
      .check = check},
 };
 

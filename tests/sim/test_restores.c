@@ -363,7 +363,7 @@ static void restore_under_another_name(void)
     await_volumes(2);
 }
 
-static void name_what_is_in_the_way(void)
+static void report_what_blocks_the_restore(void)
 {
     prepare_without_role(1, 1, "Retain");
     await_end(create_restore("running", DB), "Failed", "TargetRuns", "");
@@ -420,7 +420,7 @@ static void fail_if_the_target_is_started(void)
 }
 
 /* The workload is stopped by then, and nobody else would start it. */
-static void go_on_when_the_namespace_grows(void)
+static void continue_when_the_namespace_gains_many_objects(void)
 {
     prepare(1, 1, "Retain");
     const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
@@ -453,7 +453,7 @@ static void delete_the_namespace_meanwhile(void)
     await_volumes(0);
 }
 
-static void spare_a_claim_made_meanwhile(void)
+static void keep_a_pvc_that_is_created_during_the_restore(void)
 {
     prepare(1, 1, "Retain");
     world.guards_later = false;
@@ -654,7 +654,7 @@ static bool refuse_snapshots(const struct sim_request *request, struct sim_reply
     return true;
 }
 
-static void go_on_when_the_undo_is_refused(void)
+static void continue_when_the_undo_snapshot_is_rejected(void)
 {
     prepare(1, 1, "Retain");
     await_end(create_restore("must", STOP ", undo: {policy: Required}"), "Failed", "UndoFailed",
@@ -752,7 +752,7 @@ static void keep_the_old_volume_for_its_snapshots(void)
     await_volumes(1);
 }
 
-static void spare_an_old_volume_that_was_used_again(void)
+static void keep_an_old_volume_that_was_used_again(void)
 {
     const json_t *old = replace_volume_with_snapshots();
 
@@ -787,12 +787,12 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(restart_if_a_pod_does_not_end, .max_runs = 3),
     SCENARIO(keep_what_is_not_restored, .max_runs = 3),
     SCENARIO(restore_under_another_name, .max_runs = 3),
-    SCENARIO(name_what_is_in_the_way, .max_runs = 3, .allows = SIM_FORBIDDEN),
+    SCENARIO(report_what_blocks_the_restore, .max_runs = 3, .allows = SIM_FORBIDDEN),
     SCENARIO(refuse_another_selector, .max_runs = 3, .allows = SIM_INVALID),
     SCENARIO(fail_if_the_target_is_started, .max_runs = 3),
-    SCENARIO(go_on_when_the_namespace_grows, .max_runs = 1),
+    SCENARIO(continue_when_the_namespace_gains_many_objects, .max_runs = 1),
     SCENARIO(delete_the_namespace_meanwhile, .max_runs = 6, .allows = SIM_FORBIDDEN),
-    SCENARIO(spare_a_claim_made_meanwhile, .max_runs = 3),
+    SCENARIO(keep_a_pvc_that_is_created_during_the_restore, .max_runs = 3),
     SCENARIO(undo_a_restore, .max_runs = 12),
     SCENARIO(keep_the_old_volume_for_a_day, .max_runs = 1),
     SCENARIO(undo_without_a_workload, .max_runs = 1),
@@ -802,10 +802,10 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(continue_after_an_upgrade, .max_runs = 1),
     SCENARIO(keep_writes_after_the_undo, .max_runs = 1),
     SCENARIO(keep_annotations_and_the_lineage, .max_runs = 1),
-    SCENARIO(go_on_when_the_undo_is_refused, .max_runs = 1, .serve = refuse_snapshots,
-             .allows = SIM_FORBIDDEN),
+    SCENARIO(continue_when_the_undo_snapshot_is_rejected, .max_runs = 1,
+             .serve = refuse_snapshots, .allows = SIM_FORBIDDEN),
     SCENARIO(keep_the_old_volume_for_its_snapshots, .max_runs = 4),
-    SCENARIO(spare_an_old_volume_that_was_used_again, .max_runs = 1),
+    SCENARIO(keep_an_old_volume_that_was_used_again, .max_runs = 1),
     SCENARIO(restore_rounded_volumes, .max_runs = 2),
     SCENARIO(fail_where_the_driver_refuses, .max_runs = 1),
 };

@@ -297,7 +297,7 @@ static void import_through_cache(void)
 
 /* --- Races --- */
 
-static void take_turns(void)
+static void readers_of_one_volume_take_turns(void)
 {
     const json_t *first = start_clone("first", ""), *second = start_clone("second", "");
 
@@ -353,7 +353,7 @@ static void cancel_copy(void)
     sim_delete(claim);
 }
 
-static void lose_policy(void)
+static void refuse_the_copy_when_the_admission_policy_is_removed(void)
 {
     sim_delete(sim_get(DC_KUBE_ADMISSIONBINDING, NULL, DC_READ_FENCE_POLICY));
     const json_t *export = start_download(), *claim = start_clone("copy", "");
@@ -522,12 +522,12 @@ static const struct operation {
     OPERATION(back_up_stopped_workload, SNAPSHOT | LOCK | REFUSED),
     OPERATION(move_workload, ANY),
     OPERATION(import_through_cache, ANY),
-    OPERATION(take_turns, LOCK),
+    OPERATION(readers_of_one_volume_take_turns, LOCK),
     OPERATION(await_detach_by_kubernetes, LOCK),
     OPERATION(await_pod_that_the_cache_lacks, LOCK),
     OPERATION(leave_volume_to_pod_that_bypasses_the_policy, LOCK),
     OPERATION(cancel_copy, SNAPSHOT | LOCK),
-    OPERATION(lose_policy, LOCK),
+    OPERATION(refuse_the_copy_when_the_admission_policy_is_removed, LOCK),
     OPERATION(uninstall_during_copy, LOCK),
     OPERATION(cancel_export_before_its_snapshot_is_bound, SNAPSHOT),
     OPERATION(retake_snapshot_of_exact_copy_after_a_write, SNAPSHOT),

@@ -128,7 +128,7 @@ static void create_set(void)
     remove_group_class();
 }
 
-static void takes_a_stateful_set(void)
+static void snapshots_a_stateful_set(void)
 {
     create_set();
     const json_t *s = take_snapshot("s", OF_SET, "");
@@ -150,7 +150,7 @@ static void takes_a_stateful_set(void)
     sim_await(sim_count(DC_KUBE_SNAPSHOT, NS) == 0);
 }
 
-static void takes_other_kinds(void)
+static void snapshots_other_kinds_of_workload(void)
 {
     create_set();
     (void)sim_create("{kind: Deployment, metadata: {namespace: " NS
@@ -180,7 +180,7 @@ static void takes_other_kinds(void)
 }
 
 /* I6. */
-static void refuses_at_once(void)
+static void refuses_invalid_snapshots_immediately(void)
 {
     (void)sim_create("{kind: Pod, metadata: {namespace: " NS
                      ", name: bare}, spec: {containers: [{name: c, image: none}]}}");
@@ -238,7 +238,7 @@ static void warns_when_its_volume_is_deleted(void)
 }
 
 /* I11: what is created again under the name, labels and all, has later data. */
-static void misses_a_volume_snapshot(void)
+static void reports_a_deleted_volume_snapshot(void)
 {
     create_claims();
     remove_group_class();
@@ -262,7 +262,7 @@ static void misses_a_volume_snapshot(void)
 
 /* --- Groups --- */
 
-static void takes_a_group(void)
+static void takes_a_group_snapshot(void)
 {
     (void)create_pods(true);
     const json_t *s = take_snapshot("s", OF_ALL, "");
@@ -285,7 +285,7 @@ static bool is_group_create(const struct sim_request *r)
     return r->verb == DC_KUBE_CREATE && r->kind == DC_KUBE_GROUPSNAPSHOT;
 }
 
-static void does_without_a_group(void)
+static void falls_back_from_a_group_to_volume_snapshots(void)
 {
     (void)create_pods(true);
     snapshot_world.refuses = is_group_create;
@@ -358,7 +358,7 @@ static void is_deleted_while_frozen(void)
     assert_int_equal(sim_count(DC_KUBE_GROUPSNAPSHOT, NS), 0);
 }
 
-static void loses_its_finalizer(void)
+static void thaws_after_its_finalizer_is_removed(void)
 {
     const struct sim_guest *b = create_pods(false);
     const json_t *s = take_snapshot("s", OF_ALL, "");
@@ -504,7 +504,7 @@ static struct sim_guest *create_machine(void)
 }
 
 /* KubeVirt's timer is gone after the first thaw, which fails. */
-static void freezes_a_machine(void)
+static void freezes_a_vm(void)
 {
     create_machine()->jammed_until_ms = sim_now() + 2 * SIM_SECOND;
     const json_t *s = take_snapshot("s", OF_MACHINE, "");
@@ -536,13 +536,13 @@ static void thaw_without_us(int64_t clock_shift_ms)
     assert_true(has_indication(s, "QuiesceTimeout"));
 }
 
-static void a_machine_thaws_without_us(void)
+static void a_vm_thaws_by_itself(void)
 {
     thaw_without_us(0);
 }
 
 /* By the clock of the next controller the limit is not over: only the time of the volume tells. */
-static void a_machine_thaws_unnoticed(void)
+static void a_vm_thaws_unnoticed(void)
 {
     thaw_without_us(-2 * (int64_t)SIM_MINUTE);
 }
@@ -560,19 +560,19 @@ static const struct sim_neighbour *const neighbours[] = {
 
 /* The usual run has every fault at every write of one freeze, and a sample of the rest; SIM_SEEDS asks for all. */
 static const struct sim_scenario scenarios[] = {
-    SCENARIO(takes_a_stateful_set, .max_runs = 4),
-    SCENARIO(takes_other_kinds, .max_runs = 1),
-    SCENARIO(refuses_at_once, .max_runs = 2),
+    SCENARIO(snapshots_a_stateful_set, .max_runs = 4),
+    SCENARIO(snapshots_other_kinds_of_workload, .max_runs = 1),
+    SCENARIO(refuses_invalid_snapshots_immediately, .max_runs = 2),
     SCENARIO(fails_at_its_deadline, .max_runs = 3),
     SCENARIO(warns_when_its_volume_is_deleted, .max_runs = 1),
-    SCENARIO(misses_a_volume_snapshot, .max_runs = 1),
-    SCENARIO(takes_a_group, .max_runs = 12),
-    SCENARIO(does_without_a_group, .max_runs = 2),
+    SCENARIO(reports_a_deleted_volume_snapshot, .max_runs = 1),
+    SCENARIO(takes_a_group_snapshot, .max_runs = 12),
+    SCENARIO(falls_back_from_a_group_to_volume_snapshots, .max_runs = 2),
     SCENARIO(waits_for_a_slow_group, .max_runs = 1),
     SCENARIO(freezes_and_thaws),
     SCENARIO(two_snapshots_take_turns, .max_runs = 8),
     SCENARIO(is_deleted_while_frozen, .max_runs = 12),
-    SCENARIO(loses_its_finalizer, .max_runs = 1),
+    SCENARIO(thaws_after_its_finalizer_is_removed, .max_runs = 1),
     SCENARIO(a_hook_ends_late, .max_runs = 12),
     SCENARIO(a_hook_outlasts_its_thaw, .max_runs = 2),
     SCENARIO(a_hook_outlasts_its_controller, .max_runs = 2),
@@ -580,27 +580,27 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(a_thaw_fails, .max_runs = 4),
     SCENARIO(hooks_are_not_allowed, .max_runs = 1, .allows = SIM_FORBIDDEN),
     SCENARIO(thaws_at_its_limit, .max_runs = 2),
-    SCENARIO(freezes_a_machine, .max_runs = 8),
-    SCENARIO(a_machine_thaws_without_us, .max_runs = 1),
-    SCENARIO(a_machine_thaws_unnoticed, .max_runs = 1),
-    SCENARIO(schedule_passes_over_a_pending_claim, .max_runs = 1),
+    SCENARIO(freezes_a_vm, .max_runs = 8),
+    SCENARIO(a_vm_thaws_by_itself, .max_runs = 1),
+    SCENARIO(a_vm_thaws_unnoticed, .max_runs = 1),
+    SCENARIO(schedule_skips_a_pending_pvc, .max_runs = 1),
     SCENARIO(schedule_is_checked_at_once, .max_runs = 3),
-    SCENARIO(schedule_keeps_two, .max_runs = 12),
+    SCENARIO(schedule_keeps_the_two_latest_snapshots, .max_runs = 12),
     SCENARIO(schedule_keeps_a_lost_volume, .max_runs = 1),
     SCENARIO(schedule_waits_for_a_clone, .max_runs = 1),
-    SCENARIO(schedule_for_weeks, .max_runs = 1),
+    SCENARIO(schedule_survives_weeks_of_failures, .max_runs = 1),
     SCENARIO(schedule_deletes_groups, .max_runs = 1),
-    SCENARIO(schedule_knows_its_own, .max_runs = 1),
-    SCENARIO(schedule_spares_last_copies, .max_runs = 1),
-    SCENARIO(schedule_spares_what_is_read, .max_runs = 1),
+    SCENARIO(schedule_recognises_its_own_snapshots, .max_runs = 1),
+    SCENARIO(schedule_keeps_last_copies, .max_runs = 1),
+    SCENARIO(schedule_keeps_snapshots_that_are_being_read, .max_runs = 1),
     SCENARIO(schedule_outlasts_hung_storage, .max_runs = 1),
-    SCENARIO(schedule_makes_room, .max_runs = 1),
-    SCENARIO(schedule_deletes_what_it_may, .max_runs = 1),
+    SCENARIO(schedule_deletes_a_snapshot_to_fit_a_quota, .max_runs = 1),
+    SCENARIO(schedule_continues_when_a_deletion_is_denied, .max_runs = 1),
     SCENARIO(schedule_meets_the_drivers_limit, .max_runs = 4),
     SCENARIO(schedule_evicts_one_at_a_time, .max_runs = 4),
     SCENARIO(schedule_respects_a_declared_limit, .max_runs = 4),
-    SCENARIO(schedule_that_never_comes, .max_runs = 1),
-    SCENARIO(time_to_live, .max_runs = 1),
+    SCENARIO(schedule_for_a_nonexistent_date_is_reported, .max_runs = 1),
+    SCENARIO(snapshots_expire_after_their_ttl, .max_runs = 1),
 };
 
 SIM_MAIN(scenarios)

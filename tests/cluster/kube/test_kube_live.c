@@ -18,7 +18,7 @@
 #include "base/text/json.h"
 #include "live.h"
 
-static void creates_and_reads(void **state)
+static void a_created_object_can_be_read_back(void **state)
 {
     dc_autojson json_t *made = live_create("one");
     dc_autojson json_t *again = live_config_map_body("one", "2");
@@ -49,7 +49,7 @@ static void creates_and_reads(void **state)
     live_remove_map(DC_KUBE_DONE, "one", NULL);
 }
 
-static void patches_only_what_it_knows(void **state)
+static void a_guarded_patch_fails_if_the_object_has_changed(void **state)
 {
     dc_autojson json_t *made = live_create("patch");
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch good = dc_kube_patch();
@@ -91,7 +91,7 @@ static json_t *live_apply(json_t *body)
                                                             .body = body});
 }
 
-static void merges_and_applies(void **state)
+static void merge_patches_and_server_side_apply_differ_in_removed_fields(void **state)
 {
     json_decref(live_create("merge"));
     dc_autojson json_t *merge = json_pack("{s:{s:n, s:s}}", "data", "k", "m", "merged");
@@ -118,7 +118,7 @@ static void merges_and_applies(void **state)
     live_remove_map(DC_KUBE_DONE, "applied", NULL);
 }
 
-static void deletes_only_what_it_knows(void **state)
+static void a_guarded_delete_fails_for_another_object(void **state)
 {
     dc_autojson json_t *made = live_create("delete");
     const char *uid = dc_json_str(made, "metadata.uid");
@@ -129,7 +129,7 @@ static void deletes_only_what_it_knows(void **state)
     live_remove_map(DC_KUBE_NOT_FOUND, "delete", uid);
 }
 
-static void holds_by_finalizer(void **state)
+static void a_finalizer_keeps_an_object_until_it_is_removed(void **state)
 {
     dc_autojson json_t *made = live_create("held");
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch add = dc_kube_patch();
@@ -158,7 +158,7 @@ static void holds_by_finalizer(void **state)
     live_remove_map(DC_KUBE_NOT_FOUND, "held", NULL);
 }
 
-static void writes_status(void **state)
+static void the_status_subresource_is_written(void **state)
 {
     const char *name = live_name_of("status");
     const struct dc_kube_ref claim = {DC_KUBE_PVC, "default", name, NULL};
@@ -183,7 +183,7 @@ static void writes_status(void **state)
                          &(struct dc_kube_request){.verb = DC_KUBE_DELETE, .ref = claim}));
 }
 
-static void says_what_is_denied(void **state)
+static void a_denied_request_reports_the_missing_permission(void **state)
 {
     struct dc_kube_config nobody = live_config;
     struct dc_kube *client = NULL;
@@ -203,7 +203,7 @@ static void says_what_is_denied(void **state)
     dc_kube_free(client);
 }
 
-static void does_not_talk_to_a_stranger(void **state)
+static void a_server_with_an_untrusted_certificate_is_rejected(void **state)
 {
     struct dc_kube_config other = live_config;
     struct dc_kube *client = NULL;
@@ -222,10 +222,14 @@ static void does_not_talk_to_a_stranger(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(creates_and_reads),   cmocka_unit_test(patches_only_what_it_knows),
-        cmocka_unit_test(merges_and_applies),  cmocka_unit_test(deletes_only_what_it_knows),
-        cmocka_unit_test(holds_by_finalizer),  cmocka_unit_test(writes_status),
-        cmocka_unit_test(says_what_is_denied), cmocka_unit_test(does_not_talk_to_a_stranger),
+        cmocka_unit_test(a_created_object_can_be_read_back),
+        cmocka_unit_test(a_guarded_patch_fails_if_the_object_has_changed),
+        cmocka_unit_test(merge_patches_and_server_side_apply_differ_in_removed_fields),
+        cmocka_unit_test(a_guarded_delete_fails_for_another_object),
+        cmocka_unit_test(a_finalizer_keeps_an_object_until_it_is_removed),
+        cmocka_unit_test(the_status_subresource_is_written),
+        cmocka_unit_test(a_denied_request_reports_the_missing_permission),
+        cmocka_unit_test(a_server_with_an_untrusted_certificate_is_rejected),
     };
     if (!getenv("DECANT_TEST_KUBECONFIG"))
         return 77;

@@ -129,7 +129,7 @@ static void until(unsigned total)
     live_await(&s.enough);
 }
 
-static void follows_changes(void **state)
+static void a_watch_follows_additions_changes_and_deletions(void **state)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch leave = dc_kube_patch();
     struct dc_kube_watch_stats stats;
@@ -173,7 +173,7 @@ static void watched_until(const char *version)
     assert_non_null(s.watch->version);
 }
 
-static void resumes_after_a_cut(void **state)
+static void a_watch_resumes_without_a_list_after_a_disconnect(void **state)
 {
     struct dc_kube_watch_stats stats;
 
@@ -195,7 +195,7 @@ static void resumes_after_a_cut(void **state)
     live_remove_map(DC_KUBE_DONE, "between", NULL);
 }
 
-static void lists_again_after_410(void **state)
+static void an_expired_resource_version_causes_a_new_list(void **state)
 {
     struct dc_kube_watch_stats stats;
 
@@ -225,7 +225,7 @@ static void lists_again_after_410(void **state)
 }
 
 /* To a watch, a server whose etcd was restored is one that has not come so far yet. */
-static void notices_a_restored_etcd(void **state)
+static void a_restored_etcd_is_detected(void **state)
 {
     (void)state;
     json_decref(live_create("stays"));
@@ -281,7 +281,7 @@ static json_t *events_counted(const char *uid, size_t n, int64_t count)
     return list;
 }
 
-static void counts_events(void **state)
+static void repeated_events_are_counted_on_one_object(void **state)
 {
     dc_autojson json_t *about = live_create("event");
     struct dc_kube_events_spec spec = {.component = "decant-test",
@@ -320,11 +320,11 @@ static void counts_events(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(follows_changes, stop),
-        cmocka_unit_test_teardown(resumes_after_a_cut, stop),
-        cmocka_unit_test_teardown(lists_again_after_410, stop),
-        cmocka_unit_test_teardown(notices_a_restored_etcd, stop),
-        cmocka_unit_test(counts_events),
+        cmocka_unit_test_teardown(a_watch_follows_additions_changes_and_deletions, stop),
+        cmocka_unit_test_teardown(a_watch_resumes_without_a_list_after_a_disconnect, stop),
+        cmocka_unit_test_teardown(an_expired_resource_version_causes_a_new_list, stop),
+        cmocka_unit_test_teardown(a_restored_etcd_is_detected, stop),
+        cmocka_unit_test(repeated_events_are_counted_on_one_object),
     };
     if (!getenv("DECANT_TEST_KUBECONFIG"))
         return 77;

@@ -165,7 +165,7 @@ static void describe_plan(const struct dc_cache_plan *p, const struct dc_cache_i
                        p->namespace_limit_reached ? " in namespace" : "");
 }
 
-static void plans(void **state)
+static void each_cache_state_gets_the_expected_step(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -197,7 +197,7 @@ void *__wrap_calloc(size_t n, size_t size)
     return __real_calloc(n, size);
 }
 
-static void no_plan_without_memory(void **state)
+static void planning_fails_cleanly_without_memory(void **state)
 {
     const struct dc_cache_limits limits = {0};
     const struct dc_cache_world empty = {rows->items, 0, &limits, NOW};
@@ -213,8 +213,9 @@ static void no_plan_without_memory(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(plans),
-                                       cmocka_unit_test(no_plan_without_memory)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_cache_state_gets_the_expected_step),
+        cmocka_unit_test(planning_fails_cleanly_without_memory)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -49,7 +49,7 @@ static struct dc_cache_plan make_plan(const struct dc_cache_item *items, size_t 
     return plan;
 }
 
-static void compares_each_with_few(void **state)
+static void planning_does_not_compare_all_pairs_of_volumes(void **state)
 {
     static struct dc_cache_item items[MANY];
     static char names[MANY][8];
@@ -67,7 +67,7 @@ static void compares_each_with_few(void **state)
     assert_in_range(comparisons, MANY, 64 * MANY);
 }
 
-static void deletes_what_a_later_version_follows(void **state)
+static void a_volume_is_deleted_when_a_later_version_is_cached(void **state)
 {
     struct dc_cache_item items[] = {
         make_filled("a", "s", "v1", 3), make_filled("a", "other", "v1", 1),
@@ -94,7 +94,7 @@ static void evicts_copies_of_the_full_namespace(void **state)
     assert_ptr_equal(make_plan(items, DC_LEN(items), 1).item, &items[2]);
 }
 
-static void counts_spares_for_who_wants_them(void **state)
+static void spares_are_counted_for_the_import_that_requests_them(void **state)
 {
     struct dc_cache_item item = make_filled("a", "s", "v1", 1);
 
@@ -107,10 +107,11 @@ static void counts_spares_for_who_wants_them(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(compares_each_with_few),
-                                       cmocka_unit_test(deletes_what_a_later_version_follows),
-                                       cmocka_unit_test(evicts_copies_of_the_full_namespace),
-                                       cmocka_unit_test(counts_spares_for_who_wants_them)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(planning_does_not_compare_all_pairs_of_volumes),
+        cmocka_unit_test(a_volume_is_deleted_when_a_later_version_is_cached),
+        cmocka_unit_test(evicts_copies_of_the_full_namespace),
+        cmocka_unit_test(spares_are_counted_for_the_import_that_requests_them)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,7 +19,7 @@ static bool is_shared(json_t *stolen_spec)
     return dc_cache_is_shared(import, &all);
 }
 
-static void a_login_that_may_only_list_gets_no_files(void **state)
+static void credentials_that_can_only_list_get_no_cached_files(void **state)
 {
     static const struct {
         const char *source, *field;
@@ -53,7 +53,7 @@ static void a_login_that_may_only_list_gets_no_files(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_login_that_may_only_list_gets_no_files)};
+        cmocka_unit_test(credentials_that_can_only_list_get_no_cached_files)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -21,7 +21,7 @@ static void note_claims(struct dc_backlog *backlog, struct dc_backlog_claim *cla
         dc_backlog_update(backlog, &claims[i], &report, now_ms);
 }
 
-static void test_few(void **state)
+static void a_few_pvcs_do_not_defer_any_cleanup(void **state)
 {
     struct dc_backlog_claim claims[DC_BACKLOG_THRESHOLD] = {0}, bound = {0};
     struct dc_backlog backlog = {0};
@@ -37,7 +37,7 @@ static void test_few(void **state)
 }
 
 /* They wait for a source, a person or a driver. */
-static void test_not_for_the_cluster(void **state)
+static void pvcs_that_wait_for_the_cluster_do_not_defer_cleanup(void **state)
 {
     const struct dc_report stuck = {.phase = DC_PHASE_Provisioning, .event = DC_EVENT_WARNING};
     struct dc_backlog_claim claims[DC_BACKLOG_THRESHOLD] = {0};
@@ -55,7 +55,7 @@ static void test_not_for_the_cluster(void **state)
     assert_false(dc_backlog_is_active(&backlog, OVER_MS));
 }
 
-static void test_in_turn(void **state)
+static void deferred_cleanups_run_in_order_after_the_burst(void **state)
 {
     struct dc_backlog_claim claims[DC_BACKLOG_THRESHOLD] = {0},
                             bound[DC_BACKLOG_THRESHOLD + 1] = {0};
@@ -81,7 +81,7 @@ static void test_in_turn(void **state)
     assert_ptr_equal(dc_backlog_take(&backlog, OVER_MS), &bound[DC_BACKLOG_THRESHOLD]);
 }
 
-static void test_endless(void **state)
+static void an_endless_burst_defers_cleanup_for_a_limited_time(void **state)
 {
     const uint64_t end_ms = NOW_MS + DC_BACKLOG_MAX_DELAY_MS;
     struct dc_backlog_claim claims[DC_BACKLOG_THRESHOLD] = {0}, bound = {0};
@@ -101,10 +101,10 @@ static void test_endless(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_few),
-        cmocka_unit_test(test_not_for_the_cluster),
-        cmocka_unit_test(test_in_turn),
-        cmocka_unit_test(test_endless),
+        cmocka_unit_test(a_few_pvcs_do_not_defer_any_cleanup),
+        cmocka_unit_test(pvcs_that_wait_for_the_cluster_do_not_defer_cleanup),
+        cmocka_unit_test(deferred_cleanups_run_in_order_after_the_burst),
+        cmocka_unit_test(an_endless_burst_defers_cleanup_for_a_limited_time),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

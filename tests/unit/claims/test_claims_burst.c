@@ -18,7 +18,7 @@ static void note_claims(struct dc_burst *burst, unsigned n, uint64_t now_ms)
         dc_burst_add_arrival(burst, now_ms);
 }
 
-static void test_few(void **state)
+static void occasional_pvcs_are_not_a_burst(void **state)
 {
     struct dc_burst burst = {0};
     uint64_t since = 0;
@@ -34,7 +34,7 @@ static void test_few(void **state)
     assert_int_equal(since, 0);
 }
 
-static void test_many(void **state)
+static void pvcs_wait_until_a_burst_pauses(void **state)
 {
     struct dc_burst burst = {0};
     uint64_t since = 0;
@@ -47,7 +47,7 @@ static void test_many(void **state)
 }
 
 /* Also where there is no end of them. */
-static void test_endless(void **state)
+static void an_endless_burst_delays_a_pvc_for_a_limited_time(void **state)
 {
     struct dc_burst burst = {0};
     uint64_t since = 0, now = NOW_MS, waited = 0;
@@ -65,9 +65,9 @@ static void test_endless(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_few),
-        cmocka_unit_test(test_many),
-        cmocka_unit_test(test_endless),
+        cmocka_unit_test(occasional_pvcs_are_not_a_burst),
+        cmocka_unit_test(pvcs_wait_until_a_burst_pauses),
+        cmocka_unit_test(an_endless_burst_delays_a_pvc_for_a_limited_time),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "shared/agent_client/agent_calls.h"
 
-static void agents_take_turns(void **state)
+static void calls_to_many_agents_are_spread_over_time(void **state)
 {
     static uint64_t turns_ms[5000];
     struct dc_view view = {.now_ms = 1000};
@@ -40,7 +40,8 @@ static void agents_take_turns(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(agents_take_turns)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(calls_to_many_agents_are_spread_over_time)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -138,7 +138,7 @@ static void choose(const struct row *r)
     view_end(view);
 }
 
-static void test_rows(void **state)
+static void each_requirement_selects_the_expected_node(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
@@ -146,7 +146,7 @@ static void test_rows(void **state)
 }
 
 /* Each claim has its own order of nodes, and keeps it. */
-static void test_spread(void **state)
+static void pvcs_are_spread_evenly_and_keep_their_node(void **state)
 {
     struct dc_view *view = view_begin();
     const struct row anything = {0};
@@ -170,8 +170,9 @@ static void test_spread(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_rows),
-                                       cmocka_unit_test(test_spread)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_requirement_selects_the_expected_node),
+        cmocka_unit_test(pvcs_are_spread_evenly_and_keep_their_node)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

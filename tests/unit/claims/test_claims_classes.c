@@ -52,7 +52,7 @@ static const json_t *put_class(const char *provisioner, const char *notes,
     return dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, "own");
 }
 
-static void test_tenants(void **state)
+static void per_namespace_storage_classes_are_recognised(void **state)
 {
     static const struct {
         const char *notes, *parameters;
@@ -90,7 +90,7 @@ static const json_t *put_volume(const char *notes, const char *attributes)
     return dc_view_get(view, DC_KUBE_PV, NULL, "pv");
 }
 
-static void test_ceph(void **state)
+static void ceph_parameters_decide_about_clones_and_zeroed_volumes(void **state)
 {
     (void)state;
     assert_true(dc_class_clones_volumes(view, put_class(RBD, "", "")));
@@ -107,7 +107,7 @@ static void test_ceph(void **state)
 }
 
 /* What an administrator or the class asks for, and nothing by which a claim is known. */
-static void test_copied(void **state)
+static void only_requested_labels_and_annotations_are_copied_to_temporary_pvcs(void **state)
 {
     /* NOLINTBEGIN(bugprone-suspicious-missing-comma): names that are made of two literals */
     static const char *const refused[] = {
@@ -139,7 +139,7 @@ static void test_copied(void **state)
     }
 }
 
-static void test_volume_type(void **state)
+static void a_temporary_pvc_gets_the_volume_type_annotation(void **state)
 {
     static const struct dc_runtime_config config = {0};
     dc_autojson json_t *user =
@@ -177,7 +177,7 @@ static void put_quota(const char *spec)
     TEN_MIB ",'scopeSelector':{'matchExpressions':[{'scopeName':'VolumeAttributesClass','" \
             "operator':" term "}]}"
 
-static void test_quota_scopes(void **state)
+static void a_quota_applies_only_within_its_scopes(void **state)
 {
     /* The largest PV for the gold PVC, in MiB. 0: the quota does not apply. */
     static const struct {
@@ -208,7 +208,7 @@ static void test_quota_scopes(void **state)
     }
 }
 
-static void test_quota_behind_front_class(void **state)
+static void the_quota_of_the_real_class_applies_behind_a_front_class(void **state)
 {
     struct dc_err err = {0};
 
@@ -237,7 +237,7 @@ static const json_t *create_worker(void)
     return json_object_get(out.requests[out.n_requests - 1].body, "spec");
 }
 
-static void test_worker_nodes(void **state)
+static void a_worker_pod_gets_the_configured_affinity_and_tolerations(void **state)
 {
     (void)state;
     view_put_text(view, DC_KUBE_NODE, "{'metadata':{'name':'bare'}}");
@@ -282,7 +282,7 @@ static bool tolerates_cordon(const json_t *spec)
                         "node.kubernetes.io/unschedulable") != NULL;
 }
 
-static void test_worker_tolerates_a_cordon_if_its_volume_is_nowhere_else(void **state)
+static void worker_tolerates_a_cordon_if_its_volume_is_nowhere_else(void **state)
 {
     (void)state;
     view_put_text(
@@ -305,7 +305,7 @@ static void test_worker_tolerates_a_cordon_if_its_volume_is_nowhere_else(void **
     assert_true(tolerates_cordon(create_worker()));
 }
 
-static void test_short_names(void **state)
+static void short_host_names_of_sources_are_recognised(void **state)
 {
     static const struct {
         const char *kind, *url;
@@ -342,16 +342,22 @@ static void test_short_names(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_tenants, begin, end),
-        cmocka_unit_test_setup_teardown(test_ceph, begin, end),
-        cmocka_unit_test_setup_teardown(test_copied, begin, end),
-        cmocka_unit_test_setup_teardown(test_volume_type, begin, end),
-        cmocka_unit_test_setup_teardown(test_quota_scopes, begin, end),
-        cmocka_unit_test_setup_teardown(test_quota_behind_front_class, begin, end),
-        cmocka_unit_test_setup_teardown(test_worker_nodes, begin, end),
+        cmocka_unit_test_setup_teardown(per_namespace_storage_classes_are_recognised, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(ceph_parameters_decide_about_clones_and_zeroed_volumes,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(
-            test_worker_tolerates_a_cordon_if_its_volume_is_nowhere_else, begin, end),
-        cmocka_unit_test(test_short_names),
+            only_requested_labels_and_annotations_are_copied_to_temporary_pvcs, begin, end),
+        cmocka_unit_test_setup_teardown(a_temporary_pvc_gets_the_volume_type_annotation, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_quota_applies_only_within_its_scopes, begin, end),
+        cmocka_unit_test_setup_teardown(
+            the_quota_of_the_real_class_applies_behind_a_front_class, begin, end),
+        cmocka_unit_test_setup_teardown(
+            a_worker_pod_gets_the_configured_affinity_and_tolerations, begin, end),
+        cmocka_unit_test_setup_teardown(worker_tolerates_a_cordon_if_its_volume_is_nowhere_else,
+                                        begin, end),
+        cmocka_unit_test(short_host_names_of_sources_are_recognised),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

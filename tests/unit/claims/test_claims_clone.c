@@ -40,7 +40,7 @@ static json_t *parse(const char *text)
 #define TO_SNAP    "'group':'snapshot.storage.k8s.io','kind':'VolumeSnapshot'"
 
 /* Namespace `mine` wants golden of `theirs`. */
-static void grants(void **state)
+static void a_reference_grant_must_match_both_namespaces_and_the_source(void **state)
 {
     static const struct {
         const char *from, *to, *ns;
@@ -114,7 +114,7 @@ static void make(bool snapshot, json_t **ret_snapshot, json_t **ret_content)
 }
 
 /* Ours is made by the driver for us, and goes with the snapshot. */
-static void of_claim(void **state)
+static void a_temporary_snapshot_of_a_pvc_is_deleted_with_its_content(void **state)
 {
     json_t *snapshot = NULL, *content = NULL;
 
@@ -140,7 +140,7 @@ static void of_claim(void **state)
 }
 
 /* The user's snapshot stays whatever happens to our objects. */
-static void of_snapshot(void **state)
+static void a_temporary_copy_of_a_users_snapshot_retains_its_data(void **state)
 {
     json_t *snapshot = NULL, *content = NULL;
 
@@ -159,7 +159,7 @@ static void of_snapshot(void **state)
 }
 
 /* One for another source of the same Clone has another name. */
-static void snapshot_names(void **state)
+static void the_snapshot_name_depends_on_the_source_uid(void **state)
 {
     const char *uid = "3b1e7c52-0a9d-4c55-9a35-0f4d7e6f1a2b";
     char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
@@ -174,7 +174,7 @@ static void snapshot_names(void **state)
     assert_false(dc_snapshot_name_matches_source("", "77aa0000-1111"));
 }
 
-static void members(void **state)
+static void a_shared_snapshot_lists_the_pvcs_that_use_it(void **state)
 {
     json_t *snapshot = NULL, *content = NULL;
     const char *at = NULL, *name;
@@ -199,7 +199,7 @@ static void members(void **state)
 }
 
 /* What is copied from is a claim like any other, but for its label and its source. */
-static void copy_source(void **state)
+static void the_pvc_that_a_copy_reads_is_recognised_as_ours(void **state)
 {
     struct dc_copy_source_spec spec = {"hidden", "u-1",    "clone-u-1", "o-1", "slow",
                                        NULL,     "node-1", false,       true,  7};
@@ -235,7 +235,7 @@ static void copy_source(void **state)
 }
 
 /* A second PersistentVolume of the same volume, by which nobody can delete that. */
-static void second_volume(void **state)
+static void a_duplicate_pv_cannot_delete_the_original_volume(void **state)
 {
     dc_autojson json_t *origin =
         parse("{'metadata':{'name':'v','annotations':{'pv.kubernetes.io/"
@@ -281,7 +281,7 @@ static void second_volume(void **state)
 }
 
 /* Names of Secrets that depend on the claim or snapshot, which are hidden ones here. */
-static void secret_templates(void **state)
+static void secret_names_that_depend_on_the_pvc_are_detected(void **state)
 {
     static const struct {
         const char *parameters, *claim;
@@ -326,7 +326,7 @@ static json_t *cache_pod(const char *text)
     return pod;
 }
 
-static void pods(void **state)
+static void a_cached_pod_keeps_only_its_pvcs_and_state(void **state)
 {
     static const struct {
         const char *node, *phase;
@@ -356,7 +356,7 @@ static void pods(void **state)
     }
 }
 
-static void pods_that_write(void **state)
+static void a_pod_counts_as_a_writer_unless_its_pvc_is_read_only(void **state)
 {
     static const struct {
         const char *volume, *container;
@@ -385,7 +385,7 @@ static void pods_that_write(void **state)
 }
 
 /* The cache does not have their names. */
-static void pods_with_very_many_claims(void **state)
+static void pods_with_very_many_pvcs_are_handled(void **state)
 {
     struct dc_view *view = view_begin();
     json_t *pod = parse("{'metadata':{'name':'web','namespace':'ns'},'spec':{'nodeName':'n'}}");
@@ -404,17 +404,18 @@ static void pods_with_very_many_claims(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(grants),
-        cmocka_unit_test(of_claim),
-        cmocka_unit_test(of_snapshot),
-        cmocka_unit_test(snapshot_names),
-        cmocka_unit_test(members),
-        cmocka_unit_test(copy_source),
-        cmocka_unit_test_setup_teardown(second_volume, observe_setup, observe_teardown),
-        cmocka_unit_test(secret_templates),
-        cmocka_unit_test(pods),
-        cmocka_unit_test(pods_that_write),
-        cmocka_unit_test(pods_with_very_many_claims)};
+        cmocka_unit_test(a_reference_grant_must_match_both_namespaces_and_the_source),
+        cmocka_unit_test(a_temporary_snapshot_of_a_pvc_is_deleted_with_its_content),
+        cmocka_unit_test(a_temporary_copy_of_a_users_snapshot_retains_its_data),
+        cmocka_unit_test(the_snapshot_name_depends_on_the_source_uid),
+        cmocka_unit_test(a_shared_snapshot_lists_the_pvcs_that_use_it),
+        cmocka_unit_test(the_pvc_that_a_copy_reads_is_recognised_as_ours),
+        cmocka_unit_test_setup_teardown(a_duplicate_pv_cannot_delete_the_original_volume,
+                                        observe_setup, observe_teardown),
+        cmocka_unit_test(secret_names_that_depend_on_the_pvc_are_detected),
+        cmocka_unit_test(a_cached_pod_keeps_only_its_pvcs_and_state),
+        cmocka_unit_test(a_pod_counts_as_a_writer_unless_its_pvc_is_read_only),
+        cmocka_unit_test(pods_with_very_many_pvcs_are_handled)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,7 +12,7 @@ static const struct dc_agent_settings listed = {
     .direct_drivers = {.item = {"csi.example"}, .n = 1}};
 
 /* A listed driver needs nothing; a known one an agent, where the volume is to be. */
-static void test_agents(void **state)
+static void direct_mode_needs_a_listed_driver_or_a_known_one_with_an_agent(void **state)
 {
     struct observe_world *w = *state;
     struct dc_agent_settings agents = listed;
@@ -30,7 +30,7 @@ static void test_agents(void **state)
     assert_true(dc_can_use_direct_mode(&observer, w->view, "csi.example", NULL, "node-1"));
 }
 
-static void test_refusals(void **state)
+static void a_driver_that_rejected_the_agent_loses_direct_mode_for_a_while(void **state)
 {
     struct observe_world *w = *state;
     struct dc_observer observer = {.agents = &listed};
@@ -50,7 +50,7 @@ static void test_refusals(void **state)
 }
 
 /* The same class has one place; when all are taken, the oldest one's is. */
-static void test_many_refusals(void **state)
+static void the_oldest_rejection_is_forgotten_when_the_list_is_full(void **state)
 {
     struct dc_refusals r = {0};
     char name[16];
@@ -73,9 +73,9 @@ static void test_many_refusals(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_agents),
-        TEST(test_refusals),
-        TEST(test_many_refusals),
+        TEST(direct_mode_needs_a_listed_driver_or_a_known_one_with_an_agent),
+        TEST(a_driver_that_rejected_the_agent_loses_direct_mode_for_a_while),
+        TEST(the_oldest_rejection_is_forgotten_when_the_list_is_full),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

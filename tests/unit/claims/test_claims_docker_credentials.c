@@ -16,7 +16,7 @@
 
 #define LOGIN(user) "{'username':'" user "','password':'pw'}"
 
-static void logins(void **state)
+static void a_pull_secret_yields_the_credentials_of_the_matching_registry(void **state)
 {
     static const struct {
         const char *auths, *image;
@@ -73,7 +73,8 @@ static void logins(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(logins)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_pull_secret_yields_the_credentials_of_the_matching_registry)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

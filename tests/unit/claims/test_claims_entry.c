@@ -17,7 +17,7 @@
 #include "observe/entry.h"
 
 /* Thousands of claims that wait for their volumes, as after a night without a provisioner. */
-static void test_size(void **state)
+static void an_entry_for_a_waiting_pvc_stays_small(void **state)
 {
     enum { MANY = 2000, MOST = 2048 };
     static struct dc_entry *all[MANY];
@@ -40,7 +40,7 @@ static void test_size(void **state)
     assert_in_range(sizeof **all, 0, MOST - 152);
 }
 
-static void test_text(void **state)
+static void setting_a_text_never_leaves_the_old_value(void **state)
 {
     char *text = NULL, many[2 * DC_TEXT_SIZE];
     (void)state;
@@ -80,7 +80,7 @@ static bool live(struct dc_entry *e, const json_t *source)
 }
 
 /* Whatever there was no memory for is there when it is asked for again. */
-static void test_no_memory(void **state)
+static void a_value_lost_to_a_failed_allocation_is_set_on_the_next_attempt(void **state)
 {
     bool more = true;
     (void)state;
@@ -98,7 +98,7 @@ static void test_no_memory(void **state)
 }
 
 /* How long a fill waits for its next try: the longer the more tries in a row bring nothing. */
-static void idle_tries(void **state)
+static void consecutive_attempts_without_progress_are_counted(void **state)
 {
     struct dc_fill_findings f = {0};
 
@@ -129,10 +129,10 @@ static void idle_tries(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(idle_tries),
-        cmocka_unit_test(test_size),
-        cmocka_unit_test(test_text),
-        cmocka_unit_test(test_no_memory),
+        cmocka_unit_test(consecutive_attempts_without_progress_are_counted),
+        cmocka_unit_test(an_entry_for_a_waiting_pvc_stays_small),
+        cmocka_unit_test(setting_a_text_never_leaves_the_old_value),
+        cmocka_unit_test(a_value_lost_to_a_failed_allocation_is_set_on_the_next_attempt),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -73,7 +73,7 @@ static void watch_fills(struct dc_claims *c, struct dc_entry *e, const struct dc
 
 enum { WATCH, ANSWER, DONE, STREAM, STEPS };
 
-static void test_order(void **state)
+static void responses_and_stream_updates_can_arrive_in_any_order(void **state)
 {
     static const struct {
         int steps[STEPS];
@@ -115,7 +115,7 @@ static void test_order(void **state)
 }
 
 /* Where an upload begins over, the next try must not go on from what was there before. */
-static void test_starts_over(void **state)
+static void a_restarted_upload_discards_its_checkpoint(void **state)
 {
     static char kept[] = "decant-journal 1 ...";
     Decant__V1alpha1__FillStatus status = DECANT__V1ALPHA1__FILL_STATUS__INIT;
@@ -216,8 +216,8 @@ static void an_unreachable_agent_may_still_be_writing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_order),
-        cmocka_unit_test(test_starts_over),
+        cmocka_unit_test(responses_and_stream_updates_can_arrive_in_any_order),
+        cmocka_unit_test(a_restarted_upload_discards_its_checkpoint),
         cmocka_unit_test(only_the_agents_current_report_completes_a_fill),
         cmocka_unit_test(an_unreachable_agent_may_still_be_writing),
     };

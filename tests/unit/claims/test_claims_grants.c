@@ -126,7 +126,7 @@ static const char *ask(const struct change *changes, size_t n,
 #define AGAIN   "create the DataVolume again"
 #define NOTE    "'cdi.kubevirt.io/storage.prePopulated'"
 
-static void attempts_to_get_around(void **state)
+static void a_tampered_datavolume_or_policy_permits_no_clone(void **state)
 {
     static const struct {
         const char *what, *lacks;
@@ -209,7 +209,7 @@ static void attempts_to_get_around(void **state)
 }
 
 /* What users write as they like: the Clone, its owner, its source. */
-static void other_clones(void **state)
+static void a_users_own_clone_gets_no_datavolume_permission(void **state)
 {
     static const struct dc_clone_access rows[] = {
         {"team", "mine", "images", "golden", false},
@@ -228,7 +228,7 @@ static void other_clones(void **state)
 }
 
 /* An upgrade changes the policy once, and the binding not at all. */
-static void upgraded_policy(void **state)
+static void an_upgraded_admission_policy_is_still_trusted(void **state)
 {
     const struct dc_clone_access wish = {"team", "datavolume-d-1", "images", "golden", false};
     const struct change policy[] = {{POLICY, "metadata", "generation", "2"},
@@ -246,7 +246,7 @@ static void upgraded_policy(void **state)
 }
 
 /* A controller is upgraded before the manifests, or without them. */
-static void released_policy(void **state)
+static void the_admission_policy_of_a_release_is_recognised(void **state)
 {
     dc_autojson json_t *policy = NULL;
     struct dc_err err = {0};
@@ -263,10 +263,10 @@ static void released_policy(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(attempts_to_get_around),
-        cmocka_unit_test(other_clones),
-        cmocka_unit_test(upgraded_policy),
-        cmocka_unit_test(released_policy),
+        cmocka_unit_test(a_tampered_datavolume_or_policy_permits_no_clone),
+        cmocka_unit_test(a_users_own_clone_gets_no_datavolume_permission),
+        cmocka_unit_test(an_upgraded_admission_policy_is_still_trusted),
+        cmocka_unit_test(the_admission_policy_of_a_release_is_recognised),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -205,7 +205,7 @@ static enum dc_history observe_history(void)
 
 #define HISTORY(expected, ...) EXPECT(observe_history, DC_HISTORY_##expected, __VA_ARGS__)
 
-static void the_agents_decide_the_history(void **state)
+static void the_agents_responses_decide_whether_a_pv_was_used(void **state)
 {
     (void)state;
     HISTORY(UNUSED, NO_RECORD, NO_RECORD, 0, (void)0);
@@ -420,7 +420,7 @@ static void a_released_volume_is_deleted_only_with_confirmation(void **state)
     RELEASED(DELETED, SILENCE, SILENCE, EDIT_VOLUME(HELD_BY(DC_DEVICE_CLONE_PREFIX "1")));
 }
 
-static void other_released_volumes_survive(void **state)
+static void unrelated_released_pvs_are_not_deleted(void **state)
 {
     (void)state;
     SURVIVES(HELD_BY("data"));
@@ -479,7 +479,7 @@ static void a_used_spare_leaves_the_cache_and_keeps_its_volume(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_agents_decide_the_history),
+        cmocka_unit_test(the_agents_responses_decide_whether_a_pv_was_used),
         cmocka_unit_test(an_interrupted_call_is_not_an_answer),
         cmocka_unit_test(spares_and_static_volumes_have_their_own_keys),
         cmocka_unit_test(a_handover_is_recorded_twice_and_retried),
@@ -488,7 +488,7 @@ int main(void)
         cmocka_unit_test(an_agent_that_appears_later_must_answer_too),
         cmocka_unit_test(an_answer_covers_only_its_batch),
         cmocka_unit_test(only_a_new_attempt_is_trusted),
-        cmocka_unit_test(other_released_volumes_survive),
+        cmocka_unit_test(unrelated_released_pvs_are_not_deleted),
         cmocka_unit_test(a_used_spare_leaves_the_cache_and_keeps_its_volume),
     };
 

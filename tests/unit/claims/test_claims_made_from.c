@@ -101,7 +101,7 @@ static void assert_origin(struct observe_world *w, const char *expected)
     assert_string_equal(s.observed.temporary_pvc.origin, expected);
 }
 
-static void noted(void **state)
+static void the_source_uid_comes_from_the_annotation(void **state)
 {
     hidden(*state, NOTE("way", "csi") "," NOTE("origin", "g-1"),
            "'dataSource':{'name':'clone-u-1'}");
@@ -110,7 +110,7 @@ static void noted(void **state)
 }
 
 /* Made by the driver from a snapshot; without that nothing is known. */
-static void traced_by_snapshot(void **state)
+static void the_source_uid_is_traced_through_the_snapshot(void **state)
 {
     hidden(*state, NOTE("way", "csi"), "'dataSource':{'name':'clone-u-1'}");
     assert_origin(*state, "");
@@ -118,13 +118,13 @@ static void traced_by_snapshot(void **state)
     assert_origin(*state, "g-1");
 }
 
-static void traced_by_volume(void **state)
+static void the_source_uid_is_traced_through_the_source_pv(void **state)
 {
     hidden(*state, NOTE("way", "copy") "," NOTE("volume", "theirs-1"), "");
     assert_origin(*state, "g-2");
 }
 
-static void traced_by_second_volume(void **state)
+static void the_source_uid_is_traced_through_a_duplicate_pv(void **state)
 {
     struct observe_world *w = *state;
 
@@ -138,7 +138,7 @@ static void traced_by_second_volume(void **state)
 }
 
 /* Copied from a volume that was made from a snapshot of the claim before this one. */
-static void traced_by_restored(void **state)
+static void the_source_uid_is_traced_through_a_restored_volume(void **state)
 {
     struct observe_world *w = *state;
 
@@ -155,7 +155,7 @@ static void traced_by_restored(void **state)
 }
 
 /* Only a grant from before the hidden claim can have been for what the hidden claim has, when that is gone. */
-static void covered(void **state)
+static void only_a_grant_older_than_the_temporary_pvc_covers_a_deleted_source(void **state)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -174,7 +174,7 @@ static void covered(void **state)
 }
 
 /* The snapshot is of the claim that was called golden before. */
-static void of_earlier_source(void **state)
+static void a_snapshot_of_an_earlier_pvc_with_the_same_name_is_not_used(void **state)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -200,7 +200,7 @@ static void of_earlier_source(void **state)
 }
 
 /* Others need a snapshot as long as their Clone names what it is of, and may. */
-static void shared(void **state)
+static void a_snapshot_is_kept_while_other_clones_need_it(void **state)
 {
     static const struct {
         const char *source;
@@ -236,7 +236,7 @@ static void shared(void **state)
 }
 
 /* Another claim's turn makes one for the claim as well: its second half is left to that, too. */
-static void left_to_another(void **state)
+static void a_snapshot_that_another_pvc_is_creating_is_awaited(void **state)
 {
     struct observe_world *w = *state;
     struct dc_entry *e = w->e;
@@ -261,7 +261,7 @@ static void left_to_another(void **state)
 }
 
 /* Which VolumeSnapshotClass, and why none. */
-static void snapshot_classes(void **state)
+static void the_volume_snapshot_class_is_chosen_or_its_absence_explained(void **state)
 {
     static const char defaults[] =
         ",'annotations':{'snapshot.storage.kubernetes.io/is-default-class':'true'}";
@@ -297,16 +297,17 @@ static void snapshot_classes(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(noted),
-                                       TEST(traced_by_snapshot),
-                                       TEST(traced_by_volume),
-                                       TEST(traced_by_second_volume),
-                                       TEST(traced_by_restored),
-                                       TEST(covered),
-                                       TEST(of_earlier_source),
-                                       TEST(shared),
-                                       TEST(left_to_another),
-                                       TEST(snapshot_classes)};
+    const struct CMUnitTest tests[] = {
+        TEST(the_source_uid_comes_from_the_annotation),
+        TEST(the_source_uid_is_traced_through_the_snapshot),
+        TEST(the_source_uid_is_traced_through_the_source_pv),
+        TEST(the_source_uid_is_traced_through_a_duplicate_pv),
+        TEST(the_source_uid_is_traced_through_a_restored_volume),
+        TEST(only_a_grant_older_than_the_temporary_pvc_covers_a_deleted_source),
+        TEST(a_snapshot_of_an_earlier_pvc_with_the_same_name_is_not_used),
+        TEST(a_snapshot_is_kept_while_other_clones_need_it),
+        TEST(a_snapshot_that_another_pvc_is_creating_is_awaited),
+        TEST(the_volume_snapshot_class_is_chosen_or_its_absence_explained)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

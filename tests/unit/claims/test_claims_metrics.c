@@ -44,7 +44,7 @@ static void expect(const char *line)
         fail_msg("no line %s in\n%s", line, page.data);
 }
 
-static void actions_by_result(void **state)
+static void actions_are_counted_by_kind_and_result(void **state)
 {
     struct dc_claims_metrics *m = begin();
 
@@ -60,7 +60,7 @@ static void actions_by_result(void **state)
     end(m);
 }
 
-static void fills_and_bytes(void **state)
+static void attempts_and_transferred_bytes_are_counted(void **state)
 {
     struct dc_claims_metrics *m = begin();
 
@@ -85,7 +85,7 @@ static void fills_and_bytes(void **state)
     end(m);
 }
 
-static void claims_by_their_age(void **state)
+static void the_time_until_a_pvc_is_bound_is_recorded(void **state)
 {
     struct dc_claims_metrics *m = begin();
     char made[DC_RFC3339_SIZE];
@@ -106,7 +106,7 @@ static void claims_by_their_age(void **state)
     end(m);
 }
 
-static void state_as_it_is(void **state)
+static void gauges_show_the_current_pvcs_and_agents(void **state)
 {
     struct dc_claims_metrics *m = begin();
     struct dc_claims_state s = {.claims = {[DC_PHASE_NONE] = 1, [DC_PHASE_Filling] = 3},
@@ -132,7 +132,7 @@ static void state_as_it_is(void **state)
 }
 
 /* Counting without metrics is allowed; making them fails cleanly at each allocation. */
-static void without_memory(void **state)
+static void creating_the_metrics_fails_cleanly_without_memory(void **state)
 {
     (void)state;
     dc_claims_metrics_action(NULL, DC_ACT_PROBE, true);
@@ -181,9 +181,11 @@ static int print_page(void)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(actions_by_result),   cmocka_unit_test(fills_and_bytes),
-        cmocka_unit_test(claims_by_their_age), cmocka_unit_test(state_as_it_is),
-        cmocka_unit_test(without_memory),
+        cmocka_unit_test(actions_are_counted_by_kind_and_result),
+        cmocka_unit_test(attempts_and_transferred_bytes_are_counted),
+        cmocka_unit_test(the_time_until_a_pvc_is_bound_is_recorded),
+        cmocka_unit_test(gauges_show_the_current_pvcs_and_agents),
+        cmocka_unit_test(creating_the_metrics_fails_cleanly_without_memory),
     };
 
     if (argc > 1 && strcmp(argv[1], "--page") == 0)

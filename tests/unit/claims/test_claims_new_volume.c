@@ -32,7 +32,7 @@ static const json_t *patch_of(const struct dc_outcome *out)
     return out->requests[0].body;
 }
 
-static void test_at_risk(void **state)
+static void a_pvc_that_could_bind_an_existing_pv_is_detected(void **state)
 {
     struct observe_world *w = *state;
 
@@ -49,7 +49,7 @@ static void test_at_risk(void **state)
 }
 
 /* Who makes the volume is named at once; only where another one could be taken does the hidden claim look bound as well. */
-static void test_provisioner(void **state)
+static void the_temporary_pvc_specifies_its_provisioner_from_the_start(void **state)
 {
     static const struct {
         const char *provisioner;
@@ -86,7 +86,7 @@ static void test_provisioner(void **state)
     }
 }
 
-static void test_retained(void **state)
+static void the_storage_class_decides_whether_a_new_pv_is_retained(void **state)
 {
     struct observe_world *w = *state;
 
@@ -99,7 +99,7 @@ static void test_retained(void **state)
 }
 
 /* The hidden claim with the marks: it is Lost to Kubernetes, and to us waits for its own volume. */
-static void test_awaits(void **state)
+static void an_annotated_temporary_pvc_waits_for_its_own_new_pv(void **state)
 {
     struct dc_observation before = {0}, after = {0}, bound = {0};
     struct observe_world *w = *state;
@@ -150,7 +150,7 @@ static void test_awaits(void **state)
 }
 
 /* For who sends an upload a volume is made, and for nobody before. */
-static void test_deferred(void **state)
+static void provisioning_is_deferred_until_an_upload_begins(void **state)
 {
     struct dc_observation before = {0}, after = {0};
     struct observe_world *w = *state;
@@ -189,7 +189,7 @@ static void test_deferred(void **state)
                 !after.observed.temporary_pvc.deferred);
 }
 
-static void test_foreign(void **state)
+static void a_pv_that_was_not_provisioned_for_the_pvc_is_detected(void **state)
 {
     /* Of the volume, as provisioners make it, and with one thing changed. */
     static const struct {
@@ -224,7 +224,7 @@ static void test_foreign(void **state)
 }
 
 /* Given back, and free only when the hidden claim is gone. */
-static void test_returned(void **state)
+static void a_wrongly_bound_pv_stays_reserved_until_the_temporary_pvc_is_gone(void **state)
 {
     struct dc_observation s = {0}, held = {0}, unheld = {0}, over = {0};
     struct observe_world *w = *state;
@@ -268,7 +268,7 @@ static void test_returned(void **state)
 }
 
 /* Nobody uses the volume that a copy is read from before it is there. */
-static void test_copy_source_node(void **state)
+static void the_node_for_a_copy_source_is_chosen_in_advance(void **state)
 {
     struct observe_world *w = *state;
     struct dc_observed o = {.origin = {.driver = "csi.example", .node = ""},
@@ -287,14 +287,21 @@ static void test_copy_source_node(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_at_risk, observe_setup, observe_teardown),
-        cmocka_unit_test_setup_teardown(test_awaits, observe_setup, observe_teardown),
-        cmocka_unit_test_setup_teardown(test_deferred, observe_setup, observe_teardown),
-        cmocka_unit_test(test_provisioner),
-        cmocka_unit_test_setup_teardown(test_retained, observe_setup, observe_teardown),
-        cmocka_unit_test(test_foreign),
-        cmocka_unit_test_setup_teardown(test_copy_source_node, observe_setup, observe_teardown),
-        cmocka_unit_test_setup_teardown(test_returned, observe_setup, observe_teardown),
+        cmocka_unit_test_setup_teardown(a_pvc_that_could_bind_an_existing_pv_is_detected,
+                                        observe_setup, observe_teardown),
+        cmocka_unit_test_setup_teardown(an_annotated_temporary_pvc_waits_for_its_own_new_pv,
+                                        observe_setup, observe_teardown),
+        cmocka_unit_test_setup_teardown(provisioning_is_deferred_until_an_upload_begins,
+                                        observe_setup, observe_teardown),
+        cmocka_unit_test(the_temporary_pvc_specifies_its_provisioner_from_the_start),
+        cmocka_unit_test_setup_teardown(the_storage_class_decides_whether_a_new_pv_is_retained,
+                                        observe_setup, observe_teardown),
+        cmocka_unit_test(a_pv_that_was_not_provisioned_for_the_pvc_is_detected),
+        cmocka_unit_test_setup_teardown(the_node_for_a_copy_source_is_chosen_in_advance,
+                                        observe_setup, observe_teardown),
+        cmocka_unit_test_setup_teardown(
+            a_wrongly_bound_pv_stays_reserved_until_the_temporary_pvc_is_gone, observe_setup,
+            observe_teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

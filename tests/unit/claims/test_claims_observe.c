@@ -235,7 +235,7 @@ static void test_basis(void **state)
     assert_non_null(strstr(s.observed.source.refusal, "spec.nbd"));
 }
 
-static void test_fits_node(void **state)
+static void the_node_affinity_of_a_pv_is_evaluated(void **state)
 {
     static const struct {
         const char *expression;
@@ -273,7 +273,7 @@ static void test_fits_node(void **state)
     }
 }
 
-static void test_agent_pod(void **state)
+static void only_a_ready_agent_pod_yields_an_address(void **state)
 {
     static const char *const breaks[] = {
         "{'metadata':{'deletionTimestamp':'now'}}",
@@ -337,8 +337,8 @@ int main(void)
         TEST(problem),
         TEST(fill_state),
         TEST(basis),
-        cmocka_unit_test(test_fits_node),
-        cmocka_unit_test(test_agent_pod),
+        cmocka_unit_test(the_node_affinity_of_a_pv_is_evaluated),
+        cmocka_unit_test(only_a_ready_agent_pod_yields_an_address),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -29,7 +29,7 @@ static json_t *make(enum dc_phase phase, const struct dc_fill_findings *fill,
     return status;
 }
 
-static void test_filling(void **state)
+static void the_status_shows_the_progress_of_a_running_transfer(void **state)
 {
     const struct dc_fill_findings fill = {
         .total_bytes = 3000, .durable_bytes = 1265, .rate = DC_MIB};
@@ -52,7 +52,7 @@ static void test_filling(void **state)
     assert_string_equal(dc_json_str(condition, "message"), "because");
 }
 
-static void test_failing_at_the_same_byte(void **state)
+static void repeated_failures_at_the_same_offset_are_no_progress(void **state)
 {
     static const struct dc_report running = {.phase = DC_PHASE_Filling, .reason = "Filling"};
     static const struct dc_report failed = {
@@ -75,7 +75,7 @@ static void test_failing_at_the_same_byte(void **state)
     assert_int_equal(f.since_ms, 4);
 }
 
-static void test_time_of_progress(void **state)
+static void the_progress_time_advances_only_with_new_data(void **state)
 {
     static const struct dc_report running = {.phase = DC_PHASE_Filling, .reason = "Filling"};
     static const struct {
@@ -116,7 +116,7 @@ static void test_time_of_progress(void **state)
 }
 
 /* All written is not all verified. */
-static void test_not_yet_all(void **state)
+static void progress_stays_below_100_percent_until_the_data_is_verified(void **state)
 {
     const struct dc_fill_findings fill = {.total_bytes = 10, .durable_bytes = 12};
     dc_autojson json_t *s = make(DC_PHASE_Filling, &fill, "");
@@ -126,7 +126,7 @@ static void test_not_yet_all(void **state)
 }
 
 /* What a compressed image holds is not known: the percentage is that of the download. */
-static void test_size_unknown(void **state)
+static void progress_follows_the_download_if_the_size_is_unknown(void **state)
 {
     const struct dc_fill_findings fill = {
         .durable_bytes = 5000, .served_bytes = 400, .pulled_bytes = 100};
@@ -139,7 +139,7 @@ static void test_size_unknown(void **state)
 }
 
 /* A controller that knows nothing of the fill leaves what another one wrote. */
-static void test_succeeded(void **state)
+static void a_succeeded_population_keeps_its_digest_and_progress(void **state)
 {
     const struct dc_fill_findings nothing = {0};
     dc_autojson json_t *s = make(DC_PHASE_Succeeded, &nothing, "sha256:ab");
@@ -154,7 +154,7 @@ static void test_succeeded(void **state)
 }
 
 /* How a Clone is made, and why; of anything else there is nothing to tell. */
-static void test_strategy(void **state)
+static void only_a_clone_reports_a_strategy(void **state)
 {
     const struct dc_report report = {
         .phase = DC_PHASE_Filling, .reason = "Filling", .message = "copying"};
@@ -181,7 +181,7 @@ static void test_strategy(void **state)
 }
 
 /* Of a later error, the driver is not the cause. */
-static void test_refusing_driver(void **state)
+static void the_rejecting_driver_is_reported_only_for_its_own_error(void **state)
 {
     char message[] = "no answer", driver[] = "csi.example";
     const struct dc_fill_findings fill = {.message = message, .refused_by = driver};
@@ -204,7 +204,7 @@ static void test_refusing_driver(void **state)
 }
 
 /* Its claim gets a new one when it is restored. */
-static void test_not_in_backups(void **state)
+static void a_population_is_excluded_from_velero_backups(void **state)
 {
     dc_autojson json_t *population = dc_population_make("n", "disk", "u-1");
 
@@ -216,15 +216,15 @@ static void test_not_in_backups(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_filling),
-        cmocka_unit_test(test_not_yet_all),
-        cmocka_unit_test(test_failing_at_the_same_byte),
-        cmocka_unit_test(test_time_of_progress),
-        cmocka_unit_test(test_size_unknown),
-        cmocka_unit_test(test_succeeded),
-        cmocka_unit_test(test_strategy),
-        cmocka_unit_test(test_not_in_backups),
-        cmocka_unit_test(test_refusing_driver),
+        cmocka_unit_test(the_status_shows_the_progress_of_a_running_transfer),
+        cmocka_unit_test(progress_stays_below_100_percent_until_the_data_is_verified),
+        cmocka_unit_test(repeated_failures_at_the_same_offset_are_no_progress),
+        cmocka_unit_test(the_progress_time_advances_only_with_new_data),
+        cmocka_unit_test(progress_follows_the_download_if_the_size_is_unknown),
+        cmocka_unit_test(a_succeeded_population_keeps_its_digest_and_progress),
+        cmocka_unit_test(only_a_clone_reports_a_strategy),
+        cmocka_unit_test(a_population_is_excluded_from_velero_backups),
+        cmocka_unit_test(the_rejecting_driver_is_reported_only_for_its_own_error),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -45,7 +45,7 @@ static const char *condition(const json_t *object, const char *key)
                                  key);
 }
 
-static void sizes_and_format(void **state)
+static void the_status_reports_format_and_required_sizes(void **state)
 {
     const struct dc_probe_findings probe = {
         .state = DC_PROBE_OK, .format = "qcow2", .virtual_bytes = 10 * DC_GIB};
@@ -69,7 +69,7 @@ static void sizes_and_format(void **state)
 }
 
 /* ext4 has an inode for each 16 KiB, and a folder takes one as a file does. */
-static void folders_need_room(void **state)
+static void directories_count_towards_the_required_size(void **state)
 {
     const struct dc_probe_findings probe = {.state = DC_PROBE_OK,
                                             .format = "files",
@@ -84,7 +84,7 @@ static void folders_need_room(void **state)
 }
 
 /* Of an image in a registry; an ETag is none. */
-static void digest_of_an_image(void **state)
+static void only_a_registry_image_reports_a_digest(void **state)
 {
     const struct {
         char *validator;
@@ -116,7 +116,7 @@ static void digest_of_an_image(void **state)
 }
 
 /* A thousand claims of one Import write it once. */
-static void nothing_new_is_not_written(void **state)
+static void an_unchanged_status_is_not_written_again(void **state)
 {
     struct dc_probe_findings probe = {
         .state = DC_PROBE_OK, .format = "raw", .virtual_bytes = DC_MIB};
@@ -132,7 +132,7 @@ static void nothing_new_is_not_written(void **state)
     assert_string_equal(condition(larger, "lastTransitionTime"), NOW); /* still True */
 }
 
-static void unknown_size(void **state)
+static void a_compressed_image_reports_its_format_but_no_size(void **state)
 {
     const struct dc_probe_findings probe = {.state = DC_PROBE_OK, .format = "gzip"};
     dc_autojson json_t *import = import_of(1);
@@ -147,7 +147,7 @@ static void unknown_size(void **state)
 }
 
 /* What was found stays while the server is away, and goes when the source is refused, or another. */
-static void failures(void **state)
+static void earlier_results_survive_an_outage_but_not_a_permanent_error(void **state)
 {
     const struct dc_probe_findings good = {
         .state = DC_PROBE_OK, .format = "raw", .virtual_bytes = DC_MIB};
@@ -190,7 +190,7 @@ static void failures(void **state)
 }
 
 /* What another controller has found out is not asked again; what could not be reached is. */
-static void known_ones(void **state)
+static void a_stored_result_is_reused_unless_it_was_a_temporary_error(void **state)
 {
 #define PROBED(generation, status, reason)                                      \
     "'status':{'conditions':[{'type':'Probed','observedGeneration':" generation \
@@ -221,7 +221,7 @@ static void known_ones(void **state)
 }
 
 /* Sources that do not answer keep no other namespace from probing its own. */
-static void nobody_is_kept_out(void **state)
+static void slow_sources_do_not_block_probes_of_other_namespaces(void **state)
 {
     enum { GREEDY = 200, OTHERS = 3, HALF = DC_PROBES_MAX / 2 };
     static struct dc_entry greedy[GREEDY], others[OTHERS];
@@ -252,7 +252,7 @@ static void nobody_is_kept_out(void **state)
     assert_false(dc_probes_acquire_slot(&probes, &greedy[GREEDY - 1]));
 }
 
-static void the_version_that_a_fill_has_to_find(void **state)
+static void the_pinned_version_of_the_source_is_checked(void **state)
 {
     static char date[] = "Mon, 01 Jan 2024 00:00:00 GMT", by_etag[] = "\"v 1\" 4096";
     static const struct {
@@ -281,15 +281,15 @@ static void the_version_that_a_fill_has_to_find(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sizes_and_format),
-        cmocka_unit_test(folders_need_room),
-        cmocka_unit_test(digest_of_an_image),
-        cmocka_unit_test(nothing_new_is_not_written),
-        cmocka_unit_test(unknown_size),
-        cmocka_unit_test(failures),
-        cmocka_unit_test(known_ones),
-        cmocka_unit_test(nobody_is_kept_out),
-        cmocka_unit_test(the_version_that_a_fill_has_to_find),
+        cmocka_unit_test(the_status_reports_format_and_required_sizes),
+        cmocka_unit_test(directories_count_towards_the_required_size),
+        cmocka_unit_test(only_a_registry_image_reports_a_digest),
+        cmocka_unit_test(an_unchanged_status_is_not_written_again),
+        cmocka_unit_test(a_compressed_image_reports_its_format_but_no_size),
+        cmocka_unit_test(earlier_results_survive_an_outage_but_not_a_permanent_error),
+        cmocka_unit_test(a_stored_result_is_reused_unless_it_was_a_temporary_error),
+        cmocka_unit_test(slow_sources_do_not_block_probes_of_other_namespaces),
+        cmocka_unit_test(the_pinned_version_of_the_source_is_checked),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -66,7 +66,7 @@ static void reconcile(struct scene *s)
         scene_add(s, counts[i] == 1, "%s", dc_kept_reasons[i].name);
 }
 
-static void delete_or_report(void **state)
+static void a_released_pv_is_deleted_only_if_it_is_known_to_be_unused(void **state)
 {
     static const struct scene_row rows[] = {
         {"", DELETED},
@@ -114,7 +114,8 @@ static void delete_or_report(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(delete_or_report)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_released_pv_is_deleted_only_if_it_is_known_to_be_unused)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

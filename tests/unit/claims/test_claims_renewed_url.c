@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "shared/source_spec/renewed_url.h"
 
-static void only_a_new_signature_continues(void **state)
+static void a_transfer_continues_only_if_just_the_url_signature_changed(void **state)
 {
     static const struct {
         const char *url, *uid, *validator, *checksum;
@@ -51,7 +51,7 @@ static void only_a_new_signature_continues(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_new_signature_continues),
+        cmocka_unit_test(a_transfer_continues_only_if_just_the_url_signature_changed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -47,7 +47,7 @@ static void check_rows(const struct check_row *rows, size_t n)
     }
 }
 
-static void test_check(void **state)
+static void invalid_import_specs_are_rejected_with_their_reason(void **state)
 {
     static const struct check_row rows[] = {
         {"{'http':{'url':'http://h/a'}}", DC_OK, ""},
@@ -111,7 +111,7 @@ static void test_check(void **state)
     check_rows(rows, DC_LEN(rows));
 }
 
-static void test_check_folders(void **state)
+static void invalid_spec_folders_are_rejected(void **state)
 {
     static const struct check_row rows[] = {
         {"{'contentType':'files','folders':[{'name':'a','s3':{'url':'s3://b'}}]}", DC_OK, ""},
@@ -130,7 +130,7 @@ static void test_check_folders(void **state)
     check_rows(rows, DC_LEN(rows));
 }
 
-static void test_clone(void **state)
+static void invalid_clone_specs_are_rejected(void **state)
 {
     static const struct {
         const char *spec, *wrong;
@@ -157,7 +157,7 @@ static void test_clone(void **state)
     }
 }
 
-static void test_other_kinds(void **state)
+static void unknown_kinds_and_invalid_uploads_are_rejected(void **state)
 {
     dc_autojson json_t *spec = parse("{}");
     struct dc_err err = {0};
@@ -180,7 +180,7 @@ static void test_other_kinds(void **state)
     assert_int_equal(dc_source_check("Upload", archive, false, &err), 0);
 }
 
-static void test_contents(void **state)
+static void the_content_type_reaches_the_agent_request(void **state)
 {
     dc_autojson json_t *blank = parse("{\"blank\":{}}");
     dc_autojson json_t *archive =
@@ -211,7 +211,7 @@ static void test_contents(void **state)
 #define INSECURE(hosts) "{\"spec\":{\"insecureRegistries\":[" hosts "]}}"
 
 /* Only who runs the cluster lets a registry be read without TLS. */
-static void test_registry(void **state)
+static void only_an_administrator_can_allow_a_registry_without_tls(void **state)
 {
     static const struct {
         const char *given, *config, *tls;
@@ -252,7 +252,7 @@ static void test_registry(void **state)
     }
 }
 
-static void test_proxy(void **state)
+static void the_import_proxy_and_its_ca_are_used(void **state)
 {
     dc_autojson json_t *config =
         parse("{\"spec\":{\"importProxy\":{\"HTTPProxy\":\"http://p:1\",\"HTTPSProxy\":"
@@ -282,7 +282,7 @@ static void test_proxy(void **state)
 }
 
 /* An agent keeps the system's CAs only if the source has none of its own. */
-static void test_system_cas_stay_on_request(void **state)
+static void the_system_cas_are_kept_if_requested(void **state)
 {
     dc_autojson json_t *spec =
         json_pack("{sb s{ss}}", "trustSystemCAs", true, "http", "url", "https://h/a");
@@ -307,7 +307,7 @@ static void test_system_cas_stay_on_request(void **state)
     assert_null(strstr(m.connection.proxy_ca_bundle, "OWN"));
 }
 
-static void test_temporary_keys_of_backups(void **state)
+static void backups_accept_temporary_credentials(void **state)
 {
     dc_autojson json_t *spec = parse("{\"backup\":{\"url\":\"s3://b\",\"secretRef\":\"s\"}}");
     dc_autojson json_t *secret =
@@ -327,7 +327,7 @@ static void test_temporary_keys_of_backups(void **state)
     dc_credentials_done(&c);
 }
 
-static void test_other_key_names(void **state)
+static void alternative_key_names_in_secrets_are_accepted(void **state)
 {
     static const char *const names[][3] = {
         {"username", "password", "sessionToken"},
@@ -352,7 +352,7 @@ static void test_other_key_names(void **state)
 }
 
 /* A file of a web server, with another url. */
-static void test_s3(void **state)
+static void an_s3_source_gets_its_credentials_and_ca(void **state)
 {
     dc_autojson json_t *spec =
         parse("{\"s3\":{\"url\":\"http://h:9000/b/k\",\"secretRef\":\"s\","
@@ -382,7 +382,7 @@ static void test_s3(void **state)
     assert_non_null(strstr(err.msg, "spec.s3.secretRef"));
 }
 
-static void test_hub(void **state)
+static void a_hugging_face_source_gets_its_token_and_imports_files(void **state)
 {
     dc_autojson json_t *spec = parse("{\"contentType\":\"files\",\"huggingFace\":{\"url\":\"hf:"
                                      "//o/n\",\"secretRef\":\"s\",\"layout\":\"hubCache\","
@@ -416,7 +416,7 @@ static void test_hub(void **state)
     assert_int_equal(dc_source_check("Upload", spec, false, &err), -1);
 }
 
-static void test_gcs(void **state)
+static void a_gcs_source_gets_its_service_account_key(void **state)
 {
     dc_autojson json_t *spec = parse("{\"gcs\":{\"url\":\"gs://b/o\",\"secretRef\":\"s\"}}");
     dc_autojson json_t *secret = parse("{\"data\":{\"credentials.json\":\"e30=\"}}");
@@ -443,7 +443,7 @@ static const char full_spec[] =
     "a\",\"disk\":\"b.img\",\"secretRef\":\"login\",\"certConfigMap\":\"ca\","
     "\"extraHeaders\":[\"A: 1\"],\"secretExtraHeaders\":[\"h1\",\"h2\"]}}";
 
-static void test_needs(void **state)
+static void all_secrets_and_config_maps_of_a_source_are_listed(void **state)
 {
     dc_autojson json_t *spec = parse(full_spec);
     dc_autojson json_t *plain = parse("{\"http\":{\"url\":\"http://h/a\"}}");
@@ -469,7 +469,7 @@ static void test_needs(void **state)
 
 #define PEM "-----BEGIN CERTIFICATE-----\\nAA==\\n-----END CERTIFICATE-----\\n"
 
-static void test_take(void **state)
+static void secrets_and_config_maps_are_decoded_or_rejected(void **state)
 {
     static const struct {
         enum dc_credential_ref_kind need;
@@ -520,7 +520,7 @@ static void test_take(void **state)
 }
 
 /* A Secret holds 1 MiB at most, and kubelet would pass on all of it. */
-static void test_large(void **state)
+static void oversized_secret_values_are_rejected(void **state)
 {
     static const struct {
         enum dc_credential_ref_kind need;
@@ -556,7 +556,7 @@ static void test_large(void **state)
     }
 }
 
-static void test_message(void **state)
+static void an_http_source_is_converted_to_an_agent_request(void **state)
 {
     dc_autojson json_t *spec = parse(full_spec);
     dc_autojson json_t *login =
@@ -592,7 +592,7 @@ static void test_message(void **state)
 }
 
 /* No source gets the Secret of another. */
-static void test_folders(void **state)
+static void each_entry_of_spec_folders_gets_only_its_own_secret(void **state)
 {
     dc_autojson json_t *spec = parse(
         "{\"contentType\":\"files\",\"folders\":[{\"name\":\"a\",\"s3\":{\"url\":\"s3://b\"}},"
@@ -618,7 +618,7 @@ static void test_folders(void **state)
     assert_string_equal(m.files.folders[1]->source->files->include[0], "x");
 }
 
-static void test_nbd(void **state)
+static void an_nbd_source_gets_its_ca(void **state)
 {
     dc_autojson json_t *spec =
         parse("{\"nbd\":{\"url\":\" nbds://h/a\",\"certConfigMap\":\"ca\"}}");
@@ -637,7 +637,7 @@ static void test_nbd(void **state)
 }
 
 /* A system's own bundle has 220 KiB, and a company adds some of its own. */
-static void test_large_ca(void **state)
+static void a_ca_bundle_may_have_up_to_512_kib(void **state)
 {
     static const struct {
         size_t kib;
@@ -666,26 +666,26 @@ static void test_large_ca(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_large_ca),
-        cmocka_unit_test(test_check),
-        cmocka_unit_test(test_clone),
-        cmocka_unit_test(test_other_kinds),
-        cmocka_unit_test(test_contents),
-        cmocka_unit_test(test_registry),
-        cmocka_unit_test(test_proxy),
-        cmocka_unit_test(test_system_cas_stay_on_request),
-        cmocka_unit_test(test_s3),
-        cmocka_unit_test(test_other_key_names),
-        cmocka_unit_test(test_temporary_keys_of_backups),
-        cmocka_unit_test(test_gcs),
-        cmocka_unit_test(test_needs),
-        cmocka_unit_test(test_take),
-        cmocka_unit_test(test_check_folders),
-        cmocka_unit_test(test_folders),
-        cmocka_unit_test(test_nbd),
-        cmocka_unit_test(test_message),
-        cmocka_unit_test(test_large),
-        cmocka_unit_test(test_hub),
+        cmocka_unit_test(a_ca_bundle_may_have_up_to_512_kib),
+        cmocka_unit_test(invalid_import_specs_are_rejected_with_their_reason),
+        cmocka_unit_test(invalid_clone_specs_are_rejected),
+        cmocka_unit_test(unknown_kinds_and_invalid_uploads_are_rejected),
+        cmocka_unit_test(the_content_type_reaches_the_agent_request),
+        cmocka_unit_test(only_an_administrator_can_allow_a_registry_without_tls),
+        cmocka_unit_test(the_import_proxy_and_its_ca_are_used),
+        cmocka_unit_test(the_system_cas_are_kept_if_requested),
+        cmocka_unit_test(an_s3_source_gets_its_credentials_and_ca),
+        cmocka_unit_test(alternative_key_names_in_secrets_are_accepted),
+        cmocka_unit_test(backups_accept_temporary_credentials),
+        cmocka_unit_test(a_gcs_source_gets_its_service_account_key),
+        cmocka_unit_test(all_secrets_and_config_maps_of_a_source_are_listed),
+        cmocka_unit_test(secrets_and_config_maps_are_decoded_or_rejected),
+        cmocka_unit_test(invalid_spec_folders_are_rejected),
+        cmocka_unit_test(each_entry_of_spec_folders_gets_only_its_own_secret),
+        cmocka_unit_test(an_nbd_source_gets_its_ca),
+        cmocka_unit_test(an_http_source_is_converted_to_an_agent_request),
+        cmocka_unit_test(oversized_secret_values_are_rejected),
+        cmocka_unit_test(a_hugging_face_source_gets_its_token_and_imports_files),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

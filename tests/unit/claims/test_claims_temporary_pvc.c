@@ -63,7 +63,7 @@ static json_t *make(const char *node)
     return make_for(parse(claim_text), node);
 }
 
-static void test_make(void **state)
+static void the_temporary_pvc_has_no_data_source_and_no_user_labels(void **state)
 {
     dc_autojson json_t *p = make("");
 
@@ -89,7 +89,7 @@ static void test_make(void **state)
 }
 
 /* local-path copies the text of the request into the PV, where users see it. */
-static void test_size_has_a_unit(void **state)
+static void the_requested_size_has_a_unit(void **state)
 {
     dc_autojson json_t *claim = parse(claim_text), *source = parse(source_text), *pvc = NULL;
     const struct dc_temporary_pvc_spec spec = {
@@ -119,7 +119,7 @@ static json_t *with_modes(const char *one, const char *other)
 }
 
 /* A volume that is only to be read has to be written once; all other modes stay as they are. */
-static void test_modes(void **state)
+static void a_read_only_pvc_is_populated_through_a_writable_one(void **state)
 {
     static const struct {
         const char *asked[2], *first;
@@ -142,7 +142,7 @@ static void test_modes(void **state)
     }
 }
 
-static void test_node(void **state)
+static void the_chosen_node_is_recorded_in_annotations(void **state)
 {
     dc_autojson json_t *p = make("node-1");
 
@@ -152,7 +152,7 @@ static void test_node(void **state)
     assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_GENERATION), "1");
 }
 
-static void test_source(void **state)
+static void the_source_annotation_is_read_back_or_rejected(void **state)
 {
     dc_autojson json_t *p = make("");
     dc_autojson json_t *bad =
@@ -188,7 +188,7 @@ static const json_t *op(const json_t *patch, const char *name, const char *path)
 
 #define NOTE(key) "/metadata/annotations/populator.cdi.kubevirt.io~1" key
 
-static void test_rebind(void **state)
+static void the_rebind_patch_is_guarded_and_sets_the_users_access_modes(void **state)
 {
     dc_autojson json_t *claim = parse(claim_text);
     dc_autojson json_t *hidden =
@@ -244,7 +244,7 @@ static void test_rebind(void **state)
                         "ReadOnlyMany");
 }
 
-static void test_records(void **state)
+static void attempts_and_their_results_are_recorded_with_guarded_patches(void **state)
 {
     dc_autojson json_t *p = make("node-1");
     dc_autojson json_t *fill = NULL;
@@ -349,7 +349,7 @@ static bool apply_to_finalizers(const json_t *patch, json_t *finalizers)
 }
 
 /* Kubernetes' finalizer goes with ours, wherever they stand; anybody else's stays. */
-static void test_release_unused(void **state)
+static void releasing_removes_our_finalizer_and_pvc_protection_only(void **state)
 {
     static const char *const rows[][3] = {
         {DC_PROTECTION_FINALIZER, DC_TEMPORARY_PVC_FINALIZER, "x/y"},
@@ -376,7 +376,7 @@ static void test_release_unused(void **state)
 }
 
 /* Names have 253 bytes at most, and namespaces 63. */
-static void test_claim_text(void **state)
+static void a_long_pvc_name_is_truncated_for_display(void **state)
 {
     char ns[64], name[254], text[DC_CLAIM_TEXT_SIZE];
 
@@ -394,7 +394,7 @@ static void test_claim_text(void **state)
 }
 
 /* The manifest that kubectl notes still has what the API server has dropped. */
-static void test_dropped(void **state)
+static void a_dropped_data_source_is_found_in_the_last_applied_manifest(void **state)
 {
 #define NAMED(group) "{\"spec\":{\"dataSource\":{\"apiGroup\":\"" group "\"}}}"
 #define ABROAD(group, ns) \
@@ -431,7 +431,7 @@ static void test_dropped(void **state)
 }
 
 /* What was created without kubectl apply has no manifest, but who set which field. */
-static void test_dropped_of_managed_fields(void **state)
+static void a_dropped_data_source_is_found_in_managed_fields(void **state)
 {
     static const struct {
         const char *spec, *fields, *manifest;
@@ -459,7 +459,7 @@ static void test_dropped_of_managed_fields(void **state)
     }
 }
 
-static void test_claim_finalizer(void **state)
+static void finalizer_patches_test_the_uid_of_the_pvc(void **state)
 {
     dc_autojson json_t *claim = parse(claim_text);
     dc_autojson json_t *on = NULL, *off = NULL;
@@ -477,7 +477,7 @@ static void test_claim_finalizer(void **state)
     assert_non_null(op(off, "remove", "/metadata/finalizers/1"));
 }
 
-static void test_label_value(void **state)
+static void long_names_are_shortened_to_valid_label_values(void **state)
 {
     char label[DC_LABEL_SIZE], other[DC_LABEL_SIZE];
     char name[101];
@@ -498,19 +498,19 @@ static void test_label_value(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_make),
-        cmocka_unit_test(test_size_has_a_unit),
-        cmocka_unit_test(test_node),
-        cmocka_unit_test(test_modes),
-        cmocka_unit_test(test_source),
-        cmocka_unit_test(test_rebind),
-        cmocka_unit_test(test_records),
-        cmocka_unit_test(test_release_unused),
-        cmocka_unit_test(test_label_value),
-        cmocka_unit_test(test_claim_text),
-        cmocka_unit_test(test_dropped),
-        cmocka_unit_test(test_dropped_of_managed_fields),
-        cmocka_unit_test(test_claim_finalizer),
+        cmocka_unit_test(the_temporary_pvc_has_no_data_source_and_no_user_labels),
+        cmocka_unit_test(the_requested_size_has_a_unit),
+        cmocka_unit_test(the_chosen_node_is_recorded_in_annotations),
+        cmocka_unit_test(a_read_only_pvc_is_populated_through_a_writable_one),
+        cmocka_unit_test(the_source_annotation_is_read_back_or_rejected),
+        cmocka_unit_test(the_rebind_patch_is_guarded_and_sets_the_users_access_modes),
+        cmocka_unit_test(attempts_and_their_results_are_recorded_with_guarded_patches),
+        cmocka_unit_test(releasing_removes_our_finalizer_and_pvc_protection_only),
+        cmocka_unit_test(long_names_are_shortened_to_valid_label_values),
+        cmocka_unit_test(a_long_pvc_name_is_truncated_for_display),
+        cmocka_unit_test(a_dropped_data_source_is_found_in_the_last_applied_manifest),
+        cmocka_unit_test(a_dropped_data_source_is_found_in_managed_fields),
+        cmocka_unit_test(finalizer_patches_test_the_uid_of_the_pvc),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -25,7 +25,7 @@ static int find(const struct dc_token_services *s, const char *kind, const char 
     return dc_token_service_find(s, spec, ret, &err);
 }
 
-static void takes_the_url_of_backups_as_a_folder(void **state)
+static void the_url_of_backups_is_treated_as_a_prefix(void **state)
 {
     static const struct dc_token_services s = {
         .s3 = {.item = {"https://aws.example.org"}, .n = 1}};
@@ -94,7 +94,7 @@ static void finds_the_audience_for_google(void **state)
     assert_string_equal(found.audience, "shop.svc.id.goog");
 }
 
-static void refuses_wrong_options(void **state)
+static void invalid_token_service_options_are_rejected(void **state)
 {
     static const char *const s3[] = {"",
                                      "sts.example.org",
@@ -146,9 +146,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(finds_the_service_of_a_store),
-        cmocka_unit_test(takes_the_url_of_backups_as_a_folder),
+        cmocka_unit_test(the_url_of_backups_is_treated_as_a_prefix),
         cmocka_unit_test(finds_the_audience_for_google),
-        cmocka_unit_test(refuses_wrong_options),
+        cmocka_unit_test(invalid_token_service_options_are_rejected),
         cmocka_unit_test(knows_the_audiences_of_the_api_server),
     };
 

@@ -30,7 +30,7 @@ static const char volume_text[] =
     "\"volumeHandle\":\"h\",\"fsType\":\"xfs\",\"volumeAttributes\":{\"a\":\"1\",\"b\":\"2\"}}}"
     "}";
 
-static void the_volume(void **state)
+static void a_csi_pv_is_converted_to_an_agent_request(void **state)
 {
     dc_autojson json_t *volume = parse(volume_text);
     dc_autojson json_t *claim =
@@ -58,7 +58,7 @@ static void the_volume(void **state)
 }
 
 /* Whatever a driver may ask of a CO beside the volume itself; it survives packing. */
-static void all_that_drivers_ask(void **state)
+static void the_request_carries_publish_context_secrets_and_pod_info(void **state)
 {
     dc_autojson json_t *volume = parse(volume_text);
     dc_autojson json_t *attachment =
@@ -111,7 +111,7 @@ static void all_that_drivers_ask(void **state)
     assert_null(c.stage);
 }
 
-static void no_csi_volume(void **state)
+static void a_pv_without_csi_is_described_by_its_name(void **state)
 {
     dc_autojson json_t *local =
         parse("{\"metadata\":{\"name\":\"v\"},\"spec\":{\"local\":{}}}");
@@ -125,7 +125,7 @@ static void no_csi_volume(void **state)
     dc_volume_message_done(&m);
 }
 
-static void an_attachment(void **state)
+static void our_volume_attachment_has_a_stable_name_and_our_labels(void **state)
 {
     dc_autojson json_t *hidden = parse(
         "{\"metadata\":{\"uid\":\"p-1\",\"labels\":{\"populator.cdi.kubevirt.io/claim-uid\":"
@@ -172,10 +172,10 @@ static void an_attachment(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_volume),
-        cmocka_unit_test(all_that_drivers_ask),
-        cmocka_unit_test(no_csi_volume),
-        cmocka_unit_test(an_attachment),
+        cmocka_unit_test(a_csi_pv_is_converted_to_an_agent_request),
+        cmocka_unit_test(the_request_carries_publish_context_secrets_and_pod_info),
+        cmocka_unit_test(a_pv_without_csi_is_described_by_its_name),
+        cmocka_unit_test(our_volume_attachment_has_a_stable_name_and_our_labels),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

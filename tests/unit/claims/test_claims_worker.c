@@ -67,7 +67,7 @@ static const json_t *named(const json_t *array, const char *name)
     return NULL;
 }
 
-static void test_pod(void **state)
+static void a_worker_pod_is_built_from_the_template(void **state)
 {
     dc_autojson json_t *pod = make(template, false, false);
     const json_t *args = json_object_get(container(pod), "args");
@@ -120,7 +120,7 @@ static const struct {
     {"archive by wish", "{'runAsUser':1000}", false, true, false, false},
 };
 
-static void test_security(void **state)
+static void a_worker_pod_runs_as_root_only_if_necessary(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(runs); i++) {
@@ -154,7 +154,7 @@ static void test_security(void **state)
 }
 
 /* kubelet gives all files of a writable volume to the pod's fsGroup: a source is never both. */
-static void test_writable_source(void **state)
+static void a_writable_source_never_gets_an_fs_group(void **state)
 {
     static const struct {
         bool replays, non_root, exports, writable;
@@ -207,7 +207,7 @@ static const struct {
     {"'--state-dir=/tmp/decant'", "{'name':'v','mountPath':'/tmp/dec'}", false},
 };
 
-static void test_state(void **state)
+static void the_root_file_system_is_read_only_if_there_is_a_state_volume(void **state)
 {
     (void)state;
     for (size_t c = 0; c < DC_LEN(states); c++) {
@@ -230,7 +230,7 @@ static void test_state(void **state)
 }
 
 /* A copy: both volumes, and the rights to read whatever files there are. */
-static void test_copy(void **state)
+static void a_copy_pod_mounts_both_volumes(void **state)
 {
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
     struct dc_err err = {0};
@@ -264,7 +264,7 @@ static void test_copy(void **state)
 }
 
 /* What is copied is elsewhere: two pods, of which each has one volume. */
-static void test_apart(void **state)
+static void a_copy_between_nodes_gets_one_pod_for_each_volume(void **state)
 {
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
     dc_autojson json_t *from = observe_parse("{'spec':{'volumeMode':'Block'}}");
@@ -295,7 +295,7 @@ static void test_apart(void **state)
 }
 
 /* One pod for several claims: a volume for each, by its hidden claim, and whom it is for. */
-static void test_shared(void **state)
+static void a_shared_pod_has_one_volume_and_owner_for_each_pvc(void **state)
 {
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
     dc_autojson json_t *others =
@@ -358,7 +358,7 @@ static json_t *make_with_image(bool mounts)
     return pod;
 }
 
-static void test_confined_archive(void **state)
+static void the_sandbox_option_decides_the_capabilities_for_archives(void **state)
 {
     static const struct {
         const char *option;
@@ -383,7 +383,7 @@ static void test_confined_archive(void **state)
     }
 }
 
-static void test_image(void **state)
+static void a_pulled_image_gets_access_to_neither_key_nor_pvc(void **state)
 {
     dc_autojson json_t *mounted = make_with_image(true), *beside = make_with_image(false);
     const json_t *volume = named(dc_json_at(mounted, "spec.volumes"), "decant-image");
@@ -418,7 +418,7 @@ static void put_node(struct dc_view *nodes, const char *name, const char *kubele
 }
 
 /* Every node must be able to, and the template must not forbid it. */
-static void test_mounts_images(void **state)
+static void image_volumes_are_used_only_if_every_node_supports_them(void **state)
 {
     static const struct {
         const char *kubelet, *runtime, *wish;
@@ -451,7 +451,7 @@ static void test_mounts_images(void **state)
     }
 }
 
-static void test_no_container(void **state)
+static void a_template_without_a_container_is_rejected(void **state)
 {
     dc_autojson json_t *t = observe_parse("{'template':{'spec':{'containers':[]}}}");
     dc_autojson json_t *p = observe_parse(hidden);
@@ -467,7 +467,7 @@ static void test_no_container(void **state)
 }
 
 /* For this hidden claim alone, trusted by who trusts the authority. */
-static void test_secret(void **state)
+static void the_workers_certificate_is_valid_only_for_its_temporary_pvc(void **state)
 {
     dc_autojson json_t *p = observe_parse(hidden);
     const struct dc_worker_spec spec = {.temporary_pvc = p, .block = true, .generation = 2};
@@ -517,7 +517,7 @@ static bool is_for(const char *crt, const char *host)
 }
 
 /* Its host, as the gateway makes it of the Upload's name: in DNS, and in its certificate. */
-static void test_upload(void **state)
+static void an_upload_pod_has_the_uploads_host_name_and_a_certificate_for_it(void **state)
 {
     static const char host[] = "decant-upload-";
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden), *pod = NULL;
@@ -556,7 +556,7 @@ static void test_upload(void **state)
     dc_rotation_done(&ca);
 }
 
-static void test_sidecars(void **state)
+static void a_worker_pod_opts_out_of_service_mesh_sidecars(void **state)
 {
     dc_autojson json_t *plain = make(template, false, false);
     dc_autojson json_t *meshed =
@@ -580,20 +580,20 @@ static void test_sidecars(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_sidecars),
-        cmocka_unit_test(test_pod),
-        cmocka_unit_test(test_copy),
-        cmocka_unit_test(test_apart),
-        cmocka_unit_test(test_security),
-        cmocka_unit_test(test_writable_source),
-        cmocka_unit_test(test_state),
-        cmocka_unit_test(test_secret),
-        cmocka_unit_test(test_upload),
-        cmocka_unit_test(test_no_container),
-        cmocka_unit_test(test_shared),
-        cmocka_unit_test(test_image),
-        cmocka_unit_test(test_confined_archive),
-        cmocka_unit_test(test_mounts_images),
+        cmocka_unit_test(a_worker_pod_opts_out_of_service_mesh_sidecars),
+        cmocka_unit_test(a_worker_pod_is_built_from_the_template),
+        cmocka_unit_test(a_copy_pod_mounts_both_volumes),
+        cmocka_unit_test(a_copy_between_nodes_gets_one_pod_for_each_volume),
+        cmocka_unit_test(a_worker_pod_runs_as_root_only_if_necessary),
+        cmocka_unit_test(a_writable_source_never_gets_an_fs_group),
+        cmocka_unit_test(the_root_file_system_is_read_only_if_there_is_a_state_volume),
+        cmocka_unit_test(the_workers_certificate_is_valid_only_for_its_temporary_pvc),
+        cmocka_unit_test(an_upload_pod_has_the_uploads_host_name_and_a_certificate_for_it),
+        cmocka_unit_test(a_template_without_a_container_is_rejected),
+        cmocka_unit_test(a_shared_pod_has_one_volume_and_owner_for_each_pvc),
+        cmocka_unit_test(a_pulled_image_gets_access_to_neither_key_nor_pvc),
+        cmocka_unit_test(the_sandbox_option_decides_the_capabilities_for_archives),
+        cmocka_unit_test(image_volumes_are_used_only_if_every_node_supports_them),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

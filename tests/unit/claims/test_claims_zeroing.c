@@ -18,7 +18,7 @@ static json_t *make_class(const char *zeroes)
                      DC_ANNOTATION_ZERO_BEYOND_IMAGE, zeroes);
 }
 
-static void exempt_unless_data_may_be_left(void **state)
+static void zeroing_is_skipped_only_if_no_old_data_can_remain(void **state)
 {
     static const struct {
         const char *zeroes, *source, *existing;
@@ -76,7 +76,7 @@ static json_t *collect_events(uint64_t capacity)
     return out.events;
 }
 
-static void report_once_if_it_takes_over_a_minute(void **state)
+static void zeroing_is_reported_once_if_it_takes_over_a_minute(void **state)
 {
     dc_autojson json_t *events = collect_events(100 * DC_GIB);
     const char *message = dc_json_text_or_empty(json_array_get(events, 0), "message");
@@ -92,8 +92,8 @@ static void report_once_if_it_takes_over_a_minute(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(exempt_unless_data_may_be_left),
-        cmocka_unit_test(report_once_if_it_takes_over_a_minute),
+        cmocka_unit_test(zeroing_is_skipped_only_if_no_old_data_can_remain),
+        cmocka_unit_test(zeroing_is_reported_once_if_it_takes_over_a_minute),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -27,7 +27,7 @@ static void expect_json(const json_t *got, const char *want)
     "\",\"message\":\"m\",\"lastTransitionTime\":\"" since "\",\"lastHeartbeatTime\":\"" heard \
     "\"}]"
 
-static void status_and_its_times(void **state)
+static void the_status_keeps_condition_times_until_they_change(void **state)
 {
     struct dc_ds_plan p = {.reason = "NotFound", .message = "m", .origin = {0}};
 
@@ -52,7 +52,7 @@ static void status_and_its_times(void **state)
                            "True", "Ready", "t4", "t4") "}");
 }
 
-static void labels_of_the_image(void **state)
+static void a_datasource_gets_the_labels_of_its_image(void **state)
 {
     dc_autojson json_t *origin = json_loads(
         "{\"metadata\":{\"labels\":{\"instancetype.kubevirt.io/default-preference\":\"fedora\","
@@ -79,8 +79,8 @@ static void labels_of_the_image(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(status_and_its_times),
-        cmocka_unit_test(labels_of_the_image),
+        cmocka_unit_test(the_status_keeps_condition_times_until_they_change),
+        cmocka_unit_test(a_datasource_gets_the_labels_of_its_image),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

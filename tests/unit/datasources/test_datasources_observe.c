@@ -34,7 +34,7 @@ static void put_object(struct dc_view *v, enum dc_kube_kind kind, const char *ob
         view_put(v, kind, json_loads(object, 0, NULL));
 }
 
-static void what_is_there(void **state)
+static void the_referenced_objects_decide_the_ready_reason(void **state)
 {
     static const struct {
         const char *source, *other, *claim, *snapshot, *dv;
@@ -84,7 +84,8 @@ static void what_is_there(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(what_is_there)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_referenced_objects_decide_the_ready_reason)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -86,7 +86,7 @@ static const struct {
      "in namespace m; expected a DataSource in n"},
 };
 
-static void each_reason(void **state)
+static void each_state_has_its_condition_reason(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -106,7 +106,7 @@ static void each_reason(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_reason)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(each_state_has_its_condition_reason)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

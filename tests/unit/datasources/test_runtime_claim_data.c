@@ -29,7 +29,7 @@
     "{\"metadata\":{\"annotations\":{" CHOSEN "}},\"spec\":{" spec \
     "},\"status\":{\"phase\":\"Bound\"}}"
 
-static void proofs(void **state)
+static void a_bound_pvc_has_its_data_only_if_its_pv_shows_it(void **state)
 {
     static const struct {
         const char *rule, *claim, *volume;
@@ -102,7 +102,8 @@ static void proofs(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(proofs)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_bound_pvc_has_its_data_only_if_its_pv_shows_it)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -29,7 +29,7 @@ static json_t *parse(const char *text)
 }
 
 /* class_name is written into the claim; the class is the one that it gets from Kubernetes without. */
-static void classes(void **state)
+static void the_storage_class_is_explicit_or_a_default(void **state)
 {
     static const struct {
         const char *spec, *class_name, *class;
@@ -61,7 +61,7 @@ static void classes(void **state)
 }
 
 /* Of a class of Ceph, which prefers Block and ReadWriteMany. */
-static void claims(void **state)
+static void the_pvc_gets_its_modes_from_the_storage_profile(void **state)
 {
     static const struct {
         const char *storage, *content;
@@ -133,7 +133,7 @@ static void claims(void **state)
 }
 
 /* A claim is at least as large as the smallest volume of the driver. */
-static void smallest_volume(void **state)
+static void the_pvc_is_at_least_as_large_as_the_drivers_minimum(void **state)
 {
     dc_autojson json_t *dv =
         parse("{\"metadata\":{\"name\":\"d\",\"namespace\":\"n\",\"uid\":\"u\"},\"spec\":{"
@@ -155,9 +155,9 @@ static void smallest_volume(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(classes),
-        cmocka_unit_test(claims),
-        cmocka_unit_test(smallest_volume),
+        cmocka_unit_test(the_storage_class_is_explicit_or_a_default),
+        cmocka_unit_test(the_pvc_gets_its_modes_from_the_storage_profile),
+        cmocka_unit_test(the_pvc_is_at_least_as_large_as_the_drivers_minimum),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -88,7 +88,7 @@ static const struct {
     ROW(REST, PENDING, .size = DC_DV_SIZE_UNREPORTED, OWN),
 };
 
-static void actions_and_stages(void **state)
+static void each_observation_gets_the_expected_action_and_step(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -103,7 +103,7 @@ static void actions_and_stages(void **state)
     }
 }
 
-static void only_a_new_pvc_needs_its_origin(void **state)
+static void only_a_new_pvc_needs_its_clone_source(void **state)
 {
     (void)state;
     assert_false(dc_dv_lacks_origin(
@@ -114,8 +114,9 @@ static void only_a_new_pvc_needs_its_origin(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(actions_and_stages),
-                                       cmocka_unit_test(only_a_new_pvc_needs_its_origin)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_observation_gets_the_expected_action_and_step),
+        cmocka_unit_test(only_a_new_pvc_needs_its_clone_source)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,7 +13,7 @@
 #define RETRIED "; fix the source. Decant retries automatically"
 
 /* An Import can be corrected, a DataVolume cannot; and it creates a deleted claim again. */
-static void advice_is_for_a_datavolume(void **state)
+static void errors_give_advice_that_applies_to_a_datavolume(void **state)
 {
     static const struct {
         const char *reason;
@@ -55,7 +55,7 @@ static void advice_is_for_a_datavolume(void **state)
 }
 
 /* KubeVirt shows a virtual machine by them. */
-static void reasons(void **state)
+static void errors_are_mapped_to_the_reasons_that_kubevirt_knows(void **state)
 {
     static const struct {
         const char *member, *reason;
@@ -82,7 +82,7 @@ static void reasons(void **state)
 }
 
 /* Those of kubelet, so that a corrected source is found within minutes, and a wrong one costs little. */
-static void pauses_grow(void **state)
+static void retry_delays_grow_like_those_of_the_kubelet(void **state)
 {
     static const struct {
         int64_t retries;
@@ -104,7 +104,7 @@ static void pauses_grow(void **state)
 }
 
 /* More than three restarts are what clients take for a failure, and each may cost a download. */
-static void a_size_is_tried_four_times(void **state)
+static void a_size_error_is_retried_four_times(void **state)
 {
     struct dc_dv_observed o = {.member = "http",
                                .population = {.phase = DC_PHASE_Failed,
@@ -120,9 +120,11 @@ static void a_size_is_tried_four_times(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(advice_is_for_a_datavolume),
-                                       cmocka_unit_test(reasons), cmocka_unit_test(pauses_grow),
-                                       cmocka_unit_test(a_size_is_tried_four_times)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(errors_give_advice_that_applies_to_a_datavolume),
+        cmocka_unit_test(errors_are_mapped_to_the_reasons_that_kubevirt_knows),
+        cmocka_unit_test(retry_delays_grow_like_those_of_the_kubelet),
+        cmocka_unit_test(a_size_error_is_retried_four_times)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,7 +42,7 @@ static void expect_json(const char *what, const json_t *got, const char *want)
     }
 }
 
-static void sources(void **state)
+static void each_source_becomes_an_import_clone_or_upload(void **state)
 {
     static const struct {
         const char *dv, *kind, *spec;
@@ -93,7 +93,7 @@ static void sources(void **state)
 }
 
 /* Class, mode, access modes, size. */
-static void claims(void **state)
+static void the_pvc_gets_class_modes_and_size(void **state)
 {
     static const struct {
         const char *storage;
@@ -160,7 +160,7 @@ static void claims(void **state)
 }
 
 /* The overhead of the file system is not the guest's. */
-static void disk_sizes(void **state)
+static void the_disk_size_excludes_the_file_system_overhead(void **state)
 {
 #define OF(size) "\"resources\":{\"requests\":{\"storage\":\"" size "\"}}"
     static const struct {
@@ -192,7 +192,7 @@ static void disk_sizes(void **state)
 }
 
 /* Each of them is named; what has its effect is not. */
-static void ignored_settings(void **state)
+static void settings_without_effect_are_listed(void **state)
 {
 #define NOTE(key, value) "\"metadata\":{\"annotations\":{\"" key "\":\"" value "\"}},"
     static const struct {
@@ -228,7 +228,7 @@ static void ignored_settings(void **state)
 }
 
 /* What virtctl and the controller of its uploads look for. */
-static void claim_for_upload(void **state)
+static void an_upload_pvc_has_the_metadata_that_virtctl_expects(void **state)
 {
     const struct dc_dv_defaults defaults = {.storage.class_name = ""};
     dc_autojson json_t *dv = make_dv("{\"source\":{\"upload\":{}},\"storage\":{}}");
@@ -240,7 +240,7 @@ static void claim_for_upload(void **state)
 }
 
 /* The class says which file system it is. */
-static void claim_with_xfs(void **state)
+static void the_size_of_the_pvc_allows_for_xfs(void **state)
 {
     dc_autojson json_t *xfs = parse("{\"parameters\":{\"csi.storage.k8s.io/fstype\":\"xfs\"}}");
     const struct dc_dv_defaults defaults = {.storage.class_name = "", .storage.class = xfs};
@@ -255,7 +255,7 @@ static void claim_with_xfs(void **state)
 }
 
 /* spec.pvc is taken as it is; labels and annotations go with it, but for those that are not for a claim. */
-static void claim_as_given(void **state)
+static void spec_pvc_is_used_unchanged(void **state)
 {
     const struct dc_dv_defaults defaults = {.storage.class_name = "virt"};
     dc_autojson json_t *dv = parse(
@@ -284,7 +284,7 @@ static void claim_as_given(void **state)
 }
 
 /* What fills the claim is the user's own: of a kind like ours Kubernetes reads only dataSourceRef. */
-static void claim_with_given_source(void **state)
+static void a_users_data_source_is_passed_as_data_source_ref(void **state)
 {
 #define GIVEN(group, kind) "{\"apiGroup\":\"" group "\",\"kind\":\"" kind "\",\"name\":\"s\"}"
     static const struct {
@@ -339,7 +339,7 @@ static void full_file_systems_are_marked(void **state)
 }
 
 /* The times of a condition: when its status changed, and when anything of it did. */
-static void times_of_conditions(void **state)
+static void condition_times_change_only_with_the_condition(void **state)
 {
     const struct dc_dv_observed o = {.name = "d"};
     struct dc_dv_plan p = {.progress = "N/A",
@@ -380,7 +380,7 @@ static void retries_are_kept_on_the_claim(void **state)
 }
 
 /* What CDI's tests and KubeVirt's restores read on a DataVolume. */
-static void notes_for_clients(void **state)
+static void a_datavolume_gets_the_annotations_that_cdi_clients_read(void **state)
 {
     static const struct {
         const char *dv, *claim, *clone_type,
@@ -422,7 +422,7 @@ static void notes_for_clients(void **state)
     }
 }
 
-static void labels_for_kubevirt(void **state)
+static void instance_type_labels_are_copied_for_kubevirt(void **state)
 {
 #define LABELS(value)                                                    \
     "{\"metadata\":{\"labels\":{\"a\":\"b\",\"instancetype.kubevirt.io/" \
@@ -451,7 +451,7 @@ static void labels_for_kubevirt(void **state)
 }
 
 /* Only an "orphan" that Decant has set is taken off again. */
-static void finalizers(void **state)
+static void only_an_orphan_finalizer_that_decant_set_is_removed(void **state)
 {
 #define HELD "\"" DC_DATAVOLUME_FINALIZER "\""
     static const struct {
@@ -485,20 +485,20 @@ static void finalizers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(finalizers),
-        cmocka_unit_test(sources),
-        cmocka_unit_test(claims),
-        cmocka_unit_test(disk_sizes),
-        cmocka_unit_test(ignored_settings),
-        cmocka_unit_test(claim_for_upload),
-        cmocka_unit_test(claim_with_xfs),
-        cmocka_unit_test(claim_as_given),
-        cmocka_unit_test(claim_with_given_source),
+        cmocka_unit_test(only_an_orphan_finalizer_that_decant_set_is_removed),
+        cmocka_unit_test(each_source_becomes_an_import_clone_or_upload),
+        cmocka_unit_test(the_pvc_gets_class_modes_and_size),
+        cmocka_unit_test(the_disk_size_excludes_the_file_system_overhead),
+        cmocka_unit_test(settings_without_effect_are_listed),
+        cmocka_unit_test(an_upload_pvc_has_the_metadata_that_virtctl_expects),
+        cmocka_unit_test(the_size_of_the_pvc_allows_for_xfs),
+        cmocka_unit_test(spec_pvc_is_used_unchanged),
+        cmocka_unit_test(a_users_data_source_is_passed_as_data_source_ref),
         cmocka_unit_test(full_file_systems_are_marked),
-        cmocka_unit_test(times_of_conditions),
+        cmocka_unit_test(condition_times_change_only_with_the_condition),
         cmocka_unit_test(retries_are_kept_on_the_claim),
-        cmocka_unit_test(notes_for_clients),
-        cmocka_unit_test(labels_for_kubevirt),
+        cmocka_unit_test(a_datavolume_gets_the_annotations_that_cdi_clients_read),
+        cmocka_unit_test(instance_type_labels_are_copied_for_kubevirt),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -57,7 +57,7 @@ static void begin_world(struct world *w, const char *dv, const char *claim, cons
     observe_world(w);
 }
 
-static void whose_a_claim_is(void **state)
+static void the_owner_of_an_existing_pvc_is_determined(void **state)
 {
     static const char plain[] = DV("", BLANK);
     static const char adopts[] = DV("\"cdi.kubevirt.io/allowClaimAdoption\":\"true\"", BLANK);
@@ -89,7 +89,7 @@ static void whose_a_claim_is(void **state)
     }
 }
 
-static void size_of_an_image(void **state)
+static void the_image_size_comes_from_the_imports_status(void **state)
 {
     static const struct {
         const char *import;
@@ -114,7 +114,7 @@ static void size_of_an_image(void **state)
 }
 
 /* Some drivers do not tell the size of a snapshot. */
-static void size_of_a_snapshot(void **state)
+static void a_snapshot_without_a_size_uses_that_of_its_pvc(void **state)
 {
 #define SNAPSHOT(noted, status)                                                               \
     "{\"metadata\":{\"name\":\"s\",\"namespace\":\"n\",\"uid\":\"s\",\"annotations\":{" noted \
@@ -169,7 +169,7 @@ static void size_of_a_snapshot(void **state)
 }
 
 /* Why there is no size yet: a server may come back, a missing file does not. */
-static void problem_of_an_image(void **state)
+static void only_a_permanent_probe_error_fails_the_datavolume(void **state)
 {
     static const struct {
         const char *import;
@@ -194,7 +194,7 @@ static void problem_of_an_image(void **state)
 }
 
 /* By status.error, whatever the words; and by the condition where version 0.1 wrote none. */
-static void fields_of_an_error(void **state)
+static void an_error_is_classified_by_its_fields_not_its_text(void **state)
 {
 #define FAILED(reason, message, more)                                                        \
     "{\"metadata\":{\"name\":\"d\",\"namespace\":\"n\",\"uid\":\"p\",\"ownerReferences\":[{" \
@@ -254,7 +254,7 @@ static void fields_of_an_error(void **state)
 }
 
 /* A new controller goes on from the phase that is there; a new claim begins anew. */
-static void what_was_reported(void **state)
+static void the_stored_phase_counts_only_for_the_same_pvc(void **state)
 {
     struct world w;
 
@@ -281,7 +281,7 @@ static void what_was_reported(void **state)
     "\"spec\":{\"source\":{\"kind\":\"PersistentVolumeClaim\"," source "}}}"
 
 /* What sourceRef leads to, and where to: not to a namespace for which nobody was asked. */
-static void references(void **state)
+static void source_ref_is_resolved_only_within_permitted_namespaces(void **state)
 {
     static const char here[] = DV("", REFERENCE("")), there[] = DV("", REFERENCE(IN("g")));
     static const struct {
@@ -328,7 +328,7 @@ static void references(void **state)
 }
 
 /* Clients compare it with the StorageProfile. */
-static void how_it_was_cloned(void **state)
+static void the_clone_type_is_reported_in_cdis_terms(void **state)
 {
 #define CLASS(strategy)                                               \
     "{\"metadata\":{\"name\":\"sc\",\"uid\":\"sc\",\"annotations\":{" \
@@ -365,10 +365,14 @@ static void how_it_was_cloned(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(whose_a_claim_is),    cmocka_unit_test(size_of_an_image),
-        cmocka_unit_test(problem_of_an_image), cmocka_unit_test(what_was_reported),
-        cmocka_unit_test(references),          cmocka_unit_test(size_of_a_snapshot),
-        cmocka_unit_test(how_it_was_cloned),   cmocka_unit_test(fields_of_an_error),
+        cmocka_unit_test(the_owner_of_an_existing_pvc_is_determined),
+        cmocka_unit_test(the_image_size_comes_from_the_imports_status),
+        cmocka_unit_test(only_a_permanent_probe_error_fails_the_datavolume),
+        cmocka_unit_test(the_stored_phase_counts_only_for_the_same_pvc),
+        cmocka_unit_test(source_ref_is_resolved_only_within_permitted_namespaces),
+        cmocka_unit_test(a_snapshot_without_a_size_uses_that_of_its_pvc),
+        cmocka_unit_test(the_clone_type_is_reported_in_cdis_terms),
+        cmocka_unit_test(an_error_is_classified_by_its_fields_not_its_text),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -482,7 +482,7 @@ static void fill_texts(struct dc_dv_observed *o)
             *texts[i] = "";
 }
 
-static void each_rule(void **state)
+static void each_state_gets_the_expected_phase_and_conditions(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -509,7 +509,7 @@ static void each_rule(void **state)
     }
 }
 
-static void restarts_are_counted(void **state)
+static void retries_are_reported_as_restarts(void **state)
 {
     struct dc_dv_observed o = {OWN, POPULATION(Filling, "Filling", "m", "")};
     struct dc_dv_plan p;
@@ -523,7 +523,7 @@ static void restarts_are_counted(void **state)
     assert_int_equal(p.restarts, 2);
 }
 
-static void phases_are_read_back(void **state)
+static void every_phase_can_be_parsed_back_to_its_step(void **state)
 {
     (void)state;
     for (unsigned source = DC_DV_IMPORT; source <= DC_DV_UPLOAD; source++)
@@ -537,9 +537,9 @@ static void phases_are_read_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_rule),
-        cmocka_unit_test(restarts_are_counted),
-        cmocka_unit_test(phases_are_read_back),
+        cmocka_unit_test(each_state_gets_the_expected_phase_and_conditions),
+        cmocka_unit_test(retries_are_reported_as_restarts),
+        cmocka_unit_test(every_phase_can_be_parsed_back_to_its_step),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

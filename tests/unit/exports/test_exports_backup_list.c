@@ -47,7 +47,7 @@ static json_t *make_export(void)
 
 /* --- The child --- */
 
-static void owner_references_prove_nothing(void **state)
+static void an_owner_reference_alone_does_not_make_a_child_export(void **state)
 {
     static const char *const forged[][3] = {
         {"metadata", "namespace", "'other'"},
@@ -92,7 +92,7 @@ static void a_plain_export_is_no_child_of_an_encrypted_one(void **state)
     assert_true(dc_ex_is_child(export, child));
 }
 
-static void order_is_not_by_name(void **state)
+static void backups_are_not_ordered_by_name(void **state)
 {
     static const struct {
         const char *last, *name, *status;
@@ -124,7 +124,7 @@ static void order_is_not_by_name(void **state)
     }
 }
 
-static void names_its_objects(void **state)
+static void all_objects_of_a_backup_are_listed(void **state)
 {
     dc_autojson json_t *export = make_export();
 
@@ -156,7 +156,7 @@ static void a_partial_backup_is_no_success(void **state)
     assert_int_equal(dc_ex_last_backup(export, list), 2 * DAY);
 }
 
-static void a_partial_backup_says_so(void **state)
+static void a_partial_backup_lists_its_missing_volumes(void **state)
 {
     dc_autojson json_t *export = make_export();
     dc_autojson json_t *snapshot =
@@ -175,7 +175,7 @@ static void a_partial_backup_says_so(void **state)
 
 /* --- Health --- */
 
-static void deadlines(void **state)
+static void the_backup_deadline_follows_the_schedule(void **state)
 {
     /* 1970-01-02 was a Friday. */
 #define FRIDAY "[{'startTime':'1970-01-02T02:00:00Z','completionTime':'1970-01-02T02:30:00Z'}]"
@@ -213,13 +213,13 @@ static void deadlines(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(owner_references_prove_nothing),
+        cmocka_unit_test(an_owner_reference_alone_does_not_make_a_child_export),
         cmocka_unit_test(a_plain_export_is_no_child_of_an_encrypted_one),
-        cmocka_unit_test(order_is_not_by_name),
-        cmocka_unit_test(names_its_objects),
+        cmocka_unit_test(backups_are_not_ordered_by_name),
+        cmocka_unit_test(all_objects_of_a_backup_are_listed),
         cmocka_unit_test(a_partial_backup_is_no_success),
-        cmocka_unit_test(a_partial_backup_says_so),
-        cmocka_unit_test(deadlines),
+        cmocka_unit_test(a_partial_backup_lists_its_missing_volumes),
+        cmocka_unit_test(the_backup_deadline_follows_the_schedule),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

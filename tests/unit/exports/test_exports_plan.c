@@ -87,7 +87,7 @@ static void check(const char *what, const struct world *o, const struct expected
 
 #define CHECK(o, ...) check(#o ": " #__VA_ARGS__, &(o), &(struct expected){__VA_ARGS__})
 
-static void begins(void **state)
+static void an_export_starts_on_a_chosen_node(void **state)
 {
     struct world o = fresh();
 
@@ -103,7 +103,7 @@ static void begins(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "DeviceError", "", 4, false);
 }
 
-static void waits(void **state)
+static void an_export_waits_with_a_reason_until_it_can_start(void **state)
 {
     struct world o = fresh();
 
@@ -130,7 +130,7 @@ static void waits(void **state)
 }
 
 /* The claim is made first, and is then like any other. */
-static void copies_snapshot(void **state)
+static void a_snapshot_is_first_restored_into_a_temporary_pvc(void **state)
 {
     struct world o = fresh();
 
@@ -156,7 +156,7 @@ static void copies_snapshot(void **state)
 }
 
 /* The agent stores it elsewhere: no token, no gateway, and an end. */
-static void pushes(void **state)
+static void a_push_needs_no_token_and_ends_when_stored(void **state)
 {
     struct world o = fresh();
 
@@ -187,7 +187,7 @@ static void pushes(void **state)
 }
 
 /* The volumes of a workload end together, with the manifests. */
-static void pushes_several(void **state)
+static void the_volumes_of_a_workload_finish_together_with_the_manifests(void **state)
 {
     struct world o = served();
 
@@ -216,7 +216,7 @@ static void pushes_several(void **state)
 }
 
 /* Nothing is written before the folder is the export's own. */
-static void reserves_folder(void **state)
+static void nothing_is_written_before_the_prefix_is_reserved(void **state)
 {
     struct world o = served();
 
@@ -243,7 +243,7 @@ static void reserves_folder(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "CopyStalled", "", 3, false);
 }
 
-static void goes_on(void **state)
+static void a_running_export_continues_after_a_controller_restart(void **state)
 {
     struct world o = served();
 
@@ -267,7 +267,7 @@ static void goes_on(void **state)
 }
 
 /* The agent lets go first, and only then the node is forgotten. */
-static void lets_go(void **state)
+static void the_agent_releases_the_volume_before_its_node_is_forgotten(void **state)
 {
     struct world o = served();
 
@@ -299,7 +299,7 @@ static struct world by_worker(struct world o, enum dc_worker_state state, int64_
     return o;
 }
 
-static void starts_a_worker(void **state)
+static void a_worker_pod_is_started_for_a_driver_without_direct_mode(void **state)
 {
     struct world o = by_worker(fresh(), DC_WORKER_NONE, 0);
 
@@ -323,7 +323,7 @@ static void starts_a_worker(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 1, false);
 }
 
-static void replaces_a_worker(void **state)
+static void a_worker_pod_is_replaced_if_the_pvc_may_have_changed(void **state)
 {
     struct world o = by_worker(served(), DC_WORKER_RUNS, 3);
 
@@ -339,7 +339,7 @@ static void replaces_a_worker(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 3, false);
 }
 
-static void removes_a_worker(void **state)
+static void a_worker_pod_is_removed_when_it_is_not_needed(void **state)
 {
     struct world o = by_worker(served(), DC_WORKER_RUNS, 3);
 
@@ -356,7 +356,7 @@ static void removes_a_worker(void **state)
     CHECK(o, DC_EX_REMOVE_WORKER, DC_EX_TERMINATED, "Expired", "", 3, false);
 }
 
-static void expires(void **state)
+static void an_export_stops_when_it_expires(void **state)
 {
     struct world o = served();
 
@@ -375,18 +375,18 @@ static void expires(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(begins),
-        cmocka_unit_test(waits),
-        cmocka_unit_test(copies_snapshot),
-        cmocka_unit_test(pushes),
-        cmocka_unit_test(pushes_several),
-        cmocka_unit_test(reserves_folder),
-        cmocka_unit_test(goes_on),
-        cmocka_unit_test(lets_go),
-        cmocka_unit_test(expires),
-        cmocka_unit_test(starts_a_worker),
-        cmocka_unit_test(replaces_a_worker),
-        cmocka_unit_test(removes_a_worker),
+        cmocka_unit_test(an_export_starts_on_a_chosen_node),
+        cmocka_unit_test(an_export_waits_with_a_reason_until_it_can_start),
+        cmocka_unit_test(a_snapshot_is_first_restored_into_a_temporary_pvc),
+        cmocka_unit_test(a_push_needs_no_token_and_ends_when_stored),
+        cmocka_unit_test(the_volumes_of_a_workload_finish_together_with_the_manifests),
+        cmocka_unit_test(nothing_is_written_before_the_prefix_is_reserved),
+        cmocka_unit_test(a_running_export_continues_after_a_controller_restart),
+        cmocka_unit_test(the_agent_releases_the_volume_before_its_node_is_forgotten),
+        cmocka_unit_test(an_export_stops_when_it_expires),
+        cmocka_unit_test(a_worker_pod_is_started_for_a_driver_without_direct_mode),
+        cmocka_unit_test(a_worker_pod_is_replaced_if_the_pvc_may_have_changed),
+        cmocka_unit_test(a_worker_pod_is_removed_when_it_is_not_needed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

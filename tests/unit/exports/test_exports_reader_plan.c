@@ -152,7 +152,7 @@ static void only_an_unused_bound_pvc_is_read(void **state)
     scene_check(BASE, rows, DC_LEN(rows), plan);
 }
 
-static void agents_must_confirm(void **state)
+static void a_volume_is_readable_only_after_its_agent_confirms(void **state)
 {
     static const struct scene_row rows[] = {
         {"", "a/1 READABLE wake=105"},
@@ -243,7 +243,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_unused_bound_pvc_is_read),
-        cmocka_unit_test(agents_must_confirm),
+        cmocka_unit_test(a_volume_is_readable_only_after_its_agent_confirms),
         cmocka_unit_test(agents_read_attached_volumes_only_under_a_lock),
         cmocka_unit_test(workers_belong_to_one_generation),
         cmocka_unit_test(exports_are_released_before_they_are_deleted),

@@ -147,7 +147,7 @@ static void list_wanted_jobs(struct scene *s)
         scene_add(s, dc_ex_is_job_wanted(s->view, "a", ids[i]), "%s", ids[i]);
 }
 
-static void jobs_follow_the_status(void **state)
+static void only_jobs_that_the_status_lists_are_wanted(void **state)
 {
     static const struct scene_row rows[] = {
         {"", "e e.1"},
@@ -168,7 +168,7 @@ int main(void)
         cmocka_unit_test(only_a_populated_copy_is_ours),
         cmocka_unit_test(workers_never_serve_old_data),
         cmocka_unit_test(labels_count_only_in_our_namespace),
-        cmocka_unit_test(jobs_follow_the_status),
+        cmocka_unit_test(only_jobs_that_the_status_lists_are_wanted),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

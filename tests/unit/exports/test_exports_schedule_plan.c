@@ -54,7 +54,7 @@ static const char *storing(const struct dc_ex_scheduled *o)
     return p.storing;
 }
 
-static void stores(void **state)
+static void the_newest_snapshot_is_stored_next(void **state)
 {
     struct dc_ex_scheduled o = calm();
 
@@ -70,7 +70,7 @@ static void stores(void **state)
 }
 
 /* At the start, and before each snapshot. */
-static void reserves(void **state)
+static void the_url_is_reserved_before_each_backup(void **state)
 {
     struct dc_ex_scheduled o = calm();
 
@@ -92,7 +92,7 @@ static void reserves(void **state)
 }
 
 /* The VolumeExport of one snapshot. */
-static void follows(void **state)
+static void the_child_export_is_followed_until_it_ends(void **state)
 {
     struct dc_ex_scheduled o = calm();
 
@@ -117,7 +117,7 @@ static void follows(void **state)
 }
 
 /* One that gets nowhere makes way for a later one. */
-static void gives_up(void **state)
+static void a_stuck_backup_is_abandoned_for_a_later_snapshot(void **state)
 {
     struct dc_ex_scheduled o = calm();
 
@@ -163,7 +163,7 @@ static void is_ready_after_a_recent_backup(void **state)
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "OnSchedule");
 }
 
-static void reads_the_bucket_first(void **state)
+static void the_bucket_is_read_before_anything_is_stored(void **state)
 {
     struct dc_ex_scheduled o = calm();
 
@@ -178,7 +178,7 @@ static void reads_the_bucket_first(void **state)
     CHECK(o, DC_EX_SCHEDULE_STORE, false, "AccessDenied");
 }
 
-static void fails(void **state)
+static void a_failed_child_export_is_not_wanted_any_more(void **state)
 {
     struct dc_ex_scheduled o = calm();
 
@@ -197,13 +197,13 @@ static void fails(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(stores),
-        cmocka_unit_test(reserves),
-        cmocka_unit_test(follows),
-        cmocka_unit_test(gives_up),
+        cmocka_unit_test(the_newest_snapshot_is_stored_next),
+        cmocka_unit_test(the_url_is_reserved_before_each_backup),
+        cmocka_unit_test(the_child_export_is_followed_until_it_ends),
+        cmocka_unit_test(a_stuck_backup_is_abandoned_for_a_later_snapshot),
         cmocka_unit_test(is_ready_after_a_recent_backup),
-        cmocka_unit_test(reads_the_bucket_first),
-        cmocka_unit_test(fails),
+        cmocka_unit_test(the_bucket_is_read_before_anything_is_stored),
+        cmocka_unit_test(a_failed_child_export_is_not_wanted_any_more),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

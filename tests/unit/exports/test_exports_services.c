@@ -28,7 +28,7 @@ static json_t *parse(const char *text)
     return parsed;
 }
 
-static void by_their_selectors(void **state)
+static void a_service_is_included_if_its_selector_matches_the_workload(void **state)
 {
     static const struct {
         const char *workload, *selector;
@@ -61,7 +61,8 @@ static void by_their_selectors(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(by_their_selectors)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_service_is_included_if_its_selector_matches_the_workload)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -54,7 +54,7 @@ static const char *first_url(const json_t *status, const char *where)
                        "url");
 }
 
-static void links(void **state)
+static void a_ready_export_has_internal_and_external_links(void **state)
 {
     json_t *status = make_status(DC_EX_READY, "https://exports.example.org");
 
@@ -83,7 +83,7 @@ static void links(void **state)
 }
 
 /* A Service's name is no address for the world, wherever a port or path follows. */
-static void internal(void **state)
+static void a_service_address_gives_no_external_link(void **state)
 {
     static const char *const urls[] = {"https://decant-gateway.decant-system.svc",
                                        "https://a.b.svc:8443", "https://a.b.svc.cluster.local"};
@@ -99,7 +99,7 @@ static void internal(void **state)
 }
 
 /* Nobody is sent to an agent that serves nothing. */
-static void pending(void **state)
+static void a_pending_export_has_no_links(void **state)
 {
     json_t *status = make_status(DC_EX_PENDING, "https://exports.example.org");
 
@@ -113,7 +113,7 @@ static void pending(void **state)
     json_decref(status);
 }
 
-static void durations(void **state)
+static void the_ttl_duration_is_parsed(void **state)
 {
     static const struct {
         const char *text;
@@ -129,7 +129,7 @@ static void durations(void **state)
 }
 
 /* As the claim that the snapshot was taken of, and as large as either needs. */
-static void copy_of_snapshot(void **state)
+static void the_temporary_pvc_matches_the_original_and_fits_the_snapshot(void **state)
 {
     static const struct {
         const char *restore, *size;
@@ -167,7 +167,7 @@ static void copy_of_snapshot(void **state)
 }
 
 /* With a destination: how far it is, and once all is there the checksum, whatever a later controller knows. */
-static void push(void **state)
+static void a_push_reports_its_progress_and_keeps_its_checksum(void **state)
 {
     json_t *export = json_loads("{\"spec\":{\"destination\":{}}}", 0, NULL);
     struct dc_ex_memory m = {.size = 4000,
@@ -196,9 +196,12 @@ static void push(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(copy_of_snapshot), cmocka_unit_test(links),
-        cmocka_unit_test(internal),         cmocka_unit_test(pending),
-        cmocka_unit_test(durations),        cmocka_unit_test(push),
+        cmocka_unit_test(the_temporary_pvc_matches_the_original_and_fits_the_snapshot),
+        cmocka_unit_test(a_ready_export_has_internal_and_external_links),
+        cmocka_unit_test(a_service_address_gives_no_external_link),
+        cmocka_unit_test(a_pending_export_has_no_links),
+        cmocka_unit_test(the_ttl_duration_is_parsed),
+        cmocka_unit_test(a_push_reports_its_progress_and_keeps_its_checksum),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

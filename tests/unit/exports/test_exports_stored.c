@@ -30,7 +30,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-static void urls(void **state)
+static void object_urls_are_built_below_the_destination(void **state)
 {
     static const char *const table[][2] = {
         {"s3://b", "s3://b/x"},
@@ -50,7 +50,7 @@ static void urls(void **state)
 }
 
 /* Of two volumes one is there, as files, and the other is on its way. */
-static void progress(void **state)
+static void the_progress_of_several_volumes_is_combined(void **state)
 {
     dc_autojson json_t *export = parse(EXPORT("\"push\":{}"));
     struct dc_ex_memory m[] = {
@@ -90,7 +90,7 @@ static void progress(void **state)
 }
 
 /* The disk is larger than its claim had asked for. No credentials are in it, only the name of their Secret. */
-static void manifests(void **state)
+static void manifests_reference_secrets_but_contain_no_credentials(void **state)
 {
     dc_autojson json_t *export = parse(EXPORT(
         "\"push\":{\"volumes\":[{\"name\":\"disk\",\"content\":\"kubevirt\",\"size\":2048,"
@@ -116,7 +116,7 @@ static void manifests(void **state)
 }
 
 /* Only the words before the checksum may change unnoticed, and that changes no volume. */
-static void flipped_manifests(void **state)
+static void a_flipped_bit_in_the_manifests_changes_no_volume_unnoticed(void **state)
 {
     dc_autojson json_t *export = parse(EXPORT(
         "\"push\":{\"volumes\":[{\"name\":\"disk\",\"content\":\"kubevirt\",\"digest\":"
@@ -146,7 +146,7 @@ static void flipped_manifests(void **state)
     }
 }
 
-static void locked_manifests(void **state)
+static void manifests_of_a_locked_backup_reference_object_versions(void **state)
 {
     static const char text[] =
         "---\nkind: Import\nmetadata: {name: a}\nspec: {checksum: c, s3: {url: "
@@ -162,7 +162,7 @@ static void locked_manifests(void **state)
     assert_string_equal(dc_json_str(json_array_get(volumes, 0), "version"), "?versionId=A%2F1");
 }
 
-static void schedule(void **state)
+static void a_schedule_creates_a_child_export_and_lists_its_backup(void **state)
 {
     dc_autojson json_t *export = parse(EXPORT(
         "\"phase\":\"Scheduled\",\"snapshots\":[{\"name\":\"a-1\"},{\"name\":\"a-2\"}]"));
@@ -210,7 +210,7 @@ static json_t *with_chains(const char *pattern, int keep, int full_every)
     return export;
 }
 
-static void chains(void **state)
+static void incremental_chains_restart_with_a_full_backup(void **state)
 {
     static const struct {
         const char *stored;
@@ -248,7 +248,7 @@ static void chains(void **state)
     }
 }
 
-static void a_full_file_system_gets_more_room(void **state)
+static void the_manifest_of_a_full_file_system_requests_more_space(void **state)
 {
     (void)state;
     for (int mib = 20; mib <= 53; mib += 33) {
@@ -268,14 +268,14 @@ static void a_full_file_system_gets_more_room(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_full_file_system_gets_more_room),
-        cmocka_unit_test(urls),
-        cmocka_unit_test(progress),
-        cmocka_unit_test(manifests),
-        cmocka_unit_test(schedule),
-        cmocka_unit_test(chains),
-        cmocka_unit_test(flipped_manifests),
-        cmocka_unit_test(locked_manifests),
+        cmocka_unit_test(the_manifest_of_a_full_file_system_requests_more_space),
+        cmocka_unit_test(object_urls_are_built_below_the_destination),
+        cmocka_unit_test(the_progress_of_several_volumes_is_combined),
+        cmocka_unit_test(manifests_reference_secrets_but_contain_no_credentials),
+        cmocka_unit_test(a_schedule_creates_a_child_export_and_lists_its_backup),
+        cmocka_unit_test(incremental_chains_restart_with_a_full_backup),
+        cmocka_unit_test(a_flipped_bit_in_the_manifests_changes_no_volume_unnoticed),
+        cmocka_unit_test(manifests_of_a_locked_backup_reference_object_versions),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

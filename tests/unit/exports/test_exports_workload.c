@@ -103,7 +103,7 @@ static void name_volumes(struct world *w, unsigned n)
     assert_true(dc_json_put(w->export, "status", status));
 }
 
-static void volumes(void **state)
+static void the_volumes_in_the_status_take_precedence_over_the_snapshot(void **state)
 {
     struct world *w = *state;
     json_t *snapshot = load_snapshot(NULL);
@@ -149,7 +149,7 @@ static void put_copy(struct world *w, unsigned i, const char *clone, const char 
 }
 
 /* Each has its own claim, however few of them the caches keep at a time. */
-static void many(void **state)
+static void each_of_many_volumes_gets_its_own_pvc(void **state)
 {
     struct world *w = *state;
 
@@ -164,7 +164,7 @@ static void many(void **state)
 }
 
 /* Bound is not enough: Kubernetes may have chosen the volume, or somebody else made the claim. */
-static void copies(void **state)
+static void a_bound_copy_counts_only_if_decant_populated_it(void **state)
 {
     static const char *const rows[][2] = {
         {"export-u-1.0", "'" DC_ANNOTATION_POPULATED_FROM "':'Clone/export-u-1.0'"},
@@ -182,7 +182,7 @@ static void copies(void **state)
     }
 }
 
-static void turns(void **state)
+static void the_volumes_of_an_export_are_processed_in_turn(void **state)
 {
     struct dc_ex_volume all[3] = {{.plan = {.phase = DC_EX_READY, .wake_s = 9}},
                                   {.plan = {.action = DC_EX_START, .wake_s = 5}},
@@ -210,7 +210,7 @@ static void turns(void **state)
 /* --- The status --- */
 
 /* The volumes and definitions stay, whatever becomes of the snapshot. */
-static void status(void **state)
+static void the_status_keeps_its_volumes_when_the_snapshot_is_gone(void **state)
 {
     json_t *export = load_export(), *snapshot = load_snapshot(NULL);
     struct dc_ex_memory m = {0};
@@ -241,7 +241,7 @@ static void status(void **state)
 
 /* --- Definitions --- */
 
-static void claims(void **state)
+static void a_snapshot_of_pvcs_yields_a_manifest_for_each(void **state)
 {
     json_t *snapshot = load_snapshot(NULL), *all = dc_ex_build_workload_manifests(snapshot);
     json_t *wanted =
@@ -262,7 +262,7 @@ static void claims(void **state)
     json_decref(snapshot);
 }
 
-static void workloads(void **state)
+static void workload_manifests_use_the_restored_pvcs(void **state)
 {
     static const struct {
         const char *before, *after;
@@ -316,13 +316,15 @@ static void workloads(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(many, setup, teardown),
-        cmocka_unit_test_setup_teardown(copies, setup, teardown),
-        cmocka_unit_test_setup_teardown(volumes, setup, teardown),
-        cmocka_unit_test(turns),
-        cmocka_unit_test(status),
-        cmocka_unit_test(claims),
-        cmocka_unit_test(workloads),
+        cmocka_unit_test_setup_teardown(each_of_many_volumes_gets_its_own_pvc, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_bound_copy_counts_only_if_decant_populated_it, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(
+            the_volumes_in_the_status_take_precedence_over_the_snapshot, setup, teardown),
+        cmocka_unit_test(the_volumes_of_an_export_are_processed_in_turn),
+        cmocka_unit_test(the_status_keeps_its_volumes_when_the_snapshot_is_gone),
+        cmocka_unit_test(a_snapshot_of_pvcs_yields_a_manifest_for_each),
+        cmocka_unit_test(workload_manifests_use_the_restored_pvcs),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -46,7 +46,7 @@ static char *answer_to(const char *operation, const char *metadata, const char *
     "upload-target\",\"value\":\"true\"}"
 #define LABELS "{\"op\":\"add\",\"path\":\"/metadata/labels\",\"value\":{}}"
 
-static void claims(void **state)
+static void upload_pvcs_get_an_upload_as_their_source(void **state)
 {
     static const struct {
         const char *operation, *metadata, *spec, *answer;
@@ -90,7 +90,7 @@ static void claims(void **state)
     ",{\"op\":\"add\",\"path\":\"/metadata/labels/populator.cdi.kubevirt.io~1"          \
     "annotated-source\",\"value\":\"true\"}]"
 
-static void imports(void **state)
+static void annotated_pvcs_get_an_import_as_their_source(void **state)
 {
     static const struct {
         const char *operation, *metadata, *spec, *answer;
@@ -127,7 +127,7 @@ static void imports(void **state)
 
 #define CLONE(value, more) "\"annotations\":{\"k8s.io/CloneRequest\":\"" value "\"" more "}"
 
-static void clones(void **state)
+static void annotated_pvcs_get_a_clone_as_their_source(void **state)
 {
     static const struct {
         const char *metadata, *kind;
@@ -222,7 +222,7 @@ static char *profile_for(const char *operation, const char *metadata, const char
 #define RESIZED      "resources/requests/storage="
 #define HALF_IS_LOST "{'status':{'filesystemOverhead':{'global':'0.5'}}}"
 
-static void profiles(void **state)
+static void labelled_pvcs_are_completed_from_the_storage_profile(void **state)
 {
     static const struct {
         const char *metadata, *spec, *config, *answer;
@@ -272,7 +272,7 @@ static void profiles(void **state)
     }
 }
 
-static void no_review(void **state)
+static void a_request_that_is_no_admission_review_is_rejected(void **state)
 {
     dc_autojson json_t *other = json_pack("{ss}", "kind", "Pod");
 
@@ -283,9 +283,12 @@ static void no_review(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(claims), cmocka_unit_test(imports),
-                                       cmocka_unit_test(clones), cmocka_unit_test(profiles),
-                                       cmocka_unit_test(no_review)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(upload_pvcs_get_an_upload_as_their_source),
+        cmocka_unit_test(annotated_pvcs_get_an_import_as_their_source),
+        cmocka_unit_test(annotated_pvcs_get_a_clone_as_their_source),
+        cmocka_unit_test(labelled_pvcs_are_completed_from_the_storage_profile),
+        cmocka_unit_test(a_request_that_is_no_admission_review_is_rejected)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -178,7 +178,7 @@ static const char *as_proxy(const char *body)
     return arguments;
 }
 
-static void discovery(void **state)
+static void the_api_group_answers_discovery_requests(void **state)
 {
     struct api *a = *state;
 
@@ -200,7 +200,7 @@ static void take_token(struct api *a)
     (void)snprintf(a->people.token, sizeof a->people.token, "%.*s", (int)strcspn(at, "\""), at);
 }
 
-static void token(void **state)
+static void an_issued_token_works_only_on_the_paths_of_virtctl(void **state)
 {
     struct api *a = *state;
 
@@ -216,7 +216,7 @@ static void token(void **state)
     stack_expect(&a->people, "-I", UPLOAD_PATH, 401, "");
 }
 
-static void refused(void **state)
+static void unauthorised_or_invalid_token_requests_are_refused(void **state)
 {
     static const char body[] = "{\"spec\":{\"pvcName\":\"claim\"}}";
     struct api *a = *state;
@@ -243,7 +243,7 @@ static void sign(struct api *a, long expires_s)
 }
 
 /* What virtctl gets for claims that take nothing. */
-static void useless(void **state)
+static void an_expired_token_or_populated_pvc_accepts_no_upload(void **state)
 {
     static const struct {
         const char *said;
@@ -267,7 +267,7 @@ static void useless(void **state)
 }
 
 /* Clients fetch another token after a 401, and after nothing else. Pages of any origin may read that. */
-static void unknown(void **state)
+static void only_an_invalid_token_gets_a_401(void **state)
 {
     struct api *a = *state;
 
@@ -298,7 +298,7 @@ static void expect_served(struct api *a, const char *expected)
 }
 
 /* The first holds from the start, and while no other can be read. */
-static void tls_profiles(void **state)
+static void the_tls_profile_limits_versions_and_ciphers(void **state)
 {
     static const char *const served[] = {"---yy", "---yy", "-yyyy", "yy-y-", "---yy",
                                          "---yy", "yyyyy", "---yy", "yyyyy"};
@@ -313,8 +313,12 @@ static void tls_profiles(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(discovery), cmocka_unit_test(token),   cmocka_unit_test(refused),
-        cmocka_unit_test(useless),   cmocka_unit_test(unknown), cmocka_unit_test(tls_profiles)};
+        cmocka_unit_test(the_api_group_answers_discovery_requests),
+        cmocka_unit_test(an_issued_token_works_only_on_the_paths_of_virtctl),
+        cmocka_unit_test(unauthorised_or_invalid_token_requests_are_refused),
+        cmocka_unit_test(an_expired_token_or_populated_pvc_accepts_no_upload),
+        cmocka_unit_test(only_an_invalid_token_gets_a_401),
+        cmocka_unit_test(the_tls_profile_limits_versions_and_ciphers)};
 
     t_require_program("curl");
     (void)signal(SIGPIPE, SIG_IGN);

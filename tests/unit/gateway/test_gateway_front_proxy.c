@@ -108,7 +108,7 @@ static char *find_user(const json_t *config, const char *cert, size_t n, struct 
     return json_dumps(user, JSON_COMPACT | JSON_SORT_KEYS);
 }
 
-static void names_the_user(void **state)
+static void the_user_is_taken_from_the_front_proxys_headers(void **state)
 {
     static const char *const allowed[] = {"[\"front-proxy\"]", "[]", "[\"a\",\"front-proxy\"]"};
     struct dc_err said;
@@ -126,7 +126,7 @@ static void names_the_user(void **state)
     }
 }
 
-static void refuses_others(void **state)
+static void requests_that_are_not_from_the_front_proxy_are_refused(void **state)
 {
     static const struct {
         const char *cert, *said;
@@ -157,8 +157,9 @@ static void refuses_others(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(names_the_user),
-                                       cmocka_unit_test(refuses_others)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_user_is_taken_from_the_front_proxys_headers),
+        cmocka_unit_test(requests_that_are_not_from_the_front_proxy_are_refused)};
 
     return cmocka_run_group_tests(tests, make_certs, remove_certs);
 }

@@ -32,7 +32,7 @@ static json_t *make_cron(const char *source, const char *more)
     return cron;
 }
 
-static void an_image(void **state)
+static void the_datavolume_of_an_image_is_pinned_to_its_digest(void **state)
 {
     static const struct {
         const char *url, *pinned;
@@ -70,7 +70,7 @@ static void an_image(void **state)
     }
 }
 
-static void what_goes_with_the_cron(void **state)
+static void the_retention_policy_decides_what_the_cron_owns(void **state)
 {
     static const struct dc_ic_image nothing = {.name = ""};
     dc_autojson json_t *cron =
@@ -86,7 +86,7 @@ static void what_goes_with_the_cron(void **state)
     assert_int_equal(json_object_size(dc_json_at(datasource, "spec.source")), 0);
 }
 
-static void a_poll(void **state)
+static void a_poll_is_an_import_labelled_with_its_cron(void **state)
 {
     dc_autojson json_t *cron =
         make_cron("{\"registry\":{\"url\":\"docker://h/a:1\",\"pullMethod\":\"node\"}}", "{}");
@@ -102,7 +102,7 @@ static void a_poll(void **state)
         dc_json_find(dc_json_at(import, "metadata.ownerReferences"), "kind", "DataImportCron"));
 }
 
-static void digests(void **state)
+static void the_digest_is_derived_from_the_poll_result(void **state)
 {
     static const struct {
         const char *status, *digest; /* its beginning */
@@ -124,7 +124,7 @@ static void digests(void **state)
     }
 }
 
-static void a_status(void **state)
+static void the_status_records_only_completed_imports(void **state)
 {
     const struct dc_ic_plan plan = {.last_poll_s = 86400,
                                     .progressing = {false, "NoImport", "none"},
@@ -154,7 +154,7 @@ static void a_status(void **state)
     assert_string_equal(dc_json_str(next, "lastImportTimestamp"), NOW);
 }
 
-static void patches(void **state)
+static void patches_record_the_digest_and_switch_the_datasource(void **state)
 {
     dc_autojson json_t *cron = make_cron("{}", "{}");
     dc_autojson json_t *noted = dc_ic_build_digest_patch(DIGEST, 86400);
@@ -181,7 +181,7 @@ static void patches(void **state)
 }
 
 /* Labels of a container image are on the claim, and go on to the snapshot. */
-static void a_snapshot(void **state)
+static void an_image_snapshot_gets_the_labels_of_its_pvc(void **state)
 {
     dc_autojson json_t *cron = make_cron("{}", "{}");
     dc_autojson json_t *claim = json_loads(
@@ -214,7 +214,7 @@ static json_t *make_cron_of_account(const char *source, const char *account)
     return cron;
 }
 
-static void only_other_namespaces(void **state)
+static void only_a_source_in_another_namespace_needs_permission(void **state)
 {
     static const struct {
         const char *source, *foreign;
@@ -236,7 +236,7 @@ static void only_other_namespaces(void **state)
     }
 }
 
-static void who_is_asked_for_what(void **state)
+static void the_access_review_specifies_account_and_resource(void **state)
 {
     static const struct {
         const char *account, *expected;
@@ -275,15 +275,15 @@ static void who_is_asked_for_what(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_image),
-        cmocka_unit_test(what_goes_with_the_cron),
-        cmocka_unit_test(a_poll),
-        cmocka_unit_test(digests),
-        cmocka_unit_test(a_status),
-        cmocka_unit_test(patches),
-        cmocka_unit_test(a_snapshot),
-        cmocka_unit_test(only_other_namespaces),
-        cmocka_unit_test(who_is_asked_for_what),
+        cmocka_unit_test(the_datavolume_of_an_image_is_pinned_to_its_digest),
+        cmocka_unit_test(the_retention_policy_decides_what_the_cron_owns),
+        cmocka_unit_test(a_poll_is_an_import_labelled_with_its_cron),
+        cmocka_unit_test(the_digest_is_derived_from_the_poll_result),
+        cmocka_unit_test(the_status_records_only_completed_imports),
+        cmocka_unit_test(patches_record_the_digest_and_switch_the_datasource),
+        cmocka_unit_test(an_image_snapshot_gets_the_labels_of_its_pvc),
+        cmocka_unit_test(only_a_source_in_another_namespace_needs_permission),
+        cmocka_unit_test(the_access_review_specifies_account_and_resource),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -46,7 +46,7 @@ static void observe_cron(struct world *w, struct dc_ic_observation *ret)
                   ret);
 }
 
-static void polls(void **state)
+static void the_poll_state_comes_from_the_imports_status(void **state)
 {
     static const struct {
         const char *import; /* its status; NULL: there is none */
@@ -91,7 +91,7 @@ static void polls(void **state)
 #define SECRET PLAIN ",\"secretRef\":\"s\""
 
 /* Polls of other crons, which began 1970-01-12T13:46:40Z or later. */
-static void shared_polls(void **state)
+static void a_recent_poll_of_the_same_source_is_shared(void **state)
 {
     static const struct {
         const char *read; /* by this cron */
@@ -144,7 +144,7 @@ static void shared_polls(void **state)
 #define WANTED(more, status) \
     "{" META("os-0123456789ab", LABEL("cron") more) ",\"status\":{" status "}}"
 
-static void images(void **state)
+static void images_are_observed_with_their_state_and_problem(void **state)
 {
     struct dc_ic_observation s;
     struct world w;
@@ -174,7 +174,7 @@ static void images(void **state)
 }
 
 /* Earlier releases of CDI deleted the DataVolumes of images. */
-static void claims_alone(void **state)
+static void a_pvc_without_a_datavolume_counts_as_an_image(void **state)
 {
     struct dc_ic_observation s;
     struct world w;
@@ -205,7 +205,7 @@ static void claims_alone(void **state)
 }
 
 /* One that is ready stands for the DataVolume of its name, and outlives it. */
-static void snapshots(void **state)
+static void a_ready_snapshot_replaces_the_datavolume_of_its_name(void **state)
 {
     struct dc_ic_observation s;
     struct world w;
@@ -240,7 +240,7 @@ static void snapshots(void **state)
 }
 
 /* It is imported again, beside the other one; when the class changes back, that is used once more. */
-static void another_default_class(void **state)
+static void a_new_default_class_gets_its_own_image(void **state)
 {
 #define CLASS(name, version, is)                                                               \
     "{\"metadata\":{\"name\":\"" name "\",\"uid\":\"" name "\",\"resourceVersion\":\"" version \
@@ -280,7 +280,7 @@ static void another_default_class(void **state)
     view_end(w.view);
 }
 
-static void who_reads_an_image(void **state)
+static void an_image_is_needed_while_a_clone_or_pvc_reads_it(void **state)
 {
 #define CLONE(more)                                                                  \
     "{" META("c", more) ",\"spec\":{\"source\":{\"kind\":\"PersistentVolumeClaim\"," \
@@ -329,7 +329,7 @@ static void who_reads_an_image(void **state)
 #define NAMES_OLD "\"spec\":{\"source\":{\"pvc\":{\"name\":\"" OLD "\"}}}"
 
 /* An outdated DataVolume without a status, and one more object. */
-static void what_must_stay(void **state)
+static void an_outdated_image_that_others_reference_is_needed(void **state)
 {
     static const struct {
         const char *object;
@@ -362,7 +362,7 @@ static void what_must_stay(void **state)
     }
 }
 
-static void claim_with_the_name_of_an_image(void **state)
+static void an_unrelated_pvc_with_an_images_name_is_a_conflict(void **state)
 {
     struct dc_ic_observation s;
     struct world w;
@@ -377,7 +377,7 @@ static void claim_with_the_name_of_an_image(void **state)
     view_end(w.view);
 }
 
-static void whose_datasource(void **state)
+static void the_cron_that_manages_a_datasource_is_determined(void **state)
 {
     static const struct {
         const char *datasource, *other;
@@ -407,7 +407,7 @@ static void whose_datasource(void **state)
     }
 }
 
-static void a_claim_as_the_source(void **state)
+static void a_pvc_can_be_the_source_of_a_cron(void **state)
 {
     struct dc_ic_observation s;
     struct world w;
@@ -432,7 +432,7 @@ static void a_claim_as_the_source(void **state)
     view_end(w.view);
 }
 
-static void a_day_that_never_comes(void **state)
+static void a_schedule_for_a_nonexistent_date_is_invalid(void **state)
 {
     struct dc_ic_observation s;
     struct world w;
@@ -446,7 +446,7 @@ static void a_day_that_never_comes(void **state)
     view_end(w.view);
 }
 
-static void times(void **state)
+static void poll_times_and_limits_are_read_from_the_cron(void **state)
 {
     struct dc_ic_observation s;
     struct world w;
@@ -468,19 +468,19 @@ static void times(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(polls),
-        cmocka_unit_test(shared_polls),
-        cmocka_unit_test(images),
-        cmocka_unit_test(claims_alone),
-        cmocka_unit_test(snapshots),
-        cmocka_unit_test(another_default_class),
-        cmocka_unit_test(who_reads_an_image),
-        cmocka_unit_test(what_must_stay),
-        cmocka_unit_test(claim_with_the_name_of_an_image),
-        cmocka_unit_test(whose_datasource),
-        cmocka_unit_test(a_claim_as_the_source),
-        cmocka_unit_test(a_day_that_never_comes),
-        cmocka_unit_test(times),
+        cmocka_unit_test(the_poll_state_comes_from_the_imports_status),
+        cmocka_unit_test(a_recent_poll_of_the_same_source_is_shared),
+        cmocka_unit_test(images_are_observed_with_their_state_and_problem),
+        cmocka_unit_test(a_pvc_without_a_datavolume_counts_as_an_image),
+        cmocka_unit_test(a_ready_snapshot_replaces_the_datavolume_of_its_name),
+        cmocka_unit_test(a_new_default_class_gets_its_own_image),
+        cmocka_unit_test(an_image_is_needed_while_a_clone_or_pvc_reads_it),
+        cmocka_unit_test(an_outdated_image_that_others_reference_is_needed),
+        cmocka_unit_test(an_unrelated_pvc_with_an_images_name_is_a_conflict),
+        cmocka_unit_test(the_cron_that_manages_a_datasource_is_determined),
+        cmocka_unit_test(a_pvc_can_be_the_source_of_a_cron),
+        cmocka_unit_test(a_schedule_for_a_nonexistent_date_is_invalid),
+        cmocka_unit_test(poll_times_and_limits_are_read_from_the_cron),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -42,7 +42,7 @@ static bool is_own(enum dc_kube_kind kind, const char *name, const char *metadat
     return dc_ic_is_own_image(cron, object, kind, "fast");
 }
 
-static void images_and_copies(void **state)
+static void images_of_the_cron_are_told_apart_from_copies(void **state)
 {
     static const struct {
         const char *name, *metadata, *spec;
@@ -81,7 +81,7 @@ static void images_and_copies(void **state)
             fail_msg("row %zu: %s", i, rows[i].name);
 }
 
-static void image_in_another_class(void **state)
+static void an_image_in_another_class_is_recognised_as_ours(void **state)
 {
     dc_autojson json_t *cron = make_cron();
     char name[DC_IC_IMAGE_NAME_SIZE];
@@ -94,8 +94,9 @@ static void image_in_another_class(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(images_and_copies),
-                                       cmocka_unit_test(image_in_another_class)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(images_of_the_cron_are_told_apart_from_copies),
+        cmocka_unit_test(an_image_in_another_class_is_recognised_as_ours)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -67,7 +67,7 @@ static void expect(const struct dc_ic_observed *o, const char *action, const cha
 
 /* --- Polls --- */
 
-static void when_to_poll(void **state)
+static void a_poll_starts_when_it_is_due_or_requested(void **state)
 {
     static const struct {
         const char *schedule;
@@ -105,7 +105,7 @@ static void when_to_poll(void **state)
     }
 }
 
-static void polls_are_spread(void **state)
+static void polls_of_different_crons_are_spread_over_time(void **state)
 {
     struct dc_ic_observed o = make_settled();
     struct dc_ic_plan p;
@@ -119,7 +119,7 @@ static void polls_are_spread(void **state)
     assert_int_equal(p.next_poll_s, NOON + 105);
 }
 
-static void a_poll(void **state)
+static void a_poll_is_started_recorded_and_ended(void **state)
 {
     static const struct {
         enum dc_ic_poll state;
@@ -159,7 +159,7 @@ static void a_poll(void **state)
 }
 
 /* Of another cron, which ends it. It counts when its digest is noted: until then it may go. */
-static void a_shared_poll(void **state)
+static void a_shared_poll_counts_once_its_digest_is_recorded(void **state)
 {
     static const struct {
         enum dc_ic_poll state;
@@ -192,7 +192,7 @@ static void a_shared_poll(void **state)
     }
 }
 
-static void one_failure_is_no_alarm(void **state)
+static void a_single_failed_poll_is_not_reported(void **state)
 {
     struct dc_ic_observed o = make_settled();
     struct dc_ic_plan p;
@@ -218,7 +218,7 @@ static void one_failure_is_no_alarm(void **state)
 }
 
 /* Nobody answers, so there is no problem to tell; or the next time of the schedule is far away. */
-static void silence_is_an_alarm(void **state)
+static void an_overdue_poll_is_reported_as_failed(void **state)
 {
     struct dc_ic_observed o = make_settled();
     struct dc_err err = {0};
@@ -239,7 +239,7 @@ static void silence_is_an_alarm(void **state)
 
 /* --- Images --- */
 
-static void what_is_in_the_way(void **state)
+static void an_obstacle_to_an_import_is_reported(void **state)
 {
     struct dc_ic_observed o = make_settled();
 
@@ -252,7 +252,7 @@ static void what_is_in_the_way(void **state)
     expect(&o, "rest", "Outdated");
 }
 
-static void from_digest_to_datasource(void **state)
+static void a_new_digest_is_imported_and_then_published(void **state)
 {
     struct dc_ic_observed o = make_settled();
 
@@ -278,7 +278,7 @@ static void from_digest_to_datasource(void **state)
     expect(&o, "rest", "ImportProgressing");
 }
 
-static void whose_datasource(void **state)
+static void only_a_datasource_of_this_cron_is_updated(void **state)
 {
     struct dc_ic_observed o = make_settled();
 
@@ -293,7 +293,7 @@ static void whose_datasource(void **state)
     expect(&o, "rest", "ErrDataSourceAlreadyManaged");
 }
 
-static void conditions_of_progress(void **state)
+static void each_import_step_has_its_progressing_reason(void **state)
 {
     static const char *const reasons[] = {
         [DC_IC_WAITING] = "ImportScheduled",
@@ -314,7 +314,7 @@ static void conditions_of_progress(void **state)
     }
 }
 
-static void a_bad_spec(void **state)
+static void an_invalid_spec_is_reported_and_nothing_is_done(void **state)
 {
     struct dc_ic_observed o = make_settled();
 
@@ -334,7 +334,7 @@ static void a_bad_spec(void **state)
 
 /* --- Retention --- */
 
-static void what_goes(void **state)
+static void the_oldest_unneeded_image_is_removed(void **state)
 {
     const struct dc_ic_image current = IMAGE("os-new", "2026-09", DC_IC_COMPLETE, false, false);
     static const struct {
@@ -413,7 +413,7 @@ static void what_goes(void **state)
 }
 
 /* Whatever there is of three images: the one in use, the next one, and those that are being cloned stay. */
-static void what_is_used_stays(void **state)
+static void an_image_that_is_in_use_is_never_removed(void **state)
 {
     static const char *const names[] = {"a", "b", "c", ""};
     unsigned removals = 0;
@@ -472,7 +472,7 @@ static void the_last_good_image_stays(void **state)
 }
 
 /* The tag has moved back: the older image is used again, and not the next to go. */
-static void a_tag_moves_back(void **state)
+static void an_older_image_is_reused_when_the_tag_moves_back(void **state)
 {
     struct dc_ic_image images[] = {IMAGE("os-new", "2026-09", DC_IC_COMPLETE, false, false),
                                    IMAGE("os-old", "2026-01", DC_IC_COMPLETE, false, false)};
@@ -492,7 +492,7 @@ static void a_tag_moves_back(void **state)
 }
 
 /* From a claim to a snapshot, step by step; the claim stays as long as anybody reads it. */
-static void images_as_snapshots(void **state)
+static void an_image_moves_from_pvc_to_snapshot_step_by_step(void **state)
 {
     struct dc_ic_image images[] = {IMAGE("os-new", "2026-09", DC_IC_COMPLETE, false, false),
                                    IMAGE("os-old", "2026-01", DC_IC_COMPLETE, false, false)};
@@ -533,21 +533,21 @@ static void images_as_snapshots(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(when_to_poll),
-        cmocka_unit_test(polls_are_spread),
-        cmocka_unit_test(a_poll),
-        cmocka_unit_test(a_shared_poll),
-        cmocka_unit_test(one_failure_is_no_alarm),
-        cmocka_unit_test(from_digest_to_datasource),
-        cmocka_unit_test(whose_datasource),
-        cmocka_unit_test(conditions_of_progress),
-        cmocka_unit_test(a_bad_spec),
-        cmocka_unit_test(images_as_snapshots),
-        cmocka_unit_test(what_goes),
-        cmocka_unit_test(what_is_used_stays),
-        cmocka_unit_test(a_tag_moves_back),
-        cmocka_unit_test(silence_is_an_alarm),
-        cmocka_unit_test(what_is_in_the_way),
+        cmocka_unit_test(a_poll_starts_when_it_is_due_or_requested),
+        cmocka_unit_test(polls_of_different_crons_are_spread_over_time),
+        cmocka_unit_test(a_poll_is_started_recorded_and_ended),
+        cmocka_unit_test(a_shared_poll_counts_once_its_digest_is_recorded),
+        cmocka_unit_test(a_single_failed_poll_is_not_reported),
+        cmocka_unit_test(a_new_digest_is_imported_and_then_published),
+        cmocka_unit_test(only_a_datasource_of_this_cron_is_updated),
+        cmocka_unit_test(each_import_step_has_its_progressing_reason),
+        cmocka_unit_test(an_invalid_spec_is_reported_and_nothing_is_done),
+        cmocka_unit_test(an_image_moves_from_pvc_to_snapshot_step_by_step),
+        cmocka_unit_test(the_oldest_unneeded_image_is_removed),
+        cmocka_unit_test(an_image_that_is_in_use_is_never_removed),
+        cmocka_unit_test(an_older_image_is_reused_when_the_tag_moves_back),
+        cmocka_unit_test(an_overdue_poll_is_reported_as_failed),
+        cmocka_unit_test(an_obstacle_to_an_import_is_reported),
         cmocka_unit_test(the_last_good_image_stays),
     };
 

@@ -89,7 +89,7 @@ static void check_rows(const struct row *rows, size_t n)
     }
 }
 
-static void old_images_go_when_enough_newer_ones_are_complete(void **state)
+static void old_images_are_deleted_when_enough_newer_ones_are_complete(void **state)
 {
     static const struct row rows[] = {
         {"1 2 3", "3", "3", 2, 0, "1"},        {"2 1 3", "3", "3", 2, 0, "1"},
@@ -123,7 +123,7 @@ static void the_desired_image_is_retried_only_if_it_has_no_data(void **state)
     check_rows(rows, DC_LEN(rows));
 }
 
-static void one_form_of_an_image_goes_when_the_other_has_taken_over(void **state)
+static void the_pvc_or_snapshot_of_an_image_is_deleted_once_the_other_replaces_it(void **state)
 {
     static const struct row rows[] = {
         {"3sc", "3s", "3s", 3, 0, "PVC 3"},
@@ -154,9 +154,9 @@ static void one_form_of_an_image_goes_when_the_other_has_taken_over(void **state
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(old_images_go_when_enough_newer_ones_are_complete),
+        cmocka_unit_test(old_images_are_deleted_when_enough_newer_ones_are_complete),
         cmocka_unit_test(the_desired_image_is_retried_only_if_it_has_no_data),
-        cmocka_unit_test(one_form_of_an_image_goes_when_the_other_has_taken_over),
+        cmocka_unit_test(the_pvc_or_snapshot_of_an_image_is_deleted_once_the_other_replaces_it),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,7 +13,7 @@
 #include "base/text/base64.h"
 #include "decant/cleanup.h"
 
-static void test_good(void **state)
+static void valid_base64_is_decoded_and_encoded(void **state)
 {
     static const struct {
         const char *text, *plain;
@@ -44,7 +44,7 @@ static void test_good(void **state)
     }
 }
 
-static void test_bad(void **state)
+static void invalid_base64_is_rejected(void **state)
 {
     static const char *const cases[] = {
         "Z",    "Zg",    "Zg=",   "Zm9",       "Zg===", "Zm9v=",   "=",
@@ -61,7 +61,7 @@ static void test_bad(void **state)
     }
 }
 
-static void test_nul(void **state)
+static void a_nul_byte_is_accepted_only_if_the_length_is_returned(void **state)
 {
     struct dc_err err = {0};
     char *plain = NULL;
@@ -79,9 +79,9 @@ static void test_nul(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_good),
-        cmocka_unit_test(test_bad),
-        cmocka_unit_test(test_nul),
+        cmocka_unit_test(valid_base64_is_decoded_and_encoded),
+        cmocka_unit_test(invalid_base64_is_rejected),
+        cmocka_unit_test(a_nul_byte_is_accepted_only_if_the_length_is_returned),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

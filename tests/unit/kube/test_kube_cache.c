@@ -105,7 +105,7 @@ static void drop(const char *name, const char *uid)
     assert_int_equal(dc_kube_cache_drop(cache, j, &err), 0);
 }
 
-static void test_events(void **state)
+static void watch_events_add_update_and_remove_objects(void **state)
 {
     (void)state;
     put("a", "u1", "1");
@@ -143,7 +143,7 @@ static void page(json_t *items)
     assert_int_equal(dc_kube_cache_list_page(cache, owned, &err), 0);
 }
 
-static void test_lists(void **state)
+static void a_list_replaces_the_content_when_it_is_committed(void **state)
 {
     size_t n = 0;
     (void)state;
@@ -181,7 +181,7 @@ static void change(const char *name, const char *uid, const char *version, bool 
 }
 
 /* Events come before and after the pages that have their objects. */
-static void test_changes_beside_a_list(void **state)
+static void changes_during_a_list_are_not_lost(void **state)
 {
     (void)state;
     put("old", "u0", "1");
@@ -199,7 +199,7 @@ static void test_changes_beside_a_list(void **state)
     is_told("-n/old.1 +n/b.12 +n/c.14 ");
 }
 
-static void test_shown_pages(void **state)
+static void published_pages_of_an_unfinished_list_are_visible(void **state)
 {
     (void)state;
     dc_kube_cache_list_begin(cache);
@@ -216,7 +216,7 @@ static void test_shown_pages(void **state)
     is_told("-n/a.1 ");
 }
 
-static void test_paused_walk(void **state)
+static void an_iteration_can_be_paused_and_resumed(void **state)
 {
     (void)state;
     put("a", "u1", "1");
@@ -232,7 +232,7 @@ static void test_paused_walk(void **state)
     assert_ptr_equal(dc_kube_cache_resume(cache, paused), dc_kube_cache_first(cache));
 }
 
-static void test_distrust(void **state)
+static void invalidated_versions_are_replaced_by_the_next_list(void **state)
 {
     (void)state;
     put("a", "u1", "5");
@@ -249,7 +249,7 @@ static void test_distrust(void **state)
     is_told("");
 }
 
-static void test_broken(void **state)
+static void objects_without_name_or_uid_are_rejected(void **state)
 {
     dc_autojson json_t *no_uid = json_pack("{s:{s:s}}", "metadata", "name", "a");
     dc_autojson json_t *no_name = json_pack("{s:{s:s}}", "metadata", "uid", "u");
@@ -270,7 +270,7 @@ static void test_broken(void **state)
 }
 
 /* Trees come and go; what they say stays, and so does what was taken a reference of. */
-static void test_packed(void **state)
+static void packed_objects_are_parsed_again_unchanged(void **state)
 {
     char name[16], uid[16];
     uint64_t number;
@@ -322,7 +322,7 @@ static void test_packed(void **state)
     "\"volumeMode\":\"Filesystem\"},\"status\":{\"phase\":\"Bound\"}}"
 
 /* Many, of which nothing is asked. */
-static void test_size(void **state)
+static void a_packed_object_needs_little_memory(void **state)
 {
     enum { MANY = 2000, MOST = 1536 };
     struct dc_err err = {0};
@@ -341,7 +341,7 @@ static void test_size(void **state)
 }
 
 /* A server that shows one name twice in a list. */
-static void test_twice(void **state)
+static void a_name_listed_twice_is_stored_once(void **state)
 {
     (void)state;
     dc_kube_cache_list_begin(cache);
@@ -365,7 +365,7 @@ static void put_version(const char *uid, const char *version, bool deleted)
 }
 
 /* Answers have told of a deletion and of a successor; then the watch comes with all that was before. */
-static void test_watch_behind_answers(void **state)
+static void a_late_watch_does_not_bring_back_deleted_objects(void **state)
 {
     (void)state;
     put_version("first", "1", false);
@@ -384,21 +384,35 @@ static void test_watch_behind_answers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_events, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_lists, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_watch_behind_answers, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_changes_beside_a_list, set_up_packed, tear_down),
-        cmocka_unit_test_setup_teardown(test_shown_pages, set_up_packed, tear_down),
-        cmocka_unit_test_setup_teardown(test_paused_walk, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_distrust, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_broken, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_events, set_up_packed, tear_down),
-        cmocka_unit_test_setup_teardown(test_lists, set_up_packed, tear_down),
-        cmocka_unit_test_setup_teardown(test_broken, set_up_packed, tear_down),
-        cmocka_unit_test_setup_teardown(test_packed, set_up_packed, tear_down),
-        cmocka_unit_test_setup_teardown(test_size, set_up_quiet, tear_down),
-        cmocka_unit_test_setup_teardown(test_twice, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_twice, set_up_packed, tear_down),
+        cmocka_unit_test_setup_teardown(watch_events_add_update_and_remove_objects, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_list_replaces_the_content_when_it_is_committed,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_late_watch_does_not_bring_back_deleted_objects,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(changes_during_a_list_are_not_lost, set_up_packed,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(published_pages_of_an_unfinished_list_are_visible,
+                                        set_up_packed, tear_down),
+        cmocka_unit_test_setup_teardown(an_iteration_can_be_paused_and_resumed, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(invalidated_versions_are_replaced_by_the_next_list,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(objects_without_name_or_uid_are_rejected, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(watch_events_add_update_and_remove_objects,
+                                        set_up_packed, tear_down),
+        cmocka_unit_test_setup_teardown(a_list_replaces_the_content_when_it_is_committed,
+                                        set_up_packed, tear_down),
+        cmocka_unit_test_setup_teardown(objects_without_name_or_uid_are_rejected, set_up_packed,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(packed_objects_are_parsed_again_unchanged,
+                                        set_up_packed, tear_down),
+        cmocka_unit_test_setup_teardown(a_packed_object_needs_little_memory, set_up_quiet,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_name_listed_twice_is_stored_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_name_listed_twice_is_stored_once, set_up_packed,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

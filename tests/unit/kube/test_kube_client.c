@@ -57,7 +57,7 @@ static struct got ask(const struct dc_kube_request *request)
     return g;
 }
 
-static void answers(void **state)
+static void responses_are_classified_by_their_status(void **state)
 {
     static const struct t_reply script[] = {{BODY("{\"metadata\":{\"uid\":\"u\"}}")}};
     (void)state;
@@ -97,7 +97,7 @@ static void keeps_managed_fields_only_for_some_reads(void **state)
     }
 }
 
-static void a_freeze_accepts_any_answer(void **state)
+static void a_freeze_request_accepts_any_content_type(void **state)
 {
     static const struct t_reply script[] = {{BODY("")}};
     dc_autojson json_t *body = json_object();
@@ -125,7 +125,7 @@ static void a_refusal_in_plain_text_is_quoted(void **state)
     kube_end(&fx);
 }
 
-static void tries_again_when_told_so(void **state)
+static void a_request_is_retried_when_the_server_asks_for_it(void **state)
 {
     static const struct t_reply script[] = {
         {.status = 429}, {.status = 429, BODY("{}")}, {BODY("{\"metadata\":{\"uid\":\"u\"}}")}};
@@ -160,7 +160,7 @@ static void on_told(void *arg, const struct dc_kube_exchange *x)
 }
 
 /* Each try, and the one that got no answer. */
-static void tells_each_exchange(void **state)
+static void every_attempt_is_reported_to_the_observer(void **state)
 {
     static const struct t_reply script[] = {{.status = 429},
                                             {BODY("{}")},
@@ -185,7 +185,7 @@ static void tells_each_exchange(void **state)
     kube_end(&fx);
 }
 
-static void gives_up_in_time(void **state)
+static void retries_end_at_the_deadline(void **state)
 {
     static const struct t_reply script[] = {{.status = 429}};
     struct dc_kube_request request = get;
@@ -202,7 +202,7 @@ static void gives_up_in_time(void **state)
     kube_end(&fx);
 }
 
-static void tells_what_is_no_answer(void **state)
+static void an_invalid_response_has_an_unknown_result(void **state)
 {
     static const struct row {
         struct t_reply reply;
@@ -236,7 +236,7 @@ static void tells_what_is_no_answer(void **state)
     }
 }
 
-static void tells_refused_connections(void **state)
+static void a_refused_connection_has_an_unknown_result(void **state)
 {
     static const struct t_reply script[] = {{BODY("{}")}};
     (void)state;
@@ -258,7 +258,7 @@ static void put_token(const char *path, const char *text)
     (void)fclose(f);
 }
 
-static void takes_up_a_new_token(void **state)
+static void a_rotated_token_is_used(void **state)
 {
     static const struct t_reply script[] = {{.status = 401}, {BODY("{}")}, {.status = 401}};
     char path[] = "/tmp/decant-client.XXXXXX";
@@ -287,7 +287,7 @@ static void takes_up_a_new_token(void **state)
     kube_end(&fx);
 }
 
-static void misses_its_token_later(void **state)
+static void a_missing_token_file_fails_requests_but_not_the_client(void **state)
 {
     static const struct t_reply script[] = {{BODY("{}")}};
     struct dc_err err = {0};
@@ -304,7 +304,7 @@ static void misses_its_token_later(void **state)
     kube_end(&fx);
 }
 
-static void cancels(void **state)
+static void a_cancelled_request_gets_no_callback(void **state)
 {
     static const struct t_reply script[] = {{BODY("{}"), .stall = true}};
     struct dc_kube_call *call = NULL;
@@ -336,7 +336,7 @@ static bool come(size_t want)
     return t_server_requests(fx.server) == want;
 }
 
-static void takes_turns(void **state)
+static void requests_beyond_the_limit_wait_for_a_free_slot(void **state)
 {
     static const struct t_reply script[] = {{BODY("{}"), .stall = true}};
     static const struct dc_kube_request lease = {.verb = DC_KUBE_GET,
@@ -367,19 +367,19 @@ static void takes_turns(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(answers),
+        cmocka_unit_test(responses_are_classified_by_their_status),
         cmocka_unit_test(keeps_managed_fields_only_for_some_reads),
-        cmocka_unit_test(a_freeze_accepts_any_answer),
+        cmocka_unit_test(a_freeze_request_accepts_any_content_type),
         cmocka_unit_test(a_refusal_in_plain_text_is_quoted),
-        cmocka_unit_test(tries_again_when_told_so),
-        cmocka_unit_test(tells_each_exchange),
-        cmocka_unit_test(gives_up_in_time),
-        cmocka_unit_test(tells_what_is_no_answer),
-        cmocka_unit_test(tells_refused_connections),
-        cmocka_unit_test(takes_up_a_new_token),
-        cmocka_unit_test(misses_its_token_later),
-        cmocka_unit_test(cancels),
-        cmocka_unit_test(takes_turns),
+        cmocka_unit_test(a_request_is_retried_when_the_server_asks_for_it),
+        cmocka_unit_test(every_attempt_is_reported_to_the_observer),
+        cmocka_unit_test(retries_end_at_the_deadline),
+        cmocka_unit_test(an_invalid_response_has_an_unknown_result),
+        cmocka_unit_test(a_refused_connection_has_an_unknown_result),
+        cmocka_unit_test(a_rotated_token_is_used),
+        cmocka_unit_test(a_missing_token_file_fails_requests_but_not_the_client),
+        cmocka_unit_test(a_cancelled_request_gets_no_callback),
+        cmocka_unit_test(requests_beyond_the_limit_wait_for_a_free_slot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -60,7 +60,7 @@ static void put(const char *name, const char *text)
     "'123'}}\n"                                                                             \
     "- {name: ux, user: {exec: {command: rm}}}\n"
 
-static void test_contexts(void **state)
+static void a_context_selects_its_cluster_and_user(void **state)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config b = {0}, a = {0}, nobody = {0};
     struct dc_err err = {0};
@@ -91,7 +91,7 @@ static void test_contexts(void **state)
     assert_null(nobody.token);
 }
 
-static void test_refused(void **state)
+static void invalid_kubeconfigs_are_rejected_with_their_reason(void **state)
 {
 #define ONE(cluster, user)                                                        \
     "current-context: x\ncontexts: [{name: x, context: {cluster: x, user: x}}]\n" \
@@ -140,7 +140,7 @@ static void test_refused(void **state)
     }
 }
 
-static void test_pod(void **state)
+static void a_pod_uses_its_service_account(void **state)
 {
     struct dc_err err = {0};
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0}, six = {0};
@@ -164,7 +164,7 @@ static void test_pod(void **state)
     assert_string_equal(six.server, "https://[fd00::1]:443");
 }
 
-static void test_order(void **state)
+static void an_explicit_file_precedes_the_environment_and_the_pod(void **state)
 {
     struct dc_err err = {0};
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0}, d = {0}, e = {0}, named = {0};
@@ -205,7 +205,7 @@ static void test_order(void **state)
 }
 
 /* Of each name the first counts, with paths beside its own file, and the first current-context. */
-static void test_merged(void **state)
+static void the_first_definition_wins_when_kubeconfigs_are_merged(void **state)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0}, other = {0};
     struct dc_err err = {0};
@@ -234,7 +234,7 @@ static void test_merged(void **state)
 }
 
 /* An exec plugin that asks for its cluster gets the CA itself, wherever the kubeconfig has it. */
-static void test_plugin_gets_ca(void **state)
+static void an_exec_plugin_gets_the_ca_data(void **state)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0}, none = {0};
     struct dc_err err = {0};
@@ -257,7 +257,7 @@ static void test_plugin_gets_ca(void **state)
 }
 
 /* A person's own file goes before the account of the pod that they are in. */
-static void test_home_in_a_pod(void **state)
+static void a_pod_also_considers_the_kubeconfig_in_its_home(void **state)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
     struct dc_err err = {0};
@@ -279,13 +279,13 @@ static void test_home_in_a_pod(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_contexts),
-        cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_pod),
-        cmocka_unit_test(test_order),
-        cmocka_unit_test(test_merged),
-        cmocka_unit_test(test_home_in_a_pod),
-        cmocka_unit_test(test_plugin_gets_ca),
+        cmocka_unit_test(a_context_selects_its_cluster_and_user),
+        cmocka_unit_test(invalid_kubeconfigs_are_rejected_with_their_reason),
+        cmocka_unit_test(a_pod_uses_its_service_account),
+        cmocka_unit_test(an_explicit_file_precedes_the_environment_and_the_pod),
+        cmocka_unit_test(the_first_definition_wins_when_kubeconfigs_are_merged),
+        cmocka_unit_test(a_pod_also_considers_the_kubeconfig_in_its_home),
+        cmocka_unit_test(an_exec_plugin_gets_the_ca_data),
     };
     return cmocka_run_group_tests(tests, make_dir, remove_dir);
 }

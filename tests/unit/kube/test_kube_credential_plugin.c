@@ -37,7 +37,7 @@ static int get(json_t *exec, const char *dir, struct dc_kube_config *ret, struct
     return rc;
 }
 
-static void a_token(void **state)
+static void a_plugin_can_return_a_token(void **state)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
     struct dc_err err = {0};
@@ -48,7 +48,7 @@ static void a_token(void **state)
     assert_null(c.cert_pem);
 }
 
-static void a_certificate(void **state)
+static void a_plugin_can_return_a_client_certificate(void **state)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
     struct dc_err err = {0};
@@ -63,7 +63,7 @@ static void a_certificate(void **state)
 }
 
 /* What it is told: its environment, ours, and of the cluster only what is meant for it. */
-static void what_it_is_told(void **state)
+static void a_plugin_gets_its_environment_and_no_secrets_of_the_cluster(void **state)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
     struct dc_err err = {0};
@@ -87,7 +87,7 @@ static void what_it_is_told(void **state)
 }
 
 /* A command with a path stands beside the kubeconfig; signals are as in a shell. */
-static void beside_the_kubeconfig(void **state)
+static void a_relative_command_is_found_beside_the_kubeconfig(void **state)
 {
     char dir[] = "/tmp/dc-exec-XXXXXX", path[64];
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
@@ -113,7 +113,7 @@ static void beside_the_kubeconfig(void **state)
     (void)rmdir(dir);
 }
 
-static void what_goes_wrong(void **state)
+static void plugin_failures_and_invalid_output_are_reported(void **state)
 {
     static const struct {
         const char *script;
@@ -149,7 +149,7 @@ static void what_goes_wrong(void **state)
     }
 }
 
-static void what_is_no_exec(void **state)
+static void an_invalid_exec_section_is_rejected(void **state)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
     struct dc_err none = {0}, old = {0}, args = {0}, command = {0};
@@ -178,9 +178,12 @@ static void what_is_no_exec(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_token),         cmocka_unit_test(a_certificate),
-        cmocka_unit_test(what_it_is_told), cmocka_unit_test(beside_the_kubeconfig),
-        cmocka_unit_test(what_goes_wrong), cmocka_unit_test(what_is_no_exec),
+        cmocka_unit_test(a_plugin_can_return_a_token),
+        cmocka_unit_test(a_plugin_can_return_a_client_certificate),
+        cmocka_unit_test(a_plugin_gets_its_environment_and_no_secrets_of_the_cluster),
+        cmocka_unit_test(a_relative_command_is_found_beside_the_kubeconfig),
+        cmocka_unit_test(plugin_failures_and_invalid_output_are_reported),
+        cmocka_unit_test(an_invalid_exec_section_is_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

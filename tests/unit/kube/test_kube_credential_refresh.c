@@ -68,7 +68,7 @@ static void ask_twice(const char *until, const struct t_reply *script, size_t n,
 static const struct t_reply fine = {.headers = "Content-Type: application/json\r\n",
                                     BODY("{}")};
 
-static void test_expired(void **state)
+static void expired_credentials_run_the_plugin_again(void **state)
 {
     static const char *const tokens[] = {"Bearer run-2\r", "Bearer run-3\r"};
 
@@ -76,7 +76,7 @@ static void test_expired(void **state)
     ask_twice("2020-01-01T00:00:00Z", &fine, 1, tokens, DC_LEN(tokens));
 }
 
-static void test_lasting(void **state)
+static void valid_credentials_are_reused(void **state)
 {
     static const char *const tokens[] = {"Bearer run-1\r", "Bearer run-1\r"};
 
@@ -84,7 +84,7 @@ static void test_lasting(void **state)
     ask_twice("2999-01-01T00:00:00Z", &fine, 1, tokens, DC_LEN(tokens));
 }
 
-static void test_refused(void **state)
+static void rejected_credentials_run_the_plugin_again(void **state)
 {
     static const char *const tokens[] = {"Bearer run-1\r", "Bearer run-2\r", "Bearer run-2\r"};
     const struct t_reply script[] = {{.status = 401, BODY("{}")}, fine};
@@ -94,7 +94,7 @@ static void test_refused(void **state)
 }
 
 /* Standard input is none of the program's unless it may ask; and nobody is here to be asked. */
-static void test_modes(void **state)
+static void a_plugin_gets_standard_input_only_if_it_is_interactive(void **state)
 {
     static const struct {
         const char *mode;
@@ -147,10 +147,10 @@ static int remove_dir(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_expired),
-        cmocka_unit_test(test_lasting),
-        cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_modes),
+        cmocka_unit_test(expired_credentials_run_the_plugin_again),
+        cmocka_unit_test(valid_credentials_are_reused),
+        cmocka_unit_test(rejected_credentials_run_the_plugin_again),
+        cmocka_unit_test(a_plugin_gets_standard_input_only_if_it_is_interactive),
     };
 
     return cmocka_run_group_tests(tests, make_dir, remove_dir);

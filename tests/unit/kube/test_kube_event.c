@@ -83,7 +83,7 @@ static bool asked(size_t i, const char *what)
     return head && strstr(head, what);
 }
 
-static void counts_up(void **state)
+static void a_repeated_event_increases_the_count(void **state)
 {
     static const struct t_reply script[] = {{.status = 201, BODY("{}")}, {BODY("{}")}};
     (void)state;
@@ -112,7 +112,7 @@ static void counts_up(void **state)
 }
 
 /* A server that is down is told of with how long it was waited for. */
-static void numbers_make_no_other_event(void **state)
+static void messages_that_differ_only_in_numbers_share_an_event(void **state)
 {
     static const struct t_reply script[] = {{.status = 201, BODY("{}")}, {BODY("{}")}};
     (void)state;
@@ -131,7 +131,7 @@ static void numbers_make_no_other_event(void **state)
     kube_end(&fx);
 }
 
-static void makes_anew_what_has_expired(void **state)
+static void an_expired_event_is_created_again(void **state)
 {
     static const struct t_reply script[] = {
         {.status = 201, BODY("{}")}, {.status = 404, BODY("{}")}, {.status = 201, BODY("{}")}};
@@ -152,7 +152,7 @@ static void makes_anew_what_has_expired(void **state)
     kube_end(&fx);
 }
 
-static void tells_failures_and_forgets(void **state)
+static void a_failed_event_is_reported_and_forgotten(void **state)
 {
     static const struct t_reply script[] = {{.status = 403, BODY("{}")}};
     (void)state;
@@ -168,7 +168,7 @@ static void tells_failures_and_forgets(void **state)
     kube_end(&fx);
 }
 
-static void remembers_a_bounded_number(void **state)
+static void the_number_of_remembered_events_is_limited(void **state)
 {
     static const struct t_reply script[] = {{.status = 201, BODY("{}")}};
     static const char *const messages[] = {"a", "b", "c", "a", "c"};
@@ -188,7 +188,7 @@ static void remembers_a_bounded_number(void **state)
     kube_end(&fx);
 }
 
-static void bounds_what_is_under_way(void **state)
+static void the_number_of_events_in_flight_is_limited(void **state)
 {
     static const struct t_reply script[] = {{BODY("{}"), .stall = true}};
     char message[16];
@@ -207,7 +207,7 @@ static void bounds_what_is_under_way(void **state)
     kube_end(&fx);
 }
 
-static void cuts_and_cleans(void **state)
+static void long_names_and_messages_are_truncated_and_sanitised(void **state)
 {
     static const struct t_reply script[] = {{.status = 201, BODY("{}")}};
     char message[3000], name[254];
@@ -241,7 +241,7 @@ static void cuts_and_cleans(void **state)
     kube_end(&fx);
 }
 
-static void refuses_what_cannot_be_told(void **state)
+static void an_event_without_a_valid_object_or_reason_is_rejected(void **state)
 {
     static const struct t_reply script[] = {{.status = 201, BODY("{}")}};
     dc_autojson json_t *no_kind =
@@ -268,14 +268,14 @@ static void refuses_what_cannot_be_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(counts_up),
-        cmocka_unit_test(numbers_make_no_other_event),
-        cmocka_unit_test(makes_anew_what_has_expired),
-        cmocka_unit_test(tells_failures_and_forgets),
-        cmocka_unit_test(remembers_a_bounded_number),
-        cmocka_unit_test(bounds_what_is_under_way),
-        cmocka_unit_test(cuts_and_cleans),
-        cmocka_unit_test(refuses_what_cannot_be_told),
+        cmocka_unit_test(a_repeated_event_increases_the_count),
+        cmocka_unit_test(messages_that_differ_only_in_numbers_share_an_event),
+        cmocka_unit_test(an_expired_event_is_created_again),
+        cmocka_unit_test(a_failed_event_is_reported_and_forgotten),
+        cmocka_unit_test(the_number_of_remembered_events_is_limited),
+        cmocka_unit_test(the_number_of_events_in_flight_is_limited),
+        cmocka_unit_test(long_names_and_messages_are_truncated_and_sanitised),
+        cmocka_unit_test(an_event_without_a_valid_object_or_reason_is_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,7 +26,7 @@ static char *round_trip(struct dc_kube_text_codes *c, const char *text)
     return coded;
 }
 
-static void keys_and_values_without_digits_go(void **state)
+static void keys_and_values_without_digits_are_replaced_by_codes(void **state)
 {
     DC_AUTO(dc_kube_text_codes_done) struct dc_kube_text_codes c = {0};
     dc_autofree char *coded =
@@ -36,7 +36,7 @@ static void keys_and_values_without_digits_go(void **state)
     assert_string_equal(coded, "{\1\200{\1\201\1\202,\1\203[1,\1\202,\"v1\"]}}");
 }
 
-static void own_values_go_where_they_are_whole(void **state)
+static void an_objects_own_values_are_replaced_only_as_whole_strings(void **state)
 {
     DC_AUTO(dc_kube_text_codes_done) struct dc_kube_text_codes c = {0};
     dc_autofree char *coded =
@@ -73,7 +73,7 @@ static void quotes_and_colons_in_strings_are_text(void **state)
     assert_null(strstr(coded, "größe"));
 }
 
-static void more_keys_than_codes(void **state)
+static void keys_stay_as_text_when_the_codes_run_out(void **state)
 {
     DC_AUTO(dc_kube_text_codes_done) struct dc_kube_text_codes c = {0};
     char text[64];
@@ -90,11 +90,11 @@ static void more_keys_than_codes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(keys_and_values_without_digits_go),
-        cmocka_unit_test(own_values_go_where_they_are_whole),
+        cmocka_unit_test(keys_and_values_without_digits_are_replaced_by_codes),
+        cmocka_unit_test(an_objects_own_values_are_replaced_only_as_whole_strings),
         cmocka_unit_test(values_leave_codes_for_keys),
         cmocka_unit_test(quotes_and_colons_in_strings_are_text),
-        cmocka_unit_test(more_keys_than_codes),
+        cmocka_unit_test(keys_stay_as_text_when_the_codes_run_out),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

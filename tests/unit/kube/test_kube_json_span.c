@@ -20,7 +20,7 @@ static void assert_span(struct dc_json_span span, const char *want)
     assert_memory_equal(span.at, want, span.len);
 }
 
-static void finds_members_and_items(void **state)
+static void object_members_and_array_items_are_found(void **state)
 {
     const struct dc_json_span all = dc_span_first(text, strlen(text)),
                               b = dc_span_member(all, "b");
@@ -40,7 +40,7 @@ static void finds_members_and_items(void **state)
     assert_string_equal(json_string_value(a), "\"b\":1 }\\");
 }
 
-static void finds_nothing_elsewhere(void **state)
+static void missing_or_malformed_values_give_an_empty_span(void **state)
 {
     const struct dc_json_span all = dc_span_first(text, strlen(text));
 
@@ -57,8 +57,8 @@ static void finds_nothing_elsewhere(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(finds_members_and_items),
-        cmocka_unit_test(finds_nothing_elsewhere),
+        cmocka_unit_test(object_members_and_array_items_are_found),
+        cmocka_unit_test(missing_or_malformed_values_give_an_empty_span),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

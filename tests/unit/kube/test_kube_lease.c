@@ -126,7 +126,7 @@ static void run_for(uint64_t ms)
     (void)kube_reaches(&fx, &never, 1, ms);
 }
 
-static void made_and_renewed(void **state)
+static void a_missing_lease_is_created_and_renewed(void **state)
 {
     static const struct t_reply script[] = {{.status = 404, BODY("{}")},
                                             {.status = 201, LEASE("1", "me", "1", "0")},
@@ -149,7 +149,7 @@ static void made_and_renewed(void **state)
     end(lease);
 }
 
-static void ours_from_before(void **state)
+static void our_own_lease_is_reclaimed_after_a_restart(void **state)
 {
     static const struct t_reply script[] = {{LEASE("7", "me", "100", "3")},
                                             {LEASE("8", "me", "1", "3")}};
@@ -162,7 +162,7 @@ static void ours_from_before(void **state)
 }
 
 /* Its holder is gone: not before the time of the lease has passed here. */
-static void taken_over(void **state)
+static void an_abandoned_lease_is_taken_after_it_expires(void **state)
 {
     static const struct t_reply other = {LEASE("7", "other", "1", "3")};
     struct t_reply script[256];
@@ -187,7 +187,7 @@ static void taken_over(void **state)
     end(lease);
 }
 
-static void not_taken_from_who_renews(void **state)
+static void a_lease_that_is_being_renewed_is_not_taken(void **state)
 {
     static const struct t_reply two[] = {{LEASE("1", "other", "1", "0")},
                                          {LEASE("2", "other", "1", "0")}};
@@ -206,7 +206,7 @@ static void not_taken_from_who_renews(void **state)
 }
 
 /* At once; but it works only when the other one must have stopped. */
-static void taken_from_who_renews(void **state)
+static void a_forced_takeover_waits_until_the_holder_must_have_stopped(void **state)
 {
     static const struct t_reply script[] = {{LEASE("1", "other", "1", "0")},
                                             {LEASE("2", "me", "1", "1")}};
@@ -222,7 +222,7 @@ static void taken_from_who_renews(void **state)
     end(lease);
 }
 
-static void given_back_is_free(void **state)
+static void a_released_lease_is_acquired_without_waiting(void **state)
 {
     static const struct t_reply script[] = {{LEASE("7", "", "1", "3")},
                                             {.status = 409, BODY("{\"reason\":\"Conflict\"}")},
@@ -236,7 +236,7 @@ static void given_back_is_free(void **state)
 }
 
 /* It may not be read, then not written: told once each time, whatever can be done in between. */
-static void no_right(void **state)
+static void missing_permissions_are_reported_once_each(void **state)
 {
     static const struct t_reply denied = {.status = 403, BODY("{}")};
     const struct t_reply reads[] = {denied, denied, {LEASE("1", "other", "100", "0")},
@@ -259,7 +259,7 @@ static void no_right(void **state)
 }
 
 /* A server that cannot be asked for a moment is no news; one that cannot for long is, once. */
-static void silent_for_long(void **state)
+static void only_a_long_outage_is_reported(void **state)
 {
     static const struct t_reply script[] = {{.status = 500, BODY("{}")}};
     struct dc_kube_lease *lease = begin(script, DC_LEN(script));
@@ -273,7 +273,7 @@ static void silent_for_long(void **state)
     end(lease);
 }
 
-static void lost_in_time(void **state)
+static void an_unrenewed_lease_is_given_up_before_others_can_take_it(void **state)
 {
     static const struct t_reply script[] = {{.status = 404, BODY("{}")},
                                             {.status = 201, LEASE("1", "me", "1", "0")},
@@ -296,7 +296,7 @@ static void lost_in_time(void **state)
     assert_true(took < DURATION_MS * DC_NS_PER_MS);
 }
 
-static void lost_to_another(void **state)
+static void a_lease_taken_by_another_holder_is_reported_as_lost(void **state)
 {
     static const struct t_reply script[] = {{.status = 404, BODY("{}")},
                                             {.status = 201, LEASE("1", "me", "1", "0")},
@@ -311,7 +311,7 @@ static void lost_to_another(void **state)
 }
 
 /* A renewal whose answer was lost: the object is another one, and still ours. */
-static void conflict_with_ourselves(void **state)
+static void a_conflict_with_our_own_renewal_keeps_the_lease(void **state)
 {
     static const struct t_reply script[] = {{.status = 404, BODY("{}")},
                                             {.status = 201, LEASE("1", "me", "1", "0")},
@@ -328,7 +328,7 @@ static void conflict_with_ourselves(void **state)
     end(lease);
 }
 
-static void given_back(void **state)
+static void releasing_the_lease_clears_its_holder(void **state)
 {
     static const struct t_reply script[] = {{.status = 404, BODY("{}")},
                                             {.status = 201, LEASE("1", "me", "1", "0")}};
@@ -352,7 +352,7 @@ static void given_back(void **state)
 }
 
 /* A renewal was under way, and the server has stored it. Or another one has the lease by then, and keeps it. */
-static void given_back_after_conflict(void **state)
+static void a_release_is_retried_after_a_conflict_if_the_lease_is_still_ours(void **state)
 {
     const struct t_reply found[] = {{LEASE("2", "me", "1", "0")},
                                     {LEASE("2", "other", "1", "1")}};
@@ -373,7 +373,7 @@ static void given_back_after_conflict(void **state)
     }
 }
 
-static void given_back_without_having_it(void **state)
+static void releasing_a_lease_that_we_do_not_hold_succeeds(void **state)
 {
     static const struct t_reply script[] = {{.stall = true, BODY("{}")}};
     struct dc_kube_lease *lease = begin(script, DC_LEN(script));
@@ -387,20 +387,20 @@ static void given_back_without_having_it(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(made_and_renewed),
-        cmocka_unit_test(ours_from_before),
-        cmocka_unit_test(taken_over),
-        cmocka_unit_test(not_taken_from_who_renews),
-        cmocka_unit_test(taken_from_who_renews),
-        cmocka_unit_test(given_back_is_free),
-        cmocka_unit_test(no_right),
-        cmocka_unit_test(silent_for_long),
-        cmocka_unit_test(lost_in_time),
-        cmocka_unit_test(lost_to_another),
-        cmocka_unit_test(conflict_with_ourselves),
-        cmocka_unit_test(given_back),
-        cmocka_unit_test(given_back_after_conflict),
-        cmocka_unit_test(given_back_without_having_it),
+        cmocka_unit_test(a_missing_lease_is_created_and_renewed),
+        cmocka_unit_test(our_own_lease_is_reclaimed_after_a_restart),
+        cmocka_unit_test(an_abandoned_lease_is_taken_after_it_expires),
+        cmocka_unit_test(a_lease_that_is_being_renewed_is_not_taken),
+        cmocka_unit_test(a_forced_takeover_waits_until_the_holder_must_have_stopped),
+        cmocka_unit_test(a_released_lease_is_acquired_without_waiting),
+        cmocka_unit_test(missing_permissions_are_reported_once_each),
+        cmocka_unit_test(only_a_long_outage_is_reported),
+        cmocka_unit_test(an_unrenewed_lease_is_given_up_before_others_can_take_it),
+        cmocka_unit_test(a_lease_taken_by_another_holder_is_reported_as_lost),
+        cmocka_unit_test(a_conflict_with_our_own_renewal_keeps_the_lease),
+        cmocka_unit_test(releasing_the_lease_clears_its_holder),
+        cmocka_unit_test(a_release_is_retried_after_a_conflict_if_the_lease_is_still_ours),
+        cmocka_unit_test(releasing_a_lease_that_we_do_not_hold_succeeds),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

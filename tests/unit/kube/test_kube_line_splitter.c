@@ -35,14 +35,14 @@ static void in_pieces_of(size_t piece)
     dc_kube_lines_done(&l);
 }
 
-static void test_pieces(void **state)
+static void lines_are_reassembled_from_chunks(void **state)
 {
     (void)state;
     for (size_t piece = 1; piece < sizeof text; piece++)
         in_pieces_of(piece);
 }
 
-static void test_full(void **state)
+static void a_line_beyond_the_limit_is_rejected(void **state)
 {
     struct dc_kube_lines l = DC_KUBE_LINES(8);
     size_t len;
@@ -61,7 +61,7 @@ static void test_full(void **state)
     dc_kube_lines_done(&l);
 }
 
-static void test_burst_is_given_back(void **state)
+static void memory_is_released_after_a_burst(void **state)
 {
     struct dc_kube_lines l = DC_KUBE_LINES(8 << 20);
     size_t len;
@@ -79,9 +79,9 @@ static void test_burst_is_given_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pieces),
-        cmocka_unit_test(test_full),
-        cmocka_unit_test(test_burst_is_given_back),
+        cmocka_unit_test(lines_are_reassembled_from_chunks),
+        cmocka_unit_test(a_line_beyond_the_limit_is_rejected),
+        cmocka_unit_test(memory_is_released_after_a_burst),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

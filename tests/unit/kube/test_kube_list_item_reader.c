@@ -45,7 +45,7 @@ static json_t *read_list(const char *text, size_t fragment)
     return list;
 }
 
-static void reads_each_object(void **state)
+static void each_item_of_a_list_is_passed_to_the_reader(void **state)
 {
     static const size_t fragments[] = {1, 7, 4096};
     dc_autojson json_t *want =
@@ -61,7 +61,7 @@ static void reads_each_object(void **state)
     }
 }
 
-static void fails_with_an_object(void **state)
+static void an_invalid_or_oversized_item_fails_the_list(void **state)
 {
     (void)state;
     assert_null(read_list("{\"items\":[{\"n\":1},{\"bad\":1},{\"n\":2}]}", 7));
@@ -71,8 +71,8 @@ static void fails_with_an_object(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(reads_each_object),
-        cmocka_unit_test(fails_with_an_object),
+        cmocka_unit_test(each_item_of_a_list_is_passed_to_the_reader),
+        cmocka_unit_test(an_invalid_or_oversized_item_fails_the_list),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,7 +11,7 @@
 #include "base/num.h"
 #include "kube/parse_object.h"
 
-static void test_left_out(void **state)
+static void managed_fields_are_stripped_while_parsing(void **state)
 {
     static const struct {
         const char *text, *expected; /* NULL: no JSON */
@@ -56,7 +56,8 @@ static void test_left_out(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_left_out)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(managed_fields_are_stripped_while_parsing)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

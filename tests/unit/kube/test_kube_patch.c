@@ -27,7 +27,7 @@ static json_t *object_of(const char *metadata)
     return j;
 }
 
-static void test_operations(void **state)
+static void operations_are_serialised_as_a_json_patch(void **state)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
     (void)state;
@@ -45,7 +45,7 @@ static void test_operations(void **state)
              "{\"op\":\"test\",\"path\":\"/spec\",\"value\":null}]");
 }
 
-static void test_missing_value(void **state)
+static void a_missing_value_invalidates_the_whole_patch(void **state)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
     struct dc_err err = {0};
@@ -57,7 +57,7 @@ static void test_missing_value(void **state)
     assert_int_equal(json_array_size(p.ops), 0); /* never a patch that lost its test */
 }
 
-static void test_whole_status(void **state)
+static void a_status_patch_replaces_the_whole_status(void **state)
 {
     dc_autojson json_t *object = object_of("{\"uid\":\"u\",\"resourceVersion\":\"7\"}");
     dc_autojson json_t *status = json_object();
@@ -70,7 +70,7 @@ static void test_whole_status(void **state)
     assert_null(dc_kube_patch_whole_status(object, NULL));
 }
 
-static void test_finalizer_add(void **state)
+static void a_finalizer_is_added_with_or_without_an_existing_list(void **state)
 {
     dc_autojson json_t *some =
         object_of("{\"uid\":\"u\",\"resourceVersion\":\"7\",\"finalizers\":[\"a\"]}");
@@ -93,7 +93,7 @@ static void test_finalizer_add(void **state)
     assert_false(dc_kube_has_finalizer(none, "a"));
 }
 
-static void test_finalizer_remove(void **state)
+static void removing_several_finalizers_adjusts_their_indexes(void **state)
 {
     dc_autojson json_t *object =
         object_of("{\"uid\":\"u\",\"finalizers\":[\"a\",\"b\",\"c\"]}");
@@ -121,9 +121,11 @@ static void test_finalizer_remove(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_operations),       cmocka_unit_test(test_missing_value),
-        cmocka_unit_test(test_whole_status),     cmocka_unit_test(test_finalizer_add),
-        cmocka_unit_test(test_finalizer_remove),
+        cmocka_unit_test(operations_are_serialised_as_a_json_patch),
+        cmocka_unit_test(a_missing_value_invalidates_the_whole_patch),
+        cmocka_unit_test(a_status_patch_replaces_the_whole_status),
+        cmocka_unit_test(a_finalizer_is_added_with_or_without_an_existing_list),
+        cmocka_unit_test(removing_several_finalizers_adjusts_their_indexes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

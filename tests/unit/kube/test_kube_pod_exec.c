@@ -56,7 +56,7 @@ static struct got run(const struct t_reply *reply, char request[2048])
     return g;
 }
 
-static void output_and_success(void **state)
+static void a_successful_command_returns_its_output(void **state)
 {
     static const char frames[] = FRAME("\004", "\001", "one") FRAME("\004", "\002", "two")
         FRAME("\025", "\003", "{\"status\":\"Success\"}");
@@ -80,7 +80,7 @@ static void output_and_success(void **state)
 }
 
 /* With a length in two bytes. */
-static void a_command_that_fails(void **state)
+static void a_failed_command_returns_its_exit_code(void **state)
 {
     static const char frames[] =
         "\202\176\000\206\003"
@@ -96,7 +96,7 @@ static void a_command_that_fails(void **state)
     assert_int_equal(g.exit_code, 7);
 }
 
-static void what_is_no_end_of_the_command(void **state)
+static void a_connection_or_protocol_error_is_not_an_exit_code(void **state)
 {
     static const struct {
         struct t_reply reply;
@@ -167,7 +167,7 @@ static void only_the_beginning_of_the_output_is_kept(void **state)
     assert_in_range(strlen(g.output), 1000, 2048);
 }
 
-static void cancelled(void **state)
+static void a_cancelled_command_gets_no_callback(void **state)
 {
     static const struct t_reply reply = {UPGRADED, BODY("x"), .stall = true};
     struct dc_kube_exec *x;
@@ -187,11 +187,11 @@ static void cancelled(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(output_and_success),
-        cmocka_unit_test(a_command_that_fails),
-        cmocka_unit_test(what_is_no_end_of_the_command),
+        cmocka_unit_test(a_successful_command_returns_its_output),
+        cmocka_unit_test(a_failed_command_returns_its_exit_code),
+        cmocka_unit_test(a_connection_or_protocol_error_is_not_an_exit_code),
         cmocka_unit_test(only_the_beginning_of_the_output_is_kept),
-        cmocka_unit_test(cancelled),
+        cmocka_unit_test(a_cancelled_command_gets_no_callback),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

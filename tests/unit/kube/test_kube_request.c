@@ -33,7 +33,7 @@ static void becomes(const struct row *r)
     assert_string_equal(w.send.body ? w.send.body : "-", r->body ? r->body : "-");
 }
 
-static void test_wire(void **state)
+static void each_verb_becomes_the_expected_http_request(void **state)
 {
     dc_autojson json_t *object = json_object();
     dc_autojson json_t *ops = json_array();
@@ -115,7 +115,7 @@ static void test_wire(void **state)
         becomes(&rows[i]);
 }
 
-static void test_refused(void **state)
+static void inconsistent_requests_are_rejected(void **state)
 {
     dc_autojson json_t *object = json_object();
     dc_autojson json_t *ops = json_array();
@@ -145,7 +145,7 @@ static void test_refused(void **state)
     }
 }
 
-static void test_watch_path(void **state)
+static void the_watch_path_carries_its_parameters(void **state)
 {
     const struct dc_kube_request list = {
         .verb = DC_KUBE_LIST, .ref = {.kind = DC_KUBE_PV}, .label_selector = "a=b"};
@@ -161,9 +161,9 @@ static void test_watch_path(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_wire),
-        cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_watch_path),
+        cmocka_unit_test(each_verb_becomes_the_expected_http_request),
+        cmocka_unit_test(inconsistent_requests_are_rejected),
+        cmocka_unit_test(the_watch_path_carries_its_parameters),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

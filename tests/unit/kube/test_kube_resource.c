@@ -13,7 +13,7 @@
 #include "decant/cleanup.h"
 #include "kube/resource.h"
 
-static void test_paths(void **state)
+static void references_become_escaped_api_paths(void **state)
 {
     static const struct {
         struct dc_kube_ref ref;
@@ -40,7 +40,7 @@ static void test_paths(void **state)
     }
 }
 
-static void test_refused(void **state)
+static void invalid_names_give_no_path(void **state)
 {
     static char huge[5000];
     const struct dc_kube_ref cases[] = {
@@ -70,7 +70,7 @@ static void test_refused(void **state)
     }
 }
 
-static void test_table(void **state)
+static void each_kind_has_its_api_version(void **state)
 {
     (void)state;
 
@@ -81,9 +81,9 @@ static void test_table(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_paths),
-        cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_table),
+        cmocka_unit_test(references_become_escaped_api_paths),
+        cmocka_unit_test(invalid_names_give_no_path),
+        cmocka_unit_test(each_kind_has_its_api_version),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -69,7 +69,7 @@ static const struct row {
     {302, false, NULL, DC_KUBE_UNKNOWN, DC_UNAVAILABLE, "(302)"},
 };
 
-static void test_answers(void **state)
+static void each_status_has_its_error_kind_and_message(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -90,7 +90,7 @@ static void test_answers(void **state)
     }
 }
 
-static void test_crd_hint(void **state)
+static void a_missing_kind_suggests_installing_the_crds(void **state)
 {
     struct dc_kube_request_summary asked = {.verb = "list", .ref = {.kind = DC_KUBE_IMPORT}};
     struct dc_err err = {0};
@@ -101,7 +101,7 @@ static void test_crd_hint(void **state)
                                     "populator.cdi.kubevirt.io/v1alpha1; are Decant's CRDs"));
 }
 
-static void test_again(void **state)
+static void only_throttling_and_temporary_errors_are_retried(void **state)
 {
     (void)state;
     assert_true(dc_kube_status_is_retryable(429, 0));
@@ -139,9 +139,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_404_means_absent_and_only_a_2xx_means_done),
-        cmocka_unit_test(test_answers),
-        cmocka_unit_test(test_crd_hint),
-        cmocka_unit_test(test_again),
+        cmocka_unit_test(each_status_has_its_error_kind_and_message),
+        cmocka_unit_test(a_missing_kind_suggests_installing_the_crds),
+        cmocka_unit_test(only_throttling_and_temporary_errors_are_retried),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -44,7 +44,7 @@ static void put(const char *text)
     assert_int_equal(rename(other, path), 0);
 }
 
-static void test_rotation(void **state)
+static void a_changed_token_file_is_read_again(void **state)
 {
     struct dc_kube_token t;
     struct dc_err err = {0};
@@ -78,7 +78,7 @@ static void test_rotation(void **state)
     dc_kube_token_done(&t);
 }
 
-static void test_distrust(void **state)
+static void an_unchanged_token_file_is_read_again_only_after_invalidation(void **state)
 {
     struct dc_kube_token t;
     struct dc_err err = {0};
@@ -99,7 +99,7 @@ static void test_distrust(void **state)
     dc_kube_token_done(&t);
 }
 
-static void test_fixed(void **state)
+static void a_literal_token_needs_no_file(void **state)
 {
     struct dc_kube_token t;
     struct dc_err err = {0};
@@ -118,9 +118,9 @@ static void test_fixed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rotation),
-        cmocka_unit_test(test_distrust),
-        cmocka_unit_test(test_fixed),
+        cmocka_unit_test(a_changed_token_file_is_read_again),
+        cmocka_unit_test(an_unchanged_token_file_is_read_again_only_after_invalidation),
+        cmocka_unit_test(a_literal_token_needs_no_file),
     };
     return cmocka_run_group_tests(tests, make_dir, remove_dir);
 }

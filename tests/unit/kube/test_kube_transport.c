@@ -83,7 +83,7 @@ static void assert_asks(struct dc_kube_config config, const char *first_line)
     dc_kube_config_done(&config);
 }
 
-static void names_the_server_for_tls_alone(void **state)
+static void the_tls_server_name_affects_only_tls(void **state)
 {
     (void)state;
     assert_int_equal(setenv("no_proxy", "*", 1), 0);
@@ -95,7 +95,7 @@ static void names_the_server_for_tls_alone(void **state)
     assert_string_equal(host, "Host: 127.0.0.1:1");
 }
 
-static void takes_the_proxy_of_the_environment(void **state)
+static void the_proxy_of_the_environment_is_used(void **state)
 {
     (void)state;
     assert_int_equal(setenv("HTTPS_PROXY", fx.config.server, 1), 0);
@@ -104,7 +104,7 @@ static void takes_the_proxy_of_the_environment(void **state)
                 "CONNECT kube.invalid:443 ");
 }
 
-static void reaches_this_machine_without_it(void **state)
+static void loopback_addresses_bypass_the_proxy(void **state)
 {
     (void)state;
     assert_int_equal(setenv("http_proxy", fx.config.server, 1), 0);
@@ -159,9 +159,11 @@ static void gives_up_a_dead_connection(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(names_the_server_for_tls_alone, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(takes_the_proxy_of_the_environment, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(reaches_this_machine_without_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_tls_server_name_affects_only_tls, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_proxy_of_the_environment_is_used, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(loopback_addresses_bypass_the_proxy, set_up, tear_down),
         cmocka_unit_test_setup_teardown(gives_up_a_dead_connection, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

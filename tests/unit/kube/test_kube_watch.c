@@ -204,7 +204,7 @@ static void lists_watches_resumes(size_t fragment, bool chunked)
     stop(&s);
 }
 
-static void goes_the_whole_way(void **state)
+static void a_paged_list_is_followed_by_a_watch(void **state)
 {
     (void)state;
     lists_watches_resumes(0, false);
@@ -248,7 +248,7 @@ static void lists_again_when_events_are_lost(void **state)
 #define NO_ITEMS(kind) BODY("{\"kind\":\"" kind "\",\"metadata\":{\"resourceVersion\":\"7\"}}")
 
 /* Only its kind tells an empty list without items from another answer. */
-static void takes_a_list_without_items(void **state)
+static void a_list_without_items_is_accepted(void **state)
 {
     static const struct t_reply script[] = {
         {NO_ITEMS("PersistentVolumeClaim")}, {NO_ITEMS("PersistentVolumeClaimList")}, FOR_EVER};
@@ -263,7 +263,7 @@ static void takes_a_list_without_items(void **state)
     stop(&s);
 }
 
-static void survives_a_failing_list(void **state)
+static void a_failed_list_is_retried(void **state)
 {
     static const struct t_reply script[] = {{.status = 500},
                                             {BODY("[]")},
@@ -287,7 +287,7 @@ static void survives_a_failing_list(void **state)
     EVENT("MODIFIED", ITEM("b", "ub", "15")) EVENT("MODIFIED", ITEM("a", "ua", "18"))
 
 /* A page expires while the list is read: the rest is newer, and the watch brings what lies between. */
-static void takes_the_rest_of_an_expired_list(void **state)
+static void an_expired_list_continues_with_the_servers_token(void **state)
 {
     static const struct t_reply script[] = {
         LIST("10", "p2", ITEM("a", "ua", "1")),
@@ -311,7 +311,7 @@ static void takes_the_rest_of_an_expired_list(void **state)
 }
 
 /* Without a way on: again from the first page, and never all at once. */
-static void begins_an_expired_list_again(void **state)
+static void an_expired_list_without_a_token_starts_over(void **state)
 {
     static const struct t_reply script[] = {
         LIST("10", "p2", ITEM("a", "ua", "1")),
@@ -354,7 +354,7 @@ static void until_events(const struct seen *s, uint64_t n)
 }
 
 /* The server may have forgotten version 10 when the list ends. */
-static void watches_beside_a_long_list(void **state)
+static void a_watch_runs_during_a_long_list(void **state)
 {
     static const struct t_reply events[] = {
         OPEN(EVENT("DELETED", ITEM("a", "ua", "11")) EVENT("MODIFIED", ITEM("b", "ub", "12")))};
@@ -381,7 +381,7 @@ static void watches_beside_a_long_list(void **state)
     t_server_stop(dc_steal(watch_server));
 }
 
-static void lists_again_when_events_beside_it_are_lost(void **state)
+static void a_list_starts_over_when_its_parallel_watch_loses_events(void **state)
 {
     static const struct t_reply events[] = {{BODY(GONE), .hold_after = 1}, FOR_EVER};
     static const struct t_reply pages[] = {LIST("10", "p2", ITEM("a", "ua", "1")), FOR_EVER,
@@ -409,7 +409,7 @@ static int read_all_but_b(const void *arg, struct dc_json_span object, json_t **
     return 0;
 }
 
-static void keeps_what_its_reader_keeps(void **state)
+static void only_what_the_reader_returns_is_cached(void **state)
 {
     static const struct t_reply script[] = {
         LIST("10", "", ITEM("a", "ua", "1") "," ITEM("b", "ub", "2")),
@@ -432,7 +432,7 @@ static void keeps_what_its_reader_keeps(void **state)
 }
 
 /* etcd was restored from a backup: a watch from 10 would be silent until there is an 11. */
-static void notices_an_older_state(void **state)
+static void a_restored_etcd_causes_a_new_list(void **state)
 {
     static const struct t_reply script[] = {
         LIST("10", "", ITEM("a", "ua", "1") "," ITEM("b", "ub", "2")),
@@ -455,7 +455,7 @@ static void notices_an_older_state(void **state)
     stop(&s);
 }
 
-static void leaves_a_silent_connection(void **state)
+static void a_silent_connection_is_replaced(void **state)
 {
     static const struct t_reply script[] = {
         LIST("10", "", ""),
@@ -476,7 +476,7 @@ static void leaves_a_silent_connection(void **state)
     stop(&s);
 }
 
-static void doubts_its_version_at_last(void **state)
+static void repeated_watch_failures_lead_to_a_new_list(void **state)
 {
     static const struct t_reply script[] = {
         LIST("10", "", ""),
@@ -499,7 +499,7 @@ static void doubts_its_version_at_last(void **state)
     stop(&s);
 }
 
-static void keeps_its_version_while_nobody_answers(void **state)
+static void the_resource_version_is_kept_while_the_server_is_unreachable(void **state)
 {
     static const struct t_reply script[] = {
         LIST("10", "", ""), {.silent = true}, {.silent = true}, CHECK("10"), {.status = 429},
@@ -535,7 +535,7 @@ static void lists_again_after_an_outage(void **state)
     stop(&s);
 }
 
-static void refuses_what_cannot_work(void **state)
+static void an_invalid_watch_spec_is_rejected(void **state)
 {
     static const struct t_reply script[] = {FOR_EVER};
     const struct dc_kube_watch_events events = {0};
@@ -554,21 +554,21 @@ static void refuses_what_cannot_work(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(goes_the_whole_way),
+        cmocka_unit_test(a_paged_list_is_followed_by_a_watch),
         cmocka_unit_test(lists_again_when_events_are_lost),
-        cmocka_unit_test(takes_a_list_without_items),
-        cmocka_unit_test(survives_a_failing_list),
-        cmocka_unit_test(takes_the_rest_of_an_expired_list),
-        cmocka_unit_test(begins_an_expired_list_again),
-        cmocka_unit_test(watches_beside_a_long_list),
-        cmocka_unit_test(lists_again_when_events_beside_it_are_lost),
-        cmocka_unit_test(keeps_what_its_reader_keeps),
-        cmocka_unit_test(notices_an_older_state),
+        cmocka_unit_test(a_list_without_items_is_accepted),
+        cmocka_unit_test(a_failed_list_is_retried),
+        cmocka_unit_test(an_expired_list_continues_with_the_servers_token),
+        cmocka_unit_test(an_expired_list_without_a_token_starts_over),
+        cmocka_unit_test(a_watch_runs_during_a_long_list),
+        cmocka_unit_test(a_list_starts_over_when_its_parallel_watch_loses_events),
+        cmocka_unit_test(only_what_the_reader_returns_is_cached),
+        cmocka_unit_test(a_restored_etcd_causes_a_new_list),
         cmocka_unit_test(lists_again_after_an_outage),
-        cmocka_unit_test(leaves_a_silent_connection),
-        cmocka_unit_test(doubts_its_version_at_last),
-        cmocka_unit_test(keeps_its_version_while_nobody_answers),
-        cmocka_unit_test(refuses_what_cannot_work),
+        cmocka_unit_test(a_silent_connection_is_replaced),
+        cmocka_unit_test(repeated_watch_failures_lead_to_a_new_list),
+        cmocka_unit_test(the_resource_version_is_kept_while_the_server_is_unreachable),
+        cmocka_unit_test(an_invalid_watch_spec_is_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

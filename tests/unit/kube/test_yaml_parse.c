@@ -14,7 +14,7 @@
 #include "kube/yaml_parse.h"
 #include "kube/yaml_write.h"
 
-static void test_values(void **state)
+static void yaml_values_are_converted_to_json(void **state)
 {
     static const struct {
         const char *yaml, *json;
@@ -52,7 +52,7 @@ static void test_values(void **state)
 }
 
 /* What is written is read as the same; and texts that YAML 1.1 takes for something else have quotes. */
-static void test_written(void **state)
+static void written_yaml_parses_back_to_the_same_value(void **state)
 {
     static const struct {
         const char *json, *yaml;
@@ -80,7 +80,7 @@ static void test_written(void **state)
     }
 }
 
-static void test_refusals(void **state)
+static void unsupported_yaml_is_rejected_with_its_line(void **state)
 {
     static const struct {
         const char *yaml, *why;
@@ -128,7 +128,7 @@ static int nested(int n, struct dc_err *err)
     return rc;
 }
 
-static void test_limits(void **state)
+static void depth_size_and_node_count_are_limited(void **state)
 {
     struct dc_err err = {0};
     json_t *j = NULL;
@@ -155,7 +155,7 @@ static void test_limits(void **state)
     assert_non_null(strstr(err.msg, "too many values"));
 }
 
-static void test_file(void **state)
+static void an_unreadable_file_is_reported(void **state)
 {
     struct dc_err err = {0};
     json_t *j = NULL;
@@ -168,7 +168,7 @@ static void test_file(void **state)
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
 
-static void test_documents(void **state)
+static void several_documents_are_parsed_into_an_array(void **state)
 {
     static const char text[] = "# one\n---\na: |\n  ---\n---\n---\n[2]\n",
                       cut[] = "a: 1\n---\n[";
@@ -183,7 +183,7 @@ static void test_documents(void **state)
     assert_string_equal(json, "[{\"a\":\"---\\n\"},[2]]");
 }
 
-static void test_nul_in_documents(void **state)
+static void a_nul_character_survives_writing_and_parsing(void **state)
 {
     dc_autojson json_t *map = json_pack("{ss%}", "value", "a\0b", (size_t)3), *all = NULL;
     dc_autobuf struct dc_buf text = DC_BUF(4096);
@@ -198,13 +198,13 @@ static void test_nul_in_documents(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_values),
-        cmocka_unit_test(test_written),
-        cmocka_unit_test(test_refusals),
-        cmocka_unit_test(test_limits),
-        cmocka_unit_test(test_file),
-        cmocka_unit_test(test_documents),
-        cmocka_unit_test(test_nul_in_documents),
+        cmocka_unit_test(yaml_values_are_converted_to_json),
+        cmocka_unit_test(written_yaml_parses_back_to_the_same_value),
+        cmocka_unit_test(unsupported_yaml_is_rejected_with_its_line),
+        cmocka_unit_test(depth_size_and_node_count_are_limited),
+        cmocka_unit_test(an_unreadable_file_is_reported),
+        cmocka_unit_test(several_documents_are_parsed_into_an_array),
+        cmocka_unit_test(a_nul_character_survives_writing_and_parsing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -122,7 +122,7 @@ static void at_taking(struct dc_observed *o)
 
 CASES(PLAN_CHANGE)
 
-static void table(void **state)
+static void cache_decisions_match_the_golden_file(void **state)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
@@ -152,7 +152,7 @@ static enum dc_action_kind check(struct dc_cache_trouble *trouble, const struct 
             DC_ACT_##expected);                                                         \
     } while (0)
 
-static void gives_up_what_has_failed(void **state)
+static void a_failed_cached_volume_is_given_up(void **state)
 {
     (void)state;
     assert_after_failure(ready, , GIVE_UP_CACHE);
@@ -169,7 +169,7 @@ static void gives_up_what_has_failed(void **state)
     assert_after_failure(cloned, DONE, REST);
 }
 
-static void drops_leftovers(void **state)
+static void temporary_objects_are_deleted_after_a_failure(void **state)
 {
     (void)state;
     assert_after_failure(empty, o->shared_snapshot.exists = true, DELETE_SNAPSHOT);
@@ -181,7 +181,7 @@ static void drops_leftovers(void **state)
                          o->claim.source_kind = "Clone", REST);
 }
 
-static void bears_warnings_while_it_gets_on(void **state)
+static void a_cache_with_warnings_is_awaited_while_it_makes_progress(void **state)
 {
     struct dc_cache_trouble trouble = {0};
     struct dc_action busy = {.kind = DC_ACT_PROBE};
@@ -229,7 +229,7 @@ static void spares_yield_to_a_quota(void **state)
     assert_string_equal(a.report.reason, DC_PLAN_NO_ROOM);
 }
 
-static void idle_rivals_go_one_at_a_time(void **state)
+static void idle_cache_pvcs_are_evicted_one_at_a_time(void **state)
 {
     struct dc_cache_trouble trouble = {0};
     struct dc_observed o;
@@ -249,7 +249,7 @@ static void idle_rivals_go_one_at_a_time(void **state)
     assert_true(check_shortage(&trouble, &o, 1).evicts_other);
 }
 
-static void cached_volumes_go_late_and_not_for_another_cache(void **state)
+static void cached_volumes_are_evicted_late_and_never_for_another_cache(void **state)
 {
     (void)state;
     for (int is_own = 0; is_own < 2; is_own++) {
@@ -268,13 +268,13 @@ static void cached_volumes_go_late_and_not_for_another_cache(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(table),
-        cmocka_unit_test(gives_up_what_has_failed),
-        cmocka_unit_test(drops_leftovers),
-        cmocka_unit_test(bears_warnings_while_it_gets_on),
+        cmocka_unit_test(cache_decisions_match_the_golden_file),
+        cmocka_unit_test(a_failed_cached_volume_is_given_up),
+        cmocka_unit_test(temporary_objects_are_deleted_after_a_failure),
+        cmocka_unit_test(a_cache_with_warnings_is_awaited_while_it_makes_progress),
         cmocka_unit_test(spares_yield_to_a_quota),
-        cmocka_unit_test(idle_rivals_go_one_at_a_time),
-        cmocka_unit_test(cached_volumes_go_late_and_not_for_another_cache)};
+        cmocka_unit_test(idle_cache_pvcs_are_evicted_one_at_a_time),
+        cmocka_unit_test(cached_volumes_are_evicted_late_and_never_for_another_cache)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

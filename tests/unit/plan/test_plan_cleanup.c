@@ -141,7 +141,7 @@
 
 CASES(PLAN_CHANGE)
 
-static void test_table(void **state)
+static void cleanup_decisions_match_the_golden_file(void **state)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
@@ -149,7 +149,7 @@ static void test_table(void **state)
     plan_table("cleanup", cases, DC_LEN(cases));
 }
 
-static void test_names(void **state)
+static void actions_and_phases_have_their_names(void **state)
 {
     (void)state;
     assert_string_equal(dc_action_name(DC_ACT_REST), "REST");
@@ -161,8 +161,8 @@ static void test_names(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_table),
-        cmocka_unit_test(test_names),
+        cmocka_unit_test(cleanup_decisions_match_the_golden_file),
+        cmocka_unit_test(actions_and_phases_have_their_names),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

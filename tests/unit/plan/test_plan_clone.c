@@ -709,13 +709,13 @@ static void at_lock_due(struct dc_observed *o)
 CASES(PLAN_CHANGE)
 static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-static void table(void **state)
+static void clone_decisions_match_the_golden_file(void **state)
 {
     (void)state;
     plan_table("clone", cases, DC_LEN(cases));
 }
 
-static void names_its_strategy(void **state)
+static void a_clone_reports_its_strategy_and_the_reason(void **state)
 {
     struct dc_observed o;
     struct dc_action a;
@@ -737,7 +737,7 @@ static void names_its_strategy(void **state)
 }
 
 /* Who may not know gets the same answer whether the source is there or not. */
-static void denied_is_denied(void **state)
+static void a_denied_clone_does_not_reveal_whether_its_source_exists(void **state)
 {
     struct dc_observed o;
     struct dc_action there, absent;
@@ -788,9 +788,11 @@ static void a_paused_copy_is_prepared_only_after_its_dry_run(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(table), cmocka_unit_test(names_its_strategy),
+        cmocka_unit_test(clone_decisions_match_the_golden_file),
+        cmocka_unit_test(a_clone_reports_its_strategy_and_the_reason),
         cmocka_unit_test(a_paused_copy_is_prepared_only_after_its_dry_run),
-        cmocka_unit_test(use_of_source_is_recorded), cmocka_unit_test(denied_is_denied)};
+        cmocka_unit_test(use_of_source_is_recorded),
+        cmocka_unit_test(a_denied_clone_does_not_reveal_whether_its_source_exists)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -98,7 +98,7 @@
 
 CASES(PLAN_CHANGE)
 
-static void test_table(void **state)
+static void cloud_disk_decisions_match_the_golden_file(void **state)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
@@ -106,7 +106,7 @@ static void test_table(void **state)
     plan_table("cloud", cases, DC_LEN(cases));
 }
 
-static void test_share_of_slots(void **state)
+static void populating_uses_only_a_share_of_the_attach_slots(void **state)
 {
     const struct dc_obs_claim unused = {.selected_node = ""},
                               awaited = {.selected_node = "node-1"};
@@ -123,8 +123,9 @@ static void test_share_of_slots(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_table),
-                                       cmocka_unit_test(test_share_of_slots)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(cloud_disk_decisions_match_the_golden_file),
+        cmocka_unit_test(populating_uses_only_a_share_of_the_attach_slots)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

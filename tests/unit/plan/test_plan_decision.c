@@ -90,7 +90,7 @@ static void a_rejected_action_is_reported_and_retried(void **state)
     assert_string_equal(report->reason, "SourceChanged");
 }
 
-static void a_busy_driver_is_told_from_a_failing_one(void **state)
+static void a_busy_driver_is_distinguished_from_a_failing_one(void **state)
 {
     const struct dc_report *report = &last.action.report;
 
@@ -142,7 +142,7 @@ int main(void)
         cmocka_unit_test(a_shared_pod_waits_for_others_until_it_stalls),
         cmocka_unit_test(quota_timers_and_the_cache_are_part_of_the_plan),
         cmocka_unit_test(a_rejected_action_is_reported_and_retried),
-        cmocka_unit_test(a_busy_driver_is_told_from_a_failing_one),
+        cmocka_unit_test(a_busy_driver_is_distinguished_from_a_failing_one),
         cmocka_unit_test(direct_mode_needs_a_driver_and_a_node_that_allow_it),
         cmocka_unit_test(a_proxy_releases_only_its_own_unused_volume),
     };

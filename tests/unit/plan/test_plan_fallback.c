@@ -174,7 +174,7 @@ static void at_lingering(struct dc_observed *o)
 
 CASES(PLAN_CHANGE)
 
-static void test_table(void **state)
+static void clone_fallback_decisions_match_the_golden_file(void **state)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
@@ -184,7 +184,8 @@ static void test_table(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_table)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(clone_fallback_decisions_match_the_golden_file)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -272,7 +272,7 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
 
 CASES(PLAN_CHANGE)
 
-static void test_table(void **state)
+static void transfer_decisions_match_the_golden_file(void **state)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
@@ -281,7 +281,7 @@ static void test_table(void **state)
 }
 
 /* I2: another try keeps its node and has a higher number. */
-static void test_generation(void **state)
+static void a_retry_keeps_its_node_and_gets_a_higher_generation(void **state)
 {
     struct dc_observed o;
     struct dc_action a;
@@ -303,7 +303,7 @@ static void test_generation(void **state)
     assert_string_equal(a.node, "node-1");
 }
 
-static void test_waits(void **state)
+static void a_retry_waits_for_the_rest_of_its_backoff(void **state)
 {
     struct dc_observed o;
     struct dc_action a;
@@ -323,7 +323,7 @@ static void test_waits(void **state)
 }
 
 /* Pauses grow with tries that bring nothing new, and no longer than to a minute or so. */
-static void test_pauses(void **state)
+static void the_backoff_grows_with_attempts_that_make_no_progress(void **state)
 {
     struct dc_observed o;
     struct dc_action a;
@@ -385,7 +385,7 @@ static void check_decision(const struct dc_observed *o, const char *correct)
     assert_null(strstr(a.report.message, "given up"));
 }
 
-static void test_decisions(void **state)
+static void each_error_kind_has_its_retry_decision(void **state)
 {
     struct dc_observed o;
 
@@ -416,7 +416,7 @@ static void test_decisions(void **state)
     }
 }
 
-static void test_one_remedy(void **state)
+static void an_error_message_ends_with_one_remedy(void **state)
 {
     struct dc_cause cause = {.problem = DC_PROBLEM_CREDENTIALS};
     struct dc_observed o;
@@ -443,9 +443,12 @@ static void test_one_remedy(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pauses), cmocka_unit_test(test_decisions),
-        cmocka_unit_test(test_table),  cmocka_unit_test(test_generation),
-        cmocka_unit_test(test_waits),  cmocka_unit_test(test_one_remedy),
+        cmocka_unit_test(the_backoff_grows_with_attempts_that_make_no_progress),
+        cmocka_unit_test(each_error_kind_has_its_retry_decision),
+        cmocka_unit_test(transfer_decisions_match_the_golden_file),
+        cmocka_unit_test(a_retry_keeps_its_node_and_gets_a_higher_generation),
+        cmocka_unit_test(a_retry_waits_for_the_rest_of_its_backoff),
+        cmocka_unit_test(an_error_message_ends_with_one_remedy),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

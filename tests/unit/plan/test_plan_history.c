@@ -83,7 +83,7 @@
 
 CASES(PLAN_CHANGE)
 
-static void test_table(void **state)
+static void decisions_after_an_etcd_restore_match_the_golden_file(void **state)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
@@ -93,7 +93,8 @@ static void test_table(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_table)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(decisions_after_an_etcd_restore_match_the_golden_file)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

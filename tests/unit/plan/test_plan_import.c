@@ -33,7 +33,7 @@ CASES(CHANGE)
 
 #define ROW(name, action, reason, change) {#name, change_##name, DC_ACT_##action, reason},
 
-static void test_import(void **state)
+static void an_import_is_probed_again_after_a_temporary_error(void **state)
 {
     static const struct {
         const char *name;
@@ -62,7 +62,8 @@ static void test_import(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_import)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_import_is_probed_again_after_a_temporary_error)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

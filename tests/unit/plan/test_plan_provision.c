@@ -164,7 +164,7 @@
 
 CASES(PLAN_CHANGE)
 
-static void test_table(void **state)
+static void provisioning_decisions_match_the_golden_file(void **state)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
@@ -173,7 +173,7 @@ static void test_table(void **state)
 }
 
 /* Only what went wrong counts towards giving up. */
-static void test_discards(void **state)
+static void only_failures_count_as_discarded_volumes(void **state)
 {
     struct dc_observed o;
     struct dc_action a;
@@ -208,8 +208,8 @@ static void test_discards(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_table),
-        cmocka_unit_test(test_discards),
+        cmocka_unit_test(provisioning_decisions_match_the_golden_file),
+        cmocka_unit_test(only_failures_count_as_discarded_volumes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,7 +22,7 @@ static const struct dc_proxy_facts as_created = {.requester = DC_REQUESTER_WAITS
         assert_int_equal(dc_plan_proxy(&f), DC_PROXY_##step); \
     } while (0)
 
-static void moves_the_volume_and_goes(void **state)
+static void a_proxy_pvc_hands_over_its_volume_and_is_deleted(void **state)
 {
     (void)state;
     EXPECT(AWAIT_VOLUME, MAY_SHARE);
@@ -69,7 +69,7 @@ static void keeps_a_directory_that_others_may_use(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(moves_the_volume_and_goes),
+        cmocka_unit_test(a_proxy_pvc_hands_over_its_volume_and_is_deleted),
         cmocka_unit_test(takes_no_volume_that_a_user_could_choose),
         cmocka_unit_test(waits_for_a_late_volume),
         cmocka_unit_test(keeps_a_directory_that_others_may_use),

@@ -3,7 +3,7 @@
 #include "plan/plan_quota.h"
 #include "plan_fixture.h"
 
-static void test_only_new_storage_waits(void **state)
+static void only_actions_that_need_new_storage_wait_for_a_quota(void **state)
 {
     struct dc_observed o;
     struct dc_action a;
@@ -30,7 +30,7 @@ static void test_only_new_storage_waits(void **state)
     }
 }
 
-static void test_refused_proxy(void **state)
+static void a_proxy_pvc_rejected_by_a_quota_is_explained(void **state)
 {
     const struct dc_observed o = {.proxy.ns = "team"};
     struct dc_action a = {.kind = DC_ACT_CREATE_WORKER, .report.reason = "ApiRefused"};
@@ -48,8 +48,9 @@ static void test_refused_proxy(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_only_new_storage_waits),
-                                       cmocka_unit_test(test_refused_proxy)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_actions_that_need_new_storage_wait_for_a_quota),
+        cmocka_unit_test(a_proxy_pvc_rejected_by_a_quota_is_explained)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -118,7 +118,7 @@
 
 CASES(PLAN_CHANGE)
 
-static void test_table(void **state)
+static void rebind_decisions_match_the_golden_file(void **state)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
@@ -128,7 +128,8 @@ static void test_table(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_table)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(rebind_decisions_match_the_golden_file)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -127,7 +127,7 @@ static void at_unattached(struct dc_observed *o)
 
 CASES(PLAN_CHANGE)
 
-static void test_table(void **state)
+static void volume_replacement_decisions_match_the_golden_file(void **state)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
@@ -137,7 +137,8 @@ static void test_table(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_table)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(volume_replacement_decisions_match_the_golden_file)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

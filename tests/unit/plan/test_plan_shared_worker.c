@@ -13,7 +13,7 @@
 #define NOW  100000u
 #define MANY 10000u
 
-static void gathers(void **state)
+static void a_shared_pod_waits_briefly_for_more_pvcs(void **state)
 {
     static const struct {
         const char *name;
@@ -42,7 +42,7 @@ static void gathers(void **state)
     }
 }
 
-static void keeps(void **state)
+static void a_shared_pod_is_kept_while_other_pvcs_use_it(void **state)
 {
     static const struct {
         const char *name;
@@ -70,7 +70,7 @@ static void keeps(void **state)
     }
 }
 
-static void starts(void **state)
+static void a_shared_pod_that_does_not_start_is_left_after_a_timeout(void **state)
 {
     static const struct {
         const char *reason;
@@ -96,9 +96,9 @@ static void starts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(gathers),
-        cmocka_unit_test(keeps),
-        cmocka_unit_test(starts),
+        cmocka_unit_test(a_shared_pod_waits_briefly_for_more_pvcs),
+        cmocka_unit_test(a_shared_pod_is_kept_while_other_pvcs_use_it),
+        cmocka_unit_test(a_shared_pod_that_does_not_start_is_left_after_a_timeout),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,7 +16,7 @@ static struct dc_action plan_after(struct dc_stall *stall, struct dc_observed *o
     return a;
 }
 
-static void test_silent_cluster(void **state)
+static void a_wait_without_progress_becomes_a_warning(void **state)
 {
     static void (*const stations[])(struct dc_observed * o) = {at_pending, at_running,
                                                                at_rebound};
@@ -37,7 +37,7 @@ static void test_silent_cluster(void **state)
     }
 }
 
-static void test_progress_and_people(void **state)
+static void progress_and_waiting_for_a_user_are_not_stalls(void **state)
 {
     struct dc_stall stall = {0};
     struct dc_observed o;
@@ -52,7 +52,7 @@ static void test_progress_and_people(void **state)
         assert_int_equal(plan_after(&stall, &o, STALL_MS, 0).report.event, DC_EVENT_NORMAL);
 }
 
-static void test_what_is_no_stall(void **state)
+static void expected_waits_are_not_reported_as_stalls(void **state)
 {
     static const struct dc_action actions[] = {
         {.kind = DC_ACT_DROP_FINALIZER, .report = {.phase = DC_PHASE_Filling}},
@@ -84,7 +84,7 @@ static void test_what_is_no_stall(void **state)
     }
 }
 
-static void test_an_earlier_wake_stays(void **state)
+static void the_stall_timer_keeps_an_earlier_wake_time(void **state)
 {
     struct dc_action a = {.kind = DC_ACT_REST,
                           .report = {.phase = DC_PHASE_Filling, .reason = "Filling"},
@@ -101,8 +101,10 @@ static void test_an_earlier_wake_stays(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_silent_cluster), cmocka_unit_test(test_progress_and_people),
-        cmocka_unit_test(test_what_is_no_stall), cmocka_unit_test(test_an_earlier_wake_stays)};
+        cmocka_unit_test(a_wait_without_progress_becomes_a_warning),
+        cmocka_unit_test(progress_and_waiting_for_a_user_are_not_stalls),
+        cmocka_unit_test(expected_waits_are_not_reported_as_stalls),
+        cmocka_unit_test(the_stall_timer_keeps_an_earlier_wake_time)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -211,7 +211,7 @@ static void fail_in_probe_pod(struct dc_observed *o, const char *reason, unsigne
 
 CASES(PLAN_CHANGE)
 
-static void test_table(void **state)
+static void validation_decisions_match_the_golden_file(void **state)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
@@ -220,7 +220,7 @@ static void test_table(void **state)
 }
 
 /* The hidden claim is made for a node only where the class waits for one; the look is from there too. */
-static void test_node(void **state)
+static void a_node_is_chosen_only_if_the_class_waits_for_one(void **state)
 {
     struct dc_observed o;
     struct dc_action a;
@@ -247,7 +247,7 @@ static void test_node(void **state)
     assert_string_equal(a.node, "node-2");
 }
 
-static void test_size_reported(void **state)
+static void a_pvc_that_is_too_small_is_told_the_required_size(void **state)
 {
     struct dc_observed o;
     struct dc_action a;
@@ -262,7 +262,7 @@ static void test_size_reported(void **state)
     assert_non_null(strstr(a.report.message, "at least 78Mi"));
 }
 
-static void test_backoff(void **state)
+static void the_backoff_stays_within_its_bounds(void **state)
 {
     (void)state;
     assert_int_equal(dc_plan_backoff_ms(0, 0), 375);
@@ -276,10 +276,10 @@ static void test_backoff(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_table),
-        cmocka_unit_test(test_node),
-        cmocka_unit_test(test_size_reported),
-        cmocka_unit_test(test_backoff),
+        cmocka_unit_test(validation_decisions_match_the_golden_file),
+        cmocka_unit_test(a_node_is_chosen_only_if_the_class_waits_for_one),
+        cmocka_unit_test(a_pvc_that_is_too_small_is_told_the_required_size),
+        cmocka_unit_test(the_backoff_stays_within_its_bounds),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

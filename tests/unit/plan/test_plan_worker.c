@@ -320,7 +320,7 @@
 
 CASES(PLAN_CHANGE)
 
-static void test_worker(void **state)
+static void worker_pod_decisions_match_the_golden_file(void **state)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
@@ -329,7 +329,7 @@ static void test_worker(void **state)
 }
 
 /* What the hidden claim is made for is on the hidden claim from the start. */
-static void test_mode(void **state)
+static void the_writer_is_recorded_when_the_temporary_pvc_is_created(void **state)
 {
     struct dc_observed o;
     struct dc_action a;
@@ -346,8 +346,8 @@ static void test_mode(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_worker),
-        cmocka_unit_test(test_mode),
+        cmocka_unit_test(worker_pod_decisions_match_the_golden_file),
+        cmocka_unit_test(the_writer_is_recorded_when_the_temporary_pvc_is_created),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -282,7 +282,7 @@ static const struct {
 
 static const char *only; /* what the command line asks for */
 
-static void test_worlds(void **state)
+static void every_order_of_events_keeps_the_invariants(void **state)
 {
     size_t sum = 0;
 
@@ -301,7 +301,8 @@ static void test_worlds(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_worlds)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_order_of_events_keeps_the_invariants)};
 
     only = argc > 1 ? argv[1] : NULL;
     return cmocka_run_group_tests(tests, NULL, NULL);

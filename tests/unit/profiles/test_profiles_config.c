@@ -25,7 +25,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-static void configs(void **state)
+static void the_cdi_config_is_derived_from_the_cdi_object(void **state)
 {
     static const struct {
         const char *config, *upload_url;
@@ -69,7 +69,7 @@ static void configs(void **state)
     assert_int_equal(dc_cdi_overhead(NULL, "a"), 60);
 }
 
-static void which_one_counts(void **state)
+static void one_of_several_cdi_objects_takes_precedence(void **state)
 {
     static const char *const in_order[] = {
         CDI("old", "2026-01-01T00:00:00Z", "", ""),
@@ -90,7 +90,7 @@ static void which_one_counts(void **state)
         }
 }
 
-static void statuses(void **state)
+static void only_the_effective_cdi_object_is_deployed(void **state)
 {
     dc_autojson json_t *cdi = parse(CDI("a", "", "", ""));
     dc_autojson json_t *status = dc_cdi_status_make(cdi, true, "now");
@@ -115,7 +115,7 @@ static const char *find_ignored(const json_t *status)
 }
 
 /* One setting in each row, and the beginning of what is said about it. */
-static void ignored_settings(void **state)
+static void each_setting_without_effect_is_reported(void **state)
 {
     static const struct {
         const char *spec, *named;
@@ -148,7 +148,7 @@ static void ignored_settings(void **state)
     }
 }
 
-static void too_many_ignored_settings(void **state)
+static void a_long_list_of_ignored_settings_is_truncated(void **state)
 {
     dc_autojson json_t *cdi = parse("{\"spec\":{}}");
     char name[32];
@@ -165,11 +165,11 @@ static void too_many_ignored_settings(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(configs),
-        cmocka_unit_test(which_one_counts),
-        cmocka_unit_test(statuses),
-        cmocka_unit_test(ignored_settings),
-        cmocka_unit_test(too_many_ignored_settings),
+        cmocka_unit_test(the_cdi_config_is_derived_from_the_cdi_object),
+        cmocka_unit_test(one_of_several_cdi_objects_takes_precedence),
+        cmocka_unit_test(only_the_effective_cdi_object_is_deployed),
+        cmocka_unit_test(each_setting_without_effect_is_reported),
+        cmocka_unit_test(a_long_list_of_ignored_settings_is_truncated),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,7 +13,7 @@
 #include "profiles/profiles.h"
 #include "runtime/storage/drivers.h"
 
-static void rows_of_classes(void **state)
+static void the_first_matching_rule_gives_the_profile_defaults(void **state)
 {
     static const struct {
         const char *provisioner, *parameters;
@@ -62,7 +62,7 @@ static void rows_of_classes(void **state)
 }
 
 /* Rook puts a namespace before the names of Ceph. */
-static void test_known_drivers(void **state)
+static void known_drivers_are_recognised_by_name(void **state)
 {
     static const char *const yes[] = {"rbd.csi.ceph.com", "rook-ceph.rbd.csi.ceph.com",
                                       "openshift-storage.cephfs.csi.ceph.com",
@@ -104,8 +104,9 @@ static void test_known_drivers(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_known_drivers),
-                                       cmocka_unit_test(rows_of_classes)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(known_drivers_are_recognised_by_name),
+        cmocka_unit_test(the_first_matching_rule_gives_the_profile_defaults)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

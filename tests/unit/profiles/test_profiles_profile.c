@@ -30,7 +30,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-static void statuses(void **state)
+static void the_profile_status_reports_a_feasible_clone_strategy(void **state)
 {
     static const struct {
         const char *class, *profile, *snapshot_class;
@@ -91,7 +91,7 @@ static void statuses(void **state)
 }
 
 /* Wanted modes, and which of the sets of Ceph fits. */
-static void choices(void **state)
+static void the_property_set_that_fits_the_requested_modes_is_chosen(void **state)
 {
     static const struct {
         const char *volume, *access;
@@ -130,7 +130,7 @@ static void csi_driver_declares_access_modes(void **state)
                                         "ReadWriteMany"));
 }
 
-static void smallest_volume(void **state)
+static void a_profile_can_override_the_minimum_volume_size(void **state)
 {
     dc_autojson json_t *class = parse(CLASS("hspc.csi.hitachi.com", ""));
     dc_autojson json_t *profile =
@@ -145,10 +145,10 @@ static void smallest_volume(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(statuses),
-        cmocka_unit_test(choices),
+        cmocka_unit_test(the_profile_status_reports_a_feasible_clone_strategy),
+        cmocka_unit_test(the_property_set_that_fits_the_requested_modes_is_chosen),
         cmocka_unit_test(csi_driver_declares_access_modes),
-        cmocka_unit_test(smallest_volume),
+        cmocka_unit_test(a_profile_can_override_the_minimum_volume_size),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -72,7 +72,7 @@ static json_t *begin(const struct row *r, struct dc_ws_refusal *refusal)
     return dc_wr_build_initial_status(restore, &f, "2026-01-31T12:00:00Z", refusal);
 }
 
-static void names_and_refusals(void **state)
+static void each_target_gets_its_pvc_names_or_a_refusal(void **state)
 {
 #define COPY       "{\"kind\":\"StatefulSet\",\"name\":\"copy\"}"
 #define PVC(name)  "{\"kind\":\"PersistentVolumeClaim\",\"name\":\"" name "\"}"
@@ -131,7 +131,7 @@ static void names_and_refusals(void **state)
 }
 
 /* Under another name, on another class, and not running. */
-static void what_becomes_of_the_workload(void **state)
+static void the_workload_definition_is_adapted_to_its_target(void **state)
 {
     static const struct row row = {
         COPY, "{\"storageClassName\":\"new\"}", OF_SET, NULL, NULL, NULL, NULL, NULL};
@@ -151,7 +151,7 @@ static void what_becomes_of_the_workload(void **state)
 }
 
 /* Each beside its original, or beside another claim of its pod; the claims of one pod together. */
-static void where_the_volumes_go(void **state)
+static void new_volumes_are_placed_near_the_pvcs_of_their_pod(void **state)
 {
     static const struct row row = {
         .target = COPY,
@@ -183,7 +183,7 @@ static void where_the_volumes_go(void **state)
 }
 
 /* Nobody is to prune it, fill it, or take it for the state of the machine that it was copied from. */
-static void a_copy_keeps_nothing_that_steers_it(void **state)
+static void a_copy_keeps_no_metadata_that_other_controllers_act_on(void **state)
 {
     static const struct row row = {
         .target = PVC("mine"),
@@ -225,7 +225,7 @@ static void a_copy_keeps_nothing_that_steers_it(void **state)
     "\"root\"}},{\"name\":\"d\",\"memoryDump\":{\"claimName\":\"dump\"}}]}}}}}}"
 
 /* With all names of the copy, off, and with nothing that only one machine can have. */
-static void a_copy_of_a_machine(void **state)
+static void a_vm_can_be_restored_under_another_name(void **state)
 {
     static const struct row row = {
         "{" MACHINE "\"copy\"}", NULL, OF_MACHINE, NULL, NULL, NULL, NULL, NULL};
@@ -248,7 +248,7 @@ static void a_copy_of_a_machine(void **state)
     assert_int_equal(dc_json_int(status, "replicas"), 0);
 }
 
-static void whether_a_machine_runs(void **state)
+static void a_running_vm_is_restored_only_with_stop_target(void **state)
 {
     static const struct {
         const char *strategy, *status, *policy, *expected; /* run strategy, or the reason */
@@ -280,12 +280,12 @@ static void whether_a_machine_runs(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_copy_of_a_machine),
-        cmocka_unit_test(whether_a_machine_runs),
-        cmocka_unit_test(where_the_volumes_go),
-        cmocka_unit_test(a_copy_keeps_nothing_that_steers_it),
-        cmocka_unit_test(names_and_refusals),
-        cmocka_unit_test(what_becomes_of_the_workload),
+        cmocka_unit_test(a_vm_can_be_restored_under_another_name),
+        cmocka_unit_test(a_running_vm_is_restored_only_with_stop_target),
+        cmocka_unit_test(new_volumes_are_placed_near_the_pvcs_of_their_pod),
+        cmocka_unit_test(a_copy_keeps_no_metadata_that_other_controllers_act_on),
+        cmocka_unit_test(each_target_gets_its_pvc_names_or_a_refusal),
+        cmocka_unit_test(the_workload_definition_is_adapted_to_its_target),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

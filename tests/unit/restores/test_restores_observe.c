@@ -39,7 +39,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-static void each_step_is_seen(void **state)
+static void each_state_of_the_objects_leads_to_the_next_step(void **state)
 {
     static const struct {
         const char *noted, *more, *claims, *volumes;
@@ -87,7 +87,7 @@ static void each_step_is_seen(void **state)
     }
 }
 
-static void the_objects_of_a_volume(void **state)
+static void the_temporary_pvc_final_pvc_and_clone_are_built(void **state)
 {
     dc_autojson json_t *restore = parse(RESTORE(NOTED, ""));
     const json_t *volume = json_array_get(dc_json_at(restore, "status.volumes"), 0);
@@ -110,8 +110,8 @@ static void the_objects_of_a_volume(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_step_is_seen),
-        cmocka_unit_test(the_objects_of_a_volume),
+        cmocka_unit_test(each_state_of_the_objects_leads_to_the_next_step),
+        cmocka_unit_test(the_temporary_pvc_final_pvc_and_clone_are_built),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -260,7 +260,7 @@ static void expect_end(const struct world *w, bool restored)
 
 /* --- Tests --- */
 
-static void interrupted_anywhere(void **state)
+static void a_restore_succeeds_after_a_crash_at_any_step(void **state)
 {
     (void)state;
     for (int cut = -1; cut < 30; cut++)
@@ -277,7 +277,7 @@ static void interrupted_anywhere(void **state)
 }
 
 /* Somebody deletes the restore: before anything was replaced all is as before, and else it is finished. */
-static void deleted_anywhere(void **state)
+static void a_deleted_restore_rolls_back_or_finishes_at_any_step(void **state)
 {
     bool both[2] = {false};
 
@@ -333,7 +333,7 @@ static void a_definition_that_is_refused_changes_nothing(void **state)
     assert_true(both[false] && both[true]);
 }
 
-static void an_operator_that_starts_it_again_wins(void **state)
+static void a_restore_fails_if_an_operator_keeps_starting_the_workload(void **state)
 {
     struct world w = make_world();
 
@@ -345,7 +345,7 @@ static void an_operator_that_starts_it_again_wins(void **state)
     expect_end(&w, false);
 }
 
-static void namespace_deleted_anywhere(void **state)
+static void deleting_the_namespace_at_any_step_leaves_no_volume(void **state)
 {
     (void)state;
     for (int steps = 0; steps < 30; steps++) {
@@ -365,7 +365,7 @@ static void namespace_deleted_anywhere(void **state)
 }
 
 /* The user has stopped the workload, and its pod has not terminated yet. */
-static void waits_for_pods(void **state)
+static void a_restore_waits_for_terminating_pods(void **state)
 {
     struct dc_wr_volume volumes[VOLUMES];
     struct world w = make_world();
@@ -393,13 +393,13 @@ static void waits_for_pods(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(interrupted_anywhere),
-        cmocka_unit_test(deleted_anywhere),
+        cmocka_unit_test(a_restore_succeeds_after_a_crash_at_any_step),
+        cmocka_unit_test(a_deleted_restore_rolls_back_or_finishes_at_any_step),
         cmocka_unit_test(a_copy_that_fails_changes_nothing),
         cmocka_unit_test(a_definition_that_is_refused_changes_nothing),
-        cmocka_unit_test(an_operator_that_starts_it_again_wins),
-        cmocka_unit_test(namespace_deleted_anywhere),
-        cmocka_unit_test(waits_for_pods),
+        cmocka_unit_test(a_restore_fails_if_an_operator_keeps_starting_the_workload),
+        cmocka_unit_test(deleting_the_namespace_at_any_step_leaves_no_volume),
+        cmocka_unit_test(a_restore_waits_for_terminating_pods),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

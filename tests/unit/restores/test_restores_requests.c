@@ -220,7 +220,7 @@ static bool has_body(const char *path, const char *text)
 #define PENDING \
     VOLUMES("'claim':{'spec':{}}"), "{'claims':{'copy':{'status':{'phase':'Pending'}}}}"
 
-static void every_write_is_tried_first(void **state)
+static void every_write_is_checked_with_a_dry_run_first(void **state)
 {
     (void)state;
     LOOK(DC_WR_UNTRIED, UNCOPIED);
@@ -243,7 +243,7 @@ static void every_write_is_tried_first(void **state)
     assert_true(dc_json_bool(result.status, "replacing"));
 }
 
-static void stopping_deletes_no_claim(void **state)
+static void stopping_a_statefulset_deletes_no_pvc(void **state)
 {
     (void)state;
     LOOK(DC_WR_PASSED, deletes_claims, "{'workload':{'spec':{'replicas':5}}}");
@@ -261,7 +261,7 @@ static void stopping_deletes_no_claim(void **state)
         "{'replicas':1,'persistentVolumeClaimRetentionPolicy':{'whenScaled':'Delete'}}"));
 }
 
-static void starts_only_what_it_has_stopped(void **state)
+static void only_a_workload_that_the_restore_stopped_is_started(void **state)
 {
     (void)state;
     LOOK(DC_WR_UNTRIED, STATUS("'phase':'Failed'"), "{'workload':{'spec':{'replicas':0}}}");
@@ -272,7 +272,7 @@ static void starts_only_what_it_has_stopped(void **state)
     EXPECT("Failed", "", "patch StatefulSet/db/scale");
 }
 
-static void nobody_is_stopped_for_a_claim_that_others_hold(void **state)
+static void nothing_is_stopped_while_other_pods_use_a_pvc(void **state)
 {
     static const char *const deployment = "{'restore':{'spec':{'target':{'kind':'Deployment'}}}"
                                           ",'workload':{'kind':'Deployment'}}";
@@ -295,7 +295,7 @@ static void nobody_is_stopped_for_a_claim_that_others_hold(void **state)
     EXPECT("InProgress", "InUse", "");
 }
 
-static void a_wait_names_its_cause(void **state)
+static void a_waiting_restore_reports_its_cause(void **state)
 {
 #define WAITS(reason)                                                                    \
     "{'populations':{'copy':{'metadata':{'ownerReferences':[{'uid':'copy'}]},'status':{" \
@@ -313,7 +313,7 @@ static void a_wait_names_its_cause(void **state)
     EXPECT("InProgress", "Copying", "create Clone/copy");
 }
 
-static void a_copy_needs_proof(void **state)
+static void a_copy_counts_only_if_it_was_populated_from_the_snapshot(void **state)
 {
     static const char *const forged[] = {
         "{'volumes':{'new':{'metadata':{'annotations':null}}}}",
@@ -330,7 +330,7 @@ static void a_copy_needs_proof(void **state)
     }
 }
 
-static void retain_stays_retain(void **state)
+static void a_retain_policy_is_preserved(void **state)
 {
     (void)state;
     LOOK(DC_WR_UNTRIED, "{'volumes':{'old':{'metadata':{'name':'old','uid':'old'},'spec':{'"
@@ -363,7 +363,7 @@ static void one_restore_at_a_time(void **state)
     EXPECT("InProgress", "Replacing", "delete PersistentVolumeClaim/data-db-0");
 }
 
-static void what_others_create_meanwhile_stays(void **state)
+static void objects_that_others_create_during_a_restore_are_kept(void **state)
 {
     static const char claim[] = "{'claims':{'data-db-0':{'metadata':{'uid':'theirs'}}}}";
     static const char workload[] = "{'workload':{'metadata':{'uid':'theirs'}}}";
@@ -382,7 +382,7 @@ static void what_others_create_meanwhile_stays(void **state)
     EXPECT("InProgress", "Stopping", "patch StatefulSet/db/scale");
 }
 
-static void no_old_claim_goes_without_all_new_volumes(void **state)
+static void no_old_pvc_is_deleted_until_all_new_volumes_exist(void **state)
 {
     static const char two[] =
         VOLUMES(NOTED "},{'claimName':'b','copyName':'copy-b','volumeName':'gone'");
@@ -397,7 +397,7 @@ static void no_old_claim_goes_without_all_new_volumes(void **state)
 
 /* --- The end --- */
 
-static void complete_needs_a_volume_that_names_the_claim(void **state)
+static void completion_needs_a_pv_that_references_the_pvc(void **state)
 {
     (void)state;
     LOOK(DC_WR_UNTRIED, reserved, bound, defined);
@@ -417,7 +417,7 @@ static void complete_needs_a_volume_that_names_the_claim(void **state)
 #define STATE_LABEL     "'labels':{'persistent-state-for':'db'}"
 #define STATE_OF(claim) ("{'claims':{'" claim "':{'metadata':{" STATE_LABEL "}}}}")
 
-static void a_machine_gets_what_it_needs_to_start(void **state)
+static void a_vm_gets_the_objects_that_it_needs_to_start(void **state)
 {
     static const char machine[] =
         "{'restore':{'spec':{'target':{'kind':'VirtualMachine'}},'status':{'replicas':0,'"
@@ -457,18 +457,18 @@ static void a_machine_gets_what_it_needs_to_start(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_write_is_tried_first),
-        cmocka_unit_test(stopping_deletes_no_claim),
-        cmocka_unit_test(starts_only_what_it_has_stopped),
-        cmocka_unit_test(nobody_is_stopped_for_a_claim_that_others_hold),
-        cmocka_unit_test(a_wait_names_its_cause),
-        cmocka_unit_test(a_copy_needs_proof),
-        cmocka_unit_test(retain_stays_retain),
+        cmocka_unit_test(every_write_is_checked_with_a_dry_run_first),
+        cmocka_unit_test(stopping_a_statefulset_deletes_no_pvc),
+        cmocka_unit_test(only_a_workload_that_the_restore_stopped_is_started),
+        cmocka_unit_test(nothing_is_stopped_while_other_pods_use_a_pvc),
+        cmocka_unit_test(a_waiting_restore_reports_its_cause),
+        cmocka_unit_test(a_copy_counts_only_if_it_was_populated_from_the_snapshot),
+        cmocka_unit_test(a_retain_policy_is_preserved),
         cmocka_unit_test(one_restore_at_a_time),
-        cmocka_unit_test(what_others_create_meanwhile_stays),
-        cmocka_unit_test(no_old_claim_goes_without_all_new_volumes),
-        cmocka_unit_test(complete_needs_a_volume_that_names_the_claim),
-        cmocka_unit_test(a_machine_gets_what_it_needs_to_start),
+        cmocka_unit_test(objects_that_others_create_during_a_restore_are_kept),
+        cmocka_unit_test(no_old_pvc_is_deleted_until_all_new_volumes_exist),
+        cmocka_unit_test(completion_needs_a_pv_that_references_the_pvc),
+        cmocka_unit_test(a_vm_gets_the_objects_that_it_needs_to_start),
     };
 
     return cmocka_run_group_tests(tests, NULL, free_result);

@@ -45,7 +45,7 @@ static const char *find_wanted(const json_t *restore)
     return dc_json_text_or_empty(restore, "status.workload.spec.instancetype.revisionName");
 }
 
-static void restores_what_is_gone(void **state)
+static void missing_controller_revisions_are_recreated(void **state)
 {
     dc_autojson json_t *machine = make_machine("first"), *changed = make_machine("second");
     dc_autojson json_t *snapshot = take_snapshot(machine, TYPE);
@@ -75,7 +75,7 @@ static void restores_what_is_gone(void **state)
     }
 }
 
-static void leaves_what_the_machine_has(void **state)
+static void revisions_that_the_vm_already_uses_are_kept(void **state)
 {
     dc_autojson json_t *machine = make_machine("first");
     dc_autojson json_t *snapshot = take_snapshot(machine, TYPE);
@@ -87,7 +87,7 @@ static void leaves_what_the_machine_has(void **state)
 }
 
 /* There is none, or it is somebody else's: the restored machine must not name it. */
-static void says_what_is_not_included(void **state)
+static void a_missing_revision_is_reported_in_the_snapshot(void **state)
 {
     static const char *const rows[][2] = {{"", TYPE}, {"gone", TYPE}, {"first", "apps/v1"}};
 
@@ -110,9 +110,9 @@ static void says_what_is_not_included(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(restores_what_is_gone),
-        cmocka_unit_test(leaves_what_the_machine_has),
-        cmocka_unit_test(says_what_is_not_included),
+        cmocka_unit_test(missing_controller_revisions_are_recreated),
+        cmocka_unit_test(revisions_that_the_vm_already_uses_are_kept),
+        cmocka_unit_test(a_missing_revision_is_reported_in_the_snapshot),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -37,7 +37,7 @@ static struct dc_key_pair leaf(const struct dc_key_pair *ca, const char *name, b
 }
 
 /* For one role and no other, within its time, by its authority alone. */
-static void verified(void **state)
+static void a_certificate_verifies_only_for_its_role_lifetime_and_ca(void **state)
 {
     struct dc_key_pair ca = authority(100 * DAY), other = authority(100 * DAY);
     struct dc_key_pair node = leaf(&ca, "decant-node", true, DAY);
@@ -72,7 +72,7 @@ static void verified(void **state)
 }
 
 /* What is signed by a certificate that is no authority is worth nothing. */
-static void no_second_authority(void **state)
+static void a_leaf_certificate_cannot_sign_others(void **state)
 {
     const struct dc_leaf_spec spec = {"decant-node", true, DAY, NULL};
     struct dc_key_pair ca = authority(100 * DAY), node = leaf(&ca, "decant-node", true, DAY), p;
@@ -84,7 +84,7 @@ static void no_second_authority(void **state)
     dc_key_pair_done(&ca), dc_key_pair_done(&node);
 }
 
-static void facts(void **state)
+static void a_certificate_is_inspected_and_never_outlives_its_ca(void **state)
 {
     struct dc_key_pair ca = authority(100 * DAY);
     struct dc_key_pair node = leaf(&ca, "decant-node", true, 101 * DAY);
@@ -115,7 +115,7 @@ static void facts(void **state)
 }
 
 /* Two of one name in one bundle would be mistaken for each other. */
-static void names_differ(void **state)
+static void two_cas_get_different_names(void **state)
 {
     struct dc_key_pair a = authority(DAY), b = authority(DAY);
     struct dc_cert_facts fa, fb;
@@ -133,7 +133,7 @@ static void names_differ(void **state)
     "DEK-Info: AES-128-CBC,00000000000000000000000000000000\n\nAAAA\n" \
     "-----END EC PRIVATE KEY-----\n"
 
-static void refused(void **state)
+static void an_incomplete_or_expired_ca_issues_nothing(void **state)
 {
     const struct dc_leaf_spec spec = {"decant-node", true, DAY, NULL};
     struct dc_key_pair ca = authority(DAY), other = authority(DAY);
@@ -169,9 +169,11 @@ static void refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(verified), cmocka_unit_test(no_second_authority),
-        cmocka_unit_test(facts),    cmocka_unit_test(names_differ),
-        cmocka_unit_test(refused),
+        cmocka_unit_test(a_certificate_verifies_only_for_its_role_lifetime_and_ca),
+        cmocka_unit_test(a_leaf_certificate_cannot_sign_others),
+        cmocka_unit_test(a_certificate_is_inspected_and_never_outlives_its_ca),
+        cmocka_unit_test(two_cas_get_different_names),
+        cmocka_unit_test(an_incomplete_or_expired_ca_issues_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -66,7 +66,7 @@ static void assert_pod(json_t *pod, const char *want)
     "{'metadata':{" NAMES("team") "},'status':{'phase':'Running'},'spec':{'nodeName':'n'," \
                                   "'claims':[" claims "],'written':[" claims "]}}"
 
-static void ignores_the_labels_of_users(void **state)
+static void the_labels_of_users_pods_are_not_cached(void **state)
 {
     static const char *const labels[] = {"", AGENT, WORKER};
 
@@ -78,7 +78,7 @@ static void ignores_the_labels_of_users(void **state)
     }
 }
 
-static void bounds_the_names_of_claims(void **state)
+static void the_cached_pvc_names_of_a_pod_are_limited(void **state)
 {
     dc_autojson json_t *most = read_pod("team", "", 256, 63);
 
@@ -88,7 +88,7 @@ static void bounds_the_names_of_claims(void **state)
     assert_pod(read_pod("team", "", 65, 252), USERS("'*'"));
 }
 
-static void keeps_what_is_read_of_our_pods(void **state)
+static void our_own_pods_keep_the_fields_that_controllers_read(void **state)
 {
     dc_autojson json_t *worker = read_pod("volumes", WORKER, 1, 1);
 
@@ -108,9 +108,9 @@ static void keeps_what_is_read_of_our_pods(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ignores_the_labels_of_users),
-        cmocka_unit_test(bounds_the_names_of_claims),
-        cmocka_unit_test(keeps_what_is_read_of_our_pods),
+        cmocka_unit_test(the_labels_of_users_pods_are_not_cached),
+        cmocka_unit_test(the_cached_pvc_names_of_a_pod_are_limited),
+        cmocka_unit_test(our_own_pods_keep_the_fields_that_controllers_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

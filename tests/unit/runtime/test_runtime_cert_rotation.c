@@ -56,7 +56,7 @@ static void run(struct dc_rotation *r, int64_t now_s, unsigned *ret_steps)
 
 #define BIT(step) (1u << DC_ROTATION_##step)
 
-static void first(void **state)
+static void the_first_run_creates_the_ca_and_all_certificates(void **state)
 {
     struct dc_rotation r = {0};
     unsigned steps;
@@ -74,7 +74,7 @@ static void first(void **state)
     dc_rotation_done(&r);
 }
 
-static void leaves_at_two_thirds(void **state)
+static void certificates_are_renewed_after_two_thirds_of_their_lifetime(void **state)
 {
     struct dc_rotation r = {0};
     unsigned steps;
@@ -191,7 +191,7 @@ static void through_the_years(uint32_t seed)
 }
 
 /* With EVERY_WAY in the environment by more ways: each takes seconds under a sanitizer. */
-static void overlap(void **state)
+static void peers_trust_each_other_throughout_a_ca_rotation(void **state)
 {
     uint32_t seeds = getenv("EVERY_WAY") ? 4 : 1;
 
@@ -281,7 +281,7 @@ static void foreign_leaves(struct dc_rotation *r)
     r->leaf[DC_LEAF_CONTROLLER].owner = DC_OWNER_OTHER;
 }
 
-static void found(void **state)
+static void each_state_of_the_secrets_leads_to_the_next_step(void **state)
 {
     static const struct {
         void (*harm)(struct dc_rotation *r);
@@ -322,7 +322,7 @@ static void found(void **state)
 }
 
 /* A lost key: what the old authority has signed is trusted until all have something new. */
-static void lost_key(void **state)
+static void a_ca_whose_key_is_lost_stays_trusted_until_it_is_replaced(void **state)
 {
     struct dc_rotation r = {0};
 
@@ -341,7 +341,7 @@ static void lost_key(void **state)
 }
 
 /* Nobody was there for longer than the authority lives. */
-static void asleep(void **state)
+static void an_expired_ca_is_replaced_with_all_certificates(void **state)
 {
     struct dc_rotation r = {0};
     unsigned steps;
@@ -356,7 +356,7 @@ static void asleep(void **state)
 }
 
 /* Somebody else's authority that ends soon: no certificate is made again and again. */
-static void foreign_end(void **state)
+static void an_expiring_external_ca_causes_no_renewal_loop(void **state)
 {
     struct dc_rotation r = {0};
     unsigned steps;
@@ -375,7 +375,7 @@ static void foreign_end(void **state)
 }
 
 /* Shorter lives are asked for than there were before. */
-static void shortened(void **state)
+static void shorter_lifetimes_take_effect_immediately(void **state)
 {
     static const struct dc_lifetimes short_lives = {DAY, 10 * DAY};
     struct dc_rotation r = {0};
@@ -400,7 +400,7 @@ static void shortened(void **state)
 }
 
 /* Another URL of the gateway: only its certificate for people is made anew, and once. */
-static void renamed(void **state)
+static void a_new_gateway_url_renews_only_the_public_certificate(void **state)
 {
     struct dc_rotation r = {.public_names = "DNS:a.example,IP:10.0.0.1"};
     unsigned steps;
@@ -419,7 +419,7 @@ static void renamed(void **state)
     dc_rotation_done(&r);
 }
 
-static void options(void **state)
+static void lifetime_options_are_parsed_or_rejected(void **state)
 {
     static const struct {
         const char *leaf, *ca;
@@ -458,11 +458,16 @@ static void options(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(first),       cmocka_unit_test(leaves_at_two_thirds),
-        cmocka_unit_test(overlap),     cmocka_unit_test(found),
-        cmocka_unit_test(lost_key),    cmocka_unit_test(asleep),
-        cmocka_unit_test(foreign_end), cmocka_unit_test(shortened),
-        cmocka_unit_test(renamed),     cmocka_unit_test(options),
+        cmocka_unit_test(the_first_run_creates_the_ca_and_all_certificates),
+        cmocka_unit_test(certificates_are_renewed_after_two_thirds_of_their_lifetime),
+        cmocka_unit_test(peers_trust_each_other_throughout_a_ca_rotation),
+        cmocka_unit_test(each_state_of_the_secrets_leads_to_the_next_step),
+        cmocka_unit_test(a_ca_whose_key_is_lost_stays_trusted_until_it_is_replaced),
+        cmocka_unit_test(an_expired_ca_is_replaced_with_all_certificates),
+        cmocka_unit_test(an_expiring_external_ca_causes_no_renewal_loop),
+        cmocka_unit_test(shorter_lifetimes_take_effect_immediately),
+        cmocka_unit_test(a_new_gateway_url_renews_only_the_public_certificate),
+        cmocka_unit_test(lifetime_options_are_parsed_or_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

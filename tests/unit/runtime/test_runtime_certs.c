@@ -97,7 +97,7 @@ static bool has_identity(struct begun *b)
 }
 
 /* Nothing is there: the authority, then the certificates; then they are used. */
-static void installed(void **state)
+static void missing_secrets_are_created_and_then_used(void **state)
 {
     static const struct t_reply script[] = {
         MISSING,      MISSING,      MISSING,      MISSING,      MISSING,
@@ -126,7 +126,7 @@ static void installed(void **state)
 }
 
 /* Another one was there first: what is there is looked at again, from the start. */
-static void clash(void **state)
+static void a_conflict_makes_the_controller_read_the_secrets_again(void **state)
 {
     static const struct t_reply script[] = {MISSING,
                                             MISSING,
@@ -164,7 +164,7 @@ static void clash(void **state)
 }
 
 /* It may not: told, and others need not wait for it any longer. */
-static void denied(void **state)
+static void missing_permissions_are_reported_and_block_nothing(void **state)
 {
     static const struct t_reply cannot_read[] = {DENIED};
     static const struct t_reply cannot_write[] = {MISSING, MISSING, MISSING,
@@ -188,7 +188,7 @@ static void denied(void **state)
 }
 
 /* Ours, but spoilt: replaced on condition that nobody else has changed it; notes of others stay. */
-static void spoilt(void **state)
+static void our_damaged_secret_is_replaced_and_keeps_its_annotations(void **state)
 {
     static const struct t_reply script[] = {
         {BODY("{\"metadata\":{\"name\":\"decant-ca\",\"resourceVersion\":\"41\","
@@ -241,7 +241,7 @@ static char *secret_text(const struct dc_key_pair *ca, const struct dc_key_pair 
 }
 
 /* Both were brought by somebody: used, and nothing is written, not even an authority. */
-static void brought(void **state)
+static void certificates_from_an_administrator_are_used_unchanged(void **state)
 {
     const int64_t now_s = dc_clock_wall_ms() / 1000;
     struct dc_key_pair ca = {0}, leaf = {0};
@@ -270,7 +270,7 @@ static void brought(void **state)
 }
 
 /* Brought, but half: told, not written over. */
-static void brought_half(void **state)
+static void an_incomplete_secret_from_an_administrator_is_not_overwritten(void **state)
 {
     static const struct t_reply half = {
         BODY("{\"metadata\":{\"resourceVersion\":\"9\"},\"data\":{\"ca.crt\":\"AAAA\"}}")};
@@ -286,7 +286,7 @@ static void brought_half(void **state)
 }
 
 /* Ended while it asks. */
-static void abandoned(void **state)
+static void stopping_during_a_request_is_safe(void **state)
 {
     static const struct t_reply script[] = {{.stall = true, BODY("{}")}};
     const unsigned never = 0;
@@ -301,9 +301,13 @@ static void abandoned(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(installed), cmocka_unit_test(clash),   cmocka_unit_test(denied),
-        cmocka_unit_test(spoilt),    cmocka_unit_test(brought), cmocka_unit_test(brought_half),
-        cmocka_unit_test(abandoned),
+        cmocka_unit_test(missing_secrets_are_created_and_then_used),
+        cmocka_unit_test(a_conflict_makes_the_controller_read_the_secrets_again),
+        cmocka_unit_test(missing_permissions_are_reported_and_block_nothing),
+        cmocka_unit_test(our_damaged_secret_is_replaced_and_keeps_its_annotations),
+        cmocka_unit_test(certificates_from_an_administrator_are_used_unchanged),
+        cmocka_unit_test(an_incomplete_secret_from_an_administrator_is_not_overwritten),
+        cmocka_unit_test(stopping_during_a_request_is_safe),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

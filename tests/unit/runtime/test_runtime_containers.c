@@ -19,7 +19,7 @@ static uint32_t draw_below(uint32_t *seed, uint32_t limit)
     return (*seed >> 8) % limit;
 }
 
-static void map_finds_all_with_a_hash(void **state)
+static void the_map_finds_every_entry_with_a_given_hash(void **state)
 {
     struct dc_map_link links[ITEMS];
     bool in[ITEMS] = {false};
@@ -52,7 +52,7 @@ static void map_finds_all_with_a_hash(void **state)
     dc_map_done(&map);
 }
 
-static void queue_has_the_earliest_first(void **state)
+static void the_queue_returns_the_earliest_entry_first(void **state)
 {
     struct dc_due items[ITEMS] = {{0}};
     unsigned set_at[ITEMS] = {0}; /* 0: not queued */
@@ -84,8 +84,9 @@ static void queue_has_the_earliest_first(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(map_finds_all_with_a_hash),
-                                       cmocka_unit_test(queue_has_the_earliest_first)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_map_finds_every_entry_with_a_given_hash),
+        cmocka_unit_test(the_queue_returns_the_earliest_entry_first)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -142,7 +142,7 @@ static void expect_unready(struct running *r, const char *text)
 static const struct dc_opt_list none, no_second = {.item = {"second"}, .n = 1},
                                       nobody = {.item = {"second", "first"}, .n = 2};
 
-static void kinds_that_are_ours(void **state)
+static void a_controller_runs_only_if_its_crds_belong_to_decant(void **state)
 {
     static const struct t_reply rows[][2] = {
         {OURS, OURS},
@@ -167,7 +167,7 @@ static void kinds_that_are_ours(void **state)
 }
 
 /* It starts once they have come; the other one runs meanwhile. */
-static void kinds_that_come_later(void **state)
+static void a_controller_starts_when_its_crds_are_installed_later(void **state)
 {
     static const char foreign[] =
         "first: datavolumes.cdi.kubevirt.io belongs to another project\n";
@@ -202,7 +202,7 @@ static void kinds_that_come_later(void **state)
 }
 
 /* Its rights come with its kinds: without them it is off, and the others are ready without it. */
-static void one_that_is_optional(void **state)
+static void a_missing_optional_controller_does_not_affect_readiness(void **state)
 {
     static const struct t_reply script[] = {DENIED, OURS, OURS, LISTED};
     struct dc_controller optional = first;
@@ -223,7 +223,7 @@ static void one_that_is_optional(void **state)
 }
 
 /* What an earlier installation has left. */
-static void kinds_without_roles(void **state)
+static void a_controller_stays_off_if_its_crds_have_no_roles(void **state)
 {
     static const struct t_reply script[] = {OURS, OURS, DENIED, OURS, OURS, LISTED};
     struct dc_controller optional = first;
@@ -245,7 +245,7 @@ static void kinds_without_roles(void **state)
     end(&r);
 }
 
-static void one_that_runs_is_enough(void **state)
+static void one_running_controller_makes_the_process_ready(void **state)
 {
     static const struct t_reply script[] = {MISSING};
     struct running r;
@@ -257,7 +257,7 @@ static void one_that_runs_is_enough(void **state)
     end(&r);
 }
 
-static void switched_off_by_name(void **state)
+static void a_controller_can_be_disabled_by_name(void **state)
 {
     static const struct t_reply script[] = {OURS};
     struct running r;
@@ -270,7 +270,7 @@ static void switched_off_by_name(void **state)
 }
 
 /* Only who has something to release, and the kinds may be deleted already. */
-static void released(void **state)
+static void release_mode_starts_only_controllers_with_something_to_release(void **state)
 {
     static const struct t_reply script[] = {MISSING};
     struct running r;
@@ -285,13 +285,13 @@ static void released(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(kinds_that_are_ours),
-        cmocka_unit_test(kinds_that_come_later),
-        cmocka_unit_test(one_that_is_optional),
-        cmocka_unit_test(kinds_without_roles),
-        cmocka_unit_test(one_that_runs_is_enough),
-        cmocka_unit_test(switched_off_by_name),
-        cmocka_unit_test(released),
+        cmocka_unit_test(a_controller_runs_only_if_its_crds_belong_to_decant),
+        cmocka_unit_test(a_controller_starts_when_its_crds_are_installed_later),
+        cmocka_unit_test(a_missing_optional_controller_does_not_affect_readiness),
+        cmocka_unit_test(a_controller_stays_off_if_its_crds_have_no_roles),
+        cmocka_unit_test(one_running_controller_makes_the_process_ready),
+        cmocka_unit_test(a_controller_can_be_disabled_by_name),
+        cmocka_unit_test(release_mode_starts_only_controllers_with_something_to_release),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -189,7 +189,7 @@ static void a_refused_release_is_recorded_on_the_volume(void **state)
         assert_non_null(pv);                                                      \
     } while (0)
 
-static void the_original_policy_survives(void **state)
+static void the_original_reclaim_policy_can_be_restored(void **state)
 {
     const struct dc_permit permit = {.uid = "pv", .may_delete = true};
 
@@ -212,7 +212,7 @@ int main(void)
         cmocka_unit_test(evidence_must_identify_the_object),
         cmocka_unit_test(a_permit_grants_only_its_rights_on_its_volume),
         cmocka_unit_test(a_refused_release_is_recorded_on_the_volume),
-        cmocka_unit_test(the_original_policy_survives),
+        cmocka_unit_test(the_original_reclaim_policy_can_be_restored),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -92,7 +92,7 @@ static void assert_health(const json_t *object, const char *health)
     assert_null(get_condition(object, 2));
 }
 
-static void judges_each_state(void **state)
+static void each_state_gets_the_expected_health(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(states); i++) {
@@ -145,7 +145,7 @@ static void marks_a_failure_of_an_earlier_release_once(void **state)
     assert_false(store_health(DC_KUBE_WORKLOADRESTORE, restore, false, LATER));
 }
 
-static void writes_for_an_edit_and_not_for_a_deletion(void **state)
+static void the_status_is_written_after_an_edit_but_not_a_deletion(void **state)
 {
     dc_autojson json_t *upload = make_object("Ready", "Filled", NULL);
     json_t *metadata = json_object_get(upload, "metadata");
@@ -165,10 +165,10 @@ static void writes_for_an_edit_and_not_for_a_deletion(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(judges_each_state),
+        cmocka_unit_test(each_state_gets_the_expected_health),
         cmocka_unit_test(ignores_the_probe_of_an_earlier_spec),
         cmocka_unit_test(marks_a_failure_of_an_earlier_release_once),
-        cmocka_unit_test(writes_for_an_edit_and_not_for_a_deletion),
+        cmocka_unit_test(the_status_is_written_after_an_edit_but_not_a_deletion),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -82,7 +82,7 @@ static void end(struct running *r)
     }
 
 /* etcd is restored from a backup: the controller ends, and begins again without what it knew. */
-static void a_cluster_that_goes_back(void **state)
+static void a_restore_of_etcd_ends_the_process(void **state)
 {
     struct t_reply script[3 * WATCHES];
     uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
@@ -178,7 +178,7 @@ static void page_says(const char *text)
         fail_msg("no %s in\n%s", text, visit.text);
 }
 
-static void ready_when_all_lists_are_in(void **state)
+static void readyz_succeeds_once_all_caches_are_synced(void **state)
 {
     struct running r;
 
@@ -201,7 +201,7 @@ static void ready_when_all_lists_are_in(void **state)
     end(&r);
 }
 
-static void numbers_of_now(void **state)
+static void metrics_are_current_when_they_are_scraped(void **state)
 {
     struct running r;
 
@@ -216,7 +216,7 @@ static void numbers_of_now(void **state)
 }
 
 /* A loop that hangs: nobody waits for it, and after a second it is said. */
-static void a_loop_that_hangs(void **state)
+static void healthz_fails_while_the_event_loop_hangs(void **state)
 {
     struct running r;
     int status;
@@ -239,7 +239,7 @@ static void a_loop_that_hangs(void **state)
 }
 
 /* The end does not wait for a visitor whose question nobody will answer. */
-static void the_end_is_not_held_up(void **state)
+static void a_pending_request_does_not_delay_shutdown(void **state)
 {
     uint64_t took = UINT64_MAX;
 
@@ -259,7 +259,7 @@ static void the_end_is_not_held_up(void **state)
     assert_true(took < 800 * DC_NS_PER_MS);
 }
 
-static void a_taken_address(void **state)
+static void an_address_that_is_in_use_is_an_error(void **state)
 {
     struct dc_runtime_http *second_volume = NULL;
     struct dc_err err = {0};
@@ -279,12 +279,12 @@ static void a_taken_address(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ready_when_all_lists_are_in),
-        cmocka_unit_test(numbers_of_now),
-        cmocka_unit_test(a_loop_that_hangs),
-        cmocka_unit_test(the_end_is_not_held_up),
-        cmocka_unit_test(a_taken_address),
-        cmocka_unit_test(a_cluster_that_goes_back),
+        cmocka_unit_test(readyz_succeeds_once_all_caches_are_synced),
+        cmocka_unit_test(metrics_are_current_when_they_are_scraped),
+        cmocka_unit_test(healthz_fails_while_the_event_loop_hangs),
+        cmocka_unit_test(a_pending_request_does_not_delay_shutdown),
+        cmocka_unit_test(an_address_that_is_in_use_is_an_error),
+        cmocka_unit_test(a_restore_of_etcd_ends_the_process),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

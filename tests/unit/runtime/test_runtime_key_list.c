@@ -16,7 +16,7 @@
 
 static const char *const keys[] = {"b", "d", "", "a", "c"};
 
-static void test_all_are_found(void **state)
+static void every_added_key_is_found(void **state)
 {
     struct dc_key_item items[DC_LEN(keys)];
     struct dc_key_list list = {0};
@@ -37,7 +37,7 @@ static void test_all_are_found(void **state)
 }
 
 /* The first, the last and one between, in this order. */
-static void test_removed(void **state)
+static void a_removed_key_is_not_found_at_any_position(void **state)
 {
     static const size_t removed[] = {4, 0, 2, 1, 3};
     struct dc_key_item items[DC_LEN(keys)];
@@ -62,8 +62,8 @@ static void test_removed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_all_are_found),
-        cmocka_unit_test(test_removed),
+        cmocka_unit_test(every_added_key_is_found),
+        cmocka_unit_test(a_removed_key_is_not_found_at_any_position),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -32,7 +32,7 @@ static void expect(struct dc_runtime_metrics *m, const char *line)
         fail_msg("no line %s in\n%s", line, page.data);
 }
 
-static void requests_by_code(void **state)
+static void api_requests_are_counted_by_verb_and_status(void **state)
 {
     struct dc_runtime_metrics *m = begin();
     const struct dc_kube_ref claim = {DC_KUBE_PVC, "n", "c", NULL};
@@ -62,7 +62,7 @@ static void look_at_watches(struct dc_runtime_metrics *m, const struct dc_kube_w
     dc_runtime_metrics_update(m, &api, true);
 }
 
-static void watches_count_from_the_second_time(void **state)
+static void the_first_start_of_a_watch_is_not_a_restart(void **state)
 {
     const struct dc_kube_watch_stats none = {0},
                                      first = {.lists = 1, .watches = 1, .connected = true},
@@ -85,7 +85,7 @@ static void watches_count_from_the_second_time(void **state)
 }
 
 /* Watches of one kind are one row, which is connected when all are. */
-static void watches_of_one_kind(void **state)
+static void watches_of_one_kind_share_one_series(void **state)
 {
     const struct dc_kube_watch_stats open = {.lists = 2, .watches = 3, .connected = true},
                                      lost = {.lists = 1, .watches = 2};
@@ -105,9 +105,9 @@ static void watches_of_one_kind(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(requests_by_code),
-        cmocka_unit_test(watches_count_from_the_second_time),
-        cmocka_unit_test(watches_of_one_kind),
+        cmocka_unit_test(api_requests_are_counted_by_verb_and_status),
+        cmocka_unit_test(the_first_start_of_a_watch_is_not_a_restart),
+        cmocka_unit_test(watches_of_one_kind_share_one_series),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

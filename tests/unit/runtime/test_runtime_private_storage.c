@@ -15,7 +15,7 @@
 
 #define NFS "nfs.csi.k8s.io"
 
-static void parameters_decide(void **state)
+static void class_parameters_show_whether_storage_is_shared(void **state)
 {
     static const struct {
         const char *driver, *key, *value;
@@ -60,7 +60,7 @@ static json_t *new_declared(const char *word)
     return json_pack("{s:{s:{s:s}}}", "metadata", "annotations", DC_ANNOTATION_PRIVATE, word);
 }
 
-static void other_proofs(void **state)
+static void block_mode_attachments_and_annotations_show_private_storage(void **state)
 {
     json_auto_t *yes = new_declared("True"), *no = new_declared("false");
     json_auto_t *block = json_pack("{s:{s:s}}", "spec", "volumeMode", "Block");
@@ -169,7 +169,8 @@ static void retained_copies_need_evidence(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(parameters_decide), cmocka_unit_test(other_proofs),
+        cmocka_unit_test(class_parameters_show_whether_storage_is_shared),
+        cmocka_unit_test(block_mode_attachments_and_annotations_show_private_storage),
         cmocka_unit_test(disks_need_a_file_system_and_an_attachment),
         cmocka_unit_test(retained_copies_need_evidence),
         cmocka_unit_test(directories_can_collide_by_name_or_namespace)};

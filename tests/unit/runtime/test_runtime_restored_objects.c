@@ -57,7 +57,7 @@ static void run_guard(struct scene *s)
     scene_add(s, s->out.events, "warns");
 }
 
-static void a_restore_runs_once(void **state)
+static void a_recreated_restore_does_not_run_again(void **state)
 {
     static const struct scene_row rows[] = {
         {"", "o/o"},
@@ -130,7 +130,7 @@ static void an_export_continues_only_with_its_schedule(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_restore_runs_once),
+        cmocka_unit_test(a_recreated_restore_does_not_run_again),
         cmocka_unit_test(only_schedules_and_complete_snapshots_continue),
         cmocka_unit_test(an_export_continues_only_with_its_schedule),
     };

@@ -20,7 +20,7 @@ static int64_t seconds_of(const char *text)
     return ms / 1000;
 }
 
-static void next_times(void **state)
+static void the_next_time_of_each_schedule_is_computed(void **state)
 {
     /* 2026-01-31 is a Saturday. */
     static const struct {
@@ -77,7 +77,7 @@ static void next_times(void **state)
     }
 }
 
-static void refused(void **state)
+static void invalid_schedules_are_rejected_with_their_reason(void **state)
 {
     static const struct {
         const char *schedule, *why;
@@ -120,7 +120,7 @@ static void refused(void **state)
     }
 }
 
-static void what_cannot_be_followed_is_never_due(void **state)
+static void an_invalid_schedule_is_never_due(void **state)
 {
     static const struct {
         const char *schedule, *why; /* "": it is no error */
@@ -143,7 +143,7 @@ static void what_cannot_be_followed_is_never_due(void **state)
     }
 }
 
-static void due_and_overdue(void **state)
+static void due_and_overdue_times_follow_the_schedule(void **state)
 {
     const int64_t hour = 3600, noon = seconds_of("2026-01-31T12:00:00Z");
     struct dc_schedule hourly, monthly;
@@ -219,9 +219,10 @@ static void daylight_saving_loses_and_doubles_no_run(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(next_times), cmocka_unit_test(refused),
-        cmocka_unit_test(what_cannot_be_followed_is_never_due),
-        cmocka_unit_test(due_and_overdue),
+        cmocka_unit_test(the_next_time_of_each_schedule_is_computed),
+        cmocka_unit_test(invalid_schedules_are_rejected_with_their_reason),
+        cmocka_unit_test(an_invalid_schedule_is_never_due),
+        cmocka_unit_test(due_and_overdue_times_follow_the_schedule),
         cmocka_unit_test(daylight_saving_loses_and_doubles_no_run)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -32,7 +32,7 @@ static int check_options(const void *settings, struct dc_err *err)
 static const struct dc_controller one = {
     .name = "one", .add_options = add_options, .check_options = check_options};
 
-static void read_options(void **state)
+static void common_and_controller_options_are_parsed(void **state)
 {
     static const struct {
         const char *argv[3];
@@ -79,7 +79,8 @@ static void read_options(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(read_options)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(common_and_controller_options_are_parsed)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

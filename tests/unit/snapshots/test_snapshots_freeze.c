@@ -205,7 +205,7 @@ static void run_world(struct world *w, int dies, bool after)
     }
 }
 
-static void whenever_the_controller_dies(void **state)
+static void a_crash_at_any_step_leaves_nothing_frozen(void **state)
 {
     (void)state;
     for (int dies = -1; dies < 16; dies++)
@@ -220,7 +220,7 @@ static void whenever_the_controller_dies(void **state)
         }
 }
 
-static void whenever_it_is_deleted(void **state)
+static void a_deletion_at_any_step_leaves_nothing_frozen(void **state)
 {
     (void)state;
     for (int steps = 0; steps < 12; steps++) {
@@ -243,7 +243,7 @@ static void whenever_it_is_deleted(void **state)
     }
 }
 
-static void when_hooks_go_wrong(void **state)
+static void each_hook_failure_has_its_phase_and_indication(void **state)
 {
     static const struct {
         enum dc_ws_hook_result pre, post;
@@ -288,7 +288,7 @@ static void when_hooks_go_wrong(void **state)
 }
 
 /* A node that is away: the snapshot ends and says so, and stays until the pod is thawed, even if it is deleted. */
-static void thawed_in_the_end(void **state)
+static void a_snapshot_is_kept_until_an_unreachable_pod_is_thawed(void **state)
 {
     (void)state;
     for (int deleted = 0; deleted < 2; deleted++) {
@@ -309,7 +309,7 @@ static void thawed_in_the_end(void **state)
 }
 
 /* The pods are thawed at the limit; the volumes wait for the hook, until the deadline. */
-static void a_pre_hook_that_takes_long(void **state)
+static void a_slow_pre_hook_is_still_followed_by_a_thaw(void **state)
 {
     (void)state;
     for (int ends = 0; ends < 2; ends++) {
@@ -328,7 +328,7 @@ static void a_pre_hook_that_takes_long(void **state)
 }
 
 /* A deleted snapshot that waits for a hook to end does not keep others from the pods. */
-static void deleted_while_a_pre_hook_runs(void **state)
+static void a_deletion_during_a_pre_hook_still_thaws(void **state)
 {
     struct world w = make_world();
 
@@ -340,7 +340,7 @@ static void deleted_while_a_pre_hook_runs(void **state)
     assert_true(w.held && w.frozen_id == 0);
 }
 
-static void a_failure_that_is_allowed_is_named(void **state)
+static void a_tolerated_hook_failure_is_reported(void **state)
 {
     struct world w = make_world();
 
@@ -352,7 +352,7 @@ static void a_failure_that_is_allowed_is_named(void **state)
 }
 
 /* Two of them at once: one waits, and is frozen itself afterwards. */
-static void one_after_the_other(void **state)
+static void two_snapshots_of_one_workload_freeze_it_in_turn(void **state)
 {
     struct world w = make_world();
 
@@ -368,7 +368,7 @@ static void one_after_the_other(void **state)
 }
 
 /* Many at once: few are frozen, and none waits until it is too late. */
-static void few_at_once(void **state)
+static void only_a_few_workloads_are_frozen_at_a_time(void **state)
 {
     struct world w = make_world();
 
@@ -389,15 +389,15 @@ static void few_at_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(whenever_the_controller_dies),
-        cmocka_unit_test(whenever_it_is_deleted),
-        cmocka_unit_test(when_hooks_go_wrong),
-        cmocka_unit_test(thawed_in_the_end),
-        cmocka_unit_test(a_pre_hook_that_takes_long),
-        cmocka_unit_test(deleted_while_a_pre_hook_runs),
-        cmocka_unit_test(a_failure_that_is_allowed_is_named),
-        cmocka_unit_test(one_after_the_other),
-        cmocka_unit_test(few_at_once),
+        cmocka_unit_test(a_crash_at_any_step_leaves_nothing_frozen),
+        cmocka_unit_test(a_deletion_at_any_step_leaves_nothing_frozen),
+        cmocka_unit_test(each_hook_failure_has_its_phase_and_indication),
+        cmocka_unit_test(a_snapshot_is_kept_until_an_unreachable_pod_is_thawed),
+        cmocka_unit_test(a_slow_pre_hook_is_still_followed_by_a_thaw),
+        cmocka_unit_test(a_deletion_during_a_pre_hook_still_thaws),
+        cmocka_unit_test(a_tolerated_hook_failure_is_reported),
+        cmocka_unit_test(two_snapshots_of_one_workload_freeze_it_in_turn),
+        cmocka_unit_test(only_a_few_workloads_are_frozen_at_a_time),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

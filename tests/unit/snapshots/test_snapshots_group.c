@@ -26,7 +26,7 @@ static json_t *parse(const char *text)
     ",\"annotations\":{\"groupsnapshot.storage.kubernetes.io/is-default-class\":\"true\"}"
 #define TWO "[{\"claimName\":\"a\"},{\"claimName\":\"b\"}]"
 
-static void one_of_two_ways(void **state)
+static void a_group_snapshot_is_chosen_or_its_absence_explained(void **state)
 {
     static const struct {
         const char *volumes, *classes, *reason,
@@ -67,7 +67,7 @@ static void one_of_two_ways(void **state)
 }
 
 /* It takes those claims that have the label which the patch puts on them, and takes off again. */
-static void the_claims_are_found_by_label(void **state)
+static void a_group_selects_its_pvcs_by_label(void **state)
 {
     dc_autojson json_t *snapshot =
         parse("{\"metadata\":{\"name\":\"s\",\"namespace\":\"n\",\"uid\":\"u\"},\"status\":{"
@@ -99,7 +99,7 @@ static void the_claims_are_found_by_label(void **state)
     "\"}]},\"spec\":{\"source\":{\"persistentVolumeClaimName\":\"" claim "\"}},\"status\":{" \
     "\"readyToUse\":" ready ",\"restoreSize\":\"1Gi\"}}"
 
-static void its_snapshots_are_found_by_owner(void **state)
+static void the_snapshots_of_a_group_are_found_by_their_owner(void **state)
 {
     dc_autojson json_t *volumes =
         parse("[{\"claimName\":\"a\",\"volumeSnapshotName\":\"ours\","
@@ -125,9 +125,9 @@ static void its_snapshots_are_found_by_owner(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_of_two_ways),
-        cmocka_unit_test(the_claims_are_found_by_label),
-        cmocka_unit_test(its_snapshots_are_found_by_owner),
+        cmocka_unit_test(a_group_snapshot_is_chosen_or_its_absence_explained),
+        cmocka_unit_test(a_group_selects_its_pvcs_by_label),
+        cmocka_unit_test(the_snapshots_of_a_group_are_found_by_their_owner),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -137,7 +137,7 @@ static void judge_part(struct scene *s)
     "v.metadata.ownerReferences=[{'uid':'g'}] v.spec.source.persistentVolumeClaimName=a " \
     "v.status={'readyToUse':true,'creationTime':'t'} v#" DC_WS_LABEL_UID "=w "
 
-static void a_name_or_an_owner_alone_does_not_make_a_part(void **state)
+static void a_name_or_an_owner_alone_does_not_make_a_group_member(void **state)
 {
     static const struct scene_row rows[] = {
         {"", "own member=v"},
@@ -166,7 +166,7 @@ int main(void)
         cmocka_unit_test(a_group_is_created_only_for_labelled_pvcs),
         cmocka_unit_test(a_group_is_abandoned_only_before_it_is_taken),
         cmocka_unit_test(only_a_failed_or_abandoned_group_is_deleted),
-        cmocka_unit_test(a_name_or_an_owner_alone_does_not_make_a_part),
+        cmocka_unit_test(a_name_or_an_owner_alone_does_not_make_a_group_member),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

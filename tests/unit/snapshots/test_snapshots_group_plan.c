@@ -210,7 +210,7 @@ static void run_world(struct world *w, int dies, bool after)
     }
 }
 
-static void whenever_the_controller_dies(void **state)
+static void a_group_snapshot_succeeds_after_a_crash_at_any_step(void **state)
 {
     (void)state;
     for (int dies = -1; dies < 16; dies++)
@@ -225,7 +225,7 @@ static void whenever_the_controller_dies(void **state)
         }
 }
 
-static void whenever_it_is_deleted(void **state)
+static void a_deletion_at_any_step_leaves_no_label_and_nothing_frozen(void **state)
 {
     (void)state;
     for (int steps = 0; steps < 14; steps++) {
@@ -252,7 +252,7 @@ static void whenever_it_is_deleted(void **state)
 }
 
 /* The workload is frozen once, and for as long as VolumeSnapshots need as well. */
-static void volume_snapshots_instead(void **state)
+static void a_failed_group_falls_back_to_volume_snapshots(void **state)
 {
     static const struct {
         bool hooked, refused, away;
@@ -280,7 +280,7 @@ static void volume_snapshots_instead(void **state)
 }
 
 /* One that goes away by itself, however late it comes. */
-static void an_error_for_a_moment(void **state)
+static void a_brief_error_does_not_abandon_the_group(void **state)
 {
     struct dc_ws_volume volumes[VOLUMES];
     struct world w = make_world(false);
@@ -302,7 +302,7 @@ static void an_error_for_a_moment(void **state)
 }
 
 /* Somebody took the label off one of the claims before the group was made. */
-static void a_member_that_never_comes(void **state)
+static void a_missing_member_snapshot_is_not_awaited_forever(void **state)
 {
     struct world w = make_world(false);
 
@@ -314,7 +314,7 @@ static void a_member_that_never_comes(void **state)
 }
 
 /* After it has succeeded, and when it fails. */
-static void a_group_that_is_deleted(void **state)
+static void a_deleted_group_snapshot_is_noticed(void **state)
 {
     struct dc_ws_volume volumes[VOLUMES];
     struct world w = make_world(false);
@@ -335,12 +335,12 @@ static void a_group_that_is_deleted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(whenever_the_controller_dies),
-        cmocka_unit_test(whenever_it_is_deleted),
-        cmocka_unit_test(volume_snapshots_instead),
-        cmocka_unit_test(an_error_for_a_moment),
-        cmocka_unit_test(a_member_that_never_comes),
-        cmocka_unit_test(a_group_that_is_deleted),
+        cmocka_unit_test(a_group_snapshot_succeeds_after_a_crash_at_any_step),
+        cmocka_unit_test(a_deletion_at_any_step_leaves_no_label_and_nothing_frozen),
+        cmocka_unit_test(a_failed_group_falls_back_to_volume_snapshots),
+        cmocka_unit_test(a_brief_error_does_not_abandon_the_group),
+        cmocka_unit_test(a_missing_member_snapshot_is_not_awaited_forever),
+        cmocka_unit_test(a_deleted_group_snapshot_is_noticed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -27,7 +27,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-static void hooks_of_pods(void **state)
+static void hook_annotations_are_parsed_as_velero_does(void **state)
 {
     static const struct {
         const char *pods, *expected;
@@ -62,7 +62,7 @@ static void hooks_of_pods(void **state)
     }
 }
 
-static void times_as_go_writes_them(void **state)
+static void hook_timeouts_are_parsed_as_go_durations(void **state)
 {
     static const struct {
         const char *text;
@@ -75,7 +75,7 @@ static void times_as_go_writes_them(void **state)
         assert_int_equal(dc_ws_parse_hook_timeout(rows[i].text), rows[i].s);
 }
 
-static void shared_by_two_snapshots(void **state)
+static void snapshots_with_hooks_in_the_same_pod_are_detected(void **state)
 {
     static const struct {
         const char *a, *b;
@@ -102,9 +102,9 @@ static void shared_by_two_snapshots(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(hooks_of_pods),
-        cmocka_unit_test(shared_by_two_snapshots),
-        cmocka_unit_test(times_as_go_writes_them),
+        cmocka_unit_test(hook_annotations_are_parsed_as_velero_does),
+        cmocka_unit_test(snapshots_with_hooks_in_the_same_pod_are_detected),
+        cmocka_unit_test(hook_timeouts_are_parsed_as_go_durations),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

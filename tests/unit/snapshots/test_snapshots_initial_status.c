@@ -90,7 +90,7 @@ static void refusals_say_what_to_do(void **state)
     }
 }
 
-static void too_many_are_refused(void **state)
+static void a_source_with_too_many_volumes_is_refused(void **state)
 {
     dc_autojson json_t *names = json_array();
     struct dc_ws_refusal refusal;
@@ -104,7 +104,7 @@ static void too_many_are_refused(void **state)
 }
 
 /* The default class among several; one volume that cannot be taken; a pod that runs. */
-static void the_record_is_complete(void **state)
+static void the_initial_status_records_volumes_exclusions_and_indications(void **state)
 {
     struct dc_ws_refusal refusal;
     dc_autojson json_t *status =
@@ -141,7 +141,7 @@ static void the_record_is_complete(void **state)
 }
 
 /* What is said of a virtual machine, and whether its guest agent is asked to freeze it. */
-static void how_a_machine_is_frozen(void **state)
+static void a_vm_is_frozen_only_with_a_guest_agent(void **state)
 {
 #define INSTANCE(conditions) "{\"status\":{\"conditions\":[" conditions "]}}"
 #define IS(type)             "{\"type\":\"" type "\",\"status\":\"True\"}"
@@ -199,7 +199,7 @@ static void how_a_machine_is_frozen(void **state)
     }
 }
 
-static void a_refusal_names_a_pvc_before_other_volumes(void **state)
+static void a_refusal_mentions_a_pvc_rather_than_other_volumes(void **state)
 {
     dc_autojson json_t *claims = parse("[" CLAIM("a", "Bound") "]"), *snapshot = json_object();
     const struct dc_ws_findings f = {.claims = claims};
@@ -217,7 +217,7 @@ static void a_refusal_names_a_pvc_before_other_volumes(void **state)
     assert_non_null(strstr(refusal.message, "--stop"));
 }
 
-static void storage_limits_are_stated(void **state)
+static void limitations_of_the_storage_become_indications(void **state)
 {
     static const struct {
         const char *driver, *path, *pods, *present, *absent;
@@ -259,12 +259,12 @@ static void storage_limits_are_stated(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_refusal_names_a_pvc_before_other_volumes),
-        cmocka_unit_test(storage_limits_are_stated),
-        cmocka_unit_test(how_a_machine_is_frozen),
+        cmocka_unit_test(a_refusal_mentions_a_pvc_rather_than_other_volumes),
+        cmocka_unit_test(limitations_of_the_storage_become_indications),
+        cmocka_unit_test(a_vm_is_frozen_only_with_a_guest_agent),
         cmocka_unit_test(refusals_say_what_to_do),
-        cmocka_unit_test(too_many_are_refused),
-        cmocka_unit_test(the_record_is_complete),
+        cmocka_unit_test(a_source_with_too_many_volumes_is_refused),
+        cmocka_unit_test(the_initial_status_records_volumes_exclusions_and_indications),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -34,7 +34,7 @@ static json_t *make_snapshot(void)
         "\"" BEFORE "\"}]}}");
 }
 
-static void a_volume_snapshot_goes_with_its_owner(void **state)
+static void a_volume_snapshot_is_owned_by_its_workload_snapshot(void **state)
 {
     dc_autojson json_t *snapshot = make_snapshot();
     dc_autojson json_t *vs = dc_ws_build_volume_snapshot(
@@ -99,7 +99,7 @@ static void a_volume_that_is_gone_cannot_be_read(void **state)
 }
 
 /* The name stays, by which it is deleted. */
-static void there_is_no_group_after_all(void **state)
+static void the_status_records_an_abandoned_group(void **state)
 {
     dc_autojson json_t *status = parse("{\"volumeGroupSnapshot\":{\"used\":true,\"name\":\"g\","
                                        "\"volumeGroupSnapshotClassName\":\"x\"}}");
@@ -116,10 +116,10 @@ static void there_is_no_group_after_all(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_volume_snapshot_goes_with_its_owner),
+        cmocka_unit_test(a_volume_snapshot_is_owned_by_its_workload_snapshot),
         cmocka_unit_test(the_status_follows_the_volumes),
         cmocka_unit_test(a_volume_that_is_gone_cannot_be_read),
-        cmocka_unit_test(there_is_no_group_after_all),
+        cmocka_unit_test(the_status_records_an_abandoned_group),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

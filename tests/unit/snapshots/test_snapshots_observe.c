@@ -173,7 +173,7 @@ static void what_is_being_read_is_spared(void **state)
     }
 }
 
-static void a_volume_snapshot_is_not_known_by_its_name(void **state)
+static void a_matching_name_does_not_make_a_volume_snapshot_ours(void **state)
 {
     static const struct {
         const char *was_cut, *owner, *claim, *cut;
@@ -201,7 +201,7 @@ static void a_volume_snapshot_is_not_known_by_its_name(void **state)
     }
 }
 
-static void a_member_of_a_group_is_not_known_by_its_owner(void **state)
+static void an_owner_reference_alone_does_not_make_a_group_member(void **state)
 {
     dc_autojson json_t *group = json_pack("{s{ss}}", "metadata", "uid", "g");
     dc_autojson json_t *volumes =
@@ -225,8 +225,8 @@ int main(void)
         WITH_VIEW(those_of_an_earlier_release_are_adopted_once),
         WITH_VIEW(time_to_live_spares_the_last_whole_one),
         WITH_VIEW(what_is_being_read_is_spared),
-        cmocka_unit_test(a_volume_snapshot_is_not_known_by_its_name),
-        cmocka_unit_test(a_member_of_a_group_is_not_known_by_its_owner),
+        cmocka_unit_test(a_matching_name_does_not_make_a_volume_snapshot_ours),
+        cmocka_unit_test(an_owner_reference_alone_does_not_make_a_group_member),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

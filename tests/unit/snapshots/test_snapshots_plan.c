@@ -40,7 +40,7 @@ static size_t make_volumes(const char *letters, struct dc_ws_volume *ret)
     return n;
 }
 
-static void each_step(void **state)
+static void each_state_gets_the_expected_action_and_phase(void **state)
 {
     static const struct {
         const char *phase, *volumes;
@@ -95,7 +95,7 @@ static void each_step(void **state)
 }
 
 /* What waits for a driver is looked at again when its time is over. */
-static void the_deadline_wakes(void **state)
+static void a_waiting_snapshot_is_checked_again_at_its_deadline(void **state)
 {
     struct dc_ws_volume volume;
     struct dc_ws_observed o = {.phase = DC_WS_IN_PROGRESS,
@@ -116,7 +116,7 @@ static void the_deadline_wakes(void **state)
     assert_int_equal(p.wait_s, 3540);
 }
 
-static void a_source_that_cannot_be_read(void **state)
+static void an_unreadable_source_is_retried_until_the_deadline(void **state)
 {
     struct dc_ws_observed o = {.age_s = 299, .deadline_s = 300, .refusal = "too large"};
     struct dc_ws_plan p;
@@ -134,9 +134,9 @@ static void a_source_that_cannot_be_read(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_step),
-        cmocka_unit_test(the_deadline_wakes),
-        cmocka_unit_test(a_source_that_cannot_be_read),
+        cmocka_unit_test(each_state_gets_the_expected_action_and_phase),
+        cmocka_unit_test(a_waiting_snapshot_is_checked_again_at_its_deadline),
+        cmocka_unit_test(an_unreadable_source_is_retried_until_the_deadline),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

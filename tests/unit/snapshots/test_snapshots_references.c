@@ -14,7 +14,7 @@
 
 #define TEMPLATE(spec) "{\"spec\":{\"template\":{\"spec\":{" spec "}}}}"
 
-static void of_each_kind(void **state)
+static void secrets_config_maps_and_accounts_of_pods_and_vms_are_found(void **state)
 {
     static const struct {
         const char *workload, *expected;
@@ -67,7 +67,8 @@ static void of_each_kind(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(of_each_kind)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(secrets_config_maps_and_accounts_of_pods_and_vms_are_found)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

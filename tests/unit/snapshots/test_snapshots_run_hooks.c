@@ -392,7 +392,7 @@ static struct dc_ws_runs *freeze_machine(int status)
 }
 
 /* KubeVirt stops its own timer when it is asked to thaw, also if that fails. */
-static void a_machine_is_thawed_again(void **state)
+static void a_failed_thaw_of_a_vm_is_repeated(void **state)
 {
     struct dc_ws_runs *runs = freeze_machine(500);
 
@@ -415,7 +415,7 @@ int main(void)
         cmocka_unit_test(a_pre_hook_fails_at_its_timeout_and_is_followed_further),
         cmocka_unit_test(a_failed_thaw_is_repeated),
         cmocka_unit_test(repeats_do_not_thaw_a_later_snapshot),
-        cmocka_unit_test(a_machine_is_thawed_again),
+        cmocka_unit_test(a_failed_thaw_of_a_vm_is_repeated),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
 

@@ -73,7 +73,7 @@ static struct dc_ws_schedule_plan make_plan(const struct dc_ws_scheduled *o)
     return p;
 }
 
-static void when_and_which(void **state)
+static void a_schedule_takes_due_snapshots_and_deletes_old_ones(void **state)
 {
     static const struct {
         const char *schedule, *taken;
@@ -144,7 +144,7 @@ static void when_and_which(void **state)
     }
 }
 
-static void what_keeps_it_from_working(void **state)
+static void each_obstacle_of_a_schedule_has_its_reason(void **state)
 {
     struct dc_ws_scheduled o = {
         .now_s = NOON + HOUR, .last_s = NOON, .problem = "", .refusal = ""};
@@ -169,7 +169,7 @@ static void what_keeps_it_from_working(void **state)
     assert_string_equal(p.reason, "Refused");
 }
 
-static void when_one_is_overdue(void **state)
+static void a_missing_snapshot_becomes_overdue(void **state)
 {
     static const struct {
         const char *schedule, *taken;
@@ -192,7 +192,7 @@ static void when_one_is_overdue(void **state)
     }
 }
 
-static void the_last_copy_is_named(void **state)
+static void the_status_mentions_the_last_copy_of_a_pvc(void **state)
 {
     struct dc_ws_member taken[TAKEN_MAX];
     struct dc_ws_scheduled o = make_schedule("@hourly", "g1 s2", taken);
@@ -204,7 +204,7 @@ static void the_last_copy_is_named(void **state)
     assert_non_null(strstr(p.message, "1 is the last copy of PVC b"));
 }
 
-static void a_snapshot_that_is_starting(void **state)
+static void a_starting_snapshot_is_not_taken_twice(void **state)
 {
     struct dc_ws_member taken[TAKEN_MAX];
     struct dc_ws_scheduled o = make_schedule("@hourly", "g1 g2", taken);
@@ -226,7 +226,7 @@ static void a_snapshot_that_is_starting(void **state)
     assert_true(p.is_starting);
 }
 
-static void what_a_schedule_creates(void **state)
+static void a_scheduled_snapshot_gets_the_schedules_spec_and_label(void **state)
 {
     dc_autojson json_t *schedule =
         json_pack("{s{ss ss} s{s{ss} ss si si sb}}", "metadata", "name", "nightly", "namespace",
@@ -251,7 +251,7 @@ static json_t *make_volumes(const char *claim, const char *lineage)
                      "annotations", DC_ANNOTATION_LINEAGE, lineage);
 }
 
-static void a_recreated_claim_is_no_copy(void **state)
+static void a_snapshot_of_a_recreated_pvc_does_not_replace_the_last_copy(void **state)
 {
     static const struct {
         const char *claim, *before, *after;
@@ -373,7 +373,7 @@ static void a_problem_is_reported_with_its_cause(void **state)
     assert_string_equal(make_plan(&o).message, o.problem);
 }
 
-static void a_long_message_is_cut(void **state)
+static void a_long_message_is_truncated(void **state)
 {
     struct dc_ws_member taken[TAKEN_MAX];
     struct dc_ws_scheduled o = make_schedule("@hourly", "g1 s2 s3", taken);
@@ -428,19 +428,19 @@ static void a_refused_run_is_retried_for_an_hour(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(when_and_which),
+        cmocka_unit_test(a_schedule_takes_due_snapshots_and_deletes_old_ones),
         cmocka_unit_test(a_refused_run_is_retried_for_an_hour),
-        cmocka_unit_test(what_keeps_it_from_working),
-        cmocka_unit_test(when_one_is_overdue),
-        cmocka_unit_test(the_last_copy_is_named),
-        cmocka_unit_test(a_recreated_claim_is_no_copy),
-        cmocka_unit_test(a_snapshot_that_is_starting),
-        cmocka_unit_test(what_a_schedule_creates),
+        cmocka_unit_test(each_obstacle_of_a_schedule_has_its_reason),
+        cmocka_unit_test(a_missing_snapshot_becomes_overdue),
+        cmocka_unit_test(the_status_mentions_the_last_copy_of_a_pvc),
+        cmocka_unit_test(a_snapshot_of_a_recreated_pvc_does_not_replace_the_last_copy),
+        cmocka_unit_test(a_starting_snapshot_is_not_taken_twice),
+        cmocka_unit_test(a_scheduled_snapshot_gets_the_schedules_spec_and_label),
         cmocka_unit_test(a_snapshot_from_the_future_counts_for_nothing),
         cmocka_unit_test(suspending_abandons_only_a_rejected_scheduled_snapshot),
         cmocka_unit_test(the_condition_explains_what_is_kept),
         cmocka_unit_test(a_problem_is_reported_with_its_cause),
-        cmocka_unit_test(a_long_message_is_cut),
+        cmocka_unit_test(a_long_message_is_truncated),
     };
     dc_autojson json_t *a_and_b = json_pack("[{ss} {ss}]", "claimName", "a", "claimName", "b");
     dc_autojson json_t *a = json_pack("[{ss}]", "claimName", "a");

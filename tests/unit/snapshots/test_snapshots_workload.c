@@ -40,7 +40,7 @@ static void describe(const struct dc_ws_volumes *v, struct dc_buf *ret)
     dc_buf_adds(ret, "");
 }
 
-static void claims_of_each_kind(void **state)
+static void the_pvcs_of_each_workload_kind_are_found(void **state)
 {
     static const struct {
         const char *source, *workload, *claims, *expected;
@@ -97,7 +97,7 @@ static void claims_of_each_kind(void **state)
     }
 }
 
-static void selectors_as_queries(void **state)
+static void label_selectors_are_converted_to_query_strings(void **state)
 {
     static const struct {
         const char *selector, *expected;
@@ -125,7 +125,7 @@ static void selectors_as_queries(void **state)
     assert_null(nothing.data);
 }
 
-static void who_uses_a_claim(void **state)
+static void only_an_unfinished_pod_uses_its_pvcs(void **state)
 {
 #define POD(phase) \
     "{\"spec\":{\"volumes\":[" VOLUME("a") "]},\"status\":{\"phase\":\"" phase "\"}}"
@@ -140,9 +140,9 @@ static void who_uses_a_claim(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(claims_of_each_kind),
-        cmocka_unit_test(selectors_as_queries),
-        cmocka_unit_test(who_uses_a_claim),
+        cmocka_unit_test(the_pvcs_of_each_workload_kind_are_found),
+        cmocka_unit_test(label_selectors_are_converted_to_query_strings),
+        cmocka_unit_test(only_an_unfinished_pod_uses_its_pvcs),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

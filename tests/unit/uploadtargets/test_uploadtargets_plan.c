@@ -78,7 +78,7 @@ static json_t *make_source(json_t *claim)
     return source;
 }
 
-static void plan(void **state)
+static void each_pvc_gets_the_expected_action(void **state)
 {
     static const struct {
         const char *claim, *upload;
@@ -134,7 +134,7 @@ static void plan(void **state)
     }
 }
 
-static void bound_is_not_filled(void **state)
+static void a_bound_pvc_is_not_assumed_to_be_populated(void **state)
 {
     dc_autojson json_t *claim = parse("{" META(
         "," LABEL ",\"annotations\":{\"k8s.io/CloneOf\":\"true\"}") "," IMPORT "," BOUND "}");
@@ -148,7 +148,7 @@ static void bound_is_not_filled(void **state)
                                              DC_ANNOTATION_CDI_CLONE_DONE)));
 }
 
-static void end_of_a_clone_by_cdis_source(void **state)
+static void a_finished_clone_from_a_cdi_source_is_annotated(void **state)
 {
     dc_autojson json_t *claim = parse("{" META(",\"annotations\":{\"" DC_ANNOTATION_TRANSLATED
                                                "\":\"claim-u1\"}") "," CDI_CLONE "," BOUND "}");
@@ -163,7 +163,7 @@ static void end_of_a_clone_by_cdis_source(void **state)
     assert_null(dc_json_annotation(empty, DC_ANNOTATION_CDI_PROGRESS));
 }
 
-static void upload_of_the_claim(void **state)
+static void an_upload_is_created_and_owned_by_its_pvc(void **state)
 {
     dc_autojson json_t *claim = parse("{" META(
         ",\"annotations\":{\"cdi.kubevirt.io/storage.contentType\":\"archive\"}") "," REF "}");
@@ -178,7 +178,7 @@ static void upload_of_the_claim(void **state)
 }
 
 /* What CDI's documents call the keys, after "cdi.kubevirt.io/storage.". */
-static void imports_of_annotations(void **state)
+static void cdi_import_annotations_become_an_import(void **state)
 {
     static const struct {
         const char *notes, *spec;
@@ -230,7 +230,7 @@ static void imports_of_annotations(void **state)
     }
 }
 
-static void clones_of_annotations(void **state)
+static void cdi_clone_annotations_become_a_clone(void **state)
 {
     static const struct {
         const char *source, *spec;
@@ -261,7 +261,7 @@ static void clones_of_annotations(void **state)
     }
 }
 
-static void ca_bundle(void **state)
+static void the_gateway_ca_is_patched_into_api_service_and_webhook(void **state)
 {
     static const struct {
         enum dc_kube_kind caller;
@@ -306,13 +306,14 @@ static void ca_bundle(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(plan),
-                                       cmocka_unit_test(bound_is_not_filled),
-                                       cmocka_unit_test(end_of_a_clone_by_cdis_source),
-                                       cmocka_unit_test(upload_of_the_claim),
-                                       cmocka_unit_test(imports_of_annotations),
-                                       cmocka_unit_test(clones_of_annotations),
-                                       cmocka_unit_test(ca_bundle)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_pvc_gets_the_expected_action),
+        cmocka_unit_test(a_bound_pvc_is_not_assumed_to_be_populated),
+        cmocka_unit_test(a_finished_clone_from_a_cdi_source_is_annotated),
+        cmocka_unit_test(an_upload_is_created_and_owned_by_its_pvc),
+        cmocka_unit_test(cdi_import_annotations_become_an_import),
+        cmocka_unit_test(cdi_clone_annotations_become_a_clone),
+        cmocka_unit_test(the_gateway_ca_is_patched_into_api_service_and_webhook)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

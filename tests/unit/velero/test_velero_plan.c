@@ -66,7 +66,7 @@ static void assert_related(const char *object, const char *want)
     assert_string_equal(got, want);
 }
 
-static void related_objects(void **state)
+static void the_related_objects_of_each_kind_are_listed(void **state)
 {
     static const struct {
         const char *object, *want;
@@ -110,7 +110,7 @@ static void related_objects(void **state)
 }
 
 /* Velero removes the source of a Bound claim before a plugin sees it. */
-static void source_of_bound_claims(void **state)
+static void the_source_that_velero_strips_from_a_bound_pvc_is_saved(void **state)
 {
 #define MANAGED_BY(field)                                                                    \
     ",'managedFields':[{'fieldsV1':{'f:spec':{'f:size':{}}}},{'fieldsV1':{'f:spec':{'" field \
@@ -144,7 +144,7 @@ static void source_of_bound_claims(void **state)
     assert_null(dc_json_at(claim, "spec.dataSourceRef"));
 }
 
-static void changes_of_claims(void **state)
+static void each_verdict_changes_the_restored_pvc_accordingly(void **state)
 {
     /* As the API server stores it: dataSource is a copy. */
 #define FILLED "'dataSource':{'kind':'Import'}," IMPORT ",'volumeName':'v','size':1"
@@ -193,7 +193,7 @@ static void changes_of_claims(void **state)
     }
 }
 
-static void datavolumes(void **state)
+static void a_restored_datavolume_adopts_a_pvc_that_has_its_data(void **state)
 {
 #define DATAVOLUME(manager, more) \
     "{'metadata':{'name':'c','managedFields':[{'manager':'" manager "'}]" more "}}"
@@ -224,7 +224,7 @@ static void datavolumes(void **state)
 }
 
 /* It keeps what it has, and is not passed off as the disk of its DataVolume. */
-static void claim_that_was_not_filled(void **state)
+static void an_unpopulated_pvc_is_annotated_in_the_backup(void **state)
 {
     dc_autojson json_t *stored = parse(CLAIM(OF_DV, PASSING, "Bound"));
 
@@ -239,10 +239,12 @@ static void claim_that_was_not_filled(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(related_objects),           cmocka_unit_test(source_of_bound_claims),
+        cmocka_unit_test(the_related_objects_of_each_kind_are_listed),
+        cmocka_unit_test(the_source_that_velero_strips_from_a_bound_pvc_is_saved),
 
-        cmocka_unit_test(changes_of_claims),         cmocka_unit_test(datavolumes),
-        cmocka_unit_test(claim_that_was_not_filled),
+        cmocka_unit_test(each_verdict_changes_the_restored_pvc_accordingly),
+        cmocka_unit_test(a_restored_datavolume_adopts_a_pvc_that_has_its_data),
+        cmocka_unit_test(an_unpopulated_pvc_is_annotated_in_the_backup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -248,7 +248,7 @@ static int end_plugin(void **state)
     return 0;
 }
 
-static void answers_as_plugin(void **state)
+static void the_plugin_reports_its_health_and_its_actions(void **state)
 {
     Grpc__Health__V1__HealthCheckRequest health = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
     Generated__Empty empty = GENERATED__EMPTY__INIT;
@@ -277,7 +277,7 @@ static ProtobufCBinaryData bytes_of(const char *text)
 }
 
 /* The object goes back as it has come, with its source; what has no data yet is told in the log, as go-plugin reads it. */
-static void backs_up(void **state)
+static void a_backup_returns_the_object_and_warns_about_missing_data(void **state)
 {
     static const char claim[] = CLAIM(SOURCE, "Pending");
     Generated__BackupItemActionAppliesToRequest which =
@@ -314,7 +314,7 @@ static void backs_up(void **state)
 }
 
 /* Of a Bound claim, Velero has removed the source by then: it is read from the cluster, and noted. */
-static void notes_source(void **state)
+static void a_backup_records_the_source_of_a_bound_pvc(void **state)
 {
     static const char claim[] = "{\"apiVersion\":\"v1\",\"kind\":\"PersistentVolumeClaim\","
                                 "\"metadata\":{\"name\":\"c\","
@@ -338,7 +338,7 @@ static void notes_source(void **state)
     protobuf_c_message_free_unpacked(&r->base, NULL);
 }
 
-static void keeps_together(void **state)
+static void a_pvc_and_its_source_are_in_one_item_block(void **state)
 {
     V1__ItemBlockActionGetRelatedItemsRequest req =
         V1__ITEM_BLOCK_ACTION_GET_RELATED_ITEMS_REQUEST__INIT;
@@ -378,7 +378,7 @@ static bool restore_gives(struct host *h, const char *object, const char *files,
     return contains;
 }
 
-static void restores(void **state)
+static void a_restore_adapts_pvcs_and_datavolumes(void **state)
 {
     static const char claim[] = CLAIM(SOURCE ",\"volumeName\":\"v\"", "Bound");
     static const char datavolume[] =
@@ -404,7 +404,7 @@ static void restores(void **state)
 }
 
 /* What is no object is an error of that call, and not the end of the plugin. */
-static void refuses_garbage(void **state)
+static void an_invalid_object_fails_only_its_own_call(void **state)
 {
     Generated__ExecuteRequest req = GENERATED__EXECUTE_REQUEST__INIT;
     struct host *h = *state;
@@ -421,12 +421,18 @@ static void refuses_garbage(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(answers_as_plugin, start_plugin, end_plugin),
-        cmocka_unit_test_setup_teardown(backs_up, start_plugin, end_plugin),
-        cmocka_unit_test_setup_teardown(notes_source, start_plugin, end_plugin),
-        cmocka_unit_test_setup_teardown(keeps_together, start_plugin, end_plugin),
-        cmocka_unit_test_setup_teardown(restores, start_plugin, end_plugin),
-        cmocka_unit_test_setup_teardown(refuses_garbage, start_plugin, end_plugin),
+        cmocka_unit_test_setup_teardown(the_plugin_reports_its_health_and_its_actions,
+                                        start_plugin, end_plugin),
+        cmocka_unit_test_setup_teardown(
+            a_backup_returns_the_object_and_warns_about_missing_data, start_plugin, end_plugin),
+        cmocka_unit_test_setup_teardown(a_backup_records_the_source_of_a_bound_pvc,
+                                        start_plugin, end_plugin),
+        cmocka_unit_test_setup_teardown(a_pvc_and_its_source_are_in_one_item_block,
+                                        start_plugin, end_plugin),
+        cmocka_unit_test_setup_teardown(a_restore_adapts_pvcs_and_datavolumes, start_plugin,
+                                        end_plugin),
+        cmocka_unit_test_setup_teardown(an_invalid_object_fails_only_its_own_call, start_plugin,
+                                        end_plugin),
     };
 
     (void)signal(SIGPIPE, SIG_IGN); /* of a client that has read enough */
