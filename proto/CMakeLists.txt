@@ -27,12 +27,14 @@ decant_protoc(${PROTOBUF_INCLUDE} google/protobuf/timestamp.proto)
 decant_protoc(${PROTOBUF_INCLUDE} google/protobuf/wrappers.proto)
 decant_protoc(${PROJECT_SOURCE_DIR} proto/csi.proto)
 decant_protoc(${PROJECT_SOURCE_DIR} proto/decant.proto)
-decant_protoc(${PROJECT_SOURCE_DIR} proto/go_plugin.proto)
 decant_protoc(${PROJECT_SOURCE_DIR} proto/health.proto)
 decant_protoc(${PROJECT_SOURCE_DIR} proto/pluginregistration.proto)
 decant_protoc(${PROJECT_SOURCE_DIR} proto/status.proto)
-decant_protoc(${PROJECT_SOURCE_DIR} proto/velero.proto)
-decant_protoc(${PROJECT_SOURCE_DIR} proto/velero_item_block.proto)
+if(DECANT_WITH_PROTECTION)
+    decant_protoc(${PROJECT_SOURCE_DIR} proto/go_plugin.proto)
+    decant_protoc(${PROJECT_SOURCE_DIR} proto/velero.proto)
+    decant_protoc(${PROJECT_SOURCE_DIR} proto/velero_item_block.proto)
+endif()
 
 # What the messages look like, for the tests that compare and inspect them.
 add_custom_command(OUTPUT ${gen}/proto.desc

@@ -21,13 +21,16 @@ RUN export DEBIAN_FRONTEND=noninteractive && apt-get update && apt-get upgrade -
     apt-get clean
 
 FROM toolchain AS programs
+# PRESET=populator leaves out backups and restores, CDI's API, and the targets decant-gateway and decant-velero.
+ARG PRESET=release
+# Further options for CMake, such as -DDECANT_WITH_GATEWAY=ON.
+ARG CMAKE_OPTIONS=
 COPY . .
 # The programs are stripped, so skip the debug information. The build type Release would disable asserts.
-RUN cmake -B build -G Ninja -DDECANT_TESTS=OFF -DCMAKE_BUILD_TYPE=None -DCMAKE_C_FLAGS=-O2 && cmake --build build
+RUN cmake --preset "$PRESET" $CMAKE_OPTIONS -B build -G Ninja -DDECANT_TESTS=OFF -DCMAKE_BUILD_TYPE=None -DCMAKE_C_FLAGS=-O2 && cmake --build build
 
 FROM programs AS roots
-RUN deploy/image/build --roots /roots \
-    decant-controller decant-node decant-csi decant-gateway decant-velero kubectl-decant
+RUN deploy/image/build --roots /roots && deploy/image/build --roots /roots kubectl-decant
 
 FROM programs AS plugin-archive
 RUN deploy/package/plugin build/bin /plugin

@@ -3,7 +3,11 @@
 #   decant        the programs, with manual pages, completion for bash, units for systemd
 #   libdecant0    the engine and the agent as a library
 #   libdecant-dev what is needed to compile with it
-foreach(name IN ITEMS node csi controller gateway)
+set(servers node csi controller)
+if(DECANT_WITH_GATEWAY)
+    list(APPEND servers gateway)
+endif()
+foreach(name IN LISTS servers)
     set(page ${CMAKE_BINARY_DIR}/man/decant-${name}.8)
     add_custom_command(OUTPUT ${page}
         COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_BINARY_DIR}/man
@@ -20,7 +24,11 @@ install(FILES decant-node.service decant-csi@.service DESTINATION lib/systemd/sy
 file(CREATE_LINK decant ${CMAKE_CURRENT_BINARY_DIR}/kubectl-decant SYMBOLIC)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/kubectl-decant DESTINATION ${CMAKE_INSTALL_BINDIR})
 
-# The project has no mailbox, so whoever publishes packages names their own.
+if(NOT DECANT_IS_FULL)
+    return()
+endif()
+
+# The project has no email address, so whoever publishes packages specifies their own.
 set(DECANT_MAINTAINER "" CACHE STRING "Maintainer of the Debian packages: NAME <ADDRESS>")
 set(maintainer "${DECANT_MAINTAINER}")
 if(NOT maintainer)

@@ -4,7 +4,7 @@ decant_library(base CONVERSION
         crypto/checksum_list.c crypto/crc.c crypto/digest.c crypto/gmac.c crypto/md5.c
         crypto/md5_lanes.c crypto/pem.c crypto/signed_token.c
         program/complete.c program/help.c program/opts.c program/startup.c
-        program/struct_compat.c
+        program/built_features.c program/struct_compat.c
         system/credential_helper.c system/executable_path.c system/file_system.c system/files.c
         system/cgroup.c system/memory.c system/sandbox_broker.c system/thread.c
         text/base64.c text/buf.c text/json.c text/normalize_text.c text/pasted_key.c text/text.c
@@ -12,8 +12,9 @@ decant_library(base CONVERSION
         time/backoff.c time/clock.c time/retention.c time/time_zone.c
         volume/claim_size.c volume/permit.c volume/sink.c volume/stage.c volume/test_pattern.c
     LINK PkgConfig::JANSSON PkgConfig::OPENSSL Threads::Threads)
+decant_feature_table(program/built_features.c)
 
-# For programs: what they free is overwritten. Sanitizers have a free() of their own.
+# Makes a program overwrite the memory that it frees. The sanitizers replace free() themselves.
 if(DECANT_SANITIZE)
     add_library(wipe_on_free INTERFACE)
 else()

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(gateway CONVERSION
-    SOURCES agent_upload.c agents.c download.c download_request.c export_reader.c http_put.c
+    SOURCES agent_upload.c agents.c http_put.c
         ipv6_relay.c listener.c locate_agent.c metrics.c peer_health.c request.c resolve.c tus.c
-        virtctl.c
     LINK decant_base decant_web decant_net decant_rpc CIVETWEB::CIVETWEB)
+decant_feature(PROTECTION decant_gateway SOURCES download.c download_request.c export_reader.c)
+decant_feature(CDI decant_gateway SOURCES virtctl.c)
 
 # What CivetWeb loads for TLS: see tls/libssl.c. In the build tree and installed it is at the same
 # place, seen from the program. No RUNPATH, for that is not asked when a library that has none loads

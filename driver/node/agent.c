@@ -11,6 +11,7 @@
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "decant/log.h"
+#include "node/features.h"
 #include "node/http.h"
 #include "node/metrics.h"
 #include "node/service/service.h"
@@ -84,18 +85,21 @@ static int start_server(struct dc_agent *agent, const struct dc_agent_config *co
         .methods = dc_clone_source_methods(),
         .service = agent,
     };
-    agent->services[3] = (struct dc_rpc_service){
-        .desc = &decant__v1alpha1__exports__descriptor,
-        .methods = dc_export_methods(),
-        .service = agent,
-    };
+    size_t n_services = 3;
+
+    if (dc_agent_features.get_export_methods)
+        agent->services[n_services++] = (struct dc_rpc_service){
+            .desc = &decant__v1alpha1__exports__descriptor,
+            .methods = dc_agent_features.get_export_methods(),
+            .service = agent,
+        };
     const struct dc_rpc_server_config rpc = {
         .endpoint = config->endpoint,
         .tls = {.dir = config->tls_dir, .peer_name = config->tls_dir ? CONTROLLER : NULL},
         .guests = guests,
         .n_guests = DC_LEN(guests),
         .services = agent->services,
-        .n_services = DC_LEN(agent->services),
+        .n_services = n_services,
         .workers = WORKERS,
         .queue = QUEUE,
         .pool_per_service = true,
@@ -150,7 +154,7 @@ static int apply_config(struct dc_agent *agent, const struct dc_agent_config *co
     dc_source_volumes_init(&agent->source_volumes);
     dc_driver_cache_init(&agent->drivers);
     dc_clone_sources_init(&agent->clone_sources);
-    dc_served_exports_init(&agent->served_exports);
+    dc_monitor_init(&agent->served_exports.monitor);
     agent->kubelet_dir = config->kubelet_dir ? config->kubelet_dir : "/var/lib/kubelet";
     agent->state_dir = config->state_dir;
     agent->stop_ms = config->stop_ms ? config->stop_ms : STOP_MS;
@@ -294,7 +298,7 @@ bool dc_agent_stop(struct dc_agent *agent)
     dc_source_volumes_done(&agent->source_volumes);
     dc_driver_cache_done(&agent->drivers);
     dc_clone_sources_done(&agent->clone_sources);
-    dc_served_exports_done(&agent->served_exports);
+    dc_monitor_done(&agent->served_exports.monitor);
     free(agent->spill_dir);
     /* Unlock the state directory last, once no volume can be attached. */
     dc_close_at(&agent->lock_fd);

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/program/built_features.h"
 #include "base/program/opts.h"
 #include "base/program/startup.h"
 #include "decant/agent.h"
@@ -441,7 +442,8 @@ static int run_agent(const struct settings *s, const sigset_t *signals)
     dc_rpc_release_startup_memory();
     (void)snprintf(port, sizeof port, "%d", dc_agent_port(agent));
     dc_log(DC_LOG_INFO, "node", "serving", {"node", s->agent.node_name}, {"port", port},
-           {"http", s->agent.http_endpoint}, {"version", DECANT_VERSION});
+           {"http", s->agent.http_endpoint}, {"version", DECANT_VERSION},
+           {"built_without", dc_list_missing_features()});
 
     wait_for_shutdown(agent, signals, s->worker);
     int code = s->worker && dc_table_has_unfinished_work(agent->table) ? EXIT_INTERRUPTED : 0;

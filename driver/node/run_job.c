@@ -26,6 +26,7 @@
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "node/agent.h"
+#include "node/features.h"
 
 #define DETACH_RETRY_MS     500u
 #define DETACH_RETRY_MAX_MS 8000u
@@ -167,8 +168,8 @@ static int do_work(struct job_run *r, struct dc_err *err)
     if (r->job->kind == DC_JOB_CLONE_SOURCE)
         return dc_clone_source_serve(r->agent, r->job, r->req, &r->source_volume, err);
     if (r->job->lane == DC_LANE_PUSHES)
-        return dc_export_push(r->agent, r->job, r->req, &r->source_volume, err);
-    return dc_export_serve(r->agent, r->job, r->req, &r->source_volume, err);
+        return dc_agent_features.push_export(r->agent, r->job, r->req, &r->source_volume, err);
+    return dc_agent_features.serve_export(r->agent, r->job, r->req, &r->source_volume, err);
 }
 
 /* Attaches the volume of a job that only reads. */

@@ -5,6 +5,6 @@ decant_library(sandbox
         task.c tree_reader_proxy.c
     LINK decant_export decant_fill)
 
-# For programs only: it replaces two functions of the C library.
-add_library(sandboxed_child OBJECT child.c child_broker.c child_task.c child_tree.c)
+# Only programs link this, because it replaces two functions of the C library.
+add_library(sandboxed_child OBJECT EXCLUDE_FROM_ALL child.c child_broker.c child_task.c child_tree.c)
 target_link_libraries(sandboxed_child PRIVATE decant_sandbox)

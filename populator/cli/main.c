@@ -13,11 +13,10 @@
 #include "base/program/startup.h"
 #include "cli/backups/options.h"
 #include "cli/commands.h"
-#include "cli/transfer/measure_archive.h"
+#include "cli/features.h"
 #include "copy/options.h"
 #include "copy/report.h"
 #include "copy/signals.h"
-#include "push/sandboxed_push.h"
 #include "sandbox/sandbox.h"
 #include "sink/sinks.h"
 
@@ -85,6 +84,7 @@ struct program {
     struct backups_tables backups_tables;
     struct dc_program commands[FIRST_OF_BACKUPS + BACKUPS_COMMANDS + 1];
     struct dc_manual_section sections[SECTIONS_MAX];
+    struct cli_overview overview;
     struct dc_tool tool;
 };
 
@@ -114,10 +114,11 @@ static void program_init(struct program *p)
     for (size_t i = 0; i < BACKUPS_COMMANDS; i++)
         p->commands[FIRST_OF_BACKUPS + i] = p->backups_tables.commands[i];
     collect_manual_sections(p);
+    cli_filter_overview(overview, &p->overview);
     p->tool = (struct dc_tool){
         .name = "decant",
         .summary = "imports, copies and backs up Kubernetes volumes and disk images",
-        .overview = overview,
+        .overview = p->overview.sections,
         .commands = p->commands,
         .sections = p->sections};
 }
@@ -180,8 +181,7 @@ int main(int argc, char **argv)
     const struct dc_program *command = NULL;
     struct program p;
 
-    dc_sandboxed_main(argc, argv,
-                      (const struct dc_task *const[]){&dc_push_task, &cli_survey_task, NULL});
+    dc_sandboxed_main(argc, argv, cli_sandbox_tasks);
     reserve_standard_streams();
     dc_disable_openssl_atexit();
     dc_sink_silence_fallback();
@@ -197,6 +197,8 @@ int main(int argc, char **argv)
               stderr);
         return COPY_EXIT_USAGE;
     }
+    if (word < argc && cli_refuse_missing_command(argv[word]))
+        return COPY_EXIT_USAGE;
     switch (dc_tool_parse(&p.tool, argc, argv, &command)) {
     case DC_OPTS_EXIT_OK:
         return COPY_EXIT_OK;

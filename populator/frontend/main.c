@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "base/program/built_features.h"
 #include "base/program/opts.h"
 #include "base/program/startup.h"
 #include "decant/log.h"
@@ -160,7 +161,7 @@ static int run_gateway(const struct settings *s, const sigset_t *signals)
     }
     (void)snprintf(port, sizeof port, "%d", dc_gw_port(server));
     dc_log(DC_LOG_INFO, "gateway", "serving", {"port", port}, {"http", s->gw.http},
-           {"version", DECANT_VERSION});
+           {"version", DECANT_VERSION}, {"built_without", dc_list_missing_features()});
     wait_for_shutdown(server, signals);
     dc_log(DC_LOG_INFO, "gateway", "stopping");
     dc_gw_stop(server);

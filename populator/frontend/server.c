@@ -9,14 +9,16 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/program/built_features.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "frontend/api_client.h"
+#include "frontend/features.h"
 #include "gateway/metrics.h"
 #include "gateway/request.h"
 #include "gateway/resolve.h"
-#include "profiles/profiles.h"
+#include "runtime/cdi_names.h"
 
 /* --- Routing --- */
 
@@ -100,12 +102,34 @@ static bool is_tus(const struct dc_gw_request *r)
            strcmp(r->method, "PATCH") == 0;
 }
 
+/* Replies with 501, and returns true, if this build leaves out the feature. */
+static bool refuse_if_missing(struct dc_gw_request *r, const char *feature, const char *what)
+{
+    struct dc_err err = {0};
+
+    if (dc_require_feature(feature, what, &err) == 0)
+        return false;
+    dc_gw_reply(r, 501, dc_err_reason(err.kind), NULL, "%s", err.msg);
+    return true;
+}
+
+/* Returns false if the path is not that of an export. */
+static bool route_export(struct dc_gw_request *r)
+{
+    static const char prefix[] = "/v1/export/";
+
+    if (dc_gw_features.handle_download)
+        return dc_gw_features.handle_download(r) || dc_gw_features.handle_manifests(r);
+    return strncmp(r->info->local_uri, prefix, strlen(prefix)) == 0 &&
+           refuse_if_missing(r, DC_FEATURE_PROTECTION, "downloading an export");
+}
+
 static void route_request(struct dc_gw_request *r)
 {
     const char *path = r->info->local_uri;
     const struct virtctl_path *v = virtctl_path(path);
 
-    if (dc_gw_handle_download(r) || dc_gw_handle_manifests(r))
+    if (route_export(r) || (v && refuse_if_missing(r, DC_FEATURE_CDI, "virtctl image-upload")))
         return;
     if (v) {
         r->protocol = DC_GW_VIRTCTL;
@@ -113,7 +137,7 @@ static void route_request(struct dc_gw_request *r)
         if (strcmp(r->method, "OPTIONS") == 0)
             dc_gw_tus_options(r);
         else if (is_authorized(r))
-            dc_gw_handle_virtctl(r, v->async, v->form);
+            dc_gw_features.handle_virtctl(r, v->async, v->form);
         return;
     }
     if (!parse_upload_path(r, path)) {
@@ -290,6 +314,8 @@ static int start_api_client(struct dc_gw_server *server, struct dc_err *err)
 int dc_gw_start(const struct dc_gw_config *config, struct dc_gw_server **ret,
                 struct dc_err *err)
 {
+    if (config->api_listen && dc_require_feature(DC_FEATURE_CDI, "--api-listen", err) != 0)
+        return -1;
     struct dc_gw_server *server = calloc(1, sizeof *server);
 
     if (!server)
@@ -302,7 +328,7 @@ int dc_gw_start(const struct dc_gw_config *config, struct dc_gw_server **ret,
         dc_gw_metrics_new(config->http, server->resolver, &server->gw.metrics, err) != 0 ||
         dc_gw_tls_profile_new(&server->tls_profile, err) != 0 ||
         start_api_client(server, err) != 0 || start_public_listener(server, err) != 0 ||
-        (config->api_listen && dc_gw_api_start(server, err) != 0)) {
+        (config->api_listen && dc_gw_features.start_api(server, err) != 0)) {
         dc_gw_stop(server);
         return -1;
     }

@@ -34,3 +34,6 @@
 /* The APIService and the webhook through which the API server calls the gateway. */
 #define DC_UPLOAD_API_SERVICE "v1beta1.upload.cdi.kubevirt.io"
 #define DC_UPLOAD_WEBHOOK     "decant-upload-targets"
+
+/* The name of the only CDIConfig. */
+#define DC_CDI_CONFIG_NAME "config"

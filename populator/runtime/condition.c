@@ -2,6 +2,8 @@
 /* runtime/condition.c - builds a status condition, preserving unchanged timestamps. */
 #include "runtime/condition.h"
 
+#include "runtime/stop_names.h"
+
 json_t *dc_condition_make(const char *type, bool is, const char *reason, const char *message,
                           const json_t *before, const char *now)
 {
@@ -41,4 +43,12 @@ void dc_condition_remove(json_t *status, const char *type)
     for (size_t i = 0; i < json_array_size(all); i++)
         if (dc_json_text_is(json_array_get(all, i), "type", type))
             (void)json_array_remove(all, i);
+}
+
+const json_t *dc_readiness_find_unmet(const json_t *operation)
+{
+    const json_t *condition =
+        dc_json_find(dc_json_at(operation, "status.conditions"), "type", DC_WORKLOAD_READY);
+
+    return dc_json_text_is(condition, "status", "True") ? NULL : condition;
 }

@@ -19,3 +19,6 @@ json_t *dc_condition_make(const char *type, bool is, const char *reason, const c
 bool dc_condition_put(json_t *status, const char *type, const char *value, const char *reason,
                       const char *message, const char *now);
 void dc_condition_remove(json_t *status, const char *type);
+
+/* Returns the condition WorkloadReady if it is Unknown or False, and otherwise NULL. */
+const json_t *dc_readiness_find_unmet(const json_t *operation);

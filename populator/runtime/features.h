@@ -4,10 +4,8 @@
  * roles.
  */
 #pragma once
+#include "base/program/built_features.h"
 #include "kube/resource.h"
-
-#define DC_FEATURE_PROTECTION "protection"
-#define DC_FEATURE_CDI        "cdi"
 
 /* The label by which the manifests assign CRDs, roles and policies to a feature. */
 #define DC_LABEL_FEATURE DC_KUBE_GROUP "/feature"

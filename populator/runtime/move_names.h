@@ -17,3 +17,9 @@
  * in "spec.storageClassName,spec.accessModes", and may be empty.
  */
 #define DC_WR_ANNOTATION_MOVED "protection.decant.dev/moved"
+
+/*
+ * On a PV: the UID of the replaced PVC. A PV that an administrator has given to another PVC is
+ * left alone.
+ */
+#define DC_WR_ANNOTATION_REPLACED DC_PREFIX "replaced-claim-uid"

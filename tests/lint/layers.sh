@@ -69,7 +69,7 @@ awk -v system_re="^($system)\$" -v table=$table '
         line = $0
         while (match(line, /(decant_[a-z]+|PkgConfig::[A-Z0-9_]+)/)) {
             word = substr(line, RSTART, RLENGTH); line = substr(line, RSTART + RLENGTH)
-            if (word ~ /^decant_(library|program|test|messages|protoc)$/) {
+            if (word ~ /^decant_(library|feature|program|test|messages|protoc)$/) {
                 if (word == "decant_messages") check("proto", "link " word)
                 continue
             }

@@ -27,3 +27,29 @@ function(decant_program name library)
     target_link_libraries(${name} PRIVATE decant_${library} wipe_on_free)
     install(TARGETS ${name} RUNTIME DESTINATION ${PROGRAM_DESTINATION})
 endfunction()
+
+# decant_feature_table(FILE...) defines DC_WITH_PROTECTION, DC_WITH_CDI and DC_WITH_GATEWAY as 0 or 1 for
+# these files. All other objects are the same in every build, so a compiler cache can reuse them.
+function(decant_feature_table)
+    set(definitions)
+    set(missing)
+    foreach(feature IN ITEMS PROTECTION CDI GATEWAY)
+        list(APPEND definitions DC_WITH_${feature}=$<BOOL:${DECANT_WITH_${feature}}>)
+        if(NOT DECANT_WITH_${feature})
+            string(TOLOWER ${feature} name)
+            list(APPEND missing ${name})
+        endif()
+    endforeach()
+    list(JOIN missing ", " missing)
+    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_DEFINITIONS ${definitions} "DC_MISSING_FEATURES=\"${missing}\"")
+endfunction()
+
+# decant_feature(FEATURE TARGET [SOURCES ...] [LINK ...]) adds sources and libraries to a target if
+# DECANT_WITH_FEATURE is on.
+function(decant_feature feature target)
+    cmake_parse_arguments(FEATURE "" "" "SOURCES;LINK" ${ARGN})
+    if(DECANT_WITH_${feature})
+        target_sources(${target} PRIVATE ${FEATURE_SOURCES})
+        target_link_libraries(${target} PUBLIC ${FEATURE_LINK})
+    endif()
+endfunction()

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/program/built_features.h"
 
 static const struct dc_opt *opt_find(const struct dc_program *p, const char *name, size_t len)
 {
@@ -278,7 +279,7 @@ static enum dc_opts_result parse_program(struct parse *w)
     if (w->wants_help || has_argument(w->argc, w->argv, "--help"))
         dc_program_help(w->tool, w->p, stdout);
     else if (has_argument(w->argc, w->argv, "--version"))
-        printf("%s %s\n", w->p->name, DECANT_VERSION);
+        dc_print_version(w->p->name, stdout);
     else
         return rc == 0 ? DC_OPTS_RUN : report_usage_error(w->p->name, &err);
     return finish_output(w->p->name);
@@ -427,7 +428,7 @@ enum dc_opts_result dc_tool_parse(const struct dc_tool *tool, int argc, char **a
     if (strcmp(word, "help") == 0)
         dc_tool_help(tool, stdout);
     else if (strcmp(word, "version") == 0 || has_argument(argc, argv, "--version"))
-        printf("%s %s\n", tool->name, DECANT_VERSION);
+        dc_print_version(tool->name, stdout);
     else if (has_argument(argc, argv, "--man"))
         dc_tool_manual(tool, stdout);
     else

@@ -29,9 +29,6 @@ struct dc_served_exports {
     struct dc_monitor monitor; /* No other lock is taken while this one is held. */
     struct dc_served_export *first;
 };
-void dc_served_exports_init(struct dc_served_exports *all);
-/* Call after all jobs have ended. */
-void dc_served_exports_done(struct dc_served_exports *all);
 
 /* The methods of decant.v1alpha1.Exports. */
 const struct dc_rpc_method *dc_export_methods(void);

@@ -36,17 +36,6 @@ struct dc_served_export {
     struct dc_served_export *next;
 };
 
-void dc_served_exports_init(struct dc_served_exports *all)
-{
-    dc_monitor_init(&all->monitor);
-    all->first = NULL;
-}
-
-void dc_served_exports_done(struct dc_served_exports *all)
-{
-    dc_monitor_done(&all->monitor);
-}
-
 /* --- List of served exports --- */
 
 static void add_export(struct dc_served_exports *all, struct dc_served_export *e)

@@ -5,9 +5,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/program/built_features.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "location/source_kinds.h"
+#include "node/features.h"
 #include "node/jobs/table.h"
 #include "node/service/service.h"
 #include "node/volume.h"
@@ -295,6 +297,8 @@ static int start_export(struct dc_agent *agent, struct dc_rpc_call *call,
 {
     struct dc_request *req;
 
+    if (dc_require_feature(DC_FEATURE_PROTECTION, "exporting a volume", err) != 0)
+        return dc_fail_known_method(err);
     if (dc_request_new_export(msg, agent->local_volume, &req, err) != 0)
         return -1;
     return start_job(agent, call, req, reply, err);
@@ -474,6 +478,14 @@ static int on_list(void *service, struct dc_rpc_call *call, const ProtobufCMessa
     return rc;
 }
 
+static int on_bucket_call(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                          ProtobufCMessage *reply, struct dc_err *err)
+{
+    if (dc_require_feature(DC_FEATURE_PROTECTION, "accessing backups", err) != 0)
+        return dc_fail_known_method(err);
+    return dc_agent_features.serve_object(service, call, msg, reply, err);
+}
+
 const struct dc_rpc_method *dc_node_methods(void)
 {
     static const struct dc_rpc_method methods[] = {
@@ -487,16 +499,16 @@ const struct dc_rpc_method *dc_node_methods(void)
         {.name = "RecordHandover", .unary = dc_node_record_handover},
         {.name = "FindHandovers", .unary = dc_node_find_handovers},
         {.name = "ProbeSource", .unary = dc_node_probe},
-        {.name = "StoreObject", .unary = dc_node_serve_object},
-        {.name = "LoadObject", .unary = dc_node_serve_object},
-        {.name = "StoreLockedObject", .unary = dc_node_serve_object},
-        {.name = "RemoveObjects", .unary = dc_node_serve_object},
-        {.name = "ReserveFolder", .unary = dc_node_serve_object},
-        {.name = "AdoptBackups", .unary = dc_node_serve_object},
-        {.name = "SyncBackups", .unary = dc_node_serve_object},
-        {.name = "FindBackup", .unary = dc_node_serve_object},
-        {.name = "ExtendLocks", .unary = dc_node_serve_object},
-        {.name = "RemoveBackup", .unary = dc_node_serve_object},
+        {.name = "StoreObject", .unary = on_bucket_call},
+        {.name = "LoadObject", .unary = on_bucket_call},
+        {.name = "StoreLockedObject", .unary = on_bucket_call},
+        {.name = "RemoveObjects", .unary = on_bucket_call},
+        {.name = "ReserveFolder", .unary = on_bucket_call},
+        {.name = "AdoptBackups", .unary = on_bucket_call},
+        {.name = "SyncBackups", .unary = on_bucket_call},
+        {.name = "FindBackup", .unary = on_bucket_call},
+        {.name = "ExtendLocks", .unary = on_bucket_call},
+        {.name = "RemoveBackup", .unary = on_bucket_call},
         {0},
     };
 

@@ -13,6 +13,7 @@
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
+#include "runtime/cdi_names.h"
 
 #include "base/text/json.h"
 #include "runtime/frame/controller.h"
@@ -74,7 +75,6 @@ bool dc_profile_prefers_snapshot_class(const json_t *class, const json_t *profil
 
 /* --- config.c --- */
 
-#define DC_CDI_CONFIG_NAME "config"
 /* Name of the CDI object that Decant creates if there is none. */
 #define DC_CDI_NAME "cdi"
 

@@ -15,8 +15,8 @@
 #include "cli/common/wait.h"
 #include "cli/doctor/check.h"
 #include "kube/object.h"
-#include "restores/old_volumes.h"
 #include "runtime/cache_names.h"
+#include "runtime/move_names.h"
 #include "runtime/storage/kept_inventory.h"
 #include "runtime/storage/private_storage.h"
 

@@ -10,8 +10,8 @@
 #include "cli/common/pvc_status.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
+#include "runtime/condition.h"
 #include "runtime/schedule/schedule.h"
-#include "workloads/readiness.h"
 
 const enum dc_kube_kind cli_protection_kinds[] = {
     DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_VOLUMEEXPORT, DC_KUBE_WORKLOADRESTORE};

@@ -9,17 +9,13 @@
  */
 #pragma once
 #include "runtime/frame/reconciler.h"
+#include "runtime/move_names.h"
 #include "runtime/names.h"
 
 /* Keeps an undo snapshot until its PVs are freed. */
 #define DC_WR_UNDO_FINALIZER DC_PROTECTION_GROUP "/old-volumes"
 /* On a PV: the UID of the undo snapshot for which it is retained. */
 #define DC_WR_ANNOTATION_UNDO DC_PREFIX "undo-snapshot-uid"
-/*
- * On a PV: the UID of the replaced PVC. A PV that an administrator has given to another PVC is
- * left alone.
- */
-#define DC_WR_ANNOTATION_REPLACED DC_PREFIX "replaced-claim-uid"
 
 /* Returns the reclaim policy that the PV would have if no restore had retained it. */
 const char *dc_wr_get_own_policy(const json_t *volume);

@@ -53,14 +53,6 @@ struct findings {
     struct problem problem;
 };
 
-const json_t *dc_readiness_find_unmet(const json_t *operation)
-{
-    const json_t *condition =
-        dc_json_find(dc_json_at(operation, "status.conditions"), "type", DC_WORKLOAD_READY);
-
-    return dc_json_text_is(condition, "status", "True") ? NULL : condition;
-}
-
 static void index_if_not_ready(const json_t *operation, struct dc_keys *ret)
 {
     if (dc_readiness_find_unmet(operation))

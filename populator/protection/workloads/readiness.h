@@ -8,13 +8,12 @@
  * time that a pod keeps failing until the workloads run. True is final.
  */
 #pragma once
+#include "runtime/condition.h"
 #include "runtime/frame/reconciler.h"
 
 /* The controller must watch pods and both kinds of operations. */
 extern const struct dc_reconciler dc_snapshot_readiness_reconciler;
 extern const struct dc_reconciler dc_restore_readiness_reconciler;
 
-/* Returns the condition WorkloadReady if it is Unknown or False, and otherwise NULL. */
-const json_t *dc_readiness_find_unmet(const json_t *operation);
-/* Returns the operations of one kind, in all namespaces, that have such a condition. */
+/* Returns the operations of one kind, in all namespaces, with an unmet WorkloadReady. */
 const json_t *dc_readiness_list_unmet(struct dc_view *v, enum dc_kube_kind kind);

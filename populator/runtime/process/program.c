@@ -75,7 +75,8 @@ static int run_controllers(const struct dc_settings *s, struct dc_runtime *rt,
         rc = dc_runtime_http_start(s->http, rt, controllers, &http, err);
     if (rc == 0) {
         dc_log(DC_LOG_INFO, "control", "started", {"server", rt->config->server},
-               {"http", s->http}, {"version", DECANT_VERSION});
+               {"http", s->http}, {"version", DECANT_VERSION},
+               {"built_without", dc_list_missing_features()});
         rc = run_loop(rt, stop, err);
     }
     dc_runtime_http_stop(http);

@@ -213,6 +213,7 @@ static enum dc_opts_result parse_options(struct dc_settings *s, const char *summ
 static int check_disabled(const struct dc_opt_list *disabled,
                           const struct dc_controller_entry *entries, struct dc_err *err)
 {
+    const char *missing = dc_list_missing_features();
     char names[NAMES_SIZE];
 
     for (size_t i = 0; i < disabled->n; i++) {
@@ -223,8 +224,9 @@ static int check_disabled(const struct dc_opt_list *disabled,
         if (e->controller)
             continue;
         list_names(entries, names, sizeof names);
-        return dc_fail(err, DC_BAD_INPUT, 0, "--disable-controller %s: expected one of: %s",
-                       disabled->item[i], names);
+        return dc_fail(err, DC_BAD_INPUT, 0, "--disable-controller %s: expected one of: %s%s%s",
+                       disabled->item[i], names, missing ? ". This build leaves out: " : "",
+                       missing ? missing : "");
     }
     return 0;
 }
