@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Registers Decant's kinds. Without it, the volume-data-source-validator, where it runs, adds a warning to
-# each claim; nothing else depends on it. Needs the CRD of volumepopulator-crd.yaml.
+# Registers Decant's kinds with the volume-data-source-validator, which otherwise records a warning on each PVC
+# that uses them. Requires the CRD in volumepopulator-crd.yaml.
 apiVersion: populator.storage.k8s.io/v1beta1
 kind: VolumePopulator
 metadata:

@@ -60,6 +60,9 @@ cdi:
 vmexport:
   enabled: false # Serve the kind that `virtctl vmexport` uses. Only for clusters without KubeVirt; see deploy/docs/tasks/exports.md.
 
+volumePopulators:
+  enabled: true # Register Import, Clone and Upload as VolumePopulators, if the cluster has that API.
+
 classesWithoutCsi:
   rewriteClaims: false # Switch PVCs to Decant's wrapper StorageClass instead of rejecting them. Requires Kubernetes 1.36; see deploy/docs/tasks/kind-and-k3s.md.
   hostDirectories: [] # Additional directories on the nodes whose volumes may be cloned and exported.
