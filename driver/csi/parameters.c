@@ -135,6 +135,26 @@ int dc_parameters_parse(size_t n, const void *entries, struct dc_parameters *ret
     return 0;
 }
 
+const char *dc_parameters_find_harmful(const struct dc_parameters *p)
+{
+    const struct {
+        const char *name;
+        bool is_set;
+    } harmful[] = {
+        {"restores", p->restores != DC_RESTORES_EXACT},
+        {"readOnlyRestores", p->creates_views},
+        {"oldData", p->old_data},
+        {"directory", p->directory[0] != '\0'},
+        {"snapshotLifetime", p->owns_snapshots},
+        {"restoreMs", p->delay_ms[DC_DELAY_RESTORE] > 0},
+    };
+
+    for (size_t i = 0; i < DC_LEN(harmful); i++)
+        if (harmful[i].is_set)
+            return harmful[i].name;
+    return NULL;
+}
+
 Csi__V1__CapacityRange dc_parameters_round(const struct dc_parameters *p,
                                            const Csi__V1__CapacityRange *range)
 {
@@ -152,13 +172,13 @@ int dc_parameters_check_source(const struct dc_parameters *p, uint64_t bytes,
 {
     if (strcmp(p->pool, source_pool) != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "volume_content_source is in pool '%s', and the volume is to be in pool "
-                       "'%s': data stays in its pool",
+                       "volume_content_source is in pool '%s', and cannot be copied to a "
+                       "volume in pool '%s'",
                        source_pool, p->pool);
     if (p->exact_restore && bytes != source_bytes)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the volume is to have %llu bytes, and volume_content_source has %llu: "
-                       "with restoreSize exact, ask for that size and expand the volume",
+                       "%llu bytes were requested, but volume_content_source has %llu; with "
+                       "restoreSize exact, request that size and then expand the volume",
                        (unsigned long long)bytes, (unsigned long long)source_bytes);
     return 0;
 }

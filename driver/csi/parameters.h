@@ -113,6 +113,12 @@ int dc_parameters_parse(size_t n, const void *entries, struct dc_parameters *ret
                         struct dc_err *err);
 
 /*
+ * Returns the name of a parameter whose value can damage or expose a volume's data, or NULL if
+ * there is none.
+ */
+const char *dc_parameters_find_harmful(const struct dc_parameters *p);
+
+/*
  * Returns `range` with required_bytes rounded up to sizeStep. Invalid sizes are left for later
  * checks to reject.
  */

@@ -162,7 +162,7 @@ static int compute_digest(struct dc_cap *c, int mode, struct dc_err *err)
         dc_buf_adds(&all, c->flags[i]);
     }
     if (all.failed)
-        return dc_fail(err, DC_BAD_INPUT, 0, "mount_flags are too many");
+        return dc_fail(err, DC_BAD_INPUT, 0, "mount_flags has too many entries");
     return dc_sha256_hex(all.data, all.len, c->digest, err);
 }
 
@@ -263,7 +263,7 @@ int dc_capacity_choose(const Csi__V1__CapacityRange *range, uint64_t min_bytes,
     if (want == 0)
         want = DC_MIN(DEFAULT_BYTES, limit);
     if (want > VOLUME_BYTES_MAX)
-        return dc_fail(err, DC_NO_SPACE, 0, "%llu bytes are more than any volume can have",
+        return dc_fail(err, DC_NO_SPACE, 0, "%llu bytes exceed the maximum volume size",
                        (unsigned long long)want);
     want = DC_MAX(want, min_bytes);
     if (want > limit)
@@ -287,7 +287,7 @@ int dc_capacity_grow(const Csi__V1__CapacityRange *range, struct dc_capacity hav
                        "limit_bytes is %llu, and the volume has %llu bytes: it cannot shrink",
                        (unsigned long long)limit, (unsigned long long)have.capacity);
     if (want > VOLUME_BYTES_MAX)
-        return dc_fail(err, DC_NO_SPACE, 0, "%llu bytes are more than any volume can have",
+        return dc_fail(err, DC_NO_SPACE, 0, "%llu bytes exceed the maximum volume size",
                        (unsigned long long)want);
     /* Report exactly the requested capacity, because callers compare it. */
     uint64_t size = dc_align_up(want, SECTOR);

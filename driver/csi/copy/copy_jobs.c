@@ -125,7 +125,7 @@ static void *copy_thread(void *arg)
 
     if (rc == 0 && !taken) {
         dc_snapshot_copy_undo(&copy->work);
-        dc_log(DC_LOG_INFO, "csi", "a copy that was abandoned is undone", {"id", copy->id});
+        dc_log(DC_LOG_INFO, "csi", "removed an abandoned copy", {"id", copy->id});
     }
     dc_monitor_lock(&c->monitor);
     unlink_copy(c, copy);
@@ -209,7 +209,7 @@ static int await_copy_slot(struct dc_copy_jobs *c, const char *id,
     bool gone = false;
 
     if (c->running >= DC_COPY_JOBS_MAX && !find_copy(c, id) && c->queued >= DC_COPY_JOBS_QUEUE)
-        return dc_fail(err, DC_BUSY, 0, "%u copies run or wait already: repeat later",
+        return dc_fail(err, DC_BUSY, 0, "%u copies are already running or queued; retry later",
                        c->running + c->queued);
     c->queued++;
     while (c->running >= DC_COPY_JOBS_MAX && !c->stopping && !gone && !find_copy(c, id)) {
@@ -217,8 +217,9 @@ static int await_copy_slot(struct dc_copy_jobs *c, const char *id,
         gone = caller->gone(caller->arg);
     }
     c->queued--;
-    return gone ? dc_fail(err, DC_CANCELLED, 0, "the caller is gone; its copy had not begun")
-                : 0;
+    return gone
+               ? dc_fail(err, DC_CANCELLED, 0, "the call was cancelled before its copy started")
+               : 0;
 }
 
 /* Joins the copy with this ID, or starts it. The caller holds `c->monitor`. */
@@ -230,10 +231,11 @@ static int join_copy(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
     if (!copy)
         return start_copy(c, plan, ret, err);
     if (is_abandoned(copy) || copy->state == FAILED)
-        return dc_fail(err, DC_BUSY, 0, "a copy of that name is being undone: repeat later");
+        return dc_fail(err, DC_BUSY, 0,
+                       "an abandoned copy with this name is being removed; retry later");
     if (strcmp(copy->args, plan->args) != 0)
         return dc_fail(err, DC_EXISTS, 0,
-                       "a copy of that name, but of another source or size, is being made");
+                       "a copy with this name, but another source or size, is in progress");
     copy->has_waiter = true;
     *ret = copy;
     return 0;
@@ -249,7 +251,9 @@ static int await_end(struct dc_copy_jobs *c, struct dc_copy *copy,
             continue;
         copy->has_waiter = false;
         copy->idle_since_ns = dc_clock_ns();
-        return dc_fail(err, DC_CANCELLED, 0, "the caller is gone; repeat to have the copy");
+        return dc_fail(
+            err, DC_CANCELLED, 0,
+            "the call was cancelled while the copy continues; retry to get its result");
     }
     copy->taken = true;
     dc_monitor_wake_all(&c->monitor);

@@ -134,7 +134,7 @@ static int fail_freeze(const struct dc_freeze *s, int sys, struct dc_err *err)
 {
     return dc_fail(err, sys == EBUSY ? DC_BUSY : DC_DEVICE, sys,
                    "freeze the file system of volume %s%s", s->id,
-                   sys == EBUSY ? ": it is frozen already, repeat when it is thawed" : "");
+                   sys == EBUSY ? ": it is already frozen; retry when it is thawed" : "");
 }
 
 int dc_freeze_begin(struct dc_freeze *s, struct dc_err *err)

@@ -33,7 +33,7 @@ int dc_copy_reflink(int src, int dst, bool *ret_done, struct dc_err *err)
         *ret_done = false;
         return 0;
     default:
-        return dc_fail(err, dc_file_error_kind(errno), errno, "share the bytes of an image");
+        return dc_fail(err, dc_file_error_kind(errno), errno, "reflink an image");
     }
 }
 

@@ -74,8 +74,9 @@ void dc_snapshot_copy_undo(struct dc_snapshot_copy *t)
         struct dc_err err = {0};
 
         if (dc_object_dir_abandon(item->objects, item->id, &err) != 0)
-            dc_log_err(DC_LOG_WARN, "csi", "ignoring: half a copy stays until the next start",
-                       &err, (const struct dc_field[]){{"id", item->id}, {NULL, NULL}});
+            dc_log_err(DC_LOG_WARN, "csi",
+                       "ignoring: an incomplete copy remains until the driver restarts", &err,
+                       (const struct dc_field[]){{"id", item->id}, {NULL, NULL}});
     }
 }
 

@@ -275,7 +275,7 @@ int dc_csi_check_attached(const struct dc_csi_served_node *node, const char *id,
                        node->id);
     if (strcmp(here->token, token) != 0)
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "publish_context is of another attachment of volume %s", id);
+                       "publish_context belongs to another attachment of volume %s", id);
     if (here->device_ms > dc_clock_wall_ms())
         return dc_fail(err, DC_NOT_FOUND, 0, "the device of volume %s has not appeared yet",
                        id);

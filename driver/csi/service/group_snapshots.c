@@ -130,7 +130,7 @@ static int find_or_take_group_snapshot(struct dc_csi_driver *d, struct dc_rpc_ca
         if (strcmp(old.name, g->name) != 0 || old.n != g->n ||
             memcmp(old.volumes, g->volumes, sizeof old.volumes) != 0)
             return dc_fail(err, DC_EXISTS, 0,
-                           "a group snapshot of that name exists, of other volumes");
+                           "a group snapshot with this name already exists for other volumes");
         *g = old;
         return 0;
     }
@@ -150,12 +150,12 @@ static int group_message(const struct dc_csi_driver *d, const struct dc_group *g
     Csi__V1__VolumeGroupSnapshot *m = dc_msg_new(&csi__v1__volume_group_snapshot__descriptor);
 
     if (!m)
-        return dc_fail(err, DC_NO_MEMORY, 0, "answer about a group snapshot");
+        return dc_fail(err, DC_NO_MEMORY, 0, "group snapshot response");
     *ret = m;
     m->ready_to_use = 1;
     m->creation_time = dc_csi_time_message(g->taken_ns);
     if (!m->creation_time)
-        return dc_fail(err, DC_NO_MEMORY, 0, "answer about a group snapshot");
+        return dc_fail(err, DC_NO_MEMORY, 0, "group snapshot response");
     if (dc_msg_text(&m->group_snapshot_id, g->id, err) != 0 ||
         dc_msg_list(g->n, &m->snapshots, err) != 0)
         return -1;
@@ -166,7 +166,7 @@ static int group_message(const struct dc_csi_driver *d, const struct dc_group *g
             return -1;
         m->snapshots[i] = dc_csi_snapshot_message(&s);
         if (!m->snapshots[i])
-            return dc_fail(err, DC_NO_MEMORY, 0, "answer about a group snapshot");
+            return dc_fail(err, DC_NO_MEMORY, 0, "group snapshot response");
         m->n_snapshots++;
     }
     return 0;

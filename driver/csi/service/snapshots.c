@@ -95,7 +95,7 @@ int dc_csi_load_for_snapshot(const struct dc_csi_driver *d, const char *id,
         return dc_fail(err, DC_BAD_INPUT, 0, "volume %s is a view of a snapshot", id);
     if (ret->parameters.no_snapshots)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "volume %s is of a storage class with snapshots: \"false\"", id);
+                       "the StorageClass of volume %s has snapshots: \"false\"", id);
     return 0;
 }
 
@@ -150,7 +150,8 @@ static int find_or_take_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *ca
 
     if (dc_snapshot_load(d->store, s->id, &old, &absent) == 0) {
         if (strcmp(old.name, s->name) != 0 || strcmp(old.volume, s->volume) != 0)
-            return dc_fail(err, DC_EXISTS, 0, "a snapshot of that name exists, of volume %s",
+            return dc_fail(err, DC_EXISTS, 0,
+                           "a snapshot with this name already exists for volume %s",
                            old.volume);
         *s = old;
         return 0;

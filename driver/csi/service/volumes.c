@@ -16,6 +16,11 @@ static int check_parameters(const Csi__V1__CreateVolumeRequest *req, struct dc_p
 {
     if (dc_parameters_parse(req->n_parameters, req->parameters, ret, err) != 0)
         return -1;
+    if (dc_parameters_find_harmful(ret))
+        dc_log(DC_LOG_WARN, "csi",
+               "the StorageClass has a test parameter that can damage or expose data; remove "
+               "it unless you are testing",
+               {"name", req->name}, {"parameter", dc_parameters_find_harmful(ret)});
     if (req->n_mutable_parameters > 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "mutable_parameters: the driver has no MODIFY_VOLUME");
@@ -67,9 +72,9 @@ static int check_source(const Csi__V1__VolumeContentSource *source, char ret[DC_
         id = source->volume->volume_id;
         prefix = DC_VOLUME_PREFIX;
     } else {
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "volume_content_source is of no kind that the driver knows: expected a "
-                       "snapshot or a volume");
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "volume_content_source has an unknown type: expected a snapshot or a volume");
     }
     if (dc_check_text_field(field, id, err) != 0)
         return -1;
@@ -120,8 +125,7 @@ static int choose_size(const Csi__V1__CapacityRange *asked,
         range.required_bytes = (int64_t)source->capacity;
     if (range.limit_bytes != 0 && range.limit_bytes < range.required_bytes)
         return dc_fail(err, DC_NO_SPACE, 0,
-                       "capacity_range: limit_bytes is %lld, and what the volume is made from "
-                       "has %llu bytes",
+                       "capacity_range: limit_bytes is %lld, but the source has %llu bytes",
                        (long long)range.limit_bytes, (unsigned long long)source->capacity);
     return dc_capacity_choose(&range, source->capacity, ret, err);
 }
@@ -196,8 +200,7 @@ static int create_volume(struct dc_csi_driver *d, struct dc_rpc_call *call,
             return -1;
         if (xfs && source.fs[0] != '\0' && strcmp(source.fs, "xfs") != 0)
             return dc_fail(err, DC_BAD_INPUT, 0,
-                           "volume_capabilities ask for xfs, and what the volume is made from "
-                           "has %s on it",
+                           "volume_capabilities ask for xfs, but the source has %s on it",
                            source.fs);
     } else if (dc_capacity_choose(range, xfs ? DC_XFS_MIN_BYTES : 0, &capacity, err) != 0) {
         return -1;
@@ -236,8 +239,8 @@ static int find_or_create(struct dc_csi_driver *d, struct dc_rpc_call *call,
         if (strcmp(old.name, v->name) != 0 || strcmp(old.source, v->source) != 0 ||
             !dc_capacity_fits(req->capacity_range, old.capacity))
             return dc_fail(err, DC_EXISTS, 0,
-                           "a volume of that name exists with %llu bytes, made from %s, which "
-                           "is not what is asked for",
+                           "a volume with this name already exists with %llu bytes, made from "
+                           "%s, which does not match the request",
                            (unsigned long long)old.capacity,
                            old.source[0] != '\0' ? old.source : "nothing");
         *v = old;

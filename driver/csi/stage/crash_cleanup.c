@@ -68,8 +68,8 @@ int dc_clean_after_crash(struct dc_csi_store *store, const char *private, struct
         struct dc_err own = {0};
 
         if (sweep_volume(store, private, ids.id[i], &own) != 0)
-            dc_log_err(DC_LOG_WARN, "csi", "ignoring: sweep of a volume's places failed", &own,
-                       (const struct dc_field[]){{"volume", ids.id[i]}, {NULL, NULL}});
+            dc_log_err(DC_LOG_WARN, "csi", "ignoring: cannot clean up a volume's stale mounts",
+                       &own, (const struct dc_field[]){{"volume", ids.id[i]}, {NULL, NULL}});
     }
     dc_autoclose int dir = open(private, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return dir < 0 ? 0 : dc_dir_each(dir, remove_idle, &dir, err);

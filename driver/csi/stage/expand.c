@@ -25,13 +25,11 @@ static int image_size(int image, const char *id, uint64_t *ret, struct dc_err *e
 int dc_expand_undo(int image, uint64_t size, struct dc_err *err)
 {
     if (lseek(image, (off_t)size, SEEK_DATA) >= 0)
-        return dc_fail(
-            err, DC_PRECONDITION, 0,
-            "the image is longer than its record says, and something is written after that");
+        return dc_fail(err, DC_PRECONDITION, 0, "the image has data beyond its recorded size");
     if (errno != ENXIO)
         return dc_fail(err, DC_DEVICE, errno, "look for data past the end of a volume");
     if (ftruncate(image, (off_t)size) != 0 || fsync(image) != 0)
-        return dc_fail(err, dc_file_error_kind(errno), errno, "cut an image to %llu bytes",
+        return dc_fail(err, dc_file_error_kind(errno), errno, "truncate an image to %llu bytes",
                        (unsigned long long)size);
     return 0;
 }

@@ -133,8 +133,8 @@ static int remove_target(const char *path, struct dc_err *err)
         return dc_fail(err, DC_DEVICE, errno, "look at %s", path);
     }
     if (S_ISREG(st.st_mode) && st.st_size > 0)
-        return dc_fail(err, DC_PRECONDITION, 0, "%s is a file with content, and no target",
-                       path);
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "%s is a non-empty file, so it cannot be the target", path);
     int rc = S_ISREG(st.st_mode) ? unlink(path) : rmdir(path);
     if (rc != 0 && errno != ENOENT)
         return dc_fail(err, errno == ENOTEMPTY ? DC_PRECONDITION : DC_DEVICE, errno,
@@ -166,7 +166,8 @@ static int forget_target(struct dc_session *session, const char *target, struct 
         *err = own;
         return -1;
     }
-    dc_log_err(DC_LOG_WARN, "csi", "ignoring: a target that has gone stays in the record", &own,
+    dc_log_err(DC_LOG_WARN, "csi",
+               "ignoring: cannot remove a missing target from the volume's record", &own,
                (const struct dc_field[]){{"volume", session->v.id}, {NULL, NULL}});
     return 0;
 }

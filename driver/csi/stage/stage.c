@@ -138,7 +138,7 @@ static int check_stage(struct dc_session *session, const struct dc_stage_request
         return -1;
     if (!info.is_dir)
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "staging_target_path %s is not a directory: the caller makes it",
+                       "staging_target_path %s is not a directory; the caller must create it",
                        want->path);
     if (check_staged(session, want->path, want->cap, err) != 0 ||
         check_image(session, err) != 0)

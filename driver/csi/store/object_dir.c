@@ -63,8 +63,8 @@ int dc_object_dir_check_present(const struct dc_object_dir *objects, struct dc_e
         now.st_dev == then.st_dev && now.st_ino == then.st_ino)
         return 0;
     return dc_fail(err, DC_UNAVAILABLE, 0,
-                   "the data directory %s is gone or is another one now: mount its disk again, "
-                   "then restart the driver",
+                   "the data directory %s is gone or was replaced: mount its disk again, then "
+                   "restart the driver",
                    objects->path);
 }
 
@@ -257,7 +257,7 @@ static int add_id(void *arg, const char *name, struct dc_err *err)
         return 0;
     void *grown = realloc(l->ids.id, (l->ids.n + 1) * sizeof *l->ids.id);
     if (!grown)
-        return dc_fail(err, DC_NO_MEMORY, 0, "list what is there");
+        return dc_fail(err, DC_NO_MEMORY, 0, "list the data directory");
     l->ids.id = grown;
     (void)snprintf(l->ids.id[l->ids.n++], DC_VOLUME_ID, "%s", name);
     return 0;
@@ -309,7 +309,8 @@ static int sweep_one(void *arg, const char *name, struct dc_err *err)
     else if (id_ok(s->objects, name))
         rc = s->each(s->arg, name, &own);
     if (rc != 0)
-        dc_log_err(DC_LOG_WARN, "csi", "ignoring: a sweep failed", &own,
+        dc_log_err(DC_LOG_WARN, "csi",
+                   "ignoring: cannot remove leftovers from the data directory", &own,
                    (const struct dc_field[]){{"name", name}, {NULL, NULL}});
     return 0;
 }

@@ -45,7 +45,8 @@ int dc_snapshot_load(const struct dc_csi_store *store, const char *id, struct dc
         check_group_exists(store, &s, &whole, err) != 0)
         return -1;
     if (!whole)
-        return dc_fail(err, DC_NOT_FOUND, 0, "snapshot %s has lost its group", id);
+        return dc_fail(err, DC_NOT_FOUND, 0, "the group snapshot of snapshot %s is missing",
+                       id);
     *ret = s;
     return 0;
 }
@@ -66,9 +67,10 @@ int dc_snapshot_remove(const struct dc_csi_store *store, const char *id, struct 
     struct dc_snapshot s;
 
     if (dc_snapshot_load(store, id, &s, &why) == 0 && s.group[0] != '\0')
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "snapshot_id %s is a member of group snapshot %s, and goes with it", id,
-                       s.group);
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "snapshot_id %s is a member of group snapshot %s; delete the group instead", id,
+            s.group);
     /* A damaged record must not prevent deletion. */
     if (why.kind != DC_OK && why.kind != DC_NOT_FOUND && why.kind != DC_CORRUPT) {
         *err = why;
@@ -110,7 +112,8 @@ static int remove_members(const struct dc_csi_store *store, const char *group,
 
         if (load_snapshot(store, ids.id[i], &s, &own) != 0) {
             if (own.kind != DC_NOT_FOUND)
-                dc_log_err(DC_LOG_WARN, "csi", "ignoring: a snapshot's record", &own, NULL);
+                dc_log_err(DC_LOG_WARN, "csi", "ignoring: cannot read a snapshot's record",
+                           &own, NULL);
             continue;
         }
         if (strcmp(s.group, group) == 0 &&

@@ -149,7 +149,7 @@ int dc_store_save_locations(const struct dc_csi_store *store, const char *id,
     dc_autoclose int dir = -1;
 
     if (!text)
-        return dc_fail(err, DC_NO_MEMORY, 0, "record where volume %s is", id);
+        return dc_fail(err, DC_NO_MEMORY, 0, "record the mount points of volume %s", id);
     if (strlen(text) > DC_RECORD_MAX)
         return dc_fail(err, DC_EXHAUSTED, 0,
                        "the paths of volume %s take more than %u bytes: unpublish some", id,
@@ -224,7 +224,8 @@ static int lock_dir(int top, const char *dir, int *ret, struct dc_err *err)
         return dc_fail(err, dc_file_error_kind(errno), errno, "open %s/lock", dir);
     if (flock(lock, LOCK_EX | LOCK_NB) != 0)
         return dc_fail(err, DC_BUSY, 0,
-                       "another driver works on the data directory %s: give each its own", dir);
+                       "another driver uses the data directory %s; give each driver its own",
+                       dir);
     *ret = dc_steal_fd(&lock);
     return 0;
 }
@@ -304,8 +305,8 @@ int dc_disk_space_check(const struct dc_csi_store *store, uint64_t need, struct 
         return 0;
     return dc_fail(
         err, DC_EXHAUSTED, 0,
-        "the data directory's disk is full: %llu bytes are needed, %llu are free, of "
-        "which %llu are kept back; delete volumes or snapshots, or make it larger",
+        "the data directory's disk is full: %llu bytes are needed, %llu are free, of which "
+        "%llu are reserved; delete volumes or snapshots, or enlarge the disk",
         (unsigned long long)need, (unsigned long long)free_bytes, DC_CSI_RESERVE_BYTES);
 }
 

@@ -42,7 +42,7 @@ static int lock_volume(struct dc_volume_locks *locks, const char *id, bool share
 
     if (taken)
         return dc_fail(err, DC_BUSY, 0,
-                       "another call is working on %s: wait for it, then repeat", id);
+                       "another call is working on %s; retry when it has finished", id);
     return 0;
 }
 

@@ -174,8 +174,8 @@ static int run_on_device(char *const argv[], const char *device, int image, int 
         return dc_fail(err, DC_DEVICE, errno, "open the image of %s again", device);
     if (flock(lock, LOCK_EX | LOCK_NB) != 0)
         return dc_fail(err, DC_BUSY, 0,
-                       "%s of a former run of the driver is still at work on %s: repeat the "
-                       "call when it has ended",
+                       "%s, which the driver started before its restart, is still running on "
+                       "%s; retry when it has finished",
                        argv[0], device);
     return run_program(argv, held, lock, worst, err);
 }

@@ -243,7 +243,8 @@ int dc_loop_device_attach(int image_fd, const char *label, bool readonly,
     for (int i = 0; i < ATTACH_TRIES && answer == TRY_AGAIN; i++)
         answer = try_attach(control, &config, &number, err);
     if (answer == TRY_AGAIN)
-        return dc_fail(err, DC_EXHAUSTED, 0, "other processes took %d loop devices before us",
+        return dc_fail(err, DC_EXHAUSTED, 0,
+                       "other processes took the free loop device %d times in a row",
                        ATTACH_TRIES);
     if (answer == TRY_FAIL)
         return -1;

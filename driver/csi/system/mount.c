@@ -275,11 +275,11 @@ int dc_mount_bind(const char *source, const char *path, bool readonly, struct dc
 
     dc_autoclose int tree = open_tree(AT_FDCWD, source, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
     if (tree < 0)
-        return dc_fail(err, DC_DEVICE, errno, "take a mount of %s", source);
+        return dc_fail(err, DC_DEVICE, errno, "clone the mount of %s", source);
     if (readonly && mount_setattr(tree, "", AT_EMPTY_PATH, &attr, sizeof attr) != 0)
         return dc_fail(err, DC_DEVICE, errno, "make a mount of %s read-only", source);
     if (move_mount(tree, "", AT_FDCWD, path, MOVE_MOUNT_F_EMPTY_PATH) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "put a mount of %s at %s", source, path);
+        return dc_fail(err, DC_DEVICE, errno, "attach the mount of %s at %s", source, path);
     return 0;
 }
 
@@ -296,5 +296,5 @@ int dc_unmount_path(const char *path, struct dc_err *err)
             return dc_fail(err, errno == EBUSY ? DC_PRECONDITION : DC_DEVICE, errno,
                            "unmount %s", path);
     }
-    return dc_fail(err, DC_DEVICE, 0, "%s is mounted more than %d times over", path, STACK_MAX);
+    return dc_fail(err, DC_DEVICE, 0, "%s has more than %d stacked mounts", path, STACK_MAX);
 }

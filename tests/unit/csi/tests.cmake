@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module attachment capability capacity mount request_checks volume_lock volume_record)
+foreach(module attachment capability capacity mount parameters request_checks volume_lock volume_record)
     decant_test(unit csi_${module} LINK decant_csi)
 endforeach()
 foreach(module format store)

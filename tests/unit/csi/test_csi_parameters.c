@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/csi/test_csi_parameters.c - which StorageClass parameters the driver warns about. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "csi/parameters.h"
+#include "rpc/msg.h"
+
+static void only_values_that_endanger_data_are_harmful(void **state)
+{
+    static const struct {
+        char *key, *value;
+        bool is_harmful;
+    } rows[] = {
+        {"restores", "lossy", true},
+        {"restores", "archive", true},
+        {"restores", "refused", true},
+        {"restores", "exact", false},
+        {"readOnlyRestores", "view", true},
+        {"readOnlyRestores", "copy", false},
+        {"oldData", "true", true},
+        {"oldData", "false", false},
+        {"snapshotLifetime", "volume", true},
+        {"snapshotLifetime", "own", false},
+        {"restoreMs", "1", true},
+        {"restoreMs", "0", false},
+        {"directory", "shared", true},
+        {"sizeStep", "1Gi", false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct dc_msg_entry entry = {.key = rows[i].key, .value = rows[i].value};
+        const struct dc_msg_entry *entries[] = {&entry};
+        struct dc_parameters parameters;
+
+        assert_int_equal(dc_parameters_parse(1, entries, &parameters, &(struct dc_err){0}), 0);
+        const char *name = dc_parameters_find_harmful(&parameters);
+
+        assert_string_equal(name ? name : "", rows[i].is_harmful ? rows[i].key : "");
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_values_that_endanger_data_are_harmful)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
