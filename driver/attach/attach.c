@@ -152,7 +152,8 @@ static int undo_call(struct dc_csi_node *node, const char *method, const Protobu
     if (outcome != DC_CSI_ABSENT && !(optional && outcome == DC_CSI_UNKNOWN))
         return -1;
     const struct dc_field fields[] = {{"fill", node->watch.fill}, {NULL, NULL}};
-    dc_log_err(DC_LOG_INFO, "attach", "ignoring: the volume is gone", err, fields);
+    dc_log_err(DC_LOG_INFO, "attach", "ignoring the error because the volume no longer exists",
+               err, fields);
     dc_err_clear(err);
     return 0;
 }
@@ -225,7 +226,7 @@ int dc_csi_attach(struct dc_csi_node *node, const struct dc_csi_volume *volume,
         check_target(volume, paths->target, ret_fd, err) == 0)
         return 0;
     if (undo_attachment(node, volume->volume_id, paths, attach_state, &left) != 0)
-        return dc_wrap(err, "not undone (%.200s)", left.msg);
+        return dc_wrap(err, "cleanup failed (%.200s)", left.msg);
     return -1;
 }
 

@@ -110,7 +110,7 @@ int dc_csi_check_journal(const struct dc_csi_volume *volume, const char *path,
         return 0;
     return dc_fail(err, DC_NOT_REPLAYED, 0,
                    "volume %s is mounted without its journal (norecovery), so files may be "
-                   "missing; mount it writable and without that option",
+                   "missing; mount it read-write, without that option",
                    volume->pv_name);
 }
 

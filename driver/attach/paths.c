@@ -79,8 +79,8 @@ int dc_csi_paths(const char *kubelet_dir, const struct dc_csi_volume *volume,
                          sizeof p.target);
     if (!ok)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "kubelet's directory '%.200s' makes paths above %zu bytes", kubelet_dir,
-                       sizeof p.target - 1);
+                       "kubelet's directory '%.200s' results in paths longer than %zu bytes",
+                       kubelet_dir, sizeof p.target - 1);
     *ret = p;
     return 0;
 }
@@ -108,7 +108,7 @@ static int make_directories(const char *path, size_t len, struct dc_err *err)
         memcpy(part, path, i);
         part[i] = '\0';
         if (mkdir(part, 0750) != 0 && errno != EEXIST)
-            return dc_fail(err, DC_DEVICE, errno, "make directory %s", part);
+            return dc_fail(err, DC_DEVICE, errno, "create directory %s", part);
     }
     return 0;
 }
@@ -138,13 +138,13 @@ int dc_paths_remove(const char *path, struct dc_err *err)
 
     if (!is_in_our_directory(path) ||
         (size_t)snprintf(part, sizeof part, "%s", path) >= sizeof part)
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s is not one of our paths", path);
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s is not a path that Decant manages", path);
     if (lstat(path, &st) == 0) {
         int rc = S_ISDIR(st.st_mode) ? rmdir(path) : unlink(path);
         if (rc != 0 && errno != ENOENT)
             return dc_fail(err, DC_DEVICE, errno, "remove %s", path);
     } else if (errno != ENOENT) {
-        return dc_fail(err, DC_DEVICE, errno, "look at %s", path);
+        return dc_fail(err, DC_DEVICE, errno, "stat %s", path);
     }
     /* Remove empty parents. One that another fill still uses is not empty, and stays. */
     while (!has_our_prefix(part)) {

@@ -91,7 +91,8 @@ static int check_name(struct dc_csi_node *node, struct dc_err *err)
         return -1;
     const Csi__V1__GetPluginInfoResponse *info = (const Csi__V1__GetPluginInfoResponse *)reply;
     if (strcmp(info->name, node->driver) != 0)
-        return dc_fail(err, DC_UNAVAILABLE, 0, "it is driver %.63s", info->name);
+        return dc_fail(err, DC_UNAVAILABLE, 0, "the socket belongs to driver %.63s",
+                       info->name);
     return 0;
 }
 
@@ -176,8 +177,8 @@ int dc_csi_node_open(const char *kubelet_dir, const char *driver, struct dc_csi_
     if (!query_registrar(kubelet_dir, driver, node->socket, sizeof node->socket) &&
         (size_t)snprintf(node->socket, sizeof node->socket, "%s/plugins/%s/csi.sock",
                          kubelet_dir, driver) >= sizeof node->socket)
-        return dc_fail(err, DC_BAD_INPUT, 0, "kubelet's directory %.200s is too long a path",
-                       kubelet_dir);
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the path of kubelet's directory %.200s is too long", kubelet_dir);
     /*
      * Identify the socket before connecting. If this fails, the connection is just not reused.
      */
@@ -220,7 +221,7 @@ int dc_csi_node_info(struct dc_csi_node *node, struct dc_csi_info *ret, struct d
         const Csi__V1__NodeGetInfoResponse *r = (const Csi__V1__NodeGetInfoResponse *)reply;
         if (r->node_id[0] == '\0' || strlen(r->node_id) > DC_CSI_NODE_ID_MAX)
             return dc_fail(err, DC_UNAVAILABLE, 0,
-                           "CSI driver %s gives this node an id of %zu bytes, expected 1 to %d",
+                           "CSI driver %s reports a node ID of %zu bytes, expected 1 to %d",
                            node->driver, strlen(r->node_id), DC_CSI_NODE_ID_MAX);
         (void)snprintf(info.node_id, sizeof info.node_id, "%s", r->node_id);
         info.volumes_max = r->max_volumes_per_node > 0 ? r->max_volumes_per_node : 0;

@@ -215,7 +215,7 @@ int copy_aws_read(struct copy_aws *ret, struct dc_err *err)
         free(dc_steal(aws.endpoint));
     if (!aws.key_id != !aws.secret)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s is set, and %s is not; set both, or neither for public objects",
+                       "%s is set, but %s is not; set both, or neither for public objects",
                        aws.key_id ? "AWS_ACCESS_KEY_ID" : "AWS_SECRET_ACCESS_KEY",
                        aws.key_id ? "AWS_SECRET_ACCESS_KEY" : "AWS_ACCESS_KEY_ID");
     *ret = aws;

@@ -60,7 +60,7 @@ int copy_parse_hub_source(const char *word, struct copy_source *src, struct dc_e
     if (!src->has_files || !is_hub(word))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "SOURCE \"%s\": expected " DC_HUB_SCHEME
-                       "OWNER/NAME, and --content files or none",
+                       "OWNER/NAME, with --content files or without --content",
                        word);
     src->spec.kind = DC_SOURCE_FILES;
     src->spec.url = word;

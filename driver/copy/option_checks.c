@@ -44,11 +44,11 @@ static const struct {
     {ARCHIVE | UNINDEXED_ARCHIVE, false, "is a directory, for --content archive"},
     {REGISTRY, true, "is an image in a registry"},
     {IMAGE_FILE, true, "is a file"},
-    {WEB, true, "is a web address"},
+    {WEB, true, "is an HTTP URL"},
     {NBD, true, "is on an NBD server"},
     {LOCAL, true, "is a file"},
     {STREAM, true, "is a stream"},
-    {BLANK, true, "has no bytes that are read"},
+    {BLANK, true, "has no data to read"},
     {DEVICE, false, "is a block device"},
     {REGULAR, false, "is a regular file"},
 };
@@ -112,9 +112,10 @@ static const struct {
     bool needed;
     const char *because;
 } pairs[] = {
-    {"allow-address", "deny-address", true, "makes exceptions from it; 0.0.0.0/0 denies IPv4"},
-    {"insecure", "ca-file", false, "checks no certificate"},
-    {"plain-http", "ca-file", false, "uses no certificate"},
+    {"allow-address", "deny-address", true,
+     "only defines exceptions to it; 0.0.0.0/0 denies IPv4"},
+    {"insecure", "ca-file", false, "does not verify certificates"},
+    {"plain-http", "ca-file", false, "does not use certificates"},
     {"single-request", "connections", false, "uses one connection"},
 };
 

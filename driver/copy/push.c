@@ -37,8 +37,9 @@
  * would mistake the image file for the raw disk.
  */
 
-#define CONVERT "convert it to a raw disk with \"decant copy DISK disk.img\", and push that"
-#define AS_DISK "If it is a raw disk that only looks so, add --raw-disk"
+#define CONVERT \
+    "convert it to a raw disk with \"decant copy DISK disk.img\", and push the result"
+#define AS_DISK "If it really is a raw disk, add --raw-disk"
 
 /* --- Probing DISK --- */
 
@@ -167,8 +168,8 @@ static int choose_by_url(const struct copy_settings *s, const struct content *c,
     else
         return dc_fail(
             err, DC_BAD_INPUT, 0,
-            "URL ends in %s, a format that push does not write; end it in .img, .qcow2, .gz or "
-            ".zst, or set --format to store it under this name anyway",
+            "URL ends in %s, a format that push does not write; use a name that ends in .img, "
+            ".qcow2, .gz or .zst, or set --format to store it under this name anyway",
             e->text);
     return 0;
 }
@@ -188,13 +189,13 @@ static int check_content(const struct copy_settings *s, const struct content *c,
     if (format == COPY_FILE_QCOW2 && is_format(c, "qcow2"))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
-            "%s is a qcow2 image already; use --format raw, which stores it as it is. " AS_DISK,
+            "%s is already a qcow2 image; use --format raw to store it unchanged. " AS_DISK,
             s->source);
     /* A guest controls a device's first bytes, so do not trust the detected format. */
     if (c->device)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the device %s begins like %s data; to store the disk in that, " CONVERT
-                       ". " AS_DISK,
+                       "the device %s appears to contain %s data; to store the disk inside "
+                       "that data, " CONVERT ". " AS_DISK,
                        s->source, c->info.format);
     if (format == COPY_FILE_QCOW2 || (packs && c->info.inner[0]))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -448,13 +449,13 @@ static void print_text(const struct copy_settings *s, const struct dc_push_spec 
     char size[DC_SIZE_TEXT], until[DC_RFC3339_SIZE];
 
     copy_print_line(stdout, "%s is complete, and %s", s->target,
-                    s->verify                        ? "reads back as it was sent"
+                    s->verify                        ? "was read back and verified"
                     : dc_is_explicit_path(s->target) ? "flushed"
                                                      : "verified by the server");
     copy_print_line(stdout, "  file      %s%s, %s", dc_export_format_name(spec->format),
                     s->key ? ", encrypted" : "", dc_size_text(r->progress.sent, size));
     if (r->progress.resumed > 0)
-        copy_print_line(stdout, "  resumed   %s were there from an earlier run",
+        copy_print_line(stdout, "  resumed   %s were kept from an earlier run",
                         dc_size_text(r->progress.resumed, size));
     if (r->content.left_out[0])
         copy_print_line(stdout, "  left out  %s", r->content.left_out);
@@ -519,16 +520,16 @@ enum copy_exit copy_run_push(const struct copy_settings *s)
     }
     double seconds = (double)(dc_clock_ns() - begin) / (double)DC_NS_PER_S;
     if (result.full_backup_reason[0] && err.kind != DC_EXISTS)
-        copy_print_line(
-            stderr,
-            "decant push: all blocks are stored, as the chain in %s cannot be continued: %s",
-            s->changes_since, result.full_backup_reason);
+        copy_print_line(stderr,
+                        "decant push: storing a full backup, because the chain in %s cannot be "
+                        "continued: %s",
+                        s->changes_since, result.full_backup_reason);
     if (c.lookalike && code == COPY_EXIT_OK)
-        copy_print_line(
-            stderr,
-            "decant push: the disk looks like something else; read it back with: decant "
-            "copy --compression %s",
-            spec.format == DC_EXPORT_RAW ? "none" : dc_export_format_name(spec.format));
+        copy_print_line(stderr,
+                        "decant push: the disk's content looks like another format; to restore "
+                        "it unchanged, use: decant copy --compression %s",
+                        spec.format == DC_EXPORT_RAW ? "none"
+                                                     : dc_export_format_name(spec.format));
     dc_err_advise(&err, DC_FOR_LOCAL_COMMAND);
     if (err.kind != DC_OK)
         copy_print_line(stderr, "decant push: %s", err.msg);

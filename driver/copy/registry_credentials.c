@@ -34,7 +34,7 @@ static int parse_helper_output(const struct dc_buf *out, struct copy_source *src
     if (strcmp(user, "<token>") == 0)
         return dc_fail(err, DC_UNSUPPORTED, 0, "it has an identity token, and no password");
     if (!user[0] || !secret[0])
-        return dc_fail(err, DC_BAD_INPUT, 0, "its answer has no Username and Secret");
+        return dc_fail(err, DC_BAD_INPUT, 0, "its output has no Username and Secret");
     if (dc_pasted_check(user, err) != 0 || dc_pasted_check(secret, err) != 0)
         return -1;
     src->user = strdup(user);
@@ -52,7 +52,8 @@ static int run_credential_helper(const char *helper, const char *server,
     if (!name)
         return dc_fail(err, DC_NO_MEMORY, 0, "login");
     if (strchr(helper, '/'))
-        return dc_fail(err, DC_BAD_INPUT, 0, "the name of its credential helper has a '/'");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the name of its credential helper contains a '/'");
     if (dc_child_run(&(struct dc_child){.args = args, .input = server}, &out, err) != 0 ||
         parse_helper_output(&out, src, err) != 0)
         return dc_wrap(err, "%.80s", name);

@@ -66,7 +66,7 @@ bool copy_flush_stdout(void)
     if (fflush(stdout) == 0 && !ferror(stdout))
         return true;
     copy_print_line(stderr, "decant: standard output cannot be written: %s",
-                    errno ? strerror(errno) : "something is missing in it");
+                    errno ? strerror(errno) : "it is incomplete");
     return false;
 }
 
@@ -158,9 +158,9 @@ static void print_copy_text(const struct copy_result *r)
     double per_s = (double)now / (r->seconds > 0.001 ? r->seconds : 0.001);
 
     copy_print_line(stdout, "%s is complete and flushed%s", r->s->target,
-                    r->s->verify ? ", and reads back as it was written" : "");
+                    r->s->verify ? ", and was read back and verified" : "");
     copy_print_line(stdout, "  source  %s (%s), %s read, %" PRIu32 " %s", r->source,
-                    p->format[0] ? p->format : "format not known",
+                    p->format[0] ? p->format : "unknown format",
                     dc_size_text(p->pulled, pulled), p->retries,
                     p->retries == 1 ? "retry" : "retries");
     if (p->files > 0)
@@ -170,7 +170,7 @@ static void print_copy_text(const struct copy_result *r)
     if (p->restarted)
         printf("  journal the target or the source had changed: started over\n");
     else if (p->resumed > 0)
-        printf("  journal %s were there from an earlier run\n", dc_size_text(p->resumed, data));
+        printf("  journal %s were kept from an earlier run\n", dc_size_text(p->resumed, data));
     if (p->note[0])
         copy_print_line(stdout, "  note    %s", p->note);
     printf("  target  %s data, %s zeros\n"

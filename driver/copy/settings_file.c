@@ -71,7 +71,7 @@ int copy_settings_read(const char *path, char **ret, struct dc_err *err)
     explicit_bzero(bytes, len);
     if (len > FILE_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s is larger than %llu MiB; expected a file of settings", path,
+                       "%s is larger than %llu MiB; expected a configuration file", path,
                        FILE_MAX / DC_MIB);
     return *ret ? 0 : dc_fail(err, failure ? DC_BAD_INPUT : DC_NO_MEMORY, failure, "%s", path);
 }

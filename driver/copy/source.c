@@ -179,7 +179,8 @@ static int read_google_key(struct copy_source *src, struct dc_err *err)
     size_t n = fd < 0 ? 0 : dc_file_read_at(fd, src->password, KEY_FILE_MAX, 0);
     if (n == 0 || n == KEY_FILE_MAX)
         return dc_fail(err, DC_BAD_INPUT, errno,
-                       "%s, from GOOGLE_APPLICATION_CREDENTIALS, is not a key", path);
+                       "%s, from GOOGLE_APPLICATION_CREDENTIALS, is not a service account key",
+                       path);
     src->spec.password = src->password;
     return 0;
 }
@@ -324,8 +325,8 @@ static int parse_blank_source(const char *word, struct copy_source *src, struct 
 
     if (!dc_parse_quantity(word + strlen("blank:"), &bytes) || bytes == 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "SOURCE \"%s\": expected blank: and a size, as blank:10Gi; a file of "
-                       "this name is ./%s",
+                       "SOURCE \"%s\": expected blank:SIZE, such as blank:10Gi; for a file "
+                       "with this name, use ./%s",
                        word, word);
     src->spec.kind = DC_SOURCE_BLANK;
     src->spec.url = word;
@@ -340,14 +341,14 @@ static int parse_user_option(const char *user, struct copy_source *src, struct d
 
     if (dc_source_has_trait(&src->spec, DC_TRAIT_TREE))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "--user is not for " DC_HUB_SCHEME "; put the token into HF_TOKEN");
+                       "--user cannot be used with " DC_HUB_SCHEME "; set HF_TOKEN instead");
     if (colon)
         password = colon + 1;
     if (!password)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "--user %s: the password is missing; put it into the environment "
-                       "variable DECANT_PASSWORD",
-                       user);
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "--user %s: the password is missing; set the environment variable DECANT_PASSWORD",
+            user);
     src->user = strndup(user, strcspn(user, ":"));
     src->password = strdup(password);
     if (!src->user || !src->password)
@@ -377,7 +378,7 @@ static int load_ca_file(const char *path, struct copy_source *src, struct dc_err
     if (pem.data && dc_pasted_certificates(pem.data, &certificates, err) != 0)
         return dc_wrap(err, "--ca-file %s", path);
     if (certificates.len == 0)
-        return dc_fail(err, DC_BAD_INPUT, 0, "--ca-file %s holds no certificate in PEM", path);
+        return dc_fail(err, DC_BAD_INPUT, 0, "--ca-file %s contains no PEM certificate", path);
     src->ca_pem = dc_buf_steal(&certificates);
     src->spec.ca_pem = src->ca_pem;
     return src->ca_pem ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificates");

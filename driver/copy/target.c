@@ -72,10 +72,10 @@ static int check_missing_target(const struct copy_settings *s, struct dc_err *er
             "TARGET %s does not exist; --content archive needs an existing directory",
             s->target);
     if (is_in_dev_directory(s->target))
-        return dc_fail(err, DC_DEVICE, 0,
-                       "TARGET %s: there is no such device, and no file is created in the "
-                       "directory of devices",
-                       s->target);
+        return dc_fail(
+            err, DC_DEVICE, 0,
+            "TARGET %s: there is no such device, and Decant does not create files in /dev",
+            s->target);
     if (lstat(s->target, &st) == 0)
         return dc_fail(err, DC_DEVICE, 0, "TARGET %s is a dangling symbolic link", s->target);
     return 0;
@@ -99,8 +99,8 @@ static int check_existing_target(const struct copy_settings *s, const struct sta
                        s->target);
     if (S_ISREG(st->st_mode) && is_in_dev_directory(s->target))
         return dc_fail(err, DC_DEVICE, 0,
-                       "TARGET %s is a regular file in the directory of devices, left there by "
-                       "mistake; remove it, and specify the device",
+                       "TARGET %s is a regular file in /dev, probably created by mistake; "
+                       "remove it, and specify the device",
                        s->target);
     if (!S_ISREG(st->st_mode) && !S_ISBLK(st->st_mode))
         return dc_fail(err, DC_DEVICE, 0,
@@ -150,8 +150,7 @@ static int journal_check(const struct copy_settings *s, const struct copy_source
         return dc_fail(err, DC_BAD_INPUT, 0, "--journal %s is TARGET itself", s->journal);
     if (is_in_dev_directory(s->journal))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "--journal %s is in the directory of devices; expected the name of a "
-                       "file",
+                       "--journal %s is in /dev; expected the path of a regular file",
                        s->journal);
     return 0;
 }
@@ -164,7 +163,7 @@ int copy_target_parse(const struct copy_settings *s, const struct copy_source *s
     if (strcmp(s->target, "-") == 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "TARGET -: standard output cannot be a target; expected a block device "
-                       "or a file; a file of this name is ./-");
+                       "or a file; for a file with this name, use ./-");
     if (is_source(source, s->target))
         return dc_fail(err, DC_BAD_INPUT, 0, "SOURCE and TARGET are the same");
     int rc = source->has_files ? check_directory(s->target, &t.kind, err)

@@ -75,10 +75,10 @@ static int read_token(char **ret, struct dc_err *err)
     if (copy_settings_read(path, &token, err) != 0)
         return dc_wrap(err, TOKEN_FILE);
     if (!token)
-        return dc_fail(err, DC_BAD_INPUT, ENOENT, "%s, which " TOKEN_FILE " names", path);
+        return dc_fail(err, DC_BAD_INPUT, ENOENT, "%s (from " TOKEN_FILE ")", path);
     if (!copy_trim(token)[0] || strlen(token) > TOKEN_MAX)
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s, which " TOKEN_FILE " names, is not a token",
-                       path);
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s (from " TOKEN_FILE ") does not contain a token", path);
     *ret = dc_steal(token);
     return 0;
 }
@@ -189,7 +189,7 @@ static int choose_service(struct copy_web_identity *w, const char *region, const
     struct dc_object_url checked = {0};
 
     if (!given && region && !dc_object_url_set_region(&checked, region))
-        return dc_fail(err, DC_BAD_INPUT, 0, "\"%.40s\" is not a region of Amazon's", region);
+        return dc_fail(err, DC_BAD_INPUT, 0, "\"%.40s\" is not an AWS region", region);
     w->url = given ? strdup(given)
                    : dc_asprintf("https://sts%s%s.amazonaws.com%s", region ? "." : "",
                                  checked.region,

@@ -9,8 +9,8 @@ int dc_init_for(unsigned built_for, struct dc_err *err)
     dc_err_clear(err);
     if (!dc_version_is_compatible(built_for, DC_VERSION_NUMBER))
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "built for libdecant %u.%u.%u, but %s is what is installed: build the "
-                       "program again, or install the version that it wants",
+                       "built for libdecant %u.%u.%u, but %s is installed: rebuild the "
+                       "program, or install the version that it requires",
                        built_for / 1000000, built_for / 1000 % 1000, built_for % 1000,
                        DC_VERSION_TEXT);
     dc_rpc_init();

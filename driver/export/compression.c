@@ -31,7 +31,7 @@ static int pack_gzip(const void *from, size_t len, void *to, size_t *ret, struct
     int rc = deflate(&z, Z_FINISH);
     *ret = z.total_out;
     (void)deflateEnd(&z);
-    return rc == Z_STREAM_END ? 0 : dc_fail(err, DC_INTERNAL, 0, "zlib says %d", rc);
+    return rc == Z_STREAM_END ? 0 : dc_fail(err, DC_INTERNAL, 0, "zlib error %d", rc);
 }
 
 const struct dc_packing dc_packing_gzip = {

@@ -172,7 +172,8 @@ int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, 
     if (done == len)
         return 0;
     if (errno == 0)
-        return dc_fail(err, DC_CHANGED, 0, "the disk ends at %" PRIu64 " and had %" PRIu64,
+        return dc_fail(err, DC_CHANGED, 0,
+                       "the disk ends at byte %" PRIu64 ", but its earlier size was %" PRIu64,
                        off + done, d->size);
     return dc_fail(err, DC_DEVICE, errno, "read the volume at %" PRIu64, off + done);
 }

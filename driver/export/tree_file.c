@@ -131,7 +131,7 @@ int dc_tree_file_read(const struct dc_tar_file *tar, const char *path, uint64_t 
         memcpy(to, page.data + off, (size_t)f.len);
     else if (dc_file_read_at(fd, to, (size_t)f.len, off) < f.len)
         return errno == 0
-                   ? dc_fail(err, DC_CHANGED, 0, "the file became shorter while it was read")
+                   ? dc_fail(err, DC_CHANGED, 0, "the file was truncated while it was read")
                    : dc_fail(err, DC_DEVICE, errno, "read a file of the volume");
     (void)snprintf(f.version, sizeof f.version, "%" PRIx64 ".%" PRIx64 ".%" PRIx64,
                    (uint64_t)st.st_ino, (uint64_t)st.st_mtim.tv_sec,

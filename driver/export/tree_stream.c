@@ -52,8 +52,7 @@ static void run_stream(void *arg, unsigned index)
     (void)index;
     if (dc_tree_reader_open(s->opener, s->directory, &reader, &s->err) == 0 &&
         reader->ops->pack(reader, &watch, &out, left_out, &s->err) == 0 && left_out[0])
-        dc_log(DC_LOG_WARN, "archive", "something of the volume is not copied",
-               {"what", left_out});
+        dc_log(DC_LOG_WARN, "archive", "part of the volume is not copied", {"what", left_out});
     dc_close_at(&s->out);
 }
 
@@ -81,7 +80,7 @@ int dc_tree_stream_start(const char *directory, const struct dc_tree_opener *ope
         return dc_fail(err, errno == ENOENT ? DC_NOT_FOUND : tree_source_error_kind(errno),
                        errno, "open %s", directory);
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "make a pair of sockets");
+        return dc_fail(err, DC_DEVICE, errno, "create a socket pair");
     s->in = ends[0];
     s->out = ends[1];
     s->opener = opener;
@@ -89,7 +88,7 @@ int dc_tree_stream_start(const char *directory, const struct dc_tree_opener *ope
     memcpy(s->directory, directory, size);
     const int rc = dc_threads_start(&s->thread, 1);
     if (rc != 0)
-        return dc_fail(err, DC_NO_MEMORY, rc, "start a thread that packs");
+        return dc_fail(err, DC_NO_MEMORY, rc, "start the packing thread");
     *ret = dc_steal(s);
     return 0;
 }

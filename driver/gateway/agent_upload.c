@@ -414,7 +414,7 @@ int dc_gw_sender_open(struct dc_gw_sender *s, const struct dc_gw_upload_ref *wan
         s->piece[i].sender = s;
     dc_monitor_init(&s->monitor);
     if (getrandom(id, sizeof id, 0) != (ssize_t)sizeof id)
-        return dc_fail(err, DC_INTERNAL, 0, "no random bytes");
+        return dc_fail(err, DC_INTERNAL, 0, "cannot generate random bytes");
     for (size_t i = 0; i < sizeof id; i++)
         (void)snprintf(s->id + 2 * i, 3, "%02x", id[i]);
     return find_agent(s, FIND_NS, err);
@@ -449,7 +449,7 @@ static int check_offset(struct dc_gw_sender *s, uint64_t sent_from, struct dc_er
         return fail_with_problem(s, err);
     return dc_fail(err, DC_PRECONDITION, 0,
                    "the upload was interrupted: byte %" PRIu64
-                   " is wanted next; send the rest from there",
+                   " is expected next; send the rest from there",
                    s->agent_offset);
 }
 
@@ -591,7 +591,7 @@ int dc_gw_sender_begin(struct dc_gw_sender *s, bool over, uint64_t at, uint64_t 
                        s->state->claim);
     if (s->agent_offset != at)
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "byte %" PRIu64 " was sent, and byte %" PRIu64 " is wanted", at,
+                       "byte %" PRIu64 " was sent, but byte %" PRIu64 " is expected next", at,
                        s->agent_offset);
     return 0;
 }

@@ -262,7 +262,7 @@ static int resolve_all_agents(struct dc_gw_agents *all, const char *host, struct
     for (size_t i = 0; i < all->names->n; i++)
         dc_gw_addresses_done(&agents[i]);
     if (rc == 0 && !any && (!all->workers || own.kind != DC_NOT_FOUND))
-        rc = dc_fail(err, DC_UNAVAILABLE, 0, "no agent is known: %s", own.msg);
+        rc = dc_fail(err, DC_UNAVAILABLE, 0, "no agent was found: %s", own.msg);
     return rc;
 }
 
@@ -475,7 +475,7 @@ int dc_gw_agents_find(struct dc_gw_agents *all, const struct dc_gw_location *loc
     size_t n = query_agents(all, location, host, &req, q, &asked);
     await_answers(q);
     int rc = asked ? take_answer(q, upload, ret, ret_state, err)
-                   : dc_fail(err, DC_NO_MEMORY, 0, "agents to ask");
+                   : dc_fail(err, DC_NO_MEMORY, 0, "list of agents");
     pthread_mutex_lock(&all->lock);
     while (n-- > 0)
         asked[n]->refs -= rc != 0 || asked[n] != *ret;

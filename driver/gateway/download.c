@@ -140,7 +140,8 @@ static void log_interrupted_download(const struct download *d, uint64_t at,
     char byte[24];
 
     (void)snprintf(byte, sizeof byte, "%" PRIu64, at);
-    dc_log_err(DC_LOG_WARN, "gateway", "a download was cut; the client can resume it", err,
+    dc_log_err(DC_LOG_WARN, "gateway", "a download was interrupted; the client can resume it",
+               err,
                (const struct dc_field[]){
                    {"export", d->file.export}, {"volume", d->file.volume}, {"at", byte}, {0}});
 }

@@ -264,7 +264,7 @@ static int await_piece(struct dc_gw_export_piece *p, struct dc_err *err)
     if (!p->got || (!p->got->ready && !r->by_piece))
         return dc_fail(err, DC_UNAVAILABLE, 0, "the agent is not ready yet");
     if (!matches_request(p))
-        return dc_fail(err, DC_INTERNAL, 0, "the agent answered with another range");
+        return dc_fail(err, DC_INTERNAL, 0, "the agent returned a different range");
     return strcmp(p->got->etag, r->etag) == 0
                ? 0
                : dc_fail(err, DC_CHANGED, 0, "the volume was modified during the download");

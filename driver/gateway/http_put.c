@@ -70,7 +70,7 @@ static int read_content_range(struct dc_gw_request *r, struct range *ret, struct
     if (length >= 0 && (uint64_t)length != ret->len)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "Content-Range \"%.80s\" has %" PRIu64
-                       " bytes and Content-Length says %lld",
+                       " bytes but Content-Length is %lld",
                        text, ret->len, length);
     return 0;
 }
@@ -93,7 +93,7 @@ static int put_all(struct dc_gw_request *r, struct dc_gw_sender *s, const struct
         return -1;
     if (range->given && r->body_read < range->len)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the body has %" PRIu64 " bytes and Content-Range announced %" PRIu64,
+                       "the body has %" PRIu64 " bytes but Content-Range specifies %" PRIu64,
                        r->body_read, range->len);
     if (range->given && s->client_offset < range->total)
         return 0;
@@ -117,7 +117,7 @@ static void put_range(struct dc_gw_request *r, struct dc_gw_sender *s)
     }
     (void)snprintf(headers, sizeof headers, "Upload-Offset: %" PRIu64 "\r\n", s->agent_offset);
     dc_gw_reply(r, 202, "PartTaken", headers,
-                "taken; byte %" PRIu64 " of %" PRIu64 " is wanted next", s->agent_offset,
+                "accepted; byte %" PRIu64 " of %" PRIu64 " is expected next", s->agent_offset,
                 range.total);
 }
 

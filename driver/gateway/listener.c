@@ -40,8 +40,8 @@ static int add_file(const char *dir, const char *name, struct dc_buf *ret, struc
     dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return dc_fail(err, DC_BAD_INPUT, errno,
-                       "open %s: expected the certificate that people see, as a Secret of "
-                       "type kubernetes.io/tls has it",
+                       "open %s: expected the gateway's serving certificate, from a Secret of "
+                       "type kubernetes.io/tls",
                        path);
     while ((n = read(fd, part, sizeof part)) > 0)
         dc_buf_add(ret, part, (size_t)n);
@@ -69,7 +69,7 @@ int dc_gw_listener_refresh(struct dc_gw_listener *l, const char *cert_dir, struc
         return 0;
     if (pwrite(l->cert_fd, now.data, now.len, 0) != (ssize_t)now.len ||
         ftruncate(l->cert_fd, (off_t)now.len) != 0)
-        return dc_fail(err, DC_INTERNAL, errno, "keep the certificate");
+        return dc_fail(err, DC_INTERNAL, errno, "store the certificate");
     if (before.len > 0)
         dc_log(DC_LOG_INFO, "gateway", "the certificate has changed");
     return 0;
@@ -120,8 +120,9 @@ static int start_server(struct dc_gw_listener *l, const struct dc_gw_listener_sp
     (void)snprintf(queue, sizeof queue, "%" PRIu64, spec->threads);
     bool has_tls = mg_init_library(MG_FEATURES_TLS) & MG_FEATURES_TLS;
     if (!has_tls)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "TLS of the HTTP server: it finds no libssl.so and libcrypto.so");
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "cannot set up TLS for the HTTP server: libssl.so and libcrypto.so were not found");
     l->server = mg_start2(&init, &error);
     if (!l->server)
         return dc_fail(err, DC_BAD_INPUT, 0, "listen on %s: %s", spec->address, why);
@@ -135,7 +136,7 @@ int dc_gw_listen(struct dc_gw_listener *l, const struct dc_gw_listener_spec *spe
 {
     *l = (struct dc_gw_listener){.cert_fd = memfd_create("certificate", MFD_CLOEXEC)};
     if (l->cert_fd < 0)
-        return dc_fail(err, DC_INTERNAL, errno, "keep the certificate");
+        return dc_fail(err, DC_INTERNAL, errno, "store the certificate");
     if (dc_gw_listener_refresh(l, spec->cert_dir, err) != 0)
         return -1;
     return start_server(l, spec, err);

@@ -30,8 +30,8 @@ static int fail_moved(struct dc_gw_locator *l, const json_t *upload, struct dc_e
 
     l->moved = true;
     return dc_fail(err, DC_DENIED, 0,
-                   "Upload %s has moved to node %s, and this token is for node %s: read the "
-                   "new one from key token of Secret %s (status.tokenSecret of the Upload), "
+                   "Upload %s has moved to node %s, but this token is for node %s: read the "
+                   "new token from key token of Secret %s (status.tokenSecret of the Upload), "
                    "then send from the byte that HEAD reports",
                    l->wanted.upload, dc_json_text_or_empty(upload, "status.node"),
                    l->wanted.location.node, secret);

@@ -41,10 +41,12 @@ static const struct dc_metric families[N_FAMILIES] = {
     [SENT] = {.name = "decant_gateway_sent_bytes_total",
               .help = "Bytes of exports that clients have downloaded.",
               .kind = DC_METRIC_COUNTER},
-    [FAILING] = {.name = "decant_gateway_failing_seconds",
-                 .help = "How long all calls to the API server, or to agents, have failed.",
-                 .kind = DC_METRIC_GAUGE,
-                 .labels = {"peer"}},
+    [FAILING] =
+        {.name = "decant_gateway_failing_seconds",
+         .help =
+             "Seconds for which all calls to the API server, or to agents, have been failing.",
+         .kind = DC_METRIC_GAUGE,
+         .labels = {"peer"}},
     [RUNNING] = {.name = "decant_gateway_requests_running",
                  .help = "Requests that are being served.",
                  .kind = DC_METRIC_GAUGE},
@@ -102,12 +104,13 @@ int dc_gw_metrics_new(const char *endpoint, struct dc_gw_resolver *resolver,
         return dc_fail(err, DC_NO_MEMORY, 0, "metrics");
     *m = (struct dc_gw_metrics){
         .resolver = resolver,
-        .routes = {{"/metrics", "numbers for Prometheus", DC_METRICS_TYPE, write_metrics, m,
+        .routes = {{"/metrics", "Prometheus metrics", DC_METRICS_TYPE, write_metrics, m, false},
+                   {"/healthz", "200 while the gateway is running", NULL, answer_healthz, m,
                     false},
-                   {"/healthz", "200 while it runs", NULL, answer_healthz, m, false},
-                   {"/readyz", "200 while it knows an agent", NULL, answer_readyz, m, false},
-                   {"/failing", "seconds for which its calls have failed", "application/json",
-                    answer_failing, m, false},
+                   {"/readyz", "200 while at least one agent is known", NULL, answer_readyz, m,
+                    false},
+                   {"/failing", "seconds for which its calls have been failing",
+                    "application/json", answer_failing, m, false},
                    {0}},
     };
     if (dc_program_metrics_new(families, N_FAMILIES, m->family, &m->process, &m->all, err) !=

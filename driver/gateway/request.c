@@ -89,7 +89,7 @@ int dc_gw_open_upload(const struct dc_gw_request *r, struct dc_gw_sender *s, str
 
 static int fail_client_gone(struct dc_err *err)
 {
-    return dc_fail(err, DC_CANCELLED, 0, "the client went away");
+    return dc_fail(err, DC_CANCELLED, 0, "the client disconnected");
 }
 
 int dc_gw_forward_body(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t max,
@@ -106,8 +106,7 @@ int dc_gw_forward_body(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t
             return dc_fail(err, DC_NO_MEMORY, 0, "buffer for an upload");
         int n = dc_gw_read_body(r, to, DC_MIN(cap, 64u * 1024));
         if (n > 0 && (uint64_t)n > left)
-            return dc_fail(err, DC_BAD_INPUT, 0,
-                           "the body is longer than what its headers announce");
+            return dc_fail(err, DC_BAD_INPUT, 0, "the body is longer than its headers declare");
         if (n == 0)
             return dc_gw_sender_flush(s, err);
         if (n < 0) {
@@ -317,5 +316,5 @@ void dc_gw_reply_error(struct dc_gw_request *r, const struct dc_gw_sender *s,
     else if (status == 503)
         (void)snprintf(headers + n, sizeof headers - (size_t)n, "Retry-After: 2\r\n");
     dc_gw_reply(r, status, dc_err_reason(err->kind), headers, "%s%s", err->msg,
-                useless ? "; the volume waits for another upload" : "");
+                useless ? "; the volume is waiting for another upload" : "");
 }

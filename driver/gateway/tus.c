@@ -87,8 +87,8 @@ static void create_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
 
     if (!dc_gw_parse_number_header(r, "Upload-Length", &total, &wrong)) {
         dc_gw_reply(r, 400, "InvalidUpload", NULL,
-                    "Upload-Length: expected the bytes of the whole image; a deferred length "
-                    "is not supported");
+                    "Upload-Length: expected the size of the whole image in bytes; a deferred "
+                    "length is not supported");
         return;
     }
     if (s->done) {
@@ -97,7 +97,7 @@ static void create_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
     }
     if (is_too_large(s, total))
         dc_gw_reply(r, 413, "VolumeTooSmall", NULL,
-                    "Upload-Length is %" PRIu64 ", and the volume of PVC %s has %" PRIu64
+                    "Upload-Length is %" PRIu64 ", but the volume of PVC %s has %" PRIu64
                     " bytes: create a larger PVC",
                     total, s->state->claim, s->locator.location.capacity);
     else if (dc_gw_sender_begin(s, true, 0, total, &err) != 0)
@@ -136,7 +136,7 @@ static int read_chunk(struct dc_gw_request *r, char *to, size_t len, struct dc_e
         int n = dc_gw_read_body(r, to + have, len - have);
 
         if (n <= 0)
-            return dc_fail(err, DC_CANCELLED, 0, "the client went away");
+            return dc_fail(err, DC_CANCELLED, 0, "the client disconnected");
         have += (size_t)n;
     }
     return 0;
@@ -178,7 +178,7 @@ static enum checked verify_and_forward_chunk(struct dc_gw_request *r, struct dc_
     if (length < 0 || (uint64_t)length > CHECKED_MAX) {
         (void)dc_fail(err, DC_NO_SPACE, 0,
                       "a chunk with Upload-Checksum is limited to %llu bytes: send smaller "
-                      "chunks, or leave the checksum to the Upload (spec.checksum)",
+                      "chunks, or set the checksum in the Upload instead (spec.checksum)",
                       (unsigned long long)CHECKED_MAX);
         return CHECKED_FAILED;
     }
@@ -351,6 +351,6 @@ void dc_gw_handle_tus(struct dc_gw_request *r)
         terminate_upload(r, &s);
     else
         dc_gw_reply(r, 405, "MethodNotAllowed", "Allow: OPTIONS, POST, HEAD, PATCH, DELETE\r\n",
-                    "%s is not a method of tus", method);
+                    "%s is not a tus method", method);
     dc_gw_sender_close(&s);
 }

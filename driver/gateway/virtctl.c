@@ -135,5 +135,5 @@ void dc_gw_handle_virtctl(struct dc_gw_request *r, bool async, bool form)
     else if (strcmp(r->method, "POST") == 0 || strcmp(r->method, "PUT") == 0)
         handle_upload(r, async, form);
     else
-        dc_gw_reply(r, 404, "NotFound", NULL, "%s is not known here; expected POST", r->method);
+        dc_gw_reply(r, 404, "NotFound", NULL, "%s is not supported; expected POST", r->method);
 }

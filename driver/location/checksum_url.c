@@ -67,7 +67,7 @@ int dc_checksum_url_resolve(const char *image, const char *reference,
     if (!path || path >= query || path == host + 3)
         return dc_fail(
             err, DC_BAD_INPUT, 0,
-            "expected an image that is a file of a web server or an object in a bucket");
+            "expected an image that is a file on a web server or an object in a bucket");
     const int base = (int)find_base(url, (size_t)(path + 1 - url), &reference);
     if (strchr("./?", reference[0]) || reference[strcspn(reference, ":/?")] == ':' ||
         strchr(reference, '#'))

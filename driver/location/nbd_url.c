@@ -18,7 +18,8 @@
 
 static int fail_invalid_url(const char *text, struct dc_err *err)
 {
-    return dc_fail(err, DC_BAD_INPUT, 0, "\"%.200s\" names no NBD server; " EXPECTED, text);
+    return dc_fail(err, DC_BAD_INPUT, 0, "\"%.200s\" does not specify an NBD server; " EXPECTED,
+                   text);
 }
 
 static bool parse_scheme(const char **at, bool *ret_tls, bool *ret_unix)

@@ -105,7 +105,7 @@ int dc_kind_check(enum dc_source_kind kind, struct dc_err *err)
 {
     if (dc_kind_has_trait(kind, ~0u))
         return 0;
-    return dc_fail(err, DC_UNSUPPORTED, 0, "sources of kind %d are not known here", (int)kind);
+    return dc_fail(err, DC_UNSUPPORTED, 0, "unknown source kind %d", (int)kind);
 }
 
 static bool has_scheme(const struct kind *kind, const char *url)

@@ -58,12 +58,13 @@ static void recover_job(void *arg, const struct dc_journal_record *record)
     struct dc_err err = {0};
 
     if (!job) {
-        dc_log_fields(DC_LOG_ERROR, "node", "no memory to detach what a crash left", fields);
+        dc_log_fields(DC_LOG_ERROR, "node",
+                      "out of memory while detaching volumes left by a crash", fields);
         return;
     }
     dc_table_recover(agent->table, job);
     if (dc_job_detach(agent, job, &err) != 0)
-        dc_log_err(DC_LOG_ERROR, "node", "cannot detach what a crash left", &err, fields);
+        dc_log_err(DC_LOG_ERROR, "node", "cannot detach volumes left by a crash", &err, fields);
     dc_job_unref(agent->table, job);
 }
 
@@ -123,12 +124,13 @@ static int configure_local_volumes(struct dc_agent *agent, const struct dc_agent
     agent->local_image = config->local_image;
     if (agent->local_serves && (!volume || source))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "to serve a volume: expected one volume, and no source");
+                       "serving a volume requires exactly one volume, and no source");
     if (agent->local_many && (source || agent->local_fill || agent->local_serves))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "several volumes: expected no source, and no fill that is the only one");
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "a worker with several volumes cannot have a source, or be limited to one fill");
     if (!volume && (source || agent->local_fill))
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s is named, and no volume for it",
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s is specified without a volume",
                        source ? "a source" : "a fill");
     if (!volume)
         return 0;
@@ -159,7 +161,7 @@ static int apply_config(struct dc_agent *agent, const struct dc_agent_config *co
     agent->state_dir = config->state_dir;
     agent->stop_ms = config->stop_ms ? config->stop_ms : STOP_MS;
     if (config->fills_max > DC_TABLE_RUNNING_MAX)
-        return dc_fail(err, DC_BAD_INPUT, 0, "%u fills at once: expected 1 to %d",
+        return dc_fail(err, DC_BAD_INPUT, 0, "%u concurrent fills: expected 1 to %d",
                        config->fills_max, DC_TABLE_RUNNING_MAX);
     if (configure_local_volumes(agent, config, err) != 0)
         return -1;

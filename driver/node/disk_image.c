@@ -96,7 +96,7 @@ int dc_image_allocate(const char *dir, bool (*is_cancelled)(void *arg), void *ar
                        "the volume has no room for all %lld bytes of %s; use a larger PVC",
                        (long long)st.st_size, DC_IMAGE_NAME);
     if (sys != 0 || futimens(fd, times) != 0 || fsync(fd) != 0)
-        return dc_fail(err, DC_DEVICE, sys ? sys : errno, "take the space of %s", path);
+        return dc_fail(err, DC_DEVICE, sys ? sys : errno, "allocate space for %s", path);
     dc_fd_close(&fd);
     return ceph_fuse_flush_file(dir, DC_IMAGE_NAME, err);
 }
@@ -122,8 +122,8 @@ int dc_image_set_ownership(const char *path, const Decant__V1alpha1__FileStat *s
     if (((fchmod(fd, mode) != 0 || futimens(fd, times) != 0) &&
          !(*lacks_owner && tree_refuses_owner(errno))) ||
         fsync(fd) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "cannot set mode %o and the time of %s", mode,
-                       path);
+        return dc_fail(err, DC_DEVICE, errno,
+                       "cannot set mode %o and the modification time of %s", mode, path);
     return 0;
 }
 

@@ -74,10 +74,10 @@ static int answer_healthz(void *arg, struct dc_buf *ret, struct dc_err *err)
 
     (void)err;
     if (hang.n_blocked > 0)
-        dc_buf_addf(ret, "%u of %u writers have not answered, one for %llu s\n", hang.n_blocked,
-                    hang.n, (unsigned long long)(hang.longest_ms / 1000));
+        dc_buf_addf(ret, "%u of %u writer threads are not responding, one for %llu s\n",
+                    hang.n_blocked, hang.n, (unsigned long long)(hang.longest_ms / 1000));
     if (is_table_stuck(h))
-        dc_buf_adds(ret, "the table of fills has not answered\n");
+        dc_buf_adds(ret, "the job table is not responding\n");
     return answer_health(ret);
 }
 
@@ -91,7 +91,7 @@ static int answer_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
     else if (!h->ready)
         dc_buf_adds(ret, "the agent is starting\n");
     else if (is_table_stuck(h))
-        dc_buf_adds(ret, "the table of fills has not answered\n");
+        dc_buf_adds(ret, "the job table is not responding\n");
     return answer_health(ret);
 }
 
@@ -155,12 +155,13 @@ int dc_node_http_start(const char *endpoint, const char *kubelet_dir, struct dc_
         .metrics = m,
         .sandboxing = sandboxing,
         .missing_parts = missing_parts,
-        .routes = {{"/metrics", "numbers for Prometheus", DC_METRICS_TYPE, answer_metrics, h,
+        .routes = {{"/metrics", "Prometheus metrics", DC_METRICS_TYPE, answer_metrics, h,
                     .may_block = true},
                    {"/healthz", "200 unless a restart would help", NULL, answer_healthz, h,
                     false},
-                   {"/readyz", "200 while fills are taken", NULL, answer_readyz, h, false},
-                   {"/confinement", "the parts of the confinement that are missing",
+                   {"/readyz", "200 while the agent accepts fills", NULL, answer_readyz, h,
+                    false},
+                   {"/confinement", "the sandbox features that are unavailable",
                     "application/json", answer_sandboxing, h, false},
                    {"/drivers", "the CSI sockets in kubelet's directory", "application/json",
                     answer_drivers, h, .may_block = true},

@@ -75,7 +75,7 @@ static void end_unstarted_job(struct dc_agent *agent, struct dc_job *job,
     dc_request_free(job->req);
     job->req = NULL;
     if (err->kind == DC_CANCELLED)
-        dc_log_fields(DC_LOG_INFO, "node", "fill ends before its turn: cancelled", fields);
+        dc_log_fields(DC_LOG_INFO, "node", "fill ends: cancelled while queued", fields);
     else
         dc_log_err(DC_LOG_ERROR, "node", "fill cannot begin", err, fields);
     dc_job_end(agent->table, job, err);

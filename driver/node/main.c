@@ -91,7 +91,7 @@ static struct dc_opt *add_node_options(struct dc_opt *o, struct settings *s)
         .arg = "DIR",
         .help =
             "Directory on this node in which the agent records its attached volumes and the "
-            "progress of its fills. It must survive a restart. Default: /var/lib/decant."};
+            "progress of its transfers. It must survive a restart. Default: /var/lib/decant."};
     *o++ = (struct dc_opt){
         .name = "http",
         .kind = DC_OPT_STRING,
@@ -118,32 +118,32 @@ static struct dc_opt *add_limit_options(struct dc_opt *o, struct settings *s)
         .min = 1,
         .max = DC_LOOP_THREADS_MAX,
         .help = "Threads that write to volumes. Each serves many fills. Default: 2."};
-    *o++ = (struct dc_opt){
-        .name = "fills",
-        .kind = DC_OPT_U64,
-        .value = &s->fills,
-        .arg = "N",
-        .min = 1,
-        .max = DC_TABLE_RUNNING_MAX,
-        .help = "Fills that run at the same time; further ones wait. Default: 64."};
-    *o++ = (struct dc_opt){
-        .name = "fill-memory",
-        .kind = DC_OPT_SIZE,
-        .value = &s->agent.fill_memory,
-        .arg = "SIZE",
-        .min = DC_MIB,
-        .help =
-            "Memory limit for the buffers of one fill, at least 1Mi. Up to half of it holds "
-            "the parts of a download. Default: 64Mi, and up to 136Mi more for xz, for zstd "
-            "--long, and for the parts of a fill that starts while no other one runs."};
+    *o++ = (struct dc_opt){.name = "fills",
+                           .kind = DC_OPT_U64,
+                           .value = &s->fills,
+                           .arg = "N",
+                           .min = 1,
+                           .max = DC_TABLE_RUNNING_MAX,
+                           .help = "Maximum number of volumes to populate at the same time; "
+                                   "the others are queued. Default: 64."};
+    *o++ = (struct dc_opt){.name = "fill-memory",
+                           .kind = DC_OPT_SIZE,
+                           .value = &s->agent.fill_memory,
+                           .arg = "SIZE",
+                           .min = DC_MIB,
+                           .help =
+                               "Memory limit for the buffers of one transfer, at least 1Mi. Up "
+                               "to half of it holds the parts of a download. Default: 64Mi, "
+                               "and up to 136Mi more for xz, for zstd --long, and for the "
+                               "parts of a transfer that starts while no other is running."};
     *o++ = (struct dc_opt){
         .name = "limit-rate",
         .kind = DC_OPT_SIZE,
         .value = &s->agent.bytes_per_s,
         .arg = "BYTES",
-        .help = "Bandwidth limit for all downloads and pushes of this agent together, in "
-                "bytes per second, such as 100Mi. Those that are running share it evenly. "
-                "Default: no limit."};
+        .help =
+            "Bandwidth limit for all downloads and pushes of this agent together, in bytes per "
+            "second, such as 100Mi. Running transfers share it evenly. Default: no limit."};
     *o++ = (struct dc_opt){
         .name = "connections",
         .kind = DC_OPT_U64,
@@ -158,15 +158,15 @@ static struct dc_opt *add_limit_options(struct dc_opt *o, struct settings *s)
         .kind = DC_OPT_LIST,
         .value = &s->allow,
         .arg = "CIDR",
-        .help = "Exception to the denied networks, such as 192.168.7.0/24. Denied are the "
-                "addresses of this machine, loopback, link-local, multicast and cloud metadata "
+        .help = "Exception to the denied networks, such as 192.168.7.0/24. The agent denies "
+                "this node's addresses, loopback, link-local, multicast and cloud metadata "
                 "addresses, and those in --deny-address. May be repeated. Default: none."};
     *o++ = (struct dc_opt){.name = "deny-address",
                            .kind = DC_OPT_LIST,
                            .value = &s->deny,
                            .arg = "CIDR",
-                           .help = "Further network from which sources must not be read, such "
-                                   "as 10.0.0.0/8. May be repeated. Default: none."};
+                           .help = "Additional network from which sources must not be read, "
+                                   "such as 10.0.0.0/8. May be repeated. Default: none."};
     *o++ =
         (struct dc_opt){.name = "node-address",
                         .kind = DC_OPT_LIST,
@@ -184,16 +184,15 @@ static struct dc_opt *add_other_options(struct dc_opt *o, struct settings *s)
         (struct dc_opt){.name = "worker",
                         .kind = DC_OPT_FLAG,
                         .value = &s->worker,
-                        .help = "Run as a worker pod: fill the volume in --volume, then exit. "
-                                "The exit code is 0 if its work has succeeded or was released, "
-                                "and 3 if it was stopped before that. Default: off."};
-    *o++ = (struct dc_opt){
-        .name = "volume",
-        .kind = DC_OPT_STRING,
-        .value = &s->agent.local_volume,
-        .arg = "PATH",
-        .help =
-            "With --worker: the volume to fill, a block device or a directory. Default: none."};
+                        .help = "Run as a worker pod: populate the volume in --volume, then "
+                                "exit. The exit code is 0 if its work has succeeded or was "
+                                "released, and 3 if it was stopped before that. Default: off."};
+    *o++ = (struct dc_opt){.name = "volume",
+                           .kind = DC_OPT_STRING,
+                           .value = &s->agent.local_volume,
+                           .arg = "PATH",
+                           .help = "With --worker: the volume to populate, a block device or a "
+                                   "directory. Default: none."};
     *o++ = (struct dc_opt){.name = "volumes",
                            .kind = DC_OPT_STRING,
                            .value = &s->volumes,
@@ -207,20 +206,20 @@ static struct dc_opt *add_other_options(struct dc_opt *o, struct settings *s)
                            .arg = "PATH",
                            .help =
                                "With --worker: the volume to copy from, a block device or a "
-                               "directory. Default: none, the source is not a mounted volume."};
+                               "directory. Default: none; the source is not a mounted volume."};
     *o++ =
         (struct dc_opt){.name = "source-image",
                         .kind = DC_OPT_STRING,
                         .value = &s->agent.local_image,
                         .arg = "PATH",
-                        .help = "With --worker: where the container runtime has unpacked the "
-                                "image to import, a directory, or a socket that hands it "
-                                "over. Default: none, images are downloaded."};
+                        .help = "With --worker: the directory in which the container runtime "
+                                "has unpacked the image to import, or a socket that provides "
+                                "that directory. Default: none; images are downloaded."};
     *o++ = (struct dc_opt){.name = "lend",
                            .kind = DC_OPT_FLAG,
                            .value = &s->agent.local_lends,
-                           .help = "With --worker: do not fill --volume, but serve it to a "
-                                   "worker on another node, which copies it. Default: off."};
+                           .help = "With --worker: serve --volume to a worker on another node, "
+                                   "which copies it, instead of populating it. Default: off."};
     *o++ = (struct dc_opt){.name = "fill",
                            .kind = DC_OPT_STRING,
                            .value = &s->agent.local_fill,
@@ -232,10 +231,10 @@ static struct dc_opt *add_other_options(struct dc_opt *o, struct settings *s)
         .kind = DC_OPT_CHOICE,
         .value = &s->sandboxing,
         .arg = DC_SANDBOXING_WORDS,
-        .help =
-            "Read and parse each image, archive and tree of files in a child process that "
-            "can reach only its source and its volume. auto uses what the kernel allows; "
-            "required does not start, or fails the fill, if a part is missing. Default: auto."};
+        .help = "Read and parse each image, archive and tree of files in a child process that "
+                "can reach only its source and its volume. auto uses what the kernel allows; "
+                "required refuses to start, or fails the transfer, if a sandbox feature is "
+                "unavailable. Default: auto."};
     *o++ = (struct dc_opt){.name = "log-level",
                            .kind = DC_OPT_STRING,
                            .value = &s->log_level,
@@ -249,7 +248,7 @@ static const struct dc_manual_row environment[] = {
      "Proxy for http and https sources, such as http://proxy.example.com:3128. Lower-case "
      "names work too. The proxy itself may be at a denied address. Sources whose names resolve "
      "to a denied address on this node are refused; other names are resolved by the proxy, "
-     "which has to refuse what must not be read."},
+     "which must enforce its own restrictions."},
     {"NO_PROXY",
      "Hosts and networks to reach without a proxy, such as .svc,.corp.example,10.0.0.0/8."},
     {NULL, NULL},
@@ -261,7 +260,7 @@ static enum dc_opts_result parse_options(struct settings *s, int argc, char **ar
 {
     struct dc_opt opts[OPTIONS + 1] = {0};
     const struct dc_program program = {.name = "decant-node",
-                                       .summary = "fills volumes on a node",
+                                       .summary = "populates volumes on a node",
                                        .opts = opts,
                                        .sections = sections};
     const struct dc_opt *end =
@@ -292,7 +291,7 @@ static bool check_options(struct settings *s)
         (void)fprintf(
             stderr, "decant-node: %s\n",
             s->worker
-                ? "--worker needs --volume PATH, which it is to fill"
+                ? "--worker needs --volume PATH, the volume to populate"
                 : "--volume is for a --worker; an agent gets its volumes from the controller");
         return false;
     }
@@ -306,9 +305,8 @@ static bool check_options(struct settings *s)
         return false;
     }
     if (s->agent.local_lends && s->agent.local_source) {
-        (void)fprintf(stderr,
-                      "decant-node: --lend and --source-volume cannot be combined: what "
-                      "is served is the --volume\n");
+        (void)fprintf(stderr, "decant-node: --lend and --source-volume cannot be combined: "
+                              "--lend serves the --volume\n");
         return false;
     }
     return true;
@@ -364,7 +362,7 @@ static void wait_for_shutdown(const struct dc_agent *agent, const sigset_t *sign
     if (got < 0)
         dc_log(DC_LOG_INFO, "node", "stopping: the fill has been released");
     else
-        dc_log(DC_LOG_INFO, "node", "stopping: ending fills and detaching their volumes",
+        dc_log(DC_LOG_INFO, "node", "stopping: cancelling fills and detaching their volumes",
                {"signal", got == SIGTERM ? "TERM" : "INT"});
 }
 
@@ -403,8 +401,10 @@ static const char *find_child_program(void)
         return NULL;
     (void)snprintf(held, sizeof held, "/proc/%d/fd/%d", (int)getpid(), fd);
     if (dc_sandbox_check(&options, &missing, &err) != 0 || missing & 1u << DC_SANDBOX_PROCESS) {
-        dc_log(DC_LOG_WARN, "node", "this does not run, so decant-node is its own child",
-               {"path", path});
+        dc_log(
+            DC_LOG_WARN, "node",
+            "this program cannot be run, so decant-node runs itself as the sandboxed process",
+            {"path", path});
         return NULL;
     }
     (void)dc_steal_fd(&fd);
@@ -449,7 +449,8 @@ static int run_agent(const struct settings *s, const sigset_t *signals)
     int code = s->worker && dc_table_has_unfinished_work(agent->table) ? EXIT_INTERRUPTED : 0;
     if (!dc_agent_stop(agent)) {
         dc_log(DC_LOG_WARN, "node",
-               "a CSI driver does not answer: the next start detaches what is still attached");
+               "a CSI driver is not responding: volumes that are still attached are detached "
+               "at the next start");
         /* Skip cleanup, which would free state that the blocked threads still use. */
         _exit(code);
     }

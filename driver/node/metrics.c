@@ -42,58 +42,60 @@ enum family {
 };
 
 static const struct dc_metric families[N_FAMILIES] = {
-    [FILLS] = {.name = "decant_node_fills",
-               .help = "Fills that this agent knows, by phase; ended ones until released.",
-               .kind = DC_METRIC_GAUGE,
-               .labels = {"phase"}},
+    [FILLS] =
+        {.name = "decant_node_fills",
+         .help = "Fills on this agent, by phase. Finished fills count until they are released.",
+         .kind = DC_METRIC_GAUGE,
+         .labels = {"phase"}},
     [FILLS_TOTAL] = {.name = "decant_node_fills_total",
-                     .help = "Fills that have ended, by result and by the reason in events.",
+                     .help = "Fills that have ended, by result and event reason.",
                      .kind = DC_METRIC_COUNTER,
                      .labels = {"result", "reason"}},
-    [FILL_SECONDS] = {.name = "decant_node_fill_seconds",
-                      .help = "From StartFill to success, with waiting, attach and detach.",
-                      DC_METRIC_SECONDS(dc_long_bounds)},
+    [FILL_SECONDS] =
+        {.name = "decant_node_fill_seconds",
+         .help = "Time from StartFill to success, including queueing, attaching and detaching.",
+         DC_METRIC_SECONDS(dc_long_bounds)},
     [BYTES] = {.name = "decant_node_bytes_total",
-               .help = "Bytes pulled from sources, made durable on volumes, zeroed there, and "
-                       "found durable from an earlier try.",
+               .help = "Bytes read from sources, flushed to volumes, zeroed on volumes, and "
+                       "kept from an earlier attempt.",
                .kind = DC_METRIC_COUNTER,
                .labels = {"kind"}},
     [RETRIES] = {.name = "decant_node_retries_total",
-                 .help = "Requests to sources that were repeated.",
+                 .help = "Requests to sources that were retried.",
                  .kind = DC_METRIC_COUNTER},
     [SHARED] = {.name = "decant_node_shared_fills_total",
-                .help = "Fills that took what another fill on this node downloaded.",
+                .help = "Fills that shared the download of another fill on this node.",
                 .kind = DC_METRIC_COUNTER},
     [WAITING] = {.name = "decant_node_waiting_fills",
-                 .help = "Fills that wait for their turn.",
+                 .help = "Fills that are queued.",
                  .kind = DC_METRIC_GAUGE},
     [FILLS_MAX] = {.name = "decant_node_fills_max",
-                   .help = "Fills that may run at once.",
+                   .help = "Maximum number of concurrent fills.",
                    .kind = DC_METRIC_GAUGE},
     [PULLING] = {.name = "decant_node_pulling_fills",
-                 .help = "Fills in the phase writing that read their source themselves.",
+                 .help = "Fills in the writing phase that read their source themselves.",
                  .kind = DC_METRIC_GAUGE},
     [CONNECTIONS] = {.name = "decant_node_connections",
                      .help = "Connections over which running fills read their sources.",
                      .kind = DC_METRIC_GAUGE},
     [MEMORY_HELD] = {.name = "decant_node_memory_held_bytes",
                      .help =
-                         "Memory that is set aside for running fills, inspections and pushes.",
+                         "Memory that is reserved for running fills, inspections and pushes.",
                      .kind = DC_METRIC_GAUGE},
     [MEMORY_BUDGET] = {.name = "decant_node_memory_budget_bytes",
-                       .help = "Memory that they may hold together; 0 without a limit.",
+                       .help =
+                           "Limit of the memory that can be reserved; 0 if there is no limit.",
                        .kind = DC_METRIC_GAUGE},
     [CSI_SECONDS] = {.name = "decant_node_csi_call_seconds",
                      .help = "Calls to CSI drivers, including retries.",
                      .labels = {"method", "code"},
                      DC_METRIC_SECONDS(csi_bounds)},
     [ENGINE] = {.name = "decant_node_io_engine",
-                .help = "1 for what the latest fill wrote with, 0 for what it did not.",
+                .help = "1 for the I/O features that the latest fill used, 0 for the others.",
                 .kind = DC_METRIC_GAUGE,
                 .labels = {"engine"}},
     [SANDBOXING] = {.name = "decant_node_confinement",
-                    .help =
-                        "1 for each part of the confinement that is in use, 0 for the others.",
+                    .help = "1 for each sandbox feature that is in use, 0 for the others.",
                     .kind = DC_METRIC_GAUGE,
                     .labels = {"part"}},
 };
@@ -337,7 +339,7 @@ int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct 
     uint64_t n[N_PHASES] = {0}, connections = 0, pulling = 0;
 
     if (!lock_table_with_timeout(t))
-        return dc_fail(err, DC_TIMEOUT, 0, "the table of fills does not answer");
+        return dc_fail(err, DC_TIMEOUT, 0, "the job table is not responding");
     for (const struct dc_job *job = t->jobs; job; job = job->next) {
         n[phase_of(job)]++;
         pulling += phase_of(job) == P_WRITING && job->kind == DC_JOB_FILL && !job->upload;

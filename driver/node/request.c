@@ -109,7 +109,7 @@ static int volume_source(bool archive, enum dc_source_kind kind, struct dc_sourc
 {
     if (archive)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "a volume is copied as it is; use contentType kubevirt");
+                       "a volume is copied unchanged; use contentType kubevirt");
     *ret = (struct dc_source_spec){.kind = kind, .url = "volume"};
     return 0;
 }
@@ -214,7 +214,8 @@ static int check_exact(const Decant__V1alpha1__Source *msg, bool archive, struct
 
     if (msg->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_HTTP &&
         msg->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY)
-        return dc_fail(err, DC_BAD_INPUT, 0, "source.exact: expected http or registry with it");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "source.exact: requires source.http or source.registry");
     if (qcow2 ? archive || strcmp(exact->compression, "none") != 0
               : strcmp(exact->format, "raw") != 0)
         return dc_fail(
@@ -255,7 +256,8 @@ static int convert_file_options(const Decant__V1alpha1__Source *msg, bool archiv
     dc_autofree const char **headers = dc_steal(*lists);
 
     if (!archive && !dc_source_has_trait(spec, DC_TRAIT_WEB))
-        return dc_fail(err, DC_BAD_INPUT, 0, "source.files: expected http or registry with it");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "source.files: requires source.http or source.registry");
     const char **next =
         calloc(n_headers + files->n_include + files->n_exclude + 3, sizeof *next);
     if (!next)
@@ -284,7 +286,7 @@ static int directories_source(const Decant__V1alpha1__Source *msg, struct dc_sou
         files->n_exclude > 0 || files->n_folders > DC_DIRECTORIES_MAX)
         return dc_fail(
             err, DC_BAD_INPUT, 0,
-            "source.files.folders: expected %d at most, and no source or patterns beside them",
+            "source.files.folders: expected %d at most, and no source or patterns in addition",
             DC_DIRECTORIES_MAX);
     for (size_t i = 0; i < files->n_folders; i++) {
         const Decant__V1alpha1__Folder *f = files->folders[i];
@@ -330,7 +332,7 @@ int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__Con
     if (is_exact != (exact != NULL))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
-            "source.exact: expected it with EXACT_DISK and EXACT_ARCHIVE, and only then");
+            "source.exact: required with EXACT_DISK and EXACT_ARCHIVE, and invalid otherwise");
     const bool has_overrides =
         archive && !is_exact && msg && msg->files && msg->files->n_folders == 0;
     if (!has_overrides && is_files != (msg && msg->files))
@@ -368,7 +370,7 @@ static int check_driver(const char *which, const Decant__V1alpha1__Volume *v,
         check_text("pv_name", v->pv_name, DC_NODE_STR_MAX, err) != 0)
         return dc_wrap(err, "%s", which);
     if (!dc_csi_name_ok(v->driver)) /* The name is used in file paths. */
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s.driver %s: not a CSI driver's name", which,
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s.driver %s: not a valid CSI driver name", which,
                        v->driver);
     return 0;
 }
@@ -411,7 +413,7 @@ static int check_source_volume(const Decant__V1alpha1__StartFillRequest *req, bo
                        "itself");
     if (req->checksum[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "checksum: a volume is copied as it is; leave it out");
+                       "checksum: not supported when a volume is copied; remove it");
     return 0;
 }
 
@@ -432,7 +434,7 @@ static int check_remote(const Decant__V1alpha1__StartFillRequest *req, struct dc
                        (int)s->remote->mode);
     if (req->checksum[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "checksum: a volume is copied as it is; leave it out");
+                       "checksum: not supported when a volume is copied; remove it");
     return 0;
 }
 
@@ -460,19 +462,19 @@ static int check_content(const Decant__V1alpha1__StartFillRequest *req, struct d
     if (dc_request_is_archive(req->content_type) && req->volume &&
         req->volume->mode == DECANT__V1ALPHA1__VOLUME_MODE__BLOCK)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "an archive is unpacked into a file system and the volume is a block "
-                       "device; use a PVC with volumeMode Filesystem");
+                       "an archive can only be unpacked into a file system, but the volume is "
+                       "a block device; use a PVC with volumeMode Filesystem");
     if (req->content_type == DECANT__V1ALPHA1__CONTENT_TYPE__FILES && req->volume &&
         req->volume->mode == DECANT__V1ALPHA1__VOLUME_MODE__BLOCK)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "files are copied into a file system and the volume is a block device; "
-                       "use a PVC with volumeMode Filesystem");
+                       "files can only be copied into a file system, but the volume is a block "
+                       "device; use a PVC with volumeMode Filesystem");
     if (req->source && req->source->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_ADDED_SPACE &&
         (!req->volume || req->volume->mode != DECANT__V1ALPHA1__VOLUME_MODE__BLOCK))
         return dc_fail(err, DC_BAD_INPUT, 0, "source.added_space: expected a BLOCK volume");
     if (blank && req->checksum[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "checksum: a blank source serves no bytes; leave it out");
+                       "checksum: a blank source has no data to verify; remove it");
     if (req->checksum[0] && !dc_request_checksum_file(req) &&
         dc_checksum_parse(req->checksum, checksum, err) != 0)
         return dc_wrap(err, "checksum");
@@ -491,7 +493,7 @@ static int check_attach_later(const Decant__V1alpha1__StartFillRequest *req, boo
 
     if (local || req->volume || !upload)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       local ? "attach_later: this worker has its volume already"
+                       local ? "attach_later: this worker already has its volume"
                              : "attach_later: expected source.upload, and no volume");
     return check_content(req, err);
 }

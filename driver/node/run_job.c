@@ -54,9 +54,9 @@ static void log_begin(const struct job_run *r)
     char generation[24];
 
     dc_log(DC_LOG_INFO, "node",
-           r->job->recovering                    ? "detaching what a crash left"
+           r->job->recovering                    ? "detaching volumes left by a crash"
            : r->job->kind == DC_JOB_EXPORT       ? "export begins"
-           : r->job->kind == DC_JOB_CLONE_SOURCE ? "serving the source of a clone begins"
+           : r->job->kind == DC_JOB_CLONE_SOURCE ? "clone source serving begins"
                                                  : "fill begins",
            {"fill", rec->fill_id}, {"claim", rec->claim},
            {"generation", format_decimal(generation, (uint64_t)rec->generation)},
@@ -82,7 +82,7 @@ static void log_end(const struct job_run *r, const struct dc_err *err)
         {NULL, NULL},
     };
     if (r->job->recovering && err->kind == DC_RESTARTED)
-        dc_log_fields(DC_LOG_INFO, "node", "detached what a crash left", fields);
+        dc_log_fields(DC_LOG_INFO, "node", "detached volumes left by a crash", fields);
     else if (err->kind == DC_OK)
         dc_log_fields(DC_LOG_INFO, "node", "fill ends: succeeded", fields);
     else if (err->kind == DC_CANCELLED)
@@ -140,11 +140,11 @@ static void log_driver(const struct job_run *r)
     struct dc_err err = {0};
 
     if (dc_csi_node_info(r->node, &info, &err) != 0) {
-        dc_log_err(DC_LOG_WARN, "node", "ignoring what the driver says of its node", &err,
-                   fields);
+        dc_log_err(DC_LOG_WARN, "node", "cannot get the driver's node information; continuing",
+                   &err, fields);
         return;
     }
-    dc_log(DC_LOG_DEBUG, "node", "the driver answers", {"fill", rec->fill_id},
+    dc_log(DC_LOG_DEBUG, "node", "the driver is responding", {"fill", rec->fill_id},
            {"claim", rec->claim}, {"driver", rec->driver}, {"node_id", info.node_id},
            {"volumes_max", format_decimal(max, (uint64_t)info.volumes_max)});
 }
@@ -224,7 +224,7 @@ static int attach_and_work(struct job_run *r, struct dc_err *err)
         return -1;
     /* A job without a volume gets here only if it could not be parked. */
     if (r->job->attach_later)
-        return dc_fail(err, DC_NO_MEMORY, 0, "no memory to wait for an upload");
+        return dc_fail(err, DC_NO_MEMORY, 0, "out of memory while waiting for an upload");
     return attach_volumes(r, err) == 0 ? do_work(r, err) : -1;
 }
 
@@ -312,7 +312,7 @@ static void record_outcome(const struct job_run *r, const struct dc_err *err)
     if (r->job->recovering || (cut && dc_table_stopping(r->agent->table)))
         return;
     if (dc_record_ended(r->agent, r->job, err, &own) != 0)
-        dc_log_err(DC_LOG_WARN, "node", "ignoring that a fill's end is not written down", &own,
+        dc_log_err(DC_LOG_WARN, "node", "cannot record the end of a fill; continuing", &own,
                    NULL);
 }
 

@@ -112,7 +112,7 @@ int dc_source_volume_begin(struct dc_source_volume *o, struct dc_agent *agent,
         use->jobs++;
     dc_monitor_unlock(&all->monitor);
     if (!use)
-        return dc_fail(err, DC_NO_MEMORY, 0, "the volume that is copied");
+        return dc_fail(err, DC_NO_MEMORY, 0, "the source volume");
     *o = (struct dc_source_volume){
         .agent = agent, .job = job, .use = use, .device = -1, .sectors_written = UINT64_MAX};
     o->attach_state.progress = rec->attach_progress;
@@ -211,15 +211,14 @@ int dc_source_volume_attach(struct dc_source_volume *o, const struct dc_csi_volu
     o->attach_state.write = record_attach_step;
     o->attach_state.arg = o;
     if (driver_open(o, err) != 0)
-        return dc_wrap(err, "reach the CSI driver %s of the volume that is copied",
-                       rec->driver);
+        return dc_wrap(err, "reach the CSI driver %s of the source volume", rec->driver);
     lock_shared_volume(o);
     o->use->replayed = o->use->replayed && o->attach_state.shared;
     int rc = dc_csi_attach_source(o->node, volume, &rec->paths, &o->attach_state,
                                   &o->use->replayed, &o->device, err);
     unlock_shared_volume(o, dc_csi_needs_driver(&o->attach_state.progress));
     if (rc != 0)
-        return dc_wrap(err, "attach volume %s, which is to be copied", rec->volume_id);
+        return dc_wrap(err, "attach source volume %s", rec->volume_id);
     o->sectors_written = sectors_written(o->device);
     return 0;
 }
@@ -235,7 +234,7 @@ int dc_source_volume_open_local(struct dc_source_volume *o, struct dc_job *job,
         return dc_csi_check_journal(volume, path, err);
     o->device = open(path, O_RDONLY | O_CLOEXEC);
     if (o->device < 0)
-        return dc_fail(err, DC_DEVICE, errno, "open %s, which is to be copied", path);
+        return dc_fail(err, DC_DEVICE, errno, "open source volume %s", path);
     o->sectors_written = sectors_written(o->device);
     return 0;
 }

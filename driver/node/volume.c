@@ -22,8 +22,8 @@ int dc_volume_inspect(const char *path, bool *ret_block, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, errno, "volume %s", path);
     if (!S_ISBLK(st.st_mode) && !S_ISDIR(st.st_mode))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "volume %s is neither a block device nor a directory; name the device, "
-                       "or where the file system is mounted",
+                       "volume %s is neither a block device nor a directory; specify the "
+                       "device, or the mount point of the file system",
                        path);
     *ret_block = S_ISBLK(st.st_mode);
     return 0;
@@ -37,7 +37,7 @@ int dc_volume_bytes(const char *path, uint64_t *ret, struct dc_err *err)
     if (fd < 0 || ioctl(fd, BLKGETSIZE64, &bytes) != 0)
         return dc_fail(err, DC_DEVICE, errno, "size of the device %s", path);
     if (bytes == 0)
-        return dc_fail(err, DC_DEVICE, 0, "the device %s has no bytes", path);
+        return dc_fail(err, DC_DEVICE, 0, "the device %s has a size of 0 bytes", path);
     *ret = bytes;
     return 0;
 }

@@ -77,7 +77,7 @@ static int refuse_name(void *arg, const char *name, struct dc_err *err)
     (void)arg;
     return dc_fs_is_system_entry(name)
                ? 0
-               : dc_fail(err, DC_CORRUPT, 0, "a new volume already holds %s", name);
+               : dc_fail(err, DC_CORRUPT, 0, "a new volume already contains %s", name);
 }
 
 static int check_empty(struct witness *w)
@@ -195,7 +195,8 @@ static int run_task(struct witness *w, const char *name, const char *path)
                                  "open %s", path);
     }
     return dc_fail(&w->err, DC_BAD_INPUT, 0,
-                   "there is no task %s; use the decant of this image's version", name);
+                   "unknown task %s; use a decant command of the same version as this image",
+                   name);
 }
 
 int main(int argc, char **argv)

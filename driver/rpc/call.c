@@ -32,7 +32,7 @@ static void call_unref(struct dc_rpc_call *c)
     if (atomic_fetch_sub(&c->refs, 1) != 1)
         return;
     if (c->owes_slot && !dc_rpc_call_expect(c->server))
-        dc_debug("proto", "one slot less for incoming calls");
+        dc_debug("proto", "cannot accept calls on one of the server's slots");
     dc_rpc_wipe_and_free(c->payload);
     if (c->out)
         grpc_byte_buffer_destroy(c->out);
@@ -170,7 +170,7 @@ static int call_handle(struct dc_rpc_call *c, struct dc_err *err)
     ProtobufCMessage *req;
 
     if (dc_rpc_cancelled(c))
-        return dc_fail(err, DC_CANCELLED, 0, "the call ended before its turn came");
+        return dc_fail(err, DC_CANCELLED, 0, "the call ended while it was queued");
     int rc = c->method->bulk ? dc_rpc_unpack_except_field(c->desc->input, c->method->bulk,
                                                           c->payload, &c->bulk, &req, err)
                              : dc_rpc_unpack(c->desc->input, c->payload, &req, err);
@@ -227,13 +227,13 @@ static void on_received(struct dc_rpc_tag *tag, bool ok)
     struct dc_rpc_call *c = dc_container_of(tag, struct dc_rpc_call, received);
 
     if (!ok || !c->payload)
-        dc_rpc_call_refuse(c, DC_CANCELLED, "no request came");
+        dc_rpc_call_refuse(c, DC_CANCELLED, "no request was received");
     else if (c->health != DC_RPC_HEALTH_NONE)
         dc_rpc_health_answer(c->server->health, c);
     else if (c->method->quick)
         call_run(&c->job);
     else if (!dc_rpc_workers_submit(workers_of(c), &c->job))
-        dc_rpc_call_refuse(c, DC_UNAVAILABLE, "too many calls at once; try again");
+        dc_rpc_call_refuse(c, DC_UNAVAILABLE, "too many concurrent calls; try again");
 }
 
 static bool health_lookup(struct dc_rpc_call *c, const char *method)
@@ -316,7 +316,7 @@ static void call_admit(struct dc_rpc_call *c)
     if (call_check_peer(c, found, &err) != 0)
         dc_rpc_call_finish(c, &err);
     else if (!found)
-        dc_rpc_call_refuse(c, DC_UNSUPPORTED, "no such method here");
+        dc_rpc_call_refuse(c, DC_UNSUPPORTED, "unknown method");
     else if (c->health == DC_RPC_HEALTH_NONE && atomic_load(&c->server->closing))
         dc_rpc_call_refuse(c, DC_UNAVAILABLE, "the server is stopping");
     else
@@ -384,12 +384,12 @@ int dc_rpc_send(struct dc_rpc_call *call, const ProtobufCMessage *msg, struct dc
 
     assert(call->method->stream && msg->descriptor == call->desc->output);
     if (dc_rpc_cancelled(call))
-        return dc_fail(err, DC_CANCELLED, 0, "the client is gone");
+        return dc_fail(err, DC_CANCELLED, 0, "the client has disconnected");
     if (dc_rpc_pack(msg, &bytes, err) != 0)
         return -1;
     bool ok = call_send(call, bytes);
     grpc_byte_buffer_destroy(bytes);
-    return ok ? 0 : dc_fail(err, DC_CANCELLED, 0, "the client is gone");
+    return ok ? 0 : dc_fail(err, DC_CANCELLED, 0, "the client has disconnected");
 }
 
 bool dc_rpc_call_expect(struct dc_rpc_server *server)

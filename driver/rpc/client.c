@@ -139,9 +139,11 @@ int dc_rpc_client_new(const char *target, const struct dc_rpc_tls *tls,
     bool is_unix = strncmp(target, "unix:", 5) == 0;
 
     if (is_unix == dc_rpc_tls_on(tls))
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s: %s", target,
-                       is_unix ? "TLS is for TCP; a unix socket is guarded by its mode"
-                               : "a TCP client needs a TLS directory");
+        return dc_fail(
+            err, DC_BAD_INPUT, 0, "%s: %s", target,
+            is_unix
+                ? "TLS applies only to TCP; a Unix socket is protected by its file permissions"
+                : "a TCP client needs a TLS directory");
     DC_AUTO(client_free_at) struct dc_rpc_client *client = calloc(1, sizeof *client);
     if (!client)
         return dc_fail(err, DC_NO_MEMORY, 0, "client");
@@ -301,7 +303,7 @@ static int exchange_messages(struct dc_rpc_client *client,
     if (dc_rpc_end_read(&x->end, method->name, ret_status, err) != 0)
         return dc_rpc_client_explain(client, ret_status, err);
     if (!x->in)
-        return dc_fail(err, DC_INTERNAL, 0, "%s answered OK without a reply", name);
+        return dc_fail(err, DC_INTERNAL, 0, "%s returned OK without a reply", name);
     if (dc_rpc_unpack(method->output, x->in, ret, err) != 0)
         return dc_wrap(err, "reply of %s", name);
     return 0;

@@ -81,7 +81,7 @@ int dc_rpc_identity_pems(struct dc_rpc_identity *id, struct dc_rpc_pems *ret,
     p.stamp = id->pems.stamp;
     if (!id->pems.text[2])
         dc_fail(err, DC_UNAVAILABLE, 0,
-                "there is no certificate to call with yet; the log says what it waits for");
+                "the client certificate is not available yet; see the log for the reason");
     else
         rc = copy_pems((const char *const *)id->pems.text, &p, err);
     pthread_mutex_unlock(&id->lock);

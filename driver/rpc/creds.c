@@ -106,10 +106,10 @@ int dc_rpc_pems_check(const char *where, const struct dc_rpc_pems *p, struct dc_
     DC_AUTO(dc_pkey_free_at) EVP_PKEY *k = dc_pem_read_key(p->text[2]);
 
     if (!x || !k)
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s/%s holds no PEM %s", where,
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s/%s contains no PEM %s", where,
                        x ? "tls.key" : "tls.crt", x ? "private key" : "certificate");
     if (X509_check_private_key(x, k) != 1)
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s/tls.key does not belong to tls.crt", where);
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s/tls.key does not match tls.crt", where);
     return 0;
 }
 

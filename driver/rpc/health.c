@@ -159,12 +159,12 @@ static void watch_begin(struct dc_rpc_health *h, struct dc_rpc_call *call)
     struct dc_rpc_watch *w = &call->watch;
 
     if (atomic_load(&call->cancelled)) {
-        dc_rpc_call_refuse(call, DC_CANCELLED, "the client is gone");
+        dc_rpc_call_refuse(call, DC_CANCELLED, "the client has disconnected");
         return;
     }
     if (h->over || h->n_watches >= WATCHES_MAX) {
         dc_rpc_call_refuse(call, DC_UNAVAILABLE,
-                           h->over ? "the server is stopping" : "too many watches at once");
+                           h->over ? "the server is stopping" : "too many concurrent watches");
         return;
     }
     w->next = h->watches;
@@ -185,7 +185,7 @@ static void check_service(struct dc_rpc_health *h, struct dc_rpc_call *call,
     struct dc_err err = {0};
 
     if (which > h->n_services)
-        dc_fail(&err, DC_NOT_FOUND, 0, "no service %.200s here", service);
+        dc_fail(&err, DC_NOT_FOUND, 0, "unknown service %.200s", service);
     else
         (void)pack_status(status_of(h, which), &call->out, &err);
     dc_rpc_call_finish(call, &err);

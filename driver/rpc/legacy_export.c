@@ -72,7 +72,7 @@ int dc_export_request_from_legacy(const Decant__V1alpha1__StartFillRequest *from
                        "lend: expected source.volume, which is exported, and no volume");
     if (from->checksum[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "checksum: a volume is copied as it is; leave it out");
+                       "checksum: not supported when a volume is copied; remove it");
     *ret = (struct dc_export_request_view){
         DECANT__V1ALPHA1__START_EXPORT_REQUEST__INIT, DECANT__V1ALPHA1__SERVE_EXPORT__INIT,
         DECANT__V1ALPHA1__PUSH_EXPORT__INIT, DECANT__V1ALPHA1__CHAIN_EXPORT__INIT,

@@ -26,7 +26,7 @@ int dc_rpc_pack(const ProtobufCMessage *msg, grpc_byte_buffer **ret, struct dc_e
     size_t len = protobuf_c_message_get_packed_size(msg);
 
     if (len > DC_RPC_MAX_MESSAGE)
-        return dc_fail(err, DC_INTERNAL, 0, "%s has %zu bytes, and at most %u are sent",
+        return dc_fail(err, DC_INTERNAL, 0, "%s has %zu bytes, but the limit is %u",
                        msg->descriptor->name, len, DC_RPC_MAX_MESSAGE);
 
     grpc_slice slice = grpc_slice_malloc(len);
@@ -78,7 +78,7 @@ int dc_rpc_pack_bulk(const ProtobufCMessage *msg, const struct dc_rpc_bulk *bulk
         return rc;
     if (rc == 0 && grpc_byte_buffer_length(*ret) + FIELD_MAX + bulk->len > DC_RPC_MAX_MESSAGE) {
         grpc_byte_buffer_destroy(*ret);
-        rc = dc_fail(err, DC_INTERNAL, 0, "%s with %zu bytes more: at most %u are sent",
+        rc = dc_fail(err, DC_INTERNAL, 0, "%s with %zu more bytes exceeds the limit of %u",
                      msg->descriptor->name, bulk->len, DC_RPC_MAX_MESSAGE);
     }
     if (rc == 0)

@@ -60,9 +60,10 @@ static int check_config(const struct dc_rpc_server_config *config, struct dc_err
         return dc_fail(err, DC_BAD_INPUT, 0, "%s: a TCP server needs a TLS directory",
                        config->endpoint);
     if (is_unix && config->tls.dir)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s: TLS is for TCP; a unix socket is guarded by its mode",
-                       config->endpoint);
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "%s: TLS applies only to TCP; a Unix socket is protected by its file permissions",
+            config->endpoint);
     if (config->n_allow_uids > DC_RPC_UIDS_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "%u users may connect to %s: expected at most %d",
                        config->n_allow_uids, config->endpoint, DC_RPC_UIDS_MAX);
@@ -143,7 +144,7 @@ static int listen_tcp(struct dc_rpc_server *s, const struct dc_rpc_server_config
     grpc_server_credentials_release(creds);
     if (s->port == 0)
         return dc_fail(err, DC_BUSY, 0,
-                       "cannot listen on %s: expected ADDRESS:PORT of this host that is free",
+                       "cannot listen on %s: expected a free ADDRESS:PORT of this host",
                        config->endpoint);
     return 0;
 }

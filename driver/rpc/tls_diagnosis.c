@@ -71,8 +71,7 @@ static void describe_cert_problem(X509 *x, bool server, char ret[static 96])
 
     ret[0] = '\0';
     if (X509_cmp_current_time(X509_get0_notAfter(x)) < 0)
-        (void)snprintf(ret, 96, "it has expired on %s",
-                       format_date(X509_get0_notAfter(x), when));
+        (void)snprintf(ret, 96, "it expired on %s", format_date(X509_get0_notAfter(x), when));
     else if (X509_cmp_current_time(X509_get0_notBefore(x)) > 0)
         (void)snprintf(ret, 96, "it is not valid before %s",
                        format_date(X509_get0_notBefore(x), when));
@@ -244,7 +243,7 @@ static bool diagnose_server_cert(const struct handshake *l, const char *peer_nam
                        fault);
     else if (verified != X509_V_OK)
         (void)snprintf(ret, DC_RPC_DIAGNOSIS_MAX,
-                       "the server's certificate, for '%s' by '%s', is not to be trusted: %s; "
+                       "the server's certificate, for '%s' issued by '%s', is not trusted: %s; "
                        "expected an issuer in ca.crt",
                        cn, issuer, X509_verify_cert_error_string(verified));
     else if (peer_name && X509_check_host(x, peer_name, 0, 0, NULL) != 1)
@@ -273,8 +272,8 @@ static void explain_refusal(const struct dc_rpc_pems *pems,
         (void)common_name(X509_get_issuer_name(x), issuer);
     }
     (void)snprintf(ret, DC_RPC_DIAGNOSIS_MAX,
-                   "the server refuses this client: tls.crt is for '%s' by '%s'; expected an "
-                   "issuer in the server's ca.crt",
+                   "the server refuses this client: tls.crt is for '%s' and issued by '%s'; "
+                   "expected an issuer in the server's ca.crt",
                    cn, issuer);
 }
 

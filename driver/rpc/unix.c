@@ -73,8 +73,7 @@ static int remove_stale(const struct sockaddr_un *addr, struct dc_err *err)
     struct stat st;
 
     if (lstat(addr->sun_path, &st) != 0)
-        return errno == ENOENT ? 0
-                               : dc_fail(err, DC_DEVICE, errno, "look at %s", addr->sun_path);
+        return errno == ENOENT ? 0 : dc_fail(err, DC_DEVICE, errno, "stat %s", addr->sun_path);
     if (!S_ISSOCK(st.st_mode))
         return dc_fail(err, DC_EXISTS, 0, "%s exists and is not a socket", addr->sun_path);
     if (has_listener(addr))
@@ -151,7 +150,7 @@ static void warn_refused(struct dc_rpc_unix *u, const struct ucred *peer)
     (void)snprintf(uid, sizeof uid, "%u", peer->uid);
     (void)snprintf(pid, sizeof pid, "%d", peer->pid);
     (void)snprintf(times, sizeof times, "%u", u->refused);
-    dc_log(DC_LOG_WARN, "proto", "refused a connection: this user may not call here",
+    dc_log(DC_LOG_WARN, "proto", "refused a connection: this user is not allowed to connect",
            {"socket", u->addr.sun_path}, {"uid", uid}, {"pid", pid}, {"times", times});
     u->warned_ns = now;
     u->refused = 0;

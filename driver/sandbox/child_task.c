@@ -47,8 +47,8 @@ int sandbox_run_task(const struct dc_task *const *tasks, const struct sandbox_jo
     while (tasks && *tasks && strcmp((*tasks)->name, job->spec.id) != 0)
         tasks++;
     if (!tasks || !*tasks)
-        return dc_fail(err, DC_INTERNAL, 0, "the confined program does not know the task %s",
-                       job->spec.id);
+        return dc_fail(err, DC_INTERNAL, 0,
+                       "the sandboxed program does not support the task %s", job->spec.id);
     dc_autoclose int fd =
         sandbox_ask_parent(&(struct sandbox_message){.type = SANDBOX_OPEN_INPUT}, &answer);
     dc_autofree char *input = sandbox_read_memory_file(fd, &call.input_len);

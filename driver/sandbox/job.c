@@ -44,7 +44,7 @@ int sandbox_job_pack(const struct sandbox_job *job, char **ret, size_t *ret_len,
     (void)dc_buf_add(&b, &bare, sizeof bare);
     dc_fields_pack(dc_fill_fields, DC_FIELDS_ALL, &job->spec, &b);
     if (b.failed)
-        return dc_fail(err, DC_NO_MEMORY, 0, "the job of a confined process");
+        return dc_fail(err, DC_NO_MEMORY, 0, "the job of a sandboxed process");
     *ret_len = b.len;
     *ret = dc_buf_steal(&b);
     return 0;
@@ -56,8 +56,8 @@ int sandbox_job_unpack(char *bytes, size_t len, struct sandbox_job *ret, struct 
         memcmp(bytes, &(uint32_t){DC_VERSION_NUMBER}, sizeof ret->version) != 0) {
         free(bytes);
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "this program is of version " DC_VERSION_TEXT
-                       ", and its parent of another one");
+                       "this program is version " DC_VERSION_TEXT
+                       ", but its parent process is a different version");
     }
     memcpy(ret, bytes, sizeof *ret);
     ret->packed = (struct dc_packed){.bytes = bytes, .len = len};

@@ -206,7 +206,7 @@ int sandbox_process_start(struct sandbox_process *p, const char *program,
     const bool lasts =
         rc == ENOENT || rc == ENOEXEC || rc == EACCES || rc == EPERM || rc == ENOSYS;
     return dc_fail(err, lasts ? DC_UNSUPPORTED : DC_INTERNAL, rc,
-                   "start %s as a confined process", program);
+                   "start %s as a sandboxed process", program);
 }
 
 /* --- Forking --- */
@@ -283,11 +283,11 @@ static void log_line(struct sandbox_process *p, const char *id)
 {
     p->line[p->line_len] = '\0';
     if (dc_log_threshold() == DC_LOG_DEBUG && strncmp(p->line, "time=", 5) == 0) {
-        dc_log(DC_LOG_DEBUG, "confine", "the confined process logs", {"fill", id},
+        dc_log(DC_LOG_DEBUG, "confine", "log message from the sandboxed process", {"fill", id},
                {"text", p->line});
     } else if (p->line_len > 0 && p->logged < SANDBOX_LOGGED_MAX) {
         p->logged += DC_MAX(p->line_len, 128u);
-        dc_log(DC_LOG_WARN, "confine", "the confined process writes", {"fill", id},
+        dc_log(DC_LOG_WARN, "confine", "output of the sandboxed process", {"fill", id},
                {"text", p->line});
     }
     p->line_len = 0;
@@ -351,17 +351,16 @@ void sandbox_process_explain_exit(const struct sandbox_process *p, const char *i
     if (!WIFSIGNALED(p->status))
         (void)dc_fail(
             err, DC_INTERNAL, 0,
-            "the process that parses %s has ended with code %d and no result; see the log",
-            input, WEXITSTATUS(p->status));
+            "the process that parses %s exited with code %d and no result; see the log", input,
+            WEXITSTATUS(p->status));
     else if (WTERMSIG(p->status) == SIGKILL)
         (void)dc_fail(err, DC_INTERNAL, 0,
                       "the process that parses %s was killed, perhaps for lack of memory",
                       input);
     else
-        (void)dc_fail(
-            err, DC_INTERNAL, 0,
-            "the process that parses %s has crashed (%s); %s may be damaged or hostile", input,
-            strsignal(WTERMSIG(p->status)), input);
+        (void)dc_fail(err, DC_INTERNAL, 0,
+                      "the process that parses %s crashed (%s); %s may be damaged or malicious",
+                      input, strsignal(WTERMSIG(p->status)), input);
 }
 
 void sandbox_process_done(struct sandbox_process *p)

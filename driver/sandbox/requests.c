@@ -128,7 +128,7 @@ static char *locate_sibling(const struct sandbox_requests *r, const char *name,
     if (has_siblings(r) && !sandbox_job_has_directory(r->job) && name[0] && name[0] != '.' &&
         !strchr(name, '/'))
         return source_sibling_locate(source, name, err);
-    (void)dc_fail(err, DC_DENIED, 0, "%s is not a file beside the source", name);
+    (void)dc_fail(err, DC_DENIED, 0, "%s is not a file next to the source", name);
     return NULL;
 }
 

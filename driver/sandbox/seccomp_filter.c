@@ -285,7 +285,7 @@ static void add_rules(struct filter *f, const struct rule *rules, size_t n)
 static void report_refusal(int signal, siginfo_t *info, void *context)
 {
     char text[64];
-    const int len = snprintf(text, sizeof text, "the filter has refused system call %d\n",
+    const int len = snprintf(text, sizeof text, "the seccomp filter denied system call %d\n",
                              info->si_syscall);
 
     (void)context;

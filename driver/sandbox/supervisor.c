@@ -90,12 +90,12 @@ int sandbox_check_missing_features(const struct sandbox_job *job, unsigned missi
         missing &= ~(1u << DC_SANDBOX_DIRECTORY);
     if (missing && job->required)
         return dc_fail(err, DC_INTERNAL, 0,
-                       "confinement is required, and these parts of it are not possible here: "
-                       "%s; allow them, or use --confinement=auto",
+                       "the sandbox is required, but these features are unavailable: %s; "
+                       "enable them, or use --confinement=auto",
                        dc_sandbox_format_features(missing, parts));
     if (missing & ~atomic_fetch_or(&logged, missing))
         dc_log(DC_LOG_INFO, "confine",
-               "images are parsed without some parts of the confinement",
+               "some sandbox features are unavailable, so images are parsed without them",
                {"missing", dc_sandbox_format_features(missing, parts)});
     return 0;
 }
@@ -244,8 +244,8 @@ static void release_target(struct dc_loop_timer *t)
     } else {
         c->reported = false;
         (void)dc_fail(&s->err, DC_INTERNAL, 0,
-                      "the process that parses the image has kept a volume after its fill, and "
-                      "was killed; the image may be hostile");
+                      "the process that parses the image kept a volume open after its fill, "
+                      "and was killed; the image may be malicious");
         begin_ending(s);
     }
 }
@@ -337,8 +337,8 @@ static void on_message(struct dc_loop_fd *w, uint32_t events)
         return;
     if (got > 0)
         (void)dc_fail(&s->err, DC_INTERNAL, 0,
-                      "the process that parses %s has sent a message that is not allowed, and "
-                      "was killed; %s may be hostile",
+                      "the process that parses %s sent an invalid message, and was killed; %s "
+                      "may be malicious",
                       s->input, s->input);
     begin_ending(s);
 }
@@ -461,8 +461,8 @@ static void watch_child(struct sandbox_supervisor *s)
     }
     if (s->silent_ticks > SILENT_TICKS && s->err.kind == DC_OK)
         (void)dc_fail(&s->err, DC_INTERNAL, 0,
-                      "the process that parses %s has not answered for %d s, and was killed; "
-                      "%s may be damaged or hostile",
+                      "the process that parses %s did not respond for %d s, and was killed; %s "
+                      "may be damaged or malicious",
                       s->input, SILENT_TICKS * TICK_MS / 1000, s->input);
     if (s->err.kind != DC_OK)
         begin_ending(s);
@@ -558,7 +558,7 @@ static int start_child(struct sandbox_supervisor *s, struct dc_sandboxed *c,
                                  s->process.commands, err) != 0)
         return -1;
     if (!pass_credentials(c))
-        return dc_fail(err, DC_INTERNAL, 0, "pass the login to the confined process");
+        return dc_fail(err, DC_INTERNAL, 0, "pass the credentials to the sandboxed process");
     s->jobs[s->n_jobs++] = c;
     s->messages =
         (struct dc_loop_fd){.ready = on_message, .fd = s->process.requests, .events = EPOLLIN};
@@ -581,13 +581,13 @@ int sandbox_supervise(struct dc_sandboxed *c, const struct sandbox_job *job,
     s = malloc(sizeof *s);
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "fill");
-    *s = (struct sandbox_supervisor){.loop = c->loop,
-                                     .spare = options->spare,
-                                     .input = job->kind == SANDBOX_TASK ? "the server's answers"
-                                                                        : "the image",
-                                     .process = SANDBOX_NO_PROCESS,
-                                     .network = sandbox_network_new(&job->spec.source),
-                                     .tick.fire = on_tick};
+    *s = (struct sandbox_supervisor){
+        .loop = c->loop,
+        .spare = options->spare,
+        .input = job->kind == SANDBOX_TASK ? "the server's responses" : "the image",
+        .process = SANDBOX_NO_PROCESS,
+        .network = sandbox_network_new(&job->spec.source),
+        .tick.fire = on_tick};
     if (start_child(s, c, job, options->program, err) != 0) {
         free_supervisor(s);
         detach_job(c);

@@ -123,6 +123,6 @@ int dc_task_refuse_output(struct dc_err *err)
 {
     dc_err_clear(err);
     return dc_fail(err, DC_INTERNAL, 0,
-                   "the process that parses the server's answers has sent a result that is not "
-                   "allowed; the server may be hostile");
+                   "the process that parses the server's responses sent an invalid result; the "
+                   "server may be malicious");
 }

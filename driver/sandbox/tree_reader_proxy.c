@@ -80,8 +80,7 @@ static int kill_for_protocol_error(struct sandboxed_tree *t, struct dc_err *err)
 {
     (void)dc_fail(err, DC_INTERNAL, 0,
                   "the process that parses " INPUT
-                  " has sent a message that is not allowed, and "
-                  "was killed; " INPUT " may be hostile");
+                  " sent an invalid message, and was killed; " INPUT " may be malicious");
     return end_child(t, err);
 }
 
@@ -122,8 +121,8 @@ static int await_message(struct sandboxed_tree *t, const struct dc_export_cancel
         if (ticks > SANDBOX_SILENT_S) {
             (void)dc_fail(err, DC_INTERNAL, 0,
                           "the process that parses " INPUT
-                          " has not answered for %d s, and was "
-                          "killed; " INPUT " may be damaged or hostile",
+                          " did not respond for %d s, and was killed; " INPUT
+                          " may be damaged or malicious",
                           SANDBOX_SILENT_S);
             return end_child(t, err);
         }
@@ -162,7 +161,7 @@ static int serve_request(struct sandboxed_tree *t, struct call_context context,
     } else if (t->got.type != SANDBOX_OUTPUT || !t->window || !out) {
         return kill_for_protocol_error(t, err);
     } else if (!out->put(out->arg, t->window->pulled, t->got.number)) {
-        (void)dc_fail(err, DC_CANCELLED, 0, "the rest of " INPUT " is not wanted");
+        (void)dc_fail(err, DC_CANCELLED, 0, "the rest of " INPUT " is no longer needed");
         return end_child(t, err);
     }
     return sandbox_send(t->process.requests, &answer, sizeof answer, fd) ? 0
@@ -285,7 +284,7 @@ static int read_file(struct dc_tree_reader *r, const char *path, uint64_t off, v
         .type = SANDBOX_READ_FILE, .off = off, .len = DC_MIN(cap, sizeof t->window->pulled)};
 
     if ((size_t)snprintf(call.path, sizeof call.path, "%s", path) >= sizeof call.path)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "the volume has no file with so long a path");
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the path is too long for a file in the volume");
     dc_monitor_lock(&t->monitor);
     int rc = run_call(t, &call, (struct call_context){0}, err);
     if (rc == 0 && f->len != DC_MIN(call.len, f->size - DC_MIN(off, f->size)))

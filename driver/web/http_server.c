@@ -80,16 +80,16 @@ static int parse_endpoint(const char *endpoint, struct address *ret, struct dc_e
     uint64_t port;
 
     if (!colon || !dc_parse_u64(colon + 1, &port) || port > UINT16_MAX)
-        return fail_endpoint(endpoint, "no port from 0 to 65535", err);
+        return fail_endpoint(endpoint, "the port is not between 0 and 65535", err);
     size_t len = (size_t)(colon - endpoint);
     if (len >= sizeof host)
-        return fail_endpoint(endpoint, "no address", err);
+        return fail_endpoint(endpoint, "the address is missing or invalid", err);
     memcpy(host, endpoint, len);
     bool v6 = len > 2 && host[0] == '[' && host[len - 1] == ']';
     if (v6)
         host[len - 1] = '\0';
     if (!parse_host(host + v6, v6, (uint16_t)port, ret))
-        return fail_endpoint(endpoint, "no address", err);
+        return fail_endpoint(endpoint, "the address is missing or invalid", err);
     return 0;
 }
 
@@ -98,8 +98,8 @@ static int cannot_bind(const char *endpoint, int sys, struct dc_err *err)
     switch (sys) {
     case EADDRINUSE:
         return dc_fail(err, DC_BUSY, sys,
-                       "listen on %s: end what listens there (ss -ltnp names it), or choose "
-                       "another port",
+                       "listen on %s: stop the process that uses the port (ss -ltnp shows it), "
+                       "or choose another port",
                        endpoint);
     case EADDRNOTAVAIL:
         return dc_fail(err, DC_BAD_INPUT, sys,
@@ -113,8 +113,8 @@ static int cannot_bind(const char *endpoint, int sys, struct dc_err *err)
                        endpoint);
     case EAFNOSUPPORT:
         return dc_fail(err, DC_BAD_INPUT, sys,
-                       "listen on %s: this machine has no such addresses; choose one of the "
-                       "other IP version",
+                       "listen on %s: this machine does not support this IP version; choose an "
+                       "address of the other IP version",
                        endpoint);
     default:
         return dc_fail(err, DC_UNAVAILABLE, sys, "listen on %s", endpoint);
@@ -192,7 +192,7 @@ static const struct dc_web_route *find_route(const struct dc_web_route *routes,
 
 static void list_paths(const struct dc_web_route *routes, struct dc_buf *body)
 {
-    dc_buf_adds(body, "There is nothing at this path. There is:\n");
+    dc_buf_adds(body, "Not found. The available paths are:\n");
     for (; routes->path; routes++)
         dc_buf_addf(body, "%-12s %s\n", routes->path, routes->help);
 }
@@ -203,8 +203,8 @@ static void run_route(const struct dc_web_route *route, struct reply *r)
     int status = route->answer(route->arg, &r->body, &err);
 
     if (status > 0 && r->body.failed)
-        status = dc_fail(&err, DC_NO_MEMORY, 0, "%s: no memory, or above %u bytes", route->path,
-                         DC_WEB_BODY_MAX);
+        status = dc_fail(&err, DC_NO_MEMORY, 0, "%s: out of memory, or larger than %u bytes",
+                         route->path, DC_WEB_BODY_MAX);
     if (status > 0) {
         r->status = (unsigned)status;
         r->type = route->type ? route->type : PLAIN;
@@ -226,7 +226,7 @@ static void reply_to_request(const struct dc_web_route *routes, const char *path
     } else if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
         r->status = MHD_HTTP_METHOD_NOT_ALLOWED;
         r->allow = "GET, HEAD";
-        dc_buf_adds(&r->body, "GET and HEAD are all that this server does.\n");
+        dc_buf_adds(&r->body, "This server supports only GET and HEAD.\n");
     } else {
         run_route(route, r);
     }

@@ -132,12 +132,12 @@ static int check_name(const struct dc_metric *what, struct dc_err *err)
             what->name);
     if (counts != dc_ends_with(what->name, "_total"))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "metric %s: names of counters, and no others, end in _total",
+                       "metric %s: counters, and only counters, must end in _total",
                        what->name);
     if (dc_ends_with(what->name, "_bucket") || dc_ends_with(what->name, "_sum") ||
         dc_ends_with(what->name, "_count"))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "metric %s: _bucket, _sum and _count are what histograms add",
+                       "metric %s: _bucket, _sum and _count are reserved for histograms",
                        what->name);
     if (what->decimals > DC_TEXT_DECIMALS_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "metric %s: at most %d decimals", what->name,
@@ -155,8 +155,8 @@ static int check_labels(const struct dc_metric *what, unsigned *ret, struct dc_e
                            what->name, what->labels[n]);
         for (unsigned i = 0; i < n; i++)
             if (strcmp(what->labels[i], what->labels[n]) == 0)
-                return dc_fail(err, DC_BAD_INPUT, 0, "metric %s: label %s twice", what->name,
-                               what->labels[n]);
+                return dc_fail(err, DC_BAD_INPUT, 0, "metric %s: duplicate label %s",
+                               what->name, what->labels[n]);
     }
     if (n > DC_METRIC_LABELS_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "metric %s: at most %d labels", what->name,
@@ -174,7 +174,8 @@ static int check_bounds(const struct dc_metric *what, struct dc_err *err)
                        what->name, DC_METRIC_BOUNDS_MAX);
     for (unsigned i = 1; i < what->n_bounds; i++)
         if (what->bounds[i] <= what->bounds[i - 1])
-            return dc_fail(err, DC_BAD_INPUT, 0, "metric %s: bounds must rise", what->name);
+            return dc_fail(err, DC_BAD_INPUT, 0, "metric %s: bounds must be increasing",
+                           what->name);
     return 0;
 }
 

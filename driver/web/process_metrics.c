@@ -36,7 +36,7 @@ static const struct dc_metric fds = {
 };
 static const struct dc_metric max_fds = {
     .name = "process_max_fds",
-    .help = "File descriptors that may be open.",
+    .help = "Maximum number of open file descriptors.",
     .kind = DC_METRIC_GAUGE,
 };
 static const struct dc_metric threads = {

@@ -137,7 +137,7 @@ def released_backup(day):
 
 def main():
     seeds, failures = [int(word) for word in os.environ.get("SEEDS", "").split()], 0
-    edits = [("compression: zstd", "compression: gzip", "was stated"), ("size: 3145728", "size: 3145727", "exact.size")]
+    edits = [("compression: zstd", "compression: gzip", "does not match the specified compression"), ("size: 3145728", "size: 3145727", "exact.size")]
     for test, cases in [
         (random_disk, seeds or range(len(random_volume.LOOKS))),
         (random_files, seeds or range(60)),

@@ -150,7 +150,7 @@ static void test_refused(void **state)
         assert_int_equal(bench_attach(&b, &mounted), -1);
         if (b.err.kind != cases[i].kind || !strstr(b.err.msg, cases[i].text))
             fail_msg("\"%s\": %s", cases[i].script, b.err.msg);
-        assert_null(strstr(b.err.msg, "not undone"));
+        assert_null(strstr(b.err.msg, "cleanup failed"));
         assert_calls(&b, cases[i].script, cases[i].calls);
         assert_null(strchr(fake_calls(&b.fake), '!'));
         fake_assert_clean(&b.fake);
@@ -214,7 +214,7 @@ static void test_who_it_is(void **state)
     static const struct {
         const char *script, *told;
     } cases[] = {
-        {"name other.example\n", "it is driver other.example"},
+        {"name other.example\n", "the socket belongs to driver other.example"},
         {"probe starting\n", "still starting"},
     };
 

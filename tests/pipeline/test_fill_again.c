@@ -219,7 +219,7 @@ static void a_journal_of_another_is_refused(void **state)
     assert_int_equal(access(s->journal, F_OK), 0);
     assert_int_equal(truncate(s->journal, 7), 0);
     t_fill_run(&t, &spec, DC_PRECONDITION);
-    assert_non_null(strstr(t.err.msg, "not the journal"));
+    assert_non_null(strstr(t.err.msg, "not a Decant journal"));
     unlink(path);
     t_server_stop(web);
 }

@@ -369,7 +369,7 @@ static void a_server_of_other_protocols_is_named(void **state)
     tls_stop(t);
     tls_serve(t, "acme-tls/1");
     t_fill_run(&f, &spec, DC_UNSUPPORTED);
-    assert_non_null(strstr(f.err.msg, "have it offer http/1.1 or h2"));
+    assert_non_null(strstr(f.err.msg, "configure it to offer http/1.1 or h2"));
     assert_int_equal(f.progress.retries, 0);
 }
 

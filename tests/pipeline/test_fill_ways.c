@@ -372,7 +372,7 @@ static void what_cannot_be_asked_is_refused(void **state)
         const char *says;
     } rows[] = {
         {{.target = DC_TARGET_DIRECTORY, .preallocate = true}, "only files"},
-        {{.target = DC_TARGET_FILE, .keep_tail = true}, "only block devices"},
+        {{.target = DC_TARGET_FILE, .keep_tail = true}, "only to block devices"},
         {{.target = DC_TARGET_FILE, .zero_limit = 1}, "multiple of 4096"},
         {{.target = DC_TARGET_DIRECTORY, .journal_path = "j"}, "resumed"},
         {{.target = DC_TARGET_DIRECTORY, .verify = true, .source = {.kind = DC_SOURCE_FILES}},

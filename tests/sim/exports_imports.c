@@ -77,7 +77,7 @@ void starts_empty_only_if_no_backup_ever_had_the_volume(void)
     sim_bucket_hide(in_folder(name, ""));
     sim_await(waits_with(claim, "a VolumeExport has stored backups"));
     lose_cluster(&s);
-    sim_await(waits_with(claim, "somebody has deleted"));
+    sim_await(waits_with(claim, "the backups were deleted"));
     sim_patch(import, "{spec: {backup: {ifNone: Wait}}}");
     sim_await(waits_with(claim, "ifNone"));
     sim_bucket_erase(BUCKET);

@@ -17,7 +17,7 @@ bool dc_age_is_encrypted(const void *head, size_t len)
 int dc_age_fail_without_key(struct dc_err *err)
 {
     return dc_fail(err, DC_DENIED, 0,
-                   "the backup is encrypted, and no key is given; pass --key, or set "
+                   "the backup is encrypted, but no key was provided; pass --key, or set "
                    "spec.decryption.secretRef in the Import");
 }
 
@@ -191,7 +191,7 @@ static int read_header(struct dc_age_reader *r, struct dc_err *err)
         return -1;
     if (r->payload.start == 0 && r->have == sizeof r->sealed)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the header of the encrypted file is damaged: it does not end");
+                       "the header of the encrypted file is damaged: its end is missing");
     if (r->payload.start == 0)
         return 0;
     dc_age_keys_done(&r->keys);

@@ -279,10 +279,11 @@ static int fail_wrong_key(const struct opening *o, struct dc_err *err)
         if (is_word(name, o->keys->identities[i].name))
             return fail_damaged(err);
     if (name.len != DC_AGE_KEY_NAME - 1)
-        return dc_fail(err, DC_DENIED, 0, "wrong key: the file is encrypted with another one");
+        return dc_fail(err, DC_DENIED, 0,
+                       "wrong key: the file is encrypted with a different key");
     return dc_fail(err, DC_DENIED, 0,
                    "wrong key: the file is encrypted with the identity whose public key begins "
-                   "with %.*s; add that to the key",
+                   "with %.*s; add that identity to the key file or Secret",
                    (int)name.len, name.at);
 }
 
@@ -295,8 +296,8 @@ static int check_writer(struct opening *o, enum dc_age_kind kind, struct dc_err 
     if (decode_key(o->writer.body, is) && dc_age_is_equal(is, wanted, sizeof is))
         return 0;
     return dc_fail(err, DC_CORRUPT, 0,
-                   "the file is encrypted for this key, but Decant has not written it as %s %s "
-                   "with this key; it may be forged, or put in the place of another",
+                   "the file is encrypted for this key, but Decant did not write it as %s %s "
+                   "with this key; it may have been forged or swapped with another file",
                    kind == DC_AGE_INDEX ? "an" : "a", kinds[kind]);
 }
 
@@ -312,8 +313,8 @@ int dc_age_header_open(const struct dc_age_keys *keys, enum dc_age_kind kind, co
     ret->start = 0;
     if (memcmp(data, DC_AGE_MAGIC, DC_MIN(len, magic)) != 0)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "a key is given, but the file is not encrypted with age; either it was "
-                       "replaced, or the key is not needed");
+                       "a key was provided, but the file is not encrypted with age; either the "
+                       "file was replaced, or the key is not needed");
     const size_t stanzas_end = mark ? (size_t)(mark - text) + 1 : len;
     const size_t digits = stanzas_end + strlen("--- "), nonce = digits + KEY_DIGITS + 1;
     if (len < nonce + NONCE)

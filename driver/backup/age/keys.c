@@ -88,8 +88,8 @@ static const char *describe_line(const char *line)
     if (dc_starts_with(line, "age1"))
         return "a public key";
     if (dc_starts_with(line, PREFIX) || dc_starts_with(line, "AGE-PLUGIN-"))
-        return "an identity of another type than X25519";
-    return "no age identity";
+        return "an identity that is not of type X25519";
+    return "not an age identity";
 }
 
 static int add_identity(struct dc_age_keys *keys, const char *line, size_t len, unsigned number,
@@ -163,8 +163,9 @@ int dc_age_keys_read(const char *path, char **ret, struct dc_err *err)
     if (sys != 0)
         return dc_fail(err, DC_BAD_INPUT, sys, "read the key %s", path);
     if (len > DC_AGE_KEYS_TEXT || strlen(text) != len)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s is not text of up to 64 KiB; expected what age-keygen writes", path);
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "%s is not a text file of at most 64 KiB; expected the output of age-keygen", path);
     if (dc_age_keys_check(text, err) != 0)
         return dc_wrap(err, "%s", path);
     *ret = dc_steal(text);

@@ -228,16 +228,15 @@ void dc_history_describe_ambiguity(const struct dc_catalogue *c, char ret[DC_AMB
         return;
     if (strcmp(latest->owner.owner, own->owner.owner) != 0) {
         (void)snprintf(ret, DC_AMBIGUITY_SIZE,
-                       "another owner (%s) has stored the later backup %.253s at this url. "
-                       "Give that VolumeExport a url of its own",
+                       "another owner (%s) has stored the later backup %.253s at this url. Use "
+                       "a separate url for that VolumeExport",
                        latest->owner.owner, latest->name);
         return;
     }
     json_array_foreach (own->volumes, i, volume)
         if (dc_history_has_diverged(c, own, json_string_value(volume), candidates))
-            (void)snprintf(
-                ret, DC_AMBIGUITY_SIZE,
-                "the backups of volume %.253s have different histories: %s. A restore needs "
-                "the name of one until the other histories are deleted",
-                json_string_value(volume), candidates);
+            (void)snprintf(ret, DC_AMBIGUITY_SIZE,
+                           "the backups of volume %.253s have different histories: %s. Until "
+                           "only one history remains, a restore must specify a backup by name",
+                           json_string_value(volume), candidates);
 }

@@ -61,8 +61,8 @@ static int fail_if_backup_was_deleted(void *schedule, const struct dc_object *v,
     if (!dc_backup_is_of_schedule(name, *(const char **)schedule))
         return 0;
     return dc_fail(err, DC_PRECONDITION, 0,
-                   "somebody has deleted the backups, such as %s; recover them with decant "
-                   "backups recover --oldest-versions",
+                   "the backups were deleted, including %s; recover them with decant backups "
+                   "recover --oldest-versions",
                    name);
 }
 

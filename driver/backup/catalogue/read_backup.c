@@ -437,8 +437,9 @@ static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
                        directory, name);
     else if (listed && differs)
         record_problem(b, DC_BACKUP_DAMAGED,
-                       "it needs %.*s/%s with %" PRIu64 " bytes, which has %" PRId64, (int)len,
-                       directory, name, o->size, dc_json_int(listed, "size"));
+                       "it needs %.*s/%s to be %" PRIu64
+                       " bytes long, but its size is %" PRId64,
+                       (int)len, directory, name, o->size, dc_json_int(listed, "size"));
     return add_dependency(c, b, path, err);
 }
 
@@ -543,7 +544,7 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
         if (read_index(c, b, json_string_value(volume), err) != 0)
             return -1;
     if (json_array_size(b->volumes) == 0)
-        record_problem(b, DC_BACKUP_DAMAGED, "it has no index of a volume");
+        record_problem(b, DC_BACKUP_DAMAGED, "it has no volume index");
     if (!dc_backup_is_finished(b)) {
         b->state = DC_BACKUP_UNFINISHED;
         b->problem[0] = '\0';

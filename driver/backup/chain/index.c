@@ -174,9 +174,9 @@ static int fail_bad_line(const struct dc_chain_parser *p, struct dc_err *err)
     if (p->lines == 0)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "a file whose name ends in " DC_CHAIN_ENDING
-                       " has to begin with \"" FIRST_WORD
-                       "\" and the version 1, 2 or 3; this is something else, or from a later "
-                       "version of Decant");
+                       " must begin with \"" FIRST_WORD
+                       "\" and version 1, 2 or 3; this file is not a backup index, or was "
+                       "written by a later version of Decant");
     return dc_fail(err, DC_CORRUPT, 0, "line %zu of the chain's index is damaged",
                    p->lines + 1);
 }
@@ -351,8 +351,8 @@ static int verify_index_checksum(const struct dc_chain_parser *p, struct dc_err 
 static int fail_bad_order(const struct dc_chain_index *x, size_t block, struct dc_err *err)
 {
     return dc_fail(err, DC_CORRUPT, 0,
-                   "the chain's index is damaged: near line %zu, a line is missing, doubled or "
-                   "moved; " GET_ANOTHER,
+                   "the chain's index is damaged: near line %zu, a line is missing, duplicated "
+                   "or out of order; " GET_ANOTHER,
                    2 + x->n_objects + block);
 }
 
@@ -392,7 +392,7 @@ int dc_chain_parse_end(struct dc_chain_parser *p, struct dc_err *err)
     if (p->lines == 0)
         return fail_bad_line(p, err);
     if (!p->ended)
-        return dc_fail(err, DC_CORRUPT, 0, "the chain's index ends too early");
+        return dc_fail(err, DC_CORRUPT, 0, "the chain's index is truncated");
     return p->index->version == 1 ? check_order(p->index, err) : verify_index_checksum(p, err);
 }
 
@@ -411,9 +411,9 @@ int dc_chain_compare_earlier(const struct dc_chain_index *x, unsigned object,
             (i >= earlier->n_blocks || earlier->blocks[i].object != own ||
              earlier->blocks[i].off != x->blocks[i].off))
             return dc_fail(err, DC_CORRUPT, 0,
-                           "the chain's index, up to line %zu, or the one beside %.200s is "
-                           "damaged: a line is "
-                           "missing, doubled or moved. If it is the other one, move that away",
+                           "the chain's index (up to line %zu) or the index next to %.200s is "
+                           "damaged: a line is missing, duplicated or out of order. If the "
+                           "second index is the damaged one, move it elsewhere",
                            2 + x->n_objects + i, o->reference);
     }
     return 0;

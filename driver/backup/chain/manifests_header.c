@@ -25,7 +25,7 @@ int dc_manifests_check_head(const char *text, const char **ret, struct dc_err *e
                            "its manifests do not match their stored checksum");
     }
     if (!dc_starts_with(text, DC_MANIFESTS_SEPARATOR))
-        return dc_fail(err, DC_CORRUPT, 0, "its manifests do not begin with a document");
+        return dc_fail(err, DC_CORRUPT, 0, "its manifests do not begin with a YAML document");
     *ret = text;
     return 0;
 }

@@ -82,8 +82,8 @@ char *dc_chain_replace_extension(const char *url, const char *ending, struct dc_
         (void)dc_fail(err, DC_NO_MEMORY, 0, "name of an object");
     else if (!dc_chain_is_name(name))
         (void)dc_fail(err, DC_PRECONDITION, 0,
-                      "the name of a chain has letters, digits, '.', '-' and '_', and does not "
-                      "begin with '.'");
+                      "the name of a chain may contain only letters, digits, '.', '-' and '_', "
+                      "and must not begin with '.'");
     return err->kind == DC_OK ? dc_steal(name) : NULL;
 }
 

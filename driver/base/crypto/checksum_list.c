@@ -101,10 +101,10 @@ int dc_checksum_list_find(const char *text, size_t len, const char *name,
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "it has two different checksums for %.200s; expected one", name);
     if (!s.best[0] && s.lines != 1)
-        return dc_fail(
-            err, DC_NOT_FOUND, 0,
-            "none of its %zu checksums is for %.200s; expected a line as sha256sum prints it",
-            s.lines, name);
+        return dc_fail(err, DC_NOT_FOUND, 0,
+                       "none of its %zu checksums is for %.200s; expected a line in the format "
+                       "of sha256sum",
+                       s.lines, name);
     memcpy(ret, s.best[0] ? s.best : s.last, DC_DIGEST_TEXT);
     return 0;
 }

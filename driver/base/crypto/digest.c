@@ -110,7 +110,7 @@ int dc_digest_new(const char *algorithm, struct dc_digest **ret, struct dc_err *
         return dc_fail(err, DC_NO_MEMORY, 0, "digest");
     d->algorithm = a;
     if (a->init(&d->c) != 1)
-        return dc_fail(err, DC_INTERNAL, 0, "the crypto library offers no %s here", a->name);
+        return dc_fail(err, DC_INTERNAL, 0, "the crypto library does not provide %s", a->name);
     *ret = dc_steal(d);
     return 0;
 }
@@ -261,15 +261,15 @@ int dc_digest_load(struct dc_digest *d, const void *state, size_t len, struct dc
 
     if (len != sizeof s + a->size)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the saved state of a %s digest has %zu bytes and should have %zu",
-                       a->name, len, sizeof s + a->size);
+                       "the saved state of a %s digest has %zu bytes instead of %zu", a->name,
+                       len, sizeof s + a->size);
     memcpy(&s, state, sizeof s);
     memcpy(want.name, a->name, strlen(a->name));
     memcpy(&c, (const char *)state + sizeof s, a->size);
     if (memcmp(s.name, want.name, sizeof s.name) != 0 ||
         read_context_member(&c, a->num_at) != s.bytes % a->block ||
         (a->md_len_at > 0 && read_context_member(&c, a->md_len_at) != a->bytes))
-        return dc_fail(err, DC_CORRUPT, 0, "what is saved is not the state of a %s digest",
+        return dc_fail(err, DC_CORRUPT, 0, "the saved data is not the state of a %s digest",
                        a->name);
     d->bytes = s.bytes;
     memcpy(&d->c, &c, a->size);
@@ -374,17 +374,17 @@ static int digits_check(const struct algorithm *a, const char *hex, size_t len,
     if (*end && !strchr(TRIMMED_CHARS, *end))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "checksum \"%.160s\" has characters that are not hexadecimal digits; "
-                       "the first is number %zu",
+                       "the first is at position %zu",
                        hex, len + 1);
     if (next[strspn(next, TRIMMED_CHARS)])
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the checksum has several lines; keep that of the file");
+                       "the checksum has several lines; keep only the line for this file");
     if (!a)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "checksum \"%.160s\" names no algorithm, and no known algorithm has %zu "
-                       "digits; write "
-                       "it as ALGORITHM:HEX, for example sha256:9f86d0…",
-                       hex, len);
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "checksum \"%.160s\" does not specify an algorithm, and no known algorithm has %zu "
+            "digits; write it as ALGORITHM:HEX, for example sha256:9f86d0…",
+            hex, len);
     if (len != a->bytes * 2)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a %s checksum has %zu hexadecimal digits, not %zu", a->name,

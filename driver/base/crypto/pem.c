@@ -77,7 +77,7 @@ int dc_pem_check_client(X509 *x, const char *ca_pem, struct dc_err *err)
     if (!store || !ctx || !add_trusted_certs(store, ca_pem) ||
         X509_STORE_CTX_init(ctx, store, x, NULL) != 1 ||
         X509_STORE_CTX_set_purpose(ctx, X509_PURPOSE_SSL_CLIENT) != 1)
-        return dc_fail(err, DC_INTERNAL, 0, "expected the authority's certificate");
+        return dc_fail(err, DC_INTERNAL, 0, "expected the CA certificate");
     bool valid = X509_verify_cert(ctx) == 1;
     ERR_clear_error();
     if (valid)
@@ -114,10 +114,10 @@ int dc_x509_parse(const char *pem, struct dc_x509 *ret, struct dc_err *err)
     struct dc_x509 cert = {.name = "?"};
 
     if (!x)
-        return dc_fail(err, DC_BAD_INPUT, 0, "no certificate in PEM can be read");
+        return dc_fail(err, DC_BAD_INPUT, 0, "no valid PEM certificate was found");
     if (!time_ms(X509_get0_notBefore(x), &cert.not_before_ms) ||
         !time_ms(X509_get0_notAfter(x), &cert.not_after_ms))
-        return dc_fail(err, DC_BAD_INPUT, 0, "a certificate with dates that cannot be read");
+        return dc_fail(err, DC_BAD_INPUT, 0, "a certificate has invalid dates");
     if (X509_NAME_get_text_by_NID(X509_get_subject_name(x), NID_commonName, cert.name,
                                   sizeof cert.name) < 0)
         (void)snprintf(cert.name, sizeof cert.name, "?");

@@ -146,7 +146,8 @@ static int check_cert(X509 *x, const char *ca_pem, const char *common_name, stru
     if (dc_pem_check_client(x, ca_pem, err) != 0)
         return dc_wrap(err, err->kind == DC_DENIED ? "the token's certificate" : "ca.crt");
     if (!dc_pem_common_name(x, name, sizeof name) || strcmp(name, common_name) != 0)
-        return dc_fail(err, DC_DENIED, 0, "the token's certificate is not %s's", common_name);
+        return dc_fail(err, DC_DENIED, 0, "the token's certificate was not issued to %s",
+                       common_name);
     return 0;
 }
 
@@ -189,7 +190,7 @@ int dc_signed_token_verify(const char *dir, const char *common_name, const char 
     dc_autofree char *ca_pem = NULL;
 
     if (!split_token(pass, &text, &cert, &signature) || memchr(text.data, '\0', text.len))
-        return dc_fail(err, DC_DENIED, 0, "the token is cut short or damaged");
+        return dc_fail(err, DC_DENIED, 0, "the token is truncated or damaged");
     dc_autofree char *said = strndup((const char *)text.data, text.len);
     const unsigned char *at = cert.data;
     DC_AUTO(dc_x509_free_at) X509 *x = d2i_X509(NULL, &at, (long)cert.len);
@@ -201,7 +202,7 @@ int dc_signed_token_verify(const char *dir, const char *common_name, const char 
         return -1;
     int rc = check_cert(x, ca_pem, common_name, err);
     if (rc == 0 && !is_signed(x, said, &signature))
-        rc = dc_fail(err, DC_DENIED, 0, "the token's signature is wrong");
+        rc = dc_fail(err, DC_DENIED, 0, "the token's signature is invalid");
     ERR_clear_error();
     if (rc == 0)
         *ret_text = dc_steal(said);

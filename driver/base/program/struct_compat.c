@@ -11,11 +11,10 @@ int dc_widen_struct(const char *name, const void *given, size_t given_size, size
                     void *ret, struct dc_err *err)
 {
     if (given_size > size)
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the program's struct %s is of a later version than libdecant %s: install "
-            "the version that it was built for",
-            name, DECANT_VERSION);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the program's struct %s is from a later version than libdecant %s: "
+                       "install the version that the program was built for",
+                       name, DECANT_VERSION);
     memcpy(ret, given, given_size);
     memset((char *)ret + given_size, 0, size - given_size);
     return 0;

@@ -58,14 +58,14 @@ static int read_output(int fd, struct dc_buf *ret, struct dc_err *err)
         int got = now < until ? poll(&p, 1, (int)((until - now) / DC_NS_PER_MS) + 1) : 0;
 
         if (got == 0)
-            return dc_fail(err, DC_TIMEOUT, 0, "no answer within %u s", WAIT_MS / 1000);
+            return dc_fail(err, DC_TIMEOUT, 0, "no response within %u s", WAIT_MS / 1000);
         ssize_t n = got > 0 ? read(fd, part, sizeof part) : -1;
         if (n == 0)
             return 0;
         if (n < 0 && errno != EINTR)
-            return dc_fail(err, DC_DENIED, errno, "its answer cannot be read");
+            return dc_fail(err, DC_DENIED, errno, "its output cannot be read");
         if (n > 0 && !dc_buf_add(ret, part, (size_t)n))
-            return dc_fail(err, DC_CORRUPT, 0, "its answer is larger than %llu MiB",
+            return dc_fail(err, DC_CORRUPT, 0, "its output is larger than %llu MiB",
                            CHILD_OUTPUT_MAX / DC_MIB);
     }
 }
@@ -107,7 +107,7 @@ int dc_child_run(const struct dc_child *p, struct dc_buf *ret, struct dc_err *er
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
         continue;
     if (rc == 0 && !(WIFEXITED(status) && WEXITSTATUS(status) == 0))
-        return dc_fail(err, DC_DENIED, 0, "it has failed (%s %d)",
+        return dc_fail(err, DC_DENIED, 0, "it failed (%s %d)",
                        WIFEXITED(status) ? "exit code" : "signal",
                        WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
     return rc;

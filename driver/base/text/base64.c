@@ -54,7 +54,7 @@ int dc_base64_decode(const char *text, char **ret, size_t *ret_len, struct dc_er
         if (is_space(*text))
             continue;
         if (digit < 0)
-            return dc_fail(err, DC_BAD_INPUT, 0, "not base64: digit %zu is not a digit",
+            return dc_fail(err, DC_BAD_INPUT, 0, "invalid base64: character %zu is not allowed",
                            digits + 1);
         bits = bits << 6 | (uint32_t)digit;
         digits++;
@@ -65,9 +65,10 @@ int dc_base64_decode(const char *text, char **ret, size_t *ret_len, struct dc_er
     int pad = padding_of(text);
     if (digits % 4 == 1 || pad != (int)((4 - digits % 4) % 4))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "not base64: it ends in the middle or has data after its end");
+                       "invalid base64: it is truncated, or has data after the padding");
     if (!ret_len && memchr(out, 0, len))
-        return dc_fail(err, DC_BAD_INPUT, 0, "base64 of a text with a NUL in it");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the base64 value decodes to text that contains a NUL byte");
     out[len] = '\0';
     if (ret_len)
         *ret_len = len;

@@ -83,11 +83,11 @@ int dc_pasted_check(const char *text, struct dc_err *err)
 
         at += (c & 0xc0) != 0x80; /* Count characters, not UTF-8 continuation bytes. */
         if (c == '\n' || c == '\r')
-            return dc_fail(err, DC_BAD_INPUT, 0, "character %zu is a line break; take it out",
+            return dc_fail(err, DC_BAD_INPUT, 0, "character %zu is a line break; remove it",
                            at);
         if ((c < ' ' && c != '\t') || c == 0x7f)
             return dc_fail(err, DC_BAD_INPUT, 0,
-                           "character %zu is the control character 0x%02x; take it out", at, c);
+                           "character %zu is the control character 0x%02x; remove it", at, c);
     }
     return 0;
 }
@@ -142,7 +142,8 @@ int dc_pasted_certificates(const char *text, struct dc_buf *pem, struct dc_err *
     }
     if (inside)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "certificate %u has no line -----END CERTIFICATE-----: paste it whole",
+                       "certificate %u has no line -----END CERTIFICATE-----: paste the "
+                       "complete certificate",
                        n);
     return 0;
 }

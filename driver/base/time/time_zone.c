@@ -241,8 +241,7 @@ int dc_zone_load(const char *name, struct dc_zone *ret, struct dc_err *err)
                        "unknown time zone \"%.64s\"; expected a name such as Europe/Berlin",
                        name);
     if (!dc_zone_parse(data, len, ret))
-        return dc_fail(err, DC_CORRUPT, 0,
-                       "%s/%.64s is not the file of a time zone; install tzdata again",
+        return dc_fail(err, DC_CORRUPT, 0, "%s/%.64s is not a time zone file; reinstall tzdata",
                        directory, name);
     return 0;
 }

@@ -18,7 +18,8 @@ int dc_sink_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err)
     if (span->off > k->size || span->len > k->size - span->off) {
         k->ops->give_back(k, span);
         return dc_fail(err, DC_NO_SPACE, 0,
-                       "the image does not fit: %llu bytes at %llu, and the volume has %llu",
+                       "the image does not fit: cannot write %llu bytes at offset %llu of a "
+                       "volume of %llu bytes",
                        (unsigned long long)span->len, (unsigned long long)span->off,
                        (unsigned long long)k->size);
     }

@@ -59,12 +59,13 @@ static int compare_until(int fd, uint64_t seed, uint64_t bytes, uint64_t end,
         len = (size_t)DC_MIN((uint64_t)len, end - off);
         make_piece(seed, off, bytes, wanted);
         if (memcmp(found, wanted, len) != 0)
-            return dc_fail(err, DC_CORRUPT, 0, "the 16 KiB from byte %" PRIu64 " are not %s",
-                           off, off < bytes ? "those of the image" : "zeros");
+            return dc_fail(err, DC_CORRUPT, 0, "the 16 KiB at byte %" PRIu64 " are not %s", off,
+                           off < bytes ? "the image's data" : "zeros");
     }
-    return off >= bytes ? 0
-                        : dc_fail(err, DC_CORRUPT, 0,
-                                  "the disk ends at byte %" PRIu64 ", within the image", off);
+    return off >= bytes
+               ? 0
+               : dc_fail(err, DC_CORRUPT, 0,
+                         "the disk ends at byte %" PRIu64 ", before the end of the image", off);
 }
 
 int dc_pattern_compare(int fd, uint64_t seed, uint64_t bytes, struct dc_err *err)

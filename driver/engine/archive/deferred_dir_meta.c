@@ -57,7 +57,7 @@ int deferred_dirs_add(struct deferred_dirs *l, const char *path, mode_t mode,
             .runs = spool_in_target(l->root)};
     dc_autofree struct deferred_dir *d = malloc(bytes);
     if (!d)
-        return dc_fail(err, DC_NO_MEMORY, 0, "note a directory down");
+        return dc_fail(err, DC_NO_MEMORY, 0, "record a directory's metadata");
     *d = (struct deferred_dir){.sequence = l->n_recorded++,
                                .mtime = *mtime,
                                .mode = mode,
@@ -82,12 +82,11 @@ static int set_dir_metadata(const struct deferred_dir *d, struct tree *t, struct
         return -1;
     if (d->acl_len > 0 &&
         fsetxattr(fd, ACL_DEFAULT, d->bytes + d->path_len, d->acl_len, 0) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno,
-                       "set its default access list");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "set its default ACL");
     if (fchmod(fd, d->mode) != 0)
         return dc_fail(err, tree_target_error_kind(errno), errno, "set its permissions");
     if (futimens(fd, times) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "set its time");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "set its modification time");
     return tree_flush_entry(t, fd, err);
 }
 

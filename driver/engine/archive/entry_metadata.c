@@ -147,7 +147,7 @@ static int attribute_set(int fd, struct archive_entry *e, const char *name, cons
                  (sys == EPERM && attribute_kind_of(name) == ATTRIBUTE_PRIVILEGED);
     return dc_fail(err, alone ? DC_UNSUPPORTED : tree_target_error_kind(sys), sys,
                    "set its attribute %s%s", entry_path_show(name, show),
-                   alone ? ", which this file system does not take" : "");
+                   alone ? ", which this file system does not support" : "");
 }
 
 static bool attribute_wanted(const char *name, const struct meta *m,
@@ -254,7 +254,7 @@ int meta_apply_to_file(int fd, struct archive_entry *e,
     if (set_access_acl(fd, e, options, &listed, err) != 0)
         return -1;
     if (futimens(fd, m.times) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "set its time");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "set its modification time");
     return 0;
 }
 
@@ -272,7 +272,7 @@ int meta_apply_to_dir(int fd, const char *path, struct archive_entry *e,
         set_xattrs(fd, e, &m, options, left, err) != 0)
         return -1;
     if (fstat(fd, &st) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "look at the directory");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "stat the directory");
     /* Keep an existing setgid bit, which the volume's owner set up for group inheritance. */
     if (!m.has_owner)
         m.mode |= st.st_mode & S_ISGID;
@@ -318,7 +318,7 @@ static int set_access_acl_by_name(int dir, const char *name, struct archive_entr
     if ((dc_broker() && fchdir(dir) != 0) ||
         lsetxattr(dc_broker() ? name : attribute_path(dir, name, path), ACL_ACCESS, acl.data,
                   acl.len, 0) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "set its access list");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "set its ACL");
     return 0;
 }
 
@@ -348,6 +348,6 @@ int meta_apply_by_name(int dir, const char *name, struct archive_entry *e,
     if (set_access_acl_by_name(dir, name, e, options, err) != 0)
         return -1;
     if (utimensat(dir, name, m.times, AT_SYMLINK_NOFOLLOW) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "set its time");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "set its modification time");
     return 0;
 }

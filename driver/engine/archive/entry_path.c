@@ -56,18 +56,18 @@ int entry_path_clean(const char *path, char ret[PATH_MAX], struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0, "it has no name; create the archive again");
     if (*path == '/')
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "an absolute path; an archive may only name what is below its "
-                       "directory: create it again with relative names");
+                       "its path is absolute; create the archive again with relative paths");
     while ((n = part_next(&path, &part)) > 0) {
         if (part_is(part, n, "."))
             continue;
         if (part_is(part, n, ".."))
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "\"..\" in its path could lead out of the directory; create the "
-                           "archive again from the directory above");
+                           "archive again from the parent directory");
         if (n > NAME_MAX || len + n + 2 > sizeof made)
             return dc_fail(err, DC_BAD_INPUT, 0,
-                           "its name is too long: at most %d bytes between slashes, %d in all",
+                           "its name is too long: the limit is %d bytes for each path "
+                           "component and %d in total",
                            NAME_MAX, PATH_MAX - 1);
         if (len > 0)
             made[len++] = '/';

@@ -71,7 +71,7 @@ static int compare_piece(struct file_readback *r, const struct piece *p, struct 
     if (XXH3_64bits(r->buffer, len) == p->hash)
         return 0;
     return dc_fail(err, DC_DEVICE, 0,
-                   "what was read back differs from what was written: %zu bytes of %s at %llu; "
+                   "the data read back differs from the data written: %zu bytes of %s at %llu; "
                    "do not use the volume, and check its storage",
                    p->len, p->file->name, (unsigned long long)p->off);
 }

@@ -172,7 +172,7 @@ static int visit_file(struct scan *s, const char *name, struct member m, struct 
     struct stat st;
 
     if (fstatat(s->dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return dc_fail(err, DC_REMOTE, errno, "look at it");
+        return dc_fail(err, DC_REMOTE, errno, "stat it");
     if (is_left_out(s, name, &st))
         return 0;
     if (is_hard_linked(&st) && hard_links_track(&s->links, &st, first, &first, err) != 0)

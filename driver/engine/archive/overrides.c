@@ -101,6 +101,8 @@ int overrides_check_patterns(const struct overrides *o, struct dc_err *err)
     if (patterns_require_matches(o->wanted->include, o->included, "include", err) != 0)
         return -1;
     if (!o->has_file && (o->included | o->excluded) != 0)
-        return dc_fail(err, DC_NOT_FOUND, 0, "the patterns leave no file; exclude less");
+        return dc_fail(
+            err, DC_NOT_FOUND, 0,
+            "the patterns exclude every file; change them so that at least one file matches");
     return 0;
 }

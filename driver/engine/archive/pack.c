@@ -110,7 +110,7 @@ static int piece_write(struct dc_pack *p, int fd, uint64_t at, uint64_t len, str
             return dc_fail(err, DC_REMOTE, errno, "read its bytes at %llu",
                            (unsigned long long)at);
         if (n == 0)
-            return dc_fail(err, DC_CHANGED, 0, "it became shorter while it was read");
+            return dc_fail(err, DC_CHANGED, 0, "it was truncated while it was read");
         if (bytes_write(p, (uint64_t)n, err) != 0)
             return -1;
         at += (uint64_t)n;
@@ -207,11 +207,10 @@ static int level_enter(struct dc_pack *p, int fd, struct dc_err *err)
 static int dir_write(struct dc_pack *p, int fd, struct dc_err *err)
 {
     if (p->depth == DC_PACK_DEPTH_MAX)
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "it is more than %d directories deep: move it up, or clone the volume by "
-            "its driver",
-            DC_PACK_DEPTH_MAX);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "it is more than %d directories deep: move it to a higher directory, or "
+                       "clone the volume with its CSI driver",
+                       DC_PACK_DEPTH_MAX);
     return header_write(p, err) == 0 ? level_enter(p, fd, err) : -1;
 }
 
@@ -262,7 +261,7 @@ static int pack_directory_entry(struct dc_pack *p, int dir, const char *name,
     p->path[len] = '/';
     memcpy(p->path + len + 1, name, add + 1);
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return dc_fail(err, tree_source_error_kind(errno), errno, "look at %s",
+        return dc_fail(err, tree_source_error_kind(errno), errno, "stat %s",
                        entry_path_show(p->path, show));
     if (S_ISSOCK(st.st_mode)) {
         dc_left_out_add(&p->left, DC_LEFT_SOCKET, NULL, p->path);
@@ -297,7 +296,7 @@ static int tree_write(struct dc_pack *p, struct dc_err *err)
 
     memcpy(p->path, ".", 2);
     if (fstat(p->root, &st) != 0)
-        return dc_fail(err, tree_source_error_kind(errno), errno, "look at the volume");
+        return dc_fail(err, tree_source_error_kind(errno), errno, "stat the volume");
     if (entry_write(p, p->root, ".", &st, err) != 0)
         return -1;
     while (p->depth > 0)
@@ -312,7 +311,7 @@ static int writer_open(struct dc_pack *p, struct dc_err *err)
     p->entry = archive_entry_new();
     p->chunk = malloc(CHUNK);
     if (!p->writer || !p->entry || !p->chunk)
-        return dc_fail(err, DC_NO_MEMORY, 0, "set the tar writer up");
+        return dc_fail(err, DC_NO_MEMORY, 0, "set up the tar writer");
     if (archive_write_set_format_pax(p->writer) != ARCHIVE_OK ||
         archive_write_set_options(p->writer, "hdrcharset=BINARY") != ARCHIVE_OK ||
         archive_write_set_bytes_per_block(p->writer, (int)(64 * DC_KIB)) != ARCHIVE_OK ||

@@ -53,7 +53,7 @@ int pack_read_symlink(int dir, const char *name, char ret[PATH_MAX], struct dc_e
     ssize_t len = readlinkat(dir, name, ret, PATH_MAX);
 
     if (len < 0 || len >= PATH_MAX)
-        return dc_fail(err, DC_REMOTE, len < 0 ? errno : ENAMETOOLONG, "where it leads");
+        return dc_fail(err, DC_REMOTE, len < 0 ? errno : ENAMETOOLONG, "read its link target");
     ret[len] = '\0';
     return 0;
 }
@@ -107,12 +107,12 @@ static int add_acl(struct archive_entry *e, int type, const char *value, size_t 
         bool numbered = tag == ACL_USER || tag == ACL_GROUP;
 
         if (to_archive_acl_tag(tag) == 0)
-            return dc_fail(err, DC_UNSUPPORTED, 0, "its access list has a line of kind %u",
+            return dc_fail(err, DC_UNSUPPORTED, 0, "its ACL has an entry of unknown type %u",
                            tag);
         if (archive_entry_acl_add_entry(
                 e, type, le16toh(line.e_perm) & 7, to_archive_acl_tag(tag),
                 numbered ? (int)le32toh(line.e_id) : -1, NULL) != ARCHIVE_OK)
-            return dc_fail(err, DC_NO_MEMORY, 0, "its access list");
+            return dc_fail(err, DC_NO_MEMORY, 0, "read its ACL");
     }
     return 0;
 }
@@ -191,7 +191,7 @@ int pack_attributes(struct archive_entry *e, int dir, const char *name,
     if (len < 0)
         return errno == EOPNOTSUPP
                    ? 0
-                   : dc_fail(err, tree_source_error_kind(errno), errno, "its attributes");
+                   : dc_fail(err, tree_source_error_kind(errno), errno, "list its attributes");
     for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1)
         if (add_attribute(e, dir, name, names + at, &room, left, err) != 0)
             return -1;
@@ -216,7 +216,7 @@ static int find_next_extent(int fd, uint64_t from, uint64_t size, uint64_t least
     if (at < 0 && errno == ENXIO) /* The rest of the file is a hole. */
         at = end = (off_t)size;
     if (at < 0 || end < at)
-        return dc_fail(err, DC_REMOTE, errno, "look for its holes");
+        return dc_fail(err, DC_REMOTE, errno, "find its holes");
     *ret_at = DC_MIN((uint64_t)at, size);
     *ret_end = DC_MIN((uint64_t)end, size);
     return 0;

@@ -84,10 +84,11 @@ bool tree_refuses_owner(int sys)
 int tree_fail_owner(int sys, uid_t uid, gid_t gid, struct dc_err *err)
 {
     (void)dc_fail(err, tree_refuses_owner(sys) ? DC_TARGET_DENIED : tree_target_error_kind(sys),
-                  sys, "cannot give it to %u:%u in the target", (unsigned)uid, (unsigned)gid);
+                  sys, "cannot change its owner to %u:%u in the target", (unsigned)uid,
+                  (unsigned)gid);
     if (tree_refuses_owner(sys))
-        dc_err_append(err, "; that takes root, and a server that squashes no users; or leave "
-                           "out " DC_OPTION_OR_FIELD("--owner", "owner"));
+        dc_err_append(err, "; this requires root, and a file server that does not squash "
+                           "users. Otherwise, omit " DC_OPTION_OR_FIELD("--owner", "owner"));
     return -1;
 }
 
@@ -149,11 +150,13 @@ int tree_open(const char *directory, struct tree *ret, struct dc_err *err)
     struct stat st;
 
     if (fd < 0 && errno == ENOENT)
-        return dc_fail(err, DC_NOT_FOUND, 0, "there is no directory %s; make it first",
+        return dc_fail(err, DC_NOT_FOUND, 0, "directory %s does not exist; create it first",
                        directory);
     if (fd < 0 && errno == ENOTDIR)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s is not a directory; an archive is unpacked into one", directory);
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "%s is not a directory; an archive can only be unpacked into a directory",
+            directory);
     if (fd < 0 || fstat(fd, &st) != 0)
         return dc_fail(err, tree_target_error_kind(errno), errno, "open %s", directory);
     *ret = describe_tree(dc_steal_fd(&fd), &st);
@@ -192,16 +195,16 @@ static int fail_path_lookup(int sys, struct dc_err *err)
 {
     if (sys == ENOTDIR || sys == ELOOP)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "its path leads through a link or a file, which is not followed; only "
-                       "directories may be on the way");
+                       "its path leads through a symbolic link or a file; every parent must be "
+                       "a directory");
     if (sys == ENOENT)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "its directory is not there; create the archive again");
+                       "its directory does not exist; create the archive again");
     if (sys == EXDEV)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "its path leads into another file system, which is mounted below the "
                        "directory; unmount it first");
-    return dc_fail(err, tree_target_error_kind(sys), sys, "go to its directory");
+    return dc_fail(err, tree_target_error_kind(sys), sys, "open its parent directory");
 }
 
 /*
@@ -342,9 +345,9 @@ static int remove_existing(int dir, const char *name, struct dc_err *err)
         return 0;
     if (errno == EISDIR)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "a directory of its name is there already, which is not replaced; "
+                       "a directory with that name already exists and cannot be replaced; "
                        "unpack into an empty directory");
-    return dc_fail(err, tree_target_error_kind(errno), errno, "replace what was there");
+    return dc_fail(err, tree_target_error_kind(errno), errno, "replace the existing file");
 }
 
 static int prepare_new_entry(struct tree *t, const char *path, int *ret_dir,
@@ -364,7 +367,7 @@ int tree_make_file(struct tree *t, const char *path, int *ret_fd, struct dc_err 
         return -1;
     int fd = openat(dir, name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "make the file");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "create the file");
     *ret_fd = fd;
     return 0;
 }
@@ -396,7 +399,7 @@ int tree_make_symlink(struct tree *t, const char *path, const char *target, stru
     if (prepare_new_entry(t, path, &dir, &name, err) != 0)
         return -1;
     if (symlinkat(target, dir, name) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "make the symbolic link");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "create the symbolic link");
     return 0;
 }
 
@@ -409,7 +412,7 @@ int tree_make_node(struct tree *t, const char *path, mode_t type, dev_t dev, str
         return -1;
     if (mknodat(dir, name, type | 0600, dev) != 0)
         return dc_fail(err, tree_target_error_kind(errno), errno,
-                       "make the device node or fifo");
+                       "create the device node or FIFO");
     return 0;
 }
 
@@ -429,19 +432,20 @@ int tree_make_link(struct tree *t, const char *path, const char *to, struct dc_e
         return dc_wrap(err, "a hard link to %s", entry_path_show(to, show));
     int rc = fstatat(from, *old ? old : ".", &st, AT_SYMLINK_NOFOLLOW);
     if (rc != 0 && errno != ENOENT)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "look at %s",
+        return dc_fail(err, tree_target_error_kind(errno), errno, "stat %s",
                        entry_path_show(to, show));
     if (rc != 0 || S_ISDIR(st.st_mode))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "a hard link to %s, which is not a file that was unpacked before it; "
+                       "it is a hard link to %s, which is not an earlier file in the archive; "
                        "create the archive again",
                        entry_path_show(to, show));
     if (strcmp(path, to) == 0)
-        return dc_fail(err, DC_BAD_INPUT, 0, "a hard link to itself; create the archive again");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "it is a hard link to itself; create the archive again");
     if (prepare_new_entry(t, path, &dir, &name, err) != 0)
         return -1;
     if (linkat(from, old, dir, name, 0) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "make a hard link to %s",
+        return dc_fail(err, tree_target_error_kind(errno), errno, "create a hard link to %s",
                        entry_path_show(to, show));
     return 0;
 }
@@ -461,15 +465,15 @@ int tree_make_dir(struct tree *t, const char *path, struct dc_err *err)
         return 0;
     }
     if (errno != EEXIST)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "make the directory");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "create the directory");
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "look at what is there");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "stat the existing file");
     if (S_ISDIR(st.st_mode))
         return 0;
     if (remove_existing(dir, name, err) != 0)
         return -1;
     if (mkdirat(dir, name, 0700) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "make the directory");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "create the directory");
     return 0;
 }
 
@@ -536,7 +540,7 @@ static enum step clear_dir(DIR *d, const char *const *kept, int *ret_child, stru
         if (*ret_child >= 0)
             return STEP_DOWN;
         (void)dc_fail(err, dc_file_error_kind(sys), sys,
-                      "cannot remove %s, which an earlier try has left in the target",
+                      "cannot remove %s, which an earlier attempt left in the target",
                       e->d_name);
         return STEP_FAIL;
     }

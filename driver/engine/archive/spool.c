@@ -68,7 +68,7 @@ static int spill_tail(struct spool *s, struct dc_err *err)
         dc_buf_reset(&s->tail);
     } else if (s->target >= 0) {
         return dc_fail(err, tree_target_error_kind(s->write_errno), s->write_errno,
-                       "keep the list of files in the target");
+                       "store the list of files in the target");
     }
     return 0;
 }

@@ -39,7 +39,7 @@ static int fail_reading(const struct dc_tar_entries *t, struct dc_err *err)
     const char *text = archive_error_string(t->reader);
 
     if (t->cause.kind == DC_OK)
-        return dc_fail(err, DC_CORRUPT, 0, "the tar of its files is damaged: %s",
+        return dc_fail(err, DC_CORRUPT, 0, "the tar archive of its files is damaged: %s",
                        text ? text : "it cannot be read");
     *err = t->cause;
     return -1;

@@ -110,8 +110,8 @@ static uint64_t count_newlines(const char *p, size_t len)
 static int refuse_header(struct dc_err *err)
 {
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the headers of an entry take more than %llu MiB, or name a sparse file in "
-                   "more than %d pieces; pack that file without --sparse",
+                   "the headers of an entry take more than %llu MiB, or describe a sparse file "
+                   "with more than %d data ranges; pack that file without --sparse",
                    HEADER_BYTES / DC_MIB, SPARSE_EXTENTS_MAX);
 }
 
@@ -161,7 +161,7 @@ static int reader_fail(struct unpack *u, struct dc_err *err)
         return dc_fail(err, DC_NO_MEMORY, 0, "read the archive");
     if (u->ended)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the archive is cut: it ends at byte %llu, within an entry",
+                       "the archive is truncated: it ends at byte %llu, within an entry",
                        (unsigned long long)u->bytes_read);
     return dc_fail(err, DC_CORRUPT, 0, "the archive is damaged after byte %lld: %s",
                    (long long)u->entry_at, text ? text : "no reason given");
@@ -183,8 +183,8 @@ static int check_room(const struct unpack *u, struct dc_err *err)
         u->counts->bytes + u->entries_made * BLOCK + u->tree->dirs_made * u->dir_bytes <= room)
         return 0;
     return dc_fail(err, DC_NO_SPACE, 0,
-                   "the files and folders of the archive need more than the %s that the volume "
-                   "has for them",
+                   "the files and directories in the archive need more than the %s available "
+                   "on the volume",
                    dc_size_text(room, text));
 }
 
@@ -202,10 +202,10 @@ static int count_bytes(struct unpack *u, size_t len, struct dc_err *err)
     uint64_t bytes = u->counts->bytes;
 
     if (u->options->max_bytes > 0 && len > u->options->max_bytes - bytes)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the files of the archive hold more than the %llu bytes that are "
-                       "allowed; allow more",
-                       (unsigned long long)u->options->max_bytes);
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the files in the archive exceed the limit of %llu bytes; raise the limit",
+            (unsigned long long)u->options->max_bytes);
     u->counts->bytes = bytes + len;
     return check_room(u, err);
 }
@@ -222,7 +222,7 @@ static int write_at(struct unpack *u, int fd, const char *p, size_t len, uint64_
         done = dc_file_write_at(fd, p, len, off);
     }
     if (done < len)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "write its bytes at %llu",
+        return dc_fail(err, tree_target_error_kind(errno), errno, "write its data at byte %llu",
                        (unsigned long long)(off + done));
     return 0;
 }
@@ -241,7 +241,7 @@ static int content_write(struct unpack *u, int fd, uint64_t size, struct dc_err 
         if (u->is_padded && len > 0)
             return reader_fail(u, err);
         if (at < 0 || (uint64_t)at > size || len > size - (uint64_t)at)
-            return dc_fail(err, DC_CORRUPT, 0, "it has bytes beyond its size");
+            return dc_fail(err, DC_CORRUPT, 0, "it has more data than its declared size");
         if (count_bytes(u, len, err) != 0)
             return -1;
         stored += len;
@@ -281,13 +281,13 @@ static int extract_file(struct unpack *u, const char *path, struct archive_entry
     dc_autoclose int fd = -1;
 
     if (size < 0)
-        return dc_fail(err, DC_CORRUPT, 0, "its size is below zero");
+        return dc_fail(err, DC_CORRUPT, 0, "its size is negative");
     if (open_file(u, path, &fd, err) != 0)
         return -1;
     /* Set the size first, so that an oversized file fails immediately. */
     if (ftruncate(fd, size) != 0)
         return dc_fail(err, tree_target_error_kind(errno == EINVAL ? EFBIG : errno), errno,
-                       "make it %lld bytes long", (long long)size);
+                       "set its size to %lld bytes", (long long)size);
     if ((u->readback && file_readback_begin(u->readback, path, err) != 0) ||
         content_write(u, fd, (uint64_t)size, err) != 0 ||
         meta_apply_to_file(fd, e, u->options, &u->counts->left, err) != 0 ||
@@ -325,7 +325,7 @@ static int extract_symlink(struct unpack *u, const char *path, struct archive_en
     const char *target = archive_entry_symlink(e);
 
     if (!target || !*target)
-        return dc_fail(err, DC_CORRUPT, 0, "a symbolic link to nothing");
+        return dc_fail(err, DC_CORRUPT, 0, "a symbolic link with an empty target");
     if (tree_make_symlink(u->tree, path, target, err) != 0)
         return -1;
     return apply_metadata_by_name(u, path, e, err);
@@ -346,7 +346,7 @@ static int extract_node(struct unpack *u, const char *path, struct archive_entry
 {
     if (!u->options->device_nodes)
         return dc_with_problem(err, DEVICE_NODES,
-                               dc_fail(err, DC_UNSUPPORTED, 0, "a device node or fifo"));
+                               dc_fail(err, DC_UNSUPPORTED, 0, "a device node or FIFO"));
     if (tree_make_node(u->tree, path, archive_entry_filetype(e), archive_entry_rdev(e), err) !=
         0)
         return -1;
@@ -384,7 +384,7 @@ static int extract_entry(struct unpack *u, struct archive_entry *e, const char *
     case AE_IFIFO:
         return extract_node(u, path, e, err);
     default:
-        return dc_fail(err, DC_UNSUPPORTED, 0, "a kind of file that is not unpacked");
+        return dc_fail(err, DC_UNSUPPORTED, 0, "an unsupported file type");
     }
 }
 
@@ -436,7 +436,7 @@ static int header_check(struct unpack *u, int rc, struct archive_entry *e, struc
     if (rc == ARCHIVE_OK || archive_errno(u->reader) == EILSEQ) /* EILSEQ is about a name. */
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "entry %s: its header is not understood in all its details: %s",
+                   "entry %s: part of its header was not understood: %s",
                    entry_path_show(name ? name : "", show), text ? text : "no reason given");
 }
 
@@ -446,10 +446,9 @@ static int process_entry(struct unpack *u, struct archive_entry *e, struct dc_er
     char show[ENTRY_PATH_SHOW];
 
     if (u->options->max_entries > 0 && u->counts->entries >= u->options->max_entries)
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the archive has more than the %llu entries that are allowed; allow more",
-            (unsigned long long)u->options->max_entries);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the archive exceeds the limit of %llu entries; raise the limit",
+                       (unsigned long long)u->options->max_entries);
     u->counts->entries++;
     if ((u->options->choose ? extract_layer_entry(u, e, err)
                             : extract_entry(u, e, name, archive_entry_hardlink(e), err)) == 0)
@@ -466,11 +465,10 @@ static int fail_not_tar(struct unpack *u, struct dc_err *err)
     if (u->cause.kind != DC_OK || archive_errno(u->reader) == ENOMEM)
         return reader_fail(u, err);
     if (u->bytes_read == 0)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the source has no bytes; a tar archive was expected");
+        return dc_fail(err, DC_BAD_INPUT, 0, "the source is empty; expected a tar archive");
     return dc_fail(err, DC_BAD_INPUT, 0,
-                   "this is not a tar archive; tar (ustar, pax, GNU or v7) can be unpacked, "
-                   "plain or compressed");
+                   "this is not a tar archive; expected ustar, pax, GNU or v7 format, "
+                   "optionally compressed");
 }
 
 static int entries_read(struct unpack *u, struct dc_err *err)
@@ -513,14 +511,14 @@ static int check_end_marker(struct unpack *u, struct dc_err *err)
         if (read_input(u, &p, &len, err) != 0)
             return -1;
     if (u->bytes_read < end + BLOCK && !u->options->choose)
-        return dc_fail(err, DC_CORRUPT, 0,
-                       "the archive has no end mark: it was cut at byte %llu, between two "
-                       "entries",
-                       (unsigned long long)u->bytes_read);
+        return dc_fail(
+            err, DC_CORRUPT, 0,
+            "the archive has no end marker: it was truncated at byte %llu, between two entries",
+            (unsigned long long)u->bytes_read);
     if (u->nonzero_end > end)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the archive ends at byte %llu, and what follows is not zeros: another "
-                       "archive, or damage; fill from one archive",
+                       "the archive ends at byte %llu, but more data follows; use a source "
+                       "that contains exactly one archive",
                        (unsigned long long)end);
     return 0;
 }
@@ -534,7 +532,7 @@ static void reader_free_at(struct archive **a)
 static int reader_open(struct unpack *u, struct dc_err *err)
 {
     if (archive_read_support_format_tar(u->reader) != ARCHIVE_OK)
-        return dc_fail(err, DC_NO_MEMORY, 0, "set the tar reader up");
+        return dc_fail(err, DC_NO_MEMORY, 0, "set up the tar reader");
     if (archive_read_open(u->reader, u, NULL, on_archive_read, NULL) != ARCHIVE_OK)
         return fail_not_tar(u, err);
     return 0;
@@ -547,7 +545,7 @@ static int archive_unpack(struct unpack *u, struct dc_err *err)
     struct file_readback *readback = u->options->verify ? file_readback_new(u->tree) : NULL;
 
     if (!reader || (u->options->verify && !readback))
-        return dc_fail(err, DC_NO_MEMORY, 0, "set the tar reader up");
+        return dc_fail(err, DC_NO_MEMORY, 0, "set up the tar reader");
     u->reader = reader;
     u->readback = readback;
     ceph_fuse_init(&u->ceph_fuse, u->tree);

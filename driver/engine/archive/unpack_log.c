@@ -348,7 +348,7 @@ int unpack_log_checkpoint(struct unpack_log *l, struct dc_archive_position *ret,
             return -1;
         if (syncfs(l->tree->root) != 0)
             return dc_fail(err, tree_target_error_kind(errno), errno,
-                           "flush what was unpacked");
+                           "flush the unpacked files");
         l->durable = l->verified;
         l->durable.log_bytes = l->bytes;
     }

@@ -115,7 +115,7 @@ static int unpack_and_flush(struct sink_archive *s, struct dc_err *err)
                                                              &s->counts, err) != 0)
         return -1;
     if (s->tree.root >= 0 && syncfs(s->tree.root) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "flush what was unpacked");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "flush the unpacked files");
     return 0;
 }
 
@@ -347,7 +347,7 @@ static int open_sink(int dir, const char *name, const struct dc_archive_options 
         return -1;
     s->k.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (s->k.fd < 0)
-        return dc_fail(err, DC_EXHAUSTED, errno, "make an eventfd");
+        return dc_fail(err, DC_EXHAUSTED, errno, "create an eventfd");
     int rc = dc_threads_start(&s->thread, 1);
     if (rc != 0)
         return dc_fail(err, DC_NO_MEMORY, rc, "start a thread for the archive");

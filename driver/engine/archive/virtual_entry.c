@@ -119,7 +119,7 @@ static int fill_entry_metadata(struct tar_entry *e, int dir, const char *name, c
 
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
         pack_open(dir, name, &st, &e->fd, err) != 0)
-        return err->kind != DC_OK ? -1 : dc_fail(err, DC_REMOTE, errno, "look at it");
+        return err->kind != DC_OK ? -1 : dc_fail(err, DC_REMOTE, errno, "stat it");
     e->stat = st;
     pack_stat(e->entry, &st);
     if (pack_attributes(e->entry, dir, name, link ? NULL : left, err) != 0)
@@ -171,7 +171,7 @@ static int read_file(int fd, uint64_t at, char *to, size_t len, struct dc_err *e
     if (done == len)
         return 0;
     if (errno == 0)
-        return dc_fail(err, DC_CHANGED, 0, "it became shorter while it was read");
+        return dc_fail(err, DC_CHANGED, 0, "it was truncated while it was read");
     return dc_fail(err, DC_REMOTE, errno, "read its bytes at %llu",
                    (unsigned long long)(at + done));
 }

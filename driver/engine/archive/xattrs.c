@@ -57,8 +57,8 @@ static int add_acl_bytes(struct dc_buf *b, const void *data, size_t len, struct 
     if (dc_buf_add(b, data, len))
         return 0;
     if (len > b->max - b->len)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "its access list is longer than Linux takes");
-    return dc_fail(err, DC_NO_MEMORY, 0, "its access list");
+        return dc_fail(err, DC_UNSUPPORTED, 0, "its ACL is larger than Linux supports");
+    return dc_fail(err, DC_NO_MEMORY, 0, "read its ACL");
 }
 
 static int collect_acl_entries(struct archive_entry *e, int type, struct dc_buf *ret,
@@ -76,8 +76,8 @@ static int collect_acl_entries(struct archive_entry *e, int type, struct dc_buf 
             continue;
         if (numbered && id < 0)
             return dc_fail(err, DC_UNSUPPORTED, 0,
-                           "its access list names %s without a number; make the archive with "
-                           "numeric owners, or without access lists",
+                           "its ACL refers to %s without a numeric ID; create the archive with "
+                           "numeric owners, or without ACLs",
                            entry_path_show(name ? name : "nobody", show));
         line.id = numbered ? (uint32_t)id : (uint32_t)ACL_UNDEFINED_ID;
         if (add_acl_bytes(ret, &line, sizeof line, err) != 0)

@@ -27,8 +27,9 @@ struct dc_block_decoder {
 static int deflate_fail(int rc, bool full, struct dc_err *err)
 {
     if (full)
-        return dc_fail(err, DC_CORRUPT, 0, "a compressed block has more bytes than it should");
-    return dc_fail(err, DC_CORRUPT, 0, "broken deflate data in a compressed block (%d)", rc);
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "a compressed block decompresses to more bytes than expected");
+    return dc_fail(err, DC_CORRUPT, 0, "corrupt deflate data in a compressed block (%d)", rc);
 }
 
 /* The functions below decompress at most `out_len` bytes and store the count in `*ret_made`. */
@@ -92,7 +93,7 @@ static int zstd_run(void *state, const void *in, size_t in_len, void *out, size_
         ZSTD_isError(frame) ? frame : ZSTD_decompressDCtx(state, out, out_len, in, frame);
 
     if (ZSTD_isError(made))
-        return dc_fail(err, DC_CORRUPT, 0, "broken zstd data in a compressed block: %s",
+        return dc_fail(err, DC_CORRUPT, 0, "corrupt zstd data in a compressed block: %s",
                        ZSTD_getErrorName(made));
     *ret_made = made;
     return 0;
@@ -186,8 +187,8 @@ int dc_block_decoder_run(struct dc_block_decoder *d, const void *in, size_t in_l
     if (kinds[d->kind].run(d->state, in, in_len, out, most, &made, err) != 0)
         return -1;
     if (made < least)
-        return dc_fail(err, DC_CORRUPT, 0,
-                       "a compressed block has %zu bytes and should have %zu", made, least);
+        return dc_fail(err, DC_CORRUPT, 0, "a compressed block has %zu bytes instead of %zu",
+                       made, least);
     return 0;
 }
 

@@ -81,9 +81,9 @@ static enum dc_codec_status bzip2_fail(const struct bzip2 *b, int rc, struct dc_
 {
     if (b->refused > 0)
         (void)dc_fail(err, DC_UNSUPPORTED, 0,
-                      "its bzip2 blocks need at least %llu bytes of memory and there are "
-                      "%llu; " DC_MORE_MEMORY
-                      ", or pack it again with smaller blocks (bzip2 -1)",
+                      "its bzip2 blocks need at least %llu bytes of memory, but only %llu are "
+                      "available; " DC_MORE_MEMORY
+                      ", or recompress it with smaller blocks (bzip2 -1)",
                       (unsigned long long)b->refused, (unsigned long long)b->memory);
     else if (rc == BZ_MEM_ERROR)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "bzip2 decoder");

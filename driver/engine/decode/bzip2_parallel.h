@@ -3,7 +3,7 @@
 #pragma once
 #include "decode/codec.h"
 
-#define BZIP2_CORRUPT_MESSAGE "broken bzip2 data, or its checksum is wrong"
+#define BZIP2_CORRUPT_MESSAGE "corrupt bzip2 data, or its checksum is wrong"
 
 struct bzip2_parallel;
 

@@ -25,7 +25,7 @@ enum dc_codec_status {
 };
 
 #define DC_CODEC_MORE_DATA \
-    "more compressed data follows the damage; get the file again, or ask who made it"
+    "more compressed data follows the damaged part; get a new copy of the file"
 
 struct dc_codec_limits {
     uint64_t memory;     /* Normal memory limit in bytes. */

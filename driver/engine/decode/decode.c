@@ -82,8 +82,9 @@ struct decode {
 static int add_position_to_error(const struct decode *d, const struct dc_codec_io *io,
                                  size_t in_before, struct dc_err *err)
 {
-    return dc_wrap(err, "near byte %" PRIu64 " of the %s data, %" PRIu64 " unpacked",
-                   d->used + (in_before - io->in_left), d->codec->stage.name, d->made);
+    return dc_wrap(
+        err, "near byte %" PRIu64 " of the %s data, %" PRIu64 " bytes after decompression",
+        d->used + (in_before - io->in_left), d->codec->stage.name, d->made);
 }
 
 static const struct signature *find_signature(struct decode *d, const uint8_t *in, size_t len)
@@ -120,8 +121,8 @@ static enum dc_codec_status skip_trailing_data(struct decode *d, struct dc_codec
     if (d->trailing_bytes <= TRAILING_MAX_BYTES)
         return DC_CODEC_TRAILING;
     (void)dc_fail(err, DC_CORRUPT, 0,
-                  "the data ends, and more than %llu MiB of something else follow: damage, or "
-                  "another file; get the file again, or ask who made it",
+                  "the compressed data is followed by more than %llu MiB of other data; get a "
+                  "new copy of the file",
                   TRAILING_MAX_BYTES / DC_MIB);
     return DC_CODEC_FAIL;
 }
@@ -137,7 +138,7 @@ static enum dc_codec_status run_codec(struct decode *d, struct dc_codec_io *io,
     bool still = io->in_left == in_before && io->out_left == out_before;
     if (still && where == DC_CODEC_INSIDE && (io->last || in_before > 0)) {
         (void)dc_fail(err, DC_CORRUPT, 0,
-                      "the data ends too early; get the file again, or ask who made it");
+                      "the data ends too early; get a new copy of the file");
         where = DC_CODEC_FAIL;
     }
     if (where == DC_CODEC_TRAILING)

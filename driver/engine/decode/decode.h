@@ -77,6 +77,6 @@ bool dc_decode_is_zlib(const void *head, size_t len);
  * data.
  */
 #define DC_DMG_TRAILER "koly\0\0\0\4\0\0\2\0"
-#define DC_DMG_REFUSAL                                                                        \
-    "the source is a disk image of macOS (DMG); convert it with: qemu-img convert -f dmg -O " \
+#define DC_DMG_REFUSAL                                                                     \
+    "the source is a macOS disk image (DMG); convert it with: qemu-img convert -f dmg -O " \
     "qcow2"

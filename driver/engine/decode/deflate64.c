@@ -334,16 +334,17 @@ static enum dc_codec_status deflate64_step(void *codec, struct dc_codec_io *io,
         move = decode_next(d, io);
     if (move == PAUSED)
         return d->at == AT_END ? DC_CODEC_TRAILING : DC_CODEC_INSIDE;
-    (void)dc_fail(err, DC_CORRUPT, 0, "broken Deflate64 data");
+    (void)dc_fail(err, DC_CORRUPT, 0, "corrupt Deflate64 data");
     return DC_CODEC_FAIL;
 }
 
 static int deflate64_open(const struct dc_codec_limits *room, void **ret, struct dc_err *err)
 {
     if (room->memory < sizeof(struct deflate64))
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "Deflate64 needs %zu bytes of memory and has %llu; " DC_MORE_MEMORY,
-                       sizeof(struct deflate64), (unsigned long long)room->memory);
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "Deflate64 needs %zu bytes of memory, but only %llu are available; " DC_MORE_MEMORY,
+            sizeof(struct deflate64), (unsigned long long)room->memory);
     *ret = calloc(1, sizeof(struct deflate64));
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "Deflate64 decoder");
 }

@@ -27,9 +27,10 @@ struct gzip {
 static int gzip_open(const struct dc_codec_limits *room, void **ret, struct dc_err *err)
 {
     if (room->memory < sizeof(struct gzip))
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "gzip needs %zu bytes of memory and has %llu; " DC_MORE_MEMORY,
-                       sizeof(struct gzip), (unsigned long long)room->memory);
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "gzip needs %zu bytes of memory, but only %llu are available; " DC_MORE_MEMORY,
+            sizeof(struct gzip), (unsigned long long)room->memory);
 
     struct gzip *g = calloc(1, sizeof *g);
     if (!g)
@@ -77,7 +78,7 @@ static enum dc_codec_status gzip_fail(const struct gzip *g, int rc, struct dc_er
     if (rc == ISAL_INCORRECT_CHECKSUM)
         (void)dc_fail(err, DC_CORRUPT, 0, "the checksum of a gzip member is wrong");
     else
-        (void)dc_fail(err, DC_CORRUPT, 0, "broken gzip %s (igzip says %d)",
+        (void)dc_fail(err, DC_CORRUPT, 0, "corrupt gzip %s (igzip error %d)",
                       g->at == GZIP_HEADER ? "header" : "data", rc);
     return DC_CODEC_FAIL;
 }

@@ -55,9 +55,10 @@ static int gzip_open(const struct dc_codec_limits *room, void **ret, struct dc_e
     dc_autofree struct gzip *g = calloc(1, sizeof *g);
 
     if (room->memory < REQUIRED_MEMORY)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "gzip needs %llu bytes of memory and has %llu; " DC_MORE_MEMORY,
-                       REQUIRED_MEMORY, (unsigned long long)room->memory);
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "gzip needs %llu bytes of memory, but only %llu are available; " DC_MORE_MEMORY,
+            REQUIRED_MEMORY, (unsigned long long)room->memory);
     /* Adding 16 selects the gzip format. */
     if (!g || inflateInit2(&g->z, MAX_WBITS + 16) != Z_OK)
         return dc_fail(err, DC_NO_MEMORY, 0, "gzip decoder");
@@ -67,7 +68,7 @@ static int gzip_open(const struct dc_codec_limits *room, void **ret, struct dc_e
 
 static enum dc_codec_status gzip_fail(const struct gzip *g, int rc, struct dc_err *err)
 {
-    const char *why = g->z.msg ? g->z.msg : "broken gzip data";
+    const char *why = g->z.msg ? g->z.msg : "corrupt gzip data";
 
     if (rc == Z_MEM_ERROR)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "gzip decoder");

@@ -65,10 +65,9 @@ static int add_extent(struct dc_tar_sparse *s, uint64_t off, uint64_t len, struc
     if (len == 0)
         return 0; /* An empty extent only marks a trailing hole. */
     if (s->n == DC_TAR_EXTENTS)
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the tar has a sparse file of more than a million pieces; pack it without "
-            "--sparse");
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the tar has a sparse file with more than a million data ranges; pack "
+                       "it without --sparse");
     if (s->n == s->cap) {
         size_t cap = DC_MAX(2 * s->cap, (size_t)64);
         struct dc_tar_extent *data = realloc(s->data, cap * sizeof *data);
@@ -166,8 +165,7 @@ int dc_tar_sparse_parse_record(struct dc_tar_sparse *s, const char *name, const 
     if (strncmp(name, "major=", 6) == 0 && n > 1)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
-            "the tar has a sparse file in a format that is not known; pack it without "
-            "--sparse");
+            "the tar has a sparse file in an unknown format; pack it without --sparse");
     if (strncmp(name, "major=", 6) == 0 && n == 1)
         s->kind = DC_TAR_SPARSE_CONTENT;
     if (strncmp(name, "size=", 5) == 0 || strncmp(name, "realsize=", 9) == 0)
@@ -215,8 +213,8 @@ int dc_tar_sparse_parse_map_block(struct dc_tar_sparse *s, const unsigned char b
             return -1;
         if (s->wanted > DC_TAR_EXTENTS + 1)
             return dc_fail(err, DC_UNSUPPORTED, 0,
-                           "the tar has a sparse file of more than a million pieces; pack it "
-                           "without --sparse");
+                           "the tar has a sparse file with more than a million data ranges; "
+                           "pack it without --sparse");
         *ret_more = s->numbers < 2 * s->wanted + 1;
         if (!*ret_more)
             return 0;
@@ -335,14 +333,15 @@ static int parse_pax_records(struct dc_tar *t, struct dc_err *err)
         char *value = key && *key == ' ' ? memchr(key, '=', (size_t)(end - key)) : NULL;
 
         if (!value || len > (size_t)(end - at) || value >= at + len || at[len - 1] != '\n')
-            return dc_fail(err, DC_CORRUPT, 0, "the tar has a pax header that is damaged");
+            return dc_fail(err, DC_CORRUPT, 0, "the tar has a damaged pax header");
         size_t n = (size_t)(at + len - 1 - ++value);
         bool is_sparse = strncmp(key, " GNU.sparse.", 12) == 0;
         /* Overrides "path", which is synthetic for sparse files. */
         bool is_name = strncmp(key, " GNU.sparse.name=", 17) == 0;
         bool is_path = is_name || (strncmp(key, " path=", 6) == 0 && !t->has_name);
         if (is_path && n >= sizeof t->path)
-            return dc_fail(err, DC_UNSUPPORTED, 0, "the tar has a name of %zu bytes", n);
+            return dc_fail(err, DC_UNSUPPORTED, 0,
+                           "the tar has a file name that is too long (%zu bytes)", n);
         if (is_path) {
             memcpy(t->path, value, n);
             t->path[n] = '\0';
@@ -368,8 +367,8 @@ static int apply_extended_header(struct dc_tar *t, struct dc_err *err)
         return parse_pax_records(t, err);
     if (kind == 'L') {
         if (t->n_text >= sizeof t->path)
-            return dc_fail(err, DC_UNSUPPORTED, 0, "the tar has a name of %zu bytes",
-                           t->n_text);
+            return dc_fail(err, DC_UNSUPPORTED, 0,
+                           "the tar has a file name that is too long (%zu bytes)", t->n_text);
         memcpy(t->path, t->text, t->n_text + 1);
     }
     return 0;
@@ -391,7 +390,7 @@ static int begin_extended_header(struct dc_tar *t, char kind, struct dc_err *err
 static int refuse_sparse(const struct dc_tar *t, struct dc_err *err)
 {
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "%.200s is stored as a sparse file of GNU tar; pack it without --sparse",
+                   "%.200s is stored as a GNU tar sparse file; pack it without --sparse",
                    t->path);
 }
 
@@ -446,7 +445,7 @@ static int parse_header(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
     if (!has_valid_checksum(t->block) || !parse_numeric_field(t->block + AT_SIZE, SIZE, &size))
         return dc_fail(
             err, DC_CORRUPT, 0,
-            "this is not a tar archive, or a damaged one; expected a layer of an image");
+            "this is not a tar archive, or a damaged one; expected a container image layer");
     bool about_next = strchr("xLgK", flag) && flag;
     if (!about_next && t->has_size)
         size = t->size;

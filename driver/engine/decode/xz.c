@@ -98,10 +98,11 @@ static void fail_dictionary_too_large(const struct xz *x, uint64_t needs, struct
 
     if (needs > x->max_memory)
         snprintf(exactly, sizeof exactly, "%llu bytes of memory", (unsigned long long)needs);
-    (void)dc_fail(err, DC_UNSUPPORTED, 0,
-                  "its xz dictionary needs %s and there are %llu bytes; " DC_MORE_MEMORY
-                  ", or pack it again with a smaller one (xz -6)",
-                  exactly, (unsigned long long)x->max_memory);
+    (void)dc_fail(
+        err, DC_UNSUPPORTED, 0,
+        "its xz dictionary needs %s, but only %llu bytes are available; " DC_MORE_MEMORY
+        ", or recompress it with a smaller dictionary (xz -6)",
+        exactly, (unsigned long long)x->max_memory);
 }
 
 static enum dc_codec_status xz_fail(lzma_ret rc, struct dc_err *err)
@@ -110,13 +111,13 @@ static enum dc_codec_status xz_fail(lzma_ret rc, struct dc_err *err)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "xz decoder");
     else if (rc == LZMA_OPTIONS_ERROR)
         (void)dc_fail(err, DC_UNSUPPORTED, 0,
-                      "the xz data uses a filter or flag that this version does not know; pack "
-                      "it again with plain xz");
+                      "the xz data uses a filter or flag that this version does not support; "
+                      "recompress it with the default xz options");
     else if (rc == LZMA_FORMAT_ERROR)
-        (void)dc_fail(err, DC_CORRUPT, 0, "what is here, or follows, is not xz");
+        (void)dc_fail(err, DC_CORRUPT, 0, "the data at or after this position is not xz");
     else
         (void)dc_fail(err, DC_CORRUPT, 0,
-                      "broken xz data, a wrong checksum, or something after its end");
+                      "corrupt xz data, a wrong checksum, or trailing data");
     return DC_CODEC_FAIL;
 }
 

@@ -36,10 +36,10 @@ static int zstd_open(const struct dc_codec_limits *room, void **ret, struct dc_e
     int log = WINDOW_LOG_MIN;
 
     if (room->max_memory < DECODER_OVERHEAD + (1u << WINDOW_LOG_MIN))
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "zstd needs %llu bytes of memory and has %llu; " DC_MORE_MEMORY,
-                       DECODER_OVERHEAD + (1u << WINDOW_LOG_MIN),
-                       (unsigned long long)room->max_memory);
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "zstd needs %llu bytes of memory, but only %llu are available; " DC_MORE_MEMORY,
+            DECODER_OVERHEAD + (1u << WINDOW_LOG_MIN), (unsigned long long)room->max_memory);
     while (log < ZSTD_dParam_getBounds(ZSTD_d_windowLogMax).upperBound &&
            (1ull << log) < room->max_memory - DECODER_OVERHEAD)
         log++; /* Round up to a power of two. zstd_step() enforces the exact limit. */
@@ -91,8 +91,8 @@ static enum dc_codec_status fail_window_too_large(const struct zstd *z, struct d
 {
     (void)dc_fail(
         err, DC_UNSUPPORTED, 0,
-        "its zstd window needs %llu bytes of memory and there are %llu; " DC_MORE_MEMORY
-        ", or pack it again without --long and --ultra",
+        "its zstd window needs %llu bytes of memory, but only %llu are "
+        "available; " DC_MORE_MEMORY ", or recompress it without --long and --ultra",
         (unsigned long long)(parse_window_size(z->head, z->head_len) + DECODER_OVERHEAD),
         (unsigned long long)z->memory);
     return DC_CODEC_FAIL;
@@ -119,12 +119,11 @@ static enum dc_codec_status zstd_fail(const struct zstd *z, size_t rc, struct dc
         break;
     case ZSTD_error_dictionary_wrong:
         (void)dc_fail(err, DC_UNSUPPORTED, 0,
-                      "the zstd data needs a dictionary that is not in it; pack it again "
-                      "without one");
+                      "the zstd data needs an external dictionary; recompress it without one");
         break;
     case ZSTD_error_prefix_unknown:
         (void)dc_fail(err, DC_CORRUPT, 0,
-                      "what follows after %llu whole zstd frames is not zstd",
+                      "the data after %llu complete zstd frames is not zstd",
                       (unsigned long long)z->frames);
         break;
     default:

@@ -394,7 +394,7 @@ static int end_request(struct open_file *f, struct dc_err *why, struct dc_err *e
         return check_and_close_source(f, err);
     if (why->kind == DC_OK)
         (void)dc_fail(why, DC_CHANGED, 0,
-                      "it ends at byte %" PRIu64 ", and was listed with %" PRIu64, f->at,
+                      "it ends at byte %" PRIu64 ", but its listed size is %" PRIu64, f->at,
                       f->out.entry.size);
     if (d->lister->ops->explain_file)
         d->lister->ops->explain_file(why);
@@ -427,7 +427,7 @@ static int pull_buffer(struct open_file *f, struct dc_err *err)
         return got == DC_PULL_WAIT ? 0 : end_request(f, &why, err);
     assert(span.kind == DC_SPAN_DATA);
     if (span.len > f->end - f->at)
-        return dc_fail(err, DC_CHANGED, 0, "the server sends more than the file's size");
+        return dc_fail(err, DC_CHANGED, 0, "the server sent more data than the file's size");
     write_buffer(f, (size_t)span.len);
     return 0;
 }

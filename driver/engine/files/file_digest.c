@@ -119,8 +119,8 @@ int file_digest_compare(struct file_digest *d, struct dc_err *err)
     if (strcmp(strchr(found, ':'), strchr(expected, ':')) == 0)
         return 0;
     return dc_fail(err, DC_CORRUPT, 0,
-                   "its checksum is %.*s%.65s, and the source lists %.72s; it is damaged "
-                   "there, or on the way",
+                   "its checksum is %.*s%.65s, but the source lists %.72s; the file was "
+                   "damaged at the source or in transit",
                    (int)strcspn(expected, ":"), expected, strchr(found, ':'), expected);
 }
 

@@ -71,13 +71,15 @@ int file_list_check_patterns(const struct file_list *l, struct dc_err *err)
 {
     if (l->offered == 0)
         return dc_fail(err, DC_NOT_FOUND, 0,
-                       "the source has no files; check that the url names a folder with files");
+                       "the source has no files; check that the url points to a directory or "
+                       "prefix that contains files");
     if (patterns_require_matches(l->include, l->included, "include", err) != 0 ||
         patterns_require_matches(l->exclude, l->excluded, "exclude", err) != 0)
         return -1;
-    return l->files > 0
-               ? 0
-               : dc_fail(err, DC_NOT_FOUND, 0, "the patterns leave no file; exclude less");
+    return l->files > 0 ? 0
+                        : dc_fail(err, DC_NOT_FOUND, 0,
+                                  "the patterns exclude every file; change them so that at "
+                                  "least one file matches");
 }
 
 /* Rejects names that are not clean paths. Normalizing them could make two names collide. */
@@ -89,11 +91,10 @@ static int check_name(const struct file_entry *e, char ret[PATH_MAX], struct dc_
 
     if (entry_path_clean(e->path, ret, &ignored) == 0 && len > 0 && strlen(ret) == len)
         return 0;
-    return dc_fail(
-        err, DC_BAD_INPUT, 0,
-        "the name \"%s\" is not a path; expected parts of 1 to %d bytes between slashes, "
-        "none of them \".\" or \"..\": rename or exclude it",
-        entry_path_show(e->path + e->name_at, show), NAME_MAX);
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "the name \"%s\" is not a valid path; expected parts of 1 to %d bytes "
+                   "between slashes, none of them \".\" or \"..\": rename or exclude it",
+                   entry_path_show(e->path + e->name_at, show), NAME_MAX);
 }
 
 /* --- Records --- */
@@ -160,15 +161,15 @@ int file_list_add(struct file_list *l, const struct file_entry *e, struct dc_err
     if (check_name(e, path, err) != 0)
         return -1;
     if (l->entries >= FILE_LIST_MAX && !file_is_generated(e->kind))
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the source has more than %u files; take a folder of it, or use patterns",
-            FILE_LIST_MAX);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the source has more than %u files; use a subdirectory, or select files "
+                       "with patterns",
+                       FILE_LIST_MAX);
     if (e->size > BYTES_MAX - l->bytes)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "the files of the source have more than 1 EiB");
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the files of the source total more than 1 EiB");
     if (strpbrk(e->version, "\r\n")) /* The version is used in headers and URLs. */
         return dc_fail(err, DC_REMOTE, 0,
-                       "the source lists an ETag, version or date that has a line break");
+                       "the source lists an ETag, version or date that contains a line break");
     count_directories(l, e->path);
     l->entries++;
     l->files += e->kind == FILE_REGULAR;
@@ -211,7 +212,8 @@ int file_list_add_archive(struct file_list *l, const char *name, const char *dig
     if (out != 0)
         return 0;
     if (bytes > BYTES_MAX - l->archive_bytes)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "the layers of the source have more than 1 EiB");
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the layers of the source total more than 1 EiB");
     if (l->n_archives % ARCHIVES_STEP == 0) {
         struct dc_oci_blob *more =
             reallocarray(l->archives, l->n_archives + ARCHIVES_STEP, sizeof *more);

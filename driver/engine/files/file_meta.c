@@ -38,12 +38,12 @@ int file_meta_parse(const struct dc_fill_spec *spec, struct file_meta *ret, stru
                               .directory_mode =
                                   spec->directory_mode ? spec->directory_mode : 0755};
     if (ret->file_mode > 0777)
-        return dc_fail(err, DC_BAD_INPUT, 0, "the mode of files is %04o; expected 0777 at most",
+        return dc_fail(err, DC_BAD_INPUT, 0, "the file mode is %04o; expected 0777 at most",
                        spec->file_mode);
     if (ret->directory_mode > 03777 || (ret->directory_mode & 0700) != 0700)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the mode of directories is %04o; expected one with all permissions for "
-                       "the owner, such as 0750",
+                       "the directory mode is %04o; expected one with all permissions for the "
+                       "owner, such as 0750",
                        spec->directory_mode);
     return spec->owner ? parse_owner(spec->owner, &ret->uid, &ret->gid, err) : 0;
 }
@@ -83,7 +83,7 @@ int dc_files_set_directory_meta(const struct dc_fill_spec *spec, int dir, struct
     if (!spec->owner && spec->directory_mode == 0)
         return 0;
     if (fstat(dir, &st) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "look at it");
+        return dc_fail(err, DC_DEVICE, errno, "stat it");
     if (file_meta_parse(spec, &meta, err) != 0)
         return -1;
     return file_meta_apply(

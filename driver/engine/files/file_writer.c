@@ -111,13 +111,13 @@ static int reopen_file(struct tree *t, struct written_file *f, struct dc_err *er
         return -1;
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode) ||
         (uint64_t)st.st_size != f->entry.size)
-        return dc_fail(err, DC_CHANGED, 0, "what an earlier run has written of it is gone");
+        return dc_fail(err, DC_CHANGED, 0, "the part that an earlier run wrote is missing");
     if ((st.st_mode & 0600) != 0600 && fchmodat(dir, name, 0600, 0) != 0)
         return dc_fail(err, tree_target_error_kind(errno), errno, "make it writable");
     f->fd = openat(dir, name, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
     return f->fd >= 0 ? 0
                       : dc_fail(err, tree_target_error_kind(errno), errno,
-                                "open what an earlier run has written of it");
+                                "open the part that an earlier run wrote");
 }
 
 static int open_file(struct tree *t, const struct write_job *job, struct dc_err *err)
@@ -133,7 +133,7 @@ static int open_file(struct tree *t, const struct write_job *job, struct dc_err 
     if (job->len < f->entry.size && f->entry.size != FILE_SIZE_UNKNOWN &&
         ftruncate(f->fd, (off_t)f->entry.size) != 0)
         return dc_fail(err, tree_target_error_kind(errno == EINVAL ? EFBIG : errno), errno,
-                       "make it %" PRIu64 " bytes long", f->entry.size);
+                       "set its size to %" PRIu64 " bytes", f->entry.size);
     return 0;
 }
 
@@ -183,8 +183,8 @@ static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
         join_backlog(w, job);
     }
     if (dc_file_write_at(f->fd, f->text ? f->text : job->buf, len, job->off) < len)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "write its bytes at %" PRIu64,
-                       job->off);
+        return dc_fail(err, tree_target_error_kind(errno), errno,
+                       "write its data at byte %" PRIu64, job->off);
     if (sum_job(w, job, err) != 0)
         return -1;
     page_drop_behind(f->fd, f->summed, &f->dropped);

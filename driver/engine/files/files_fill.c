@@ -263,7 +263,7 @@ static enum files_state list_files(struct dc_files_fill *f, struct dc_err *err)
     (void)snprintf(f->known.validator, sizeof f->known.validator, "%s", f->listing.validator);
     if (f->spec->max_bytes > 0 && list->bytes > f->spec->max_bytes) {
         (void)dc_fail(err, DC_NO_SPACE, 0,
-                      "the files have %" PRIu64 " bytes, and %" PRIu64 " are allowed",
+                      "the files total %" PRIu64 " bytes, but the limit is %" PRIu64 " bytes",
                       list->bytes, f->spec->max_bytes);
         return FILES_LIST;
     }
@@ -634,7 +634,7 @@ static void report_unverified(uint64_t n, struct dc_fill_progress *p)
         (void)snprintf(
             p->note, sizeof p->note,
             "%" PRIu64 " of %" PRIu64
-            " files could not be compared with a checksum, because the store gives none",
+            " files could not be compared with a checksum, because the store provides none",
             n, p->files);
 }
 
@@ -696,7 +696,7 @@ int dc_files_fill_open(struct dc_loop *loop, const struct dc_fill_spec *spec,
 {
     if (spec->target != DC_TARGET_DIRECTORY || spec->format)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "files are copied into a directory, and without a format of their own");
+                       "copying files requires a directory as the target, and no image format");
     DC_AUTO(close_fill_at) struct dc_files_fill *f = calloc(1, sizeof *f);
     if (!f)
         return dc_fail(err, DC_NO_MEMORY, 0, "fill");

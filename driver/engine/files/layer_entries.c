@@ -43,8 +43,8 @@ static int check_depth(const char *path, struct dc_err *err)
         depth += *path == '/';
     return depth < LAYER_DEPTH_MAX
                ? 0
-               : dc_fail(err, DC_UNSUPPORTED, 0, "its path is too deep; limit: %d parts",
-                         LAYER_DEPTH_MAX);
+               : dc_fail(err, DC_UNSUPPORTED, 0,
+                         "its path is too deep; limit: %d path components", LAYER_DEPTH_MAX);
 }
 
 static int add_whiteout(struct layer_entries *l, const char *path, const char *name,
@@ -54,7 +54,7 @@ static int add_whiteout(struct layer_entries *l, const char *path, const char *n
 
     if (!name[0] || strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "a whiteout that names no file; build the image again");
+                       "a whiteout entry has no file name; rebuild the image");
     return file_list_add(&l->deleted, &e, err);
 }
 
@@ -64,10 +64,11 @@ static int accept_file(struct layer_entries *l, struct dc_layer_entry *e, struct
 
     if (e->link && !file_list_selects(&l->taken, e->link))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "a hard link to %s, which the patterns leave out; take both, or neither",
+                       "it is a hard link to %s, which the patterns exclude; include both "
+                       "files or neither",
                        entry_path_show(e->link, show));
     if (!e->link && !S_ISREG(e->mode) && !S_ISLNK(e->mode))
-        return dc_fail(err, DC_UNSUPPORTED, 0, "a device node, fifo or socket; exclude it");
+        return dc_fail(err, DC_UNSUPPORTED, 0, "a device node, FIFO or socket; exclude it");
     e->mode = file_meta_mode(l->meta, e->mode & S_IXUSR);
     e->uid = l->meta->uid;
     e->gid = l->meta->gid;

@@ -92,7 +92,7 @@ static int merge_layer(struct layer_probe *p, struct dc_err *err)
     p->room = DC_MAX(p->room, dc_claim_room_for_files(stored, p->names.names));
     for (uint64_t at = 0; at < reader.list->length && p->names.lower;) {
         if (reader.list->only_counts)
-            return dc_fail(err, DC_EXHAUSTED, 0, "there is too much to count");
+            return dc_fail(err, DC_EXHAUSTED, 0, "there are too many files to count");
         if (file_reader_next(&reader, &at, &e, err) != 0)
             return -1;
         name_tree_delete(&p->names, &e);

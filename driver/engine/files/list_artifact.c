@@ -165,7 +165,7 @@ static int handle_tar_range(struct lister *l, char *page, struct dc_err *err)
     const size_t len = l->text.len;
 
     if (len != l->part.bytes)
-        return dc_fail(err, DC_REMOTE, 0, "a layer is shorter than the manifest says");
+        return dc_fail(err, DC_REMOTE, 0, "a layer is shorter than the manifest specifies");
     if (!tar->frame.head) {
         if (!single_file_find(page, len, tar->blob.bytes, &a->found))
             return list_tar(a, false, err);
@@ -256,8 +256,8 @@ static int add_layer(struct artifact_lister *a, const json_t *layer, struct dc_e
 
     if (dc_starts_with(type, VENDOR "ollama."))
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the artifact is a model of Ollama, whose layers have no file names; "
-                       "use ollama pull, or take the model's GGUF file from a hub or a bucket");
+                       "the artifact is an Ollama model, whose layers have no file names; use "
+                       "ollama pull, or import the model's GGUF file from a hub or a bucket");
     if (!dc_oci_digest_valid(e.digest))
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the layer \"%s\" has no digest with sha256 or sha512",
@@ -267,11 +267,10 @@ static int add_layer(struct artifact_lister *a, const json_t *layer, struct dc_e
     if (list->is_image || is_archive(layer))
         return file_list_add_archive(list, e.path, e.digest, e.size, err);
     if (!e.path)
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the artifact has a layer without the name of a file, of the type \"%s\"; "
-            "expected a tar archive, or a file as oras push names it",
-            entry_path_show(type, show));
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the artifact has a layer of type \"%s\" without a file name; expected "
+                       "a tar archive, or a named file as oras push creates it",
+                       entry_path_show(type, show));
     return file_list_add(list, &e, err);
 }
 
@@ -287,7 +286,7 @@ static int handle_index(struct artifact_lister *a, const json_t *index, struct d
         return -1;
     if (choices.n > 1 || a->l.pages > 1)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the index has several artifacts; name one by its digest");
+                       "the index has several artifacts; select one by its digest");
     return dc_registry_get_manifest(a->client, choices.item[0].digest, err);
 }
 

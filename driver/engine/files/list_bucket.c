@@ -66,7 +66,7 @@ static void adjust_object_error(struct dc_err *err)
     if (err->kind != DC_NOT_FOUND)
         return;
     dc_err_clear(err);
-    (void)dc_fail(err, DC_CHANGED, 0, "it was deleted or replaced after the folder was listed");
+    (void)dc_fail(err, DC_CHANGED, 0, "it was deleted or replaced after the prefix was listed");
 }
 
 /*

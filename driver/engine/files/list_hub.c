@@ -92,8 +92,8 @@ static int parse_url(struct hub_lister *h, const char *url, struct dc_err *err)
         return 0;
     return dc_fail(
         err, DC_BAD_INPUT, 0,
-        "\"%s\" names no repository; expected hf://OWNER/NAME or hf://datasets/OWNER/NAME, "
-        "optionally with @REVISION, and patterns to choose files",
+        "\"%s\" does not specify a repository; expected hf://OWNER/NAME or "
+        "hf://datasets/OWNER/NAME, optionally with @REVISION, and patterns to choose files",
         entry_path_show(url, show));
 }
 
@@ -156,7 +156,7 @@ static void locate_file(struct lister *l, const struct file_entry *e, struct fil
 static int fail_invalid_response(struct dc_err *err)
 {
     return dc_fail(err, DC_BAD_INPUT, 0,
-                   "the server's answer is not that of a Hugging Face hub; check the endpoint");
+                   "the server's response is not from a Hugging Face hub; check the endpoint");
 }
 
 /* Builds a path in the Hugging Face cache layout. Returns NULL if out of memory. */
@@ -211,9 +211,8 @@ static int add_hub_file(struct hub_lister *h, const json_t *item, struct dc_err 
 
     if (id[0] == '*')
         return dc_fail(err, DC_DENIED, 0,
-                       "the hub hides the checksums of this repository; give the token of an "
-                       "account that has "
-                       "been granted access to it");
+                       "the hub hides the checksums of this repository; provide the token of "
+                       "an account that has been granted access to it");
     if (!name || !json_is_integer(size) || json_integer_value(size) < 0 ||
         !lister_is_hex(id, sha256 ? 64 : COMMIT_DIGITS))
         return fail_invalid_response(err);
@@ -238,8 +237,8 @@ static int fail_incomplete_listing(const struct hub_lister *h, struct dc_err *er
     char show[ENTRY_PATH_SHOW];
 
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the hub's list is incomplete: it has the folder \"%s\", but not the files "
-                   "in it; use another endpoint",
+                   "the hub's list is incomplete: it contains the directory \"%s\", but not "
+                   "the files in it; use another endpoint",
                    entry_path_show(h->directory, show));
 }
 
@@ -256,7 +255,7 @@ static int handle_tree_entry(struct hub_lister *h, const json_t *item, struct dc
         return add_hub_file(h, item, err);
     if (h->directories && json_array_size(h->directories) <= DIRECTORIES_MAX &&
         json_array_append_new(h->directories, json_string(path)) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "list of folders");
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of directories");
     return 0;
 }
 
@@ -272,7 +271,7 @@ static int request_next_directory(struct hub_lister *h, struct dc_err *err)
     h->directory = strdup(json_string_value(json_array_get(h->directories, last)));
     (void)json_array_remove(h->directories, last);
     if (!h->directory)
-        return dc_fail(err, DC_NO_MEMORY, 0, "list of folders");
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of directories");
     return last < DIRECTORIES_MAX ? request_api_page(h, "tree", h->l.version, "", 0, err)
                                   : fail_incomplete_listing(h, err);
 }
@@ -374,7 +373,7 @@ static void handle_page_error(struct lister *l, struct dc_err *err)
     if (h->directory && status == 404)
         (void)fail_incomplete_listing(h, err);
     else if (was_there)
-        (void)dc_fail_http(err, DC_CHANGED, status, "the %s %s/%s has no commit %.40s any more",
+        (void)dc_fail_http(err, DC_CHANGED, status, "the %s %s/%s no longer has commit %.40s",
                            what, h->owner, h->name, l->access.version);
     else if (status == 404)
         (void)dc_fail_http(err, kind, status,
@@ -384,7 +383,7 @@ static void handle_page_error(struct lister *l, struct dc_err *err)
         (void)dc_fail_http(err, kind, status,
                            "the hub has no %s %s/%s that %s; check the url, or %s", what,
                            h->owner, h->name, h->token ? "this token may read" : "is public",
-                           h->token ? "the token" : "give a token");
+                           h->token ? "the token" : "provide a token");
 }
 
 static void adjust_file_error(struct dc_err *err)
@@ -441,7 +440,7 @@ int lister_open_hub(const struct lister_access *access, struct file_list *list,
     h->index = DC_BUF(INDEX_MAX);
     h->directories = json_array();
     if (!h->directories)
-        return dc_fail(err, DC_NO_MEMORY, 0, "list of folders");
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of directories");
     if (parse_url(h, access->spec->url, err) != 0 ||
         parse_endpoint(h, access->spec->endpoint, err) != 0 || set_token_header(h, err) != 0)
         return -1;

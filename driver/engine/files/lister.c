@@ -71,8 +71,9 @@ int lister_request_page(struct lister *l, char *url, struct dc_err *err)
     if (!url)
         return dc_fail(err, DC_NO_MEMORY, 0, "url of the list of files");
     if ((before && strcmp(before, url) == 0) || l->pages > PAGES_MAX)
-        return dc_fail(err, DC_REMOTE, 0,
-                       "the server's list of files neither ends nor continues");
+        return dc_fail(
+            err, DC_REMOTE, 0,
+            "the server's file listing is incomplete, but has no link to a next page");
     return 0;
 }
 

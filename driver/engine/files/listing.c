@@ -35,8 +35,9 @@ int listing_connect(struct dc_loop *loop, const struct dc_source_spec *spec,
 static int check_spec(const struct dc_source_spec *spec, bool is_hub, struct dc_err *err)
 {
     if (spec->disk || spec->compression || spec->key)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "files are copied as they are; leave disk, compression and key out");
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "files are copied unchanged; remove the disk, compression and key options");
     if (spec->layout && (!is_hub || (strcmp(spec->layout, DC_LAYOUT_HUB_CACHE) != 0 &&
                                      strcmp(spec->layout, DC_LAYOUT_HUB_REPOSITORY) != 0)))
         return dc_fail(err, DC_BAD_INPUT, 0,

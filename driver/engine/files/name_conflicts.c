@@ -32,10 +32,10 @@ int name_conflicts_fail(const char *path, bool is_mixed, struct dc_err *err)
     char show[ENTRY_PATH_SHOW];
 
     if (is_mixed)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "\"%s\" is both a file and a folder in the source; rename or exclude one of them",
-            entry_path_show(path, show));
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "\"%s\" is both a file and a directory in the source; rename or exclude "
+                       "one of them",
+                       entry_path_show(path, show));
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "the source has two files with the name \"%s\"; expected one",
                    entry_path_show(path, show));

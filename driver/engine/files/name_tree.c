@@ -88,8 +88,8 @@ static int find_target(struct name_tree *t, const char *link, struct name_node *
     *ret = strchr(name, '/') ? NULL : find_name(dir, name);
     if (!*ret || (*ret)->is_directory)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "a hard link to %s, which is not a file before it in its layer; create "
-                       "the archive again",
+                       "it is a hard link to %s, which is not an earlier file in its layer; "
+                       "create the archive again",
                        entry_path_show(link, show));
     (*ret)->is_linked = true;
     return 0;
@@ -110,7 +110,7 @@ int name_tree_add(struct name_tree *t, const struct file_entry *e, const char *l
         void **dir = n ? &n->below : &t->layer;
 
         if (t->memory > MEMORY_MAX || e->size > FILE_SIZE_MAX || depth++ > LAYER_DEPTH_MAX)
-            return dc_fail(err, DC_EXHAUSTED, 0, "there is too much to count");
+            return dc_fail(err, DC_EXHAUSTED, 0, "there are too many files to count");
         n = find_name(dir, name);
         if (n && !(n->is_directory && is_directory)) {
             (void)snprintf(path, sizeof path, "%.*s", (int)(end - e->path), e->path);

@@ -62,12 +62,12 @@ static int check_absent(const struct staging *s, const char *name, struct dc_err
 
     if (strcmp(name, DC_FILES_STAGING) == 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the source has the name " DC_FILES_STAGING
-                       ", which Decant uses itself; exclude it");
+                       "the source contains " DC_FILES_STAGING
+                       ", a name that Decant reserves; exclude it");
     if (fstatat(s->target.root, name, &st, AT_SYMLINK_NOFOLLOW) == 0)
         return dc_fail(err, DC_EXISTS, 0,
-                       "the target has \"%s\" already, which is not replaced; remove it, "
-                       "exclude it, or use an empty directory",
+                       "the target already contains \"%s\", which is not overwritten; remove "
+                       "it, exclude it, or use an empty directory",
                        entry_path_show(name, show));
     return errno == ENOENT
                ? 0
@@ -113,13 +113,13 @@ static int check_free_space(const struct staging *s, struct dc_err *err)
     if (s->list->bytes > room || room == 0)
         return dc_fail(err, DC_NO_SPACE, 0,
                        "the files need %" PRIu64
-                       " bytes (%s) and the file system has room for %s; use a larger volume",
+                       " bytes (%s) but the file system has room for %s; use a larger volume",
                        s->list->bytes, dc_size_text(s->list->bytes, needed),
                        dc_size_text(room, has));
     if (fstatfs(s->target.root, &fs) == 0 && fs.f_files > 0 && entries > fs.f_ffree)
         return dc_fail(err, DC_NO_SPACE, 0,
                        "there are %" PRIu64 " files and %" PRIu64
-                       " folders, and the file system has %" PRIu64
+                       " directories, but the file system has %" PRIu64
                        " free inodes; use a larger volume",
                        s->list->files, s->list->directories, (uint64_t)fs.f_ffree);
     return 0;
@@ -141,9 +141,8 @@ static int lock_directory(struct staging *s, struct dc_err *err)
                    ? 0
                    : dc_fail(err, DC_DEVICE, errno, "open " DC_FILES_STAGING " in the target");
     if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-        return dc_fail(
-            err, DC_BUSY, 0,
-            "the target is being filled by another copy; wait until that one has ended");
+        return dc_fail(err, DC_BUSY, 0,
+                       "another copy is writing to the target; wait until it has finished");
     s->dir = dc_steal_fd(&fd);
     return 0;
 }
@@ -154,7 +153,7 @@ static int create_staging_directory(struct staging *s, struct dc_err *err)
         return 0;
     if (mkdirat(s->target.root, DC_FILES_STAGING, 0700) != 0)
         return dc_fail(err, errno == EEXIST ? DC_BUSY : DC_DEVICE, errno,
-                       "make " DC_FILES_STAGING " in the target");
+                       "create " DC_FILES_STAGING " in the target");
     return lock_directory(s, err);
 }
 
@@ -163,7 +162,7 @@ static int open_subdirectory(struct staging *s, const char *name, struct tree *r
 {
     if (mkdirat(s->dir, name, 0700) != 0 && errno != EEXIST)
         return dc_fail(err, tree_target_error_kind(errno), errno,
-                       "make a directory in the target");
+                       "create a directory in the target");
     return tree_open_below(s->dir, name, ret, err);
 }
 
@@ -331,7 +330,7 @@ static int load_journal(struct staging *s, struct dc_err *err)
     memcpy(s->point.fill, fill, sizeof fill);
     if (parsed && !same && s->point.complete)
         return dc_fail(err, DC_EXISTS, 0,
-                       "the target has a part of the files of another source or version; "
+                       "the target contains an incomplete copy of another source or version; "
                        "remove them, and " DC_FILES_STAGING);
     if (same && (open_tree(s, err) != 0 || walk_list(&walk, count_resumed, err) != 0))
         return -1;
@@ -574,8 +573,8 @@ static int move_to_target(void *arg, const char *name, struct dc_err *err)
     if (check_absent(s, name, err) != 0)
         return -1;
     if (renameat(s->tree.root, name, s->target.root, name) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "move \"%s\" to its place",
-                       entry_path_show(name, show));
+        return dc_fail(err, tree_target_error_kind(errno), errno,
+                       "move \"%s\" to its final location", entry_path_show(name, show));
     return 0;
 }
 
@@ -611,7 +610,7 @@ int staging_publish(struct staging *s, struct dc_err *err)
     if (s->tree.flushes_each && staging_checkpoint(s, err) != 0)
         return -1;
     if (unlinkat(s->dir, TREE, AT_REMOVEDIR) != 0) /* Fails if any file was missed. */
-        return dc_fail(err, DC_DEVICE, errno, "move all files to their place");
+        return dc_fail(err, DC_DEVICE, errno, "move all files to their final location");
     /*
      * Remove the journal last, since only it shows that the published files are ours. One flush
      * covers it and the staging directory.

@@ -155,7 +155,7 @@ static int decode_content(struct unzip *z, size_t *ret_len, struct dc_err *err)
             return dc_wrap(err, "decompress the zip");
         if (io->in_left + io->out_left == left ||
             (status == DC_CODEC_TRAILING && io->out_left > 0))
-            return fail_damaged("a file is shorter than its size", err);
+            return fail_damaged("a file is shorter than its declared size", err);
     }
     return 0;
 }

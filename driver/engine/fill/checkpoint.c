@@ -43,8 +43,8 @@ int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found, str
         strcmp(ret->resource, f->request.resource_name) != 0) {
         journal_done(ret);
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "the journal %s is of another source; remove it to start over, or name "
-                       "another journal",
+                       "the journal %s belongs to another source; remove it to start over, or "
+                       "specify another journal",
                        f->request.spec.journal_path);
     }
     f->checkpoint.saved = *ret_found;
@@ -288,8 +288,8 @@ static enum resume_result compare_target(const struct dc_fill *f, const struct j
     if (is_renumbered || strcmp(j->target, f->checkpoint.target) == 0)
         return same && find_length(&f->out.target) >= j->length ? RESUME_OK : RESUME_START_OVER;
     (void)dc_fail(err, DC_PRECONDITION, 0,
-                  "the journal %s is of another target; remove it to start over, or name "
-                  "another journal",
+                  "the journal %s belongs to another target; remove it to start over, or "
+                  "specify another journal",
                   f->request.spec.journal_path);
     return RESUME_FAILED;
 }
@@ -323,7 +323,8 @@ static enum resume_result resume_from(struct dc_fill *f, const struct journal *j
         return RESUME_START_OVER;
     if (!(j->bits ? written_parse_bitmap(written, j->bits)
                   : written_parse_ranges(written, j->durable))) {
-        (void)dc_fail(err, DC_PRECONDITION, 0, "the journal %s says what cannot be; remove it",
+        (void)dc_fail(err, DC_PRECONDITION, 0,
+                      "the journal %s contains invalid values; remove it",
                       f->request.spec.journal_path);
         return RESUME_FAILED;
     }
@@ -414,8 +415,8 @@ int checkpoint_resume_archive(struct dc_fill *f, const struct journal *j, struct
     if (!f->checkpoint.chain.is_tracked || j->unpacked.log_bytes == 0 ||
         !chain_resume_load(f, j))
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "the journal %s is of another backup or target; empty the directory and "
-                       "remove the journal to start over",
+                       "the journal %s belongs to another backup or target; empty the "
+                       "directory and remove the journal to start over",
                        f->request.spec.journal_path);
     f->checkpoint.resumed = j->chain.at;
     f->out.touched = true;

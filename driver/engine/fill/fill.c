@@ -66,12 +66,13 @@ static void report_skipped_metadata(struct dc_sink *k, struct dc_fill_progress *
                        "the owners of %" PRIu64 " files were not kept, " DC_OWNERS_REFUSED "%s",
                        c.owners_skipped, c.attributes_skipped > 0 ? "; " : "");
     if (c.attributes_skipped > 0)
-        (void)snprintf(p->note, sizeof p->note,
-                       "%s%" PRIu64
-                       " extended %s left out, which the file system does not take: %.100s%s",
-                       owners, c.attributes_skipped,
-                       c.attributes_skipped == 1 ? "attribute was" : "attributes were",
-                       c.first_skipped, c.attributes_skipped == 1 ? "" : " and others");
+        (void)snprintf(
+            p->note, sizeof p->note,
+            "%s%" PRIu64
+            " extended %s left out, which the file system does not support: %.100s%s",
+            owners, c.attributes_skipped,
+            c.attributes_skipped == 1 ? "attribute was" : "attributes were", c.first_skipped,
+            c.attributes_skipped == 1 ? "" : " and others");
     else
         memcpy(p->note, owners, sizeof owners);
 }
@@ -183,11 +184,11 @@ static int take_stored_checksum(struct dc_fill *f, const struct dc_source *sourc
 static int check_checksum(struct dc_fill *f)
 {
     const struct pipeline *p = &f->source.readers[0].pipe;
-    const char *packed = f->source.extent_files
-                             ? ": that of the extents, joined in their order as by cat"
-                         : p->n_decoders > 0 || p->wrapper
-                             ? ": that of the file as served, not of the disk in it"
-                             : "";
+    const char *packed =
+        f->source.extent_files ? ": this is the checksum of all extents, concatenated in order"
+        : p->n_decoders > 0 || p->wrapper
+            ? ": this is the checksum of the file as served, not of the disk in it"
+            : "";
     struct dc_stage *digest = p->digest;
     const char *wanted = f->request.checksum;
 
@@ -228,8 +229,8 @@ static int check_total(struct dc_fill *f)
         f->source.retry_layout || total == 0 || pulled == total)
         return 0;
     return dc_fail(&f->err, DC_CORRUPT, 0,
-                   "the source brought %" PRIu64 " bytes and announced %" PRIu64, pulled,
-                   total);
+                   "the source delivered %" PRIu64 " bytes, but its reported size is %" PRIu64,
+                   pulled, total);
 }
 
 static int check_earlier_run(struct dc_fill *f)

@@ -25,8 +25,7 @@ static int target_check(const struct dc_fill_spec *spec, struct dc_err *err)
     case DC_TARGET_DIRECTORY:
         break;
     default:
-        return dc_fail(err, DC_BAD_INPUT, 0, "targets of kind %d are not known",
-                       (int)spec->target);
+        return dc_fail(err, DC_BAD_INPUT, 0, "unknown target kind %d", (int)spec->target);
     }
     if (spec->preallocate && spec->target == DC_TARGET_DIRECTORY)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -34,7 +33,8 @@ static int target_check(const struct dc_fill_spec *spec, struct dc_err *err)
     if (spec->zero_limit % 4096 != 0)
         return dc_fail(err, DC_BAD_INPUT, 0, "zero_limit must be a multiple of 4096");
     if (spec->keep_tail && spec->target != DC_TARGET_DEVICE)
-        return dc_fail(err, DC_BAD_INPUT, 0, "only block devices have a tail to be kept");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "keeping the space after the image applies only to block devices");
     if (spec->target == DC_TARGET_DIRECTORY && spec->journal_path &&
         !dc_chain_has_blocks(spec->source.url, spec->source.compression))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -55,14 +55,15 @@ static int source_check(const struct dc_fill_spec *spec, struct dc_err *err)
     if (spec->source.compression &&
         ((format && strcmp(format, "raw") != 0) || spec->source.disk))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "a source with a stated compression is raw; leave format and disk out");
+                       "a source with an explicit compression is copied as raw data; remove "
+                       "the format and disk options");
     if (spec->journal_path && dc_source_has_trait(&spec->source, DC_TRAIT_PIPE))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "a stream cannot be read again, so a journal cannot be used; leave it "
-                       "out, or give a file or a url");
+                       "a stream cannot be read again, so a journal cannot be used; omit the "
+                       "journal, or use a file or a URL");
     if (spec->memory_bytes != 0 && spec->memory_bytes < DC_MIB)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%" PRIu64 " bytes of memory are too few; expected 1Mi or more",
+                       "the memory limit of %" PRIu64 " bytes is too low; expected 1Mi or more",
                        spec->memory_bytes);
     return 0;
 }

@@ -218,13 +218,13 @@ int image_read_map(struct dc_fill *f, struct reader *c, struct dc_err *err)
 static const char *spill_advice(const struct dc_fill *f)
 {
     if (f->source.readers[0].pipe.n_decoders > 0)
-        return "unpack it first, and give the image itself";
+        return "unpack it first, and use the image itself";
     if (dc_source_has_trait(&f->request.spec.source, DC_TRAIT_PIPE))
         return "save it as a file, and copy that";
     if (f->request.spec.source.single_request)
         return "use a URL that allows more than a single request";
     if (dc_source_has_trait(&f->request.spec.source, DC_TRAIT_PARALLEL))
-        return f->source.info.seekable ? "leave the checksum out"
+        return f->source.info.seekable ? "omit the checksum"
                                        : "use a server that supports ranges";
     return "convert it first with: qemu-img convert -O qcow2";
 }

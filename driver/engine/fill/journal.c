@@ -193,7 +193,7 @@ int journal_parse(const char *text, struct journal *ret, struct dc_err *err)
 
     if (strncmp(text, MAGIC, magic) != 0 ||
         strnlen(text, magic + sum_len + 1) <= magic + sum_len || text[magic + sum_len] != '\n')
-        return dc_fail(err, DC_CORRUPT, 0, "it is not the journal of a fill");
+        return dc_fail(err, DC_CORRUPT, 0, "it is not a Decant journal");
 
     const char *body = text + magic + sum_len + 1;
     size_t len = strcspn(body, "\n");
@@ -207,7 +207,7 @@ int journal_parse(const char *text, struct journal *ret, struct dc_err *err)
     json_decref(root);
     if (!ok) {
         journal_done(&j);
-        return dc_fail(err, DC_CORRUPT, 0, "the journal lacks what every journal has");
+        return dc_fail(err, DC_CORRUPT, 0, "the journal lacks required fields");
     }
     *ret = j;
     return 0;
@@ -246,7 +246,7 @@ static int open_journal_location(const char *path, struct journal_location *p,
     p->name = basename(p->name_copy);
     p->dir = open(dirname(p->dir_copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (p->dir < 0)
-        return dc_fail(err, DC_DEVICE, errno, "the folder of the journal %s", path);
+        return dc_fail(err, DC_DEVICE, errno, "the directory of the journal %s", path);
     return 0;
 }
 
@@ -278,7 +278,8 @@ int journal_load(const char *path, struct journal *ret, bool *ret_found, struct 
     if (journal_read_text(path, &text, err) != 0)
         return -1;
     if (text && journal_parse(text, ret, err) != 0)
-        return dc_wrap(err, "%s; remove the file to start over, or name another", path);
+        return dc_wrap(err, "%s; remove the file to start over, or specify another journal",
+                       path);
     *ret_found = text != NULL;
     return 0;
 }

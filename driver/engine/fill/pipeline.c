@@ -87,10 +87,9 @@ int archive_begin(struct pipeline *p, const char *format, bool xva, struct dc_er
         wrapper_options(p, format, ranges ? info->served_bytes : 0);
 
     if (xva && p->mode == PIPELINE_NAMED)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "the source is an XVA, whose disks are raw; expected %s as was asked for",
-            p->required_format->name);
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the source is an XVA, whose disks are raw; expected %s as requested",
+                       p->required_format->name);
     options.xva = xva;
     if (dc_wrapper_open(p->top, &options, &p->wrapper, err) != 0)
         return -1;
@@ -397,8 +396,8 @@ static int add_decoder(struct pipeline *p, const struct dc_codec *codec, struct 
 
     if (p->n_decoders == UNPACK_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the source is compressed more than twice; this version unpacks two "
-                       "layers; unpack it once before it is served");
+                       "the source is compressed more than twice, and only two layers are "
+                       "supported; decompress it once before serving it");
     if (dc_decode_open(p->top, codec, &options, &made, err) != 0)
         return -1;
     p->top = p->decoder = made;
@@ -471,7 +470,7 @@ static int image_check(struct pipeline *p, const struct dc_source_info *layer, c
         plan_footer_check(p);
     if (p->mode == PIPELINE_NAMED && format != p->required_format && len > 0 &&
         !p->head.format && !p->may_have_footer)
-        return dc_fail(err, DC_BAD_INPUT, 0, "the source is %s, expected %s as was asked for",
+        return dc_fail(err, DC_BAD_INPUT, 0, "the source is %s, expected %s as requested",
                        layer->format, p->required_format->name);
     if (p->mode == PIPELINE_AS_IS || (p->mode == PIPELINE_RAW && len > 0))
         return 0;
@@ -482,7 +481,7 @@ static int image_check(struct pipeline *p, const struct dc_source_info *layer, c
     if (p->disk && dc_wrapper_supports_format(layer->format))
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
-            "%.200s is a %s archive itself; unpack the outer archive, and give that file",
+            "%.200s is a %s archive itself; unpack the outer archive, and use that file",
             p->disk->name, layer->format);
     return dc_format_check(layer, head, len, err);
 }
@@ -497,7 +496,7 @@ static int check_stated_compression(struct pipeline *p, const void *head, size_t
     struct dc_source_info *info = &p->source->info;
 
     if (len == 0)
-        return dc_fail(err, DC_CORRUPT, 0, "the source has no bytes; expected a backup");
+        return dc_fail(err, DC_CORRUPT, 0, "the source is empty; expected a backup");
     if (p->n_decoders > 0) {
         (void)snprintf(info->inner, sizeof info->inner, "raw");
         return 0;
@@ -512,7 +511,7 @@ static int check_stated_compression(struct pipeline *p, const void *head, size_t
         return dc_age_fail_without_key(err);
     if (dc_decode_find(info->format) != p->codec)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the source is %s, and does not have the compression that was stated",
+                       "the source is %s, which does not match the specified compression",
                        info->format);
     *ret = p->codec;
     return 0;
@@ -571,7 +570,7 @@ static enum dc_pull head_complete(struct pipeline *p, struct dc_err *err)
                        sizeof info->format, "%s", p->head.format->name);
     if (got == DC_PULL_SPAN && p->mode == PIPELINE_NAMED &&
         p->head.format != p->required_format) {
-        (void)dc_fail(err, DC_BAD_INPUT, 0, "the source is raw, expected %s as was asked for",
+        (void)dc_fail(err, DC_BAD_INPUT, 0, "the source is raw, expected %s as requested",
                       p->required_format->name);
         got = DC_PULL_FAIL;
     }
@@ -637,7 +636,7 @@ enum dc_pull pipeline_detect_format(struct pipeline *p, struct dc_source_info *r
         return got;
     if (p->extents.expected[0] && strcmp(p->extents.expected, p->source->info.validator) != 0) {
         (void)dc_fail(err, DC_CHANGED, 0,
-                      "the VMDK descriptor or one of its extents is not what it was");
+                      "the VMDK descriptor or one of its extents has changed");
         return DC_PULL_FAIL;
     }
     if (p->extents.step != EXTENTS_NONE)

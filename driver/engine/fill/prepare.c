@@ -26,8 +26,8 @@ static int check_descriptor_sum(struct dc_fill *f)
     if (!sum[0] || strcmp(sum, f->request.checksum) != 0)
         return 0;
     return dc_fail(&f->err, DC_BAD_INPUT, 0,
-                   "the checksum is that of the VMDK descriptor, which holds no data; expected "
-                   "that of its extents, joined in their order as by cat");
+                   "the checksum matches the VMDK descriptor, which contains no data; expected "
+                   "the checksum of its extents, concatenated in order");
 }
 
 enum fill_state fill_read_head(struct dc_fill *f)

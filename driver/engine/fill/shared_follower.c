@@ -68,8 +68,8 @@ static enum fill_state open_target(struct dc_fill *f)
     if (fill_target_open(f) != 0)
         return fill_should_retry_target(f) ? FILL_JOIN : FILL_ABORT;
     if (f->out.target.block > l->out.sink->block) {
-        dc_debug("fill", "%s: blocks of %u bytes cannot share", f->request.id,
-                 f->out.target.block);
+        dc_debug("fill", "%s: a target with blocks of %u bytes cannot share a download",
+                 f->request.id, f->out.target.block);
         f->sharing.alone = true;
         return FILL_START_OVER;
     }

@@ -153,7 +153,7 @@ bool fill_prepare_start_over(struct dc_fill *f)
         restore_first_error(f);
         return false;
     }
-    dc_debug("fill", "%s: starts over: %s", f->request.id, f->err.msg);
+    dc_debug("fill", "%s: starting over: %s", f->request.id, f->err.msg);
     f->source.retries_closed++;
     f->source.follows_change |= f->err.kind == DC_CHANGED;
     dc_err_clear(&f->err);
@@ -167,7 +167,7 @@ bool fill_prepare_files_start_over(struct dc_fill *f)
     if (f->cancelled || f->source.range_policy != DC_RANGES_TESTED ||
         !dc_files_fill_may_be_mixed(f->files, &f->err))
         return false;
-    dc_debug("fill", "%s: starts over: %s", f->request.id, f->err.msg);
+    dc_debug("fill", "%s: starting over: %s", f->request.id, f->err.msg);
     dc_files_fill_progress(f->files, &progress);
     dc_files_fill_close(dc_steal(f->files));
     f->source.range_policy = DC_RANGES_TO_RESUME;

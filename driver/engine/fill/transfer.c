@@ -267,7 +267,8 @@ static enum step clip_and_write_span(struct dc_fill *f, struct reader *c, struct
         if (span->len > f->image.bytes - span->off) {
             dc_sink_give_back(f->out.sink, span);
             (void)dc_fail(&f->err, DC_CORRUPT, 0,
-                          "the source brings more than the %" PRIu64 " bytes that it announced",
+                          "the source delivered more than its reported size of %" PRIu64
+                          " bytes",
                           f->image.bytes);
             return STEP_FAIL;
         }
@@ -311,8 +312,8 @@ static int end_at_footer(struct dc_fill *f, struct reader *c, uint64_t padding)
         return 0;
     return dc_fail(&f->err, DC_UNSUPPORTED, 0,
                    "the source is a fixed VHD image of %" PRIu64 " bytes with %" PRIu64
-                   " more before its footer, which a stream shows too late; give it unpacked, "
-                   "as a file or from a server that supports ranges",
+                   " extra bytes before its footer, which cannot be read as a stream; use the "
+                   "uncompressed image, as a file or from a server that supports ranges",
                    f->image.bytes, padding);
 }
 

@@ -20,8 +20,8 @@
 #include "wrapper/disk_selection.h"
 #include "wrapper/vmdk_extent_name.h"
 
-#define UNPACK "unpack the archive, and give the descriptor"
-#define REPACK "pack the descriptor first, or give the archive as a file or a url"
+#define UNPACK "unpack the archive, and use the descriptor"
+#define REPACK "pack the descriptor first, or provide the archive as a file or a URL"
 
 enum extents_step { STEP_NEXT, STEP_HEAD, STEP_DATA, STEP_DESCRIPTOR, STEP_REST, STEP_ZEROS };
 
@@ -137,7 +137,7 @@ static bool wants_file(void *arg, const char *path)
 static int reject_duplicate(const struct archive_extents *a, struct dc_err *err)
 {
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the archive holds %.200s more than once; " UNPACK " that you want",
+                   "the archive contains %.200s more than once; " UNPACK " that you want",
                    get_member_path(a->file));
 }
 
@@ -158,7 +158,7 @@ static int check_layout(const struct archive_extents *a, struct dc_err *err)
         if (x->name && (x->offset > 0 || find_extent(a->layout, i + 1, x->name) < a->layout->n))
             return dc_fail(
                 err, DC_UNSUPPORTED, 0,
-                "the VMDK image takes its extents out of the middle of %.200s; " UNPACK,
+                "the VMDK image has extents that start in the middle of %.200s; " UNPACK,
                 x->name);
     }
     return 0;
@@ -192,8 +192,8 @@ static int place_by_name(struct archive_extents *a, struct dc_err *err)
     if (a->order == ORDER_GOOD || a->options.repeatable)
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the extent %.150s comes before its descriptor, and not after the extents "
-                   "before it; check that none is missing, and " REPACK,
+                   "the extent %.150s comes before its descriptor, and the extents are out of "
+                   "order; check that none is missing, and " REPACK,
                    get_member_path(a->file));
 }
 
@@ -201,8 +201,8 @@ static int request_second_pass(struct archive_extents *a, struct dc_err *err)
 {
     a->order = ORDER_SECOND_PASS;
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the descriptor %.150s comes after its extents, and they are not what their "
-                   "names say; " REPACK,
+                   "the descriptor %.150s comes after its extents, and does not list them in "
+                   "the order of their names; " REPACK,
                    a->descriptor);
 }
 
@@ -356,8 +356,7 @@ static int handle_descriptor(struct archive_extents *a, struct dc_err *err)
             return -1;
         if (strcmp(digest, a->layout->digest) == 0)
             return 0;
-        return dc_fail(err, DC_CHANGED, 0, "%.200s in the archive is not what it was",
-                       a->descriptor);
+        return dc_fail(err, DC_CHANGED, 0, "%.200s in the archive has changed", a->descriptor);
     }
     if (archive_extents_parse(&a->text, a->file->name, &a->layout, err) != 0)
         return -1;
@@ -414,10 +413,11 @@ static int check_complete(struct archive_extents *a, struct dc_err *err)
          */
         if (!dc_extent_name_is_related(name, a->descriptor + a->directory))
             a->order = ORDER_SECOND_PASS;
-        return dc_fail(err, DC_NOT_FOUND, 0,
-                       "the VMDK descriptor %.150s needs the file %.150s beside it, and the "
-                       "archive has none%s; pack the descriptor, then all of its extents",
-                       a->descriptor, name, a->order == ORDER_SECOND_PASS ? " after it" : "");
+        return dc_fail(
+            err, DC_NOT_FOUND, 0,
+            "the VMDK descriptor %.150s needs the file %.150s next to it, but the archive has "
+            "no such file%s; pack the descriptor, then all of its extents",
+            a->descriptor, name, a->order == ORDER_SECOND_PASS ? " after it" : "");
     }
     return 0;
 }

@@ -317,11 +317,11 @@ int dc_filter_digest_text(struct dc_stage *st, uint64_t total, char *ret, struct
             "the source has changed: it returned different bytes when a range was read again");
     if (total == 0 && !f->end_seen)
         return dc_fail(err, DC_INTERNAL, 0,
-                       "a digest was asked for before the end of the source was seen");
+                       "a digest was requested before the end of the source");
     if (dc_digest_bytes(hashed) != whole)
         return dc_fail(err, DC_INTERNAL, 0,
-                       "a digest was asked for when %" PRIu64 " of %" PRIu64
-                       " bytes had been read in their order",
+                       "a digest was requested after only %" PRIu64 " of %" PRIu64
+                       " bytes were read sequentially",
                        dc_digest_bytes(hashed), whole);
     return dc_digest_finish(hashed, ret, err);
 }

@@ -276,8 +276,8 @@ static int data_check(const struct map_builder *b, struct dc_err *err)
 
         if (map->head.exclusive && run->host < end)
             return dc_fail(err, DC_CORRUPT, 0,
-                           "two blocks of the %s image are at byte %" PRIu64
-                           " of its file, one of them the block of the volume's byte %" PRIu64,
+                           "two blocks of the %s image are both stored at file offset %" PRIu64
+                           "; one of them is for volume offset %" PRIu64,
                            map->head.format->name, run->host, run->guest);
         end = DC_MAX(end, run_end);
     }

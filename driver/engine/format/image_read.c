@@ -96,13 +96,15 @@ enum { OWN_BYTES = 128 * 1024 };
 static enum dc_pull fail_truncated(const struct image_read *f, struct dc_err *err)
 {
     if (f->map->file_bytes == UINT64_MAX)
-        (void)dc_fail(err, DC_CORRUPT, 0,
-                      "the %s image ends at byte %" PRIu64 " of its file, and its table names "
-                      "more; fetch the image again",
-                      f->map->head.format->name, f->order.pos);
+        (void)dc_fail(
+            err, DC_CORRUPT, 0,
+            "the %s image ends at byte %" PRIu64
+            " of its file, but its table refers to data after that; fetch the image again",
+            f->map->head.format->name, f->order.pos);
     else
         (void)dc_fail(err, DC_CHANGED, 0,
-                      "the %s image ended before byte %" PRIu64 " of its file; it had %" PRIu64,
+                      "the %s image ended before byte %" PRIu64
+                      " of its file; its earlier size was %" PRIu64,
                       f->map->head.format->name, f->order.pos, f->map->file_bytes);
     return DC_PULL_FAIL;
 }
@@ -376,7 +378,7 @@ static enum dc_pull direct_complete(struct image_read *f, struct pull_context *t
     struct image_request l = direct_pop(f);
 
     if (s->buf != l.at || (l.kind == REQUEST_IDLE && !f->ends_early)) {
-        (void)dc_fail(err, DC_INTERNAL, 0, "%s gave back a buffer out of turn",
+        (void)dc_fail(err, DC_INTERNAL, 0, "%s released a buffer out of order",
                       f->st.up->ops->name);
         return DC_PULL_FAIL;
     }
@@ -729,8 +731,8 @@ static int check_single_pass(const struct dc_image_map *map, struct dc_err *err)
     if (map->first && map->last && read_order_is_sequential(map))
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the %s image shares clusters, or cuts blocks of the target, so that one "
-                   "pass over its file is not enough; leave the checksum out, or convert the "
+                   "the %s image cannot be read in one pass, because its clusters are shared "
+                   "or not aligned with the target's blocks; omit the checksum, or convert the "
                    "image with: qemu-img convert -O qcow2",
                    map->head.format->name);
 }

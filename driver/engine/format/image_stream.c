@@ -123,12 +123,11 @@ static int forward_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct 
         end = UINT64_MAX;
     if (off < f->upstream_pos &&
         (off < f->first || DC_MIN(end, f->upstream_pos) > f->first + f->n))
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the %s image needs byte %" PRIu64 " of its file once more, or before its "
-            "table, so that it cannot be read as a stream; serve it where ranges of a "
-            "file can be asked for, or convert it with: qemu-img convert -O qcow2",
-            f->format, off);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the %s image cannot be read as a stream, because byte %" PRIu64
+                       " of its file is needed twice or comes before its table; use a server "
+                       "that supports ranges, or convert it with: qemu-img convert -O qcow2",
+                       f->format, off);
     f->at = off;
     f->end = end;
     return 0;

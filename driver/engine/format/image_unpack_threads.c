@@ -41,7 +41,8 @@ int image_unpack(struct dc_block_decoder *d, const struct dc_image_head *h,
     if (dc_block_decoder_run(d, in, (size_t)run->bytes, out,
                              dc_image_guest_bytes(h, run->guest), h->cluster_bytes, err) == 0)
         return 0;
-    return dc_wrap(err, "compressed cluster of the volume's byte %" PRIu64 ", at %" PRIu64,
+    return dc_wrap(err,
+                   "compressed cluster for volume offset %" PRIu64 ", at file offset %" PRIu64,
                    run->guest, run->host);
 }
 

@@ -35,7 +35,7 @@ int qcow2_l1_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, const u
                        index, off);
     if (off != 0 && (off >= file_bytes || cluster > file_bytes - off))
         return dc_fail(err, DC_CORRUPT, 0,
-                       "L2 table %" PRIu64 " is at %" PRIu64 ", and the file ends at %" PRIu64
+                       "L2 table %" PRIu64 " is at %" PRIu64 ", but the file ends at %" PRIu64
                        "; fetch the image again",
                        index, off, file_bytes);
 
@@ -51,15 +51,15 @@ static int fail_outside_file(uint64_t guest, uint64_t host, uint64_t file_bytes,
                              struct dc_err *err)
 {
     return dc_fail(err, DC_CORRUPT, 0,
-                   "the cluster of the volume's byte %" PRIu64 " is at %" PRIu64
-                   ", and the file ends at %" PRIu64 "; fetch the image again",
+                   "the cluster for volume offset %" PRIu64 " is at %" PRIu64
+                   ", but the file ends at %" PRIu64 "; fetch the image again",
                    guest, host, file_bytes);
 }
 
 static int fail_reserved_bits(uint64_t guest, uint64_t raw, struct dc_err *err)
 {
     return dc_fail(err, DC_CORRUPT, 0,
-                   "the L2 entry of the volume's byte %" PRIu64 " has reserved bits (0x%" PRIx64
+                   "the L2 entry for volume offset %" PRIu64 " has reserved bits (0x%" PRIx64
                    ")",
                    guest, raw);
 }
@@ -92,8 +92,8 @@ static int read_subclusters(uint64_t bitmap, uint64_t guest, uint32_t *ret, stru
 
     if (allocated & zeros)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "subclusters of the volume's byte %" PRIu64 " are both data and zeros "
-                       "(0x%" PRIx64 ")",
+                       "subclusters for volume offset %" PRIu64
+                       " are marked as both data and zeros (0x%" PRIx64 ")",
                        guest, bitmap);
     *ret = allocated;
     return 0;
@@ -113,12 +113,12 @@ static int data_check(const struct dc_qcow2_header *h, uint64_t file_bytes, uint
 
     if (c->host == 0)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the L2 entry of the volume's byte %" PRIu64 " says data, and not where "
-                       "(0x%" PRIx64 ")",
+                       "the L2 entry for volume offset %" PRIu64
+                       " is marked as allocated, but has no file offset (0x%" PRIx64 ")",
                        guest, raw);
     if (c->host % cluster != 0)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the cluster of the volume's byte %" PRIu64 " is at %" PRIu64
+                       "the cluster for volume offset %" PRIu64 " is at %" PRIu64
                        "; expected a multiple of the cluster size",
                        guest, c->host);
     if (c->host >= file_bytes || end > file_bytes - c->host)
@@ -182,7 +182,7 @@ static const struct {
 } refused[] = {
     {1, "marked corrupt", "repair it with: qemu-img check -r all"},
     {2, "an image whose data is in another file",
-     "put all into one file with: qemu-img convert -O qcow2"},
+     "merge them into one file with: qemu-img convert -O qcow2"},
 };
 
 /* Bits that are understood: dirty, corrupt, external data, compression type, extended L2. */
@@ -283,9 +283,8 @@ static int check_header_supported(const struct dc_qcow2_header *h, struct dc_err
 
     if (h->version < 2 || h->version > 3)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "a qcow image of version %" PRIu32
-                       "; versions 2 and 3 are read; convert "
-                       "it with: qemu-img convert -O qcow2",
+                       "qcow version %" PRIu32 " is not supported, only versions 2 and 3; "
+                       "convert it with: qemu-img convert -O qcow2",
                        h->version);
     for (size_t i = 0; i < DC_LEN(refused); i++) {
         if (h->incompatible >> refused[i].bit & 1)
@@ -296,13 +295,13 @@ static int check_header_supported(const struct dc_qcow2_header *h, struct dc_err
     }
     if (unknown != 0)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the qcow2 image needs a feature that this version does not know (bit %d"
-                       "%s%s); convert it with: qemu-img convert -O qcow2",
+                       "the qcow2 image needs a feature that this version does not support "
+                       "(bit %d%s%s); convert it with: qemu-img convert -O qcow2",
                        __builtin_ctzll(unknown), h->feature[0] ? ", " : "", h->feature);
     if (h->backing_off != 0)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the qcow2 image is only the difference to a backing file%s%s; make it "
-                       "complete with: qemu-img convert -O qcow2",
+                       "the qcow2 image depends on a backing file%s%s; flatten it with: "
+                       "qemu-img convert -O qcow2",
                        h->backing[0] ? ", " : "", h->backing);
     if (h->crypt_method != 0)
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -311,8 +310,8 @@ static int check_header_supported(const struct dc_qcow2_header *h, struct dc_err
                        h->crypt_method);
     if (h->compression > DC_QCOW2_ZSTD)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the qcow2 image is compressed by method %u; zlib (0) and zstd (1) are "
-                       "read; convert it with: qemu-img convert -O qcow2",
+                       "the qcow2 image is compressed by method %u; only zlib (0) and zstd (1) "
+                       "are supported; convert it with: qemu-img convert -O qcow2",
                        h->compression);
     return 0;
 }
@@ -324,29 +323,30 @@ static int fields_check(const struct dc_qcow2_header *h, struct dc_err *err)
 
     if (h->cluster_bits < QCOW2_CLUSTER_BITS_MIN || h->cluster_bits > QCOW2_CLUSTER_BITS_MAX)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the qcow2 header says clusters of 2^%" PRIu32 " bytes; expected 2^9 to "
-                       "2^21",
+                       "the qcow2 header specifies clusters of 2^%" PRIu32
+                       " bytes; expected 2^9 to 2^21",
                        h->cluster_bits);
     if (extended && h->cluster_bits < QCOW2_EXTENDED_BITS_MIN)
-        return dc_fail(err, DC_CORRUPT, 0,
-                       "the qcow2 header says extended L2 entries with clusters of 2^%" PRIu32
-                       " bytes; expected 2^14 or more",
-                       h->cluster_bits);
+        return dc_fail(
+            err, DC_CORRUPT, 0,
+            "the qcow2 header specifies extended L2 entries with clusters of 2^%" PRIu32
+            " bytes; expected 2^14 or more",
+            h->cluster_bits);
     if (h->version == 3 && (h->header_bytes < HEADER_V3 || h->header_bytes % 8 != 0 ||
                             h->header_bytes > 1u << h->cluster_bits))
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the qcow2 header says that it is %" PRIu32 " bytes long; expected a "
-                       "multiple of 8 from 104 up to a cluster",
+                       "the qcow2 header specifies a header length of %" PRIu32
+                       " bytes; expected a multiple of 8 from 104 up to a cluster",
                        h->header_bytes);
     if (!(h->incompatible & QCOW2_COMPRESSION_TYPE) != !h->compression)
-        return dc_fail(err, DC_CORRUPT, 0,
-                       "the qcow2 header names compression type %u, and its feature bit says "
-                       "otherwise",
-                       h->compression);
+        return dc_fail(
+            err, DC_CORRUPT, 0,
+            "the qcow2 header specifies compression type %u, which contradicts its feature bit",
+            h->compression);
     if (h->autoclear & AUTOCLEAR_RAW_DATA)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the qcow2 header says that its external data file is raw, and has no "
-                       "such file; repair it with: qemu-img check -r all");
+                       "the qcow2 header specifies a raw external data file, but the image has "
+                       "none; repair it with: qemu-img check -r all");
     return 0;
 }
 
@@ -357,7 +357,8 @@ static int l1_check(const struct dc_qcow2_header *h, uint64_t file_bytes, struct
     uint64_t bytes = 8ull * h->l1_entries, end;
 
     if (h->virtual_bytes > INT64_MAX)
-        return dc_fail(err, DC_CORRUPT, 0, "the qcow2 image says that it has %" PRIu64 " bytes",
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the qcow2 image has an invalid virtual size of %" PRIu64 " bytes",
                        h->virtual_bytes);
     uint64_t needed = h->virtual_bytes / covers + (h->virtual_bytes % covers != 0);
     if (h->l1_entries < needed)
@@ -367,9 +368,9 @@ static int l1_check(const struct dc_qcow2_header *h, uint64_t file_bytes, struct
                        h->l1_entries, h->virtual_bytes, needed);
     if (bytes > QCOW2_L1_BYTES_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the qcow2 image has an L1 table of %" PRIu64 " bytes; at most %llu are "
-                       "read; convert it with larger clusters: qemu-img convert -O qcow2 -o "
-                       "cluster_size=2M",
+                       "the qcow2 image has an L1 table of %" PRIu64
+                       " bytes; the limit is %llu; convert it with larger clusters: qemu-img "
+                       "convert -O qcow2 -o cluster_size=2M",
                        bytes, QCOW2_L1_BYTES_MAX);
     if (needed == 0)
         return 0;
@@ -381,8 +382,7 @@ static int l1_check(const struct dc_qcow2_header *h, uint64_t file_bytes, struct
     if (!dc_add(h->l1_off, 8 * needed, &end) || end > file_bytes)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the L1 table of the qcow2 image is at %" PRIu64
-                       ", and the file ends at "
-                       "%" PRIu64 "; fetch the image again",
+                       ", but the file ends at %" PRIu64 "; fetch the image again",
                        h->l1_off, file_bytes);
     return 0;
 }

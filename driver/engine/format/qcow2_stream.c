@@ -176,7 +176,8 @@ static enum dc_pull spill_pull(struct dc_stage *st, struct dc_span *span, struct
         n = pread(s->fd, span->buf, want, (off_t)s->pos);
     while (n < 0 && errno == EINTR);
     if (n <= 0) {
-        (void)dc_fail(err, DC_DEVICE, n < 0 ? errno : EIO, "read the spill file in %s", s->dir);
+        (void)dc_fail(err, DC_DEVICE, n < 0 ? errno : EIO, "read the temporary file in %s",
+                      s->dir);
         return DC_PULL_FAIL;
     }
     span->kind = DC_SPAN_DATA;
@@ -241,7 +242,7 @@ static int qcow2_spill_new(const char *dir, uint64_t max, const char *advice,
         int sys = errno;
 
         spill_close(&s->st);
-        return dc_fail(err, dc_file_error_kind(sys), sys, "make a spill file in %s", dir);
+        return dc_fail(err, dc_file_error_kind(sys), sys, "create a temporary file in %s", dir);
     }
     *ret = s;
     return 0;
@@ -260,19 +261,21 @@ static int qcow2_spill_add(struct qcow2_spill *s, uint64_t off, const void *data
     if (dc_all_zero(data, len))
         return 0; /* Leave a hole. */
     if (len > s->max - s->used)
-        return dc_fail(err, DC_EXHAUSTED, 0,
-                       "the qcow2 image comes in an order for which more than %" PRIu64
-                       " bytes of spill file in %s would be needed; %s",
-                       s->max, s->dir, s->advice);
+        return dc_fail(
+            err, DC_EXHAUSTED, 0,
+            "streaming this qcow2 image needs more than %" PRIu64
+            " bytes of temporary space in %s, because of the order of its clusters; %s",
+            s->max, s->dir, s->advice);
     s->used += len;
     if (dc_file_write_at(s->fd, data, len, off) == len)
         return 0;
     if (errno == ENOSPC || errno == EDQUOT)
         return dc_fail(err, dc_file_error_kind(errno), 0,
-                       "%s has no more space for the spill file that the order of the qcow2 "
-                       "image needs; %s",
+                       "%s has no space left for the temporary file that is needed to stream "
+                       "this qcow2 image; %s",
                        s->dir, s->advice);
-    return dc_fail(err, dc_file_error_kind(errno), errno, "write the spill file in %s", s->dir);
+    return dc_fail(err, dc_file_error_kind(errno), errno, "write the temporary file in %s",
+                   s->dir);
 }
 
 /* Reads from the spill file. Missing and unreadable ranges are returned as zeros. */
@@ -290,8 +293,8 @@ static int qcow2_spill_end(struct qcow2_spill *s, uint64_t bytes, struct dc_err 
 {
     s->bytes = bytes;
     if (ftruncate(s->fd, (off_t)bytes) != 0)
-        return dc_fail(err, dc_file_error_kind(errno), errno, "size of the spill file in %s",
-                       s->dir);
+        return dc_fail(err, dc_file_error_kind(errno), errno,
+                       "size of the temporary file in %s", s->dir);
     return 0;
 }
 
@@ -547,7 +550,7 @@ static enum dc_pull run_first_pass(struct qcow2_stream *s, struct dc_span *span,
 static int fail_shared_cluster(struct dc_err *err)
 {
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the qcow2 image uses bytes of its file twice, which cannot be read as a "
+                   "the qcow2 image refers to the same data twice, so it cannot be read as a "
                    "stream; convert it with: qemu-img convert -O qcow2");
 }
 

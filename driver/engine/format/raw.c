@@ -113,7 +113,7 @@ static enum dc_pull raw_pass_buffer(struct format_raw *f, struct dc_span *span,
         return got;
     if (f->ended_unaligned) {
         (void)dc_fail(err, DC_INTERNAL, 0,
-                      "%s sends more after a piece that ends at byte %" PRIu64,
+                      "%s sent more data after an unaligned range that ends at byte %" PRIu64,
                       f->st.up->ops->name, f->pos);
         return DC_PULL_FAIL;
     }
@@ -294,7 +294,7 @@ static enum dc_pull footer_pull(struct dc_stage *st, struct dc_span *span, struc
     }
     if (got == DC_PULL_END && f->footer == DC_FOOTER_REQUIRED) {
         (void)dc_fail(err, DC_BAD_INPUT, 0,
-                      "the source is raw, expected vhd as was asked for: it has no VHD footer");
+                      "the source is raw, expected vhd as requested: it has no VHD footer");
         return DC_PULL_FAIL;
     }
     if (!footer)

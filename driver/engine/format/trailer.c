@@ -15,7 +15,7 @@
 #include "base/num.h"
 #include "decode/decode.h"
 
-#define AS_RAW "; if it is a raw disk all the same, use --format raw (decant copy)"
+#define AS_RAW "; if it really is a raw disk, use --format raw (decant copy)"
 
 enum { TAIL = DC_IMAGE_TAIL_BYTES };
 
@@ -36,11 +36,10 @@ static int check_zip(const uint8_t *tail, uint64_t file_bytes, struct dc_err *er
                            part + 1);
         /* A file of whole sectors may be a disk that happens to end with a zip. */
         if (file_bytes % 512 != 0)
-            return dc_fail(
-                err, DC_UNSUPPORTED, 0,
-                "the source ends like a zip archive, and does not begin like one: it is "
-                "the last part of one, or a program that unpacks itself; join or unpack "
-                "it first" AS_RAW);
+            return dc_fail(err, DC_UNSUPPORTED, 0,
+                           "the source ends like a zip archive, but does not begin like one: "
+                           "it is the last part of a split archive, or a self-extracting "
+                           "archive; join or unpack it first" AS_RAW);
     }
     return 0;
 }
@@ -63,11 +62,11 @@ static int check_vhd(const uint8_t *footer, uint64_t before, struct dc_err *err)
                        "damaged; join its parts, or fetch it again" AS_RAW,
                        size);
     if (size < before)
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the source is a fixed VHD image of %" PRIu64 " bytes with %" PRIu64
-            " more before its footer; convert it with: qemu-img convert -f vpc -O qcow2" AS_RAW,
-            size, before - size);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the source is a fixed VHD image of %" PRIu64 " bytes with %" PRIu64
+                       " extra bytes before its footer; convert it with: qemu-img convert -f "
+                       "vpc -O qcow2" AS_RAW,
+                       size, before - size);
     return dc_fail(
         err, DC_UNSUPPORTED, 0,
         "the source is a fixed VHD image whose footer is damaged or unusual; fetch it again, "
@@ -82,9 +81,9 @@ int dc_trailer_check(const void *tail, uint64_t file_bytes, struct dc_err *err)
     if (memcmp(t, DC_DMG_TRAILER, sizeof DC_DMG_TRAILER - 1) == 0)
         return dc_fail(err, DC_UNSUPPORTED, 0, DC_DMG_REFUSAL);
     if (memcmp(t + TAIL - strlen(macrium), macrium, strlen(macrium)) == 0)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the source is a backup of Macrium Reflect; restore it to a VHDX image "
-                       "first" AS_RAW);
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the source is a Macrium Reflect backup; restore it to a VHDX image first" AS_RAW);
     /* Before 2004, VHD footers had 511 bytes. */
     if (check_vhd(t, file_bytes - TAIL, err) != 0 ||
         check_vhd(t + 1, file_bytes - TAIL + 1, err) != 0)

@@ -80,20 +80,20 @@ static void fields_read(const uint8_t *head, struct vdi *ret)
 static int check_header_supported(const struct vdi *v, uint32_t version, struct dc_err *err)
 {
     if (version != VERSION_1_1)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "a VDI image of version %" PRIu32 ".%" PRIu32 "; version 1.1 is read; "
-                       "convert it with: VBoxManage clonemedium",
-                       version >> 16, version & 0xffff);
-    if (v->type == TYPE_UNDO || v->type == TYPE_DIFFERENCE || v->linked)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
-            "the VDI image is only the difference to another one (%s image); make it "
-            "complete with: VBoxManage clonemedium",
-            v->type == TYPE_UNDO ? "an undo" : "a differencing");
+            "VDI version %" PRIu32 ".%" PRIu32
+            " is not supported, only version 1.1; convert it with: VBoxManage clonemedium",
+            version >> 16, version & 0xffff);
+    if (v->type == TYPE_UNDO || v->type == TYPE_DIFFERENCE || v->linked)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the VDI image depends on a parent image (it is %s image); flatten it "
+                       "with: VBoxManage clonemedium",
+                       v->type == TYPE_UNDO ? "an undo" : "a differencing");
     if (v->type != TYPE_DYNAMIC && v->type != TYPE_STATIC)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the VDI image is of type %" PRIu32
-                       "; dynamic (1) and static (2) are read",
+                       "; only dynamic (1) and static (2) are supported",
                        v->type);
     return 0;
 }
@@ -104,25 +104,25 @@ static int fields_check(const struct vdi *v, uint64_t file_bytes, struct dc_err 
 
     if (v->block_bytes < BLOCK_MIN || v->block_bytes > BLOCK_MAX ||
         (v->block_bytes & (v->block_bytes - 1)) != 0 || v->extra_bytes > v->block_bytes)
-        return dc_fail(
-            err, DC_CORRUPT, 0,
-            "the VDI header says blocks of %" PRIu32 " bytes and %" PRIu32
-            " more; expected a power of two from 4 KiB to 1 GiB, and no more than that",
-            v->block_bytes, v->extra_bytes);
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the VDI header specifies blocks of %" PRIu32 " bytes with %" PRIu32
+                       " extra bytes each; expected a power of two from 4 KiB to 1 GiB, and at "
+                       "most that many extra bytes",
+                       v->block_bytes, v->extra_bytes);
     if (v->virtual_bytes > (uint64_t)v->blocks * v->block_bytes)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VDI header says %" PRIu64 " bytes in %" PRIu32
-                       " blocks of %" PRIu32,
+                       "the VDI header is inconsistent: it specifies %" PRIu64
+                       " bytes in %" PRIu32 " blocks of %" PRIu32,
                        v->virtual_bytes, v->blocks, v->block_bytes);
     if (v->table_off < HEADER_END || v->data_off < table_end)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VDI header says that its table is at %" PRIu64 " to %" PRIu64
-                       " and its blocks from %" PRIu64 " on, which overlap",
+                       "the VDI header is inconsistent: its table at %" PRIu64 " to %" PRIu64
+                       " and its blocks from %" PRIu64 " on overlap",
                        v->table_off, table_end, v->data_off);
     if (v->virtual_bytes > 0 && table_end > file_bytes)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the table of the VDI image ends at %" PRIu64
-                       ", and the file at %" PRIu64 "; fetch the image again",
+                       ", but the file ends at %" PRIu64 "; fetch the image again",
                        table_end, file_bytes);
     return 0;
 }
@@ -171,7 +171,7 @@ static int entry_read(const struct dc_image_load *load, const uint8_t *entry, ui
         return 0;
     return dc_fail(err, DC_CORRUPT, 0,
                    "block %" PRIu64 " of the VDI image is at %" PRIu64
-                   ", and the file ends at %" PRIu64 "; fetch the image again",
+                   ", but the file ends at %" PRIu64 "; fetch the image again",
                    n, ret->host, file_bytes);
 }
 

@@ -117,17 +117,17 @@ static int footer_check(const uint8_t *footer, const struct vhd *v, struct dc_er
                        "the checksum of the VHD footer is wrong; fetch the image again");
     if (v->type == TYPE_DIFFERENCE)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the VHD image is only the difference to another one (a differencing "
-                       "image); make it complete by merging both, as Merge-VHD does");
+                       "the VHD image depends on a parent image (it is a differencing image); "
+                       "merge the two, for example with Merge-VHD");
     if (v->type != TYPE_DYNAMIC)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VHD footer at the start of the file says type %" PRIu32
+                       "the VHD footer at the start of the file specifies type %" PRIu32
                        "; expected a dynamic image (3)",
                        v->type);
     if (v->virtual_bytes > DISK_MAX_BYTES)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VHD image says that it has %" PRIu64 " bytes; the format ends at "
-                       "2040 GiB",
+                       "the VHD image specifies a size of %" PRIu64
+                       " bytes; the format's limit is 2040 GiB",
                        v->virtual_bytes);
     return 0;
 }
@@ -144,9 +144,8 @@ static int header_parse(const uint8_t *header, struct vhd *v, struct dc_err *err
     if (v->block_bytes < BLOCK_MIN || v->block_bytes > BLOCK_MAX ||
         (v->block_bytes & (v->block_bytes - 1)) != 0)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VHD header says blocks of %" PRIu32
-                       " bytes; expected a power of two "
-                       "from 4 KiB to 1 GiB",
+                       "the VHD header specifies blocks of %" PRIu32
+                       " bytes; expected a power of two from 4 KiB to 1 GiB",
                        v->block_bytes);
     /*
      * The bitmap has one bit per sector and is padded to whole sectors (VHD spec, "Block
@@ -162,18 +161,19 @@ static int table_check(const struct vhd *v, uint64_t file_bytes, struct dc_err *
 
     if (v->virtual_bytes > v->entries * v->block_bytes)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VHD image says %" PRIu64 " bytes in %" PRIu64 " blocks of %" PRIu32,
+                       "the VHD image is inconsistent: it specifies %" PRIu64
+                       " bytes in %" PRIu64 " blocks of %" PRIu32,
                        v->virtual_bytes, v->entries, v->block_bytes);
     if (v->table_off < v->header_off + HEADER_BYTES ||
         !dc_add(v->table_off, 4 * v->entries, &end))
         return dc_fail(err, DC_CORRUPT, 0,
                        "the block table of the VHD image is at %" PRIu64
-                       "; expected a place after the header",
+                       "; expected an offset after the header",
                        v->table_off);
     if (v->virtual_bytes > 0 && end > file_bytes)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the block table of the VHD image ends at %" PRIu64
-                       ", and the file at %" PRIu64 "; fetch the image again",
+                       ", but the file ends at %" PRIu64 "; fetch the image again",
                        end, file_bytes);
     return 0;
 }
@@ -279,7 +279,7 @@ static int entry_read(const struct dc_image_load *load, const uint8_t *entry, ui
     if (host > file_bytes || len > file_bytes - host)
         return dc_fail(err, DC_CORRUPT, 0,
                        "block %" PRIu64 " of the VHD image is at %" PRIu64
-                       ", and the file ends at %" PRIu64 "; fetch the image again",
+                       ", but the file ends at %" PRIu64 "; fetch the image again",
                        n, host, file_bytes);
     ret->kind = DC_IMAGE_DATA;
     ret->host = host;

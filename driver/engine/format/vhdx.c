@@ -69,13 +69,12 @@ static const uint8_t *header_current(const uint8_t *front)
 static int header_parse(const uint8_t *h, struct dc_vhdx *v, struct dc_err *err)
 {
     if (!h)
-        return dc_fail(
-            err, DC_CORRUPT, 0,
-            "the VHDX image has no valid header: neither checksum fits; fetch the image "
-            "again");
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the VHDX image has no valid header: neither checksum matches; fetch "
+                       "the image again");
     if (dc_le16(h + 66) != 1)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the VHDX image has version %u; version 1 is read; " CONVERT,
+                       "the VHDX image has version %u; only version 1 is supported; " CONVERT,
                        dc_le16(h + 66));
     memcpy(v->log_guid, h + 48, GUID);
     v->log = (struct dc_vhdx_region){.off = dc_le64(h + 72), .bytes = dc_le32(h + 68)};
@@ -90,8 +89,8 @@ static int header_parse(const uint8_t *h, struct dc_vhdx *v, struct dc_err *err)
 static int refuse_log(struct dc_err *err)
 {
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the VHDX image was not closed: its log has changes that are not in its "
-                   "tables yet; apply them with: qemu-img check -r all");
+                   "the VHDX image was not closed cleanly: its log has changes that are not in "
+                   "its tables yet; apply them with: qemu-img check -r all");
 }
 
 /*
@@ -137,9 +136,9 @@ static int region_parse(const uint8_t *e, struct dc_vhdx *v, struct dc_err *err)
     if (!to && (dc_le32(e + GUID + 12) & 1))
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
-            "the VHDX image needs a region that this version does not know; " CONVERT);
+            "the VHDX image needs a region that this version does not support; " CONVERT);
     if (to && to->bytes > 0)
-        return dc_fail(err, DC_CORRUPT, 0, "the VHDX image names a region twice");
+        return dc_fail(err, DC_CORRUPT, 0, "the VHDX image lists a region twice");
     if (to)
         *to = r;
     return 0;
@@ -166,8 +165,8 @@ int dc_vhdx_parse_headers(const void *front_bytes, size_t len, struct dc_vhdx *r
         table = front + REGIONS_2;
     if (!table_is_valid(table))
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VHDX image has no valid region table: neither checksum fits; fetch "
-                       "the image again");
+                       "the VHDX image has no valid region table: neither checksum matches; "
+                       "fetch the image again");
     for (uint32_t i = 0; i < dc_le32(table + 8); i++) {
         if (region_parse(table + 16 + i * ENTRY_BYTES, &v, err) != 0)
             return -1;
@@ -206,18 +205,18 @@ static int item_parse(const uint8_t *region, size_t len, const uint8_t *e,
     while (i < DC_LEN(items) && memcmp(e, items[i].guid, GUID) != 0)
         i++;
     if (i == DC_LEN(items))
-        return !(flags & 4)
-                   ? 0
-                   : dc_fail(err, DC_UNSUPPORTED, 0,
-                             "the VHDX image needs metadata that this version does not "
-                             "know; " CONVERT);
+        return !(flags & 4) ? 0
+                            : dc_fail(err, DC_UNSUPPORTED, 0,
+                                      "the VHDX image needs metadata that this version does "
+                                      "not support; " CONVERT);
     if (items[i].item == OTHER)
         return 0;
     if (found[items[i].item] || off < TABLE_BYTES || off > len || len - off < items[i].bytes ||
         dc_le32(e + GUID + 4) < items[i].bytes)
-        return dc_fail(err, DC_CORRUPT, 0,
-                       "the VHDX image names metadata twice, or at a wrong place (%" PRIu32 ")",
-                       off);
+        return dc_fail(
+            err, DC_CORRUPT, 0,
+            "the VHDX image lists a metadata item twice, or at an invalid offset (%" PRIu32 ")",
+            off);
     found[items[i].item] = region + off;
     return 0;
 }
@@ -238,10 +237,10 @@ int dc_vhdx_parse_metadata(const void *region_bytes, size_t len, struct dc_vhdx 
     }
     for (unsigned i = 0; i < ITEMS_NEEDED; i++) {
         if (!found[i])
-            return dc_fail(err, DC_CORRUPT, 0, "the VHDX image does not say how large its %s",
-                           i == PARAMETERS  ? "blocks are"
-                           : i == DISK_SIZE ? "disk is"
-                                            : "sectors are");
+            return dc_fail(err, DC_CORRUPT, 0, "the VHDX image does not specify its %s",
+                           i == PARAMETERS  ? "block size"
+                           : i == DISK_SIZE ? "disk size"
+                                            : "sector size");
     }
     v->block_bytes = dc_le32(found[PARAMETERS]);
     v->fixed = found[PARAMETERS][4] & 1;
@@ -264,12 +263,12 @@ static int region_check(const struct dc_vhdx_region *r, uint64_t file_bytes, con
     if (r->off < DC_MIB || r->off % DC_MIB != 0 || r->off > INT64_MAX || r->bytes == 0)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the %s of the VHDX image is at %" PRIu64
-                       "; expected whole MiB after the header",
+                       "; expected a multiple of 1 MiB after the header",
                        what, r->off);
     if (r->off + r->bytes > file_bytes)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the %s of the VHDX image is at %" PRIu64
-                       ", and the file ends at %" PRIu64 "; fetch the image again",
+                       ", but the file ends at %" PRIu64 "; fetch the image again",
                        what, r->off, file_bytes);
     return 0;
 }
@@ -293,17 +292,18 @@ static int sizes_check(const struct dc_vhdx *v, struct dc_err *err)
 {
     if (v->sector_bytes != 512 && v->sector_bytes != 4096)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VHDX image says sectors of %" PRIu32 " bytes; expected 512 or 4096",
+                       "the VHDX image specifies sectors of %" PRIu32
+                       " bytes; expected 512 or 4096",
                        v->sector_bytes);
     if (v->block_bytes < DC_MIB || v->block_bytes > BLOCK_MAX ||
         (v->block_bytes & (v->block_bytes - 1)) != 0)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VHDX image says blocks of %" PRIu32
+                       "the VHDX image specifies blocks of %" PRIu32
                        " bytes; expected a power of two, 1 to 256 MiB",
                        v->block_bytes);
     if (v->virtual_bytes > VIRTUAL_MAX || v->virtual_bytes % v->sector_bytes != 0)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VHDX image says that its disk has %" PRIu64
+                       "the VHDX image specifies a disk size of %" PRIu64
                        " bytes; expected whole sectors, 64 TiB at most",
                        v->virtual_bytes);
     return 0;
@@ -316,10 +316,9 @@ int dc_vhdx_check(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *e
     if (regions_check(v, file_bytes, err) != 0 || sizes_check(v, err) != 0)
         return -1;
     if (v->has_parent)
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the VHDX image is only the difference to its parent (a checkpoint); make "
-            "it complete with Hyper-V: Convert-VHD, or merge the checkpoint");
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the VHDX image depends on a parent image (it is a checkpoint); merge "
+                       "the checkpoint in Hyper-V, or use Convert-VHD");
     blocks = dc_vhdx_count_blocks(v);
     if (blocks > 0 && dc_vhdx_entry_off(v, blocks - 1) + 8 > v->bat.bytes)
         return dc_fail(err, DC_CORRUPT, 0,
@@ -374,7 +373,7 @@ int dc_vhdx_decode_bat_entry(const struct dc_vhdx *v, uint64_t file_bytes,
     if (off >= file_bytes || len > file_bytes - off)
         return dc_fail(err, DC_CORRUPT, 0,
                        "block %" PRIu64 " of the VHDX image is at %" PRIu64
-                       ", and the file ends at %" PRIu64 "; fetch the image again",
+                       ", but the file ends at %" PRIu64 "; fetch the image again",
                        i, off, file_bytes);
     *ret_off = off;
     return 0;

@@ -103,10 +103,9 @@ static int footer_read(struct dc_image_load *load, struct dc_err *err)
     struct dc_vmdk_header h = *header_of(&map->head);
 
     if (map->file_bytes < DC_VMDK_END_BYTES || map->file_bytes == UINT64_MAX)
-        return dc_fail(
-            err, DC_CORRUPT, 0,
-            "the VMDK image has no footer, where its grain directory is named; fetch "
-            "the image again");
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the VMDK image has no footer to locate its grain directory; fetch the "
+                       "image again");
     const uint8_t *end = image_load_get_entry(load, IMAGE_TABLE_OUTER, at, DC_VMDK_END_BYTES);
     if (!end) {
         image_load_request_table(load, IMAGE_TABLE_OUTER, at, DC_VMDK_END_BYTES, "the footer");

@@ -179,12 +179,11 @@ static int check_complete(const struct dc_vmdk_header *h, struct dc_err *err)
     if (h->encrypted)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
-            "the VMDK image is encrypted; decrypt the virtual machine in VMware, and "
-            "export it again");
+            "the VMDK image is encrypted; decrypt the VM in VMware, and export it again");
     if (h->has_parent)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the VMDK image is only the difference to its parent%s%s (a snapshot); "
-                       "make it complete with: " CONVERT,
+                       "the VMDK image depends on a parent image%s%s (it is a snapshot); "
+                       "flatten it with: " CONVERT,
                        h->parent[0] ? ", " : "", h->parent);
     return 0;
 }
@@ -201,19 +200,18 @@ int dc_vmdk_descriptor_check(const struct dc_vmdk_header *h, struct dc_err *err)
     if (h->kind == DC_VMDK_DESCRIPTOR && flat && h->extents == 1 && h->extent[0])
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the file only describes a VMDK image (%s), whose data is in another "
-                       "file; give that one, a raw image: %s",
+                       "file; use that file, which is a raw image: %s",
                        type, h->extent);
     if (h->kind == DC_VMDK_DESCRIPTOR)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
-            "the file only describes a VMDK image (%s), whose data is in other files%s%s; "
-            "put all into one file, a tar that begins with this one, or use: " CONVERT,
+            "the file only describes a VMDK image (%s), whose data is in other files%s%s; pack "
+            "them into a tar that begins with this descriptor, or convert them with: " CONVERT,
             type, h->extent[0] ? ", the first is " : "", h->extent);
     if (h->extents > 1 || (!h->has_descriptor && !dc_vmdk_is_compressed(h)))
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the file is one of several that make a VMDK image; give its descriptor, "
-            "the small .vmdk beside it, or a tar of all");
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the file is one of several extents of a VMDK image; use its descriptor "
+                       "(the small .vmdk next to it), or a tar of all its files");
     return 0;
 }
 
@@ -258,7 +256,7 @@ int dc_vmdk_layout_add(struct dc_vmdk_layout *layout, enum dc_vmdk_extent_kind k
                        DC_VMDK_EXTENTS_MAX);
     if (bytes > most - layout->bytes || offset > most)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the extents of the VMDK image have more than 1 PiB");
+                       "the extents of the VMDK image total more than 1 PiB");
     if (layout->n == layout->room) {
         void *grown = reallocarray(layout->extents, 2 * layout->n + 1, sizeof *layout->extents);
 
@@ -347,13 +345,13 @@ static int parse_extent_name(struct text word, bool latin, char ret[2 * EXTENT_N
         plain = plain && (uint8_t)*at >= ' ' && !strchr("/\\\x7f", *at);
     if (word.len > EXTENT_NAME_MAX || !is_utf8(ret))
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the VMDK descriptor names the extent \"%s\", which is too long or not "
-                       "UTF-8; give the file another name, in the descriptor too",
+                       "the VMDK descriptor lists the extent \"%s\", which is too long or not "
+                       "UTF-8; rename the file, and update the descriptor",
                        shown);
     if (!plain || ret[0] == '.')
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the VMDK descriptor names the extent \"%s\"; only files beside the "
-                       "descriptor are read, and no hidden ones; put the file there, and leave "
+                       "the VMDK descriptor lists the extent \"%s\", but extents must be "
+                       "non-hidden files next to the descriptor; move the file there, and list "
                        "only its name in the descriptor",
                        shown);
     return 0;
@@ -372,21 +370,19 @@ static int parse_extent_kind(const struct extent_line *e, enum dc_vmdk_extent_ki
     else if (is_word(e->type, "ZERO"))
         *ret = DC_EXTENT_ZERO;
     else if (is_word(e->type, "VMFSRDM") || is_word(e->type, "VMFSRAW"))
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the VMDK image stands for a device of its ESXi host (%s); copy it there "
-            "with: vmkfstools -i DISK.vmdk COPY.vmdk -d thin",
-            type);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the VMDK image maps a raw device on its ESXi host (%s); copy it there "
+                       "with: vmkfstools -i DISK.vmdk COPY.vmdk -d thin",
+                       type);
     else
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the VMDK image has an extent of the type %s; FLAT, VMFS, SPARSE and ZERO "
-            "are read; export the virtual machine as OVF, or use: " CONVERT,
-            type);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the VMDK image has an extent of the type %s; only FLAT, VMFS, SPARSE "
+                       "and ZERO are supported; export the VM as OVF, or use: " CONVERT,
+                       type);
     if (*ret != DC_EXTENT_ZERO && is_word(e->access, "NOACCESS"))
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the VMDK descriptor forbids to read an extent (NOACCESS); if its file "
-                       "is complete, write RW there");
+                       "the VMDK descriptor marks an extent as NOACCESS; if its file is "
+                       "complete, change that to RW");
     return 0;
 }
 
@@ -395,11 +391,10 @@ static int refuse_line(struct text line, struct dc_err *err)
     char text[DC_VMDK_NAME], shown[DC_VMDK_NAME];
 
     (void)snprintf(text, sizeof text, "%.*s", (int)line.len, line.at);
-    return dc_fail(
-        err, DC_CORRUPT, 0,
-        "the VMDK descriptor has the line: %s; expected KEY=VALUE, or an extent such "
-        "as: RW 2048 FLAT \"disk-flat.vmdk\" 0",
-        dc_escape_unprintable(text, shown, sizeof shown));
+    return dc_fail(err, DC_CORRUPT, 0,
+                   "the VMDK descriptor has an invalid line: %s; expected KEY=VALUE, or an "
+                   "extent such as: RW 2048 FLAT \"disk-flat.vmdk\" 0",
+                   dc_escape_unprintable(text, shown, sizeof shown));
 }
 
 /*
@@ -460,7 +455,7 @@ int dc_vmdk_layout_parse(const void *text, size_t len, struct dc_vmdk_layout **r
     }
     if (layout->n == 0)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VMDK descriptor names no extent; fetch the file again");
+                       "the VMDK descriptor lists no extent; fetch the file again");
     *ret = dc_steal(layout);
     return 0;
 }

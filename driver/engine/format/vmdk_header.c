@@ -118,20 +118,20 @@ int dc_vmdk_parse(const void *head_bytes, size_t len, struct dc_vmdk_header *ret
 static int kind_check(const struct dc_vmdk_header *h, struct dc_err *err)
 {
     if (h->kind == DC_VMDK_COWD || h->kind == DC_VMDK_SESPARSE)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the file is a part of a VMDK image of an ESXi host (%s); export the "
-                       "virtual machine as OVF, or give the descriptor, the small .vmdk beside "
-                       "it, to: qemu-img convert -O qcow2",
-                       h->kind == DC_VMDK_COWD ? "COWD, vmfsSparse" : "seSparse");
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the file is part of an ESXi VMDK image (%s); export the VM as OVF, or convert its "
+            "descriptor (the small .vmdk next to it) with: qemu-img convert -O qcow2",
+            h->kind == DC_VMDK_COWD ? "COWD, vmfsSparse" : "seSparse");
     if (h->kind == DC_VMDK_SPARSE && h->version > VERSION_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the VMDK image has version %" PRIu32 "; up to %d are read; " CONVERT_IT,
+                       "the VMDK image has version %" PRIu32
+                       "; only versions up to %d are supported; " CONVERT_IT,
                        h->version, VERSION_MAX);
     if ((h->flags & FLAG_LINE_ENDS) && !h->line_ends)
-        return dc_fail(
-            err, DC_CORRUPT, 0,
-            "the VMDK image was transferred as text, which has changed its line ends; "
-            "fetch it again in binary mode");
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the VMDK image was transferred as text, which changed its line "
+                       "endings; fetch it again in binary mode");
     return dc_vmdk_descriptor_check(h, err);
 }
 
@@ -141,18 +141,18 @@ static int compression_check(const struct dc_vmdk_header *h, struct dc_err *err)
 
     if ((h->flags & UNKNOWN_FLAGS) != 0)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the VMDK image needs a feature that this version does not know (flags "
-                       "0x%" PRIx32 "); " CONVERT_IT,
+                       "the VMDK image needs a feature that this version does not support "
+                       "(flags 0x%" PRIx32 "); " CONVERT_IT,
                        h->flags & UNKNOWN_FLAGS);
     if (h->compression > 1)
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the VMDK image is compressed by method %u; deflate (1) is read; " CONVERT_IT,
-            h->compression);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the VMDK image is compressed by method %u; only deflate (1) is "
+                       "supported; " CONVERT_IT,
+                       h->compression);
     if (flag != dc_vmdk_is_compressed(h))
         return dc_fail(
             err, DC_CORRUPT, 0,
-            "the VMDK header names compression method %u, and its flag says otherwise",
+            "the VMDK header specifies compression method %u, which contradicts its flags",
             h->compression);
     if (flag && !(h->flags & FLAG_MARKERS))
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -164,27 +164,28 @@ static int sizes_check(const struct dc_vmdk_header *h, struct dc_err *err)
 {
     if (h->virtual_bytes > INT64_MAX)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VMDK header says that the disk has 2^63 bytes or more");
+                       "the VMDK header specifies a disk size of 2^63 bytes or more");
     if (h->grain_bytes == 0 || (h->grain_bytes & (h->grain_bytes - 1)) != 0)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VMDK header says grains of %" PRIu64
+                       "the VMDK header specifies grains of %" PRIu64
                        " bytes; expected a power of two",
                        h->grain_bytes);
     if (h->grain_bytes > GRAIN_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the VMDK image has grains of %" PRIu64
-                       " bytes; at most %llu are read; " CONVERT_IT,
+                       " bytes; the limit is %llu; " CONVERT_IT,
                        h->grain_bytes, GRAIN_MAX);
     if (h->table_entries == 0 || h->table_entries > TABLE_ENTRIES_MAX ||
         (h->table_entries & (h->table_entries - 1)) != 0)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VMDK header says grain tables of %" PRIu32 " entries; expected a "
-                       "power of two, %d at most",
+                       "the VMDK header specifies grain tables of %" PRIu32
+                       " entries; expected a power of two, %d at most",
                        h->table_entries, TABLE_ENTRIES_MAX);
     if (dc_vmdk_count_tables(h) > TABLES_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the VMDK image has %" PRIu64 " grain tables; at most %llu are read; "
-                       "convert it with larger grains: qemu-img convert -O vmdk",
+                       "the VMDK image has %" PRIu64
+                       " grain tables; the limit is %llu; convert it with larger grains: "
+                       "qemu-img convert -O vmdk",
                        dc_vmdk_count_tables(h), TABLES_MAX);
     return 0;
 }
@@ -204,7 +205,7 @@ static int check_header_offsets(const struct dc_vmdk_header *h, uint64_t file_by
     if (h->data_off > file_bytes)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the grains of the VMDK image begin at %" PRIu64
-                       ", and the file ends at %" PRIu64 "; fetch the image again",
+                       ", but the file ends at %" PRIu64 "; fetch the image again",
                        h->data_off, file_bytes);
     if (h->dir_off == DC_VMDK_DIR_IN_END || h->virtual_bytes == 0)
         return 0;
@@ -216,7 +217,7 @@ static int check_header_offsets(const struct dc_vmdk_header *h, uint64_t file_by
     if (!dc_add(h->dir_off, 4 * dc_vmdk_count_tables(h), &end) || end > file_bytes)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the grain directory of the VMDK image is at %" PRIu64
-                       ", and the file ends at %" PRIu64 "; fetch the image again",
+                       ", but the file ends at %" PRIu64 "; fetch the image again",
                        h->dir_off, file_bytes);
     return 0;
 }
@@ -235,7 +236,7 @@ int dc_vmdk_extent_parse(const void *head, size_t len, uint64_t file_bytes, uint
 
     if (len < 4 || memcmp(head, "KDMV", 4) != 0)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "it does not begin as a sparse extent does; fetch the file again");
+                       "it has no sparse extent header; fetch the file again");
     /* Ignore any embedded descriptor. The one that lists this extent applies. */
     if (dc_vmdk_parse(head, DC_MIN(len, (size_t)DC_VMDK_SECTOR), &h, err) != 0)
         return -1;
@@ -244,17 +245,18 @@ int dc_vmdk_extent_parse(const void *head, size_t len, uint64_t file_bytes, uint
         return -1;
     if (dc_vmdk_is_compressed(&h))
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "it is stream-optimised; if it is the only extent, give this file "
-                       "itself, or else " CONVERT_IT);
+                       "it is stream-optimised; if it is the only extent, use this file "
+                       "directly, or else " CONVERT_IT);
     /* VirtualBox rounds the size in the header up to a grain. */
     if (h.virtual_bytes == 0 ||
         (bytes > 0 && (h.virtual_bytes < bytes || h.virtual_bytes - bytes >= h.grain_bytes)))
         return dc_fail(err, DC_CORRUPT, 0,
-                       "it holds %" PRIu64 " bytes of a disk, and the descriptor says %" PRIu64
-                       "; check that both are of the same image",
+                       "it contains %" PRIu64
+                       " bytes of the disk, but the descriptor specifies %" PRIu64
+                       "; check that both belong to the same image",
                        h.virtual_bytes, bytes);
     if (h.dir_off == DC_VMDK_DIR_IN_END)
-        return dc_fail(err, DC_CORRUPT, 0, "its header names no grain directory");
+        return dc_fail(err, DC_CORRUPT, 0, "its header specifies no grain directory");
     if (bytes > 0)
         h.virtual_bytes = bytes;
     *ret = h;
@@ -274,8 +276,8 @@ int dc_vmdk_parse_footer(const void *end_bytes, struct dc_vmdk_header *h, uint64
         dc_vmdk_marker(h, footer + DC_VMDK_SECTOR, 0, &last, &ignored) != 0 ||
         last.kind != DC_VMDK_MARK_END)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VMDK image has no footer at its end, where its grain directory is "
-                       "named; fetch the image again");
+                       "the VMDK image has no footer at its end to locate its grain directory; "
+                       "fetch the image again");
     sparse_parse(footer, &f);
     if (f.virtual_bytes != h->virtual_bytes || f.grain_bytes != h->grain_bytes ||
         f.table_entries != h->table_entries || f.compression != h->compression)
@@ -283,8 +285,8 @@ int dc_vmdk_parse_footer(const void *end_bytes, struct dc_vmdk_header *h, uint64
                        "the header and the footer of the VMDK image contradict each other");
     if (f.dir_off == DC_VMDK_DIR_IN_END)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "neither the header nor the footer of the VMDK image names its grain "
-                       "directory");
+                       "neither the header nor the footer of the VMDK image specifies its "
+                       "grain directory");
     if (dc_vmdk_check(&f, file_bytes, err) != 0)
         return -1;
     *h = f;
@@ -304,7 +306,7 @@ static int check_file_range(const struct dc_vmdk_header *h, uint64_t file_bytes,
     if (off >= file_bytes || len > file_bytes - off)
         return dc_fail(err, DC_CORRUPT, 0,
                        "%s %" PRIu64 " of the VMDK image is at %" PRIu64
-                       ", and the file ends at %" PRIu64 "; fetch the image again",
+                       ", but the file ends at %" PRIu64 "; fetch the image again",
                        what, which, off, file_bytes);
     return 0;
 }
@@ -375,13 +377,13 @@ int dc_vmdk_marker(const struct dc_vmdk_header *h, const uint8_t bytes[DC_VMDK_M
     }
     if (value >= h->virtual_bytes || value % h->grain_bytes != 0)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the VMDK image has a grain at %" PRIu64 " for the disk's byte %" PRIu64
-                       ", where no grain begins",
+                       "the VMDK image has a grain at %" PRIu64 " for disk offset %" PRIu64
+                       ", which is not the start of a grain",
                        at, value);
     if (size > 2 * h->grain_bytes - DC_VMDK_GRAIN_HEAD)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the VMDK image has a compressed grain of %" PRIu32 " bytes at %" PRIu64
-                       "; unpacked it has %" PRIu64,
+                       "; its uncompressed size is %" PRIu64,
                        size, at, h->grain_bytes);
     *ret = (struct dc_vmdk_marker){.kind = DC_VMDK_MARK_GRAIN, .guest = value, .bytes = size};
     return 0;

@@ -152,7 +152,7 @@ static int order_check(const struct vmdk_stream *s, struct dc_err *err)
     if (s->grain.guest >= s->next)
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the grains of the VMDK image are out of order (the disk's byte %" PRIu64
+                   "the grains of the VMDK image are out of order (disk offset %" PRIu64
                    " comes after %" PRIu64 "), so it cannot be read as a stream; %s",
                    s->grain.guest, s->next, s->advice);
 }
@@ -242,8 +242,8 @@ static int grain_unpack(struct vmdk_stream *s, void *out, uint64_t len, struct d
     if (dc_block_decoder_run(s->decoder, get_input(s) + DC_VMDK_GRAIN_HEAD,
                              (size_t)s->grain.bytes, out, (size_t)len, (size_t)s->h.grain_bytes,
                              err) != 0)
-        return dc_wrap(err, "grain of the disk's byte %" PRIu64 ", at %" PRIu64, s->next,
-                       s->pos);
+        return dc_wrap(err, "grain for disk offset %" PRIu64 ", at file offset %" PRIu64,
+                       s->next, s->pos);
     s->missing -= hash_sector_number(s->pos / DC_VMDK_SECTOR);
     s->skip = dc_align_up(bytes, DC_VMDK_SECTOR) - bytes;
     consume_input(s, (size_t)bytes);
@@ -396,7 +396,7 @@ int vmdk_stream_open(struct dc_stage *up, const struct dc_vmdk_header *h,
     if (h->grain_bytes < options->block)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the VMDK image has grains of %" PRIu64
-                       " bytes, and the target blocks of %" PRIu32
+                       " bytes, and the target has blocks of %" PRIu32
                        ", so it cannot be read as a stream; %s",
                        h->grain_bytes, options->block, options->advice);
     if (h->dir_off != DC_VMDK_DIR_IN_END)

@@ -233,7 +233,7 @@ static enum io_request_next slot_fail(const struct io_request *s, int res, uint6
     if (io_request_err_kind(sys) == DC_NO_SPACE)
         (void)dc_fail(err, DC_NO_SPACE, sys,
                       "the storage of the volume is full at byte %" PRIu64
-                      " of the image; make room there or use a larger volume",
+                      " of the image; free up space, or use a larger volume",
                       s->off + s->done);
     else
         (void)dc_fail(err, DC_DEVICE, sys,

@@ -119,7 +119,7 @@ static int piece_read(const struct dc_readback *rb, char *buf, uint64_t off, siz
             return dc_fail(err, DC_DEVICE, errno, "read back %zu bytes at %" PRIu64, want - got,
                            off + got);
         if (n == 0 && rb->device)
-            return dc_fail(err, DC_DEVICE, 0, "read back: the device ends at %" PRIu64,
+            return dc_fail(err, DC_DEVICE, 0, "read back: the device ends at byte %" PRIu64,
                            off + got);
         if (n == 0)
             break;
@@ -189,9 +189,8 @@ static int sums_compare(const struct dc_readback *rb, struct dc_err *err)
     if (dc_sum_same(&rb->sum, &rb->want))
         return 0;
     return dc_fail(err, DC_DEVICE, 0,
-                   "what was read back differs from what was written: of %" PRIu64
-                   " bytes the checksum is %s, expected %s; do not use the volume, and check "
-                   "its storage",
+                   "the data read back differs from the data written: the checksum of %" PRIu64
+                   " bytes is %s, expected %s; do not use the volume, and check its storage",
                    rb->bytes, dc_sum_text(&rb->sum, got), dc_sum_text(&rb->want, want));
 }
 

@@ -24,7 +24,7 @@ void dc_sink_silence_fallback(void)
 void dc_sink_log_fallback(const char *reason)
 {
     if (!atomic_flag_test_and_set(&fallback_logged))
-        dc_log(DC_LOG_INFO, "sink", "no io_uring here: writing with threads",
+        dc_log(DC_LOG_INFO, "sink", "io_uring is not available: writing with threads",
                {"reason", reason});
 }
 

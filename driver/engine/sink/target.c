@@ -156,10 +156,10 @@ int dc_target_open_device(const char *path, struct dc_target *ret, struct dc_err
 
     dc_autoclose int fd = open_direct(path, O_EXCL, 0, &direct);
     if (fd < 0 && errno == EBUSY)
-        return dc_fail(err, DC_BUSY, 0,
-                       "device %s is mounted or held by another program; it must be free to be "
-                       "filled",
-                       path);
+        return dc_fail(
+            err, DC_BUSY, 0,
+            "device %s is mounted or held by another program; unmount it, or stop that program",
+            path);
     if (fd < 0)
         return dc_fail(err, DC_DEVICE, errno, "open device %s", path);
     if (ioctl(fd, BLKGETSIZE64, &size) != 0 || ioctl(fd, BLKSSZGET, &block) != 0)
@@ -197,7 +197,7 @@ void dc_target_report_stall(struct dc_fill_progress *p)
     p->waits_for = DC_WAIT_TARGET;
     (void)snprintf(p->waits, sizeof p->waits,
                    "the target has completed no write or flush for %d s or more; unless it is "
-                   "that slow, its pool is full or its server is down",
+                   "that slow, its storage pool is full or its server is down",
                    DC_TARGET_STALL_S);
 }
 
@@ -231,9 +231,10 @@ static int reject_loop_backing_file(const char *path, const struct stat *file,
 
     while (d && (e = readdir(d))) {
         if (strncmp(e->d_name, "loop", 4) == 0 && is_loop_backing_file(e->d_name, file))
-            return dc_fail(err, DC_BUSY, 0,
-                           "%s backs /dev/%s; detach it, or fill the device instead", path,
-                           e->d_name);
+            return dc_fail(
+                err, DC_BUSY, 0,
+                "%s is the backing file of /dev/%s; detach it, or write to the device instead",
+                path, e->d_name);
     }
     return 0;
 }
@@ -416,8 +417,8 @@ static int fail_no_space(const struct dc_target *t, uint64_t bytes, struct dc_er
     /* No errno, to indicate a size problem rather than full storage. */
     return dc_fail(err, DC_NO_SPACE, 0,
                    "the file needs %" PRIu64 " bytes (%s) and its file system has %" PRIu64
-                   " (%s) of free space; make room there, or leave out "
-                   "--preallocate (decant copy) or preallocation",
+                   " (%s) of free space; free up space, or omit --preallocate (decant copy) or "
+                   "preallocation",
                    bytes, dc_size_text(bytes, need), left, dc_size_text(left, have));
 }
 
@@ -449,10 +450,10 @@ int dc_target_preallocate(struct dc_target *t, uint64_t bytes, bool *ret_done,
          * data.
          */
         if (ftruncate(t->fd, st.st_size) != 0)
-            return dc_fail(err, DC_DEVICE, errno, "give space back");
+            return dc_fail(err, DC_DEVICE, errno, "release the target's space");
         if (io_request_err_kind(rc) == DC_NO_SPACE)
             return fail_no_space(t, bytes, err);
-        return dc_fail(err, DC_DEVICE, rc, "take %" PRIu64 " bytes of space", bytes);
+        return dc_fail(err, DC_DEVICE, rc, "allocate %" PRIu64 " bytes of space", bytes);
     }
     t->keep_space = true;
     *ret_done = true;

@@ -72,8 +72,9 @@ static int piece_read(const struct dc_target_copy *r, char *buf, uint64_t off, u
     const ssize_t got = dc_target_read(&r->from, buf, want, off);
 
     if (got < 0)
-        return dc_fail(err, DC_DEVICE, errno, "read %zu bytes at %" PRIu64 " to share them",
-                       want, off);
+        return dc_fail(err, DC_DEVICE, errno,
+                       "read %zu bytes at %" PRIu64 " to copy them to another volume", want,
+                       off);
     memset(buf + got, 0, want - (size_t)got);
     return 0;
 }

@@ -93,7 +93,7 @@ static int submit_failed(struct sink_uring *u, int rc, struct dc_err *err)
         u->w.sync_res = rc;
     }
     u->w.k.in_flight -= DC_MIN(u->w.k.in_flight, left);
-    return dc_fail(err, DC_DEVICE, -rc, "give requests to the kernel");
+    return dc_fail(err, DC_DEVICE, -rc, "submit requests to the kernel");
 }
 
 /*

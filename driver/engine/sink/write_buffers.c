@@ -406,7 +406,7 @@ enum dc_sync write_buffers_sync(struct dc_sink *k, struct dc_err *err)
     if (w->sync == SYNC_REQUESTED)
         return DC_SYNC_WAIT;
     if (w->failed) {
-        (void)dc_fail(err, DC_DEVICE, 0, "no flush after a failed write");
+        (void)dc_fail(err, DC_DEVICE, 0, "cannot flush after a failed write");
         return DC_SYNC_FAIL;
     }
     w->sync = SYNC_REQUESTED;

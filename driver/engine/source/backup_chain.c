@@ -258,7 +258,7 @@ static int chain_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc
 
     if (!s->src.has_info || len != UINT64_MAX || !starts_block(&s->src, off))
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "a chain can only be read from a block to its end");
+                       "a backup chain can only be read from a block boundary to its end");
     dc_stage_close(dc_steal(s->blocks));
     s->reader = NULL;
     s->earlier_retries = s->src.retries;

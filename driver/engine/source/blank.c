@@ -64,8 +64,9 @@ int dc_source_blank_open(struct dc_loop *loop, const struct dc_source_spec *spec
     (void)loop;
     (void)waker; /* This source never returns DC_PULL_WAIT. */
     if (spec->blank_bytes == 0)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "a blank source of 0 bytes; expected the size that the volume gets");
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "the blank source has a size of 0 bytes; specify the size of the volume");
 
     struct source_blank *s = calloc(1, sizeof *s);
     if (!s)

@@ -39,8 +39,8 @@ int stored_checksum_end(struct stored_checksum *c, struct dc_source *src, struct
     if (!strchr(c->wanted, ':') || strcmp(src->digest, c->wanted) == 0)
         return 0;
     (void)dc_fail(err, DC_CORRUPT, 0,
-                  "the checksum of the source is %s, expected %s; it is another backup, or the "
-                  "checksum is not that of the encrypted file or index",
+                  "the checksum of the source is %s, expected %s; check that this is the right "
+                  "backup, and that the checksum is that of the encrypted file or index",
                   src->digest, c->wanted);
     return dc_err_set_checksum_differs(err);
 }

@@ -126,11 +126,11 @@ int dc_disk_search_entry(struct dc_disk_search *s, const char *path, enum dc_tar
         !is_wanted(s, clean))
         return 0;
     if (s->found[0])
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the image has more than one file below /" DIRECTORY
-                       "/: %.100s and %.100s; name one of them as disk, without /" DIRECTORY
-                       "/",
-                       s->found, clean);
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the image has more than one file below /" DIRECTORY
+            "/: %.100s and %.100s; select one with the disk option, without /" DIRECTORY "/",
+            s->found, clean);
     if (type != DC_TAR_FILE)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "%.200s in the image is a link or a device; expected the disk itself, a "
@@ -164,16 +164,15 @@ int dc_disk_search_end(const struct dc_disk_search *s, const char *image, struct
     if (s->wanted && s->wanted[0] == '/' &&
         !dc_path_is_under(s->wanted + 1, DIRECTORY, strlen(DIRECTORY)))
         return dc_fail(err, DC_NOT_FOUND, 0,
-                       "%s is not looked for in the image %s: only files below /" DIRECTORY
-                       "/ are read, as in a containerDisk; "
-                       "build the image with the disk there",
+                       "%s cannot be imported from the image %s: only files below /" DIRECTORY
+                       "/ are read, as in a containerDisk; build the image with the disk there",
                        s->wanted, image);
     if (s->wanted && s->wanted[0])
         return dc_fail(err, DC_NOT_FOUND, 0, "the image %s has no file %s%s", image,
                        s->wanted[0] == '/' ? "" : "/" DIRECTORY "/", s->wanted);
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the image %s has no disk: expected one file below /" DIRECTORY "/, as in a "
-                   "containerDisk; name another image",
+                   "the image %s has no disk: expected one file below /" DIRECTORY
+                   "/, as in a containerDisk; use another image",
                    image);
 }
 

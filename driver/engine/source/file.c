@@ -191,7 +191,8 @@ static enum dc_pull file_pull(struct dc_stage *st, struct dc_span *span, struct 
     }
     if (n == 0) {
         (void)dc_fail(err, DC_CHANGED, 0,
-                      "the source ended at %" PRIu64 " bytes and had %" PRIu64 " at the start",
+                      "the source ended at %" PRIu64 " bytes, but had %" PRIu64
+                      " when it was opened",
                       s->pos, s->end);
         return DC_PULL_FAIL;
     }

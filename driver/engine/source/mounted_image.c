@@ -113,11 +113,10 @@ static int explain_permission_error(const char *path, const struct dc_reference 
     if (err->kind != DC_DENIED)
         return -1;
     dc_err_clear(err);
-    return dc_fail(
-        err, DC_DENIED, 0,
-        "%.100s in the image %s may be read by its owner alone; make the image with a "
-        "disk that belongs to user 107, or that everybody may read",
-        strstr(path, "/" DIRECTORY "/"), dc_reference_text(image, name));
+    return dc_fail(err, DC_DENIED, 0,
+                   "%.100s in the image %s is readable only by its owner; rebuild the image "
+                   "with a disk that belongs to user 107 or is world-readable",
+                   strstr(path, "/" DIRECTORY "/"), dc_reference_text(image, name));
 }
 
 int dc_source_mounted_image_open(struct dc_loop *loop, const struct dc_source_spec *spec,

@@ -131,7 +131,7 @@ static int apply_block_sizes(struct source_nbd *s)
 
     if ((least & (least - 1)) != 0 || least > 64 * DC_KIB || most < least)
         return dc_fail(&s->err, DC_UNSUPPORTED, 0,
-                       "%s takes requests of %" PRIu64 " to %" PRIu64
+                       "%s requires requests of %" PRIu64 " to %" PRIu64
                        " bytes, which NBD does not allow",
                        s->url.name, least, most);
     while (grain > most)

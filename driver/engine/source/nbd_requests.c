@@ -70,7 +70,7 @@ void source_nbd_set_error(struct source_nbd *s, const char *what)
     int sys = nbd_get_errno();
     /* Not our text: libnbd prefixes its message with a function name, which is skipped. */
     const char *why = nbd_get_error(), *inner = why ? strstr(why, ": ") : NULL;
-    const char *advice = sys == ENOENT ? "; list what it has with: nbdinfo --list" : "";
+    const char *advice = sys == ENOENT ? "; list its exports with: nbdinfo --list" : "";
     enum dc_err_kind kind = sys == ENOENT                                     ? DC_NOT_FOUND
                             : sys == EPERM || sys == EACCES || sys == ENOTSUP ? DC_DENIED
                                                                               : DC_REMOTE;

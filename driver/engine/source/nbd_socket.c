@@ -137,10 +137,8 @@ static int connect_host(const struct nbd_socket *c, struct dc_err *err)
         if (dc_addresses_allow(c->policy, a->ai_addr, &rule))
             fd = connect_to(c, a->ai_addr, a->ai_addrlen, err);
         else
-            (void)dc_fail(
-                err, DC_DENIED, 0,
-                "%s has the address %s, which may not be read from: it is denied by %s",
-                c->url.host, dc_address_text(a->ai_addr, text), rule);
+            (void)dc_fail(err, DC_DENIED, 0, "%s has the address %s, which is denied by %s",
+                          c->url.host, dc_address_text(a->ai_addr, text), rule);
     }
     freeaddrinfo(list);
     return fd;
@@ -179,13 +177,14 @@ static int start_tls(int fd, char greeting[GREETING], struct dc_err *err)
     unsigned char reply[20], flags[4] = {0};
 
     if (!read_all(fd, greeting, GREETING) || memcmp(greeting, "NBDMAGICIHAVEOPT", 16) != 0)
-        return dc_fail(err, DC_REMOTE, 0, "the server does not speak NBD with TLS");
+        return dc_fail(err, DC_REMOTE, 0, "the server does not support NBD with TLS");
     flags[3] = (unsigned char)greeting[17] & FLAGS;
     if (!write_all(fd, flags, sizeof flags) || !write_all(fd, option, sizeof option) ||
         !read_all(fd, reply, sizeof reply) || memcmp(reply, magic, sizeof magic) != 0)
         return dc_fail(err, DC_REMOTE, 0, "the server closed the connection before TLS");
     if (dc_be32(reply + 12) != 1) /* 1 is NBD_REP_ACK. */
-        return dc_fail(err, DC_DENIED, 0, "the server has no TLS; use nbd:// if that is right");
+        return dc_fail(err, DC_DENIED, 0,
+                       "the server does not support TLS; use nbd:// to connect without it");
     return 0;
 }
 

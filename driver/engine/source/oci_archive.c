@@ -155,10 +155,10 @@ static const struct archive_blob *find_blob(const struct oci_archive *a, const c
     }
     if (!digest[0])
         (void)dc_fail(err, DC_UNSUPPORTED, 0,
-                      "the archive has no index.json; expected an OCI image, as \"skopeo copy "
-                      "... oci-archive:FILE\" writes it");
+                      "the archive has no index.json; expected an OCI image, as written by "
+                      "\"skopeo copy ... oci-archive:FILE\"");
     else
-        (void)dc_fail(err, DC_CORRUPT, 0, "the archive lacks the part %s of its image", digest);
+        (void)dc_fail(err, DC_CORRUPT, 0, "the archive lacks the blob %s of its image", digest);
     return NULL;
 }
 
@@ -172,7 +172,7 @@ static int check_digest(const char *wanted, const void *data, size_t len,
     if (dc_oci_digest_of(data, len, wanted, digest, err) != 0)
         return -1;
     if (wanted[0] && strcmp(digest, wanted) != 0)
-        return dc_fail(err, DC_CORRUPT, 0, "a part of the image has the digest %s, expected %s",
+        return dc_fail(err, DC_CORRUPT, 0, "a blob of the image has the digest %s, expected %s",
                        digest, wanted);
     (void)snprintf(ret, DC_OCI_DIGEST, "%.135s", digest);
     return 0;
@@ -187,7 +187,8 @@ int oci_archive_get(const struct oci_archive *a, const char *digest, json_t **re
     if (!b)
         return -1;
     if (b->len > DOCUMENT_MAX)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "a document of the image has more than 1 MiB");
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "a manifest or configuration of the image is larger than 1 MiB");
     dc_autofree char *text = malloc((size_t)b->len + 1);
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "document of an image");
@@ -217,8 +218,8 @@ static enum dc_pull blob_pull(struct dc_stage *st, struct dc_span *span, struct 
                 (size_t)DC_MIN(left, (uint64_t)span->cap), &n, err) != 0)
         return DC_PULL_FAIL;
     if (n == 0) {
-        (void)dc_fail(err, DC_CORRUPT, 0, "the archive is cut: %" PRIu64 " bytes are missing",
-                      left);
+        (void)dc_fail(err, DC_CORRUPT, 0,
+                      "the archive is truncated: %" PRIu64 " bytes are missing", left);
         return DC_PULL_FAIL;
     }
     span->kind = DC_SPAN_DATA;

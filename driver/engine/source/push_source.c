@@ -139,14 +139,14 @@ static int check_put(const struct dc_push_source *in, uint64_t off, uint64_t len
 
     if (off != get_wanted_offset(in))
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "byte %" PRIu64 " was sent, and byte %" PRIu64 " is wanted", off,
+                       "byte %" PRIu64 " was sent, but byte %" PRIu64 " is expected next", off,
                        get_wanted_offset(in));
     if (!dc_add(off, len, &end) || (in->total > 0 && end > in->total) || end > INT64_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the upload has %" PRIu64 " bytes, and more than that were sent",
+                       "the upload's declared size is %" PRIu64 " bytes, but more were sent",
                        in->total);
     if (len > 0 && in->ended)
-        return dc_fail(err, DC_BAD_INPUT, 0, "the upload was ended at byte %" PRIu64,
+        return dc_fail(err, DC_BAD_INPUT, 0, "the upload already ended at byte %" PRIu64,
                        get_wanted_offset(in));
     return 0;
 }
@@ -190,8 +190,9 @@ int dc_push_source_set_total(struct dc_push_source *in, uint64_t total, struct d
         in->total = total;
     else if (in->total != total)
         rc = dc_fail(err, DC_PRECONDITION, 0,
-                     "the upload was begun with %" PRIu64 " bytes in all (0: not known), and "
-                     "now %" PRIu64 " are announced; resume with the same data, or start over",
+                     "the upload started with a total size of %" PRIu64
+                     " bytes (0 means unknown), but this request declares %" PRIu64
+                     "; resume with the same data, or start over",
                      in->total, total);
     dc_monitor_unlock(&in->monitor);
     return rc;
@@ -263,8 +264,8 @@ int dc_push_source_end(struct dc_push_source *in, struct dc_err *err)
     dc_monitor_lock(&in->monitor);
     if (in->total > 0 && get_wanted_offset(in) < in->total)
         rc = dc_fail(err, DC_BAD_INPUT, 0,
-                     "the upload ended at byte %" PRIu64 " and %" PRIu64
-                     " were announced; resume from there, or start over",
+                     "the upload ended at byte %" PRIu64 ", but its declared size is %" PRIu64
+                     "; resume from there, or start over",
                      get_wanted_offset(in), in->total);
     if (rc == 0) {
         in->ended = true;
@@ -415,7 +416,7 @@ int dc_source_push_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     if (dc_broker())
         return dc_broker()->open_inlet(ops->name, &waker, ret, err);
     if (!spec->inlet)
-        return dc_fail(err, DC_BAD_INPUT, 0, "the source has no inlet");
+        return dc_fail(err, DC_BAD_INPUT, 0, "the upload source has no input");
     struct source_push *s = calloc(1, sizeof *s);
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "upload source");

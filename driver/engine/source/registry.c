@@ -321,7 +321,8 @@ static int handle_image_index(struct source_registry *s, const json_t *index,
     char platform[DC_PLATFORM];
 
     if (s->step != STEP_VERSION)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "the image has an index inside an index");
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the image has nested indexes, which are not supported");
     (void)snprintf(platform, sizeof platform, "%s", s->image.platform);
     if (!platform[0])
         dc_get_host_platform(platform);

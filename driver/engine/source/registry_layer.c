@@ -74,8 +74,8 @@ static int check_digest(const struct registry_layer *l, struct dc_err *err)
     if (strcmp(digest, l->blob->digest) == 0)
         return 0;
     return dc_fail(err, DC_CORRUPT, 0,
-                   "a layer of the image has the digest %.71s, expected %.71s; the image is "
-                   "damaged in the registry, or on the way: push it again",
+                   "a layer of the image has the digest %.71s, expected %.71s; the image was "
+                   "damaged in the registry or in transit: push it again",
                    digest, l->blob->digest);
 }
 

@@ -34,7 +34,7 @@ static char *replace_name(const char *url, const char *name, struct dc_err *err)
 
     /* Without a path, `name` would replace the host. */
     if (directory <= strcspn(url, "/") + strlen("//")) {
-        (void)dc_fail(err, DC_BAD_INPUT, 0, "the url has no path; expected that of a file");
+        (void)dc_fail(err, DC_BAD_INPUT, 0, "the url has no path; expected the URL of a file");
         return NULL;
     }
     (void)dc_buf_add(&made, url, directory);
@@ -55,8 +55,8 @@ static char *locate_object(const char *url, const char *name, struct dc_err *err
         !(strstr(object.query, "versionId=") || strstr(object.query, "generation=")))
         return replace_name(url, name, err);
     (void)dc_fail(err, DC_UNSUPPORTED, 0,
-                  "the url names a version of one object, and which version of this one "
-                  "belongs to it is not known; leave the version out, or put all into a tar");
+                  "the url specifies an object version, so the matching version of this file "
+                  "is unknown; remove the version, or pack all files into a tar");
     return NULL;
 }
 
@@ -116,11 +116,10 @@ static char *locate_file(const char *path, const char *name, struct dc_err *err)
         (void)dc_fail(err, errno == EACCES ? DC_DENIED : DC_NOT_FOUND, errno, "open %s", given);
     else if (!S_ISREG(st.st_mode) || !(is_in_same_directory(real, directory, true) ||
                                        is_in_same_directory(real, path, false)))
-        (void)dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "%s is not a regular file, or is a link out of its folder; put the file itself "
-            "there",
-            given);
+        (void)dc_fail(err, DC_UNSUPPORTED, 0,
+                      "%s is not a regular file, or is a link that leads out of its directory; "
+                      "put the file itself there",
+                      given);
     else
         return dc_steal(real);
     return NULL;

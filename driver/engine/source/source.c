@@ -46,8 +46,7 @@ static int open_kind(struct dc_loop *loop, const struct dc_source_spec *spec,
         if (kinds[i].kind == spec->kind)
             return kinds[i].open(loop, spec, options, waker, ret, err);
     }
-    return dc_fail(err, DC_UNSUPPORTED, 0, "sources of kind %d are not known here",
-                   (int)spec->kind);
+    return dc_fail(err, DC_UNSUPPORTED, 0, "unknown source kind %d", (int)spec->kind);
 }
 
 static int open_encrypted(struct dc_loop *loop, const struct dc_source_spec *spec,
@@ -59,8 +58,9 @@ static int open_encrypted(struct dc_loop *loop, const struct dc_source_spec *spe
     struct dc_source *source;
 
     if (!dc_source_has_trait(spec, DC_TRAIT_KEY))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "a key is for a backup in a bucket, on a web server or in a file");
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "a key applies only to a backup in a bucket, on a web server or in a file");
     stored.key = NULL;
     as_stored.max_kept_buffers = 0;
     as_stored.total_bytes = 0;

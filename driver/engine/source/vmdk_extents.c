@@ -96,10 +96,10 @@ static enum dc_pull fail_probe(const struct extent_files *s, const struct dc_vmd
 
     if (why.kind != DC_NOT_FOUND && !signs)
         return fail_extent(x, err);
-    (void)dc_wrap(err, "the VMDK descriptor needs the file %.150s beside it%s", x->name,
-                  signs ? " (a url that is signed for one file gives no other: put all into a "
-                          "tar)"
-                        : "");
+    (void)dc_wrap(
+        err, "the VMDK descriptor needs the file %.150s next to it%s", x->name,
+        signs ? " (a signed URL gives access to one file only: pack all files into a tar)"
+              : "");
     return DC_PULL_FAIL;
 }
 
@@ -133,14 +133,14 @@ static int record_extent_info(struct extent_files *s, struct dc_vmdk_extent *x,
             "into a tar, and serve that");
     if (x->kind == DC_EXTENT_FLAT && bytes < x->offset + x->bytes)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "it has %" PRIu64 " bytes, and the descriptor says %" PRIu64
+                       "it has %" PRIu64 " bytes, but the descriptor specifies %" PRIu64
                        "; fetch the file again",
                        bytes, x->offset + x->bytes);
     if (x->kind == DC_EXTENT_SPARSE &&
         dc_vmdk_extent_parse(s->head, s->have, bytes, x->bytes, &x->header, err) != 0)
         return -1;
     if (bytes > INT64_MAX - s->src.info.served_bytes)
-        return dc_fail(err, DC_CORRUPT, 0, "it has %" PRIu64 " bytes, which no file has",
+        return dc_fail(err, DC_CORRUPT, 0, "it has an invalid size of %" PRIu64 " bytes",
                        bytes);
     x->file_bytes = bytes;
     x->seekable = file->info.seekable;
@@ -219,8 +219,8 @@ enum dc_pull dc_source_extents_probe(struct dc_source *src, struct dc_err *err)
     }
     if (src->info.served_bytes == 0) {
         (void)dc_fail(err, DC_UNSUPPORTED, 0,
-                      "the VMDK descriptor names only zeros; for an empty disk, use the source "
-                      "blank");
+                      "the VMDK descriptor lists only ZERO extents; for an empty disk, use a "
+                      "blank source");
         return DC_PULL_FAIL;
     }
     src->has_info = src->info.seekable = true;
@@ -306,7 +306,8 @@ static enum dc_pull pull_file(struct extent_files *s, struct dc_span *span, stru
     memcpy(s->src.wait_reason, s->file->wait_reason, sizeof s->src.wait_reason);
     s->src.buffered = s->file->buffered;
     if (got == DC_PULL_END) {
-        (void)dc_fail(err, DC_CHANGED, 0, "it ends at byte %" PRIu64 ", and had %" PRIu64,
+        (void)dc_fail(err, DC_CHANGED, 0,
+                      "it ends at byte %" PRIu64 ", but its earlier size was %" PRIu64,
                       s->file_pos, s->extent->file_bytes);
         return DC_PULL_FAIL;
     }

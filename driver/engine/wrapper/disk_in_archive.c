@@ -464,11 +464,10 @@ static enum dc_pull begin_chunk(struct wrapper *w, struct dc_err *err)
     dc_archive_member_unref(chunk);
     if (number == w->chunks++)
         return got;
-    (void)dc_fail(
-        err, DC_UNSUPPORTED, 0,
-        "the archive has chunk %u of %.200s where chunk %u should be; check that none "
-        "is missing, and join all pieces in their order with cat",
-        number, w->choice.first, w->chunks - 1);
+    (void)dc_fail(err, DC_UNSUPPORTED, 0,
+                  "the archive has chunk %u of %.200s where chunk %u should be; check that "
+                  "none is missing, and join all pieces in order with cat",
+                  number, w->choice.first, w->chunks - 1);
     return DC_PULL_FAIL;
 }
 

@@ -103,8 +103,8 @@ int dc_wrapper_open_known(struct dc_stage *up, const struct dc_wrapper_options *
 /* --- Multi-file disks --- */
 
 #define DC_JOIN_CHUNKS                                                                         \
-    "%.200s is a chunk of a disk, and only VMDK images in a tar are read so; join all pieces " \
-    "in their order with cat, and give the result"
+    "%.200s is a chunk of a disk, which is supported only for VMDK images in a tar; join all " \
+    "pieces in order with cat, and use the result"
 
 /*
  * Call once the disk is known to be a single file. A stream stops after a possible VMDK

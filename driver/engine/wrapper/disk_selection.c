@@ -62,8 +62,8 @@ static int reject_split_disk(const struct disk_selection *c, const char *path, b
         !(named ? dc_names_share_split_file(path, skip_dot_slash(c->wanted)) : piece.of_disk))
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the archive holds a disk in pieces, such as %.150s; %s", path,
-                   piece.advice);
+                   "the archive contains a disk that is split into pieces, such as %.150s; %s",
+                   path, piece.advice);
 }
 
 /*
@@ -207,23 +207,23 @@ int disk_selection_check(const struct disk_selection *c, const char *what, struc
     if (c->omitted > 0)
         (void)snprintf(more, sizeof more, " and %zu more", c->omitted);
     if (c->disks > 1 && c->wanted && c->wanted[0])
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the %s holds %.200s more than once; unpack it, and give the version that you want",
-            what, c->wanted);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the %s contains %.200s more than once; unpack it, and use the version "
+                       "that you want",
+                       what, c->wanted);
     if (c->disks > 1)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the %s holds several disks: %s%s; " DC_SELECT_DISK_ADVICE, what,
+                       "the %s contains several disks: %s%s; " DC_SELECT_DISK_ADVICE, what,
                        c->names, more);
     if (c->files == 0)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "the %s holds no file; expected a disk image",
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the %s contains no file; expected a disk image",
                        what);
     if (c->wanted && c->wanted[0])
-        return dc_fail(err, DC_NOT_FOUND, 0, "the %s has no file %.100s; it holds: %s%s", what,
-                       c->wanted, c->names, more);
+        return dc_fail(err, DC_NOT_FOUND, 0, "the %s has no file %.100s; it contains: %s%s",
+                       what, c->wanted, c->names, more);
     if (c->image)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the %s is a container image; to read the disk in it, give "
+                       "the %s is a container image; to read the disk in it, use "
                        "oci-archive:PATH (decant copy), or push it to a registry (Import)",
                        what);
     return dc_with_problem(

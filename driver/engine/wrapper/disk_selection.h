@@ -12,14 +12,13 @@
 #include "decode/tar_reader.h"
 #include "wrapper/ova.h"
 
-#define DC_SELECT_DISK_ADVICE "name the one to take with --disk (decant copy) or disk (Import)"
-#define DC_NO_DESCRIPTOR                                                                 \
-    "the archive holds extents of a VMDK image, and not its descriptor, the small file " \
-    "%.200s; "                                                                           \
-    "pack that with them"
-#define DC_NOT_A_DESCRIPTOR                                                                 \
-    "%.150s is not a descriptor, and the archive has files that are named as its extents; " \
-    "unpack the archive, and give the disk that you want"
+#define DC_SELECT_DISK_ADVICE "select one with --disk (decant copy) or disk (Import)"
+#define DC_NO_DESCRIPTOR                                                                    \
+    "the archive contains extents of a VMDK image, but not its descriptor, the small file " \
+    "%.200s; pack that with them"
+#define DC_NOT_A_DESCRIPTOR                                                                   \
+    "%.150s is not a descriptor, but the archive has files that are named like its extents; " \
+    "unpack the archive, and use the disk that you want"
 
 /* Larger files are never treated as VMDK descriptors. */
 #define CHOICE_DESCRIPTOR_MAX (1024 * 1024u)

@@ -70,10 +70,9 @@ int dc_file_sum_compare(const struct dc_archive_member *disk, const char *digest
     if (strcmp(digest, disk->digest) == 0)
         return 0;
     return dc_fail(err, DC_CORRUPT, 0,
-                   "%.100s has another checksum than the archive's manifest (.mf) says: "
-                   "%.24s..., expected "
-                   "%.24s...; fetch it again. If the disk was changed on purpose, unpack the "
-                   "archive and give the disk itself",
+                   "%.100s does not match the checksum in the archive's manifest (.mf): "
+                   "%.24s..., expected %.24s...; fetch it again. If the disk was changed on "
+                   "purpose, unpack the archive and use the disk itself",
                    disk->name, digest, disk->digest);
 }
 

@@ -69,7 +69,7 @@ int content_seek(struct wrapper_content *c, uint64_t off, uint64_t len, struct d
 static enum dc_pull fail_truncated(const struct wrapper_content *c, struct dc_err *err)
 {
     (void)dc_fail(err, DC_CORRUPT, 0,
-                  "the archive ends inside %.200s: %" PRIu64 " bytes of that have come",
+                  "the archive ends inside %.200s: only %" PRIu64 " bytes of it were read",
                   c->disk->name, c->pos);
     return DC_PULL_FAIL;
 }

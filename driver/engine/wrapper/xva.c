@@ -82,8 +82,7 @@ static int list_images(const struct dc_xml *xml, struct xva_metadata *m, struct 
 
         if (m->n_images == DRIVES_MAX || m->n_cds == DRIVES_MAX)
             return dc_fail(err, DC_UNSUPPORTED, 0,
-                           "the XVA has more than %d disks; export one machine",
-                           DRIVES_MAX - 1);
+                           "the XVA has more than %d disks; export one VM", DRIVES_MAX - 1);
         if (strcmp(class, "VDI") == 0 && strcmp(type, "suspend") != 0)
             m->images[m->n_images++] =
                 (struct xva_object){get_text(object, "id"), get_text(snapshot, "name_label"),
@@ -123,12 +122,12 @@ static int fail_disk_selection(const struct xva_metadata *m, const char *wanted,
     }
     if (len == 0)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the XVA names no disk; export the machine with its disks");
+                       "the XVA lists no disk; export the VM with its disks");
     if (matches == 0)
-        return dc_fail(err, DC_NOT_FOUND, 0, "the XVA has no disk %.100s; it holds: %s", wanted,
-                       names);
+        return dc_fail(err, DC_NOT_FOUND, 0, "the XVA has no disk %.100s; it contains: %s",
+                       wanted, names);
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the XVA holds several disks: %s; " DC_SELECT_DISK_ADVICE, names);
+                   "the XVA contains several disks: %s; " DC_SELECT_DISK_ADVICE, names);
 }
 
 static int choose_disk(const char *text, const char *wanted, struct dc_archive_member *ret,
@@ -238,9 +237,10 @@ static enum dc_pull fail_truncated(const struct xva *x, struct dc_err *err)
     if (x->bytes == 0)
         (void)dc_fail(err, DC_CORRUPT, 0, "the XVA ends inside " METADATA AGAIN);
     else if (x->blocks == 0)
-        (void)dc_fail(err, DC_CORRUPT, 0,
-                      "the XVA has no data for %s: it is cut, or only metadata" AGAIN,
-                      x->directory);
+        (void)dc_fail(
+            err, DC_CORRUPT, 0,
+            "the XVA has no data for %s: it is truncated, or contains only metadata" AGAIN,
+            x->directory);
     else
         (void)dc_fail(err, DC_CORRUPT, 0,
                       "the XVA ends too early, after %" PRIu64 " of %" PRIu64

@@ -108,8 +108,8 @@ int zip_tail_parse(const uint8_t *tail, size_t len, struct zip_directory *ret,
     }
     return dc_fail(
         err, DC_CORRUPT, 0,
-        "the zip has no directory at its end: it is cut, or one of several parts; fetch it "
-        "again, or join the parts with: zip -s 0 PARTS.zip --out WHOLE.zip");
+        "the zip has no directory at its end: it is truncated, or one of several parts; fetch "
+        "it again, or join the parts with: zip -s 0 PARTS.zip --out WHOLE.zip");
 }
 
 int zip_end64_parse(const uint8_t *at, struct zip_directory *ret, struct dc_err *err)
@@ -207,10 +207,9 @@ enum dc_pull zip_unsized_read(struct zip_unsized *u, struct wrapper_reader *r, v
         u->stored += *ret_len;
     if (got != DC_PULL_END || u->ended)
         return got;
-    (void)dc_fail(
-        err, DC_CORRUPT, 0,
-        "the zip ends before the size of a file, which should follow its data; fetch it again, "
-        "or give it as a file or from a server that supports ranges");
+    (void)dc_fail(err, DC_CORRUPT, 0,
+                  "the zip ends before the size of a file, which should follow its data; fetch "
+                  "it again, or provide it as a file or from a server that supports ranges");
     return DC_PULL_FAIL;
 }
 

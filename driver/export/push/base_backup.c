@@ -102,7 +102,7 @@ static int end_block(struct reading *r, const struct dc_chain_block *block, stru
     if (memcmp(sha256, block->sha256, sizeof sha256) != 0)
         return dc_fail(err, DC_CHANGED, 0,
                        "%.200s was replaced or is damaged: the block at byte %" PRIu64
-                       " has another checksum",
+                       " has a different checksum",
                        o->index->objects[o->i].reference, block->off);
     r->block = find_block(o, r->block + 1, block->off + block->len);
     return 0;
@@ -468,8 +468,8 @@ int dc_base_index_read(const struct dc_store_directory *f, const char *since,
 {
     if (!dc_chain_is_name(since))
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "changes since \"%.100s\": expected the name of a directory next to "
-                       "that of the chain, with letters, digits, '.', '-' and '_'",
+                       "base backup \"%.100s\": expected the name of a directory next to the "
+                       "chain's directory, consisting of letters, digits, '.', '-' and '_'",
                        since);
     if (is_in_unlisted_directory(f->store)) {
         (void)dc_fail(why_not, DC_PRECONDITION, 0,

@@ -74,7 +74,8 @@ int dc_block_layout_init(struct dc_block_layout *l, const struct dc_tree_cuts *c
     const uint64_t if_full = fit_size(pieces, DC_CHAIN_BLOCKS_MAX);
 
     if (if_full > SIZE_MAX_PIECES)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "a chain is for disks of up to 512 TiB");
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "incremental backups support disks of up to 512 TiB");
     *l = (struct dc_block_layout){.pieces = pieces};
     if (cuts->blocks > 0 || size == 0) {
         l->size = l->overflow_size = cuts->blocks > 0 ? cuts->block_pieces : if_full;

@@ -190,7 +190,8 @@ static void sample_throughput(struct push *p, const struct lane *l)
     else if (!p->round.is_refused)
         dc_connection_tuner_update(&p->tuner, &look, p->n_lanes);
     dc_debug("push",
-             "%llu bytes a second, %llu of %llu ms without a part; %u connections from here on",
+             "%llu bytes per second, waited %llu of %llu ms for data; continuing with %u "
+             "connections",
              (unsigned long long)look.rate, (unsigned long long)p->round.starved_ms,
              (unsigned long long)taken_ms, p->tuner.connections);
     resize_part_pool(p);
@@ -371,7 +372,8 @@ static int begin_chain(struct push *p, struct dc_err *err)
     char whole_ending[16];
 
     if (!p->file.compressors)
-        return dc_fail(err, DC_PRECONDITION, 0, "a chain is compressed with zstd or gzip");
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "incremental backups must be compressed with zstd or gzip");
     p->versions = (struct dc_base_versions){.on_verified = on_base_verified, .arg = p};
     p->base = dc_standalone_resolve_base(&p->directory, s->changes_since, p->base_buffer,
                                          &p->new_chain);

@@ -37,7 +37,8 @@ static int make_marker_names(const char *name, const char *owner, char ret_mark[
     if (!dc_directory_is_plain_name(name) || strlen(name) >= DC_OWNER_TEXT ||
         !dc_directory_is_plain_name(owner) || strlen(owner) >= DC_OWNER_SIZE)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "expected an owner and a mark with letters, digits, '.', '-' and '_'");
+                       "expected an owner and a marker name that consist of letters, digits, "
+                       "'.', '-' and '_'");
     memcpy(ret_mark, name, strlen(name) + 1);
     (void)snprintf(ret_intent, NAME_SIZE, "%s_%s", name, owner);
     return 0;
@@ -287,8 +288,9 @@ int dc_owner_reserve(const struct dc_store_directory *f, const char *mark,
         return -1;
     if (!are_plain_names(wanted->objects, wanted->n_objects) ||
         !are_plain_names(wanted->absent, wanted->n_absent))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "expected names of objects with letters, digits, '.', '-' and '_'");
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "expected object names that consist of letters, digits, '.', '-' and '_'");
     int rc = strcmp(r.marker, DC_BACKUP_HOLD) == 0 ? reserve_hold(&r, ret, err)
                                                    : reserve(&r, ret, err);
     dc_buf_free(&r.text);
@@ -404,7 +406,7 @@ static int adopt_directory(struct removing *r, const struct dc_removal *w,
         return -1;
     r->text = strdup(r->made.data);
     if (!r->text)
-        return dc_fail(err, DC_NO_MEMORY, 0, "owner's mark");
+        return dc_fail(err, DC_NO_MEMORY, 0, "ownership marker");
     if (count_objects(r, err) != 0)
         return -1;
     if (w->unmarked_bytes == 0 || w->unmarked_bytes == r->found.bytes)
@@ -630,7 +632,7 @@ static int remove_marked(struct removing *r, const struct dc_removal *w, struct 
         if (err->kind != DC_DENIED || !r->may_hide)
             return -1;
         dc_log(DC_LOG_WARN, "push",
-               "the backup only gets delete markers, and its versions stay",
+               "the backup only gets delete markers, so its versions remain",
                {"error", err->msg});
         dc_err_clear(err);
         done = false;
@@ -653,8 +655,8 @@ static int remove_backup(struct removing *r, const struct dc_removal *w, struct 
     if (count_objects(r, err) != 0)
         return -1;
     if (r->found.has_hold && !is_hold) {
-        *ret = (struct dc_removed){.keep_reason = "it is held by its object " DC_BACKUP_HOLD,
-                                   .held = true};
+        *ret = (struct dc_removed){
+            .keep_reason = "it is on hold because of its object " DC_BACKUP_HOLD, .held = true};
         return 0;
     }
     if (w->is_locked && remove_versions(r, w, ret, &done, err) != 0)
@@ -748,7 +750,7 @@ static int rewrite_marker(struct removing *r, const struct dc_reservation *w,
         return 0;
     dc_marker_begin(&r->made, w->owner, w->owner_name);
     if (!dc_buf_adds(&r->made, objects))
-        return dc_fail(err, DC_NO_MEMORY, 0, "owner's mark");
+        return dc_fail(err, DC_NO_MEMORY, 0, "ownership marker");
     return write_text(r->directory, r->marker, &r->made, err);
 }
 

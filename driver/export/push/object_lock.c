@@ -24,8 +24,8 @@ static int check_date(const struct dc_store_directory *f, const char *name, stru
         return 0;
     dc_clock_rfc3339(f->lock.until_s * 1000, false, until);
     return dc_fail(err, DC_PRECONDITION, 0,
-                   "%s: the lock would have ended at %s, which has passed; store it again with "
-                   "a longer duration",
+                   "%s: the lock would have expired at %s, which is in the past; store it "
+                   "again with a longer duration",
                    dc_directory_object_path(f, name), until);
 }
 
@@ -40,8 +40,8 @@ static int check_clock(const struct dc_store_directory *f, struct dc_err *err)
     dc_clock_rfc3339(f->lock.until_s * 1000, false, until);
     dc_clock_rfc3339(now_s * 1000, false, now);
     return dc_fail(err, DC_PRECONDITION, 0,
-                   "a lock until %s would last longer than its duration, as the store's clock "
-                   "says %s; correct the clock that is wrong",
+                   "a lock until %s would last longer than its duration, because the store's "
+                   "clock shows %s; synchronise the clocks",
                    until, now);
 }
 
@@ -95,7 +95,7 @@ int dc_lock_version(const struct dc_store_directory *f, const char *name, const 
     if (check_date(f, name, err) != 0 || dc_lock_read(f, name, version, &is, err) != 0)
         return -1;
     if (is.until_s > 0 && is.compliance != f->lock.compliance)
-        return dc_fail(err, DC_EXISTS, 0, "%s has a lock of the mode %s; expected %s",
+        return dc_fail(err, DC_EXISTS, 0, "%s is locked in mode %s; expected %s",
                        dc_store_show(&set), dc_object_lock_mode(&is),
                        dc_object_lock_mode(&f->lock));
     if (!has_lock(&is, &f->lock) && (dc_store_run(&set, NULL, NULL, err) != 0 ||
@@ -104,8 +104,8 @@ int dc_lock_version(const struct dc_store_directory *f, const char *name, const 
     if (has_lock(&is, &f->lock))
         return 0;
     return dc_fail(err, DC_PRECONDITION, 0,
-                   "%s: the store has accepted its lock, but does not show it; expected a "
-                   "store with Object Lock",
+                   "%s: the store accepted the lock, but does not report it; expected a store "
+                   "with Object Lock",
                    dc_store_show(&set));
 }
 

@@ -122,7 +122,7 @@ int dc_own_versions_remove(const struct dc_own_versions *v, const char *name, co
             return 0;
         if (strcmp(before, b.ids[0]) == 0)
             return dc_fail(err, DC_REMOTE, 0,
-                           "%s: the store still lists a version that it was told to delete",
+                           "%s: the store still lists a version that was deleted",
                            dc_directory_object_path(v->directory, name));
         memcpy(before, b.ids[0], sizeof before);
         for (unsigned i = 0; i < b.n; i++)

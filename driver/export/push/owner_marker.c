@@ -96,5 +96,7 @@ void dc_marker_add_record(struct dc_buf *mark, const struct dc_directory_record 
 
 int dc_marker_end(struct dc_buf *mark, struct dc_err *err)
 {
-    return dc_buf_adds(mark, LAST_LINE) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "text of a mark");
+    return dc_buf_adds(mark, LAST_LINE)
+               ? 0
+               : dc_fail(err, DC_NO_MEMORY, 0, "ownership marker text");
 }

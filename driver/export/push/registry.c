@@ -362,7 +362,7 @@ static int check_stored(struct push *p, const struct dc_call *put, const char *w
         has = head.call.image_digest;
         if (head.call.status == STATUS_NOT_FOUND || (!has[0] && !strstr(what, digest)))
             return dc_fail(err, DC_REMOTE, 0,
-                           "%s: the registry answers %d, and does not show %s; expected 201. "
+                           "%s: the registry answers %d, and does not have %s; expected 201. "
                            "Push it again",
                            p->to.name, put->status, what);
     }
@@ -456,7 +456,8 @@ static int query_upload_offset(struct push *p, size_t len, size_t *done, struct 
         return -1;
     dc_err_clear(err); /* Not every registry supports this request. */
     if (!parse_upload_range(c.call.range, &has) || has < p->sent || has > p->sent + len)
-        return dc_fail(err, DC_CHANGED, 0, "%s: the registry has lost a part", p->to.name);
+        return dc_fail(err, DC_CHANGED, 0, "%s: the registry lost part of the upload",
+                       p->to.name);
     *done = (size_t)(has - p->sent);
     return c.call.location ? update_upload_url(p, &c, err) : 0;
 }

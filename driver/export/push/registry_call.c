@@ -123,8 +123,8 @@ static bool handle_error_status(struct dc_call *call, struct dc_err *err)
         (void)dc_fail(err, DC_CHANGED, 0, "%s: the registry has no such upload (%d)", r->name,
                       status);
     else
-        (void)dc_fail(err, DC_BAD_INPUT, 0, "%s: the registry refuses with %d", r->name,
-                      status);
+        (void)dc_fail(err, DC_BAD_INPUT, 0,
+                      "%s: the registry rejects the request with status %d", r->name, status);
     add_reason(call, err);
     if (status == 501)
         err->sys = DC_HTTP_PERSISTENT_ERROR;
@@ -178,8 +178,7 @@ int dc_registry_target_open(const struct dc_source_spec *to,
         return -1;
     if (!r.image.tag[0])
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "the url has a digest, which is the result; expected "
-                       "docker://HOST/NAME:TAG");
+                       "a push cannot target a digest; expected docker://HOST/NAME:TAG");
     r.may_be_plain = r.image.plain_http && to->insecure;
     r.image.plain_http &= !r.may_be_plain;
     if (set_base(&r, err) != 0)
@@ -266,16 +265,15 @@ int dc_registry_call_follow(const struct dc_registry_call *c, char **ret, struct
 
     if (!c->call.location)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the registry does not say where to upload; is this a registry?");
+                       "the registry returned no upload location; is this a registry?");
     if (dc_url_parse(c->url, &from, err) != 0 ||
         dc_url_follow(&from, c->call.location, &to, err) != 0)
         return -1;
     if (from.https && !to.https)
-        return dc_fail(
-            err, DC_DENIED, 0,
-            "the registry wants the upload at %s without TLS; configure its external "
-            "https URL there",
-            to.name);
+        return dc_fail(err, DC_DENIED, 0,
+                       "the registry redirects the upload to %s without TLS; configure its "
+                       "external https URL there",
+                       to.name);
     *ret = dc_steal(to.text);
     return 0;
 }

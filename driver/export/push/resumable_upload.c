@@ -163,10 +163,10 @@ static int check_visible(const struct dc_resumable_upload *u, const struct dc_ob
         return 0;
     dc_err_clear(err);
     return dc_fail(err, DC_CHANGED, 0,
-                   "%s: the store has accepted the upload, but shows %s: the object was "
-                   "written or deleted after the upload had begun; push it again",
+                   "%s: the store accepted the upload, but shows %s: the object was written or "
+                   "deleted after the upload began; push it again",
                    dc_directory_object_path(u->directory, u->name),
-                   is_shown ? "another content" : "nothing");
+                   is_shown ? "different content" : "nothing");
 }
 
 int dc_resumable_upload_complete(struct dc_resumable_upload *u, unsigned n,

@@ -49,12 +49,12 @@ int dc_judge_copy_space(const struct dc_copy_space *space, struct dc_err *err)
      * source may hold more than its PVC requests, and its copy is allowed to do the same.
      */
     if (space->shrinks && space->needed > space->requested)
-        return dc_fail(err, DC_NO_SPACE, 0, "the files take %s, but the PVC requests %s",
+        return dc_fail(err, DC_NO_SPACE, 0, "the files need %s, but the PVC requests %s",
                        dc_size_text(space->needed, needed),
                        dc_size_text(space->requested, available));
     if (space->total == 0 || space->needed <= get_usable_bytes(space))
         return 0;
-    return dc_fail(err, DC_NO_SPACE, 0, "the files take %s, but the %s has room for %s",
+    return dc_fail(err, DC_NO_SPACE, 0, "the files need %s, but the %s has room for %s",
                    dc_size_text(space->needed, needed),
                    is_shared_disk(space) ? "disk that the new volume shares with others"
                                          : "new volume",

@@ -297,7 +297,7 @@ static int put_range(struct dc_remote_source *r, uint64_t offset, const response
     struct dc_push_source_state s;
 
     if (got->zeros > INT64_MAX - offset)
-        return dc_fail(err, DC_INTERNAL, 0, "more zeros than a volume can have");
+        return dc_fail(err, DC_INTERNAL, 0, "the run of zeros is longer than a volume can be");
     if (dc_push_source_put_zeros(r->push_source, offset, got->zeros, err) != 0 ||
         put_data(r, offset + got->zeros, &got->data, err) != 0)
         return -1;

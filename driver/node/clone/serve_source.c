@@ -128,7 +128,7 @@ int dc_clone_source_serve(struct dc_agent *agent, struct dc_job *job,
     dc_tree_scan_free_at(&l.scan);
     if (l.src)
         dc_stage_close(&l.src->st);
-    return dc_fail(err, DC_CANCELLED, 0, "the volume is not served any more");
+    return dc_fail(err, DC_CANCELLED, 0, "the volume is no longer being served");
 }
 
 /* --- Reading a device or disk image --- */
@@ -184,8 +184,7 @@ static int end_archive(struct dc_clone_source *l, struct dc_err *err)
     struct dc_tree_stream *pack = dc_steal(l->pack);
 
     l->ended = true;
-    return dc_tree_stream_end(pack, err) == 0 ? 0
-                                              : dc_wrap(err, "read the volume that is copied");
+    return dc_tree_stream_end(pack, err) == 0 ? 0 : dc_wrap(err, "read the source volume");
 }
 
 /* Positions the archive stream, which can only continue or restart from offset 0. */
@@ -261,7 +260,7 @@ static int scan_tree(struct dc_clone_source *l, const Decant__V1alpha1__TreeScan
     struct dc_tree_summary summary;
 
     if (!l->dir)
-        return dc_fail(err, DC_BAD_INPUT, 0, "only a volume of files can be scanned");
+        return dc_fail(err, DC_BAD_INPUT, 0, "only a Filesystem volume can be scanned");
     if (!l->scan || l->scan_number != scan->number) {
         dc_tree_scan_free_at(&l->scan);
         l->scan_number = scan->number;
@@ -319,7 +318,8 @@ static int acquire_source(struct dc_clone_sources *all, const struct dc_job *job
         l = find_source(all, job);
     }
     if (l && l->busy)
-        rc = dc_fail(err, DC_BUSY, 0, "another call reads this volume; one at a time");
+        rc = dc_fail(err, DC_BUSY, 0,
+                     "another call is reading this volume; only one can read it at a time");
     else if (l)
         l->busy = true;
     *ret = rc == 0 ? l : NULL;
@@ -354,9 +354,10 @@ static int await_source(struct dc_agent *agent, const struct dc_job *job,
     struct dc_job_status v;
 
     if (job->record.generation != req->generation)
-        return dc_fail(err, DC_FENCED, 0,
-                       "fill %s: generation %lld is asked for, and %lld is here", req->fill_id,
-                       (long long)req->generation, (long long)job->record.generation);
+        return dc_fail(
+            err, DC_FENCED, 0,
+            "fill %s: generation %lld was requested, but this node has generation %lld",
+            req->fill_id, (long long)req->generation, (long long)job->record.generation);
     if (strcmp(job->record.driver, DC_NO_TARGET_DRIVER) != 0)
         return fail_not_served(req->fill_id, err);
     dc_job_get_status(agent->table, job, &v);

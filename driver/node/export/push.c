@@ -139,7 +139,8 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
     if (rc != 0)
         return -1;
     if (result.full_backup_reason[0])
-        dc_log(DC_LOG_WARN, "node", "all blocks were stored, as the chain cannot be continued",
+        dc_log(DC_LOG_WARN, "node",
+               "stored a full backup, because the chain cannot be continued",
                {"fill", p->job->record.fill_id}, {"since", since},
                {"error", result.full_backup_reason});
     p->progress.tree = result.tree;

@@ -220,7 +220,7 @@ static int check_token(const struct dc_served_export *e, const char *token, stru
         return -1;
     if (token[0] && equals_constant_time(hex, wanted, DC_SHA256_HEX - 1))
         return 0;
-    return dc_fail(err, DC_DENIED, 0, "the export has another token");
+    return dc_fail(err, DC_DENIED, 0, "the token does not match the export");
 }
 
 /* --- Reading a disk image or archive --- */
@@ -264,7 +264,7 @@ static int read_piece(const struct export_read *a, Decant__V1alpha1__ReadExportR
                       struct dc_err *err)
 {
     if (a->req->piece > r->pieces)
-        return dc_fail(err, DC_BAD_INPUT, 0, "the file has fewer pieces");
+        return dc_fail(err, DC_BAD_INPUT, 0, "the requested piece is past the end of the file");
     r->data.data = malloc(DC_PACKING_MAX);
     if (!r->data.data)
         return dc_fail(err, DC_NO_MEMORY, 0, "an answer");

@@ -52,8 +52,9 @@ void dc_filled_record_save(const struct dc_filled_record *r, const struct dc_fil
     if (!text || !name || dir < 0)
         (void)dc_fail(&err, DC_DEVICE, errno, "write to %s", r->state_dir);
     if (err.kind != DC_OK || dc_file_write(dir, name, text, &err) != 0)
-        dc_log_err(DC_LOG_WARN, "node", "ignoring that a filled volume cannot be recorded",
-                   &err, (const struct dc_field[]){{"fill", r->fill_id}, {NULL, NULL}});
+        dc_log_err(DC_LOG_WARN, "node",
+                   "cannot record that the volume is populated; continuing", &err,
+                   (const struct dc_field[]){{"fill", r->fill_id}, {NULL, NULL}});
 }
 
 bool dc_filled_record_load(const struct dc_filled_record *r, struct dc_fill_progress *ret)

@@ -30,7 +30,7 @@ static void *writer_main(void *arg)
      * If this loop fails, its fills would hang forever. Abort so that the agent is restarted.
      */
     if (dc_loop_run(w->loop, &err) != 0) {
-        dc_log_err(DC_LOG_ERROR, "node", "a writer thread cannot continue; ending the agent",
+        dc_log_err(DC_LOG_ERROR, "node", "a writer thread cannot continue; stopping the agent",
                    &err, NULL);
         abort();
     }

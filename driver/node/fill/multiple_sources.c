@@ -255,7 +255,7 @@ static int fill_directory(const struct dc_directory *directory, struct dc_fill_s
     if (!path)
         return dc_fail(err, DC_NO_MEMORY, 0, "path");
     if (mkdirat(volume, directory->name, 0755) != 0 && errno != EEXIST)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "make it");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "create it");
     if (tree_open_below(volume, directory->name, &tree, err) != 0)
         return -1;
     spec.source = directory->source;

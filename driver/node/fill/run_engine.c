@@ -28,12 +28,13 @@ static void log_resumed(struct fill_run *r, const struct dc_fill_progress *p)
         return;
     r->resume_logged = true;
     (void)snprintf(bytes, sizeof bytes, "%llu", (unsigned long long)p->resumed);
-    dc_log(
-        DC_LOG_INFO, "node",
-        p->restarted ? "the volume, the source or a size has changed: the fill starts over"
-        : p->downloads_again ? "the fill keeps what it has written, but must download it again"
-                             : "the fill resumes where it was stopped",
-        {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim}, {"resumed", bytes});
+    dc_log(DC_LOG_INFO, "node",
+           p->restarted ? "the volume, the source or a size has changed: the fill starts over"
+           : p->downloads_again
+               ? "the fill keeps the data it has written, but must download it again"
+               : "the fill resumes where it was stopped",
+           {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
+           {"resumed", bytes});
 }
 
 /*
@@ -55,7 +56,7 @@ static void update_download_sharing(struct fill_run *r, const struct dc_fill_pro
     if (shares) /* The fill writes from the other fill's buffers, so release its own. */
         dc_jobs_release_memory(r->agent, &r->job->memory, r->job->memory.overhead);
     dc_log(DC_LOG_INFO, "node",
-           shares ? "the fill shares the download of another one"
+           shares ? "the fill shares the download of another fill"
                   : "the fill continues with a download of its own",
            {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
            {"with", shares ? p->shared_with : NULL});
@@ -66,7 +67,7 @@ static void log_engine_warning(const struct fill_run *r, const struct dc_fill_pr
     if (p->note[0])
         dc_log(DC_LOG_WARN, "node",
                r->files && !r->archive ? "not all files have a checksum"
-                                       : "something of the source was left out",
+                                       : "part of the source was left out",
                {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
                {"what", p->note});
 }
@@ -77,8 +78,8 @@ static void log_wait(const struct fill_run *r, const struct dc_fill_progress *p)
 
     if (p->waits[0] && strcmp(p->waits, before->waits) != 0)
         dc_log(DC_LOG_WARN, "node",
-               p->waits_for == DC_WAIT_SOURCE ? "the download waits"
-                                              : "the fill waits for its volume",
+               p->waits_for == DC_WAIT_SOURCE ? "the download is waiting"
+                                              : "the fill is waiting for its volume",
                {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
                {"for", p->waits});
 }

@@ -75,13 +75,12 @@ static int set_root_ownership(const struct dc_fill_spec *spec, int lock,
     if (dc_files_set_directory_meta(spec, lock, err) == 0)
         return 0;
     if (err->sys != EPERM)
-        return dc_wrap(err, "the top directory of the volume");
+        return dc_wrap(err, "the root directory of the volume");
     dc_err_clear(err);
-    (void)snprintf(
-        p->note, sizeof p->note,
-        "the top directory of the volume keeps its owner and permissions: user %u may "
-        "not change them",
-        (unsigned)geteuid());
+    (void)snprintf(p->note, sizeof p->note,
+                   "the root directory of the volume keeps its owner and permissions: user %u "
+                   "may not change them",
+                   (unsigned)geteuid());
     return 0;
 }
 

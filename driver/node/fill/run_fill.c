@@ -122,11 +122,10 @@ static int check_size(const struct fill_run *r, struct dc_err *err)
     if (size == 0 || v.progress.image == size ||
         (r->spec.format && v.progress.image == dc_align_up(size, SECTOR)))
         return 0;
-    return dc_fail(
-        err, DC_CORRUPT, 0,
-        "the disk has %llu bytes, and exact.size says %llu; check that the source is "
-        "the backup that was recorded",
-        (unsigned long long)v.progress.image, (unsigned long long)size);
+    return dc_fail(err, DC_CORRUPT, 0,
+                   "the disk has %llu bytes, but exact.size is %llu; check that the source is "
+                   "the backup that was recorded",
+                   (unsigned long long)v.progress.image, (unsigned long long)size);
 }
 
 static void report_lost_owners(struct fill_run *r)
@@ -353,7 +352,7 @@ static int copy_tree(struct fill_run *r, struct dc_err *err)
     if (dc_tree_stream_end(pack, &own) == 0)
         return rc;
     *err = own; /* The read error explains why the archive was truncated. */
-    return dc_wrap(err, "read the volume that is copied");
+    return dc_wrap(err, "read the source volume");
 }
 
 /* Clones a directory tree that another node streams as an archive. */
@@ -396,7 +395,8 @@ static void discard_if_final(struct fill_run *r, const struct dc_err *why)
         (r->upload && remedy != DC_REMEDY_STORAGE))
         return;
     if (dc_work_directory_discard(&r->work, &err) != 0)
-        dc_log_err(DC_LOG_WARN, "node", "ignoring what a failed fill has left", &err, fields);
+        dc_log_err(DC_LOG_WARN, "node", "cannot remove the data of a failed fill; continuing",
+                   &err, fields);
 }
 
 static int fill_volume(struct fill_run *r, bool resume, struct dc_err *err)
@@ -437,7 +437,7 @@ static int start_over(struct fill_run *r, struct dc_err *err)
         {"fill", rec->fill_id}, {"claim", rec->claim}, {NULL, NULL}};
 
     dc_log_err(DC_LOG_WARN, "node",
-               "what an earlier try has left cannot be used: starting over", err, fields);
+               "the data of an earlier attempt cannot be used: starting over", err, fields);
     dc_err_clear(err);
     if (dc_progress_remove(r->agent->state_dir, rec->fill_id, err) != 0)
         return -1;
@@ -521,7 +521,7 @@ static int fill_uploads(struct fill_run *r, const Decant__V1alpha1__StartFillReq
     } while (next == DC_UPLOAD_AGAIN);
     r->job->should_park = next == DC_UPLOAD_AWAITS;
     if (r->job->should_park)
-        return dc_fail(err, DC_CANCELLED, 0, "another upload is awaited");
+        return dc_fail(err, DC_CANCELLED, 0, "waiting for another upload");
     dc_job_get_status(r->agent->table, r->job, &v);
     dc_upload_close(r->upload, rc == 0 ? v.progress.digest : NULL);
     return rc;
@@ -631,7 +631,7 @@ static int checksum_files(struct fill_run *r, bool is_needed, struct dc_err *err
     } else {
         if (is_needed || err->kind == DC_CANCELLED)
             return -1;
-        dc_log_err(DC_LOG_WARN, "node", "ignoring that copies of the volume cannot be compared",
+        dc_log_err(DC_LOG_WARN, "node", "copies of the volume cannot be compared; continuing",
                    err,
                    (const struct dc_field[]){{"fill", r->job->record.fill_id}, {NULL, NULL}});
         dc_err_clear(err);

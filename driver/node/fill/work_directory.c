@@ -55,8 +55,8 @@ static int fail_not_empty(const char *name, struct dc_err *err)
 
     return dc_fail(err, DC_NOT_EMPTY, 0,
                    "the new volume is not empty: it contains \"%s\", which Decant has no "
-                   "record of writing and leaves alone. Its storage may be shared with other "
-                   "volumes, or was used before",
+                   "record of writing and will not modify. Its storage may be shared with "
+                   "other volumes, or was used before",
                    entry_path_show(name, show));
 }
 
@@ -136,7 +136,7 @@ static int move_back(const struct dc_work_directory *w, const char *name, struct
 {
     if (move_name(w->volume, w->fd, name) == 0 || errno == ENOENT || errno == EEXIST)
         return 0;
-    return fail_in_volume("take back", name, err);
+    return fail_in_volume("move back", name, err);
 }
 
 /* --- The record of moved names --- */
@@ -253,7 +253,7 @@ static int copy_root_metadata(const struct dc_work_directory *w, struct dc_err *
     struct stat top;
 
     if (fstat(w->volume, &top) != 0)
-        return fail_in_volume("look at", ".", err);
+        return fail_in_volume("stat", ".", err);
     return copy_ownership(w->volume, &top, w->fd, err) == 0
                ? copy_mode_and_time(&top, w->fd, err)
                : -1;

@@ -243,7 +243,7 @@ static int check_fence(struct dc_table *t, const struct dc_journal_record *r,
         fence->seen = DC_MAX(fence->seen, same->record.generation);
     if (r->generation < fence->seen)
         return dc_fail(err, DC_FENCED, 0,
-                       "fill %s: generation %lld is over, %lld has been seen", r->fill_id,
+                       "fill %s: generation %lld is outdated; the latest is %lld", r->fill_id,
                        (long long)r->generation, (long long)fence->seen);
     if (r->generation <= fence->cancelled && !is_same_attempt(same, r->generation))
         return dc_fail(err, DC_FENCED, 0,
@@ -290,12 +290,12 @@ static int check_can_add(struct dc_table *t, const struct dc_job *fresh,
 {
     if (other)
         return dc_fail(err, DC_EXISTS, 0,
-                       "volume %s is being written by fill %s (claim %s); cancel that one, or "
+                       "volume %s is being written by fill %s (PVC %s); cancel that fill, or "
                        "wait until it has ended",
                        other->record.volume_id, other->record.fill_id, other->record.claim);
     if (t->single_fill && t->jobs)
         return dc_fail(err, DC_EXISTS, 0,
-                       "this worker is for fill %s (claim %s) alone; start another worker",
+                       "this worker only runs fill %s (PVC %s); start another worker",
                        t->jobs->record.fill_id, t->jobs->record.claim);
     return check_queue_limits(t, fresh, err);
 }
@@ -473,8 +473,8 @@ int dc_table_release(struct dc_table *t, const char *fill_id, struct dc_err *err
     else if (job && job->recovering)
         job->visible = false;
     else if (job)
-        rc = dc_fail(err, DC_PRECONDITION, 0, "fill %s still %s: cancel it first", fill_id,
-                     job->status.waiting ? "waits for its turn" : "runs");
+        rc = dc_fail(err, DC_PRECONDITION, 0, "fill %s is still %s: cancel it first", fill_id,
+                     job->status.waiting ? "queued" : "running");
     if (rc == 0)
         close_fence(&t->fences, fill_id);
     dc_monitor_unlock(&t->monitor);

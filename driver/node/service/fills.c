@@ -16,7 +16,7 @@
 #include "rpc/fill_error.h"
 #include "rpc/legacy_export.h"
 
-#define FILL_ID_HINT "expected 1 to %d letters, digits, '-', '_' or '.', not first"
+#define FILL_ID_HINT "expected 1 to %d letters, digits, '-', '_' or '.', not starting with '.'"
 
 /* How long StartFill waits for an older job to end. Shorter than the client's timeout. */
 #define START_WAIT_MS 10000u
@@ -77,11 +77,10 @@ static int wait_for_conflicting_job(struct dc_agent *agent, struct dc_rpc_call *
     int rc = 0;
 
     if (!gone)
-        rc = dc_fail(
-            err, DC_BUSY, 0,
-            "generation %lld of fill %s is still being taken off volume %s; ask again%s%s",
-            (long long)other->record.generation, other->record.fill_id, other->record.volume_id,
-            v.err.msg[0] ? ": " : "", v.err.msg);
+        rc = dc_fail(err, DC_BUSY, 0,
+                     "generation %lld of fill %s is still detaching volume %s; try again%s%s",
+                     (long long)other->record.generation, other->record.fill_id,
+                     other->record.volume_id, v.err.msg[0] ? ": " : "", v.err.msg);
     dc_job_unref(agent->table, other);
     return rc;
 }
@@ -154,7 +153,7 @@ static int record_local_source(const struct dc_agent *agent, const struct dc_req
     if (!agent->local_source != !req->source_volume.driver)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        agent->local_source
-                           ? "this worker copies a volume, and takes no other source"
+                           ? "this worker copies a volume, and accepts no other source"
                            : "source.volume: this worker was given no volume to copy");
     if (!agent->local_source)
         return 0;
@@ -196,7 +195,7 @@ static int find_local_volume(const struct dc_agent *agent, struct dc_journal_rec
     if (!agent->local_many)
         return 0;
     if (access(path, F_OK) != 0)
-        return dc_fail(err, DC_EXISTS, 0, "this worker has volumes of other fills, none for %s",
+        return dc_fail(err, DC_EXISTS, 0, "this worker has no volume for fill %s",
                        ret->fill_id);
     return dc_volume_inspect(path, ret_block, err);
 }
@@ -208,12 +207,13 @@ static int record_local(const struct dc_agent *agent, const struct dc_request *r
 
     /* The controller may have used a stale IP address that belonged to another worker pod. */
     if (agent->local_fill && strcmp(agent->local_fill, ret->fill_id) != 0)
-        return dc_fail(err, DC_EXISTS, 0, "this worker is for fill %s alone, not for %s",
+        return dc_fail(err, DC_EXISTS, 0, "this worker only runs fill %s, not %s",
                        agent->local_fill, ret->fill_id);
     if (agent->local_serves == (req->kind == DC_JOB_FILL))
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       agent->local_serves ? "this worker serves its volume, and fills none"
-                                           : "this worker fills its volume, and serves none");
+                       agent->local_serves
+                           ? "this worker serves its volume, and does not populate it"
+                           : "this worker populates its volume, and does not serve it");
     if (agent->local_serves)
         return record_served(agent, req, ret, err);
     (void)snprintf(ret->driver, sizeof ret->driver, "local");
@@ -397,10 +397,11 @@ static int on_cancel(void *service, struct dc_rpc_call *call, const ProtobufCMes
         dc_upload_drop(agent, req->fill_id);
         dc_progress_forget(agent->state_dir, req->fill_id);
     }
-    int rc = ended ? reply_status(agent, job, reply, err)
-                   : dc_fail(err, DC_UNAVAILABLE, 0,
-                             "fill %s is not off volume %s yet; ask again%s%s", req->fill_id,
-                             job->record.volume_id, v.err.msg[0] ? ": " : "", v.err.msg);
+    int rc =
+        ended ? reply_status(agent, job, reply, err)
+              : dc_fail(err, DC_UNAVAILABLE, 0,
+                        "fill %s has not detached volume %s yet; try again%s%s", req->fill_id,
+                        job->record.volume_id, v.err.msg[0] ? ": " : "", v.err.msg);
     dc_job_unref(agent->table, job);
     return rc;
 }

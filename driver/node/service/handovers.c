@@ -23,7 +23,7 @@ int dc_node_record_handover(void *service, struct dc_rpc_call *call,
     (void)call, (void)reply;
     if (!record || !h->key[0] || protobuf_c_message_get_packed_size(msg) > HANDOVER_BYTES_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "RecordHandover: the key is empty, or a text is too long or not UTF-8");
+                       "RecordHandover: the key is empty, or a field is too long or not UTF-8");
     return dc_handover_log_add(agent->state_dir, record, err);
 }
 

@@ -65,7 +65,7 @@ static int watch_fill(struct dc_agent *agent, struct dc_rpc_call *call,
             return 0;
         await_fill_change(agent, call, job, &v);
         if (dc_rpc_cancelled(call))
-            return dc_fail(err, DC_CANCELLED, 0, "the watcher is gone");
+            return dc_fail(err, DC_CANCELLED, 0, "the watcher has disconnected");
         if (dc_table_stopping(agent->table))
             return dc_fail(err, DC_UNAVAILABLE, 0, "the agent is stopping");
     }
@@ -246,7 +246,7 @@ static int watch_fills(struct watch *w, struct dc_err *err)
     } while (await_change(w, &news));
     if (dc_table_stopping(w->agent->table))
         return dc_fail(err, DC_UNAVAILABLE, 0, "the agent is stopping");
-    return dc_fail(err, DC_CANCELLED, 0, "the watcher is gone");
+    return dc_fail(err, DC_CANCELLED, 0, "the watcher has disconnected");
 }
 
 int dc_node_watch_all(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
@@ -263,7 +263,8 @@ int dc_node_watch_all(void *service, struct dc_rpc_call *call, const ProtobufCMe
     if (atomic_fetch_add(&agent->all_watchers, 1) < WATCHERS_MAX)
         rc = watch_fills(&w, err);
     else
-        rc = dc_fail(err, DC_UNAVAILABLE, 0, "%d watch all fills already", WATCHERS_MAX);
+        rc = dc_fail(err, DC_UNAVAILABLE, 0, "%d clients are already watching all fills",
+                     WATCHERS_MAX);
     atomic_fetch_sub(&agent->all_watchers, 1);
     return rc;
 }

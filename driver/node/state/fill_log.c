@@ -92,7 +92,7 @@ static int fills_add(struct fills *f, const struct dc_fill_log_entry *line, stru
     if (!known) {
         known = allocate_entry(f);
         if (!known)
-            return dc_fail(err, DC_NO_MEMORY, 0, "fills of before");
+            return dc_fail(err, DC_NO_MEMORY, 0, "records of earlier fills");
         *known = (struct known){0};
     }
     dc_fill_log_merge(&known->entry, line);
@@ -127,9 +127,8 @@ static int fills_load(int dir, struct fills *ret, struct dc_err *err)
     dc_autofree char *text = NULL;
 
     if (dc_file_read(dir, NAME, FILE_MAX, &text, err) != 0)
-        return dc_wrap(err,
-                       "read " NAME ", which says what fills there were; if it is damaged, "
-                       "remove it while no fill of this node is under way");
+        return dc_wrap(err, "read " NAME ", the record of earlier fills; if it is damaged, "
+                            "remove it while no fill is running on this node");
     if (text && fills_parse(ret, text, err) != 0)
         return -1;
     if (ret->n > 0)
@@ -236,14 +235,13 @@ int dc_fill_log_add(struct dc_fill_log *l, const struct dc_fill_log_entry *entry
     uint64_t number = 0;
 
     if (!line)
-        return dc_fail(err, DC_NO_MEMORY, 0, "write down fill %s", entry->fill_id);
+        return dc_fail(err, DC_NO_MEMORY, 0, "record fill %s", entry->fill_id);
     pthread_mutex_lock(&l->write);
     int rc = append_line(l, line, &number, err);
     pthread_mutex_unlock(&l->write);
     if (rc == 0)
         rc = flush_lines(l, number, err);
-    return rc == 0 ? 0
-                   : dc_wrap(err, "write down fill %s in the state directory", entry->fill_id);
+    return rc == 0 ? 0 : dc_wrap(err, "record fill %s in the state directory", entry->fill_id);
 }
 
 /* --- Open and close --- */
@@ -390,7 +388,7 @@ int dc_fill_log_parse_line(const char *line, struct dc_fill_log_entry *ret, stru
             return dc_fail(err, DC_CORRUPT, 0, "%s is not valid", key);
     }
     if (!dc_fill_id_valid(e.fill_id))
-        return dc_fail(err, DC_CORRUPT, 0, "it names no fill");
+        return dc_fail(err, DC_CORRUPT, 0, "it has no fill ID");
     *ret = e;
     return 0;
 }

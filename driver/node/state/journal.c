@@ -45,12 +45,12 @@ int dc_journal_open(const char *dir, int *ret_lock, struct dc_err *err)
     if (!path)
         return dc_fail(err, DC_NO_MEMORY, 0, "journal %s", dir);
     if (mkdir(dir, 0700) != 0 && errno != EEXIST)
-        return dc_fail(err, DC_DEVICE, errno, "make the journal's directory %s", dir);
+        return dc_fail(err, DC_DEVICE, errno, "create the journal's directory %s", dir);
     dc_autoclose int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s", path);
     if (flock(fd, LOCK_EX | LOCK_NB) != 0)
-        return dc_fail(err, DC_BUSY, 0, "another agent runs with the journal in %s", dir);
+        return dc_fail(err, DC_BUSY, 0, "another agent is using the journal in %s", dir);
     *ret_lock = dc_steal_fd(&fd);
     return 0;
 }
@@ -123,7 +123,7 @@ int dc_journal_save(const char *dir, const struct dc_journal_record *r, struct d
     format_record_name(r->fill_id, name);
     if (dc_file_write(fd, name, text, err) == 0)
         return 0;
-    return dc_wrap(err, "write down in %s what is to be attached", dir);
+    return dc_wrap(err, "record the pending attachment in %s", dir);
 }
 
 int dc_journal_step(const char *dir, const struct dc_journal_record *record,
@@ -135,8 +135,8 @@ int dc_journal_step(const char *dir, const struct dc_journal_record *record,
     if (step < DC_CSI_UNPUBLISHING)
         return dc_journal_save(dir, record, err);
     if (dc_journal_save(dir, record, &own) != 0)
-        dc_log_err(DC_LOG_WARN, "node", "ignoring that a step down is not in the journal", &own,
-                   fields);
+        dc_log_err(DC_LOG_WARN, "node",
+                   "cannot record a detach step in the journal; continuing", &own, fields);
     return 0;
 }
 
@@ -218,7 +218,7 @@ static int parse_record(const char *text, struct dc_journal_record *ret, struct 
     if (!dc_csi_name_ok(r.driver) || !dc_csi_paths_ok(&r.paths) ||
         (source_volume &&
          (!dc_csi_name_ok(r.source_volume.driver) || !dc_csi_paths_ok(&r.source_volume.paths))))
-        return dc_fail(err, DC_CORRUPT, 0, "its driver or its paths are not ours");
+        return dc_fail(err, DC_CORRUPT, 0, "its driver name or paths are invalid");
     *ret = r;
     return 0;
 }
@@ -235,7 +235,7 @@ static int read_record(int dir, const char *name, struct dc_journal_record *ret,
         return -1;
     format_record_name(r.fill_id, expected);
     if (strcmp(expected, name) != 0)
-        return dc_fail(err, DC_CORRUPT, 0, "it is about another fill, %s", r.fill_id);
+        return dc_fail(err, DC_CORRUPT, 0, "it belongs to another fill, %s", r.fill_id);
     *ret = r;
     return 0;
 }
@@ -257,7 +257,7 @@ static void report_bad_record(const struct load *l, const char *name, const stru
 
     if (why->kind != DC_CORRUPT) {
         dc_log_err(DC_LOG_ERROR, "node",
-                   "cannot read a record now: what it names may still be attached", why,
+                   "cannot read an attachment record: its volume may still be attached", why,
                    fields);
         return;
     }
@@ -265,7 +265,8 @@ static void report_bad_record(const struct load *l, const char *name, const stru
     if ((size_t)snprintf(aside, sizeof aside, "%s.bad", name) < sizeof aside)
         (void)renameat(l->dir, name, l->dir, aside);
     dc_log_err(DC_LOG_ERROR, "node",
-               "a record is damaged and set aside as .bad: what it names may still be attached",
+               "an attachment record is damaged and was renamed to .bad: its volume may still "
+               "be attached",
                why, fields);
 }
 
@@ -325,8 +326,8 @@ void dc_progress_forget(const char *dir, const char *fill_id)
     struct dc_err err = {0};
 
     if (dc_progress_remove(dir, fill_id, &err) != 0)
-        dc_log_err(DC_LOG_WARN, "node", "ignoring that a fill's progress cannot be removed",
-                   &err, fields);
+        dc_log_err(DC_LOG_WARN, "node", "cannot remove a fill's checkpoint; continuing", &err,
+                   fields);
 }
 
 struct sweep {
@@ -375,11 +376,12 @@ static int sweep_one(void *arg, const char *name, struct dc_err *err)
     if (!is_stale(s, name))
         return 0;
     if (unlinkat(s->dir, name, 0) == 0 || errno == ENOENT) {
-        dc_log_fields(DC_LOG_INFO, "node", "removed what was abandoned", fields);
+        dc_log_fields(DC_LOG_INFO, "node", "removed an abandoned state file", fields);
         return 0;
     }
     (void)dc_fail(&own, DC_DEVICE, errno, "remove %s", name);
-    dc_log_err(DC_LOG_WARN, "node", "ignoring what cannot be swept", &own, fields);
+    dc_log_err(DC_LOG_WARN, "node", "cannot remove abandoned state files; continuing", &own,
+               fields);
     return 0;
 }
 

@@ -190,7 +190,8 @@ static void restore_fill(void *arg, const struct dc_fill_log_entry *e)
     memcpy(rec.volume_id, e->volume_id, sizeof rec.volume_id);
     struct dc_job *job = dc_job_new(&rec);
     if (!job) {
-        dc_log(DC_LOG_ERROR, "node", "no memory to report a fill from before the restart",
+        dc_log(DC_LOG_ERROR, "node",
+               "out of memory while reporting a fill from before the restart",
                {"fill", rec.fill_id}, {"claim", rec.claim});
         return;
     }

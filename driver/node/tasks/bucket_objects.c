@@ -54,7 +54,7 @@ static int store_object(struct dc_push_object *o, const void *request, void *rep
     char digest[DC_DIGEST_TEXT];
 
     if (req->data.len == 0)
-        return dc_fail(err, DC_BAD_INPUT, 0, "data: expected what the object is to hold");
+        return dc_fail(err, DC_BAD_INPUT, 0, "data: expected the content of the object");
     if ((req->create_only ? dc_push_new_text : dc_push_text)(o, req->data.data, req->data.len,
                                                              digest, err) != 0)
         return -1;
@@ -72,7 +72,7 @@ static int load_object(struct dc_push_object *o, const void *request, void *repl
         return -1;
     if (data.len > LOADED_MAX)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "the object has more than 1,000 KiB, so an agent has not stored it");
+                       "the object is larger than 1,000 KiB, so it was not stored by an agent");
     to->data = (ProtobufCBinaryData){data.len, (uint8_t *)dc_steal(data.data)};
     return 0;
 }

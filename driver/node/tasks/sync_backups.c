@@ -32,9 +32,8 @@
  * deleting older ones relies on them.
  */
 #define ALWAYS_READ 3u
-#define DELETE_MARKER_TEXT                                                                \
-    "somebody has deleted it; decant backups recover --oldest-versions reads its locked " \
-    "versions"
+#define DELETE_MARKER_TEXT \
+    "it was deleted; decant backups recover --oldest-versions reads its locked versions"
 
 struct sync {
     const Decant__V1alpha1__SyncBackupsRequest *req;
@@ -276,7 +275,7 @@ static int sync_verdict(struct sync *s, struct dc_backup *b, struct dc_err *err)
     if (!b->has_manifests || b->state == DC_BACKUP_UNREADABLE ||
         dc_verdict_write(&directory, v, err) == 0)
         return 0;
-    return dc_wrap(err, "record the drill of %s", b->name);
+    return dc_wrap(err, "record the restore test of %s", b->name);
 }
 
 /* --- Deleting --- */
@@ -517,7 +516,7 @@ static int parse_request(struct sync *s, struct dc_err *err)
     if (r->n_periods > DC_PERIODS || r->n_zone_changes > DC_ZONE_CHANGES ||
         r->n_zone_offsets != r->n_zone_changes || r->base.n_unknown_fields > 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "retention: it has rules that this agent does not know");
+                       "retention: it has rules that this agent does not support");
     s->keeping.rules = (struct dc_retention){.last = r->last, .zone = &s->zone};
     s->keeping.volumes_to_forget = DC_NAMES_OF(r, volumes_to_forget);
     s->keeping.last_copy_ttl_s = DC_MAX(r->last_copy_ttl, 0);

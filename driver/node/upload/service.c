@@ -78,9 +78,10 @@ static int check_put(const struct put *p, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0, "sender: expected 1 to %d bytes",
                        DC_UPLOAD_SENDER_MAX);
     if (req->data.len > 0 || p->len > DC_UPLOAD_DATA_MAX)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "data: expected at most %u bytes, once, and little after them",
-                       DC_UPLOAD_DATA_MAX);
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "data: expected at most %u bytes, in a single field near the end of the message",
+            DC_UPLOAD_DATA_MAX);
     if (req->total > INT64_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "total: expected at most 2^63 - 1 bytes");
     return 0;
@@ -114,7 +115,7 @@ static void restart_fill(struct dc_upload *u)
 {
     struct dc_err why = {0};
 
-    dc_fail(&why, DC_CHANGED, 0, "the sender starts over");
+    dc_fail(&why, DC_CHANGED, 0, "the sender restarted the upload");
     u->restart = true;
     dc_push_source_fail(u->push_source, &why);
     dc_monitor_wake_all(&u->agent->uploads.monitor);
@@ -149,8 +150,8 @@ static int check_open_upload_limit(const struct put *p, struct dc_err *err)
     if (dc_fair_share_allows(own, all, DC_UPLOADS_OPEN_MAX))
         return 0;
     return dc_fail(err, DC_EXHAUSTED, 0,
-                   "%u uploads on this node were begun and not finished, %u of them of this "
-                   "namespace; finish some of them",
+                   "%u uploads on this node are unfinished, %u of them in this namespace; "
+                   "finish some of them",
                    all, own);
 }
 

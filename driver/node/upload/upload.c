@@ -145,7 +145,8 @@ void dc_upload_save_resume_file(struct dc_upload *u, struct dc_push_source *in)
     dc_autoclose int dir = state_dir(u, &err);
     if (dir < 0 || dc_file_write(dir, name, text, &err) != 0)
         dc_log_err(DC_LOG_WARN, "node",
-                   "ignoring: after a restart this upload would start over", &err, fields);
+                   "cannot save the upload's progress, so it would start over after a restart",
+                   &err, fields);
     dc_monitor_lock(&u->agent->uploads.monitor);
     u->resume_file_saved = true;
     dc_monitor_unlock(&u->agent->uploads.monitor);
@@ -387,9 +388,10 @@ static void log_restart(const struct dc_upload *u, const struct dc_err *err)
         {"fill", u->fill_id}, {"claim", u->claim}, {"upload", u->name}, {NULL, NULL}};
 
     if (u->client_left)
-        dc_log_fields(DC_LOG_INFO, "node", "no data arrives: waiting for an upload", fields);
+        dc_log_fields(DC_LOG_INFO, "node", "no data is arriving: waiting for an upload",
+                      fields);
     else if (err->kind == DC_CHANGED)
-        dc_log_fields(DC_LOG_INFO, "node", "the sender starts over", fields);
+        dc_log_fields(DC_LOG_INFO, "node", "the sender restarted the upload", fields);
     else
         dc_log_err(DC_LOG_WARN, "node", "the upload was rejected: waiting for another one", err,
                    fields);
@@ -459,7 +461,7 @@ bool dc_upload_check_idle(struct dc_upload *u)
             dc_table_release_run_slot(u->agent->table, u->job);
             u->active = false;
         } else {
-            dc_fail(&why, DC_CHANGED, 0, "no data arrives");
+            dc_fail(&why, DC_CHANGED, 0, "no data is arriving");
             u->restart = u->client_left = true;
             dc_push_source_fail(u->push_source, &why);
         }

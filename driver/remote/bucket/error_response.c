@@ -46,7 +46,7 @@ static const struct {
     {"AccessDenied", DC_DENIED,
      "these credentials may not read it, or there is no such object; allow s3:GetObject, or "
      "check the url",
-     "it is not public, or there is no such object; give credentials, or check the url"},
+     "it is not public, or there is no such object; provide credentials, or check the url"},
     {"InvalidAccessKeyId", DC_DENIED, "the server does not know the access key ID", NULL},
     {"SignatureDoesNotMatch", DC_DENIED, "the secret key does not match the access key ID",
      NULL},
@@ -55,21 +55,21 @@ static const struct {
      * Secret again.
      */
     {"ExpiredToken", DC_UNAVAILABLE,
-     "the session token has expired; put new keys where these came from", NULL},
+     "the session token has expired; replace the credentials with new ones", NULL},
     {"InvalidToken", DC_DENIED,
-     "the session token is not the one of the access key ID; give new credentials", NULL},
-    {"AuthenticationRequired", DC_DENIED, "the server does not take the token; check the key",
-     NULL},
+     "the session token does not match the access key ID; provide new credentials", NULL},
+    {"AuthenticationRequired", DC_DENIED, "the server rejects the token; check the key", NULL},
     {"InvalidObjectState", DC_UNSUPPORTED,
-     "the object is in an archive; restore it there first, or copy it to another storage class",
+     "the object is in an archive storage class; restore it first, or copy it to another "
+     "storage class",
      NULL},
     {"PreconditionFailed", DC_CHANGED, "it has changed", NULL},
     {"PermanentRedirect", DC_BAD_INPUT,
      "the bucket is served elsewhere; use its own endpoint in the url", NULL},
     {"AuthorizationHeaderMalformed", DC_BAD_INPUT,
-     "the server does not take the signature; check region and endpoint", NULL},
-    {"RequestTimeout", DC_REMOTE, "the server has given up waiting", NULL},
-    {"SlowDown", DC_REMOTE, "the server wants fewer requests", NULL},
+     "the server rejects the signature; check region and endpoint", NULL},
+    {"RequestTimeout", DC_REMOTE, "the server timed out waiting for the request", NULL},
+    {"SlowDown", DC_REMOTE, "the server is throttling requests", NULL},
     {"InternalError", DC_REMOTE, "the server cannot serve it now", NULL},
     {"ServiceUnavailable", DC_REMOTE, "the server cannot serve it now", NULL},
 };
@@ -80,11 +80,10 @@ static int explain_clock_skew(const struct dc_bucket_error *r, const char *name,
     char now[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(dc_clock_wall_ms(), false, now);
-    return dc_fail_http(
-        err, DC_DENIED, status,
-        "%s: the server's clock and the one of this machine differ too much for a "
-        "signature: it is %s there, and %s here; set the clock",
-        name, r->time[0] ? r->time : "another time", now);
+    return dc_fail_http(err, DC_DENIED, status,
+                        "%s: the clocks differ too much for a signed request: it is %s on the "
+                        "server, and %s here; synchronise the clocks",
+                        name, r->time[0] ? r->time : "a different time", now);
 }
 
 void dc_bucket_error_explain(const struct dc_bucket_error *r, const char *name,

@@ -107,7 +107,8 @@ static int set_path(struct dc_object_url *u, const char *from, size_t len, struc
     if (!part)
         return dc_fail(err, DC_NO_MEMORY, 0, "url");
     if (!plain)
-        return dc_fail(err, DC_BAD_INPUT, 0, "the url holds %%00, which no key may have");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the url contains %%00, which is not allowed in a key");
     if (!dc_buf_adds(&path, "/") || !dc_buf_add_escaped(&path, plain, "/"))
         return dc_fail(err, DC_BAD_INPUT, 0, "the url is too long; limit: %llu KiB",
                        URL_MAX / DC_KIB);
@@ -161,7 +162,7 @@ static int split_path(struct dc_object_url *u, struct dc_err *err)
 
     if (len == 0 || (!u->is_directory && (!u->path[1 + len] || !u->path[2 + len])))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the url names no object; expected s3://BUCKET/KEY or "
+                       "the url does not specify an object; expected s3://BUCKET/KEY or "
                        "https://ENDPOINT/BUCKET/KEY");
     if (set_text(&u->bucket, u->path + 1, len, err) != 0)
         return -1;
@@ -240,7 +241,7 @@ static int parse_url(const char *text, struct dc_object_url *u, struct dc_err *e
     if (has_prefix(text, S3_SCHEME))
         return parse_s3(rest, u, err);
     if (host == 0)
-        return dc_fail(err, DC_BAD_INPUT, 0, "the url names no host");
+        return dc_fail(err, DC_BAD_INPUT, 0, "the url has no host");
     if (parse_path_and_query(u, rest + host + (rest[host] == '/'), err) != 0)
         return -1;
     return parse_host(u, has_prefix(text, "s3+https") ? "https" : "http", rest, host, err);
@@ -262,7 +263,7 @@ static int parse_google(const char *text, struct dc_object_url *u, struct dc_err
 
     if (bucket == 0 || (!u->is_directory && (path[bucket] != '/' || !path[bucket + 1])))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the url names no object; expected gs://BUCKET/OBJECT or "
+                       "the url does not specify an object; expected gs://BUCKET/OBJECT or "
                        "https://HOST/BUCKET/OBJECT");
     if (parse_path_and_query(u, path, err) != 0)
         return -1;
@@ -283,7 +284,7 @@ static int add_trailing_slash(struct dc_object_url *u, struct dc_err *err)
     if (u->query)
         return dc_fail(
             err, DC_BAD_INPUT, 0,
-            "the url of a folder has a query; write a question mark in its name as %%3F");
+            "the url of a prefix has a query; write a question mark in its name as %%3F");
     if (dc_ends_with(u->path, "/"))
         return 0;
     dc_autofree char *path = u->path;
@@ -299,7 +300,7 @@ static int parse_object_or_prefix(const char *text, bool is_directory,
     if (dc_pasted_check(text, err) != 0)
         return dc_wrap(err, "the url");
     if (!find_store(text, &u.store))
-        return dc_fail(err, DC_BAD_INPUT, 0, "the url does not name an object in a bucket");
+        return dc_fail(err, DC_BAD_INPUT, 0, "the url does not specify an object in a bucket");
     if ((u.store == DC_STORE_S3 ? parse_url : parse_google)(text, &u, err) != 0)
         return -1;
     if (!is_region_valid_for_store(&u, u.region))
@@ -311,8 +312,8 @@ static int parse_object_or_prefix(const char *text, bool is_directory,
     if ((u.bucket && dc_ends_with(u.bucket, "--x-s3")) ||
         (u.origin && strstr(u.origin, "--x-s3.s3express-")))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the url names a directory bucket (S3 Express), which is not supported; "
-                       "use a general purpose bucket");
+                       "the url refers to a directory bucket (S3 Express), which is not "
+                       "supported; use a general purpose bucket");
     if (is_directory && add_trailing_slash(&u, err) != 0)
         return -1;
     *ret = u;

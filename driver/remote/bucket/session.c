@@ -135,8 +135,8 @@ int dc_google_token_request_build(const char *key_file, int64_t now_s,
                       !dc_json_str(file, "client_email")))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
-            "the credentials for Google are of the type \"%.40s\"; expected the key "
-            "of a service account, with client_email and private_key, or gcloud's login",
+            "the credentials for Google are of the type \"%.40s\"; expected the key of a "
+            "service account, with client_email and private_key, or gcloud's user credentials",
             dc_json_text_or_empty(file, "type"));
     const char *url = dc_json_text_or_empty(file, "token_uri");
     url = url[0] ? url : TOKEN_URL;
@@ -165,14 +165,13 @@ int dc_google_token_response_parse(int status, const char *body, char **ret_toke
         token[0] && strlen(token) <= TOKEN_MAX && dc_pasted_check(token, &ignored) == 0;
     if (status >= 400 && status < 500 && status != 408 && status != 429)
         return dc_fail(err, DC_DENIED, 0,
-                       "Google's login service refuses the service account's key (%d %.60s: "
-                       "%.120s); check that the key is valid and the clock here is right",
+                       "Google's token service refuses the service account's key (%d %.60s: "
+                       "%.120s); check that the key is valid and the local clock is correct",
                        status, dc_json_text_or_empty(answer, "error"),
                        dc_json_text_or_empty(answer, "error_description"));
     if (status != 200 || !usable)
         return dc_fail(err, DC_REMOTE, 0,
-                       "Google's login service answers %d, without a token that can be used",
-                       status);
+                       "Google's token service answers %d, without a usable token", status);
     *ret_token = strdup(token);
     *ret_seconds =
         seconds > 0 ? (unsigned)DC_MIN(seconds, (int64_t)TOKEN_LIFETIME_S) : TOKEN_LIFETIME_S;
@@ -222,7 +221,7 @@ static void on_done(void *arg, int status, const struct dc_err *err)
     unsigned seconds = 0;
 
     if (why.kind != DC_OK)
-        (void)dc_wrap(&why, "log in at Google");
+        (void)dc_wrap(&why, "authenticate with Google");
     else if (!session)
         (void)dc_fail(&why, DC_NO_MEMORY, 0, "login");
     else if (dc_google_token_response_parse(status, l->answer.data ? l->answer.data : "",

@@ -162,8 +162,7 @@ int dc_exchange_parse(const struct dc_exchange_response *a, struct dc_session_cr
     if (a->step == DC_EXCHANGE_S3 ? !read_s3_credentials(a->body, &credentials)
                                   : !read_google_credentials(a, body, &credentials))
         return dc_fail(err, DC_REMOTE, 0,
-                       "it answers 200 without a login that can be used; expected a token "
-                       "service");
+                       "it answers 200 without usable credentials; expected a token service");
     *ret = credentials;
     credentials = (struct dc_session_credentials){0};
     return 0;
@@ -280,7 +279,7 @@ static int send_request(struct dc_exchange *x, struct dc_err *err)
 static int add_service_to_error(const struct dc_exchange *x, struct dc_err *err)
 {
     if (x->step == DC_EXCHANGE_GOOGLE_ACCOUNT)
-        return dc_wrap(err, "Google's IAM, asked for %.100s", x->spec.role);
+        return dc_wrap(err, "request to Google IAM for %.100s", x->spec.role);
     return dc_wrap(err, "the token service %.100s", x->spec.url);
 }
 

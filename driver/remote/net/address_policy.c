@@ -192,10 +192,11 @@ static int list_parse(const char *const *list, const char *name, struct block **
         return dc_fail(err, DC_NO_MEMORY, 0, "list of addresses");
     for (size_t i = 0; i < n; i++) {
         if (!block_parse(list[i], &blocks[i]))
-            return dc_fail(err, DC_BAD_INPUT, 0,
-                           "\"%.80s\" in the list of addresses to %s is neither an address nor "
-                           "a block; expected for example 10.0.0.0/8, 192.0.2.1 or fd00::/8",
-                           list[i], name);
+            return dc_fail(
+                err, DC_BAD_INPUT, 0,
+                "\"%.80s\" in the list of addresses to %s is neither an address nor a CIDR "
+                "block; expected for example 10.0.0.0/8, 192.0.2.1 or fd00::/8",
+                list[i], name);
     }
     *ret = dc_steal(blocks);
     *ret_n = n;

@@ -49,11 +49,11 @@ static void on_stall_timer(struct dc_loop_timer *t)
         return;
     }
     struct dc_err err = {0};
-    (void)dc_fail(&err, DC_TIMEOUT, 0, "%s: %s for %u s; the server or the way to it is stuck",
+    (void)dc_fail(&err, DC_TIMEOUT, 0, "%s: %s for %u s; check the server and the network",
                   req->url.name,
                   req->head.parsed.status > 0 && !req->head.complete
-                      ? "the headers of the answer have not ended"
-                      : "nothing has come",
+                      ? "the response headers have been incomplete"
+                      : "no data was received",
                   req->stall_timeout_s);
     http_enter(http);
     http_end_request(req, &err);

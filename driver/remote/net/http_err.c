@@ -17,11 +17,11 @@ static const struct {
     {CURLE_URL_MALFORMAT, DC_BAD_INPUT, "expected http://host/path or https://host/path"},
     {CURLE_COULDNT_RESOLVE_PROXY, DC_REMOTE, "check http_proxy and https_proxy"},
     {CURLE_COULDNT_RESOLVE_HOST, DC_REMOTE,
-     "check the host name and the DNS here; a Service of another namespace is NAME.NAMESPACE"},
+     "check the host name and DNS; for a Service in another namespace, use NAME.NAMESPACE"},
     {CURLE_COULDNT_CONNECT, DC_REMOTE,
-     "check that the server runs and can be reached from here"},
+     "check that the server is running and can be reached from here"},
     {CURLE_PARTIAL_FILE, DC_REMOTE, "the server closed the connection too early"},
-    {CURLE_GOT_NOTHING, DC_REMOTE, "the server closed the connection without an answer"},
+    {CURLE_GOT_NOTHING, DC_REMOTE, "the server closed the connection without a response"},
     {CURLE_OUT_OF_MEMORY, DC_NO_MEMORY, "out of memory"},
     {CURLE_PEER_FAILED_VERIFICATION, DC_DENIED,
      "the server's certificate is not trusted, because its CA is unknown"},
@@ -29,8 +29,8 @@ static const struct {
      "the CA certificates cannot be read; expected PEM"},
     {CURLE_SSL_CERTPROBLEM, DC_BAD_INPUT,
      "the client certificate cannot be used; expected PEM"},
-    {CURLE_SSL_CONNECT_ERROR, DC_REMOTE, "TLS failed; check that the port speaks https"},
-    {CURLE_WEIRD_SERVER_REPLY, DC_REMOTE, "the answer is not HTTP; check the port"},
+    {CURLE_SSL_CONNECT_ERROR, DC_REMOTE, "TLS failed; check that the port serves https"},
+    {CURLE_WEIRD_SERVER_REPLY, DC_REMOTE, "the response is not HTTP; check the port"},
 };
 
 /*
@@ -50,13 +50,12 @@ static const char *certificate_hint(const char *detail)
 {
     if (strstr(detail, "subject name") || strstr(detail, "host name") ||
         strstr(detail, "mismatch"))
-        return "the server's certificate is for another name; use that name in the url, or "
-               "have "
-               "the server get one for this name";
+        return "the server's certificate is for another host name; use a host name that the "
+               "certificate covers";
     if (strstr(detail, "expired"))
-        return "the server's certificate has expired; have it renewed, or set the clock here";
+        return "the server's certificate has expired; renew it, or correct the local clock";
     if (strstr(detail, "not yet valid"))
-        return "the server's certificate is not valid yet; set the clock here";
+        return "the server's certificate is not valid yet; check the local clock";
     return NULL;
 }
 
@@ -67,21 +66,23 @@ void http_err_set(struct dc_err *err, CURLcode rc, const char *name, const char 
 
     if (rc == CURLE_OPERATION_TIMEDOUT) {
         (void)dc_fail(err, connected ? DC_TIMEOUT : DC_REMOTE, 0, "%s: %s; %s", name, what,
-                      connected ? "the server took too long"
-                                : "check that the server runs and can be reached from here");
+                      connected
+                          ? "the server took too long"
+                          : "check that the server is running and can be reached from here");
         return;
     }
     if (http_is_alpn_error(rc, detail)) {
         (void)dc_fail(err, DC_UNSUPPORTED, 0,
-                      "%s: the server speaks neither HTTP/1.1 nor HTTP/2; have it offer "
-                      "http/1.1 or h2",
+                      "%s: the server supports neither HTTP/1.1 nor HTTP/2; configure it to "
+                      "offer http/1.1 or h2",
                       name);
         return;
     }
     /* Newer versions of curl detect a missing close_notify before http_is_truncated() does. */
     if (rc == CURLE_RECV_ERROR && strstr(what, "unexpected eof")) {
         (void)dc_fail(err, DC_REMOTE, 0,
-                      "%s: the TLS connection was cut before the response was complete", name);
+                      "%s: the TLS connection was closed before the response was complete",
+                      name);
         return;
     }
     for (size_t i = 0; i < DC_LEN(meanings); i++) {

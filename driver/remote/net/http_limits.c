@@ -75,9 +75,8 @@ int dc_http_restrict_addresses(struct dc_http *http, const char *const *allow,
         return -1;
     if (http->used && !dc_addresses_same(http->addresses, now)) {
         dc_addresses_free(now);
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "the addresses that are allowed cannot change once connections are open");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the allowed addresses cannot change once connections are open");
     }
     dc_addresses_free(http->addresses);
     http->addresses = now;
@@ -131,9 +130,8 @@ bool http_limits_refused(struct dc_http_req *req, struct dc_err *err)
     if (!req->refused[0] || req->tried)
         return false;
     (void)dc_fail(err, DC_DENIED, 0,
-                  "%s leads to the address %s, which is refused (%s); use a url that leads "
-                  "elsewhere, or have the address allowed with --allow-address (decant copy, "
-                  "decant-node)",
+                  "%s resolves to the address %s, which is refused (%s); use another url, or "
+                  "allow the address with --allow-address (decant copy, decant-node)",
                   req->url.name, req->refused, req->refused_by);
     return true;
 }

@@ -76,7 +76,7 @@ static int take_proxy_ca(struct dc_http *http, const char *pem, struct dc_err *e
     DC_AUTO(dc_x509_free_at) X509 *first = dc_pem_read_cert(pem);
     if (!first)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the proxy's CA holds no certificate; expected PEM");
+                       "the proxy's CA contains no certificate; expected PEM");
     http->proxy_ca = strdup(pem);
     return http->proxy_ca ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "the proxy's CA");
 }
@@ -151,8 +151,7 @@ void http_proxy_failed(struct dc_http_req *req, CURLcode rc, struct dc_err *err)
     else if (code >= 400)
         (void)dc_fail_http(
             err, code < 500 ? DC_DENIED : DC_REMOTE, (int)code,
-            "%s: the proxy %s answers %ld; have it allow this host, or name the host "
-            "in no_proxy",
+            "%s: the proxy %s answers %ld; allow this host on the proxy, or add it to no_proxy",
             req->url.name, req->proxy->url, code);
     else if (code == 0 && asked == 0)
         (void)dc_fail(

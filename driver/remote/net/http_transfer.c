@@ -132,7 +132,7 @@ static int follow_redirect(struct dc_http_req *req, struct dc_err *err)
 
     if (req->redirects >= req->max_redirects) {
         (void)dc_fail(err, DC_REMOTE, 0,
-                      "%s redirects again after %u redirects; use the final url", req->url.name,
+                      "%s still redirects after %u redirects; use the final url", req->url.name,
                       req->redirects);
         err->sys = DC_HTTP_PERSISTENT_ERROR;
         return -1;
@@ -344,11 +344,10 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
     if (rc != CURLE_OK && !req->stopped && err.kind == DC_OK && !http_limits_refused(req, &err))
         http_err_set(&err, rc, req->url.name, req->detail, asked > 0);
     if (rc == CURLE_OK && http_is_truncated(req))
-        (void)dc_fail(
-            &err, DC_REMOTE, 0,
-            "%s: the TLS connection was cut, and the server had not said how long the "
-            "answer is: it may be incomplete",
-            req->url.name);
+        (void)dc_fail(&err, DC_REMOTE, 0,
+                      "%s: the TLS connection was closed unexpectedly, and the response has no "
+                      "Content-Length, so it may be incomplete",
+                      req->url.name);
     http_end_request(req, &err);
 }
 

@@ -73,10 +73,10 @@ static int proxy_parse(const char *name, const char *where, const char *value,
     }
     curl_url_cleanup(u);
     if (!scheme || !host || !host[0] || !scheme_is_known(scheme))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s %s names no proxy; expected for example "
-                       "http://proxy.example.com:3128",
-                       name, where);
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "%s %s is not a proxy URL; expected for example http://proxy.example.com:3128",
+            name, where);
     ret->url = dc_asprintf("%s://%s%s%s", scheme, host, port ? ":" : "", port ? port : "");
     return ret->url ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "proxy");
 }

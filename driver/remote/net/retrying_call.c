@@ -44,7 +44,7 @@ void dc_retry_describe(const char *who, uint64_t wait_ms, const struct dc_err *w
     if (wait_ms < WORTH_REPORTING_MS)
         return;
     dc_clock_rfc3339(dc_clock_wall_ms() + (int64_t)wait_ms, false, at);
-    (void)snprintf(ret, size, "%s is asked again at %s: %.180s", who, at, why->msg);
+    (void)snprintf(ret, size, "%s will be retried at %s: %.180s", who, at, why->msg);
 }
 
 static uint64_t get_retry_delay_ms(const struct dc_call *c, unsigned tries)
@@ -132,8 +132,8 @@ static int begin_range(struct dc_call *c, const struct dc_http_head *head)
             r->etag, c->etag);
     if (is_part && (!head->has_range || head->range_first != r->at))
         return dc_fail(&c->err, DC_UNSUPPORTED, 0,
-                       "the server answers with another range than was asked for; expected the "
-                       "one from byte %" PRIu64,
+                       "the server returned a different range than requested; expected the "
+                       "range from byte %" PRIu64,
                        r->at);
     if (c->etag[0])
         memcpy(r->etag, c->etag, sizeof r->etag);
@@ -175,7 +175,8 @@ static int check_range_end(const struct dc_call_range *r, struct dc_err *err)
     if (r->at >= r->total)
         return 0;
     return dc_fail(err, DC_REMOTE, 0,
-                   "the server's answer ends at byte %" PRIu64 " of %" PRIu64, r->at, r->total);
+                   "the server's response ends at byte %" PRIu64 " of %" PRIu64, r->at,
+                   r->total);
 }
 
 /* --- A single attempt --- */
@@ -267,7 +268,7 @@ static void handle_response(struct dc_call *c, struct dc_err *why)
         (void)dc_err_set_http_status(why, c->status);
     }
     if (why->kind == DC_OK && c->text.failed)
-        (void)dc_fail(why, DC_UNSUPPORTED, 0, "the server's answer is longer than %zu MiB",
+        (void)dc_fail(why, DC_UNSUPPORTED, 0, "the server's response is longer than %zu MiB",
                       c->text.max >> 20);
     if (why->kind == DC_OK && c->read)
         (void)check_range_end(c->read, why);
@@ -318,9 +319,10 @@ static void check_transfer_speed(struct dc_loop_timer *t)
         dc_loop_timer_arm(s->loop, t, SPEED_CHECK_S * 1000);
         return;
     }
-    (void)dc_fail(&err, DC_TIMEOUT, 0,
-                  "%s has sent less than 1 KiB a second for %u s; check it and the way to it",
-                  s->display_name, c->slow_checks * SPEED_CHECK_S);
+    (void)dc_fail(
+        &err, DC_TIMEOUT, 0,
+        "%s has sent less than 1 KiB a second for %u s; check the server and the network",
+        s->display_name, c->slow_checks * SPEED_CHECK_S);
     dc_http_cancel(c->req);
     on_done(c, 0, &err);
 }

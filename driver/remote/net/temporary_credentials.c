@@ -89,7 +89,7 @@ int dc_temporary_credentials_set(struct dc_temporary_login *t,
         !fits(credentials->header, DC_CREDENTIALS_HEADER_SIZE))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
-            "the temporary login is too long; limit: %d bytes for a key, %d for a token",
+            "the temporary credentials are too long; limit: %d bytes for a key, %d for a token",
             DC_CREDENTIALS_KEY_SIZE - 1, DC_CREDENTIALS_HEADER_SIZE - 1);
     if (copy_credentials(credentials, &other, err) != 0)
         return -1;
@@ -149,8 +149,8 @@ void dc_credentials_explain(int64_t expires_s, struct dc_err *err)
     dc_clock_rfc3339(expires_s * 1000, false, when);
     dc_err_clear(err);
     (void)dc_fail_http(err, DC_UNAVAILABLE, status,
-                       "the store answers %d to a temporary login that ends at %s and was not "
-                       "renewed in time; the next try has a new one",
+                       "the store answers %d to temporary credentials that expire at %s and "
+                       "were not renewed in time; the next attempt uses new ones",
                        status, when);
 }
 

@@ -35,9 +35,7 @@ static int trust_pem(SSL_CTX *ctx, const char *pem, struct dc_err *err)
         n += X509_STORE_add_cert(store, x) == 1;
     BIO_free(b);
     ERR_clear_error(); /* Reaching the end of the PEM text queues an error. */
-    return n > 0
-               ? 0
-               : dc_fail(err, DC_BAD_INPUT, 0, "the authorities to trust hold no certificate");
+    return n > 0 ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "the CA bundle contains no certificate");
 }
 
 static int trust_system(SSL_CTX *ctx, struct dc_err *err)
@@ -66,7 +64,8 @@ static int set_peer_verification(struct dc_tls_pipe *p, const struct dc_tls_trus
                                  SSL_set_tlsext_host_name(p->ssl, t->host);
 
     if (!named)
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s can be in no certificate", t->host);
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s is not a valid host name for a certificate",
+                       t->host);
     SSL_set_verify(p->ssl, t->insecure ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, NULL);
     return 0;
 }
@@ -82,7 +81,7 @@ static int handshake(struct dc_tls_pipe *p, const struct dc_tls_trust *t, struct
                                        "the certificate of %s is not trusted: %s", t->host,
                                        X509_verify_cert_error_string(wrong)));
     const char *why = ERR_reason_error_string(ERR_peek_last_error());
-    return dc_fail(err, DC_REMOTE, 0, "TLS with %s fails: %s", t->host,
+    return dc_fail(err, DC_REMOTE, 0, "TLS with %s failed: %s", t->host,
                    why ? why : "the connection was closed");
 }
 

@@ -78,7 +78,7 @@ static int url_describe(CURLU *u, struct dc_url *url, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the url starts with %.20s://, expected http:// or https://", scheme);
     if (!url->text || !scheme || !host || !host[0])
-        return dc_fail(err, DC_BAD_INPUT, 0, "the url names no host");
+        return dc_fail(err, DC_BAD_INPUT, 0, "the url has no host");
     url->origin = dc_asprintf("%s://%s:%s", scheme, host, port ? port : "");
     if (!url->origin)
         return dc_fail(err, DC_NO_MEMORY, 0, "url");
@@ -142,7 +142,7 @@ int dc_url_parse(const char *text, struct dc_url *ret, struct dc_err *err)
     if (rc != CURLUE_OK)
         return dc_fail(
             err, rc == CURLUE_OUT_OF_MEMORY ? DC_NO_MEMORY : DC_BAD_INPUT, 0,
-            "the url is not a URL (%s); expected http://host/path or https://host/path",
+            "the url is not valid (%s); expected http://host/path or https://host/path",
             curl_url_strerror(rc));
     if (url_describe(u, &url, err) != 0)
         return -1;
@@ -166,7 +166,7 @@ int dc_url_follow(const struct dc_url *base, const char *location, struct dc_url
     CURLUcode rc = curl_url_set(u, CURLUPART_URL, clean, CURLU_NON_SUPPORT_SCHEME);
     if (rc != CURLUE_OK)
         return dc_fail(err, rc == CURLUE_OUT_OF_MEMORY ? DC_NO_MEMORY : DC_REMOTE, 0,
-                       "%s redirects to something that is not a URL (%s)", base->name,
+                       "%s redirects to an invalid URL (%s)", base->name,
                        curl_url_strerror(rc));
     if (url_describe(u, &url, err) != 0)
         return dc_wrap(err, "redirect from %s", base->name);

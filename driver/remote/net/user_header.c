@@ -10,15 +10,14 @@
 
 #include "base/num.h"
 
-#define FRAMING \
-    "the request has no body, and how it is sent is not a source's to say; leave it out"
-#define HOP   "it is for one connection, which is not a source's to manage; leave it out"
-#define PARTS "Decant asks for the parts that it needs; leave it out"
+#define FRAMING "Decant controls how the request is sent, and sends no body; remove the header"
+#define HOP     "Decant manages the connection itself; remove the header"
+#define PARTS   "Decant requests the ranges that it needs; remove the header"
 
 static const struct {
     const char *name, *instead;
 } refused[] = {
-    {"Host", "the server is the one that the url names; put the name there"},
+    {"Host", "the host is taken from the url; set it there"},
     {"Content-Length", FRAMING},
     {"Transfer-Encoding", FRAMING},
     {"Trailer", FRAMING},

@@ -56,11 +56,10 @@ int dc_challenge_parse(const char *value, struct dc_challenge *ret, struct dc_er
             (void)snprintf(c.scope, sizeof c.scope, "%.511s", text);
     }
     if (!c.bearer || !c.realm[0])
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the registry asks for a login of type \"%.*s\"; supported are Basic, and "
-            "Bearer with a realm",
-            (int)DC_MIN(strcspn(value, " "), (size_t)32), value);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the registry requires \"%.*s\" authentication; only Basic, and Bearer "
+                       "with a realm, are supported",
+                       (int)DC_MIN(strcspn(value, " "), (size_t)32), value);
     *ret = c;
     return 0;
 }
@@ -71,11 +70,10 @@ int dc_challenge_token_url(const struct dc_challenge *c, const char *name, bool 
     dc_autobuf struct dc_buf url = DC_BUF(8192);
 
     if (!plain_http && strncasecmp(c->realm, "https://", 8) != 0)
-        return dc_fail(
-            err, DC_DENIED, 0,
-            "the registry sends logins to %.200s, which is not an https URL; others on "
-            "the network could read the password",
-            c->realm);
+        return dc_fail(err, DC_DENIED, 0,
+                       "the registry requests credentials at %.200s, which is not an https "
+                       "URL; others on the network could read the password",
+                       c->realm);
     (void)dc_buf_addf(&url, "%s%c", c->realm, strchr(c->realm, '?') ? '&' : '?');
     if (c->service[0]) {
         (void)dc_buf_adds(&url, "service=");
@@ -104,7 +102,7 @@ int dc_token_parse(const json_t *answer, char **ret, unsigned *ret_seconds, stru
     if (!token[0] || strlen(token) > DC_TOKEN_MAX || dc_pasted_check(token, err) != 0) {
         dc_err_clear(err);
         return dc_fail(err, DC_REMOTE, 0,
-                       "the registry's login service has answered without a usable token");
+                       "the registry's token service returned no usable token");
     }
     *ret = dc_asprintf("Authorization: Bearer %s", token);
     *ret_seconds = seconds > 0 ? (unsigned)DC_MIN(seconds, (int64_t)86400) : TOKEN_SECONDS;

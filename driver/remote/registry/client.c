@@ -150,9 +150,10 @@ static int check_status(const struct dc_registry_client *c, struct dc_err *err)
         return dc_fail_http(err, DC_REMOTE, status,
                             "%s: the registry answers %d and cannot serve it now", image,
                             status);
-    return dc_fail_http(err, DC_BAD_INPUT, status,
-                        "%s: the answer is %d, expected 200; is this a container registry?",
-                        image, status);
+    return dc_fail_http(
+        err, DC_BAD_INPUT, status,
+        "%s: the response status is %d, expected 200; is this a container registry?", image,
+        status);
 }
 
 static int check_digest(const struct dc_registry_client *c, char ret[DC_DIGEST_TEXT],
@@ -165,11 +166,10 @@ static int check_digest(const struct dc_registry_client *c, char ret[DC_DIGEST_T
         return -1;
     if (!dc_oci_digest_valid(wanted) || strcmp(ret, wanted) == 0)
         return 0;
-    return dc_fail(
-        err, DC_CORRUPT, 0,
-        "%s: the registry's answer has the digest %.71s, expected %.71s; the image is "
-        "damaged there: push it again",
-        image_name(c, image), ret, wanted);
+    return dc_fail(err, DC_CORRUPT, 0,
+                   "%s: the registry's response has the digest %.71s, expected %.71s; the "
+                   "image is damaged in the registry: push it again",
+                   image_name(c, image), ret, wanted);
 }
 
 /*
@@ -185,9 +185,10 @@ static int check_type(const struct dc_registry_client *c, const json_t *document
     if (!c->manifest || !own[0] || !strstr(c->call.content_type, "vnd.") ||
         (strlen(own) == len && strncmp(own, c->call.content_type, len) == 0))
         return 0;
-    return dc_fail(err, DC_CORRUPT, 0,
-                   "the registry serves the manifest as %.100s, and it says that it is %.100s",
-                   c->call.content_type, own);
+    return dc_fail(
+        err, DC_CORRUPT, 0,
+        "the registry serves the manifest as %.100s, but the manifest declares the type %.100s",
+        c->call.content_type, own);
 }
 
 static void handle_document(struct dc_registry_client *c)
@@ -198,7 +199,7 @@ static void handle_document(struct dc_registry_client *c)
 
     if (check_digest(c, digest, &err) == 0 &&
         dc_json_parse(dc_call_text(&c->call), c->call.text.len, &document, &err) != 0)
-        (void)dc_wrap(&err, "%s: the registry's answer", image_name(c, image));
+        (void)dc_wrap(&err, "%s: the registry's response", image_name(c, image));
     if (err.kind == DC_OK)
         (void)check_type(c, document, &err);
     finish_document(c, document, digest, &err);
@@ -378,7 +379,7 @@ static int start_next_call(struct dc_registry_client *c, struct dc_err *err)
     }
     if (call->status == 200 && call->text.failed)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the registry's answer has more than 1 MiB; expected a manifest");
+                       "the registry's response is larger than 1 MiB; expected a manifest");
     *err = call->err;
     return -1;
 }

@@ -12,7 +12,7 @@
 #include <strings.h>
 
 #define DIGITS "0123456789"
-#define JOIN   "join all pieces in their order with cat, and give the result"
+#define JOIN   "join all pieces in order with cat, and use the result"
 
 static const char *const packed[] = {".gz", ".xz", ".zst", ".bz2", NULL};
 static const char *const disks[] = {".img", ".raw",  ".qcow2", ".qcow", ".vmdk",
@@ -97,9 +97,8 @@ static bool is_extent(const char *name, struct dc_disk_piece *ret)
     *ret = (struct dc_disk_piece){.stem = len - mark + 2,
                                   .of_disk = true,
                                   .may_be_whole = strncmp(at + 2, "001", 3) == 0,
-                                  .advice =
-                                      "put all files of the disk into one folder or archive, "
-                                      "and give its descriptor, the small .vmdk"};
+                                  .advice = "put all files of the disk into one directory or "
+                                            "archive, and use its descriptor, the small .vmdk"};
     return at[0] == '-' && (at[1] == 's' || at[1] == 'f') && strspn(at + 2, DIGITS) == 3;
 }
 
@@ -143,11 +142,11 @@ static bool is_block(const char *path, const char *name, struct dc_disk_piece *r
 
     *ret = (struct dc_disk_piece){.of_disk = true};
     if (directory && directory < name && strspn(name, DIGITS) == 8 && !name[8])
-        ret->advice = "this is a part of an export of XenServer or XCP-ng (XVA); give the "
-                      "export as it was written: a tar that begins with ova.xml";
+        ret->advice = "this is part of a XenServer or XCP-ng export (XVA); use the original "
+                      "export, a tar that begins with ova.xml";
     else if (bands)
         ret->advice =
-            "this is a sparse bundle of macOS; convert it with: hdiutil convert -format UDTO";
+            "this is a macOS sparse bundle; convert it with: hdiutil convert -format UDTO";
     return ret->advice;
 }
 

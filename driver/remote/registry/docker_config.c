@@ -110,8 +110,8 @@ int dc_docker_config_get_credentials(const json_t *entry, char **ret_user, char 
     }
     if (!user || !user[0] || !password || !password[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "it has no user name and password; a token of \"docker login\" to a "
-                       "credential store cannot be used");
+                       "it has no user name and password; a token that \"docker login\" saved "
+                       "in a credential store cannot be used");
     if (dc_pasted_check(user, err) != 0 || dc_pasted_check(password, err) != 0)
         return -1;
     *ret_user = strdup(user);

@@ -65,10 +65,9 @@ int dc_oci_detect_document_kind(const json_t *document, enum dc_oci_kind *ret,
             "with a current tool, such as skopeo copy");
     bool index = json_is_array(json_object_get(document, "manifests"));
     if (!index && !json_is_array(json_object_get(document, "layers")))
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "the registry's answer is not an image: it has neither \"manifests\" nor "
-            "\"layers\"; expected an OCI image, or Docker's schema 2");
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the registry's response is not an image: it has neither \"manifests\" "
+                       "nor \"layers\"; expected an OCI image, or Docker's schema 2");
     *ret = index ? DC_OCI_INDEX : DC_OCI_MANIFEST;
     return 0;
 }
@@ -100,10 +99,10 @@ static int parse_descriptor(const json_t *descriptor, struct dc_oci_blob *ret,
     int64_t size = dc_json_int(descriptor, "size");
 
     if (!dc_oci_digest_valid(digest))
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the image has a part with the digest \"%.80s\"; expected sha256 or "
-                       "sha512",
-                       digest);
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the image has a blob with the digest \"%.80s\"; expected sha256 or sha512",
+            digest);
     *ret = (struct dc_oci_blob){.bytes = size > 0 ? (uint64_t)size : 0};
     (void)snprintf(ret->digest, sizeof ret->digest, "%s", digest);
     (void)snprintf(ret->name, sizeof ret->name, "%s", get_layer_name(descriptor));
@@ -162,7 +161,7 @@ static int add_choice(struct dc_oci_choices *choices, const json_t *item, struct
     }
     if (choices->n == DC_OCI_CHOICES)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the index has more than %d images for one platform; name one by its "
+                       "the index has more than %d images for one platform; select one by its "
                        "digest, as NAME@sha256:...",
                        DC_OCI_CHOICES);
     choices->item[choices->n] = (struct dc_oci_choice){0};
@@ -198,8 +197,8 @@ int dc_oci_choose_by_platform(const json_t *index, const char *platform,
     if (ret->n > 0)
         return 0;
     return dc_fail(err, DC_NOT_FOUND, 0,
-                   "the image is not there for the platform %s, but for: %s; choose one of "
-                   "these, or push it for %s",
+                   "the image is not available for the platform %s, only for: %s; choose one "
+                   "of these, or push it for %s",
                    platform, there.len > 0 ? there.data : "none", platform);
 }
 
@@ -247,9 +246,8 @@ int dc_oci_choose_by_disk_name(const struct dc_oci_choices *choices, const char 
                           by_name ? c->disk : c->digest);
     }
     return dc_fail(err, name[0] && found == 0 ? DC_NOT_FOUND : DC_UNSUPPORTED, 0,
-                   "the image has %zu disks for this platform; name one with --disk (decant "
-                   "copy) or disk (Import), "
-                   "or put its @digest in place of the tag: %s",
+                   "the image has %zu disks for this platform; select one with --disk (decant "
+                   "copy) or disk (Import), or put its @digest in place of the tag: %s",
                    choices->n, there.len > 0 ? there.data : "");
 }
 
@@ -268,14 +266,14 @@ int dc_oci_choose_tag(const json_t *index, const char *tag, struct dc_oci_blob *
             !json_equal(json_object_get(found, "digest"), json_object_get(item, "digest")))
             return dc_fail(
                 err, DC_UNSUPPORTED, 0,
-                "the archive has several images \"%s\"; save the one that you want alone", tag);
+                "the archive has several images \"%s\"; save only the one that you want", tag);
         found = is ? item : found;
         (void)dc_buf_addf(&there, "%s%s", i > 0 ? ", " : "", has[0] ? has : "unnamed");
     }
     if (found)
         return parse_descriptor(found, ret, err);
-    return dc_fail(err, DC_NOT_FOUND, 0, "the archive has no image \"%s\", but: %s", tag,
-                   there.len > 0 ? there.data : "none");
+    return dc_fail(err, DC_NOT_FOUND, 0, "the archive has no image \"%s\"; it contains: %s",
+                   tag, there.len > 0 ? there.data : "none");
 }
 
 void dc_oci_manifest_done(struct dc_oci_manifest *m)
@@ -339,10 +337,10 @@ static int reject_split_disk(const struct dc_oci_manifest *m, const char *name,
 
         if (dc_names_share_split_file(has, name) && dc_name_is_split_piece(has, &piece) &&
             !piece.may_be_whole)
-            return dc_fail(
-                err, DC_UNSUPPORTED, 0,
-                "the image holds a disk in pieces, such as %s; fetch them with oras pull, %s",
-                has, piece.advice);
+            return dc_fail(err, DC_UNSUPPORTED, 0,
+                           "the image contains a disk that is split into pieces, such as %s; "
+                           "fetch them with oras pull, %s",
+                           has, piece.advice);
     }
     return 0;
 }
@@ -369,12 +367,12 @@ int dc_oci_choose_disk(const struct dc_oci_manifest *m, const char *name, size_t
         return 0;
     }
     if (name[0] && found == 0)
-        return dc_fail(err, DC_NOT_FOUND, 0, "the image has no disk %s, but: %s", name,
+        return dc_fail(err, DC_NOT_FOUND, 0, "the image has no disk %s; it contains: %s", name,
                        there.len > 0 ? there.data : "many");
     return dc_fail(err, DC_UNSUPPORTED, 0, "the image has several disks: %s; %s",
                    there.len > 0 ? there.data : "many",
-                   name[0] ? "push it again with a name of its own for each"
-                           : "name one of them as disk");
+                   name[0] ? "push it again with a distinct name for each disk"
+                           : "select one with the disk option");
 }
 
 /*
@@ -399,8 +397,8 @@ int dc_oci_config_check(const json_t *config, const char *platform, struct dc_er
 {
     if (is_bootable(config))
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the image is a bootable container (bootc), not a disk; make a disk of "
-                       "it with bootc-image-builder");
+                       "the image is a bootable container (bootc), not a disk; convert it to a "
+                       "disk with bootc-image-builder");
     return dc_oci_platform_check(config, platform, err);
 }
 
@@ -411,8 +409,8 @@ int dc_oci_platform_check(const json_t *config, const char *platform, struct dc_
     platform_of(config, has);
     if (platform[0] && has[0] && !dc_platform_matches(has, platform))
         return dc_fail(err, DC_NOT_FOUND, 0,
-                       "the image is for the platform %s, and %s was asked for; leave the "
-                       "platform out, or name another image",
+                       "the image is for the platform %s, but %s was requested; omit the "
+                       "platform, or use another image",
                        has, platform);
     return 0;
 }

@@ -85,8 +85,8 @@ static int parse_host(const char *url, const char **at, struct dc_reference *ret
 
     if (memchr(*at, '@', len) && named)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the url of the image holds a user name or password, which would be "
-                       "shown; give the credentials separately");
+                       "the url of the image contains a user name or password, which would be "
+                       "exposed; provide the credentials separately");
     if (!copy_part(host, named ? len : strlen(host), ret->host, sizeof ret->host) ||
         strspn(ret->host, LOWER UPPER ".-:[]_") != strlen(ret->host))
         return fail_reference(url, "the host is not valid", err);
@@ -113,7 +113,7 @@ static int parse_repository(const char *url, const char *name, size_t len,
     if (strspn(text, LOWER "/._-") != len || text[0] == '/' || text[len - 1] == '/' ||
         strstr(text, "//") || strstr(text, ".."))
         return fail_reference(url,
-                              "the name of the image may have lower-case letters, "
+                              "the name of the image may contain only lower-case letters, "
                               "digits, '.', '_', '-' and '/'",
                               err);
     (void)snprintf(ret->name, sizeof ret->name, "%s%.247s", prefix, text);
@@ -318,7 +318,8 @@ int dc_reference_parse_archive(const char *url, char **ret_path, struct dc_refer
 
     if (len <= skip)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "\"%.200s\" names no file; expected oci-archive:PATH[:TAG]", url);
+                       "\"%.200s\" does not specify a file; expected oci-archive:PATH[:TAG]",
+                       url);
     if (!path)
         return dc_fail(err, DC_NO_MEMORY, 0, "path of an image");
     const size_t end = find_path_end(path);

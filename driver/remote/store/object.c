@@ -43,8 +43,8 @@ int dc_multipart_set_part(struct dc_multipart *u, uint64_t number, uint64_t byte
                           const char *etag, const char *digest, struct dc_err *err)
 {
     if (number == 0 || number > DC_PARTS_MAX || strlen(etag) >= sizeof u->parts->etag)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "the store has an odd part %" PRIu64 ": %.120s",
-                       number, etag);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the store lists an invalid part %" PRIu64 ": %.120s", number, etag);
     if (!u->parts)
         u->parts = calloc(DC_PARTS_MAX, sizeof *u->parts);
     if (!u->parts)

@@ -126,9 +126,10 @@ static int check_call(const struct dc_store_call *c, struct dc_err *err)
     const struct dc_store_type *type = c->store->type;
 
     if (!type->start && !type->run[c->op])
-        return dc_fail(err, DC_PRECONDITION, 0,
-                       "%s: %s has neither versions nor locks; use a bucket with Object Lock",
-                       dc_store_show(c), type->name);
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "%s: %s supports neither versions nor locks; use a bucket with Object Lock",
+            dc_store_show(c), type->name);
     return writing & 1u << c->op ? dc_store_check_writable(c->store, err) : 0;
 }
 

@@ -16,5 +16,5 @@ int dc_store_open(const struct dc_store_access *access, struct dc_store **ret,
     for (size_t i = 0; i < DC_LEN(types); i++)
         if (types[i]->handles_spec(access->spec))
             return dc_store_open_as(types[i], access, ret, err);
-    return dc_fail(err, DC_BAD_INPUT, 0, "the url does not name an object in a bucket");
+    return dc_fail(err, DC_BAD_INPUT, 0, "the url does not specify an object in a bucket");
 }

@@ -262,8 +262,8 @@ static void what_is_no_identity_is_named(void **state)
     *digit = '\0';
     assert_refused(typo, "a damaged identity");
     assert_refused(strstr(key, "age1"), "a public key");
-    assert_refused("AGE-SECRET-KEY-PQ-1XX", "another type");
-    assert_refused("password", "no age identity");
+    assert_refused("AGE-SECRET-KEY-PQ-1XX", "not of type X25519");
+    assert_refused("password", "not an age identity");
     assert_refused("# nothing\n", "has no identity");
 }
 

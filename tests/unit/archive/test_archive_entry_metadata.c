@@ -373,7 +373,7 @@ static void access_by_name(void **state)
     t_tar_end(&t);
     archive_run(&r, t.data, t.len);
     assert_int_equal(r.err.kind, DC_UNSUPPORTED);
-    assert_non_null(strstr(r.err.msg, "names somebody-unknown without a number"));
+    assert_non_null(strstr(r.err.msg, "refers to somebody-unknown without a numeric ID"));
     r.options.xattrs = false;
     archive_run(&r, t.data, t.len);
     archive_went_well(&r);
@@ -399,7 +399,7 @@ static void not_understood(void **state)
         t_tar_end(&t);
         archive_run(&r, t.data, t.len);
         assert_int_equal(r.err.kind, DC_UNSUPPORTED);
-        assert_non_null(strstr(r.err.msg, "entry f: its header is not understood"));
+        assert_non_null(strstr(r.err.msg, "entry f: part of its header was not understood"));
         assert_false(archive_there(r.dir, "f"));
         free(t.data);
         archive_run_done(&r);

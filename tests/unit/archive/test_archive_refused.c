@@ -28,7 +28,7 @@ static const struct row {
     enum dc_err_kind want;
     const char *says;
 } rows[] = {
-    {"absolute path", {{.name = "/etc/x"}}, DC_BAD_INPUT, "entry /etc/x: an absolute path"},
+    {"absolute path", {{.name = "/etc/x"}}, DC_BAD_INPUT, "entry /etc/x: its path is absolute"},
     {"up", {{.name = "../x"}}, DC_BAD_INPUT, "entry ../x: \"..\""},
     {"up within", {{.name = "a/../../outside/x"}}, DC_BAD_INPUT, "\"..\""},
     {"up at the end", {{.name = "a/..", .type = '5'}}, DC_BAD_INPUT, "\"..\""},
@@ -42,34 +42,34 @@ static const struct row {
      DC_BAD_INPUT,
      "entry /a\\x1b[2Jb: "},
 
-    {"through a link",
+    {"through a symbolic link",
      {{.name = "d", .type = '5', .mode = 0755},
       {.name = "l", .type = '2', .link = "d"},
       {.name = "l/x", .text = "x"}},
      DC_BAD_INPUT,
-     "entry l/x: its path leads through a link"},
+     "entry l/x: its path leads through a symbolic link"},
     {"directory through a link",
      {{.name = "d", .type = '5', .mode = 0755},
       {.name = "l", .type = '2', .link = "d"},
       {.name = "l/x/", .type = '5', .mode = 0755}},
      DC_BAD_INPUT,
-     "through a link"},
+     "through a symbolic link"},
     {"through a dangling link",
      {{.name = "l", .type = '2', .link = "d"}, {.name = "l/x", .text = "x"}},
      DC_BAD_INPUT,
-     "through a link"},
+     "through a symbolic link"},
     {"through a file",
      {{.name = "f", .text = "x"}, {.name = "f/x", .text = "x"}},
      DC_BAD_INPUT,
-     "through a link or a file"},
+     "through a symbolic link or a file"},
     {"over a directory",
      {{.name = "d", .type = '5', .mode = 0755}, {.name = "d", .text = "x"}},
      DC_BAD_INPUT,
-     "a directory of its name"},
+     "a directory with that name"},
     {"link over a directory",
      {{.name = "d/x", .text = "x"}, {.name = "d", .type = '2', .link = "y"}},
      DC_BAD_INPUT,
-     "a directory of its name"},
+     "a directory with that name"},
 
     {"hard link out",
      {{.name = "l", .type = '1', .link = "../outside"}},
@@ -78,7 +78,7 @@ static const struct row {
     {"absolute hard link",
      {{.name = "l", .type = '1', .link = "/etc/passwd"}},
      DC_BAD_INPUT,
-     "an absolute path"},
+     "its path is absolute"},
     {"hard link to nothing",
      {{.name = "l", .type = '1', .link = "x"}},
      DC_BAD_INPUT,
@@ -90,13 +90,13 @@ static const struct row {
     {"hard link into no directory",
      {{.name = "l", .type = '1', .link = "d/x"}},
      DC_BAD_INPUT,
-     "its directory is not there"},
+     "its directory does not exist"},
     {"hard link through a link",
      {{.name = "d/x", .text = "x"},
       {.name = "l", .type = '2', .link = "d"},
       {.name = "h", .type = '1', .link = "l/x"}},
      DC_BAD_INPUT,
-     "a hard link to l/x: its path leads through a link"},
+     "a hard link to l/x: its path leads through a symbolic link"},
     {"hard link to a directory",
      {{.name = "d", .type = '5', .mode = 0755}, {.name = "l", .type = '1', .link = "d"}},
      DC_BAD_INPUT,
@@ -117,8 +117,8 @@ static const struct row {
     {"block device",
      {{.name = "sda", .type = '4', .major = 8}},
      DC_UNSUPPORTED,
-     "a device node or fifo"},
-    {"fifo", {{.name = "p", .type = '6'}}, DC_UNSUPPORTED, "a device node or fifo"},
+     "a device node or FIFO"},
+    {"fifo", {{.name = "p", .type = '6'}}, DC_UNSUPPORTED, "a device node or FIFO"},
 };
 
 static void refused(void **state)
@@ -145,8 +145,8 @@ static void refused(void **state)
         assert_int_equal(r.err.kind, row->want);
         assert_non_null(strstr(r.err.msg, row->says));
         assert_false(archive_there(root, "outside"));
-        assert_false(archive_there(r.dir, "d/x") && strstr(row->what, "through a link") &&
-                     row->entry[0].type == '5');
+        assert_false(archive_there(r.dir, "d/x") &&
+                     strstr(row->what, "through a symbolic link") && row->entry[0].type == '5');
         free(t.data);
         fixture_remove(root);
     }
@@ -341,7 +341,7 @@ static void no_tar(void **state)
     }
     archive_run(&r, page, 0);
     assert_int_equal(r.err.kind, DC_BAD_INPUT);
-    assert_non_null(strstr(r.err.msg, "no bytes"));
+    assert_non_null(strstr(r.err.msg, "is empty"));
     free(page);
     archive_run_done(&r);
 }

@@ -136,7 +136,7 @@ static void many_pieces(void **state)
         print_message("%u pieces: %zu KiB%s%s\n", rows[i].pieces, more,
                       r.err.msg[0] ? ", " : "", r.err.msg);
         assert_int_equal(r.err.kind, rows[i].want);
-        assert_true(rows[i].want == DC_OK || strstr(r.err.msg, "400000 pieces"));
+        assert_true(rows[i].want == DC_OK || strstr(r.err.msg, "400000 data ranges"));
         if (mallinfo2().uordblks > 0) /* not under a sanitizer */
             assert_in_range(more, 0, MOST_KIB);
         free(t.data);

@@ -164,15 +164,15 @@ static void checksums_are_checked(void **state)
         {MD5 "  a.img\r" MD5 "  b.img", NULL, "several lines"},
         {MD5 "\n" MD5, NULL, "several lines"},
         {MD5 "  a.img\n\n \n", "md5:" MD5, NULL},
-        {"9001509", NULL, "names no algorithm, and no known algorithm has 7 digits"},
-        {MD5 "g", NULL, "the first is number 33"},
+        {"9001509", NULL, "does not specify an algorithm, and no known algorithm has 7 digits"},
+        {MD5 "g", NULL, "the first is at position 33"},
         {"sha256:" MD5, NULL, "64 hexadecimal digits, not 32"},
         {"crc32:00000000", NULL, "\"crc32\" is not known"},
         {"md5:900150983cd24fb0d6963f7d28e17f7", NULL, "32 hexadecimal digits, not 31"},
         {"md5:", NULL, "32 hexadecimal digits, not 0"},
         {"md5:900150983cd24fb0d6963f7d28e17f7g", NULL, "not hexadecimal"},
         {"md5:md5:900150983cd24fb0d6963f7d28e17f", NULL, "not hexadecimal"},
-        {"", NULL, "names no algorithm"},
+        {"", NULL, "does not specify an algorithm"},
     };
 
     (void)state;

@@ -25,6 +25,21 @@ static void context_stands_in_front(void **state)
     assert_int_equal(err.kind, DC_OK);
 }
 
+static void failed_allocation_reports_out_of_memory_once(void **state)
+{
+    struct dc_err err = {0};
+
+    (void)state;
+    (void)dc_fail(&err, DC_NO_MEMORY, 0, "write buffers");
+    assert_string_equal(err.msg, "write buffers: out of memory");
+    dc_err_clear(&err);
+    (void)dc_fail(&err, DC_NO_MEMORY, 0, "the image needs 2 GiB of memory");
+    assert_string_equal(err.msg, "the image needs 2 GiB of memory");
+    dc_err_clear(&err);
+    (void)dc_fail(&err, DC_NO_MEMORY, EMFILE, "create an eventfd");
+    assert_string_equal(err.msg, "create an eventfd: Too many open files");
+}
+
 static void long_texts_are_cut_between_characters(void **state)
 {
     char name[600];
@@ -149,6 +164,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(context_stands_in_front),
+        cmocka_unit_test(failed_allocation_reports_out_of_memory_once),
         cmocka_unit_test(long_texts_are_cut_between_characters),
         cmocka_unit_test(one_row_per_kind),
         cmocka_unit_test(fields_outlast_any_text),

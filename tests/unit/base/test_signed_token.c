@@ -145,7 +145,7 @@ static void parts_do_not_mix(void **state)
     char *a = make(d.maker, "{\"fill\":\"1\"}"), *b = make(d.maker, "{\"fill\":\"2\"}");
     (void)snprintf(mixed, sizeof mixed, "%.*s%s", (int)(strrchr(a, '.') - a), a,
                    strrchr(b, '.'));
-    refused(d.checker, NAME, mixed, "signature is wrong");
+    refused(d.checker, NAME, mixed, "signature is invalid");
     free(a);
     free(b);
     end(&d);
@@ -157,7 +157,8 @@ static void certificates(void **state)
         struct cert cert;
         const char *text;
     } rows[] = {
-        {{.cn = "decant-node", .from_s = -60, .until_s = 3600}, "is not decant-controller's"},
+        {{.cn = "decant-node", .from_s = -60, .until_s = 3600},
+         "was not issued to decant-controller"},
         {{.cn = NAME, .from_s = -600, .until_s = -60}, "expired"},
         {{.cn = NAME, .from_s = 600, .until_s = 3600}, "not yet valid"},
         {{.cn = NAME, .from_s = -60, .until_s = 3600, .usage = "serverAuth"}, "purpose"},

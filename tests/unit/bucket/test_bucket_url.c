@@ -87,20 +87,20 @@ static void refused(void **state)
     static const struct {
         const char *text, *why;
     } rows[] = {
-        {"s3://images", "names no object"},
-        {"s3://images/", "names no object"},
-        {"s3://", "names no object"},
-        {"s3:///a.img", "names no object"},
-        {"s3+https://s3.amazonaws.com/images", "names no object"},
-        {"s3+https:///images/a.img", "names no host"},
+        {"s3://images", "does not specify an object"},
+        {"s3://images/", "does not specify an object"},
+        {"s3://", "does not specify an object"},
+        {"s3:///a.img", "does not specify an object"},
+        {"s3+https://s3.amazonaws.com/images", "does not specify an object"},
+        {"s3+https:///images/a.img", "has no host"},
         {"s3://images/a.img#Europe", "not a region"},
         {"s3://images/a.img#", "not a region"},
         {"s3://images/a%00b", "%00"},
         {"s3://images/a\nb", "line break"},
-        {"https://images/a.img", "does not name an object"},
-        {"gs://images", "names no object"},
-        {"gs:///a.img", "names no object"},
-        {"gs+https://storage.googleapis.com/images", "names no object"},
+        {"https://images/a.img", "does not specify an object"},
+        {"gs://images", "does not specify an object"},
+        {"gs:///a.img", "does not specify an object"},
+        {"gs+https://storage.googleapis.com/images", "does not specify an object"},
     };
 
     (void)state;

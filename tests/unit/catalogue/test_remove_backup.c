@@ -57,7 +57,7 @@ static const struct bucket_row only_the_owners_objects_are_deleted[] = {
     {"no marker", "erase a" OWNER, "left=4"},
     {"the marker is denied", "unmarked; fail read a" OWNER " DENIED", "left=5 error=DENIED"},
     {"the listing is denied", "fail list * DENIED", "left=5 error=DENIED"},
-    {"a hold", "put a" HOLD, "(it is held by its object .decant-hold) held left=6"},
+    {"a hold", "put a" HOLD, "(it is on hold because of its object .decant-hold) held left=6"},
     {"releasing a hold", OUR_HOLD "; put a" DRILL "; marker=" DC_BACKUP_HOLD, "left=6"},
     {"the store keeps the manifests", "fail delete a" MANIFESTS " OK", "left=5 error=REMOTE"},
     {"the store keeps the data", "fail delete a/disk.zst OK", "left=2 error=REMOTE"},

@@ -56,7 +56,8 @@ static void invalid_import_specs_are_rejected_with_their_reason(void **state)
         {"{'http':{'url':'http://h/a'},'blank':{}}", DC_BAD_INPUT, "exactly one"},
         {"{'s3':{'url':'s3://b/k'}}", DC_OK, ""},
         {"{'contentType':'archive','s3':{'url':'https://h:9000/b/k.tar'}}", DC_OK, ""},
-        {"{'s3':{'url':'s3://b'}}", DC_BAD_INPUT, "spec.s3: the url names no object"},
+        {"{'s3':{'url':'s3://b'}}", DC_BAD_INPUT,
+         "spec.s3: the url does not specify an object"},
         {"{'s3':{'url':'https://me:pw@h/b/k'}}", DC_BAD_INPUT, "spec.s3.secretRef"},
         {"{'s3':{}}", DC_BAD_INPUT, "spec.s3: the url begins with"},
         {"{'gcs':{'url':'gs://b/o'}}", DC_OK, ""},
@@ -103,7 +104,7 @@ static void invalid_import_specs_are_rejected_with_their_reason(void **state)
          "'11','12','13','14','15','16','17']}}",
          DC_BAD_INPUT, "more than 16"},
         {"{'http':{'url':'http://h/a','extraHeaders':['X-A: 1','host: b']}}", DC_BAD_INPUT,
-         "the header Host cannot be set: the server is the one that the url names"},
+         "the header Host cannot be set: the host is taken from the url"},
         {"{'http':{'url':'http://h/a','extraHeaders':['X-A: 1','hosts: b']}}", DC_OK, ""},
     };
 
@@ -483,7 +484,7 @@ static void secrets_and_config_maps_are_decoded_or_rejected(void **state)
          "secretKey"},
         {DC_NEEDS_CREDENTIALS, "{}", DC_NOT_FOUND, "accessKeyId"},
         {DC_NEEDS_CREDENTIALS, "{\"data\":{\"accessKeyId\":\"!\",\"secretKey\":\"cHc=\"}}",
-         DC_BAD_INPUT, "key accessKeyId: not base64"},
+         DC_BAD_INPUT, "key accessKeyId: invalid base64"},
         {DC_NEEDS_CREDENTIALS, "{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cAB3\"}}",
          DC_BAD_INPUT, "key secretKey: it is not text: byte 2 is NUL"},
         {DC_NEEDS_CREDENTIALS, "{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cAp3\"}}",

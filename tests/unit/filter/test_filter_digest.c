@@ -209,7 +209,7 @@ static void seeks_aside(void **state)
             assert_int_equal(err.kind, DC_INTERNAL);
             dc_err_clear(&err);
             assert_int_equal(dc_filter_digest_text(top, IMAGE, text, &err), -1);
-            assert_non_null(strstr(err.msg, "bytes had been read"));
+            assert_non_null(strstr(err.msg, "bytes were read sequentially"));
             dc_err_clear(&err);
             is_of(top, "md5", at, at);
             /* From before where it was: that part is not hashed twice. */

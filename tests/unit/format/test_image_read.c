@@ -148,7 +148,7 @@ static void packed_damaged(void **state)
 
         assert_int_equal(t_image_read(q.file, q.len, &options, &got, &err), -1);
         assert_int_equal(err.kind, DC_CORRUPT);
-        assert_non_null(strstr(err.msg, "volume's byte 1376256"));
+        assert_non_null(strstr(err.msg, "volume offset 1376256"));
     }
     t_qcow2_free(&q);
 }

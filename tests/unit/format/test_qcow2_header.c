@@ -53,7 +53,7 @@ static const struct refusal {
     {"2^8 bytes", 3, 20, 4, 8, DC_CORRUPT},
     {"2^22 bytes", 3, 20, 4, 22, DC_CORRUPT},
     {"2^4294967295 bytes", 2, 20, 4, UINT32_MAX, DC_CORRUPT},
-    {"has 18446744073709551615 bytes", 3, 24, 8, UINT64_MAX, DC_CORRUPT},
+    {"size of 18446744073709551615 bytes", 3, 24, 8, UINT64_MAX, DC_CORRUPT},
     {"need 3", 3, 24, 8, (1 << 30) + 1, DC_CORRUPT},
     {"encrypted (method 1)", 2, 32, 4, 1, DC_UNSUPPORTED},
     {"encrypted (method 2)", 3, 32, 4, 2, DC_UNSUPPORTED},
@@ -68,10 +68,10 @@ static const struct refusal {
     {"compression type 0", 3, 72, 8, 1 << 3, DC_CORRUPT},
     {"(bit 5)", 3, 72, 8, 1 << 5, DC_UNSUPPORTED},
     {"(bit 63)", 3, 72, 8, 1ull << 63, DC_UNSUPPORTED},
-    {"external data file is raw", 3, 88, 8, 1 << 1, DC_CORRUPT},
-    {"96 bytes long", 3, 100, 4, 96, DC_CORRUPT},
-    {"108 bytes long", 3, 100, 4, 108, DC_CORRUPT},
-    {"65544 bytes long", 3, 100, 4, 65544, DC_CORRUPT},
+    {"a raw external data file", 3, 88, 8, 1 << 1, DC_CORRUPT},
+    {"header length of 96 bytes", 3, 100, 4, 96, DC_CORRUPT},
+    {"header length of 108 bytes", 3, 100, 4, 108, DC_CORRUPT},
+    {"header length of 65544 bytes", 3, 100, 4, 65544, DC_CORRUPT},
 };
 
 static void each_is_refused(void **state)

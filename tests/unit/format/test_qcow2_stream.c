@@ -53,7 +53,7 @@ static void passes_in_order(void **state)
     assert_int_equal(reads(&q, 5 * CLUSTER, 0, &err), 0);
     assert_int_equal(reads(&q, 4 * CLUSTER, 0, &err), -1);
     assert_int_equal(err.kind, DC_EXHAUSTED);
-    assert_non_null(strstr(err.msg, "more than 16384 bytes of spill file in /"));
+    assert_non_null(strstr(err.msg, "more than 16384 bytes of temporary space in /"));
     t_qcow2_free(&q);
 }
 
@@ -229,7 +229,7 @@ static void no_place(void **state)
     in_order(&q);
     setenv("TMPDIR", "/nowhere/at/all", 1);
     assert_int_equal(reads(&q, 0, 0, &err), -1);
-    assert_non_null(strstr(err.msg, "spill file in /nowhere/at/all"));
+    assert_non_null(strstr(err.msg, "temporary file in /nowhere/at/all"));
     if (old)
         setenv("TMPDIR", old, 1);
     else

@@ -67,15 +67,15 @@ static const struct refusal {
     {"the file ends at", L1_1, 1ull << 40, DC_CORRUPT},
     {"overlaps the L1 table", L1_0, CLUSTER, DC_CORRUPT},
     {"L2 tables 0 and 1 are both at 8192", L1_1, 2 * CLUSTER, DC_CORRUPT},
-    {"byte 4096 has reserved bits", L2_1, 2, DC_CORRUPT},
-    {"byte 4096 has reserved bits", L2_1, 1ull << 8, DC_CORRUPT},
-    {"byte 4096 has reserved bits", L2_1, 1ull << 61, DC_CORRUPT},
-    {"byte 4096 is at 4608; expected a multiple", L2_1, 4608, DC_CORRUPT},
-    {"says data, and not where", L2_1, T_QCOW2_COPIED, DC_CORRUPT},
-    {"byte 4096 is at 1099511627776, and the file ends", L2_1, 1ull << 40, DC_CORRUPT},
-    {"byte 4096 is at 1099511627776, and the file ends", L2_1, T_QCOW2_PACKED | 1ull << 40,
+    {"offset 4096 has reserved bits", L2_1, 2, DC_CORRUPT},
+    {"offset 4096 has reserved bits", L2_1, 1ull << 8, DC_CORRUPT},
+    {"offset 4096 has reserved bits", L2_1, 1ull << 61, DC_CORRUPT},
+    {"offset 4096 is at 4608; expected a multiple", L2_1, 4608, DC_CORRUPT},
+    {"has no file offset", L2_1, T_QCOW2_COPIED, DC_CORRUPT},
+    {"offset 4096 is at 1099511627776, but the file ends", L2_1, 1ull << 40, DC_CORRUPT},
+    {"offset 4096 is at 1099511627776, but the file ends", L2_1, T_QCOW2_PACKED | 1ull << 40,
      DC_CORRUPT},
-    {"compressed cluster of the volume's byte 4096", L2_1, T_QCOW2_PACKED | 100, DC_CORRUPT},
+    {"compressed cluster for volume offset 4096", L2_1, T_QCOW2_PACKED | 100, DC_CORRUPT},
 };
 
 static void each_is_refused(void **state)
@@ -110,7 +110,7 @@ static void refused_by_version(void **state)
         {2, false, 1, 0, "reserved bits"},
         {3, true, 1, 0, "reserved bits"},
         {3, true, 1 << 14, 0x0000000100000001, "both data and zeros"},
-        {3, true, 0, 1, "says data, and not where"},
+        {3, true, 0, 1, "has no file offset"},
         {3, true, T_QCOW2_PACKED | 1 << 14, 1, "reserved bits"},
     };
 

@@ -59,10 +59,10 @@ static const struct refusal {
     {"magic", T_VMDK_SPARSE, 0, 1, 0, DC_CORRUPT},
     {"version 4", T_VMDK_SPARSE, 4, 4, 4, DC_UNSUPPORTED},
     {"flags 0x40000", T_VMDK_SPARSE, 8, 4, 0x40003, DC_UNSUPPORTED},
-    {"its flag says otherwise", T_VMDK_SPARSE, 8, 4, 0x10003, DC_CORRUPT},
+    {"contradicts its flags", T_VMDK_SPARSE, 8, 4, 0x10003, DC_CORRUPT},
     {"without markers", T_VMDK_FRONT, 8, 4, 0x10001, DC_UNSUPPORTED},
     {"2^63 bytes", T_VMDK_SPARSE, 12, 8, UINT64_MAX, DC_CORRUPT},
-    {"grain tables; at most", T_VMDK_SPARSE, 12, 8, 1ull << 53, DC_UNSUPPORTED},
+    {"grain tables; the limit is", T_VMDK_SPARSE, 12, 8, 1ull << 53, DC_UNSUPPORTED},
     {"the file ends at", T_VMDK_SPARSE, 12, 8, 1ull << 40, DC_CORRUPT},
     {"grains of 0 bytes", T_VMDK_SPARSE, 20, 8, 0, DC_CORRUPT},
     {"grains of 1536 bytes", T_VMDK_SPARSE, 20, 8, 3, DC_CORRUPT},
@@ -110,20 +110,20 @@ static const struct {
     {"\xbe\xba\xfe\xca\0\0\0\0", 8, {"seSparse", "OVF"}},
     {WHOLE "createType=\"monolithicFlat\"\nRW 9 FLAT \"my disk-flat.vmdk\" 0\n",
      0,
-     {"monolithicFlat", "give that one, a raw image: my disk-flat.vmdk"}},
+     {"monolithicFlat", "use that file, which is a raw image: my disk-flat.vmdk"}},
     {WHOLE "createType=\"vmfs\"\r\n\r\nRW 9 VMFS \"a-flat.vmdk\"\r\n",
      0,
      {"(vmfs)", "a raw image: a-flat.vmdk"}},
     {WHOLE "createType=\"twoGbMaxExtentSparse\"\nRW 9 SPARSE \"a-s001.vmdk\"\n",
      0,
-     {"twoGbMaxExtentSparse", "the first is a-s001.vmdk; put all into one file"}},
+     {"twoGbMaxExtentSparse", "the first is a-s001.vmdk; pack them into a tar"}},
     {WHOLE "createType=\"monolithicFlat\"\nRW 9 FLAT \"a\" 0\nRW 9 FLAT \"b\" 0\n",
      0,
      {"in other files", "qemu-img convert"}},
     {HEAD "parentCID=1234abcd\ncreateType=\"vmfsSparse\"\nparentFileNameHint=\"a.vmdk\"\n",
      0,
-     {"its parent, a.vmdk", "qemu-img convert"}},
-    {HEAD "parentCID = 1234abcd", 0, {"difference to its parent", "qemu-img convert"}},
+     {"a parent image, a.vmdk", "qemu-img convert"}},
+    {HEAD "parentCID = 1234abcd", 0, {"depends on a parent image", "qemu-img convert"}},
     {"#", 1, {"unknown type", "qemu-img convert"}},
 };
 
@@ -154,7 +154,7 @@ static void snapshots(void **state)
     char *id = strstr((char *)v.file + 512, "parentCID=");
     memcpy(id + 10, "0", 1);
     assert_int_equal(check(v.file, v.len, &h, &err), -1);
-    assert_non_null(strstr(err.msg, "only the difference to its parent"));
+    assert_non_null(strstr(err.msg, "depends on a parent image"));
     t_vmdk_free(&v);
 }
 

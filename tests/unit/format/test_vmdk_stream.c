@@ -129,9 +129,9 @@ static void refusals(void **state)
         unsigned bytes;
         enum dc_err_kind kind;
     } rows[] = {
-        {"where no grain begins", 0, 1, 8, DC_CORRUPT},
-        {"where no grain begins", 0, 1 << 20, 8, DC_CORRUPT},
-        {"unpacked it has 4096", 8, 9000, 4, DC_CORRUPT},
+        {"not the start of a grain", 0, 1, 8, DC_CORRUPT},
+        {"not the start of a grain", 0, 1 << 20, 8, DC_CORRUPT},
+        {"uncompressed size is 4096", 8, 9000, 4, DC_CORRUPT},
         {"compressed block", 20, 0xffffffff, 4, DC_CORRUPT},
         {"out of order", 0, 16, 8, DC_UNSUPPORTED},
     };

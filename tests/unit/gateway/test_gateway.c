@@ -48,7 +48,7 @@ static void parts(void **state)
     stack_expect(s, "-I", UPLOAD_PATH, 200, "Upload-Offset: 1048576");
     stack_expect(s, "", UPLOAD_PATH, 200, "\"offset\":1048576,");
     (void)snprintf(arguments, sizeof arguments, "-T %s -C 4096", stack_path("image"));
-    stack_expect(s, arguments, UPLOAD_PATH, 409, "byte 1048576 is wanted");
+    stack_expect(s, arguments, UPLOAD_PATH, 409, "byte 1048576 is expected");
     (void)snprintf(arguments, sizeof arguments, "-T %s -C 1048576", stack_path("image"));
     stack_expect(s, arguments, UPLOAD_PATH, 200, "is populated");
     assert_true(stack_holds_image());
@@ -120,7 +120,7 @@ static void tus(void **state)
                    "-X PATCH -H 'Tus-Resumable: 1.0.0' -H 'Upload-Offset: 5' -H 'Content-Type: "
                    "application/offset+octet-stream' --data-binary @%s",
                    stack_path("image"));
-    stack_expect(s, arguments, UPLOAD_PATH, 409, "byte 0 is wanted");
+    stack_expect(s, arguments, UPLOAD_PATH, 409, "byte 0 is expected");
     (void)snprintf(arguments, sizeof arguments,
                    "-X PATCH -H 'Tus-Resumable: 1.0.0' -H 'Upload-Offset: 0' -H 'Content-Type: "
                    "application/offset+octet-stream' -H 'Upload-Checksum: sha1 "

@@ -302,8 +302,8 @@ static void manifests(void **state)
                  "status.links.internal");
     stack_expect(s, "-X PUT", MANIFESTS "all", 405, "Allow: GET, HEAD");
     (void)snprintf(s->token, sizeof s->token, "other");
-    stack_expect(s, "", MANIFESTS "all", 401, "another token");
-    stack_expect(s, "", MANIFESTS "secret", 401, "another token");
+    stack_expect(s, "", MANIFESTS "all", 401, "does not match the export");
+    stack_expect(s, "", MANIFESTS "secret", 401, "does not match the export");
     (void)snprintf(s->token, sizeof s->token, TOKEN);
 }
 
@@ -315,7 +315,7 @@ static void refused(void **state)
     stack_expect(s, "-X PUT", FILES "disk.img", 405, "Allow: GET, HEAD");
     stack_expect(s, "", "/v1/export/ns/ex/volumes/other/disk.img", 404, "has no volume other");
     (void)snprintf(s->token, sizeof s->token, "5kvJ2j4KP2");
-    stack_expect(s, "", FILES "disk.img", 401, "another token");
+    stack_expect(s, "", FILES "disk.img", 401, "does not match the export");
     size_t before = t_server_requests(e->api);
     s->token[0] = '\0';
     stack_expect(s, "", FILES "disk.img", 401, "no token");

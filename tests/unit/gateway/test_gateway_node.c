@@ -119,7 +119,7 @@ static void moved(void **state)
     begin_elsewhere(s, &e, "other", s->node_port);
     node_token(s, "n", s->node_port);
     stack_expect(s, "", UPLOAD_PATH, 401,
-                 "has moved to node other, and this token is for node n");
+                 "has moved to node other, but this token is for node n");
     assert_non_null(strstr(s->said, "Secret upload-1"));
     assert_non_null(strstr(s->said, "error=\"invalid_token\""));
     assert_int_equal(t_server_connections(e.decoy), 0);

@@ -108,7 +108,7 @@ static void a_relative_command_is_found_beside_the_kubeconfig(void **state)
     (void)sigprocmask(SIG_SETMASK, &old, NULL);
     assert_int_equal(rc, -1);
     assert_int_equal(err.kind, DC_DENIED);
-    assert_non_null(strstr(err.msg, "exec ./login: it has failed (signal 15)"));
+    assert_non_null(strstr(err.msg, "exec ./login: it failed (signal 15)"));
     (void)unlink(path);
     (void)rmdir(dir);
 }

@@ -323,8 +323,8 @@ static void failures_have_kinds_and_texts(void **state)
         {.body = "half", .len = 4, .cut_head = 9},
         {.body = "half", .len = 4, .cut_head = 30},
     };
-    static const char *const text[] = {"too early", "without an answer", "",
-                                       "without an answer", "without an answer"};
+    static const char *const text[] = {"too early", "without a response", "",
+                                       "without a response", "without a response"};
     struct t_server *s = t_server_start(script, DC_LEN(script));
     char gone[256];
     struct fetch f = {0};
@@ -344,7 +344,7 @@ static void failures_have_kinds_and_texts(void **state)
     fetch_start(&f, &(struct dc_http_spec){.url = gone});
     fetch_wait(&f);
     assert_int_equal(f.err.kind, DC_REMOTE);
-    assert_non_null(strstr(f.err.msg, "check that the server runs"));
+    assert_non_null(strstr(f.err.msg, "check that the server is running"));
     assert_int_equal(f.status, 0);
     fetch_close(&f);
 }

@@ -19,10 +19,10 @@ static void certificates(void **state)
         const char *detail, *advice;
     } rows[] = {
         {"SSL: no alternative certificate subject name matches target host name 'a.example'",
-         "is for another name"},
+         "is for another host name"},
         {"SSL: certificate subject name 'b.example' does not match target host name "
          "'a.example'",
-         "is for another name"},
+         "is for another host name"},
         {"SSL certificate problem: certificate has expired", "has expired"},
         {"SSL certificate problem: certificate is not yet valid", "not valid yet"},
         {"SSL certificate problem: self-signed certificate", "its CA is unknown"},

@@ -141,7 +141,7 @@ static void refused_addresses(void **state)
         if (rows[i].says) {
             assert_int_equal(f.err.kind, DC_DENIED);
             assert_non_null(strstr(f.err.msg, rows[i].says));
-            assert_non_null(strstr(f.err.msg, "have the address allowed with --allow-address"));
+            assert_non_null(strstr(f.err.msg, "allow the address with --allow-address"));
         }
         client_close((void **)&c);
     }

@@ -189,7 +189,7 @@ static void top_directory_of_another_user(void **state)
     begin_fill(&l.f, &l.r);
     expect_end(&l.f, "fill-1", NULL);
     Decant__V1alpha1__FillStatus *status = call_list_one(&l.f, "fill-1");
-    assert_non_null(strstr(status->content->left_out, "top directory"));
+    assert_non_null(strstr(status->content->left_out, "root directory"));
     free_status(status);
     foreign_directory = 0;
     down(&l);
@@ -320,7 +320,7 @@ static void folders_of_two_sources(void **state)
     all.n_folders = 2;
     ask(&l, "fill-1", 1, false)->source.files = &all;
     l.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
-    refused(&l, &l.r, DC_BAD_INPUT, "no source or patterns beside them");
+    refused(&l, &l.r, DC_BAD_INPUT, "no source or patterns in addition");
     l.r.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND__NOT_SET;
     refused(&l, &l.r, DC_BAD_INPUT, "folders[1]: each folder needs a unique name");
     folders[1].name = texts[4];

@@ -265,7 +265,7 @@ static void a_writer_hangs(void **state)
     while (!jam.in)
         nanosleep(&(struct timespec){.tv_nsec = 2000000}, NULL);
     assert_int_equal(get_until(&f, "/healthz", 503), 503);
-    assert_non_null(strstr(page.text, "\r\n\r\n1 of 2 writers have not answered"));
+    assert_non_null(strstr(page.text, "\r\n\r\n1 of 2 writer threads are not responding"));
     assert_int_equal(get(&f, "/readyz")->status, 200); /* another may answer in time */
     jam.over = true;
     assert_int_equal(get_until(&f, "/healthz", 200), 200);
@@ -284,7 +284,7 @@ static void the_table_hangs(void **state)
     dc_monitor_unlock(&f.agent->table->monitor);
     assert_int_equal(health, 503);
     assert_int_equal(metrics, 500);
-    assert_non_null(strstr(page.text, "\r\n\r\nthe table of fills does not answer\n"));
+    assert_non_null(strstr(page.text, "\r\n\r\nthe job table is not responding\n"));
     assert_int_equal(get(&f, "/healthz")->status, 200);
     agent_teardown(&f);
 }

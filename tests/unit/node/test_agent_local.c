@@ -45,7 +45,7 @@ static void directory(void **state)
     expect_end(&l.f, "fill-1", NULL);
     assert_true(t_same(l.file, image, IMAGE_BYTES, FILE_BYTES));
     refused(&l, ask(&l, "fill-2", 1, false), DC_EXISTS,
-            "for fill fill-1 (claim ns/claim) alone");
+            "only runs fill fill-1 (PVC ns/claim) alone");
     begin_fill(&l.f, ask(&l, "fill-1", 2, false)); /* another try of the same */
     expect_end(&l.f, "fill-1", NULL);
     assert_false(dc_agent_over(l.f.agent));
@@ -453,7 +453,7 @@ static void blank_is_nothing_else(void **state)
     agent_start(&l.f);
     refused(&l, archive(blank(ask(&l, "fill-1", 1, false))), DC_BAD_INPUT, "nothing to unpack");
     blank(ask(&l, "fill-1", 1, false))->msg.checksum = sum;
-    refused(&l, &l.r, DC_BAD_INPUT, "serves no bytes");
+    refused(&l, &l.r, DC_BAD_INPUT, "has no data to verify");
     ask(&l, "fill-1", 1, false)->msg.content_type = (Decant__V1alpha1__ContentType)9;
     refused(&l, &l.r, DC_UNSUPPORTED, "contentType 9");
     ask(&l, "fill-1", 1, false)->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND__NOT_SET;

@@ -164,7 +164,7 @@ static void older_ones(void **state)
     expect_end(&w.f, "fill-1", NULL);
     assert_int_equal(call_release(&w.f, "fill-1"), DC_OK);
     restart(&w);
-    refused(&w, 6, "7 has been seen");
+    refused(&w, 6, "the latest is 7");
     refused(&w, 7, "released");
     start(&w, 8, w.url);
     expect_end(&w.f, "fill-1", NULL);

@@ -291,7 +291,7 @@ static void runs_the_program_that_is_named(void **state)
     dc_err_clear(&err);
     config.confined_program = w.record; /* is not there */
     assert_int_equal(dc_agent_start(&config, &agent, &err), -1);
-    assert_non_null(strstr(err.msg, "confinement is required"));
+    assert_non_null(strstr(err.msg, "the sandbox is required"));
 
     w.reply[0].hold_after = 2 << 20;
     w.f.confined_program = DECANT;

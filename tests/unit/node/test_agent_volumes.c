@@ -95,7 +95,7 @@ static void wrong_requests(void **state)
     up(&s);
     add_volume(&s, "fill-1");
     refused(&s, "fill-1", true, DC_BAD_INPUT, "is a directory");
-    refused(&s, "fill-2", false, DC_EXISTS, "none for fill-2");
+    refused(&s, "fill-2", false, DC_EXISTS, "no volume for fill fill-2");
     refused(&s, "..", false, DC_BAD_INPUT, "fill_id");
     agent_teardown(&s.f);
 }

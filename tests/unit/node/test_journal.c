@@ -255,7 +255,7 @@ static void full_disk(void **state)
     struct found f = {0};
 
     assert_int_equal(save_on_full_disk(*state, &sample, &err), -1);
-    assert_non_null(strstr(err.msg, "what is to be attached"));
+    assert_non_null(strstr(err.msg, "the pending attachment"));
     dc_err_clear(&err);
     assert_int_equal(dc_journal_load(*state, take, &f, &err), 0);
     assert_int_equal(f.n, 0);

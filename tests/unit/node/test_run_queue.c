@@ -95,7 +95,7 @@ static void in_their_order(void **state)
     assert_true(v.waiting);
     dc_job_unref(t, next);
     assert_int_equal(dc_table_release(t, "c", &err), -1);
-    assert_non_null(strstr(err.msg, "waits for its turn"));
+    assert_non_null(strstr(err.msg, "is still queued"));
 
     cancel(t, "c");
     expect_turn(t, DC_QUEUE_ACTION_END, "c"); /* although nothing is free */

@@ -208,7 +208,7 @@ static void for_one_fill(void **unused)
                                  &req.base, 10000, &reply, NULL, &err),
                      -1);
     assert_int_equal(err.kind, DC_EXISTS);
-    assert_non_null(strstr(err.msg, "fill-1 alone"));
+    assert_non_null(strstr(err.msg, "only runs fill fill-1"));
     fill(&w);
     release(&w);
     assert_int_equal(exit_code(&w), 0);

@@ -113,8 +113,8 @@ static void disks_of_artifacts(void **state)
         {"a.raw", "b.raw", "b.raw", NULL},
         {"rootdisk", "b.raw", "", "several disks"},
         {"a.raw", "a.raw", "a.raw", "several disks"},
-        {"d.raw.001", "d.raw.002", "", "in pieces"},
-        {"d-f001.vmdk", "d-f002.vmdk", "d-f001.vmdk", "in pieces"},
+        {"d.raw.001", "d.raw.002", "", "split into pieces"},
+        {"d-f001.vmdk", "d-f002.vmdk", "d-f001.vmdk", "split into pieces"},
     };
 
     (void)state;

@@ -220,7 +220,7 @@ static void full_queue(void **state)
     /* The second is queued when a third of the same connection is refused. */
     assert_int_equal(call_probe(client, 5000, &err), -1);
     assert_int_equal(err.kind, DC_UNAVAILABLE);
-    assert_non_null(strstr(err.msg, "too many calls at once"));
+    assert_non_null(strstr(err.msg, "too many concurrent calls"));
     dc_err_clear(&err);
     assert_int_equal(call_info(client, &err), 0); /* a quick one needs no thread of its own */
     f.gate = true;

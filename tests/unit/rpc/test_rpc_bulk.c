@@ -177,7 +177,7 @@ static void refused(void **state)
 
     (void)state;
     assert_int_equal(dc_rpc_pack_bulk(&req.base, &bulk, &bytes, &err), -1);
-    assert_non_null(strstr(err.msg, "at most"));
+    assert_non_null(strstr(err.msg, "exceeds the limit"));
     assert_int_equal(released, 1);
     err = (struct dc_err){0};
     bulk.len = 1;

@@ -104,9 +104,9 @@ static void what_is_wrong(void **state)
     } cases[] = {
         {&node, &controller, e->a, e->only_a, "decant-node", DC_OK, ""},
         {&old_node, &controller, e->a, e->only_a, "decant-node", DC_UNAVAILABLE,
-         "the server's certificate, for 'decant-node': it has expired on "},
+         "the server's certificate, for 'decant-node': it expired on "},
         {&node, &old, e->a, e->only_a, "decant-node", DC_UNAVAILABLE,
-         "refuses this client: tls.crt is for 'decant-controller': it has expired on "},
+         "refuses this client: tls.crt is for 'decant-controller': it expired on "},
         {&node, &early, e->a, e->only_a, "decant-node", DC_UNAVAILABLE,
          "refuses this client: tls.crt is for 'decant-controller': it is not valid before "},
         {&node, &node, e->a, e->only_a, "decant-node", DC_UNAVAILABLE, "lacks clientAuth"},
@@ -120,9 +120,10 @@ static void what_is_wrong(void **state)
          "is for 'x', expected one with the name 'decant-node'"},
         {&strange, &controller, e->a, e->only_a, "decant-node", DC_UNAVAILABLE, "for '?\?\?'"},
         {&node, &controller, e->b, e->only_a, "decant-node", DC_UNAVAILABLE,
-         "'decant-controller' by 'authority-b'; expected an issuer in the server's ca.crt"},
+         "'decant-controller' and issued by 'authority-b'; expected an issuer in the server's "
+         "ca.crt"},
         {&node, &controller, e->a, e->only_b, "decant-node", DC_UNAVAILABLE,
-         "'decant-node' by 'authority-a', is not to be trusted"},
+         "'decant-node' issued by 'authority-a', is not trusted"},
     };
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

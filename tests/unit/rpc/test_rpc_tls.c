@@ -196,7 +196,7 @@ static void half_rotated(void **state)
     struct dc_rpc_client *late = NULL;
     assert_int_equal(dc_rpc_client_new(f.endpoint, &tls, &late, &bad), -1);
     assert_int_equal(bad.kind, DC_BAD_INPUT);
-    assert_non_null(strstr(bad.msg, "does not belong"));
+    assert_non_null(strstr(bad.msg, "does not match"));
     assert_int_equal(unlink(key), 0);
     snprintf(away, sizeof away, "%s/tls.key.away", c->controller);
     assert_int_equal(rename(away, key), 0);
@@ -243,7 +243,7 @@ static void identity(void **state)
     tls.identity = id;
     assert_int_equal(dc_rpc_client_new(f.endpoint, &tls, &client, &none), -1);
     assert_int_equal(none.kind, DC_UNAVAILABLE);
-    assert_non_null(strstr(none.msg, "no certificate to call with yet"));
+    assert_non_null(strstr(none.msg, "certificate is not available yet"));
 
     assert_int_equal(take(id, c->other_controller, c->other_controller, &err), 0);
     assert_int_equal(dc_rpc_client_new(f.endpoint, &tls, &client, &err), 0);

@@ -381,9 +381,9 @@ static void wrong_pulls_end_it(void **state)
     struct run r = run_failed_upload(fault_of("inlet", "again"), DC_CHANGED);
 
     (void)state;
-    assert_ends(&r, DC_INTERNAL, "a message that is not allowed");
+    assert_ends(&r, DC_INTERNAL, "an invalid message");
     r = run_failed_upload(fault_of("inlet", "nothing"), DC_CHANGED);
-    assert_ends(&r, DC_INTERNAL, "a message that is not allowed");
+    assert_ends(&r, DC_INTERNAL, "an invalid message");
 }
 
 /* --- Directories --- */
@@ -463,7 +463,7 @@ static void reaches_nothing_outside_its_directory(void **state)
     assert_int_equal(stat(other, &before), 0);
     assert_stopped(into_directory(fault_of("leave", other)));
     const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec); /* only backups have them */
-    assert_ends(&r, DC_INTERNAL, "a message that is not allowed");
+    assert_ends(&r, DC_INTERNAL, "an invalid message");
     spec.source.compression = "none";
     assert_stopped(spec);
     assert_int_equal(stat(other, &after), 0);
@@ -592,7 +592,7 @@ static void strict_filter_ends_the_child(void **state)
     const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_int_equal(unsetenv("DECANT_STRICT_FILTER"), 0);
     assert_ends(&r, DC_INTERNAL, "no result");
-    assert_non_null(strstr(logged, "the filter has refused system call"));
+    assert_non_null(strstr(logged, "the seccomp filter denied system call"));
 }
 
 /* --- Parts that are missing --- */
@@ -629,7 +629,7 @@ static void without_a_process_it_runs_here(void **state)
 
     spawn_fails = EAGAIN; /* may pass, and a full machine is no reason to do without */
     r = run_fill(DC_SANDBOXING_AUTO, &spec);
-    assert_ends(&r, DC_INTERNAL, "as a confined process");
+    assert_ends(&r, DC_INTERNAL, "as a sandboxed process");
     assert_fills(DC_SANDBOXING_OFF, &spec);
 
     /* No kind and no field of a source lets its parsers run in this process. */
@@ -638,11 +638,11 @@ static void without_a_process_it_runs_here(void **state)
         if (dc_source_has_trait(&spec.source, DC_TRAIT_ZEROS | DC_TRAIT_VOLUME))
             continue;
         r = run_fill(DC_SANDBOXING_AUTO, &spec);
-        assert_ends(&r, DC_INTERNAL, "as a confined process");
+        assert_ends(&r, DC_INTERNAL, "as a sandboxed process");
     }
     assert_true(spec.source.kind > DC_SOURCE_FILES);
     r = run_fill(DC_SANDBOXING_AUTO, &spec);
-    assert_ends(&r, DC_UNSUPPORTED, "not known");
+    assert_ends(&r, DC_UNSUPPORTED, "unknown source kind");
 }
 
 /* --- A child that goes wrong --- */
@@ -674,7 +674,7 @@ static void wrong_messages_end_it(void **state)
         const struct dc_fill_spec spec = fault_of("message", wrong[i]);
         const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
 
-        assert_ends(&r, DC_INTERNAL, "a message that is not allowed");
+        assert_ends(&r, DC_INTERNAL, "an invalid message");
     }
 }
 
@@ -684,7 +684,7 @@ static void crash_is_told(void **state)
     const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
 
     (void)state;
-    assert_ends(&r, DC_INTERNAL, "has crashed (Aborted)");
+    assert_ends(&r, DC_INTERNAL, "crashed (Aborted)");
     assert_false(r.progress.touched);
     assert_non_null(strstr(logged, "text=\"last\\x1b words\"\n"));
     assert_non_null(strstr(logged, "text=\"level=error\"\n"));
@@ -698,7 +698,7 @@ static void hang_ends(void **state)
     (void)state;
     hurries = true;
     r = run_fill(DC_SANDBOXING_AUTO, &spec);
-    assert_ends(&r, DC_INTERNAL, "has not answered");
+    assert_ends(&r, DC_INTERNAL, "did not respond");
     start_fill(&r, DC_SANDBOXING_AUTO, &spec);
     dc_sandboxed_cancel(r.job);
     await_end(&r);

@@ -351,7 +351,7 @@ static void wrong_answers_end_it(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(wrong); i++)
-        assert_fault(wrong[i], DC_INTERNAL, "a message that is not allowed");
+        assert_fault(wrong[i], DC_INTERNAL, "an invalid message");
 }
 
 static void crash_and_hang_end_it(void **state)
@@ -360,10 +360,10 @@ static void crash_and_hang_end_it(void **state)
     struct dc_err err = {0};
 
     (void)state;
-    assert_fault("crash", DC_INTERNAL, "has crashed (Aborted)");
+    assert_fault("crash", DC_INTERNAL, "crashed (Aborted)");
     assert_int_equal(pack_volume(&confined, SIZE_MAX, &bytes, &err), -1);
-    assert_error(&err, DC_INTERNAL, "has crashed (Aborted)");
-    assert_fault("hang", DC_INTERNAL, "has not answered");
+    assert_error(&err, DC_INTERNAL, "crashed (Aborted)");
+    assert_fault("hang", DC_INTERNAL, "did not respond");
     dc_err_clear(&err);
     assert_int_equal(pack_volume(&confined, 0, &bytes, &err),
                      0); /* its owner does not wait for it */

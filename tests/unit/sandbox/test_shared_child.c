@@ -209,9 +209,9 @@ static void child_that_keeps_a_target_is_killed(void **state)
     start_and_hold(2);
     const pid_t child = last_child;
     dc_sandboxed_cancel(fills[1].run.job);
-    assert_ends(1, DC_INTERNAL, "has kept a volume");
+    assert_ends(1, DC_INTERNAL, "kept a volume open");
     assert_true(kill(child, 0) != 0 && errno == ESRCH);
-    assert_ends(0, DC_INTERNAL, "has kept a volume");
+    assert_ends(0, DC_INTERNAL, "kept a volume open");
 }
 
 static void broken_target_ends_one_fill(void **state)
@@ -320,8 +320,8 @@ static void child_that_keeps_a_device_is_killed(void **state)
 {
     (void)state;
     assert_int_equal(setenv(FAULT_KEEPS_TARGET, "1", 1), 0);
-    cancel_fill_of_device(DC_INTERNAL, "has kept a volume");
-    assert_ends(0, DC_INTERNAL, "has kept a volume");
+    cancel_fill_of_device(DC_INTERNAL, "kept a volume open");
+    assert_ends(0, DC_INTERNAL, "kept a volume open");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/source/test_push_source.c - bytes of another thread, and which byte is wanted next. */
+/* unit/source/test_push_source.c - bytes of another thread, and which byte is expected next. */
 #include <poll.h>
 #include <pthread.h>
 #include <string.h>
@@ -153,7 +153,7 @@ static void what_is_wrong_is_refused(void **state)
     (void)state;
     begin_plain(&t, 100);
     refused(dc_push_source_put(t.in, 1, data, 1, 0, &s, &err), &err, DC_PRECONDITION,
-            "byte 0 is wanted");
+            "byte 0 is expected");
     refused(dc_push_source_put(t.in, 0, data, 101, 0, &s, &err), &err, DC_BAD_INPUT,
             "100 bytes");
     refused(dc_push_source_put(t.in, UINT64_MAX, data, 2, 0, &s, &err), &err, DC_PRECONDITION,

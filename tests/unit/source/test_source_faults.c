@@ -125,10 +125,10 @@ static void redirects_that_are_not_followed(void **state)
         {"Location: file:///etc/passwd\r\n", DC_BAD_INPUT, "file://"},
         {"Location: ftp://127.0.0.1/x\r\n", DC_BAD_INPUT, "ftp://"},
         {"Location: gopher://127.0.0.1/x\r\n", DC_BAD_INPUT, "gopher://"},
-        {"Location: data:text/plain,x\r\n", DC_REMOTE, "not a URL"},
-        {"Location: //\r\n", DC_REMOTE, "not a URL"},
-        {"Location: http://127.0.0.1:99999/\r\n", DC_REMOTE, "not a URL"},
-        {"Location: /round\r\n", DC_REMOTE, "redirects again after 10"},
+        {"Location: data:text/plain,x\r\n", DC_REMOTE, "an invalid URL"},
+        {"Location: //\r\n", DC_REMOTE, "an invalid URL"},
+        {"Location: http://127.0.0.1:99999/\r\n", DC_REMOTE, "an invalid URL"},
+        {"Location: /round\r\n", DC_REMOTE, "still redirects after 10"},
         {"", DC_BAD_INPUT, "answers 302, expected 200"},
     };
 

@@ -195,14 +195,14 @@ static void windows_that_are_not_served(void **state)
         {"the whole", {WHOLE, .etag = V1, .ignore_range = true}, DC_UNSUPPORTED, "not honour"},
         {"another", {WHOLE, .etag = V2, .ignore_range = true}, DC_CHANGED, V2},
         {"a part of another", {WHOLE, .etag = V2, .deaf = true}, DC_CHANGED, V2},
-        {"untagged", {WHOLE, .deaf = true}, DC_CHANGED, "without a validator"},
+        {"untagged", {WHOLE, .deaf = true}, DC_CHANGED, "without an ETag or date"},
         {"a longer file", {WHOLE, .etag = V1, .wrong_total = 1}, DC_CHANGED, "300002"},
-        {"another part", {WHOLE, .etag = V1, .wrong_range = 1}, DC_REMOTE, "another part"},
-        {"more of it", {WHOLE, .etag = V1, .more_length = 1}, DC_REMOTE, "another part"},
+        {"another part", {WHOLE, .etag = V1, .wrong_range = 1}, DC_REMOTE, "a different range"},
+        {"more of it", {WHOLE, .etag = V1, .more_length = 1}, DC_REMOTE, "a different range"},
         {"many parts",
          {.status = 206, .headers = multipart, .body = "--x", .len = 3, .etag = V1},
          DC_REMOTE,
-         "no Content-Range"},
+         "without a valid Content-Range"},
         {"no such range",
          {.status = 416, .headers = "Content-Range: bytes */300001\r\n", .body = ""},
          DC_UNSUPPORTED,
@@ -348,7 +348,10 @@ static void the_end_of_a_body_without_length(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct t_reply script[] = {
             {WHOLE, .etag = V1, .chunked = true, .cut = true, .cut_after = BYTES},
-            {.status = 416, .headers = rows[i].range, .body = "no such range", .len = 13}};
+            {.status = 416,
+             .headers = rows[i].range,
+             .body = "range not satisfiable",
+             .len = 13}};
         struct t_server *s = t_server_start(script, 2);
         struct t_pull t;
 

@@ -211,8 +211,8 @@ static void refusals_say_why(void **state)
          DC_DENIED,
          "may not read it",
          1},
-        {{.status = 503, XML("SlowDown")}, DC_REMOTE, "fewer requests", 3},
-        {{.status = 400, XML("RequestTimeout")}, DC_REMOTE, "given up", 3},
+        {{.status = 503, XML("SlowDown")}, DC_REMOTE, "throttling requests", 3},
+        {{.status = 400, XML("RequestTimeout")}, DC_REMOTE, "timed out waiting", 3},
         {{.status = 400, XML("Odd")}, DC_BAD_INPUT, "refuses: Odd", 1},
         {{.status = 412}, DC_CHANGED, "has changed", 1},
         /* One that changes its mind each time is asked no more. */

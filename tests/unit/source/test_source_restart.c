@@ -158,7 +158,7 @@ static void long_waits_are_told(void **state)
     begin(&t, s);
     t_pull_open(&t);
     t_pull_all(&t, DC_REMOTE);
-    assert_non_null(strstr(t.err.msg, "wants to be asked again at 2"));
+    assert_non_null(strstr(t.err.msg, "asks not to be retried before 2"));
     assert_int_equal(t_server_requests(s), 1);
     t_pull_close(&t);
     t_server_stop(s);

@@ -33,13 +33,13 @@ static void chooses(void **state)
         {"x a.img y b.vhdx",
          NULL,
          NULL,
-         {"tar holds several disks: a.img, b.vhdx;", "--disk", "Import"}},
+         {"tar contains several disks: a.img, b.vhdx;", "--disk", "Import"}},
         {"a b c d", NULL, NULL, {"only: a, b and 2 more"}},
         {"install.iso x.gz", NULL, NULL, {"only: install.iso, x.gz"}},
         {LONG LONG LONG "a.iso b", NULL, NULL, {"only: ...nnn", "/a.iso and 1 more"}},
         {"oci-layout blobs/sha256/1", NULL, NULL, {"oci-archive:PATH"}},
         {".img", NULL, NULL, {"no disk image"}}, /* a hidden file without a name */
-        {"a.img b.img", "c.img", NULL, {"no file c.img", "it holds: a.img, b.img"}},
+        {"a.img b.img", "c.img", NULL, {"no file c.img", "it contains: a.img, b.img"}},
         {"", NULL, NULL, {"no file"}},
     };
 

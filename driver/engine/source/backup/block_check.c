@@ -59,10 +59,11 @@ static int verify_block(struct block_check *c, const struct dc_chain_block *b,
         return -1;
     if (memcmp(sha256, b->sha256, sizeof sha256) == 0)
         return 0;
-    return dc_fail(err, DC_CORRUPT, 0,
-                   "the block at byte %" PRIu64 " has another checksum than the index says; "
-                   "the object was replaced, or is damaged",
-                   b->off);
+    return dc_fail(
+        err, DC_CORRUPT, 0,
+        "the block at byte %" PRIu64
+        " does not match its checksum in the index; the object was replaced, or is damaged",
+        b->off);
 }
 
 static int copy_plain(struct block_check *c, struct dc_codec_io *io, struct dc_err *err)

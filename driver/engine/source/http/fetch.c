@@ -217,15 +217,15 @@ static void explain_failure(const struct source_http *s, const struct http_failu
     if (f->kind != DC_REMOTE && f->kind != DC_TIMEOUT && !f->may_be_busy)
         return;
     if (f->retry_after_s > DC_RETRY_AFTER_MAX_S)
-        (void)dc_wrap(err, "the server wants to be asked again at %s, not before",
+        (void)dc_wrap(err, "the server asks not to be retried before %s",
                       source_http_format_time(f->retry_after_s * 1000ull, at));
     else if (f->tries > 0)
         (void)dc_wrap(err, "gave up after %u tries", f->tries + 1);
     else if (!f->can_continue)
         (void)dc_wrap(err,
-                      "the download broke at byte %" PRIu64
-                      " and cannot be resumed, because the server "
-                      "gives neither a strong ETag nor a Last-Modified well before its Date",
+                      "the download was interrupted at byte %" PRIu64
+                      " and cannot be resumed, because the server provides neither a strong "
+                      "ETag nor a reliable Last-Modified header",
                       s->got);
 }
 
@@ -425,8 +425,8 @@ static bool compare_prefix(struct source_http *s, const void *data, size_t len)
     if (source_prefix_same(s->prefix))
         return true;
     (void)dc_fail(&s->err, DC_CHANGED, 0,
-                  "%s has changed: the download broke at byte %" PRIu64
-                  " and started over, and the bytes before that differ now",
+                  "%s has changed: the download was interrupted at byte %" PRIu64
+                  ", and returned different data when it started over",
                   s->name, s->got);
     return false;
 }
@@ -638,7 +638,7 @@ bool source_http_fall_back(struct source_http *s)
     }
     if (!http_standby_covers(s, s->got, source_http_range_end(s)))
         return false;
-    dc_debug("source", "%s: continues on its standby", s->name);
+    dc_debug("source", "%s: continuing on the standby connection", s->name);
     if (s->req)
         dc_http_cancel(s->req);
     s->refused_until_ms =

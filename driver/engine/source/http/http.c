@@ -107,8 +107,8 @@ static int seek_check(const struct source_http *s, uint64_t off, struct dc_err *
     if (!s->src.info.seekable && !s->options.accepts_whole_file)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
-            "%s cannot be read from the middle: the server does not offer ranges, reports "
-            "no size, or gives neither a strong ETag nor a Last-Modified well before its Date",
+            "%s cannot be read from an offset: the server does not offer ranges, reports no "
+            "size, or provides neither a strong ETag nor a reliable Last-Modified header",
             s->name);
     if (s->total > 0 && off > s->total)
         return dc_fail(err, DC_BAD_INPUT, 0, "seek to %" PRIu64 " past the end at %" PRIu64,

@@ -150,8 +150,8 @@ static enum dc_http_take on_part_body(void *arg, const void *data, size_t len)
     const uint64_t now_ms = dc_clock_ms();
 
     if (len > part->to - part->got) {
-        (void)dc_fail(&part->err, DC_UNSUPPORTED, 0, "%s sends more than a range has",
-                      p->owner->name);
+        (void)dc_fail(&part->err, DC_UNSUPPORTED, 0,
+                      "%s sent more data than the requested range", p->owner->name);
         return DC_HTTP_STOP;
     }
     if (part->got + len > p->owner->got + p->memory.bytes) {
@@ -315,7 +315,8 @@ static void return_to_stream(struct source_parts *p)
     const uint64_t now_ms = dc_clock_ms(), until_ms = p->shared->not_before_ms;
     const bool waits = p->slow_down.kind != DC_OK && now_ms < until_ms;
 
-    dc_debug("source", "%s: one stream from byte %llu on", s->name, (unsigned long long)s->got);
+    dc_debug("source", "%s: using a single connection from byte %llu", s->name,
+             (unsigned long long)s->got);
     close_window(p);
     p->shared->not_before_ms = DC_MAX(until_ms, now_ms + REFUSED_MS);
     if (s->state == HTTP_IN_PARTS)
@@ -337,7 +338,7 @@ static void back_off(struct source_parts *p, const struct dc_err *why, uint32_t 
     const bool may_pass =
         why->kind == DC_REMOTE || why->kind == DC_TIMEOUT || why->kind == DC_DENIED;
 
-    dc_debug("source", "a range has failed: %s", why->msg);
+    dc_debug("source", "a range request failed: %s", why->msg);
     if (!is_proven && !may_pass)
         connection_tuner_disable(&a->tuner);
     else if ((!is_proven || is_throttling_error(why)) && now_ms >= a->not_before_ms)

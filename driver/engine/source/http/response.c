@@ -56,7 +56,7 @@ static int fail_changed(const struct http_expectation *wish, const struct dc_ver
 
     dc_version_print(seen, now);
     return dc_fail(err, DC_CHANGED, 0, "%s has changed: it was %.100s and is %.100s",
-                   wish->name, wish->validator, now[0] ? now : "without a validator");
+                   wish->name, wish->validator, now[0] ? now : "without an ETag or date");
 }
 
 static int fail_resized(const struct http_expectation *wish, uint64_t now, struct dc_err *err)
@@ -131,15 +131,15 @@ static int check_unsatisfiable_range(const struct dc_http_head *head,
         return 0;
     if (now > wish->got)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "%s answers 416 (no such range) to byte %" PRIu64 " of %" PRIu64
-                       ": it does not honour ranges as it says",
+                       "%s answers 416 (range not satisfiable) for byte %" PRIu64 " of %" PRIu64
+                       ": it advertises range requests, but does not honour them",
                        wish->name, wish->got, now);
     if (now > 0 && wish->total == 0 && wish->got == wish->from)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s has %" PRIu64 " bytes, and byte %" PRIu64 " is wanted", wish->name,
-                       now, wish->from);
-    return dc_fail(err, DC_CHANGED, 0, "%s has no byte %" PRIu64 " any more", wish->name,
-                   wish->got);
+                       "%s has %" PRIu64 " bytes, but byte %" PRIu64 " was requested",
+                       wish->name, now, wish->from);
+    return dc_fail(err, DC_CHANGED, 0, "%s has shrunk, and ends before byte %" PRIu64 "",
+                   wish->name, wish->got);
 }
 
 static bool is_wanted_part(const struct dc_http_head *head, const struct http_expectation *wish)
@@ -158,24 +158,24 @@ static int check_partial_response(const struct dc_http_head *head,
                                   const struct http_expectation *wish, struct dc_err *err)
 {
     if (!wish->ranged)
-        return dc_fail(err, DC_REMOTE, 0, "%s answers with a part, the whole was asked for",
+        return dc_fail(err, DC_REMOTE, 0,
+                       "%s returned part of the file when the whole file was requested",
                        wish->name);
     if (!head->has_range)
         return dc_fail(err, DC_REMOTE, 0,
-                       "%s answers with another part than was asked for, or does not say with "
-                       "which: there is no Content-Range that can be understood",
+                       "%s returned a partial response without a valid Content-Range header",
                        wish->name);
     if (!is_wanted_part(head, wish))
         return dc_fail(err, DC_REMOTE, 0,
-                       "%s answers with another part than was asked for: bytes %" PRIu64
+                       "%s returned a different range than requested: bytes %" PRIu64
                        " to %" PRIu64 " (Content-Length %" PRId64 "), expected from %" PRIu64,
                        wish->name, head->range_first, head->range_last, head->content_length,
                        wish->got);
     if (wish->to == UINT64_MAX && wish->total == 0 && head->range_total == 0)
-        return dc_fail(err, DC_REMOTE, 0,
-                       "%s does not say how long it is: the end of the part that it answers "
-                       "with may not be its end",
-                       wish->name);
+        return dc_fail(
+            err, DC_REMOTE, 0,
+            "%s returned a range without the total size, so the end of the file is unknown",
+            wish->name);
     return 0;
 }
 
@@ -187,9 +187,8 @@ static int check_full_response(const struct dc_http_head *head,
 {
     if (wish->from > 0 && !wish->accepts_whole_file)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "%s does not honour ranges: it answers 200 with the whole file where "
-                       "the part from byte %" PRIu64
-                       " was asked for; have the server honour them",
+                       "%s does not honour ranges: it returned the whole file (200) for a "
+                       "request from byte %" PRIu64 "; enable range requests on the server",
                        wish->name, wish->got);
     return wish->total > 0 && head->content_length == 0 ? fail_resized(wish, 0, err) : 0;
 }
@@ -241,8 +240,8 @@ int http_response_check(const struct dc_http_head *head, const struct http_expec
     if (!nothing && !wish->any_encoding && head->content_encoding &&
         !are_supported_encodings(head->content_encoding))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s comes with Content-Encoding: %s, though it was asked for as it is; "
-                       "have the server send the file unchanged",
+                       "%s was sent with Content-Encoding: %s, although no encoding was "
+                       "requested; configure the server to send the file unchanged",
                        wish->name, head->content_encoding);
     if (!nothing && version_check(head, wish, err) != 0)
         return -1;

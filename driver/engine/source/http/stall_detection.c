@@ -47,10 +47,10 @@ static int give_up_connection(struct source_http *s, struct dc_err *err)
 {
     const unsigned seconds = s->response.rate.slow_checks * CHECK_INTERVAL_S;
 
-    (void)dc_fail(err, DC_TIMEOUT, 0,
-                  "%s has sent less than 1 KiB a second for %u s; check the server and the "
-                  "way to it, or use another one",
-                  s->name, seconds);
+    (void)dc_fail(
+        err, DC_TIMEOUT, 0,
+        "%s has sent less than 1 KiB a second for %u s; check the server and the network",
+        s->name, seconds);
     if (s->got - s->response.from < (uint64_t)SLOW_BYTES * seconds)
         s->response.from = s->got;
     return -1;

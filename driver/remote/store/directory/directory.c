@@ -163,7 +163,8 @@ static int open_store(struct dc_store *s, struct dc_err *err)
     s->name = strdup(name);
     s->bucket_len = strlen("/");
     s->path = directory ? resolve_directory(directory) : NULL;
-    return s->path ? 0 : dc_fail(err, DC_NOT_FOUND, errno, "cannot find the folder of %s", url);
+    return s->path ? 0
+                   : dc_fail(err, DC_NOT_FOUND, errno, "cannot find the directory of %s", url);
 }
 
 static void close_store(struct dc_store *s)

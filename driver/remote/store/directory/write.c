@@ -57,10 +57,10 @@ static int create_temp_file(const struct dc_store_call *c, char ret_id[64], stru
     struct stat st;
 
     if (dir < 0)
-        return directory_fail(c, "make the folder of", err);
+        return directory_fail(c, "create the directory of", err);
     if (!name[0] || (fstatat(dir, name, &st, 0) == 0 && !S_ISREG(st.st_mode)))
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "%s is a folder or a device; name a file, or use decant copy",
+                       "%s is a directory or a device; specify a file, or use decant copy",
                        dc_store_show(c));
     if (make_prefix(name, prefix, err) != 0)
         return -1;
@@ -175,7 +175,7 @@ int directory_list_uploads(struct dc_store_call *c, struct dc_err *err)
     dc_autoclose int dir = directory_open_directory(c, false, &name);
 
     if (dir < 0)
-        return errno == ENOENT ? 0 : directory_fail(c, "list the folder of", err);
+        return errno == ENOENT ? 0 : directory_fail(c, "list the directory of", err);
     return scan_temp_files(&(struct search){.call = c, .dir = dir}, name, err);
 }
 
@@ -209,7 +209,7 @@ static int open_upload_file(const struct dc_store_call *c, struct dc_err *err)
     s->upload = dir >= 0 ? lock_temp_file(dir, s->upload_id) : -1;
     return s->upload >= 0
                ? s->upload
-               : dc_fail(err, DC_EXISTS, errno, "another push writes %s", dc_store_show(c));
+               : dc_fail(err, DC_EXISTS, errno, "another push is writing %s", dc_store_show(c));
 }
 
 static void free_digest(struct dc_digest **d)

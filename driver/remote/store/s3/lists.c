@@ -37,8 +37,8 @@ static void add_prefix(const struct s3_call *s, struct dc_buf *query)
 static int fail_invalid_listing(const struct s3_call *s, struct dc_err *err)
 {
     return dc_fail(err, DC_BAD_INPUT, 0,
-                   "%s: the server's answer is not the list of the folder; expected a url like "
-                   "https://ENDPOINT/BUCKET/FOLDER/",
+                   "%s: the server's response is not a listing of the prefix; expected a url "
+                   "like https://ENDPOINT/BUCKET/PREFIX/",
                    dc_store_show(s->call));
 }
 
@@ -73,7 +73,8 @@ static int advance_page(struct s3_call *s, const char *marker, const char *versi
         s->marker && strcmp(marker, s->marker) == 0 && strcmp(version, s->version_marker) == 0;
 
     if (!marker[0] || stays || ++s->pages > PAGES_MAX)
-        return dc_fail(err, DC_REMOTE, 0, "%s: the store's list neither ends nor continues",
+        return dc_fail(err, DC_REMOTE, 0,
+                       "%s: the store's listing is incomplete, but has no continuation token",
                        dc_store_show(s->call));
     free(s->marker);
     free(s->version_marker);
@@ -156,8 +157,8 @@ static int parse_object_list(struct s3_call *s, struct dc_err *err)
         return 0;
     if (!token[0])
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "%s: the store's list neither ends nor continues; expected a store that "
-                       "knows ListObjectsV2",
+                       "%s: the store's listing is incomplete, but has no continuation token; "
+                       "expected a store that supports ListObjectsV2",
                        dc_store_show(s->call));
     return advance_page(s, token, "", err);
 }

@@ -212,7 +212,7 @@ int s3_prepare_request(struct dc_call *http, struct dc_http_spec *ask, struct dc
     s->directory.max = URL_MAX;
     if (!dc_store_add_directory(s->call, &s->directory))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s is needed beside the folder of the url, which is in no folder",
+                       "%s is expected next to the url's prefix, but the url has no prefix",
                        dc_store_show(s->call));
     if (s->directory.failed)
         return dc_fail(err, DC_NO_MEMORY, 0, "url");
@@ -267,7 +267,7 @@ static void explain_denial(const struct s3_call *s, struct dc_err *err)
 
     (void)dc_fail(
         err, DC_DENIED, 0, "%s: the store denies access; %s %s%s%s%s", dc_store_show(c),
-        dc_bucket_has_credentials(&s->store->bucket) ? "allow" : "give credentials with",
+        dc_bucket_has_credentials(&s->store->bucket) ? "allow" : "provide credentials with",
         s->action->permission, of_version ? "Version" : "",
         locks ? " and s3:PutObjectRetention" : "",
         dc_bucket_has_credentials(&s->store->bucket) ? " to these credentials" : "");
@@ -317,7 +317,8 @@ bool s3_handle_error_status(struct dc_call *http, struct dc_err *err)
         (void)dc_fail(err, DC_REMOTE, 0, "%s: the store received damaged data (%s)", name,
                       s->refusal.code);
     } else if (s3_has_code(s, "ConditionalRequestConflict")) {
-        (void)dc_fail(err, DC_REMOTE, 0, "%s: somebody else writes it, too (%s)", name,
+        (void)dc_fail(err, DC_REMOTE, 0,
+                      "%s: another client is writing it at the same time (%s)", name,
                       s->refusal.code);
     } else if (s3_has_code(s, "AccessDenied")) {
         explain_denial(s, err);
@@ -357,21 +358,21 @@ int s3_check_response(struct dc_call *http, struct dc_err *err)
         return 0;
     dc_bucket_error_parse(text, &why);
     if (why.code[0])
-        return dc_fail(err, DC_REMOTE, 0, "%s: the store has failed (%s: %s); try again", name,
-                       why.code, why.message);
+        return dc_fail(err, DC_REMOTE, 0, "%s: the store reported an error (%s: %s); try again",
+                       name, why.code, why.message);
     if (strcasestr(text, "<html"))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s: the answer is a web page; is this an S3 store?", name);
+                       "%s: the response is a web page; is this an S3 store?", name);
     if ((s->action->flags & S3_BUCKET_LEVEL) &&
         (s->response.is_whole || (text[0] && !strchr(text, '<'))))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s: the server's answer is not the list of the folder; expected a url "
-                       "like https://ENDPOINT/BUCKET/FOLDER/",
+                       "%s: the server's response is not a listing of the prefix; expected a "
+                       "url like https://ENDPOINT/BUCKET/PREFIX/",
                        name);
     /* Do not retry listing uploads, since a push can proceed without the list. */
     return dc_fail(err, s->call->op == DC_STORE_LIST_UPLOADS ? DC_UNSUPPORTED : DC_REMOTE, 0,
-                   "%s: the store's answer is empty or cut; expected %s. Try again", name,
-                   s->action->document ? s->action->document : "an ETag");
+                   "%s: the store's response is empty or truncated; expected %s. Try again",
+                   name, s->action->document ? s->action->document : "an ETag");
 }
 
 int s3_parse_object_headers(struct s3_call *s, struct dc_err *err)

@@ -205,7 +205,8 @@ static int init_from_url(struct dc_store *s, const struct dc_object_url *url,
     dc_autofree char *key = dc_url_unescape(url->path);
 
     if (!key)
-        return dc_fail(err, DC_BAD_INPUT, 0, "the url holds %%00, which no key may have");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the url contains %%00, which is not allowed in a key");
     char *name = strrchr(key, '/') + 1;
     s->name = strdup(name);
     *name = '\0';

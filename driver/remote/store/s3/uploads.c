@@ -59,7 +59,7 @@ static int parse_part_list(struct s3_call *s, struct dc_err *err)
 
     c->upload->has_sha256 = strcmp(algorithm, "SHA256") == 0;
     if (algorithm[0] && !c->upload->has_sha256)
-        return dc_fail(err, DC_EXISTS, 0, "another program's upload, with other checksums");
+        return dc_fail(err, DC_EXISTS, 0, "another program's upload, with different checksums");
     dc_xml_foreach (list, "Part", e)
         if (parse_listed_part(c->upload, e, err) != 0)
             return -1;
@@ -92,7 +92,7 @@ static int parse_upload_id(struct s3_call *s, struct dc_err *err)
 
     if (!id[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s: the answer has no UploadId; is this an S3 store?",
+                       "%s: the response has no UploadId; is this an S3 store?",
                        dc_store_show(s->call));
     dc_multipart_done(u);
     u->id = strdup(id);
@@ -165,7 +165,8 @@ static int verify_completed_object(struct s3_call *s, struct dc_err *err)
     if (s->http.sha256[0] ? dc_multipart_has_checksum(c->upload, c->part, s->http.sha256)
                           : is_etag_of(s->http.etag, c->upload, c->part))
         return s3_parse_object_headers(s, err);
-    return dc_fail(err, DC_CHANGED, 0, "%s: somebody else has ended the upload; push it again",
+    return dc_fail(err, DC_CHANGED, 0,
+                   "%s: another client completed or aborted the upload; push it again",
                    dc_store_show(c));
 }
 
