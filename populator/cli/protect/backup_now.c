@@ -17,6 +17,7 @@
 #include "cli/protect/schedule.h"
 #include "kube/object.h"
 #include "runtime/schedule/scheduled_snapshot.h"
+#include "shared/volumes/push_waits.h"
 
 #define MAX_TRIES 5 /* Maximum attempts when the update conflicts with another writer. */
 
@@ -215,17 +216,6 @@ static uint64_t estimate_stored_size(const json_t *upload)
     return total;
 }
 
-static bool is_upload_waiting(const json_t *upload)
-{
-    static const char *const reasons[] = {"Queued", "QueueStalled", "WaitingForMemory",
-                                          "WaitingForDestination"};
-
-    for (size_t i = 0; i < DC_LEN(reasons); i++)
-        if (dc_json_text_is(cli_get_condition(upload, "Ready"), "reason", reasons[i]))
-            return true;
-    return false;
-}
-
 /* Replaces `state` with a short progress message, unless something fails or has to wait. */
 static void describe_routine_wait(struct request *r, const json_t *schedule,
                                   const json_t *snapshot, const json_t *exports,
@@ -238,7 +228,7 @@ static void describe_routine_wait(struct request *r, const json_t *schedule,
     size_t i;
 
     if (dc_json_text_is(health, "reason", "Refused") ||
-        dc_json_text_is(health, "reason", "Stalled") || is_upload_waiting(upload))
+        dc_json_text_is(health, "reason", "Stalled") || dc_get_push_wait(upload))
         return;
     json_array_foreach (exports, i, export)
         if (is_taken && is_export_of(export, schedule) &&

@@ -2,24 +2,12 @@
 /* exports/backups/child_waits.c - reads what a backup waits for from its VolumeExport. */
 #include "exports/backups/child_waits.h"
 
-#include "base/num.h"
 #include "exports/bucket_layout.h"
-#include "exports/reader/plan.h"
+#include "shared/volumes/push_waits.h"
 
 static const json_t *get_ready_condition(const json_t *child)
 {
     return dc_json_find(dc_json_at(child, "status.conditions"), "type", "Ready");
-}
-
-const char *dc_ex_get_child_wait(const json_t *child)
-{
-    static const char *const reasons[] = {DC_EX_QUEUED_REASON, DC_EX_WAITING_FOR_MEMORY,
-                                          DC_EX_QUEUE_STALLED, DC_EX_WAITING_FOR_DESTINATION};
-
-    for (size_t i = 0; i < DC_LEN(reasons); i++)
-        if (dc_json_text_is(get_ready_condition(child), "reason", reasons[i]))
-            return reasons[i];
-    return NULL;
 }
 
 static bool is_queued_normally(const json_t *child)
@@ -52,7 +40,7 @@ int64_t dc_ex_take_excused_time(struct dc_ex_child_waits *w, const json_t *child
 void dc_ex_report_child_wait(struct dc_ex_child_waits *w, const json_t *child,
                              struct dc_outcome *out)
 {
-    const char *reason = dc_ex_get_child_wait(child);
+    const char *reason = dc_get_push_wait(child);
 
     if (reason && reason != w->reported)
         dc_add_event(out, is_queued_normally(child) ? DC_KUBE_NORMAL : DC_KUBE_WARNING, reason,

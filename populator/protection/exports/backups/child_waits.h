@@ -9,9 +9,6 @@ struct dc_ex_child_waits {
     const char *reported; /* The static reason of the last event, or NULL. */
 };
 
-/* Returns the static reason for which the child's push waits, or NULL. `child` may be NULL. */
-const char *dc_ex_get_child_wait(const json_t *child);
-
 /*
  * Returns the seconds since the last call that do not count as time without progress. Those are
  * spent in a queue that moves, or in a read-back whose agent does not report the bytes.

@@ -30,6 +30,7 @@
 #include "runtime/progress_tracker.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "shared/source_spec/backup_source.h"
+#include "shared/volumes/push_waits.h"
 
 /*
  * If a status field is still missing CRD_MS after it was written, an outdated CRD has pruned
@@ -154,7 +155,7 @@ static void observe_child(struct dc_view *v, const json_t *export, const json_t 
         export, child,
         child && dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(child), o->storing));
     o->message = dc_json_text_or_empty(ready, "message");
-    o->child_waits = dc_ex_get_child_wait(child) != NULL;
+    o->child_waits = dc_get_push_wait(child) != NULL;
     o->began_s = dc_time_s(child, "metadata.creationTimestamp");
     o->progress_s = DC_MAX(o->progress_s, dc_ex_get_copy_progress_time(v, child));
 }

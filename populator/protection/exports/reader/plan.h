@@ -20,12 +20,6 @@
 
 #define DC_EX_TEXT_SIZE 640
 
-/* The reasons for which a running push waits. */
-#define DC_EX_QUEUED_REASON           "Queued"
-#define DC_EX_QUEUE_STALLED           "QueueStalled"
-#define DC_EX_WAITING_FOR_MEMORY      "WaitingForMemory"
-#define DC_EX_WAITING_FOR_DESTINATION "WaitingForDestination"
-
 /* The agent's state for a volume, as last reported to this controller. */
 enum dc_ex_served {
     DC_EX_UNKNOWN,  /* The agent has not been asked yet. */

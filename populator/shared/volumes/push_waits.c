@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+/* shared/volumes/push_waits.c - reads from a VolumeExport why its push waits. */
+#include "shared/volumes/push_waits.h"
+
+#include "base/num.h"
+
+const char *dc_get_push_wait(const json_t *export)
+{
+    static const char *const reasons[] = {DC_EX_QUEUED_REASON, DC_EX_WAITING_FOR_MEMORY,
+                                          DC_EX_QUEUE_STALLED, DC_EX_WAITING_FOR_DESTINATION};
+    const json_t *ready =
+        dc_json_find(dc_json_at(export, "status.conditions"), "type", "Ready");
+
+    for (size_t i = 0; i < DC_LEN(reasons); i++)
+        if (dc_json_text_is(ready, "reason", reasons[i]))
+            return reasons[i];
+    return NULL;
+}
