@@ -34,6 +34,13 @@ bool cli_is_backup_reference(const char *argument)
            cli_get_namespace_argument(argument) || cli_split_workload(argument, &kind);
 }
 
+bool cli_is_export_of_schedule(const json_t *export, const char *schedule)
+{
+    return dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") &&
+           dc_json_text_is(export, "spec.source.name", schedule) &&
+           dc_json_at(export, "spec.destination");
+}
+
 static bool has_captured_pvc(const json_t *schedule, const json_t *snapshots, const char *claim)
 {
     const json_t *snapshot;

@@ -17,6 +17,9 @@ const char *cli_strip_backup_kind(const char *argument);
 /* Whether the argument has one of the forms above, as opposed to a URL or a path. */
 bool cli_is_backup_reference(const char *argument);
 
+/* Whether the VolumeExport stores the snapshots of the named schedule in a bucket. */
+bool cli_is_export_of_schedule(const json_t *export, const char *schedule);
+
 /*
  * Return a new array of {"export", "schedule", "backup"} with the best matches, or NULL if out
  * of memory. "export" is a VolumeExport, and is absent for a schedule without one. The others

@@ -56,12 +56,9 @@ static enum cli_progress get_snapshot_progress(const json_t *schedule, const cha
                : CLI_WAITS;
 }
 
-static bool is_export_of(const json_t *export, const json_t *schedule)
+static bool is_active_export(const json_t *export, const json_t *schedule)
 {
-    return dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") &&
-           dc_json_text_is(export, "spec.source.name",
-                           dc_json_text_or_empty(schedule, "metadata.name")) &&
-           dc_json_at(export, "spec.destination") && !dc_json_is_deleting(export);
+    return cli_is_export_of_schedule(export, dc_name(schedule)) && !dc_json_is_deleting(export);
 }
 
 /*
@@ -88,7 +85,7 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
     size_t i, stored = 0, found = 0;
 
     json_array_foreach (exports, i, export)
-        found += is_export_of(export, schedule);
+        found += is_active_export(export, schedule);
     if (found < *n_exports) {
         (void)dc_buf_addf(text,
                           "backup %s is not confirmed as stored, because its VolumeExport was "
@@ -101,7 +98,7 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
         const json_t *entry =
             dc_json_find(dc_json_at(export, "status.snapshots"), "name", name);
 
-        if (!is_export_of(export, schedule))
+        if (!is_active_export(export, schedule))
             continue;
         if (entry && json_array_size(json_object_get(entry, "missingVolumes")) == 0) {
             left_out = left_out ? left_out : dc_json_str(entry, "leftOut");
@@ -231,7 +228,7 @@ static void describe_routine_wait(struct request *r, const json_t *schedule,
         dc_json_text_is(health, "reason", "Stalled") || dc_get_push_wait(upload))
         return;
     json_array_foreach (exports, i, export)
-        if (is_taken && is_export_of(export, schedule) &&
+        if (is_taken && is_active_export(export, schedule) &&
             !dc_json_text_is(cli_get_condition(export, "Ready"), "reason", "OnSchedule") &&
             !dc_json_text_is(cli_get_condition(export, "Ready"), "reason", "SourceNotReady"))
             return;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/err.h"
+#include "cli/common/backup_names.h"
 #include "cli/common/manifests.h"
 #include "cli/common/preflight.h"
 #include "cli/protect/schedule_options.h"
@@ -69,9 +70,8 @@ int cli_find_schedule_exports(struct cli_session *s, const char *schedule, json_
     if (cli_list(s, &list, &all, err) != DC_KUBE_DONE)
         return -1;
     json_array_foreach (all, i, export)
-        if (dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") &&
-            dc_json_text_is(export, "spec.source.name", schedule) &&
-            dc_json_at(export, "spec.destination") && json_array_append(found, export) != 0)
+        if (cli_is_export_of_schedule(export, schedule) &&
+            json_array_append(found, export) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "list of VolumeExports");
     *ret = dc_steal(found);
     return 0;

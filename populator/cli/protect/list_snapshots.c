@@ -12,6 +12,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "cli/common/backup_names.h"
 #include "cli/common/cluster_session.h"
 #include "cli/common/text_output.h"
 #include "shared/volumes/backup_coverage.h"
@@ -104,9 +105,7 @@ static void write_source(const json_t *object, struct dc_buf *ret)
 static bool is_backup_of(const json_t *export, const struct snapshot *s)
 {
     return dc_json_text_is(export, "metadata.namespace", s->ns) &&
-           dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") &&
-           dc_json_text_is(export, "spec.source.name", s->name) &&
-           dc_json_at(export, "spec.destination");
+           cli_is_export_of_schedule(export, s->name);
 }
 
 /* Summarise the export's test restores (drills). Returns NULL if it has none. */
