@@ -15,6 +15,17 @@
 
 #define NAMESPACE_SIZE 64
 
+int cli_collect_failure(const struct cli_session *s, struct dc_err *found, struct dc_err *err)
+{
+    if (found->kind != DC_OK && strcmp(found->msg, err->msg) != 0) {
+        if (err->kind != DC_OK)
+            cli_notify(s, "%s", err->msg);
+        *err = *found;
+    }
+    dc_err_clear(found);
+    return err->kind == DC_OK ? 0 : -1;
+}
+
 int cli_require_namespace(struct cli_session *s, const char *ns, struct dc_err *err)
 {
     dc_autojson json_t *object = NULL;

@@ -8,6 +8,13 @@
 #pragma once
 #include "cli/common/cluster_session.h"
 
+/*
+ * Lets a command report everything that it lacks at once. Run each check with the empty error
+ * `found`, and then call this function. It prints the failure that `err` holds, if any, and
+ * moves the new one there. Returns 0 if no check has failed so far.
+ */
+int cli_collect_failure(const struct cli_session *s, struct dc_err *found, struct dc_err *err);
+
 /* Fail if the namespace does not exist. NULL passes. */
 int cli_require_namespace(struct cli_session *s, const char *ns, struct dc_err *err);
 /* Fail if the object does not exist. A NULL name passes. */

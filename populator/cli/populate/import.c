@@ -264,15 +264,18 @@ static int run_import(struct cli_population *p, struct dc_err *err)
 {
     struct cli_session *s = &p->session;
     const char *type = detect_content_type(p);
+    struct dc_err found = {0};
 
     if (type && !dc_json_put(p->spec, "contentType", json_string(type)))
         return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
     p->pvc.block = dc_json_text_is(p->spec, "contentType", "kubevirt");
-    if (!s->settings->dry_run &&
-        (cli_require_object(s, DC_KUBE_SECRET, s->settings->secret, err) != 0 ||
-         cli_require_object(s, DC_KUBE_CONFIGMAP, s->settings->ca_config_map, err) != 0))
-        return -1;
-    return cli_plan_pvc(s, NULL, &p->pvc, err) == 0 ? cli_populate(p, err) : -1;
+    if (!s->settings->dry_run) {
+        (void)cli_require_object(s, DC_KUBE_SECRET, s->settings->secret, err);
+        (void)cli_require_object(s, DC_KUBE_CONFIGMAP, s->settings->ca_config_map, &found);
+        (void)cli_collect_failure(s, &found, err);
+    }
+    (void)cli_plan_pvc(s, NULL, &p->pvc, &found);
+    return cli_collect_failure(s, &found, err) == 0 ? cli_populate(p, err) : -1;
 }
 
 enum copy_exit cli_import(const struct cli_settings *s)

@@ -4,9 +4,11 @@
  * creates a WorkloadRestore with spec.move, and prints the edits that manifests need.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "base/time/clock.h"
 #include "cli/commands.h"
+#include "cli/common/preflight.h"
 #include "cli/protect/move_edits.h"
 #include "cli/protect/move_warnings.h"
 #include "cli/protect/operation.h"
@@ -110,13 +112,66 @@ static bool is_already_moved(const struct cli_settings *o, const json_t *status,
     return !o->node;
 }
 
+/* `nodes` is NULL if the user may not list them. The controller then checks the name. */
+static int require_node(const struct cli_session *s, const json_t *nodes, struct dc_err *err)
+{
+    const char *name = s->settings->node;
+
+    if (!name || !nodes || dc_json_find(nodes, "metadata.name", name))
+        return 0;
+    return dc_fail(err, DC_NOT_FOUND, 0,
+                   "node %s does not exist. To list the nodes, run: kubectl get nodes %s", name,
+                   s->kubectl_options);
+}
+
+static bool is_refused_as_running(const struct dc_ws_refusal *refusal)
+{
+    return refusal->reason && strcmp(refusal->reason, "TargetRuns") == 0;
+}
+
+/*
+ * Runs the controller's checks, and returns the status with which the move would begin, or NULL
+ * if any check fails. An unknown node or a missing --stop does not end the checks.
+ */
+static json_t *plan_move(struct cli_session *s, const json_t *move,
+                         const struct dc_wr_findings *f, struct dc_err *err)
+{
+    struct dc_wr_findings checked = *f;
+    struct dc_ws_refusal refusal = {0};
+    struct dc_err found = {0};
+
+    if (require_node(s, f->nodes, err) != 0)
+        checked.nodes = NULL;
+    dc_autojson json_t *status = dc_wr_build_initial_status(move, &checked, "", &refusal);
+
+    if (!s->settings->stop && is_refused_as_running(&refusal)) {
+        dc_autojson json_t *stopping = json_deep_copy(move);
+
+        refusal = (struct dc_ws_refusal){0};
+        if (dc_json_put(json_object_get(stopping, "spec"), "targetReadinessPolicy",
+                        json_string("StopTarget")))
+            status = dc_wr_build_initial_status(stopping, &checked, "", &refusal);
+        /* Decant cannot stop every user of a PVC, such as a bare pod. */
+        if (!is_refused_as_running(&refusal))
+            (void)dc_fail(
+                &found, DC_PRECONDITION, 0,
+                "%s is in use. Add --stop to stop the workload while its data is copied",
+                s->settings->object);
+        (void)cli_collect_failure(s, &found, err);
+    }
+    if (!status)
+        (void)dc_fail(&found, refusal.reason ? DC_PRECONDITION : DC_NO_MEMORY, 0, "%s",
+                      refusal.message);
+    return cli_collect_failure(s, &found, err) == 0 ? dc_steal(status) : NULL;
+}
+
 static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, struct dc_err *err)
 {
     struct cli_session *s = &p->session;
     const struct dc_kube_request list = {.verb = DC_KUBE_LIST,
                                          .ref = {DC_KUBE_PVC, s->ns, NULL, NULL}};
     dc_autojson json_t *workload = NULL, *claims = NULL;
-    struct dc_ws_refusal refusal = {0};
+    struct dc_err found = {0};
     enum dc_kube_kind kind;
     const json_t *volume;
     size_t i;
@@ -145,17 +200,14 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
                                      .csi_nodes = csi_nodes,
                                      .stateful_sets = sets,
                                      .deployments = deployments};
-    dc_autojson json_t *status = dc_wr_build_initial_status(move, &f, "", &refusal);
+    dc_autojson json_t *status = plan_move(s, move, &f, err);
 
-    if (!status)
-        return dc_fail(err, refusal.reason ? DC_PRECONDITION : DC_NO_MEMORY, 0, "%s",
-                       refusal.message);
-    if (!s->settings->name && is_already_moved(s->settings, status, claims)) {
+    if (status && !s->settings->name && is_already_moved(s->settings, status, claims)) {
         cli_notify(s, "the PVCs have already been moved there. To copy them again, add --name");
         return 0;
     }
-    if (cli_require_restore_role(s, dc_json_at(move, "spec.target"), err) != 0 ||
-        check_quotas(s, status, err) != 0)
+    (void)cli_require_restore_role(s, dc_json_at(move, "spec.target"), &found);
+    if (cli_collect_failure(s, &found, err) != 0 || check_quotas(s, status, err) != 0)
         return -1;
     json_array_foreach (json_object_get(status, "volumes"), i, volume) {
         if (cli_check_fit(s, volume, &f, err) != 0)

@@ -381,13 +381,16 @@ int cli_check_restore(struct cli_operation *p, const json_t *target, struct dc_e
 {
     const char *class = p->settings->storage_class;
     struct cli_session *s = &p->session;
+    struct dc_err found = {0};
 
     if (!p->settings->stop && p->settings->dry_run)
         warn_if_running(s, target);
     if (p->settings->dry_run)
         return 0;
-    if ((!class || cli_require_class(s, class, err) == 0) &&
-        cli_require_restore_role(s, target, err) == 0)
+    if (class)
+        (void)cli_require_class(s, class, err);
+    (void)cli_require_restore_role(s, target, &found);
+    if (cli_collect_failure(s, &found, err) == 0)
         return 0;
     if (p->settings->watch || s->interrupted)
         return -1;

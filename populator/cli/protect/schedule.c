@@ -160,33 +160,45 @@ static int check_snapshot_support(struct cli_session *s, struct dc_err *err)
 }
 
 /* An existing schedule may already specify another StorageClass for its copies. */
-static int check_stop(const struct schedule *c, const json_t *spec, struct dc_err *err)
+static int check_copies(const struct schedule *c, const json_t *spec, struct dc_err *err)
 {
     dc_autojson json_t *stored = NULL;
 
-    if (!c->session->settings->stop)
-        return 0;
     if (cli_get_optional(c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, &stored, err) != 0)
         return -1;
-    return cli_check_stop(c->session, stored ? json_object_get(stored, "spec") : spec, err);
+    return cli_check_copies(c->session, stored ? json_object_get(stored, "spec") : spec, err);
+}
+
+static int require_export_role(struct cli_session *s, struct dc_err *err)
+{
+    if (cli_require_role(s, "decant-exports", "create", DC_KUBE_VOLUMEEXPORT, err) != 0)
+        return -1;
+    return cli_require_role(s, "decant-exports", "create", DC_KUBE_CLONE, err);
 }
 
 static int check_cluster(const struct schedule *c, const json_t *spec, struct dc_err *err)
 {
     struct cli_session *s = c->session;
     const struct cli_settings *o = s->settings;
+    const struct dc_kube_ref referenced[] = {
+        {.kind = DC_KUBE_SECRET, .name = o->secret},
+        {.kind = DC_KUBE_SECRET, .name = o->key_secret},
+        {.kind = DC_KUBE_CONFIGMAP, .name = o->ca_config_map}};
+    struct dc_err found = {0};
 
-    if (check_workload(s, err) != 0 || (!o->stop && check_snapshot_support(s, err) != 0) ||
-        check_stop(c, spec, err) != 0 ||
-        cli_require_object(s, DC_KUBE_SECRET, o->secret, err) != 0 ||
-        cli_require_object(s, DC_KUBE_SECRET, o->key_secret, err) != 0 ||
-        cli_require_object(s, DC_KUBE_CONFIGMAP, o->ca_config_map, err) != 0)
-        return -1;
-    if (o->url &&
-        (cli_require_role(s, "decant-exports", "create", DC_KUBE_VOLUMEEXPORT, err) != 0 ||
-         cli_require_role(s, "decant-exports", "create", DC_KUBE_CLONE, err) != 0))
-        return -1;
-    return 0;
+    if (check_workload(s, &found) == 0)
+        (void)(o->stop ? check_copies(c, spec, &found) : check_snapshot_support(s, &found));
+    const bool needs_stop = o->stop || found.kind == DC_UNSUPPORTED;
+
+    (void)cli_collect_failure(s, &found, err);
+    for (size_t i = 0; i < DC_LEN(referenced); i++)
+        if (cli_require_object(s, referenced[i].kind, referenced[i].name, &found) != 0)
+            (void)cli_collect_failure(s, &found, err);
+    if (needs_stop && cli_require_stop_role(s, &found) != 0)
+        (void)cli_collect_failure(s, &found, err);
+    if (o->url)
+        (void)require_export_role(s, &found);
+    return cli_collect_failure(s, &found, err);
 }
 
 /* --- Creating the objects --- */

@@ -61,16 +61,27 @@ int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc
     return 0;
 }
 
+int cli_check_copies(struct cli_session *s, const json_t *spec, struct dc_err *err)
+{
+    if (s->settings->storage_class)
+        return cli_require_class(s, s->settings->storage_class, err);
+    return dc_json_at(spec, "copy.storageClassName")
+               ? 0
+               : cli_check_room_for_copies(s, json_object_get(spec, "source"), err);
+}
+
+int cli_require_stop_role(struct cli_session *s, struct dc_err *err)
+{
+    return cli_require_role(s, "decant-restores", "patch", DC_KUBE_STATEFULSET, err);
+}
+
 int cli_check_stop(struct cli_session *s, const json_t *spec, struct dc_err *err)
 {
-    const struct cli_settings *o = s->settings;
+    struct dc_err found = {0};
 
-    if (!o->stop || o->dry_run)
+    if (!s->settings->stop || s->settings->dry_run)
         return 0;
-    if (o->storage_class && cli_require_class(s, o->storage_class, err) != 0)
-        return -1;
-    if (!o->storage_class && !dc_json_at(spec, "copy.storageClassName") &&
-        cli_check_room_for_copies(s, json_object_get(spec, "source"), err) != 0)
-        return -1;
-    return cli_require_role(s, "decant-restores", "patch", DC_KUBE_STATEFULSET, err);
+    (void)cli_check_copies(s, spec, err);
+    (void)cli_require_stop_role(s, &found);
+    return cli_collect_failure(s, &found, err);
 }
