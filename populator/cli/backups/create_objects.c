@@ -430,7 +430,7 @@ static int tie_claims_to_workload(struct creation *c, struct dc_err *err)
 /* --- Waiting for the PVCs --- */
 
 struct watched {
-    bool populated;
+    bool populated, has_begun;
     char printed_state[256]; /* The phase and reason that were last printed. */
     uint64_t done, printed_ms;
     int64_t progress_s;
@@ -457,6 +457,9 @@ static int poll_pvc(struct creation *c, const char *name, struct watched *w, boo
     if (!w->populated && cli_claim_has_failed(&is))
         return dc_fail(err, DC_PRECONDITION, 0, "PVC %s has failed (%s): %s", name, is.reason,
                        is.message);
+    w->has_begun = strcmp(is.reason, "NotSeen") != 0 && strcmp(is.reason, "Probing") != 0;
+    if (!c->settings->cluster.watch)
+        return 0;
     (void)snprintf(says, sizeof says, "%s %s", is.phase, is.reason);
     if (!w->populated &&
         (strcmp(says, w->printed_state) != 0 || dc_clock_ms() - w->printed_ms >= REPORT_MS)) {
@@ -476,6 +479,7 @@ struct volumes {
     struct creation *creation;
     struct watched *all; /* One entry for each manifest of the backup. */
     uint64_t last_progress_ms;
+    bool has_begun; /* Every PVC is past the inspection of its source. */
 };
 
 static enum cli_progress check_volumes(void *arg, struct dc_buf *state, struct dc_err *err)
@@ -489,18 +493,20 @@ static enum cli_progress check_volumes(void *arg, struct dc_buf *state, struct d
     size_t i;
 
     (void)state; /* poll_pvc() prints the state of each PVC instead. */
+    v->has_begun = true;
     json_array_foreach (c->objects->documents, i, claim) {
         if (!backups_is_claim(claim) || v->all[i].populated ||
             dc_json_strings_contain(c->objects->lost_volumes, name_of(claim)))
             continue;
         if (poll_pvc(c, name_of(claim), &v->all[i], &moved, err) != 0)
             return CLI_FAILED;
+        v->has_begun &= v->all[i].has_begun;
         open = v->all[i].populated ? open : name_of(claim);
     }
     if (!open)
         return CLI_DONE;
     v->last_progress_ms = moved ? dc_clock_ms() : v->last_progress_ms;
-    if (dc_clock_ms() - v->last_progress_ms <= patience_s * 1000)
+    if (!c->settings->cluster.watch || dc_clock_ms() - v->last_progress_ms <= patience_s * 1000)
         return CLI_WAITS;
     (void)dc_fail(err, DC_PRECONDITION, 0,
                   "no volume has made progress for %llu s, and the cluster keeps trying. To "
@@ -509,6 +515,7 @@ static enum cli_progress check_volumes(void *arg, struct dc_buf *state, struct d
     return CLI_FAILED;
 }
 
+/* Without --watch, waits only for the controller's first checks. */
 static int await_volumes(struct creation *c, struct dc_err *err)
 {
     dc_autofree struct watched *all =
@@ -521,10 +528,13 @@ static int await_volumes(struct creation *c, struct dc_err *err)
         "The recovery continues in the cluster, unless you delete the objects "
         "that it created. To follow it:\n  kubectl decant status -w %s\n",
         c->session.kubectl_options);
-    return cli_wait(&c->session, check_volumes, &(struct volumes){c, all, dc_clock_ms()}, 0,
-                    err) == CLI_DONE
-               ? 0
-               : -1;
+    struct volumes v = {.creation = c, .all = all, .last_progress_ms = dc_clock_ms()};
+    const enum cli_progress progress =
+        c->settings->cluster.watch
+            ? cli_wait(&c->session, check_volumes, &v, 0, err)
+            : cli_await_first_checks(&c->session, check_volumes, &v, &v.has_begun, err);
+
+    return progress == CLI_FAILED ? -1 : 0;
 }
 
 /* --- Running the recovery --- */
@@ -546,9 +556,9 @@ static void print_result(const struct creation *c)
                             ? ", except for its damaged volumes"
                             : "");
     if (!c->settings->cluster.watch)
-        copy_print_line(
-            stdout, "%s is being recovered. To follow it, run: kubectl decant status -w -n %s",
-            backup, c->ns);
+        copy_print_line(stdout,
+                        "%s is being recovered. To follow it, run: kubectl decant status -w %s",
+                        backup, c->session.kubectl_options);
 }
 
 static int run_creation(struct creation *c, struct dc_err *err)
@@ -565,7 +575,7 @@ static int run_creation(struct creation *c, struct dc_err *err)
         create_objects(c, true, err) != 0 || create_objects(c, false, err) != 0 ||
         tie_claims_to_workload(c, err) != 0)
         return -1;
-    if (cluster->watch && await_volumes(c, err) != 0) {
+    if (await_volumes(c, err) != 0) {
         c->code = err->kind == DC_PRECONDITION ? COPY_EXIT_WRONG : COPY_EXIT_OK;
         return -1;
     }

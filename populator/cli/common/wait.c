@@ -26,6 +26,13 @@
 #define LOG_INTERVAL_NS (10 * DC_NS_PER_S)
 /* How often a waiting command checks that a controller is running. */
 #define LEASE_CHECK_NS (20 * DC_NS_PER_S)
+/*
+ * Without --watch, how long to wait for the controller to begin an operation, and then for the
+ * checks that follow at once.
+ */
+#define BEGIN_WAIT_NS (10 * DC_NS_PER_S)
+#define CHECK_WAIT_NS DC_NS_PER_S
+#define CHECK_POLL_MS 100
 /* The first character of a state that is a routine step. */
 #define STEP_MARKER '\r'
 
@@ -177,6 +184,27 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
                           skip_step_marker(state.data ? state.data : s->state));
         if (err->kind != DC_OK || cli_pause(s, ms, err) != 0)
             return CLI_FAILED;
+    }
+}
+
+enum cli_progress cli_await_first_checks(struct cli_session *s, cli_check_fn *check, void *arg,
+                                         const bool *has_begun, struct dc_err *err)
+{
+    uint64_t until_ns = dc_clock_ns() + BEGIN_WAIT_NS;
+
+    for (;;) {
+        dc_autobuf struct dc_buf state = DC_BUF(CLI_OUTPUT_MAX);
+        const enum cli_progress progress = check(arg, &state, err);
+
+        if (is_outage(err) || err->kind == DC_DENIED || err->kind == DC_CANCELLED) {
+            dc_err_clear(err);
+            return CLI_WAITS;
+        }
+        if (*has_begun)
+            until_ns = DC_MIN(until_ns, dc_clock_ns() + CHECK_WAIT_NS);
+        if (progress != CLI_WAITS || dc_clock_ns() >= until_ns ||
+            cli_pause(s, CHECK_POLL_MS, &(struct dc_err){0}) != 0)
+            return progress;
     }
 }
 

@@ -38,6 +38,20 @@ uint64_t cli_get_stall_deadline(const struct cli_session *s);
 enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg,
                            uint64_t until_ns, struct dc_err *err);
 
+/*
+ * For a command that does not wait for its operation: call `check` until the controller has run
+ * its first checks, so that a refusal is not reported as a success. `check` sets *has_begun
+ * once the controller has accepted the operation. Prints no states, and takes at most ten
+ * seconds.
+ *
+ * Returns CLI_WAITS if the operation is unfinished. That includes the case that its state
+ * cannot be read, because the operation exists whatever happens here.
+ */
+enum cli_progress cli_await_first_checks(struct cli_session *s, cli_check_fn *check, void *arg,
+                                         const bool *has_begun, struct dc_err *err);
+
+#define CLI_UNFINISHED "it has not finished yet. To wait for it, run: "
+
 /* Print a warning, at most once, if the Lease shows that no controller is running. */
 void cli_warn_if_no_controller(struct cli_session *s);
 

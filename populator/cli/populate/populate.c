@@ -189,6 +189,9 @@ int cli_await_population(struct cli_population *p, struct dc_err *err)
 
     if (waits && cli_wait(s, check_claim, p, 0, err) != CLI_DONE)
         return -1;
+    if (!waits)
+        cli_notify(s, CLI_UNFINISHED "kubectl decant status %s -w %s", name,
+                   s->kubectl_options);
     (void)snprintf(result, sizeof result, "PVC %s is %spopulated", name, waits ? "" : "being ");
     return cli_print_result(s->settings->output, name, result, err);
 }

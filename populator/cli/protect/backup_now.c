@@ -143,7 +143,10 @@ struct request {
     /* Name of the new snapshot, or "" until it is known. */
     char snapshot[DC_SCHEDULED_NAME_SIZE];
     size_t n_exports; /* How many VolumeExports are known to store the schedule. */
+    /* Name of one of those exports, or "". */
+    char export[DC_SCHEDULED_NAME_SIZE];
     bool has_printed_warning;
+    bool has_begun; /* See cli_await_first_checks(). */
 };
 
 static enum dc_kube_answer read_snapshot(struct request *r, const char *name, json_t **ret,
@@ -287,6 +290,11 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
     dc_err_clear(err);
     if (cli_list(&r->session, &list, &exports, err) != DC_KUBE_DONE)
         return -1;
+    for (size_t i = 0; i < json_array_size(exports); i++)
+        if (is_active_export(json_array_get(exports, i), schedule))
+            (void)snprintf(r->export, sizeof r->export, "%s",
+                           dc_name(json_array_get(exports, i)));
+    r->has_begun = cli_has_passed_first_checks(snapshot);
     cli_warn_once(&r->session, snapshot, "status.startWarning", &r->has_printed_warning);
     *ret = cli_backup_progress(schedule, r->snapshot, snapshot, exports, &r->n_exports, text);
     if (*ret == CLI_WAITS)
@@ -308,14 +316,52 @@ static enum cli_progress check_backup(void *arg, struct dc_buf *state, struct dc
     return progress;
 }
 
-static int await_backup(struct request *r, enum cli_progress *ret, struct dc_err *err)
+static enum cli_progress await_backup(struct request *r, struct dc_err *err)
 {
     cli_set_interrupt_message(
         &r->session,
         "The backup continues in the cluster. To check on it:\n  kubectl decant snapshots %s\n",
         r->session.kubectl_options);
-    *ret = cli_wait(&r->session, check_backup, r, 0, err);
-    return err->kind == DC_OK ? 0 : -1;
+    return cli_wait(&r->session, check_backup, r, 0, err);
+}
+
+static void explain_how_to_wait(struct request *r)
+{
+    const char *options = r->session.kubectl_options;
+
+    if (!r->snapshot[0])
+        cli_notify(&r->session,
+                   "it has not begun yet. To check on it, run: kubectl decant snapshots %s",
+                   options);
+    else if (!r->export[0])
+        cli_notify(&r->session,
+                   CLI_UNFINISHED "kubectl wait workloadsnapshots/%s --for=condition=Ready "
+                                  "--timeout=1h %s",
+                   r->snapshot, options);
+    else
+        cli_notify(&r->session,
+                   CLI_UNFINISHED
+                   "kubectl wait volumeexports/%s --for=jsonpath='{.status.snapshots"
+                   "[?(@.name==\"%s\")].name}'=%s --timeout=1h %s",
+                   r->export, r->snapshot, r->snapshot, options);
+}
+
+/* Reports on a backup that the user does not wait for. */
+static enum cli_progress report_start(struct request *r, struct dc_err *err)
+{
+    const enum cli_progress progress =
+        r->settings->no_wait
+            ? CLI_WAITS
+            : cli_await_first_checks(&r->session, check_backup, r, &r->has_begun, err);
+
+    if (progress != CLI_WAITS)
+        return progress;
+    if (!r->settings->no_wait && !r->has_begun)
+        cli_warn_if_no_controller(&r->session);
+    (void)cli_print_result(r->settings->output, r->snapshot[0] ? r->snapshot : NULL,
+                           "a backup is requested", err);
+    explain_how_to_wait(r);
+    return CLI_WAITS;
 }
 
 /* Return one of the given options that have no effect on an existing schedule, or NULL. */
@@ -378,7 +424,6 @@ enum copy_exit cli_backup_now(const struct cli_settings *settings)
 {
     struct request r = {
         .settings = settings, .session.settings = settings, .n_exports = settings->url != NULL};
-    enum cli_progress progress = CLI_DONE;
     enum copy_exit code = COPY_EXIT_OK;
     struct dc_err err = {0};
 
@@ -389,9 +434,9 @@ enum copy_exit cli_backup_now(const struct cli_settings *settings)
     r.ns = r.session.ns;
     if (rc != 0 || settings->dry_run || request_backup(&r, &err) != 0)
         return cli_finish(&r.session, code, &err);
-    if (settings->no_wait || !(settings->watch || settings->url))
-        (void)cli_print_result(settings->output, NULL, "a backup is requested", &err);
-    else if (await_backup(&r, &progress, &err) == 0 && progress != CLI_DONE)
+    const bool waits = !settings->no_wait && (settings->watch || settings->url);
+
+    if ((waits ? await_backup : report_start)(&r, &err) == CLI_FAILED && err.kind == DC_OK)
         code = COPY_EXIT_WRONG;
     return cli_finish(&r.session, code, &err);
 }

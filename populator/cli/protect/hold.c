@@ -76,10 +76,10 @@ static enum dc_kube_answer list_exports(struct hold *h, json_t **ret, struct dc_
 
 static enum dc_kube_answer fail_backup_not_found(const struct hold *h, struct dc_err *err)
 {
-    (void)dc_fail(
-        err, DC_NOT_FOUND, 0,
-        "no VolumeExport in namespace %s has a backup %s; status.snapshots of each lists them",
-        h->ns, h->name);
+    (void)dc_fail(err, DC_NOT_FOUND, 0,
+                  "backup %s does not exist in namespace %s. To list the backups, run: kubectl "
+                  "decant backups list %s",
+                  h->name, h->ns, h->session.kubectl_options);
     return DC_KUBE_NOT_FOUND;
 }
 
@@ -156,7 +156,7 @@ static enum cli_progress check_hold(void *arg, struct dc_buf *state, struct dc_e
     return waits ? CLI_WAITS : CLI_DONE;
 }
 
-static int change_hold(struct hold *h, bool is_backup, bool waits, struct dc_err *err)
+static int change_hold(struct hold *h, bool is_backup, struct dc_err *err)
 {
     enum dc_kube_answer answer = DC_KUBE_CONFLICT;
 
@@ -164,16 +164,27 @@ static int change_hold(struct hold *h, bool is_backup, bool waits, struct dc_err
         dc_err_clear(err);
         answer = is_backup ? hold_backup(h, err) : hold_snapshot(h, err);
     }
-    if (answer != DC_KUBE_DONE)
-        return -1;
-    if (!is_backup || !waits)
-        return 0;
+    return answer == DC_KUBE_DONE ? 0 : -1;
+}
+
+static int await_bucket(struct hold *h, bool waits, struct dc_err *err)
+{
     cli_set_interrupt_message(
         &h->session,
         "Decant keeps trying to update the bucket. To revert the change:\n  "
         "kubectl decant hold backup/%s%s %s\n",
         h->name, h->release ? "" : " --release", h->session.kubectl_options);
-    return cli_wait(&h->session, check_hold, h, 0, err) == CLI_DONE ? 0 : -1;
+    const enum cli_progress progress =
+        waits ? cli_wait(&h->session, check_hold, h, 0, err)
+              : cli_await_first_checks(&h->session, check_hold, h, &(const bool){false}, err);
+
+    if (progress == CLI_WAITS)
+        cli_notify(
+            &h->session,
+            "the bucket does not record this yet. To wait for it, run: kubectl decant hold "
+            "backup/%s%s -w %s",
+            h->name, h->release ? " --release" : "", h->session.kubectl_options);
+    return progress == CLI_FAILED ? -1 : 0;
 }
 
 static enum cli_progress check_hold_adopted(void *arg, struct dc_buf *state, struct dc_err *err)
@@ -206,7 +217,7 @@ static int adopt_hold(struct hold *h, bool waits, struct dc_err *err)
     h->release = false;
     cli_set_interrupt_message(&h->session,
                               "The backup is still held. Run the same command again.\n");
-    if (change_hold(h, true, false, err) != 0)
+    if (change_hold(h, true, err) != 0)
         return -1;
     (void)cli_wait(&h->session, check_hold_adopted, h, waits ? 0 : dc_clock_ns() + TAKE_OVER_NS,
                    err);
@@ -248,7 +259,9 @@ enum copy_exit cli_hold(const struct cli_settings *settings)
     if (rc == 0 && is_backup && h.release)
         rc = adopt_hold(&h, settings->watch, &err);
     if (rc == 0)
-        rc = change_hold(&h, is_backup, settings->watch, &err);
+        rc = change_hold(&h, is_backup, &err);
+    if (rc == 0 && is_backup)
+        rc = await_bucket(&h, settings->watch, &err);
     if (rc == 0)
         (void)cli_print_result(settings->output, h.name, text, &err);
     return cli_finish(&h.session, COPY_EXIT_OK, &err);

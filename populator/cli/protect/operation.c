@@ -7,7 +7,6 @@
 
 #include "base/err.h"
 #include "base/num.h"
-#include "base/time/clock.h"
 #include "cli/common/manifests.h"
 #include "cli/common/preflight.h"
 #include "cli/common/text_output.h"
@@ -16,14 +15,6 @@
 #include "runtime/move_names.h"
 #include "workloads/readiness.h"
 #include "workloads/workload.h"
-
-/*
- * Without --watch, how long to wait for the controller to begin an operation, and then for the
- * checks that follow at once.
- */
-#define BEGIN_WAIT_MS 10000
-#define CHECK_WAIT_MS 1000
-#define POLL_MS       100
 
 #define NAME_TRIES 9
 
@@ -194,50 +185,44 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
     return CLI_WAITS;
 }
 
-/*
- * Returns the operation as it is after the controller's first checks, or when the time for them
- * has passed. Returns NULL if it cannot be read.
- */
-static json_t *await_checks(struct cli_operation *p)
+bool cli_has_passed_first_checks(const json_t *operation)
 {
-    uint64_t until_ms = dc_clock_ns() / 1000000 + BEGIN_WAIT_MS;
-    struct dc_err ignored = {0}; /* The operation has been created, whatever happens here. */
+    return dc_json_at(operation, "status.phase") &&
+           !dc_json_text_is(operation, "status.copy.phase", "Checking");
+}
 
-    for (;;) {
-        dc_autojson json_t *object = NULL;
+static enum cli_progress check_start(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct cli_operation *p = arg;
+    dc_autojson json_t *object = NULL;
 
-        if (cli_get(&p->session, p->kind, p->name, &object, &ignored) != DC_KUBE_DONE)
-            return NULL;
-        const uint64_t now_ms = dc_clock_ns() / 1000000;
-
-        announce_changes(p, object);
-        if (dc_json_at(object, "status.phase"))
-            until_ms = DC_MIN(until_ms, now_ms + CHECK_WAIT_MS);
-        if (now_ms >= until_ms || dc_json_text_is(object, "status.phase", "Failed") ||
-            dc_json_has_condition(object, p->condition) ||
-            cli_pause(&p->session, POLL_MS, &ignored) != 0)
-            return dc_steal(object);
+    (void)state, (void)err;
+    if (cli_get(&p->session, p->kind, p->name, &object, &(struct dc_err){0}) != DC_KUBE_DONE) {
+        p->has_begun = true; /* The result is unknown, and asking for long would not help. */
+        return CLI_WAITS;
     }
+    announce_changes(p, object);
+    p->has_begun = cli_has_passed_first_checks(object);
+    if (!dc_json_text_is(object, "status.phase", "Failed"))
+        return dc_json_has_condition(object, p->condition) ? CLI_DONE : CLI_WAITS;
+    cli_notify(&p->session, "%s %s has failed: %s", dc_kube_resource(p->kind)->kind, p->name,
+               dc_json_text_or_empty(cli_get_condition(object, p->condition), "message"));
+    return CLI_FAILED;
 }
 
 /* Reports on an operation that the user does not wait for. Returns true if it has failed. */
 static bool report_start(struct cli_operation *p)
 {
-    dc_autojson json_t *object = await_checks(p);
-    const struct dc_kube_resource *r = dc_kube_resource(p->kind);
+    const enum cli_progress progress =
+        cli_await_first_checks(&p->session, check_start, p, &p->has_begun, &(struct dc_err){0});
 
-    if (dc_json_text_is(object, "status.phase", "Failed")) {
-        cli_notify(&p->session, "%s %s has failed: %s", r->kind, p->name,
-                   dc_json_text_or_empty(cli_get_condition(object, p->condition), "message"));
-        return true;
-    }
-    if (object && !cli_get_condition(object, p->condition))
+    if (progress != CLI_WAITS)
+        return progress == CLI_FAILED;
+    if (!p->has_begun)
         cli_warn_if_no_controller(&p->session);
-    if (!dc_json_has_condition(object, p->condition))
-        cli_notify(&p->session,
-                   "it has not finished yet. To wait for it, run: kubectl wait %s/%s "
-                   "--for=condition=%s --timeout=1h %s",
-                   r->plural, p->name, p->condition, p->session.kubectl_options);
+    cli_notify(
+        &p->session, CLI_UNFINISHED "kubectl wait %s/%s --for=condition=%s --timeout=1h %s",
+        dc_kube_resource(p->kind)->plural, p->name, p->condition, p->session.kubectl_options);
     return false;
 }
 

@@ -12,6 +12,7 @@ struct cli_operation {
     const char *condition;
     char name[254];
     bool has_printed_changes, has_printed_warning, has_printed_start_warning;
+    bool has_begun; /* See cli_await_first_checks(). */
     /* The operation itself has succeeded, even if its workload does not start. */
     bool has_succeeded;
 };
@@ -21,6 +22,8 @@ struct cli_operation {
  * CLI_DONE, *ret_message is set to a borrowed explanation.
  */
 enum cli_progress cli_get_restart_progress(const json_t *operation, const char **ret_message);
+/* Whether the controller has run the checks that precede a snapshot or restore. */
+bool cli_has_passed_first_checks(const json_t *operation);
 /* Print the text at `path` as a warning, unless it is absent or *printed is already set. */
 void cli_warn_once(const struct cli_session *s, const json_t *operation, const char *path,
                    bool *printed);
