@@ -181,6 +181,8 @@ OPTION(
     .help =
         "Also back up the objects that the workload uses: a comma-separated list of Services, "
         "ServiceAccounts, ConfigMaps, Secrets (requires --key-secret) and Schedule.");
+OPTION(unrelated, exclude, LIST, "exclude", "KINDS",
+       .help = "For an existing schedule: stop backing up these kinds of objects.");
 OPTION(stop_to_copy, stop, FLAG, "stop", NULL,
        .help = "Stop the workload, copy its volumes locally, and start it again. Required for "
                "storage without CSI snapshots, such as local-path.");
@@ -392,8 +394,8 @@ static const struct command {
                   "pvc/NAME, or namespace/NAME for all PVCs. To change a schedule, only its "
                   "name."),
      .options = {&cron, &time_zone, &to_bucket, &secret, &ca_config_map, &key_secret, &keep,
-                 &related, STOPPING, &suspend, &resume, &remove_schedule, &name, &dry_run,
-                 STARTING, &ns, CLUSTER}},
+                 &related, &unrelated, STOPPING, &suspend, &resume, &remove_schedule, &name,
+                 &dry_run, STARTING, &ns, CLUSTER}},
     {"decant backup", "Back up a workload or PVC now.", cli_backup_now,
      WORD(object, "WHAT",
           .help = "pvc/NAME, statefulset/NAME, deployment/NAME, vm/NAME, pod/NAME, "

@@ -25,9 +25,14 @@ struct change {
     enum copy_exit code;
 };
 
+static bool changes_related_kinds(const struct cli_settings *o)
+{
+    return o->include.n > 0 || o->exclude.n > 0;
+}
+
 static bool changes_settings(const struct cli_settings *o)
 {
-    return o->cron || o->time_zone || o->keep > 0 || o->include.n > 0 || o->stop;
+    return o->cron || o->time_zone || o->keep > 0 || changes_related_kinds(o) || o->stop;
 }
 
 bool cli_is_schedule_change(const struct cli_settings *o)
@@ -145,10 +150,10 @@ static int check_cluster(struct change *c, struct dc_err *err)
         .has_only_claims =
             dc_json_text_is(c->schedule, "spec.source.kind", "PersistentVolumeClaim")};
 
-    if ((o->keep > 0 || o->include.n > 0) && json_array_size(c->exports) > 1)
+    if ((o->keep > 0 || changes_related_kinds(o)) && json_array_size(c->exports) > 1)
         return dc_fail(
             err, DC_PRECONDITION, 0,
-            "schedule %s is stored in several buckets, so --keep and --include are "
+            "schedule %s is stored in several buckets, so this change is "
             "ambiguous. Edit one of its VolumeExports: kubectl edit volumeexport %s %s",
             c->name, dc_name(export), c->session.kubectl_options);
     if (cli_check_related_kinds(o, &traits, err) != 0) {
@@ -222,10 +227,11 @@ static int change_export(struct change *c, const json_t *export, struct dc_err *
     const struct cli_settings *o = c->options;
     dc_autojson json_t *patch = json_pack("{s{so*}}", "spec", "snapshotsToKeep", make_keep(o));
 
-    if (!export || (o->keep == 0 && o->include.n == 0))
+    if (!export || (o->keep == 0 && !changes_related_kinds(o)))
         return 0;
     return cli_patch_object(&c->session, DC_KUBE_VOLUMEEXPORT, dc_name(export),
-                            cli_add_related_kinds(o, patch) ? dc_steal(patch) : NULL, err);
+                            cli_set_related_kinds(o, export, patch) ? dc_steal(patch) : NULL,
+                            err);
 }
 
 /* The times come first, so that nothing else changes if the controller rejects them. */

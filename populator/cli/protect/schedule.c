@@ -55,6 +55,10 @@ static int check_options(const struct cli_settings *s, struct dc_err *err)
         .has_only_claims = cli_get_namespace_argument(s->object) ||
                            cli_strip_kind(s->object, DC_KUBE_PVC) != s->object};
 
+    if (s->exclude.n > 0)
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "--exclude applies only to an existing schedule. Specify its name alone");
     if (!s->url && (s->secret || s->key_secret || s->ca_config_map))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
@@ -285,6 +289,8 @@ static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
     if (m.kind == DC_KUBE_WORKLOADSNAPSHOT &&
         (c->session->settings->url || c->session->settings->keep == 0))
         (void)json_object_del(changes, "snapshotsToKeep");
+    if (cli_includes_related_kinds(c->session->settings, stored))
+        (void)json_object_del(changes, "include");
     if (can_add_stop(c, stored))
         (void)json_object_del(changes, "copy");
     if (can_set_limit(c, m.kind, stored))
@@ -551,8 +557,8 @@ static int set_up_objects(struct schedule *c, json_t *spec, struct dc_err *err)
                                         : NULL;
 
     c->manifests[0] = (struct cli_manifest){DC_KUBE_WORKLOADSNAPSHOT, snapshot};
-    c->manifests[1] = (struct cli_manifest){DC_KUBE_VOLUMEEXPORT,
-                                            cli_add_related_kinds(o, export) ? export : NULL};
+    c->manifests[1] = (struct cli_manifest){
+        DC_KUBE_VOLUMEEXPORT, cli_set_related_kinds(o, NULL, export) ? export : NULL};
     c->n = o->url ? 2 : 1;
     if (o->dry_run)
         return cli_print_manifests(s, c->manifests, c->n, err);

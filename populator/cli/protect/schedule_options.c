@@ -45,40 +45,78 @@ static unsigned parse_related_kinds(const char *text)
     return all;
 }
 
-int cli_check_related_kinds(const struct cli_settings *s, const struct cli_schedule_traits *t,
-                            struct dc_err *err)
-{
-    for (size_t i = 0; i < s->include.n; i++) {
-        const unsigned kinds = parse_related_kinds(s->include.item[i]);
-
-        if (kinds == 0)
-            return dc_fail(err, DC_BAD_INPUT, 0,
-                           "--include %s: expected Services, ServiceAccounts, ConfigMaps, "
-                           "Secrets or Schedule",
-                           s->include.item[i]);
-        if (!t->has_bucket)
-            return dc_fail(err, DC_BAD_INPUT, 0, "--include applies to a bucket. Set --to");
-        if (kinds != parse_related_kinds("Schedule") && t->has_only_claims)
-            return dc_fail(err, DC_BAD_INPUT, 0,
-                           "--include adds the objects that a workload uses, but %s selects "
-                           "only PVCs. Specify the workload",
-                           s->object);
-        if ((kinds & parse_related_kinds("Secrets")) && !t->is_encrypted)
-            return dc_fail(err, DC_BAD_INPUT, 0,
-                           "only encrypted backups can include Secrets. Set --key-secret");
-    }
-    return 0;
-}
-
-bool cli_add_related_kinds(const struct cli_settings *s, json_t *export)
+static unsigned parse_option(const struct dc_opt_list *option)
 {
     unsigned kinds = 0;
 
-    for (size_t i = 0; i < s->include.n; i++)
-        kinds |= parse_related_kinds(s->include.item[i]);
+    for (size_t i = 0; i < option->n; i++)
+        kinds |= parse_related_kinds(option->item[i]);
+    return kinds;
+}
+
+static unsigned get_included_kinds(const json_t *export)
+{
+    const json_t *kind;
+    unsigned kinds = 0;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "spec.include"), i, kind)
+        kinds |= parse_related_kinds(json_string_value(kind));
+    return kinds;
+}
+
+static int check_words(const char *name, const struct dc_opt_list *option, struct dc_err *err)
+{
+    for (size_t i = 0; i < option->n; i++)
+        if (parse_related_kinds(option->item[i]) == 0)
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "%s %s: expected Services, ServiceAccounts, ConfigMaps, Secrets or "
+                           "Schedule",
+                           name, option->item[i]);
+    return 0;
+}
+
+int cli_check_related_kinds(const struct cli_settings *s, const struct cli_schedule_traits *t,
+                            struct dc_err *err)
+{
+    const unsigned kinds = parse_option(&s->include);
+
+    if (check_words("--include", &s->include, err) != 0 ||
+        check_words("--exclude", &s->exclude, err) != 0)
+        return -1;
+    if (kinds & parse_option(&s->exclude))
+        return dc_fail(err, DC_BAD_INPUT, 0, "--include contradicts --exclude");
+    if (kinds == 0)
+        return 0;
+    if (!t->has_bucket)
+        return dc_fail(err, DC_BAD_INPUT, 0, "--include applies only to backups. Set --to");
+    if (kinds != parse_related_kinds("Schedule") && t->has_only_claims)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--include adds the objects that a workload uses, but %s selects "
+                       "only PVCs. Specify the workload",
+                       s->object);
+    if ((kinds & parse_related_kinds("Secrets")) && !t->is_encrypted)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "only encrypted backups can include Secrets. Set --key-secret");
+    return 0;
+}
+
+bool cli_includes_related_kinds(const struct cli_settings *s, const json_t *export)
+{
+    return (parse_option(&s->include) & ~get_included_kinds(export)) == 0;
+}
+
+bool cli_set_related_kinds(const struct cli_settings *s, const json_t *stored, json_t *export)
+{
+    const unsigned kinds =
+        (get_included_kinds(stored) | parse_option(&s->include)) & ~parse_option(&s->exclude);
+    json_t *spec = json_object_get(export, "spec");
+
+    if (kinds == 0 && dc_json_at(stored, "spec.include"))
+        return dc_json_put(spec, "include", json_null());
     for (size_t i = 0; i < DC_LEN(related_kinds); i++)
-        if ((kinds & (1u << i)) && !dc_json_append(json_object_get(export, "spec"), "include",
-                                                   json_string(related_kinds[i])))
+        if ((kinds & (1u << i)) &&
+            !dc_json_append(spec, "include", json_string(related_kinds[i])))
             return false;
     return true;
 }

@@ -9,8 +9,14 @@ struct cli_schedule_traits {
 };
 
 int cli_check_cron(const struct cli_settings *s, struct dc_err *err);
-/* Checks that --include is valid for such a schedule. */
+/* Checks that --include and --exclude are valid for such a schedule. */
 int cli_check_related_kinds(const struct cli_settings *s, const struct cli_schedule_traits *t,
                             struct dc_err *err);
-/* Adds --include to a VolumeExport, or to a patch for one. Returns false if out of memory. */
-bool cli_add_related_kinds(const struct cli_settings *s, json_t *export);
+/* Whether the VolumeExport already includes every kind of --include. */
+bool cli_includes_related_kinds(const struct cli_settings *s, const json_t *export);
+/*
+ * Sets spec.include in `export`, which is a new VolumeExport if `stored` is NULL, and otherwise
+ * a merge patch for `stored`. Kinds that the options do not mention stay. Returns false if out
+ * of memory.
+ */
+bool cli_set_related_kinds(const struct cli_settings *s, const json_t *stored, json_t *export);
