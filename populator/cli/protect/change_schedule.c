@@ -21,6 +21,7 @@ struct change {
     const struct cli_settings *options;
     const char *name;
     json_t *schedule; /* As it was before the change. */
+    json_t *changed;  /* As it was last read after the change. */
     json_t *exports;  /* The VolumeExports that store its backups. */
     enum copy_exit code;
 };
@@ -167,21 +168,30 @@ static int check_cluster(struct change *c, struct dc_err *err)
     return cli_check_stop(&c->session, json_object_get(c->schedule, "spec"), err);
 }
 
+/* Waits until the controller has seen the change. */
+static enum cli_progress check_observed(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct change *c = arg;
+
+    json_decref(dc_steal(c->changed));
+    if (cli_get(&c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, &c->changed, err) !=
+        DC_KUBE_DONE)
+        return CLI_FAILED;
+    if (dc_json_int(c->changed, "status.observedGeneration") >=
+        dc_json_int(c->changed, "metadata.generation"))
+        return CLI_DONE;
+    cli_describe_step(state, "waiting for the controller");
+    return CLI_WAITS;
+}
+
 static enum cli_progress check_accepted(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct change *c = arg;
-    dc_autojson json_t *now = NULL;
+    const enum cli_progress progress = check_observed(c, state, err);
+    const json_t *scheduled = cli_get_condition(c->changed, "Scheduled");
 
-    if (cli_get(&c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, &now, err) != DC_KUBE_DONE)
-        return CLI_FAILED;
-    if (dc_json_int(now, "status.observedGeneration") <
-        dc_json_int(now, "metadata.generation")) {
-        cli_describe_step(state, "waiting for the controller");
-        return CLI_WAITS;
-    }
-    const json_t *scheduled = cli_get_condition(now, "Scheduled");
-    if (!dc_json_text_is(scheduled, "reason", "InvalidSchedule") || c->options->suspend)
-        return CLI_DONE;
+    if (progress != CLI_DONE || !dc_json_text_is(scheduled, "reason", "InvalidSchedule"))
+        return progress;
     c->code = COPY_EXIT_WRONG;
     (void)dc_fail(err, DC_PRECONDITION, 0, "%s", dc_json_text_or_empty(scheduled, "message"));
     return CLI_FAILED;
@@ -215,7 +225,9 @@ static int change_times(struct change *c, struct dc_err *err)
             json_pack("{s{ss* ss*}}", "spec", "schedule", o->cron, "timeZone", o->time_zone),
             err) != 0)
         return -1;
-    if (o->no_wait || cli_wait(&c->session, check_accepted, c, 0, err) == CLI_DONE)
+    if ((o->no_wait
+             ? cli_await_first_checks(&c->session, check_accepted, c, &(const bool){false}, err)
+             : cli_wait(&c->session, check_accepted, c, 0, err)) != CLI_FAILED)
         return 0;
     if (c->code == COPY_EXIT_WRONG)
         restore_times(c, err);
@@ -252,7 +264,11 @@ static int change_schedule(struct change *c, struct dc_err *err)
         cli_patch_object(&c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, dc_steal(patch),
                          err) != 0)
         return -1;
-    return o->no_wait || cli_wait(&c->session, check_accepted, c, 0, err) == CLI_DONE ? 0 : -1;
+    /* A schedule can be suspended even if its earlier times are invalid. */
+    return o->no_wait || cli_wait(&c->session, o->suspend ? check_observed : check_accepted, c,
+                                  0, err) == CLI_DONE
+               ? 0
+               : -1;
 }
 
 static const char *describe_result(const struct change *c)
@@ -281,6 +297,7 @@ enum copy_exit cli_change_schedule(const struct cli_settings *o)
         (void)cli_print_result(o->output, c.name, result, &err);
     }
     json_decref(c.schedule);
+    json_decref(c.changed);
     json_decref(c.exports);
     return cli_finish(&c.session, c.code, &err);
 }

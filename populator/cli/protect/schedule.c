@@ -495,8 +495,9 @@ static void report_failure(struct schedule *c, size_t i, const json_t *condition
 
     c->code = COPY_EXIT_WRONG;
     report_cause(c->session, condition);
-    if (!c->created[i] ||
-        (c->session->settings->cron && !dc_json_text_is(condition, "reason", "CannotSnapshot")))
+    if (!c->created[i] || (c->session->settings->cron &&
+                           !dc_json_text_is(condition, "reason", "CannotSnapshot") &&
+                           !dc_json_text_is(condition, "reason", "InvalidSchedule")))
         (void)dc_fail(err, DC_PRECONDITION, 0,
                       "%s %s continues once that is fixed. To use other options, first run: "
                       "kubectl delete %s %s %s",
@@ -509,7 +510,8 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
 {
     struct schedule *c = arg;
 
-    for (size_t i = 0; i < c->n; i++) {
+    /* With --no-wait, the bucket is not checked. */
+    for (size_t i = 0; i < (c->session->settings->no_wait ? 1 : c->n); i++) {
         dc_autojson json_t *object = NULL;
 
         /* An earlier failure must not prevent another backup. */
@@ -564,7 +566,13 @@ static int set_up_objects(struct schedule *c, json_t *spec, struct dc_err *err)
         return cli_print_manifests(s, c->manifests, c->n, err);
     if (check_cluster(c, spec, err) != 0 || create_objects(c, err) != 0)
         return -1;
-    return o->no_wait || cli_wait(s, check_health, c, 0, err) == CLI_DONE ? 0 : -1;
+    if (!o->no_wait)
+        return cli_wait(s, check_health, c, 0, err) == CLI_DONE ? 0 : -1;
+    /* Only the controller knows the time zones, and a mistyped one prevents all backups. */
+    return o->time_zone && cli_await_first_checks(s, check_health, c, &(const bool){false},
+                                                  err) == CLI_FAILED
+               ? -1
+               : 0;
 }
 
 const char *cli_get_schedule_name(const struct cli_settings *s)
@@ -614,8 +622,9 @@ enum copy_exit cli_schedule(const struct cli_settings *s)
     }
     if (cli_set_up_schedule(&session, s, &code, &err) == 0 && !s->dry_run) {
         (void)snprintf(result, sizeof result,
-                       "Schedule %s is set up. To test it, run: kubectl decant backup %s -w %s",
-                       name, name, session.kubectl_options);
+                       "Schedule %s is %s. To test it, run: kubectl decant backup %s -w %s",
+                       name, s->no_wait ? "created, but not checked yet" : "set up", name,
+                       session.kubectl_options);
         (void)cli_print_result(s->output, name, result, &err);
     }
     return cli_finish(&session, code, &err);
