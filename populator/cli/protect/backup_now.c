@@ -398,10 +398,11 @@ static int find_schedule(struct request *r, enum copy_exit *ret_code, struct dc_
 
     if (option) {
         *ret_code = COPY_EXIT_USAGE;
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s sets up backups, and requires --to and the bucket's other options. "
-                       "To run an existing schedule as it is, omit it",
-                       option);
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "%s applies only together with --to URL. To repeat an earlier backup with "
+            "the same settings, leave out %s",
+            option, option);
     }
     if (cli_session_open(&r->session, o, err) != 0)
         return -1;

@@ -357,6 +357,30 @@ static void suggest_change(const struct schedule *c, const json_t *stored,
     dc_err_append(err, " %s", c->session->kubectl_options);
 }
 
+/* An export's destination is immutable, and two exports must not share a URL. */
+static int refuse_other_destination(const struct schedule *c, const json_t *wanted,
+                                    const json_t *stored, struct dc_err *err)
+{
+    const char *url = dc_json_text_or_empty(stored, "spec.destination.s3.url");
+    const char *options = c->session->kubectl_options;
+
+    if (json_array_size(dc_json_at(stored, "status.snapshots")) == 0)
+        return dc_fail(err, DC_EXISTS, 0,
+                       "VolumeExport %s already exists with different settings. It has no "
+                       "backups. To replace it, first run: kubectl delete volumeexports %s %s",
+                       c->name, c->name, options);
+    if (dc_json_text_is(wanted, "spec.destination.s3.url", url))
+        return dc_fail(err, DC_EXISTS, 0,
+                       "the backups at this URL use another --secret, --ca-config-map or "
+                       "--key-secret, which cannot be changed. To back up with the existing "
+                       "settings, run: kubectl decant backup %s -w %s",
+                       c->name, options);
+    return dc_fail(err, DC_EXISTS, 0,
+                   "%s is already backed up to %.200s. To back it up to this URL as well, add "
+                   "--name with a name other than %s",
+                   c->session->settings->object, url, c->name);
+}
+
 /*
  * Fail if the existing object differs from the options. Only suggest the update, since it could
  * delete backups and the user may have meant to create a second schedule.
@@ -366,7 +390,6 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
 {
     const struct dc_kube_resource *r = dc_kube_resource(m.kind);
     dc_autojson json_t *changes = find_changes(c, m, stored);
-    const bool moves = json_object_get(changes, "destination") != NULL;
     const bool is_unrelated =
         json_object_get(changes, "source") ||
         !(dc_json_at(stored, "spec.schedule") || dc_json_at(stored, "spec.destination"));
@@ -378,16 +401,15 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
                        r->kind, c->name);
     if (json_object_size(changes) == 0 && !is_unrelated)
         return 0;
+    if (json_object_get(changes, "destination") && !is_unrelated)
+        return refuse_other_destination(c, m.object, stored, err);
     (void)dc_fail(err, DC_EXISTS, 0, "%s %s already exists%s. ", r->kind, c->name,
-                  json_object_get(changes, "suspend") && json_object_size(changes) == 1
+                  is_unrelated ? ", and serves another purpose"
+                  : json_object_get(changes, "suspend") && json_object_size(changes) == 1
                       ? ", but is suspended"
                       : " with different settings");
-    if (is_unrelated || (moves && json_array_size(dc_json_at(stored, "status.snapshots")) > 0))
-        dc_err_append(err, "Choose another --name to create a second schedule");
-    else if (moves)
-        dc_err_append(err,
-                      "It has no backups. To replace it, first run: kubectl delete %s %s %s",
-                      r->plural, c->name, c->session->kubectl_options);
+    if (is_unrelated)
+        dc_err_append(err, "Choose another --name");
     else
         suggest_change(c, stored, changes, err);
     return -1;
@@ -468,6 +490,10 @@ static void report_cause(const struct cli_session *s, const json_t *condition)
     cli_notify(s, "%s", dc_json_text_or_empty(condition, "message"));
     if (dc_json_text_is(condition, "reason", "NoAgent"))
         cli_notify(s, "an installation without node agents cannot store backups");
+    if (dc_json_text_is(condition, "reason", "AccessDenied") && !o->secret && o->url)
+        cli_notify(s,
+                   "no credentials were sent. Store them in a Secret with the keys accessKeyId "
+                   "and secretKey, and pass its name with --secret");
     if (dc_json_text_is(condition, "reason", "AccessDenied") && !o->ca_config_map && o->url &&
         strstr(o->url, "https://"))
         cli_notify(
