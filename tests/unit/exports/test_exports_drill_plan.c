@@ -67,6 +67,8 @@ static void describe_drill(struct scene *s, const struct dc_ex_drill *d)
     scene_add(s, running, "%s#%d.%d.%d", dc_json_str(running, "backup"),
               (int)dc_json_int(status, "drill.id"), (int)dc_json_int(running, "older"),
               (int)dc_json_int(running, "volume"));
+    scene_add(s, dc_json_at(status, "drill.request"), "request=%s",
+              dc_json_str(status, "drill.request"));
     scene_add(s, json_object_get(running, "progressTime"), "progress=%d",
               (int)dc_time_s(running, "progressTime"));
     scene_add(s, failure, "retry%d=%d", (int)dc_json_int(failure, "count"),
@@ -150,6 +152,29 @@ static void a_drill_starts_when_it_is_due(void **state)
         {STARTED "now=15001 list=[] " DRILL "completionTime=" AT(03),
          "False/NotRestored complete"},
         {STARTED CHILD("CopyFailed"), "False/NotRestored"},
+    };
+
+    (void)state;
+    scene_check(EXPORT, rows, DC_LEN(rows), advance);
+}
+
+#define MANUAL    "e.spec.drill.schedule='@manual' "
+#define REQUESTED "e.spec.drill.request=new "
+
+static void a_request_starts_one_drill(void **state)
+{
+    static const struct scene_row rows[] = {
+        {MANUAL, "False/NotRestored"},
+        {MANUAL REQUESTED, "False/Restoring b#3600.0.0 request=new load"},
+        {MANUAL REQUESTED "list=[]", "False/NotRestored"},
+        {MANUAL REQUESTED STARTED PROVEN DRILL "request=new now=999999",
+         "True/Restored request=new"},
+        {REQUESTED STARTED PROVEN, "True/Restoring b#3600.0.0 request=new load"},
+        {REQUESTED STARTED PROVEN DRILL "request=old",
+         "True/Restoring b#3600.0.0 request=new load"},
+        {REQUESTED STARTED PROVEN DRILL "request=new", "True/Restored request=new"},
+        /* A drill that is already running may have begun before the latest backup. */
+        {REQUESTED RUNNING, "False/Restoring b#7.0.0"},
     };
 
     (void)state;
@@ -260,6 +285,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_drill_starts_when_it_is_due),
+        cmocka_unit_test(a_request_starts_one_drill),
         cmocka_unit_test(only_a_restore_of_every_volume_is_a_success),
         cmocka_unit_test(only_a_users_timeout_ends_a_drill_that_makes_progress),
         cmocka_unit_test(a_drill_waits_for_backups_and_leftovers),

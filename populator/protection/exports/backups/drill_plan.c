@@ -315,7 +315,14 @@ static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
 
 /* --- The schedule --- */
 
-/* The first drill is due as soon as a backup exists. */
+static bool has_new_request(const struct dc_ex_drill *d)
+{
+    const char *request = dc_json_str(d->export, "spec.drill.request");
+
+    return request && !dc_json_text_is(d->status, "request", request);
+}
+
+/* Unless drills run only on request, the first one is due as soon as a backup exists. */
 static int64_t find_due_time(const struct dc_ex_drill *d)
 {
     const int64_t now_s = dc_ex_now(d->view), last_s = dc_time_s(d->status, "startTime");
@@ -323,8 +330,12 @@ static int64_t find_due_time(const struct dc_ex_drill *d)
 
     if (d->invalid.kind != DC_OK || get_running_drill(d) || json_array_size(d->list) == 0)
         return DC_EX_NEVER;
-    if (last_s == 0)
+    if (has_new_request(d))
         return now_s;
+    if (last_s == 0)
+        return dc_json_text_is(d->export, "spec.drill.schedule", DC_SCHEDULE_MANUAL)
+                   ? DC_EX_NEVER
+                   : now_s;
     const int64_t due_s = dc_schedule_due(&d->cron, last_s, now_s);
     return retry_s > 0 ? DC_MIN(due_s, retry_s) : due_s;
 }
@@ -342,9 +353,10 @@ static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome
 {
     const int64_t now_s = dc_ex_now(d->view);
     const json_t *before = dc_json_at(d->export, "status.drill");
-    dc_autojson json_t *timed =
-        json_pack("{s{sO sO*}}", "spec", "schedule", json_object_get(spec, "schedule"),
-                  "timeZone", dc_json_at(d->export, "status.timeZone"));
+    /* dc_schedule_read() accepts @manual only from an object that has a source. */
+    dc_autojson json_t *timed = json_pack("{s{s{} sO sO*}}", "spec", "source", "schedule",
+                                          json_object_get(spec, "schedule"), "timeZone",
+                                          dc_json_at(d->export, "status.timeZone"));
 
     d->status = before ? json_deep_copy(before)
                        : json_pack("{so}", "enabledTime", dc_ex_format_time(now_s));
@@ -356,6 +368,8 @@ static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome
         const json_t *latest = json_array_get(d->list, json_array_size(d->list) - 1);
 
         put_field(d, d->status, "startTime", dc_ex_format_time(now_s));
+        if (has_new_request(d))
+            put_field(d, d->status, "request", json_incref(json_object_get(spec, "request")));
         begin_backup(d, dc_json_text_or_empty(latest, "name"), 0);
     }
     d->due_s = find_due_time(d);

@@ -207,5 +207,6 @@ json_t *dc_ex_build_export_manifest(const json_t *export)
     (void)json_object_del(spec, "adoptFrom");
     (void)json_object_del(spec, "holds");
     (void)json_object_del(json_object_get(spec, "drill"), "acknowledgedDamage");
+    (void)json_object_del(json_object_get(spec, "drill"), "request");
     return dc_json_put(made, "spec", spec) ? dc_steal(made) : NULL;
 }

@@ -289,6 +289,8 @@ spec:
                   x-kubernetes-validations:
                     - rule: has(self.schedule) || has(self.acknowledgedDamage)
                       message: drill needs a schedule
+                    - rule: has(self.schedule) || !has(self.request)
+                      message: drill.request needs a schedule, which may be @manual
                   description: >-
                     Configures drills, which are periodic restore tests. A drill restores backups from the bucket
                     into temporary PVCs, one volume at a time, and verifies them. You can change this field. Applies
@@ -300,7 +302,13 @@ spec:
                       maxLength: 256
                       description: >-
                         Cron schedule on which to test the latest backup, in the timeZone of the source
-                        WorkloadSnapshot. The first drill starts as soon as a backup exists.
+                        WorkloadSnapshot. The first drill starts as soon as a backup exists. With @manual, drills
+                        run only on request.
+                    request:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      description: Set this field to any new value to start a drill immediately.
                     olderBackups:
                       type: integer
                       minimum: 0
@@ -471,6 +479,7 @@ spec:
                   properties:
                     enabledTime: {type: string, format: date-time, description: When spec.drill was first seen.}
                     startTime: {type: string, format: date-time, description: When the last drill began.}
+                    request: {type: string, maxLength: 253, description: The latest spec.drill.request for which a drill began.}
                     completionTime:
                       type: string
                       format: date-time
