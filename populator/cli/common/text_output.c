@@ -93,6 +93,9 @@ const char *cli_age_text(int64_t s, char ret[CLI_AGE_TEXT])
 
 /* --- Tables --- */
 
+#define COLUMN_GAP       2
+#define NARROWEST_COLUMN ((size_t)16)
+
 static const char *text_at(const json_t *row, size_t i)
 {
     const char *text = json_string_value(json_array_get(row, i));
@@ -100,34 +103,75 @@ static const char *text_at(const json_t *row, size_t i)
     return text ? text : "";
 }
 
-static void write_cell(struct dc_buf *out, const char *text, size_t width, bool last)
+/* The visible columns of a table, from `first` to just before `end`. */
+struct layout {
+    size_t first, end;
+    size_t widths[CLI_ROWS_COLUMNS];
+};
+
+/* Returns the position at which a column begins. */
+static size_t find_offset(const struct layout *l, size_t column)
 {
-    if (last)
+    size_t offset = 0;
+
+    for (size_t c = l->first; c < column; c++)
+        offset += l->widths[c] + COLUMN_GAP;
+    return offset;
+}
+
+static size_t count_excess(const struct layout *l, unsigned terminal_width)
+{
+    const size_t width = find_offset(l, l->end) - COLUMN_GAP;
+
+    return terminal_width > 0 && width > terminal_width ? width - terminal_width : 0;
+}
+
+static void fit_layout(const struct cli_text *how, struct layout *l)
+{
+    size_t widest = l->first;
+
+    for (unsigned n = 0; n < how->optional_columns && count_excess(l, how->columns) > 0; n++)
+        l->end--;
+    for (size_t c = l->first; c < l->end; c++)
+        widest = l->widths[c] > l->widths[widest] ? c : widest;
+    if (l->widths[widest] > NARROWEST_COLUMN)
+        l->widths[widest] -=
+            DC_MIN(count_excess(l, how->columns), l->widths[widest] - NARROWEST_COLUMN);
+}
+
+static void write_cell(struct dc_buf *out, const struct layout *l, size_t column,
+                       const char *text)
+{
+    if (column + 1 == l->end) {
         cli_text_add_sanitized(out, text);
-    else
-        cli_text_cell(out, text, width);
+        (void)dc_buf_adds(out, "\n");
+    } else if (strlen(text) > l->widths[column]) {
+        cli_text_add_sanitized(out, text);
+        (void)dc_buf_addf(out, "\n%*s", (int)find_offset(l, column + 1), "");
+    } else {
+        cli_text_cell(out, text, l->widths[column]);
+    }
 }
 
 void cli_format_table(const struct cli_text *how, const char *const *head, size_t columns,
                       const json_t *rows, struct dc_buf *out)
 {
-    const size_t first = how->namespaces ? 0 : 1;
-    size_t widths[CLI_ROWS_COLUMNS], i;
+    struct layout l = {.first = how->namespaces ? 0 : 1, .end = columns};
     const json_t *row;
+    size_t i;
 
     assert(columns <= CLI_ROWS_COLUMNS);
     for (size_t c = 0; c < columns; c++) {
-        widths[c] = strlen(head[c]);
+        l.widths[c] = strlen(head[c]);
         json_array_foreach (rows, i, row)
-            widths[c] = DC_MAX(widths[c], strlen(text_at(row, c)));
+            l.widths[c] = DC_MAX(l.widths[c], strlen(text_at(row, c)));
     }
-    for (size_t c = first; c < columns; c++)
-        write_cell(out, head[c], widths[c], c + 1 == columns);
-    (void)dc_buf_adds(out, "\n");
+    fit_layout(how, &l);
+    for (size_t c = l.first; c < l.end; c++)
+        write_cell(out, &l, c, head[c]);
     json_array_foreach (rows, i, row) {
-        for (size_t c = first; c < columns; c++)
-            write_cell(out, text_at(row, c), widths[c], c + 1 == columns);
-        (void)dc_buf_adds(out, "\n");
+        for (size_t c = l.first; c < l.end; c++)
+            write_cell(out, &l, c, text_at(row, c));
         if (text_at(row, columns)[0])
             cli_text_wrap(out, text_at(row, columns), 4, how->columns);
     }

@@ -16,6 +16,8 @@ struct cli_text {
     unsigned columns; /* Terminal width, or 0 to disable wrapping. */
     unsigned lines;   /* Terminal height, or 0 for no limit. */
     bool color;       /* Highlight success and failure. */
+    /* How many of a table's last columns may be hidden in a narrow terminal. */
+    unsigned optional_columns;
 };
 
 /* Append `s`, replacing unprintable characters with question marks. */
@@ -39,6 +41,9 @@ const char *cli_age_text(int64_t seconds, char ret[CLI_AGE_TEXT]);
  * Format a table. `head` has at most CLI_ROWS_COLUMNS titles; the first column is the
  * namespace, shown only with how->namespaces. Each row is an array with one string per column,
  * and optionally another to print below the row.
+ *
+ * If the table is too wide for the terminal, its optional columns are hidden, and then its
+ * widest column is narrowed. A longer cell is never cut; its row continues on the next line.
  */
 void cli_format_table(const struct cli_text *how, const char *const *head, size_t columns,
                       const json_t *rows, struct dc_buf *out);

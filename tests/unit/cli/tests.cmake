@@ -30,3 +30,4 @@ target_link_options(test_cli_commands PRIVATE -Wl,--wrap=cli_list,--wrap=cli_che
 decant_scene_test(cli_recovered_classes decant_cli)
 decant_scene_test(cli_recovered_claims decant_cli)
 decant_scene_test(cli_backup_names decant_cli)
+decant_test(unit cli_table LINK decant_cli)

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_cli_table.c - how tables are fitted to the width of the terminal. */
+#include "lib/scene.h"
+
+#include "cli/common/text_output.h"
+
+#define LONG_NAME "db-20270102-191141-20270102-191236-undo-4bff3bd6"
+
+static void assert_table(struct cli_text how, const char *expected)
+{
+    static const char *const head[] = {"NAMESPACE", "NAME", "STATE", "BASE"};
+    dc_autojson json_t *rows =
+        json_pack("[[ssss] [ssss]]", "n", "db", "Ready", "-", "n", LONG_NAME, "Failed", "db");
+    dc_autobuf struct dc_buf out = DC_BUF(1000);
+
+    cli_format_table(&how, head, DC_LEN(head), rows, &out);
+    assert_string_equal(out.data, expected);
+}
+
+static void a_table_that_fits_exactly_or_goes_to_a_pipe_is_complete(void **state)
+{
+    static const char expected[] =
+        "NAME                                              STATE   BASE\n"
+        "db                                                Ready   -\n" LONG_NAME
+        "  Failed  db\n";
+
+    (void)state;
+    assert_table((struct cli_text){.optional_columns = 1}, expected);
+    assert_table((struct cli_text){.optional_columns = 1, .columns = 62}, expected);
+}
+
+static void optional_columns_are_hidden_first(void **state)
+{
+    (void)state;
+    assert_table((struct cli_text){.optional_columns = 1, .columns = 61},
+                 "NAME                                              STATE\n"
+                 "db                                                Ready\n" LONG_NAME
+                 "  Failed\n");
+}
+
+static void a_long_name_gets_its_own_line_and_is_not_cut(void **state)
+{
+    (void)state;
+    assert_table((struct cli_text){.columns = 50},
+                 "NAME                                  STATE   BASE\n"
+                 "db                                    Ready   -\n" LONG_NAME "\n"
+                 "                                      Failed  db\n");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_table_that_fits_exactly_or_goes_to_a_pipe_is_complete),
+        cmocka_unit_test(optional_columns_are_hidden_first),
+        cmocka_unit_test(a_long_name_gets_its_own_line_and_is_not_cut),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
