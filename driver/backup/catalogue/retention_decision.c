@@ -133,6 +133,8 @@ static const char *find_keep_reason(const struct dc_prune_policy *k,
         return "not read";
     if (dc_names_contain(k->in_use, b->name))
         return "in use";
+    if (k->selected && strcmp(k->selected, b->name) != 0)
+        return "not selected";
     if (b->state == DC_BACKUP_UNFINISHED)
         return is_abandoned(k, c, b) ? NULL : "may be being written";
     if (rules & DC_KEPT_LAST)
@@ -147,7 +149,7 @@ static const char *find_keep_reason(const struct dc_prune_policy *k,
     if (b->state == DC_BACKUP_NEEDS_KEY && !dc_names_contain(k->keys_to_forget, b->key) &&
         !dc_names_contain(k->keys_to_forget, b->name))
         return "needs another key";
-    return count_last_copies(k, c, b) > 0 ? "last copy of a volume" : NULL;
+    return count_last_copies(k, c, b) > 0 ? DC_OUTDATED_LAST_COPY : NULL;
 }
 
 /* --- Dependencies between backups --- */
@@ -299,7 +301,7 @@ int dc_catalogue_apply_retention(const struct dc_prune_policy *k, struct dc_cata
     for (size_t i = c->n; i-- > 0;) {
         struct dc_backup *b = &c->backups[i];
 
-        b->keep_reason = find_keep_reason(k, c, b, b->periods);
+        b->keep_reason = find_keep_reason(k, c, b, k->selected ? 0 : b->periods);
         b->periods &= (1u << DC_PERIODS) - 1;
         for (size_t later = i + 1; !b->keep_reason && later < c->n; later++)
             if (c->backups[later].keep_reason && may_depend_on(k, &c->backups[later], b))

@@ -21,6 +21,8 @@ bool dc_names_contain(struct dc_names names, const char *name);
 
 struct dc_prune_policy {
     struct dc_retention rules;
+    /* If not NULL, the rules do not apply. Only this backup may be deleted, at any age. */
+    const char *selected;
     /* Volumes whose last backup may be deleted, each as VOLUME or BACKUP/VOLUME. */
     struct dc_names volumes_to_forget;
     /*
@@ -67,7 +69,8 @@ json_t *dc_backup_list_last_copies(const struct dc_catalogue *c, const struct dc
 bool dc_backup_is_outlived(const struct dc_catalogue *c, const struct dc_backup *b,
                            int64_t by_s);
 
-#define DC_OUTDATED_NEEDED "needed by a later one"
+#define DC_OUTDATED_NEEDED    "needed by a later one"
+#define DC_OUTDATED_LAST_COPY "last copy of a volume"
 /*
  * Returns whether any remaining backup depends on b. The store may refuse a deletion, so check
  * this before each one, going from newest to oldest.

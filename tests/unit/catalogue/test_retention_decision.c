@@ -152,6 +152,28 @@ static void people_can_let_more_go(void **state)
     assert_false(dc_names_contain((struct dc_names){name, 2}, ""));
 }
 
+static void a_selected_backup_is_deleted_unless_it_is_protected(void **state)
+{
+    static const char *const both[] = {"data", "logs"};
+    static const struct {
+        const char *stored, *kept;
+    } rows[] = {
+        {"ABC", "AC"},   /* nothing protects it */
+        {"ABc", "ABc"},  /* a later one builds on it */
+        {"AB*C", "ABC"}, /* it is held */
+        {"AB", "AB"},    /* it is the last copy */
+        {"ABC!", "ABC"}, /* it is the last good copy */
+        {"AB#C", "ABC"}, /* its key is missing */
+        {"AB_C", "ABC"}, /* it may be being written */
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++)
+        check_row(&(struct dc_prune_policy){.selected = "B"}, rows[i].stored, rows[i].kept);
+    check_row(&(struct dc_prune_policy){.selected = "B", .volumes_to_forget = {both, 2}}, "AB",
+              "A");
+}
+
 static void only_the_owner_knows_what_is_written_or_read(void **state)
 {
     static const char *const read[] = {"b"};
@@ -330,6 +352,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(owners_and_prune_agree),
         cmocka_unit_test(people_can_let_more_go),
+        cmocka_unit_test(a_selected_backup_is_deleted_unless_it_is_protected),
         cmocka_unit_test(only_the_owner_knows_what_is_written_or_read),
         cmocka_unit_test(an_unfinished_backup_is_pruned_after_a_silent_day),
         cmocka_unit_test(a_base_is_needed_until_its_dependants_are_gone),
