@@ -55,7 +55,8 @@ decant_library(cli
         transfer/upload_content.c transfer/upload_file.c transfer/upload_pvc.c
     LINK decant_base decant_net decant_copy decant_recovery decant_kube decant_shared decant_plan decant_runtime PkgConfig::ARCHIVE)
 decant_feature(PROTECTION decant_cli
-    SOURCES backups/create_objects.c backups/extract_directory.c backups/files.c backups/last_copies.c
+    SOURCES backups/create_objects.c backups/delete.c backups/drill.c backups/extract_directory.c
+        backups/files.c backups/last_copies.c backups/list_from_status.c
         backups/list.c backups/prune.c backups/recover.c backups/recovered_claims.c
         backups/rewrite_manifests.c backups/salvage.c backups/storage_classes.c backups/store.c
         backups/verify.c backups/volume_export.c backups/volume_reader.c

@@ -49,7 +49,7 @@ static const struct dc_manual_row protection[] = {
     {"restore, undo", "Roll back to a snapshot or backup; revert that"},
     {"move", "Move PVCs to another StorageClass, size or node"},
     {"schedule, backup", "Manage scheduled backups; back up immediately"},
-    {"backups", "List, verify and recover the backups in a bucket"},
+    {"backups", "List, test, delete and recover the backups in a bucket"},
     {"hold", "Keep a snapshot or backup beyond its retention"},
     {0},
 };
@@ -167,6 +167,10 @@ static int run_command(struct program *p, size_t command, char **argv)
         return (int)backups_files(&p->backups);
     case FIRST_OF_BACKUPS + BACKUPS_EXTRACT:
         return (int)backups_extract(&p->backups);
+    case FIRST_OF_BACKUPS + BACKUPS_DRILL:
+        return (int)backups_drill(&p->backups);
+    case FIRST_OF_BACKUPS + BACKUPS_DELETE:
+        return (int)backups_delete(&p->backups);
     case FIRST_OF_BACKUPS + BACKUPS_PRUNE:
         return (int)backups_prune(&p->backups);
     case FIRST_OF_BACKUPS + BACKUPS_RECOVER:

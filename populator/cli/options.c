@@ -426,6 +426,7 @@ struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_setting
     static const struct option *const shared[] = {[CLI_OPTION_KUBECONFIG] = &kubeconfig,
                                                   [CLI_OPTION_CONTEXT] = &context,
                                                   [CLI_OPTION_NAMESPACE] = &ns,
+                                                  [CLI_OPTION_NO_WAIT] = &no_wait,
                                                   [CLI_OPTION_TIMEOUT] = &timeout};
 
     return bind_option(shared[which], s);

@@ -88,6 +88,7 @@ enum cli_shared_option {
     CLI_OPTION_KUBECONFIG,
     CLI_OPTION_CONTEXT,
     CLI_OPTION_NAMESPACE,
+    CLI_OPTION_NO_WAIT,
     CLI_OPTION_TIMEOUT
 };
 struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_settings *s);

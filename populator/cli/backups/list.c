@@ -12,11 +12,13 @@
 #include "catalogue/push_source.h"
 #include "chain/manifests_header.h"
 #include "cli/backups/last_copies.h"
+#include "cli/backups/list_from_status.h"
 #include "cli/backups/store.h"
 #include "cli/common/backup_names.h"
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "copy/report.h"
+#include "kube/object.h"
 
 #define TEXT_SIZE 1024
 
@@ -89,18 +91,33 @@ static json_t *describe_problem(const struct dc_backup *b)
                                            : json_string(b->problem);
 }
 
+static json_t *describe_state(const char *state, bool is_suspect, bool is_encrypted,
+                              bool is_held)
+{
+    return json_sprintf("%s%s%s%s", state, is_suspect ? ",suspect" : "",
+                        is_encrypted ? ",encrypted" : "", is_held ? ",held" : "");
+}
+
 static json_t *make_row(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     char time[DC_RFC3339_SIZE], size[DC_SIZE_TEXT];
 
     dc_clock_rfc3339(b->time_s * 1000, false, time);
-    return json_pack("[s s o s s o o o]", "", b->name,
-                     json_sprintf("%s%s%s%s", dc_backup_state_name(b),
-                                  b->verdict.is_suspect ? ",suspect" : "",
-                                  b->encrypted ? ",encrypted" : "", b->held ? ",held" : ""),
-                     time, dc_size_text(b->bytes, size),
-                     json_sprintf("%zu", json_array_size(b->volumes)), describe_base(c, b),
-                     describe_problem(b));
+    return json_pack(
+        "[s s o s s o o o]", "", b->name,
+        describe_state(dc_backup_state_name(b), b->verdict.is_suspect, b->encrypted, b->held),
+        time, dc_size_text(b->bytes, size), json_sprintf("%zu", json_array_size(b->volumes)),
+        describe_base(c, b), describe_problem(b));
+}
+
+static void format_rows(const json_t *rows, struct dc_buf *out)
+{
+    static const char *const head[] = {"",       "NAME",    "STATE",    "TIME",
+                                       "STORED", "VOLUMES", "BUILDS ON"};
+    struct cli_text how = {.optional_columns = 3};
+
+    cli_get_terminal_size(&how.columns, &how.lines);
+    cli_format_table(&how, head, DC_LEN(head), rows, out);
 }
 
 /* Append one line for each owner, with the names of its first and last backup. */
@@ -156,16 +173,12 @@ static void warn_of_diverging_histories(const struct backups_store *store, struc
 static int print_table(const struct backups_store *store, const json_t *rows,
                        struct dc_err *err)
 {
-    static const char *const head[] = {"",       "NAME",    "STATE",    "TIME",
-                                       "STORED", "VOLUMES", "BUILDS ON"};
     dc_autobuf struct dc_buf out = DC_BUF(CLI_OUTPUT_MAX);
-    struct cli_text how = {0};
     const char *directory;
     json_t *unused;
 
-    cli_get_terminal_size(&how.columns, &how.lines);
     if (json_array_size(rows) > 0)
-        cli_format_table(&how, head, DC_LEN(head), rows, &out);
+        format_rows(rows, &out);
     (void)dc_buf_adds(
         &out, json_array_size(rows) > 0 ? "\n" : "The bucket has no backup at this URL.\n");
     if (json_array_size(rows) == 0 && !store->settings->oldest_versions)
@@ -210,13 +223,62 @@ static int print_catalogue(struct backups_store *store, json_t *all, struct dc_e
     return as_json ? 0 : print_table(store, items, err);
 }
 
+/* Like print_catalogue(), with what the VolumeExport has last read from the bucket. */
+static int print_status(const struct backups_store *store, json_t *all, struct dc_err *err)
+{
+    dc_autojson json_t *items =
+                           backups_list_from_status(store->export.object, store->export.backup),
+                       *rows = json_array();
+    dc_autobuf struct dc_buf out = DC_BUF(CLI_OUTPUT_MAX);
+    char size[DC_SIZE_TEXT];
+    const json_t *item;
+    size_t i;
+
+    copy_print_line(
+        stderr,
+        "decant backups list: the bucket cannot be reached from this computer, so this "
+        "list is from the status of VolumeExport %s",
+        dc_name(store->export.object));
+    if (!items || json_array_extend(all, items) != 0)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    if (store->settings->output == CLI_OUTPUT_JSON)
+        return 0;
+    json_array_foreach (items, i, item) {
+        const char *base =
+            json_string_value(json_array_get(json_object_get(item, "builds_on"), 0));
+
+        (void)json_array_append_new(
+            rows, json_pack("[s s o s s s s s]", "", dc_json_str(item, "name"),
+                            describe_state(
+                                dc_json_str(item, "state"), dc_json_bool(item, "suspect"),
+                                dc_json_bool(item, "encrypted"), dc_json_bool(item, "held")),
+                            dc_json_str(item, "time"),
+                            dc_size_text((uint64_t)dc_json_int(item, "bytes"), size), "-",
+                            base ? base : "-", dc_json_text_or_empty(item, "problem")));
+    }
+    format_rows(rows, &out);
+    return out.failed ? dc_fail(err, DC_NO_MEMORY, 0, "table") : cli_print(out.data, err);
+}
+
+/* A status covers neither earlier versions nor a bucket that the cluster cannot read. */
+static bool can_use_status(const struct backups_store *store, const struct dc_err *err)
+{
+    return backups_is_bucket_in_cluster(store, err) && store->export.schedule &&
+           !store->settings->oldest_versions &&
+           !dc_json_at(store->export.object, "status.readError");
+}
+
 static enum copy_exit list_bucket(const struct backups_settings *s, json_t *items)
 {
     struct backups_store store;
     struct dc_err err = {0};
 
-    if (backups_open(s, "list", &store, &err) == 0)
+    if (backups_open(s, "list", &store, &err) == 0) {
         (void)print_catalogue(&store, items, &err);
+    } else if (can_use_status(&store, &err)) {
+        dc_err_clear(&err);
+        (void)print_status(&store, items, &err);
+    }
     return backups_end(&store, &err);
 }
 
@@ -259,8 +321,9 @@ enum copy_exit backups_list(const struct backups_settings *s)
      * Do not send the user's credentials to every VolumeExport's server, since anyone who can
      * create an export could collect them.
      */
-    if (!s->url && s->credentials.user) {
-        copy_print_line(stderr, "decant backups list: --user requires a URL or a name");
+    if (!s->url && (s->credentials.user || s->secret)) {
+        copy_print_line(stderr, "decant backups list: %s requires a URL or a name",
+                        s->secret ? "--secret" : "--user");
         return COPY_EXIT_USAGE;
     }
     const enum copy_exit code = s->url ? list_bucket(s, items) : list_namespace(s, items);

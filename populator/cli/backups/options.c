@@ -9,18 +9,23 @@ const struct dc_manual_section *backups_sections(void)
     static const struct dc_manual_row examples[] = {
         {"decant backups list s3://backups/db",
          "Show the backups that a schedule has stored there."},
-        {"kubectl decant backups list volumeexport/db -n shop",
-         "Use the URL and credentials of a VolumeExport."},
+        {"kubectl decant backups list -n shop", "Show all backups of a namespace."},
+        {"kubectl decant backups list s3://backups/db --secret bucket-login",
+         "Use the credentials in a Secret."},
         {"decant backups verify s3://backups/db",
          "Read every block of the latest backup. Exits with 4 if it is damaged, with 3 if the "
          "bucket cannot be read, and with 9 if there is no complete backup."},
         {"decant backups files s3://backups/db", "List the files in the latest backup."},
         {"decant backups extract s3://backups/db --file etc/app.conf --to app.conf",
          "Save one file from the latest backup."},
+        {"kubectl decant backups drill db -n shop",
+         "Test in the cluster that the latest backup of a schedule can be restored."},
+        {"kubectl decant backups delete db-20260131-020000 --dry-run",
+         "Check whether one backup can be deleted."},
         {"decant backups prune s3://backups/db --keep-last 7 --dry-run",
          "Show which backups would be deleted to keep only the latest seven."},
         {"decant backups recover s3://backups/db -n shop --create-secrets -w",
-         "Bring the workload back on the cluster of the kubeconfig, and wait for its volumes."},
+         "Recreate the workload in the current cluster, and wait for its volumes."},
         {NULL, NULL}};
     static const struct dc_manual_section sections[] = {{"WITH A BUCKET OF BACKUPS", examples},
                                                         {NULL, NULL}};
@@ -50,12 +55,6 @@ static struct dc_opt *add_bucket_opts(struct dc_opt *o, struct backups_settings 
                         .value = &s->credentials.insecure,
                         .help = "Do not verify the certificate of the bucket's server. Others "
                                 "on the network can then read and change what it sends."};
-    *o++ = (struct dc_opt){.name = "output",
-                           .letter = 'o',
-                           .kind = DC_OPT_CHOICE,
-                           .value = &s->output,
-                           .arg = "text|json|yaml",
-                           .help = "Format of standard output. Default: text."};
     *o++ = (struct dc_opt){
         .name = "key",
         .kind = DC_OPT_STRING,
@@ -63,6 +62,49 @@ static struct dc_opt *add_bucket_opts(struct dc_opt *o, struct backups_settings 
         .arg = "FILE",
         .help = "File with the age identities of encrypted backups. A backup that is not "
                 "encrypted is then rejected, because anybody could have written it."};
+    return o;
+}
+
+static struct dc_opt *add_secret_opts(struct dc_opt *o, struct backups_settings *s)
+{
+    *o++ = (struct dc_opt){
+        .name = "secret",
+        .kind = DC_OPT_STRING,
+        .value = &s->secret,
+        .arg = "SECRET",
+        .help = "Read the bucket's credentials from this Secret, instead of --user."};
+    *o++ = (struct dc_opt){
+        .name = "ca-config-map",
+        .kind = DC_OPT_STRING,
+        .value = &s->ca_config_map,
+        .arg = "CONFIGMAP",
+        .help = "Read the CA certificate from this ConfigMap, instead of --ca-file."};
+    *o++ =
+        (struct dc_opt){.name = "key-secret",
+                        .kind = DC_OPT_STRING,
+                        .value = &s->key_secret,
+                        .arg = "SECRET",
+                        .help = "Read the encryption key from this Secret, instead of --key."};
+    return o;
+}
+
+static struct dc_opt *add_version_opts(struct dc_opt *o, struct backups_settings *s,
+                                       bool reads_manifests)
+{
+    *o++ = (struct dc_opt){
+        .name = "oldest-versions",
+        .kind = DC_OPT_FLAG,
+        .value = &s->oldest_versions,
+        .help = "In a versioned bucket, read the backups as they were first stored, "
+                "even if they were deleted or overwritten since."};
+    if (reads_manifests)
+        *o++ = (struct dc_opt){
+            .name = "manifests-version",
+            .kind = DC_OPT_STRING,
+            .value = &s->manifests_version,
+            .arg = "ID",
+            .help = "With --oldest-versions: the version of the backup's manifests to read, "
+                    "if there are several."};
     return o;
 }
 
@@ -113,6 +155,34 @@ static struct dc_opt *add_extract_opts(struct dc_opt *o, struct backups_settings
     return add_files_opts(o, s);
 }
 
+static struct dc_opt *add_delete_opts(struct dc_opt *o, struct backups_settings *s)
+{
+    *o++ = (struct dc_opt){.name = "forget-volume",
+                           .kind = DC_OPT_LIST,
+                           .value = &s->forgotten,
+                           .arg = "NAME",
+                           .help = "Let the last copy of this volume be deleted. BACKUP/NAME "
+                                   "limits this to one backup. May be repeated."};
+    *o++ = (struct dc_opt){.name = "forget-key",
+                           .kind = DC_OPT_LIST,
+                           .value = &s->forgotten_keys,
+                           .arg = "NAME",
+                           .help = "Allow deleting backups that need this key, as `decant "
+                                   "backups list` shows it. May be repeated."};
+    *o++ = (struct dc_opt){.name = "dry-run",
+                           .kind = DC_OPT_FLAG,
+                           .value = &s->dry_run,
+                           .help = "Show what would be deleted, and why the rest is kept."};
+    return o;
+}
+
+static struct dc_opt *add_drill_opts(struct dc_opt *o, struct backups_settings *s)
+{
+    *o++ = cli_shared_option(CLI_OPTION_NO_WAIT, &s->cluster);
+    *o++ = cli_shared_option(CLI_OPTION_TIMEOUT, &s->cluster);
+    return o;
+}
+
 static struct dc_opt *add_prune_opts(struct dc_opt *o, struct backups_settings *s)
 {
     *o++ = (struct dc_opt){.name = "keep-last",
@@ -136,21 +206,21 @@ static struct dc_opt *add_prune_opts(struct dc_opt *o, struct backups_settings *
                            .arg = "N",
                            .min = 1,
                            .max = 1000,
-                           .help = "The same for weeks, which begin on Monday."};
+                           .help = "Like --keep-daily, for weeks. A week begins on Monday."};
     *o++ = (struct dc_opt){.name = "keep-monthly",
                            .kind = DC_OPT_U64,
                            .value = &s->keep_monthly,
                            .arg = "N",
                            .min = 1,
                            .max = 1000,
-                           .help = "The same for months."};
+                           .help = "Like --keep-daily, for months."};
     *o++ = (struct dc_opt){.name = "keep-yearly",
                            .kind = DC_OPT_U64,
                            .value = &s->keep_yearly,
                            .arg = "N",
                            .min = 1,
                            .max = 1000,
-                           .help = "The same for years."};
+                           .help = "Like --keep-daily, for years."};
     *o++ = (struct dc_opt){.name = "time-zone",
                            .kind = DC_OPT_STRING,
                            .value = &s->time_zone,
@@ -165,12 +235,6 @@ static struct dc_opt *add_prune_opts(struct dc_opt *o, struct backups_settings *
         .arg = "UID",
         .help = "Prune the backups with this owner, as `decant backups list` shows it. May be "
                 "repeated; their backups are counted together. Default: the only owner."};
-    *o++ = (struct dc_opt){.name = "forget-volume",
-                           .kind = DC_OPT_LIST,
-                           .value = &s->forgotten,
-                           .arg = "NAME",
-                           .help = "Let the last copy of this volume be deleted. BACKUP/NAME "
-                                   "limits this to one backup. May be repeated."};
     *o++ =
         (struct dc_opt){.name = "last-copy-ttl",
                         .kind = DC_OPT_DURATION,
@@ -180,17 +244,7 @@ static struct dc_opt *add_prune_opts(struct dc_opt *o, struct backups_settings *
                         .max = INT32_MAX,
                         .help = "Let the last copy of a volume be deleted once a complete "
                                 "backup is this much newer, such as 720h. Default: keep it."};
-    *o++ = (struct dc_opt){.name = "forget-key",
-                           .kind = DC_OPT_LIST,
-                           .value = &s->forgotten_keys,
-                           .arg = "NAME",
-                           .help = "Allow deleting backups that need this key, as `decant "
-                                   "backups list` shows it. May be repeated."};
-    *o++ = (struct dc_opt){.name = "dry-run",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->dry_run,
-                           .help = "Show what would be deleted, and why the others stay."};
-    return o;
+    return add_delete_opts(o, s);
 }
 
 static struct dc_opt *add_rewrite_opts(struct dc_opt *o, struct backups_settings *s)
@@ -221,7 +275,8 @@ static struct dc_opt *add_rewrite_opts(struct dc_opt *o, struct backups_settings
         .kind = DC_OPT_STRING,
         .value = &s->secret,
         .arg = "NAME",
-        .help = "Secret with the credentials for the bucket. Default: the name in the backup."};
+        .help = "Secret with the credentials for the bucket. This command uses it too, if the "
+                "bucket rejects yours. Default: the name in the backup."};
     *o++ = (struct dc_opt){.name = "ca-config-map",
                            .kind = DC_OPT_STRING,
                            .value = &s->ca_config_map,
@@ -234,13 +289,12 @@ static struct dc_opt *add_rewrite_opts(struct dc_opt *o, struct backups_settings
         .value = &s->key_secret,
         .arg = "NAME",
         .help = "Secret with the key of an encrypted backup. Default: the name in the backup."};
-    *o++ = (struct dc_opt){.name = "create-secrets",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->create_secrets,
-                           .help =
-                               "Create those Secrets and that ConfigMap from what this command "
-                               "uses itself, unless they exist. Whoever may read Secrets in "
-                               "the namespace can then read your credentials and key."};
+    *o++ = (struct dc_opt){
+        .name = "create-secrets",
+        .kind = DC_OPT_FLAG,
+        .value = &s->create_secrets,
+        .help = "Create any missing Secrets and ConfigMap from your own credentials, key and "
+                "CA file. Anyone who may read Secrets in the namespace can then read them."};
     return o;
 }
 
@@ -304,6 +358,13 @@ static const struct {
                        "NAME", ONE_BACKUP, add_files_opts},
     [BACKUPS_EXTRACT] = {"decant backups extract", "Save a file or directory from a backup.",
                          "NAME", ONE_BACKUP, add_extract_opts},
+    [BACKUPS_DRILL] = {"decant backups drill",
+                       "Test a schedule's latest backup by restoring it to temporary PVCs.",
+                       NULL, NULL, add_drill_opts},
+    [BACKUPS_DELETE] = {"decant backups delete",
+                        "Delete one backup, unless it is held or still needed.", "NAME",
+                        "Name of the backup, unless the first argument specifies it.",
+                        add_delete_opts},
     [BACKUPS_PRUNE] = {"decant backups prune",
                        "Delete the backups that no rule keeps and no other backup needs.",
                        "SCHEDULE",
@@ -323,25 +384,22 @@ void backups_tables_init(struct backups_tables *t, struct backups_settings *s)
         struct dc_opt *o =
             commands[i].add_opts ? commands[i].add_opts(t->opts[i], s) : t->opts[i];
 
-        o = add_bucket_opts(o, s);
-        if (i != BACKUPS_PRUNE)
-            *o++ = (struct dc_opt){
-                .name = "oldest-versions",
-                .kind = DC_OPT_FLAG,
-                .value = &s->oldest_versions,
-                .help = "In a bucket with versions: read the backups as they were stored, "
-                        "whatever was deleted or overwritten since."};
-        if (i != BACKUPS_PRUNE && i != BACKUPS_LIST)
-            *o++ = (struct dc_opt){.name = "manifests-version",
-                                   .kind = DC_OPT_STRING,
-                                   .value = &s->manifests_version,
-                                   .arg = "ID",
-                                   .help = "With --oldest-versions: the version of the "
-                                           "backup's manifests to read, where several differ."};
+        if (i != BACKUPS_DRILL && i != BACKUPS_RECOVER)
+            o = add_secret_opts(o, s);
+        if (i != BACKUPS_DRILL)
+            o = add_bucket_opts(o, s);
+        if (i != BACKUPS_DRILL && i != BACKUPS_DELETE && i != BACKUPS_PRUNE)
+            o = add_version_opts(o, s, i != BACKUPS_LIST);
         if (i != BACKUPS_RECOVER)
             *o++ = cli_shared_option(CLI_OPTION_NAMESPACE, &s->cluster);
         *o++ = cli_shared_option(CLI_OPTION_KUBECONFIG, &s->cluster);
         *o++ = cli_shared_option(CLI_OPTION_CONTEXT, &s->cluster);
+        *o++ = (struct dc_opt){.name = "output",
+                               .letter = 'o',
+                               .kind = DC_OPT_CHOICE,
+                               .value = &s->output,
+                               .arg = "text|json|yaml",
+                               .help = "Format of standard output. Default: text."};
         assert(o < &t->opts[i][BACKUPS_OPTS_MAX]);
         t->words[i][0] = (struct dc_positional_arg){
             .name = "URL",
@@ -351,6 +409,12 @@ void backups_tables_init(struct backups_tables *t, struct backups_settings *s)
                     "pvc/NAME, whose bucket and credentials are then used. Or the location of "
                     "the backups: s3://BUCKET/PREFIX, https://ENDPOINT/BUCKET/PREFIX, or a "
                     "directory whose path begins with / or ./"};
+        if (i == BACKUPS_DRILL)
+            t->words[i][0] = (struct dc_positional_arg){
+                .name = "SCHEDULE",
+                .value = &s->url,
+                .help =
+                    "Name of a schedule or its VolumeExport, or a workload such as pvc/NAME."};
         t->words[i][1] = (struct dc_positional_arg){.name = commands[i].word,
                                                     .value = &s->name,
                                                     .help = commands[i].help,

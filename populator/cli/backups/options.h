@@ -15,7 +15,10 @@ struct backups_settings {
     const char *url;
     const char *name;                 /* Name of a backup or a schedule. */
     struct copy_settings credentials; /* --user, --ca-file, --insecure and --key. */
-    unsigned output;                  /* An enum cli_output. */
+    /* Objects in the cluster that replace those options, unless `skips_secrets` is set. */
+    const char *secret, *ca_config_map, *key_secret;
+    bool skips_secrets;
+    unsigned output; /* An enum cli_output. */
     /* In a versioned bucket, read the objects as first stored. Not for `prune`. */
     bool oldest_versions;
     const char *manifests_version;
@@ -23,7 +26,7 @@ struct backups_settings {
     bool all;                       /* For the subcommand `verify`. */
     const char *volume, *file, *to; /* For the subcommands `files` and `extract`. */
 
-    /* Options of `decant backups prune`. */
+    /* Options of `decant backups prune`, and some of `delete`. */
     uint64_t keep_last, keep_daily, keep_weekly, keep_monthly, keep_yearly, last_copy_ttl_s;
     const char *time_zone;
     struct dc_opt_list owners, forgotten, forgotten_keys;
@@ -34,7 +37,7 @@ struct backups_settings {
 
     /* Options of `decant backups recover`. */
     struct dc_opt_list classes;
-    const char *bucket_url, *secret, *ca_config_map, *key_secret;
+    const char *bucket_url;
     bool create_secrets, keep_existing, print;
 };
 
@@ -44,6 +47,8 @@ enum {
     BACKUPS_VERIFY,
     BACKUPS_FILES,
     BACKUPS_EXTRACT,
+    BACKUPS_DRILL,
+    BACKUPS_DELETE,
     BACKUPS_PRUNE,
     BACKUPS_RECOVER,
     BACKUPS_COMMANDS
@@ -66,5 +71,7 @@ enum copy_exit backups_list(const struct backups_settings *s);
 enum copy_exit backups_verify(const struct backups_settings *s);
 enum copy_exit backups_files(const struct backups_settings *s);
 enum copy_exit backups_extract(const struct backups_settings *s);
+enum copy_exit backups_drill(const struct backups_settings *s);
+enum copy_exit backups_delete(const struct backups_settings *s);
 enum copy_exit backups_prune(const struct backups_settings *s);
 enum copy_exit backups_recover(const struct backups_settings *s);

@@ -376,6 +376,36 @@ static int check_options(const struct backups_settings *s, struct dc_err *err)
     return 0;
 }
 
+/*
+ * --secret and its relatives are primarily for the Imports, and need not exist yet. So they are
+ * used here only if the backup cannot be read without them.
+ */
+static int open_backup(const struct backups_settings *s, struct recover *r, struct dc_err *err)
+{
+    struct backups_settings local = *s;
+    struct dc_err denial = {0};
+
+    local.skips_secrets = true;
+    if (backups_open(&local, "recover", &r->store, err) == 0 && choose_backup(r, err) == 0)
+        return 0;
+    if (err->kind != DC_DENIED || r->store.code != COPY_EXIT_OK || s->create_secrets ||
+        !backups_uses_secrets(s))
+        return -1;
+    denial = *err;
+    dc_err_clear(err);
+    backups_manifests_done(&r->manifests);
+    backups_close(&r->store);
+    *r = (struct recover){0};
+    if (backups_open(s, "recover", &r->store, err) == 0)
+        return choose_backup(r, err);
+    if (r->store.code == COPY_EXIT_CLUSTER) {
+        copy_print_line(stderr, "decant backups recover: %s", err->msg);
+        r->store.code = COPY_EXIT_OK;
+        *err = denial;
+    }
+    return -1;
+}
+
 enum copy_exit backups_recover(const struct backups_settings *s)
 {
     struct recover r = {0};
@@ -385,8 +415,7 @@ enum copy_exit backups_recover(const struct backups_settings *s)
         copy_print_line(stderr, "decant backups recover: %s", err.msg);
         return COPY_EXIT_USAGE;
     }
-    if (backups_open(s, "recover", &r.store, &err) == 0 && choose_backup(&r, &err) == 0 &&
-        rewrite_objects(&r, &err) == 0 &&
+    if (open_backup(s, &r, &err) == 0 && rewrite_objects(&r, &err) == 0 &&
         (!s->salvage || drop_damaged_imports(&r, &err) == 0)) {
         backups_disconnect(&r.store);
         if (s->print)

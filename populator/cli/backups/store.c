@@ -5,10 +5,12 @@
  */
 #include "cli/backups/store.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/err.h"
 #include "base/error_advice.h"
 #include "base/num.h"
 #include "base/text/secret_text.h"
@@ -102,6 +104,29 @@ static int resolve_local_directory(struct backups_store *store,
                    "the address of a web server that serves it, or of a bucket with a copy");
 }
 
+/* Takes over what was read from Secrets and ConfigMaps. */
+static int use_cluster_credentials(struct backups_store *store, struct dc_err *err)
+{
+    struct dc_credentials *c = &store->export.credentials;
+    struct copy_source *to = &store->credentials;
+
+    if (c->ca_pem)
+        to->spec.ca_pem = to->ca_pem = dc_steal(c->ca_pem);
+    if (c->key)
+        to->spec.key = to->key = dc_steal(c->key);
+    if (!c->user)
+        return 0;
+    free(to->user);
+    dc_secret_free(&to->password);
+    to->spec.user = to->user = dc_steal(c->user);
+    to->spec.password = to->password = dc_steal(c->password);
+    (void)snprintf(to->credentials_hint, sizeof to->credentials_hint,
+                   "the credentials are from Secret %s",
+                   dc_json_text_or_empty(store->export.destination, "s3.secretRef"));
+    return c->n_headers > 0 ? copy_add_session_token(strchr(c->header[0], ' ') + 1, to, err)
+                            : 0;
+}
+
 /*
  * Resolve the URL argument. s3:// uses the endpoint from the local AWS settings. A URL with a
  * host means the same as in a VolumeExport.
@@ -123,6 +148,8 @@ static int resolve_url(struct backups_store *store, struct dc_err *err)
         return resolve_local_directory(store, &as_source, err);
     if (dc_object_url_normalize(DC_STORE_S3, word, url, err) != 0)
         return dc_wrap(err, "URL");
+    if (store->export.credentials.user)
+        as_source.user = "from:secret"; /* Keeps the local AWS credentials from being loaded. */
     if (copy_source_parse(&as_source, &store->credentials, err) != 0)
         return -1;
     const bool has_server = !dc_is_object_url(store->credentials.spec.url);
@@ -131,6 +158,15 @@ static int resolve_url(struct backups_store *store, struct dc_err *err)
     if (!store->url)
         return dc_fail(err, DC_NO_MEMORY, 0, "URL");
     return has_server ? copy_load_bucket_credentials(&as_source, &store->credentials, err) : 0;
+}
+
+static int resolve_url_and_secrets(struct backups_store *store, struct dc_err *err)
+{
+    if (backups_uses_secrets(store->settings))
+        store->code = backups_read_secrets(store->settings, &store->export, err);
+    if (store->code != COPY_EXIT_OK || resolve_url(store, err) != 0)
+        return -1;
+    return use_cluster_credentials(store, err);
 }
 
 /*
@@ -147,35 +183,22 @@ static bool is_at_amazon(const char *url)
 
 static int use_export_credentials(struct backups_store *store, struct dc_err *err)
 {
-    struct dc_credentials *c = &store->export.credentials;
+    const bool has_secret = store->export.credentials.user != NULL;
     struct copy_source *to = &store->credentials;
 
-    if (copy_apply_access_options(&store->settings->credentials, to, err) != 0)
+    if (copy_apply_access_options(&store->settings->credentials, to, err) != 0 ||
+        use_cluster_credentials(store, err) != 0)
         return -1;
-    if (c->ca_pem)
-        to->spec.ca_pem = to->ca_pem = dc_steal(c->ca_pem);
-    if (c->key)
-        to->spec.key = to->key = dc_steal(c->key);
     /*
      * Anyone who can edit the VolumeExport chooses its server, so send the local AWS
      * credentials only to Amazon.
      */
-    if (!c->user && is_at_amazon(store->url))
+    if (!has_secret && is_at_amazon(store->url))
         return copy_load_bucket_credentials(&store->settings->credentials, to, err);
-    if (!c->user) {
-        if (!store->settings->credentials.user)
-            (void)snprintf(
-                to->credentials_hint, sizeof to->credentials_hint,
-                "no credentials were sent, because the VolumeExport has no secretRef");
-        return 0;
-    }
-    to->spec.user = to->user = dc_steal(c->user);
-    to->spec.password = to->password = dc_steal(c->password);
-    (void)snprintf(
-        to->credentials_hint, sizeof to->credentials_hint, "the credentials are from Secret %s",
-        dc_json_text_or_empty(store->export.object, "spec.destination.s3.secretRef"));
-    return c->n_headers > 0 ? copy_add_session_token(strchr(c->header[0], ' ') + 1, to, err)
-                            : 0;
+    if (!has_secret && !store->settings->credentials.user)
+        (void)snprintf(to->credentials_hint, sizeof to->credentials_hint,
+                       "no credentials were sent, because the VolumeExport has no secretRef");
+    return 0;
 }
 
 /* In a VolumeExport, s3:// always means Amazon S3, whatever the local AWS settings are. */
@@ -188,7 +211,8 @@ static int resolve_export(struct backups_store *store, struct dc_err *err)
         return -1;
     if (store->export.backup && strcmp(store->command, "prune") == 0)
         return backups_fail(store, USAGE, err,
-                            "%s is a single backup. Specify the schedule to prune",
+                            "%s is a single backup. Specify the schedule to prune, or use "
+                            "`decant backups delete`",
                             store->export.backup);
     store->resolved.url = store->export.url;
     if (!store->resolved.name)
@@ -248,7 +272,8 @@ static int list_parent(struct backups_store *store, struct dc_err *err)
     store->credentials.spec.url = store->url = url;
     if (list_url(store, NULL, err) == 0)
         return 0;
-    if (err->kind != DC_DENIED || strcmp(store->command, "prune") == 0)
+    if (err->kind != DC_DENIED || strcmp(store->command, "prune") == 0 ||
+        strcmp(store->command, "delete") == 0)
         return -1;
     dc_err_clear(err); /* The credentials may be limited to this backup's prefix. */
     return list_url(store, store->single_backup, err);
@@ -270,7 +295,8 @@ int backups_open(const struct backups_settings *s, const char *command,
         return backups_fail(ret, USAGE, err,
                             "--manifests-version takes an ID as it was shown, and goes with "
                             "--oldest-versions and one backup");
-    if ((cli_is_backup_reference(s->url) ? resolve_export : resolve_url)(ret, err) != 0) {
+    if ((cli_is_backup_reference(s->url) ? resolve_export
+                                         : resolve_url_and_secrets)(ret, err) != 0) {
         if (ret->code == COPY_EXIT_OK && err->kind == DC_BAD_INPUT)
             ret->code = COPY_EXIT_USAGE;
         return -1;
@@ -290,6 +316,38 @@ void backups_disconnect(struct backups_store *store)
     dc_loop_free(dc_steal(store->loop));
 }
 
+/* Returns the number of characters in the first label of a host name. */
+static size_t measure_label(const char *host)
+{
+    return strcspn(host, ".:/");
+}
+
+bool backups_is_bucket_in_cluster(const struct backups_store *store, const struct dc_err *err)
+{
+    const char *url = store->export.url, *service = url ? strstr(url, "://") : NULL;
+
+    if (!service || dc_starts_with(url, "s3:") || dc_err_http_status(err) != 0 ||
+        (err->kind != DC_REMOTE && err->kind != DC_TIMEOUT))
+        return false;
+    service += strlen("://");
+    const char *rest = service + measure_label(service);
+
+    if (*rest != '.')
+        return isalpha((unsigned char)*service) && !dc_starts_with(service, "localhost");
+    rest += 1 + measure_label(rest + 1);
+    return *rest != '.' ||
+           (measure_label(rest + 1) == strlen("svc") && dc_starts_with(rest, ".svc"));
+}
+
+void backups_close(struct backups_store *store)
+{
+    backups_disconnect(store);
+    dc_catalogue_done(&store->catalogue);
+    copy_source_done(&store->credentials);
+    backups_export_done(&store->export);
+    free(store->url);
+}
+
 enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err)
 {
     const enum copy_exit code =
@@ -301,11 +359,14 @@ enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err
         copy_print_line(stderr, "decant backups %s: %s", store->command, shown.msg);
     if (code == COPY_EXIT_SOURCE)
         copy_print_credentials_hint(&store->credentials, err);
-    backups_disconnect(store);
-    dc_catalogue_done(&store->catalogue);
-    copy_source_done(&store->credentials);
-    backups_export_done(&store->export);
-    free(store->url);
+    if (backups_is_bucket_in_cluster(store, err))
+        copy_print_line(
+            stderr,
+            "decant backups %s: if the bucket's server is a Service in the cluster, "
+            "forward a port to it with `kubectl port-forward`. Then specify the "
+            "bucket's URL with that port, and --secret",
+            store->command);
+    backups_close(store);
     return code != COPY_EXIT_OK || copy_flush_stdout() ? code : COPY_EXIT_INTERNAL;
 }
 

@@ -40,6 +40,13 @@ int backups_open(const struct backups_settings *s, const char *command,
  * The catalogue and credentials stay valid.
  */
 void backups_disconnect(struct backups_store *store);
+/*
+ * Whether `err` means that a VolumeExport's server cannot be reached, and its host name has the
+ * form of a Service: NAME, NAME.NAMESPACE, or that followed by ".svc".
+ */
+bool backups_is_bucket_in_cluster(const struct backups_store *store, const struct dc_err *err);
+/* Free the store without reporting anything. */
+void backups_close(struct backups_store *store);
 /* Print the error, if any, and free the store. Returns the exit code. */
 enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err);
 /* Like dc_fail(), but also sets the exit code to COPY_EXIT_<name>. */

@@ -27,12 +27,43 @@ static const char *find_unset_option(const struct copy_settings *o,
     return o->user ? NULL : "--user";
 }
 
-static int read_credentials(struct cli_session *session, const struct copy_settings *options,
+static bool set_reference(json_t *object, const char *key, const char *name)
+{
+    return !name || !name[0] || dc_json_put(object, key, json_string(name));
+}
+
+/*
+ * Returns a copy of an export's destination, in which --secret, --ca-config-map and
+ * --key-secret replace the references. `export` may be NULL. Returns NULL if out of memory.
+ */
+static json_t *build_destination(const struct backups_settings *s, const json_t *export)
+{
+    dc_autojson json_t *destination =
+        export ? json_deep_copy(dc_json_at(export, "spec.destination"))
+               : json_pack("{s{ss}}", "s3", "url", s->url);
+    json_t *bucket = json_object_get(destination, "s3");
+
+    if (s->skips_secrets)
+        return dc_steal(destination);
+    if (!set_reference(bucket, "secretRef", s->secret) ||
+        !set_reference(bucket, "certConfigMap", s->ca_config_map) ||
+        (s->key_secret && s->key_secret[0] &&
+         !set_reference(dc_json_object_at(destination, "encryption"), "secretRef",
+                        s->key_secret)))
+        return NULL;
+    return dc_steal(destination);
+}
+
+static int read_credentials(struct cli_session *session, const struct backups_settings *s,
                             struct backups_export *e, struct dc_err *err)
 {
+    const struct copy_settings *options = &s->credentials;
     struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
-    const size_t n =
-        dc_list_source_credential_refs(dc_json_at(e->object, "spec.destination"), needs);
+
+    e->destination = build_destination(s, e->object);
+    if (!e->destination)
+        return dc_fail(err, DC_NO_MEMORY, 0, "credentials");
+    const size_t n = dc_list_source_credential_refs(e->destination, needs);
 
     for (const struct dc_credential_ref *need = needs; need < needs + n; need++) {
         const char *option = find_unset_option(options, need);
@@ -62,15 +93,12 @@ static int read_destination(struct cli_session *session, const struct backups_se
     if (dc_json_text_is(e->object, "status.phase", "Scheduled") ||
         dc_json_at(e->object, "status.snapshots"))
         e->schedule = dc_json_str(e->object, "spec.source.name");
-    return read_credentials(session, &s->credentials, e, err);
+    return read_credentials(session, s, e, err);
 }
 
-/*
- * Find the VolumeExport that the argument refers to. Try it as a name first, which needs no
- * permission to list.
- */
-static int find_export(struct cli_session *session, const char *argument, bool *ret_searched,
-                       struct backups_export *e, struct dc_err *err)
+/* Tries the argument as a name first, which needs no permission to list. */
+int backups_find_export(struct cli_session *session, const char *argument,
+                        struct backups_export *e, struct dc_err *err)
 {
     const char *name = cli_strip_kind(argument, DC_KUBE_VOLUMEEXPORT);
     dc_autojson json_t *matches = NULL;
@@ -82,7 +110,7 @@ static int find_export(struct cli_session *session, const char *argument, bool *
         return 0;
     if (cli_resolve_backups(session, argument, &matches, err) != 0)
         return -1;
-    *ret_searched = true;
+    e->was_searched = true;
     if (cli_require_one_match(matches, "export.metadata.name", "volumeexport", err) != 0)
         return -1;
     e->object = json_incref(json_object_get(json_array_get(matches, 0), "export"));
@@ -104,16 +132,15 @@ enum copy_exit backups_export_read(const struct backups_settings *s, struct back
     const char *ns = cli_get_namespace_argument(s->url);
     struct cli_settings settings = s->cluster;
     struct cli_session session = {0};
-    bool searched = false;
 
     settings.ns = ns ? ns : settings.source_ns ? settings.source_ns : settings.ns;
     if (cli_session_open(&session, &settings, err) == 0 &&
-        find_export(&session, s->url, &searched, ret, err) == 0)
+        backups_find_export(&session, s->url, ret, err) == 0)
         (void)read_destination(&session, s, ret, err);
     cli_session_close(&session);
     if (ret->object || strchr(s->url, '/') || err->kind == DC_CANCELLED)
         return cli_exit_code_for_error(err);
-    if (!searched || access(s->url, F_OK) == 0)
+    if (!ret->was_searched || access(s->url, F_OK) == 0)
         (void)dc_wrap(err,
                       "%s is not a URL or a path that begins with / or ./, and cannot be read "
                       "as a VolumeExport",
@@ -121,8 +148,26 @@ enum copy_exit backups_export_read(const struct backups_settings *s, struct back
     return COPY_EXIT_USAGE;
 }
 
+bool backups_uses_secrets(const struct backups_settings *s)
+{
+    return !s->skips_secrets &&
+           (s->secret || s->key_secret || (s->ca_config_map && s->ca_config_map[0]));
+}
+
+enum copy_exit backups_read_secrets(const struct backups_settings *s,
+                                    struct backups_export *ret, struct dc_err *err)
+{
+    struct cli_session session = {0};
+
+    if (cli_session_open(&session, &s->cluster, err) == 0)
+        (void)read_credentials(&session, s, ret, err);
+    cli_session_close(&session);
+    return cli_exit_code_for_error(err);
+}
+
 void backups_export_done(struct backups_export *e)
 {
+    json_decref(e->destination);
     json_decref(e->object);
     dc_credentials_done(&e->credentials);
 }
