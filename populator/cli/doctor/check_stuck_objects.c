@@ -127,6 +127,13 @@ static void check_objects(const struct cli_observation *s, const char *kind,
             cli_add_finding(f, CLI_NOTE, "objects", NULL, "%s %s/%s needs attention: %s", kind,
                             dc_namespace(object), dc_name(object),
                             dc_json_text_or_empty(history, "message"));
+        if (dc_json_text_is(cli_get_condition(object, "Scheduled"), "reason", "Suspended") &&
+            ++waiting <= SHOWN_PER_KIND)
+            cli_add_finding(f, CLI_NOTE, "objects", NULL,
+                            "schedule %s/%s is suspended. To resume it, run: kubectl decant "
+                            "schedule %s --resume -n %s",
+                            dc_namespace(object), dc_name(object), dc_name(object),
+                            dc_namespace(object));
         if (waits_after_error(object, &a) && ++waiting <= SHOWN_PER_KIND)
             cli_add_finding(f, CLI_NOTE, "objects", NULL, "%s %s/%s needs attention: %s: %s",
                             kind, dc_namespace(object), dc_name(object), a.reason, a.message);

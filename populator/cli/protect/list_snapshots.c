@@ -9,12 +9,14 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "cli/common/backup_names.h"
 #include "cli/common/cluster_session.h"
 #include "cli/common/text_output.h"
+#include "runtime/schedule/schedule.h"
 #include "shared/volumes/backup_coverage.h"
 
 #define NOTE_MAX (1u << 20)
@@ -28,6 +30,7 @@ struct snapshot {
     int64_t age_s;
     size_t ready, volumes;
     bool is_ready, is_schedule, is_held;
+    bool is_manual; /* The schedule runs only on request. */
 };
 
 /* Return the seconds since the timestamp at `path`, or -1 if there is none. */
@@ -71,6 +74,7 @@ static struct snapshot read_snapshot(const json_t *object, int64_t now_ms)
                              : "no controller has reported on it yet",
         .age_s = find_age(status, is_schedule ? "lastSuccessfulTime" : "creationTime", now_ms),
         .is_schedule = is_schedule,
+        .is_manual = dc_json_text_is(object, "spec.schedule", DC_SCHEDULE_MANUAL),
         .is_held = dc_json_bool(object, "spec.hold"),
         .volumes = json_array_size(volumes),
         .is_ready = dc_json_bool(status, "readyToUse"),
@@ -96,8 +100,8 @@ static void write_source(const json_t *object, struct dc_buf *ret)
     if (name)
         (void)dc_buf_addf(ret, "/%s", name);
     else
-        (void)dc_buf_adds(ret, dc_json_at(object, "spec.source.names") ? "claims by name"
-                                                                       : "claims by label");
+        (void)dc_buf_adds(ret, dc_json_at(object, "spec.source.names") ? "PVCs by name"
+                                                                       : "PVCs by label");
 }
 
 /* --- Schedules and their backups --- */
@@ -265,6 +269,8 @@ static json_t *describe_snapshot(const json_t *object, const struct snapshot *s)
 
 static const char *get_state_name(const struct snapshot *s)
 {
+    if (s->is_manual && strcmp(s->reason, "OnSchedule") == 0)
+        return dc_coverage_name(DC_COVERAGE_UNSCHEDULED);
     if (s->is_schedule && s->reason[0])
         return s->reason;
     if (!s->is_ready)

@@ -68,7 +68,7 @@ static int print_table(const struct report *r, const char *ns, struct dc_err *er
     static const char *const head[] = {"NAMESPACE",   "PVC",        "STATE",
                                        "LAST BACKUP", "LAST DRILL", "VOLUMEEXPORT"};
     dc_autobuf struct dc_buf page = DC_BUF(CLI_OUTPUT_MAX);
-    struct cli_text how = {.namespaces = !ns};
+    struct cli_text how = {.namespaces = !ns, .optional_columns = 1};
     const size_t n = json_array_size(r->rows);
     const char *separator = ": ";
 

@@ -12,6 +12,7 @@
 #include "kube/object.h"
 #include "runtime/condition.h"
 #include "runtime/schedule/schedule.h"
+#include "shared/volumes/backup_coverage.h"
 
 const enum dc_kube_kind cli_protection_kinds[] = {
     DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_VOLUMEEXPORT, DC_KUBE_WORKLOADRESTORE};
@@ -168,7 +169,7 @@ static const char *describe_health(const json_t *item)
 static const char *describe_reason(const json_t *item)
 {
     return dc_json_bool(item, "manual") && dc_json_text_is(item, "reason", "OnSchedule")
-               ? "OnRequest"
+               ? dc_coverage_name(DC_COVERAGE_UNSCHEDULED)
                : dc_json_str(item, "reason");
 }
 

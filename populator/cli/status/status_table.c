@@ -86,8 +86,8 @@ enum column {
     COL_NODE,
     COLUMNS
 };
-static const char *const headers[COLUMNS] = {"NAMESPACE", "CLAIM", "PHASE", "PROGRESS",
-                                             "RATE",      "ETA",   "NODE"};
+static const char *const headers[COLUMNS] = {"NAMESPACE", "PVC", "PHASE", "PROGRESS",
+                                             "RATE",      "ETA", "NODE"};
 
 /* A column of width 0 is hidden. */
 struct widths {

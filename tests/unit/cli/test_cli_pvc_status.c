@@ -168,7 +168,7 @@ static void says(const char *text, const char *what)
 static void a_table(void **state)
 {
     static const char *const wanted =
-        "CLAIM    PHASE      PROGRESS                        RATE           ETA       NODE\n"
+        "PVC      PHASE      PROGRESS                        RATE           ETA       NODE\n"
         "b-fills  Filling    [========>           ]  42.2%   64.0 MiB/s     0:10      node-1\n"
         "c-waits  Resolving  -                               -              -         -\n"
         "    ImportNotFound: there is no Import nope in namespace n\n"
@@ -202,7 +202,7 @@ static void a_small_terminal(void **state)
     for (const char *at = page.data; *at; at++)
         lines += *at == '\n';
     assert_true(lines < 8);
-    says(page.data, "NAMESPACE  CLAIM");
+    says(page.data, "NAMESPACE  PVC ");
     says(page.data, "... and 2 more\n");
     says(page.data, "\n    ImportNotFound: there is no Import \n    nope in namespace n\n");
     says(page.data, "4 PVCs: ");

@@ -34,12 +34,12 @@ static void table(void **state)
 
     (void)state;
     cli_snapshots_table(&(struct cli_text){0}, all, NULL, NOW_MS, &page);
-    assert_string_equal(page.data, "SNAPSHOT  SOURCE           AGE     VOLUMES  STATE\n"
-                                   "monday    statefulset/db   3 days  1/1      Ready\n"
+    assert_string_equal(page.data, "SNAPSHOT  SOURCE          AGE     VOLUMES  STATE\n"
+                                   "monday    statefulset/db  3 days  1/1      Ready\n"
                                    "    pods were running\n"
-                                   "all       claims by label  -       1/2      InProgress\n"
+                                   "all       PVCs by label   -       1/2      InProgress\n"
                                    "    1 of 2\n"
-                                   "new       pod/p            -       0/0      Pending\n"
+                                   "new       pod/p           -       0/0      Pending\n"
                                    "    no controller has reported on it yet\n");
     cli_snapshots_table(&(struct cli_text){.namespaces = true}, all, NULL, NOW_MS, &wide);
     assert_non_null(strstr(wide.data, "\nshop       monday "));
