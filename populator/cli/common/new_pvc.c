@@ -26,9 +26,10 @@ int cli_plan_pvc(struct cli_session *s, const char *class, struct cli_new_pvc *p
         (void)snprintf(pvc->storage_class, sizeof pvc->storage_class, "%s", class ? class : "");
     if (!has_front && class)
         (void)cli_get(s, DC_KUBE_STORAGECLASS, class, &object, &(struct dc_err){0});
+    pvc->lacks_csi = has_front || dc_get_real_class_name(object);
     if (o->volume_mode != CLI_MODE_AUTO)
         pvc->block = o->volume_mode == CLI_MODE_BLOCK;
-    else if (has_front || dc_get_real_class_name(object))
+    else if (pvc->lacks_csi)
         pvc->block = false;
     pvc->bytes = o->size;
     return 0;

@@ -9,6 +9,7 @@ struct cli_new_pvc {
     char storage_class[DC_CLASS_NAME_SIZE]; /* "" for the cluster's default. */
     bool block;
     uint64_t bytes; /* Requested size, or 0 if not known yet. */
+    bool lacks_csi; /* Its StorageClass has no CSI driver. */
 };
 
 /*

@@ -78,6 +78,27 @@ int cli_require_class(struct cli_session *s, const char *name, struct dc_err *er
                    names.data ? names.data : "");
 }
 
+bool cli_claim_lacks_csi(struct cli_session *s, const json_t *claim)
+{
+    const char *name = dc_json_str(claim, "spec.storageClassName");
+    dc_autojson json_t *class = NULL;
+    char front[DC_CLASS_NAME_SIZE];
+
+    if (name)
+        (void)cli_get(s, DC_KUBE_STORAGECLASS, name, &class, &(struct dc_err){0});
+    return claim && (dc_get_real_class_name(class) || cli_find_front_class(s, name, front));
+}
+
+bool cli_lacks_snapshot_classes(struct cli_session *s)
+{
+    const struct dc_kube_request list = {.ref.kind = DC_KUBE_SNAPSHOTCLASS};
+    dc_autojson json_t *classes = NULL;
+    const enum dc_kube_answer answer = cli_list(s, &list, &classes, &(struct dc_err){0});
+
+    return answer == DC_KUBE_NOT_FOUND ||
+           (answer == DC_KUBE_DONE && json_array_size(classes) == 0);
+}
+
 /* --- The controller's permissions --- */
 
 static enum cli_grant ask_access_review(struct cli_session *s, const char *system_ns,

@@ -26,6 +26,11 @@ int cli_require_object(struct cli_session *s, enum dc_kube_kind kind, const char
  */
 int cli_require_class(struct cli_session *s, const char *name, struct dc_err *err);
 
+/* Whether a PVC or volumeClaimTemplate is known to use a StorageClass without a CSI driver. */
+bool cli_claim_lacks_csi(struct cli_session *s, const json_t *claim);
+/* Whether the cluster is known to have no VolumeSnapshotClass. */
+bool cli_lacks_snapshot_classes(struct cli_session *s);
+
 enum cli_grant { CLI_GRANT_UNKNOWN, CLI_GRANT_PRESENT, CLI_GRANT_MISSING };
 #define CLI_GRANT_COMMAND_SIZE 512
 /*

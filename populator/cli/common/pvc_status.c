@@ -210,6 +210,29 @@ static bool is_routine_step(const struct cli_claim *c)
     return strcmp(c->reason, "NotSeen") == 0 && c->waiting_s <= CLI_FIRST_REPORT_S;
 }
 
+int cli_check_provisioning(const struct cli_session *s, const struct cli_claim *c,
+                           struct dc_err *err)
+{
+    /* Messages of sig-storage-lib-external-provisioner and two releases of local-path. */
+    static const struct {
+        const char *message, *lacks, *option;
+    } refusals[] = {
+        {"does not support block volume provisioning", "Block volumes",
+         "--volume-mode filesystem"},
+        {"only supports ReadWriteOnce", "this access mode", "--access-mode ReadWriteOnce"},
+        {"Only support ReadWriteOnce", "this access mode", "--access-mode ReadWriteOnce"},
+    };
+
+    for (size_t i = 0; strcmp(c->reason, "ProvisioningFailed") == 0 && i < DC_LEN(refusals);
+         i++)
+        if (strstr(c->message, refusals[i].message))
+            return dc_fail(err, DC_PRECONDITION, 0,
+                           "the StorageClass does not support %s. To try again with %s, first "
+                           "run: kubectl delete pvc %s %s",
+                           refusals[i].lacks, refusals[i].option, c->name, s->kubectl_options);
+    return 0;
+}
+
 void cli_describe_claim(struct cli_session *s, const struct cli_claim *c, struct dc_buf *state)
 {
     /* The size of compressed data is unknown, so estimate it from the share that was read. */

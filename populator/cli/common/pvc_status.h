@@ -64,6 +64,10 @@ bool cli_claim_is_waiting(const struct cli_claim *c);
 /* Estimate the seconds remaining at the current rate. Returns false if there is no estimate. */
 bool cli_claim_eta(const struct cli_claim *c, uint64_t *ret_s);
 
+/* Fail if the provisioner has rejected the PVC's immutable volume mode or access mode. */
+int cli_check_provisioning(const struct cli_session *s, const struct cli_claim *c,
+                           struct dc_err *err);
+
 /* Describe an unfinished PVC for cli_wait(). */
 void cli_describe_claim(struct cli_session *s, const struct cli_claim *c, struct dc_buf *state);
 

@@ -88,9 +88,9 @@ static int run_clone(struct cli_population *p, struct dc_err *err)
                        s->object);
     if (ref.kind == DC_KUBE_PVC && strcmp(name, s->claim) == 0 &&
         strcmp(ref.ns, p->session.ns) == 0)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "moving a PVC under its own name is not supported. Choose another name for --to");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "a clone needs another name than its source. To change the StorageClass "
+                       "or size of the PVC itself, use `kubectl decant move`");
     p->code = COPY_EXIT_OK;
     p->spec = spec;
     return plan_copy(p, ref, err) == 0 ? cli_populate(p, err) : -1;

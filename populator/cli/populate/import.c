@@ -121,6 +121,19 @@ static int make_spec(struct import_command *c, struct dc_err *err)
                : dc_fail(err, DC_NO_MEMORY, 0, "manifest");
 }
 
+/* Whether the node agent has refused a loopback address, which meant the user's computer. */
+static bool is_refused_as_loopback(const char *url, const json_t *error)
+{
+    static const char *const hosts[] = {"localhost:", "localhost/", "127.", "[::1]"};
+    const char *host = strstr(url, "://") + strlen("://");
+
+    for (size_t i = 0; i < DC_LEN(hosts); i++)
+        if (dc_starts_with(host, hosts[i]))
+            return dc_json_text_is(error, "remedy", dc_remedy_code(DC_REMEDY_ACCESS)) &&
+                   !dc_json_at(error, "httpStatus") && !dc_json_at(error, "problem");
+    return false;
+}
+
 static enum cli_progress check_probe(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct cli_population *p = arg;
@@ -156,6 +169,11 @@ static enum cli_progress check_probe(void *arg, struct dc_buf *state, struct dc_
         (void)dc_fail(err, DC_PRECONDITION, 0, "%s%s",
                       cause ? cause : dc_json_text_or_empty(probed, "message"),
                       cli_advise_import(p->session.settings, import, advice));
+        if (is_refused_as_loopback(p->session.settings->url,
+                                   dc_json_at(import, "status.error")))
+            dc_err_append(err,
+                          ". The cluster reads this URL, so it does not lead to your computer. "
+                          "For a local file, use `kubectl decant upload`");
         return CLI_FAILED;
     }
     /* If nothing can probe the source, the worker pod that populates the PVC reads it first. */

@@ -169,7 +169,8 @@ static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_
     } else if (!cli_claim_has_failed(&c)) {
         p->stale_until_ns = 0;
         cli_describe_claim(s, &c, state);
-        return CLI_WAITS;
+        if (cli_check_provisioning(s, &c, err) == 0)
+            return CLI_WAITS;
     } else if (is_stale(p, claim, population)) {
         (void)dc_buf_adds(state, CLI_AWAITS_ATTEMPT);
         return CLI_WAITS;

@@ -73,14 +73,7 @@ static int check_options(const struct cli_settings *s, struct dc_err *err)
 static int check_claim_storage(struct cli_session *s, const char *what, const json_t *claim,
                                struct dc_err *err)
 {
-    const char *name = dc_json_str(claim, "spec.storageClassName");
-    dc_autojson json_t *class = NULL;
-    char front[DC_CLASS_NAME_SIZE];
-
-    if (name)
-        (void)cli_get(s, DC_KUBE_STORAGECLASS, name, &class, &(struct dc_err){0});
-    if (!claim || s->settings->stop ||
-        !(dc_get_real_class_name(class) || cli_find_front_class(s, name, front))) {
+    if (s->settings->stop || !cli_claim_lacks_csi(s, claim)) {
         cli_warn_about_storage(s, claim);
         return 0;
     }
@@ -152,12 +145,7 @@ static int check_workload(struct cli_session *s, struct dc_err *err)
 
 static int check_snapshot_support(struct cli_session *s, struct dc_err *err)
 {
-    const struct dc_kube_request list = {.ref.kind = DC_KUBE_SNAPSHOTCLASS};
-    dc_autojson json_t *classes = NULL;
-    const enum dc_kube_answer answer = cli_list(s, &list, &classes, &(struct dc_err){0});
-
-    if (answer == DC_KUBE_NOT_FOUND ||
-        (answer == DC_KUBE_DONE && json_array_size(classes) == 0))
+    if (cli_lacks_snapshot_classes(s))
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the cluster has no VolumeSnapshotClass. " UNSUPPORTED);
     return 0;

@@ -121,6 +121,13 @@ static json_t *find_source(struct cli_operation *p, const char *name, bool is_ba
     dc_autojson json_t *snapshot = NULL, *target = NULL, *spec = NULL;
     struct cli_session *s = &p->session;
 
+    if (cli_split_workload(name, &(enum dc_kube_kind){0})) {
+        (void)dc_fail(err, DC_BAD_INPUT, 0,
+                      "specify a snapshot or backup of %s, not the workload or PVC itself. To "
+                      "list them, run: kubectl decant snapshots %s",
+                      name, s->kubectl_options);
+        return NULL;
+    }
     if (p->settings->target && cli_parse_workload(p->settings->target, &target, err) != 0)
         return NULL;
     if (!is_backup &&

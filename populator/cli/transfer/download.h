@@ -33,6 +33,8 @@ struct cli_formats cli_choose_formats(enum cli_format format, const char *file);
 /* --- The VolumeExport: download_export.c --- */
 
 struct cli_export {
+    /* Whether --snapshot could work with the PVC's storage. */
+    enum { CLI_SNAPSHOTS_UNKNOWN, CLI_SNAPSHOTS_POSSIBLE, CLI_SNAPSHOTS_UNSUPPORTED } snapshots;
     struct cli_session *session;
     const struct cli_settings *settings;
     const char *ns, *claim; /* Namespace and name of the PVC; borrowed. */

@@ -265,6 +265,21 @@ static uint64_t sum_volume_sizes(const json_t *export)
     return bytes;
 }
 
+/* Asks the cluster only once. */
+static bool can_snapshot(struct cli_export *e)
+{
+    dc_autojson json_t *claim = NULL;
+
+    if (e->snapshots == CLI_SNAPSHOTS_UNKNOWN) {
+        (void)cli_get(e->session, DC_KUBE_PVC, e->claim, &claim, &(struct dc_err){0});
+        e->snapshots =
+            cli_claim_lacks_csi(e->session, claim) || cli_lacks_snapshot_classes(e->session)
+                ? CLI_SNAPSHOTS_UNSUPPORTED
+                : CLI_SNAPSHOTS_POSSIBLE;
+    }
+    return e->snapshots == CLI_SNAPSHOTS_POSSIBLE;
+}
+
 static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct cli_export *e = arg;
@@ -298,7 +313,10 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
     else
         cli_describe_condition(ready, state);
     if (dc_json_text_is(ready, "reason", "SourceInUse"))
-        (void)dc_buf_adds(state, ". To download it while it is in use, add --snapshot");
+        (void)dc_buf_adds(state, can_snapshot(e)
+                                     ? ". To download it while it is in use, add --snapshot"
+                                     : ". Its storage has no snapshots, so the download begins "
+                                       "when you stop those pods");
     return CLI_WAITS;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "archive/virtual_tar.h"
+#include "base/err.h"
 #include "base/volume/claim_size.h"
 #include "cli/common/content_type.h"
 #include "cli/common/text_output.h"
@@ -61,9 +62,8 @@ static enum cli_content choose_disk_or_file(const struct cli_upload_claim *a,
         dc_json_text_is(a->observed, "spec.contentType", "archive") ||
         (cli_is_unlike_disk(info) && a->settings->size == 0 && !a->claim_uid))
         return CLI_CONTENT_FILES;
-    cli_notify(
-        a->session,
-        "uploading a raw disk image. To store it as a file instead, set --content files");
+    cli_notify(a->session, "uploading a raw disk image. To store it as a file instead, set %s",
+               file->is_stream ? "--file-name" : "--content files");
     return CLI_CONTENT_IMAGE;
 }
 
@@ -123,8 +123,11 @@ int cli_upload_inspect(struct cli_upload_claim *a, const struct cli_upload_file 
         bytes = measure_file(a, file, &cause);
     if (a->session->interrupted)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
-    if (needs_size && (cause.kind == DC_BAD_INPUT || cause.kind == DC_UNSUPPORTED ||
-                       cause.kind == DC_CORRUPT))
+    /* The agent would refuse an ordinary file too, but only after its PVC has been created. */
+    if ((needs_size && (cause.kind == DC_BAD_INPUT || cause.kind == DC_UNSUPPORTED ||
+                        cause.kind == DC_CORRUPT)) ||
+        (file->is_stream && !a->claim_uid &&
+         dc_err_problem(&cause) == DC_PROBLEM_ORDINARY_FILE && a->content == CLI_CONTENT_IMAGE))
         return dc_fail(
             err, cause.kind, 0, "%.400s. To store the file unchanged, %s %s", cause.msg,
             a->settings->volume_mode == CLI_MODE_BLOCK ? "replace --volume-mode block with"
@@ -138,6 +141,10 @@ int cli_upload_inspect(struct cli_upload_claim *a, const struct cli_upload_file 
                                   .block = a->content == CLI_CONTENT_IMAGE};
     if (!a->claim_uid && cli_plan_pvc(a->session, NULL, &a->pvc, err) != 0)
         return -1;
+    if (file->directory && !a->claim_uid && !a->settings->owner && a->pvc.lacks_csi)
+        cli_notify(a->session,
+                   "the volume gets the owner and mode of the local directory, and fsGroup "
+                   "may not apply to this storage. For pods of another user, set --owner");
     if (needs_size)
         a->pvc.bytes = cli_choose_pvc_size(bytes, a->pvc.block);
     return 0;

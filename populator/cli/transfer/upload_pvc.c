@@ -349,6 +349,10 @@ static enum cli_progress check_bound(void *arg, struct dc_buf *state, struct dc_
     if (c.progress_s != a->progress_s)
         cli_note_progress(a->session);
     a->progress_s = c.progress_s;
+    if (cli_check_provisioning(a->session, &c, err) != 0) {
+        a->failed = true;
+        return CLI_FAILED;
+    }
     a->failed = cli_claim_has_failed(&c);
     if (a->failed)
         (void)dc_buf_addf(state, "%s: ", c.reason);

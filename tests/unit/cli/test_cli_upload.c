@@ -161,7 +161,7 @@ static void objects(void **state)
                                  .upload = claim_name,
                                  .claim_uid = uid,
                                  .content = CLI_CONTENT_IMAGE,
-                                 .pvc = {DC_KUBE_UPLOAD, "fast", true, 1 << 20}};
+                                 .pvc = {DC_KUBE_UPLOAD, "fast", true, 1 << 20, false}};
 
     (void)state;
     dc_autojson json_t *claim = cli_make_pvc(&s, a.ns, &a.pvc);
