@@ -77,6 +77,59 @@ static void help_examples(const struct dc_tool *tool, const struct dc_program *p
     }
 }
 
+static bool has_word(const char *line, const char *prefix, const char *name)
+{
+    char word[80];
+    const size_t len = (size_t)snprintf(word, sizeof word, " %s%s", prefix, name);
+
+    for (const char *at = strstr(line, word); at; at = strstr(at + 1, word))
+        if (at[len] == ' ' || at[len] == '\0')
+            return true;
+    return false;
+}
+
+/* An option counts as common if it is required, or if one of the command's examples uses it. */
+static bool is_common(const struct dc_tool *tool, const struct dc_program *p,
+                      const struct dc_opt *o)
+{
+    for (const struct dc_manual_section *s = tool->sections; s && s->title; s++)
+        for (const struct dc_manual_row *r = s->rows; r->term; r++)
+            if (runs_command(r->term, p) &&
+                (has_word(r->term, "--", o->name) ||
+                 (o->letter && has_word(r->term, "-", (const char[]){o->letter, '\0'}))))
+                return true;
+    return o->required;
+}
+
+static void help_option(const struct dc_opt *o, FILE *out)
+{
+    const char *arg = o->implied ? NULL : o->arg;
+    char letter[] = "  (-x)";
+
+    letter[4] = o->letter;
+    fprintf(out, "  --%s%s%s%s%s\n", o->name, arg ? " " : "", arg ? arg : "",
+            o->letter ? letter : "", o->required ? "  (required)" : "");
+    help_wrap(o->help, TEXT_INDENT, out);
+}
+
+/* A program without a tool has no examples, so its options keep the order of their table. */
+static void help_options(const struct dc_tool *tool, const struct dc_program *p, FILE *out)
+{
+    bool has_common = false;
+
+    for (const struct dc_opt *o = p->opts; tool && o->name; o++) {
+        if (!o->help || !is_common(tool, p, o))
+            continue;
+        help_option(o, out);
+        has_common = true;
+    }
+    if (has_common)
+        fputs("\nMore options:\n", out);
+    for (const struct dc_opt *o = p->opts; o->name; o++)
+        if (o->help && !(tool && is_common(tool, p, o)))
+            help_option(o, out);
+}
+
 void dc_program_help(const struct dc_tool *tool, const struct dc_program *p, FILE *out)
 {
     fprintf(out, "%s - %s\n\n", p->name, p->summary);
@@ -89,17 +142,7 @@ void dc_program_help(const struct dc_tool *tool, const struct dc_program *p, FIL
         fprintf(out, "  %s\n", w->name);
         help_wrap(w->help, TEXT_INDENT, out);
     }
-    for (const struct dc_opt *o = p->opts; o->name; o++) {
-        const char *arg = o->implied ? NULL : o->arg;
-        char letter[] = "  (-x)";
-
-        if (!o->help)
-            continue;
-        letter[4] = o->letter;
-        fprintf(out, "  --%s%s%s%s%s\n", o->name, arg ? " " : "", arg ? arg : "",
-                o->letter ? letter : "", o->required ? "  (required)" : "");
-        help_wrap(o->help, TEXT_INDENT, out);
-    }
+    help_options(tool, p, out);
     fprintf(out, "  --help, --version\n");
     help_sections(p->sections, out);
 }
