@@ -68,14 +68,14 @@ static struct dc_opt *add_chain_opts(struct dc_opt *o, struct copy_settings *s)
                            .value = &s->changes_since,
                            .arg = "FOLDER",
                            .help = "Store only the blocks that differ from an earlier push. "
-                                   "URL has to end in .decant-chain, and FOLDER is a sibling "
-                                   "of its directory that contains a chain of the same name."};
+                                   "URL must end in .decant-chain. FOLDER is the directory or "
+                                   "prefix of the earlier push, next to that of URL."};
     *o++ = (struct dc_opt){
         .name = "source-id",
         .kind = DC_OPT_STRING,
         .value = &s->source_id,
         .arg = "NAME",
-        .help = "Record NAME as what this is a backup of. Pruning counts the backups of each "
+        .help = "Identifies the disk that is backed up. Pruning counts the backups of each "
                 "source separately. Default: this host's name and the path of DISK."};
     return o;
 }
@@ -88,9 +88,8 @@ static struct dc_opt *add_push_opts(struct dc_opt *o, struct copy_settings *s)
         .value = &s->file_format,
         .arg = "auto|raw|qcow2|gzip|zstd|tar|tar.gz|tar.zst",
         .help = "Format in which the disk is stored. raw stores the bytes of DISK unchanged, "
-                "qcow2 leaves out "
-                "what is zero, gzip and zstd are compressed; tar is for a directory of files. "
-                "auto chooses by the end of the name: .qcow2, .gz, .zst, .tar, .tar.gz or "
+                "qcow2 omits zeros, and gzip and zstd compress it. tar is for a directory. "
+                "auto selects by the file extension: .qcow2, .gz, .zst, .tar, .tar.gz or "
                 ".tar.zst, zstd for .decant-chain, else raw. Container images have a qcow2 or "
                 "raw disk; auto is qcow2. "
                 "Default: auto."};
@@ -113,8 +112,8 @@ static struct dc_opt *add_push_opts(struct dc_opt *o, struct copy_settings *s)
         .kind = DC_OPT_STRING,
         .value = &s->lock_for,
         .arg = "DURATION",
-        .help = "Lock what is stored with S3 Object Lock, so that nobody can delete it for so "
-                "long from now: a number with s, m, h or d, such as 30d. The locks of earlier "
+        .help = "Lock the objects with S3 Object Lock, so that nobody can delete it for this "
+                "time, such as 12h or 30d. The locks of earlier "
                 "objects that a chain needs are extended."};
     *o++ = (struct dc_opt){
         .name = "lock-mode",
@@ -138,11 +137,10 @@ static struct dc_opt *add_push_opts(struct dc_opt *o, struct copy_settings *s)
         .value = &s->memory,
         .arg = "SIZE",
         .min = DC_MIB,
-        .help =
-            "Memory limit for parts that are being sent. A part has 8Mi, and of disks above "
-            "78Gi 1/10000 of their size. If two do not fit, or more connections are "
-            "faster than there are parts for, none is kept, and DISK is read twice. Default: "
-            "64Mi."};
+        .help = "Memory limit for buffering the parts of the upload. A part is 8Mi, or 1/10000 "
+                "of a disk above 78Gi. If the limit is too low for two parts, or for one part "
+                "per connection, DISK is read twice instead. Default: "
+                "64Mi."};
     *o++ = (struct dc_opt){.name = "verify",
                            .kind = DC_OPT_FLAG,
                            .value = &s->verify,
@@ -158,7 +156,7 @@ static struct dc_opt *add_push_server_opts(struct dc_opt *o, struct copy_setting
         .kind = DC_OPT_LIST,
         .value = &s->headers,
         .arg = "LINE",
-        .help = "Header that the bucket demands, such as x-amz-server-side-encryption or "
+        .help = "Header that the bucket requires, such as x-amz-server-side-encryption or "
                 "x-amz-request-payer. May be repeated."};
     *o++ = (struct dc_opt){
         .name = "user",
@@ -195,17 +193,17 @@ static void init_push_table(struct copy_tables *t, struct copy_settings *s)
     o = add_opt_output(add_opt_sandboxing(add_opt_progress(o, s), s), s);
     *o = (struct dc_opt){0};
     assert(o < &t->opts[COPY_COMMAND_PUSH][COPY_OPTS_MAX]);
-    t->words[COPY_COMMAND_PUSH][0] = (struct dc_positional_arg){
-        .name = "DISK",
-        .value = &s->source,
-        .help = "What to send: a block device, a file, or a directory. It "
-                "must not change meanwhile."};
+    t->words[COPY_COMMAND_PUSH][0] =
+        (struct dc_positional_arg){.name = "DISK",
+                                   .value = &s->source,
+                                   .help = "What to send: a block device, a file, or a "
+                                           "directory. It must not change during the push."};
     t->words[COPY_COMMAND_PUSH][1] = (struct dc_positional_arg){
         .name = "URL",
         .value = &s->target,
         .help = "Object (s3://BUCKET/KEY) or file (a path that begins with / or ./) to create "
                 "or replace, or container image with the disk (docker://HOST/NAME:TAG), which "
-                "KubeVirt boots as a containerDisk. It appears once all of it is there."};
+                "KubeVirt boots as a containerDisk. It appears only when it is complete."};
     t->commands[COPY_COMMAND_PUSH] = (struct dc_program){
         .name = "decant push",
         .summary = "Store a disk in a bucket, a directory or a container registry.",
@@ -316,9 +314,8 @@ static struct dc_opt *add_credential_opts(struct dc_opt *o, struct copy_settings
         .kind = DC_OPT_STRING,
         .value = &s->key,
         .arg = "FILE",
-        .help =
-            "SOURCE is a backup that Decant has encrypted with one of the age identities in "
-            "FILE; refuse anything else. A checksum is that of the encrypted file or index."};
+        .help = "Decrypt SOURCE with one of the age identities in FILE, and reject it if it is "
+                "not encrypted. --checksum then applies to the encrypted file or index."};
     return o;
 }
 
@@ -412,14 +409,14 @@ static struct dc_opt *add_image_opts(struct dc_opt *o, struct copy_settings *s)
                            .help = "Format of the image after decompression. auto detects it, "
                                    "raw copies the bytes unchanged. With any other, images of "
                                    "another format are refused. Default: auto."};
-    *o++ = (struct dc_opt){
-        .name = "compression",
-        .kind = DC_OPT_CHOICE,
-        .value = &s->compression,
-        .arg = "auto|none|gzip|zstd",
-        .help =
-            "Compression of a backup. With any but auto, what is in it is copied unchanged, "
-            "even if it looks like an image, an archive or compressed data. Default: auto."};
+    *o++ =
+        (struct dc_opt){.name = "compression",
+                        .kind = DC_OPT_CHOICE,
+                        .value = &s->compression,
+                        .arg = "auto|none|gzip|zstd",
+                        .help = "Compression of a backup. With any value but auto, the "
+                                "decompressed data is copied unchanged, even if it looks like "
+                                "an image, an archive or compressed data. Default: auto."};
     *o++ = (struct dc_opt){
         .name = "content",
         .kind = DC_OPT_CHOICE,
@@ -473,8 +470,8 @@ static struct dc_opt *add_file_opts(struct dc_opt *o, struct copy_settings *s)
         .kind = DC_OPT_CHOICE,
         .value = &s->layout,
         .arg = "plain|hub-cache",
-        .help = "For hf://: the files at the top of TARGET, or in the directories where "
-                "programs look for them if HF_HUB_CACHE is TARGET. Default: plain."};
+        .help = "For hf://: plain puts the files directly into TARGET. hub-cache arranges them "
+                "so that TARGET can serve as HF_HUB_CACHE. Default: plain."};
     *o++ = (struct dc_opt){.name = "owner",
                            .kind = DC_OPT_STRING,
                            .value = &s->owner,
@@ -486,14 +483,15 @@ static struct dc_opt *add_file_opts(struct dc_opt *o, struct copy_settings *s)
         .kind = DC_OPT_STRING,
         .value = &s->file_mode,
         .arg = "MODE",
-        .help = "Permissions of those files, in octal. Default: as in an archive, else 0644."};
-    *o++ =
-        (struct dc_opt){.name = "directory-mode",
-                        .kind = DC_OPT_STRING,
-                        .value = &s->directory_mode,
-                        .arg = "MODE",
-                        .help = "Permissions of those directories, in octal. The owner must "
-                                "have all permissions. Default: as in an archive, else 0755."};
+        .help =
+            "Permissions of the copied files, in octal. Default: as in an archive, else 0644."};
+    *o++ = (struct dc_opt){
+        .name = "directory-mode",
+        .kind = DC_OPT_STRING,
+        .value = &s->directory_mode,
+        .arg = "MODE",
+        .help = "Permissions of the copied directories, in octal. The owner must "
+                "have all permissions. Default: as in an archive, else 0755."};
     return add_filter_opts(o, s);
 }
 
@@ -524,11 +522,10 @@ static struct dc_opt *add_target_opts(struct dc_opt *o, struct copy_settings *s)
         .kind = DC_OPT_STRING,
         .value = &s->journal,
         .arg = "PATH",
-        .help =
-            "File in which to record the progress. After a crash or an interruption, the "
-            "same command resumes the copy, or starts over if the source has changed. The "
-            "file is deleted when the copy is complete. With --content archive, SOURCE must be "
-            "a backup chain. Default: none."};
+        .help = "File in which to record the progress. After a crash or an interruption, the "
+                "same command resumes the copy, or starts over if the source has changed. The "
+                "file is deleted when the copy is complete. With --content archive, SOURCE "
+                "must be a backup: a chain, or one object with --compression. Default: none."};
     *o++ =
         (struct dc_opt){.name = "verify",
                         .kind = DC_OPT_FLAG,

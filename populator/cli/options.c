@@ -149,8 +149,10 @@ OPTION(time_zone, time_zone, STRING, "time-zone", "ZONE",
 OPTION(to_bucket, url, STRING, "to", "URL",
        .help = "Where to store backups: s3://BUCKET/PREFIX for Amazon S3, or "
                "https://ENDPOINT/BUCKET/PREFIX. Default: only take snapshots.");
-OPTION(key_secret, key_secret, STRING, "key-secret", "SECRET",
-       .help = "Encrypt the backups with the age identity in this Secret.");
+OPTION(
+    key_secret, key_secret, STRING, "key-secret", "SECRET",
+    .help =
+        "Encrypt the backups with the age identity in this Secret, under the data key `key`.");
 OPTION(keep, keep, U64, "keep", "N", .min = 1, .max = INT32_MAX,
        .help =
            "Number of backups to keep, or of snapshots if there is no --to. Default: all "

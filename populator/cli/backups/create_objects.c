@@ -65,8 +65,8 @@ static int find_kind(const json_t *object, enum dc_kube_kind *ret, struct dc_err
         }
     }
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the backup has a %.60s of %.100s, which this version does not create; use "
-                   "a later decant, or read what --print shows and apply it",
+                   "the backup contains a %.60s of %.100s, which this version does not create. "
+                   "Review the output of --print, and apply it yourself",
                    dc_json_text_or_empty(object, "kind"),
                    dc_json_text_or_empty(object, "apiVersion"));
 }
@@ -254,12 +254,13 @@ static int check_document(struct creation *c, json_t *document, struct dc_err *e
     if (is == BACKUPS_SAME || (is == BACKUPS_DIFFERS && c->settings->keep_existing))
         return report_object(c, document, is == BACKUPS_SAME ? "exists" : "kept", err);
     c->conflicts++;
-    copy_print_line(stderr, "decant backups recover: %s %s %s", dc_kube_resource(kind)->kind,
-                    name_of(document),
-                    is == BACKUPS_DELETING ? "is being deleted; wait until it is gone"
-                    : is == BACKUPS_DIFFERS
-                        ? "exists with other contents; --keep-existing goes on with it"
-                        : "exists, and was not created by this recovery");
+    copy_print_line(
+        stderr, "decant backups recover: %s %s %s", dc_kube_resource(kind)->kind,
+        name_of(document),
+        is == BACKUPS_DELETING ? "is being deleted; wait until it is gone"
+        : is == BACKUPS_DIFFERS
+            ? "exists with other contents. To keep it and continue, add --keep-existing"
+            : "exists, and was not created by this recovery");
     return 0;
 }
 
@@ -290,12 +291,13 @@ static int report_conflicts(struct creation *c, struct dc_err *err)
     c->code = COPY_EXIT_TARGET;
     if (!c->has_conflicting_claim)
         return dc_fail(err, DC_EXISTS, 0,
-                       "nothing was created, as namespace %s has objects in the way; resolve "
-                       "the conflicts above, or use another namespace",
+                       "nothing was created, because namespace %s contains conflicting "
+                       "objects. Resolve the conflicts above, or use another namespace",
                        c->ns);
     return dc_fail(err, DC_EXISTS, 0,
-                   "nothing was created, as namespace %s has objects in the way. Use another "
-                   "namespace, or roll back the existing PVCs with: " RESTORE_COMMAND,
+                   "nothing was created, because namespace %s contains conflicting objects. To "
+                   "restore a copy beside them, use `kubectl decant restore --to`. To roll "
+                   "back the existing PVCs, run: " RESTORE_COMMAND,
                    c->ns, c->objects->backup, c->session.kubectl_options);
 }
 
@@ -379,9 +381,8 @@ static int create_objects(struct creation *c, bool dry_run, struct dc_err *err)
             dc_err_clear(err);
         else if (answer != DC_KUBE_DONE)
             return dc_wrap(err,
-                           dry_run
-                               ? "%s %s would be refused, so no object was created"
-                               : "%s %s was not created; the same command goes on from there",
+                           dry_run ? "%s %s would be refused, so no object was created"
+                                   : "%s %s was not created; run the same command to continue",
                            dc_json_text_or_empty(object, "kind"), name_of(object));
         if (!dry_run && report_object(c, object, "created", err) != 0)
             return -1;

@@ -113,11 +113,10 @@ static int salvage_entries(struct reading *r, entry_fn *each, struct dc_err *err
          * archive was a tar file inside the volume, not the volume itself.
          */
         if (header == BACKUPS_IN_SAME_RUN) {
-            copy_print_line(
-                stderr,
-                "decant backups %s: what was read after the damage, up to %s, was the "
-                "content of a tar file",
-                r->store.command, last);
+            copy_print_line(stderr,
+                            "decant backups %s: the entries after the damage, up to %s, belong "
+                            "to a tar file inside the volume",
+                            r->store.command, last);
             r->found = NOT_SEEN;
         } else if (s.lost > r->lost_blocks) {
             copy_print_line(stderr, "decant backups %s: %zu %s lost, in or after %s",
@@ -341,7 +340,7 @@ static int extract_file(struct reading *r, struct dc_err *err)
                                         path_to_json(s->to)),
                               err);
     copy_print_line(stdout, "%s is saved from %s, %s", s->to, r->backup->name,
-                    s->salvage ? "out of intact blocks" : "and verified");
+                    s->salvage ? "using only intact blocks" : "and verified");
     return 0;
 }
 

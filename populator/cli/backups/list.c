@@ -142,7 +142,7 @@ static void add_owners(const struct backups_store *store, struct dc_buf *out)
         if (b->owner.owner[0])
             (void)dc_buf_addf(out, "Owner %s (%s): ", b->owner.owner, b->owner.owner_name);
         else
-            (void)dc_buf_adds(out, "Unmarked: ");
+            (void)dc_buf_adds(out, "No owner: ");
         (void)dc_buf_addf(out, "%s%s%s\n", b->name, last == b ? "" : " to ",
                           last == b ? "" : last->name);
     }

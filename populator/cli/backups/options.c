@@ -61,7 +61,7 @@ static struct dc_opt *add_bucket_opts(struct dc_opt *o, struct backups_settings 
         .value = &s->credentials.key,
         .arg = "FILE",
         .help = "File with the age identities of encrypted backups. A backup that is not "
-                "encrypted is then rejected, because anybody could have written it."};
+                "encrypted is then rejected, because anyone could have written it."};
     return o;
 }
 
@@ -128,7 +128,7 @@ static struct dc_opt *add_files_opts(struct dc_opt *o, struct backups_settings *
     *o++ = (struct dc_opt){.name = "salvage",
                            .kind = DC_OPT_FLAG,
                            .value = &s->salvage,
-                           .help = "Read around damaged blocks, and report what is lost."};
+                           .help = "Skip damaged blocks, and report what is lost."};
     return o;
 }
 
@@ -161,7 +161,7 @@ static struct dc_opt *add_delete_opts(struct dc_opt *o, struct backups_settings 
                            .kind = DC_OPT_LIST,
                            .value = &s->forgotten,
                            .arg = "NAME",
-                           .help = "Let the last copy of this volume be deleted. BACKUP/NAME "
+                           .help = "Allow deleting the last copy of this volume. BACKUP/NAME "
                                    "limits this to one backup. May be repeated."};
     *o++ = (struct dc_opt){.name = "forget-key",
                            .kind = DC_OPT_LIST,
@@ -242,7 +242,7 @@ static struct dc_opt *add_prune_opts(struct dc_opt *o, struct backups_settings *
                         .arg = "DURATION",
                         .min = 1,
                         .max = INT32_MAX,
-                        .help = "Let the last copy of a volume be deleted once a complete "
+                        .help = "Allow deleting the last copy of a volume once a complete "
                                 "backup is this much newer, such as 720h. Default: keep it."};
     return add_delete_opts(o, s);
 }
@@ -269,7 +269,7 @@ static struct dc_opt *add_rewrite_opts(struct dc_opt *o, struct backups_settings
                            .value = &s->bucket_url,
                            .arg = "URL",
                            .help = "The URL at which the cluster's nodes can reach the same "
-                                   "backups. Default: where this command reads it."};
+                                   "backups. Default: the URL that this command reads."};
     *o++ = (struct dc_opt){
         .name = "secret",
         .kind = DC_OPT_STRING,
@@ -371,7 +371,7 @@ static const struct {
                        "Name of the schedule whose backups are pruned. Default: the only one.",
                        add_prune_opts},
     [BACKUPS_RECOVER] = {"decant backups recover",
-                         "Bring a workload and its volumes back from a bucket.", "NAME",
+                         "Recreate a workload and its volumes from a bucket.", "NAME",
                          ONE_BACKUP, add_recover_opts},
 };
 

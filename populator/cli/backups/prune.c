@@ -165,7 +165,7 @@ static bool print_result(const struct prune *p, enum copy_exit code, const struc
             "{ss sb sO sI so}", "result", copy_exit_name(code), "dry_run", s->dry_run, "items",
             p->items, "bytes", (json_int_t)p->bytes, "error", copy_error_json(err, code)));
     if (code == COPY_EXIT_OK)
-        copy_print_line(stdout, "%u of %zu backups %s deleted, with %s", p->deleted,
+        copy_print_line(stdout, "%u of %zu backups %s deleted, freeing %s", p->deleted,
                         json_array_size(p->items), s->dry_run ? "would be" : "were",
                         dc_size_text(p->bytes, size));
     return copy_flush_stdout();

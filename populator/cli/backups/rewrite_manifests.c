@@ -124,11 +124,10 @@ static bool rewrite_export(const struct backups_recovery *r, json_t *export)
     if (is_same_directory(written, url))
         url = written;
     else
-        copy_print_line(
-            stderr,
-            "decant backups recover: once it is resumed, VolumeExport %s stores at %s, "
-            "in place of %s",
-            dc_name(export), url, written);
+        copy_print_line(stderr,
+                        "decant backups recover: once it is resumed, VolumeExport %s stores "
+                        "its backups at %s instead of %s",
+                        dc_name(export), url, written);
     return dc_json_put(destination, "s3", json_deep_copy(r->place.bucket)) &&
            dc_json_put(json_object_get(destination, "s3"), "url", json_string(url)) &&
            (!lock ||

@@ -293,8 +293,8 @@ int backups_open(const struct backups_settings *s, const char *command,
     if (s->manifests_version &&
         (!s->oldest_versions || s->all || !dc_chain_is_version(s->manifests_version)))
         return backups_fail(ret, USAGE, err,
-                            "--manifests-version takes an ID as it was shown, and goes with "
-                            "--oldest-versions and one backup");
+                            "--manifests-version needs a valid version ID and "
+                            "--oldest-versions, and cannot be combined with --all");
     if ((cli_is_backup_reference(s->url) ? resolve_export
                                          : resolve_url_and_secrets)(ret, err) != 0) {
         if (ret->code == COPY_EXIT_OK && err->kind == DC_BAD_INPUT)
@@ -487,8 +487,8 @@ int backups_choose(struct backups_store *store, struct dc_backup **ret, struct d
     b = find_latest(store);
     if (store->credentials.key && !b->encrypted)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "%s is not encrypted, so anybody who may write to the bucket can have "
-                       "put it there; if you trust it, use the bucket's URL without --key",
+                       "%s is not encrypted, so anyone with write access to the bucket could "
+                       "have put it there. If you trust it, use the bucket's URL without --key",
                        b->name);
     *ret = b;
     return dc_catalogue_read(&store->catalogue, b, err) == 0 ? dc_backup_check_access(b, err)
@@ -558,7 +558,7 @@ int backups_manifests_read(struct backups_store *store, struct dc_backup *b,
         if (!dc_json_str(document, "apiVersion") || !dc_json_str(document, "kind") ||
             !dc_kube_is_name(dc_name(document)))
             return dc_fail(err, DC_CORRUPT, 0,
-                           "its manifests are damaged: document %zu is not whole", i + 1);
+                           "its manifests are damaged: document %zu is incomplete", i + 1);
     return dc_recovery_find_volumes(ret->documents, &ret->volumes, err);
 }
 

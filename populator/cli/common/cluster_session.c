@@ -219,7 +219,7 @@ void cli_send_requests(struct cli_session *s, struct cli_api_call *q, size_t n)
     for (size_t i = 0; calls && i < n; i++)
         start_request(s, &q[i], &waiting, &calls[i]);
     if (!calls)
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "questions to the API server");
+        (void)dc_fail(&err, DC_NO_MEMORY, 0, "API requests");
     while (waiting > 0 && !s->interrupted && err.kind == DC_OK)
         (void)dc_loop_step(s->loop, -1, &err);
     if (err.kind == DC_OK && s->interrupted)
@@ -306,7 +306,7 @@ enum dc_kube_answer cli_list(struct cli_session *s, const struct dc_kube_request
             return DC_KUBE_DONE;
         }
     }
-    (void)dc_fail(err, DC_UNAVAILABLE, 0, "list %s: it has no end",
+    (void)dc_fail(err, DC_UNAVAILABLE, 0, "the list of %s has too many pages",
                   dc_kube_resource(list->ref.kind)->plural);
     return DC_KUBE_UNKNOWN;
 }

@@ -78,7 +78,7 @@ int cli_probe_source(struct cli_session *s, const struct dc_source_spec *spec,
         return -1;
     while (!p.done && !s->interrupted && err->kind == DC_OK) {
         if (dc_clock_ns() >= until_ns)
-            (void)dc_fail(err, DC_TIMEOUT, 0, "the source does not answer");
+            (void)dc_fail(err, DC_TIMEOUT, 0, "the source does not respond");
         else
             (void)dc_loop_step(s->loop, 1000, err);
     }

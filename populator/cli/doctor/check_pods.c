@@ -425,7 +425,7 @@ static bool check_pod(const struct cli_observation *s, const char *driver,
                         driver, node, ns, dc_json_text_or_empty(pod, "metadata.name"), why);
     } else {
         cli_add_finding(f, CLI_WRONG, "plugins", advice,
-                        "driver %s: node %s has it registered, and no pod of its node plugin, "
+                        "driver %s is registered on node %s, but no pod of its node plugin, "
                         "DaemonSet %s/%s, runs there",
                         driver, node, ns, dc_json_text_or_empty(daemonset, "metadata.name"));
     }

@@ -48,7 +48,7 @@ static void add_agent(struct group groups[GROUPS], const json_t *pod,
     struct group *g = &groups[NO_RESPONSE];
     const char *detail = q->err.kind != DC_OK
                              ? q->err.msg
-                             : "it has no port http, or its answer is not understood";
+                             : "it has no port named http, or its response is invalid";
 
     /* Agents of version 0.1.0 do not serve /confinement. */
     if (q->answer == DC_KUBE_NOT_FOUND || dc_json_text_is(q->body, "mode", "off")) {
@@ -94,6 +94,6 @@ void cli_check_sandboxing(const struct cli_observation *s, struct cli_findings *
     if (groups[NO_RESPONSE].n > 0)
         cli_add_finding(
             f, CLI_SKIPPED, TOPIC, "check their metric decant_node_confinement instead",
-            "%zu of %zu agents could not be asked; on node %s: %s", groups[NO_RESPONSE].n, n,
+            "%zu of %zu agents could not be queried; on node %s: %s", groups[NO_RESPONSE].n, n,
             groups[NO_RESPONSE].node, groups[NO_RESPONSE].detail);
 }

@@ -148,7 +148,7 @@ static int query_agents(struct cli_session *session, const struct cli_observatio
     dc_autofree struct cli_api_call *asked = calloc(pods, sizeof *asked);
     *ret = calloc(pods, sizeof **ret);
     if (!asked || !*ret)
-        return dc_fail(err, DC_NO_MEMORY, 0, "questions to the agents");
+        return dc_fail(err, DC_NO_MEMORY, 0, "requests to the agents");
     json_array_foreach (s->list[CLI_PODS].body, i, pod) {
         const long long port = cli_sandboxing_port(pod);
 
@@ -157,7 +157,7 @@ static int query_agents(struct cli_session *session, const struct cli_observatio
         json_t *name =
             json_sprintf("%s:%lld", dc_json_text_or_empty(pod, "metadata.name"), port);
         if (json_array_append_new(names, name) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "questions to the agents");
+            return dc_fail(err, DC_NO_MEMORY, 0, "requests to the agents");
         asked[n++].request =
             (struct dc_kube_request){.verb = DC_KUBE_GET,
                                      .ref = {DC_KUBE_POD, s->ns, json_string_value(name), page},

@@ -113,8 +113,8 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
         (void)dc_buf_addf(text, "VolumeExport %s %s %s: %s",
                           dc_json_text_or_empty(export, "metadata.name"),
                           is_blocked   ? "cannot store"
-                          : is_awaited ? "has yet to store"
-                                       : "has left out",
+                          : is_awaited ? "has not yet stored"
+                                       : "has skipped",
                           name, get_condition_message(export, "Ready"));
         return is_awaited && !is_blocked ? CLI_WAITS : CLI_FAILED;
     }

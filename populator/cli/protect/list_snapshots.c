@@ -206,7 +206,7 @@ static void write_backup(const json_t *backup, struct dc_buf *ret)
     if (dc_json_str(backup, "problem"))
         (void)dc_buf_addf(ret, " (%s)", dc_json_str(backup, "problem"));
     json_array_foreach (json_object_get(backup, "held"), i, held)
-        (void)dc_buf_addf(ret, "%s%s", i == 0 ? ", held there: " : ", ",
+        (void)dc_buf_addf(ret, "%s%s", i == 0 ? ", held in the bucket: " : ", ",
                           json_string_value(held));
     if (!drill)
         return;
@@ -259,7 +259,7 @@ static json_t *describe_snapshot(const json_t *object, const struct snapshot *s)
     if (!s->is_ready)
         return json_string(s->message);
     if (text[0] && dc_json_bool(group, "used"))
-        return json_sprintf("%s; all volumes are of the same moment", text);
+        return json_sprintf("%s; all volumes were captured at the same time", text);
     if (text[0] && dc_json_text_is(group, "reason", "GroupSnapshotFailed"))
         return json_sprintf("%s; %s", text, dc_json_text_or_empty(group, "message"));
     return json_string(text);

@@ -175,7 +175,8 @@ static json_t *describe_for_user(const json_t *record, const json_t *snapshots)
     dc_autofree char *command = dc_asprintf("kubectl delete workloadsnapshot %s -n %s",
                                             dc_name(undo), dc_namespace(undo));
 
-    return describe_record(record, "To give up that undo and free its PVs, run", command);
+    return describe_record(record, "To free its PVs, which makes that undo impossible, run",
+                           command);
 }
 
 static int list_in_namespace(struct cli_session *s, const char *ns, json_t **ret,
@@ -274,7 +275,8 @@ static void report_kept_volumes(const json_t *items, const char *listing,
     (void)snprintf(state, sizeof state, "kept, with %s in total",
                    dc_size_text(dc_sum_kept_bytes(items), size));
     if (items && json_array_size(items) == 0)
-        cli_add_finding(f, CLI_OK, "volumes", NULL, "no PV waits for an administrator");
+        cli_add_finding(f, CLI_OK, "volumes", NULL,
+                        "no kept PV needs an administrator's attention");
     add_findings(items, state, listing, f);
 }
 

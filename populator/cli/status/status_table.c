@@ -214,7 +214,7 @@ static char *format_detail(const struct cli_claim *c)
     if (cli_claim_is_waiting(c) && c->reason[0])
         return dc_asprintf("%s: %s", c->reason, c->message);
     if (!cli_claim_is_done(c) && c->last_error[0])
-        return dc_asprintf("before: %s", c->last_error);
+        return dc_asprintf("last error: %s", c->last_error);
     return cli_claim_is_done(c) ? describe_outdated_content(c) : NULL;
 }
 

@@ -250,7 +250,7 @@ static enum step check_file(struct download *d, struct dc_err *err)
         return STEP_DONE;
     d->code = COPY_EXIT_IMAGE;
     (void)dc_fail(err, DC_CORRUPT, 0,
-                  "%s has the checksum %s, and the disk %s: delete it, then try again",
+                  "%s has the checksum %s instead of %s. Delete the file, and try again",
                   d->target.temporary_path, digest, wanted);
     return STEP_FAILED;
 }
@@ -272,7 +272,7 @@ static int retry_step(struct download *d,
             return got == STEP_DONE ? 0 : -1;
         if (dc_clock_ns() >= cli_get_stall_deadline(&d->session))
             return dc_fail(
-                err, DC_TIMEOUT, 0, "nothing has moved for %" PRIu64 " s (--patience)%s",
+                err, DC_TIMEOUT, 0, "no progress for %" PRIu64 " s (--patience)%s",
                 d->s->stall_timeout_s,
                 d->target.stream_digest ? "" : "; the same command resumes where it stopped");
         if (cli_pause(&d->session, RETRY_DELAY_MS, err) != 0)

@@ -50,7 +50,8 @@ int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err
                        "files.tar.gz or disk.qcow2",
                        path);
     if (lstat(path, &st) == 0)
-        return dc_fail(err, DC_EXISTS, 0, "%s exists; delete it, or name another file", path);
+        return dc_fail(err, DC_EXISTS, 0,
+                       "%s exists. Delete it, or choose another name for --to", path);
     ret->temporary_path = dc_asprintf("%s.part", path);
     if (!ret->temporary_path)
         return dc_fail(err, DC_NO_MEMORY, 0, "target");

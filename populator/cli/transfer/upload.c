@@ -295,8 +295,7 @@ static int send_all(struct upload *u, struct dc_err *err)
         if (step != STEP_AGAIN)
             return step == STEP_DONE ? 0 : -1;
         if (dc_clock_ns() >= cli_get_stall_deadline(&u->session))
-            return dc_fail(err, DC_TIMEOUT, 0,
-                           "nothing has moved for %" PRIu64 " s (--patience)",
+            return dc_fail(err, DC_TIMEOUT, 0, "no progress for %" PRIu64 " s (--patience)",
                            u->s->stall_timeout_s);
         if (cli_pause(&u->session, RETRY_DELAY_MS, err) != 0)
             return -1;
@@ -341,7 +340,7 @@ static int print_report(const struct upload *u, struct dc_err *err)
             dc_asprintf("%s/%s is populated: %s in %.1f s, %s/s%s%s%s%s\n", u->target.ns,
                         u->target.claim, dc_size_text(u->image.size, size), seconds,
                         dc_size_text((uint64_t)((double)sent / DC_MAX(seconds, 0.001)), rate),
-                        u->resumed > 0 ? ", gone on at " : "",
+                        u->resumed > 0 ? ", resumed at " : "",
                         u->resumed > 0 ? dc_size_text(u->resumed, from) : "",
                         u->checksum[0] ? ", " : "", u->checksum);
     }

@@ -74,7 +74,7 @@ int cli_upload_file_open(const char *path, struct cli_upload_file *ret, struct d
     if (i.fd < 0)
         return dc_fail(err, errno == ENOENT ? DC_NOT_FOUND : DC_DENIED, errno, "open %s", path);
     if (fstat(i.fd, &st) != 0)
-        (void)dc_fail(err, DC_REMOTE, errno, "look at it");
+        (void)dc_fail(err, DC_REMOTE, errno, "stat");
     else if (get_file_size(i.fd, &st, &i.size, err) == 0 && i.size == 0)
         (void)dc_fail(err, DC_UNSUPPORTED, 0, "it is empty");
     if (err->kind != DC_OK || compute_fingerprint(&i, &st, err) != 0) {
@@ -280,8 +280,8 @@ int cli_upload_file_digest(const struct cli_upload_file *i, const char *wanted,
     if (rc != 0)
         return -1;
     if (strchr(whole, ':') && strcmp(found, whole) != 0)
-        return dc_fail(err, DC_CORRUPT, 0, "%s is %s, and %s is expected", i->path, found,
-                       whole);
+        return dc_fail(err, DC_CORRUPT, 0, "%s has the checksum %s instead of %s", i->path,
+                       found, whole);
     memcpy(ret, found, sizeof found);
     return 0;
 }

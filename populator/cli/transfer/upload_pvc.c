@@ -204,9 +204,9 @@ static int check_upload(const struct cli_upload_claim *a, const json_t *upload,
     }
     if (a->checksum && strcasecmp(has, a->checksum) != 0)
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "Upload %s/%s %s%s, and this file is %s; it cannot be changed any more: "
-                       "delete the PVC and the Upload, or send without --checksum",
-                       a->ns, a->upload, has[0] ? "wants " : "has no checksum", has,
+                       "Upload %s/%s %s%s, but this file has %s. An Upload's checksum cannot "
+                       "be changed, so delete the PVC and the Upload, or leave out --checksum",
+                       a->ns, a->upload, has[0] ? "expects " : "has no checksum", has,
                        a->checksum);
     return 0;
 }

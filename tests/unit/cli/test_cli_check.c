@@ -747,7 +747,7 @@ static void confinement_is_told(void **state)
     assert_string_equal(f.item[2].text,
                         "2 of 5 agents parse images in their own privileged process");
     assert_string_equal(f.item[3].text,
-                        "1 of 5 agents could not be asked; on node e: the server's word");
+                        "1 of 5 agents could not be queried; on node e: the server's word");
     cli_findings_done(&f);
     for (size_t i = 0; i < DC_LEN(answers); i++)
         cli_api_call_done(&answers[i]);

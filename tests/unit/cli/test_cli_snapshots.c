@@ -49,7 +49,8 @@ static void table(void **state)
 static void of_the_same_moment(void **state)
 {
     static const char *const rows[][2] = {
-        {"{\"used\":true}", "    pods were running; all volumes are of the same moment\n"},
+        {"{\"used\":true}",
+         "    pods were running; all volumes were captured at the same time\n"},
         {"{\"used\":false,\"reason\":\"OneVolume\",\"message\":\"m\"}",
          "    pods were running\n"},
         {"{\"used\":false,\"reason\":\"GroupSnapshotFailed\",\"message\":\"no groups\"}",

@@ -331,7 +331,7 @@ static int run_command(struct class_test *p, const char *role, struct command *c
     (void)waitpid(pid, &status, 0);
     if (err->kind == DC_OK && !class_test_find_event(p, role, NULL, err))
         (void)dc_fail(err, DC_TIMEOUT, 0, "nothing was reported");
-    return dc_wrap(err, "decant %s has not ended", c->word[1]);
+    return dc_wrap(err, "decant %s has not exited", c->word[1]);
 }
 
 int class_test_upload(struct class_test *p, const char *role, const char *file,
