@@ -162,8 +162,8 @@ stage_root()
     check_libraries "$program"
     ! is_static "$program" || [[ -f $program.d ]] || fail "$program.d is missing, which lists the linked libraries for the SBOM"
 
-    mkdir -p "$root"/{dev,etc/ssl/certs,proc,sys,tmp,usr/bin,usr/sbin,usr/lib,usr/lib64,var}
-    chmod 1777 "$root/tmp"
+    mkdir -p "$root"/{dev,etc/ssl/certs,proc,sys,tmp,usr/bin,usr/sbin,usr/lib,usr/lib64,var/tmp}
+    chmod 1777 "$root"/{tmp,var/tmp}
     for path in bin sbin lib lib64; do
         ln -s "usr/$path" "$root/$path"
     done

@@ -55,6 +55,17 @@ makes_file_systems()
         inside "$rootfs" /usr/sbin/mkfs.xfs -q -f /tmp/disk
 }
 
+# Data from a pipe is buffered in /var/tmp. A dry run needs a kubeconfig, but no server.
+buffers_pipe()
+{
+    local rootfs=$1/rootfs
+    echo '{current-context: c, contexts: [{name: c, context: {cluster: c, user: c}}], users: [{name: c, user: {}}],
+        clusters: [{name: c, cluster: {server: "http://127.0.0.1:9"}}]}' | install -m 644 /dev/stdin "$rootfs/tmp/kubeconfig"
+    # shellcheck disable=SC2016 # for the inner shell
+    [[ $(echo 'SELECT 1;' | env -u TMPDIR unshare --mount bash -ec 'mount --rbind /proc "$0/proc"; exec chroot --userspec=65532:65532 "$0" "$@"' \
+        "$rootfs" /usr/sbin/kubectl-decant upload - --to dump --file-name dump.sql --dry-run --kubeconfig /tmp/kubeconfig) == *'kind: Upload'* ]]
+}
+
 # test_image IMAGE: check $WORK/out/IMAGE.tar, and leave it unpacked in $WORK/IMAGE/rootfs.
 test_image()
 {
@@ -74,4 +85,5 @@ test_image()
     expect "$image: has all licences" has_licences "$bundle/rootfs/usr/share"
     expect "$image: scanners find its packages" can_be_scanned "$bundle/rootfs"
     [[ $image != decant-csi ]] || expect "$image: makes file systems" makes_file_systems "$bundle"
+    [[ $image != kubectl-decant ]] || expect "$image: accepts data from a pipe" buffers_pipe "$bundle"
 }
