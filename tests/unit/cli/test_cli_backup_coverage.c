@@ -41,7 +41,7 @@ static void describe_coverage(struct scene *s)
 
 #define GOOD "Protected by:e due@50 new@30"
 
-static void states(void **state)
+static void a_pvc_is_protected_by_a_recent_good_backup(void **state)
 {
     static const struct scene_row rows[] = {
         {"", GOOD},
@@ -166,7 +166,7 @@ static void a_schedule_is_as_old_as_its_last_complete_data(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(states),
+        cmocka_unit_test(a_pvc_is_protected_by_a_recent_good_backup),
         cmocka_unit_test(only_a_readable_backup_of_this_volume_protects_it),
         cmocka_unit_test(a_schedule_is_as_old_as_its_last_complete_data),
         cmocka_unit_test(failed_allocation_is_reported),

@@ -12,7 +12,7 @@
     "east.kind=VolumeExport east.status.snapshots=[{'name':'db-1'}] east" SPEC
 #define WEST "west.kind=VolumeExport west" SPEC
 
-static void resolve(struct scene *s)
+static void describe_matches(struct scene *s)
 {
     const char *argument = dc_json_str(s->objects, "arg");
     dc_autojson json_t *snapshots = scene_list(s, DC_KUBE_WORKLOADSNAPSHOT),
@@ -61,7 +61,7 @@ static void every_printed_name_is_accepted(void **state)
     };
 
     (void)state;
-    scene_check(OBJECTS, rows, DC_LEN(rows), resolve);
+    scene_check(OBJECTS, rows, DC_LEN(rows), describe_matches);
 }
 
 int main(void)

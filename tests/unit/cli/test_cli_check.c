@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* ctl/check_*.c: an installation that is well, and each thing that may be wrong with one. */
+/* test_cli_check.c - what decant doctor reports about healthy and broken installations. */
 #include <openssl/evp.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,9 +21,9 @@
 static char dir[] = "/tmp/dc-check-XXXXXX";
 static struct authority *ours, *other;
 
-/* --- A cluster that is well --- */
+/* --- A healthy cluster --- */
 
-static json_t *from(const char *text)
+static json_t *parse_json(const char *text)
 {
     struct dc_err err = {0};
     json_t *j = NULL;
@@ -39,17 +39,17 @@ static json_t *from(const char *text)
     "\"}},\"spec\":{\"nodeName\":\"" node "\"}," READY(is) "}"
 #define NODE(name, is) "{\"metadata\":{\"name\":\"" name "\"}," READY(is) "}"
 
-static json_t *crd(const struct cli_observation *s, enum dc_kube_kind kind)
+static json_t *make_crd(const struct cli_observation *s, enum dc_kube_kind kind)
 {
     json_t *made = json_deep_copy(cli_crd_manifest(s, kind));
 
-    assert_true(
-        dc_json_put(made, "status",
-                    from("{\"conditions\":[{\"type\":\"Established\",\"status\":\"True\"}]}")));
+    assert_true(dc_json_put(
+        made, "status",
+        parse_json("{\"conditions\":[{\"type\":\"Established\",\"status\":\"True\"}]}")));
     return made;
 }
 
-static json_t *lease(const char *holder, int64_t age_ms)
+static json_t *make_lease(const char *holder, int64_t age_ms)
 {
     char at[DC_RFC3339_SIZE];
 
@@ -58,7 +58,7 @@ static json_t *lease(const char *holder, int64_t age_ms)
                      "leaseDurationSeconds", 15);
 }
 
-static json_t *coded(const char *file)
+static json_t *encode_file(const char *file)
 {
     char path[128];
     unsigned char text[8192], code[16384];
@@ -72,31 +72,32 @@ static json_t *coded(const char *file)
     return json_string((const char *)code);
 }
 
-static json_t *secret(const char *cn, const struct authority *signer,
-                      const struct authority *trusted, long until_s)
+static json_t *make_secret(const char *cn, const struct authority *signer,
+                           const struct authority *trusted, long until_s)
 {
     const struct cert cert = {.cn = cn, .from_s = -86400 * 400, .until_s = until_s};
     const struct authority *const all[] = {trusted, NULL};
 
     cert_write(dir, &cert, signer, all);
-    return json_pack("{s{so so so}}", "data", "ca.crt", coded("ca.crt"), "tls.crt",
-                     coded("tls.crt"), "tls.key", coded("tls.key"));
+    return json_pack("{s{so so so}}", "data", "ca.crt", encode_file("ca.crt"), "tls.crt",
+                     encode_file("tls.crt"), "tls.key", encode_file("tls.key"));
 }
 
-static void put(struct cli_api_call *q, json_t *body)
+static void set_response(struct cli_api_call *q, json_t *body)
 {
     json_decref(q->body);
     *q = (struct cli_api_call){.answer = DC_KUBE_DONE, .body = body};
 }
 
-static void take(struct cli_api_call *q, enum dc_kube_answer answer, enum dc_err_kind kind)
+static void set_failure(struct cli_api_call *q, enum dc_kube_answer answer,
+                        enum dc_err_kind kind)
 {
     json_decref(q->body);
     *q = (struct cli_api_call){.answer = answer};
     (void)dc_fail(&q->err, kind, 0, "the server's word");
 }
 
-static void rights_put(struct cli_observation *s)
+static void add_permissions(struct cli_observation *s)
 {
     struct dc_err err = {0};
 
@@ -104,14 +105,14 @@ static void rights_put(struct cli_observation *s)
                      0);
     s->access_reviews = calloc(s->permissions.n, sizeof *s->access_reviews);
     for (size_t i = 0; i < s->permissions.n; i++)
-        put(&s->access_reviews[i],
-            json_pack("{s{sb}}", "status", "allowed", (int)s->permissions.item[i].needed));
+        set_response(&s->access_reviews[i], json_pack("{s{sb}}", "status", "allowed",
+                                                      (int)s->permissions.item[i].needed));
 }
 
-#define ALLOWED(is) from("{\"status\":{\"allowed\":" is "}}")
+#define ALLOWED(is) parse_json("{\"status\":{\"allowed\":" is "}}")
 
-/* With all that is optional. */
-static void kinds_put(struct cli_observation *s)
+/* Adds every CRD and webhook, including the optional ones. */
+static void add_kinds(struct cli_observation *s)
 {
     static json_t *manifests;
     struct dc_err err = {0};
@@ -122,49 +123,53 @@ static void kinds_put(struct cli_observation *s)
     s->crd_manifests = manifests;
     for (enum dc_kube_kind kind = 0; kind < DC_KUBE_KINDS; kind++)
         if (cli_crd_manifest(s, kind)) {
-            put(&s->crd[kind], crd(s, kind));
+            set_response(&s->crd[kind], make_crd(s, kind));
             n++;
         }
     assert_int_equal(n, json_array_size(manifests));
     for (size_t i = 0; i < CLI_OPTIONAL_CONTROLLERS; i++)
-        put(&s->controller_reviews[i], ALLOWED("true"));
-    put(&s->object[CLI_WEBHOOKS],
-        from("{\"webhooks\":[{\"clientConfig\":{\"caBundle\":\"eA==\"}}]}"));
-    take(&s->object[CLI_UPLOAD_API], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        set_response(&s->controller_reviews[i], ALLOWED("true"));
+    set_response(&s->object[CLI_WEBHOOKS],
+                 parse_json("{\"webhooks\":[{\"clientConfig\":{\"caBundle\":\"eA==\"}}]}"));
+    set_failure(&s->object[CLI_UPLOAD_API], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
 }
 
-static void begin(struct cli_observation *s)
+static void observe_healthy_cluster(struct cli_observation *s)
 {
     *s = (struct cli_observation){.ns = "decant-system",
                                   .volumes_ns = "decant-volumes",
                                   .now_ms = dc_clock_wall_ms(),
                                   .stuck_after_s = 300};
-    kinds_put(s);
-    put(&s->object[CLI_NS_SYSTEM], json_object());
-    put(&s->object[CLI_NS_VOLUMES], json_object());
-    put(&s->object[CLI_LEASE], lease("pod-1", 2000));
-    put(&s->object[CLI_DEPLOYMENT],
-        from("{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"args\":["
-             "\"--direct-driver=a.example\",\"--direct-driver\",\"b.example\"]}]}}}}"));
-    put(&s->object[CLI_SECRET_CONTROLLER],
-        secret("decant-controller", ours, ours, 86400 * 300 + 600));
-    put(&s->object[CLI_SECRET_NODE], secret("decant-node", ours, ours, 86400 * 300 + 600));
-    put(&s->object[CLI_SECRET_GATEWAY],
-        secret("decant-gateway", ours, ours, 86400 * 300 + 600));
-    put(&s->list[CLI_PODS], from("[" POD("c-1", "decant-controller", "node-1", "True") "," POD(
-                                "n-1", "decant-node", "node-1", "True") "]"));
-    put(&s->list[CLI_NODES], from("[" NODE("node-1", "True") "]"));
-    put(&s->list[CLI_CLASSES],
-        from("[{\"metadata\":{\"name\":\"fast\"},\"provisioner\":\"a.example\"},"
-             "{\"metadata\":{\"name\":\"slow\"},\"provisioner\":\"b.example\"}]"));
-    put(&s->list[CLI_DRIVERS], from("[{\"metadata\":{\"name\":\"a.example\"}},"
-                                    "{\"metadata\":{\"name\":\"b.example\"}}]"));
-    put(&s->list[CLI_CLAIMS], json_array());
-    put(&s->list[CLI_POPULATIONS], json_array());
-    rights_put(s);
+    add_kinds(s);
+    set_response(&s->object[CLI_NS_SYSTEM], json_object());
+    set_response(&s->object[CLI_NS_VOLUMES], json_object());
+    set_response(&s->object[CLI_LEASE], make_lease("pod-1", 2000));
+    set_response(
+        &s->object[CLI_DEPLOYMENT],
+        parse_json("{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"args\":["
+                   "\"--direct-driver=a.example\",\"--direct-driver\",\"b.example\"]}]}}}}"));
+    set_response(&s->object[CLI_SECRET_CONTROLLER],
+                 make_secret("decant-controller", ours, ours, 86400 * 300 + 600));
+    set_response(&s->object[CLI_SECRET_NODE],
+                 make_secret("decant-node", ours, ours, 86400 * 300 + 600));
+    set_response(&s->object[CLI_SECRET_GATEWAY],
+                 make_secret("decant-gateway", ours, ours, 86400 * 300 + 600));
+    set_response(&s->list[CLI_PODS],
+                 parse_json("[" POD("c-1", "decant-controller", "node-1", "True") "," POD(
+                     "n-1", "decant-node", "node-1", "True") "]"));
+    set_response(&s->list[CLI_NODES], parse_json("[" NODE("node-1", "True") "]"));
+    set_response(
+        &s->list[CLI_CLASSES],
+        parse_json("[{\"metadata\":{\"name\":\"fast\"},\"provisioner\":\"a.example\"},"
+                   "{\"metadata\":{\"name\":\"slow\"},\"provisioner\":\"b.example\"}]"));
+    set_response(&s->list[CLI_DRIVERS], parse_json("[{\"metadata\":{\"name\":\"a.example\"}},"
+                                                   "{\"metadata\":{\"name\":\"b.example\"}}]"));
+    set_response(&s->list[CLI_CLAIMS], json_array());
+    set_response(&s->list[CLI_POPULATIONS], json_array());
+    add_permissions(s);
 }
 
-static void end(struct cli_observation *s)
+static void free_observation(struct cli_observation *s)
 {
     for (size_t i = 0; i < DC_KUBE_KINDS; i++)
         cli_api_call_done(&s->crd[i]);
@@ -180,9 +185,9 @@ static void end(struct cli_observation *s)
     cli_permissions_done(&s->permissions);
 }
 
-/* --- What may be wrong, and what is then said --- */
+/* --- Faults, and the findings that they cause --- */
 
-static json_t *claims_of(const char *status, int64_t age_s, bool as_population)
+static json_t *make_claims(const char *status, int64_t age_s, bool as_population)
 {
     char made[DC_RFC3339_SIZE];
 
@@ -190,7 +195,7 @@ static json_t *claims_of(const char *status, int64_t age_s, bool as_population)
     if (as_population)
         return json_pack("[{s{ss ss ss s[{ss}]} so}]", "metadata", "namespace", "n", "name",
                          "c", "creationTimestamp", made, "ownerReferences", "uid", "u",
-                         "status", from(status));
+                         "status", parse_json(status));
     return json_pack("[{s{ss ss ss ss} s{s{ss}}}]", "metadata", "namespace", "n", "name", "c",
                      "uid", "u", "creationTimestamp", made, "spec", "dataSourceRef", "apiGroup",
                      DC_KUBE_GROUP);
@@ -207,8 +212,9 @@ static json_t *claims_of(const char *status, int64_t age_s, bool as_population)
 
 static void put_claim(struct cli_observation *s, const char *status, int64_t age_s)
 {
-    put(&s->list[CLI_CLAIMS], claims_of(NULL, age_s, false));
-    put(&s->list[CLI_POPULATIONS], status ? claims_of(status, age_s, true) : json_array());
+    set_response(&s->list[CLI_CLAIMS], make_claims(NULL, age_s, false));
+    set_response(&s->list[CLI_POPULATIONS],
+                 status ? make_claims(status, age_s, true) : json_array());
 }
 
 enum fault {
@@ -276,18 +282,19 @@ static void remove_field(struct cli_observation *s, enum dc_kube_kind kind, cons
 static void remove_roles(struct cli_observation *s)
 {
     for (size_t i = 0; i < CLI_OPTIONAL_CONTROLLERS; i++)
-        put(&s->controller_reviews[i], ALLOWED("false"));
+        set_response(&s->controller_reviews[i], ALLOWED("false"));
 }
 
 /* The CRD of the kind CDI has our label, and CDI's fields. */
 static void install_cdi(struct cli_observation *s)
 {
-    put(&s->crd[DC_KUBE_DATAVOLUME], from("{\"metadata\":{\"labels\":{\"operator.cdi.kubevirt."
-                                          "io/createVersion\":\"v1.66.0\"}}}"));
+    set_response(&s->crd[DC_KUBE_DATAVOLUME],
+                 parse_json("{\"metadata\":{\"labels\":{\"operator.cdi.kubevirt."
+                            "io/createVersion\":\"v1.66.0\"}}}"));
     remove_field(s, DC_KUBE_CDI, "properties.spec.properties", "workload");
 }
 
-static json_t *agent_sets(int wanted, int placed)
+static json_t *make_agent_daemonsets(int wanted, int placed)
 {
     return json_pack("[{s{ss} s{s{s{s{ss}}}} s{si si}}]", "metadata", "namespace",
                      "decant-system", "spec", "template", "metadata", "labels",
@@ -302,14 +309,14 @@ static void break_parts(struct cli_observation *s, enum fault what)
         remove_field(s, DC_KUBE_CDI, "properties.spec.properties", "workload");
         break;
     case CRD_OF_EXPORTS_MISSING:
-        take(&s->crd[DC_KUBE_VOLUMEEXPORT], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        set_failure(&s->crd[DC_KUBE_VOLUMEEXPORT], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
         break;
     case BESIDE_CDI:
         install_cdi(s);
         remove_roles(s);
-        take(&s->object[CLI_WEBHOOKS], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
-        put(&s->object[CLI_UPLOAD_API],
-            from("{\"spec\":{\"service\":{\"name\":\"cdi-api\"}}}"));
+        set_failure(&s->object[CLI_WEBHOOKS], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        set_response(&s->object[CLI_UPLOAD_API],
+                     parse_json("{\"spec\":{\"service\":{\"name\":\"cdi-api\"}}}"));
         break;
     case BESIDE_CDI_BY_MISTAKE:
         install_cdi(s);
@@ -318,31 +325,33 @@ static void break_parts(struct cli_observation *s, enum fault what)
         remove_roles(s);
         break;
     case DISABLED:
-        take(&s->crd[DC_KUBE_VOLUMEEXPORT], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
-        put(&s->object[CLI_DEPLOYMENT],
-            from("{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"args\":["
-                 "\"--direct-driver=a.example\",\"--disable-controller\",\"exports\"]}]}}}}"));
+        set_failure(&s->crd[DC_KUBE_VOLUMEEXPORT], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        set_response(
+            &s->object[CLI_DEPLOYMENT],
+            parse_json(
+                "{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"args\":["
+                "\"--direct-driver=a.example\",\"--disable-controller\",\"exports\"]}]}}}}"));
         break;
     case WEBHOOK_WITHOUT_CA:
-        put(&s->object[CLI_WEBHOOKS], from("{\"webhooks\":[{}]}"));
+        set_response(&s->object[CLI_WEBHOOKS], parse_json("{\"webhooks\":[{}]}"));
         break;
     case API_UNAVAILABLE:
-        put(&s->object[CLI_UPLOAD_API],
-            from("{\"spec\":{\"service\":{\"name\":\"decant-upload-api\"}}}"));
+        set_response(&s->object[CLI_UPLOAD_API],
+                     parse_json("{\"spec\":{\"service\":{\"name\":\"decant-upload-api\"}}}"));
         break;
     case ONLY_WORKERS:
-        put(&s->list[CLI_PODS], json_array());
-        put(&s->object[CLI_WORKER_TEMPLATE], json_object());
+        set_response(&s->list[CLI_PODS], json_array());
+        set_response(&s->object[CLI_WORKER_TEMPLATE], json_object());
         break;
     case AGENTS_SELECTED:
-        put(&s->list[CLI_NODES],
-            from("[" NODE("node-1", "True") "," NODE("node-2", "True") "]"));
-        put(&s->list[CLI_DAEMONSETS], agent_sets(1, 1));
+        set_response(&s->list[CLI_NODES],
+                     parse_json("[" NODE("node-1", "True") "," NODE("node-2", "True") "]"));
+        set_response(&s->list[CLI_DAEMONSETS], make_agent_daemonsets(1, 1));
         break;
     case AGENTS_REFUSED:
-        put(&s->list[CLI_PODS], json_array());
-        put(&s->object[CLI_WORKER_TEMPLATE], json_object());
-        put(&s->list[CLI_DAEMONSETS], agent_sets(1, 0));
+        set_response(&s->list[CLI_PODS], json_array());
+        set_response(&s->object[CLI_WORKER_TEMPLATE], json_object());
+        set_response(&s->list[CLI_DAEMONSETS], make_agent_daemonsets(1, 0));
         break;
     }
 }
@@ -351,35 +360,38 @@ static void break_api(struct cli_observation *s, enum fault what)
 {
     switch ((int)what) {
     case CRD_MISSING:
-        take(&s->crd[DC_KUBE_CLONE], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        set_failure(&s->crd[DC_KUBE_CLONE], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
         break;
     case CRD_OLD:
         remove_field(s, DC_KUBE_IMPORT, "properties.status.properties", "size");
         break;
     case CRD_UNSERVED:
-        put(&s->crd[DC_KUBE_UPLOAD], from("{\"spec\":{\"versions\":[{\"name\":\"v1\"}]}}"));
+        set_response(&s->crd[DC_KUBE_UPLOAD],
+                     parse_json("{\"spec\":{\"versions\":[{\"name\":\"v1\"}]}}"));
         break;
     case CRD_NOT_ESTABLISHED:
         (void)json_object_del(s->crd[DC_KUBE_CLONE].body, "status");
         break;
     case NS_MISSING:
-        take(&s->object[CLI_NS_VOLUMES], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        set_failure(&s->object[CLI_NS_VOLUMES], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
         break;
     case NS_GOING:
-        put(&s->object[CLI_NS_SYSTEM], from("{\"metadata\":{\"deletionTimestamp\":\"now\"}}"));
+        set_response(&s->object[CLI_NS_SYSTEM],
+                     parse_json("{\"metadata\":{\"deletionTimestamp\":\"now\"}}"));
         break;
     case RIGHT_MISSING:
-        put(&s->access_reviews[0], from("{\"status\":{\"allowed\":false}}"));
+        set_response(&s->access_reviews[0], parse_json("{\"status\":{\"allowed\":false}}"));
         break;
     case RIGHT_TOO_MUCH:
-        put(&s->access_reviews[s->permissions.n - 1], from("{\"status\":{\"allowed\":true}}"));
+        set_response(&s->access_reviews[s->permissions.n - 1],
+                     parse_json("{\"status\":{\"allowed\":true}}"));
         break;
     case RIGHTS_HIDDEN:
         for (size_t i = 0; i < s->permissions.n; i++)
-            take(&s->access_reviews[i], DC_KUBE_DENIED, DC_DENIED);
+            set_failure(&s->access_reviews[i], DC_KUBE_DENIED, DC_DENIED);
         break;
     case SERVER_SAYS_500:
-        take(&s->crd[DC_KUBE_CLONE], DC_KUBE_UNKNOWN, DC_UNAVAILABLE);
+        set_failure(&s->crd[DC_KUBE_CLONE], DC_KUBE_UNKNOWN, DC_UNAVAILABLE);
         break;
     }
 }
@@ -388,47 +400,50 @@ static void break_running(struct cli_observation *s, enum fault what)
 {
     switch ((int)what) {
     case LEASE_MISSING:
-        take(&s->object[CLI_LEASE], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        set_failure(&s->object[CLI_LEASE], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
         break;
     case LEASE_OLD:
-        put(&s->object[CLI_LEASE], lease("pod-1", 630000));
+        set_response(&s->object[CLI_LEASE], make_lease("pod-1", 630000));
         break;
     case LEASE_FREE:
-        put(&s->object[CLI_LEASE], lease("", 1000));
+        set_response(&s->object[CLI_LEASE], make_lease("", 1000));
         break;
     case POD_BROKEN:
-        put(&s->object[CLI_LEASE], lease("", 1000));
-        put(&s->list[CLI_PODS],
-            from("[{\"metadata\":{\"name\":\"c-1\",\"labels\":{\"app.kubernetes.io/name\":"
-                 "\"decant-controller\"}},\"status\":{\"phase\":\"Pending\","
-                 "\"containerStatuses\":[{"
-                 "\"state\":{\"waiting\":{\"reason\":\"ImagePullBackOff\"}}}]}}]"));
+        set_response(&s->object[CLI_LEASE], make_lease("", 1000));
+        set_response(
+            &s->list[CLI_PODS],
+            parse_json(
+                "[{\"metadata\":{\"name\":\"c-1\",\"labels\":{\"app.kubernetes.io/name\":"
+                "\"decant-controller\"}},\"status\":{\"phase\":\"Pending\","
+                "\"containerStatuses\":[{"
+                "\"state\":{\"waiting\":{\"reason\":\"ImagePullBackOff\"}}}]}}]"));
         break;
     case NO_PODS:
-        put(&s->object[CLI_LEASE], lease("", 1000));
-        put(&s->list[CLI_PODS], json_array());
+        set_response(&s->object[CLI_LEASE], make_lease("", 1000));
+        set_response(&s->list[CLI_PODS], json_array());
         break;
     case GATEWAY_BROKEN:
     case ONE_GATEWAY_BROKEN:
         json_array_append_new(s->list[CLI_PODS].body,
-                              from(POD("g-1", "decant-gateway", "node-1", "False")));
+                              parse_json(POD("g-1", "decant-gateway", "node-1", "False")));
         if (what == ONE_GATEWAY_BROKEN)
             json_array_append_new(s->list[CLI_PODS].body,
-                                  from(POD("g-2", "decant-gateway", "node-1", "True")));
+                                  parse_json(POD("g-2", "decant-gateway", "node-1", "True")));
         break;
     case AGENT_MISSING:
-        put(&s->list[CLI_NODES],
-            from("[" NODE("node-1", "True") "," NODE("node-2", "True") "]"));
+        set_response(&s->list[CLI_NODES],
+                     parse_json("[" NODE("node-1", "True") "," NODE("node-2", "True") "]"));
         break;
     case AGENT_BROKEN:
-        put(&s->list[CLI_PODS], from("[" POD("n-1", "decant-node", "node-1", "False") "]"));
+        set_response(&s->list[CLI_PODS],
+                     parse_json("[" POD("n-1", "decant-node", "node-1", "False") "]"));
         break;
     case NODE_DOWN:
-        put(&s->list[CLI_NODES],
-            from("[" NODE("node-1", "True") "," NODE("node-2", "Unknown") "]"));
+        set_response(&s->list[CLI_NODES],
+                     parse_json("[" NODE("node-1", "True") "," NODE("node-2", "Unknown") "]"));
         break;
     case NODES_HIDDEN:
-        take(&s->list[CLI_NODES], DC_KUBE_DENIED, DC_DENIED);
+        set_failure(&s->list[CLI_NODES], DC_KUBE_DENIED, DC_DENIED);
         break;
     }
 }
@@ -437,23 +452,27 @@ static void break_tls(struct cli_observation *s, enum fault what)
 {
     switch ((int)what) {
     case SECRET_MISSING:
-        take(&s->object[CLI_SECRET_NODE], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        set_failure(&s->object[CLI_SECRET_NODE], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
         break;
     case SECRET_SHORT:
-        put(&s->object[CLI_SECRET_NODE], from("{\"data\":{\"ca.crt\":\"\",\"tls.crt\":\"\"}}"));
+        set_response(&s->object[CLI_SECRET_NODE],
+                     parse_json("{\"data\":{\"ca.crt\":\"\",\"tls.crt\":\"\"}}"));
         break;
     case SECRET_NO_CERT:
-        put(&s->object[CLI_SECRET_NODE],
-            from("{\"data\":{\"ca.crt\":\"\",\"tls.crt\":\"eA==\",\"tls.key\":\"\"}}"));
+        set_response(
+            &s->object[CLI_SECRET_NODE],
+            parse_json("{\"data\":{\"ca.crt\":\"\",\"tls.crt\":\"eA==\",\"tls.key\":\"\"}}"));
         break;
     case CERT_OVER:
-        put(&s->object[CLI_SECRET_NODE], secret("decant-node", ours, ours, -60));
+        set_response(&s->object[CLI_SECRET_NODE], make_secret("decant-node", ours, ours, -60));
         break;
     case CERT_SOON:
-        put(&s->object[CLI_SECRET_NODE], secret("decant-node", ours, ours, 86400 * 5 + 60));
+        set_response(&s->object[CLI_SECRET_NODE],
+                     make_secret("decant-node", ours, ours, 86400 * 5 + 60));
         break;
     case CERT_FOREIGN:
-        put(&s->object[CLI_SECRET_NODE], secret("decant-node", other, other, 86400 * 300));
+        set_response(&s->object[CLI_SECRET_NODE],
+                     make_secret("decant-node", other, other, 86400 * 300));
         break;
     }
 }
@@ -462,18 +481,19 @@ static void break_storage(struct cli_observation *s, enum fault what)
 {
     switch ((int)what) {
     case NO_CSIDRIVER:
-        put(&s->list[CLI_DRIVERS], from("[{\"metadata\":{\"name\":\"a.example\"}}]"));
+        set_response(&s->list[CLI_DRIVERS],
+                     parse_json("[{\"metadata\":{\"name\":\"a.example\"}}]"));
         break;
     case NOT_DIRECT:
-        put(&s->object[CLI_DEPLOYMENT],
-            from("{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"args\":["
-                 "\"--direct-driver=a.example\",\"b.example\"]}]}}}}"));
+        set_response(&s->object[CLI_DEPLOYMENT],
+                     parse_json("{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"args\":["
+                                "\"--direct-driver=a.example\",\"b.example\"]}]}}}}"));
         break;
     case NO_CLASS:
-        put(&s->list[CLI_CLASSES], json_array());
+        set_response(&s->list[CLI_CLASSES], json_array());
         break;
     case NO_DEPLOYMENT:
-        take(&s->object[CLI_DEPLOYMENT], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        set_failure(&s->object[CLI_DEPLOYMENT], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
         break;
     case CLAIM_WAITS:
         put_claim(s, IS_WAITING, 930);
@@ -499,7 +519,7 @@ static void break_storage(struct cli_observation *s, enum fault what)
 static const struct {
     enum fault fault;
     enum cli_level level;
-    size_t wrong; /* findings in all */
+    size_t wrong; /* The total number of findings at the level CLI_WRONG. */
     const char *topic, *says;
 } cases[] = {
     {NOTHING, CLI_OK, 0, "controller", "pod-1 leads"},
@@ -591,8 +611,8 @@ static void check_all(const struct cli_observation *s, struct cli_findings *f)
     cli_check_claims(s, f);
 }
 
-static bool found(const struct cli_findings *f, enum cli_level level, const char *topic,
-                  const char *says)
+static bool has_finding(const struct cli_findings *f, enum cli_level level, const char *topic,
+                        const char *says)
 {
     for (size_t i = 0; i < f->n; i++)
         if (f->item[i].level == level && strcmp(f->item[i].topic, topic) == 0 &&
@@ -602,7 +622,7 @@ static bool found(const struct cli_findings *f, enum cli_level level, const char
     return false;
 }
 
-static void each_fault_is_told(void **state)
+static void each_fault_of_an_installation_is_reported(void **state)
 {
     static struct cli_findings f;
     bool tried[FAULTS] = {false};
@@ -612,7 +632,7 @@ static void each_fault_is_told(void **state)
         dc_autobuf struct dc_buf page = DC_BUF(1 << 20);
         struct cli_observation s;
 
-        begin(&s);
+        observe_healthy_cluster(&s);
         break_api(&s, cases[i].fault);
         break_parts(&s, cases[i].fault);
         break_running(&s, cases[i].fault);
@@ -621,13 +641,13 @@ static void each_fault_is_told(void **state)
         f = (struct cli_findings){0};
         check_all(&s, &f);
         cli_findings_text(&f, 0, &page);
-        if (!found(&f, cases[i].level, cases[i].topic, cases[i].says) ||
+        if (!has_finding(&f, cases[i].level, cases[i].topic, cases[i].says) ||
             cli_findings_count(&f, CLI_WRONG) != cases[i].wrong)
             fail_msg("%s: expected \"%s\" and %zu wrong in\n%s", cases[i].topic, cases[i].says,
                      cases[i].wrong, page.data);
         tried[cases[i].fault] = true;
         cli_findings_done(&f);
-        end(&s);
+        free_observation(&s);
     }
     for (size_t i = 0; i < FAULTS; i++)
         assert_true(tried[i]);
@@ -655,8 +675,8 @@ static void kept_volumes_are_listed_with_a_command(void **state)
         assert_int_equal(json_array_append_new(volumes, make_released_volume("ours", "work")),
                          0);
     cli_check_kept_volumes(&s, &f);
-    assert_true(found(&f, CLI_NOTE, "volumes", "kubectl patch pv ours -p"));
-    assert_true(found(&f, CLI_NOTE, "volumes", "30 PVs are kept"));
+    assert_true(has_finding(&f, CLI_NOTE, "volumes", "kubectl patch pv ours -p"));
+    assert_true(has_finding(&f, CLI_NOTE, "volumes", "30 PVs are kept"));
     assert_int_equal(cli_findings_count(&f, CLI_NOTE), 11);
     cli_findings_done(&f);
 }
@@ -691,8 +711,8 @@ static void a_retain_policy_that_decant_has_set_is_reported(void **state)
         assert_int_equal(json_array_append_new(volumes, changed), 0);
     }
     cli_check_kept_volumes(&s, &f);
-    assert_true(found(&f, CLI_NOTE, "volumes", "PV live of PVC shop/data is in use"));
-    assert_true(found(&f, CLI_NOTE, "volumes", "kubectl patch pv live -p"));
+    assert_true(has_finding(&f, CLI_NOTE, "volumes", "PV live of PVC shop/data is in use"));
+    assert_true(has_finding(&f, CLI_NOTE, "volumes", "kubectl patch pv live -p"));
     assert_int_equal(cli_findings_count(&f, CLI_NOTE), 1);
     cli_findings_done(&f);
 }
@@ -703,11 +723,11 @@ static void a_retain_policy_that_decant_has_set_is_reported(void **state)
     "\",\"containers\":[{\"args\":[\"" option                 \
     "\"],\"ports\":[{\"name\":\"http\",\"containerPort\":9808}]}]}," READY(is) "}"
 
-static void confinement_is_told(void **state)
+static void agents_are_grouped_by_their_sandbox(void **state)
 {
     static const struct {
         const char *pod,
-            *answer; /* answer NULL: it is denied, if it is asked; "": it has no such page */
+            *answer; /* NULL if the request is denied, and "" if the agent lacks the page. */
         int64_t port;
     } agents[] = {
         {POD("c-1", "decant-controller", "a", "True"), NULL, 0},
@@ -725,18 +745,18 @@ static void confinement_is_told(void **state)
     struct cli_findings f = {0};
 
     (void)state;
-    put(&s.list[CLI_PODS], json_array());
+    set_response(&s.list[CLI_PODS], json_array());
     for (size_t i = 0; i < DC_LEN(agents); i++) {
-        json_t *pod = from(agents[i].pod);
+        json_t *pod = parse_json(agents[i].pod);
 
         assert_int_equal(cli_sandboxing_port(pod), agents[i].port);
         assert_int_equal(json_array_append_new(s.list[CLI_PODS].body, pod), 0);
         if (agents[i].answer && !agents[i].answer[0])
-            take(&answers[i], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+            set_failure(&answers[i], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
         else if (agents[i].answer)
-            put(&answers[i], from(agents[i].answer));
+            set_response(&answers[i], parse_json(agents[i].answer));
         else if (agents[i].port != 0)
-            take(&answers[i], DC_KUBE_DENIED, DC_DENIED);
+            set_failure(&answers[i], DC_KUBE_DENIED, DC_DENIED);
     }
     cli_check_sandboxing(&s, &f);
     assert_int_equal(f.n, 4);
@@ -780,10 +800,10 @@ static int drop_dir(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_fault_is_told),
+        cmocka_unit_test(each_fault_of_an_installation_is_reported),
         cmocka_unit_test(kept_volumes_are_listed_with_a_command),
         cmocka_unit_test(a_retain_policy_that_decant_has_set_is_reported),
-        cmocka_unit_test(confinement_is_told),
+        cmocka_unit_test(agents_are_grouped_by_their_sandbox),
     };
 
     return cmocka_run_group_tests(tests, make_dir, drop_dir);

@@ -33,7 +33,7 @@ static json_t *make_export(const char *links)
     "\"formats\":[{\"format\":\"raw\",\"url\":\"" url "\"}]}],"         \
     "\"manifests\":[{\"type\":\"all\",\"url\":\"" url "/all\"}]}"
 
-static void urls(void **state)
+static void the_external_url_is_preferred(void **state)
 {
     json_t *both = make_export(
         LINK("internal", "a", "https://in") "," LINK("external", "b", "https://out"));
@@ -54,7 +54,7 @@ static void urls(void **state)
     json_decref(none);
 }
 
-static void formats(void **state)
+static void the_format_follows_the_file_extension(void **state)
 {
     static const char *const cases[][3] = {
         {"d.qcow2", "qcow2", ""},     {"D.IMG.GZ", "gzip", ""},
@@ -79,13 +79,13 @@ static void formats(void **state)
 
 /* --- The file --- */
 
-static bool go_on(void *arg, uint64_t done)
+static bool ignore_progress(void *arg, uint64_t done)
 {
     (void)arg, (void)done;
     return true;
 }
 
-static void target(void **state)
+static void the_file_resumes_stays_sparse_and_is_never_overwritten(void **state)
 {
     static const char zeros[1 << 20];
     char dir[FIXTURE_DIR], path[96], part[112], digest[DC_DIGEST_TEXT];
@@ -100,7 +100,7 @@ static void target(void **state)
     assert_int_equal(cli_target_open(path, &t, &err), 0);
     assert_int_equal(cli_target_write(&t, "abc", 3, &err), 0);
     cli_target_close(&t);
-    /* Another run goes on, and what is zero takes no space. */
+    /* A second run resumes the file, and zeros take no space. */
     assert_int_equal(cli_target_open(path, &t, &err), 0);
     assert_int_equal(t.size, 3);
     assert_int_equal(cli_target_write(&t, zeros, sizeof zeros, &err), 0);
@@ -109,14 +109,14 @@ static void target(void **state)
     assert_true(st.st_blocks * 512 < (int)sizeof zeros);
     assert_int_equal(cli_target_reset(&t, &err), 0);
     assert_int_equal(cli_target_write(&t, "abc", 3, &err), 0);
-    assert_int_equal(cli_target_digest(&t, go_on, NULL, digest, &err), 0);
+    assert_int_equal(cli_target_digest(&t, ignore_progress, NULL, digest, &err), 0);
     /* FIPS 180-2, appendix B.1. */
     assert_string_equal(
         digest, "sha256:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
     assert_int_equal(cli_target_finish(&t, &err), 0);
     cli_target_close(&t);
     assert_int_equal(access(part, F_OK), -1);
-    /* It is never written over. */
+    /* A finished file is never overwritten. */
     assert_int_equal(cli_target_open(path, &t, &err), -1);
     assert_int_equal(err.kind, DC_EXISTS);
     cli_target_close(&t);
@@ -171,9 +171,11 @@ static void keeps_file_created_meanwhile(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(urls), cmocka_unit_test(formats),
-                                       cmocka_unit_test(target),
-                                       cmocka_unit_test(keeps_file_created_meanwhile)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_external_url_is_preferred),
+        cmocka_unit_test(the_format_follows_the_file_extension),
+        cmocka_unit_test(the_file_resumes_stays_sparse_and_is_never_overwritten),
+        cmocka_unit_test(keeps_file_created_meanwhile)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

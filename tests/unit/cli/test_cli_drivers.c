@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_plugins.c, cli/doctor/check_storage.c, cli/common/find_installation.c: who fills which class, and where Decant is. */
+/* test_cli_drivers.c - decant doctor's checks of storage drivers, and finding Decant. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +17,7 @@
 #include "kube/yaml_parse.h"
 #include "runtime/storage/traits.h"
 
-static json_t *from(const char *text)
+static json_t *parse_json(const char *text)
 {
     struct dc_err err = {0};
     json_t *j = NULL;
@@ -39,7 +39,7 @@ static json_t *from(const char *text)
 #define DEPLOYMENT                                                   \
     "{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"args\":[" \
     "\"--direct-driver=a.example\",\"b.example\"]}]}}}}"
-/* Of a.example; b.example is run by something else than a DaemonSet. */
+/* Both drivers are registered, but only a.example runs as a DaemonSet. */
 #define CSINODE                                                             \
     "{\"metadata\":{\"name\":\"node-1\"},\"spec\":{\"drivers\":[{\"name\":" \
     "\"a.example\"},{\"name\":\"b.example\"}]}}"
@@ -60,7 +60,7 @@ static json_t *from(const char *text)
     "[{\"metadata\":{\"namespace\":\"n\",\"name\":\"c\"},\"status\":{\"node\":\"node-1\"," \
     "\"error\":{\"reason\":\"Busy\",\"message\":\"words on " driver " and more\"}}}]"
 
-/* NULL: as it is in a cluster that is well. */
+/* A NULL list is that of a healthy cluster. */
 static const struct {
     enum dc_kube_answer template;
     const char *csinodes, *pods, *populations;
@@ -93,12 +93,12 @@ static const struct {
      "node plugins of 2 CSI drivers are running"},
 };
 
-static void list(struct cli_observation *s, enum cli_listed which, const char *text)
+static void set_list(struct cli_observation *s, enum cli_listed which, const char *text)
 {
-    s->list[which] = (struct cli_api_call){.answer = DC_KUBE_DONE, .body = from(text)};
+    s->list[which] = (struct cli_api_call){.answer = DC_KUBE_DONE, .body = parse_json(text)};
 }
 
-static bool found(const struct cli_findings *f, enum cli_level level, const char *says)
+static bool has_finding(const struct cli_findings *f, enum cli_level level, const char *says)
 {
     for (size_t i = 0; i < f->n; i++)
         if (f->item[i].level == level && strstr(f->item[i].text, says))
@@ -106,26 +106,27 @@ static bool found(const struct cli_findings *f, enum cli_level level, const char
     return false;
 }
 
-static void drivers_are_judged(void **state)
+static void classes_and_node_plugins_are_checked(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct cli_observation s = {.ns = "decant-system"};
         dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
 
-        s.object[CLI_DEPLOYMENT].body = from(DEPLOYMENT);
+        s.object[CLI_DEPLOYMENT].body = parse_json(DEPLOYMENT);
         s.object[CLI_WORKER_TEMPLATE].answer = cases[i].template;
         s.object[CLI_WORKER_TEMPLATE].body = json_object();
-        list(&s, CLI_NODES, "[" NODE "]");
-        list(&s, CLI_CLASSES, CLASSES);
-        list(&s, CLI_DRIVERS, DRIVERS);
-        list(&s, CLI_DAEMONSETS, "[" PLUGIN "]");
-        list(&s, CLI_CSINODES, cases[i].csinodes ? cases[i].csinodes : "[" CSINODE "]");
-        list(&s, CLI_PLUGIN_PODS, cases[i].pods ? cases[i].pods : "[" PLUGIN_POD("True") "]");
-        list(&s, CLI_POPULATIONS, cases[i].populations ? cases[i].populations : "[]");
+        set_list(&s, CLI_NODES, "[" NODE "]");
+        set_list(&s, CLI_CLASSES, CLASSES);
+        set_list(&s, CLI_DRIVERS, DRIVERS);
+        set_list(&s, CLI_DAEMONSETS, "[" PLUGIN "]");
+        set_list(&s, CLI_CSINODES, cases[i].csinodes ? cases[i].csinodes : "[" CSINODE "]");
+        set_list(&s, CLI_PLUGIN_PODS,
+                 cases[i].pods ? cases[i].pods : "[" PLUGIN_POD("True") "]");
+        set_list(&s, CLI_POPULATIONS, cases[i].populations ? cases[i].populations : "[]");
         cli_check_drivers(&s, f);
         cli_check_plugins(&s, f);
-        if (!found(f, cases[i].level, cases[i].says) ||
+        if (!has_finding(f, cases[i].level, cases[i].says) ||
             cli_findings_count(f, CLI_WRONG) != cases[i].wrong)
             fail_msg("case %zu: not \"%s\" and %zu wrong", i, cases[i].says, cases[i].wrong);
         cli_findings_done(f);
@@ -136,7 +137,7 @@ static void drivers_are_judged(void **state)
     }
 }
 
-/* Agents call some drivers that nobody has listed, unless they are told not to. */
+/* Known drivers use direct mode without being listed, unless --listed-drivers-only is set. */
 static void known_drivers_are_direct(void **state)
 {
     static const struct {
@@ -154,11 +155,11 @@ static void known_drivers_are_direct(void **state)
 
         s.object[CLI_DEPLOYMENT].body =
             json_pack("{s{s{s{s[{so}]}}}}", "spec", "template", "spec", "containers", "args",
-                      from(options[i].args));
+                      parse_json(options[i].args));
         s.object[CLI_WORKER_TEMPLATE].body = json_object();
-        list(&s, CLI_CLASSES,
-             "[{\"metadata\":{\"name\":\"fast\"},\"provisioner\":\"ebs.csi.aws.com\"}]");
-        list(&s, CLI_DRIVERS, "[{\"metadata\":{\"name\":\"ebs.csi.aws.com\"}}]");
+        set_list(&s, CLI_CLASSES,
+                 "[{\"metadata\":{\"name\":\"fast\"},\"provisioner\":\"ebs.csi.aws.com\"}]");
+        set_list(&s, CLI_DRIVERS, "[{\"metadata\":{\"name\":\"ebs.csi.aws.com\"}}]");
         cli_check_drivers(&s, f);
         assert_int_equal(f->n, 2); /* The second one is about zeroing. */
         assert_string_equal(f->item[0].text, options[i].says);
@@ -170,17 +171,17 @@ static void known_drivers_are_direct(void **state)
     }
 }
 
-static void misspelt_settings_are_named(void **state)
+static void misspelt_annotations_are_reported(void **state)
 {
     struct cli_observation s = {.ns = "decant-system"};
     dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
 
     (void)state;
-    list(&s, CLI_CLASSES,
-         "[{\"metadata\":{\"name\":\"fast\",\"annotations\":{"
-         "\"populator.cdi.kubevirt.io/fill-mode\":\"workers\","
-         "\"populator.cdi.kubevirt.io/reads-as-zeros\":\"True\"}}}]");
-    list(&s, CLI_DRIVERS, "[]");
+    set_list(&s, CLI_CLASSES,
+             "[{\"metadata\":{\"name\":\"fast\",\"annotations\":{"
+             "\"populator.cdi.kubevirt.io/fill-mode\":\"workers\","
+             "\"populator.cdi.kubevirt.io/reads-as-zeros\":\"True\"}}}]");
+    set_list(&s, CLI_DRIVERS, "[]");
     cli_check_drivers(&s, f);
     assert_non_null(strstr(f->item[0].text, "is \"workers\"; expected direct or worker"));
     assert_null(strstr(f->item[1].text, "reads-as-zeros"));
@@ -189,21 +190,22 @@ static void misspelt_settings_are_named(void **state)
         cli_api_call_done(&s.list[k]);
 }
 
-static void exemption_is_recommended_until_somebody_decides(void **state)
+static void skipping_zeros_is_recommended_unless_the_class_is_annotated(void **state)
 {
     struct cli_observation s = {.ns = "decant-system"};
     dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
     unsigned recommended = 0;
 
     (void)state;
-    list(&s, CLI_CLASSES,
-         "[{\"provisioner\":\"ebs.csi.aws.com\",\"metadata\":{\"name\":\"gp3\"}},"
-         "{\"provisioner\":\"topolvm.io\",\"metadata\":{\"name\":\"lvm\"}},"
-         "{\"provisioner\":\"ebs.csi.aws.com\",\"metadata\":{\"name\":\"io2\",\"annotations\":{"
-         "\"populator.cdi.kubevirt.io/zero-beyond-image\":\"true\"}}}]");
-    list(&s, CLI_DRIVERS,
-         "[{\"metadata\":{\"name\":\"ebs.csi.aws.com\"}},"
-         "{\"metadata\":{\"name\":\"topolvm.io\"}}]");
+    set_list(
+        &s, CLI_CLASSES,
+        "[{\"provisioner\":\"ebs.csi.aws.com\",\"metadata\":{\"name\":\"gp3\"}},"
+        "{\"provisioner\":\"topolvm.io\",\"metadata\":{\"name\":\"lvm\"}},"
+        "{\"provisioner\":\"ebs.csi.aws.com\",\"metadata\":{\"name\":\"io2\",\"annotations\":{"
+        "\"populator.cdi.kubevirt.io/zero-beyond-image\":\"true\"}}}]");
+    set_list(&s, CLI_DRIVERS,
+             "[{\"metadata\":{\"name\":\"ebs.csi.aws.com\"}},"
+             "{\"metadata\":{\"name\":\"topolvm.io\"}}]");
     cli_check_drivers(&s, f);
     for (size_t i = 0; i < f->n; i++)
         recommended += strstr(f->item[i].text, "zeroed") != NULL;
@@ -223,11 +225,11 @@ static void exemption_is_recommended_until_somebody_decides(void **state)
 #define RESTART \
     "device_ownership_from_security_context = true on each node and restart the runtime"
 
-static void devices_need_the_runtimes_option(void **state)
+static void block_volumes_without_root_need_a_runtime_option(void **state)
 {
     static const struct {
         const char *claims, *daemonsets, *worker, *nodes;
-        const char *says, *advice; /* advice NULL: all is well */
+        const char *says, *advice; /* `advice` is NULL if there is no problem. */
     } rows[] = {
         {DISK("Filesystem", "DataVolume"), "[]", "{}", "[]", "no VM", NULL},
         {DISK("Block", "StatefulSet"), "[" PLUGIN "]", "{\"runAsUser\":0}", "[]", "no VM",
@@ -250,14 +252,14 @@ static void devices_need_the_runtimes_option(void **state)
         struct cli_observation s = {.ns = "decant-system"};
         dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
 
-        s.object[CLI_WORKER_TEMPLATE].body = json_pack("{s{s{so}}}", "template", "spec",
-                                                       "securityContext", from(rows[i].worker));
-        list(&s, CLI_CLAIMS, rows[i].claims);
-        list(&s, CLI_DAEMONSETS, rows[i].daemonsets);
-        list(&s, CLI_NODES, rows[i].nodes);
+        s.object[CLI_WORKER_TEMPLATE].body = json_pack(
+            "{s{s{so}}}", "template", "spec", "securityContext", parse_json(rows[i].worker));
+        set_list(&s, CLI_CLAIMS, rows[i].claims);
+        set_list(&s, CLI_DAEMONSETS, rows[i].daemonsets);
+        set_list(&s, CLI_NODES, rows[i].nodes);
         cli_check_devices(&s, f);
         assert_int_equal(f->n, 1);
-        if (!found(f, rows[i].advice ? CLI_NOTE : CLI_OK, rows[i].says))
+        if (!has_finding(f, rows[i].advice ? CLI_NOTE : CLI_OK, rows[i].says))
             fail_msg("row %zu: %s", i, f->item[0].text);
         if (rows[i].advice)
             assert_string_equal(f->item[0].advice, rows[i].advice);
@@ -268,15 +270,15 @@ static void devices_need_the_runtimes_option(void **state)
     }
 }
 
-/* What Helm has installed is not to be installed beside it in another way. */
-static void advice_is_for_the_installer(void **state)
+/* Applying a kustomization would install a second copy beside the Helm release. */
+static void a_helm_installation_gets_no_kustomize_advice(void **state)
 {
     struct cli_observation s = {.ns = "release", .volumes_ns = "hidden"};
     dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
 
     (void)state;
-    s.object[CLI_DEPLOYMENT].body =
-        from("{\"metadata\":{\"annotations\":{\"meta.helm.sh/release-name\":\"decant\"}}}");
+    s.object[CLI_DEPLOYMENT].body = parse_json(
+        "{\"metadata\":{\"annotations\":{\"meta.helm.sh/release-name\":\"decant\"}}}");
     for (size_t i = 0; i < CLI_DEPLOYMENT; i++)
         s.object[i].answer = DC_KUBE_NOT_FOUND;
     for (size_t i = 0; i < DC_KUBE_KINDS; i++)
@@ -296,7 +298,7 @@ static void advice_is_for_the_installer(void **state)
 
 /* --- Installations --- */
 
-static json_t *lease(int64_t age_ms)
+static json_t *make_lease(int64_t age_ms)
 {
     char at[DC_RFC3339_SIZE];
 
@@ -309,7 +311,7 @@ static json_t *lease(int64_t age_ms)
     "{\"metadata\":{\"namespace\":\"" ns \
     "\",\"labels\":{\"app.kubernetes.io/name\":\"" program "\"}}}"
 
-/* NULL: not to be seen; a Lease that is renewed is in `led`. */
+/* A NULL list cannot be read. `led` is the namespace with a current Lease, or NULL. */
 static const struct {
     const char *deployments, *pods, *led, *found;
     bool unsure;
@@ -329,13 +331,13 @@ static void installations_are_found(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(places); i++) {
         dc_autojson json_t *deployments =
-            places[i].deployments ? from(places[i].deployments) : NULL;
-        dc_autojson json_t *pods = from(places[i].pods), *leases = json_array();
+            places[i].deployments ? parse_json(places[i].deployments) : NULL;
+        dc_autojson json_t *pods = parse_json(places[i].pods), *leases = json_array();
         struct cli_installs found;
 
-        for (int old = 0; old <= 1;
-             old++) { /* one that nobody renews is what an uninstalled one left */
-            json_t *l = lease(old ? 600000 : 0);
+        /* An uninstalled Decant leaves an expired Lease behind. */
+        for (int old = 0; old <= 1; old++) {
+            json_t *l = make_lease(old ? 600000 : 0);
 
             (void)json_object_set_new(
                 l, "metadata",
@@ -379,8 +381,8 @@ static void traits_are_validated_and_attributed(void **state)
     (void)state;
     cli_check_trait_annotations("StorageClass", class, f);
     assert_int_equal(f->n, 2);
-    assert_true(found(f, CLI_NOTE, "is \"many\"; expected a number"));
-    assert_true(found(f, CLI_NOTE, "is \"yes\"; expected true or false"));
+    assert_true(has_finding(f, CLI_NOTE, "is \"many\"; expected a number"));
+    assert_true(has_finding(f, CLI_NOTE, "is \"yes\"; expected true or false"));
     cli_findings_done(f);
     expect_trait(class, "max-snapshots", "3", "DefaultGlobalMaxSnapshotsPerBlockVolume");
     expect_trait(class, "block-access-modes", "RWO,ROX", DC_ANNOTATION_ACCESS_MODES);
@@ -391,12 +393,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(traits_are_validated_and_attributed),
-        cmocka_unit_test(drivers_are_judged),
+        cmocka_unit_test(classes_and_node_plugins_are_checked),
         cmocka_unit_test(known_drivers_are_direct),
-        cmocka_unit_test(misspelt_settings_are_named),
-        cmocka_unit_test(exemption_is_recommended_until_somebody_decides),
-        cmocka_unit_test(devices_need_the_runtimes_option),
-        cmocka_unit_test(advice_is_for_the_installer),
+        cmocka_unit_test(misspelt_annotations_are_reported),
+        cmocka_unit_test(skipping_zeros_is_recommended_unless_the_class_is_annotated),
+        cmocka_unit_test(block_volumes_without_root_need_a_runtime_option),
+        cmocka_unit_test(a_helm_installation_gets_no_kustomize_advice),
         cmocka_unit_test(installations_are_found),
     };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/doctor/findings.c: how findings are told. */
+/* test_cli_finding.c - how the findings of decant doctor are printed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 
 #include "cli/doctor/check.h"
 
-static void as_text_and_json(void **state)
+static void findings_are_printed_as_safe_text_and_as_json(void **state)
 {
     static struct cli_findings f;
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16), narrow = DC_BUF(1 << 16);
@@ -33,7 +33,7 @@ static void as_text_and_json(void **state)
     cli_findings_done(&f);
 }
 
-static void too_many(void **state)
+static void findings_beyond_the_limit_are_counted(void **state)
 {
     static struct cli_findings f;
     dc_autobuf struct dc_buf page = DC_BUF(1 << 20);
@@ -49,8 +49,8 @@ static void too_many(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(as_text_and_json),
-        cmocka_unit_test(too_many),
+        cmocka_unit_test(findings_are_printed_as_safe_text_and_as_json),
+        cmocka_unit_test(findings_beyond_the_limit_are_counted),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/image_list.c: from DataImportCrons to a table. */
+/* test_cli_images.c - the output of decant images. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -24,7 +24,7 @@ static const char crons[] =
     "{\"metadata\":{\"namespace\":\"os\",\"name\":\"e\"},\"spec\":{\"managedDataSource\":"
     "\"new\"}}]";
 
-static void table(void **state)
+static void the_table_shows_each_image_and_its_state(void **state)
 {
     dc_autojson json_t *all = json_loads(crons, 0, NULL);
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
@@ -42,8 +42,8 @@ static void table(void **state)
     assert_non_null(strstr(wide.data, "\nos         debian "));
 }
 
-/* Those that a DataImportCron manages are in its row. */
-static void by_hand(void **state)
+/* A managed DataSource is shown in its DataImportCron's row instead. */
+static void only_unmanaged_datasources_get_their_own_row(void **state)
 {
     dc_autojson json_t *all = json_loads(crons, 0, NULL);
     dc_autojson json_t *datasources = json_loads(
@@ -66,7 +66,7 @@ static void by_hand(void **state)
                                    "    gone\n");
 }
 
-static void as_json(void **state)
+static void json_has_ages_in_seconds_or_null(void **state)
 {
     dc_autojson json_t *all = json_loads(crons, 0, NULL);
     dc_autojson json_t *made = cli_images_json(all, NOW_MS);
@@ -81,8 +81,10 @@ static void as_json(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(table), cmocka_unit_test(by_hand),
-                                       cmocka_unit_test(as_json)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_table_shows_each_image_and_its_state),
+        cmocka_unit_test(only_unmanaged_datasources_get_their_own_row),
+        cmocka_unit_test(json_has_ages_in_seconds_or_null)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -54,7 +54,7 @@ static void list_problems(struct scene *scene)
         cli_api_call_done(&s.list[i]);
 }
 
-static void problems_are_found(void **state)
+static void broken_node_plugins_and_snapshot_controllers_are_reported(void **state)
 {
     static const struct scene_row rows[] = {
         {"", ""},
@@ -79,7 +79,8 @@ static void problems_are_found(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(problems_are_found)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(broken_node_plugins_and_snapshot_controllers_are_reported)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_rights.c: the roles of deploy/rbac as questions about accounts. */
+/* test_cli_permissions.c - the permissions that decant doctor checks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,12 +12,12 @@
 #include "base/num.h"
 #include "cli/doctor/check.h"
 
-static bool is(const char *a, const char *b)
+static bool are_equal(const char *a, const char *b)
 {
     return (!a && !b) || (a && b && strcmp(a, b) == 0);
 }
 
-static void the_manifests_rights(void **state)
+static void permissions_are_read_from_the_rbac_manifests(void **state)
 {
     static const struct cli_permission wanted[] = {
         {"decant-controller", NULL, "", "persistentvolumes", NULL, "patch", true},
@@ -36,7 +36,8 @@ static void the_manifests_rights(void **state)
 
     (void)state;
     assert_int_equal(cli_permissions_read("system", "volumes", NULL, &rights, &err), 0);
-    assert_true(rights.n > 40 && rights.n < CLI_PERMISSIONS_MAX); /* none was cut off */
+    assert_true(rights.n > 40 &&
+                rights.n < CLI_PERMISSIONS_MAX); /* The list is not truncated. */
     for (size_t i = 0; i < DC_LEN(wanted); i++) {
         const struct cli_permission *w = &wanted[i];
         size_t n = 0;
@@ -44,8 +45,9 @@ static void the_manifests_rights(void **state)
         for (size_t k = 0; k < rights.n; k++) {
             const struct cli_permission *r = &rights.item[k];
 
-            n += is(r->account, w->account) && is(r->ns, w->ns) && is(r->group, w->group) &&
-                 is(r->resource, w->resource) && is(r->name, w->name) && is(r->verb, w->verb) &&
+            n += are_equal(r->account, w->account) && are_equal(r->ns, w->ns) &&
+                 are_equal(r->group, w->group) && are_equal(r->resource, w->resource) &&
+                 are_equal(r->name, w->name) && are_equal(r->verb, w->verb) &&
                  r->needed == w->needed;
         }
         if (n != 1)
@@ -55,7 +57,7 @@ static void the_manifests_rights(void **state)
         const struct cli_permission *r = &rights.item[k];
 
         assert_true(r->account[0] && r->group && r->resource && r->resource[0] && r->verb);
-        assert_true(!r->ns || is(r->ns, "system") || is(r->ns, "volumes"));
+        assert_true(!r->ns || are_equal(r->ns, "system") || are_equal(r->ns, "volumes"));
     }
     cli_permissions_done(&rights);
 }
@@ -78,7 +80,7 @@ static void unused_roles_are_not_required(void **state)
     cli_permissions_done(&rights);
 }
 
-static void a_review(void **state)
+static void an_access_review_specifies_account_and_resource(void **state)
 {
     const struct cli_permission right = {.account = "decant-controller",
                                          .group = "storage.k8s.io",
@@ -111,9 +113,10 @@ static void a_review(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_manifests_rights),
-                                       cmocka_unit_test(unused_roles_are_not_required),
-                                       cmocka_unit_test(a_review)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(permissions_are_read_from_the_rbac_manifests),
+        cmocka_unit_test(unused_roles_are_not_required),
+        cmocka_unit_test(an_access_review_specifies_account_and_resource)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

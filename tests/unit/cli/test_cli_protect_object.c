@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect_object.c: what decant snapshot and decant restore create. */
+/* test_cli_protect_object.c - the objects of decant snapshot, restore, backup and hold. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +14,7 @@
 
 #define NOW_MS 1767225600000 /* 2026-01-01T00:00:00Z */
 
-static void workloads(void **state)
+static void workloads_are_parsed_in_kubectl_spellings(void **state)
 {
     static const struct {
         const char *text, *group, *kind, *name;
@@ -46,7 +46,7 @@ static void workloads(void **state)
     }
 }
 
-static void objects(void **state)
+static void manifests_get_timestamped_names_and_the_options(void **state)
 {
     const struct cli_restore plain = {.snapshot = "monday"};
     const struct cli_restore full = {"back",         "monday", "fast", true,
@@ -73,8 +73,7 @@ static void objects(void **state)
     assert_int_equal(dc_json_int(restore, "spec.undo.timeoutSeconds"), 3600);
 }
 
-/* As the kind of a WorkloadRestore takes them. */
-static void targets(void **state)
+static void a_restore_targets_the_workload_or_its_pvcs(void **state)
 {
     static const char *const rows[][2] = {
         {"{\"kind\":\"StatefulSet\",\"name\":\"db\"}",
@@ -96,8 +95,8 @@ static void targets(void **state)
     }
 }
 
-/* With ' for ". */
-static json_t *parse(const char *format, const char *part)
+/* Joins both texts, closes two objects, and parses the result with single quotes as double. */
+static json_t *parse_quoted_json(const char *format, const char *part)
 {
     char text[512];
 
@@ -112,10 +111,10 @@ static json_t *parse(const char *format, const char *part)
 #define TAKEN "'schedule':{'uid':'u','number':2,'request':'r'},"
 #define READY TAKEN "'phase':'Succeeded','readyToUse':true"
 
-static void progress_of_a_backup(void **state)
+static void a_backup_succeeds_only_when_it_is_stored_completely(void **state)
 {
     static const struct {
-        const char *schedule, *snapshot, *export; /* their status; NULL: there is none */
+        const char *schedule, *snapshot, *export; /* Each status, or NULL for no object. */
         enum cli_progress progress;
         const char *text;
     } rows[] = {
@@ -144,18 +143,19 @@ static void progress_of_a_backup(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *schedule =
-            parse("{'metadata':{'name':'db'},'status':{", rows[i].schedule);
-        dc_autojson json_t *snapshot = !rows[i].snapshot
-                                           ? NULL
-                                           : parse("{'metadata':{'labels':{'protection.decant."
-                                                   "dev/schedule':'db'}},'status':{",
-                                                   rows[i].snapshot);
+            parse_quoted_json("{'metadata':{'name':'db'},'status':{", rows[i].schedule);
+        dc_autojson json_t *snapshot =
+            !rows[i].snapshot ? NULL
+                              : parse_quoted_json("{'metadata':{'labels':{'protection.decant."
+                                                  "dev/schedule':'db'}},'status':{",
+                                                  rows[i].snapshot);
         dc_autojson json_t *exports =
             !rows[i].export
                 ? NULL
-                : json_pack("[o]", parse("{'spec':{'source':{'kind':'WorkloadSnapshot','name':'"
-                                         "db'},'destination':{}},'status':{",
-                                         rows[i].export));
+                : json_pack("[o]", parse_quoted_json(
+                                       "{'spec':{'source':{'kind':'WorkloadSnapshot','name':'"
+                                       "db'},'destination':{}},'status':{",
+                                       rows[i].export));
         dc_autobuf struct dc_buf text = DC_BUF(1024);
         size_t n_exports = 0;
 
@@ -172,9 +172,9 @@ static void progress_of_a_backup(void **state)
     }
 }
 
-static void other_holds_stay(void **state)
+static void changing_one_hold_keeps_the_others(void **state)
 {
-    dc_autojson json_t *export = parse("{'spec':{", "'holds':['a','b']");
+    dc_autojson json_t *export = parse_quoted_json("{'spec':{", "'holds':['a','b']");
     dc_autojson json_t *again = cli_holds_make(export, "b", false),
                        *released = cli_holds_make(export, "a", true);
 
@@ -187,8 +187,11 @@ static void other_holds_stay(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(workloads), cmocka_unit_test(objects), cmocka_unit_test(targets),
-        cmocka_unit_test(progress_of_a_backup), cmocka_unit_test(other_holds_stay)};
+        cmocka_unit_test(workloads_are_parsed_in_kubectl_spellings),
+        cmocka_unit_test(manifests_get_timestamped_names_and_the_options),
+        cmocka_unit_test(a_restore_targets_the_workload_or_its_pvcs),
+        cmocka_unit_test(a_backup_succeeds_only_when_it_is_stored_completely),
+        cmocka_unit_test(changing_one_hold_keeps_the_others)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/common/pvc_status.c, cli/claim_list.c, cli/status/status_table.c: from claims and Populations to a table. */
+/* test_cli_pvc_status.c - the progress of PVCs, as decant status shows it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +14,7 @@
 
 #define NOW_MS 1767225600000 /* 2026-01-01T00:00:00Z */
 
-static json_t *from(const char *text)
+static json_t *parse_json(const char *text)
 {
     struct dc_err err = {0};
     json_t *j = NULL;
@@ -55,7 +55,7 @@ static const char claims[] =
 static const char populations[] = "[" POPULATION("b-fills", "u1", FILLING) "," POPULATION(
     "a-done", "u2", DONE) "," POPULATION("c-waits", "u3", WAITING) "]";
 
-static void rates(void **state)
+static void rates_are_parsed_and_invalid_ones_are_zero(void **state)
 {
     static const struct {
         const char *text;
@@ -79,12 +79,12 @@ static void rates(void **state)
         assert_true(cli_parse_rate(cases[i].text) == cases[i].rate);
 }
 
-static void one_claim(void **state)
+static void a_pvc_gets_its_progress_from_its_own_population(void **state)
 {
-    dc_autojson json_t *claim = from(CLAIM("b", "u1", "Pending"));
-    dc_autojson json_t *mine = from(POPULATION("b", "u1", FILLING));
-    dc_autojson json_t *older = from(POPULATION("b", "u0", DONE));
-    dc_autojson json_t *foreign = from(FOREIGN);
+    dc_autojson json_t *claim = parse_json(CLAIM("b", "u1", "Pending"));
+    dc_autojson json_t *mine = parse_json(POPULATION("b", "u1", FILLING));
+    dc_autojson json_t *older = parse_json(POPULATION("b", "u0", DONE));
+    dc_autojson json_t *foreign = parse_json(FOREIGN);
     struct cli_claim c;
     uint64_t eta = 0;
 
@@ -95,12 +95,12 @@ static void one_claim(void **state)
     assert_true(c.rate == 64 * DC_MIB);
     assert_int_equal(c.waiting_s, 120);
     assert_true(cli_claim_eta(&c, &eta));
-    assert_int_equal(eta, 10); /* 602 MiB at 64 a second */
+    assert_int_equal(eta, 10); /* 602 MiB remain, at 64 MiB/s. */
     assert_false(cli_claim_is_waiting(&c));
     assert_true(cli_claim_is_copying(&c));
 
-    /* Its agent is away: nothing moves, whatever the rate was. */
-    dc_autojson json_t *alone = from(POPULATION("b", "u1", LOST));
+    /* While the agent is unreachable, the last rate does not apply. */
+    dc_autojson json_t *alone = parse_json(POPULATION("b", "u1", LOST));
     assert_true(cli_claim_read(claim, alone, NOW_MS, &c));
     assert_false(cli_claim_is_copying(&c) || cli_claim_eta(&c, &eta));
     assert_true(cli_claim_is_waiting(&c));
@@ -108,25 +108,25 @@ static void one_claim(void **state)
     assert_true(json_is_null(json_object_get(told, "rate")));
     assert_true(json_is_null(json_object_get(told, "eta_seconds")));
 
-    /* What an older claim of this name has left says nothing. */
+    /* The Population of an earlier PVC with the same name is ignored. */
     assert_true(cli_claim_read(claim, older, NOW_MS, &c));
     assert_string_equal(c.phase, "Waiting");
     assert_string_equal(c.reason, "NotSeen");
     assert_true(cli_claim_is_waiting(&c));
     assert_false(cli_claim_eta(&c, &eta));
 
-    /* A claim that is a second old sends nobody to the doctor. */
+    /* A PVC that is one second old gets no advice to run doctor. */
     assert_true(cli_claim_read(claim, NULL, NOW_MS - 119000, &c));
     assert_string_equal(c.message, "waiting for the controller");
 
-    assert_true(cli_claim_read(NULL, older, NOW_MS, &c)); /* its claim is not to be seen */
+    assert_true(cli_claim_read(NULL, older, NOW_MS, &c)); /* The PVC cannot be read. */
     assert_true(cli_claim_is_done(&c));
     assert_false(cli_claim_read(foreign, NULL, NOW_MS, &c));
 }
 
-static void bound_without_a_population(void **state)
+static void a_bound_pvc_without_a_population_is_done(void **state)
 {
-    dc_autojson json_t *claim = from(CLAIM("b", "u1", "Bound"));
+    dc_autojson json_t *claim = parse_json(CLAIM("b", "u1", "Bound"));
     struct cli_claim c;
 
     (void)state;
@@ -135,11 +135,11 @@ static void bound_without_a_population(void **state)
     assert_true(cli_claim_is_done(&c));
 }
 
-static void bound_is_no_proof(void **state)
+static void bound_does_not_mean_populated(void **state)
 {
-    dc_autojson json_t *claim = from(CLAIM("b", "u1", "Bound"));
-    dc_autojson json_t *done = from(POPULATION("b", "u1", DONE));
-    dc_autojson json_t *failed = from(POPULATION("b", "u1", "\"phase\":\"Failed\""));
+    dc_autojson json_t *claim = parse_json(CLAIM("b", "u1", "Bound"));
+    dc_autojson json_t *done = parse_json(POPULATION("b", "u1", DONE));
+    dc_autojson json_t *failed = parse_json(POPULATION("b", "u1", "\"phase\":\"Failed\""));
     dc_autojson json_t *volume = json_pack("{s{s{ss}}}", "spec", "claimRef", "uid", "u1");
 
     (void)state;
@@ -152,20 +152,20 @@ static void bound_is_no_proof(void **state)
     assert_false(cli_claim_is_unpopulated(claim, volume, NULL));
 }
 
-static void make(struct cli_claim_list *ret, json_t *of_claims, json_t *of_populations)
+static void make_list(struct cli_claim_list *ret, json_t *of_claims, json_t *of_populations)
 {
     struct dc_err err = {0};
 
     assert_int_equal(cli_claim_list_make(of_claims, of_populations, NOW_MS, ret, &err), 0);
 }
 
-static void says(const char *text, const char *what)
+static void assert_contains(const char *text, const char *what)
 {
     if (!strstr(text, what))
         fail_msg("no \"%s\" in\n%s", what, text);
 }
 
-static void a_table(void **state)
+static void the_table_lists_unfinished_pvcs_first(void **state)
 {
     static const char *const wanted =
         "PVC      PHASE      PROGRESS                        RATE           ETA       NODE\n"
@@ -177,57 +177,60 @@ static void a_table(void **state)
         "doctor\n"
         "a-done   Succeeded  [====================]   100%   -              -         node-2\n"
         "4 PVCs: 1 Filling, 1 Resolving, 1 Waiting, 1 Succeeded\n";
-    dc_autojson json_t *c = from(claims), *p = from(populations);
+    dc_autojson json_t *c = parse_json(claims), *p = parse_json(populations);
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;
-    make(&shown, c, p);
+    make_list(&shown, c, p);
     assert_int_equal(shown.n, 4);
     cli_format_status_table(&(struct cli_text){0}, shown.claims, shown.n, &page);
     assert_string_equal(page.data, wanted);
 }
 
-static void a_small_terminal(void **state)
+static void a_small_terminal_gets_fewer_rows(void **state)
 {
-    dc_autojson json_t *c = from(claims), *p = from(populations);
+    dc_autojson json_t *c = parse_json(claims), *p = parse_json(populations);
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
     size_t lines = 0;
 
     (void)state;
-    make(&shown, c, p);
+    make_list(&shown, c, p);
     cli_format_status_table(&(struct cli_text){.namespaces = true, .columns = 40, .lines = 8},
                             shown.claims, shown.n, &page);
     for (const char *at = page.data; *at; at++)
         lines += *at == '\n';
     assert_true(lines < 8);
-    says(page.data, "NAMESPACE  PVC ");
-    says(page.data, "... and 2 more\n");
-    says(page.data, "\n    ImportNotFound: there is no Import \n    nope in namespace n\n");
-    says(page.data, "4 PVCs: ");
+    assert_contains(page.data, "NAMESPACE  PVC ");
+    assert_contains(page.data, "... and 2 more\n");
+    assert_contains(page.data,
+                    "\n    ImportNotFound: there is no Import \n    nope in namespace n\n");
+    assert_contains(page.data, "4 PVCs: ");
 }
 
-static void lines(void **state)
+static void a_log_gets_one_line_for_each_pvc(void **state)
 {
-    dc_autojson json_t *c = from(claims), *p = from(populations);
+    dc_autojson json_t *c = parse_json(claims), *p = parse_json(populations);
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;
-    make(&shown, c, p);
+    make_list(&shown, c, p);
     for (size_t i = 0; i < shown.n; i++)
         cli_format_status_line(&(struct cli_text){.namespaces = i == 0}, &shown.claims[i],
                                &page);
-    says(page.data, "n/b-fills  Filling       42.2%  64.0 MiB/s  ETA 0:10  node-1\n");
-    says(page.data, "\nc-waits  Resolving     -      ImportNotFound: there is no Import");
-    says(page.data, "\na-done  Succeeded     100%   node-2\n");
+    assert_contains(page.data,
+                    "n/b-fills  Filling       42.2%  64.0 MiB/s  ETA 0:10  node-1\n");
+    assert_contains(page.data,
+                    "\nc-waits  Resolving     -      ImportNotFound: there is no Import");
+    assert_contains(page.data, "\na-done  Succeeded     100%   node-2\n");
 }
 
-/* What users write into their cluster does nothing to the terminal of whoever looks. */
-static void no_control_characters(void **state)
+/* Text from the cluster must not be able to control the reader's terminal. */
+static void control_characters_are_replaced(void **state)
 {
-    dc_autojson json_t *p = from("[" POPULATION(
+    dc_autojson json_t *p = parse_json("[" POPULATION(
         "e", "u",
         "\"phase\":\"Failed\",\"conditions\":[{\"type\":\"Populated\",\"reason\":\"R\","
         "\"message\":\"a\\u001b[2Jb\\u009b2Jc\\nd\\u00fc\"}]") "]");
@@ -236,18 +239,18 @@ static void no_control_characters(void **state)
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;
-    make(&shown, none, p);
+    make_list(&shown, none, p);
     cli_format_status_table(&(struct cli_text){0}, shown.claims, shown.n, &page);
-    says(page.data, "    R: a?[2Jb?2Jc?d\u00fc\n");
+    assert_contains(page.data, "    R: a?[2Jb?2Jc?d\u00fc\n");
 }
 
-static void as_json(void **state)
+static void json_has_null_for_unknown_numbers(void **state)
 {
-    dc_autojson json_t *c = from(claims), *p = from(populations);
+    dc_autojson json_t *c = parse_json(claims), *p = parse_json(populations);
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
 
     (void)state;
-    make(&shown, c, p);
+    make_list(&shown, c, p);
     dc_autojson json_t *fills = cli_claim_json(&shown.claims[0]);
     assert_string_equal(dc_json_str(fills, "name"), "b-fills");
     assert_int_equal(dc_json_int(fills, "eta_seconds"), 10);
@@ -284,15 +287,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(table_fits_80_columns),
-        cmocka_unit_test(rates),
-        cmocka_unit_test(one_claim),
-        cmocka_unit_test(bound_without_a_population),
-        cmocka_unit_test(bound_is_no_proof),
-        cmocka_unit_test(a_table),
-        cmocka_unit_test(a_small_terminal),
-        cmocka_unit_test(lines),
-        cmocka_unit_test(no_control_characters),
-        cmocka_unit_test(as_json),
+        cmocka_unit_test(rates_are_parsed_and_invalid_ones_are_zero),
+        cmocka_unit_test(a_pvc_gets_its_progress_from_its_own_population),
+        cmocka_unit_test(a_bound_pvc_without_a_population_is_done),
+        cmocka_unit_test(bound_does_not_mean_populated),
+        cmocka_unit_test(the_table_lists_unfinished_pvcs_first),
+        cmocka_unit_test(a_small_terminal_gets_fewer_rows),
+        cmocka_unit_test(a_log_gets_one_line_for_each_pvc),
+        cmocka_unit_test(control_characters_are_replaced),
+        cmocka_unit_test(json_has_null_for_unknown_numbers),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/common/cluster_session.c: questions and answers over a scripted server, and exit codes. */
+/* test_cli_session.c - API requests against a scripted server, and exit codes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,7 +23,8 @@
 static char path[] = "/tmp/dc-ctl-XXXXXX";
 static struct cli_settings settings = {.kubeconfig = path, .command = "decant test"};
 
-static struct t_server *begin(struct cli_session *s, const struct t_reply *script, size_t n)
+static struct t_server *open_session(struct cli_session *s, const struct t_reply *script,
+                                     size_t n)
 {
     struct t_server *server = t_server_start(script, n);
     struct dc_err err = {0};
@@ -41,7 +42,7 @@ static struct t_server *begin(struct cli_session *s, const struct t_reply *scrip
     return server;
 }
 
-static void end(struct cli_session *s, struct t_server *server)
+static void close_session(struct cli_session *s, struct t_server *server)
 {
     cli_session_close(s);
     t_server_stop(server);
@@ -50,15 +51,15 @@ static void end(struct cli_session *s, struct t_server *server)
 static const struct dc_kube_request get = {.verb = DC_KUBE_GET,
                                            .ref = {DC_KUBE_NAMESPACE, NULL, "x", NULL}};
 
-static void several_at_once(void **state)
+static void an_invalid_request_does_not_affect_concurrent_ones(void **state)
 {
     static const struct t_reply script[] = {{BODY("{\"kind\":\"Namespace\"}")}};
     struct cli_api_call q[3] = {{.request = get}, {.request = get}, {.request = get}};
     struct cli_session s;
 
     (void)state;
-    q[1].request.ref.name = "../x"; /* refused here, and the others are asked */
-    struct t_server *server = begin(&s, script, DC_LEN(script));
+    q[1].request.ref.name = "../x"; /* This name is rejected before it is sent. */
+    struct t_server *server = open_session(&s, script, DC_LEN(script));
     cli_send_requests(&s, q, DC_LEN(q));
     assert_int_equal(q[0].answer, DC_KUBE_DONE);
     assert_string_equal(dc_json_str(q[2].body, "kind"), "Namespace");
@@ -67,10 +68,10 @@ static void several_at_once(void **state)
     assert_null(q[1].body);
     for (size_t i = 0; i < DC_LEN(q); i++)
         cli_api_call_done(&q[i]);
-    end(&s, server);
+    close_session(&s, server);
 }
 
-static void pages(void **state)
+static void a_list_continues_after_an_expired_token(void **state)
 {
     static const struct t_reply script[] = {
         {BODY("{\"metadata\":{\"continue\":\"more\"},\"items\":[{\"n\":1},{\"n\":2}]}")},
@@ -83,7 +84,7 @@ static void pages(void **state)
     struct cli_session s;
 
     (void)state;
-    struct t_server *server = begin(&s, script, DC_LEN(script));
+    struct t_server *server = open_session(&s, script, DC_LEN(script));
     assert_int_equal(cli_list(&s, &list, &all, &err), DC_KUBE_DONE);
     assert_int_equal(json_array_size(all), 3);
     assert_non_null(strstr(t_server_request(server, 1), "continue=more"));
@@ -93,25 +94,25 @@ static void pages(void **state)
     assert_null(none);
     assert_non_null(strstr(err.msg, "you may not"));
     assert_int_equal(cli_exit_code_for_error(&err), COPY_EXIT_CLUSTER);
-    end(&s, server);
+    close_session(&s, server);
 }
 
-/* Ctrl-C while nothing comes: at once, and with its own exit code. */
-static void interrupted(void **state)
+/* The server never responds, so only the interruption can end the request. */
+static void an_interruption_cancels_a_pending_request(void **state)
 {
     static const struct t_reply script[] = {{BODY("{}"), .stall = true}};
     struct cli_api_call q = {.request = get};
     struct cli_session s;
 
     (void)state;
-    struct t_server *server = begin(&s, script, DC_LEN(script));
+    struct t_server *server = open_session(&s, script, DC_LEN(script));
     uint64_t begun = dc_clock_ns();
     s.interrupted = true;
     cli_send_requests(&s, &q, 1);
     assert_true(dc_clock_ns() - begun < 10 * DC_NS_PER_S);
     assert_int_equal(q.answer, DC_KUBE_UNKNOWN);
     assert_int_equal(cli_exit_code_for_error(&q.err), COPY_EXIT_INTERRUPTED);
-    end(&s, server);
+    close_session(&s, server);
 }
 
 #define POLICY_REPLY(word)                                                         \
@@ -136,13 +137,13 @@ static void role_is_checked_without_access_reviews(void **state)
     struct cli_session s;
 
     (void)state;
-    struct t_server *server = begin(&s, script, DC_LEN(script));
+    struct t_server *server = open_session(&s, script, DC_LEN(script));
     for (size_t i = 0; i < DC_LEN(expected); i++)
         assert_int_equal(cli_check_role(&s, "r", "create", DC_KUBE_CLONE, command),
                          expected[i]);
     assert_non_null(strstr(t_server_request(server, 0), "dryRun=All"));
     assert_non_null(strstr(command, "--serviceaccount=storage:decant-controller"));
-    end(&s, server);
+    close_session(&s, server);
 }
 
 static void policy_rejection_has_no_preamble(void **state)
@@ -155,11 +156,11 @@ static void policy_rejection_has_no_preamble(void **state)
     struct cli_session s;
 
     (void)state;
-    struct t_server *server = begin(&s, script, DC_LEN(script));
+    struct t_server *server = open_session(&s, script, DC_LEN(script));
     cli_send_requests(&s, &q, 1);
     assert_string_equal(q.err.msg, "use another class");
     cli_api_call_done(&q);
-    end(&s, server);
+    close_session(&s, server);
 }
 
 static void transfer_has_bar_rate_and_eta(void **state)
@@ -177,7 +178,7 @@ static void transfer_has_bar_rate_and_eta(void **state)
     assert_null(strstr(line.data, "iB/s"));
 }
 
-static void exits(void **state)
+static void each_kind_of_error_has_its_exit_code(void **state)
 {
     static const struct {
         enum dc_err_kind kind;
@@ -214,13 +215,13 @@ static int drop_path(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(several_at_once),
-        cmocka_unit_test(pages),
-        cmocka_unit_test(interrupted),
+        cmocka_unit_test(an_invalid_request_does_not_affect_concurrent_ones),
+        cmocka_unit_test(a_list_continues_after_an_expired_token),
+        cmocka_unit_test(an_interruption_cancels_a_pending_request),
         cmocka_unit_test(role_is_checked_without_access_reviews),
         cmocka_unit_test(transfer_has_bar_rate_and_eta),
         cmocka_unit_test(policy_rejection_has_no_preamble),
-        cmocka_unit_test(exits),
+        cmocka_unit_test(each_kind_of_error_has_its_exit_code),
     };
 
     return cmocka_run_group_tests(tests, make_path, drop_path);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/snapshot_list.c: from WorkloadSnapshots to a table. */
+/* test_cli_snapshots.c - the output of decant snapshots. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -27,7 +27,7 @@ static const char snapshots[] =
     "{\"metadata\":{\"namespace\":\"shop\",\"name\":\"new\"},\"spec\":{\"source\":{\"kind\":"
     "\"Pod\",\"name\":\"p\"}}}]";
 
-static void table(void **state)
+static void the_table_shows_each_snapshot_and_its_state(void **state)
 {
     dc_autojson json_t *all = json_loads(snapshots, 0, NULL);
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16), wide = DC_BUF(1 << 16);
@@ -45,8 +45,7 @@ static void table(void **state)
     assert_non_null(strstr(wide.data, "\nshop       monday "));
 }
 
-/* Whether the volumes match belongs to what is said of them. */
-static void of_the_same_moment(void **state)
+static void the_note_says_whether_a_group_snapshot_was_used(void **state)
 {
     static const char *const rows[][2] = {
         {"{\"used\":true}",
@@ -90,7 +89,7 @@ static json_t *make_export(const char *ns, const char *name, const char *time)
                      "type", "Ready", "status", time ? "True" : "False", "message", "no login");
 }
 
-static void a_schedule_and_its_backups(void **state)
+static void a_schedule_shows_its_backups_and_drills(void **state)
 {
     dc_autojson json_t *all = json_pack(
         "[{s{ss ss} s{ss s{ss ss}} s{ss ss s[{ss ss ss}]}}]", "metadata", "namespace", "shop",
@@ -134,7 +133,7 @@ static void a_schedule_and_its_backups(void **state)
     assert_non_null(strstr(page.data, "near: 6 days ago, "));
 }
 
-static void as_json(void **state)
+static void json_has_ages_in_seconds_or_null(void **state)
 {
     dc_autojson json_t *all = json_loads(snapshots, 0, NULL);
     dc_autojson json_t *made = cli_snapshots_json(all, NULL, NOW_MS);
@@ -151,11 +150,11 @@ static void as_json(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(table),
-        cmocka_unit_test(of_the_same_moment),
+        cmocka_unit_test(the_table_shows_each_snapshot_and_its_state),
+        cmocka_unit_test(the_note_says_whether_a_group_snapshot_was_used),
         cmocka_unit_test(warnings_come_first),
-        cmocka_unit_test(a_schedule_and_its_backups),
-        cmocka_unit_test(as_json),
+        cmocka_unit_test(a_schedule_shows_its_backups_and_drills),
+        cmocka_unit_test(json_has_ages_in_seconds_or_null),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -44,7 +44,7 @@ static void add_trusted_counts(struct scene *s)
                   "%zu", classes);
 }
 
-static void one_restore_overrules_no_statement(void **state)
+static void one_restore_does_not_overrule_a_known_trait(void **state)
 {
     static const struct scene_row rows[] = {
         {"", "1"},
@@ -90,7 +90,7 @@ static void add_warnings(struct scene *s)
         scene_add(s, true, "%.20s%s", w.item[i].text, w.item[i].needs_test ? "?" : "!");
 }
 
-static void unknown_storage_needs_the_test(void **state)
+static void warnings_about_unknown_storage_suggest_the_class_test(void **state)
 {
     static const struct scene_row rows[] = {
         {"", "Decant does not know?"},
@@ -129,7 +129,7 @@ static void add_leftovers(struct scene *s)
         cli_api_call_done(&o.list[i]);
 }
 
-static void killed_tests_are_reported(void **state)
+static void leftovers_of_a_killed_class_test_are_reported(void **state)
 {
     static const struct scene_row rows[] = {
         {"data.kind=PersistentVolumeClaim", ""},
@@ -176,10 +176,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(exactness_needs_an_exact_copy),
-        cmocka_unit_test(one_restore_overrules_no_statement),
+        cmocka_unit_test(one_restore_does_not_overrule_a_known_trait),
         cmocka_unit_test(only_new_private_volumes_are_deleted),
-        cmocka_unit_test(unknown_storage_needs_the_test),
-        cmocka_unit_test(killed_tests_are_reported),
+        cmocka_unit_test(warnings_about_unknown_storage_suggest_the_class_test),
+        cmocka_unit_test(leftovers_of_a_killed_class_test_are_reported),
         cmocka_unit_test(views_of_earlier_versions_are_reported),
     };
 

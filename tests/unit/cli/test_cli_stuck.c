@@ -29,7 +29,7 @@ static size_t count_wrong(struct cli_observation *s)
     return n;
 }
 
-static void sorts_objects(void **state)
+static void an_object_is_stuck_only_after_a_long_failure(void **state)
 {
     static const struct {
         const char *phase, *type, *reason, *since, *state;
@@ -129,10 +129,11 @@ static void reports_failing_gateways(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(sorts_objects),
-                                       cmocka_unit_test(notes_errors_that_users_fix),
-                                       cmocka_unit_test(reports_unreachable_agents),
-                                       cmocka_unit_test(reports_failing_gateways)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_object_is_stuck_only_after_a_long_failure),
+        cmocka_unit_test(notes_errors_that_users_fix),
+        cmocka_unit_test(reports_unreachable_agents),
+        cmocka_unit_test(reports_failing_gateways)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

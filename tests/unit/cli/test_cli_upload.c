@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/transfer/gateway_client.c, cli/transfer/upload_file.c, cli/transfer/upload_pvc.c, cli/transfer/port_forward.c: the parts of decant upload. */
+/* test_cli_upload.c - the file, objects, gateway and port-forward of decant upload. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -32,7 +32,7 @@ static void write_file(const char *text)
     assert_int_equal(fclose(f), 0);
 }
 
-static void ports(void **state)
+static void the_port_is_parsed_from_kubectl_output(void **state)
 {
     static const struct {
         const char *line;
@@ -51,7 +51,7 @@ static void ports(void **state)
         assert_int_equal(cli_forward_parse_port(cases[i].line), cases[i].port);
 }
 
-static void replies(void **state)
+static void gateway_responses_are_parsed_even_if_not_json(void **state)
 {
     static const char good[] = "{\"offset\":5,\"length\":9,\"ready\":true,\"filled\":false}";
     static const char bad[] =
@@ -74,19 +74,19 @@ static void replies(void **state)
     assert_string_equal(s.reason, "");
 }
 
-static bool go_on(void *arg, uint64_t done)
+static bool record_progress(void *arg, uint64_t done)
 {
     *(uint64_t *)arg = done;
     return true;
 }
 
-static bool no_more(void *arg, uint64_t done)
+static bool cancel_checksum(void *arg, uint64_t done)
 {
     (void)arg, (void)done;
     return false;
 }
 
-static void images(void **state)
+static void a_file_has_a_checksum_and_a_fingerprint(void **state)
 {
     struct cli_upload_file a, b;
     struct dc_err err = {0};
@@ -97,22 +97,26 @@ static void images(void **state)
     write_file(HELLO);
     assert_int_equal(cli_upload_file_open(path, &a, &err), 0);
     assert_int_equal(a.size, strlen(HELLO));
-    assert_int_equal(cli_upload_file_digest(&a, "md5", go_on, &done, digest, &err), 0);
+    assert_int_equal(cli_upload_file_digest(&a, "md5", record_progress, &done, digest, &err),
+                     0);
     assert_int_equal(done, strlen(HELLO));
     assert_memory_equal(digest, "md5:", 4);
     memcpy(part, digest, 40);
-    assert_int_equal(cli_upload_file_digest(&a, part, go_on, &done, digest, &err), 0);
+    assert_int_equal(cli_upload_file_digest(&a, part, record_progress, &done, digest, &err), 0);
     part[5] ^= 1;
-    assert_int_equal(cli_upload_file_digest(&a, part, go_on, &done, digest, &err), -1);
+    assert_int_equal(cli_upload_file_digest(&a, part, record_progress, &done, digest, &err),
+                     -1);
     assert_int_equal(err.kind, DC_CORRUPT);
     dc_err_clear(&err);
-    assert_int_equal(cli_upload_file_digest(&a, "crc32", go_on, &done, digest, &err), -1);
+    assert_int_equal(cli_upload_file_digest(&a, "crc32", record_progress, &done, digest, &err),
+                     -1);
     dc_err_clear(&err);
-    assert_int_equal(cli_upload_file_digest(&a, "md5", no_more, NULL, digest, &err), -1);
+    assert_int_equal(cli_upload_file_digest(&a, "md5", cancel_checksum, NULL, digest, &err),
+                     -1);
     assert_int_equal(err.kind, DC_CANCELLED);
     dc_err_clear(&err);
 
-    /* The same again, and another one. */
+    /* The same file has the same fingerprint, and a changed one has another. */
     assert_int_equal(cli_upload_file_open(path, &b, &err), 0);
     assert_string_equal(a.fingerprint, b.fingerprint);
     memcpy(mark, a.fingerprint, sizeof mark);
@@ -122,7 +126,7 @@ static void images(void **state)
     assert_int_equal(utimensat(AT_FDCWD, path, same, 0), 0);
     assert_int_equal(cli_upload_file_open(path, &b, &err), 0);
     assert_string_not_equal(mark, b.fingerprint);
-    /* It ends before its end. */
+    /* A file that shrinks during the upload counts as changed. */
     assert_int_equal(truncate(path, 3), 0);
     assert_int_equal(cli_upload_file_read(&b, 3, part, sizeof part, &err), -1);
     assert_int_equal(err.kind, DC_CHANGED);
@@ -130,7 +134,7 @@ static void images(void **state)
     cli_upload_file_close(&b);
 }
 
-static void no_images(void **state)
+static void missing_empty_and_special_files_are_rejected(void **state)
 {
     struct cli_upload_file i = {.fd = -1};
     struct dc_err err = {0};
@@ -151,7 +155,7 @@ static void no_images(void **state)
     cli_upload_file_close(&i);
 }
 
-static void objects(void **state)
+static void the_pvc_and_the_upload_follow_the_options(void **state)
 {
     struct cli_settings s = {.claim = "disk"};
     char claim_name[] = "disk", uid[] = "u-1";
@@ -197,14 +201,14 @@ static void objects(void **state)
     json_decref(a.observed);
 }
 
-/* --- The door --- */
+/* --- The gateway --- */
 
 static void on_sent(void *arg, uint64_t upto)
 {
     *(uint64_t *)arg = upto;
 }
 
-static void door(void **state)
+static void requests_to_the_gateway_resume_and_report_its_status(void **state)
 {
     static const struct t_reply script[] = {
         {.headers = JSON_HEADER, BODY("{\"offset\":4,\"length\":13,\"ready\":true}")},
@@ -240,7 +244,7 @@ static void door(void **state)
     struct cli_put put = {.image = &image, .from = 4, .sent = on_sent, .arg = &upto};
     assert_int_equal(cli_gateway_put(&d, &put, &answer, &err), 0);
     assert_int_equal(answer.status, 200);
-    assert_int_equal(upto, 0); /* it has answered without asking for the bytes */
+    assert_int_equal(upto, 0); /* The gateway has responded before any data was sent. */
     head = t_server_request(server, 1);
     assert_non_null(strstr(head, "PUT /v1/upload/n/u HTTP/1.1\r\n"));
     assert_non_null(strstr(head, "\r\nContent-Range: bytes 4-12/13\r\n"));
@@ -253,7 +257,7 @@ static void door(void **state)
     assert_string_equal(answer.reason, "Unavailable");
     assert_null(strstr(t_server_request(server, 2), "Content-Range"));
 
-    /* What does not answer is no failure of this side. */
+    /* A failed connection is reported in the reply, so that the caller can retry. */
     t_server_stop(server);
     assert_int_equal(cli_gateway_get_status(&d, &answer, &err), 0);
     assert_int_equal(answer.status, 0);
@@ -268,13 +272,13 @@ static void door(void **state)
     dc_loop_free(s.loop);
 }
 
-/* --- kubectl as a child --- */
+/* --- kubectl port-forward --- */
 
-static void forward(void **state)
+static void kubectl_port_forward_is_started_and_its_errors_reported(void **state)
 {
     static const struct {
         const char *script;
-        const char *to; /* NULL: told as below */
+        const char *to; /* The local address, or NULL if the error `reported` is expected. */
         const char *reported;
     } cases[] = {
         {"echo 'Forwarding from 127.0.0.1:4711 -> 8443'; sleep 60", "127.0.0.1:4711", NULL},
@@ -333,9 +337,13 @@ static int drop_path(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ports),     cmocka_unit_test(replies), cmocka_unit_test(images),
-        cmocka_unit_test(no_images), cmocka_unit_test(objects), cmocka_unit_test(door),
-        cmocka_unit_test(forward),
+        cmocka_unit_test(the_port_is_parsed_from_kubectl_output),
+        cmocka_unit_test(gateway_responses_are_parsed_even_if_not_json),
+        cmocka_unit_test(a_file_has_a_checksum_and_a_fingerprint),
+        cmocka_unit_test(missing_empty_and_special_files_are_rejected),
+        cmocka_unit_test(the_pvc_and_the_upload_follow_the_options),
+        cmocka_unit_test(requests_to_the_gateway_resume_and_report_its_status),
+        cmocka_unit_test(kubectl_port_forward_is_started_and_its_errors_reported),
     };
 
     return cmocka_run_group_tests(tests, make_path, drop_path);
