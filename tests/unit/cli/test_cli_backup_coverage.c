@@ -41,50 +41,57 @@ static void describe_coverage(struct scene *s)
 
 #define GOOD "Protected by:e due@50 new@30"
 
-static void a_pvc_is_protected_by_a_recent_good_backup(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"", GOOD},
-        {"cron.spec={'schedule':'@manual'}", "Unscheduled by:e new@30"},
-        {"cron.kind=null", "Unscheduled by:e new@30"},
-        {"cron.spec.suspend=true", "Unscheduled by:e new@30"},
-        {"e.kind=null", "Unprotected"},
-        {"e.metadata.namespace=other", "Unprotected"},
-        {LAST "lastCopyOf=['x']", "Unprotected"},
-        {"e.status.backupDeadline" AT(49), "Overdue by:e due@49 new@30"},
-        {"e" DELETING, "Unscheduled by:e new@30"},
-        {ALSO_IN_FIRST LAST "lastCopyOf=['x']", "Unscheduled by:e old@20"},
-        {LAST "damage=truncated", "Damaged by:e due@50"},
-        {LAST "access=KeyMissing", "Damaged by:e due@50"},
-        {ALSO_IN_FIRST LAST "suspect=true e.status.lastBackupTime" AT(20),
-         "Damaged by:e due@50 old@20"},
-        {ALSO_IN_FIRST FIRST "damage=truncated e.status.backupDeadline" AT(49),
-         "Overdue by:e due@49 new@30"},
-        {"data.metadata.creationTimestamp" AT(31), "Unprotected has_earlier_backups"},
-        {LAST "startTime" AT(09), "Unprotected has_earlier_backups"},
-        {LAST "startTime" AT(10), GOOD},
-        {"e.status.lastRestoreTime" AT(25), GOOD " drill@25"},
-        {"e.status.lastRestoreTime" AT(10), GOOD},
-        {LAST "restoreTime" AT(33) "e.status.drill.deadline" AT(50), GOOD " drill@33"},
-        {ALSO_IN_FIRST FIRST "restoreTime" AT(34) LAST "restoreTime" AT(33), GOOD " drill@34"},
-        {"e.status.drill.deadline" AT(49), GOOD " is_drill_overdue"},
-        {OF_PVC, "Protected by:e due@50 once@40"},
-        {OF_PVC "e" DELETING "once.status.push.completionTime" AT(30),
-         "Unscheduled by:e new@30"},
-        {OF_WORKLOAD "e.kind=null", "Unscheduled by:once once@40"},
-        {OF_WORKLOAD TAKEN AT(09), "Unprotected has_earlier_backups"},
-        {OF_WORKLOAD TAKEN AT(10), "Unscheduled by:once once@40"},
-        {OF_WORKLOAD TAKEN AT(10) "taken.spec.undo={}", "Unprotected has_earlier_backups"},
-        {OF_WORKLOAD TAKEN AT(10) "taken.spec.undo={} data.metadata.creationTimestamp" AT(01),
-         "Unprotected has_earlier_backups"},
-        {OF_PVC TAKEN AT(09), "Unscheduled by:once once@40"},
-        {OF_WORKLOAD "once.status.push.completionTime=null", GOOD},
-        {OF_WORKLOAD "once.metadata.ownerReferences=[{'kind':'VolumeExport'}]", GOOD},
-    };
-
-    (void)state;
-    scene_check(BASE, rows, DC_LEN(rows), describe_coverage);
-}
+static const struct scene_case a_pvc_is_protected_by_a_recent_good_backup[] = {
+    {"a recent scheduled backup", "", GOOD},
+    {"a manual schedule", "cron.spec={'schedule':'@manual'}", "Unscheduled by:e new@30"},
+    {"a deleted schedule", "cron.kind=null", "Unscheduled by:e new@30"},
+    {"a suspended schedule", "cron.spec.suspend=true", "Unscheduled by:e new@30"},
+    {"no export", "e.kind=null", "Unprotected"},
+    {"an export in another namespace", "e.metadata.namespace=other", "Unprotected"},
+    {"a backup of other PVCs", LAST "lastCopyOf=['x']", "Unprotected"},
+    {"the deadline has passed", "e.status.backupDeadline" AT(49), "Overdue by:e due@49 new@30"},
+    {"the export is being deleted", "e" DELETING, "Unscheduled by:e new@30"},
+    {"only an earlier backup has the PVC", ALSO_IN_FIRST LAST "lastCopyOf=['x']",
+     "Unscheduled by:e old@20"},
+    {"a damaged backup", LAST "damage=truncated", "Damaged by:e due@50"},
+    {"a missing key", LAST "access=KeyMissing", "Damaged by:e due@50"},
+    {"a suspect backup after a good one",
+     ALSO_IN_FIRST LAST "suspect=true e.status.lastBackupTime" AT(20),
+     "Damaged by:e due@50 old@20"},
+    {"an overdue backup after a damaged one",
+     ALSO_IN_FIRST FIRST "damage=truncated e.status.backupDeadline" AT(49),
+     "Overdue by:e due@49 new@30"},
+    {"the PVC is newer than the backup", "data.metadata.creationTimestamp" AT(31),
+     "Unprotected has_earlier_backups"},
+    {"the backup began before the PVC existed", LAST "startTime" AT(09),
+     "Unprotected has_earlier_backups"},
+    {"the backup began when the PVC was created", LAST "startTime" AT(10), GOOD},
+    {"a drill of the schedule", "e.status.lastRestoreTime" AT(25), GOOD " drill@25"},
+    {"a drill before the PVC existed", "e.status.lastRestoreTime" AT(10), GOOD},
+    {"a drill of this backup", LAST "restoreTime" AT(33) "e.status.drill.deadline" AT(50),
+     GOOD " drill@33"},
+    {"a later drill of an earlier backup",
+     ALSO_IN_FIRST FIRST "restoreTime" AT(34) LAST "restoreTime" AT(33), GOOD " drill@34"},
+    {"an overdue drill", "e.status.drill.deadline" AT(49), GOOD " is_drill_overdue"},
+    {"a newer single export of the PVC", OF_PVC, "Protected by:e due@50 once@40"},
+    {"an equally old single export",
+     OF_PVC "e" DELETING "once.status.push.completionTime" AT(30), "Unscheduled by:e new@30"},
+    {"only a single export of the workload", OF_WORKLOAD "e.kind=null",
+     "Unscheduled by:once once@40"},
+    {"its snapshot is older than the PVC", OF_WORKLOAD TAKEN AT(09),
+     "Unprotected has_earlier_backups"},
+    {"its snapshot is as old as the PVC", OF_WORKLOAD TAKEN AT(10),
+     "Unscheduled by:once once@40"},
+    {"an undo snapshot", OF_WORKLOAD TAKEN AT(10) "taken.spec.undo={}",
+     "Unprotected has_earlier_backups"},
+    {"an undo snapshot that is newer than the PVC",
+     OF_WORKLOAD TAKEN AT(10) "taken.spec.undo={} data.metadata.creationTimestamp" AT(01),
+     "Unprotected has_earlier_backups"},
+    {"a PVC's export ignores a snapshot", OF_PVC TAKEN AT(09), "Unscheduled by:once once@40"},
+    {"an unfinished single export", OF_WORKLOAD "once.status.push.completionTime=null", GOOD},
+    {"the child export of a schedule",
+     OF_WORKLOAD "once.metadata.ownerReferences=[{'kind':'VolumeExport'}]", GOOD},
+};
 
 static void describe_usability(struct scene *s)
 {
@@ -98,21 +105,19 @@ static void describe_usability(struct scene *s)
 }
 
 /* The PVC was created at 10. */
-static void only_a_readable_backup_of_this_volume_protects_it(void **state)
-{
-    static const struct scene_row rows[] = {
-        {LAST "captureTime" AT(10), "Protected captured@10 stored@30"},
-        {LAST "captureTime" AT(09), "Unprotected"},
-        {LAST "name=db-19700101-000001", "Unprotected"},
-        {LAST "name=db-19700101-000012", "Protected captured@12 stored@30"},
-        {LAST "name=db-19700101-000001 " LAST "captureTime" AT(15),
-         "Protected captured@15 stored@30"},
-        {"e.status.readError=SecretNotFound", "Damaged captured@25 stored@30 SecretNotFound"},
-    };
-
-    (void)state;
-    scene_check(BASE LAST "startTime" AT(25), rows, DC_LEN(rows), describe_usability);
-}
+static const struct scene_case only_a_readable_backup_of_this_volume_protects_it[] = {
+    {"captured when the PVC was created", LAST "captureTime" AT(10),
+     "Protected captured@10 stored@30"},
+    {"captured before that", LAST "captureTime" AT(09), "Unprotected"},
+    {"the name has an earlier time", LAST "name=db-19700101-000001", "Unprotected"},
+    {"the name has a later time", LAST "name=db-19700101-000012",
+     "Protected captured@12 stored@30"},
+    {"the capture time overrides the name",
+     LAST "name=db-19700101-000001 " LAST "captureTime" AT(15),
+     "Protected captured@15 stored@30"},
+    {"the bucket cannot be read", "e.status.readError=SecretNotFound",
+     "Damaged captured@25 stored@30 SecretNotFound"},
+};
 
 static void describe_failures(struct scene *s)
 {
@@ -120,13 +125,10 @@ static void describe_failures(struct scene *s)
     scene_add(s, !dc_index_backups(NULL, scene_get(s, "once"), NULL), "once");
 }
 
-static void failed_allocation_is_reported(void **state)
-{
-    static const struct scene_row rows[] = {{OF_PVC, "e once"}, {OF_WORKLOAD, "e once"}};
-
-    (void)state;
-    scene_check(BASE, rows, DC_LEN(rows), describe_failures);
-}
+static const struct scene_case failed_allocation_is_reported[] = {
+    {"an export of the PVC", OF_PVC, "e once"},
+    {"an export of the workload", OF_WORKLOAD, "e once"},
+};
 
 static void working_copies_are_left_out(void **state)
 {
@@ -150,28 +152,27 @@ static void describe_last_capture(struct scene *s)
               (int)dc_get_last_capture_time(export, dc_json_at(export, "status.snapshots")));
 }
 
-static void a_schedule_is_as_old_as_its_last_complete_data(void **state)
-{
-    static const struct scene_row rows[] = {
-        {LAST "captureTime" AT(25), "25"},
-        {LAST "captureTime" AT(45), "30"},
-        {LAST "missingVolumes=['logs'] " FIRST "captureTime" AT(15), "15"},
-        {"e.status.snapshots=[] e.status.lastBackupTime" AT(28), "28"},
-    };
-
-    (void)state;
-    scene_check(BASE, rows, DC_LEN(rows), describe_last_capture);
-}
+static const struct scene_case a_schedule_is_as_old_as_its_last_complete_data[] = {
+    {"captured before it was stored", LAST "captureTime" AT(25), "25"},
+    {"a capture time after the completion", LAST "captureTime" AT(45), "30"},
+    {"the latest backup is partial", LAST "missingVolumes=['logs'] " FIRST "captureTime" AT(15),
+     "15"},
+    {"no backup is listed", "e.status.snapshots=[] e.status.lastBackupTime" AT(28), "28"},
+};
 
 int main(void)
 {
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(a_pvc_is_protected_by_a_recent_good_backup, BASE, describe_coverage),
+        SCENE_TABLE(only_a_readable_backup_of_this_volume_protects_it,
+                    BASE LAST "startTime" AT(25), describe_usability),
+        SCENE_TABLE(failed_allocation_is_reported, BASE, describe_failures),
+        SCENE_TABLE(a_schedule_is_as_old_as_its_last_complete_data, BASE,
+                    describe_last_capture),
+    };
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_pvc_is_protected_by_a_recent_good_backup),
-        cmocka_unit_test(only_a_readable_backup_of_this_volume_protects_it),
-        cmocka_unit_test(a_schedule_is_as_old_as_its_last_complete_data),
-        cmocka_unit_test(failed_allocation_is_reported),
         cmocka_unit_test(working_copies_are_left_out),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return scene_run_tables(tables, DC_LEN(tables)) | cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -32,41 +32,38 @@ static void describe_matches(struct scene *s)
               "ambiguous");
 }
 
-static void every_printed_name_is_accepted(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"", "db:east:"},
-        {"east=null", ""},
-        {"arg=east", "db:east:"},
-        {"arg=vex/east", "db:east:"},
-        {"arg=vex/db", ""},
-        {"arg=db db=null", "db:east:"},
-        {"arg=schedule/db", "db:east:"},
-        {"arg=db-1", "db:east:db-1"},
-        {"arg=backup/db-1", "db:east:db-1"},
-        {"arg=wsnap/db-1", "db:east:db-1"},
-        {"arg=sts/pg", "db:east:"},
-        {"arg=sts/pg east=null", "db::"},
-        {"arg=deploy/pg", ""},
-        {"arg=pvc/data", "db:east:"},
-        {"arg=pvc/other", ""},
-        {"arg=ns/n", ""},
-        {"arg=namespace/n db.spec.source={'selector':{}}", "db:east:"},
-        {"arg=s3://db", "location"},
-        {"arg=./db", "location"},
-        {WEST "arg=db", "db:east: db:west: ambiguous"},
-        {WEST "arg=db west.metadata.name=db", "db:db:"},
-        {WEST "arg=db-1", "db:east:db-1"},
-        {WEST "west.metadata.ownerReferences=[{'kind':'VolumeExport'}]", "db:east:"},
-    };
-
-    (void)state;
-    scene_check(OBJECTS, rows, DC_LEN(rows), describe_matches);
-}
+static const struct scene_case every_printed_name_is_accepted[] = {
+    {"no argument", "", "db:east:"},
+    {"no argument and no export", "east=null", ""},
+    {"an export's name", "arg=east", "db:east:"},
+    {"an export with its kind", "arg=vex/east", "db:east:"},
+    {"a schedule given as an export", "arg=vex/db", ""},
+    {"a deleted schedule", "arg=db db=null", "db:east:"},
+    {"a schedule with its kind", "arg=schedule/db", "db:east:"},
+    {"a backup's name", "arg=db-1", "db:east:db-1"},
+    {"a backup with its kind", "arg=backup/db-1", "db:east:db-1"},
+    {"a backup given as a snapshot", "arg=wsnap/db-1", "db:east:db-1"},
+    {"the workload", "arg=sts/pg", "db:east:"},
+    {"a workload without an export", "arg=sts/pg east=null", "db::"},
+    {"a workload of another kind", "arg=deploy/pg", ""},
+    {"a PVC of the workload", "arg=pvc/data", "db:east:"},
+    {"another PVC", "arg=pvc/other", ""},
+    {"a namespace without a schedule for all PVCs", "arg=ns/n", ""},
+    {"a namespace with one", "arg=namespace/n db.spec.source={'selector':{}}", "db:east:"},
+    {"a URL", "arg=s3://db", "location"},
+    {"a path", "arg=./db", "location"},
+    {"a schedule with two exports", WEST "arg=db", "db:east: db:west: ambiguous"},
+    {"an export with the schedule's name wins", WEST "arg=db west.metadata.name=db", "db:db:"},
+    {"a backup in only one of two exports", WEST "arg=db-1", "db:east:db-1"},
+    {"a child export is ignored",
+     WEST "west.metadata.ownerReferences=[{'kind':'VolumeExport'}]", "db:east:"},
+};
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(every_printed_name_is_accepted)};
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(every_printed_name_is_accepted, OBJECTS, describe_matches),
+    };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return scene_run_tables(tables, DC_LEN(tables));
 }

@@ -53,24 +53,23 @@ static void clean_up(struct scene *s)
 #define SOURCE       "s.spec.source.persistentVolumeClaimName="
 #define FOR_CLONE_OF "s.metadata.namespace=volumes s@" DC_ANNOTATION_ORIGIN "="
 
-static void a_terminating_snapshot_is_a_leftover(void **state)
-{
-    static const struct scene_row rows[] = {
-        {SOURCE "test-disk", "after 0 s: VolumeSnapshot n/s is still there"},
-        {SOURCE "other", ""},
-        {FOR_CLONE_OF "created", "after 0 s: VolumeSnapshot volumes/s is still there"},
-        {FOR_CLONE_OF "other", ""},
-        {"error=404", ""},
-        {"error=403", "after 0 s: no list"},
-    };
-
-    (void)state;
-    scene_check("s.kind=VolumeSnapshot s" DELETING, rows, DC_LEN(rows), clean_up);
-}
+static const struct scene_case a_terminating_snapshot_is_a_leftover[] = {
+    {"a snapshot of the test's PVC", SOURCE "test-disk",
+     "after 0 s: VolumeSnapshot n/s is still there"},
+    {"a snapshot of another PVC", SOURCE "other", ""},
+    {"a temporary snapshot for the test's clone", FOR_CLONE_OF "created",
+     "after 0 s: VolumeSnapshot volumes/s is still there"},
+    {"a temporary snapshot for another clone", FOR_CLONE_OF "other", ""},
+    {"the cluster has no snapshots", "error=404", ""},
+    {"the list is denied", "error=403", "after 0 s: no list"},
+};
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_terminating_snapshot_is_a_leftover)};
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(a_terminating_snapshot_is_a_leftover, "s.kind=VolumeSnapshot s" DELETING,
+                    clean_up),
+    };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return scene_run_tables(tables, DC_LEN(tables));
 }

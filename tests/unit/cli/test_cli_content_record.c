@@ -10,27 +10,24 @@ static void describe_source(struct scene *s)
     scene_add(s, true, "%s", dc_json_str(record, "source"));
 }
 
-static void source_has_no_credentials(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"i.spec.http={'url':'https://ann:p@ss@h/a@b?sig=SECRET','extraHeaders':['K:SECRET']}",
-         "https://h/a@b"},
-        {"i.spec.http={'url':'https://h?user=a@SECRET'}", "https://h"},
-        {"i.spec.s3={'url':'s3://b/k#SECRET'}", "s3://b/k"},
-        {"i.spec.huggingFace={'url':'hf://gpt2@main'}", "hf://gpt2@main"},
-        {"i.spec.registry={'url':'docker://debian@sha256:12'}", "docker://debian@sha256:12"},
-        {"i.spec.backup={'url':'s3://b/db'}", "s3://b/db"},
-        {"i.spec.folders=[{'s3':{'url':'s3://a/'}},{'gcs':{'url':'gs://b/'}}]",
-         "s3://a/, gs://b/"},
-        {"i.kind=Clone i.spec.source.name=a", "PVC n/a"},
-        {"i.kind=Clone i.spec.source={'kind':'VolumeSnapshot','name':'a','namespace':'o'}",
-         "VolumeSnapshot o/a"},
-        {"i.kind=Upload", "Upload i"},
-    };
-
-    (void)state;
-    scene_check("i.kind=Import", rows, DC_LEN(rows), describe_source);
-}
+static const struct scene_case source_has_no_credentials[] = {
+    {"a password, a query and a header",
+     "i.spec.http={'url':'https://ann:p@ss@h/a@b?sig=SECRET','extraHeaders':['K:SECRET']}",
+     "https://h/a@b"},
+    {"an at sign in the query", "i.spec.http={'url':'https://h?user=a@SECRET'}", "https://h"},
+    {"a fragment", "i.spec.s3={'url':'s3://b/k#SECRET'}", "s3://b/k"},
+    {"a model's revision", "i.spec.huggingFace={'url':'hf://gpt2@main'}", "hf://gpt2@main"},
+    {"an image's digest", "i.spec.registry={'url':'docker://debian@sha256:12'}",
+     "docker://debian@sha256:12"},
+    {"a backup", "i.spec.backup={'url':'s3://b/db'}", "s3://b/db"},
+    {"several prefixes", "i.spec.folders=[{'s3':{'url':'s3://a/'}},{'gcs':{'url':'gs://b/'}}]",
+     "s3://a/, gs://b/"},
+    {"a clone of a PVC", "i.kind=Clone i.spec.source.name=a", "PVC n/a"},
+    {"a clone of a snapshot in another namespace",
+     "i.kind=Clone i.spec.source={'kind':'VolumeSnapshot','name':'a','namespace':'o'}",
+     "VolumeSnapshot o/a"},
+    {"an upload", "i.kind=Upload", "Upload i"},
+};
 
 static void compare_with_record(struct scene *s)
 {
@@ -44,29 +41,24 @@ static void compare_with_record(struct scene *s)
     scene_add(s, true, "%s", names[dc_compare_content(record, scene_get(s, "b"))]);
 }
 
-static void only_other_data_is_outdated(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"", "current"},
-        {"a.kind=null", "unknown"},
-        {"b.kind=null", "unknown"},
-        {"b.spec.http.secretRef=new b.spec.cache={} b.spec.contentType=kubevirt", "current"},
-        {"a.spec.folders=[{'s3':{}}] b.spec.folders=[{'s3':{'secretRef':'new'}}]", "current"},
-        {"b.spec.http.url=https://h/v2", "spec"},
-        {"b.spec.http.url=https://h/v1?2", "spec"},
-        {"b.spec.contentType=files", "spec"},
-        {"b.spec.files.exclude=['x']", "spec"},
-        {"b.status.validator=one", "current"},
-        {"b.status.validator=two", "version"},
-        {"b.status.validator=two a.status=null", "current"},
-        {"b.status.validator=two a.spec.checksum=c b.spec.checksum=c", "current"},
-    };
-
-    (void)state;
-    scene_check("a.kind=Import a.spec.http.url=https://h/v1 a.status.validator=one "
-                "b.kind=Import b.spec.http.url=https://h/v1",
-                rows, DC_LEN(rows), compare_with_record);
-}
+static const struct scene_case only_other_data_is_outdated[] = {
+    {"nothing has changed", "", "current"},
+    {"no record", "a.kind=null", "unknown"},
+    {"no Import", "b.kind=null", "unknown"},
+    {"only credentials and caching differ",
+     "b.spec.http.secretRef=new b.spec.cache={} b.spec.contentType=kubevirt", "current"},
+    {"only the credentials of a prefix differ",
+     "a.spec.folders=[{'s3':{}}] b.spec.folders=[{'s3':{'secretRef':'new'}}]", "current"},
+    {"another URL", "b.spec.http.url=https://h/v2", "spec"},
+    {"another query", "b.spec.http.url=https://h/v1?2", "spec"},
+    {"another content type", "b.spec.contentType=files", "spec"},
+    {"other patterns", "b.spec.files.exclude=['x']", "spec"},
+    {"the same version", "b.status.validator=one", "current"},
+    {"another version", "b.status.validator=two", "version"},
+    {"no version was recorded", "b.status.validator=two a.status=null", "current"},
+    {"a checksum pins the data", "b.status.validator=two a.spec.checksum=c b.spec.checksum=c",
+     "current"},
+};
 
 static void a_new_file_does_not_change_by_ageing(void **state)
 {
@@ -116,12 +108,17 @@ static void stored_record_stays_current(void **state)
 
 int main(void)
 {
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(source_has_no_credentials, "i.kind=Import", describe_source),
+        SCENE_TABLE(only_other_data_is_outdated,
+                    "a.kind=Import a.spec.http.url=https://h/v1 a.status.validator=one "
+                    "b.kind=Import b.spec.http.url=https://h/v1",
+                    compare_with_record),
+    };
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(source_has_no_credentials),
-        cmocka_unit_test(only_other_data_is_outdated),
         cmocka_unit_test(a_new_file_does_not_change_by_ageing),
         cmocka_unit_test(stored_record_stays_current),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return scene_run_tables(tables, DC_LEN(tables)) | cmocka_run_group_tests(tests, NULL, NULL);
 }

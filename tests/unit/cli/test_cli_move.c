@@ -33,30 +33,21 @@ static void describe_edits(struct scene *s)
         scene_add(s, strchr("U ", line[0]), "%s", strrchr(line, ' ') + 1);
 }
 
-static void the_edits_include_those_of_earlier_moves(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"", ""},
-        {GROW, "data: \"2Gi\" recreate"},
-        {GROW MOVED("a"), "data: \"fast\" \"2Gi\" recreate"},
-        {MOVED("a") TEMPLATE "0.spec.storageClassName=slow", "data: \"fast\" recreate"},
-        {MOVED("a") TEMPLATE "0.spec.storageClassName=fast", ""},
-        {GROW MOVED("b"), "data: \"2Gi\" wal: \"fast\" recreate"},
-        {GROW PVC("c", "data-db-1") "r.spec.claimNames=null",
-         "data: \"2Gi\" wal: \"2Gi\" recreate"},
-        {GROW MOVED("a") "db=null r.spec.target={'kind':'PersistentVolumeClaim'}",
-         "data-db-0: \"fast\" \"2Gi\""},
-    };
-
-    (void)state;
-    scene_check("r.kind=WorkloadRestore r.spec={'move':{},'claimNames':['data-db-0']} "
-                "r.spec.target={'kind':'StatefulSet','name':'db'} db.kind=StatefulSet "
-                "db.apiVersion=apps/v1 "
-                "db.spec.volumeClaimTemplates=[{'metadata':{'name':'data'}},{'metadata':{'name'"
-                ":'wal'}}] " TEMPLATE "0.spec=" SPEC TEMPLATE
-                "1.spec=" SPEC PVC("a", "data-db-0") PVC("b", "wal-db-0"),
-                rows, DC_LEN(rows), describe_edits);
-}
+static const struct scene_case the_edits_include_those_of_earlier_moves[] = {
+    {"nothing changes", "", ""},
+    {"a new size", GROW, "data: \"2Gi\" recreate"},
+    {"a new size after a move to another class", GROW MOVED("a"),
+     "data: \"fast\" \"2Gi\" recreate"},
+    {"the template has the old class", MOVED("a") TEMPLATE "0.spec.storageClassName=slow",
+     "data: \"fast\" recreate"},
+    {"the template has the new class", MOVED("a") TEMPLATE "0.spec.storageClassName=fast", ""},
+    {"another PVC was moved earlier", GROW MOVED("b"), "data: \"2Gi\" wal: \"fast\" recreate"},
+    {"all PVCs of two replicas", GROW PVC("c", "data-db-1") "r.spec.claimNames=null",
+     "data: \"2Gi\" wal: \"2Gi\" recreate"},
+    {"a PVC without a workload",
+     GROW MOVED("a") "db=null r.spec.target={'kind':'PersistentVolumeClaim'}",
+     "data-db-0: \"fast\" \"2Gi\""},
+};
 
 static void describe_quota(struct scene *s)
 {
@@ -74,23 +65,18 @@ static void describe_quota(struct scene *s)
     "q.status.used={'" resource "':'" used "'} q.spec.hard={'" resource "':'" hard "'} "
 #define OF_FAST "fast.storageclass.storage.k8s.io/requests.storage"
 
-static void all_copies_must_fit_into_a_quota_together(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"", ""},
-        {QUOTA("persistentvolumeclaims", "2", "4"), ""},
-        {QUOTA("persistentvolumeclaims", "2", "3"), "exceeded"},
-        {QUOTA("requests.storage", "2Gi", "4Gi"), ""},
-        {QUOTA("requests.storage", "5Gi", "4Gi"), "exceeded"},
-        {QUOTA("requests.storage", "5Gi", "4Gi") "q.spec.scopes=['VolumeAttributesClass']", ""},
-        {QUOTA(OF_FAST, "0", "1Gi"), "exceeded"},
-        {QUOTA(OF_FAST, "0", "1Gi") "b.spec.storageClassName=slow", ""},
-    };
-
-    (void)state;
-    scene_check("q.kind=ResourceQuota " PVC("a", "a") PVC("b", "b"), rows, DC_LEN(rows),
-                describe_quota);
-}
+static const struct scene_case all_copies_must_fit_into_a_quota_together[] = {
+    {"no limit", "", ""},
+    {"room for two more PVCs", QUOTA("persistentvolumeclaims", "2", "4"), ""},
+    {"room for only one", QUOTA("persistentvolumeclaims", "2", "3"), "exceeded"},
+    {"enough storage", QUOTA("requests.storage", "2Gi", "4Gi"), ""},
+    {"the quota is already exceeded", QUOTA("requests.storage", "5Gi", "4Gi"), "exceeded"},
+    {"a quota with another scope",
+     QUOTA("requests.storage", "5Gi", "4Gi") "q.spec.scopes=['VolumeAttributesClass']", ""},
+    {"both PVCs exceed the quota of their class", QUOTA(OF_FAST, "0", "1Gi"), "exceeded"},
+    {"only one PVC has that class", QUOTA(OF_FAST, "0", "1Gi") "b.spec.storageClassName=slow",
+     ""},
+};
 
 static void describe_usage(struct scene *s)
 {
@@ -98,30 +84,34 @@ static void describe_usage(struct scene *s)
               (unsigned)(cli_estimate_used_bytes(s->objects, scene_get(s, "a")) / DC_MIB));
 }
 
-static void statistics_count_only_for_the_volumes_own_file_system(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"", "448Mi"},
-        {"pods.1.volume.0.usedBytes=40000000", "0Mi"},
-        {"pods.1.volume.0.pvcRef.namespace=other", "0Mi"},
-        {"a.status.capacity.storage='900Mi'", "0Mi"},
-        {"a.status.capacity.storage='2Gi'", "0Mi"},
-    };
-
-    (void)state;
-    scene_check(PVC("a", "a") "a.status.capacity.storage='1Gi' "
-                              "pods=[{},{'volume':[{'pvcRef':{'name':'a','namespace':'n'},"
-                              "'capacityBytes':1073741824,'usedBytes':536870912}]}] ",
-                rows, DC_LEN(rows), describe_usage);
-}
+static const struct scene_case statistics_count_only_for_the_volumes_own_file_system[] = {
+    {"a file system of the PVC's size", "", "448Mi"},
+    {"no more than the file system's overhead", "pods.1.volume.0.usedBytes=40000000", "0Mi"},
+    {"a PVC in another namespace", "pods.1.volume.0.pvcRef.namespace=other", "0Mi"},
+    {"the file system is larger than the PVC", "a.status.capacity.storage='900Mi'", "0Mi"},
+    {"the file system is much smaller", "a.status.capacity.storage='2Gi'", "0Mi"},
+};
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_edits_include_those_of_earlier_moves),
-        cmocka_unit_test(all_copies_must_fit_into_a_quota_together),
-        cmocka_unit_test(statistics_count_only_for_the_volumes_own_file_system),
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(
+            the_edits_include_those_of_earlier_moves,
+            "r.kind=WorkloadRestore r.spec={'move':{},'claimNames':['data-db-0']} "
+            "r.spec.target={'kind':'StatefulSet','name':'db'} db.kind=StatefulSet "
+            "db.apiVersion=apps/v1 "
+            "db.spec.volumeClaimTemplates=[{'metadata':{'name':'data'}},{'metadata':{'name'"
+            ":'wal'}}] " TEMPLATE "0.spec=" SPEC TEMPLATE "1.spec=" SPEC PVC("a", "data-db-0")
+                PVC("b", "wal-db-0"),
+            describe_edits),
+        SCENE_TABLE(all_copies_must_fit_into_a_quota_together,
+                    "q.kind=ResourceQuota " PVC("a", "a") PVC("b", "b"), describe_quota),
+        SCENE_TABLE(statistics_count_only_for_the_volumes_own_file_system,
+                    PVC("a", "a") "a.status.capacity.storage='1Gi' "
+                                  "pods=[{},{'volume':[{'pvcRef':{'name':'a','namespace':'n'},"
+                                  "'capacityBytes':1073741824,'usedBytes':536870912}]}] ",
+                    describe_usage),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return scene_run_tables(tables, DC_LEN(tables));
 }

@@ -54,33 +54,34 @@ static void list_problems(struct scene *scene)
         cli_api_call_done(&s.list[i]);
 }
 
-static void broken_node_plugins_and_snapshot_controllers_are_reported(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"", ""},
-        {"csinode.spec=null", "wrong:plugins"},
-        {"csinode.spec=null plugin.status.conditions.0.lastTransitionTime=1970-01-01T00:00:30Z",
-         "note:plugins"},
-        {"agent.sockets=[]", "wrong:agents"},
-        {"agent.sockets=['other-reg.sock']", "wrong:agents"},
-        {"agent.sockets=[1,'disk/csi.sock']", ""},
-        {"agent.sockets=null", "skip:agents"},
-        {"controller" CONTAINERS ".0.args=null", "wrong:snapshots"},
-        {"controller" CONTAINERS ".0.args=['" OPTION "=false']", "wrong:snapshots"},
-        {"controller" CONTAINERS ".0.args=['" OPTION "=true']", ""},
-        {"controller" CONTAINERS ".0.image=nginx", "note:snapshots"},
-        {"controller.kind=null snapshots.kind=null", ""},
-        {"controller.kind=null set" CONTAINERS ".1.args=null", ""},
-    };
-
-    (void)state;
-    scene_check(BASE, rows, DC_LEN(rows), list_problems);
-}
+static const struct scene_case broken_node_plugins_and_snapshot_controllers_are_reported[] = {
+    {"a healthy cluster", "", ""},
+    {"the driver is not registered", "csinode.spec=null", "wrong:plugins"},
+    {"its pod has only just started",
+     "csinode.spec=null plugin.status.conditions.0.lastTransitionTime=1970-01-01T00:00:30Z",
+     "note:plugins"},
+    {"the agent sees no socket", "agent.sockets=[]", "wrong:agents"},
+    {"the agent sees only another driver's", "agent.sockets=['other-reg.sock']",
+     "wrong:agents"},
+    {"an invalid entry beside the driver's socket", "agent.sockets=[1,'disk/csi.sock']", ""},
+    {"the agent reports no sockets", "agent.sockets=null", "skip:agents"},
+    {"the controller lacks the option", "controller" CONTAINERS ".0.args=null",
+     "wrong:snapshots"},
+    {"the option is false", "controller" CONTAINERS ".0.args=['" OPTION "=false']",
+     "wrong:snapshots"},
+    {"the option is true", "controller" CONTAINERS ".0.args=['" OPTION "=true']", ""},
+    {"no snapshot-controller runs", "controller" CONTAINERS ".0.image=nginx", "note:snapshots"},
+    {"no controller and no snapshot class", "controller.kind=null snapshots.kind=null", ""},
+    {"no controller and a central snapshotter",
+     "controller.kind=null set" CONTAINERS ".1.args=null", ""},
+};
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(broken_node_plugins_and_snapshot_controllers_are_reported)};
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(broken_node_plugins_and_snapshot_controllers_are_reported, BASE,
+                    list_problems),
+    };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return scene_run_tables(tables, DC_LEN(tables));
 }

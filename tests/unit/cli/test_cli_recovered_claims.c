@@ -32,41 +32,38 @@ static void describe_claim(struct scene *s)
     assert_null(dc_json_annotation(workload, DC_ANNOTATION_RECOVERED_FOR));
 }
 
-static void a_pvc_is_tied_to_its_workload(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"", ""},
-        {"w=null", "outlived"},
-        {FOR "w", ""},
-        {FOR "w w.kind=Pod", ""},
-        {FOR "w w=null", "outlived"},
-        {"w.kind=Deployment", "unrelated"},
-        {"w.kind=Deployment w.spec.template." USES, ""},
-        {"w.kind=Deployment w" FROM "b", ""},
-        {"w.kind=Pod w." USES, ""},
-        {"w.kind=StatefulSet", ""},
-        {FOR "unrelated w=null", ""},
-        {FOR "earlier", "outlived"},
-        {FOR "earlier c.spec=null", ""},
-        {FOR "earlier c.spec=null " OWNED, "outlived"},
-        {DISK FOR "none", "owner=w"},
-        {DISK FOR "w", ""},
-        {DISK OWNED, ""},
-        {DISK "w.kind=StatefulSet", ""},
-        {DISK "w" FROM "other", ""},
-        {DISK "w.metadata.annotations=null", ""},
-        {DISK "w.metadata.name=other", ""},
-        {"c#" DC_LABEL_VM_STATE "=w", "owner=w controller"},
-    };
-
-    (void)state;
-    scene_check("c.kind=PersistentVolumeClaim c.spec.volumeName=pv w.kind=VirtualMachine ",
-                rows, DC_LEN(rows), describe_claim);
-}
+static const struct scene_case a_pvc_is_tied_to_its_workload[] = {
+    {"a VM and a bound PVC", "", ""},
+    {"the workload is gone", "w=null", "outlived"},
+    {"recovered for this VM", FOR "w", ""},
+    {"recovered for this pod", FOR "w w.kind=Pod", ""},
+    {"recovered for a workload that is gone", FOR "w w=null", "outlived"},
+    {"a Deployment that does not use it", "w.kind=Deployment", "unrelated"},
+    {"a Deployment that uses it", "w.kind=Deployment w.spec.template." USES, ""},
+    {"a recovered Deployment", "w.kind=Deployment w" FROM "b", ""},
+    {"a pod that uses it", "w.kind=Pod w." USES, ""},
+    {"a StatefulSet", "w.kind=StatefulSet", ""},
+    {"its unrelated workload is gone", FOR "unrelated w=null", ""},
+    {"recovered for an earlier workload", FOR "earlier", "outlived"},
+    {"the same, but still unbound", FOR "earlier c.spec=null", ""},
+    {"unbound, but owned by the earlier VM", FOR "earlier c.spec=null " OWNED, "outlived"},
+    {"a VM's unused disk", DISK FOR "none", "owner=w"},
+    {"a disk that is already assigned", DISK FOR "w", ""},
+    {"a disk that has an owner", DISK OWNED, ""},
+    {"a disk whose workload is no VM", DISK "w.kind=StatefulSet", ""},
+    {"a VM from another backup", DISK "w" FROM "other", ""},
+    {"a VM that was not recovered", DISK "w.metadata.annotations=null", ""},
+    {"a VM with another name", DISK "w.metadata.name=other", ""},
+    {"the VM's TPM state", "c#" DC_LABEL_VM_STATE "=w", "owner=w controller"},
+};
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_pvc_is_tied_to_its_workload)};
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(a_pvc_is_tied_to_its_workload,
+                    "c.kind=PersistentVolumeClaim c.spec.volumeName=pv w.kind=VirtualMachine ",
+                    describe_claim),
+    };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return scene_run_tables(tables, DC_LEN(tables));
 }

@@ -30,28 +30,25 @@ static void choose_classes(struct scene *s)
               dc_json_text_or_empty(document, "spec.copy.storageClassName"));
 }
 
-static void classes_work_in_the_new_cluster(void **state)
-{
-    static const struct scene_row rows[] = {
-        {PVC, "local-decant"},
-        {PVC "option=local", "local-decant"},
-        {PVC "option=local-decant", "local-decant"},
-        {PVC "option=fast", "fast"},
-        {PVC "option=local local-decant.provisioner=other", "local"},
-        {PVC "local=null", ""},
-        {SET "option=local", "local"},
-        {SET "d.spec.volumeClaimTemplates.0." SOURCE, "local-decant"},
-        {SCHEDULE, ""},
-        {SCHEDULE "option='gone=fast'", "fast"},
-    };
-
-    (void)state;
-    scene_check(K3S, rows, DC_LEN(rows), choose_classes);
-}
+static const struct scene_case classes_work_in_the_new_cluster[] = {
+    {"the default class has no CSI driver", PVC, "local-decant"},
+    {"a chosen class without one", PVC "option=local", "local-decant"},
+    {"its wrapper", PVC "option=local-decant", "local-decant"},
+    {"a CSI class", PVC "option=fast", "fast"},
+    {"a class that only looks like a wrapper",
+     PVC "option=local local-decant.provisioner=other", "local"},
+    {"no default class", PVC "local=null", ""},
+    {"a template without a source", SET "option=local", "local"},
+    {"a template with a source", SET "d.spec.volumeClaimTemplates.0." SOURCE, "local-decant"},
+    {"the class of a schedule's copies is gone", SCHEDULE, ""},
+    {"that class is mapped to another", SCHEDULE "option='gone=fast'", "fast"},
+};
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(classes_work_in_the_new_cluster)};
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(classes_work_in_the_new_cluster, K3S, choose_classes),
+    };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return scene_run_tables(tables, DC_LEN(tables));
 }

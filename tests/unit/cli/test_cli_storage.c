@@ -44,20 +44,16 @@ static void add_trusted_counts(struct scene *s)
                   "%zu", classes);
 }
 
-static void one_restore_does_not_overrule_a_known_trait(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"", "1"},
-        {DRIVER("ebs.csi.aws.com"), "1 2"},
-        {DRIVER("driver.longhorn.io"), ""},
-        {DECLARE(SNAPSHOTS_OUTLIVE_VOLUME, "false"), ""},
-        {DRIVER_DECLARES(SNAPSHOTS_OUTLIVE_VOLUME, "false"), ""},
-        {DRIVER_DECLARES(SNAPSHOTS_OUTLIVE_VOLUME, "true"), "1 2"},
-    };
-
-    (void)state;
-    scene_check(BASE, rows, DC_LEN(rows), add_trusted_counts);
-}
+static const struct scene_case one_restore_does_not_overrule_a_known_trait[] = {
+    {"an unknown driver", "", "1"},
+    {"snapshots are known to outlive volumes", DRIVER("ebs.csi.aws.com"), "1 2"},
+    {"snapshots are known to need them", DRIVER("driver.longhorn.io"), ""},
+    {"the class declares that they do", DECLARE(SNAPSHOTS_OUTLIVE_VOLUME, "false"), ""},
+    {"the driver declares that they do", DRIVER_DECLARES(SNAPSHOTS_OUTLIVE_VOLUME, "false"),
+     ""},
+    {"the driver declares that they outlive volumes",
+     DRIVER_DECLARES(SNAPSHOTS_OUTLIVE_VOLUME, "true"), "1 2"},
+};
 
 static void add_deletions(struct scene *s)
 {
@@ -68,18 +64,12 @@ static void add_deletions(struct scene *s)
     scene_add(s, class_test_may_delete(volume, class, DC_STORAGE_SHARED), "shared");
 }
 
-static void only_new_private_volumes_are_deleted(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"", "private"},
-        {DRIVER("ebs.csi.aws.com"), "private unknown"},
-        {"pv@" DC_ANNOTATION_PROVISIONED_BY "=null", ""},
-        {"pv@" DC_ANNOTATION_BOUND_BY_CONTROLLER "=yes", ""},
-    };
-
-    (void)state;
-    scene_check(BASE, rows, DC_LEN(rows), add_deletions);
-}
+static const struct scene_case only_new_private_volumes_are_deleted[] = {
+    {"an unknown driver", "", "private"},
+    {"a driver with private volumes", DRIVER("ebs.csi.aws.com"), "private unknown"},
+    {"a static PV", "pv@" DC_ANNOTATION_PROVISIONED_BY "=null", ""},
+    {"a PV that Kubernetes has matched", "pv@" DC_ANNOTATION_BOUND_BY_CONTROLLER "=yes", ""},
+};
 
 static void add_warnings(struct scene *s)
 {
@@ -90,24 +80,22 @@ static void add_warnings(struct scene *s)
         scene_add(s, true, "%.20s%s", w.item[i].text, w.item[i].needs_test ? "?" : "!");
 }
 
-static void warnings_about_unknown_storage_suggest_the_class_test(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"", "Decant does not know?"},
-        {"class.reclaimPolicy=Retain", "each backup may leav? Decant does not know?"},
-        {"class.reclaimPolicy=Retain block=true", "Decant does not know?"},
-        {DRIVER("ebs.csi.aws.com") "class.reclaimPolicy=Retain", ""},
-        {DRIVER("cephfs.csi.ceph.com"), ""},
-        {DRIVER("rancher.io/local-path"), ""},
-        {DRIVER("nfs.csi.k8s.io"), "the storage does not!"},
-        {DECLARE(SNAPSHOTS_RESTORABLE, "false"), "it has no snapshots !"},
-        {DECLARE(SNAPSHOTS_RESTORABLE, "true"), "Decant does not know?"},
-        {DECLARE(SNAPSHOTS_RESTORABLE, "true") DECLARE(EXACT_RESTORES, "read-only"), ""},
-    };
-
-    (void)state;
-    scene_check(BASE, rows, DC_LEN(rows), add_warnings);
-}
+static const struct scene_case warnings_about_unknown_storage_suggest_the_class_test[] = {
+    {"an unknown driver", "", "Decant does not know?"},
+    {"with Retain", "class.reclaimPolicy=Retain",
+     "each backup may leav? Decant does not know?"},
+    {"with Retain and Block", "class.reclaimPolicy=Retain block=true", "Decant does not know?"},
+    {"a known driver with Retain", DRIVER("ebs.csi.aws.com") "class.reclaimPolicy=Retain", ""},
+    {"CephFS", DRIVER("cephfs.csi.ceph.com"), ""},
+    {"no CSI driver", DRIVER("rancher.io/local-path"), ""},
+    {"lossy snapshots", DRIVER("nfs.csi.k8s.io"), "the storage does not!"},
+    {"snapshots are declared unrestorable", DECLARE(SNAPSHOTS_RESTORABLE, "false"),
+     "it has no snapshots !"},
+    {"snapshots are declared restorable", DECLARE(SNAPSHOTS_RESTORABLE, "true"),
+     "Decant does not know?"},
+    {"and exact when read-only",
+     DECLARE(SNAPSHOTS_RESTORABLE, "true") DECLARE(EXACT_RESTORES, "read-only"), ""},
+};
 
 static void add_leftovers(struct scene *s)
 {
@@ -129,59 +117,56 @@ static void add_leftovers(struct scene *s)
         cli_api_call_done(&o.list[i]);
 }
 
-static void leftovers_of_a_killed_class_test_are_reported(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"data.kind=PersistentVolumeClaim", ""},
-        {"decant-proof-1-a.kind=PersistentVolumeClaim "
-         "decant-proof-1-b.kind=PersistentVolumeClaim",
-         "namespace n contains PVCs"},
-        {"decant-proof-1-a.kind=StorageClass", "StorageClass decant-proof"},
-    };
-
-    (void)state;
-    scene_check(BASE, rows, DC_LEN(rows), add_leftovers);
-}
+static const struct scene_case leftovers_of_a_killed_class_test_are_reported[] = {
+    {"a user's PVC", "data.kind=PersistentVolumeClaim", ""},
+    {"two PVCs of a test",
+     "decant-proof-1-a.kind=PersistentVolumeClaim "
+     "decant-proof-1-b.kind=PersistentVolumeClaim",
+     "namespace n contains PVCs"},
+    {"a StorageClass of a test", "decant-proof-1-a.kind=StorageClass",
+     "StorageClass decant-proof"},
+};
 
 #define PATH(key, path) \
     key ".kind=PersistentVolume " key ".spec.csi.volumeAttributes.subvolumePath='" path "' "
 #define LOSSY DECLARE(EXACT_RESTORES, "false")
 
-static void views_of_earlier_versions_are_reported(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"", ""},
-        {LOSSY PATH("pv", "/v/a/1"), ""},
-        {PATH("pv", "/v/a/") PATH("source", "/v/a/1"), "PVC n/data is a read-only"},
-        {PATH("pv", "/v/a/") PATH("other", "/v/b/1"), "PVC n/data is a read-only!"},
-        {PATH("pv", "") PATH("other", "/v/b/1"), "PVC n/data is a read-only!"},
-        {PATH("pv", "/v/a/") "pv@" DC_ANNOTATION_VIEW_OF "=source", ""},
-        {PATH("pv", "/v/a/") "pv.spec.claimRef.namespace=decant-volumes", ""},
-        {LOSSY, "PVC n/data is probably a "},
-        {LOSSY "data.status.strategy=copy", ""},
-        {LOSSY "pv.spec.accessModes=['ReadWriteOnce']", ""},
-        {LOSSY "pv@" DC_ANNOTATION_NOT_PRESERVED "=links", ""},
-    };
-
-    (void)state;
-    scene_check(BASE " pv.status.phase=Bound pv@" DC_ANNOTATION_POPULATED "=yes "
-                     "pv.spec={'storageClassName':'class','accessModes':['ReadOnlyMany']} "
-                     "pv.spec.claimRef={'namespace':'n','name':'data','uid':'u'} "
-                     "data={'kind':'Population','status':{'strategy':'csi'}} "
-                     "data.metadata.ownerReferences=[{'uid':'u'}]",
-                rows, DC_LEN(rows), add_leftovers);
-}
+static const struct scene_case views_of_earlier_versions_are_reported[] = {
+    {"an ordinary read-only PV", "", ""},
+    {"a subvolume of its own", LOSSY PATH("pv", "/v/a/1"), ""},
+    {"a view whose source exists", PATH("pv", "/v/a/") PATH("source", "/v/a/1"),
+     "PVC n/data is a read-only"},
+    {"a view whose source is gone", PATH("pv", "/v/a/") PATH("other", "/v/b/1"),
+     "PVC n/data is a read-only!"},
+    {"a view with an empty path", PATH("pv", "") PATH("other", "/v/b/1"),
+     "PVC n/data is a read-only!"},
+    {"a view that Decant tracks", PATH("pv", "/v/a/") "pv@" DC_ANNOTATION_VIEW_OF "=source",
+     ""},
+    {"a temporary view", PATH("pv", "/v/a/") "pv.spec.claimRef.namespace=decant-volumes", ""},
+    {"a restore on lossy storage", LOSSY, "PVC n/data is probably a "},
+    {"a copy on lossy storage", LOSSY "data.status.strategy=copy", ""},
+    {"a writable PV", LOSSY "pv.spec.accessModes=['ReadWriteOnce']", ""},
+    {"a PV whose loss is recorded", LOSSY "pv@" DC_ANNOTATION_NOT_PRESERVED "=links", ""},
+};
 
 int main(void)
 {
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(one_restore_does_not_overrule_a_known_trait, BASE, add_trusted_counts),
+        SCENE_TABLE(only_new_private_volumes_are_deleted, BASE, add_deletions),
+        SCENE_TABLE(warnings_about_unknown_storage_suggest_the_class_test, BASE, add_warnings),
+        SCENE_TABLE(leftovers_of_a_killed_class_test_are_reported, BASE, add_leftovers),
+        SCENE_TABLE(views_of_earlier_versions_are_reported,
+                    BASE " pv.status.phase=Bound pv@" DC_ANNOTATION_POPULATED "=yes "
+                         "pv.spec={'storageClassName':'class','accessModes':['ReadOnlyMany']} "
+                         "pv.spec.claimRef={'namespace':'n','name':'data','uid':'u'} "
+                         "data={'kind':'Population','status':{'strategy':'csi'}} "
+                         "data.metadata.ownerReferences=[{'uid':'u'}]",
+                    add_leftovers),
+    };
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(exactness_needs_an_exact_copy),
-        cmocka_unit_test(one_restore_does_not_overrule_a_known_trait),
-        cmocka_unit_test(only_new_private_volumes_are_deleted),
-        cmocka_unit_test(warnings_about_unknown_storage_suggest_the_class_test),
-        cmocka_unit_test(leftovers_of_a_killed_class_test_are_reported),
-        cmocka_unit_test(views_of_earlier_versions_are_reported),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return scene_run_tables(tables, DC_LEN(tables)) | cmocka_run_group_tests(tests, NULL, NULL);
 }
