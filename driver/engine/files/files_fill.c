@@ -710,6 +710,7 @@ int dc_files_fill_open(struct dc_loop *loop, const struct dc_fill_spec *spec,
         tree_open(spec->target_path, &s->target, err) != 0 ||
         listing_connect(loop, &f->source, waker, &f->access, err) != 0)
         return -1;
+    dc_http_allow_threads(f->access.http, options->receive_threads, f->source.memory);
     f->access.version = spec->validator;
     f->access.checksum = spec->checksum;
     f->access.options.follows_change = options->follows_change;

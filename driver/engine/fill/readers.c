@@ -64,7 +64,7 @@ static bool allow_any_allocation(struct dc_memory_account *account, uint64_t byt
  * Configures parallel range requests. Their reorder buffer gets up to half of the memory, if
  * decoders and tables leave that much. With `fast_unpack`, it may also use the allowance for
  * xz's window. The memory account tracks the total, so one is created even if there is no
- * limit.
+ * limit. The buffers of the receive threads take up to a quarter of the memory.
  */
 static void configure_parallel_ranges(struct dc_fill *f, uint64_t total)
 {
@@ -74,7 +74,9 @@ static void configure_parallel_ranges(struct dc_fill *f, uint64_t total)
         DC_MIN(total / 2 + (spec->fast_unpack ? extra : 0), WINDOW_MAX_BYTES);
     const unsigned parts =
         DC_MIN(dc_connection_limit(spec->connections), (unsigned)WINDOW_PARTS);
+    uint64_t thread_bytes = 0;
 
+    f->source.options.receive_threads = dc_http_count_threads(total / 4, &thread_bytes);
     f->source.own_account.may_use = allow_any_allocation;
     if (!spec->source.memory)
         spec->source.memory = &f->source.own_account;
@@ -84,8 +86,8 @@ static void configure_parallel_ranges(struct dc_fill *f, uint64_t total)
         .part_bytes = (size_t)DC_MAX(window / parts, PART_MIN_BYTES),
         .window_bytes = window,
         .account = spec->source.memory,
-        .account_limit = total + extra,
-        .tuner.connections = 1};
+        .account_limit = total + extra - thread_bytes,
+        .tuner = {.connections = 1, .has_threads = thread_bytes > 0}};
 }
 
 /* Returns the minimum memory to leave for decoders when I/O buffers take `buffer_bytes`. */
@@ -153,6 +155,8 @@ int fill_source_open(struct dc_fill *f, struct dc_err *err)
     if (dc_kind_has_trait(kind, DC_TRAIT_NETWORK)) {
         if (!f->source.http && dc_http_new(f->loop, &f->source.http, err) != 0)
             return -1;
+        dc_http_allow_threads(f->source.http, f->source.options.receive_threads,
+                              f->source.options.memory);
         /* A chain opens objects later, from a copy of the spec that has an outdated limit. */
         dc_http_follow_rate_limit(f->source.http, &f->request.spec.source.bytes_per_s);
         f->source.options.http = f->source.http;

@@ -156,6 +156,7 @@ struct dc_source_options {
      * NULL.
      */
     struct dc_parallel_ranges *parallel_ranges;
+    unsigned receive_threads;  /* For the owner of `http`: see dc_http_allow_threads(). */
     unsigned max_tries;        /* Maximum consecutive retries without progress. */
     struct dc_backoff backoff; /* Delay between retries. */
     uint32_t stall_timeout_s;  /* Used unless the source spec sets a timeout. */

@@ -14,29 +14,29 @@ enum {
     IDLE_DOUBLINGS = 7, /* Up to 128 ms, by which other requests' timers can be late. */
 };
 
-void http_end_idling(struct dc_http *http)
+void http_end_idling(struct http_multi *m)
 {
-    if (http->idle_timeouts > UNDELAYED_TIMEOUTS && http->timer.armed)
-        dc_loop_timer_arm(http->loop, &http->timer, 0);
-    http->idle_timeouts = 0;
+    if (m->idle_timeouts > UNDELAYED_TIMEOUTS && m->timer.armed)
+        dc_loop_timer_arm(m->loop, &m->timer, 0);
+    m->idle_timeouts = 0;
 }
 
-static bool has_paused_request(const struct dc_http *http)
+static bool has_paused_request(const struct http_multi *m)
 {
-    for (const struct dc_http_req *req = http->first; req; req = req->next) {
-        if (req->flow != HTTP_FLOWS)
+    for (const struct dc_http_req *req = m->http->first; req; req = req->next) {
+        if (req->multi == m && req->flow != HTTP_FLOWS)
             return true;
     }
     return false;
 }
 
-void http_delay_idle_timer(struct dc_http *http)
+void http_delay_idle_timer(struct http_multi *m)
 {
-    const bool is_due = http->timer.armed && http->timer.at_ns <= dc_clock_ns() + DC_NS_PER_MS;
+    const bool is_due = m->timer.armed && m->timer.at_ns <= dc_clock_ns() + DC_NS_PER_MS;
 
-    http->idle_timeouts = is_due && has_paused_request(http) ? http->idle_timeouts + 1 : 0;
-    if (http->idle_timeouts > UNDELAYED_TIMEOUTS)
-        dc_loop_timer_arm(http->loop, &http->timer,
-                          UINT64_C(1) << DC_MIN(http->idle_timeouts - UNDELAYED_TIMEOUTS,
+    m->idle_timeouts = is_due && has_paused_request(m) ? m->idle_timeouts + 1 : 0;
+    if (m->idle_timeouts > UNDELAYED_TIMEOUTS)
+        dc_loop_timer_arm(m->loop, &m->timer,
+                          UINT64_C(1) << DC_MIN(m->idle_timeouts - UNDELAYED_TIMEOUTS,
                                                 (unsigned)IDLE_DOUBLINGS));
 }

@@ -12,12 +12,6 @@
 /* Checks per stall timeout, so a stall is detected within 1.25 times the timeout. */
 enum { CHECKS_PER_STALL = 4 };
 
-/*
- * Size of a download's connection cache. curl's default is four per active request, so a
- * multi-file download would lose most of its connections whenever it waits for the disk.
- */
-#define SOURCE_CONNECTIONS 128L
-
 static void req_free_at(struct dc_http_req **req)
 {
     if (*req)
@@ -92,14 +86,6 @@ static int req_make(struct dc_http *http, const struct dc_http_spec *spec,
     return 0;
 }
 
-void dc_http_keep_connections(struct dc_http *http, unsigned connections)
-{
-    http->kept_connections = connections;
-    if (http->multi) /* A failure here only costs speed. */
-        (void)curl_multi_setopt(http->multi, CURLMOPT_MAXCONNECTS,
-                                connections > 0 ? (long)connections : SOURCE_CONNECTIONS);
-}
-
 int dc_http_start(struct dc_http *http, const struct dc_http_spec *spec,
                   const struct dc_http_events *events, struct dc_http_req **ret,
                   struct dc_err *err)
@@ -108,21 +94,13 @@ int dc_http_start(struct dc_http *http, const struct dc_http_spec *spec,
 
     assert(events->done && !http->dying && (spec->send_bytes == 0 || events->send));
     http->used = true;
-    if (http_ensure_multi(http, err) != 0 || req_make(http, spec, events, &req, err) != 0)
+    if (req_make(http, spec, events, &req, err) != 0)
         return -1;
-    if (http->busy == 0) {
-        if (spec->keep_mirror)
-            dc_http_keep_connections(http, http->kept_connections);
-        CURLMcode rc = curl_multi_add_handle(http->multi, req->easy);
-
-        if (rc != CURLM_OK) {
-            http_free_request(req);
-            return dc_fail(err, DC_NO_MEMORY, 0, "http request: %s", curl_multi_strerror(rc));
-        }
-        req->added = true;
+    if (http->busy == 0 && http_add_request(req, err) != 0) {
+        http_free_request(req);
+        return -1;
     }
     req_link(req);
-    http_end_idling(http);
     if (req->stall_timeout_s > 0)
         dc_loop_timer_arm(http->loop, &req->stall,
                           req->stall_timeout_s * 1000u / CHECKS_PER_STALL);

@@ -22,6 +22,19 @@ struct dc_http;     /* a connection pool on a loop */
 struct dc_http_req; /* one request */
 
 int dc_http_new(struct dc_loop *loop, struct dc_http **ret, struct dc_err *err);
+struct dc_memory_account;
+/*
+ * Returns how many receive threads the processors and `memory_bytes` allow, which may be 0.
+ * Stores the memory that they need in *ret_bytes.
+ */
+unsigned dc_http_count_threads(uint64_t memory_bytes, uint64_t *ret_bytes);
+/*
+ * Lets up to this many threads receive and decrypt large responses, one each. The callbacks still
+ * run on the loop. If a thread or its memory is not available, the loop does its work. Call this
+ * before the first request. `account` may be NULL.
+ */
+void dc_http_allow_threads(struct dc_http *http, unsigned threads,
+                           struct dc_memory_account *account);
 /*
  * Restricts the addresses that the pool may connect to. See dc_addresses_new() for the list
  * syntax. Each resolved address is checked when its socket is opened, including after

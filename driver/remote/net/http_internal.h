@@ -3,12 +3,15 @@
  * net/http_internal.h - internals of the HTTP client. Each file calls only those listed above
  * it:
  *
+ *   curl_multi.c       sockets and timers
+ *   receive_thread.c   a thread that receives one body
+ *   http_threads.c     which bodies the threads receive
  *   http_limits.c      address policy and rate limit
  *   http_trust.c       trusted CAs
  *   http_proxy.c       proxies
  *   http_setup.c       curl options
  *   http_transfer.c    request life cycle and redirects
- *   curl_loop.c        sockets and timers
+ *   http_pool.c        multi handles, and running curl
  *   http.c             public functions
  */
 #pragma once
@@ -18,7 +21,9 @@
 #include <stdint.h>
 
 #include "decant/err.h"
+#include "decant/stage.h"
 #include "net/address_policy.h"
+#include "net/curl_multi.h"
 #include "net/http.h"
 #include "net/http_head.h"
 #include "net/proxy.h"
@@ -45,7 +50,7 @@ uint64_t dc_rate_wait_ns(struct dc_rate *r, uint64_t now_ns);
 void dc_rate_spend(struct dc_rate *r, uint64_t bytes);
 
 /*
- * A curl multi handle driven by a dc_loop.
+ * A pool of connections and requests.
  *
  * curl must not be re-entered, so calls into it are bracketed by http_enter() and http_leave().
  * Adding and removing handles is deferred to the outermost http_leave(), which lets callbacks
@@ -54,11 +59,10 @@ void dc_rate_spend(struct dc_rate *r, uint64_t bytes);
 
 struct dc_http {
     struct dc_loop *loop;
-    CURLM *multi; /* NULL after a fatal error, until the next request recreates it. */
-    struct dc_loop_timer timer; /* The timeout that curl requested. */
-    struct dc_loop_timer defer; /* Resumes requests in the next loop iteration. */
+    struct http_multi *multis;    /* Most recently used first. */
+    struct http_threads *threads; /* NULL if the loop receives everything itself. */
+    struct dc_loop_timer defer;   /* Resumes requests in the next loop iteration. */
     struct dc_http_req *first, *last;
-    struct http_socket *sockets;    /* The sockets that the loop watches. */
     struct dc_addresses *addresses; /* The address policy, or NULL to allow all. */
     /* From the source's spec, or read from the environment on first use. */
     struct dc_proxies proxies;
@@ -93,14 +97,11 @@ struct dc_http {
     struct dc_rate rate;             /* Rate limit shared by all bodies. */
     const uint64_t *followed_rate;   /* Set by dc_http_follow_rate_limit(), otherwise NULL. */
     struct dc_loop_timer rate_timer; /* Fires when the rate limit allows more data. */
-    unsigned idle_timeouts; /* Consecutive timeouts of curl in which nothing happened. */
-    unsigned busy;          /* Nesting depth of http_enter(). */
-    bool broken;            /* Watching a socket failed, so the multi handle is unusable. */
-    bool dying;             /* The outermost http_leave() will free the pool. */
-    bool used;              /* A request has been started, so connections may be open. */
-    bool curl_initialized;  /* curl_global_init() has succeeded */
-    const void *closed_tls; /* The SSL object that most recently received close_notify. */
-    uint64_t received;      /* Total body bytes delivered. */
+    unsigned busy;                   /* Nesting depth of http_enter(). */
+    bool dying;                      /* The outermost http_leave() will free the pool. */
+    bool used;             /* A request has been started, so connections may be open. */
+    bool curl_initialized; /* curl_global_init() has succeeded */
+    uint64_t received;     /* Total body bytes delivered. */
     bool has_reached_nginx;
     bool http2; /* A server rejected HTTP/1.1, so offer HTTP/2 for large bodies too. */
     /* Hash of the origin that last answered a download in HTTP/1.1. */
@@ -109,30 +110,39 @@ struct dc_http {
     void (*free_attached)(void *what);
 };
 
-/* Creates the multi handle if there is none. */
-int http_ensure_multi(struct dc_http *http, struct dc_err *err);
+/* --- http_pool.c --- */
+
+/* Hands the request to curl. Do not call this from one of curl's callbacks. */
+int http_add_request(struct dc_http_req *req, struct dc_err *err);
 void http_enter(struct dc_http *http);
 void http_leave(struct dc_http *http);
 
 /* --- curl_idle.c --- */
 
 /* Call after curl has handled a timeout. */
-void http_delay_idle_timer(struct dc_http *http);
+void http_delay_idle_timer(struct http_multi *m);
 /* Call when curl may have new work, so that its timer is not delayed. */
-void http_end_idling(struct dc_http *http);
+void http_end_idling(struct http_multi *m);
+
+/* --- http_threads.c --- */
+
+/* `waker` runs when a thread has data or has finished. Returns NULL on failure. */
+struct http_threads *http_threads_new(struct dc_loop *loop, struct dc_waker waker,
+                                      unsigned limit, struct dc_memory_account *account);
+/* Call after all requests are freed. Accepts NULL. */
+void http_threads_free(struct http_threads *t);
+void http_threads_prepare_request(const struct http_threads *t, CURL *easy);
+/* Moves the request to a thread if it is receiving a large body, and a thread is available. */
+void http_threads_offer_request(struct http_threads *t, struct dc_http_req *req);
 
 /* --- http_transfer.c --- */
 
-/* Adds new requests to the multi handle, and frees finished or cancelled ones. */
-void http_sweep(struct dc_http *http);
-/* Fails all active requests with *err. */
-void http_fail_all(struct dc_http *http, const struct dc_err *err);
 /* Handles a transfer that curl reports as finished. */
 void http_transfer_ended(CURL *easy, CURLcode rc);
-/* Unpauses the requests that are ready to receive again. */
-void http_resume_all(struct dc_http *http);
+/* Unpauses the request if it is ready again, and delivers what its thread has received. */
+void http_continue_request(struct dc_http_req *req);
 /* Gives each HTTP/2 stream its own connection. */
-void http_separate_streams(struct dc_http *http);
+void http_separate_streams(struct http_multi *m);
 
 /* --- One request --- */
 
@@ -148,6 +158,7 @@ struct dc_http_req {
     struct dc_http *http;
     struct dc_http_req *next, *prev;
     CURL *easy;
+    struct http_multi *multi; /* NULL until the request is first handed to curl. */
     struct dc_http_events ev;
     struct dc_url url; /* The current URL, updated by redirects. */
     /* All headers, and the subset that may be sent to other origins. */
@@ -280,7 +291,7 @@ void http_proxy_failed(struct dc_http_req *req, CURLcode rc, struct dc_err *err)
  * difference.
  */
 
-/* Makes the request's new connections record close_notify alerts in req->http. */
+/* Makes the request's new connections record close_notify alerts in req->multi. */
 CURLcode http_watch_tls_end(struct dc_http_req *req);
 /*
  * Records which TLS connection carries the response. Call this from a curl callback, once the

@@ -24,12 +24,12 @@
  */
 static void on_tls(const SSL *ssl, int where, int alert)
 {
-    struct dc_http *http = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
+    struct http_multi *m = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
 
     if (where == SSL_CB_READ_ALERT && (alert & 0xff) == SSL_AD_CLOSE_NOTIFY)
-        http->closed_tls = ssl;
-    else if (where == SSL_CB_HANDSHAKE_START && http->closed_tls == ssl)
-        http->closed_tls = NULL;
+        m->closed_tls = ssl;
+    else if (where == SSL_CB_HANDSHAKE_START && m->closed_tls == ssl)
+        m->closed_tls = NULL;
 }
 
 /* Configures the SSL_CTX of each new connection to a server or proxy. */
@@ -40,7 +40,7 @@ static CURLcode on_context(CURL *easy, void *context, void *arg)
     bool is_set = true;
 
     (void)easy;
-    SSL_CTX_set_app_data((SSL_CTX *)context, http);
+    SSL_CTX_set_app_data((SSL_CTX *)context, req->multi);
     SSL_CTX_set_info_callback(context, on_tls);
     if (req->shares_trust && http->trust.store)
         is_set = SSL_CTX_set1_verify_cert_store(context, http->trust.store) == 1;
@@ -76,7 +76,7 @@ void http_record_tls_connection(struct dc_http_req *req)
 
 bool http_is_truncated(const struct dc_http_req *req)
 {
-    return req->tls && req->tls != req->http->closed_tls;
+    return req->tls && req->tls != req->multi->closed_tls;
 }
 
 /* --- Options --- */

@@ -15,6 +15,7 @@
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "net/http_internal.h"
+#include "net/receive_thread.h"
 
 /*
  * The next functions cache a redirect's target, so that later requests go there directly.
@@ -82,8 +83,12 @@ enum { MAX_REDIRECT_BODY = 64 * 1024 };
 void http_free_request(struct dc_http_req *req)
 {
     dc_loop_timer_disarm(req->http->loop, &req->stall);
-    if (req->easy && req->added)
-        curl_multi_remove_handle(req->http->multi, req->easy);
+    if (req->multi && req->multi->thread)
+        receive_thread_stop(req->multi->thread);
+    if (req->multi && req->added)
+        curl_multi_remove_handle(req->multi->handle, req->easy);
+    if (req->multi)
+        req->multi->n_requests--;
     if (req->easy)
         curl_easy_cleanup(req->easy);
     curl_slist_free_all(req->all_headers);
@@ -95,12 +100,6 @@ void http_free_request(struct dc_http_req *req)
     http_head_done(&req->head);
     free(req->original_url);
     free(req);
-}
-
-static void req_unlink(struct dc_http_req *req)
-{
-    *(req->prev ? &req->prev->next : &req->http->first) = req->next;
-    *(req->next ? &req->next->prev : &req->http->last) = req->prev;
 }
 
 void http_end_request(struct dc_http_req *req, const struct dc_err *err)
@@ -123,7 +122,7 @@ static bool is_redirect(const struct dc_http_req *req)
 }
 
 /*
- * Points the request, which is not in the multi handle, at the redirect target. http_sweep()
+ * Points the request, which is not in the multi handle, at the redirect target. http_leave()
  * adds it again.
  */
 static int follow_redirect(struct dc_http_req *req, struct dc_err *err)
@@ -170,8 +169,10 @@ static int follow_redirect(struct dc_http_req *req, struct dc_err *err)
 static size_t on_header(char *line, size_t size, size_t n, void *arg)
 {
     struct dc_http_req *req = arg;
-    bool was_complete = req->head.complete;
 
+    if (req->multi->thread) /* Only trailers follow, which have no meaning here. */
+        return size * n;
+    const bool was_complete = req->head.complete;
     /*
      * Only the end of the headers counts as progress. Otherwise a server could trickle header
      * lines forever.
@@ -202,11 +203,9 @@ static size_t on_header(char *line, size_t size, size_t n, void *arg)
     return size * n;
 }
 
-static size_t on_body(char *data, size_t size, size_t n, void *arg)
+/* Returns what curl's write callback would: `len`, CURL_WRITEFUNC_PAUSE, or 0 to stop. */
+static size_t deliver_chunk(struct dc_http_req *req, const char *data, size_t len)
 {
-    struct dc_http_req *req = arg;
-    size_t len = size * n;
-
     if (req->dead || req->stopped)
         return 0;
     if (is_redirect(req)) {
@@ -219,7 +218,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
     case DC_HTTP_TAKEN:
         req->received += len;
         req->http->received += len;
-        http_end_idling(req->http);
+        http_end_idling(req->multi);
         dc_rate_spend(&req->http->rate, len);
         return len;
     case DC_HTTP_FULL:
@@ -230,6 +229,16 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
         return 0;
     }
     return 0;
+}
+
+static size_t on_body(char *data, size_t size, size_t n, void *arg)
+{
+    struct dc_http_req *req = arg;
+    const size_t len = size * n;
+
+    if (req->multi->thread)
+        return receive_thread_put(req->multi->thread, data, len) ? len : 0;
+    return deliver_chunk(req, data, len);
 }
 
 static size_t on_send(char *to, size_t size, size_t n, void *arg)
@@ -246,7 +255,7 @@ static size_t on_send(char *to, size_t size, size_t n, void *arg)
         return CURL_READFUNC_ABORT;
     req->received += (size_t)got;
     dc_rate_spend(&req->http->rate, (size_t)got);
-    http_end_idling(req->http);
+    http_end_idling(req->multi);
     return (size_t)got;
 }
 
@@ -254,10 +263,9 @@ static size_t on_send(char *to, size_t size, size_t n, void *arg)
  * Disables multiplexing so that pausing a stream stops its sender. On a shared connection, curl
  * keeps reading for the other streams and may buffer 32 MiB for each paused one.
  */
-void http_separate_streams(struct dc_http *http)
+void http_separate_streams(struct http_multi *m)
 {
-    if (http->multi)
-        curl_multi_setopt(http->multi, CURLMOPT_PIPELINING, CURLPIPE_NOTHING);
+    curl_multi_setopt(m->handle, CURLMOPT_PIPELINING, CURLPIPE_NOTHING);
 }
 
 /*
@@ -286,7 +294,7 @@ static bool offer_http2(struct dc_http_req *req, CURLcode rc)
     http_head_done(&req->head);
     req->http2 = true;
     req->http->http2 = true;
-    http_separate_streams(req->http);
+    http_separate_streams(req->multi);
     return true;
 }
 
@@ -309,7 +317,7 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
     curl_easy_getinfo(easy, CURLINFO_PRIVATE, &req);
     /* The request size is 0 if curl never connected. */
     curl_easy_getinfo(easy, CURLINFO_REQUEST_SIZE, &asked);
-    curl_multi_remove_handle(req->http->multi, easy);
+    curl_multi_remove_handle(req->multi->handle, easy);
     req->added = false;
     if (req->dead)
         return;
@@ -351,60 +359,70 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
     http_end_request(req, &err);
 }
 
-/* Adds a request to the multi handle, or fails the request if that is not possible. */
-static void req_add(struct dc_http_req *req)
+/* --- Continuing a paused request, or one that a thread receives --- */
+
+/*
+ * Delivers a thread's data in chunks like curl's own. Returns false if the request has to stop.
+ * Each call takes at most one ring full, so that no response holds up the others.
+ */
+static bool deliver_received_data(struct dc_http_req *req, bool *ret_complete)
 {
-    struct dc_err err = {0};
-    CURLMcode rc = req->http->multi ? curl_multi_add_handle(req->http->multi, req->easy)
-                                    : CURLM_OUT_OF_MEMORY;
+    struct receive_thread *thread = req->multi->thread;
 
-    if (rc == CURLM_OK) {
-        req->added = true;
-        http_end_idling(req->http);
-        return;
-    }
-    (void)dc_fail(&err, DC_NO_MEMORY, 0, "%s: %s", req->url.name, curl_multi_strerror(rc));
-    /* The callback may start requests, which are appended after this one. */
-    http_end_request(req, &err);
-}
+    /* The data may wrap around the end of the ring. */
+    for (int piece = 0; piece < 2; piece++) {
+        const struct received_bytes received = receive_thread_peek(thread);
+        size_t done = 0;
 
-void http_sweep(struct dc_http *http)
-{
-    struct dc_http_req *next;
+        while (done < received.len && req->flow == HTTP_FLOWS) {
+            const size_t len = DC_MIN(received.len - done, (size_t)CURL_MAX_WRITE_SIZE);
+            const size_t taken = deliver_chunk(req, received.data + done, len);
 
-    for (struct dc_http_req *req = http->first; req; req = next) {
-        if (!req->dead && !http->dying && !http->broken && !req->added)
-            req_add(req);
-        next = req->next;
-        if (req->dead || http->dying) {
-            req_unlink(req);
-            http_free_request(req);
+            if (taken == 0)
+                return false;
+            done += taken == len ? len : 0;
         }
+        receive_thread_consume(thread, done);
+        *ret_complete = received.is_last && done == received.len;
     }
+    return true;
 }
 
-void http_fail_all(struct dc_http *http, const struct dc_err *err)
+static void continue_on_thread(struct dc_http_req *req)
 {
-    for (struct dc_http_req *req = http->first; req; req = req->next) {
-        if (req->added)
-            http_end_request(req, err);
-    }
+    bool is_complete = false;
+    const bool continues = deliver_received_data(req, &is_complete);
+
+    if (continues && !is_complete)
+        return;
+    receive_thread_stop(req->multi->thread);
+    if (!continues) /* Otherwise curl has a message with the result of the transfer. */
+        http_transfer_ended(req->easy, CURLE_WRITE_ERROR);
 }
 
-void http_resume_all(struct dc_http *http)
+static void unpause_transfer(struct dc_http_req *req)
 {
-    for (struct dc_http_req *req = http->first; req; req = req->next) {
-        if (req->flow != HTTP_RESUMES || req->dead)
-            continue;
+    http_end_idling(req->multi);
+    (void)curl_easy_pause(req->easy, CURLPAUSE_CONT); /* a failure ends the transfer */
+    /*
+     * Delivering curl's buffered data may have paused the request again. curl 8.14 still reads
+     * the socket once unless both directions are paused, so its buffer would grow with every
+     * attempt.
+     */
+    if (req->flow != HTTP_FLOWS)
+        (void)curl_easy_pause(req->easy, CURLPAUSE_ALL);
+}
+
+void http_continue_request(struct dc_http_req *req)
+{
+    const bool resumes = req->flow == HTTP_RESUMES;
+
+    if (req->dead || !req->multi)
+        return;
+    if (resumes)
         req->flow = HTTP_FLOWS;
-        http_end_idling(http);
-        (void)curl_easy_pause(req->easy, CURLPAUSE_CONT); /* a failure ends the transfer */
-        /*
-         * Delivering curl's buffered data may have paused the request again. curl 8.14 still
-         * reads the socket once unless both directions are paused, so its buffer would grow
-         * with every attempt.
-         */
-        if (req->flow != HTTP_FLOWS)
-            (void)curl_easy_pause(req->easy, CURLPAUSE_ALL);
-    }
+    if (req->multi->thread && req->flow == HTTP_FLOWS)
+        continue_on_thread(req);
+    else if (resumes)
+        unpause_transfer(req);
 }

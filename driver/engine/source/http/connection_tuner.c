@@ -122,9 +122,16 @@ static void hold_connection_count(struct connection_tuner *w, unsigned connectio
     w->check = w->round = (struct throughput_sample){0};
 }
 
+/* With receive threads, even a fast connection may be limited by its own thread. */
+static bool may_be_limited(const struct connection_tuner *w, uint64_t rate)
+{
+    return rate < STREAM_FAST || w->has_threads;
+}
+
 bool connection_tuner_wants_more(const struct connection_tuner *w)
 {
-    return w->pause_ms == 0 && w->stream_rate >= STREAM_SLOW && w->stream_rate < STREAM_FAST;
+    return w->pause_ms == 0 && w->stream_rate >= STREAM_SLOW &&
+           may_be_limited(w, w->stream_rate);
 }
 
 bool connection_tuner_allows_limit(const struct connection_tuner *w, uint64_t request_bytes)
@@ -137,7 +144,7 @@ bool connection_tuner_allows_limit(const struct connection_tuner *w, uint64_t re
     const uint64_t rate = is_measured ? w->stream_rate : get_rate(&w->check);
 
     return w->latency_ms <= NEAR_MS &&
-           (is_measured ? connection_tuner_wants_more(w) : rate < STREAM_FAST) &&
+           (is_measured ? connection_tuner_wants_more(w) : may_be_limited(w, rate)) &&
            rate * w->latency_ms * LIMITED_REQUEST_TRIPS / 1000 <= request_bytes;
 }
 

@@ -3,7 +3,7 @@
  * source/http/connection_tuner.h - chooses the number of connections for a parallel download.
  * No I/O.
  *
- * More connections help only if the server or the latency limits each one. In that case each
+ * More connections help only if the server, the latency or a thread limits each one. In that case each
  * new connection is about as fast as the single stream was. If they get slower instead, the
  * link is saturated, and any gain comes at the expense of its other users.
  *
@@ -30,6 +30,7 @@ struct connection_tuner {
     unsigned connections; /* 1 means a single stream, without parallel ranges. */
     enum { TUNER_STEADY, TUNER_TRYING_MORE, TUNER_TRYING_FEWER } phase;
     uint64_t latency_ms;  /* Time to first byte. Set by the caller. */
+    bool has_threads;     /* Each connection can use its own processor. Set by the caller. */
     uint64_t stream_rate; /* Network-limited rate of a single connection, or 0 if unknown. */
     /* Best rate that a slow stream has sustained for two measurements. Decays over time. */
     uint64_t best_stream_rate;
