@@ -4,5 +4,5 @@ decant_library(push CONVERSION
         directory_ownership.c disk_file.c encrypted_stream.c object.c object_lock.c
         owned_versions.c owner_marker.c part_reader.c piece_queue.c read_back.c registry.c
         registry_call.c resumable_upload.c sandboxed_push.c standalone.c store_directory.c
-        work_pool.c write_and_verify.c
+        write_and_verify.c
     LINK decant_net decant_registry decant_store decant_chain decant_sandbox)

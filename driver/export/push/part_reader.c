@@ -10,10 +10,10 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/work_pool.h"
 #include "decant/cleanup.h"
 #include "net/connection_tuner.h"
 #include "net/wakeup.h"
-#include "push/work_pool.h"
 
 #define STEP ((size_t)DC_MIB) /* Bytes that are hashed while the next ones are read. */
 
@@ -22,7 +22,7 @@
 
 /* One checksum of the stream, which is computed on a thread of its own. */
 struct hash_job {
-    struct dc_push_work work;
+    struct dc_pool_work work;
     struct dc_digest *digest; /* NULL if this checksum is not needed. */
     const char *data;
     size_t len;
@@ -57,7 +57,7 @@ static bool is_stopped(void *arg, struct dc_err *err)
     return dc_channel_get_state(&r->idle) == DC_CHANNEL_CANCELLED;
 }
 
-static void run_hash_job(struct dc_push_work *work, unsigned thread)
+static void run_hash_job(struct dc_pool_work *work, unsigned thread)
 {
     struct hash_job *h = dc_container_of(work, struct hash_job, work);
 

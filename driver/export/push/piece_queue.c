@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/work_pool.h"
 #include "decant/cleanup.h"
-#include "push/work_pool.h"
 
 #define WORD_BITS 64
 
@@ -31,7 +31,7 @@ struct dc_compressors {
 
 /* One piece, or all the pieces of a hole. */
 struct dc_piece_slot {
-    struct dc_push_work work;
+    struct dc_pool_work work;
     const struct dc_piece_queue *queue;
     struct dc_piece piece;
     uint64_t next, end; /* The slot's pieces that have not been taken yet. */
@@ -75,7 +75,7 @@ static int read_piece(const struct dc_exported_disk *disk, struct dc_piece *p,
     return dc_export_disk_read(&disk->disk, at, p->data, p->len, err);
 }
 
-static void process_piece(struct dc_push_work *work, unsigned thread)
+static void process_piece(struct dc_pool_work *work, unsigned thread)
 {
     struct dc_piece_slot *s = dc_container_of(work, struct dc_piece_slot, work);
     const struct dc_piece_queue *q = s->queue;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/work_pool.h - runs short jobs on a few threads, in the order of their submission. */
+/* base/system/work_pool.h - runs short jobs on a few threads, oldest first. */
 #pragma once
 #include <stdbool.h>
 
@@ -7,9 +7,9 @@
 #include "decant/err.h"
 
 /* Embed this in a job, and set `run`. */
-struct dc_push_work {
+struct dc_pool_work {
     /* `thread` identifies the calling thread, counting from 0. */
-    void (*run)(struct dc_push_work *w, unsigned thread);
+    void (*run)(struct dc_pool_work *w, unsigned thread);
 
     /* --- Private --- */
     struct dc_link link;
@@ -28,6 +28,7 @@ int dc_work_pool_init(struct dc_work_pool *p, unsigned n, struct dc_err *err);
 void dc_work_pool_done(struct dc_work_pool *p);
 
 /* Any thread may submit a job that is not pending. */
-void dc_work_submit(struct dc_work_pool *p, struct dc_push_work *w);
+void dc_work_submit(struct dc_work_pool *p, struct dc_pool_work *w);
+bool dc_work_is_pending(struct dc_work_pool *p, const struct dc_pool_work *w);
 /* Waits until a job has finished. Returns at once if it was never submitted. */
-void dc_work_wait(struct dc_work_pool *p, const struct dc_push_work *w);
+void dc_work_wait(struct dc_work_pool *p, const struct dc_pool_work *w);

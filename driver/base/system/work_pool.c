@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/work_pool.c - runs short jobs on a few threads, in the order of their submission. */
-#include "push/work_pool.h"
+/* base/system/work_pool.c - runs short jobs on a few threads, oldest first. */
+#include "base/system/work_pool.h"
 
 #include "base/num.h"
 
@@ -10,7 +10,7 @@ static void run_jobs(void *arg, unsigned thread)
     struct dc_link *link;
 
     while ((link = dc_channel_take(&p->queue))) {
-        struct dc_push_work *w = dc_container_of(link, struct dc_push_work, link);
+        struct dc_pool_work *w = dc_container_of(link, struct dc_pool_work, link);
 
         w->run(w, thread);
         dc_monitor_lock(&p->monitor);
@@ -40,13 +40,21 @@ void dc_work_pool_done(struct dc_work_pool *p)
     *p = (struct dc_work_pool){0};
 }
 
-void dc_work_submit(struct dc_work_pool *p, struct dc_push_work *w)
+void dc_work_submit(struct dc_work_pool *p, struct dc_pool_work *w)
 {
     w->is_pending = true; /* The queue's lock publishes this. */
     (void)dc_channel_put(&p->queue, &w->link);
 }
 
-void dc_work_wait(struct dc_work_pool *p, const struct dc_push_work *w)
+bool dc_work_is_pending(struct dc_work_pool *p, const struct dc_pool_work *w)
+{
+    dc_monitor_lock(&p->monitor);
+    const bool is_pending = w->is_pending;
+    dc_monitor_unlock(&p->monitor);
+    return is_pending;
+}
+
+void dc_work_wait(struct dc_work_pool *p, const struct dc_pool_work *w)
 {
     dc_monitor_lock(&p->monitor);
     while (w->is_pending)
