@@ -5,7 +5,7 @@ if(ISAL_FOUND)
     set(isal_library PkgConfig::ISAL)
 endif()
 decant_library(decode CONVERSION
-    SOURCES tar_reader.c block_decoder.c bzip2.c decode.c deflate64.c gzip_zlib.c input_queue.c xz.c zstd.c
+    SOURCES tar_reader.c block_decoder.c bzip2.c decode.c deflate64.c gzip_zlib.c input_queue.c xz.c zstd.c zstd_parallel.c
         bzip2_block.c bzip2_parallel.c bzip2_scanner.c
         read_ahead.c ${isal_source}
     LINK decant_net PkgConfig::ZLIB PkgConfig::ZSTD PkgConfig::LZMA BZip2::BZip2 ${isal_library})

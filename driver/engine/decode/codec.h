@@ -15,6 +15,11 @@ struct dc_codec_io {
     uint8_t *out;
     size_t in_left, out_left;
     bool last; /* No more input follows. */
+    /*
+     * With DC_CODEC_BETWEEN, a codec that reads ahead sets this to the input that it has taken
+     * after the end of the frame. It is then called again, even without input.
+     */
+    size_t held_input;
 };
 
 enum dc_codec_status {

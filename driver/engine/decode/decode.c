@@ -64,6 +64,7 @@ struct decode {
     uint64_t wanted_from; /* Output before this offset is discarded. */
     struct dc_stream_point frame_end;
     enum dc_codec_status status;
+    bool holds_input;        /* The last step ended a frame, and the codec has later input. */
     uint64_t trailing_bytes; /* Trailing bytes seen, not counting leading zeros. */
     uint8_t recent[16];      /* The most recent trailing bytes. */
     bool full;               /* The last step filled the output, so the codec may have more. */
@@ -153,7 +154,7 @@ static enum dc_codec_status run_codec(struct decode *d, struct dc_codec_io *io,
 /* Returns true if the codec has input, the end of input or pending output to process. */
 static bool has_codec_work(const struct decode *d)
 {
-    return d->input.len > 0 || d->input.ended || d->full;
+    return d->input.len > 0 || d->input.ended || d->full || d->holds_input;
 }
 
 /*
@@ -166,7 +167,7 @@ static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
     static const uint8_t nothing[1];
     const struct input_queue_piece *p = input_queue_front(&d->input);
 
-    d->finished = !p && d->input.ended && !d->full &&
+    d->finished = !p && d->input.ended && !d->full && !d->holds_input &&
                   (d->status == DC_CODEC_BETWEEN || d->status == DC_CODEC_TRAILING);
     if (d->finished)
         return false;
@@ -185,8 +186,9 @@ static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
     dc_monitor_lock(&d->input.monitor);
     if (unwanted == 0)
         out->have = out->span.cap - io.out_left;
+    d->holds_input = d->status == DC_CODEC_BETWEEN && io.held_input > 0;
     if (d->status == DC_CODEC_BETWEEN)
-        d->frame_end = (struct dc_stream_point){d->used, d->made};
+        d->frame_end = (struct dc_stream_point){d->used - io.held_input, d->made};
     out->frame_end = d->frame_end;
     return input_queue_consume(&d->input, before - io.in_left);
 }
@@ -363,7 +365,7 @@ int dc_decode_resume(struct dc_stage *st, struct dc_stream_position to, struct d
     d->out = d->wanted_from = to.at;
     d->frame_end = d->delivered_frame_end = to.point;
     d->status = DC_CODEC_INSIDE;
-    d->full = d->finished = false;
+    d->full = d->finished = d->holds_input = false;
     dc_monitor_unlock(&d->input.monitor);
     st->last = DC_PULL_WAIT;
     d->codec->close(dc_steal(d->state));

@@ -9,7 +9,7 @@
 #include "base/error_advice.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "decode/codec.h"
+#include "decode/zstd_parallel.h"
 
 /*
  * Memory besides the window: tables, and one input and output block. See "Memory" in the zstd
@@ -23,12 +23,19 @@ enum { HEADER_MAX = 18 };
 
 struct zstd {
     ZSTD_DStream *z;
-    struct dc_memory_charge *window;
-    uint64_t memory, frames; /* Memory limit, and frames completed. */
+    struct dc_codec_limits limits;
+    uint64_t frames; /* Frames completed. */
     /* Start of the current frame, kept to determine its window size. */
     uint8_t head[HEADER_MAX];
     size_t head_len;
     bool inside; /* A frame is being decompressed. */
+
+    /* Threads take over after a small frame, until they meet one that is too large. */
+    enum { THREADS_UNTRIED, THREADS_RUNNING, THREADS_ENDED } threads;
+    struct zstd_parallel *parallel;
+    /* Input that the threads have taken and declined, which is decompressed first. */
+    const uint8_t *declined;
+    size_t declined_len;
 };
 
 static int zstd_open(const struct dc_codec_limits *room, void **ret, struct dc_err *err)
@@ -42,13 +49,12 @@ static int zstd_open(const struct dc_codec_limits *room, void **ret, struct dc_e
             DECODER_OVERHEAD + (1u << WINDOW_LOG_MIN), (unsigned long long)room->max_memory);
     while (log < ZSTD_dParam_getBounds(ZSTD_d_windowLogMax).upperBound &&
            (1ull << log) < room->max_memory - DECODER_OVERHEAD)
-        log++; /* Round up to a power of two. zstd_step() enforces the exact limit. */
+        log++; /* Round up to a power of two. stream_frame() enforces the exact limit. */
 
     struct zstd *z = calloc(1, sizeof *z);
     if (!z)
         return dc_fail(err, DC_NO_MEMORY, 0, "zstd decoder");
-    *z = (struct zstd){
-        .z = ZSTD_createDStream(), .window = room->window, .memory = room->max_memory};
+    *z = (struct zstd){.z = ZSTD_createDStream(), .limits = *room};
     if (!z->z || ZSTD_isError(ZSTD_DCtx_setParameter(z->z, ZSTD_d_windowLogMax, log))) {
         ZSTD_freeDStream(z->z);
         free(z);
@@ -94,7 +100,7 @@ static enum dc_codec_status fail_window_too_large(const struct zstd *z, struct d
         "its zstd window needs %llu bytes of memory, but only %llu are "
         "available; " DC_MORE_MEMORY ", or recompress it without --long and --ultra",
         (unsigned long long)(parse_window_size(z->head, z->head_len) + DECODER_OVERHEAD),
-        (unsigned long long)z->memory);
+        (unsigned long long)z->limits.max_memory);
     return DC_CODEC_FAIL;
 }
 
@@ -132,10 +138,9 @@ static enum dc_codec_status zstd_fail(const struct zstd *z, size_t rc, struct dc
     return DC_CODEC_FAIL;
 }
 
-static enum dc_codec_status zstd_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
+static enum dc_codec_status stream_frame(struct zstd *z, struct dc_codec_io *io,
+                                         struct dc_err *err)
 {
-    struct zstd *z = codec;
-
     if (!z->inside && io->in_left == 0)
         return z->frames > 0 ? DC_CODEC_BETWEEN : DC_CODEC_INSIDE;
     if (!z->inside)
@@ -145,9 +150,9 @@ static enum dc_codec_status zstd_step(void *codec, struct dc_codec_io *io, struc
     memcpy(z->head + z->head_len, io->in, known);
     z->head_len += known;
     const uint64_t window = known > 0 ? find_window(z) : 0;
-    if (window > z->memory - DECODER_OVERHEAD)
+    if (window > z->limits.max_memory - DECODER_OVERHEAD)
         return fail_window_too_large(z, err);
-    if (dc_memory_grow(z->window, window + DECODER_OVERHEAD, err) != 0)
+    if (dc_memory_grow(z->limits.window, window + DECODER_OVERHEAD, err) != 0)
         return DC_CODEC_FAIL;
 
     ZSTD_inBuffer in = {.src = io->in, .size = io->in_left};
@@ -167,12 +172,75 @@ static enum dc_codec_status zstd_step(void *codec, struct dc_codec_io *io, struc
     return DC_CODEC_BETWEEN;
 }
 
+static enum dc_codec_status stream_declined_input(struct zstd *z, struct dc_codec_io *io,
+                                                  struct dc_err *err)
+{
+    struct dc_codec_io declined = {.in = z->declined,
+                                   .in_left = z->declined_len,
+                                   .out = io->out,
+                                   .out_left = io->out_left};
+    const enum dc_codec_status status = stream_frame(z, &declined, err);
+
+    z->declined = declined.in;
+    io->held_input = z->declined_len = declined.in_left;
+    io->out = declined.out;
+    io->out_left = declined.out_left;
+    return status;
+}
+
+static enum dc_codec_status step_serially(struct zstd *z, struct dc_codec_io *io,
+                                          struct dc_err *err)
+{
+    if (z->declined_len > 0) {
+        const enum dc_codec_status status = stream_declined_input(z, io, err);
+
+        if (status != DC_CODEC_INSIDE || io->out_left == 0)
+            return status;
+    }
+    zstd_parallel_free(dc_steal(z->parallel));
+    return stream_frame(z, io, err);
+}
+
+static enum dc_codec_status step_in_parallel(struct zstd *z, struct dc_codec_io *io,
+                                             struct dc_err *err)
+{
+    switch (zstd_parallel_step(z->parallel, io)) {
+    case ZSTD_PARALLEL_INSIDE:
+        return DC_CODEC_INSIDE;
+    case ZSTD_PARALLEL_BETWEEN:
+        return DC_CODEC_BETWEEN;
+    case ZSTD_PARALLEL_FAILED:
+        return zstd_fail(z, zstd_parallel_get_error(z->parallel), err);
+    case ZSTD_PARALLEL_DECLINED:
+        break;
+    }
+    z->threads = THREADS_ENDED;
+    z->frames += zstd_parallel_count_frames(z->parallel);
+    z->declined = zstd_parallel_get_declined_input(z->parallel, &z->declined_len);
+    return step_serially(z, io, err);
+}
+
+static enum dc_codec_status zstd_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
+{
+    struct zstd *z = codec;
+
+    if (z->threads == THREADS_UNTRIED && z->frames > 0 && !z->inside && io->in_left > 0 &&
+        zstd_parallel_accepts_frame(z->head, z->head_len)) {
+        z->parallel = zstd_parallel_new(&z->limits);
+        z->threads = z->parallel ? THREADS_RUNNING : THREADS_ENDED;
+    }
+    return z->threads == THREADS_RUNNING ? step_in_parallel(z, io, err)
+                                         : step_serially(z, io, err);
+}
+
 static void zstd_close(void *codec)
 {
     struct zstd *z = codec;
 
-    if (z)
-        ZSTD_freeDStream(z->z);
+    if (!z)
+        return;
+    zstd_parallel_free(z->parallel);
+    ZSTD_freeDStream(z->z);
     free(z);
 }
 
