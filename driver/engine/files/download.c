@@ -96,7 +96,7 @@ static int add_file_to_error(const struct open_file *f, struct dc_err *err)
 static unsigned choose_thread(struct download *d)
 {
     const unsigned n = d->writer.threads.n;
-    uint64_t load[FILE_WRITER_THREADS] = {0};
+    uint64_t load[FILE_WRITER_MAX_THREADS] = {0};
     unsigned best = d->turn++ % n;
 
     for (unsigned i = 0; i < FILES_OPEN_MAX; i++)
@@ -519,15 +519,13 @@ static void share_spare_connections(struct download *d, unsigned connections)
         best->source->stays_on_one_connection = false;
 }
 
-enum dc_pull download_step(struct download *d, uint64_t until, unsigned connections,
-                           struct dc_err *err)
+enum dc_pull download_step(struct download *d, unsigned connections, struct dc_err *err)
 {
     assert(connections > 0 && connections <= FILES_CONNECTIONS_MAX);
     *err = d->err;
     d->max_connections = connections;
     proxy_test_step(&d->proxy_test);
-    for (unsigned i = 0; i < FILES_OPEN_MAX && err->kind == DC_OK && d->counts.pulled < until;
-         i++) {
+    for (unsigned i = 0; i < FILES_OPEN_MAX && err->kind == DC_OK; i++) {
         struct open_file *f = &d->files[i];
 
         if (f->has_connection && step_file(f, err) == 0 && !f->is_open && !f->source) {

@@ -38,12 +38,10 @@ struct download_request {
 int download_open(struct lister *lister, const struct download_request *request,
                   struct download **ret, struct dc_err *err);
 /*
- * Advances the download, using at most `connections`. Reading pauses once `until` bytes have
- * been pulled. Returns DC_PULL_END when all files are complete. After DC_PULL_WAIT, call again
- * when the lister's waker runs.
+ * Advances the download, using at most `connections`. Returns DC_PULL_END when all files are
+ * complete. After DC_PULL_WAIT, call again when the lister's waker runs.
  */
-enum dc_pull download_step(struct download *d, uint64_t until, unsigned connections,
-                           struct dc_err *err);
+enum dc_pull download_step(struct download *d, unsigned connections, struct dc_err *err);
 /*
  * Stops reading. Returns false if writes are still running, in which case the waker will run.
  */

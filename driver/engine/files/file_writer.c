@@ -167,7 +167,7 @@ static int finish_file(struct file_writer *w, struct tree *t, struct write_job *
     if (file_meta_apply(w->meta, f->fd, mode, err) != 0)
         return -1;
     file_digest_done(&f->digest);
-    page_drop_add(&w->drops[f->thread], f->fd, f->entry.size - f->dropped);
+    page_drop_add(&w->drops[f->thread], f->fd, f->entry.size);
     return tree_close_file(t, &f->fd, err) == 0 ? tree_flush_cached_dir(t, err) : -1;
 }
 
@@ -212,22 +212,26 @@ static void run_thread(void *arg, unsigned index)
 int file_writer_open(struct file_writer *w, struct dc_loop *loop, int root,
                      const struct file_meta *meta, struct dc_err *err)
 {
-    if (dc_count_processors() <= FILE_WRITER_THREADS)
+    const unsigned threads =
+        DC_MIN(DC_MAX(dc_count_processors(), (unsigned)FILE_WRITER_MIN_THREADS),
+               (unsigned)FILE_WRITER_MAX_THREADS);
+
+    if (threads == FILE_WRITER_MIN_THREADS)
         /* If this allocation fails, hashing is only slower. */
-        w->chunks = aligned_alloc(WRITE_BUFFER_ALIGN, FILE_WRITER_THREADS * sizeof *w->chunks);
+        w->chunks = aligned_alloc(WRITE_BUFFER_ALIGN, threads * sizeof *w->chunks);
     md5_backlog_init(&w->backlog);
     w->loop = loop;
     w->meta = meta;
     w->threads = (struct dc_threads){.run = run_thread, .arg = w};
-    for (unsigned i = 0; i < FILE_WRITER_THREADS; i++) {
+    for (unsigned i = 0; i < FILE_WRITER_MAX_THREADS; i++) {
         dc_channel_init(&w->jobs[i]);
         w->trees[i].root = w->trees[i].cached_dir = -1;
     }
-    for (unsigned i = 0; i < FILE_WRITER_THREADS; i++) {
+    for (unsigned i = 0; i < threads; i++) {
         if (tree_open_below(root, ".", &w->trees[i], err) != 0)
             return -1;
     }
-    int rc = dc_threads_start(&w->threads, FILE_WRITER_THREADS);
+    int rc = dc_threads_start(&w->threads, threads);
     return rc == 0 ? 0 : dc_fail(err, DC_NO_MEMORY, rc, "start a thread for the files");
 }
 
@@ -238,18 +242,18 @@ void file_writer_put(struct file_writer *w, struct write_job *job)
 
 void file_writer_close_completed(struct file_writer *w)
 {
-    for (unsigned i = 0; i < FILE_WRITER_THREADS; i++)
+    for (unsigned i = 0; i < FILE_WRITER_MAX_THREADS; i++)
         page_drop_done(&w->drops[i]);
 }
 
 void file_writer_close(struct file_writer *w)
 {
-    for (unsigned i = 0; i < FILE_WRITER_THREADS; i++)
+    for (unsigned i = 0; i < FILE_WRITER_MAX_THREADS; i++)
         dc_channel_end(&w->jobs[i]);
     dc_threads_join(&w->threads);
     md5_backlog_done(&w->backlog);
     free(w->chunks);
-    for (unsigned i = 0; i < FILE_WRITER_THREADS; i++) {
+    for (unsigned i = 0; i < FILE_WRITER_MAX_THREADS; i++) {
         dc_channel_done(&w->jobs[i]);
         tree_close(&w->trees[i]);
     }

@@ -16,7 +16,9 @@
 #include "files/md5_backlog.h"
 #include "files/page_cache_eviction.h"
 
-#define FILE_WRITER_THREADS 4
+/* Even a small node needs several threads, because they also wait for the file system. */
+#define FILE_WRITER_MIN_THREADS 4
+#define FILE_WRITER_MAX_THREADS 16
 
 struct file_meta {
     uid_t uid; /* -1 leaves the owner unchanged. */
@@ -49,7 +51,7 @@ struct written_file {
     int fd; /* Initialize to -1. */
     struct file_digest digest;
     uint64_t summed;     /* Bytes hashed so far. */
-    uint64_t dropped;    /* Data before this offset has been dropped from the page cache. */
+    uint64_t dropped;    /* See page_drop_behind(). */
     struct md5_file md5; /* `md5.digest` is set while the file is in the MD5 backlog. */
     struct dc_err err;
 };
@@ -87,9 +89,9 @@ struct file_writer {
     const struct file_meta *meta;
     atomic_bool stop; /* Set by the caller to cancel long-running jobs. */
     struct dc_threads threads;
-    struct dc_channel jobs[FILE_WRITER_THREADS];
-    struct tree trees[FILE_WRITER_THREADS];
-    struct page_drop drops[FILE_WRITER_THREADS];
+    struct dc_channel jobs[FILE_WRITER_MAX_THREADS];
+    struct tree trees[FILE_WRITER_MAX_THREADS];
+    struct page_drop drops[FILE_WRITER_MAX_THREADS];
     struct md5_backlog backlog;
     /*
      * Per-thread buffers for the MD5 backlog. NULL disables it, which is done if there are
@@ -99,8 +101,8 @@ struct file_writer {
 };
 
 /*
- * Starts up to FILE_WRITER_THREADS threads that write under the directory `root`. `w` must be
- * zeroed, and must be closed even after a failure.
+ * Starts a thread for each processor to write under the directory `root`. `w` must be zeroed,
+ * and must be closed even after a failure.
  */
 int file_writer_open(struct file_writer *w, struct dc_loop *loop, int root,
                      const struct file_meta *meta, struct dc_err *err);

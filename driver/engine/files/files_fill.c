@@ -34,13 +34,7 @@
 #include "net/connection_tuner.h"
 #include "net/http.h"
 
-#define CHECKPOINT_NS    DC_NS_PER_S
-#define CHECKPOINT_BYTES (16 * DC_MIB)
-/*
- * Limit on data not yet checkpointed. Including the connections' buffers, a crash loses less
- * than 64 MiB.
- */
-#define UNSAVED_MAX (48 * DC_MIB)
+#define CHECKPOINT_NS DC_NS_PER_S
 
 enum files_state {
     FILES_LIST,
@@ -210,9 +204,8 @@ static bool is_checkpoint_due(const struct dc_files_fill *f)
 {
     const struct download_counts now = get_counts(f);
 
-    return now.written - f->saved.written >= CHECKPOINT_BYTES ||
-           ((now.written > f->saved.written || now.files > f->saved.files) &&
-            dc_clock_ns() - f->saved_ns >= CHECKPOINT_NS);
+    return (now.written > f->saved.written || now.files > f->saved.files) &&
+           dc_clock_ns() - f->saved_ns >= CHECKPOINT_NS;
 }
 
 /* --- State handlers. Each returns the next state, or its own state to wait or fail. --- */
@@ -309,9 +302,7 @@ static enum files_state await_preparation(struct dc_files_fill *f, struct dc_err
  */
 static bool step_download(struct dc_files_fill *f, struct dc_err *err)
 {
-    const enum dc_pull got =
-        download_step(f->download, f->durable - f->past.written + UNSAVED_MAX,
-                      count_connections(f->spec), err);
+    const enum dc_pull got = download_step(f->download, count_connections(f->spec), err);
 
     if (got == DC_PULL_WAIT && !f->task.run && is_checkpoint_due(f))
         start_checkpoint(f);

@@ -10,23 +10,19 @@
 
 #include "base/num.h"
 
-/* Within a file, evict in steps of this size, and stay at least one step behind. */
-#define STEP_BYTES (32 * DC_MIB)
-/*
- * Evict a file after this much of later files is written. Across four threads, that exceeds the
- * fill's limit on unflushed data.
- */
-#define DISTANCE_BYTES (15 * DC_MIB)
+#define STEP_BYTES (8 * DC_MIB)
+/* A file has usually been written back once this much of later files is complete. */
+#define DISTANCE_BYTES (16 * DC_MIB)
 /* Smaller files are not worth the system calls. */
 #define FILE_MIN_BYTES (256 * DC_KIB)
 
 void page_drop_behind(int fd, uint64_t used, uint64_t *dropped)
 {
-    if (used < *dropped + 2 * STEP_BYTES)
+    if (used < *dropped + STEP_BYTES)
         return;
-    const uint64_t end = dc_align_down(used, STEP_BYTES) - STEP_BYTES;
-    (void)posix_fadvise(fd, (off_t)*dropped, (off_t)(end - *dropped), POSIX_FADV_DONTNEED);
-    *dropped = end;
+    *dropped = dc_align_down(used, STEP_BYTES);
+    /* Pages that earlier calls found dirty may be clean by now. */
+    (void)posix_fadvise(fd, 0, (off_t)*dropped, POSIX_FADV_DONTNEED);
 }
 
 static void drop_oldest(struct page_drop *d)
@@ -43,6 +39,7 @@ void page_drop_add(struct page_drop *d, int fd, uint64_t bytes)
 
     if (copy < 0)
         return;
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
     d->files[d->n].fd = copy;
     d->files[d->n++].bytes = bytes;
     d->bytes += bytes;

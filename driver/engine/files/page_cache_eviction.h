@@ -3,13 +3,13 @@
  * files/page_cache_eviction.h - evicts written data from the page cache. Not thread-safe.
  *
  * Otherwise a fill pushes other programs' data out of memory, and a VM has to get every new
- * page from its host. Dirty pages cannot be dropped, so eviction lags far enough behind that a
- * checkpoint has usually flushed them.
+ * page from its host. Dirty pages cannot be dropped, but the attempt starts their writeback, which
+ * also keeps the disk busy between checkpoints. Each page is therefore tried again later.
  */
 #pragma once
 #include <stdint.h>
 
-#define PAGE_DROP_FILES 16
+#define PAGE_DROP_FILES 8
 
 /* Completed files that are still cached, oldest first. Initialize to zero. */
 struct page_drop {
@@ -27,7 +27,7 @@ struct page_drop {
  */
 void page_drop_behind(int fd, uint64_t used, uint64_t *dropped);
 /*
- * Queues a completed file with `bytes` cached, for eviction once later files are written. Holds
+ * Queues a completed file of `bytes` bytes for eviction once later files are written. Holds
  * a duplicate of `fd` until then.
  */
 void page_drop_add(struct page_drop *d, int fd, uint64_t bytes);
