@@ -4,14 +4,20 @@
 #include "age/age.h"
 #include "source/source.h"
 
-/*
- * Replaces `*source` with a source that owns it and decrypts a whole encrypted volume. On
- * failure, `*source` is unchanged.
- */
-int source_decrypt_whole(const char *key, const struct dc_source_options *options,
-                         struct dc_source **source, struct dc_err *err);
+struct dc_codec_io;
 
-/* --- Verifying `dc_source_options.checksum` --- */
+/*
+ * Opens a source that decrypts a whole encrypted volume. It owns `stored`, and closes it even if
+ * this fails.
+ */
+int source_decrypt_whole(struct dc_loop *loop, struct dc_source *stored, const char *key,
+                         const struct dc_source_options *options, struct dc_waker waker,
+                         struct dc_source **ret, struct dc_err *err);
+/* Moves plaintext to the output or, if there is none, input to the reader. */
+int source_decrypt_step(struct dc_age_reader *reader, struct dc_codec_io *io,
+                        struct dc_err *err);
+
+/* --- Verifying `dc_source_options.checksum` for an index --- */
 
 struct stored_checksum {
     /* Hashes the encrypted bytes. NULL if no checksum was requested. */

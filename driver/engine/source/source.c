@@ -62,16 +62,10 @@ static int open_encrypted(struct dc_loop *loop, const struct dc_source_spec *spe
             err, DC_BAD_INPUT, 0,
             "a key applies only to a backup in a bucket, on a web server or in a file");
     stored.key = NULL;
-    as_stored.max_kept_buffers = 0;
     as_stored.total_bytes = 0;
     if (open_kind(loop, &stored, &as_stored, waker, &source, err) != 0)
         return -1;
-    if (source_decrypt_whole(spec->key, options, &source, err) != 0) {
-        dc_stage_close(&source->st);
-        return -1;
-    }
-    *ret = source;
-    return 0;
+    return source_decrypt_whole(loop, source, spec->key, options, waker, ret, err);
 }
 
 int dc_source_open(struct dc_loop *loop, const struct dc_source_spec *spec,

@@ -9,6 +9,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decode/codec.h"
+#include "source/decrypt.h"
 
 struct block_check {
     struct chain_cursor cursor;
@@ -31,21 +32,6 @@ static int check_open(const struct dc_codec_limits *room, void **ret, struct dc_
         return -1;
     *ret = dc_steal(c);
     return 0;
-}
-
-static void consume_input(struct dc_codec_io *io, size_t len)
-{
-    io->in += len;
-    io->in_left -= len;
-}
-
-static void put_output(struct block_check *c, struct dc_codec_io *io, const void *data,
-                       size_t len)
-{
-    memcpy(io->out, data, len);
-    io->out += len;
-    io->out_left -= len;
-    c->run.plain.at += len;
 }
 
 static int verify_block(struct block_check *c, const struct dc_chain_block *b,
@@ -76,26 +62,22 @@ static int copy_plain(struct block_check *c, struct dc_codec_io *io, struct dc_e
     if (dc_digest_add(c->digest, io->in, len, err) != 0 ||
         (c->block_bytes == b->len && verify_block(c, b, err) != 0))
         return -1;
-    put_output(c, io, io->in, len);
-    consume_input(io, len);
+    memcpy(io->out, io->in, len);
+    io->in += len;
+    io->in_left -= len;
+    io->out += len;
+    io->out_left -= len;
+    c->run.plain.at += len;
     return 0;
 }
 
 static int decrypt(struct block_check *c, struct dc_codec_io *io, struct dc_err *err)
 {
-    const void *plain;
-    void *buffer;
-    size_t len = dc_age_reader_take(c->decryptor, io->out_left, &plain);
+    const size_t before = io->out_left;
+    const int rc = source_decrypt_step(c->decryptor, io, err);
 
-    if (len > 0) {
-        put_output(c, io, plain, len);
-        return 0;
-    }
-    len = dc_age_reader_get_buffer(c->decryptor, &buffer);
-    len = DC_MIN(len, io->in_left);
-    memcpy(buffer, io->in, len);
-    consume_input(io, len);
-    return dc_age_reader_add(c->decryptor, len, err);
+    c->run.plain.at += before - io->out_left;
+    return rc;
 }
 
 static int begin_decrypting(struct block_check *c, struct dc_err *err)
