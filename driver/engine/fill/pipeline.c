@@ -705,6 +705,11 @@ int pipeline_build_image(struct pipeline *p, const struct dc_image_map *map,
 {
     struct dc_stage *made = NULL;
 
+    /* A single pass over compressed clusters reads synchronously, so the loop would hash it. */
+    if (options->whole && dc_image_map_has_compressed(map) &&
+        dc_image_map_allows_single_pass(map) &&
+        dc_read_ahead_open(p->top, p->unpack_bytes, &p->top, err) != 0)
+        return -1;
     if (dc_format_image_open(p->top, map, options, p->loop, p->waker, &made, err) != 0)
         return -1;
     p->top = made;
@@ -722,9 +727,10 @@ int pipeline_build_image_stream(struct pipeline *p,
         return zero_detect(p, block_bytes, granule, err);
     }
     /*
-     * Image formats read a stream synchronously, which would leave the decoder's thread idle.
+     * Image formats read a stream synchronously, which would leave the threads of the decoder
+     * and the digest idle.
      */
-    if (p->n_decoders > 0 && p->top->keeps > 0 &&
+    if ((p->n_decoders > 0 || p->digest) && p->top->keeps > 0 &&
         dc_read_ahead_open(p->top, p->unpack_bytes, &p->top, err) != 0)
         return -1;
     if ((p->head.format->stream ? p->head.format->stream : image_stream_open)(

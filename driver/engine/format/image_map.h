@@ -115,6 +115,8 @@ struct dc_image_total {
 void dc_image_map_total(const struct dc_image_map *map, struct dc_image_total *ret);
 /* Returns true if the map has any DC_IMAGE_COMPRESSED run. */
 bool dc_image_map_has_compressed(const struct dc_image_map *map);
+/* Returns true if one pass over the file, from start to end, can read the whole disk. */
+bool dc_image_map_allows_single_pass(const struct dc_image_map *map);
 
 /*
  * Returns true if the data at disk offset `run->guest + at` is already written. Reduces

@@ -726,9 +726,14 @@ static const struct dc_stage_ops read_ops = {
     .scattered = true,
 };
 
+bool dc_image_map_allows_single_pass(const struct dc_image_map *map)
+{
+    return map->first && map->last && read_order_is_sequential(map);
+}
+
 static int check_single_pass(const struct dc_image_map *map, struct dc_err *err)
 {
-    if (map->first && map->last && read_order_is_sequential(map))
+    if (dc_image_map_allows_single_pass(map))
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the %s image cannot be read in one pass, because its clusters are shared "
