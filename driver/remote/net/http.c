@@ -143,6 +143,6 @@ void dc_http_cancel(struct dc_http_req *req)
     struct dc_http *http = req->http;
 
     http_enter(http);
-    req->dead = true;
+    http_abandon_request(req);
     http_leave(http);
 }

@@ -166,6 +166,12 @@ struct dc_http_events {
     /* Optional. Receives the response body, which is otherwise discarded. */
     enum dc_http_take (*body)(void *arg, const void *data, size_t len);
     /*
+     * Optional. Returns the memory in which the body belongs, `ahead` bytes after the data that
+     * body() has taken, and may reduce *len. Returns NULL if there is none. A receive thread may
+     * write there until the request ends or is cancelled, and body() then gets that pointer.
+     */
+    void *(*place)(void *arg, size_t ahead, size_t *len);
+    /*
      * Required with `send_bytes`. Supplies up to cap bytes of the request body. Returning 0 or
      * less aborts the request with a generic DC_REMOTE, since the caller knows the real cause.
      */

@@ -239,6 +239,8 @@ bool http_service_lookup_failed(struct dc_http_req *req, CURLcode rc, bool conne
 
 /* Installs curl's header, write and read callbacks. */
 void http_install_callbacks(struct dc_http_req *req);
+/* Marks the request to be freed. Nothing is received into its places afterwards. */
+void http_abandon_request(struct dc_http_req *req);
 /* Calls done(), at most once, and marks the request to be freed. */
 void http_end_request(struct dc_http_req *req, const struct dc_err *err);
 void http_free_request(struct dc_http_req *req);

@@ -277,5 +277,9 @@ void dc_http_free(struct dc_http *http)
         return;
     http_enter(http);
     http->dying = true;
+    for (struct dc_http_req *req = http->first; req; req = req->next) {
+        if (req->multi && req->multi->thread)
+            http_abandon_request(req);
+    }
     http_leave(http);
 }

@@ -32,10 +32,10 @@ struct http_threads {
 unsigned dc_http_count_threads(uint64_t memory_bytes, uint64_t *ret_bytes)
 {
     const uint64_t affordable =
-        DC_MIN(memory_bytes / RECEIVE_RING_BYTES, (uint64_t)DC_THREADS_MAX);
+        DC_MIN(memory_bytes / RECEIVE_THREAD_BYTES, (uint64_t)DC_THREADS_MAX);
     const unsigned n = dc_count_processors() >= MIN_PROCESSORS ? (unsigned)affordable : 0;
 
-    *ret_bytes = n * RECEIVE_RING_BYTES;
+    *ret_bytes = n * RECEIVE_THREAD_BYTES;
     return n;
 }
 
@@ -109,7 +109,8 @@ static struct receive_thread *find_idle_thread(struct http_threads *t)
             return t->all[i];
     }
     if (t->n < t->limit &&
-        dc_memory_grow(&t->memory, (t->n + 1) * RECEIVE_RING_BYTES, &(struct dc_err){0}) == 0 &&
+        dc_memory_grow(&t->memory, (t->n + 1) * RECEIVE_THREAD_BYTES, &(struct dc_err){0}) ==
+            0 &&
         (t->all[t->n] = receive_thread_new(&t->wakeup)))
         return t->all[t->n++];
     t->limit = t->n;
@@ -132,5 +133,5 @@ void http_threads_offer_request(struct http_threads *t, struct dc_http_req *req)
         return;
     struct receive_thread *thread = find_idle_thread(t);
     if (thread)
-        receive_thread_start(thread, req->multi);
+        receive_thread_start(thread, req->multi, &req->ev);
 }

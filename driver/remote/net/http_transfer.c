@@ -80,11 +80,17 @@ int http_use_cached_redirect(struct dc_http_req *req, struct dc_err *err)
 /* Above this size, closing the connection is cheaper than draining a redirect's body. */
 enum { MAX_REDIRECT_BODY = 64 * 1024 };
 
+void http_abandon_request(struct dc_http_req *req)
+{
+    req->dead = true;
+    if (req->multi && req->multi->thread)
+        receive_thread_stop(req->multi->thread);
+}
+
 void http_free_request(struct dc_http_req *req)
 {
     dc_loop_timer_disarm(req->http->loop, &req->stall);
-    if (req->multi && req->multi->thread)
-        receive_thread_stop(req->multi->thread);
+    http_abandon_request(req);
     if (req->multi && req->added)
         curl_multi_remove_handle(req->multi->handle, req->easy);
     if (req->multi)
@@ -106,7 +112,7 @@ void http_end_request(struct dc_http_req *req, const struct dc_err *err)
 {
     if (req->dead)
         return;
-    req->dead = true;
+    http_abandon_request(req);
     req->ev.done(req->ev.arg, req->head.parsed.status, err);
 }
 
@@ -361,43 +367,34 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
 
 /* --- Continuing a paused request, or one that a thread receives --- */
 
-/*
- * Delivers a thread's data in chunks like curl's own. Returns false if the request has to stop.
- * Each call takes at most one ring full, so that no response holds up the others.
- */
-static bool deliver_received_data(struct dc_http_req *req, bool *ret_complete)
-{
-    struct receive_thread *thread = req->multi->thread;
-
-    /* The data may wrap around the end of the ring. */
-    for (int piece = 0; piece < 2; piece++) {
-        const struct received_bytes received = receive_thread_peek(thread);
-        size_t done = 0;
-
-        while (done < received.len && req->flow == HTTP_FLOWS) {
-            const size_t len = DC_MIN(received.len - done, (size_t)CURL_MAX_WRITE_SIZE);
-            const size_t taken = deliver_chunk(req, received.data + done, len);
-
-            if (taken == 0)
-                return false;
-            done += taken == len ? len : 0;
-        }
-        receive_thread_consume(thread, done);
-        *ret_complete = received.is_last && done == received.len;
-    }
-    return true;
-}
-
+/* Delivers a thread's data in chunks like curl's own, until the request pauses or stops. */
 static void continue_on_thread(struct dc_http_req *req)
 {
-    bool is_complete = false;
-    const bool continues = deliver_received_data(req, &is_complete);
+    struct receive_thread *thread = req->multi->thread;
+    bool has_ended = false;
+    size_t left = receive_thread_count_bytes(thread, &has_ended);
 
-    if (continues && !is_complete)
-        return;
-    receive_thread_stop(req->multi->thread);
-    if (!continues) /* Otherwise curl has a message with the result of the transfer. */
-        http_transfer_ended(req->easy, CURLE_WRITE_ERROR);
+    while (left > 0) {
+        size_t len = DC_MIN(left, (size_t)CURL_MAX_WRITE_SIZE);
+        const char *data = receive_thread_peek(thread, &len);
+        const size_t taken = deliver_chunk(req, data, len);
+
+        if (req->dead) /* A callback has cancelled the request, which stopped the thread. */
+            return;
+        if (taken == 0) {
+            receive_thread_stop(thread);
+            http_transfer_ended(req->easy, CURLE_WRITE_ERROR);
+            return;
+        }
+        if (taken != len)
+            break;
+        receive_thread_consume(thread, len);
+        left -= len;
+    }
+    if (has_ended && left == 0)
+        receive_thread_stop(thread); /* curl has a message with the result of the transfer. */
+    else
+        receive_thread_supply(thread, &req->ev);
 }
 
 static void unpause_transfer(struct dc_http_req *req)

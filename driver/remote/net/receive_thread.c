@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/receive_thread.c - a receive thread, and the ring buffer between it and the event loop. */
+/* net/receive_thread.c - a receive thread, and the segments between it and the event loop. */
 #include "net/receive_thread.h"
 
 #include <stdlib.h>
@@ -8,12 +8,16 @@
 #include "base/system/thread.h"
 #include "base/time/clock.h"
 
-/* Waking a thread costs as much as copying 50 KiB, so both sides wait for this much work. */
-#define BATCH_BYTES (RECEIVE_RING_BYTES / 2)
+enum { SEGMENTS = 8 };
+#define SEGMENT_BYTES (RECEIVE_THREAD_BYTES / SEGMENTS)
 
 enum {
-    /* The loop learns of a smaller amount of data after this time. */
-    BATCH_MS = 4,
+    /*
+     * Waking the loop costs as much as copying 50 KiB, so it is told of new data only after this
+     * many segments, or this long after the last time.
+     */
+    BATCH_SEGMENTS = SEGMENTS / 2,
+    BATCH_MS = 5,
     /* Bounds the wait for a stop if curl had no descriptors for curl_multi_wakeup(). */
     POLL_MS = 1000,
 };
@@ -26,60 +30,75 @@ enum receive_state {
     RECEIVE_QUIT
 };
 
+/* Memory for the bytes of the body from offset `from` up to `to`. */
+struct segment {
+    char *data;
+    uint64_t from, to;
+};
+
+/* Segment numbers are running totals, used modulo SEGMENTS as indexes. */
 struct receive_thread {
     struct dc_wakeup *wakeup;
     struct dc_threads thread;
     struct http_multi *multi; /* NULL while the thread is idle. */
 
-    /* Used only by the thread: data of which the loop has not been told, and since when. */
-    size_t unannounced;
-    uint64_t unannounced_since_ms;
+    /* Used only by the loop. */
+    uint64_t oldest_segment, consumed_bytes, supplied_bytes;
 
-    /* Protects the fields below, but not the ring's data. At most one thread waits on it. */
+    /* Used only by the thread while it runs. */
+    uint64_t filling_segment;
+    uint64_t announced_segment, announced_bytes, announced_ms;
+
+    /* Protects the fields below, but not the segments' data. At most one thread waits on it. */
     struct dc_monitor monitor;
     enum receive_state state;
-    /* Running totals, used modulo the size of the ring as indexes. */
-    uint64_t written, consumed;
+    uint64_t supplied_segments, written_bytes;
+    struct segment segments[SEGMENTS];
 
-    char ring[RECEIVE_RING_BYTES];
+    char own_memory[SEGMENTS][SEGMENT_BYTES];
 };
 
 /* --- On the thread --- */
 
 static void announce_data(struct receive_thread *t)
 {
-    t->unannounced = 0;
+    t->announced_segment = t->filling_segment;
+    t->announced_bytes = t->written_bytes;
+    t->announced_ms = dc_clock_ms();
     dc_wakeup_signal(t->wakeup);
 }
 
-/* Returns the contiguous free space at `t->written`, or 0 if the thread has to stop. */
-static size_t await_space(struct receive_thread *t)
+/* Returns the segment to fill, whose data is NULL if the thread has to stop. */
+static struct segment await_segment(struct receive_thread *t)
 {
+    struct segment segment = {0};
+
     dc_monitor_lock(&t->monitor);
-    while (t->state == RECEIVE_RUNNING && t->written - t->consumed == sizeof t->ring)
+    while (t->state == RECEIVE_RUNNING && t->filling_segment == t->supplied_segments) {
+        if (t->announced_bytes < t->written_bytes)
+            announce_data(t);
         dc_monitor_wait(&t->monitor);
-    const size_t space =
-        t->state == RECEIVE_RUNNING ? sizeof t->ring - (t->written - t->consumed) : 0;
+    }
+    if (t->state == RECEIVE_RUNNING)
+        segment = t->segments[t->filling_segment % SEGMENTS];
     dc_monitor_unlock(&t->monitor);
-    return DC_MIN(space, sizeof t->ring - t->written % sizeof t->ring);
+    return segment;
 }
 
 bool receive_thread_put(struct receive_thread *t, const char *data, size_t len)
 {
     for (size_t n; len > 0; data += n, len -= n) {
-        n = await_space(t);
-        if (n == 0)
+        const struct segment segment = await_segment(t);
+
+        if (!segment.data)
             return false;
-        n = DC_MIN(n, len);
-        memcpy(t->ring + t->written % sizeof t->ring, data, n);
+        n = (size_t)DC_MIN(segment.to - t->written_bytes, (uint64_t)len);
+        memcpy(segment.data + (t->written_bytes - segment.from), data, n);
         dc_monitor_lock(&t->monitor);
-        t->written += n;
-        /* The loop may have taken data that was never announced. */
-        t->unannounced = (size_t)DC_MIN((uint64_t)t->unannounced + n, t->written - t->consumed);
+        t->written_bytes += n;
         dc_monitor_unlock(&t->monitor);
-        if (t->unannounced == n)
-            t->unannounced_since_ms = dc_clock_ms();
-        if (t->unannounced >= BATCH_BYTES)
+        t->filling_segment += t->written_bytes == segment.to;
+        if (t->filling_segment - t->announced_segment >= BATCH_SEGMENTS)
             announce_data(t);
     }
     return true;
@@ -88,10 +107,10 @@ bool receive_thread_put(struct receive_thread *t, const char *data, size_t len)
 /* Receives what has arrived, or waits for more. Returns false once the transfer has ended. */
 static bool receive_data(struct receive_thread *t)
 {
-    const bool continues =
-        http_multi_wait_and_run(t->multi, t->unannounced > 0 ? BATCH_MS : POLL_MS);
+    const bool continues = http_multi_wait_and_run(
+        t->multi, t->announced_bytes < t->written_bytes ? BATCH_MS : POLL_MS);
 
-    if (t->unannounced > 0 && dc_clock_ms() - t->unannounced_since_ms >= BATCH_MS)
+    if (t->announced_bytes < t->written_bytes && dc_clock_ms() - t->announced_ms >= BATCH_MS)
         announce_data(t);
     return continues;
 }
@@ -158,11 +177,13 @@ bool receive_thread_is_idle(const struct receive_thread *t)
     return !t->multi;
 }
 
-void receive_thread_start(struct receive_thread *t, struct http_multi *m)
+void receive_thread_start(struct receive_thread *t, struct http_multi *m,
+                          const struct dc_http_events *ev)
 {
     http_multi_detach(m);
     m->thread = t;
     t->multi = m;
+    receive_thread_supply(t, ev);
     set_state(t, RECEIVE_RUNNING);
 }
 
@@ -177,31 +198,61 @@ void receive_thread_stop(struct receive_thread *t)
     while (t->state != RECEIVE_ENDED)
         dc_monitor_wait(&t->monitor);
     t->state = RECEIVE_IDLE;
-    t->written = t->consumed = 0;
+    t->oldest_segment = t->announced_segment = t->filling_segment = t->supplied_segments;
+    t->consumed_bytes = t->announced_bytes = t->written_bytes = t->supplied_bytes;
     dc_monitor_unlock(&t->monitor);
     t->multi->thread = NULL;
     http_multi_attach(t->multi);
     t->multi = NULL;
 }
 
-struct received_bytes receive_thread_peek(struct receive_thread *t)
+size_t receive_thread_count_bytes(struct receive_thread *t, bool *ret_ended)
 {
-    const size_t at = t->consumed % sizeof t->ring;
-
     dc_monitor_lock(&t->monitor);
-    const size_t all = (size_t)(t->written - t->consumed);
-    const bool has_ended = t->state == RECEIVE_ENDED;
+    const size_t bytes = (size_t)(t->written_bytes - t->consumed_bytes);
+    *ret_ended = t->state == RECEIVE_ENDED;
     dc_monitor_unlock(&t->monitor);
-    const size_t len = DC_MIN(all, sizeof t->ring - at);
-    return (struct received_bytes){t->ring + at, len, has_ended && len == all};
+    return bytes;
+}
+
+const char *receive_thread_peek(const struct receive_thread *t, size_t *len)
+{
+    const struct segment *oldest = &t->segments[t->oldest_segment % SEGMENTS];
+
+    *len = (size_t)DC_MIN(oldest->to - t->consumed_bytes, (uint64_t)*len);
+    return oldest->data + (t->consumed_bytes - oldest->from);
 }
 
 void receive_thread_consume(struct receive_thread *t, size_t len)
 {
+    t->consumed_bytes += len;
+    t->oldest_segment += t->consumed_bytes == t->segments[t->oldest_segment % SEGMENTS].to;
+}
+
+void receive_thread_supply(struct receive_thread *t, const struct dc_http_events *ev)
+{
+    uint64_t number = t->supplied_segments;
+
+    if (number == t->oldest_segment + SEGMENTS)
+        return;
+    /* The thread ignores these segments until their number is published. */
+    for (; number < t->oldest_segment + SEGMENTS; number++) {
+        size_t len = SEGMENT_BYTES;
+        char *data =
+            ev->place
+                ? ev->place(ev->arg, (size_t)(t->supplied_bytes - t->consumed_bytes), &len)
+                : NULL;
+
+        if (!data) {
+            data = t->own_memory[number % SEGMENTS];
+            len = SEGMENT_BYTES;
+        }
+        t->segments[number % SEGMENTS] =
+            (struct segment){data, t->supplied_bytes, t->supplied_bytes + len};
+        t->supplied_bytes += len;
+    }
     dc_monitor_lock(&t->monitor);
-    t->consumed += len;
-    const bool has_space = sizeof t->ring - (t->written - t->consumed) >= BATCH_BYTES;
+    t->supplied_segments = number;
     dc_monitor_unlock(&t->monitor);
-    if (has_space)
-        dc_monitor_wake_one(&t->monitor);
+    dc_monitor_wake_one(&t->monitor);
 }

@@ -169,6 +169,24 @@ static enum dc_http_take on_part_body(void *arg, const void *data, size_t len)
     return DC_HTTP_TAKEN;
 }
 
+/*
+ * Lets a thread receive into the window. Not while the stream runs, because that can overtake the
+ * part, and the window then reuses the pages.
+ */
+static void *find_part_place(void *arg, size_t ahead, size_t *len)
+{
+    const struct part *part = arg;
+    struct source_parts *p = part->parts;
+    const struct source_http *s = p->owner;
+    const uint64_t off = part->got + ahead, end = DC_MIN(part->to, s->got + p->memory.bytes);
+
+    if (s->state != HTTP_IN_PARTS || part->got < s->got || off >= end)
+        return NULL;
+    *len = (size_t)DC_MIN(end - off, (uint64_t)*len);
+    reorder_window_advance(&p->window, s->got);
+    return reorder_window_find_place(&p->window, off, len);
+}
+
 static void on_part_done(void *arg, int status, const struct dc_err *err)
 {
     struct part *part = arg;
@@ -216,8 +234,11 @@ static void restart_clock(struct part *part)
 /* Requests the part's missing bytes. Errors are stored in `part->err`. */
 static void request_part(struct part *part)
 {
-    const struct dc_http_events ev = {
-        .head = on_part_head, .body = on_part_body, .done = on_part_done, .arg = part};
+    const struct dc_http_events ev = {.head = on_part_head,
+                                      .body = on_part_body,
+                                      .place = find_part_place,
+                                      .done = on_part_done,
+                                      .arg = part};
 
     dc_err_clear(&part->err);
     part->retry_after_s = 0;

@@ -58,15 +58,23 @@ static union window_page *take_page(struct reorder_window *w)
     return page;
 }
 
+char *reorder_window_find_place(struct reorder_window *w, uint64_t off, size_t *len)
+{
+    union window_page **page = find_page(w, off);
+
+    if (!*page)
+        *page = take_page(w);
+    *len = DC_MIN(*len, (size_t)(PAGE_BYTES - off % PAGE_BYTES));
+    return (*page)->data + off % PAGE_BYTES;
+}
+
 void reorder_window_write(struct reorder_window *w, uint64_t off, const char *data, size_t len)
 {
-    for (size_t n; len > 0; off += n, data += n, len -= n) {
-        union window_page **page = find_page(w, off);
+    for (size_t n; (n = len) > 0; off += n, data += n, len -= n) {
+        char *place = reorder_window_find_place(w, off, &n);
 
-        if (!*page)
-            *page = take_page(w);
-        n = DC_MIN(len, (size_t)(PAGE_BYTES - off % PAGE_BYTES));
-        memcpy((*page)->data + off % PAGE_BYTES, data, n);
+        if (place != data)
+            memcpy(place, data, n);
     }
 }
 

@@ -23,7 +23,12 @@ struct reorder_window {
 bool reorder_window_init(struct reorder_window *w, uint64_t start, uint64_t bytes);
 void reorder_window_done(struct reorder_window *w);
 
-/* Stores data at file offset `off`. The range must lie within the window. */
+/*
+ * Returns the memory for file offset `off`, which must lie within the window, and reduces `*len` to
+ * the length that is contiguous.
+ */
+char *reorder_window_find_place(struct reorder_window *w, uint64_t off, size_t *len);
+/* Stores data at file offset `off`, unless it was received into its place. */
 void reorder_window_write(struct reorder_window *w, uint64_t off, const char *data, size_t len);
 /*
  * Returns the data stored at `off`, and reduces `*len` to the length that is contiguous in
