@@ -5,6 +5,6 @@ decant_library(files CONVERSION
         layer_entries.c layer_merge.c layer_probe.c layer_unpack.c list_artifact.c list_bucket.c
         list_hub.c lister.c listing.c md5_backlog.c name_conflicts.c name_tree.c
         page_cache_eviction.c proxy_test.c resume_point.c s3_checksum.c single_file_tar.c
-        staging.c unzip.c web_file.c
+        spare_connections.c staging.c unzip.c web_file.c
     LINK decant_source decant_decode decant_archive decant_wrapper)
 target_include_directories(decant_files SYSTEM PRIVATE ${XXHASH_INCLUDE_DIRS})

@@ -15,8 +15,8 @@
 #include "base/text/text.h"
 #include "files/proxy_test.h"
 #include "files/s3_checksum.h"
+#include "files/spare_connections.h"
 #include "net/http.h"
-#include "source/http/parallel_ranges.h"
 #include "source/http/request_limit.h"
 
 #define BUFFER_BYTES (256 * DC_KIB)
@@ -71,7 +71,7 @@ struct download {
     unsigned n_open, n_connected, turn;
     unsigned max_connections;
     struct proxy_test proxy_test;
-    struct open_file *in_parts; /* The file that may use the spare connections, or NULL. */
+    struct spare_connections spare; /* Unused if the lister has no parallel ranges. */
     struct dc_memory_charge memory;
     enum request_mode mode;
     /* The error that ended the use of ranges. Cleared once a plain GET succeeds. */
@@ -267,8 +267,7 @@ static void close_source(struct open_file *f)
 {
     if (!f->source)
         return;
-    if (f->d->in_parts == f)
-        f->d->in_parts = NULL;
+    spare_connections_release_share(&f->d->spare, f->source);
     f->d->counts.retries += f->source->retries;
     dc_stage_close(&dc_steal(f->source)->st);
 }
@@ -493,30 +492,38 @@ static int start_file(struct open_file *f, struct dc_err *err)
     return step_file(f, err);
 }
 
-/* Lets the file with the most bytes left use the connections that no other file needs. */
-static void share_spare_connections(struct download *d, unsigned connections)
+/* Returns the file with the most bytes left that has no share of the spare connections, or NULL. */
+static struct open_file *find_largest_unshared_file(struct download *d)
 {
-    struct dc_parallel_ranges *ranges = d->lister->access.parallel_ranges;
     struct open_file *best = NULL;
 
-    if (!ranges || d->n_connected == 0)
-        return;
-    ranges->other_connections = DC_MIN(d->n_connected, connections) - 1;
-    ranges->max_connections = connections - ranges->other_connections;
-    /* A file's last write may take long, because it completes the checksum. */
-    if (d->in_parts && d->in_parts->at == d->in_parts->end)
-        d->in_parts = NULL;
-    /* While a cache is loading, each further range would make it fetch the file again. */
-    if (d->in_parts || ranges->max_connections == 1 || d->proxy_test.request)
-        return;
     for (struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
         if (f->source && f->end - f->at > BUFFER_BYTES &&
-            (!best || f->end - f->at > best->end - best->at))
+            (!best || f->end - f->at > best->end - best->at) &&
+            !spare_connections_has_share(&d->spare, f->source))
             best = f;
     }
-    d->in_parts = best;
-    if (best)
-        best->source->stays_on_one_connection = false;
+    return best;
+}
+
+static void share_spare_connections(struct download *d, unsigned connections)
+{
+    const unsigned spare = connections - DC_MIN(d->n_connected, connections);
+
+    if (!d->lister->access.parallel_ranges || d->n_connected == 0)
+        return;
+    /* A file's last write may take long, because it completes the checksum. */
+    for (const struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
+        if (f->source && f->at == f->end)
+            spare_connections_release_share(&d->spare, f->source);
+    }
+    /* While a cache is loading, each further range would make it fetch the file again. */
+    for (struct open_file *f;
+         spare > 0 && !d->proxy_test.request && (f = find_largest_unshared_file(d));) {
+        if (!spare_connections_grant_share(&d->spare, f->source, f->end - f->at, spare))
+            break;
+    }
+    spare_connections_divide(&d->spare, connections, spare);
 }
 
 enum dc_pull download_step(struct download *d, unsigned connections, struct dc_err *err)
@@ -591,8 +598,7 @@ struct download_counts download_get_counts(const struct download *d)
         counts.wait_reason = source->wait_reason;
         all_wait = all_wait && source->wait_reason[0];
     }
-    if (d->in_parts)
-        counts.connections += d->lister->access.parallel_ranges->running;
+    counts.connections += spare_connections_count_running(&d->spare);
     if (!all_wait || !counts.wait_reason)
         counts.wait_reason = "";
     return counts;
@@ -630,6 +636,8 @@ int download_open(struct lister *lister, const struct download_request *request,
     d->lister = d->proxy_test.lister = lister;
     d->reader.list = request->list;
     d->memory.account = lister->access.options.memory;
+    if (lister->access.parallel_ranges)
+        spare_connections_init(&d->spare, lister->access.parallel_ranges);
     for (unsigned i = 0; i < FILES_OPEN_MAX; i++)
         d->files[i].d = d;
     if (file_writer_open(&d->writer, lister->access.loop, request->dir, request->meta, err) !=

@@ -4,8 +4,7 @@
  * the writer threads.
  *
  * Each file is read in order by an HTTP source, as a disk is, and has one connection. If there
- * are fewer files than connections, they take turns using the rest
- * (source/http/parallel_ranges.h).
+ * are fewer files than connections, the large ones share the rest (files/spare_connections.h).
  */
 #pragma once
 #include "files/lister.h"

@@ -84,7 +84,7 @@ struct dc_source {
     /* Set by the caller once it has read the image's tables and will rarely seek back. */
     bool reads_forward;
     uint64_t resumed_bytes; /* Set by the caller: how much an earlier run has written. */
-    /* Set by the caller while another source has the use of `options.parallel_ranges`. */
+    /* Set by the caller to hold back parallel ranges until dc_source_http_allow_ranges(). */
     bool stays_on_one_connection;
     /* `info.validator` is one mirror's ETag, which other mirrors may not share. */
     bool has_mirror_etag;
@@ -264,6 +264,8 @@ int dc_source_mounted_image_open(struct dc_loop *loop, const struct dc_source_sp
  * `src` is not an HTTP source.
  */
 bool dc_source_http_rewind(struct dc_source *src);
+/* Lets an HTTP source that stays on one connection use these parallel ranges. */
+void dc_source_http_allow_ranges(struct dc_source *src, struct dc_parallel_ranges *ranges);
 
 /*
  * Finds the disk in a mounted image without reading file contents. The caller frees the path in

@@ -274,6 +274,11 @@ void connection_tuner_update(struct connection_tuner *w, const struct throughput
         w->pauses = 0;
         hold_connection_count(w, most);
     }
+    if (w->connections > 1 && w->connections == w->limit && most > w->limit) {
+        w->pause_ms = 0;
+        w->pauses = 1; /* After an odd number of pauses, more connections are tried. */
+    }
+    w->limit = most;
     if (running > w->connections) /* Wait for surplus connections to finish their parts. */
         return;
     add_sample(&w->check, sample);

@@ -47,6 +47,7 @@ struct connection_tuner {
      * decisions wait for `round`, which covers complete parts.
      */
     struct throughput_sample check, round;
+    unsigned limit;    /* The limit on connections at the last update. */
     uint64_t pause_ms; /* Time left until another connection count is tried. */
     unsigned pauses;   /* Number of pauses so far. Each doubles the next one. */
 };

@@ -188,6 +188,14 @@ bool dc_source_http_rewind(struct dc_source *src)
     return dc_stage_seek(&src->st, 0, UINT64_MAX, &(struct dc_err){0}) == 0;
 }
 
+void dc_source_http_allow_ranges(struct dc_source *src, struct dc_parallel_ranges *ranges)
+{
+    if (src->st.ops != &http_ops || !src->stays_on_one_connection)
+        return;
+    ((struct source_http *)src)->options.parallel_ranges = ranges;
+    src->stays_on_one_connection = false;
+}
+
 /*
  * Called when the server rejects a new standby request. Stops using ranges at once, because
  * later ones would be rejected too, and by then the server may have closed the old standby

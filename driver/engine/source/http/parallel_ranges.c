@@ -49,8 +49,6 @@ enum {
     ROUNDS_TO_CONFIRM = 4,
 };
 #define PART_MIN_BYTES (256 * DC_KIB)
-/* With fewer bytes left, trying parallel connections does not pay off. */
-#define REMAINING_MIN_BYTES (16 * DC_MIB)
 
 struct part {
     TAILQ_ENTRY(part) link;
@@ -85,7 +83,7 @@ struct source_parts {
     struct reorder_window window;
     /* Memory reserved for the reorder window, which limits its size. */
     struct dc_memory_charge memory;
-    uint64_t memory_limit;
+    bool was_refused_memory;
     uint64_t next_offset; /* Offset of the first byte not yet requested. */
     uint64_t part_ms;     /* Duration of the slowest recent part, or 0 if none has completed. */
     uint64_t completed;
@@ -279,13 +277,29 @@ static bool can_have_parts(const struct source_http *s)
 {
     const struct dc_parallel_ranges *a = s->options.parallel_ranges;
     const uint64_t least = a->tuner.connections > 1
-                               ? DC_MIN((uint64_t)4 * a->part_bytes, REMAINING_MIN_BYTES / 4)
-                               : REMAINING_MIN_BYTES;
+                               ? DC_MIN((uint64_t)4 * a->part_bytes, PARALLEL_MIN_BYTES / 4)
+                               : PARALLEL_MIN_BYTES;
 
     return s->state == HTTP_RECEIVING && s->can_resume && s->src.info.seekable &&
            !s->src.switched_mirror && !s->options.accepts_whole_file &&
            source_http_range_end(s) - s->got >= least && !a->active_source &&
            !s->src.stays_on_one_connection && a->max_connections >= PARALLEL_MIN_CONNECTIONS;
+}
+
+static uint64_t get_window_share(const struct dc_parallel_ranges *a)
+{
+    return a->window_bytes / (a->other_windows + 1);
+}
+
+/* Returns the size to which the window may grow. */
+static uint64_t get_memory_limit(const struct source_parts *p)
+{
+    const struct dc_parallel_ranges *a = p->shared;
+    const uint64_t used = a->account->used;
+    const uint64_t unused =
+        p->was_refused_memory ? 0 : a->account_limit - DC_MIN(used, a->account_limit);
+
+    return DC_MIN(get_window_share(a), p->memory.bytes + unused);
 }
 
 /*
@@ -298,19 +312,18 @@ static void open_window(struct source_parts *p)
     const struct source_http *s = p->owner;
     const uint64_t lead =
         a->tuner.stream_rate * (a->tuner.latency_ms + 2 * a->tuner.check_ms) / 1000;
-    const uint64_t used = a->account->used;
 
     if (a->tuner.connections == 1 || !can_have_parts(s) || dc_clock_ms() < a->not_before_ms ||
         !reorder_window_init(&p->window, s->got, a->window_bytes))
         return;
     a->active_source = s;
-    p->memory_limit =
-        DC_MIN(a->window_bytes, a->account_limit - DC_MIN(used, a->account_limit));
+    p->was_refused_memory = false;
     p->next_offset =
         s->got +
         (s->response.skip > 0
              ? 0
-             : DC_MIN(lead, DC_MIN(p->memory_limit, source_http_range_end(s) - s->got) / 4));
+             : DC_MIN(lead,
+                      DC_MIN(get_memory_limit(p), source_http_range_end(s) - s->got) / 4));
     if (s->max_request_bytes > 0)
         p->next_offset = DC_MIN(p->next_offset, s->response.end);
     p->owner->stream_overlap = p->overlap = (struct overlap){.at = p->next_offset};
@@ -411,7 +424,7 @@ static uint64_t choose_part_bytes(const struct source_parts *p)
 
     if (rate > 0) /* Keep the first parts short, so that an unsuccessful trial ends quickly. */
         bytes = DC_MIN(bytes, rate * (p->completed > 0 ? PART_MAX_MS : PART_MAX_MS / 2) / 1000);
-    bytes = DC_MIN(bytes, a->part_bytes * p->memory_limit / a->window_bytes);
+    bytes = DC_MIN(bytes, a->part_bytes * get_memory_limit(p) / get_window_share(a));
     return DC_MIN(DC_MIN(DC_MAX(bytes, PART_MIN_BYTES), (uint64_t)a->part_bytes), rest);
 }
 
@@ -428,8 +441,9 @@ static bool reserve_window(struct source_parts *p, uint64_t bytes)
 
     if (wanted > 2ull * a->tuner.connections * a->part_bytes && !TAILQ_EMPTY(&p->queue))
         return false;
-    if (dc_memory_grow(&p->memory, DC_MIN(wanted, p->memory_limit), &(struct dc_err){0}) != 0)
-        p->memory_limit = p->memory.bytes;
+    if (dc_memory_grow(&p->memory, DC_MIN(wanted, get_memory_limit(p)), &(struct dc_err){0}) !=
+        0)
+        p->was_refused_memory = true;
     return bytes <= p->memory.bytes &&
            wanted <= p->memory.bytes + DC_MIN(early, p->memory.bytes / 4);
 }

@@ -22,6 +22,8 @@
 struct source_http;
 
 enum { PARALLEL_MIN_CONNECTIONS = 3 }; /* Two parts and the standby response. */
+/* With fewer bytes left, trying parallel connections does not pay off. */
+#define PARALLEL_MIN_BYTES (UINT64_C(16) << 20)
 
 /*
  * State for parallel downloads. The sources of a fill take turns using it, and it must outlive
@@ -31,6 +33,7 @@ struct dc_parallel_ranges {
     /* Maximum connections, including the paused standby response. May change at any time. */
     unsigned max_connections;
     unsigned other_connections; /* Connections on which the caller downloads other files. */
+    unsigned other_windows;     /* Other files that get an equal part of `window_bytes`. */
     size_t part_bytes;          /* Maximum size of one range request. */
     uint64_t window_bytes;      /* Maximum bytes buffered for parts that arrive out of order. */
     /*
