@@ -25,6 +25,8 @@
 // clang-format off
 #define PROTECTION_COMMANDS(ROW) \
     ROW("backup", cli_backup_now, cli_settings) \
+    ROW("backups", backups_delete, backups_settings) \
+    ROW("backups", backups_drill, backups_settings) \
     ROW("backups", backups_extract, backups_settings) \
     ROW("backups", backups_files, backups_settings) \
     ROW("backups", backups_list, backups_settings) \
