@@ -160,7 +160,7 @@ static void a_copy_must_come_from_the_snapshot(void **state)
         {"", "why"},
         {"new.metadata=null",
          "fails: its copy is bound to a PersistentVolume that was not populated from the "
-         "snapshot; remove Available PVs of that StorageClass"},
+         "snapshot; remove the Available PVs of that StorageClass"},
         {"copy.metadata=null", "fails: an unrelated PVC has the name of its temporary PVC"},
         {"clone.spec.source.kind=PersistentVolumeClaim", WRONG_SOURCE},
         {"clone.spec.source.namespace=m", WRONG_SOURCE},
