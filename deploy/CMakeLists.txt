@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What installing on a cluster needs beside the programs. The demo and a release need the sources.
+# The manifests and scripts that install Decant on a cluster. The demo and the release script need the source tree.
 install(DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/ DESTINATION ${CMAKE_INSTALL_DATADIR}/decant
     USE_SOURCE_PERMISSIONS
     REGEX "/deploy/(package/.*)?CMakeLists\\.txt$" EXCLUDE

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The wire: messages generated from *.proto into the build tree. The gRPC runtime is driver/rpc.
+# Generates the protobuf messages from *.proto into the build tree. The gRPC runtime is in driver/rpc.
 # Generated headers are "proto/csi.pb-c.h", "proto/decant.pb-c.h", "proto/pluginregistration.pb-c.h".
 find_program(PROTOC protoc REQUIRED)
 find_program(PROTOC_C protoc-c REQUIRED)
@@ -12,7 +12,7 @@ set(gen ${CMAKE_BINARY_DIR}/gen)
 file(MAKE_DIRECTORY ${gen})
 set(generated)
 
-# Make one .pb-c.c and .pb-c.h from PROTO, a path below ROOT.
+# Generates a .pb-c.c and a .pb-c.h file from PROTO, which is a path relative to ROOT.
 function(decant_protoc root proto)
     string(REGEX REPLACE "\\.proto$" ".pb-c" base ${proto})
     add_custom_command(OUTPUT ${gen}/${base}.c ${gen}/${base}.h
@@ -36,7 +36,7 @@ if(DECANT_WITH_PROTECTION)
     decant_protoc(${PROJECT_SOURCE_DIR} proto/velero_item_block.proto)
 endif()
 
-# What the messages look like, for the tests that compare and inspect them.
+# Descriptor sets, for the tests that compare and inspect the messages.
 add_custom_command(OUTPUT ${gen}/proto.desc
     COMMAND ${PROTOC} --include_imports -I. -o ${gen}/proto.desc
         proto/csi.proto proto/decant.proto proto/go_plugin.proto proto/pluginregistration.proto proto/velero.proto
@@ -46,8 +46,8 @@ add_custom_command(OUTPUT ${gen}/proto.desc
     VERBATIM)
 add_custom_target(proto_desc DEPENDS ${gen}/proto.desc)
 
-# A library of its own: machine-written code is not held to our warnings, and whoever includes
-# its headers waits until they exist.
+# Generated code is a separate library, so that it can have fewer warnings enabled, and so that the targets that
+# include its headers wait for them.
 add_library(decant_messages STATIC ${generated})
 target_compile_options(decant_messages PRIVATE -w)
 target_include_directories(decant_messages SYSTEM PUBLIC ${gen})

@@ -11,8 +11,8 @@ if(MOLD AND NOT CMAKE_CROSSCOMPILING)
     add_link_options(-fuse-ld=mold)
 endif()
 
-# tests_share(RET SOURCE...): the objects of these files, which are compiled once for all programs. They find the
-# headers of every room, and the programs that fixtures start.
+# tests_share(RET SOURCE...) compiles these files once for all test programs, and returns their objects. They can
+# include the headers of every library, and get the paths of the programs that fixtures start.
 function(tests_share ret)
     set(objects)
     foreach(source IN LISTS ARGN)
@@ -23,7 +23,7 @@ function(tests_share ret)
             add_library(${target} OBJECT ${source})
             target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
             target_link_libraries(${target} PRIVATE decant_claims decant_gateway decant_fill PkgConfig::CMOCKA)
-            if(DECANT_SANITIZE AND target MATCHES "^shared_lib_") # they make and compare disks byte by byte
+            if(DECANT_SANITIZE AND target MATCHES "^shared_lib_") # These create and compare disks byte by byte.
                 target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O1> ${DECANT_CHECKS_INLINE})
             endif()
             target_compile_definitions(${target} PRIVATE DECANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
@@ -35,8 +35,8 @@ function(tests_share ret)
     set(${ret} ${objects} PARENT_SCOPE)
 endfunction()
 
-# decant_test(LAYER NAME LINK ...): tests/LAYER/test_NAME.c, one cmocka program a module, labelled
-# with its layer. Every test gets a quarter of an hour, which only one that hangs takes.
+# decant_test(LAYER NAME LINK ...) builds tests/LAYER/test_NAME.c as a cmocka program, labelled with its layer. Only
+# a test that hangs reaches the timeout of 15 minutes.
 function(decant_test layer name)
     cmake_parse_arguments(TEST "" "" "SOURCES;LINK" ${ARGN})
     tests_share(objects ${TEST_SOURCES} ${PROJECT_SOURCE_DIR}/tests/lib/skip.c)

@@ -20,7 +20,7 @@ install(FILES ${pages} DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 
 install(FILES decant-node.service decant-csi@.service DESTINATION lib/systemd/system)
 
-# "kubectl decant ..." is this to kubectl.
+# kubectl runs this link for "kubectl decant ...".
 file(CREATE_LINK decant ${CMAKE_CURRENT_BINARY_DIR}/kubectl-decant SYMBOLIC)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/kubectl-decant DESTINATION ${CMAKE_INSTALL_BINDIR})
 
@@ -35,7 +35,7 @@ if(NOT maintainer)
     set(maintainer "The authors of Decant <>")
 endif()
 
-# Debian asks for these in each package.
+# Debian policy requires these files in each package.
 string(TIMESTAMP year %Y UTC)
 string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)
 foreach(package IN ITEMS decant libdecant0 libdecant-dev)
@@ -66,7 +66,7 @@ set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/compress.cmake ${CMAKE_CURRENT_SOURCE_DIR}/registry.cmake)
-set(CPACK_SET_DESTDIR ON) # the paths of pkg-config and CMake files are those of the prefix
+set(CPACK_SET_DESTDIR ON) # The pkg-config and CMake files must contain the real prefix.
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_ALL decant libdecant0 libdecant-dev)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Debian's manual pages are compressed.
+# Compresses the manual pages, as Debian policy requires.
 file(GLOB_RECURSE pages ${CPACK_TEMPORARY_DIRECTORY}/*.[1-9])
 list(FILTER pages INCLUDE REGEX "/share/man/man[1-9]/")
 foreach(page IN LISTS pages)

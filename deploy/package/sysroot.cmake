@@ -14,10 +14,10 @@ set(sysroot_libraries ${DECANT_SYSROOT}/usr/lib/${DECANT_TRIPLET})
 set(ENV{PKG_CONFIG_SYSROOT_DIR} ${DECANT_SYSROOT})
 set(ENV{PKG_CONFIG_LIBDIR} ${sysroot_libraries}/pkgconfig:${DECANT_SYSROOT}/usr/share/pkgconfig)
 
-# Debian's gcc looks for libraries beside itself before it looks into a sysroot.
+# Debian's gcc searches its own library directories before the sysroot.
 foreach(kind EXE SHARED MODULE)
     set(CMAKE_${kind}_LINKER_FLAGS_INIT "-B${sysroot_libraries} -B${DECANT_SYSROOT}/usr/lib/gcc/${DECANT_TRIPLET}/12")
 endforeach()
 
-# The build runs the programs, which print their own manual pages.
+# The build runs the programs to generate their manual pages.
 set(CMAKE_CROSSCOMPILING_EMULATOR qemu-${CMAKE_SYSTEM_PROCESSOR}-static -L ${DECANT_SYSROOT})

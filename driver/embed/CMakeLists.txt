@@ -1,29 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
-# libdecant: the agent's room and all that it stands on, as one library for other people's node
-# plugins. The targets are called libdecant and libdecant-static: decant is a program.
+# libdecant combines the node agent and its dependencies into one library for vendors' CSI node plugins. The targets
+# are named libdecant and libdecant-static, because the target decant is the program.
 decant_library(embed
     SOURCES embed.c unsized.c version.c
     LINK decant_node)
 
-# What programs may include. The other contracts are between our rooms alone.
+# The installed headers. The others in include/decant are internal.
 set(public_headers agent.h api.h decant.h err.h fill.h logging.h loop.h progress.h source.h)
 list(TRANSFORM public_headers PREPEND ${PROJECT_SOURCE_DIR}/include/decant/)
 
-# collect(TARGET): the rooms below it, and what they link from outside: names for pkg-config in
-# `requires`, anything else in `libraries`.
-set(rooms)
+# collect(TARGET) adds the target and the project's libraries that it links to `components`. It adds external
+# dependencies to `requires` if they have a pkg-config name, and otherwise to `libraries`.
+set(components)
 set(requires)
 set(libraries)
 function(collect target)
-    list(APPEND rooms ${target})
+    list(APPEND components ${target})
     get_target_property(links ${target} LINK_LIBRARIES)
     foreach(link IN LISTS links)
-        if(link IN_LIST rooms OR NOT links)
+        if(link IN_LIST components OR NOT links)
             continue()
         elseif(link MATCHES "^decant_")
             collect(${link})
         elseif(link MATCHES "^PkgConfig::(.*)")
-            string(STRIP "${${CMAKE_MATCH_1}_MODULE_NAME}" name) # of "NAME >= VERSION"
+            string(STRIP "${${CMAKE_MATCH_1}_MODULE_NAME}" name) # The value has the form "NAME >= VERSION".
             list(APPEND requires ${name})
         elseif(link STREQUAL GRPC::GRPC)
             list(APPEND requires grpc)
@@ -35,13 +35,13 @@ function(collect target)
             message(FATAL_ERROR "libdecant.pc.in: no name for ${link}, which ${target} links")
         endif()
     endforeach()
-    foreach(list rooms requires libraries)
+    foreach(list components requires libraries)
         list(REMOVE_DUPLICATES ${list})
         set(${list} ${${list}} PARENT_SCOPE)
     endforeach()
 endfunction()
 collect(decant_embed)
-set(objects ${rooms})
+set(objects ${components})
 list(TRANSFORM objects REPLACE "(.+)" "$<TARGET_OBJECTS:\\1>")
 
 # --- The shared library ---
@@ -53,17 +53,17 @@ set_target_properties(libdecant PROPERTIES
     VERSION ${PROJECT_VERSION} SOVERSION 0)
 target_sources(libdecant PUBLIC FILE_SET public TYPE HEADERS
     BASE_DIRS ${PROJECT_SOURCE_DIR}/include FILES ${public_headers})
-# The rooms a second time, for what they link. -Bsymbolic: our calls of our own functions stay ours
-# also in a program that has functions of these names.
-target_link_libraries(libdecant PRIVATE ${rooms})
+# Link the components too, to inherit their dependencies. With -Bsymbolic-functions, the library calls its own
+# functions even if the program defines functions with the same names.
+target_link_libraries(libdecant PRIVATE ${components})
 target_link_options(libdecant PRIVATE LINKER:--version-script=${map},-Bsymbolic-functions,--as-needed)
 if(NOT DECANT_SANITIZE AND NOT DECANT_FUZZ)
     target_link_options(libdecant PRIVATE LINKER:-z,defs)
 endif()
 
-# --- The static one: one object whose inner names are nobody's business ---
+# --- The static library: one object file whose internal symbols are local ---
 
-# A vendor's own messages of CSI have the names of ours.
+# Otherwise, a vendor's generated CSI messages would conflict with ours.
 set(merged ${CMAKE_CURRENT_BINARY_DIR}/libdecant.o)
 set(archive ${CMAKE_CURRENT_BINARY_DIR}/libdecant.a)
 add_custom_command(OUTPUT ${archive}
@@ -71,10 +71,10 @@ add_custom_command(OUTPUT ${archive}
     COMMAND ${CMAKE_OBJCOPY} --localize-hidden ${merged}
     COMMAND ${CMAKE_COMMAND} -E rm -f ${archive}
     COMMAND ${CMAKE_AR} rcs ${archive} ${merged}
-    DEPENDS ${rooms} ${objects} COMMAND_EXPAND_LISTS VERBATIM)
+    DEPENDS ${components} ${objects} COMMAND_EXPAND_LISTS VERBATIM)
 add_custom_target(libdecant-static ALL DEPENDS ${archive})
 
-# --- Installed ---
+# --- Installation ---
 
 include(CMakePackageConfigHelpers)
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/decant)
@@ -91,12 +91,12 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/decantConfig.cmake
     ${CMAKE_CURRENT_BINARY_DIR}/decantConfigVersion.cmake DESTINATION ${package}
     COMPONENT libdecant-dev)
 
-# Written when installed: only then is the prefix known.
+# Generate libdecant.pc during installation, when the prefix is known.
 list(JOIN requires ", " requires)
 list(JOIN libraries " " libraries)
-foreach(folder INCLUDEDIR LIBDIR)
-    string(TOLOWER ${folder} name)
-    set(${name} ${CMAKE_INSTALL_${folder}})
+foreach(directory INCLUDEDIR LIBDIR)
+    string(TOLOWER ${directory} name)
+    set(${name} ${CMAKE_INSTALL_${directory}})
     if(NOT IS_ABSOLUTE "${${name}}")
         set(${name} "\${prefix}/${${name}}")
     endif()

@@ -6,9 +6,8 @@ decant_library(gateway CONVERSION
 decant_feature(PROTECTION decant_gateway SOURCES download.c download_request.c export_reader.c)
 decant_feature(CDI decant_gateway SOURCES virtctl.c)
 
-# What CivetWeb loads for TLS: see tls/libssl.c. In the build tree and installed it is at the same
-# place, seen from the program. No RUNPATH, for that is not asked when a library that has none loads
-# another one.
+# The modules that CivetWeb loads for TLS; see tls/libssl.c. Their path relative to the program is the same in the
+# build tree and after installation. Use RPATH, because a program's RUNPATH does not apply to a library's dlopen().
 foreach(name ssl crypto)
     add_library(gateway_${name} MODULE tls/lib${name}.c)
     set_target_properties(gateway_${name} PROPERTIES OUTPUT_NAME ${name} PREFIX lib

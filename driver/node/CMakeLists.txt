@@ -29,14 +29,14 @@ endif()
 decant_program(decant-node node SOURCES main.c)
 target_link_libraries(decant-node PRIVATE sandboxed_child)
 
-# decant-node and deploy/image/build find it here.
+# decant-node and deploy/image/build expect the sandbox's program in lib/decant.
 decant_program(decant-confined node SOURCES tasks/main.c DESTINATION lib/decant)
 target_link_libraries(decant-confined PRIVATE sandboxed_child)
 set_target_properties(decant-confined PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant)
 target_link_options(decant-confined PRIVATE LINKER:--as-needed)
 
-# It runs in containers of images that have no libraries: static, and without what builds with sanitizers add.
-# deploy/image/build finds it here. By its name, Debian's checks let it be static.
+# This helper runs in images without libraries, so it is static and omits the sanitizers' options.
+# deploy/image/build expects it in lib/decant. The suffix .static makes lintian accept a static program.
 add_executable(hand_over_root hand_over_root.c)
 set_target_properties(hand_over_root PROPERTIES OUTPUT_NAME hand-over-root.static
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant

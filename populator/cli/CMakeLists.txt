@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The roles that decant doctor asks about are those that are installed: the manifests themselves.
+# Embed the RBAC manifests, so that decant doctor checks the permissions that are actually installed.
 set(manifests ${PROJECT_SOURCE_DIR}/deploy/rbac/controller.yaml
     ${PROJECT_SOURCE_DIR}/deploy/rbac/classes.yaml
     ${PROJECT_SOURCE_DIR}/deploy/rbac/gateway.yaml)
@@ -13,7 +13,7 @@ string(REGEX REPLACE "(..)" "0x\\1," rbac "${rbac}")
 file(CONFIGURE OUTPUT rbac.c @ONLY
     CONTENT "#include \"cli/doctor/check.h\"\n\nconst char cli_rbac[] = {@rbac@0};\n")
 
-# So are the CRDs. The YAML parser takes no aliases, so what one repeats is compared only where it is written out.
+# Embed the CRDs too. The YAML parser does not support aliases, so doctor compares only the anchored original.
 file(GLOB manifests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/deploy/crds/*.yaml
     ${PROJECT_SOURCE_DIR}/deploy/helm/decant/charts/cdi/crds/*.yaml
     ${PROJECT_SOURCE_DIR}/deploy/vmexport/virtualmachineexports.yaml)
@@ -73,15 +73,17 @@ decant_feature_table(features.c)
 
 decant_program(decant cli SOURCES main.c DESTINATION ${CMAKE_INSTALL_BINDIR})
 target_link_libraries(decant PRIVATE sandboxed_child)
-# Of the room runtime it needs no gRPC, which would open descriptors before main() has looked at the standard ones.
+# decant links the runtime library but does not use gRPC, which would open file descriptors before main() has
+# checked the standard ones.
 target_link_options(decant PRIVATE LINKER:--as-needed)
 
-# kubectl takes what is called kubectl-NAME for its command NAME.
+# kubectl runs a program named kubectl-NAME for `kubectl NAME`.
 add_custom_command(TARGET decant POST_BUILD
     COMMAND ${CMAKE_COMMAND} -E create_symlink decant $<TARGET_FILE_DIR:decant>/kubectl-decant
     VERBATIM)
 
-# The launcher of deploy/package/plugin runs where no library is: static, and without what builds with sanitizers add.
+# The launcher for deploy/package/plugin must run without libraries, so it is static and omits the sanitizers'
+# options.
 add_executable(plugin_launcher launcher.c)
 set_target_properties(plugin_launcher PROPERTIES OUTPUT_NAME plugin-launcher
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant
@@ -89,7 +91,7 @@ set_target_properties(plugin_launcher PROPERTIES OUTPUT_NAME plugin-launcher
     POSITION_INDEPENDENT_CODE OFF)
 add_dependencies(decant plugin_launcher)
 
-# The manual page is the program's own table.
+# The program generates its manual page from its option tables.
 set(page ${CMAKE_BINARY_DIR}/man/decant.1)
 add_custom_command(OUTPUT ${page}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_BINARY_DIR}/man
@@ -98,7 +100,7 @@ add_custom_command(OUTPUT ${page}
 add_custom_target(manual ALL DEPENDS ${page})
 install(FILES ${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 
-# What bash completes is, too.
+# The program also generates its bash completion.
 set(completion ${CMAKE_BINARY_DIR}/man/decant.bash)
 add_custom_command(OUTPUT ${completion}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_BINARY_DIR}/man

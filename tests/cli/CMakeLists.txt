@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The program as a person runs it; loop devices where there are some.
+# Runs the decant program as a user does, with loop devices if they are available.
 add_test(NAME pipeline/cli CONFIGURATIONS prepared
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/commands $<TARGET_FILE:decant>
         ${CMAKE_BINARY_DIR}/man/decant.1)
@@ -7,7 +7,7 @@ set_tests_properties(pipeline/cli PROPERTIES LABELS pipeline TIMEOUT 900)
 foreach(script advice archives buckets confinement extents failures files-hub files-layers files-stores foreign http2-only images journal move-warnings nbd odd-servers oracle ordinary-files overwrites push push-catalogue push-chain push-encrypted push-files push-image registry restarts restore-chain slow-transfers space-checks support-bundle web-identity)
     add_test(NAME pipeline/cli-${script} CONFIGURATIONS prepared
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:decant>)
-    # With sanitizers all of it takes several times as long.
+    # With sanitizers, these tests take several times as long.
     set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900 COST 60)
 endforeach()
 set_tests_properties(pipeline/cli-advice pipeline/cli-journal pipeline/cli-move-warnings pipeline/cli-nbd pipeline/cli-restarts pipeline/cli-space-checks pipeline/cli-support-bundle PROPERTIES SKIP_RETURN_CODE 77)
@@ -38,7 +38,7 @@ add_test(NAME pipeline/cli-s3-signatures CONFIGURATIONS prepared
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/s3-signatures $<TARGET_FILE:signed_request>)
 set_tests_properties(pipeline/cli-s3-signatures PROPERTIES LABELS pipeline TIMEOUT 900 SKIP_RETURN_CODE 77)
 
-# A whole agent, as in tests/unit/node/tests.cmake.
+# Uses a complete agent, as in tests/unit/node/tests.cmake.
 set(unit ${PROJECT_SOURCE_DIR}/tests/unit/node)
 tests_share(objects ${unit}/agent_fixture.c ${unit}/agent_plugin.c ${unit}/resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c
     ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c)
@@ -52,7 +52,7 @@ add_test(NAME pipeline/cli-agent-store CONFIGURATIONS prepared
 set_tests_properties(pipeline/cli-agent-store PROPERTIES LABELS pipeline TIMEOUT 900
     ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
 
-# Only without a sanitizer can it search all of the child's memory.
+# The test can search all of the sandboxed child's memory only in a build without sanitizers.
 if(NOT DECANT_SANITIZE)
     set_tests_properties(pipeline/cli-confinement PROPERTIES LABELS "pipeline;plain")
 endif()

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# The reference driver as it is, with our client of any driver: with root and loop devices, else skipped (77).
+# Tests of the unmodified reference driver with the agent's CSI client. They are skipped without root and loop
+# devices.
 function(driver_test name)
     decant_test(csi ${name} SOURCES driver_fixture.c driver_calls.c ${ARGN} LINK decant_attach)
     add_dependencies(test_${name} decant-csi)
@@ -18,7 +19,7 @@ include(mortal.cmake)
 
 include(snapshots.cmake)
 
-# NAME ARGS...: csi-sanity with these arguments; the first run builds it.
+# sanity_test(NAME ARGS...) runs csi-sanity with these arguments. The first run builds csi-sanity.
 function(sanity_test name)
     add_test(NAME csi/sanity-${name} CONFIGURATIONS prepared
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sanity ${ARGN} $<TARGET_FILE:decant-csi>)
@@ -27,7 +28,7 @@ endfunction()
 
 sanity_test(block --access block)
 sanity_test(mount --access mount)
-# No whole number of sectors, and none of pages.
+# Sizes that are not a multiple of the sector size or the page size.
 sanity_test(odd-block --access block --size 100000001)
 sanity_test(odd-mount --access mount --size 419430913)
 sanity_test(xfs --access mount --disk xfs --size 419430400)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The driver as it is, but for the calls of it that change something: mortal.c is asked first.
+# A build of the driver in which mortal.c intercepts each system call that changes something, and can kill it there.
 add_executable(mortal-csi ${PROJECT_SOURCE_DIR}/driver/csi/main.c mortal.c)
 target_link_libraries(mortal-csi PRIVATE decant_csi)
 set_target_properties(mortal-csi PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
@@ -11,4 +11,4 @@ endforeach()
 driver_test(driver_mortal)
 add_dependencies(test_driver_mortal mortal-csi)
 set_property(TEST csi/driver_mortal APPEND PROPERTY ENVIRONMENT "MORTAL_CSI=$<TARGET_FILE:mortal-csi>")
-set_tests_properties(csi/driver_mortal PROPERTIES TIMEOUT 900 COST 100) # first, beside all others
+set_tests_properties(csi/driver_mortal PROPERTIES TIMEOUT 900 COST 100) # It takes longest, so start it first.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Snapshots and clones on a disk with reflinks and one without: makes file systems in files.
+# Tests snapshots and clones on loop-mounted file systems with and without reflinks.
 decant_test(csi driver_snapshots SOURCES driver_fixture.c driver_calls.c snap_calls.c
     ${PROJECT_SOURCE_DIR}/tests/lib/tool.c LINK decant_attach)
 add_dependencies(test_driver_snapshots decant-csi)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Another vendor's plugin, which does as its script says.
+# A fake CSI node plugin that follows a test's script.
 add_executable(fake-plugin fake_plugin_main.c)
 target_include_directories(fake-plugin PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(fake-plugin PRIVATE decant_attach)
@@ -11,7 +11,7 @@ add_dependencies(test_vendor fake-plugin)
 set_tests_properties(csi/vendor PROPERTIES SKIP_RETURN_CODE 77
     ENVIRONMENT "FAKE_PLUGIN=$<TARGET_FILE:fake-plugin>;TSAN_OPTIONS=ignore_noninstrumented_modules=1")
 
-# Agent and driver killed at each point of a fill; the linker puts the points into the agent.
+# Kills the agent or the driver at each step of an import. Wrapped functions add the kill points to the agent.
 add_executable(dying-agent dying_agent.c)
 target_link_libraries(dying-agent PRIVATE decant_node)
 target_link_options(dying-agent PRIVATE

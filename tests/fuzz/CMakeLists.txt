@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# decant_fuzz(NAME LINK ... [SOURCES ...] [OPTIONS ...]): tests/fuzz/fuzz_NAME.c, one target a
-# parser, and a test that runs each file of tests/fuzz/corpus/NAME through it. How to look
-# for more: deploy/docs/contributing/README.md.
+# decant_fuzz(NAME LINK ... [SOURCES ...] [OPTIONS ...]) builds tests/fuzz/fuzz_NAME.c, the target for one parser,
+# and adds a test that runs it on each file in tests/fuzz/corpus/NAME. To search for new inputs, see
+# deploy/docs/contributing/README.md.
 function(decant_fuzz name)
     cmake_parse_arguments(FUZZ "" "" "SOURCES;LINK;OPTIONS" ${ARGN})
     set(target fuzz_${name})
@@ -53,7 +53,7 @@ decant_fuzz(manifest LINK decant_registry)
 decant_fuzz(mount LINK decant_csi)
 decant_fuzz(number LINK decant_base)
 decant_fuzz(object SOURCES store.c LINK decant_store OPTIONS -Wl,--wrap=dc_call_start)
-# Its reader is the tests' own, which says with cmocka what breaks the contract of stages.
+# This target uses the tests' image reader, which reports violations of the stage interface through cmocka.
 decant_fuzz(qcow2 SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c
     LINK decant_format stages_of_tests PkgConfig::CMOCKA)
 decant_fuzz(record LINK decant_csi)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# cmake [-D DECANT_SANITIZE=thread] -P tests/lib/list.cmake: "LABEL NAME" for each label of each test. It reads the
-# lists of tests as a build would, without one: commands that are about targets do nothing here.
+# cmake [-D DECANT_SANITIZE=thread] -P tests/lib/list.cmake prints "LABEL NAME" for each label of each test. It
+# reads the tests' CMake files without configuring a build, by replacing the commands for targets with empty ones.
 cmake_minimum_required(VERSION 3.25)
 cmake_path(SET PROJECT_SOURCE_DIR NORMALIZE ${CMAKE_CURRENT_LIST_DIR}/../..)
 set(CMAKE_CURRENT_SOURCE_DIR ${PROJECT_SOURCE_DIR})
@@ -22,8 +22,8 @@ function(find_program name)
     set(${name} ${name} PARENT_SCOPE)
 endfunction()
 
-# An overridden command can still be called with "_" before its name. In a script relative paths are those of the
-# caller.
+# The original of an overridden command is available with the prefix "_". In script mode, relative paths start at
+# the working directory, so make them absolute.
 function(file action)
     if(action STREQUAL GLOB)
         list(REMOVE_ITEM ARGN CONFIGURE_DEPENDS)
@@ -65,7 +65,7 @@ function(set_tests_properties)
     math(EXPR at "${at} + 1")
     list(SUBLIST ARGN ${at} -1 words)
     set(labels)
-    foreach(word IN LISTS words) # "unit;plain" is two of them by now
+    foreach(word IN LISTS words) # "unit;plain" has already been split into two words.
         if(NOT word MATCHES "^[a-z-]+$")
             break()
         endif()
@@ -76,7 +76,7 @@ function(set_tests_properties)
     endforeach()
 endfunction()
 
-# Of the properties of tests only labels are of interest, which are appended.
+# Only the test property LABELS matters here, and it is always appended to.
 function(set_property scope)
     list(FIND ARGN LABELS at)
     if(NOT "${scope}" STREQUAL "TEST" OR at EQUAL -1)

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-# Targets: format (rewrites), tidy, lint (all gates), check (gates, then the unit tests).
-# Included last: it needs to know the tests.
+# Defines the targets format (rewrites files), tidy, lint (all lint checks) and check (lint, then the unit tests).
+# Include this file after the tests.
 
 set(lint ${PROJECT_SOURCE_DIR}/tests/lint)
 add_custom_target(format COMMAND ${lint}/format.sh --fix USES_TERMINAL VERBATIM)
 add_custom_target(tidy COMMAND ${lint}/check ${CMAKE_BINARY_DIR} tidy USES_TERMINAL VERBATIM)
 add_custom_target(lint COMMAND ${lint}/check ${CMAKE_BINARY_DIR} USES_TERMINAL VERBATIM)
-# The gates read code that includes machine-written headers, and the manual is compared with --help.
+# The checks need the generated headers, and compare the manual with the programs' --help.
 set(programs decant decant-controller decant-node decant-gateway decant-csi)
 add_dependencies(tidy decant_messages)
 add_dependencies(lint decant_messages ${programs})
@@ -22,8 +22,8 @@ if(DECANT_TESTS)
     add_dependencies(check decant_messages ${programs} ${unit_tests})
 endif()
 
-# The gates are tested as well: each must see a planted fault. Once is enough, and sanitizers
-# have nothing to say about scripts.
+# The self-test verifies that each check finds a planted error. It runs only scripts, so builds with sanitizers do
+# not repeat it.
 if(DECANT_TESTS AND NOT DECANT_SANITIZE)
     add_test(NAME lint/selftest CONFIGURATIONS prepared COMMAND ${lint}/selftest)
     set_tests_properties(lint/selftest PROPERTIES LABELS lint TIMEOUT 900)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# What users install: each script is a test. 77 is "cannot be tried on this machine".
-# SCRIPT-VERSION holds this version against that release.
+# Tests of what users install. Each script is one test, and exits with 77 if it cannot run on this machine. A test
+# named SCRIPT-VERSION compares the current version with that release.
 set(older_releases abi-0.1.0 abi-0.2.0 abi-0.3.0 abi-0.4.0 journals-0.1.0 journals-0.2.0 journals-0.3.0 journals-0.4.0)
 foreach(name IN ITEMS ${older_releases} abi-0.5.0 journals-0.5.0 chart images manifests monitoring openshift debian
         installers plugin reduced workflows clone dockerfile release)

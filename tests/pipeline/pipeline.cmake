@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Real stages between a web server that misbehaves and real targets.
+# Tests of the engine's real stages, between a misbehaving HTTP server and real targets.
 set(pipeline_lib ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
     ${PROJECT_SOURCE_DIR}/tests/lib/tool.c ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/pipeline/fixture.c)
 decant_test(pipeline fill_device
@@ -47,7 +47,7 @@ decant_test(pipeline fill_zeroing
 target_link_options(test_fill_zeroing PRIVATE -Wl,--wrap=fallocate)
 decant_test(pipeline probe SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
     ${PROJECT_SOURCE_DIR}/tests/lib/flat_make.c LINK decant_fill)
-# The allocations that tests/lib/fault.h makes fail.
+# Lets tests/lib/fault.h make allocations fail.
 foreach(test fill_http fill_packed fill_torture)
     target_link_options(test_${test} PRIVATE
         -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
@@ -55,7 +55,7 @@ endforeach()
 decant_test(pipeline qcow2 SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c
     LINK stages_of_tests decant_format decant_source)
 
-# libdecant as a vendor has it: installed, in programs that are built outside of the tree.
+# Installs libdecant and builds programs with it outside the tree, as a vendor does.
 add_executable(embed_call embed_call.c)
 target_link_libraries(embed_call PRIVATE decant_rpc)
 set_target_properties(embed_call PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
@@ -68,7 +68,7 @@ set_tests_properties(pipeline/embed PROPERTIES LABELS pipeline TIMEOUT 900
 add_executable(share_bench EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/perf/share/bench.c)
 target_link_libraries(share_bench PRIVATE decant_fill)
 set_target_properties(share_bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-# Decompression on the smallest node and on a large one, whatever this machine has.
+# Tests decompression with 1 and 16 processors, however many this machine has.
 foreach(name qcow2 fill_checksum fill_packed)
     target_sources(test_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/processors.c)
     target_link_options(test_${name} PRIVATE LINKER:--wrap=dc_count_processors)

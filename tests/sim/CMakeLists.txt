@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Controllers against a simulated API server: see sim.h. Each *.cmake here adds the program of some controllers.
+# Runs controllers against a simulated API server; see sim.h. Each *.cmake file here adds one test program.
 
 add_library(simulation STATIC
     core/cel.c core/explore.c core/install.c core/invariants.c core/objects.c core/patch.c core/process.c core/rights.c
@@ -12,15 +12,15 @@ target_link_libraries(simulation PUBLIC decant_runtime PkgConfig::YAML PkgConfig
 target_compile_definitions(simulation PRIVATE DECANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 target_compile_options(simulation PRIVATE $<$<CONFIG:Debug>:-O1>)
 
-# The agent's own code for marks and folders runs on it.
+# A bucket in memory, on which the agent's real code for markers and prefixes runs.
 add_library(simulated_bucket STATIC
     neighbours/bucket.c neighbours/bucket_calls.c neighbours/bucket_objects.c ../lib/memory_store.c)
 target_link_libraries(simulated_bucket PUBLIC simulation decant_node)
 
 add_custom_target(sim) # all programs of this layer
 
-# decant_sim(NAME LINK room... [SOURCES file...] [WRAP function...]): the program sim_NAME of test_NAME.c.
-# Calls of a function that is wrapped, from another file than its own, go to its SIM_WRAP().
+# decant_sim(NAME LINK library... [SOURCES file...] [WRAP function...]) builds sim_NAME from test_NAME.c. Calls to a
+# wrapped function from other files go to its SIM_WRAP().
 function(decant_sim name)
     cmake_parse_arguments(SIM "" "" "SOURCES;LINK;WRAP" ${ARGN})
     add_executable(sim_${name} test_${name}.c ${SIM_SOURCES})
@@ -40,7 +40,7 @@ endfunction()
 decant_sim(example LINK decant_datasources)
 decant_sim(explorer SOURCES ../lib/dir_fixture.c)
 
-# Also for tests/cluster/kube, whose program then takes only values.c and objects.c of the simulation.
+# tests/cluster/kube links this too, and uses only the simulation's values.c and objects.c.
 add_library(simulation_rules STATIC server_rules.c neighbour_rules.c)
 target_link_libraries(simulation_rules PUBLIC simulation)
 decant_sim(rules LINK simulation_rules)
@@ -50,5 +50,5 @@ foreach(program IN LISTS programs)
     include(${program})
 endforeach()
 
-# ctest begins with the longest, so that none ends alone.
+# Start the longest tests first, so that none runs alone at the end.
 set_tests_properties(sim/exports sim/cdi sim/cache sim/machines sim/restores sim/routes PROPERTIES COST 60)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# One folder of tests per room: tests/unit/<room>/tests.cmake lists the modules of that room. All of them
-# are read: a list of rooms here would be one that a room can be missing from.
+# Each library has a directory of tests, which tests/unit/LIBRARY/tests.cmake lists. A glob finds these files, so
+# that none can be forgotten.
 
 # A table test that uses lib/scene.h, and can make allocations fail.
 function(decant_scene_test name library)
@@ -10,11 +10,11 @@ function(decant_scene_test name library)
     target_link_options(test_${name} PRIVATE -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
 endfunction()
 
-# has_threads(ROOM RET): whether its code starts threads, or is called by those of the RPC runtime.
-function(has_threads room ret)
+# has_threads(LIBRARY RET): whether the library starts threads, or is called from the RPC runtime's threads.
+function(has_threads library ret)
     set(sources)
     foreach(parent . driver driver/* populator populator/*)
-        file(GLOB found ${PROJECT_SOURCE_DIR}/${parent}/${room}/*.c ${PROJECT_SOURCE_DIR}/${parent}/${room}/*/*.c)
+        file(GLOB found ${PROJECT_SOURCE_DIR}/${parent}/${library}/*.c ${PROJECT_SOURCE_DIR}/${parent}/${library}/*/*.c)
         list(APPEND sources ${found})
     endforeach()
     set(${ret} OFF PARENT_SCOPE)
@@ -30,14 +30,14 @@ endfunction()
 # The directories whose code relies on libcurl, OpenSSL, libarchive or a compression library.
 set(on_debian13 age archive bucket catalogue chain decode export files net push registry roundtrip sandbox source store wrapper)
 
-add_custom_target(threads) # the programs of the tests that are labelled so
-file(GLOB rooms CONFIGURE_DEPENDS */tests.cmake)
-foreach(room IN LISTS rooms)
+add_custom_target(threads) # Builds the tests that have the label "threads".
+file(GLOB test_lists CONFIGURE_DEPENDS */tests.cmake)
+foreach(test_list IN LISTS test_lists)
     get_property(tests_before DIRECTORY PROPERTY TESTS)
     get_property(targets_before DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
-    include(${room})
-    cmake_path(GET room PARENT_PATH folder)
-    cmake_path(GET folder FILENAME name)
+    include(${test_list})
+    cmake_path(GET test_list PARENT_PATH test_directory)
+    cmake_path(GET test_directory FILENAME name)
     get_property(tests DIRECTORY PROPERTY TESTS)
     get_property(targets DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
     list(REMOVE_ITEM tests ${tests_before} csi/descriptors)
@@ -52,7 +52,7 @@ foreach(room IN LISTS rooms)
         add_dependencies(debian13 ${targets})
     endif()
 endforeach()
-# It depends on the version of Abseil.
+# This test's result depends on the version of Abseil.
 set_property(TEST unit/deadlock_detection APPEND PROPERTY LABELS debian13)
 add_dependencies(debian13 test_deadlock_detection)
 
@@ -67,7 +67,7 @@ list(FILTER programs INCLUDE REGEX "^(${patterns})$")
 add_custom_target(decision_tests)
 add_dependencies(decision_tests ${programs})
 
-# The thread sanitizer has nothing to say of what has one thread: not of these, which take long.
+# These tests are slow and single-threaded, so the thread sanitizer skips them.
 if(DECANT_SANITIZE STREQUAL "thread")
     set_tests_properties(unit/archive_deferred_dir_meta unit/archive_refused unit/fill_table unit/flat_images unit/image_read
         unit/raw unit/runtime_cert_rotation unit/source_file unit/vhdx_read unit/vmdk_stream unit/volume unit/work_directory
@@ -75,6 +75,6 @@ if(DECANT_SANITIZE STREQUAL "thread")
         PROPERTIES LABELS one-thread)
 endif()
 
-# ctest begins with what takes longest: else the last one runs alone.
+# Start the longest tests first, so that none runs alone at the end.
 set_tests_properties(unit/image_read unit/decode unit/decode_kept unit/files_layers unit/runtime_cert_rotation
     unit/shared_child PROPERTIES COST 30)

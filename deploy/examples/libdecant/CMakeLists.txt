@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Two programs on an installed libdecant: cmake -S . -B build && cmake --build build
+# Builds two programs with an installed libdecant: cmake -S . -B build && cmake --build build
 cmake_minimum_required(VERSION 3.16)
 project(libdecant_examples LANGUAGES C)
 

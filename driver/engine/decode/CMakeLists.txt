@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# ISA-L is three times as fast as zlib; where it does not exist, zlib does its work.
+# ISA-L is three times as fast as zlib, which is the fallback.
 if(ISAL_FOUND)
     set(isal_source gzip_isal.c)
     set(isal_library PkgConfig::ISAL)

@@ -3,17 +3,18 @@ decant_library(velero CONVERSION
     SOURCES api_client.c related_objects.c restore.c service.c verdict.c
     LINK decant_base decant_runtime decant_rpc PkgConfig::OPENSSL_SSL)
 
-# It runs in Velero's container, which has other libraries, or none: linked statically, but for sanitizers.
+# The plugin runs in Velero's container, which lacks our libraries, so it is linked statically unless sanitizers are
+# on.
 add_executable(decant-velero main.c)
 if(DECANT_SANITIZE)
     target_link_libraries(decant-velero PRIVATE decant_velero)
 else()
-    foreach(room velero runtime kube rpc messages base)
-        target_include_directories(decant-velero PRIVATE $<TARGET_PROPERTY:decant_${room},INTERFACE_INCLUDE_DIRECTORIES>)
-        list(APPEND archives $<TARGET_FILE:decant_${room}>)
+    foreach(library velero runtime kube rpc messages base)
+        target_include_directories(decant-velero PRIVATE $<TARGET_PROPERTY:decant_${library},INTERFACE_INCLUDE_DIRECTORIES>)
+        list(APPEND archives $<TARGET_FILE:decant_${library}>)
     endforeach()
-    # What gRPC consists of differs between its versions: pkg-config knows, and takes a second for it.
-    # For gRPC it leaves out the parts of Abseil that a recent re2 needs.
+    # gRPC's dependencies vary between versions, so ask pkg-config once and cache the result. List re2 too, because
+    # gRPC's list omits parts of Abseil that a recent re2 needs.
     if(NOT DEFINED GRPC_STATIC_LIBRARIES)
         execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --static --libs grpc re2 OUTPUT_VARIABLE found
             OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
@@ -22,7 +23,7 @@ else()
         set(GRPC_STATIC_LIBRARIES ${found} CACHE INTERNAL "Linker options for a static gRPC")
     endif()
     set_target_properties(decant-velero PROPERTIES LINKER_LANGUAGE C POSITION_INDEPENDENT_CODE OFF)
-    # What was linked, for the licences in the image.
+    # The dependency file lists the linked archives, whose licences the image must contain.
     target_link_options(decant-velero PRIVATE -static LINKER:--dependency-file=${CMAKE_BINARY_DIR}/bin/decant-velero.d)
     target_link_libraries(decant-velero PRIVATE ${archives} -Wl,--start-group ${GRPC_STATIC_LIBRARIES}
         -lprotobuf-c -ljansson -lssl -lcrypto -lstdc++ -lm -Wl,--end-group)

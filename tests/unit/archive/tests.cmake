@@ -10,7 +10,7 @@ foreach(module archive archive_faults archive_gnu archive_entry_metadata archive
         SOURCES archive_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c
         LINK decant_archive)
 endforeach()
-# A kernel without openat2(2), a disk that cannot be flushed: these go through the tests.
+# The tests wrap these calls to simulate a kernel without openat2(2), and a disk that cannot be flushed.
 target_link_options(test_archive PRIVATE -Wl,--wrap=syscall -Wl,--wrap=syncfs)
 target_link_options(test_archive_entry_metadata PRIVATE -Wl,--wrap=fsetxattr -Wl,--wrap=fstatvfs -Wl,--wrap=syncfs)
 target_link_libraries(test_archive_pack PRIVATE decant_export)

@@ -14,10 +14,10 @@ foreach(call ioctl copy_file_range pwrite)
 endforeach()
 target_link_options(test_csi_copy_jobs PRIVATE -Wl,--wrap=copy_file_range)
 target_link_options(test_csi_freeze PRIVATE -Wl,--wrap=ioctl)
-# Each change to the disk: where the test lets its process die.
+# The test can kill its process at each of these calls, which change the disk.
 foreach(call mkdirat renameat unlinkat fsync ftruncate copy_file_range)
     target_link_options(test_csi_snapshot PRIVATE -Wl,--wrap=${call})
 endforeach()
-# A second at the end of each process is too much for hundreds of them.
+# By default, the thread sanitizer sleeps for a second at exit, and this test starts hundreds of processes.
 set_tests_properties(unit/csi_snapshot PROPERTIES
     ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1 atexit_sleep_ms=0")

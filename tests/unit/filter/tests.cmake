@@ -4,4 +4,4 @@ decant_test(unit filters SOURCES ${filter_puller} LINK stages_of_tests decant_fi
 decant_test(unit filter_digest SOURCES ${filter_puller}
     LINK stages_of_tests decant_filter decant_format)
 decant_test(unit digest_thread LINK stages_of_tests decant_filter)
-target_link_options(test_digest_thread PRIVATE -Wl,--wrap=pthread_create) # threads that cannot start
+target_link_options(test_digest_thread PRIVATE -Wl,--wrap=pthread_create) # Makes thread creation fail.

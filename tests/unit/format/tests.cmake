@@ -6,7 +6,7 @@ set(qcow2_lib ${PROJECT_SOURCE_DIR}/tests/lib/qcow2_make.c
     ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c)
 decant_test(unit qcow2_header SOURCES ${qcow2_lib} LINK stages_of_tests decant_format)
 decant_test(unit qcow2_tables SOURCES ${qcow2_lib} LINK stages_of_tests decant_format)
-target_link_options(test_qcow2_tables PRIVATE -Wl,--wrap=dc_stage_seek) # counted
+target_link_options(test_qcow2_tables PRIVATE -Wl,--wrap=dc_stage_seek) # Counts the seeks.
 decant_test(unit image_read SOURCES ${qcow2_lib} LINK stages_of_tests decant_format)
 decant_test(unit flat_images SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/flat_make.c
     ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c LINK stages_of_tests decant_format)

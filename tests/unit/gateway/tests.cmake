@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The programs themselves, and curl.
+# These tests run the real programs, with curl as the client.
 foreach(part gateway gateway_api gateway_export gateway_node)
     decant_test(pipeline ${part} LINK decant_rpc PkgConfig::OPENSSL
         SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c ${PROJECT_SOURCE_DIR}/tests/lib/server_fixture.c
@@ -7,7 +7,7 @@ foreach(part gateway gateway_api gateway_export gateway_node)
     target_compile_definitions(test_${part} PRIVATE DECANT_NODE="$<TARGET_FILE:decant-node>"
         DECANT_GATEWAY="$<TARGET_FILE:decant-gateway>")
     add_dependencies(test_${part} decant-node decant-gateway)
-    # The library's copies of what is sent make a false report for every eight bytes: see proto.cmake.
+    # gRPC is not instrumented, so its copies of sent data would cause a false report for every eight bytes.
     set_tests_properties(pipeline/${part} PROPERTIES
         ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
 endforeach()
@@ -17,7 +17,7 @@ target_sources(test_gateway_export PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/tool.
 decant_test(unit gateway_resolve LINK decant_gateway)
 target_link_options(test_gateway_resolve PRIVATE -Wl,--wrap=getaddrinfo)
 
-# It runs a gateway itself, which finds its libraries from here as the program does.
+# This test runs a gateway in its own process, so it needs the same RPATH as decant-gateway.
 target_link_libraries(test_gateway_api PRIVATE decant_frontend)
 set_target_properties(test_gateway_api PROPERTIES BUILD_RPATH "$ORIGIN/../lib/decant")
 decant_test(unit gateway_front_proxy LINK decant_frontend PkgConfig::OPENSSL

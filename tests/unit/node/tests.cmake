@@ -7,21 +7,21 @@ decant_test(unit clone_source LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tes
 decant_test(unit work_directory LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c)
 decant_test(unit volume LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image.c)
 
-# The whole agent with a CSI plugin and a web server of the test's own.
+# These tests run a complete agent, with their own CSI plugin and HTTP server.
 foreach(module agent agent_sandboxed agent_exact agent_export agent_faults agent_files agent_http agent_left agent_lend agent_local agent_log agent_credentials
         agent_added_space agent_restart agent_next_worker agent_rates agent_registry agent_resume agent_share agent_turns agent_upload agent_volumes agent_watch)
     decant_test(pipeline ${module} LINK decant_node PkgConfig::OPENSSL
         SOURCES agent_fixture.c agent_plugin.c resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c
             ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
             ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c)
-    # The plugin's directory is none: mounting takes rights that these tests do without.
+    # The test's plugin mounts nothing, because that needs privileges.
     target_link_options(test_${module} PRIVATE LINKER:--wrap=dc_paths_is_mount)
     set_tests_properties(pipeline/${module} PROPERTIES
         ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
 endforeach()
 
-# These confine their fills. The others have confined cases of their own, or measure times that
-# the start of a child with sanitizers would spoil.
+# These tests run their fills in the sandbox. The others have separate sandboxed cases, or measure times that
+# starting a child process with sanitizers would distort.
 foreach(module agent agent_sandboxed agent_exact agent_files agent_left agent_lend agent_local agent_log
         agent_registry agent_restart agent_resume agent_volumes)
     target_compile_definitions(test_${module} PRIVATE DECANT="$<TARGET_FILE:decant>")
@@ -43,7 +43,7 @@ target_sources(test_agent_registry PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/oci_i
 target_compile_definitions(test_agent_registry PRIVATE HAND_OVER_ROOT="$<TARGET_FILE:hand_over_root>")
 add_dependencies(test_agent_registry hand_over_root)
 
-# The program itself, as a pod runs it.
+# Runs decant-node as a worker pod does.
 decant_test(pipeline worker LINK decant_node PkgConfig::OPENSSL
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c ${PROJECT_SOURCE_DIR}/tests/lib/server_fixture.c)
 target_compile_definitions(test_worker PRIVATE DECANT_NODE="$<TARGET_FILE:decant-node>")

@@ -2,7 +2,7 @@
 set(parts validate import cache clone cloud fallback provision proxy quota fill worker shared_worker rebind replace cleanup history stall
     agent_history fencing decision steps world)
 if(DECANT_SANITIZE)
-    list(REMOVE_ITEM parts world) # it explores for minutes then, where the tables run the same code
+    list(REMOVE_ITEM parts world) # With sanitizers it takes minutes, and the table tests cover the same code.
 endif()
 foreach(part ${parts})
     set(world)

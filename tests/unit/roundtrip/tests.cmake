@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Exports and imports as a whole: an agent as in ${PROJECT_SOURCE_DIR}/tests/unit/node/tests.cmake, and the controller's status and manifests.
+# Exports followed by imports, with a complete agent and the controller's code for status and manifests.
 set(roundtrip_lib ${PROJECT_SOURCE_DIR}/tests/lib)
 tests_share(objects ${PROJECT_SOURCE_DIR}/tests/unit/node/agent_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/node/agent_plugin.c ${PROJECT_SOURCE_DIR}/tests/unit/node/resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c
     ${roundtrip_lib}/http_server.c ${roundtrip_lib}/image.c ${roundtrip_lib}/tar.c)

@@ -11,13 +11,13 @@ foreach(module error_details deadlock_detection redact rpc rpc_bulk rpc_certs rp
     target_compile_definitions(test_${module} PRIVATE
         DECANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
         DECANT_PROTO_DESC="${CMAKE_BINARY_DIR}/gen/proto.desc")
-    # The library hides from the thread sanitizer how it hands things over.
+    # gRPC is not instrumented, so the thread sanitizer cannot see its synchronisation.
     set_tests_properties(unit/${module} PROPERTIES
         ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
 endforeach()
 add_dependencies(test_redact proto_desc)
 
-# Needs the pinned modules, so it belongs to the layer that has them.
+# This test needs the pinned Go modules, so it belongs to the layer that downloads them.
 set(csi_tests ${PROJECT_SOURCE_DIR}/tests/csi)
 add_executable(proto_facts ${csi_tests}/proto_facts.c)
 target_link_libraries(proto_facts PRIVATE decant_base decant_messages)

@@ -13,7 +13,7 @@ foreach(module runtime_metrics runtime_settings)
     decant_test(unit ${module} LINK decant_runtime)
 endforeach()
 
-# Before a server that plays a script; the pages are those of the controller of claims.
+# These tests use a scripted API server, and the HTTP endpoints of the PVC controller.
 foreach(module runtime_controllers runtime_http)
     decant_test(unit ${module} LINK decant_claims
         SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c

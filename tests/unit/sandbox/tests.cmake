@@ -3,7 +3,7 @@ foreach(module sandbox shared_child spare)
     decant_test(unit ${module} SOURCES faults.c run.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
         ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c
         LINK decant_sandbox sandboxed_child)
-    # The fault stage, a clock that hurries, a kernel that lacks a part, and CAs and names of the test.
+    # The wrappers inject faults, speed up timers, hide kernel features, and supply the test's CAs and host names.
     target_link_options(test_${module} PRIVATE -Wl,--wrap=dc_source_open -Wl,--wrap=dc_target_close -Wl,--wrap=dc_fill_cancel -Wl,--wrap=dc_loop_timer_arm
         -Wl,--wrap=sandbox_filter_syscalls -Wl,--wrap=posix_spawn -Wl,--wrap=curl_version_info -Wl,--wrap=getaddrinfo)
 endforeach()

@@ -4,7 +4,7 @@ decant_test(unit sinks SOURCES sink_fixture.c ${image} LINK decant_sink)
 decant_test(unit sink_open SOURCES sink_fixture.c LINK decant_sink)
 decant_test(unit io_request LINK decant_sink)
 decant_test(unit target SOURCES sink_fixture.c ${image} LINK decant_sink)
-# The kernel that refuses: these go through the test.
+# The test wraps these calls to simulate errors from the kernel.
 target_link_options(test_sinks PRIVATE -Wl,--wrap=io_uring_submit -Wl,--wrap=fallocate
     -Wl,--wrap=pwrite)
 target_link_options(test_sink_open PRIVATE -Wl,--wrap=io_uring_queue_init

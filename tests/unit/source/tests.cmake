@@ -7,18 +7,18 @@ decant_test(unit source_connection_tuner LINK decant_source)
 decant_test(unit sibling_file LINK decant_source)
 decant_test(unit source_ring LINK decant_source)
 decant_test(unit source_file LINK decant_source)
-target_link_options(test_source_file PRIVATE -Wl,--wrap=lseek) # counted
+target_link_options(test_source_file PRIVATE -Wl,--wrap=lseek) # Counts the seeks.
 decant_test(unit mounted_image SOURCES source_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_source)
 decant_test(unit source_blank SOURCES source_fixture.c LINK decant_source)
 decant_test(unit source_stream SOURCES source_fixture.c LINK decant_source)
 decant_test(unit push_source SOURCES source_fixture.c LINK decant_source)
-# Some devices cannot be watched; the test makes a pipe one of them.
+# Some devices cannot be polled. The test simulates one with a pipe.
 target_link_options(test_source_stream PRIVATE -Wl,--wrap=epoll_ctl)
 decant_test(unit source_faults
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c ${PROJECT_SOURCE_DIR}/tests/lib/fault.c
         source_fixture.c
     LINK decant_source)
-# The allocations that tests/lib/fault.h makes fail.
+# Lets tests/lib/fault.h make allocations fail.
 target_link_options(test_source_faults PRIVATE
     -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
 decant_test(unit receive_buffer LINK decant_source)

@@ -2,7 +2,7 @@
 foreach(module metrics http_server web_prometheus_text)
     decant_test(unit ${module} LINK decant_web)
 endforeach()
-# ${PROJECT_SOURCE_DIR}/tests/unit/node/tests.cmake and control.cmake have made the other two; all make allocations fail.
+# The node and claims directories define the other two tests. All three make allocations fail.
 foreach(module metrics node_metrics claims_metrics)
     target_sources(test_${module} PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/fault.c)
     target_link_options(test_${module} PRIVATE
@@ -12,7 +12,7 @@ set_tests_properties(unit/http_server PROPERTIES
     ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
 target_link_options(test_http_server PRIVATE -Wl,--wrap=dc_clock_ns -Wl,--wrap=socket)
 
-# The pages as others read them; the programs' own, as the manual describes them.
+# Parses the metrics pages as a scraper does, and compares the programs' metrics with the manual.
 add_dependencies(test_metrics test_node_metrics test_claims_metrics)
 add_test(NAME unit/metrics_page
     COMMAND ${CMAKE_CURRENT_LIST_DIR}/metrics_page.py $<TARGET_FILE:test_metrics> --page)
