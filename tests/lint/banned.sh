@@ -62,7 +62,7 @@ awk '
     }
     FNR <= 4 && index($0, "/" base " - ") { named = 1 }
     FNR == 2 && FILENAME ~ /^tests/ { named = /^\/\*/ }
-    FNR == 5 && !named { complain("does not say what it is for; line 2: /* ROOM/" base " - ... */") }
+    FNR == 5 && !named { complain("does not say what it is for; line 2: /* LIBRARY/" base " - ... */") }
     /^#pragma once$/ { pragma = 1 }
 
     /(^|[^A-Za-z0-9_])(TODO|FIXME|XXX)([^A-Za-z0-9_]|$)/ && !/(TODO|FIXME|XXX)\(#[0-9]+\)/ {

@@ -33,7 +33,7 @@ awk -v system_re="^($system)\$" -v table=$table '
         }
         # A name that becomes a room only further down would be a step up the ladder.
         if (name in later)
-            complain(table ":" later[name] " names " name ", which stands above it on the ladder")
+            complain(table ":" later[name] " names " name ", which is listed after it")
         known[name] = 1
         rooms[$1] = 1
         next
@@ -52,7 +52,7 @@ awk -v system_re="^($system)\$" -v table=$table '
     }
     FILENAME ~ /\.[ch]$/ && /^[ \t]*#[ \t]*include[ \t]*"/ {
         split($0, q, "\""); name = q[2]
-        if (name !~ /\//) { complain(FILENAME ":" FNR ": include \"" name "\" names no room; write \"ROOM/" name "\""); next }
+        if (name !~ /\//) { complain(FILENAME ":" FNR ": include \"" name "\" specifies no library; write \"LIBRARY/" name "\""); next }
         sub(/\/.*/, "", name)
         if (name == "decant") next
         check(name, "include \"" q[2] "\"")
