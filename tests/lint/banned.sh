@@ -1,12 +1,12 @@
 #!/bin/bash
-# Gate: calls and constructs that we do not write, and what each file starts with.
+# Checks for banned calls and constructs, and for the licence and summary lines at the top of each file.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
 mapfile -t files < <(sources '*.[ch]')
 awk '
     function complain(text) { print FILENAME ":" FNR ": " text; bad = 1 }
 
-    # line without comments and the insides of literals; in_comment lives on between lines.
+    # Returns the line without comments and the contents of literals. in_comment carries over to the next line.
     function code_of(line,    out, c, two, quote) {
         out = ""
         while (line != "") {
@@ -29,7 +29,7 @@ awk '
         return out
     }
 
-    # The text between the parentheses that open at the start of text; "" when they do not close.
+    # Returns the text inside the parenthesis that opens at the start of text, or "" if it does not close.
     function parenthesis(text,    i, depth, c) {
         for (i = 1; i <= length(text); i++) {
             c = substr(text, i, 1)
@@ -42,14 +42,14 @@ awk '
     function check_condition(    inner) {
         inner = parenthesis(condition)
         if (inner == "") return 0
-        gsub(/[.][a-z_0-9]+ = /, "", inner) # a member of a compound literal
+        gsub(/[.][a-z_0-9]+ = /, "", inner) # Ignore designated initialisers.
         gsub(/[=!<>]=/, "", inner)
         if (inner ~ /=/)
             complain("assigns inside if; assign on a line of its own before it")
         return 1
     }
 
-    # Whether what is searched in has the name of a message: a variable, a member, or the path in an object.
+    # Whether the string being searched is a variable, member or JSON path that is named like a message.
     function searches_message(line) {
         return line ~ /(strstr|strcasestr|memmem)\(([^,]*[^A-Za-z0-9,]|[^,()]*\([^()]*["._])?(msg|message|error|lastError|why|detail|problem)["),]/
     }
@@ -80,7 +80,7 @@ awk '
         word = substr(code, RSTART, RLENGTH); gsub(/[^A-Za-z]/, "", word)
         complain("calls " word "(), which is banned; see " instead(word))
     }
-    /Not our text: / { foreign = 1 } # to the end of the function
+    /Not our text: / { foreign = 1 } # The exemption lasts until the end of the function.
     /^\}/ { foreign = 0 }
     !foreign && FILENAME !~ /^(tests|perf)/ && code ~ /(strstr|strcasestr|memmem)\(/ && searches_message($0) {
         complain("searches in a message, which is for people; give the error a field, or say whose text it is: /* Not our text: ... */")

@@ -1,17 +1,17 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Gate: how long files and functions may be, and how deep they nest. Cognitive complexity is
-# measured by the tidy gate. The code is formatted, so its columns tell its structure.
+# Checks the length of files and functions, and the depth of nesting. tidy.sh checks cognitive complexity. The code
+# is formatted, so its indentation shows its structure.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 list=tests/lint/exceptions.txt
 
-# How many entries the list may have. Lower it with each that goes; never raise it.
+# The maximum number of entries in exceptions.txt. Never raise it.
 entries=0
 
 mapfile -t files < <(sources '*.[ch]'; scripts)
 awk -v list=$list -v entries=$entries '
     function complain(text) { print text; bad = 1 }
-    # What: "file" or "function"; where: path[:function].
+    # `what` is "file" or "function", and `where` is PATH or PATH:FUNCTION.
     function over(what, where, line, size, limit, todo,    key) {
         key = what " " where
         used[key] = size
@@ -34,12 +34,12 @@ awk -v list=$list -v entries=$entries '
         next
     }
     FNR == 1 { end_of_file(); path = FILENAME; start = 0; name = ""; last = 0 }
-    # Comments in C do not count, so that no budget is a reason for terse text.
+    # C comments do not count, so that the limits do not encourage terse ones.
     path ~ /\.[ch]$/ && /^ *(\/\*|\*( |\/|$))/ { next }
     { last++ }
     path !~ /\.[ch]$/ { next }
 
-    # A function: its name stands before the first "(" of the lines in front of its brace.
+    # The name of a function precedes the first "(" in the lines before its opening brace.
     /^[A-Za-z_].*\(/ && !/^(typedef|struct|enum|union)[^(]*\{/ && !/;$/ {
         name = $0; sub(/\(.*/, "", name); sub(/.*[ *]/, "", name)
     }

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# What a script that is sourced is to the one that sources it: the variables that it sets or reads, its options, and
-# what it sources in its turn.
+# Summarises a sourced shell script for shellcheck: the variables that it sets or reads, its shell options, and the
+# files that it sources.
 FNR == 1 { print "# shellcheck shell=bash disable=all" }
 /^ *# shellcheck .*source=/ { print; sources = 1; next }
 sources { print; sources = 0 }

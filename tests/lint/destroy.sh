@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Gate: controllers destroy data only through populator/runtime/storage/destroy.h (I20).
+# Checks that controllers destroy data only through populator/runtime/storage/destroy.h (invariant I20).
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
-# The client and the framework only carry requests, and the command line acts as its user.
+# The API client and the controller framework only forward requests, and the CLI acts for its user.
 mapfile -t files < <(sources '*.c' | grep '^populator/' |
     grep -vE '^populator/(kube/|cli/|runtime/frame/|runtime/storage/destroy\.c)')
 awk '
@@ -12,7 +12,7 @@ awk '
         bad = 1
     }
 
-    # A kind that is not written out needs this comment, which holds to the end of the function.
+    # Deleting a kind that is not a constant requires this comment, which applies until the end of the function.
     /Holds no data: / { exempt = 1 }
     /^\}/ { exempt = 0 }
     /dc_delete\([^,]*, DC_KUBE_(PV|PVC|[A-Z]*SNAPSHOT(CONTENT)?|DATAVOLUME|NAMESPACE),/ {

@@ -1,8 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Gate: the manual says what is true. Links, paths and commands in Markdown files exist (docs.py),
-# the words are those of the field (words.py), and the generated reference pages are current.
-# Needs the programs in $DECANT_BUILD/bin.
+# Checks the manual: links, paths and commands in Markdown files exist (docs.py), the terms are the standard ones
+# (words.py), and the generated reference pages are current. Requires the programs in $DECANT_BUILD/bin.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 need_tool python3 python3
 bad=0

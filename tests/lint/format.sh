@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Gate: .clang-format, and the width of comments. With --fix it formats instead.
+# Checks the code against .clang-format, and the width of comments. With --fix, it formats the code instead.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 tool=clang-format-14
 command -v $tool >/dev/null || tool=clang-format
 need_tool $tool clang-format
 [[ ${1:-} == --fix ]] && { sources '*.[ch]' | xargs -rd '\n' $tool -i; exit; }
 
-# Another version lays some lines out differently: only 14 may judge.
+# Other versions of clang-format lay out some lines differently.
 $tool --version | grep -q 'version 14\.' || {
     echo "$tool: is not version 14; apt-get install clang-format-14"
     exit 1
@@ -35,5 +35,5 @@ unformatted() # TOOL FILE...
 }
 export -f unformatted
 # shellcheck disable=SC2016 # for the inner shell
-sources '*.[ch]' | once "$(judge $tool .clang-format)" bash -c 'unformatted "$@"' unformatted $tool || exit
+sources '*.[ch]' | once "$(make_cache_key $tool .clang-format)" bash -c 'unformatted "$@"' unformatted $tool || exit
 ((too_wide == 0))

@@ -1,21 +1,21 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Gate: every header compiles alone, with gcc and with clang. What a .c file includes first does so whenever that is
-# compiled, and for clang-tidy: the others are compiled here.
+# Checks that every header compiles on its own, with gcc and clang. A header that a .c file includes first is
+# already covered by the build and by clang-tidy, so only the others are compiled here.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 need_build
 for tool in gcc clang; do
     need_tool $tool $tool
 done
 
-# Every folder that any of our files is compiled with: a header knows no target.
+# A header belongs to no target, so use the include directories of all targets.
 includes=$(compile_flags | grep -oE '(-I|-isystem )\S+' | sort -u | tr '\n' ' ')
 flags="-std=gnu17 -D_GNU_SOURCE -Wall -Wextra -Wstrict-prototypes -Werror $includes"
 
-# never_first: of the headers, those that no .c file begins with.
-never_first()
+# Prints the headers that no .c file includes first.
+list_uncovered_headers()
 {
-    # shellcheck disable=SC2016 # awk's
+    # shellcheck disable=SC2016 # The variables belong to awk.
     compile_flags | cut -f1 | xargs -rd '\n' awk '
         /^#include/ { if ($2 ~ /^"/) print substr($2, 2, length($2) - 2); nextfile }' |
         awk 'NR == FNR { first[$0]; next }
@@ -23,13 +23,13 @@ never_first()
             !(name in first) && !($0 in first)' - <(sources '*.h')
 }
 
-# alone HEADER...
-alone()
+# compile_alone HEADER...
+compile_alone()
 {
     local header compiler bad=0
     for header in "$@"; do
         for compiler in gcc clang; do
-            # Included, not compiled: "#pragma once" is then where it belongs.
+            # Include the header instead of compiling it, because "#pragma once" in a main file causes a warning.
             # shellcheck disable=SC2086 # flags are words
             printf '#include "%s"\n' "$PWD/$header" | $compiler $flags -fsyntax-only -x c - 2>&1 |
                 awk -v h="$header" -v top="$PWD/" -v compiler=$compiler '/: (fatal )?error:/ {
@@ -39,7 +39,7 @@ alone()
     done
     return $bad
 }
-export -f alone
+export -f compile_alone
 export flags
 # shellcheck disable=SC2016 # for the inner shell
-never_first | awk -v flags="$flags" '{ print $0 "\t" flags }' | once "$(judge clang)" bash -c 'alone "$@"' alone
+list_uncovered_headers | awk -v flags="$flags" '{ print $0 "\t" flags }' | once "$(make_cache_key clang)" bash -c 'compile_alone "$@"' compile_alone

@@ -1,11 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Gate: the ladder of layers.txt, for every #include and for the libraries a room links; and where
-# it says one-way, the files of a folder call each other in one direction.
+# Checks every #include and every linked library against the dependencies that layers.txt allows. In the directories
+# that layers.txt marks as one-way, it also checks that calls between files form no cycle.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 table=tests/lint/layers.txt
 
-# What comes with the C library and the kernel and is open to all.
+# The headers of the C library and the kernel, which every library may include.
 system='alloca|arpa/.*|asm/.*|assert|byteswap|ctype|dirent|dlfcn|endian|err|errno|execinfo|fcntl|float|fts'
 system+='|fnmatch|ftw|getopt|glob|grp|iconv|ifaddrs|inttypes|iso646|libgen|limits|linux/.*|locale'
 system+='|malloc|math|mntent|net/.*|netdb|netinet/.*|poll|pthread|pwd|regex|sched|search|semaphore'
@@ -15,40 +15,40 @@ system+='|threads|time|uchar|ucontext|unistd|utime|wchar|wctype|features|net/if'
 mapfile -t files < <(sources '*.[ch]' CMakeLists.txt | grep -vE '^(deploy|tests|perf)/')
 awk -v system_re="^($system)\$" -v table=$table '
     function complain(text) { print text; bad = 1 }
-    function room_name(path) { sub(/.*\//, "", path); return path }
-    # The room of a file: the nearest folder around it that the table has, or else its own.
-    function room_of(path,    folder) {
+    function library_name(path) { sub(/.*\//, "", path); return path }
+    # Returns a library: the closest enclosing directory that the table lists, or else the directory of the file.
+    function library_of(path,    directory) {
         sub(/\/[^\/]*$/, "", path)
-        for (folder = path; !(folder in rooms); )
-            if (!sub(/\/[^\/]*$/, "", folder)) return path
-        return folder
+        for (directory = path; !(directory in is_library); )
+            if (!sub(/\/[^\/]*$/, "", directory)) return path
+        return directory
     }
     FILENAME == table {
         if (/^#/ || NF == 0 || $1 == "one-way") next
-        name = room_name($1)
+        name = library_name($1)
         for (i = 2; i <= NF; i++) {
             allowed[$1, $i] = 1
             words[$1] = words[$1] " " $i
             if (!($i in known)) later[$i] = FNR ": " $1
         }
-        # A name that becomes a room only further down would be a step up the ladder.
+        # A library may depend only on those that the table lists before it.
         if (name in later)
-            complain(table ":" later[name] " names " name ", which is listed after it")
+            complain(table ":" later[name] " names " name ", which stands above it on the status")
         known[name] = 1
-        rooms[$1] = 1
+        is_library[$1] = 1
         next
     }
     FNR == 1 {
-        room = room_of(FILENAME)
-        self = room_name(room)
-        contract = room == "include/decant"
-        if (!contract && !(room in rooms))
-            complain(FILENAME ":1: room " room " is not in " table "; add its line")
+        library = library_of(FILENAME)
+        self = library_name(library)
+        contract = library == "include/decant"
+        if (!contract && !(library in is_library))
+            complain(FILENAME ":1: library " library " is not in " table "; add its line")
     }
     function check(name, what) {
-        if (name == self || (room, name) in allowed || (contract && name == "decant")) return
-        complain(FILENAME ":" FNR ": " room " may not " what "; " table " allows it:" \
-                 (words[room] == "" ? " nothing" : words[room]))
+        if (name == self || (library, name) in allowed || (contract && name == "decant")) return
+        complain(FILENAME ":" FNR ": " library " may not " what "; " table " allows it:" \
+                 (words[library] == "" ? " nothing" : words[library]))
     }
     FILENAME ~ /\.[ch]$/ && /^[ \t]*#[ \t]*include[ \t]*"/ {
         split($0, q, "\""); name = q[2]
@@ -64,7 +64,7 @@ awk -v system_re="^($system)\$" -v table=$table '
         sub(/\/.*/, "", name)
         check(name, "include <" header ">")
     }
-    # The link graph: the room libraries and the outside ones in a room'"'"'s CMakeLists.txt.
+    # Check the internal and external libraries that a CMakeLists.txt links.
     FILENAME ~ /CMakeLists\.txt$/ && !/^[ \t]*#/ {
         line = $0
         while (match(line, /(decant_[a-z]+|PkgConfig::[A-Z0-9_]+)/)) {
@@ -83,11 +83,11 @@ awk -v system_re="^($system)\$" -v table=$table '
         }
     }
     END { exit bad }' $table "${files[@]}"
-ladder=$?
+status=$?
 
-# A circle of files can only be understood as a whole. Who calls whom is read from the text: the
-# functions that one file defines, and the words of the others. Each call of a circle is named.
-one_way()
+# Reports each call that is part of a cycle between files. Calls are found by text: the names of the functions that
+# one file defines are searched for in the other files.
+find_call_cycles()
 {
     awk '
     function file_name(path) { sub(/.*\//, "", path); return path }
@@ -100,7 +100,7 @@ one_way()
         if (sub(/\/\*.*/, "", line)) comment = 1
     }
     line ~ /^#/ { next }
-    # The name stands before the first "(" of the lines in front of the brace, as in budgets.sh.
+    # As in budgets.sh, the name precedes the first "(" in the lines before the opening brace.
     line ~ /^[A-Za-z_].*\(/ && line !~ /;$/ {
         name = line; sub(/\(.*/, "", name); sub(/.*[ *]/, "", name); open = line !~ /^static /
     }
@@ -136,8 +136,8 @@ one_way()
     return "${PIPESTATUS[0]}"
 }
 
-while read -r folder; do
-    mapfile -t files < <(find "$folder" -name '*.c' 2>/dev/null | sort)
-    ((${#files[@]} == 0)) || one_way || ladder=1
+while read -r directory; do
+    mapfile -t files < <(find "$directory" -name '*.c' 2>/dev/null | sort)
+    ((${#files[@]} == 0)) || find_call_cycles || status=1
 done < <(awk '$1 == "one-way" { for (i = 2; i <= NF; i++) print $i }' $table)
-exit "$ladder"
+exit "$status"

@@ -1,19 +1,19 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Words that the gates share. Sourced, never run: it moves to the top of the tree.
+# Functions that the lint checks share. Sourcing this file changes to the root of the repository.
 #
-# A gate is a script tests/lint/NAME.sh that prints "path:line: what is wrong; what to do" for
-# each fault, nothing when there is none, and exits with 1 or 0.
+# A check is a script tests/lint/NAME.sh. It prints "path:line: problem; remedy" for each error and exits with 1, or
+# prints nothing and exits with 0.
 
 cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.." || exit 2
 # shellcheck source-path=SCRIPTDIR source=../lib/cache.sh
 source tests/lib/cache.sh
 
-# Where the compile commands are, and what passed before (see once).
+# The directory with compile_commands.json, and the cache of files that have passed (see `once`).
 BUILD=${DECANT_BUILD:-build/debug}
 STAMPS=$CACHE/lint
 
-# sources PATTERN...: our files, tracked or not yet, of these names.
+# sources PATTERN...: prints the project's files whose names match, including untracked ones.
 sources()
 {
     local names=() pattern
@@ -24,19 +24,18 @@ sources()
         sort
 }
 
-# scripts_of SUFFIX INTERPRETER: the scripts among our files: by name, or by their first line.
+# scripts_of SUFFIX INTERPRETER: prints the scripts that have this suffix, or this interpreter in their first line.
 scripts_of()
 {
     find tests deploy perf .ci -type f -name "*.$1" 2>/dev/null
-    # shellcheck disable=SC2016 # awk's
+    # shellcheck disable=SC2016 # The variables belong to awk.
     find tests deploy perf .ci -type f ! -name '*.*' -print0 2>/dev/null |
         xargs -0r awk -v first="^#!.*[/ ]$2( |$)" '$0 ~ first { print FILENAME } { nextfile }'
 }
 scripts() { scripts_of sh '(ba)?sh'; }
 python_scripts() { scripts_of py 'python3?'; }
 
-# compile_flags: "FILE<tab>FLAGS" for each of our .c files that the build directory compiles.
-# Machine-written files of the build directory are left out.
+# compile_flags: prints "FILE<tab>FLAGS" for each .c file that the build compiles, except for generated files.
 compile_flags()
 {
     jq -r --arg top "$PWD/" '.[] | select(.file | startswith($top))
@@ -46,19 +45,20 @@ compile_flags()
         | "\($f)\t\($flags)"' "$BUILD/compile_commands.json" | sort -u -k1,1
 }
 
-# once [--together] NAME COMMAND...: COMMAND for the files of standard input, unless they have passed as they are. NAME
-# has all else that the verdict depends on: see judge.
+# once [--together] KEY COMMAND...: runs COMMAND on the files listed on standard input, except for those that have
+# passed and are unchanged. KEY must contain everything else that the result depends on; see make_cache_key.
 once() { STAMPS=$STAMPS python3 tests/lint/once.py "$@"; }
 
-# judge TOOL [FILE...]: a NAME for once, of the tool's version, this gate and these files.
-judge() { "$1" --version | grep -i version && cat "tests/lint/${0##*/}" "${@:2}"; }
+# make_cache_key TOOL [FILE...]: prints a KEY for `once`, from the tool's version, the running check and these
+# files.
+make_cache_key() { "$1" --version | grep -i version && cat "tests/lint/${0##*/}" "${@:2}"; }
 
-# faults: of what a compiler says, the lines that name one; fails if there are any.
-faults()
+# filter_diagnostics: prints the errors and warnings in a compiler's output, and fails if there are any.
+filter_diagnostics()
 {
     awk -v top="$PWD/" '{ sub(top, "") } / (error|warning): / { print; bad = 1 } END { exit bad }'
 }
-export -f faults
+export -f filter_diagnostics
 export BUILD
 
 # need_tool NAME PACKAGE

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Gate: each kustomization of deploy/ builds and has every manifest of the folders it names. What
-# the API server thinks of them is for the cluster tests. The chart's copies of them are current.
+# Checks that each kustomization in deploy/ lists exactly the manifests in its directory, and that the chart's
+# copies are current. The cluster tests check that the API server accepts them.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 bad=0
 
@@ -11,7 +11,7 @@ while read -r kustomization; do
         echo "$kustomization:$(grep -n -m 1 -F -- "$name" "$kustomization" | cut -d: -f1): there is no $folder/$name"
         bad=1
     done < <(sed -n 's/^ *- *\([^ {}]*\.yaml\|\.\.[^ ]*\) *$/\1/p' "$kustomization")
-    # A manifest that nobody names would never be applied.
+    # A manifest that is not listed would never be applied.
     while read -r manifest; do
         grep -qF -- "${manifest##*/}" "$kustomization" && continue
         echo "$manifest:1: is not named in $kustomization"
@@ -19,7 +19,7 @@ while read -r kustomization; do
     done < <(find "$folder" -maxdepth 1 -name '*.yaml' ! -name kustomization.yaml | sort)
 done < <(find deploy \( -name kustomization.yaml -o -name Kustomization \) 2>/dev/null | sort)
 
-# No tabs, and every object says what it is: enough to catch what an editor does.
+# Catch common editing mistakes: tabs, and objects without a kind.
 while read -r manifest; do
     awk -v file="$manifest" '
         /\t/ { print file ":" FNR ": a tab; YAML wants spaces"; bad = 1 }
@@ -33,7 +33,7 @@ while read -r manifest; do
             body = kind = 0
         }
         END { end(); exit bad }' "$manifest" || bad=1
-# A chart's files are no manifests: tests/package/manifests sees to them.
+# tests/package/manifests checks the chart's files.
 done < <(find deploy -path deploy/helm -prune -o -name '*.yaml' -print 2>/dev/null | sort)
 
 [[ ! -d deploy/helm ]] || deploy/helm/sync --check || bad=1

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Gate: each mutant of the simulation still applies to the sources.
+# Checks that each mutant (a deliberate bug that the simulation must find) still applies to the sources.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 need_tool python3 python3
 [[ -d tests/sim/mutants ]] || exit 0

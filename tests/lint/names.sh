@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Gate: a function's name says what it does, and to what: take_token(), not take(). In a backtrace
-# or a profile one word says little. The share of such names stays below 3 %; above it each is
-# named, those of the folder that has most of them first.
+# Checks that function names have a verb and an object: take_token(), not take(). A single word says little in a
+# backtrace or a profile. If 3% or more of the names are single words, it lists them all, starting with the
+# directory that has the most.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
 mapfile -t files < <(sources '*.c' | grep -Ev '^(tests|perf)/')
 awk '
-    # The name stands before the first "(" of the lines in front of the brace, as in budgets.sh.
+    # As in budgets.sh, the name precedes the first "(" in the lines before the opening brace.
     FNR == 1 { name = "" }
     /^[A-Za-z_].*\(/ && !/;$/ {
         name = $0; sub(/\(.*/, "", name); sub(/.*[ *]/, "", name); line = FNR

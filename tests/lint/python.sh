@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Gate: ruff over our Python, and mypy over what of it is outside tests/. Not for the files of python-unchecked.txt.
+# Runs ruff on the Python files, and mypy on those outside tests/. Skips the files in python-unchecked.txt.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 need_tool mypy mypy
 tools=$(tests/python-tools tests/lint/requirements.txt) || exit 1

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Gate: shellcheck over our scripts. It reads a script with all that it sources, which is most of what it would read:
-# here a copy sources only what tests/lint/declared.awk leaves of the others, as each of these is checked itself.
+# Runs shellcheck on the scripts. Most of its time would go into reading the same sourced files repeatedly, so it
+# checks a copy of each script that sources only their summaries from declared.awk. Sourced files are checked too.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 need_tool shellcheck shellcheck
 declared=$(mktemp -d)
@@ -16,7 +16,7 @@ declare_scripts()
     done
 }
 
-# SC2317: functions that are called by a name in a variable or by trap seem never to run.
+# SC2317 is off, because functions that are called through a variable or by a trap appear unreachable.
 check_scripts()
 {
     local script copy bad=0
@@ -29,9 +29,9 @@ check_scripts()
     return $bad
 }
 
-# The variables of others are part of the judgement, so that all scripts are read again when one is another.
+# The summaries affect the result, so a script is checked again when they change.
 export declared
 export -f check_scripts
 scripts | declare_scripts
 # shellcheck disable=SC2016 # for the inner shell
-scripts | once --together "$(judge shellcheck tests/lint/declared.awk)" bash -o pipefail -c 'check_scripts "$@"' check_scripts
+scripts | once --together "$(make_cache_key shellcheck tests/lint/declared.awk)" bash -o pipefail -c 'check_scripts "$@"' check_scripts
