@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/agent_process.c - an agent in a process of its own, and what a controller asks of it. */
+/*
+ * csi/agent_process.c - runs a node agent in a child process, and calls it as a controller
+ * does.
+ */
 #include "agent_process.h"
 
 #include <assert.h>
@@ -22,16 +25,16 @@
 
 #define NAP_MS 5
 
-static void nap(void)
+static void sleep_briefly(void)
 {
     const struct timespec t = {.tv_nsec = NAP_MS * 1000 * 1000};
 
     (void)nanosleep(&t, NULL);
 }
 
-static char *text(const char *s)
+static char *drop_const(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* Protobuf fields are not const, but they are only read. */
 }
 
 static int call(struct agent *a, const char *method, const ProtobufCMessage *req,
@@ -54,8 +57,8 @@ static Decant__V1alpha1__ListFillsResponse *list(struct agent *a)
     return (Decant__V1alpha1__ListFillsResponse *)reply;
 }
 
-/* With a client of its own: one that could not connect would wait before it tries again. */
-static bool answers(struct agent *a)
+/* Uses a new client, because one that has failed to connect backs off before it retries. */
+static bool is_responding(struct agent *a)
 {
     struct dc_err err = {0};
 
@@ -68,15 +71,15 @@ static bool answers(struct agent *a)
     return r != NULL;
 }
 
-static void wait_answer(struct agent *a)
+static void wait_until_responding(struct agent *a)
 {
     char path[160];
     bool up = false;
 
     (void)snprintf(path, sizeof path, "%s/agent.sock", a->dir);
     for (int i = 0; i < 10000 / NAP_MS && !up; i++) {
-        nap();
-        up = access(path, F_OK) == 0 && answers(a);
+        sleep_briefly();
+        up = access(path, F_OK) == 0 && is_responding(a);
     }
     assert_true(up);
 }
@@ -92,9 +95,9 @@ void agent_run(struct agent *a, const char *point, pid_t pid)
     (void)snprintf(log, sizeof log, "%s/agent.log", a->dir);
     (void)snprintf(path, sizeof path, "%s/agent.sock", a->dir);
     (void)snprintf(victim, sizeof victim, "%d", (int)pid);
-    (void)unlink(path); /* of one that was killed: it must not be taken for the new one's */
-    char *argv[] = {program,  a->endpoint, text(a->kubelet),
-                    a->state, text(point), pid > 0 ? victim : NULL,
+    (void)unlink(path); /* A killed agent's socket must not be mistaken for the new one's. */
+    char *argv[] = {program,  a->endpoint,       drop_const(a->kubelet),
+                    a->state, drop_const(point), pid > 0 ? victim : NULL,
                     NULL};
     assert_int_equal(posix_spawn_file_actions_init(&files), 0);
     assert_int_equal(
@@ -103,10 +106,10 @@ void agent_run(struct agent *a, const char *point, pid_t pid)
     assert_int_equal(posix_spawn_file_actions_adddup2(&files, 2, 1), 0);
     assert_int_equal(posix_spawn(&a->pid, program, &files, NULL, argv, environ), 0);
     (void)posix_spawn_file_actions_destroy(&files);
-    wait_answer(a);
+    wait_until_responding(a);
 }
 
-static int wait_end(struct agent *a)
+static int wait_for_exit(struct agent *a)
 {
     int status = 0;
     pid_t got = 0;
@@ -114,7 +117,7 @@ static int wait_end(struct agent *a)
     for (int i = 0; i < 20000 / NAP_MS && got == 0; i++) {
         got = waitpid(a->pid, &status, WNOHANG);
         if (got == 0)
-            nap();
+            sleep_briefly();
     }
     dc_rpc_client_free(a->client);
     a->client = NULL;
@@ -125,9 +128,9 @@ static int wait_end(struct agent *a)
     return status;
 }
 
-void agent_dies(struct agent *a)
+void agent_assert_killed(struct agent *a)
 {
-    int status = wait_end(a);
+    int status = wait_for_exit(a);
 
     assert_true(WIFSIGNALED(status));
     assert_int_equal(WTERMSIG(status), SIGKILL);
@@ -136,16 +139,17 @@ void agent_dies(struct agent *a)
 void agent_kill(struct agent *a)
 {
     assert_int_equal(kill(a->pid, SIGKILL), 0);
-    agent_dies(a);
+    agent_assert_killed(a);
 }
 
 void agent_end(struct agent *a)
 {
     assert_int_equal(kill(a->pid, SIGTERM), 0);
-    assert_int_equal(wait_end(a), 0);
+    assert_int_equal(wait_for_exit(a), 0);
 }
 
-int agent_fill(struct agent *a, const char *fill, int64_t generation, const struct order *o)
+int agent_fill(struct agent *a, const char *fill, int64_t generation,
+               const struct fill_request *o)
 {
     Decant__V1alpha1__StartFillRequest req = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
     Decant__V1alpha1__Volume volume = DECANT__V1ALPHA1__VOLUME__INIT;
@@ -153,21 +157,21 @@ int agent_fill(struct agent *a, const char *fill, int64_t generation, const stru
     Decant__V1alpha1__HttpSource http = DECANT__V1ALPHA1__HTTP_SOURCE__INIT;
     ProtobufCMessage *reply = NULL;
 
-    http.url = text(o->url);
+    http.url = drop_const(o->url);
     source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
     source.http = &http;
-    volume.driver = text(o->driver);
-    volume.volume_handle = text(o->volume_id);
-    volume.pv_name = text("pv-1");
-    volume.access_mode = text("ReadWriteOnce");
+    volume.driver = drop_const(o->driver);
+    volume.volume_handle = drop_const(o->volume_id);
+    volume.pv_name = drop_const("pv-1");
+    volume.access_mode = drop_const("ReadWriteOnce");
     volume.capacity_bytes = o->capacity;
     volume.mode = o->block ? DECANT__V1ALPHA1__VOLUME_MODE__BLOCK
                            : DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
     if (o->fs)
-        volume.fs_type = text(o->fs);
-    req.fill_id = text(fill);
+        volume.fs_type = drop_const(o->fs);
+    req.fill_id = drop_const(fill);
     req.generation = generation;
-    req.claim = text("ns/claim");
+    req.claim = drop_const("ns/claim");
     req.volume = &volume;
     req.source = &source;
     int status = call(a, "StartFill", &req.base, &reply);
@@ -176,7 +180,7 @@ int agent_fill(struct agent *a, const char *fill, int64_t generation, const stru
     return status;
 }
 
-/* Its phase, or FAILED when it is not known any more. */
+/* Returns the fill's phase, or FAILED if the agent does not know the fill. */
 static Decant__V1alpha1__FillPhase phase_of(struct agent *a, const char *fill)
 {
     Decant__V1alpha1__FillPhase phase = DECANT__V1ALPHA1__FILL_PHASE__FAILED;
@@ -204,10 +208,10 @@ bool agent_wait(struct agent *a, const char *fill)
         phase = phase_of(a, fill);
         if (phase >= DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED)
             break;
-        nap();
+        sleep_briefly();
     }
     assert_true(phase >= DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED);
-    req.fill_id = text(fill);
+    req.fill_id = drop_const(fill);
     assert_int_equal(call(a, "ReleaseFill", &req.base, &reply), 0);
     protobuf_c_message_free_unpacked(reply, NULL);
     return phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED;
@@ -236,6 +240,6 @@ const char *agent_step(const struct agent *a, const char *fill)
 void agent_wait_gone(const struct agent *a, const char *fill)
 {
     for (int i = 0; i < 20000 / NAP_MS && strcmp(agent_step(a, fill), "none") != 0; i++)
-        nap();
+        sleep_briefly();
     assert_string_equal(agent_step(a, fill), "none");
 }

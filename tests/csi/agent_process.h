@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/agent_process.h - an agent in a process of its own, and what a controller asks of it. */
+/*
+ * csi/agent_process.h - runs a node agent in a child process, and calls it as a controller
+ * does.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -9,32 +12,37 @@
 #include "rpc/rpc.h"
 
 struct agent {
-    const char *dir, *kubelet; /* where its state and its socket are; where volumes are */
+    /* The directory for its state and socket, and the kubelet directory. */
+    const char *dir, *kubelet;
     char endpoint[128], state[128];
     pid_t pid;
     struct dc_rpc_client *client;
 };
 
-/* Start it, to strike pid (0: itself) at that point (NULL: none); wait until it answers. */
+/*
+ * Starts the agent and waits until it responds. At `point`, unless that is NULL, the agent
+ * kills `pid`, or itself if `pid` is 0.
+ */
 void agent_run(struct agent *a, const char *point, pid_t pid);
-/* It must end by SIGKILL, in 20 s. */
-void agent_dies(struct agent *a);
+/* Asserts that the agent is killed by SIGKILL within 20 seconds. */
+void agent_assert_killed(struct agent *a);
 void agent_kill(struct agent *a);
-/* SIGTERM: it must end well. */
+/* Sends SIGTERM, and asserts a clean exit. */
 void agent_end(struct agent *a);
 
-/* What is to be filled, and from where. */
-struct order {
+/* The volume to populate, and its source. */
+struct fill_request {
     const char *driver, *volume_id, *url;
     bool block;
     const char *fs;
     uint64_t capacity;
 };
-/* The gRPC status. */
-int agent_fill(struct agent *a, const char *fill, int64_t generation, const struct order *o);
-/* Wait for its end, at most 30 s, and forget it; whether it succeeded. */
+/* Starts a fill, and returns the gRPC status. */
+int agent_fill(struct agent *a, const char *fill, int64_t generation,
+               const struct fill_request *o);
+/* Waits up to 30 seconds for the fill to end, and removes it. Returns whether it succeeded. */
 bool agent_wait(struct agent *a, const char *fill);
-/* The step in the record of fill, or "none". */
+/* Returns the step in the fill's journal, or "none". */
 const char *agent_step(const struct agent *a, const char *fill);
-/* Wait until there is no record of fill, at most 20 s. */
+/* Waits up to 20 seconds until the fill's journal is removed. */
 void agent_wait_gone(const struct agent *a, const char *fill);

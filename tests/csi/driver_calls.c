@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/driver_calls.c - the calls of driver_fixture.h. */
+/* csi/driver_calls.c - implements the CSI calls of driver_fixture.h. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -33,12 +33,12 @@ static int call(struct driver *d, const ProtobufCServiceDescriptor *service, con
     return status;
 }
 
-static char *text(const char *s)
+static char *drop_const(const char *s)
 {
-    return (char *)(uintptr_t)s; /* only read */
+    return (char *)(uintptr_t)s; /* Protobuf fields are not const, but they are only read. */
 }
 
-/* A capability in one piece, so that it lives as long as its use. */
+/* A VolumeCapability with the messages that it points to, so that they have one lifetime. */
 struct capability {
     Csi__V1__VolumeCapability cap;
     Csi__V1__VolumeCapability__AccessMode mode;
@@ -47,7 +47,7 @@ struct capability {
     char *flag;
 };
 
-static Csi__V1__VolumeCapability *fill(struct capability *c, struct use use)
+static Csi__V1__VolumeCapability *init_capability(struct capability *c, struct use use)
 {
     csi__v1__volume_capability__init(&c->cap);
     csi__v1__volume_capability__access_mode__init(&c->mode);
@@ -62,9 +62,9 @@ static Csi__V1__VolumeCapability *fill(struct capability *c, struct use use)
         return &c->cap;
     }
     if (use.fs)
-        c->mount.fs_type = text(use.fs);
+        c->mount.fs_type = drop_const(use.fs);
     if (use.flag) {
-        c->flag = text(use.flag);
+        c->flag = drop_const(use.flag);
         c->mount.mount_flags = &c->flag;
         c->mount.n_mount_flags = 1;
     }
@@ -80,8 +80,8 @@ void driver_add_parameter(const struct driver *d, Csi__V1__CreateVolumeRequest *
     if (!d->parameter.key)
         return;
     csi__v1__create_volume_request__parameters_entry__init(&entry);
-    entry.key = text(d->parameter.key);
-    entry.value = text(d->parameter.value);
+    entry.key = drop_const(d->parameter.key);
+    entry.value = drop_const(d->parameter.value);
     entries[0] = &entry;
     req->parameters = entries;
     req->n_parameters = 1;
@@ -92,11 +92,11 @@ int driver_create(struct driver *d, const char *name, uint64_t bytes, char ret_i
     Csi__V1__CreateVolumeRequest req = CSI__V1__CREATE_VOLUME_REQUEST__INIT;
     Csi__V1__CapacityRange range = CSI__V1__CAPACITY_RANGE__INIT;
     struct capability c;
-    Csi__V1__VolumeCapability *caps[] = {fill(&c, (struct use){.block = true})};
+    Csi__V1__VolumeCapability *caps[] = {init_capability(&c, (struct use){.block = true})};
     ProtobufCMessage *reply = NULL;
 
     range.required_bytes = (int64_t)bytes;
-    req.name = text(name);
+    req.name = drop_const(name);
     driver_add_parameter(d, &req);
     req.capacity_range = &range;
     req.volume_capabilities = caps;
@@ -116,24 +116,25 @@ int driver_delete(struct driver *d, const char *id)
 {
     Csi__V1__DeleteVolumeRequest req = CSI__V1__DELETE_VOLUME_REQUEST__INIT;
 
-    req.volume_id = text(id);
+    req.volume_id = drop_const(id);
     return call(d, &csi__v1__controller__descriptor, "DeleteVolume", &req.base, NULL);
 }
 
-/* Any map<string, string> entry has this layout: rpc/msg.h. */
+/* Every map<string, string> entry has this layout; see rpc/msg.h. */
 struct token {
     struct dc_msg_entry e;
 };
 
-/* The publish_context that the last attach gave, as an array of one. */
-static void *show(const struct driver *d, struct token *t, struct token **entry, size_t *ret_n)
+/* Returns the publish_context from the last attach, as an array with one entry. */
+static void *get_publish_context(const struct driver *d, struct token *t, struct token **entry,
+                                 size_t *ret_n)
 {
     if (d->token[0] == '\0')
         return NULL;
     protobuf_c_message_init(
         &csi__v1__node_stage_volume_request__publish_context_entry__descriptor, t);
-    t->e.key = text("attachment");
-    t->e.value = text(d->token);
+    t->e.key = drop_const("attachment");
+    t->e.value = drop_const(d->token);
     *entry = t;
     *ret_n = 1;
     return entry;
@@ -145,10 +146,10 @@ int driver_stage(struct driver *d, const char *id, const char *path, struct use 
     struct token token, *entry;
     struct capability c;
 
-    req.volume_id = text(id);
-    req.staging_target_path = text(path);
-    req.volume_capability = fill(&c, use);
-    req.publish_context = show(d, &token, &entry, &req.n_publish_context);
+    req.volume_id = drop_const(id);
+    req.staging_target_path = drop_const(path);
+    req.volume_capability = init_capability(&c, use);
+    req.publish_context = get_publish_context(d, &token, &entry, &req.n_publish_context);
     return call(d, &csi__v1__node__descriptor, "NodeStageVolume", &req.base, NULL);
 }
 
@@ -156,8 +157,8 @@ int driver_unstage(struct driver *d, const char *id, const char *path)
 {
     Csi__V1__NodeUnstageVolumeRequest req = CSI__V1__NODE_UNSTAGE_VOLUME_REQUEST__INIT;
 
-    req.volume_id = text(id);
-    req.staging_target_path = text(path);
+    req.volume_id = drop_const(id);
+    req.staging_target_path = drop_const(path);
     return call(d, &csi__v1__node__descriptor, "NodeUnstageVolume", &req.base, NULL);
 }
 
@@ -168,12 +169,12 @@ int driver_publish(struct driver *d, const char *id, const char *staging, const 
     struct token token, *entry;
     struct capability c;
 
-    req.volume_id = text(id);
-    req.staging_target_path = text(staging);
-    req.target_path = text(target);
-    req.volume_capability = fill(&c, use);
+    req.volume_id = drop_const(id);
+    req.staging_target_path = drop_const(staging);
+    req.target_path = drop_const(target);
+    req.volume_capability = init_capability(&c, use);
     req.readonly = use.readonly;
-    req.publish_context = show(d, &token, &entry, &req.n_publish_context);
+    req.publish_context = get_publish_context(d, &token, &entry, &req.n_publish_context);
     return call(d, &csi__v1__node__descriptor, "NodePublishVolume", &req.base, NULL);
 }
 
@@ -181,8 +182,8 @@ int driver_unpublish(struct driver *d, const char *id, const char *target)
 {
     Csi__V1__NodeUnpublishVolumeRequest req = CSI__V1__NODE_UNPUBLISH_VOLUME_REQUEST__INIT;
 
-    req.volume_id = text(id);
-    req.target_path = text(target);
+    req.volume_id = drop_const(id);
+    req.target_path = drop_const(target);
     return call(d, &csi__v1__node__descriptor, "NodeUnpublishVolume", &req.base, NULL);
 }
 
@@ -192,8 +193,8 @@ int64_t driver_stats(struct driver *d, const char *id, const char *path, int *re
     ProtobufCMessage *reply = NULL;
     int64_t total = -1;
 
-    req.volume_id = text(id);
-    req.volume_path = text(path);
+    req.volume_id = drop_const(id);
+    req.volume_path = drop_const(path);
     d->abnormal = false;
     *ret_status = call(d, &csi__v1__node__descriptor, "NodeGetVolumeStats", &req.base, &reply);
     if (*ret_status != 0 || !reply)
@@ -216,9 +217,9 @@ int driver_attach(struct driver *d, const char *id, const char *node, struct use
     ProtobufCMessage *reply = NULL;
     struct capability c;
 
-    req.volume_id = text(id);
-    req.node_id = text(node);
-    req.volume_capability = fill(&c, use);
+    req.volume_id = drop_const(id);
+    req.node_id = drop_const(node);
+    req.volume_capability = init_capability(&c, use);
     req.readonly = use.readonly;
     int status =
         call(d, &csi__v1__controller__descriptor, "ControllerPublishVolume", &req.base, &reply);
@@ -238,8 +239,8 @@ int driver_detach(struct driver *d, const char *id, const char *node)
     Csi__V1__ControllerUnpublishVolumeRequest req =
         CSI__V1__CONTROLLER_UNPUBLISH_VOLUME_REQUEST__INIT;
 
-    req.volume_id = text(id);
-    req.node_id = text(node);
+    req.volume_id = drop_const(id);
+    req.node_id = drop_const(node);
     return call(d, &csi__v1__controller__descriptor, "ControllerUnpublishVolume", &req.base,
                 NULL);
 }
@@ -252,7 +253,7 @@ int driver_expand(struct driver *d, const char *id, uint64_t required, uint64_t 
     Csi__V1__CapacityRange range = CSI__V1__CAPACITY_RANGE__INIT;
     ProtobufCMessage *reply = NULL;
 
-    req.volume_id = text(id);
+    req.volume_id = drop_const(id);
     req.capacity_range = &range;
     range.required_bytes = (int64_t)required;
     range.limit_bytes = (int64_t)limit;
@@ -275,8 +276,8 @@ int driver_expand_at(struct driver *d, const char *id, const char *path, uint64_
     Csi__V1__CapacityRange range = CSI__V1__CAPACITY_RANGE__INIT;
     ProtobufCMessage *reply = NULL;
 
-    req.volume_id = text(id);
-    req.volume_path = text(path);
+    req.volume_id = drop_const(id);
+    req.volume_path = drop_const(path);
     if (required > 0)
         req.capacity_range = &range;
     range.required_bytes = (int64_t)required;
@@ -293,7 +294,7 @@ int driver_get(struct driver *d, const char *id, char ret_nodes[256])
     Csi__V1__ControllerGetVolumeRequest req = CSI__V1__CONTROLLER_GET_VOLUME_REQUEST__INIT;
     ProtobufCMessage *reply = NULL;
 
-    req.volume_id = text(id);
+    req.volume_id = drop_const(id);
     int status =
         call(d, &csi__v1__controller__descriptor, "ControllerGetVolume", &req.base, &reply);
     if (status != 0 || !reply)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/driver_fixture.c - a decant-csi process of a test, and calls to it. */
+/* csi/driver_fixture.c - starts, kills and stops a test's decant-csi process. */
 #include "driver_fixture.h"
 
 #include <dirent.h>
@@ -34,14 +34,16 @@ void driver_require(void)
     exit(77);
 }
 
-static void nap(void)
+static void sleep_briefly(void)
 {
     const struct timespec t = {.tv_nsec = 20 * 1000 * 1000};
 
     (void)nanosleep(&t, NULL);
 }
 
-/* With a client of its own: one that failed to connect would wait a second before it tries again. */
+/*
+ * Uses a new client, because one that has failed to connect waits a second before it retries.
+ */
 static int probe(struct driver *d)
 {
     Csi__V1__ProbeRequest req = CSI__V1__PROBE_REQUEST__INIT;
@@ -82,13 +84,13 @@ void driver_start(struct driver *d)
     assert_int_equal(
         posix_spawn_file_actions_addopen(&files, 2, log, O_WRONLY | O_CREAT | O_APPEND, 0600),
         0);
-    /* Who reads what the test says must not wait for a driver that a failed test has left. */
+    /* A driver left by a failed test must not keep the test's output open. */
     assert_int_equal(posix_spawn_file_actions_adddup2(&files, 2, 1), 0);
     assert_int_equal(posix_spawn(&d->pid, program, &files, NULL, argv, environ), 0);
     (void)posix_spawn_file_actions_destroy(&files);
 
     for (int i = 0; i < 6000 && status != 0; i++) {
-        nap();
+        sleep_briefly();
         status = probe(d);
     }
     assert_int_equal(status, 0);
@@ -110,14 +112,14 @@ void driver_open_as(struct driver *d, const char *node_id)
     assert_non_null(mkdtemp(d->dir));
     (void)snprintf(d->kubelet, sizeof d->kubelet, "%s/kubelet", d->dir);
     (void)snprintf(d->data, sizeof d->data, "%s/data", d->dir);
-    /* Not where it usually is: who looks for it has to ask the registry. */
+    /* An unusual path, so that clients have to find it through the plugin registry. */
     (void)snprintf(d->socket, sizeof d->socket, "%s/elsewhere.sock", d->dir);
     (void)snprintf(target, sizeof target, "%s/plugins_registry", d->kubelet);
     assert_int_equal(dc_paths_make(target, &err), 0);
     driver_start(d);
 }
 
-static int wait_end(struct driver *d)
+static int wait_for_exit(struct driver *d)
 {
     int status;
 
@@ -128,18 +130,18 @@ static int wait_end(struct driver *d)
 void driver_crash(struct driver *d)
 {
     assert_int_equal(kill(d->pid, SIGKILL), 0);
-    driver_dead(d);
+    driver_wait_killed(d);
     driver_start(d);
 }
 
-void driver_dead(struct driver *d)
+void driver_wait_killed(struct driver *d)
 {
-    int status = wait_end(d);
+    int status = wait_for_exit(d);
 
     assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 }
 
-static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
+static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
     (void)st;
     (void)type;
@@ -147,7 +149,7 @@ static int remove_one(const char *path, const struct stat *st, int type, struct 
     return remove(path);
 }
 
-static int entries(const char *path)
+static int count_entries(const char *path)
 {
     DIR *dir = opendir(path);
     int n = 0;
@@ -178,17 +180,18 @@ void driver_close(struct driver *d)
 
     uint64_t since = dc_clock_ns();
     assert_int_equal(kill(d->pid, SIGTERM), 0);
-    assert_int_equal(wait_end(d), 0);
-    assert_true(dc_clock_ns() - since < 9 * DC_NS_PER_S); /* an idle client holds up nothing */
+    assert_int_equal(wait_for_exit(d), 0);
+    /* An idle client must not delay the shutdown. */
+    assert_true(dc_clock_ns() - since < 9 * DC_NS_PER_S);
     dc_rpc_client_free(d->client);
     (void)snprintf(volumes, sizeof volumes, "%s/volumes", d->data);
-    assert_int_equal(entries(volumes), 0);
+    assert_int_equal(count_entries(volumes), 0);
     assert_false(mounts_below(d->dir));
-    assert_int_equal(driver_loops(d), 0);
-    assert_int_equal(nftw(d->dir, remove_one, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT), 0);
+    assert_int_equal(driver_count_loops(d), 0);
+    assert_int_equal(nftw(d->dir, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT), 0);
 }
 
-int driver_loops(const struct driver *d)
+int driver_count_loops(const struct driver *d)
 {
     glob_t g;
     int n = 0;

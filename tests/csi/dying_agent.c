@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/dying_agent.c - an agent that is killed, or kills its driver, at one point of an attach.
+ * csi/dying_agent.c - an agent that kills itself or its CSI driver at one step of an attach.
  *
  *   dying-agent ENDPOINT KUBELET-DIR STATE-DIR [POINT [PID]]
  *
- * POINT is "save:STEP" (that step is in the journal, and no more is done), "call:METHOD" (the
- * driver has answered, and that is not in the journal yet) or "remove" (of the record). SIGKILL
- * goes to PID, once, or to the agent itself. The linker puts these functions in the way of those
- * of the agent, which is else what decant-node runs.
+ * POINT is "save:STEP" (just after that step was saved in the journal), "call:METHOD" (the
+ * driver has responded, but the journal does not record that yet) or "remove" (when the journal
+ * is removed). There, the agent sends SIGKILL once to PID, or to itself. Apart from the wrapped
+ * functions below, it is the same agent as in decant-node.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -26,7 +26,7 @@ static struct {
     pid_t victim;
 } plan;
 
-static void strike(const char *what, const char *which)
+static void kill_at_point(const char *what, const char *which)
 {
     char point[64];
 
@@ -46,7 +46,7 @@ int __wrap_dc_journal_save(const char *dir, const struct dc_journal_record *r,
 {
     int rc = __real_dc_journal_save(dir, r, err);
 
-    strike("save:", dc_csi_step_name(r->attach_progress.step));
+    kill_at_point("save:", dc_csi_step_name(r->attach_progress.step));
     return rc;
 }
 
@@ -59,7 +59,7 @@ int __wrap_dc_journal_step(const char *dir, const struct dc_journal_record *reco
 {
     int rc = __real_dc_journal_step(dir, record, step, err);
 
-    strike("save:", dc_csi_step_name(step));
+    kill_at_point("save:", dc_csi_step_name(step));
     return rc;
 }
 
@@ -69,7 +69,7 @@ int __wrap_dc_journal_remove(const char *dir, const char *fill_id, struct dc_err
 {
     int rc = __real_dc_journal_remove(dir, fill_id, err);
 
-    strike("remove", "");
+    kill_at_point("remove", "");
     return rc;
 }
 
@@ -85,7 +85,7 @@ int __wrap_dc_csi_call(struct dc_csi_node *node, const char *method,
 {
     int rc = __real_dc_csi_call(node, method, req, patience_ms, ret_outcome, err);
 
-    strike("call:", method);
+    kill_at_point("call:", method);
     return rc;
 }
 
@@ -111,7 +111,7 @@ int main(int argc, char **argv)
     sigaddset(&signals, SIGTERM);
     (void)sigprocmask(SIG_BLOCK, &signals, NULL);
     (void)signal(SIGPIPE, SIG_IGN);
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* a test that fails leaves no process */
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* Exit with the test, even if that fails. */
     dc_rpc_init();
     if (dc_agent_start(&config, &agent, &err) != 0) {
         (void)fprintf(stderr, "dying-agent: %s\n", err.msg);

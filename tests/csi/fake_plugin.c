@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/fake_plugin.c - the test's end of another vendor's node plugin. */
+/* csi/fake_plugin.c - starts the fake CSI node plugin, and reads what it has recorded. */
 #include "fake_plugin.h"
 
 #include <assert.h>
@@ -28,7 +28,7 @@ static void path_of(const char *dir, const char *name, char ret[160])
     (void)snprintf(ret, 160, "%s/%s", dir, name);
 }
 
-static void nap(void)
+static void sleep_briefly(void)
 {
     const struct timespec t = {.tv_nsec = 5 * 1000 * 1000};
 
@@ -38,7 +38,7 @@ static void nap(void)
 static void wait_for(const char *path)
 {
     for (int i = 0; i < 60000 && access(path, F_OK) != 0; i++)
-        nap();
+        sleep_briefly();
     assert_int_equal(access(path, F_OK), 0);
 }
 
@@ -84,7 +84,7 @@ void fake_open(struct fake *f, const char *script)
     fake_run(f);
 }
 
-static void end(struct fake *f, int signal)
+static void stop_with_signal(struct fake *f, int signal)
 {
     int status;
 
@@ -95,7 +95,7 @@ static void end(struct fake *f, int signal)
 
 void fake_kill(struct fake *f)
 {
-    end(f, SIGKILL); /* its child goes with it */
+    stop_with_signal(f, SIGKILL); /* Its child process dies with it. */
 }
 
 const char *fake_calls(struct fake *f)
@@ -111,7 +111,7 @@ const char *fake_calls(struct fake *f)
     return f->calls;
 }
 
-static int refuse_ours(const char *path, const struct stat *st, int type, struct FTW *ftw)
+static int is_agent_path(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
     (void)st;
     (void)type;
@@ -133,10 +133,10 @@ void fake_assert_clean(const struct fake *f)
     path_of(f->state, "published", path);
     assert_int_not_equal(access(path, F_OK), 0);
     path_of(f->kubelet, "plugins", path);
-    assert_int_equal(nftw(path, refuse_ours, 16, FTW_PHYS), 0);
+    assert_int_equal(nftw(path, is_agent_path, 16, FTW_PHYS), 0);
 }
 
-static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
+static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
     (void)st;
     (void)type;
@@ -146,7 +146,7 @@ static int remove_one(const char *path, const struct stat *st, int type, struct 
 
 void fake_close(struct fake *f)
 {
-    end(f, SIGTERM);
+    stop_with_signal(f, SIGTERM);
     fake_assert_clean(f);
-    assert_int_equal(nftw(f->dir, remove_one, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT), 0);
+    assert_int_equal(nftw(f->dir, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT), 0);
 }

@@ -1,27 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/fake_plugin.h - another vendor's node plugin, in a process of its own, that does what a test
- * has written down for it.
+ * csi/fake_plugin.h - a fake CSI node plugin that runs in its own process and follows a test's
+ * script.
  *
- * STATE/script has a line for a call or a trait:
+ * Each line of STATE/script describes a call or a property:
  *
- *   name NAME        GetPluginInfo says this, not what kubelet's directory is named after
- *   traits no-stage  without STAGE_UNSTAGE_VOLUME
- *   device PATH      publishes this block device and not a directory
- *   probe starting...  as often it is not ready yet, with an "r" in STATE/calls
- *   stage WORD...    one answer a call, then "ok" for ever; also publish, unpublish, unstage:
- *     ok             do it, say so
- *     ABORTED, ...   do nothing, fail with that status
- *     nothing        do nothing, say that it was done
- *     wrong          publish a plain file and say that it was done
- *     slow           take half a second for it
- *     hang           give no answer as long as somebody waits for one
- *     die            end without an answer, as with kill -9; another process takes over
- *   with "did-" before it: do it first; "hang": do it when nobody waits any more.
+ *   name NAME          the name in GetPluginInfo, instead of that of the plugin's directory
+ *   traits no-stage    omit the capability STAGE_UNSTAGE_VOLUME
+ *   device PATH        publish this block device instead of a directory
+ *   probe starting...  report "not ready" once for each word, and add "r" to STATE/calls
+ *   stage WORD...      one word for each call, then "ok"; likewise publish, unpublish, unstage:
+ *     ok               do the work, and report success
+ *     ABORTED, ...     do nothing, and fail with that status
+ *     nothing          do nothing, but report success
+ *     wrong            publish a regular file, and report success
+ *     slow             take half a second
+ *     hang             do not respond while the caller waits
+ *     die              exit without a response; a new process takes over
+ *   With the prefix "did-", do the work first. "did-hang" does it after the caller gives up.
  *
- * STATE/calls gets a letter a call, when it comes: s, p, u, t (unstage); before it "!" when the
- * caller breaks a rule: a call out of order, no parent of the target, another volume's path. What
- * is staged and published is in STATE as well, so that the next process knows.
+ * The plugin appends a letter to STATE/calls when a call arrives: s (stage), p (publish), u
+ * (unpublish) or t (unstage). A "!" before it means that the caller broke a rule: the call is
+ * out of order, the target has no parent directory, or the path belongs to another volume.
+ * STATE also records what is staged and published, so that this survives a restart.
  */
 #pragma once
 #include <sys/types.h>
@@ -32,19 +33,19 @@
 
 struct fake {
     char dir[64], kubelet[96], state[96];
-    char calls[256]; /* of fake_calls() */
+    char calls[256]; /* The buffer that fake_calls() returns. */
     pid_t pid;
 };
 
-/* Directories, and the plugin with this script ("": none); it answers. */
+/* Creates the directories, and starts the plugin with this script, which may be empty. */
 void fake_open(struct fake *f, const char *script);
-/* Start it (again), and wait until it answers. */
+/* Starts or restarts the plugin, and waits until it responds. */
 void fake_run(struct fake *f);
-/* Kill -9 it. */
+/* Kills the plugin with SIGKILL. */
 void fake_kill(struct fake *f);
-/* Stop it; nothing may be left of a volume; remove all. */
+/* Stops the plugin, asserts that nothing of a volume remains, and removes the directories. */
 void fake_close(struct fake *f);
-/* What it was called so far; good until the next call. */
+/* Returns the letters of the calls so far. The result is valid until the next call. */
 const char *fake_calls(struct fake *f);
-/* Fails when there is a mount, a directory of ours, or anything staged. */
+/* Fails if a mount, a directory of the agent or a staged volume remains. */
 void fake_assert_clean(const struct fake *f);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/fake_plugin_main.c - another vendor's node plugin; fake_plugin.h says what it can do.
+ * csi/fake_plugin_main.c - the fake CSI node plugin. fake_plugin.h describes its script.
  *
  *   fake-plugin KUBELET-DIR STATE-DIR NAME
  */
@@ -28,11 +28,11 @@
 #define DIED 9
 #define WORD 64
 
-/* Of one process; only main and its handlers see it. */
+/* The state of one process, which only main() and the call handlers use. */
 struct plugin {
     const char *state, *name;
     pthread_mutex_t lock;
-    bool busy; /* with a call about the volume */
+    bool busy; /* A call for the volume is in progress. */
 };
 
 static void nap_ms(unsigned ms)
@@ -66,7 +66,7 @@ static void write_state(const struct plugin *p, const char *name, const char *te
         _exit(1);
 }
 
-/* The first line of it, or "". */
+/* Reads the first line of a state file, or "". */
 static void read_state(const struct plugin *p, const char *name, char *ret, int size)
 {
     FILE *f = open_state(p, name, "re");
@@ -79,7 +79,7 @@ static void read_state(const struct plugin *p, const char *name, char *ret, int 
     ret[strcspn(ret, "\n")] = '\0';
 }
 
-/* The nth word behind `what` in the script; false: there are not so many. */
+/* Finds the nth word after `what` in the script. Returns false if there are fewer words. */
 static bool script_word(const struct plugin *p, const char *what, unsigned n, char ret[WORD])
 {
     FILE *f = open_state(p, "script", "re");
@@ -110,7 +110,7 @@ static bool has_trait(const struct plugin *p, const char *trait)
     return false;
 }
 
-/* Calls of this letter so far. */
+/* Counts the calls so far that have this letter. */
 static unsigned count_calls(const struct plugin *p, char letter)
 {
     char calls[512];
@@ -122,17 +122,17 @@ static unsigned count_calls(const struct plugin *p, char letter)
     return n;
 }
 
-/* --- What calls do --- */
+/* --- The effects of calls --- */
 
 struct job {
     struct plugin *plugin;
     char letter;
-    const char *method;         /* in the script */
-    const char *path, *staging; /* of the call   */
+    const char *method;         /* The call's name in the script. */
+    const char *path, *staging; /* The paths in the request. */
     int (*act)(const struct job *job, struct dc_err *err);
 };
 
-/* The caller's fault: told in the calls, too. */
+/* Fails a call that breaks the CSI rules, and records that in STATE/calls. */
 static int out_of_order(const struct job *j, const char *why, struct dc_err *err)
 {
     write_state(j->plugin, "calls", "!", "ae");
@@ -209,7 +209,7 @@ static int act_unpublish(const struct job *j, struct dc_err *err)
     return 0;
 }
 
-/* --- As the script says --- */
+/* --- Following the script --- */
 
 static int fail_as(const char *status, struct dc_err *err)
 {
@@ -237,8 +237,8 @@ static int fail_as(const char *status, struct dc_err *err)
     _exit(1);
 }
 
-static int follow(const struct job *j, const char *word, struct dc_rpc_call *call,
-                  struct dc_err *err)
+static int follow_script(const struct job *j, const char *word, struct dc_rpc_call *call,
+                         struct dc_err *err)
 {
     bool did = strncmp(word, "did-", 4) == 0;
 
@@ -260,7 +260,7 @@ static int follow(const struct job *j, const char *word, struct dc_rpc_call *cal
     return fail_as(strcmp(word, "hang") == 0 ? "CANCELLED" : word, err);
 }
 
-/* One call at a time; a second one is ABORTED, as the CSI spec wants it. */
+/* Serves one call at a time. A concurrent call gets ABORTED, as the CSI specification says. */
 static int serve(const struct job *j, struct dc_rpc_call *call, struct dc_err *err)
 {
     struct plugin *p = j->plugin;
@@ -277,7 +277,7 @@ static int serve(const struct job *j, struct dc_rpc_call *call, struct dc_err *e
 
     if (!script_word(p, j->method, n, word))
         (void)snprintf(word, sizeof word, "ok");
-    int rc = follow(j, word, call, err);
+    int rc = follow_script(j, word, call, err);
     pthread_mutex_lock(&p->lock);
     p->busy = false;
     pthread_mutex_unlock(&p->lock);
@@ -411,7 +411,7 @@ static int run(struct plugin *p, const char *kubelet, const sigset_t *signals)
     return 0;
 }
 
-/* A child that has died by script is followed by another one. */
+/* Restarts the child process whenever the script has made it exit. */
 static int supervise(struct plugin *p, const char *kubelet, const sigset_t *signals)
 {
     int status;
@@ -451,6 +451,6 @@ int main(int argc, char **argv)
     sigaddset(&signals, SIGCHLD);
     (void)sigprocmask(SIG_BLOCK, &signals, NULL);
     (void)signal(SIGPIPE, SIG_IGN);
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* a test that fails leaves no process */
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* Exit with the test, even if that fails. */
     return supervise(&p, argv[1], &signals);
 }

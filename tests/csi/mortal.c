@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/mortal.c - linked into a decant-csi of the tests: it dies (kill -9) right before the nth
- * call that changes anything outside the process.
+ * csi/mortal.c - makes a test build of decant-csi kill itself just before the nth system call
+ * that changes anything outside the process.
  *
- * $MORTAL_FILE is shared with the test and holds one number, the calls that are left; below 0 it
- * never dies. Linked with --wrap, so that the product has none of this.
+ * $MORTAL_FILE is shared with the test, and contains the number of calls that remain. A
+ * negative number disables the kill. The calls are intercepted with --wrap, so the product
+ * contains none of this code.
  */
 #include <fcntl.h>
 #include <signal.h>
@@ -34,19 +35,19 @@ __attribute__((constructor)) static void find_counter(void)
         left = map;
 }
 
-static void step(void)
+static void count_down_to_kill(void)
 {
     if (left && atomic_load(left) >= 0 && atomic_fetch_sub(left, 1) == 0)
         (void)kill(getpid(), SIGKILL);
 }
 
-/* RESULT NAME(PARAMETERS), called with ARGUMENTS. */
+/* Defines the wrapper of RESULT NAME(PARAMETERS), which passes on ARGUMENTS. */
 #define WRAP(result, name, parameters, arguments) \
     result __real_##name parameters;              \
     result __wrap_##name parameters;              \
     result __wrap_##name parameters               \
     {                                             \
-        step();                                   \
+        count_down_to_kill();                     \
         return __real_##name arguments;           \
     }
 
@@ -81,7 +82,7 @@ int __real_ioctl(int fd, unsigned long what, void *arg);
 int __wrap_ioctl(int fd, unsigned long what, void *arg);
 int __wrap_ioctl(int fd, unsigned long what, void *arg)
 {
-    step();
+    count_down_to_kill();
     return __real_ioctl(fd, what, arg);
 }
 
@@ -90,7 +91,7 @@ int __wrap_openat(int dir, const char *path, int flags, mode_t mode);
 int __wrap_openat(int dir, const char *path, int flags, mode_t mode)
 {
     if (flags & O_CREAT)
-        step();
+        count_down_to_kill();
     return __real_openat(dir, path, flags, mode);
 }
 
@@ -99,6 +100,6 @@ int __wrap_open(const char *path, int flags, mode_t mode);
 int __wrap_open(const char *path, int flags, mode_t mode)
 {
     if (flags & O_CREAT)
-        step();
+        count_down_to_kill();
     return __real_open(path, flags, mode);
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * proto_facts.c - print what a compiled .proto says, one fact a line: OWNER, a tab, FACT. The
- * owner is the message, enum or service that the fact belongs to. Comments, options that do
- * not reach the wire and the order of things are no facts.
+ * proto_facts.c - prints the declarations of a compiled .proto file, one on each line: OWNER, a
+ * tab, and FACT. The owner is a message, enum or service. Comments, the order of declarations,
+ * and options that do not affect the wire format are ignored.
  *
  *     protoc -o x.desc x.proto && proto_facts x.desc PACKAGE | sort
  */
@@ -16,14 +16,14 @@
 #include "google/protobuf/descriptor.pb-c.h"
 
 #define DESC_MAX   (4u << 20)
-#define CSI_SECRET 1059 /* the field option's number */
+#define CSI_SECRET 1059 /* The number of the field option. */
 
 typedef Google__Protobuf__DescriptorProto Message;
 typedef Google__Protobuf__FieldDescriptorProto Field;
 typedef Google__Protobuf__EnumDescriptorProto Enum;
 typedef Google__Protobuf__ServiceDescriptorProto Service;
 
-/* The option's value on the wire is a varint after its key; protobuf-c keeps it as unknown. */
+/* protobuf-c keeps the option as an unknown field, whose value is a varint. */
 static bool is_secret(const Field *f)
 {
     if (!f->options)

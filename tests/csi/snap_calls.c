@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/snap_calls.c - the calls about snapshots and clones, and a disk for the driver's data. */
+/*
+ * csi/snap_calls.c - CSI calls for snapshots and clones, and a file system for the driver's
+ * data.
+ */
 #include "snap_calls.h"
 
 #include <setjmp.h>
@@ -14,18 +17,18 @@
 
 #include "lib/tool.h"
 
-static char *text(const char *s)
+static char *drop_const(const char *s)
 {
-    return (char *)(uintptr_t)s; /* only read */
+    return (char *)(uintptr_t)s; /* Protobuf fields are not const, but they are only read. */
 }
 
 static void kill_driver(struct driver *d)
 {
     assert_int_equal(kill(d->pid, SIGKILL), 0);
-    driver_dead(d);
+    driver_wait_killed(d);
 }
 
-/* "COMMAND PATH-IN-THE-DIRECTORY [PATH-IN-THE-DIRECTORY]" */
+/* Runs a command on one or two paths in the driver's directory. */
 static void run(const struct driver *d, const char *command, const char *one, const char *two)
 {
     char line[512];
@@ -56,14 +59,14 @@ void disk_close(struct driver *d)
     driver_start(d);
 }
 
-static int controller(struct driver *d, const char *method, const ProtobufCMessage *req,
-                      ProtobufCMessage **ret)
+static int call_controller(struct driver *d, const char *method, const ProtobufCMessage *req,
+                           ProtobufCMessage **ret)
 {
     return driver_call(d, &csi__v1__controller__descriptor, method, req, ret);
 }
 
-static int group(struct driver *d, const char *method, const ProtobufCMessage *req,
-                 ProtobufCMessage **ret)
+static int call_group_controller(struct driver *d, const char *method,
+                                 const ProtobufCMessage *req, ProtobufCMessage **ret)
 {
     return driver_call(d, &csi__v1__group_controller__descriptor, method, req, ret);
 }
@@ -73,9 +76,9 @@ int snap_create(struct driver *d, const char *name, const char *volume, char ret
     Csi__V1__CreateSnapshotRequest req = CSI__V1__CREATE_SNAPSHOT_REQUEST__INIT;
     ProtobufCMessage *reply = NULL;
 
-    req.name = text(name);
-    req.source_volume_id = text(volume);
-    int status = controller(d, "CreateSnapshot", &req.base, &reply);
+    req.name = drop_const(name);
+    req.source_volume_id = drop_const(volume);
+    int status = call_controller(d, "CreateSnapshot", &req.base, &reply);
     if (status != 0 || !reply)
         return status;
     const Csi__V1__Snapshot *s = ((Csi__V1__CreateSnapshotResponse *)reply)->snapshot;
@@ -91,8 +94,8 @@ int snap_delete(struct driver *d, const char *id)
 {
     Csi__V1__DeleteSnapshotRequest req = CSI__V1__DELETE_SNAPSHOT_REQUEST__INIT;
 
-    req.snapshot_id = text(id);
-    return controller(d, "DeleteSnapshot", &req.base, NULL);
+    req.snapshot_id = drop_const(id);
+    return call_controller(d, "DeleteSnapshot", &req.base, NULL);
 }
 
 int snap_list(struct driver *d, int max, const char *snapshot, const char *volume,
@@ -103,10 +106,10 @@ int snap_list(struct driver *d, int max, const char *snapshot, const char *volum
     size_t used = 0;
 
     req.max_entries = max;
-    req.snapshot_id = text(snapshot);
-    req.source_volume_id = text(volume);
+    req.snapshot_id = drop_const(snapshot);
+    req.source_volume_id = drop_const(volume);
     req.starting_token = token;
-    int status = controller(d, "ListSnapshots", &req.base, &reply);
+    int status = call_controller(d, "ListSnapshots", &req.base, &reply);
     if (status != 0 || !reply)
         return status;
     const Csi__V1__ListSnapshotsResponse *r = (const Csi__V1__ListSnapshotsResponse *)reply;
@@ -141,15 +144,15 @@ int clone_create(struct driver *d, const char *name, const char *source, uint64_
     cap.access_mode = &mode;
     cap.access_type_case = CSI__V1__VOLUME_CAPABILITY__ACCESS_TYPE_BLOCK;
     cap.block = &block;
-    req.name = text(name);
+    req.name = drop_const(name);
     req.volume_capabilities = caps;
     req.n_volume_capabilities = 1;
     if (strncmp(source, "vol", 3) == 0) {
-        volume.volume_id = text(source);
+        volume.volume_id = drop_const(source);
         from.type_case = CSI__V1__VOLUME_CONTENT_SOURCE__TYPE_VOLUME;
         from.volume = &volume;
     } else {
-        snapshot.snapshot_id = text(source);
+        snapshot.snapshot_id = drop_const(source);
         from.type_case = CSI__V1__VOLUME_CONTENT_SOURCE__TYPE_SNAPSHOT;
         from.snapshot = &snapshot;
     }
@@ -159,7 +162,7 @@ int clone_create(struct driver *d, const char *name, const char *source, uint64_
     range.limit_bytes = (int64_t)limit;
     if (required != 0 || limit != 0)
         req.capacity_range = &range;
-    int status = controller(d, "CreateVolume", &req.base, &reply);
+    int status = call_controller(d, "CreateVolume", &req.base, &reply);
     if (status != 0 || !reply)
         return status;
     const Csi__V1__Volume *v = ((Csi__V1__CreateVolumeResponse *)reply)->volume;
@@ -176,13 +179,13 @@ int group_create(struct driver *d, const char *name, const char *one, const char
 {
     Csi__V1__CreateVolumeGroupSnapshotRequest req =
         CSI__V1__CREATE_VOLUME_GROUP_SNAPSHOT_REQUEST__INIT;
-    char *volumes[] = {text(one), text(two)};
+    char *volumes[] = {drop_const(one), drop_const(two)};
     ProtobufCMessage *reply = NULL;
 
-    req.name = text(name);
+    req.name = drop_const(name);
     req.source_volume_ids = volumes;
     req.n_source_volume_ids = two ? 2 : 1;
-    int status = group(d, "CreateVolumeGroupSnapshot", &req.base, &reply);
+    int status = call_group_controller(d, "CreateVolumeGroupSnapshot", &req.base, &reply);
     if (status != 0 || !reply)
         return status;
     const Csi__V1__VolumeGroupSnapshot *g =
@@ -193,7 +196,7 @@ int group_create(struct driver *d, const char *name, const char *one, const char
         const Csi__V1__Snapshot *s = g->snapshots[i];
 
         assert_string_equal(s->group_snapshot_id, g->group_snapshot_id);
-        /* In the caller's order here, whatever the answer's is. */
+        /* Return the members in the caller's order, whatever order the response has. */
         size_t at = strcmp(s->source_volume_id, one) == 0 ? 0 : 1;
         (void)snprintf(ret_members[at], DRIVER_ID, "%s", s->snapshot_id);
     }
@@ -206,22 +209,22 @@ int group_delete(struct driver *d, const char *id, const char *one, const char *
 {
     Csi__V1__DeleteVolumeGroupSnapshotRequest req =
         CSI__V1__DELETE_VOLUME_GROUP_SNAPSHOT_REQUEST__INIT;
-    char *ids[] = {text(one), text(two)};
+    char *ids[] = {drop_const(one), drop_const(two)};
 
-    req.group_snapshot_id = text(id);
+    req.group_snapshot_id = drop_const(id);
     req.snapshot_ids = ids;
     req.n_snapshot_ids = two ? 2 : 1;
-    return group(d, "DeleteVolumeGroupSnapshot", &req.base, NULL);
+    return call_group_controller(d, "DeleteVolumeGroupSnapshot", &req.base, NULL);
 }
 
 int group_get(struct driver *d, const char *id, const char *one, const char *two)
 {
     Csi__V1__GetVolumeGroupSnapshotRequest req =
         CSI__V1__GET_VOLUME_GROUP_SNAPSHOT_REQUEST__INIT;
-    char *ids[] = {text(one), text(two)};
+    char *ids[] = {drop_const(one), drop_const(two)};
 
-    req.group_snapshot_id = text(id);
+    req.group_snapshot_id = drop_const(id);
     req.snapshot_ids = ids;
     req.n_snapshot_ids = two ? 2 : 1;
-    return group(d, "GetVolumeGroupSnapshot", &req.base, NULL);
+    return call_group_controller(d, "GetVolumeGroupSnapshot", &req.base, NULL);
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/test_driver_attach.c - the vendor client against the reference driver: what is written stays. */
+/*
+ * csi/test_driver_attach.c - data written through the agent's CSI client stays on the volume.
+ */
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <setjmp.h>
@@ -28,7 +30,7 @@ static void pattern(unsigned char *buf, unsigned seed)
         buf[i] = (unsigned char)((i * 2654435761u + seed) >> 7);
 }
 
-/* As a fill does: direct, exclusive, flushed. */
+/* Writes as the engine does: with direct I/O, exclusively, and with a flush. */
 static void write_device(const char *path, off_t off, unsigned seed)
 {
     unsigned char *buf = NULL;
@@ -101,10 +103,10 @@ static void detach(struct driver *d, const struct dc_csi_volume *v,
     dc_csi_node_free(node);
     assert_int_not_equal(access(paths->target, F_OK), 0);
     assert_int_not_equal(access(paths->staging, F_OK), 0);
-    assert_int_equal(driver_loops(d), 0);
+    assert_int_equal(driver_count_loops(d), 0);
 }
 
-static void test_block(void **state)
+static void block_volume_keeps_data_between_attachments(void **state)
 {
     struct dc_csi_volume v = {
         .driver = DRIVER, .pv_name = "pv-block", .block = true, .access_mode = "ReadWriteOnce"};
@@ -161,8 +163,8 @@ static void discard(const char *path, uint64_t off, uint64_t len)
     assert_int_equal(close(fd), 0);
 }
 
-/* Zeroing reads zero and is no work; discarding gives the disk its room back. */
-static void test_zeroing(void **state)
+/* Zeroed ranges read as zeros, and discarding frees disk space. */
+static void zeroes_ranges_and_frees_discarded_space(void **state)
 {
     struct dc_csi_volume v = {
         .driver = DRIVER, .pv_name = "pv-zero", .block = true, .access_mode = "ReadWriteMany"};
@@ -195,7 +197,7 @@ static void test_zeroing(void **state)
     driver_close(&d);
 }
 
-static void mounted(struct driver *d, const char *fs, uint64_t size)
+static void check_file_system(struct driver *d, const char *fs, uint64_t size)
 {
     struct dc_csi_volume v = {
         .driver = DRIVER, .pv_name = "pv-mount", .fs_type = fs, .access_mode = "ReadWriteOnce"};
@@ -224,18 +226,18 @@ static void mounted(struct driver *d, const char *fs, uint64_t size)
     assert_int_equal(driver_delete(d, id), 0);
 }
 
-static void test_mounted(void **state)
+static void file_systems_keep_data_between_attachments(void **state)
 {
     struct driver d;
 
     (void)state;
     driver_open(&d, "node-a");
-    mounted(&d, "ext4", SIZE);
-    mounted(&d, "xfs", 300 * DC_MIB);
+    check_file_system(&d, "ext4", SIZE);
+    check_file_system(&d, "xfs", 300 * DC_MIB);
     driver_close(&d);
 }
 
-/* Kill -9 while a volume is attached: its bytes, its device and the way down stay. */
+/* After a SIGKILL, an attached volume keeps its data and device, and can be detached. */
 static void crash_while_attached(const char *fs)
 {
     struct dc_csi_volume v = {.driver = DRIVER,
@@ -253,12 +255,12 @@ static void crash_while_attached(const char *fs)
     attach(&d, &v, "fill-1", &paths);
     if (v.block)
         write_device(paths.target, 0, 4);
-    assert_int_equal(driver_loops(&d), 1);
+    assert_int_equal(driver_count_loops(&d), 1);
     driver_crash(&d);
-    assert_int_equal(driver_loops(&d), 1);
+    assert_int_equal(driver_count_loops(&d), 1);
     assert_int_equal(driver_delete(&d, id), 9);
-    attach(&d, &v, "fill-1", &paths); /* the same again: nothing to do */
-    assert_int_equal(driver_loops(&d), 1);
+    attach(&d, &v, "fill-1", &paths); /* Attaching again changes nothing. */
+    assert_int_equal(driver_count_loops(&d), 1);
     if (v.block)
         read_back(paths.target, 0, 4);
     driver_crash(&d);
@@ -267,20 +269,20 @@ static void crash_while_attached(const char *fs)
     driver_close(&d);
 }
 
-static void test_crash_block(void **state)
+static void attached_block_volume_survives_a_crash(void **state)
 {
     (void)state;
     crash_while_attached(NULL);
 }
 
-static void test_crash_mounted(void **state)
+static void mounted_volume_survives_a_crash(void **state)
 {
     (void)state;
     crash_while_attached("ext4");
 }
 
-/* Two nodes on one machine: each finds its own devices among those of both. */
-static void test_two_drivers(void **state)
+/* Two drivers on one machine must not confuse their loop devices. */
+static void two_drivers_keep_their_devices_apart(void **state)
 {
     struct dc_csi_volume v = {
         .driver = DRIVER, .pv_name = "pv", .block = true, .access_mode = "ReadWriteOnce"};
@@ -302,7 +304,7 @@ static void test_two_drivers(void **state)
     read_back(pa.target, 0, 10);
     read_back(pb.target, 0, 20);
     detach(&a, &v, &pa);
-    assert_int_equal(driver_loops(&b), 1);
+    assert_int_equal(driver_count_loops(&b), 1);
     read_back(pb.target, 0, 20);
     detach(&b, &v, &pb);
     assert_int_equal(driver_delete(&a, ida), 0);
@@ -314,9 +316,12 @@ static void test_two_drivers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_block),         cmocka_unit_test(test_zeroing),
-        cmocka_unit_test(test_mounted),       cmocka_unit_test(test_crash_block),
-        cmocka_unit_test(test_crash_mounted), cmocka_unit_test(test_two_drivers),
+        cmocka_unit_test(block_volume_keeps_data_between_attachments),
+        cmocka_unit_test(zeroes_ranges_and_frees_discarded_space),
+        cmocka_unit_test(file_systems_keep_data_between_attachments),
+        cmocka_unit_test(attached_block_volume_survives_a_crash),
+        cmocka_unit_test(mounted_volume_survives_a_crash),
+        cmocka_unit_test(two_drivers_keep_their_devices_apart),
     };
 
     driver_require();

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/test_driver_attached.c - a driver that requires attachment, and ones of other ways. */
+/*
+ * csi/test_driver_attached.c - the driver with --attach-required and other optional behaviour.
+ */
 #include <fcntl.h>
 #include <pthread.h>
 #include <setjmp.h>
@@ -40,14 +42,14 @@ static const struct use mounted = {.fs = "ext4"};
 static const struct use mounted_ro = {.fs = "ext4", .readonly = true};
 static const struct use shared = {.block = true, .mode = MODE(MULTI_NODE_MULTI_WRITER)};
 
-struct bench {
+struct fixture {
     struct driver d;
     char id[DRIVER_ID], stage[128], target[128], other[128];
 };
 
-static void open_with(struct bench *b, const char *const *options)
+static void open_with(struct fixture *b, const char *const *options)
 {
-    *b = (struct bench){0};
+    *b = (struct fixture){0};
     for (size_t i = 0; options[i]; i++)
         b->d.options[i] = options[i];
     driver_open_as(&b->d, "node-a");
@@ -62,7 +64,7 @@ static int open_attached(void **state)
 {
     static const char *const options[] = {
         "--attach-required", "--other-node", "node-b", "--max-volumes", "2", NULL};
-    static struct bench b;
+    static struct fixture b;
 
     open_with(&b, options);
     *state = &b;
@@ -72,20 +74,20 @@ static int open_attached(void **state)
 static int open_unstaged(void **state)
 {
     static const char *const options[] = {"--no-stage", NULL};
-    static struct bench b;
+    static struct fixture b;
 
     open_with(&b, options);
     *state = &b;
     return 0;
 }
 
-static int bench_close(void **state)
+static int fixture_close(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     bool stages = strcmp(b->d.options[0], "--no-stage") != 0;
     bool attaches = strcmp(b->d.options[0], "--attach-required") == 0;
 
-    /* All are tried, so that a failed test leaves no mount behind. */
+    /* Try every step, so that a failed test leaves no mount behind. */
     int bad = driver_unpublish(&b->d, b->id, b->target);
     bad |= driver_unpublish(&b->d, b->id, b->other);
     bad |= stages ? driver_unstage(&b->d, b->id, b->stage) : 0;
@@ -95,9 +97,9 @@ static int bench_close(void **state)
     return bad;
 }
 
-static void test_staging_wants_a_token(void **state)
+static void staging_requires_the_current_publish_context(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     char old[sizeof b->d.token];
 
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, block), INVALID);
@@ -108,7 +110,7 @@ static void test_staging_wants_a_token(void **state)
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->target, block), OK);
     memcpy(old, b->d.token, sizeof old);
 
-    /* Attached, used and in use: neither to be detached nor deleted. */
+    /* A volume that is in use can be neither detached nor deleted. */
     assert_int_equal(driver_detach(&b->d, b->id, "node-a"), PRECONDITION);
     assert_int_equal(driver_detach(&b->d, b->id, ""), PRECONDITION);
     assert_int_equal(driver_unpublish(&b->d, b->id, b->target), OK);
@@ -116,7 +118,7 @@ static void test_staging_wants_a_token(void **state)
     assert_int_equal(driver_delete(&b->d, b->id), PRECONDITION);
     assert_non_null(strstr(b->d.why, "attached to node node-a"));
 
-    /* The token of an attachment that has ended is worth nothing. */
+    /* The publish context of an earlier attachment is rejected. */
     assert_int_equal(driver_detach(&b->d, b->id, "node-a"), OK);
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, block), PRECONDITION);
     assert_int_equal(driver_attach(&b->d, b->id, "node-a", block), OK);
@@ -125,16 +127,16 @@ static void test_staging_wants_a_token(void **state)
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, block), PRECONDITION);
 }
 
-static void test_attaching_again(void **state)
+static void attaching_is_idempotent_across_restarts(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     char token[sizeof b->d.token];
 
     assert_int_equal(driver_attach(&b->d, b->id, "node-a", block), OK);
     memcpy(token, b->d.token, sizeof token);
     assert_int_equal(driver_attach(&b->d, b->id, "node-a", block), OK);
     assert_string_equal(b->d.token, token);
-    driver_crash(&b->d); /* attachments outlive the driver */
+    driver_crash(&b->d); /* Attachments survive a restart. */
     assert_int_equal(driver_attach(&b->d, b->id, "node-a", block), OK);
     assert_string_equal(b->d.token, token);
     assert_int_equal(driver_attach(&b->d, b->id, "node-a", readonly), EXISTS);
@@ -144,18 +146,18 @@ static void test_attaching_again(void **state)
     assert_int_equal(driver_attach(&b->d, b->id, "", block), INVALID);
 }
 
-static void test_two_nodes(void **state)
+static void only_shared_volumes_attach_to_two_nodes(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     char nodes[256];
 
     assert_int_equal(driver_attach(&b->d, b->id, "node-b", block), OK);
     assert_int_equal(driver_attach(&b->d, b->id, "node-a", block), PRECONDITION);
     assert_non_null(strstr(b->d.why, "node-b"));
     assert_int_equal(driver_attach(&b->d, b->id, "node-a", shared), PRECONDITION);
-    /* Bytes are here, the attachment is not. */
+    /* The data is on this node, but the volume is attached to another. */
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, block), PRECONDITION);
-    assert_int_equal(driver_detach(&b->d, b->id, "node-a"), OK); /* is not there */
+    assert_int_equal(driver_detach(&b->d, b->id, "node-a"), OK); /* It is not attached there. */
     assert_int_equal(driver_get(&b->d, b->id, nodes), OK);
     assert_string_equal(nodes, "node-b ");
 
@@ -171,9 +173,9 @@ static void test_two_nodes(void **state)
     assert_int_equal(driver_detach(&b->d, "vol-0", "node-a"), OK);
 }
 
-static void test_room_on_a_node(void **state)
+static void limits_the_volumes_attached_to_a_node(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     char second[DRIVER_ID], third[DRIVER_ID];
 
     assert_int_equal(driver_create(&b->d, "second", SIZE, second), OK);
@@ -189,9 +191,9 @@ static void test_room_on_a_node(void **state)
     assert_int_equal(driver_delete(&b->d, third), OK);
 }
 
-static void test_attached_for_reading(void **state)
+static void read_only_attachment_prevents_writes(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     struct statvfs vfs;
 
     assert_int_equal(driver_attach(&b->d, b->id, "node-a", readonly), OK);
@@ -205,10 +207,10 @@ static void test_attached_for_reading(void **state)
     assert_int_equal(driver_unstage(&b->d, b->id, b->stage), OK);
     assert_int_equal(driver_detach(&b->d, b->id, "node-a"), OK);
 
-    /* There is nothing to mount yet, and nothing may be made. */
+    /* The volume has no file system yet, and a read-only attachment forbids creating one. */
     assert_int_equal(driver_attach(&b->d, b->id, "node-a", mounted_ro), OK);
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, mounted), PRECONDITION);
-    assert_int_equal(driver_loops(&b->d), 0);
+    assert_int_equal(driver_count_loops(&b->d), 0);
     assert_int_equal(driver_detach(&b->d, b->id, "node-a"), OK);
     assert_int_equal(driver_attach(&b->d, b->id, "node-a", mounted), OK);
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, mounted), OK);
@@ -225,17 +227,17 @@ static void test_attached_for_reading(void **state)
 
 /* --- A driver without STAGE_UNSTAGE_VOLUME --- */
 
-static void test_publish_alone(void **state)
+static void publishes_without_staging(void **state)
 {
     const struct use many = {.fs = "ext4", .mode = MODE(SINGLE_NODE_MULTI_WRITER)};
     const struct use many_ro = {
         .fs = "ext4", .readonly = true, .mode = MODE(SINGLE_NODE_MULTI_WRITER)};
-    struct bench *b = *state;
+    struct fixture *b = *state;
     struct statvfs vfs;
 
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, mounted), UNIMPLEMENTED);
     assert_int_equal(driver_unstage(&b->d, b->id, b->stage), UNIMPLEMENTED);
-    /* Kubelet sends a staging path for block volumes all the same. */
+    /* The kubelet still sends a staging path for Block volumes. */
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->target, many), OK);
     assert_int_equal(driver_publish(&b->d, b->id, "", b->target, many), OK);
     assert_int_equal(driver_publish(&b->d, b->id, "", b->other, block), PRECONDITION);
@@ -243,27 +245,27 @@ static void test_publish_alone(void **state)
     assert_int_equal(driver_publish(&b->d, b->id, "", b->other, many_ro), OK);
     assert_int_equal(statvfs(b->other, &vfs), 0);
     assert_true(vfs.f_flag & ST_RDONLY);
-    assert_int_equal(driver_loops(&b->d), 1);
+    assert_int_equal(driver_count_loops(&b->d), 1);
     assert_int_equal(driver_delete(&b->d, b->id), PRECONDITION);
     driver_crash(&b->d);
     assert_int_equal(driver_unpublish(&b->d, b->id, b->target), OK);
-    assert_int_equal(driver_loops(&b->d), 1);
+    assert_int_equal(driver_count_loops(&b->d), 1);
     assert_int_equal(driver_unpublish(&b->d, b->id, b->other), OK);
-    assert_int_equal(driver_loops(&b->d), 0);
+    assert_int_equal(driver_count_loops(&b->d), 0);
 
-    /* What a failed publish has staged goes with it. */
+    /* A failed publish undoes its own staging. */
     assert_int_equal(driver_publish(&b->d, b->id, "", driver_path(&b->d, "no/parent"), block),
                      PRECONDITION);
-    assert_int_equal(driver_loops(&b->d), 0);
+    assert_int_equal(driver_count_loops(&b->d), 0);
     assert_int_equal(driver_publish(&b->d, b->id, "", b->target, block), OK);
 }
 
-/* --- Smaller ways --- */
+/* --- Other options --- */
 
-static void test_no_block(void **state)
+static void no_block_option_refuses_block_volumes(void **state)
 {
     static const char *const options[] = {"--no-block", NULL};
-    struct bench b = {0};
+    struct fixture b = {0};
     char id[DRIVER_ID];
 
     (void)state;
@@ -275,7 +277,7 @@ static void test_no_block(void **state)
 }
 
 struct slow {
-    struct bench *b;
+    struct fixture *b;
     _Atomic bool enough;
     int status;
 };
@@ -286,15 +288,15 @@ static void *stage_slowly(void *arg)
 
     do
         s->status = driver_stage(&s->b->d, s->b->id, s->b->stage, block);
-    while (s->status == ABORTED /* the other one was first */ || !s->enough);
+    while (s->status == ABORTED /* The other call came first. */ || !s->enough);
     return NULL;
 }
 
-/* A call that takes long has its volume to itself, and no other one. */
-static void test_delay(void **state)
+/* A slow call locks its own volume, but no others. */
+static void slow_call_locks_only_its_volume(void **state)
 {
     static const char *const options[] = {"--delay", "300", NULL};
-    struct bench b;
+    struct fixture b;
     struct slow s = {.b = &b};
     pthread_t thread;
     char second[DRIVER_ID];
@@ -319,19 +321,20 @@ static void test_delay(void **state)
     driver_close(&b.d);
 }
 
-#define ATTACHED(name) cmocka_unit_test_setup_teardown(name, open_attached, bench_close)
+#define ATTACHED(name) cmocka_unit_test_setup_teardown(name, open_attached, fixture_close)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ATTACHED(test_staging_wants_a_token),
-        ATTACHED(test_attaching_again),
-        ATTACHED(test_two_nodes),
-        ATTACHED(test_room_on_a_node),
-        ATTACHED(test_attached_for_reading),
-        cmocka_unit_test_setup_teardown(test_publish_alone, open_unstaged, bench_close),
-        cmocka_unit_test(test_no_block),
-        cmocka_unit_test(test_delay),
+        ATTACHED(staging_requires_the_current_publish_context),
+        ATTACHED(attaching_is_idempotent_across_restarts),
+        ATTACHED(only_shared_volumes_attach_to_two_nodes),
+        ATTACHED(limits_the_volumes_attached_to_a_node),
+        ATTACHED(read_only_attachment_prevents_writes),
+        cmocka_unit_test_setup_teardown(publishes_without_staging, open_unstaged,
+                                        fixture_close),
+        cmocka_unit_test(no_block_option_refuses_block_volumes),
+        cmocka_unit_test(slow_call_locks_only_its_volume),
     };
 
     driver_require();

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/test_driver_grow.c - volumes that grow under their users; a disk that is full or gone. */
+/*
+ * csi/test_driver_grow.c - expanding volumes that are in use, and a full or missing data disk.
+ */
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <linux/fs.h>
@@ -42,14 +44,14 @@ enum {
 
 static const struct use block = {.block = true};
 
-struct bench {
+struct fixture {
     struct driver d;
     char id[DRIVER_ID], stage[128], target[128], other[128];
 };
 
-static void bench_open(struct bench *b, uint64_t size)
+static void fixture_open(struct fixture *b, uint64_t size)
 {
-    *b = (struct bench){0};
+    *b = (struct fixture){0};
     driver_open_as(&b->d, "node-a");
     assert_int_equal(driver_create(&b->d, "volume", size, b->id), OK);
     (void)snprintf(b->stage, sizeof b->stage, "%s/stage", b->d.dir);
@@ -58,7 +60,7 @@ static void bench_open(struct bench *b, uint64_t size)
     assert_int_equal(mkdir(b->stage, 0750), 0);
 }
 
-static void bench_close(struct bench *b)
+static void fixture_close(struct fixture *b)
 {
     assert_int_equal(driver_unpublish(&b->d, b->id, b->target), OK);
     assert_int_equal(driver_unpublish(&b->d, b->id, b->other), OK);
@@ -67,7 +69,7 @@ static void bench_close(struct bench *b)
     driver_close(&b->d);
 }
 
-static void use(struct bench *b, struct use how)
+static void stage_and_publish(struct fixture *b, struct use how)
 {
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, how), OK);
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->target, how), OK);
@@ -92,13 +94,13 @@ static uint64_t fs_bytes(const char *path)
     return (uint64_t)vfs.f_blocks * vfs.f_frsize;
 }
 
-static void test_sizes(void **state)
+static void validates_the_requested_size(void **state)
 {
-    struct bench b;
+    struct fixture b;
     uint64_t got = 0;
 
     (void)state;
-    bench_open(&b, SMALL);
+    fixture_open(&b, SMALL);
     assert_int_equal(driver_expand(&b.d, "", SMALL, 0, &got), INVALID);
     assert_int_equal(driver_expand(&b.d, "vol-1", SMALL, 0, &got), NOT_FOUND);
     assert_int_equal(driver_expand(&b.d, b.id, 0, 0, &got), INVALID);
@@ -107,30 +109,31 @@ static void test_sizes(void **state)
     assert_non_null(strstr(b.d.why, "cannot shrink"));
     assert_int_equal(driver_expand(&b.d, b.id, INT64_MAX, 0, &got), OUT_OF_RANGE);
     assert_int_equal(driver_expand(&b.d, b.id, SMALL - 1, 0, &got), OK);
-    assert_int_equal(got, SMALL); /* large enough already */
+    assert_int_equal(got, SMALL); /* It is already large enough. */
     assert_int_equal(driver_expand(&b.d, b.id, SMALL + 1, SMALL + 1, &got), OK);
-    assert_int_equal(got, SMALL + 1); /* exactly, in an image of whole sectors */
+    /* The exact size, although the image has whole sectors. */
+    assert_int_equal(got, SMALL + 1);
     assert_int_equal(driver_expand(&b.d, b.id, SMALL + 1, SMALL + 1, &got), OK);
     assert_int_equal(got, SMALL + 1);
-    use(&b, block);
+    stage_and_publish(&b, block);
     assert_int_equal(device_bytes(b.target), SMALL + 512);
-    bench_close(&b);
+    fixture_close(&b);
 }
 
-static void test_block(void **state)
+static void expands_a_block_volume_that_is_open(void **state)
 {
     const struct use shared = {
         .block = true,
         .mode = CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__MULTI_NODE_MULTI_WRITER};
     struct use reader = shared;
-    struct bench b;
+    struct fixture b;
     uint64_t got = 0;
     char word[8] = "";
 
     (void)state;
     reader.readonly = true;
-    bench_open(&b, SMALL);
-    use(&b, shared);
+    fixture_open(&b, SMALL);
+    stage_and_publish(&b, shared);
     assert_int_equal(driver_publish(&b.d, b.id, b.stage, b.other, reader), OK);
     int fd = open(b.target, O_RDWR | O_CLOEXEC);
     assert_true(fd >= 0);
@@ -138,15 +141,17 @@ static void test_block(void **state)
 
     assert_int_equal(driver_expand_at(&b.d, b.id, b.target, MORE, &got), OUT_OF_RANGE);
     assert_int_equal(driver_expand(&b.d, b.id, MORE, 0, &got), OK);
-    assert_int_equal(device_bytes(b.target), SMALL); /* a file does not tell its device */
+    /* The loop device has not grown with its file. */
+    assert_int_equal(device_bytes(b.target), SMALL);
     assert_int_equal(driver_expand_at(&b.d, b.id, b.d.dir, MORE, &got), NOT_FOUND);
     assert_int_equal(driver_expand_at(&b.d, b.id, "", MORE, &got), INVALID);
     assert_int_equal(driver_expand_at(&b.d, b.id, b.target, 0, &got), OK);
     assert_int_equal(got, MORE);
     assert_int_equal(device_bytes(b.target), MORE);
-    assert_int_equal(device_bytes(b.other), MORE); /* the read-only one as well */
+    assert_int_equal(device_bytes(b.other), MORE); /* The read-only device grows too. */
     assert_int_equal(driver_expand_at(&b.d, b.id, b.stage, MORE, &got), OK);
-    assert_int_equal(pwrite(fd, "behind", 6, MORE - 6), 6); /* by a user who never let go */
+    /* The descriptor was opened before the expansion. */
+    assert_int_equal(pwrite(fd, "behind", 6, MORE - 6), 6);
     assert_int_equal(fsync(fd), 0);
     assert_int_equal(close(fd), 0);
 
@@ -157,37 +162,37 @@ static void test_block(void **state)
     assert_int_equal(pread(fd, word, 6, MORE - 6), 6);
     assert_string_equal(word, "behind");
     assert_int_equal(close(fd), 0);
-    bench_close(&b);
+    fixture_close(&b);
 }
 
-static void test_xfs(void **state)
+static void expands_xfs_through_a_read_only_target(void **state)
 {
     struct use reader = {.fs = "xfs", .readonly = true};
-    struct bench b;
+    struct fixture b;
     uint64_t got = 0;
 
     (void)state;
-    bench_open(&b, SIZE);
-    use(&b, reader);
+    fixture_open(&b, SIZE);
+    stage_and_publish(&b, reader);
     uint64_t before = fs_bytes(b.target);
     assert_int_equal(driver_expand(&b.d, b.id, MORE, 0, &got), OK);
-    /* The target is read-only, the file system is not. */
+    /* The target is read-only, but the staged file system is writable. */
     assert_int_equal(driver_expand_at(&b.d, b.id, b.target, MORE, &got), OK);
     assert_true(fs_bytes(b.target) >= before + (MORE - SIZE) * 9 / 10);
     assert_int_equal(driver_expand_at(&b.d, b.id, b.target, MORE, &got), OK);
-    bench_close(&b);
+    fixture_close(&b);
 }
 
-/* Where even root may not, the text says what is missing, and nothing is lost. */
-static void test_ext4(void **state)
+/* Without CAP_SYS_RESOURCE, the error says what is missing, and no data is lost. */
+static void expands_ext4_or_reports_the_missing_capability(void **state)
 {
     bool may = prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE, 0, 0, 0) == 1;
-    struct bench b;
+    struct fixture b;
     uint64_t got = 0;
 
     (void)state;
-    bench_open(&b, SMALL);
-    use(&b, (struct use){.fs = "ext4"});
+    fixture_open(&b, SMALL);
+    stage_and_publish(&b, (struct use){.fs = "ext4"});
     uint64_t before = fs_bytes(b.target);
     assert_int_equal(driver_expand(&b.d, b.id, MORE, 0, &got), OK);
     int status = driver_expand_at(&b.d, b.id, b.target, MORE, &got);
@@ -200,40 +205,40 @@ static void test_ext4(void **state)
         assert_non_null(strstr(b.d.why, "CAP_SYS_RESOURCE"));
         assert_int_equal(fs_bytes(b.target), before);
     }
-    bench_close(&b);
+    fixture_close(&b);
 }
 
-static void test_mounted_readonly(void **state)
+static void refuses_to_expand_a_read_only_file_system(void **state)
 {
     const struct use readonly = {.fs = "xfs", .flag = "ro"};
-    struct bench b;
+    struct fixture b;
     uint64_t got = 0;
 
     (void)state;
-    bench_open(&b, SIZE);
-    use(&b, readonly);
+    fixture_open(&b, SIZE);
+    stage_and_publish(&b, readonly);
     assert_int_equal(driver_expand(&b.d, b.id, MORE, 0, &got), OK);
     assert_int_equal(driver_expand_at(&b.d, b.id, b.target, MORE, &got), PRECONDITION);
     assert_non_null(strstr(b.d.why, "read-only"));
-    bench_close(&b);
+    fixture_close(&b);
 }
 
-/* A crash between image and record: the image is longer than it should be. */
-static void test_crash_between(void **state)
+/* A crash after growing the image, but before saving the record, leaves the image too long. */
+static void restart_undoes_an_interrupted_expansion(void **state)
 {
-    struct bench b;
+    struct fixture b;
     char image[256];
     struct stat st;
 
     (void)state;
-    bench_open(&b, SMALL);
+    fixture_open(&b, SMALL);
     (void)snprintf(image, sizeof image, "%s/volumes/%s/image", b.d.data, b.id);
     assert_int_equal(truncate(image, MORE), 0);
     driver_crash(&b.d);
     assert_int_equal(stat(image, &st), 0);
     assert_int_equal(st.st_size, SMALL);
 
-    /* Never over data, wherever that comes from. */
+    /* The driver never truncates data, wherever it came from. */
     int fd = open(image, O_WRONLY | O_CLOEXEC);
     assert_int_equal(pwrite(fd, "x", 1, MORE), 1);
     assert_int_equal(close(fd), 0);
@@ -241,20 +246,20 @@ static void test_crash_between(void **state)
     assert_int_equal(stat(image, &st), 0);
     assert_int_equal(st.st_size, MORE + 1);
     assert_int_equal(truncate(image, SMALL), 0);
-    bench_close(&b);
+    fixture_close(&b);
 }
 
-/* --- The disk below --- */
+/* --- The data disk --- */
 
-/* The driver's data directory is a disk of its own, of that many MiB. */
-static void open_on_disk(struct bench *b, int mib)
+/* Puts the driver's data directory on a separate file system of this many MiB. */
+static void open_on_disk(struct fixture *b, int mib)
 {
     char options[32];
 
-    *b = (struct bench){0};
+    *b = (struct fixture){0};
     driver_open_as(&b->d, "node-a");
     assert_int_equal(kill(b->d.pid, SIGKILL), 0);
-    driver_dead(&b->d);
+    driver_wait_killed(&b->d);
     (void)snprintf(options, sizeof options, "size=%dm", mib);
     assert_int_equal(mount("tmpfs", b->d.data, "tmpfs", 0, options), 0);
     driver_start(&b->d);
@@ -265,11 +270,11 @@ static void open_on_disk(struct bench *b, int mib)
     assert_int_equal(mkdir(b->stage, 0750), 0);
 }
 
-static void close_on_disk(struct bench *b)
+static void close_on_disk(struct fixture *b)
 {
-    assert_int_equal(driver_loops(&b->d), 0);
+    assert_int_equal(driver_count_loops(&b->d), 0);
     assert_int_equal(kill(b->d.pid, SIGKILL), 0);
-    driver_dead(&b->d);
+    driver_wait_killed(&b->d);
     assert_int_equal(umount2(b->d.data, MNT_DETACH), 0);
     driver_start(&b->d);
     driver_close(&b->d);
@@ -287,18 +292,18 @@ static void fill_disk(const char *file)
     assert_int_equal(close(fd), 0);
 }
 
-static void test_full_disk(void **state)
+static void full_disk_fails_requests_but_allows_cleanup(void **state)
 {
     const struct use shared = {
         .block = true,
         .mode = CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__MULTI_NODE_MULTI_WRITER};
     char file[160], id[DRIVER_ID];
-    struct bench b;
+    struct fixture b;
     uint64_t got = 0;
 
     (void)state;
     open_on_disk(&b, 40);
-    use(&b, shared);
+    stage_and_publish(&b, shared);
     (void)snprintf(file, sizeof file, "%s/filler", b.d.data);
     fill_disk(file);
     assert_int_equal(driver_create(&b.d, "second", SMALL, id), EXHAUSTED);
@@ -308,19 +313,19 @@ static void test_full_disk(void **state)
     assert_int_equal(driver_publish(&b.d, b.id, b.stage, b.other, shared), EXHAUSTED);
     assert_int_not_equal(access(b.other, F_OK), 0);
 
-    /* The way down needs no room. */
+    /* Unpublishing and unstaging need no free space. */
     assert_int_equal(driver_unpublish(&b.d, b.id, b.target), OK);
     assert_int_equal(driver_unstage(&b.d, b.id, b.stage), OK);
-    fill_disk(file); /* the record that went has made room */
+    fill_disk(file); /* Removing a record has freed some space. */
     assert_int_equal(driver_stage(&b.d, b.id, b.stage, shared), EXHAUSTED);
-    assert_int_equal(driver_loops(&b.d), 0);
+    assert_int_equal(driver_count_loops(&b.d), 0);
     assert_int_equal(driver_delete(&b.d, b.id), OK);
     close_on_disk(&b);
 }
 
-static void test_lost_directory(void **state)
+static void unmounted_data_disk_makes_calls_unavailable(void **state)
 {
-    struct bench b;
+    struct fixture b;
     uint64_t got = 0;
     char id[DRIVER_ID];
 
@@ -335,7 +340,7 @@ static void test_lost_directory(void **state)
     assert_int_equal(driver_create(&b.d, "second", SMALL, id), UNAVAILABLE);
     assert_int_equal(driver_delete(&b.d, b.id), UNAVAILABLE);
     assert_int_equal(kill(b.d.pid, SIGKILL), 0);
-    driver_dead(&b.d);
+    driver_wait_killed(&b.d);
     driver_start(&b.d);
     driver_close(&b.d);
 }
@@ -343,14 +348,14 @@ static void test_lost_directory(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_sizes),
-        cmocka_unit_test(test_block),
-        cmocka_unit_test(test_xfs),
-        cmocka_unit_test(test_ext4),
-        cmocka_unit_test(test_mounted_readonly),
-        cmocka_unit_test(test_crash_between),
-        cmocka_unit_test(test_full_disk),
-        cmocka_unit_test(test_lost_directory),
+        cmocka_unit_test(validates_the_requested_size),
+        cmocka_unit_test(expands_a_block_volume_that_is_open),
+        cmocka_unit_test(expands_xfs_through_a_read_only_target),
+        cmocka_unit_test(expands_ext4_or_reports_the_missing_capability),
+        cmocka_unit_test(refuses_to_expand_a_read_only_file_system),
+        cmocka_unit_test(restart_undoes_an_interrupted_expansion),
+        cmocka_unit_test(full_disk_fails_requests_but_allows_cleanup),
+        cmocka_unit_test(unmounted_data_disk_makes_calls_unavailable),
     };
 
     driver_require();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/test_driver_health.c - what the driver says of a volume that something is wrong with. */
+/* csi/test_driver_health.c - volume conditions, listing, capacity and kubelet registration. */
 #include <fcntl.h>
 #include <linux/loop.h>
 #include <setjmp.h>
@@ -31,14 +31,14 @@ enum { OK = 0, INVALID = 3, NOT_FOUND = 5, PRECONDITION = 9, ABORTED = 10, DATA_
 static const struct use block = {.block = true};
 static const struct use ext4 = {.fs = "ext4"};
 
-struct bench {
+struct fixture {
     struct driver d;
     char id[DRIVER_ID], stage[128], target[128], image[256];
 };
 
-static void bench_open(struct bench *b, uint64_t size)
+static void fixture_open(struct fixture *b, uint64_t size)
 {
-    *b = (struct bench){0};
+    *b = (struct fixture){0};
     driver_open_as(&b->d, "node-a");
     assert_int_equal(driver_create(&b->d, "volume", size, b->id), OK);
     (void)snprintf(b->stage, sizeof b->stage, "%s/stage", b->d.dir);
@@ -47,7 +47,7 @@ static void bench_open(struct bench *b, uint64_t size)
     assert_int_equal(mkdir(b->stage, 0750), 0);
 }
 
-static void bench_close(struct bench *b)
+static void fixture_close(struct fixture *b)
 {
     assert_int_equal(driver_unpublish(&b->d, b->id, b->target), OK);
     assert_int_equal(driver_unstage(&b->d, b->id, b->stage), OK);
@@ -55,14 +55,14 @@ static void bench_close(struct bench *b)
     driver_close(&b->d);
 }
 
-static void use(struct bench *b, struct use how)
+static void stage_and_publish(struct fixture *b, struct use how)
 {
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, how), OK);
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->target, how), OK);
 }
 
-/* Controller and node say the same: NULL for healthy. */
-static void condition_is(struct bench *b, const char *words)
+/* Asserts that the controller and the node report this condition. NULL means healthy. */
+static void assert_condition(struct fixture *b, const char *words)
 {
     char nodes[256];
     int status;
@@ -77,73 +77,74 @@ static void condition_is(struct bench *b, const char *words)
     assert_int_equal(b->d.abnormal, words != NULL);
 }
 
-static void test_healthy(void **state)
+static void reports_healthy_volumes(void **state)
 {
-    struct bench b;
+    struct fixture b;
     int status;
 
     (void)state;
-    bench_open(&b, SIZE);
-    use(&b, ext4);
-    condition_is(&b, NULL);
+    fixture_open(&b, SIZE);
+    stage_and_publish(&b, ext4);
+    assert_condition(&b, NULL);
     assert_true(driver_stats(&b.d, b.id, b.stage, &status) > 0);
     assert_int_equal(driver_unpublish(&b.d, b.id, b.target), OK);
     (void)driver_stats(&b.d, b.id, b.target, &status);
     assert_int_equal(status, NOT_FOUND);
     assert_int_equal(driver_unstage(&b.d, b.id, b.stage), OK);
 
-    use(&b, block); /* what is staged has nothing mounted */
+    stage_and_publish(&b, block); /* A staged Block volume has no mount. */
     assert_int_equal(driver_stats(&b.d, b.id, b.stage, &status), SIZE);
-    condition_is(&b, NULL);
+    assert_condition(&b, NULL);
     assert_int_equal(driver_unpublish(&b.d, b.id, b.target), OK);
     assert_int_equal(driver_unstage(&b.d, b.id, b.stage), OK);
 
-    use(&b, (struct use){.fs = "ext4", .flag = "ro"}); /* read-only as asked for */
-    condition_is(&b, NULL);
-    bench_close(&b);
+    stage_and_publish(
+        &b, (struct use){.fs = "ext4", .flag = "ro"}); /* Read-only on request is healthy. */
+    assert_condition(&b, NULL);
+    fixture_close(&b);
 }
 
-static void test_image_cut_short(void **state)
+static void reports_a_truncated_image(void **state)
 {
-    struct bench b;
+    struct fixture b;
 
     (void)state;
-    bench_open(&b, SIZE);
-    use(&b, block);
+    fixture_open(&b, SIZE);
+    stage_and_publish(&b, block);
     assert_int_equal(truncate(b.image, SIZE / 2), 0);
-    condition_is(&b, "cut short");
+    assert_condition(&b, "cut short");
     assert_int_equal(driver_unpublish(&b.d, b.id, b.target), OK);
     assert_int_equal(driver_unstage(&b.d, b.id, b.stage), OK);
     assert_int_equal(driver_stage(&b.d, b.id, b.stage, block), DATA_LOSS);
-    assert_int_equal(driver_loops(&b.d), 0);
+    assert_int_equal(driver_count_loops(&b.d), 0);
     assert_int_equal(truncate(b.image, SIZE), 0);
     assert_int_equal(driver_stage(&b.d, b.id, b.stage, block), OK);
-    bench_close(&b);
+    fixture_close(&b);
 }
 
-/* Even then it can be taken down and deleted. */
-static void image_missing(struct use how)
+/* A volume without its image can still be unstaged and deleted. */
+static void check_missing_image(struct use how)
 {
-    struct bench b;
+    struct fixture b;
     int status;
 
-    bench_open(&b, SIZE);
-    use(&b, how);
+    fixture_open(&b, SIZE);
+    stage_and_publish(&b, how);
     assert_int_equal(unlink(b.image), 0);
-    condition_is(&b, "missing");
+    assert_condition(&b, "missing");
     if (how.block)
         assert_int_equal(driver_stats(&b.d, b.id, b.target, &status), -1);
     driver_crash(&b.d);
-    condition_is(&b, "missing");
+    assert_condition(&b, "missing");
     assert_int_equal(driver_stage(&b.d, b.id, b.stage, how), DATA_LOSS);
-    bench_close(&b);
+    fixture_close(&b);
 }
 
-static void test_image_missing(void **state)
+static void reports_a_missing_image(void **state)
 {
     (void)state;
-    image_missing(block);
-    image_missing(ext4);
+    check_missing_image(block);
+    check_missing_image(ext4);
 }
 
 static void clear_loop(const char *target)
@@ -159,45 +160,45 @@ static void clear_loop(const char *target)
     assert_int_equal(close(fd), 0);
 }
 
-static void test_device_gone(void **state)
+static void reports_and_replaces_a_lost_loop_device(void **state)
 {
-    struct bench b;
+    struct fixture b;
 
     (void)state;
-    bench_open(&b, SIZE);
-    use(&b, block);
+    fixture_open(&b, SIZE);
+    stage_and_publish(&b, block);
     clear_loop(b.target);
     assert_int_equal(umount(b.target), 0);
-    condition_is(&b, "loop device");
-    /* The same calls again put it right. */
-    use(&b, block);
-    condition_is(&b, NULL);
-    bench_close(&b);
+    assert_condition(&b, "loop device");
+    /* Staging and publishing again repairs it. */
+    stage_and_publish(&b, block);
+    assert_condition(&b, NULL);
+    fixture_close(&b);
 }
 
-static void test_unpublish_after_device_gone(void **state)
+static void unpublishes_after_losing_the_loop_device(void **state)
 {
-    struct bench b;
+    struct fixture b;
 
     (void)state;
-    bench_open(&b, SIZE);
-    use(&b, block);
+    fixture_open(&b, SIZE);
+    stage_and_publish(&b, block);
     clear_loop(b.target);
     driver_crash(&b.d);
     assert_int_equal(driver_unpublish(&b.d, b.id, b.target), OK);
     assert_int_equal(access(b.target, F_OK), -1);
-    bench_close(&b);
+    fixture_close(&b);
 }
 
-static void test_target_of_another_volume_stays(void **state)
+static void leaves_another_volumes_target_alone(void **state)
 {
     char other[DRIVER_ID];
-    struct bench b;
+    struct fixture b;
     int status;
 
     (void)state;
-    bench_open(&b, SIZE);
-    use(&b, block);
+    fixture_open(&b, SIZE);
+    stage_and_publish(&b, block);
     assert_int_equal(driver_create(&b.d, "other", SIZE, other), OK);
     assert_int_equal(driver_stage(&b.d, other, b.stage, block), OK);
     assert_int_equal(driver_publish(&b.d, other, b.stage, b.target, block), PRECONDITION);
@@ -205,21 +206,21 @@ static void test_target_of_another_volume_stays(void **state)
     assert_int_equal(driver_stats(&b.d, b.id, b.target, &status), SIZE);
     assert_int_equal(driver_unstage(&b.d, other, b.stage), OK);
     assert_int_equal(driver_delete(&b.d, other), OK);
-    bench_close(&b);
+    fixture_close(&b);
 }
 
-static void test_mount_gone(void **state)
+static void reports_and_restores_a_lost_mount(void **state)
 {
-    struct bench b;
+    struct fixture b;
 
     (void)state;
-    bench_open(&b, SIZE);
-    use(&b, ext4);
+    fixture_open(&b, SIZE);
+    stage_and_publish(&b, ext4);
     assert_int_equal(umount(b.stage), 0);
-    condition_is(&b, "not mounted");
-    use(&b, ext4);
-    condition_is(&b, NULL);
-    bench_close(&b);
+    assert_condition(&b, "not mounted");
+    stage_and_publish(&b, ext4);
+    assert_condition(&b, NULL);
+    fixture_close(&b);
 }
 
 /* fs/ext4/ext4.h and xfs_fs.h: EXT4_IOC_SHUTDOWN and XFS_IOC_GOINGDOWN are one number. */
@@ -236,26 +237,26 @@ static void shut_down(const char *path)
     assert_int_equal(close(fd), 0);
 }
 
-static void test_stopped_file_systems(void **state)
+static void reports_a_file_system_that_was_shut_down(void **state)
 {
-    struct bench b;
+    struct fixture b;
 
     (void)state;
-    bench_open(&b, SIZE);
-    use(&b, ext4);
+    fixture_open(&b, SIZE);
+    stage_and_publish(&b, ext4);
     shut_down(b.stage);
-    condition_is(&b, "file system");
-    bench_close(&b);
+    assert_condition(&b, "file system");
+    fixture_close(&b);
 
-    bench_open(&b, XFS);
-    use(&b, (struct use){.fs = "xfs"});
+    fixture_open(&b, XFS);
+    stage_and_publish(&b, (struct use){.fs = "xfs"});
     shut_down(b.stage);
-    condition_is(&b, "file system");
-    bench_close(&b);
+    assert_condition(&b, "file system");
+    fixture_close(&b);
 }
 
-/* ext4 counts an error in a moment of its own. */
-static void wait_abnormal(struct bench *b)
+/* ext4 records an error asynchronously. */
+static void wait_abnormal(struct fixture *b)
 {
     const struct timespec nap = {.tv_nsec = 20 * 1000 * 1000};
     char nodes[256];
@@ -269,17 +270,17 @@ static void wait_abnormal(struct bench *b)
 }
 
 /* Documentation/ABI/testing/sysfs-fs-ext4, "trigger_fs_error". */
-static void test_errors_met(void **state)
+static void reports_ext4_errors(void **state)
 {
     static const char *const flags[] = {"errors=continue", "errors=remount-ro"};
-    struct bench b;
+    struct fixture b;
     char path[96];
     struct stat st;
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(flags); i++) {
-        bench_open(&b, SIZE);
-        use(&b, (struct use){.fs = "ext4", .flag = flags[i]});
+        fixture_open(&b, SIZE);
+        stage_and_publish(&b, (struct use){.fs = "ext4", .flag = flags[i]});
         assert_int_equal(stat(b.stage, &st), 0);
         (void)snprintf(path, sizeof path, "/sys/fs/ext4/loop%u/trigger_fs_error",
                        minor(st.st_dev));
@@ -288,15 +289,15 @@ static void test_errors_met(void **state)
         assert_int_equal(write(fd, "test", 4), 4);
         assert_int_equal(close(fd), 0);
         wait_abnormal(&b);
-        condition_is(&b, i == 0 ? "errors" : "read-only");
-        bench_close(&b);
+        assert_condition(&b, i == 0 ? "errors" : "read-only");
+        fixture_close(&b);
     }
 }
 
 /* --- Lists --- */
 
-static size_t list(struct driver *d, int max, const char *token, char ret_next[64],
-                   char ids[8][DRIVER_ID], int *ret_status)
+static size_t list_volumes(struct driver *d, int max, const char *token, char ret_next[64],
+                           char ids[8][DRIVER_ID], int *ret_status)
 {
     Csi__V1__ListVolumesRequest req = CSI__V1__LIST_VOLUMES_REQUEST__INIT;
     ProtobufCMessage *reply = NULL;
@@ -320,8 +321,8 @@ static size_t list(struct driver *d, int max, const char *token, char ret_next[6
     return n;
 }
 
-/* What was deleted between two pages is not missed, and nothing comes twice. */
-static void test_pages(void **state)
+/* If a volume is deleted between two pages, no other one is skipped or repeated. */
+static void lists_volumes_in_pages_despite_deletions(void **state)
 {
     char made[5][DRIVER_ID], first[8][DRIVER_ID], rest[8][DRIVER_ID], next[64], name[8];
     struct driver d = {0};
@@ -333,19 +334,19 @@ static void test_pages(void **state)
         (void)snprintf(name, sizeof name, "v%d", i);
         assert_int_equal(driver_create(&d, name, SIZE, made[i]), OK);
     }
-    assert_int_equal(list(&d, 0, "", next, first, &status), 5);
+    assert_int_equal(list_volumes(&d, 0, "", next, first, &status), 5);
     assert_string_equal(next, "");
-    assert_int_equal(list(&d, 2, "", next, rest, &status), 2);
+    assert_int_equal(list_volumes(&d, 2, "", next, rest, &status), 2);
     assert_string_equal(next, first[2]);
     assert_int_equal(driver_delete(&d, next), OK);
-    assert_int_equal(list(&d, 1, next, next, rest, &status), 1);
+    assert_int_equal(list_volumes(&d, 1, next, next, rest, &status), 1);
     assert_string_equal(rest[0], first[3]);
-    assert_int_equal(list(&d, 9, next, next, rest, &status), 1);
+    assert_int_equal(list_volumes(&d, 9, next, next, rest, &status), 1);
     assert_string_equal(rest[0], first[4]);
     assert_string_equal(next, "");
-    (void)list(&d, 0, "made-up", next, rest, &status);
+    (void)list_volumes(&d, 0, "made-up", next, rest, &status);
     assert_int_equal(status, ABORTED);
-    (void)list(&d, -1, "", next, rest, &status);
+    (void)list_volumes(&d, -1, "", next, rest, &status);
     assert_int_equal(status, INVALID);
     for (int i = 0; i < 5; i++)
         assert_int_equal(driver_delete(&d, made[i]), OK);
@@ -358,8 +359,8 @@ struct capacity {
     int64_t bytes, least;
 };
 
-static struct capacity capacity(struct driver *d, const char *fs, const char *parameter,
-                                const char *node)
+static struct capacity get_capacity(struct driver *d, const char *fs, const char *parameter,
+                                    const char *node)
 {
     Csi__V1__GetCapacityRequest req = CSI__V1__GET_CAPACITY_REQUEST__INIT;
     Csi__V1__VolumeCapability cap = CSI__V1__VOLUME_CAPABILITY__INIT, *caps = &cap;
@@ -399,27 +400,27 @@ static struct capacity capacity(struct driver *d, const char *fs, const char *pa
     return got;
 }
 
-/* What could not be made has no room. */
-static void test_capacity(void **state)
+/* The capacity is 0 for volumes that the driver could not create. */
+static void reports_capacity_only_for_supported_volumes(void **state)
 {
     struct driver d = {0};
 
     (void)state;
     driver_open_as(&d, "node-a");
-    assert_true(capacity(&d, "", NULL, NULL).bytes > 0);
-    assert_int_equal(capacity(&d, "ext4", NULL, "node-a").least, 0);
-    assert_true(capacity(&d, "xfs", NULL, "node-a").bytes > 0);
-    assert_int_equal(capacity(&d, "xfs", NULL, "node-a").least, XFS);
-    assert_int_equal(capacity(&d, "ext4", NULL, "node-b").bytes, 0);
-    assert_int_equal(capacity(&d, "vfat", NULL, NULL).bytes, 0);
-    assert_int_equal(capacity(&d, "ext4", "no-such", NULL).bytes, 0);
-    assert_true(capacity(&d, "ext4", "csi.storage.k8s.io/pvc/name", NULL).bytes > 0);
+    assert_true(get_capacity(&d, "", NULL, NULL).bytes > 0);
+    assert_int_equal(get_capacity(&d, "ext4", NULL, "node-a").least, 0);
+    assert_true(get_capacity(&d, "xfs", NULL, "node-a").bytes > 0);
+    assert_int_equal(get_capacity(&d, "xfs", NULL, "node-a").least, XFS);
+    assert_int_equal(get_capacity(&d, "ext4", NULL, "node-b").bytes, 0);
+    assert_int_equal(get_capacity(&d, "vfat", NULL, NULL).bytes, 0);
+    assert_int_equal(get_capacity(&d, "ext4", "no-such", NULL).bytes, 0);
+    assert_true(get_capacity(&d, "ext4", "csi.storage.k8s.io/pvc/name", NULL).bytes > 0);
     driver_close(&d);
 }
 
 /* --- Kubelet --- */
 
-static bool log_holds(const struct driver *d, const char *words)
+static bool log_contains(const struct driver *d, const char *words)
 {
     char path[160], line[2048];
     bool found = false;
@@ -433,8 +434,8 @@ static bool log_holds(const struct driver *d, const char *words)
     return found;
 }
 
-/* Kubelet's reason reaches whoever reads the driver's log, on one line. */
-static void test_kubelet_refuses(void **state)
+/* The kubelet's reason appears in the driver's log, on one line. */
+static void logs_why_the_kubelet_refused_registration(void **state)
 {
     Pluginregistration__RegistrationStatus req = PLUGINREGISTRATION__REGISTRATION_STATUS__INIT;
     Pluginregistration__InfoRequest ask = PLUGINREGISTRATION__INFO_REQUEST__INIT;
@@ -461,8 +462,8 @@ static void test_kubelet_refuses(void **state)
     assert_int_equal(driver_call(&kubelet, &pluginregistration__registration__descriptor,
                                  "NotifyRegistrationStatus", &req.base, NULL),
                      OK);
-    assert_true(log_holds(&d, "kubelet refused the driver"));
-    assert_true(log_holds(&d, "reason=\"node name\\nis \\\"taken\\\"\""));
+    assert_true(log_contains(&d, "kubelet refused the driver"));
+    assert_true(log_contains(&d, "reason=\"node name\\nis \\\"taken\\\"\""));
     dc_rpc_client_free(kubelet.client);
     driver_close(&d);
 }
@@ -470,18 +471,18 @@ static void test_kubelet_refuses(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_healthy),
-        cmocka_unit_test(test_image_cut_short),
-        cmocka_unit_test(test_image_missing),
-        cmocka_unit_test(test_device_gone),
-        cmocka_unit_test(test_unpublish_after_device_gone),
-        cmocka_unit_test(test_target_of_another_volume_stays),
-        cmocka_unit_test(test_mount_gone),
-        cmocka_unit_test(test_stopped_file_systems),
-        cmocka_unit_test(test_errors_met),
-        cmocka_unit_test(test_pages),
-        cmocka_unit_test(test_capacity),
-        cmocka_unit_test(test_kubelet_refuses),
+        cmocka_unit_test(reports_healthy_volumes),
+        cmocka_unit_test(reports_a_truncated_image),
+        cmocka_unit_test(reports_a_missing_image),
+        cmocka_unit_test(reports_and_replaces_a_lost_loop_device),
+        cmocka_unit_test(unpublishes_after_losing_the_loop_device),
+        cmocka_unit_test(leaves_another_volumes_target_alone),
+        cmocka_unit_test(reports_and_restores_a_lost_mount),
+        cmocka_unit_test(reports_a_file_system_that_was_shut_down),
+        cmocka_unit_test(reports_ext4_errors),
+        cmocka_unit_test(lists_volumes_in_pages_despite_deletions),
+        cmocka_unit_test(reports_capacity_only_for_supported_volumes),
+        cmocka_unit_test(logs_why_the_kubelet_refused_registration),
     };
 
     driver_require();

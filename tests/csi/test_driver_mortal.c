@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/test_driver_mortal.c - the driver is killed right before each thing that it does.
+ * csi/test_driver_mortal.c - kills the driver before each system call that changes something.
  *
- * Every call is run on a new volume with a driver that dies at its 1st, 2nd, ... step, until it
- * lives to the end. A new driver is started; then the caller either repeats the call and goes
- * on, or gives up and takes everything down. Both must work, and leave nothing.
+ * Each CSI call is repeated on new volumes, with a driver that is killed at its first, second
+ * and each later system call, until the CSI call completes. After a restart, the caller either
+ * retries and continues, or gives up and removes the volume. Both must succeed and leave
+ * nothing behind.
  */
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -30,51 +31,51 @@
 
 enum { OK = 0, NOT_FOUND = 5, ABORTED = 10 };
 
-#define SIZE      (300 * DC_MIB) /* the least that xfs wants; sparse */
-#define GROWN     (700 * DC_MIB) /* xfs keeps 64 MiB for its log */
+#define SIZE      (300 * DC_MIB) /* The minimum for XFS. Images are sparse. */
+#define GROWN     (700 * DC_MIB) /* XFS reserves 64 MiB for its log. */
 #define STEPS_MAX 400
 
-struct bench {
+struct fixture {
     struct driver d;
     _Atomic int64_t *left;
     struct use use;
-    bool staged; /* the driver has STAGE_UNSTAGE_VOLUME */
+    bool staged; /* The driver has STAGE_UNSTAGE_VOLUME. */
     char file[64], id[DRIVER_ID], stage[128], target[128];
 };
 
-/* --- Steps that a caller takes; each answers the status --- */
+/* --- CSI calls, which return the gRPC status --- */
 
-static int do_attach(struct bench *b)
+static int do_attach(struct fixture *b)
 {
     return driver_attach(&b->d, b->id, "node-a", b->use);
 }
 
-static int do_stage(struct bench *b)
+static int do_stage(struct fixture *b)
 {
     return driver_stage(&b->d, b->id, b->stage, b->use);
 }
 
-static int do_publish(struct bench *b)
+static int do_publish(struct fixture *b)
 {
     return driver_publish(&b->d, b->id, b->staged ? b->stage : "", b->target, b->use);
 }
 
-static int do_unpublish(struct bench *b)
+static int do_unpublish(struct fixture *b)
 {
     return driver_unpublish(&b->d, b->id, b->target);
 }
 
-static int do_unstage(struct bench *b)
+static int do_unstage(struct fixture *b)
 {
     return driver_unstage(&b->d, b->id, b->stage);
 }
 
-static int do_detach(struct bench *b)
+static int do_detach(struct fixture *b)
 {
     return driver_detach(&b->d, b->id, "");
 }
 
-static int do_expand(struct bench *b)
+static int do_expand(struct fixture *b)
 {
     uint64_t got = 0;
     int status = driver_expand(&b->d, b->id, GROWN, GROWN, &got);
@@ -84,7 +85,7 @@ static int do_expand(struct bench *b)
     return status;
 }
 
-static int do_expand_here(struct bench *b)
+static int do_node_expand(struct fixture *b)
 {
     uint64_t got = 0;
     int status = driver_expand_at(&b->d, b->id, b->target, GROWN, &got);
@@ -94,14 +95,14 @@ static int do_expand_here(struct bench *b)
     return status;
 }
 
-static int do_delete(struct bench *b)
+static int do_delete(struct fixture *b)
 {
     return driver_delete(&b->d, b->id);
 }
 
-/* --- What is true after a step --- */
+/* --- Assertions after a call --- */
 
-static void is_nothing(struct bench *b)
+static void assert_nothing(struct fixture *b)
 {
     (void)b;
 }
@@ -114,14 +115,14 @@ static bool is_mount(const char *path)
            (sx.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
-static void is_staged(struct bench *b)
+static void assert_staged(struct fixture *b)
 {
-    assert_int_equal(driver_loops(&b->d), 1);
+    assert_int_equal(driver_count_loops(&b->d), 1);
     assert_int_equal(is_mount(b->stage), !b->use.block);
 }
 
-/* Read and write through the target, or only read. */
-static void is_published(struct bench *b)
+/* Reads through the target, and writes unless it is read-only. */
+static void assert_published(struct fixture *b)
 {
     char file[160], buf[512] = "written";
 
@@ -130,7 +131,7 @@ static void is_published(struct bench *b)
     int flags = b->use.readonly ? O_RDONLY : O_RDWR | (b->use.block ? 0 : O_CREAT);
     int fd = open(file, flags | O_CLOEXEC, 0600);
     if (b->use.readonly && !b->use.block) {
-        assert_int_equal(fd, -1); /* nothing was ever written */
+        assert_int_equal(fd, -1); /* The file was never created. */
         return;
     }
     assert_true(fd >= 0);
@@ -140,18 +141,18 @@ static void is_published(struct bench *b)
     assert_int_equal(close(fd), 0);
 }
 
-static void is_unpublished(struct bench *b)
+static void assert_unpublished(struct fixture *b)
 {
     assert_int_not_equal(access(b->target, F_OK), 0);
 }
 
-static void is_unstaged(struct bench *b)
+static void assert_unstaged(struct fixture *b)
 {
     assert_false(is_mount(b->stage));
-    assert_int_equal(driver_loops(&b->d), 0);
+    assert_int_equal(driver_count_loops(&b->d), 0);
 }
 
-static void is_grown(struct bench *b)
+static void assert_expanded(struct fixture *b)
 {
     struct statvfs vfs;
     uint64_t bytes;
@@ -168,42 +169,42 @@ static void is_grown(struct bench *b)
     assert_true((uint64_t)vfs.f_blocks * vfs.f_frsize > SIZE);
 }
 
-/* --- The walk --- */
+/* --- Sequences of calls --- */
 
-typedef int step_fn(struct bench *b);
+typedef int step_fn(struct fixture *b);
 
-/* What a caller does, in order. NULL: not with this driver. */
+/* One call in a volume's life cycle, and what must be true after it. */
 struct walk {
     const char *name;
     step_fn *run;
-    void (*check)(struct bench *b);
+    void (*check)(struct fixture *b);
 };
 
 static const struct walk staged_walk[] = {
-    {"stage", do_stage, is_staged},
-    {"publish", do_publish, is_published},
-    {"expand", do_expand, is_published},
-    {"expand here", do_expand_here, is_grown},
-    {"unpublish", do_unpublish, is_unpublished},
-    {"unstage", do_unstage, is_unstaged},
-    {"delete", do_delete, is_nothing},
+    {"stage", do_stage, assert_staged},
+    {"publish", do_publish, assert_published},
+    {"expand", do_expand, assert_published},
+    {"expand here", do_node_expand, assert_expanded},
+    {"unpublish", do_unpublish, assert_unpublished},
+    {"unstage", do_unstage, assert_unstaged},
+    {"delete", do_delete, assert_nothing},
 };
 
 static const struct walk unstaged_walk[] = {
-    {"publish", do_publish, is_published},
-    {"unpublish", do_unpublish, is_unstaged},
-    {"delete", do_delete, is_nothing},
+    {"publish", do_publish, assert_published},
+    {"unpublish", do_unpublish, assert_unstaged},
+    {"delete", do_delete, assert_nothing},
 };
 
 static const struct walk attached_walk[] = {
-    {"attach", do_attach, is_nothing},     {"stage", do_stage, is_staged},
-    {"publish", do_publish, is_published}, {"unpublish", do_unpublish, is_unpublished},
-    {"unstage", do_unstage, is_unstaged},  {"detach", do_detach, is_nothing},
-    {"delete", do_delete, is_nothing},
+    {"attach", do_attach, assert_nothing},     {"stage", do_stage, assert_staged},
+    {"publish", do_publish, assert_published}, {"unpublish", do_unpublish, assert_unpublished},
+    {"unstage", do_unstage, assert_unstaged},  {"detach", do_detach, assert_nothing},
+    {"delete", do_delete, assert_nothing},
 };
 
-/* mkfs of a killed driver may be at work for a moment. */
-static int patiently(step_fn *run, struct bench *b)
+/* Retries while the status is ABORTED, because a killed driver's mkfs may still be running. */
+static int retry_while_aborted(step_fn *run, struct fixture *b)
 {
     const struct timespec nap = {.tv_nsec = 20 * 1000 * 1000};
     int status = run(b);
@@ -215,72 +216,76 @@ static int patiently(step_fn *run, struct bench *b)
     return status;
 }
 
-static void must(const char *what, int status, const struct bench *b)
+static void assert_ok(const char *what, int status, const struct fixture *b)
 {
     if (status != OK)
         fail_msg("%s: status %d: %s", what, status, b->d.why);
 }
 
-/* From wherever it is to nothing. */
-static void give_up(struct bench *b)
+/* Removes the volume, whatever state it is in. */
+static void give_up(struct fixture *b)
 {
-    must("unpublish", patiently(do_unpublish, b), b);
+    assert_ok("unpublish", retry_while_aborted(do_unpublish, b), b);
     if (b->staged)
-        must("unstage", patiently(do_unstage, b), b);
+        assert_ok("unstage", retry_while_aborted(do_unstage, b), b);
     if (b->d.token[0] != '\0')
-        must("detach", do_detach(b), b);
-    must("delete", do_delete(b), b);
+        assert_ok("detach", do_detach(b), b);
+    assert_ok("delete", do_delete(b), b);
 }
 
-static void is_clean(struct bench *b)
+static void assert_clean(struct fixture *b)
 {
-    assert_int_equal(driver_loops(&b->d), 0);
+    assert_int_equal(driver_count_loops(&b->d), 0);
     assert_false(is_mount(b->stage));
     assert_int_not_equal(access(b->target, F_OK), 0);
 }
 
-/* Whether the driver was killed in walk[at] when it had `steps` left. */
-static bool one(struct bench *b, const struct walk *walk, size_t n, size_t at, int64_t steps,
-                bool repeat)
+/*
+ * Runs the sequence, and kills the driver after `steps` system calls of walk[at]. Returns false
+ * if that call completed first.
+ */
+static bool run_with_kill(struct fixture *b, const struct walk *walk, size_t n, size_t at,
+                          int64_t steps, bool repeat)
 {
     int status;
 
-    must("create", driver_create(&b->d, "mortal", SIZE, b->id), b);
+    assert_ok("create", driver_create(&b->d, "mortal", SIZE, b->id), b);
     for (size_t i = 0; i < at; i++)
-        must(walk[i].name, walk[i].run(b), b);
+        assert_ok(walk[i].name, walk[i].run(b), b);
     atomic_store(b->left, steps);
     status = walk[at].run(b);
     bool killed = atomic_exchange(b->left, -1) < 0;
     if (killed) {
-        driver_dead(&b->d);
+        driver_wait_killed(&b->d);
         driver_start(&b->d);
     } else {
-        must(walk[at].name, status, b);
+        assert_ok(walk[at].name, status, b);
     }
     if (repeat || !killed) {
         if (killed)
-            must(walk[at].name, patiently(walk[at].run, b), b);
+            assert_ok(walk[at].name, retry_while_aborted(walk[at].run, b), b);
         walk[at].check(b);
         for (size_t i = at + 1; i < n; i++) {
-            must(walk[i].name, walk[i].run(b), b);
+            assert_ok(walk[i].name, walk[i].run(b), b);
             walk[i].check(b);
         }
     } else if (walk[at].run == do_delete) {
-        must("delete", do_delete(b), b);
+        assert_ok("delete", do_delete(b), b);
     } else {
         give_up(b);
     }
-    is_clean(b);
+    assert_clean(b);
     return killed;
 }
 
-static void walk_all(const char *what, const struct walk *walk, size_t n, struct bench *b)
+static void kill_at_every_step(const char *what, const struct walk *walk, size_t n,
+                               struct fixture *b)
 {
     for (size_t at = 0; at < n; at++) {
         int64_t steps = 0;
 
-        while (one(b, walk, n, at, steps, true)) {
-            (void)one(b, walk, n, at, steps, false);
+        while (run_with_kill(b, walk, n, at, steps, true)) {
+            (void)run_with_kill(b, walk, n, at, steps, false);
             steps++;
             assert_true(steps < STEPS_MAX);
         }
@@ -290,9 +295,9 @@ static void walk_all(const char *what, const struct walk *walk, size_t n, struct
     }
 }
 
-static void bench_open(struct bench *b, struct use use, const char *option)
+static void fixture_open(struct fixture *b, struct use use, const char *option)
 {
-    *b = (struct bench){.use = use, .staged = !option || strcmp(option, "--no-stage") != 0};
+    *b = (struct fixture){.use = use, .staged = !option || strcmp(option, "--no-stage") != 0};
     (void)snprintf(b->file, sizeof b->file, "/tmp/csi-mortal.XXXXXX");
     int fd = mkstemp(b->file);
     assert_true(fd >= 0);
@@ -311,66 +316,69 @@ static void bench_open(struct bench *b, struct use use, const char *option)
     assert_int_equal(mkdir(b->stage, 0750), 0);
 }
 
-static void bench_close(struct bench *b)
+static void fixture_close(struct fixture *b)
 {
     driver_close(&b->d);
     assert_int_equal(munmap((void *)b->left, sizeof *b->left), 0);
     assert_int_equal(unlink(b->file), 0);
 }
 
-static void walk_with(const char *what, struct use use, const char *option,
-                      const struct walk *walk, size_t n)
+static void check_sequence(const char *what, struct use use, const char *option,
+                           const struct walk *walk, size_t n)
 {
-    struct bench b;
+    struct fixture b;
 
-    bench_open(&b, use, option);
-    walk_all(what, walk, n, &b);
-    bench_close(&b);
+    fixture_open(&b, use, option);
+    kill_at_every_step(what, walk, n, &b);
+    fixture_close(&b);
 }
 
-static void test_block(void **state)
+static void block_volume_recovers_from_every_kill(void **state)
 {
     (void)state;
-    walk_with("block", (struct use){.block = true}, NULL, staged_walk, DC_LEN(staged_walk));
+    check_sequence("block", (struct use){.block = true}, NULL, staged_walk,
+                   DC_LEN(staged_walk));
 }
 
-static void test_readonly_block(void **state)
+static void read_only_block_volume_recovers_from_every_kill(void **state)
 {
     const struct use use = {.block = true, .readonly = true};
 
     (void)state;
-    walk_with("read-only block", use, NULL, staged_walk, DC_LEN(staged_walk));
+    check_sequence("read-only block", use, NULL, staged_walk, DC_LEN(staged_walk));
 }
 
-static void test_xfs(void **state)
+static void xfs_volume_recovers_from_every_kill(void **state)
 {
     (void)state;
-    walk_with("xfs", (struct use){.fs = "xfs"}, NULL, staged_walk, DC_LEN(staged_walk));
+    check_sequence("xfs", (struct use){.fs = "xfs"}, NULL, staged_walk, DC_LEN(staged_walk));
 }
 
-/* Without growing, which the kernel does not let every root do. */
-static void test_ext4_attached(void **state)
+/* Omits expansion, which needs a capability that root may lack. */
+static void attached_ext4_volume_recovers_from_every_kill(void **state)
 {
     (void)state;
-    walk_with("ext4, attached", (struct use){.fs = "ext4"}, "--attach-required", attached_walk,
-              DC_LEN(attached_walk));
+    check_sequence("ext4, attached", (struct use){.fs = "ext4"}, "--attach-required",
+                   attached_walk, DC_LEN(attached_walk));
 }
 
-static void test_unstaged(void **state)
+static void volumes_without_staging_recover_from_every_kill(void **state)
 {
     (void)state;
-    walk_with("block, no stage", (struct use){.block = true}, "--no-stage", unstaged_walk,
-              DC_LEN(unstaged_walk));
-    walk_with("ext4, no stage", (struct use){.fs = "ext4"}, "--no-stage", unstaged_walk,
-              DC_LEN(unstaged_walk));
+    check_sequence("block, no stage", (struct use){.block = true}, "--no-stage", unstaged_walk,
+                   DC_LEN(unstaged_walk));
+    check_sequence("ext4, no stage", (struct use){.fs = "ext4"}, "--no-stage", unstaged_walk,
+                   DC_LEN(unstaged_walk));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_block),    cmocka_unit_test(test_readonly_block),
-        cmocka_unit_test(test_xfs),      cmocka_unit_test(test_ext4_attached),
-        cmocka_unit_test(test_unstaged),
+        cmocka_unit_test(block_volume_recovers_from_every_kill),
+        cmocka_unit_test(read_only_block_volume_recovers_from_every_kill),
+        cmocka_unit_test(xfs_volume_recovers_from_every_kill),
+        cmocka_unit_test(attached_ext4_volume_recovers_from_every_kill),
+        cmocka_unit_test(volumes_without_staging_recover_from_every_kill),
     };
 
     driver_require();

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/test_driver_parameters.c - the limits that the parameters of a storage class give, and our client where a read-only mount fails once. */
+/*
+ * csi/test_driver_parameters.c - StorageClass parameters that simulate other drivers' limits.
+ */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,7 +25,7 @@ static void use_class(struct driver *d, const char *key, const char *value)
     d->parameter = (struct dc_kv){key, value};
 }
 
-static void refuse_unknown(void **state)
+static void refuse_unknown_parameters(void **state)
 {
     static const struct dc_kv wrong[] = {
         {"size", "1Gi"},       {"sizeStep", "1G"},     {"sizeStep", "0"},
@@ -277,7 +279,7 @@ static int close_driver(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(refuse_unknown),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(refuse_unknown_parameters),
                                        cmocka_unit_test(round_sizes),
                                        cmocka_unit_test(refuse_restores),
                                        cmocka_unit_test(refuse_snapshots),

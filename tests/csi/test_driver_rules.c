@@ -29,14 +29,14 @@ enum { OK = 0, INVALID = 3, NOT_FOUND = 5, EXISTS = 6, PRECONDITION = 9, ABORTED
 
 #define SIZE (16 * DC_MIB)
 
-struct bench {
+struct fixture {
     struct driver d;
     char id[DRIVER_ID], stage[128], target[128], other[128];
 };
 
-static int bench_open(void **state)
+static int fixture_open(void **state)
 {
-    static struct bench b;
+    static struct fixture b;
 
     driver_open(&b.d, "node-a");
     assert_int_equal(driver_create(&b.d, "volume", SIZE, b.id), OK);
@@ -48,11 +48,11 @@ static int bench_open(void **state)
     return 0;
 }
 
-static int bench_close(void **state)
+static int fixture_close(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
 
-    /* All are tried, so that a failed test leaves no mount behind. */
+    /* Try every step, so that a failed test leaves no mount behind. */
     int bad = driver_unpublish(&b->d, b->id, b->target);
     bad |= driver_unpublish(&b->d, b->id, b->other);
     bad |= driver_unstage(&b->d, b->id, b->stage);
@@ -64,9 +64,9 @@ static int bench_close(void **state)
 static const struct use block = {.block = true};
 static const struct use mounted = {.fs = "ext4"};
 
-static void test_wrong_order(void **state)
+static void refuses_calls_in_the_wrong_order(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
 
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->target, block), PRECONDITION);
     assert_int_equal(driver_publish(&b->d, b->id, "", b->target, block), PRECONDITION);
@@ -77,11 +77,11 @@ static void test_wrong_order(void **state)
     assert_int_equal(driver_delete(&b->d, b->id), PRECONDITION);
 }
 
-static void test_other_arguments(void **state)
+static void refuses_a_repeated_call_with_other_arguments(void **state)
 {
     const struct use shared = {.block = true, .mode = MODE(SINGLE_NODE_MULTI_WRITER)};
     const struct use readonly = {.block = true, .readonly = true};
-    struct bench *b = *state;
+    struct fixture *b = *state;
 
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, block), OK);
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, block), OK);
@@ -93,24 +93,24 @@ static void test_other_arguments(void **state)
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->other, block), PRECONDITION);
 }
 
-static void test_second_staging_path(void **state)
+static void refuses_a_second_staging_path(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     const char *second = driver_path(&b->d, "second");
 
     assert_int_equal(mkdir(second, 0750), 0);
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, block), OK);
     assert_int_equal(driver_stage(&b->d, b->id, second, block), PRECONDITION);
-    assert_int_equal(driver_unstage(&b->d, b->id, second), OK); /* it is not staged there */
-    assert_int_equal(driver_loops(&b->d), 1);
+    assert_int_equal(driver_unstage(&b->d, b->id, second), OK); /* It is not staged there. */
+    assert_int_equal(driver_count_loops(&b->d), 1);
     assert_int_equal(driver_stage(&b->d, b->id, driver_path(&b->d, "absent"), block),
                      PRECONDITION);
 }
 
-static void test_many_targets(void **state)
+static void publishes_a_shared_volume_at_several_targets(void **state)
 {
     const struct use shared = {.fs = "ext4", .mode = MODE(SINGLE_NODE_MULTI_WRITER)};
-    struct bench *b = *state;
+    struct fixture *b = *state;
 
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, shared), OK);
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->target, shared), OK);
@@ -120,12 +120,12 @@ static void test_many_targets(void **state)
     assert_int_equal(driver_unstage(&b->d, b->id, b->stage), PRECONDITION);
 }
 
-static void test_readonly_block(void **state)
+static void read_only_block_target_rejects_writes(void **state)
 {
     const struct use shared = {.block = true, .mode = MODE(MULTI_NODE_MULTI_WRITER)};
     const struct use readonly = {
         .block = true, .readonly = true, .mode = MODE(MULTI_NODE_MULTI_WRITER)};
-    struct bench *b = *state;
+    struct fixture *b = *state;
 
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, shared), OK);
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->target, readonly), OK);
@@ -139,16 +139,16 @@ static void test_readonly_block(void **state)
     assert_true(fd >= 0);
     assert_int_equal(pwrite(fd, "x", 1, 0), 1);
     assert_int_equal(close(fd), 0);
-    assert_int_equal(driver_loops(&b->d), 2);
+    assert_int_equal(driver_count_loops(&b->d), 2);
     assert_int_equal(driver_unpublish(&b->d, b->id, b->target), OK);
-    assert_int_equal(driver_loops(&b->d), 1);
+    assert_int_equal(driver_count_loops(&b->d), 1);
 }
 
-static void test_readonly_mount(void **state)
+static void read_only_mount_keeps_its_flags(void **state)
 {
     const struct use readonly = {.fs = "ext4", .readonly = true, .flag = "noatime,nosuid"};
     const struct use writable = {.fs = "ext4", .flag = "noatime,nosuid"};
-    struct bench *b = *state;
+    struct fixture *b = *state;
     struct statvfs vfs;
 
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, writable), OK);
@@ -161,19 +161,19 @@ static void test_readonly_mount(void **state)
     assert_false(vfs.f_flag & ST_RDONLY);
 }
 
-static void test_bad_mount_option(void **state)
+static void invalid_mount_option_leaves_nothing_staged(void **state)
 {
     const struct use bad = {.fs = "ext4", .flag = "no-such-option"};
-    struct bench *b = *state;
+    struct fixture *b = *state;
 
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, bad), INVALID);
-    assert_int_equal(driver_loops(&b->d), 0); /* a final error leaves nothing */
+    assert_int_equal(driver_count_loops(&b->d), 0); /* A final error leaves nothing behind. */
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, mounted), OK);
 }
 
-static void test_foreign_mount_is_left_alone(void **state)
+static void leaves_a_foreign_mount_alone(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
 
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, block), OK);
     assert_int_equal(driver_unpublish(&b->d, b->id, "/proc"), PRECONDITION);
@@ -182,14 +182,14 @@ static void test_foreign_mount_is_left_alone(void **state)
     assert_int_equal(mkdir(b->target, 0750), 0);
     assert_int_equal(mount("none", b->target, "tmpfs", 0, "size=64k"), 0);
     assert_int_equal(driver_unpublish(&b->d, b->id, b->target), PRECONDITION);
-    assert_int_equal(umount(b->target), 0); /* it is still there */
+    assert_int_equal(umount(b->target), 0); /* The mount is still there. */
     assert_int_equal(rmdir(b->target), 0);
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->target, block), OK);
 }
 
-static void test_target_with_content_is_left_alone(void **state)
+static void leaves_a_target_with_content_alone(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     char file[160];
 
     assert_int_equal(mkdir(b->target, 0750), 0);
@@ -210,10 +210,10 @@ static void test_target_with_content_is_left_alone(void **state)
     assert_int_not_equal(access(b->target, F_OK), 0);
 }
 
-/* Whoever still has the device open must let go before the volume is unstaged. */
-static void test_open_device(void **state)
+/* A volume cannot be unstaged while its device is open. */
+static void refuses_to_release_an_open_device(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     char device[32];
     struct stat st;
 
@@ -222,7 +222,7 @@ static void test_open_device(void **state)
     assert_int_equal(stat(b->target, &st), 0);
     (void)snprintf(device, sizeof device, "/dev/loop%u", minor(st.st_rdev));
 
-    int fd = open(b->target, O_RDONLY | O_CLOEXEC); /* keeps the mount as well */
+    int fd = open(b->target, O_RDONLY | O_CLOEXEC); /* This also keeps the mount busy. */
     assert_true(fd >= 0);
     assert_int_equal(driver_unpublish(&b->d, b->id, b->target), PRECONDITION);
     assert_int_equal(close(fd), 0);
@@ -231,10 +231,10 @@ static void test_open_device(void **state)
     fd = open(device, O_RDONLY | O_CLOEXEC);
     assert_true(fd >= 0);
     assert_int_equal(driver_unstage(&b->d, b->id, b->stage), PRECONDITION);
-    /* It is staged still, and may be used again: the device stays when fd goes. */
+    /* The volume is still staged and usable, and its device remains after fd is closed. */
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, block), OK);
     assert_int_equal(close(fd), 0);
-    assert_int_equal(driver_loops(&b->d), 1);
+    assert_int_equal(driver_count_loops(&b->d), 1);
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->target, block), OK);
 }
 
@@ -248,13 +248,13 @@ static void make_path(char *path)
     assert_int_equal(mkdir(path, 0750), 0);
 }
 
-static void test_long_path(void **state)
+static void accepts_the_longest_paths(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     char path[PATH_MAX];
     size_t len = (size_t)snprintf(path, sizeof path, "%s/", b->d.dir);
 
-    /* The longest that the kernel takes: PATH_MAX with the NUL. */
+    /* The longest path that the kernel accepts: PATH_MAX, including the NUL. */
     memset(path + len, 'p', sizeof path - 1 - len);
     for (size_t at = len + 200; at < sizeof path - 2; at += 201)
         path[at] = '/';
@@ -275,9 +275,9 @@ static void test_long_path(void **state)
     assert_int_equal(driver_unstage(&b->d, b->id, path), OK);
 }
 
-static void test_stats(void **state)
+static void reports_stats_only_for_the_volumes_own_path(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     int status;
 
     assert_int_equal(driver_stats(&b->d, b->id, b->target, &status), -1);
@@ -289,15 +289,15 @@ static void test_stats(void **state)
     assert_int_equal(status, NOT_FOUND);
 }
 
-/* A volume of one name, asked for by many at once, is made once. */
+/* Concurrent requests for the same name create one volume. */
 struct racer {
-    struct bench *b;
+    struct fixture *b;
     _Atomic int made, aborted;
     char id[8][DRIVER_ID];
     _Atomic unsigned next;
 };
 
-static void *race(void *arg)
+static void *create_repeatedly(void *arg)
 {
     struct racer *r = arg;
     char *id = r->id[r->next++];
@@ -314,13 +314,13 @@ static void *race(void *arg)
     return NULL;
 }
 
-static void test_many_at_once(void **state)
+static void concurrent_requests_create_one_volume(void **state)
 {
     struct racer r = {.b = *state};
     pthread_t threads[8];
 
     for (size_t i = 0; i < DC_LEN(threads); i++)
-        assert_int_equal(pthread_create(&threads[i], NULL, race, &r), 0);
+        assert_int_equal(pthread_create(&threads[i], NULL, create_repeatedly, &r), 0);
     for (size_t i = 0; i < DC_LEN(threads); i++)
         assert_int_equal(pthread_join(threads[i], NULL), 0);
     assert_int_equal(r.made + r.aborted, 8 * 50);
@@ -330,24 +330,24 @@ static void test_many_at_once(void **state)
             assert_int_equal(driver_delete(&r.b->d, r.id[i]), OK);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, bench_open, bench_close)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_open, fixture_close)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_wrong_order),
-        TEST(test_other_arguments),
-        TEST(test_second_staging_path),
-        TEST(test_many_targets),
-        TEST(test_readonly_block),
-        TEST(test_readonly_mount),
-        TEST(test_bad_mount_option),
-        TEST(test_foreign_mount_is_left_alone),
-        TEST(test_target_with_content_is_left_alone),
-        TEST(test_open_device),
-        TEST(test_long_path),
-        TEST(test_stats),
-        TEST(test_many_at_once),
+        TEST(refuses_calls_in_the_wrong_order),
+        TEST(refuses_a_repeated_call_with_other_arguments),
+        TEST(refuses_a_second_staging_path),
+        TEST(publishes_a_shared_volume_at_several_targets),
+        TEST(read_only_block_target_rejects_writes),
+        TEST(read_only_mount_keeps_its_flags),
+        TEST(invalid_mount_option_leaves_nothing_staged),
+        TEST(leaves_a_foreign_mount_alone),
+        TEST(leaves_a_target_with_content_alone),
+        TEST(refuses_to_release_an_open_device),
+        TEST(accepts_the_longest_paths),
+        TEST(reports_stats_only_for_the_volumes_own_path),
+        TEST(concurrent_requests_create_one_volume),
     };
 
     driver_require();

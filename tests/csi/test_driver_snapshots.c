@@ -37,22 +37,22 @@ enum {
     OUT_OF_RANGE = 11
 };
 
-#define SIZE (320 * DC_MIB) /* xfs needs 300 */
+#define SIZE (320 * DC_MIB) /* XFS needs at least 300 MiB. */
 #define DISK (900 * DC_MIB)
 
-struct bench {
+struct fixture {
     struct driver d;
-    const char *fs; /* of the disk */
+    const char *fs; /* The file system of the data disk. */
     char id[DRIVER_ID], stage[128], target[128];
 };
 
 static const struct use block = {.block = true};
 
-static int bench_open_on(void **state, const char *fs)
+static int fixture_open_on(void **state, const char *fs)
 {
-    static struct bench b;
+    static struct fixture b;
 
-    b = (struct bench){.fs = fs};
+    b = (struct fixture){.fs = fs};
     driver_open(&b.d, "node-a");
     disk_open(&b.d, fs, DISK);
     assert_int_equal(driver_create(&b.d, "volume", SIZE, b.id), OK);
@@ -65,19 +65,19 @@ static int bench_open_on(void **state, const char *fs)
 
 static int on_xfs(void **state)
 {
-    return bench_open_on(state, "xfs");
+    return fixture_open_on(state, "xfs");
 }
 
 static int on_ext4(void **state)
 {
-    return bench_open_on(state, "ext4");
+    return fixture_open_on(state, "ext4");
 }
 
-static int bench_close(void **state)
+static int fixture_close(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
 
-    /* All are tried, so that a failed test leaves no mount behind. */
+    /* Try every step, so that a failed test leaves no mount behind. */
     int bad = driver_unpublish(&b->d, b->id, b->target);
     bad |= driver_unstage(&b->d, b->id, b->stage);
     bad |= driver_delete(&b->d, b->id);
@@ -86,8 +86,8 @@ static int bench_close(void **state)
     return bad;
 }
 
-/* The image itself, of "volumes" or "snapshots". */
-static int image_of(const struct bench *b, const char *shelf, const char *id)
+/* The image file of an object in "volumes" or "snapshots". */
+static int image_of(const struct fixture *b, const char *shelf, const char *id)
 {
     char path[256];
 
@@ -97,7 +97,7 @@ static int image_of(const struct bench *b, const char *shelf, const char *id)
     return fd;
 }
 
-static void put(const struct bench *b, const char *id, const char *text, off_t off)
+static void write_to_image(const struct fixture *b, const char *id, const char *text, off_t off)
 {
     int fd = image_of(b, "volumes", id);
 
@@ -105,8 +105,8 @@ static void put(const struct bench *b, const char *id, const char *text, off_t o
     assert_int_equal(close(fd), 0);
 }
 
-static void assert_holds(const struct bench *b, const char *shelf, const char *id,
-                         const char *text, off_t off)
+static void assert_image_contains(const struct fixture *b, const char *shelf, const char *id,
+                                  const char *text, off_t off)
 {
     char got[32] = "";
     int fd = image_of(b, shelf, id);
@@ -116,7 +116,7 @@ static void assert_holds(const struct bench *b, const char *shelf, const char *i
     assert_int_equal(close(fd), 0);
 }
 
-static uint64_t allocated(const struct bench *b, const char *shelf, const char *id)
+static uint64_t allocated(const struct fixture *b, const char *shelf, const char *id)
 {
     struct stat st;
     int fd = image_of(b, shelf, id);
@@ -126,23 +126,23 @@ static uint64_t allocated(const struct bench *b, const char *shelf, const char *
     return (uint64_t)st.st_blocks * 512;
 }
 
-static void test_content(void **state)
+static void snapshots_and_clones_have_their_sources_data(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     char snap[DRIVER_ID], again[DRIVER_ID], one[DRIVER_ID], two[DRIVER_ID];
 
-    put(b, b->id, "head", 0);
-    put(b, b->id, "tail", (off_t)SIZE - 4);
+    write_to_image(b, b->id, "head", 0);
+    write_to_image(b, b->id, "tail", (off_t)SIZE - 4);
     assert_int_equal(snap_create(&b->d, "snap", b->id, snap), OK);
     assert_int_equal(snap_create(&b->d, "snap", b->id, again), OK);
     assert_string_equal(snap, again);
-    put(b, b->id, "HEAD", 0);
+    write_to_image(b, b->id, "HEAD", 0);
     assert_int_equal(clone_create(&b->d, "one", snap, 0, 0, one), OK);
     assert_int_equal(clone_create(&b->d, "two", b->id, 2 * SIZE + 1, 0, two), OK);
-    assert_holds(b, "volumes", one, "head", 0);
-    assert_holds(b, "volumes", one, "tail", (off_t)SIZE - 4);
-    assert_holds(b, "volumes", two, "HEAD", 0);
-    assert_true(allocated(b, "volumes", two) < DC_MIB); /* holes stay holes */
+    assert_image_contains(b, "volumes", one, "head", 0);
+    assert_image_contains(b, "volumes", one, "tail", (off_t)SIZE - 4);
+    assert_image_contains(b, "volumes", two, "HEAD", 0);
+    assert_true(allocated(b, "volumes", two) < DC_MIB); /* Holes are preserved. */
 
     assert_int_equal(clone_create(&b->d, "one", snap, 0, 0, again), OK);
     assert_string_equal(one, again);
@@ -151,16 +151,16 @@ static void test_content(void **state)
     driver_crash(&b->d);
     assert_int_equal(clone_create(&b->d, "one", snap, 0, 0, again), OK);
 
-    /* Each lives on without what it was made from. */
+    /* A copy survives the deletion of its source. */
     assert_int_equal(snap_delete(&b->d, snap), OK);
-    assert_holds(b, "volumes", one, "head", 0);
+    assert_image_contains(b, "volumes", one, "head", 0);
     assert_int_equal(driver_delete(&b->d, one), OK);
     assert_int_equal(driver_delete(&b->d, two), OK);
 }
 
-static void test_refused(void **state)
+static void refuses_unknown_sources_and_small_limits(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     const char *none = "vol-00000000000000000000000000000000";
     char id[DRIVER_ID], snap[DRIVER_ID];
 
@@ -179,9 +179,9 @@ static void test_refused(void **state)
     assert_int_equal(snap_delete(&b->d, "../volumes"), OK);
 }
 
-static void test_listing(void **state)
+static void lists_snapshots_in_pages(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     char other[DRIVER_ID], snaps[5][DRIVER_ID], token[DRIVER_ID] = "", list[512], name[8];
     size_t seen = 0;
 
@@ -190,7 +190,7 @@ static void test_listing(void **state)
         (void)snprintf(name, sizeof name, "s%d", i);
         assert_int_equal(snap_create(&b->d, name, i == 3 ? other : b->id, snaps[i]), OK);
     }
-    /* Of one volume, in pages of two: 2, 2, and no empty third one. */
+    /* One volume's snapshots in pages of two: two full pages, and no empty third one. */
     for (int page = 0; page < 2; page++) {
         assert_int_equal(snap_list(&b->d, 2, "", b->id, token, list), OK);
         assert_null(strstr(list, snaps[3]));
@@ -212,7 +212,7 @@ static void test_listing(void **state)
 
 /* --- In use --- */
 
-/* Writes all the time, and must not be held up for ever. */
+/* A thread that writes continuously, and must not stay blocked. */
 struct writer {
     char path[160];
     bool stop;
@@ -220,7 +220,7 @@ struct writer {
     pthread_t thread;
 };
 
-static void *write_on(void *arg)
+static void *write_continuously(void *arg)
 {
     struct writer *w = arg;
     const struct timespec nap = {.tv_nsec = 1000 * 1000};
@@ -247,8 +247,8 @@ static void await_rounds(struct writer *w, unsigned more)
     }
 }
 
-/* A mounted file system: what was written before, without a flush, is in the snapshot. */
-static void in_mounted_use(struct bench *b, const char *fs)
+/* A snapshot of a mounted file system contains earlier writes, even unflushed ones. */
+static void snapshot_while_writing(struct fixture *b, const char *fs)
 {
     const struct use use = {.fs = fs};
     char snap[DRIVER_ID], clone[DRIVER_ID], path[200];
@@ -260,12 +260,12 @@ static void in_mounted_use(struct bench *b, const char *fs)
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, use), OK);
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->target, use), OK);
     (void)snprintf(w.path, sizeof w.path, "%s/written", b->target);
-    assert_int_equal(pthread_create(&w.thread, NULL, write_on, &w), 0);
+    assert_int_equal(pthread_create(&w.thread, NULL, write_continuously, &w), 0);
     await_rounds(&w, 5);
     assert_int_equal(snap_create(&b->d, "in use", b->id, snap), OK);
-    await_rounds(&w, 5); /* thawed */
+    await_rounds(&w, 5); /* The file system was thawed. */
 
-    /* Beside its source, whose UUID it has, and larger. */
+    /* Mount a larger restore beside its source, which has the same UUID. */
     assert_int_equal(clone_create(&b->d, "clone", snap, 2 * SIZE, 0, clone), OK);
     (void)snprintf(other, sizeof other, "%s/other", b->d.dir);
     assert_int_equal(mkdir(other, 0750), 0);
@@ -287,20 +287,20 @@ static void in_mounted_use(struct bench *b, const char *fs)
     assert_int_equal(rmdir(other), 0);
 }
 
-static void test_mounted_ext4(void **state)
+static void snapshots_ext4_while_it_is_written(void **state)
 {
-    in_mounted_use(*state, "ext4");
+    snapshot_while_writing(*state, "ext4");
 }
 
-static void test_mounted_xfs(void **state)
+static void snapshots_xfs_while_it_is_written(void **state)
 {
-    in_mounted_use(*state, "xfs");
+    snapshot_while_writing(*state, "xfs");
 }
 
-/* Nobody can hold back who writes to a device: only what is atomic by itself will do. */
-static void test_live_block(void **state)
+/* Writes to a Block volume cannot be frozen, so only an atomic reflink can snapshot it. */
+static void snapshots_a_published_block_volume_only_with_reflinks(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     bool reflinks = strcmp(b->fs, "xfs") == 0;
     char snap[DRIVER_ID];
 
@@ -308,8 +308,7 @@ static void test_live_block(void **state)
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->target, block), OK);
     int fd = open(b->target, O_WRONLY | O_CLOEXEC);
     assert_true(fd >= 0);
-    assert_int_equal(pwrite(fd, "buffered", 8, 0),
-                     8); /* in the device's cache until asked for */
+    assert_int_equal(pwrite(fd, "buffered", 8, 0), 8); /* Stays in the page cache. */
     assert_int_equal(snap_create(&b->d, "live", b->id, snap), reflinks ? OK : PRECONDITION);
     assert_int_equal(close(fd), 0);
     if (!reflinks) {
@@ -317,34 +316,34 @@ static void test_live_block(void **state)
         assert_int_equal(driver_unpublish(&b->d, b->id, b->target), OK);
         assert_int_equal(snap_create(&b->d, "live", b->id, snap), OK);
     }
-    assert_holds(b, "snapshots", snap, "buffered", 0);
+    assert_image_contains(b, "snapshots", snap, "buffered", 0);
     assert_int_equal(snap_delete(&b->d, snap), OK);
 }
 
-static void test_groups(void **state)
+static void creates_restores_and_deletes_group_snapshots(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     char other[DRIVER_ID], group[DRIVER_ID], again[DRIVER_ID], clone[DRIVER_ID], list[512];
     char members[2][DRIVER_ID], token[DRIVER_ID] = "";
 
     assert_int_equal(driver_create(&b->d, "other", SIZE, other), OK);
-    put(b, b->id, "one", 0);
-    put(b, other, "two", 0);
+    write_to_image(b, b->id, "one", 0);
+    write_to_image(b, other, "two", 0);
     assert_int_equal(group_create(&b->d, "g", b->id, other, group, members), OK);
     assert_int_equal(group_create(&b->d, "g", other, b->id, again, members), OK);
     assert_string_equal(group, again);
     assert_int_equal(group_create(&b->d, "g", b->id, other, group, members), OK);
     assert_int_equal(group_create(&b->d, "g", b->id, NULL, again, members), EXISTS);
     assert_int_equal(group_create(&b->d, "h", b->id, b->id, again, members), INVALID);
-    assert_holds(b, "snapshots", members[0], "one", 0);
-    assert_holds(b, "snapshots", members[1], "two", 0);
+    assert_image_contains(b, "snapshots", members[0], "one", 0);
+    assert_image_contains(b, "snapshots", members[1], "two", 0);
 
     assert_int_equal(group_get(&b->d, group, members[1], members[0]), OK);
     assert_int_equal(group_get(&b->d, group, members[1], NULL), INVALID);
     assert_int_equal(group_get(&b->d, group, members[1], members[1]), INVALID);
     assert_int_equal(snap_delete(&b->d, members[0]), INVALID);
     assert_int_equal(clone_create(&b->d, "c", members[1], 0, 0, clone), OK);
-    assert_holds(b, "volumes", clone, "two", 0);
+    assert_image_contains(b, "volumes", clone, "two", 0);
     assert_int_equal(driver_delete(&b->d, clone), OK);
 
     driver_crash(&b->d);
@@ -357,9 +356,9 @@ static void test_groups(void **state)
     assert_int_equal(driver_delete(&b->d, other), OK);
 }
 
-/* --- What can go wrong --- */
+/* --- Failures --- */
 
-static void fill(const struct bench *b, uint64_t bytes)
+static void fill_volume(const struct fixture *b, uint64_t bytes)
 {
     static char mess[DC_MIB];
     int fd = image_of(b, "volumes", b->id);
@@ -371,12 +370,12 @@ static void fill(const struct bench *b, uint64_t bytes)
     assert_int_equal(close(fd), 0);
 }
 
-static void test_full_disk(void **state)
+static void refuses_a_snapshot_that_does_not_fit(void **state)
 {
-    struct bench *b = *state;
+    struct fixture *b = *state;
     char snap[DRIVER_ID], one[DRIVER_ID], token[DRIVER_ID] = "", list[512];
 
-    fill(b, 300 * DC_MIB);
+    fill_volume(b, 300 * DC_MIB);
     assert_int_equal(snap_create(&b->d, "one", b->id, one), OK);
     assert_int_equal(snap_create(&b->d, "two", b->id, snap), EXHAUSTED);
     assert_non_null(strstr(b->d.why, "bytes are needed"));
@@ -387,11 +386,11 @@ static void test_full_disk(void **state)
     assert_int_equal(snap_delete(&b->d, snap), OK);
 }
 
-/* Killed while the pod's file system stands still: the next driver sets it free. */
-static void test_killed_while_frozen(void **state)
+/* If the driver is killed while a file system is frozen, the next driver thaws it. */
+static void thaws_a_file_system_after_a_crash(void **state)
 {
     const struct use use = {.fs = "xfs"};
-    struct bench *b = *state;
+    struct fixture *b = *state;
     char mark[256], snap[DRIVER_ID] = "", path[200];
     const struct timespec nap = {.tv_nsec = 1000 * 1000};
     static char mess[DC_MIB];
@@ -407,7 +406,7 @@ static void test_killed_while_frozen(void **state)
     assert_int_equal(close(fd), 0);
 
     (void)snprintf(mark, sizeof mark, "%s/volumes/%s/frozen", b->d.data, b->id);
-    pid_t child = fork(); /* a caller that waits for it */
+    pid_t child = fork(); /* Kills the driver as soon as the file system is frozen. */
     assert_true(child >= 0);
     if (child == 0) {
         uint64_t since = dc_clock_ns();
@@ -418,7 +417,7 @@ static void test_killed_while_frozen(void **state)
         _exit(0);
     }
     assert_int_not_equal(snap_create(&b->d, "s", b->id, snap), OK);
-    driver_dead(&b->d);
+    driver_wait_killed(&b->d);
     assert_int_equal(access(mark, F_OK), 0);
     driver_start(&b->d);
 
@@ -426,27 +425,34 @@ static void test_killed_while_frozen(void **state)
     fd = open(b->stage, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     assert_true(fd >= 0);
     assert_int_equal(ioctl(fd, FITHAW, 0), -1);
-    assert_int_equal(errno, EINVAL); /* it is not frozen */
+    assert_int_equal(errno, EINVAL); /* It is not frozen. */
     assert_int_equal(close(fd), 0);
     assert_int_equal(snap_create(&b->d, "s", b->id, snap), OK);
     assert_int_equal(snap_delete(&b->d, snap), OK);
 }
 
-#define ON(fs, name)                                       \
-    {                                                      \
-#name " on " #fs, name, on_##fs, bench_close, NULL \
+#define ON(fs, name)                                         \
+    {                                                        \
+#name " on " #fs, name, on_##fs, fixture_close, NULL \
     }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ON(xfs, test_content),      ON(ext4, test_content),
-        ON(xfs, test_refused),      ON(xfs, test_listing),
-        ON(xfs, test_mounted_ext4), ON(ext4, test_mounted_ext4),
-        ON(xfs, test_mounted_xfs),  ON(ext4, test_mounted_xfs),
-        ON(xfs, test_live_block),   ON(ext4, test_live_block),
-        ON(xfs, test_groups),       ON(ext4, test_groups),
-        ON(ext4, test_full_disk),   ON(ext4, test_killed_while_frozen),
+        ON(xfs, snapshots_and_clones_have_their_sources_data),
+        ON(ext4, snapshots_and_clones_have_their_sources_data),
+        ON(xfs, refuses_unknown_sources_and_small_limits),
+        ON(xfs, lists_snapshots_in_pages),
+        ON(xfs, snapshots_ext4_while_it_is_written),
+        ON(ext4, snapshots_ext4_while_it_is_written),
+        ON(xfs, snapshots_xfs_while_it_is_written),
+        ON(ext4, snapshots_xfs_while_it_is_written),
+        ON(xfs, snapshots_a_published_block_volume_only_with_reflinks),
+        ON(ext4, snapshots_a_published_block_volume_only_with_reflinks),
+        ON(xfs, creates_restores_and_deletes_group_snapshots),
+        ON(ext4, creates_restores_and_deletes_group_snapshots),
+        ON(ext4, refuses_a_snapshot_that_does_not_fit),
+        ON(ext4, thaws_a_file_system_after_a_crash),
     };
 
     driver_require();

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/test_kill.c - agent and driver killed at every point of a fill: the end is as without.
+ * csi/test_kill.c - an import ends the same if the agent or the driver is killed at any step.
  *
- * Each round: a fill with an image of its own is begun and cut at one point; what comes up again
- * has to take the volume down to nothing; a next fill has to put the right bytes there.
+ * Each round starts an import of a different image, and kills a process at one point. After the
+ * restart, the volume must be detached completely, and the next import must write the right
+ * data.
  */
 #include <ftw.h>
 #include <setjmp.h>
@@ -34,7 +35,7 @@
 #define PAGE     4096
 
 static const struct point {
-    const char *name, *step; /* step: in the record then */
+    const char *name, *step; /* `step` is what the journal contains at that point. */
 } points[] = {
     {"save:opened", "opened"},
     {"save:staging", "staging"},
@@ -49,7 +50,7 @@ static const struct point {
     {"remove", "none"},
 };
 
-/* A web server with an image that is another one each round. */
+/* An HTTP server with a different image for each round. */
 struct web {
     char *image;
     struct t_reply reply;
@@ -75,7 +76,8 @@ static void web_close(struct web *w)
 
 /* --- The reference driver --- */
 
-static void compare(struct driver *d, const struct order *o, const char *image)
+static void assert_volume_contains(struct driver *d, const struct fill_request *o,
+                                   const char *image)
 {
     const struct dc_csi_volume v = {.driver = DRIVER,
                                     .volume_id = o->volume_id,
@@ -97,7 +99,7 @@ static void compare(struct driver *d, const struct order *o, const char *image)
     (void)snprintf(file, sizeof file, "%s%s", paths.target, o->block ? "" : "/disk.img");
     assert_int_equal(stat(file, &st), 0);
     assert_true(t_same(file, image, IMAGE, o->block ? o->capacity : (size_t)st.st_size));
-    if (!o->block) /* the next fill takes only an empty volume */
+    if (!o->block) /* The next import requires an empty volume. */
         assert_int_equal(unlink(file), 0);
     if (fd >= 0)
         assert_int_equal(close(fd), 0);
@@ -105,7 +107,7 @@ static void compare(struct driver *d, const struct order *o, const char *image)
     dc_csi_node_free(node);
 }
 
-static int refuse_ours(const char *path, const struct stat *st, int type, struct FTW *ftw)
+static int is_agent_path(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
     (void)st;
     (void)type;
@@ -115,22 +117,22 @@ static int refuse_ours(const char *path, const struct stat *st, int type, struct
 
 static void assert_nothing_attached(const struct driver *d)
 {
-    assert_int_equal(driver_loops(d), 0);
-    assert_int_equal(nftw(d->kubelet, refuse_ours, 16, FTW_PHYS), 0);
+    assert_int_equal(driver_count_loops(d), 0);
+    assert_int_equal(nftw(d->kubelet, is_agent_path, 16, FTW_PHYS), 0);
 }
 
-/* Fill again until it succeeds: what was cut may have failed. */
-static void fill_right(struct agent *a, const char *fill, struct driver *d,
-                       const struct order *o, const char *image)
+/* Imports again, because the interrupted import may have failed, and verifies the data. */
+static void import_again_and_verify(struct agent *a, const char *fill, struct driver *d,
+                                    const struct fill_request *o, const char *image)
 {
     assert_int_equal(agent_fill(a, fill, 2, o), 0);
     assert_true(agent_wait(a, fill));
     assert_string_equal(agent_step(a, fill), "none");
     assert_nothing_attached(d);
-    compare(d, o, image);
+    assert_volume_contains(d, o, image);
 }
 
-static void kill_agent_at(struct agent *a, struct driver *d, struct order *o,
+static void kill_agent_at(struct agent *a, struct driver *d, struct fill_request *o,
                           const struct point *point, unsigned round)
 {
     char fill[32];
@@ -140,20 +142,20 @@ static void kill_agent_at(struct agent *a, struct driver *d, struct order *o,
     web_open(&w, round);
     o->url = t_server_url(w.server, "/disk.raw");
     agent_run(a, point->name, 0);
-    (void)agent_fill(a, fill, 1, o); /* it may be dead before it answers */
-    agent_dies(a);
+    (void)agent_fill(a, fill, 1, o); /* The agent may die before it responds. */
+    agent_assert_killed(a);
     if (strcmp(agent_step(a, fill), point->step) != 0)
         fail_msg("%s: the record says %s", point->name, agent_step(a, fill));
 
     agent_run(a, NULL, 0);
     agent_wait_gone(a, fill);
     assert_nothing_attached(d);
-    fill_right(a, fill, d, o, w.image);
+    import_again_and_verify(a, fill, d, o, w.image);
     agent_end(a);
     web_close(&w);
 }
 
-static void kill_driver_at(struct agent *a, struct driver *d, struct order *o,
+static void kill_driver_at(struct agent *a, struct driver *d, struct fill_request *o,
                            const struct point *point, unsigned round)
 {
     char fill[32];
@@ -164,24 +166,24 @@ static void kill_driver_at(struct agent *a, struct driver *d, struct order *o,
     o->url = t_server_url(w.server, "/disk.raw");
     agent_run(a, point->name, d->pid);
     assert_int_equal(agent_fill(a, fill, 1, o), 0);
-    driver_dead(d);
+    driver_wait_killed(d);
     driver_start(d);
     bool well = agent_wait(a, fill);
     assert_string_equal(agent_step(a, fill), "none");
     assert_nothing_attached(d);
     if (!well)
-        fill_right(a, fill, d, o, w.image);
+        import_again_and_verify(a, fill, d, o, w.image);
     else
-        compare(d, o, w.image);
+        assert_volume_contains(d, o, w.image);
     agent_end(a);
     web_close(&w);
 }
 
-/* Nobody is killed: stage, publish, fill, unpublish, unstage; then the bytes. */
-static void fill_one(struct agent *a, struct driver *d, bool block, const char *fs,
-                     uint64_t capacity)
+/* Runs an uninterrupted import, and verifies the data. */
+static void import_and_verify(struct agent *a, struct driver *d, bool block, const char *fs,
+                              uint64_t capacity)
 {
-    struct order o = {.driver = DRIVER, .block = block, .fs = fs, .capacity = capacity};
+    struct fill_request o = {.driver = DRIVER, .block = block, .fs = fs, .capacity = capacity};
     char id[DRIVER_ID];
     struct web w;
 
@@ -193,12 +195,12 @@ static void fill_one(struct agent *a, struct driver *d, bool block, const char *
     assert_true(agent_wait(a, id));
     assert_string_equal(agent_step(a, id), "none");
     assert_nothing_attached(d);
-    compare(d, &o, w.image);
+    assert_volume_contains(d, &o, w.image);
     assert_int_equal(driver_delete(d, id), 0);
     web_close(&w);
 }
 
-static void test_nobody(void **state)
+static void imports_when_nothing_is_killed(void **state)
 {
     struct driver d;
 
@@ -206,19 +208,19 @@ static void test_nobody(void **state)
     driver_open(&d, "node-a");
     struct agent a = {.dir = d.dir, .kubelet = d.kubelet};
     agent_run(&a, NULL, 0);
-    fill_one(&a, &d, true, NULL, CAPACITY);
-    fill_one(&a, &d, false, "ext4", CAPACITY);
-    fill_one(&a, &d, false, "xfs", 300 * DC_MIB);
+    import_and_verify(&a, &d, true, NULL, CAPACITY);
+    import_and_verify(&a, &d, false, "ext4", CAPACITY);
+    import_and_verify(&a, &d, false, "xfs", 300 * DC_MIB);
     agent_end(&a);
     driver_close(&d);
 }
 
-typedef void kill_fn(struct agent *a, struct driver *d, struct order *o,
+typedef void kill_fn(struct agent *a, struct driver *d, struct fill_request *o,
                      const struct point *point, unsigned round);
 
-static void each_point(kill_fn *fn, bool block)
+static void kill_at_each_point(kill_fn *fn, bool block)
 {
-    struct order o = {
+    struct fill_request o = {
         .driver = DRIVER, .block = block, .fs = block ? NULL : "ext4", .capacity = CAPACITY};
     char id[DRIVER_ID];
     struct driver d;
@@ -233,31 +235,31 @@ static void each_point(kill_fn *fn, bool block)
     driver_close(&d);
 }
 
-static void test_agent_block(void **state)
+static void block_import_survives_killing_the_agent(void **state)
 {
     (void)state;
-    each_point(kill_agent_at, true);
+    kill_at_each_point(kill_agent_at, true);
 }
 
-static void test_agent_mounted(void **state)
+static void filesystem_import_survives_killing_the_agent(void **state)
 {
     (void)state;
-    each_point(kill_agent_at, false);
+    kill_at_each_point(kill_agent_at, false);
 }
 
-static void test_driver_block(void **state)
+static void block_import_survives_killing_the_driver(void **state)
 {
     (void)state;
-    each_point(kill_driver_at, true);
+    kill_at_each_point(kill_driver_at, true);
 }
 
-static void test_driver_mounted(void **state)
+static void filesystem_import_survives_killing_the_driver(void **state)
 {
     (void)state;
-    each_point(kill_driver_at, false);
+    kill_at_each_point(kill_driver_at, false);
 }
 
-/* --- Another vendor's: the agent is killed while a call of it is running --- */
+/* --- The fake plugin: the agent is killed during a CSI call --- */
 
 static void wait_call(struct fake *f, char letter)
 {
@@ -270,7 +272,7 @@ static void wait_call(struct fake *f, char letter)
 
 static void kill_in_call(const char *script, char letter, unsigned round)
 {
-    struct order o = {.driver = FAKE_NAME, .volume_id = "vol-1", .capacity = CAPACITY};
+    struct fill_request o = {.driver = FAKE_NAME, .volume_id = "vol-1", .capacity = CAPACITY};
     char file[200];
     struct fake f;
     struct web w;
@@ -298,7 +300,7 @@ static void kill_in_call(const char *script, char letter, unsigned round)
     fake_close(&f);
 }
 
-static void test_agent_in_call(void **state)
+static void cleans_up_after_the_agent_is_killed_during_a_call(void **state)
 {
     static const struct {
         const char *method;
@@ -319,9 +321,12 @@ static void test_agent_in_call(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_nobody),         cmocka_unit_test(test_agent_block),
-        cmocka_unit_test(test_agent_mounted),  cmocka_unit_test(test_driver_block),
-        cmocka_unit_test(test_driver_mounted), cmocka_unit_test(test_agent_in_call),
+        cmocka_unit_test(imports_when_nothing_is_killed),
+        cmocka_unit_test(block_import_survives_killing_the_agent),
+        cmocka_unit_test(filesystem_import_survives_killing_the_agent),
+        cmocka_unit_test(block_import_survives_killing_the_driver),
+        cmocka_unit_test(filesystem_import_survives_killing_the_driver),
+        cmocka_unit_test(cleans_up_after_the_agent_is_killed_during_a_call),
     };
 
     driver_require();

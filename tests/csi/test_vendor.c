@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/test_vendor.c - the vendor client against another vendor's plugin and what can go wrong. */
+/* csi/test_vendor.c - the agent's CSI client against a fake plugin that misbehaves. */
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <setjmp.h>
@@ -25,8 +25,8 @@ static const struct dc_csi_volume mounted = {
 static const struct dc_csi_volume raw = {
     .driver = FAKE_NAME, .volume_id = "vol-1", .pv_name = "pv-1", .block = true};
 
-/* A plugin with its script, a client, and how far the volume is. */
-struct bench {
+/* A plugin with its script, a client, and the volume's attach state. */
+struct fixture {
     struct fake fake;
     struct dc_csi_node *node;
     struct dc_csi_paths paths;
@@ -35,9 +35,9 @@ struct bench {
     int fd;
 };
 
-static void bench_open(struct bench *b, const char *script, const struct dc_csi_volume *v)
+static void fixture_open(struct fixture *b, const char *script, const struct dc_csi_volume *v)
 {
-    *b = (struct bench){.fd = -1};
+    *b = (struct fixture){.fd = -1};
     fake_open(&b->fake, script);
     if (dc_csi_node_open(b->fake.kubelet, FAKE_NAME, &b->node, &b->err) != 0)
         fail_msg("%s", b->err.msg);
@@ -46,7 +46,7 @@ static void bench_open(struct bench *b, const char *script, const struct dc_csi_
     assert_int_equal(dc_csi_paths(b->fake.kubelet, v, "fill-1", &b->paths, &b->err), 0);
 }
 
-static void bench_close(struct bench *b)
+static void fixture_close(struct fixture *b)
 {
     if (b->fd >= 0)
         assert_int_equal(close(b->fd), 0);
@@ -54,12 +54,12 @@ static void bench_close(struct bench *b)
     fake_close(&b->fake);
 }
 
-static int bench_attach(struct bench *b, const struct dc_csi_volume *v)
+static int fixture_attach(struct fixture *b, const struct dc_csi_volume *v)
 {
     return dc_csi_attach(b->node, v, &b->paths, &b->attach_state, &b->fd, &b->err);
 }
 
-static int bench_detach(struct bench *b)
+static int fixture_detach(struct fixture *b)
 {
     if (b->fd >= 0)
         assert_int_equal(close(b->fd), 0);
@@ -67,7 +67,7 @@ static int bench_detach(struct bench *b)
     return dc_csi_detach(b->node, mounted.volume_id, &b->paths, &b->attach_state, &b->err);
 }
 
-static void assert_calls(struct bench *b, const char *script, const char *want)
+static void assert_calls(struct fixture *b, const char *script, const char *want)
 {
     const char *calls = fake_calls(&b->fake);
 
@@ -75,8 +75,8 @@ static void assert_calls(struct bench *b, const char *script, const char *want)
         fail_msg("\"%s\": the calls were %s, expected %s", script, calls, want);
 }
 
-/* What an attach and its detach survive: all calls, in their order. */
-static void test_survived(void **state)
+/* Attach and detach succeed despite these errors, with exactly these calls. */
+static void attaches_despite_transient_errors(void **state)
 {
     static const struct {
         const char *script, *calls;
@@ -88,7 +88,7 @@ static void test_survived(void **state)
         {"publish ABORTED\nunpublish ABORTED\nunstage ABORTED\n", "sppuutt"},
         {"stage UNAVAILABLE\npublish RESOURCE_EXHAUSTED\n", "sspput"},
         {"stage CANCELLED\nunstage UNAVAILABLE\n", "ssputt"},
-        /* Died in the middle of a call, before it was done or after. */
+        /* The plugin dies during a call, before or after doing the work. */
         {"stage die\npublish die\nunpublish die\nunstage die\n", "ssppuutt"},
         {"stage did-die\npublish did-die\nunpublish did-die\nunstage did-die\n", "ssppuutt"},
         {"stage die did-die die\n", "ssssput"},
@@ -97,29 +97,29 @@ static void test_survived(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        struct bench b;
+        struct fixture b;
 
-        bench_open(&b, cases[i].script, &mounted);
-        if (bench_attach(&b, &mounted) != 0)
+        fixture_open(&b, cases[i].script, &mounted);
+        if (fixture_attach(&b, &mounted) != 0)
             fail_msg("\"%s\": %s", cases[i].script, b.err.msg);
         assert_true(dc_paths_is_mount(b.paths.target));
-        if (bench_detach(&b) != 0)
+        if (fixture_detach(&b) != 0)
             fail_msg("\"%s\": %s", cases[i].script, b.err.msg);
         assert_calls(&b, cases[i].script, cases[i].calls);
         fake_assert_clean(&b.fake);
-        bench_close(&b);
+        fixture_close(&b);
     }
 }
 
-/* What an attach does not survive: how it is told, and what was called to leave nothing. */
-static void test_refused(void **state)
+/* Errors that fail an attach, with the message and the calls that clean up. */
+static void failed_attach_reports_the_cause_and_cleans_up(void **state)
 {
     static const struct {
         const char *script;
         enum dc_err_kind kind;
         const char *calls, *text;
     } cases[] = {
-        /* Final: nothing has happened. */
+        /* Final errors, after which the failed call needs no undoing. */
         {"stage INTERNAL\n", DC_DEVICE, "s", "NodeStageVolume"},
         {"stage INVALID_ARGUMENT\n", DC_UNSUPPORTED, "s", "as told"},
         {"stage NOT_FOUND\n", DC_DEVICE, "s", "as told"},
@@ -128,14 +128,14 @@ static void test_refused(void **state)
         {"publish FAILED_PRECONDITION\n", DC_PRECONDITION, "spt", "as told"},
         {"publish PERMISSION_DENIED\n", DC_DENIED, "spt", "as told"},
         {"traits no-stage\npublish INTERNAL\n", DC_DEVICE, "p", "as told"},
-        /* It says so, but what is to be seen says otherwise. */
+        /* The plugin reports success, but has not done the work. */
         {"publish did-INTERNAL\n", DC_DEVICE, "sput", "as told"},
         {"publish wrong\n", DC_DEVICE, "sput", "not a directory"},
         {"publish nothing\n", DC_DEVICE, "sput", "not a directory"},
-        /* First uncertain, then final. */
+        /* An error with an unknown outcome, and then a final one. */
         {"stage ABORTED INTERNAL\n", DC_DEVICE, "sst", "as told"},
         {"publish did-UNAVAILABLE INTERNAL\n", DC_DEVICE, "sppu*t", "as told"},
-        /* It never answers, and does it when nobody waits any more; or not. */
+        /* The plugin never responds, and may do the work after the caller has given up. */
         {"stage hang\n", DC_TIMEOUT, "s*t", "NodeStageVolume"},
         {"stage did-hang\n", DC_TIMEOUT, "s*t", "NodeStageVolume"},
         {"publish did-hang\n", DC_TIMEOUT, "sp*t", "NodePublishVolume"},
@@ -143,23 +143,23 @@ static void test_refused(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        struct bench b;
+        struct fixture b;
 
-        bench_open(&b, cases[i].script, &mounted);
+        fixture_open(&b, cases[i].script, &mounted);
         b.node->call_ms = 300;
-        assert_int_equal(bench_attach(&b, &mounted), -1);
+        assert_int_equal(fixture_attach(&b, &mounted), -1);
         if (b.err.kind != cases[i].kind || !strstr(b.err.msg, cases[i].text))
             fail_msg("\"%s\": %s", cases[i].script, b.err.msg);
         assert_null(strstr(b.err.msg, "cleanup failed"));
         assert_calls(&b, cases[i].script, cases[i].calls);
         assert_null(strchr(fake_calls(&b.fake), '!'));
         fake_assert_clean(&b.fake);
-        bench_close(&b);
+        fixture_close(&b);
     }
 }
 
-/* A detach that fails is taken up where it stopped. */
-static void test_detach_again(void **state)
+/* A failed detach resumes at the step that failed. */
+static void detach_resumes_where_it_failed(void **state)
 {
     static const struct {
         const char *script, *first, *all, *told;
@@ -171,45 +171,45 @@ static void test_detach_again(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        struct bench b;
+        struct fixture b;
 
-        bench_open(&b, cases[i].script, &mounted);
-        assert_int_equal(bench_attach(&b, &mounted), 0);
-        assert_int_equal(bench_detach(&b), -1);
+        fixture_open(&b, cases[i].script, &mounted);
+        assert_int_equal(fixture_attach(&b, &mounted), 0);
+        assert_int_equal(fixture_detach(&b), -1);
         assert_non_null(strstr(b.err.msg, cases[i].told));
         assert_calls(&b, cases[i].script, cases[i].first);
         for (int tries = 0; tries < 3 && b.err.kind != DC_OK; tries++) {
             dc_err_clear(&b.err);
-            (void)bench_detach(&b);
+            (void)fixture_detach(&b);
         }
         assert_int_equal(b.err.kind, DC_OK);
         assert_calls(&b, cases[i].script, cases[i].all);
         fake_assert_clean(&b.fake);
-        bench_close(&b);
+        fixture_close(&b);
     }
 }
 
-/* A plugin that is gone for good, and comes back later, as another process. */
-static void test_gone_and_back(void **state)
+/* The plugin is down for longer than the retries last, and is then restarted. */
+static void detaches_after_the_plugin_returns(void **state)
 {
-    struct bench b;
+    struct fixture b;
 
     (void)state;
-    bench_open(&b, "", &mounted);
-    assert_int_equal(bench_attach(&b, &mounted), 0);
+    fixture_open(&b, "", &mounted);
+    assert_int_equal(fixture_attach(&b, &mounted), 0);
     fake_kill(&b.fake);
     b.node->detach_backoff_ms = 300;
-    assert_int_equal(bench_detach(&b), -1);
+    assert_int_equal(fixture_detach(&b), -1);
     assert_int_equal(b.err.kind, DC_UNAVAILABLE);
     assert_calls(&b, "", "sp");
     dc_err_clear(&b.err);
     fake_run(&b.fake);
-    assert_int_equal(bench_detach(&b), 0);
+    assert_int_equal(fixture_detach(&b), 0);
     assert_calls(&b, "", "sput");
-    bench_close(&b);
+    fixture_close(&b);
 }
 
-static void test_who_it_is(void **state)
+static void checks_the_plugins_name_and_readiness(void **state)
 {
     static const struct {
         const char *script, *told;
@@ -229,7 +229,7 @@ static void test_who_it_is(void **state)
         assert_int_equal(err.kind, DC_UNAVAILABLE);
         assert_non_null(strstr(err.msg, cases[i].told));
         dc_err_clear(&err);
-        /* The next time it has started. */
+        /* By the next attempt, the plugin is ready. */
         int rc = dc_csi_node_open(f.kubelet, FAKE_NAME, &node, &err);
         assert_int_equal(rc == 0, i == 1);
         dc_csi_node_free(node);
@@ -237,12 +237,14 @@ static void test_who_it_is(void **state)
     }
 }
 
-/* A block volume: the descriptor that is held is the device, and sees what is written to it. */
-static void test_block(void **state)
+/*
+ * The descriptor that attach returns for a Block volume is the device, and sees writes to it.
+ */
+static void holds_the_device_of_a_block_volume(void **state)
 {
     char script[64];
     struct t_device device;
-    struct bench b;
+    struct fixture b;
     unsigned char byte = 0;
 
     (void)state;
@@ -251,32 +253,35 @@ static void test_block(void **state)
         return;
     }
     (void)snprintf(script, sizeof script, "device %s\n", device.path);
-    bench_open(&b, script, &raw);
-    assert_int_equal(bench_attach(&b, &raw), 0);
+    fixture_open(&b, script, &raw);
+    assert_int_equal(fixture_attach(&b, &raw), 0);
     assert_int_equal(pread(b.fd, &byte, 1, 0), 1);
     assert_int_equal(byte, 0xa5);
-    int fd = open(b.paths.target, O_RDWR | O_EXCL | O_CLOEXEC); /* as the engine does */
+    int fd = open(b.paths.target, O_RDWR | O_EXCL | O_CLOEXEC); /* As the engine opens it. */
     assert_true(fd >= 0);
     assert_int_equal(close(fd), 0);
-    assert_int_equal(bench_detach(&b), 0);
+    assert_int_equal(fixture_detach(&b), 0);
     assert_calls(&b, script, "sput");
-    bench_close(&b);
+    fixture_close(&b);
 
-    bench_open(&b, "", &raw); /* it publishes a directory */
-    assert_int_equal(bench_attach(&b, &raw), -1);
+    fixture_open(&b, "", &raw); /* The plugin publishes a directory instead. */
+    assert_int_equal(fixture_attach(&b, &raw), -1);
     assert_non_null(strstr(b.err.msg, "not a block device"));
     assert_calls(&b, script, "sput");
     fake_assert_clean(&b.fake);
-    bench_close(&b);
+    fixture_close(&b);
     t_device_close(&device);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_survived),     cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_detach_again), cmocka_unit_test(test_gone_and_back),
-        cmocka_unit_test(test_who_it_is),    cmocka_unit_test(test_block),
+        cmocka_unit_test(attaches_despite_transient_errors),
+        cmocka_unit_test(failed_attach_reports_the_cause_and_cleans_up),
+        cmocka_unit_test(detach_resumes_where_it_failed),
+        cmocka_unit_test(detaches_after_the_plugin_returns),
+        cmocka_unit_test(checks_the_plugins_name_and_readiness),
+        cmocka_unit_test(holds_the_device_of_a_block_volume),
     };
 
     if (!t_may_mount() || !getenv("FAKE_PLUGIN")) {
