@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * ask_agent.c - starts fills on a worker, as controller and gateway do, and prints their ends.
+ * ask_agent.c - starts fills on a worker, as the controller and the gateway do, and prints
+ * their results.
  *
  *   ask_agent ADDRESS TLS-DIR GENERATION BYTES-A-SECOND CAPACITY (NAMESPACE/ID KIND SOURCE)...
  *
- * KIND is block, zeroed-block, disk, archive or files.
- * A SOURCE that is a path is uploaded. Prints "ID waits:
- * WHY" as that changes, and "ID OK|REASON resumed=BYTES NOTE-OR-ERROR" at the end of each fill.
+ * KIND is block, zeroed-block, disk, archive or files. A SOURCE that is a path is uploaded.
+ * Prints "ID waits: REASON" whenever that changes, and "ID OK|REASON resumed=BYTES
+ * NOTE-OR-ERROR" when a fill ends.
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -18,7 +19,7 @@
 #include "proto/decant.pb-c.h"
 #include "rpc/rpc.h"
 
-enum { CALL_MS = 120000, LOOK_MS = 100, FILLS_MAX = 64, PIECE = 256 * 1024, FIRST_FILL = 6 };
+enum { CALL_MS = 120000, POLL_MS = 100, FILLS_MAX = 64, PIECE = 256 * 1024, FIRST_FILL = 6 };
 
 struct session {
     struct dc_rpc_client *agent;
@@ -31,7 +32,7 @@ struct session {
     size_t n, ended, failed;
 };
 
-/* An agent that is not ready yet is asked again. The caller's script has the deadline. */
+/* Retries while the agent is not ready. The calling script enforces the timeout. */
 static void *call(const struct session *s, const ProtobufCServiceDescriptor *service,
                   const char *method, const ProtobufCMessage *request)
 {
@@ -42,7 +43,7 @@ static void *call(const struct session *s, const ProtobufCServiceDescriptor *ser
         dc_err_clear(&err);
         if (dc_rpc_call(s->agent, service, method, request, CALL_MS, &reply, NULL, &err) == 0)
             return reply;
-        (void)poll(NULL, 0, LOOK_MS);
+        (void)poll(NULL, 0, POLL_MS);
     }
     printf("%s: %s\n", method, err.msg);
     exit(2);
@@ -85,7 +86,7 @@ static void start_fill(const struct session *s, const struct fill *f)
         call(s, &decant__v1alpha1__fills__descriptor, "StartFill", &request.base), NULL);
 }
 
-/* From the byte that the agent wants, which after a crash is that of its checkpoint. */
+/* Sends from the offset that the agent requests, which is its last checkpoint after a crash. */
 static void send_upload(const struct session *s, const struct fill *f)
 {
     static uint8_t piece[PIECE];
@@ -132,7 +133,7 @@ static void report(struct session *s, struct fill *f,
     s->failed += has_failed;
 }
 
-static void look_at_fills(struct session *s)
+static void poll_fills(struct session *s)
 {
     Decant__V1alpha1__ListFillsRequest request = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
     Decant__V1alpha1__ListFillsResponse *list =
@@ -173,8 +174,8 @@ int main(int argc, char **argv)
         if (f->source[0] == '/')
             send_upload(&s, f);
     }
-    for (look_at_fills(&s); s.ended < s.n; look_at_fills(&s))
-        (void)poll(NULL, 0, LOOK_MS);
+    for (poll_fills(&s); s.ended < s.n; poll_fills(&s))
+        (void)poll(NULL, 0, POLL_MS);
     dc_rpc_client_free(s.agent);
     return s.failed > 0;
 }

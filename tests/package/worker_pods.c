@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* package/worker_pods.c - prints each kind of pod that the controller makes of the PodTemplate on standard input, one a line. */
+/*
+ * package/worker_pods.c - reads a PodTemplate from standard input, and prints each kind of pod
+ * that the controller creates from it, one on each line.
+ */
 #include <stdio.h>
 
 #include "shared/worker_pod/worker_pod.h"

@@ -1,17 +1,18 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# The fills whose power is cut. The guest runs each once, and the host again after each cut.
+# The imports for the power-cut test. The guest runs each once, and the host runs it again after each cut.
 
-# WHAT-ON[-THROUGH], devices first. dd and tar flush nothing: they have to lose data.
+# Each name is CONTENT-STORAGE[-SHARE], with devices first. dd and tar are controls: they do not flush, so they must
+# lose data.
 # shellcheck disable=SC2034 # for the case
 readonly CUT_FILLS=(dd-device raw-device qcow2-device upload-device tar-ext4 zstd-ext4 raw-xfs files-ext4 layers-xfs
     upload-ext4 podarchive-ext4 podfiles-xfs archive-ext4-nfs raw-ext4-smb files-ext4-smb podarchive-ext4-smb
     archive-ext4-fuse files-ext4-fuse layers-ext4-fuse podarchive-ext4-fuse)
 
-# disk_in TARGET: a device, or the file in a folder.
+# disk_in TARGET: prints the device itself, or the path of disk.img in a directory.
 disk_in() { if [[ -b $1 ]]; then echo "$1"; else echo "$1/disk.img"; fi; }
 
-# fill_for_cut WHAT TARGET: what a next try needs is kept in the folder `journals`.
+# fill_for_cut CONTENT TARGET: keeps the state for resuming in the directory `journals`.
 fill_for_cut()
 {
     local disk slowly=(${RATE:+--limit-rate "$RATE"})

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Fills of the inputs, by decant and by a worker, and their checks. For a machine or a namespace
-# whose /run and loopback are the test's own. REPO and PATH are set. The first failure ends a case.
+# Functions that import the inputs with decant or a worker, and verify the results. They require a machine or
+# namespace with a private /run and loopback interface, and REPO and PATH to be set. The first failure ends the
+# case.
 set -eEuo pipefail
 trap 'echo "failed at line $LINENO of ${BASH_SOURCE[0]##*/}: $BASH_COMMAND" >&2' ERR
 
@@ -23,7 +24,7 @@ die()
     exit 1
 }
 
-# eventually COMMAND...: five minutes are only taken by a fault.
+# eventually COMMAND...: retries for up to five minutes, which only a failing test takes.
 eventually()
 {
     local until=$((SECONDS + 300))
@@ -60,7 +61,7 @@ EOF
     nginx -e /run/nginx.log -c /run/nginx.conf
 }
 
-# exits CODE ARGUMENT...: decant copy; its words are in the file `said`.
+# exits CODE ARGUMENT...: runs decant copy, expects this exit code, and saves the output in the file `said`.
 exits()
 {
     local got=0
@@ -69,7 +70,7 @@ exits()
 }
 copy() { exits 0 "$@"; }
 
-# interrupt SOURCE TARGET: leave the file `journal`, with something durable.
+# interrupt SOURCE TARGET: interrupts a copy once the file `journal` records some durable data.
 interrupt()
 {
     rm -f journal
@@ -79,21 +80,21 @@ interrupt()
     wait $! || test -s journal
 }
 
-# holds_disk TARGET: the image, and zeros up to its end.
-holds_disk()
+# assert_disk TARGET: the target contains the image, followed by zeros.
+assert_disk()
 {
     local image size
     image=$(stat -c %s $INPUTS/disk.raw)
     size=$(if [[ -b $1 ]]; then blockdev --getsize64 "$1"; else stat -c %s "$1"; fi)
     cmp -n "$image" $INPUTS/disk.raw "$1" && cmp -i "$image:0" -n $((size - image)) "$1" /dev/zero
 }
-holds_tree() { diff -rq -x lost+found "${@:2}" $INPUTS/tree/ "$1"; }
+assert_tree() { diff -rq -x lost+found "${@:2}" $INPUTS/tree/ "$1"; }
 
-# start_worker PREFIX OPTION...: decant-node, behind the words of PREFIX, with its state in $STATE.
+# start_worker PREFIX OPTION...: starts decant-node through the command PREFIX, with its state in $STATE.
 start_worker()
 {
     stop_worker
-    # By its folder: a user who is not root may not be able to go the whole way there.
+    # Use a relative path, because a non-root user may not be able to traverse the parent directories.
     # shellcheck disable=SC2086 # words
     env -C "${WORKER_BUILD:-$REPO/build}" $1 bin/decant-node --worker --node-name guest --listen 127.0.0.1:$WORKER_PORT --tls-dir $INPUTS/tls/node \
         --state-dir "${STATE:-$PWD/state.$workers}" --allow-address 127.0.0.1/32 "${@:2}" >worker.log 2>&1 &
@@ -108,7 +109,7 @@ stop_worker()
     worker=''
 }
 
-# ask NAMESPACE/ID KIND SOURCE...: see ../ask_agent.c. All have to succeed; the words are in `said`.
+# ask NAMESPACE/ID KIND SOURCE...: runs ../ask_agent.c, expects success, and saves the output in the file `said`.
 ask()
 {
     ask_agent 127.0.0.1:$WORKER_PORT $INPUTS/tls/controller "${GENERATION:-1}" "${RATE:-0}" "${CAPACITY:-16777216}" "$@" >said 2>&1 ||

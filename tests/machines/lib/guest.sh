@@ -1,16 +1,16 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# A guest with one of Debian's kernels, in QEMU with software emulation. Its root is this
-# machine's, read-only, below the kernel's modules and the tools that this machine lacks. Those
-# packages are only unpacked, so the machine gets no boot loader and no service. The guest has no
-# network but its loopback, unless the caller adds a card.
+# Boots a guest with a Debian kernel in QEMU, with software emulation. The guest's root is this machine's,
+# read-only, overlaid with the kernel's modules and the tools that this machine lacks. Those packages are only
+# unpacked, so they install no boot loader or service. The guest has only a loopback interface, unless the caller
+# adds a network card.
 # shellcheck source-path=SCRIPTDIR source=../../lib/packages.sh
 source "$REPO/tests/lib/packages.sh"
 
 readonly GUEST_CACHE=$CACHE/machines
 declare -rA KERNEL_PACKAGES=([6.1]=linux-image-amd64 [6.12]=linux-image-6.12-amd64)
 
-# prepare_kernel VERSION: with all that its initial file system needs but ./init.
+# prepare_kernel VERSION: unpacks the kernel, and everything for its initramfs except ./init.
 prepare_kernel()
 {
     local to=$GUEST_CACHE/linux-$1 package release module n=10
@@ -32,9 +32,8 @@ prepare_kernel()
     touch "$to/ready"
 }
 
-# boot_guest VERSION FOLDER SECONDS QEMU-OPTION...: it sees FOLDER as /lab, and runs /lab/start.
-# With AROUND, QEMU is a command that this program runs.
-# /dev/vda and /dev/vdb are empty; the second has sectors of 4 KiB.
+# boot_guest VERSION DIRECTORY SECONDS QEMU-OPTION...: the guest mounts DIRECTORY at /lab, and runs /lab/start. If
+# AROUND is set, that program runs QEMU. /dev/vda and /dev/vdb are empty, and /dev/vdb has 4 KiB sectors.
 boot_guest()
 {
     local kernel=$GUEST_CACHE/linux-$1 lab=$2 share disk options=()
@@ -49,7 +48,7 @@ boot_guest()
         options+=(-drive "id=disk$disk,file=$lab/disk$disk,if=none,format=raw,cache=unsafe,discard=unmap"
             -device "virtio-blk,drive=disk$disk,logical_block_size=$disk,physical_block_size=$disk")
     done
-    # Without norandmaps each start of a program has its code translated once more.
+    # Without norandmaps, QEMU translates a program's code again each time it starts.
     ${AROUND:+"$AROUND"} timeout "$3" qemu-system-x86_64 -accel tcg -cpu Nehalem -m 2048 -nodefaults -nic none -display none -no-reboot \
         -serial "file:$lab/console" -kernel "$kernel"/boot/vmlinuz-* -initrd "$lab/initrd" \
         -append 'console=ttyS0 quiet panic=-1 norandmaps mitigations=off init_on_alloc=0 cryptomgr.notests nowatchdog no_timer_check tsc=reliable' \

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# What the cases fill their volumes from. It is made on the host, where that is quick, as files
-# that nginx serves: also a folder of a bucket, and an image of a registry.
+# Creates the sources that the cases import. They are created on the host, which is faster, as static files for
+# nginx. They include a bucket prefix and a registry image.
 
 make_tree()
 {
@@ -23,7 +23,7 @@ make_tree()
     } >listing.xml
 }
 
-# add_blob TYPE: of standard input; prints its descriptor.
+# add_blob TYPE: stores standard input as a blob, and prints its descriptor.
 add_blob()
 {
     local digest
@@ -32,7 +32,7 @@ add_blob()
     mv blob "v2/tree/blobs/$digest"
 }
 
-# Two layers that come to the same tree: the upper one replaces a file, and deletes another.
+# Two layers that together equal the tree. The upper one replaces one file and deletes another.
 make_image()
 {
     mkdir -p v2/tree/{blobs,manifests} lower upper
@@ -46,26 +46,26 @@ make_image()
     rm -r lower upper
 }
 
-# make_inputs FOLDER
+# make_inputs DIRECTORY
 make_inputs()
 (
     mkdir -p "$1"
     cd "$1" || exit
-    # Holes that begin and end within the chunks of devices, and an end that does.
+    # The holes and the end of the image are not aligned to the devices' chunks.
     for _ in 1 2 3; do
         head -c 1100K /dev/urandom
         head -c 904K /dev/zero
     done >disk.raw
     qemu-img convert -f raw -O qcow2 -o cluster_size=4k disk.raw disk.qcow2
     zstd -q disk.raw
-    # Its decoder uses all of a window of 64 MiB at once; the random end keeps it open.
+    # Decoding this uses a whole 64 MiB window at once. The random tail keeps the window allocated.
     { head -c 4K /dev/urandom && head -c 66M /dev/zero && head -c 1M /dev/urandom; } >window.raw
     xz -T1 --lzma2=preset=0,dict=64MiB <window.raw >window.xz
     zstd -q --long=26 -1 <window.raw >window.zst
     tail -c 1M window.raw >window.end
     rm window.raw
     head -c 16M /dev/zero | tr '\0' x >garbage
-    touch -d yesterday disk.* # a date of this very second tells no version
+    touch -d yesterday disk.* # A modification time in the current second cannot identify a version.
     make_tree
     make_image
     "$REPO/deploy/certs" tls >/dev/null

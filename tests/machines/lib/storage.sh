@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Devices, file systems and file servers of a guest. A case runs in a folder of its own below
-# /volumes. LVM, cryptsetup and multipathd would load the same tables that are loaded here.
+# Creates devices, file systems and file servers in a guest. Each case runs in its own directory under /volumes. The
+# device-mapper tables are the same that LVM, cryptsetup and multipathd would load.
 # shellcheck source-path=SCRIPTDIR source=fills.sh
 source "${BASH_SOURCE[0]%/*}/fills.sh"
 export DM_DISABLE_UDEV=1
@@ -9,8 +9,8 @@ export DM_DISABLE_UDEV=1
 # map NAME MIB TABLE: /dev/mapper/NAME
 map() { dmsetup create "$1" --table "0 $(($2 * 2048)) $3"; }
 
-# carve NAME MIB [DISK]: a piece that no case has had.
-carve()
+# allocate_device NAME MIB [DISK]: maps a part of the disk that no case has used yet.
+allocate_device()
 {
     local at=0
     if [[ -e /run/carved ]]; then at=$(</run/carved); else modprobe dm-mod; fi
@@ -18,20 +18,21 @@ carve()
     map "$1" "$2" "linear ${3:-/dev/vda} $at"
 }
 
-soil() { dd if=$INPUTS/garbage of="$1" bs=4M oflag=direct status=none; }
+write_old_data() { dd if=$INPUTS/garbage of="$1" bs=4M oflag=direct status=none; }
 
-# make_thin NAME MIB POOL-MIB [FEATURE]: in a pool that has old data, and does not clear it.
+# make_thin NAME MIB POOL-MIB [FEATURE]: creates a thin volume in a pool that contains old data and does not zero
+# it.
 make_thin()
 {
-    carve "$1-meta" 4
-    carve "$1-data" "$3"
-    (($3 < 16)) || soil "/dev/mapper/$1-data"
+    allocate_device "$1-meta" 4
+    allocate_device "$1-data" "$3"
+    (($3 < 16)) || write_old_data "/dev/mapper/$1-data"
     map "$1-pool" "$3" "thin-pool /dev/mapper/$1-meta /dev/mapper/$1-data 256 0 $(($# - 2)) skip_block_zeroing ${4:-}"
     dmsetup message "$1-pool" 0 'create_thin 0'
     map "$1" "$2" "thin /dev/mapper/$1-pool 0"
 }
 
-# make_file_system ext4|xfs DEVICE FOLDER
+# make_file_system ext4|xfs DEVICE DIRECTORY
 make_file_system()
 {
     mkdir -p "$3"
@@ -56,7 +57,7 @@ start_nfs()
     rpc.nfsd --grace-time 10 --lease-time 90 2
 }
 
-# mount_nfs SERVED FOLDER VERSION root_squash|no_root_squash|all_squash
+# mount_nfs SERVED DIRECTORY VERSION root_squash|no_root_squash|all_squash
 mount_nfs()
 {
     local path=$PWD/$1
@@ -86,7 +87,7 @@ EOF
     eventually listens 445
 }
 
-# mount_smb SERVED FOLDER [OPTIONS]
+# mount_smb SERVED DIRECTORY [OPTIONS]
 mount_smb()
 {
     start_samba
@@ -94,7 +95,7 @@ mount_smb()
     mount -t cifs -o "guest,nosharesock${3:+,$3}" "//127.0.0.1$PWD/$1" "$2"
 }
 
-# mount_fuse SERVED FOLDER
+# mount_fuse SERVED DIRECTORY
 mount_fuse()
 {
     modprobe fuse

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Render the chart and look at its objects. Sourced after check.sh.
+# Functions that render the chart and inspect its objects. Source this after check.sh.
 need python3 python3
 python3 -c 'import yaml' 2>/dev/null || skip "python's yaml is missing: apt-get install python3-yaml"
 
@@ -8,7 +8,7 @@ PROGRAMS=$("$REPO/tests/cluster/build")
 export PATH=$PROGRAMS:$PATH HELM_CACHE_HOME=$WORK/cache HELM_CONFIG_HOME=$WORK/config HELM_DATA_HOME=$WORK/data
 readonly CHART=$REPO/deploy/helm/decant
 
-# template OPTION...: the chart's objects, in the order of helm install.
+# template OPTION...: renders the chart's objects, in the order in which Helm installs them.
 template()
 {
     helm template decant "${CHART_UNDER_TEST:-$CHART}" --namespace "${NAMESPACE:-decant-system}" --include-crds "$@" \
@@ -20,7 +20,7 @@ refuses() # WORDS OPTION...
     ! template "${@:2}" && grep -qE "$1" "$WORK/err"
 }
 
-# has PYTHON OPTION...: an expression over `o`, the chart's objects by KIND/NAME.
+# has PYTHON OPTION...: evaluates an expression in which `o` maps KIND/NAME to the chart's objects.
 has()
 {
     template "${@:2}" && python3 - "$WORK/helm.yaml" "$1" <<'PY'

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# What the tests of this layer share: a folder that goes away, and expectations that are told.
+# Shared by the package tests: a temporary directory, and functions that report each expectation.
 set -euo pipefail
 
 REPO=$(dirname "$(dirname "$(dirname "$(dirname "$(realpath "${BASH_SOURCE[0]}")")")")")
@@ -13,7 +13,7 @@ export REPO BUILD WORK
 
 trap 'rm -rf --one-file-system "$WORK"' EXIT
 
-# expect TEXT COMMAND...: what it printed is told only if it failed.
+# expect TEXT COMMAND...: runs a check, and shows its output only if it fails.
 expect()
 {
     local text=$1 said
@@ -27,7 +27,7 @@ expect()
     fi
 }
 
-# skip REASON: ctest's word for a test that this machine cannot run.
+# skip REASON: exits with 77, which tells ctest that the test cannot run on this machine.
 skip()
 {
     echo "skip: $*"

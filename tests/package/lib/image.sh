@@ -14,7 +14,7 @@ declare -A USERS=([decant-controller]=65532:65532 [decant-node]=0:0 [decant-csi]
 
 small_enough() { (($(stat -c %s "$1") <= LIMIT_MIB << 20)); }
 
-# label FILE NAME: one of the image's labels.
+# label FILE NAME: prints one of the image's labels.
 label() { skopeo inspect "oci-archive:$1" | jq -er --arg name "org.opencontainers.image.$2" '.Labels[$name] | select(. != "")'; }
 
 is_user() { [[ $(skopeo inspect --config "oci-archive:$1" | jq -r .config.User) == "$2" ]]; }
@@ -29,7 +29,7 @@ no_shell() { ! find "$1/rootfs" -type f -o -type l | grep -E '/(ba|da|z|k)?sh$|/
 
 no_setuid() { [[ -z $(find "$1/rootfs" -perm /6000 -print) ]]; }
 
-# Every library that the programs want is in the image, and the linker finds it there.
+# The image contains every library that the programs need, and the dynamic linker finds it.
 runs()
 {
     local rootfs=$1/rootfs program=$2
@@ -37,7 +37,7 @@ runs()
         [[ $(chroot --userspec="${USERS[$program]}" "$rootfs" "/usr/sbin/$program" --help) == *@(usage:|decant copy)* ]]
 }
 
-# As a runtime would start it: /proc and /dev are the machine's, for this command alone.
+# Runs a command in the image as a runtime would, with the host's /proc and /dev in a private mount namespace.
 inside() # ROOTFS COMMAND...
 {
     # shellcheck disable=SC2016 # for the inner shell

@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# What the review of an image or an archive asks for. Sourced after check.sh.
+# Licence and vulnerability-scanning checks for an image or archive. Source this after check.sh.
 
-# has_licences SHARE: each package of the bill in this folder has a licence by name, its copyright
-# file, and the texts that this refers to.
+# has_licences SHARE: each package in this directory's SBOM has a named licence, a copyright file, and the licence
+# texts that this file references.
 has_licences()
 {
     local bill=$1/doc/decant/sbom.cdx.json name
@@ -19,11 +19,11 @@ has_licences()
     done < <(grep -rhoE 'common-licenses/[[:alnum:].-]*[[:alnum:]]' "$1/doc" | sort -u)
 }
 
-# can_be_scanned ROOTFS: dpkg reads the packages of the bill in it, and the distribution is named.
+# can_be_scanned ROOTFS: dpkg finds the SBOM's packages in it, and it identifies its distribution.
 can_be_scanned()
 {
     grep -qx ID=debian "$1/etc/os-release" && [[ -s $1/etc/debian_version ]] &&
         diff <(dpkg-query --admindir="$1/var/lib/dpkg" -W -f '${Package} ${Version} ${db:Status-Status}\n' | sort) \
             <(jq -r '.components[] | "\(.name) \(.version) installed"' "$1/usr/share/doc/decant/sbom.cdx.json" | sort) &&
-        grep -q '^Source: glibc' "$1/var/lib/dpkg/status" # advisories name source packages
+        grep -q '^Source: glibc' "$1/var/lib/dpkg/status" # Security advisories refer to source packages.
 }
