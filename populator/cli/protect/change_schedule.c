@@ -12,6 +12,7 @@
 #include "cli/common/backup_names.h"
 #include "cli/common/manifests.h"
 #include "cli/common/preflight.h"
+#include "cli/protect/schedule.h"
 #include "cli/protect/schedule_options.h"
 #include "cli/protect/snapshot_spec.h"
 #include "kube/object.h"
@@ -44,14 +45,6 @@ bool cli_is_schedule_change(const struct cli_settings *o)
 
 static int check_options(const struct cli_settings *o, struct dc_err *err)
 {
-    if (strchr(o->object, '/') || o->name)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "to change a schedule, specify only its name, as in: kubectl decant "
-                       "schedule %s --%s",
-                       o->name ? o->name : strchr(o->object, '/') + 1,
-                       o->remove   ? "remove"
-                       : o->resume ? "resume"
-                                   : "suspend");
     if (o->suspend + o->resume + o->remove > 1 || (o->remove && changes_settings(o)))
         return dc_fail(err, DC_BAD_INPUT, 0, "%s",
                        o->remove ? "--remove cannot be combined with another change"
@@ -63,6 +56,24 @@ static int check_options(const struct cli_settings *o, struct dc_err *err)
     if (o->dry_run)
         return dc_fail(err, DC_BAD_INPUT, 0, "--dry-run applies only to a new schedule");
     return cli_check_copy_options(o, err) == 0 ? cli_check_cron(o, err) : -1;
+}
+
+/* Fails if the argument is a workload, and suggests the command with the schedule's name. */
+static int require_schedule_name(struct change *c, struct dc_err *err)
+{
+    const struct cli_settings *o = c->options;
+
+    if (!strchr(o->object, '/') && !o->name)
+        return 0;
+    c->code = COPY_EXIT_USAGE;
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "to change a schedule, specify only its name, as in: kubectl decant "
+                   "schedule %s --%s %s",
+                   cli_get_schedule_name(o),
+                   o->remove   ? "remove"
+                   : o->resume ? "resume"
+                               : "suspend",
+                   c->session.kubectl_options);
 }
 
 int cli_find_schedule_exports(struct cli_session *s, const char *schedule, json_t **ret,
@@ -291,7 +302,8 @@ enum copy_exit cli_change_schedule(const struct cli_settings *o)
 
     if (check_options(o, &err) != 0) {
         c.code = COPY_EXIT_USAGE;
-    } else if (cli_session_open(&c.session, o, &err) == 0 && find_objects(&c, &err) == 0 &&
+    } else if (cli_session_open(&c.session, o, &err) == 0 &&
+               require_schedule_name(&c, &err) == 0 && find_objects(&c, &err) == 0 &&
                (o->remove ? remove_schedule(&c, &err) : change_schedule(&c, &err)) == 0) {
         (void)snprintf(result, sizeof result, "Schedule %s %s", c.name, describe_result(&c));
         (void)cli_print_result(o->output, c.name, result, &err);
