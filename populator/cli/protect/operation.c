@@ -191,6 +191,17 @@ bool cli_has_passed_first_checks(const json_t *operation)
            !dc_json_text_is(operation, "status.copy.phase", "Checking");
 }
 
+/* Returns why the operation waits for a person, or "". A failed copy is retried anyway. */
+static const char *find_problem(const json_t *operation)
+{
+    const json_t *stalled = cli_get_condition(operation, "Stalled");
+
+    return dc_json_text_is(stalled, "status", "True") &&
+                   !dc_json_text_is(stalled, "reason", "Copying")
+               ? dc_json_text_or_empty(stalled, "message")
+               : "";
+}
+
 static enum cli_progress check_start(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct cli_operation *p = arg;
@@ -202,7 +213,9 @@ static enum cli_progress check_start(void *arg, struct dc_buf *state, struct dc_
         return CLI_WAITS;
     }
     announce_changes(p, object);
-    p->has_begun = cli_has_passed_first_checks(object);
+    (void)snprintf(p->problem, sizeof p->problem, "%s", find_problem(object));
+    p->has_begun =
+        p->problem[0] || (cli_has_passed_first_checks(object) && !p->expects_problem);
     if (!dc_json_text_is(object, "status.phase", "Failed"))
         return dc_json_has_condition(object, p->condition) ? CLI_DONE : CLI_WAITS;
     cli_notify(&p->session, "%s %s has failed: %s", dc_kube_resource(p->kind)->kind, p->name,
@@ -218,6 +231,16 @@ static bool report_start(struct cli_operation *p)
 
     if (progress != CLI_WAITS)
         return progress == CLI_FAILED;
+    if (p->problem[0]) {
+        const struct dc_kube_resource *r = dc_kube_resource(p->kind);
+
+        cli_notify(&p->session, "%s %s is blocked: %s", r->kind, p->name, p->problem);
+        cli_notify(&p->session,
+                   "it may still continue if that is fixed. To cancel it, run: kubectl delete "
+                   "%s %s %s",
+                   r->plural, p->name, p->session.kubectl_options);
+        return true;
+    }
     if (!p->has_begun)
         cli_warn_if_no_controller(&p->session);
     cli_notify(
@@ -379,7 +402,8 @@ int cli_check_restore(struct cli_operation *p, const json_t *target, struct dc_e
         return 0;
     if (p->settings->watch || s->interrupted)
         return -1;
-    cli_notify(s, "warning: the restore is blocked: %s", err->msg);
+    cli_notify(s, "warning: %s", err->msg);
+    p->expects_problem = true;
     dc_err_clear(err);
     return 0;
 }

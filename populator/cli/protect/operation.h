@@ -13,6 +13,9 @@ struct cli_operation {
     char name[254];
     bool has_printed_changes, has_printed_warning, has_printed_start_warning;
     bool has_begun; /* See cli_await_first_checks(). */
+    /* cli_check_restore() has found a problem, which the controller should report too. */
+    bool expects_problem;
+    char problem[1024]; /* Why the controller cannot continue, or "". */
     /* The operation itself has succeeded, even if its workload does not start. */
     bool has_succeeded;
 };
@@ -40,7 +43,7 @@ enum copy_exit cli_operation_end(struct cli_operation *p, bool failed,
 int cli_require_restore_role(struct cli_session *s, const json_t *target, struct dc_err *err);
 /*
  * Check for a missing StorageClass or RoleBinding, which would block the restore. Without
- * --watch only warn, because a script may create them next.
+ * --watch only warn, and leave the decision to the controller.
  */
 int cli_check_restore(struct cli_operation *p, const json_t *target, struct dc_err *err);
 
