@@ -126,17 +126,27 @@ static size_t count_excess(const struct layout *l, unsigned terminal_width)
     return terminal_width > 0 && width > terminal_width ? width - terminal_width : 0;
 }
 
-static void fit_layout(const struct cli_text *how, struct layout *l)
+/* The last column is left out, because nothing follows it that could move to the next line. */
+static size_t find_widest_column(const struct layout *l)
 {
     size_t widest = l->first;
 
+    for (size_t c = l->first; c + 1 < l->end; c++)
+        widest = l->widths[c] > l->widths[widest] ? c : widest;
+    return widest;
+}
+
+static void fit_layout(const struct cli_text *how, struct layout *l)
+{
     for (unsigned n = 0; n < how->optional_columns && count_excess(l, how->columns) > 0; n++)
         l->end--;
-    for (size_t c = l->first; c < l->end; c++)
-        widest = l->widths[c] > l->widths[widest] ? c : widest;
-    if (l->widths[widest] > NARROWEST_COLUMN)
-        l->widths[widest] -=
-            DC_MIN(count_excess(l, how->columns), l->widths[widest] - NARROWEST_COLUMN);
+    while (count_excess(l, how->columns) > 0) {
+        size_t *width = &l->widths[find_widest_column(l)];
+
+        if (*width <= NARROWEST_COLUMN)
+            return;
+        *width -= DC_MIN(count_excess(l, how->columns), *width - NARROWEST_COLUMN);
+    }
 }
 
 static void write_cell(struct dc_buf *out, const struct layout *l, size_t column,

@@ -43,7 +43,7 @@ const char *cli_age_text(int64_t seconds, char ret[CLI_AGE_TEXT]);
  * and optionally another to print below the row.
  *
  * If the table is too wide for the terminal, its optional columns are hidden, and then its
- * widest column is narrowed. A longer cell is never cut; its row continues on the next line.
+ * widest ones are narrowed. A longer cell is never cut; its row continues on the next line.
  */
 void cli_format_table(const struct cli_text *how, const char *const *head, size_t columns,
                       const json_t *rows, struct dc_buf *out);

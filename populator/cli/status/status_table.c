@@ -22,6 +22,7 @@ enum {
     PROGRESS = BAR + 10, /* The bar plus its brackets and the percentage. */
     RATE = 13,           /* Wide enough for "1023.9 MiB/s". */
     ETA = 8,
+    NARROWEST_NAME = 16,
     DETAIL_INDENT = 4, /* Indentation of the message below a row. */
 };
 
@@ -123,20 +124,31 @@ static struct widths measure_widths(const struct cli_text *how, const struct cli
         w.of[COL_NAMESPACE] = 0;
     for (size_t i = 0; i < DC_LEN(reductions) && !fits_terminal(&w, how->columns); i++)
         w.of[reductions[i][0]] = reductions[i][1];
+    while (w.of[COL_NAME] > NARROWEST_NAME && !fits_terminal(&w, how->columns))
+        w.of[COL_NAME]--;
     return w;
 }
 
-/* Write one row. `color` is the escape sequence for the phase column, or NULL. */
+/*
+ * Write one row, which continues on the next line after a name that is wider than its column.
+ * `color` is the escape sequence for the phase column, or NULL.
+ */
 static void write_cells(const struct widths *w, const char *const cells[COLUMNS],
                         const char *color, struct dc_buf *out)
 {
-    size_t last = COLUMNS - 1;
+    size_t last = COLUMNS - 1, offset = 0;
 
     while (last > 0 && w->of[last] == 0)
         last--;
     for (size_t i = 0; i < last; i++) {
         if (w->of[i] == 0)
             continue;
+        offset += w->of[i] + 2;
+        if (i == COL_NAME && strlen(cells[i]) > w->of[i]) {
+            cli_text_add_sanitized(out, cells[i]);
+            (void)dc_buf_addf(out, "\n%*s", (int)offset, "");
+            continue;
+        }
         (void)dc_buf_adds(out, color && i == COL_PHASE ? color : "");
         cli_text_cell(out, cells[i], w->of[i]);
         (void)dc_buf_adds(out, color && i == COL_PHASE ? "\033[m" : "");

@@ -283,10 +283,31 @@ static void table_fits_80_columns(void **state)
     assert_int_equal(cli_count_rows("\033[31m1234\033[m\n12345\n\n", 4), 4);
 }
 
+static void a_long_pvc_name_gets_its_own_line(void **state)
+{
+    const struct cli_claim c = {
+        .ns = "monitoring",
+        .name = "prometheus-kube-prometheus-db-prometheus-kube-prometheus-0",
+        .phase = "Succeeded",
+        .percent = 100,
+        .node = "node-1",
+        .reason = "",
+        .message = "",
+        .last_error = ""};
+    dc_autobuf struct dc_buf page = DC_BUF(4096);
+
+    (void)state;
+    cli_format_status_table(&(struct cli_text){.namespaces = true, .columns = 80}, &c, 1,
+                            &page);
+    assert_non_null(strstr(page.data, c.name));
+    assert_int_equal(cli_count_rows(page.data, 80), cli_count_rows(page.data, 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(table_fits_80_columns),
+        cmocka_unit_test(a_long_pvc_name_gets_its_own_line),
         cmocka_unit_test(rates_are_parsed_and_invalid_ones_are_zero),
         cmocka_unit_test(a_pvc_gets_its_progress_from_its_own_population),
         cmocka_unit_test(a_bound_pvc_without_a_population_is_done),

@@ -47,12 +47,27 @@ static void a_long_name_gets_its_own_line_and_is_not_cut(void **state)
                  "                                      Failed  db\n");
 }
 
+static void several_long_columns_are_narrowed(void **state)
+{
+    static const char *const head[] = {"NAMESPACE", "SNAPSHOT", "SOURCE", "STATE"};
+    dc_autojson json_t *rows =
+        json_pack("[[ssss]]", "monitoring", LONG_NAME, "statefulset/prometheus-kube-prometheus",
+                  "Ready,Held,Undo");
+    dc_autobuf struct dc_buf out = DC_BUF(1000);
+
+    (void)state;
+    cli_format_table(&(struct cli_text){.namespaces = true, .columns = 80}, head, DC_LEN(head),
+                     rows, &out);
+    assert_int_equal(cli_count_rows(out.data, 80), cli_count_rows(out.data, 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_table_that_fits_exactly_or_goes_to_a_pipe_is_complete),
         cmocka_unit_test(optional_columns_are_hidden_first),
         cmocka_unit_test(a_long_name_gets_its_own_line_and_is_not_cut),
+        cmocka_unit_test(several_long_columns_are_narrowed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
