@@ -66,6 +66,10 @@ static int require_schedule_name(struct change *c, struct dc_err *err)
     if (!strchr(o->object, '/') && !o->name)
         return 0;
     c->code = COPY_EXIT_USAGE;
+    if (changes_settings(o))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "to change a schedule, specify only its name, without a kind or --name. "
+                       "To set one up, specify a workload such as statefulset/NAME");
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "to change a schedule, specify only its name, as in: kubectl decant "
                    "schedule %s --%s %s",
