@@ -191,9 +191,8 @@ static void suspend_schedule(const json_t *schedule, struct dc_outcome *out)
     dc_add_event(out, DC_KUBE_WARNING, "ScheduleSuspended",
                  "this export was restored from a backup, so its schedule is suspended. When "
                  "the data is back and the original has stopped, run: "
-                 "kubectl patch -n %s workloadsnapshot/%s --type=merge -p "
-                 "'{\"spec\":{\"suspend\":false}}'",
-                 dc_namespace(schedule), dc_name(schedule));
+                 "kubectl decant schedule %s --resume -n %s",
+                 dc_name(schedule), dc_namespace(schedule));
     dc_merge(out, DC_KUBE_WORKLOADSNAPSHOT, schedule,
              json_pack("{s{sb}}", "spec", "suspend", true));
 }
