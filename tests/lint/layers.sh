@@ -33,7 +33,7 @@ awk -v system_re="^($system)\$" -v table=$table '
         }
         # A library may depend only on those that the table lists before it.
         if (name in later)
-            complain(table ":" later[name] " names " name ", which stands above it on the status")
+            complain(table ":" later[name] " names " name ", which is listed after it")
         known[name] = 1
         is_library[$1] = 1
         next
