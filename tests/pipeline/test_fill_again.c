@@ -138,7 +138,7 @@ static void an_etag_is_known_beside_a_date(void **state)
     t_server_stop(web);
 }
 
-static void a_checksum_is_of_both_runs(void **state)
+static void a_checksum_covers_both_runs(void **state)
 {
     const struct scene *s = *state;
     const struct t_reply whole = reply_of(s, ETAG);
@@ -186,7 +186,7 @@ static void without_a_validator_it_starts_over(void **state)
     t_server_stop(web);
 }
 
-static void a_journal_of_another_is_refused(void **state)
+static void a_journal_of_another_fill_is_refused(void **state)
 {
     const struct scene *s = *state;
     const struct t_reply whole = reply_of(s, ETAG);
@@ -255,8 +255,8 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, scene_open, scene_close)
     const struct CMUnitTest tests[] = {
         TEST(what_is_durable_is_not_fetched_again), TEST(an_etag_is_known_beside_a_date),
-        TEST(a_checksum_is_of_both_runs),           TEST(a_changed_source_starts_over),
-        TEST(without_a_validator_it_starts_over),   TEST(a_journal_of_another_is_refused),
+        TEST(a_checksum_covers_both_runs),          TEST(a_changed_source_starts_over),
+        TEST(without_a_validator_it_starts_over),   TEST(a_journal_of_another_fill_is_refused),
         TEST(killed_runs_end_with_the_same_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -81,7 +81,7 @@ static void test_image_that_is_read_twice(void **state)
 }
 
 /* The tables are so close together that the data between them passes while they are read. */
-static void test_data_between_tables(void **state)
+static void checksum_covers_data_between_close_tables(void **state)
 {
     enum { BITS = 10, CLUSTERS = 2048 };
     struct t_qcow2 q;
@@ -100,7 +100,7 @@ static void test_data_between_tables(void **state)
 }
 
 /* The digest cannot remember so many separate reads, so the tables are read again and compared. */
-static void test_very_many_tables(void **state)
+static void very_many_tables_are_read_again_for_the_checksum(void **state)
 {
     enum { BITS = 9, ENTRIES = 64, TABLES = 33000 };
     const struct t_place *p = *state;
@@ -129,8 +129,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_image_that_is_read_twice),
-        cmocka_unit_test(test_data_between_tables),
-        cmocka_unit_test(test_very_many_tables),
+        cmocka_unit_test(checksum_covers_data_between_close_tables),
+        cmocka_unit_test(very_many_tables_are_read_again_for_the_checksum),
     };
 
     return cmocka_run_group_tests_name("fill_checksum", tests, t_place_open, t_place_close);

@@ -95,17 +95,17 @@ static void sizes(void **state, unsigned block)
     t_device_close(&d);
 }
 
-static void every_size_on_512(void **state)
+static void any_image_size_fills_512_byte_blocks(void **state)
 {
     sizes(state, 512);
 }
 
-static void every_size_on_4096(void **state)
+static void any_image_size_fills_4096_byte_blocks(void **state)
 {
     sizes(state, 4096);
 }
 
-static void every_fragment(void **state)
+static void any_fragment_size_fills_the_device(void **state)
 {
     static const struct {
         size_t fragment, size;
@@ -125,7 +125,7 @@ static void every_fragment(void **state)
     t_device_close(&d);
 }
 
-static void only_zeros(void **state)
+static void image_of_zeros_fills_the_device(void **state)
 {
     static char zeros[3 * 1024 * 1024 + 1];
     struct t_device d;
@@ -221,7 +221,7 @@ static void little_memory_is_enough(void **state)
 }
 
 /* Refused before the first write: the garbage is untouched, and the size needed is named. */
-static void too_large_is_refused_first(void **state)
+static void oversized_image_of_known_size_is_refused_at_once(void **state)
 {
     struct t_device d;
     char *image = t_image_new(DEVICE_BYTES + 1, false), *garbage = malloc(DEVICE_BYTES);
@@ -245,7 +245,7 @@ static void too_large_is_refused_first(void **state)
 }
 
 /* Nobody said how large it is: found out when it does not fit any more. */
-static void too_large_is_found_late(void **state)
+static void oversized_image_of_unknown_size_fails_later(void **state)
 {
     struct t_device d;
     char *image = t_image_new(DEVICE_BYTES + 1, false);
@@ -373,7 +373,7 @@ static void a_read_only_device_fails(void **state)
     t_device_close(&d);
 }
 
-static void a_cancel_takes_no_second(void **state)
+static void cancelling_takes_less_than_a_second(void **state)
 {
     struct t_device d;
     char *image = t_image_new(4 * DC_MIB, false);
@@ -405,7 +405,7 @@ static void a_cancel_takes_no_second(void **state)
 }
 
 /* In every state that the machine can be in, the flush among them. */
-static void a_cancel_may_come_at_any_turn(void **state)
+static void cancelling_works_at_any_loop_iteration(void **state)
 {
     struct t_device d;
     char *image = t_image_new(3 * DC_MIB, false);
@@ -437,7 +437,7 @@ static void a_cancel_may_come_at_any_turn(void **state)
 }
 
 /* No device, but a file on a file system that is smaller than the image. */
-static void a_full_file_system_is_told(void **state)
+static void a_full_file_system_is_reported(void **state)
 {
     char dir[] = "/var/tmp/decant-full-XXXXXX", path[64];
     char *image = t_image_new(3 * DC_MIB, false);
@@ -466,22 +466,22 @@ static void a_full_file_system_is_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_size_on_512),
-        cmocka_unit_test(every_size_on_4096),
-        cmocka_unit_test(every_fragment),
-        cmocka_unit_test(only_zeros),
+        cmocka_unit_test(any_image_size_fills_512_byte_blocks),
+        cmocka_unit_test(any_image_size_fills_4096_byte_blocks),
+        cmocka_unit_test(any_fragment_size_fills_the_device),
+        cmocka_unit_test(image_of_zeros_fills_the_device),
         cmocka_unit_test(the_tail_is_zeroed_in_pieces_unless_it_is_known_to_be),
         cmocka_unit_test(zeroing_ends_at_the_limit_or_with_the_image),
         cmocka_unit_test(little_memory_is_enough),
-        cmocka_unit_test(too_large_is_refused_first),
-        cmocka_unit_test(too_large_is_found_late),
+        cmocka_unit_test(oversized_image_of_known_size_is_refused_at_once),
+        cmocka_unit_test(oversized_image_of_unknown_size_fails_later),
         cmocka_unit_test(a_held_device_is_busy),
         cmocka_unit_test(a_killed_fill_lets_go_of_its_device),
         cmocka_unit_test(a_device_is_waited_for_briefly),
         cmocka_unit_test(a_read_only_device_fails),
-        cmocka_unit_test(a_cancel_takes_no_second),
-        cmocka_unit_test(a_cancel_may_come_at_any_turn),
-        cmocka_unit_test(a_full_file_system_is_told),
+        cmocka_unit_test(cancelling_takes_less_than_a_second),
+        cmocka_unit_test(cancelling_works_at_any_loop_iteration),
+        cmocka_unit_test(a_full_file_system_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -174,7 +174,7 @@ static void footers_inside_are_data(void **state)
 }
 
 /* Asked for by name, a raw image is refused, at the latest at its end. */
-static void a_missing_footer_is_told(void **state)
+static void a_missing_footer_is_reported(void **state)
 {
     const struct t_place *p = *state;
 
@@ -202,7 +202,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(uploads_end_before_the_footer, t_place_open,
                                         t_place_close),
         cmocka_unit_test_setup_teardown(footers_inside_are_data, t_place_open, t_place_close),
-        cmocka_unit_test_setup_teardown(a_missing_footer_is_told, t_place_open, t_place_close),
+        cmocka_unit_test_setup_teardown(a_missing_footer_is_reported, t_place_open,
+                                        t_place_close),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

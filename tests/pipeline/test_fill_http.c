@@ -17,7 +17,7 @@
 #define BYTES T_PLACE_BYTES
 #define ETAG  "\"v1\""
 
-static void statuses_have_kinds(void **state)
+static void http_statuses_map_to_error_kinds(void **state)
 {
     static const struct {
         int status;
@@ -41,7 +41,7 @@ static void statuses_have_kinds(void **state)
     }
 }
 
-static void lengths_that_lie(void **state)
+static void wrong_or_missing_content_length_is_handled(void **state)
 {
     const struct t_place *p = *state;
     const struct t_reply base = {.body = p->image, .len = BYTES, .etag = ETAG};
@@ -65,7 +65,7 @@ static void lengths_that_lie(void **state)
 }
 
 /* Bytes are wanted as they are stored; what a server packs on the way is somebody else's file. */
-static void a_packed_answer_is_refused(void **state)
+static void a_content_encoded_response_is_refused(void **state)
 {
     const struct t_place *p = *state;
     const struct t_reply reply = {
@@ -109,7 +109,7 @@ static void not_an_image_is_refused_by_name(void **state)
     }
 }
 
-static void checksums_are_checked(void **state)
+static void checksum_is_validated_and_compared(void **state)
 {
     static const struct {
         const char *checksum;
@@ -232,7 +232,7 @@ static void a_file_is_a_source_too(void **state)
 }
 
 /* Each allocation of our rooms fails in turn: an error, no leak, no crash, and then success. */
-static void no_allocation_is_taken_for_granted(void **state)
+static void every_failed_allocation_is_handled(void **state)
 {
     const struct t_place *p = *state;
     const struct t_reply reply = {.body = p->image, .len = BYTES, .etag = ETAG};
@@ -271,10 +271,14 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, t_place_open, t_place_close)
     const struct CMUnitTest tests[] = {
-        TEST(statuses_have_kinds),        TEST(lengths_that_lie),
-        TEST(a_packed_answer_is_refused), TEST(not_an_image_is_refused_by_name),
-        TEST(checksums_are_checked),      TEST(files_get_the_size_they_should),
-        TEST(a_file_is_a_source_too),     TEST(no_allocation_is_taken_for_granted),
+        TEST(http_statuses_map_to_error_kinds),
+        TEST(wrong_or_missing_content_length_is_handled),
+        TEST(a_content_encoded_response_is_refused),
+        TEST(not_an_image_is_refused_by_name),
+        TEST(checksum_is_validated_and_compared),
+        TEST(files_get_the_size_they_should),
+        TEST(a_file_is_a_source_too),
+        TEST(every_failed_allocation_is_handled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

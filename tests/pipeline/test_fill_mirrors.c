@@ -118,7 +118,7 @@ static void all_mirrors_make_one_file(const struct t_place *p, const void *body,
     }
 }
 
-static void a_download_goes_on_elsewhere(void **state)
+static void a_download_resumes_from_another_mirror(void **state)
 {
     static const char *const options[] = {"", "-c"};
     const struct t_place *p = *state;
@@ -136,7 +136,7 @@ static void a_download_goes_on_elsewhere(void **state)
 }
 
 /* The second mirror has another file of the same size; the third one is asked for all of it. */
-static void a_checksum_finds_a_mixture(void **state)
+static void a_checksum_detects_data_from_differing_mirrors(void **state)
 {
     const struct t_place *p = *state;
     char want[DC_DIGEST_TEXT];
@@ -189,7 +189,7 @@ static void after_a_move_a_restart_begins_anew(void **state)
 }
 
 /* Whoever shares the download has what its reader has. */
-static void a_shared_download_goes_on_elsewhere(void **state)
+static void a_shared_download_resumes_from_another_mirror(void **state)
 {
     enum { MEMBERS = 3 };
     char want[DC_DIGEST_TEXT];
@@ -216,10 +216,10 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, t_place_open, t_place_close)
     const struct CMUnitTest tests[] = {
-        TEST(a_download_goes_on_elsewhere),
-        TEST(a_checksum_finds_a_mixture),
+        TEST(a_download_resumes_from_another_mirror),
+        TEST(a_checksum_detects_data_from_differing_mirrors),
         TEST(after_a_move_a_restart_begins_anew),
-        cmocka_unit_test(a_shared_download_goes_on_elsewhere),
+        cmocka_unit_test(a_shared_download_resumes_from_another_mirror),
     };
     return cmocka_run_group_tests(tests, images_make, images_free);
 }

@@ -64,7 +64,7 @@ static void fill_device(struct t_device *d, const struct t_packed *p, const char
     t_server_stop(s);
 }
 
-static void every_packer_onto_a_device(void **state)
+static void every_compression_fills_a_device(void **state)
 {
     char *image = t_image_new(IMAGE_BYTES, true);
     struct t_device d;
@@ -161,7 +161,7 @@ static void what_is_inside_is_refused_by_name(void **state)
     }
 }
 
-static void two_layers_and_no_more(void **state)
+static void at_most_two_compression_layers_are_accepted(void **state)
 {
     struct t_packed layer[3] = {0};
     const struct place *p = *state;
@@ -179,7 +179,7 @@ static void two_layers_and_no_more(void **state)
         free(layer[i].data);
 }
 
-static void sizes_and_memory_are_kept_to(void **state)
+static void size_and_memory_limits_are_enforced(void **state)
 {
     char *image = t_image_new(IMAGE_BYTES, true);
     const struct place *p = *state;
@@ -211,7 +211,7 @@ static void sizes_and_memory_are_kept_to(void **state)
 }
 
 /* Each allocation of our rooms fails in turn, those that bzip2 makes through us too. */
-static void no_allocation_is_taken_for_granted(void **state)
+static void every_failed_allocation_is_handled(void **state)
 {
     const struct place *p = *state;
     char image[8192] = "an image";
@@ -252,11 +252,11 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, place_open, place_close)
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_packer_onto_a_device),
+        cmocka_unit_test(every_compression_fills_a_device),
         TEST(what_is_inside_is_refused_by_name),
-        TEST(two_layers_and_no_more),
-        TEST(sizes_and_memory_are_kept_to),
-        TEST(no_allocation_is_taken_for_granted),
+        TEST(at_most_two_compression_layers_are_accepted),
+        TEST(size_and_memory_limits_are_enforced),
+        TEST(every_failed_allocation_is_handled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

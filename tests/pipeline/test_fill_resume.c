@@ -16,7 +16,7 @@
 #define LATER "Mon, 01 Jan 2024 00:01:00 GMT"
 
 /* Broken at several places, each time by another fault, and whole in the end. */
-static void a_broken_download_goes_on(void **state)
+static void a_broken_download_resumes(void **state)
 {
     const struct t_place *p = *state;
     static const char *const etag[] = {ETAG, NULL, "W/\"weak\""};
@@ -163,7 +163,7 @@ static void the_end_is_known_after_a_break(void **state)
 }
 
 /* What the server is asked for after a break, and that progress makes the tries start over. */
-static void a_slow_way_is_not_given_up(void **state)
+static void a_slow_connection_is_not_abandoned(void **state)
 {
     const struct t_place *p = *state;
     enum { EACH = DC_MIB + 1, BREAKS = 9 };
@@ -194,10 +194,10 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, t_place_open, t_place_close)
     const struct CMUnitTest tests[] = {
-        TEST(a_broken_download_goes_on),       TEST(a_server_without_ranges_is_read_again),
-        TEST(a_changed_source_is_never_mixed), TEST(without_a_validator_it_starts_over),
-        TEST(a_busy_server_is_asked_again),    TEST(the_end_is_known_after_a_break),
-        TEST(a_slow_way_is_not_given_up),
+        TEST(a_broken_download_resumes),          TEST(a_server_without_ranges_is_read_again),
+        TEST(a_changed_source_is_never_mixed),    TEST(without_a_validator_it_starts_over),
+        TEST(a_busy_server_is_asked_again),       TEST(the_end_is_known_after_a_break),
+        TEST(a_slow_connection_is_not_abandoned),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -54,7 +54,7 @@ static void fill_from(const struct t_place *p, const char *host, const char *ns,
     t_server_stop(s);
 }
 
-static void the_service_comes_first(void **state)
+static void service_takes_precedence_over_the_host_name(void **state)
 {
     fill_from(*state, "disks", "shop", DC_OK);
     fill_from(*state, "disks", "other", DC_DENIED);
@@ -75,7 +75,7 @@ static void the_address_policy_holds_for_the_service(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(the_service_comes_first),
+        TEST(service_takes_precedence_over_the_host_name),
         TEST(without_a_service_the_host_is_as_typed),
         TEST(the_address_policy_holds_for_the_service),
     };

@@ -18,7 +18,7 @@ static char *image;
 
 /* --- One download --- */
 
-static void test_together(void **state)
+static void simultaneous_fills_share_one_download(void **state)
 {
     const struct t_reply r = t_share_reply(image, BYTES);
     struct t_share s;
@@ -53,7 +53,7 @@ static void staggered(int gap_ms)
     t_share_close(&s);
 }
 
-static void test_staggered(void **state)
+static void staggered_fills_share_one_download(void **state)
 {
     (void)state;
     staggered(5);
@@ -62,7 +62,7 @@ static void test_staggered(void **state)
 }
 
 /* Those that come while the leader flushes follow it like others. */
-static void test_checkpoint(void **state)
+static void fills_can_join_while_the_leader_flushes(void **state)
 {
     struct t_reply r = t_share_slow(image, BYTES);
     struct t_share s;
@@ -114,7 +114,7 @@ static void mixed(unsigned leader_block, size_t leader_bytes, enum dc_engine eng
     t_share_close(&s);
 }
 
-static void test_mixed(void **state)
+static void different_targets_and_engines_share_a_download(void **state)
 {
     (void)state;
     mixed(512, BYTES / 512 * 512 + 512, DC_ENGINE_AUTO);
@@ -142,7 +142,7 @@ static void formats(const void *served, size_t len, const char *want, size_t wan
     t_share_close(&s);
 }
 
-static void test_gzip(void **state)
+static void gzip_download_is_shared(void **state)
 {
     struct t_packed p = {0};
 
@@ -153,7 +153,7 @@ static void test_gzip(void **state)
     free(p.data);
 }
 
-static void test_qcow2(void **state)
+static void qcow2_download_is_shared(void **state)
 {
     struct t_qcow2 q;
 
@@ -172,7 +172,7 @@ static void test_qcow2(void **state)
     t_qcow2_free(&q);
 }
 
-static void test_tiny(void **state)
+static void tiny_download_is_shared(void **state)
 {
     static const size_t sizes[] = {1, 511, 512, 4096, 4097, 65536, 70000};
 
@@ -182,7 +182,7 @@ static void test_tiny(void **state)
 }
 
 /* A digest and a read-back for each; files that are joined late, too. */
-static void test_verified(void **state)
+static void each_sharing_fill_gets_the_digest_and_a_read_back(void **state)
 {
     const struct t_reply r = t_share_slow(image, BYTES);
     struct t_share s;
@@ -212,7 +212,7 @@ static void test_verified(void **state)
 
 /* --- Who does not share --- */
 
-static void test_others(void **state)
+static void fills_with_different_requests_do_not_share(void **state)
 {
     static const char *const headers[] = {"X-Key: other", NULL};
     const struct t_reply r = t_share_reply(image, BYTES);
@@ -239,7 +239,7 @@ static void test_others(void **state)
 }
 
 /* After the end of one, the next begins for itself. */
-static void test_one_after_another(void **state)
+static void consecutive_fills_download_separately(void **state)
 {
     const struct t_reply r = t_share_reply(image, BYTES);
     struct t_share s;
@@ -305,16 +305,16 @@ static int unmake(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_together),
-        cmocka_unit_test(test_staggered),
-        cmocka_unit_test(test_checkpoint),
-        cmocka_unit_test(test_mixed),
-        cmocka_unit_test(test_gzip),
-        cmocka_unit_test(test_qcow2),
-        cmocka_unit_test(test_tiny),
-        cmocka_unit_test(test_verified),
-        cmocka_unit_test(test_others),
-        cmocka_unit_test(test_one_after_another),
+        cmocka_unit_test(simultaneous_fills_share_one_download),
+        cmocka_unit_test(staggered_fills_share_one_download),
+        cmocka_unit_test(fills_can_join_while_the_leader_flushes),
+        cmocka_unit_test(different_targets_and_engines_share_a_download),
+        cmocka_unit_test(gzip_download_is_shared),
+        cmocka_unit_test(qcow2_download_is_shared),
+        cmocka_unit_test(tiny_download_is_shared),
+        cmocka_unit_test(each_sharing_fill_gets_the_digest_and_a_read_back),
+        cmocka_unit_test(fills_with_different_requests_do_not_share),
+        cmocka_unit_test(consecutive_fills_download_separately),
         cmocka_unit_test(a_later_rate_limit_applies_to_the_objects_of_a_chain),
     };
 

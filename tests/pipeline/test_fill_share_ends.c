@@ -31,7 +31,7 @@ static void test_all_report_a_stall(void **state)
     t_share_close(&s);
 }
 
-static void test_follower_cancelled(void **state)
+static void cancelled_follower_does_not_affect_the_others(void **state)
 {
     const struct t_reply r = t_share_slow(image, BYTES);
     struct t_share s;
@@ -80,7 +80,7 @@ static void leader_cancelled(uint64_t at)
     t_share_close(&s);
 }
 
-static void test_leader_cancelled(void **state)
+static void followers_continue_after_the_leader_is_cancelled(void **state)
 {
     (void)state;
     leader_cancelled(0);
@@ -107,7 +107,7 @@ static struct t_member *reader(struct t_share *s, unsigned n)
 }
 
 /* One leader after the other, but for the last. */
-static void test_leaders_cancelled(void **state)
+static void last_fill_completes_after_each_leader_is_cancelled(void **state)
 {
     const struct t_reply r = t_share_slow(image, BYTES);
     struct t_share s;
@@ -137,7 +137,7 @@ static void test_leaders_cancelled(void **state)
     t_share_close(&s);
 }
 
-static void test_all_cancelled(void **state)
+static void all_sharing_fills_can_be_cancelled(void **state)
 {
     const struct t_reply r = t_share_slow(image, BYTES);
     struct t_share s;
@@ -173,7 +173,7 @@ static void too_small(unsigned which, const void *body, size_t len)
     t_share_close(&s);
 }
 
-static void test_too_small(void **state)
+static void too_small_target_fails_only_its_own_fill(void **state)
 {
     struct t_packed p = {0};
 
@@ -203,7 +203,7 @@ static void source_fails(const struct t_reply *r, const char *checksum, enum dc_
     t_share_close(&s);
 }
 
-static void test_source_fails(void **state)
+static void source_failure_ends_all_sharing_fills(void **state)
 {
     static const char wrong[] =
         "sha256:0000000000000000000000000000000000000000000000000000000000000000";
@@ -234,9 +234,12 @@ static int unmake(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_follower_cancelled), cmocka_unit_test(test_leader_cancelled),
-        cmocka_unit_test(test_leaders_cancelled),  cmocka_unit_test(test_all_cancelled),
-        cmocka_unit_test(test_too_small),          cmocka_unit_test(test_source_fails),
+        cmocka_unit_test(cancelled_follower_does_not_affect_the_others),
+        cmocka_unit_test(followers_continue_after_the_leader_is_cancelled),
+        cmocka_unit_test(last_fill_completes_after_each_leader_is_cancelled),
+        cmocka_unit_test(all_sharing_fills_can_be_cancelled),
+        cmocka_unit_test(too_small_target_fails_only_its_own_fill),
+        cmocka_unit_test(source_failure_ends_all_sharing_fills),
         cmocka_unit_test(test_all_report_a_stall),
     };
 

@@ -122,7 +122,7 @@ static void write_fails(unsigned which, enum call call, int after)
     t_share_close(&s);
 }
 
-static void test_write_fails(void **state)
+static void failed_write_ends_only_its_own_fill(void **state)
 {
     (void)state;
     for (unsigned which = 0; which < 3; which += 2) {
@@ -132,7 +132,7 @@ static void test_write_fails(void **state)
 }
 
 /* At a checkpoint in the middle, and at the end. */
-static void test_flush_fails(void **state)
+static void failed_flush_ends_only_its_own_fill(void **state)
 {
     (void)state;
     write_fails(2, CALL_FLUSH, 0);
@@ -163,7 +163,7 @@ static void test_reader_cannot_be_read(void **state)
 }
 
 /* Copying what went before cannot be written: as any other write. */
-static void test_late_write_fails(void **state)
+static void failed_catch_up_write_ends_only_its_own_fill(void **state)
 {
     struct t_reply r;
     struct t_share s;
@@ -183,7 +183,7 @@ static void test_late_write_fails(void **state)
 }
 
 /* One write that takes longer than anybody waits: the others go on, and it gets all in the end. */
-static void test_one_hangs(void **state)
+static void hanging_write_does_not_stall_the_other_fills(void **state)
 {
     struct t_reply r;
     struct t_share s;
@@ -210,7 +210,7 @@ static void test_one_hangs(void **state)
 }
 
 /* A flush that takes that long: what comes meanwhile passes it by. */
-static void test_flush_hangs(void **state)
+static void hanging_flush_does_not_stall_the_other_fills(void **state)
 {
     struct t_reply r;
     struct t_share s;
@@ -248,12 +248,12 @@ static int unmake(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_write_fails),
-        cmocka_unit_test(test_flush_fails),
+        cmocka_unit_test(failed_write_ends_only_its_own_fill),
+        cmocka_unit_test(failed_flush_ends_only_its_own_fill),
         cmocka_unit_test(test_reader_cannot_be_read),
-        cmocka_unit_test(test_late_write_fails),
-        cmocka_unit_test(test_one_hangs),
-        cmocka_unit_test(test_flush_hangs),
+        cmocka_unit_test(failed_catch_up_write_ends_only_its_own_fill),
+        cmocka_unit_test(hanging_write_does_not_stall_the_other_fills),
+        cmocka_unit_test(hanging_flush_does_not_stall_the_other_fills),
     };
 
     return cmocka_run_group_tests_name("fill_share_faults", tests, make, unmake);

@@ -93,21 +93,21 @@ static void all_go_on(const char *checksum, unsigned first)
     t_share_close(&s);
 }
 
-static void test_all_go_on(void **state)
+static void all_sharing_fills_resume(void **state)
 {
     (void)state;
     all_go_on(NULL, 7);
 }
 
 /* The digest goes on as well, in one that did not read before. */
-static void test_digest(void **state)
+static void digest_resumes_in_a_former_follower(void **state)
 {
     (void)state;
     all_go_on("sha256", 3);
 }
 
 /* Only the reader has a journal, and comes last: it reads the rest, and the others follow it. */
-static void test_reader_comes_last(void **state)
+static void only_fill_with_a_journal_leads_although_it_starts_last(void **state)
 {
     struct t_reply r;
     struct t_share s;
@@ -133,7 +133,7 @@ static void test_reader_comes_last(void **state)
 }
 
 /* Another image is at the url by now: nobody keeps anything of the old one. */
-static void test_other_image(void **state)
+static void changed_image_restarts_all_sharing_fills(void **state)
 {
     char *other = t_image_new(BYTES, true);
     struct t_reply r[2];
@@ -162,7 +162,7 @@ static void test_other_image(void **state)
  * Up to version 0.3.0, a follower that had not caught up recorded ranges with a gap, and a digest
  * that included the gap. The gap then changes behind equal headers.
  */
-static void test_gap_before_digest(void **state)
+static void old_journal_with_a_gap_does_not_resume_the_digest(void **state)
 {
     char *other = memcpy(malloc(BYTES), image, BYTES), hex[DC_SHA256_HEX];
     struct t_reply r[2] = {t_share_reply(image, BYTES), t_share_reply(other, BYTES)};
@@ -212,9 +212,11 @@ static int unmake(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_all_go_on),         cmocka_unit_test(test_digest),
-        cmocka_unit_test(test_reader_comes_last), cmocka_unit_test(test_other_image),
-        cmocka_unit_test(test_gap_before_digest),
+        cmocka_unit_test(all_sharing_fills_resume),
+        cmocka_unit_test(digest_resumes_in_a_former_follower),
+        cmocka_unit_test(only_fill_with_a_journal_leads_although_it_starts_last),
+        cmocka_unit_test(changed_image_restarts_all_sharing_fills),
+        cmocka_unit_test(old_journal_with_a_gap_does_not_resume_the_digest),
     };
 
     return cmocka_run_group_tests_name("fill_share_resume", tests, make, unmake);

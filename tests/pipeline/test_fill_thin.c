@@ -50,7 +50,7 @@ static void leave_garbage(struct t_share *s, unsigned i, uint64_t from, uint64_t
     before[i] = t_device_written(d);
 }
 
-static void test_blank(void **state)
+static void blank_volume_stays_thin_and_reads_as_zeros(void **state)
 {
     const struct t_reply r = t_share_reply(image, BYTES);
     struct t_share s;
@@ -76,7 +76,7 @@ static void test_blank(void **state)
 }
 
 /* The first leads; the second follows from the start, and the others copy what they have missed. */
-static void test_holes_and_tail(void **state)
+static void holes_and_tail_stay_thin_in_all_sharing_fills(void **state)
 {
     struct t_reply r = t_share_reply(image, BYTES);
     struct t_share s;
@@ -105,7 +105,7 @@ static void test_holes_and_tail(void **state)
 }
 
 /* Holes and tail are written although they read as zeros: by who leads, who follows, and who copies what it has missed. */
-static void test_preallocated(void **state)
+static void preallocation_writes_holes_and_tail(void **state)
 {
     struct t_reply r = t_share_reply(image, BYTES);
     struct t_share s;
@@ -128,7 +128,7 @@ static void test_preallocated(void **state)
     t_share_close(&s);
 }
 
-static void test_all_garbage(void **state)
+static void old_data_on_the_whole_device_is_overwritten(void **state)
 {
     const struct t_reply r = t_share_reply(image, BYTES - 777);
     struct t_share s;
@@ -143,7 +143,7 @@ static void test_all_garbage(void **state)
     t_share_close(&s);
 }
 
-static void test_resumed(void **state)
+static void resumed_fill_stays_thin(void **state)
 {
     struct t_reply r = t_share_reply(image, BYTES);
     const uint64_t end = dc_clock_ns() + 60 * DC_NS_PER_S;
@@ -172,9 +172,11 @@ static void test_resumed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_blank),        cmocka_unit_test(test_holes_and_tail),
-        cmocka_unit_test(test_preallocated), cmocka_unit_test(test_all_garbage),
-        cmocka_unit_test(test_resumed),
+        cmocka_unit_test(blank_volume_stays_thin_and_reads_as_zeros),
+        cmocka_unit_test(holes_and_tail_stay_thin_in_all_sharing_fills),
+        cmocka_unit_test(preallocation_writes_holes_and_tail),
+        cmocka_unit_test(old_data_on_the_whole_device_is_overwritten),
+        cmocka_unit_test(resumed_fill_stays_thin),
     };
     struct t_device first;
 

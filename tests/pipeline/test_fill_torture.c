@@ -127,7 +127,7 @@ static void qcow2_by_range_and_as_a_stream(void **state)
     }
 }
 
-static void an_archive(void **state)
+static void archive_is_unpacked_despite_faults(void **state)
 {
     const struct scene *s = *state;
     const struct dc_fill_spec spec = {.target = DC_TARGET_DIRECTORY,
@@ -147,7 +147,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(packed_qcow2_with_all_that_can_be_asked),
         TEST(qcow2_by_range_and_as_a_stream),
-        TEST(an_archive),
+        TEST(archive_is_unpacked_despite_faults),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

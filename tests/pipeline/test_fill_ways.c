@@ -45,7 +45,7 @@ static struct dc_fill_spec file_spec(const struct t_place *p, const char *url)
  * images that are over before a second one pays. All rows take longer than the first look at the
  * rate: a server that is only fast may be slow on a busy machine.
  */
-static void slow_servers_are_asked_by_several(void **state)
+static void slow_servers_get_several_connections(void **state)
 {
     enum { LEN = 64 * 1024 * 1024 + 5, SMALL = 15 * 1024 * 1024 + 5 };
     static const struct {
@@ -112,7 +112,7 @@ static void one_connection_is_enough(void **state)
 }
 
 /* All connections break at once; that some of them were on trial is no reason to give up sooner. */
-static void a_server_restarts(void **state)
+static void download_survives_a_server_restart(void **state)
 {
     enum { LEN = 96 * 1024 * 1024, OPEN = 4, EACH = 1024 * 1024 };
     const struct t_place *p = *state;
@@ -219,7 +219,7 @@ static void both_engines_fill_and_read_back(void **state)
 }
 
 /* Behind the image not a byte changes, whether it ends in data or in zeros, in a block or at one. */
-static void a_tail_is_kept(void **state)
+static void data_after_the_image_can_be_kept(void **state)
 {
     static const size_t sizes[] = {1, 511, 512, 4096, 4097, 3 * 1024 * 1024 + 777, 0};
     static const unsigned blocks[] = {512, 4096};
@@ -262,7 +262,7 @@ static void a_tail_is_kept(void **state)
     free(got);
 }
 
-static void space_is_taken_beforehand(void **state)
+static void space_is_preallocated(void **state)
 {
     const struct t_place *p = *state;
     const struct t_reply reply = {.body = p->image, .len = T_PLACE_BYTES};
@@ -365,7 +365,7 @@ static void qcow2_is_filled_with_and_without_a_checksum(void **state)
     unlink(qcow2);
 }
 
-static void what_cannot_be_asked_is_refused(void **state)
+static void invalid_fill_specs_are_refused(void **state)
 {
     static const struct {
         struct dc_fill_spec change;
@@ -403,15 +403,15 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, t_place_open, t_place_close)
     const struct CMUnitTest tests[] = {
-        TEST(slow_servers_are_asked_by_several),
+        TEST(slow_servers_get_several_connections),
         TEST(one_connection_is_enough),
-        TEST(a_server_restarts),
+        TEST(download_survives_a_server_restart),
         TEST(a_change_is_seen_by_every_connection),
         TEST(both_engines_fill_and_read_back),
-        TEST(a_tail_is_kept),
-        TEST(space_is_taken_beforehand),
+        TEST(data_after_the_image_can_be_kept),
+        TEST(space_is_preallocated),
         TEST(zeros_and_streams_are_sources),
-        TEST(what_cannot_be_asked_is_refused),
+        TEST(invalid_fill_specs_are_refused),
         TEST(qcow2_is_filled_with_and_without_a_checksum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

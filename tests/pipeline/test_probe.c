@@ -54,7 +54,7 @@ static struct look probe(const char *url, bool cancel)
     return l;
 }
 
-static void looks_at_the_head(void **state)
+static void probe_reads_only_the_head(void **state)
 {
     static char image[300000];
     static const struct {
@@ -123,7 +123,7 @@ static void looks_at_the_head(void **state)
 }
 
 /* Its tables name data behind the end; without ranges nobody looks for that. */
-static void notices_a_cut_file(void **state)
+static void probe_detects_a_truncated_file(void **state)
 {
     static const struct t_flat_ways layout = {.format = T_VDI, .blocks = "ab.cdefgh"};
     static const struct {
@@ -160,7 +160,7 @@ static void notices_a_cut_file(void **state)
 #define EARLIER "Mon, 05 Jan 2026 10:00:00 GMT"
 #define NOW     "Mon, 05 Jan 2026 12:00:00 GMT"
 
-static void tells_only_certain_versions(void **state)
+static void probe_reports_only_reliable_versions(void **state)
 {
     static const char image[4096];
     static const struct {
@@ -243,7 +243,7 @@ static void any_sign_is_another_version(void **state)
     }
 }
 
-static void a_cancelled_probe_says_nothing(void **state)
+static void a_cancelled_probe_reports_nothing(void **state)
 {
     static const struct t_reply reply = {.body = "abc", .len = 3, .stall = true};
     struct t_server *s = t_server_start(&reply, 1);
@@ -256,11 +256,11 @@ static void a_cancelled_probe_says_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(looks_at_the_head),
-        cmocka_unit_test(notices_a_cut_file),
-        cmocka_unit_test(tells_only_certain_versions),
+        cmocka_unit_test(probe_reads_only_the_head),
+        cmocka_unit_test(probe_detects_a_truncated_file),
+        cmocka_unit_test(probe_reports_only_reliable_versions),
         cmocka_unit_test(any_sign_is_another_version),
-        cmocka_unit_test(a_cancelled_probe_says_nothing),
+        cmocka_unit_test(a_cancelled_probe_reports_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -135,7 +135,7 @@ static void same(const char *name, const char *what)
     free(raw);
 }
 
-static void converted(void **state)
+static void images_from_qemu_img_are_read(void **state)
 {
     static const char *const options[] = {
         "cluster_size=512,compat=1.1",
@@ -165,7 +165,7 @@ static void converted(void **state)
     }
 }
 
-static void compressed(void **state)
+static void compressed_images_are_read(void **state)
 {
     static const char *const sizes[] = {"512", "4096", "64k", "2M"};
     static const char *const kinds[] = {"compat=0.10", "compression_type=zlib",
@@ -185,7 +185,7 @@ static void compressed(void **state)
     same("a.qcow2", "compressed with extended L2 entries");
 }
 
-static void odd_sizes(void **state)
+static void images_of_odd_sizes_are_read(void **state)
 {
     static const size_t sizes[] = {0, 512, 65536, 65536 + 512, 1000000, 1000448, 2097152 - 512};
     char what[64];
@@ -206,7 +206,7 @@ static void odd_sizes(void **state)
 }
 
 /* What a guest leaves behind: writes in any order, zeros, discards, snapshots, bitmaps. */
-static void lived_in(void **state)
+static void images_modified_by_a_guest_are_read(void **state)
 {
     static const char *const options[] = {"cluster_size=512",
                                           "cluster_size=4096",
@@ -236,10 +236,10 @@ static void lived_in(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(converted),
-        cmocka_unit_test(compressed),
-        cmocka_unit_test(odd_sizes),
-        cmocka_unit_test(lived_in),
+        cmocka_unit_test(images_from_qemu_img_are_read),
+        cmocka_unit_test(compressed_images_are_read),
+        cmocka_unit_test(images_of_odd_sizes_are_read),
+        cmocka_unit_test(images_modified_by_a_guest_are_read),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -72,7 +72,7 @@ static struct dc_err try_open(const char *with, enum dc_age_kind kind, const voi
     return err;
 }
 
-static void age_opens_what_is_sealed_here(void **state)
+static void age_decrypts_what_we_encrypt(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++) {
@@ -188,7 +188,7 @@ static void every_change_is_noticed(void **state)
 }
 
 /* What is damaged is refused as that, before any key is missed. */
-static void headers_follow_the_grammar(void **state)
+static void malformed_header_is_refused_before_keys_are_tried(void **state)
 {
 #define ZEROS "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 #define FULL  ZEROS "AAAAAAAAAAAAAAAAAAAAA"
@@ -226,7 +226,7 @@ static void headers_follow_the_grammar(void **state)
     assert_int_equal(try_open(key, DC_AGE_ANY_KIND, endless, strlen(endless)).kind, DC_CORRUPT);
 }
 
-static void the_first_identity_seals_and_all_open(void **state)
+static void the_first_identity_encrypts_and_all_decrypt(void **state)
 {
     dc_autofree char *both = dc_asprintf("%s\r\n\n%s", other, key);
     dc_autobuf struct dc_buf old = seal(key, 9), new = seal(both, 9), again = seal(both, 9);
@@ -251,7 +251,7 @@ static void assert_refused(const char *text, const char *says)
     assert_non_null(strstr(err.msg, says));
 }
 
-static void what_is_no_identity_is_named(void **state)
+static void invalid_identity_is_reported(void **state)
 {
     dc_autofree char *typo = strdup(key);
     char *digit = strstr(typo, "KEY-1") + 20;
@@ -289,13 +289,13 @@ static void checksums_depend_on_key_and_data(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(age_opens_what_is_sealed_here),
+        cmocka_unit_test(age_decrypts_what_we_encrypt),
         cmocka_unit_test(what_age_writes_is_read_but_not_trusted),
         cmocka_unit_test(any_range_is_read_alone),
         cmocka_unit_test(every_change_is_noticed),
-        cmocka_unit_test(headers_follow_the_grammar),
-        cmocka_unit_test(the_first_identity_seals_and_all_open),
-        cmocka_unit_test(what_is_no_identity_is_named),
+        cmocka_unit_test(malformed_header_is_refused_before_keys_are_tried),
+        cmocka_unit_test(the_first_identity_encrypts_and_all_decrypt),
+        cmocka_unit_test(invalid_identity_is_reported),
         cmocka_unit_test(checksums_depend_on_key_and_data),
     };
 

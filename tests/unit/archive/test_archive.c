@@ -77,7 +77,7 @@ static void sample_check(const struct archive_run *r)
 }
 
 /* In pieces of any length, with many buffers and with one. */
-static void fragments(void **state)
+static void archive_unpacks_from_fragments_of_any_size(void **state)
 {
     static const size_t sizes[] = {1, 7, 511, 512, 4096, 0};
     struct t_tar t = {0};
@@ -98,7 +98,7 @@ static void fragments(void **state)
     free(t.data);
 }
 
-static void without_openat2(void **state)
+static void archive_unpacks_without_openat2(void **state)
 {
     static const int kernels[] = {ENOSYS, EPERM, EAGAIN};
     struct t_tar t = {0};
@@ -123,7 +123,7 @@ static void without_openat2(void **state)
 
 /* --- The end --- */
 
-static void ends(void **state)
+static void archive_needs_a_valid_end_marker(void **state)
 {
     static const struct {
         const char *what;
@@ -163,7 +163,7 @@ static void ends(void **state)
 }
 
 /* Cut anywhere before the end mark is whole, it is never taken for complete. */
-static void cut(void **state)
+static void truncated_archive_is_never_complete(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -188,7 +188,7 @@ static void cut(void **state)
     archive_run_done(&r);
 }
 
-static void nothing_in_it(void **state)
+static void empty_archive_unpacks_to_nothing(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -205,7 +205,7 @@ static void nothing_in_it(void **state)
 
 /* --- What is there already --- */
 
-static void over_old(void **state)
+static void archive_unpacks_over_existing_entries(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -250,9 +250,12 @@ static void over_old(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fragments),     cmocka_unit_test(without_openat2),
-        cmocka_unit_test(ends),          cmocka_unit_test(cut),
-        cmocka_unit_test(nothing_in_it), cmocka_unit_test(over_old),
+        cmocka_unit_test(archive_unpacks_from_fragments_of_any_size),
+        cmocka_unit_test(archive_unpacks_without_openat2),
+        cmocka_unit_test(archive_needs_a_valid_end_marker),
+        cmocka_unit_test(truncated_archive_is_never_complete),
+        cmocka_unit_test(empty_archive_unpacks_to_nothing),
+        cmocka_unit_test(archive_unpacks_over_existing_entries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,7 +38,7 @@ static void words_add(struct deferred_dirs *l, struct tree *t, mode_t mode, time
 }
 
 /* Each is named twice, far apart; the deeper ones are behind one that shuts them off. */
-static void all_get_the_last_word(void **state)
+static void each_directory_gets_its_last_metadata(void **state)
 {
     static const size_t most[] = {0, 200, 5000, 50000};
     (void)state;
@@ -69,7 +69,7 @@ static void all_get_the_last_word(void **state)
     }
 }
 
-static void too_many(void **state)
+static void too_many_directories_are_refused(void **state)
 {
     const struct timespec mtime = {0};
     char dir[FIXTURE_DIR];
@@ -95,8 +95,8 @@ static void too_many(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_get_the_last_word),
-        cmocka_unit_test(too_many),
+        cmocka_unit_test(each_directory_gets_its_last_metadata),
+        cmocka_unit_test(too_many_directories_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

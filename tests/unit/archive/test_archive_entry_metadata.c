@@ -84,7 +84,7 @@ static bool root(void)
     return geteuid() == 0;
 }
 
-static void modes(void **state)
+static void modes_owners_and_times_are_applied(void **state)
 {
     static const struct {
         const char *name;
@@ -132,7 +132,7 @@ static void modes(void **state)
 }
 
 /* Shut directories are filled first; their time is that of the archive, and the last word's. */
-static void directories(void **state)
+static void directory_metadata_is_applied_after_its_content(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -167,7 +167,7 @@ static void directories(void **state)
 }
 
 /* A volume whose root hands its group down still does, when owners are not asked for. */
-static void handed_down(void **state)
+static void setgid_root_is_kept_without_owners(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -185,7 +185,7 @@ static void handed_down(void **state)
     archive_run_done(&r);
 }
 
-static void times(void **state)
+static void times_keep_nanoseconds_and_negative_values(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -208,7 +208,7 @@ static void times(void **state)
     archive_run_done(&r);
 }
 
-static void owners_refused(void **state)
+static void invalid_owner_ids_are_refused(void **state)
 {
     static const char *const ids[] = {"4294967295", "4294967296", "-1"};
     (void)state;
@@ -235,7 +235,7 @@ static void owners_refused(void **state)
 
 /* --- Attributes --- */
 
-static void xattrs(void **state)
+static void extended_attributes_are_restored(void **state)
 {
     static const char cap[20] = {1, 0, 0, 2, 0, 4}; /* version 2, cap_net_bind_service */
     char got[256];
@@ -277,7 +277,7 @@ static void xattrs(void **state)
 }
 
 /* What the file system does not take is left out and told of; a full disk is a full disk. */
-static void xattrs_refused(void **state)
+static void unsupported_attributes_are_skipped_unless_the_disk_is_full(void **state)
 {
     static const struct {
         int sys;
@@ -321,7 +321,7 @@ static void xattrs_refused(void **state)
 
 #define OBJ "\xff\xff\xff\xff"
 
-static void access_lists(void **state)
+static void acls_are_restored(void **state)
 {
     static const char access[] =
         "user::rw-,user:70000:r--,user:7:rwx,group::r--,mask::rwx,other::---";
@@ -357,7 +357,7 @@ static void access_lists(void **state)
     archive_run_done(&r);
 }
 
-static void access_by_name(void **state)
+static void acl_entry_without_a_numeric_id_is_refused(void **state)
 {
     static const char access[] =
         "user::rw-,user:somebody-unknown:rwx,group::r--,mask::rwx,other::---";
@@ -382,7 +382,7 @@ static void access_by_name(void **state)
 }
 
 /* What is not understood is not unpacked as something else. */
-static void not_understood(void **state)
+static void unknown_sparse_header_is_refused(void **state)
 {
     static const struct {
         const char *key, *value;
@@ -409,11 +409,16 @@ static void not_understood(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(modes),          cmocka_unit_test(directories),
-        cmocka_unit_test(handed_down),    cmocka_unit_test(times),
-        cmocka_unit_test(owners_refused), cmocka_unit_test(xattrs),
-        cmocka_unit_test(xattrs_refused), cmocka_unit_test(access_lists),
-        cmocka_unit_test(access_by_name), cmocka_unit_test(not_understood),
+        cmocka_unit_test(modes_owners_and_times_are_applied),
+        cmocka_unit_test(directory_metadata_is_applied_after_its_content),
+        cmocka_unit_test(setgid_root_is_kept_without_owners),
+        cmocka_unit_test(times_keep_nanoseconds_and_negative_values),
+        cmocka_unit_test(invalid_owner_ids_are_refused),
+        cmocka_unit_test(extended_attributes_are_restored),
+        cmocka_unit_test(unsupported_attributes_are_skipped_unless_the_disk_is_full),
+        cmocka_unit_test(acls_are_restored),
+        cmocka_unit_test(acl_entry_without_a_numeric_id_is_refused),
+        cmocka_unit_test(unknown_sparse_header_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,7 +12,7 @@
 #include "archive/entry_path.h"
 #include "base/num.h"
 
-static void paths(void **state)
+static void paths_are_normalised_or_refused(void **state)
 {
     static const struct {
         const char *path, *want; /* NULL: refused */
@@ -57,7 +57,7 @@ static void paths(void **state)
 }
 
 /* A component of 255 bytes fits, one of 256 does not; the same for paths of 4095 and 4096. */
-static void lengths(void **state)
+static void name_and_path_lengths_are_limited(void **state)
 {
     char path[PATH_MAX + 8], made[PATH_MAX];
     struct dc_err err = {0};
@@ -84,7 +84,7 @@ static void lengths(void **state)
     assert_int_equal(entry_path_clean(path, made, &err), -1);
 }
 
-static void texts(void **state)
+static void paths_are_escaped_and_shortened_for_messages(void **state)
 {
     char show[ENTRY_PATH_SHOW], name[2 * ENTRY_PATH_SHOW];
     (void)state;
@@ -104,7 +104,7 @@ static void texts(void **state)
     assert_string_equal(show + strlen(show) - 4, "a...");
 }
 
-static void last_parts(void **state)
+static void path_splits_into_parent_and_basename(void **state)
 {
     size_t parent = 99;
     (void)state;
@@ -120,10 +120,10 @@ static void last_parts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(paths),
-        cmocka_unit_test(lengths),
-        cmocka_unit_test(texts),
-        cmocka_unit_test(last_parts),
+        cmocka_unit_test(paths_are_normalised_or_refused),
+        cmocka_unit_test(name_and_path_lengths_are_limited),
+        cmocka_unit_test(paths_are_escaped_and_shortened_for_messages),
+        cmocka_unit_test(path_splits_into_parent_and_basename),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -128,7 +128,7 @@ static void everything(struct t_tar *t)
     archive_sample(t);
 }
 
-static void each_in_turn(void **state)
+static void each_failed_system_call_is_reported(void **state)
 {
     static const struct {
         int sys;
@@ -165,7 +165,7 @@ static void each_in_turn(void **state)
     free(t.data);
 }
 
-static void in_halves(void **state)
+static void short_writes_are_continued(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -222,8 +222,8 @@ static void lost_writes_are_found(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_in_turn),
-        cmocka_unit_test(in_halves),
+        cmocka_unit_test(each_failed_system_call_is_reported),
+        cmocka_unit_test(short_writes_are_continued),
         cmocka_unit_test(lost_writes_are_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

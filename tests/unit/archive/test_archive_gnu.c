@@ -96,7 +96,7 @@ static bool file_is_sparse(const char *dir, const char *name)
     return st.st_blocks * 512 < HOLE / 2;
 }
 
-static void gnu_tar(void **state)
+static void every_gnu_tar_format_is_unpacked(void **state)
 {
     static const struct {
         char *format, *sparse;
@@ -157,7 +157,7 @@ static void gnu_tar(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(gnu_tar),
+        cmocka_unit_test(every_gnu_tar_format_is_unpacked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

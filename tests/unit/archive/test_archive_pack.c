@@ -232,7 +232,7 @@ static void check_whole_tree(pack_fn *pack)
     fixture_remove(dir);
 }
 
-static void whole_tree(void **state)
+static void packed_tree_unpacks_unchanged(void **state)
 {
     (void)state;
     check_whole_tree(pack_stream);
@@ -240,7 +240,7 @@ static void whole_tree(void **state)
 }
 
 /* Another tree is not served as the one that was listed. */
-static void tar_file_changed(void **state)
+static void tree_that_changed_after_listing_is_not_served(void **state)
 {
     char dir[FIXTURE_DIR], bytes[4096];
     struct dc_tar_file *t = NULL;
@@ -332,7 +332,7 @@ ssize_t __wrap_lgetxattr(const char *path, const char *name, void *value, size_t
     return (ssize_t)size;
 }
 
-static void heavy_attributes(void **state)
+static void oversized_attributes_are_left_out_and_reported(void **state)
 {
     char dir[FIXTURE_DIR], text[DC_LEFT_OUT_SIZE];
     struct archive_run r = {0};
@@ -357,7 +357,7 @@ struct acl {
     struct posix_acl_xattr_entry line[5];
 };
 
-static void access_lists(void **state)
+static void acls_survive_packing(void **state)
 {
     /* owner rwx, user 1234 r-x, group r--, mask rwx, others nothing */
     const struct acl acl = {.head.a_version = POSIX_ACL_XATTR_VERSION,
@@ -388,7 +388,7 @@ static void access_lists(void **state)
 }
 
 /* More than a socket holds, so that it is still read when it changes. */
-static void changed(void **state)
+static void file_that_changes_while_packed_fails_the_stream(void **state)
 {
     dc_autofree char *bytes = calloc(1, 8 * DC_MIB);
     char dir[FIXTURE_DIR], head[4096];
@@ -420,7 +420,7 @@ static void changed(void **state)
 }
 
 /* Files in more pieces than a header may list keep their content. */
-static void many_pieces(void **state)
+static void very_fragmented_sparse_file_keeps_its_content(void **state)
 {
     const uint64_t step = 64 * DC_KIB + 4096;
     char dir[FIXTURE_DIR];
@@ -438,7 +438,7 @@ static void many_pieces(void **state)
     fixture_remove(dir);
 }
 
-static void too_deep(void **state)
+static void too_deep_tree_is_refused(void **state)
 {
     char dir[FIXTURE_DIR];
     struct dc_tree_stream *p = NULL;
@@ -488,13 +488,13 @@ static void stopped_at_hard_link(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(whole_tree),
-        cmocka_unit_test(tar_file_changed),
-        cmocka_unit_test(heavy_attributes),
-        cmocka_unit_test(access_lists),
-        cmocka_unit_test(changed),
-        cmocka_unit_test(many_pieces),
-        cmocka_unit_test(too_deep),
+        cmocka_unit_test(packed_tree_unpacks_unchanged),
+        cmocka_unit_test(tree_that_changed_after_listing_is_not_served),
+        cmocka_unit_test(oversized_attributes_are_left_out_and_reported),
+        cmocka_unit_test(acls_survive_packing),
+        cmocka_unit_test(file_that_changes_while_packed_fails_the_stream),
+        cmocka_unit_test(very_fragmented_sparse_file_keeps_its_content),
+        cmocka_unit_test(too_deep_tree_is_refused),
         cmocka_unit_test(stopped_at_hard_link),
         cmocka_unit_test(file_read_in_pieces_is_scanned_for_holes_once),
     };

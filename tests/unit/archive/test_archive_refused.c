@@ -121,7 +121,7 @@ static const struct row {
     {"fifo", {{.name = "p", .type = '6'}}, DC_UNSUPPORTED, "a device node or FIFO"},
 };
 
-static void refused(void **state)
+static void unsafe_entries_are_refused(void **state)
 {
     (void)state;
 
@@ -153,7 +153,7 @@ static void refused(void **state)
 }
 
 /* An older link in the directory is no way out either. */
-static void old_links(void **state)
+static void existing_symlink_is_not_followed(void **state)
 {
     struct archive_run r;
     char path[256], outside[FIXTURE_DIR];
@@ -188,7 +188,7 @@ static void old_links(void **state)
 }
 
 /* Another file system below the directory is not flushed with it. */
-static void mounts(void **state)
+static void entries_below_a_mount_point_are_refused(void **state)
 {
     static const char *const names[] = {"m/x", "m/d/x", "m/"};
     struct archive_run r;
@@ -219,7 +219,7 @@ static void mounts(void **state)
 }
 
 /* A root file system has many of them. */
-static void outside_links(void **state)
+static void symlinks_may_point_outside_but_are_not_followed(void **state)
 {
     static const char *const targets[] = {"/etc/alternatives/x", "../../x", "a/../b"};
     struct archive_run r;
@@ -254,7 +254,7 @@ static void outside_links(void **state)
 
 /* --- Asked for --- */
 
-static void nodes(void **state)
+static void fifos_and_device_nodes_are_created_on_request(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -295,7 +295,7 @@ static void nodes(void **state)
 
 /* --- Too much --- */
 
-static void limits(void **state)
+static void byte_and_entry_limits_are_enforced(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -322,7 +322,7 @@ static void limits(void **state)
     archive_run_done(&r);
 }
 
-static void no_tar(void **state)
+static void other_content_than_tar_is_refused(void **state)
 {
     static const char *const texts[] = {"<html>no</html>", "PK\003\004", "\x1f\x8b\x08", "x"};
     struct archive_run r;
@@ -347,7 +347,7 @@ static void no_tar(void **state)
 }
 
 /* A header in the middle that is none: the rest is not looked for. */
-static void damaged(void **state)
+static void damaged_header_stops_unpacking(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -368,7 +368,7 @@ static void damaged(void **state)
     archive_run_done(&r);
 }
 
-static void long_names(void **state)
+static void overlong_names_are_refused(void **state)
 {
     static const size_t lens[] = {255, 256, 5000};
     char *name = malloc(5001);
@@ -399,11 +399,15 @@ static void long_names(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(refused),    cmocka_unit_test(old_links),
-        cmocka_unit_test(mounts),     cmocka_unit_test(outside_links),
-        cmocka_unit_test(nodes),      cmocka_unit_test(limits),
-        cmocka_unit_test(no_tar),     cmocka_unit_test(damaged),
-        cmocka_unit_test(long_names),
+        cmocka_unit_test(unsafe_entries_are_refused),
+        cmocka_unit_test(existing_symlink_is_not_followed),
+        cmocka_unit_test(entries_below_a_mount_point_are_refused),
+        cmocka_unit_test(symlinks_may_point_outside_but_are_not_followed),
+        cmocka_unit_test(fifos_and_device_nodes_are_created_on_request),
+        cmocka_unit_test(byte_and_entry_limits_are_enforced),
+        cmocka_unit_test(other_content_than_tar_is_refused),
+        cmocka_unit_test(damaged_header_stops_unpacking),
+        cmocka_unit_test(overlong_names_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

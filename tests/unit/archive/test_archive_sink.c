@@ -35,7 +35,7 @@ int __wrap_syncfs(int fd)
 
 /* --- Not to the end --- */
 
-static void dropped(void **state)
+static void sink_can_be_closed_at_any_point(void **state)
 {
     struct t_tar t = {0};
     (void)state;
@@ -57,7 +57,7 @@ static void dropped(void **state)
 }
 
 /* A failure is told once by reap(), again by sync(), and all buffers come home. */
-static void told_once(void **state)
+static void failure_is_reported_and_all_buffers_return(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -89,7 +89,7 @@ static void told_once(void **state)
     archive_run_done(&r);
 }
 
-static void buffers(void **state)
+static void sink_lends_a_fixed_number_of_buffers(void **state)
 {
     struct archive_run r;
     struct dc_sink *k = NULL;
@@ -110,7 +110,7 @@ static void buffers(void **state)
     archive_run_done(&r);
 }
 
-static void no_directory(void **state)
+static void target_must_be_an_existing_directory(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -132,7 +132,7 @@ static void no_directory(void **state)
 }
 
 /* Flushed once, after all is made, and not for what failed. */
-static void flushed(void **state)
+static void directory_is_flushed_once_after_success(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -160,7 +160,7 @@ static void flushed(void **state)
 
 /* --- A disk of 1 MiB --- */
 
-static void full_disk(void **state)
+static void full_disk_is_reported_as_no_space(void **state)
 {
     struct archive_run r;
     struct t_tar t = {0};
@@ -196,8 +196,12 @@ static void full_disk(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(dropped), cmocka_unit_test(told_once),    cmocka_unit_test(buffers),
-        cmocka_unit_test(flushed), cmocka_unit_test(no_directory), cmocka_unit_test(full_disk),
+        cmocka_unit_test(sink_can_be_closed_at_any_point),
+        cmocka_unit_test(failure_is_reported_and_all_buffers_return),
+        cmocka_unit_test(sink_lends_a_fixed_number_of_buffers),
+        cmocka_unit_test(directory_is_flushed_once_after_success),
+        cmocka_unit_test(target_must_be_an_existing_directory),
+        cmocka_unit_test(full_disk_is_reported_as_no_space),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -104,7 +104,7 @@ static void forget_peak(void)
     assert_int_equal(fclose(f), 0);
 }
 
-static void many_pieces(void **state)
+static void sparse_maps_are_limited_in_size_and_memory(void **state)
 {
     enum { MOST_KIB = 44 * 1024 };
     static const struct {
@@ -146,7 +146,8 @@ static void many_pieces(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(many_pieces)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(sparse_maps_are_limited_in_size_and_memory)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

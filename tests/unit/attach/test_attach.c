@@ -18,7 +18,7 @@
 
 static const struct dc_kv pod[] = {{"csi.storage.k8s.io/pod.name", "agent-1"}, {"pool", "own"}};
 
-static void test_attach_and_detach(void **state)
+static void attach_and_detach_make_the_csi_calls_in_order(void **state)
 {
     struct bench b = {.plugin.stages = true};
 
@@ -55,7 +55,7 @@ static void test_attach_and_detach(void **state)
 }
 
 /* A driver that wants to know the pod is told in the publish, where kubelet tells it. */
-static void test_pod_info(void **state)
+static void pod_info_is_sent_only_with_publish(void **state)
 {
     struct bench b = {.plugin.stages = true};
     struct dc_csi_volume v = bench_volume;
@@ -71,7 +71,7 @@ static void test_pod_info(void **state)
     bench_close(&b);
 }
 
-static void test_node_info(void **state)
+static void node_info_is_validated(void **state)
 {
     char longest[DC_CSI_NODE_ID_MAX + 2];
     const struct {
@@ -123,7 +123,7 @@ static void test_driver_with_more_modes(void **state)
 }
 
 /* Where a registrar says that the driver is, it is looked for, and only there. */
-static void test_registrar_is_asked(void **state)
+static void driver_socket_comes_from_its_registrar(void **state)
 {
     static const struct {
         const char *type, *name, *path; /* path: behind the kubelet's directory */
@@ -161,7 +161,7 @@ static void test_registrar_is_asked(void **state)
     fixture_remove(dir);
 }
 
-static void test_driver_without_stage(void **state)
+static void driver_without_staging_is_only_asked_to_publish(void **state)
 {
     struct bench b = {.plugin.stages = false};
 
@@ -177,7 +177,7 @@ static void test_driver_without_stage(void **state)
 }
 
 /* A driver that leaves its target behind: we remove it, as kubelet does. */
-static void test_forgetful_driver(void **state)
+static void target_left_by_the_driver_is_removed(void **state)
 {
     struct bench b = {.plugin = {.stages = true, .forgetful = true}};
 
@@ -193,7 +193,7 @@ static void test_forgetful_driver(void **state)
  * The fake publishes a directory, which is no block device. As kubelet does, a block volume's
  * staging path is sent to a driver that does not stage, too.
  */
-static void test_target_is_checked(void **state)
+static void block_target_must_be_a_device(void **state)
 {
     struct bench b = {.plugin.stages = false};
     struct dc_csi_volume block = bench_volume;
@@ -227,7 +227,7 @@ static void test_directory_without_a_volume(void **state)
     bench_close(&b);
 }
 
-static void test_open_refuses(void **state)
+static void wrong_or_starting_driver_is_refused(void **state)
 {
     struct fake_plugin wrong = {.name = "other.test"},
                        starting = {.name = "fake.test", .starting = true};
@@ -261,7 +261,7 @@ static void test_open_refuses(void **state)
 }
 
 /* Who comes back to a driver sees that it was restarted, and may be another by now. */
-static void test_same(void **state)
+static void driver_restart_is_detected(void **state)
 {
     struct bench b = {.plugin.stages = true};
 
@@ -292,17 +292,17 @@ static int group_end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_attach_and_detach),
-        cmocka_unit_test(test_pod_info),
-        cmocka_unit_test(test_node_info),
+        cmocka_unit_test(attach_and_detach_make_the_csi_calls_in_order),
+        cmocka_unit_test(pod_info_is_sent_only_with_publish),
+        cmocka_unit_test(node_info_is_validated),
         cmocka_unit_test(test_directory_without_a_volume),
         cmocka_unit_test(test_driver_with_more_modes),
-        cmocka_unit_test(test_registrar_is_asked),
-        cmocka_unit_test(test_driver_without_stage),
-        cmocka_unit_test(test_forgetful_driver),
-        cmocka_unit_test(test_target_is_checked),
-        cmocka_unit_test(test_open_refuses),
-        cmocka_unit_test(test_same),
+        cmocka_unit_test(driver_socket_comes_from_its_registrar),
+        cmocka_unit_test(driver_without_staging_is_only_asked_to_publish),
+        cmocka_unit_test(target_left_by_the_driver_is_removed),
+        cmocka_unit_test(block_target_must_be_a_device),
+        cmocka_unit_test(wrong_or_starting_driver_is_refused),
+        cmocka_unit_test(driver_restart_is_detected),
     };
     return cmocka_run_group_tests(tests, group_begin, group_end);
 }

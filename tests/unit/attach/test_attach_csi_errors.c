@@ -11,7 +11,7 @@
 #include "base/num.h"
 
 /* Every code of gRPC, as kubelet splits them. */
-static void test_outcomes(void **state)
+static void grpc_codes_are_classified_as_by_kubelet(void **state)
 {
     static const enum dc_csi_outcome want[] = {
         DC_CSI_DONE,      DC_CSI_UNCERTAIN, DC_CSI_FINAL,   DC_CSI_FINAL,     DC_CSI_UNCERTAIN,
@@ -41,7 +41,7 @@ static void test_kinds_never_blame_the_source(void **state)
 
 #define MODE(name) CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__##name
 
-static void test_access_modes(void **state)
+static void access_modes_map_to_csi_modes(void **state)
 {
     static const struct {
         const char *mode;
@@ -70,7 +70,7 @@ static void test_access_modes(void **state)
 }
 
 /* From each step: what of the volume may be there, for a driver that stages or not. */
-static void test_steps(void **state)
+static void each_step_implies_what_may_be_staged_or_published(void **state)
 {
     static const struct {
         enum dc_csi_step step;
@@ -109,10 +109,10 @@ static void test_steps(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_outcomes),
+        cmocka_unit_test(grpc_codes_are_classified_as_by_kubelet),
         cmocka_unit_test(test_kinds_never_blame_the_source),
-        cmocka_unit_test(test_access_modes),
-        cmocka_unit_test(test_steps),
+        cmocka_unit_test(access_modes_map_to_csi_modes),
+        cmocka_unit_test(each_step_implies_what_may_be_staged_or_published),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

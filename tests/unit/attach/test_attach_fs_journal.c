@@ -10,7 +10,7 @@
 #include "attach/fs_journal.h"
 #include "base/num.h"
 
-static void test_lines(void **state)
+static void mounts_that_skip_the_journal_are_recognised(void **state)
 {
     static const struct {
         const char *line;
@@ -30,7 +30,7 @@ static void test_lines(void **state)
             fail_msg("%s", rows[i].line);
 }
 
-static void test_check(void **state)
+static void journal_check_needs_an_existing_mount(void **state)
 {
     const struct dc_csi_volume volume = {.pv_name = "v", .access_mode = "ReadWriteOnce"};
     struct dc_err err = {0};
@@ -43,8 +43,9 @@ static void test_check(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_lines),
-                                       cmocka_unit_test(test_check)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(mounts_that_skip_the_journal_are_recognised),
+        cmocka_unit_test(journal_check_needs_an_existing_mount)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

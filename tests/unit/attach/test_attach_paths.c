@@ -18,7 +18,7 @@
 
 #define CSI "/var/lib/kubelet/plugins/kubernetes.io/csi"
 
-static void test_block(void **state)
+static void block_paths_follow_kubelets_layout(void **state)
 {
     const struct dc_csi_volume v = {
         .driver = "csi.x", .volume_id = "a/../b", .pv_name = "pvc-1", .block = true};
@@ -32,7 +32,7 @@ static void test_block(void **state)
     assert_true(dc_csi_paths_ok(&p));
 }
 
-static void test_mount(void **state)
+static void mount_paths_contain_the_hashed_volume_id(void **state)
 {
     const struct dc_csi_volume v = {.driver = "csi.x", .volume_id = "abc", .pv_name = "pvc-1"};
     struct dc_csi_paths p;
@@ -50,7 +50,7 @@ static void test_mount(void **state)
     assert_true(dc_csi_paths_ok(&p));
 }
 
-static void test_refused(void **state)
+static void unsafe_path_components_are_refused(void **state)
 {
     static const struct {
         const char *kubelet, *driver, *pv, *fill;
@@ -125,7 +125,7 @@ static void test_remove_stops_at_our_own(void **state)
     fixture_remove(dir);
 }
 
-static void test_mount_points(void **state)
+static void mount_points_are_recognised(void **state)
 {
     (void)state;
     assert_true(dc_paths_is_mount("/proc"));
@@ -136,12 +136,12 @@ static void test_mount_points(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_block),
-        cmocka_unit_test(test_mount),
-        cmocka_unit_test(test_refused),
+        cmocka_unit_test(block_paths_follow_kubelets_layout),
+        cmocka_unit_test(mount_paths_contain_the_hashed_volume_id),
+        cmocka_unit_test(unsafe_path_components_are_refused),
         cmocka_unit_test(test_long_paths_are_refused_not_cut),
         cmocka_unit_test(test_remove_stops_at_our_own),
-        cmocka_unit_test(test_mount_points),
+        cmocka_unit_test(mount_points_are_recognised),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,7 +16,7 @@
 #include "base/num.h"
 
 /* What cannot be written down is not called, and what is already there is taken down. */
-static void test_no_call_that_is_not_written_down(void **state)
+static void each_call_is_recorded_before_it_is_made(void **state)
 {
     static const struct {
         enum dc_csi_step refused;
@@ -85,7 +85,7 @@ static void test_detach_from_each_step(void **state)
 }
 
 /* Which calls follow a failure, by what the failure leaves. */
-static void test_failures_are_undone(void **state)
+static void failed_attach_undoes_what_may_have_happened(void **state)
 {
     static const struct {
         bool in_stage;
@@ -121,7 +121,7 @@ static void test_failures_are_undone(void **state)
     }
 }
 
-static void test_aborted_is_repeated(void **state)
+static void aborted_call_is_retried(void **state)
 {
     struct bench b = {.plugin = {.stages = true,
                                  .stage = {DC_BUSY, 1, DC_OK},
@@ -137,7 +137,7 @@ static void test_aborted_is_repeated(void **state)
 }
 
 /* First uncertain, then final: the first may have happened all the same. */
-static void test_doubt_outlives_a_final_answer(void **state)
+static void uncertain_outcome_outlasts_a_final_error(void **state)
 {
     struct bench b = {.plugin = {.stages = true, .stage = {DC_BUSY, 1, DC_INTERNAL}}};
 
@@ -150,7 +150,7 @@ static void test_doubt_outlives_a_final_answer(void **state)
     bench_close(&b);
 }
 
-static void test_undo_that_fails_is_told(void **state)
+static void failed_undo_is_reported(void **state)
 {
     struct bench b = {.plugin = {.stages = true,
                                  .publish = {DC_INTERNAL, -1, DC_OK},
@@ -224,12 +224,12 @@ static int group_end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_no_call_that_is_not_written_down),
+        cmocka_unit_test(each_call_is_recorded_before_it_is_made),
         cmocka_unit_test(test_detach_from_each_step),
-        cmocka_unit_test(test_failures_are_undone),
-        cmocka_unit_test(test_aborted_is_repeated),
-        cmocka_unit_test(test_doubt_outlives_a_final_answer),
-        cmocka_unit_test(test_undo_that_fails_is_told),
+        cmocka_unit_test(failed_attach_undoes_what_may_have_happened),
+        cmocka_unit_test(aborted_call_is_retried),
+        cmocka_unit_test(uncertain_outcome_outlasts_a_final_error),
+        cmocka_unit_test(failed_undo_is_reported),
         cmocka_unit_test(test_detach_of_a_deleted_volume),
         cmocka_unit_test(test_driver_that_comes_back),
     };

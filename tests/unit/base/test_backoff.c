@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "base/time/backoff.h"
 
-static void grows_to_the_cap(void **state)
+static void delay_doubles_up_to_the_cap(void **state)
 {
     static const struct {
         unsigned attempt;
@@ -51,7 +51,7 @@ static void jitter_goes_either_way(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(grows_to_the_cap),
+        cmocka_unit_test(delay_doubles_up_to_the_cap),
         cmocka_unit_test(large_numbers_do_not_overflow),
         cmocka_unit_test(jitter_goes_either_way),
     };

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-static void appends_in_order(void **state)
+static void text_is_appended_and_dropped_in_order(void **state)
 {
     dc_autobuf struct dc_buf b = DC_BUF(1000);
 
@@ -37,7 +37,7 @@ static void stops_at_its_maximum(void **state)
     assert_null(dc_buf_steal(&b));
 }
 
-static void reset_keeps_working(void **state)
+static void buffer_is_usable_after_a_reset(void **state)
 {
     dc_autobuf struct dc_buf b = DC_BUF(4);
 
@@ -62,9 +62,9 @@ static void stealing_nothing_is_an_empty_string(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(appends_in_order),
+        cmocka_unit_test(text_is_appended_and_dropped_in_order),
         cmocka_unit_test(stops_at_its_maximum),
-        cmocka_unit_test(reset_keeps_working),
+        cmocka_unit_test(buffer_is_usable_after_a_reset),
         cmocka_unit_test(stealing_nothing_is_an_empty_string),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

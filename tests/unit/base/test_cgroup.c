@@ -61,7 +61,7 @@ static void container_of_version_1(void **state)
     fixture_remove(root);
 }
 
-static void processor_quota(void **state)
+static void cpu_quota_gives_the_processor_count(void **state)
 {
     (void)state;
     fixture_dir(root);
@@ -86,7 +86,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(lowest_limit_of_version_2),
                                        cmocka_unit_test(container_of_version_1),
-                                       cmocka_unit_test(processor_quota)};
+                                       cmocka_unit_test(cpu_quota_gives_the_processor_count)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,7 +15,7 @@
 #define OURS  MD5 MD5
 #define OTHER "ffffffffffffffffffffffffffffffff" MD5
 
-static void finds_the_line(void **state)
+static void checksum_is_found_in_each_list_format(void **state)
 {
     static const char *const lists[] = {
         OTHER "  other.img\n" OURS "  my disk.img\n" OTHER "  my disk.img.gz\n",
@@ -48,7 +48,7 @@ static void finds_the_line(void **state)
     }
 }
 
-static void prefers_the_whole_path(void **state)
+static void full_path_wins_over_the_basename(void **state)
 {
     static const char list[] =
         OTHER "  d.img\n" OURS "  ./amd64/d.img\n" OTHER "  arm64/d.img\n";
@@ -60,7 +60,7 @@ static void prefers_the_whole_path(void **state)
     assert_string_equal(sum, "sha256:" OURS);
 }
 
-static void says_what_is_wrong(void **state)
+static void unusable_list_is_explained(void **state)
 {
     static const char *const rows[][2] = {
         {"", "none of its 0 checksums"},
@@ -87,9 +87,9 @@ static void says_what_is_wrong(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(finds_the_line),
-        cmocka_unit_test(prefers_the_whole_path),
-        cmocka_unit_test(says_what_is_wrong),
+        cmocka_unit_test(checksum_is_found_in_each_list_format),
+        cmocka_unit_test(full_path_wins_over_the_basename),
+        cmocka_unit_test(unusable_list_is_explained),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

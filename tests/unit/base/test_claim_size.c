@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "base/volume/claim_size.h"
 
-static void test_claims(void **state)
+static void pvc_size_follows_the_disk_size(void **state)
 {
     static const struct {
         uint64_t disk, block, least, needed;
@@ -40,7 +40,7 @@ static void test_claims(void **state)
  * KiB that df shows as available in a new ext4, by the MiB of its volume and the KiB of its blocks (e2fsprogs 1.47,
  * Linux 6).
  */
-static void test_fits_ext4(void **state)
+static void disk_fits_into_a_new_ext4(void **state)
 {
     static const struct {
         uint64_t volume_mib, with_1, with_4;
@@ -68,7 +68,7 @@ static void test_fits_ext4(void **state)
 }
 
 /* What is asked for a disk holds it, also when the driver rounds it up. */
-static void test_both_ways(void **state)
+static void requested_pvc_size_holds_the_disk(void **state)
 {
     (void)state;
     for (uint64_t disk = DC_MIB; disk < 4 * DC_GIB; disk += DC_MIB) {
@@ -82,7 +82,7 @@ static void test_both_ways(void **state)
 }
 
 /* MiB that df shows as available in a new XFS, by the MiB of its volume (xfsprogs 6.1, Linux 6). */
-static void test_fits_xfs(void **state)
+static void disk_fits_into_a_new_xfs(void **state)
 {
     static const struct {
         uint64_t volume, available;
@@ -106,10 +106,10 @@ static void test_fits_xfs(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_claims),
-        cmocka_unit_test(test_fits_ext4),
-        cmocka_unit_test(test_fits_xfs),
-        cmocka_unit_test(test_both_ways),
+        cmocka_unit_test(pvc_size_follows_the_disk_size),
+        cmocka_unit_test(disk_fits_into_a_new_ext4),
+        cmocka_unit_test(disk_fits_into_a_new_xfs),
+        cmocka_unit_test(requested_pvc_size_holds_the_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

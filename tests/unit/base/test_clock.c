@@ -11,7 +11,7 @@
 
 #include "base/num.h"
 
-static void there_and_back(void **state)
+static void times_round_trip_through_rfc3339(void **state)
 {
     static const int64_t times[] = {0, 1, 1767225599999, 1767225600000, 4102444800123};
     char text[DC_RFC3339_SIZE];
@@ -29,7 +29,7 @@ static void there_and_back(void **state)
     }
 }
 
-static void texts(void **state)
+static void rfc3339_text_is_parsed_or_refused(void **state)
 {
     static const struct {
         const char *text;
@@ -67,8 +67,8 @@ static void texts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(there_and_back),
-        cmocka_unit_test(texts),
+        cmocka_unit_test(times_round_trip_through_rfc3339),
+        cmocka_unit_test(rfc3339_text_is_parsed_or_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

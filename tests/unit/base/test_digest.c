@@ -11,7 +11,7 @@
 
 #include "base/num.h"
 
-static void known_answers(void **state)
+static void digests_match_published_test_vectors(void **state)
 {
     /* FIPS 180-2 and RFC 1321: the digests of "abc". */
     static const char *const want[][2] = {
@@ -38,7 +38,7 @@ static void known_answers(void **state)
 }
 
 /* Saved after any number of bytes and loaded into another, it comes to the same end. */
-static void states_go_on(void **state)
+static void saved_state_resumes_the_digest(void **state)
 {
     static const char *const names[] = {"md5", "sha1", "sha256", "sha512"};
     static const size_t at[] = {0, 1, 63, 64, 65, 127, 128, 129, 999, 1000};
@@ -121,7 +121,7 @@ static void broken_states_are_refused(void **state)
     dc_digest_free(sha256);
 }
 
-static void short_form(void **state)
+static void sha256_hex_matches_the_test_vector(void **state)
 {
     struct dc_err err = {0};
     char hex[DC_SHA256_HEX];
@@ -143,7 +143,7 @@ static void unknown_algorithm_is_named(void **state)
     assert_non_null(strstr(err.msg, "crc32"));
 }
 
-static void checksums_are_checked(void **state)
+static void checksum_text_is_normalised_or_refused(void **state)
 {
     static const struct {
         const char *text, *want,
@@ -188,7 +188,7 @@ static void checksums_are_checked(void **state)
     }
 }
 
-static void base64_and_back(void **state)
+static void sha256_round_trips_through_base64(void **state)
 {
     char hex[DC_SHA256_HEX], digest[DC_DIGEST_TEXT] = "sha256:", again[DC_DIGEST_TEXT];
     char text[DC_SHA256_BASE64];
@@ -208,13 +208,13 @@ static void base64_and_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(known_answers),
-        cmocka_unit_test(states_go_on),
+        cmocka_unit_test(digests_match_published_test_vectors),
+        cmocka_unit_test(saved_state_resumes_the_digest),
         cmocka_unit_test(broken_states_are_refused),
-        cmocka_unit_test(short_form),
+        cmocka_unit_test(sha256_hex_matches_the_test_vector),
         cmocka_unit_test(unknown_algorithm_is_named),
-        cmocka_unit_test(checksums_are_checked),
-        cmocka_unit_test(base64_and_back),
+        cmocka_unit_test(checksum_text_is_normalised_or_refused),
+        cmocka_unit_test(sha256_round_trips_through_base64),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

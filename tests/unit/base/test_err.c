@@ -10,7 +10,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-static void context_stands_in_front(void **state)
+static void context_is_prepended_to_the_message(void **state)
 {
     struct dc_err err = {0};
 
@@ -113,7 +113,7 @@ static void a_text_of_the_full_length_is_no_field(void **state)
     assert_int_equal(dc_err_http_status(&err), 0);
 }
 
-static void records_keep_the_fields(void **state)
+static void error_round_trips_through_a_record(void **state)
 {
     struct dc_err err = {0}, back;
 
@@ -163,13 +163,13 @@ static void records_of_the_released_version_get_fields(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(context_stands_in_front),
+        cmocka_unit_test(context_is_prepended_to_the_message),
         cmocka_unit_test(failed_allocation_reports_out_of_memory_once),
         cmocka_unit_test(long_texts_are_cut_between_characters),
         cmocka_unit_test(one_row_per_kind),
         cmocka_unit_test(fields_outlast_any_text),
         cmocka_unit_test(a_text_of_the_full_length_is_no_field),
-        cmocka_unit_test(records_keep_the_fields),
+        cmocka_unit_test(error_round_trips_through_a_record),
         cmocka_unit_test(records_of_the_released_version_get_fields),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -46,7 +46,7 @@ static int open_fixture(char path[FIXTURE_DIR])
     return dir;
 }
 
-static void written_and_read(void **state)
+static void written_file_is_read_back_within_a_limit(void **state)
 {
     char path[FIXTURE_DIR], *text = NULL;
     int dir = open_fixture(path);
@@ -73,7 +73,7 @@ static void written_and_read(void **state)
 }
 
 /* A failed write leaves neither a new file nor half of one. */
-static void failed_write(void **state)
+static void failed_write_leaves_no_file(void **state)
 {
     char path[FIXTURE_DIR], name[256];
     int dir = open_fixture(path);
@@ -92,7 +92,7 @@ static void failed_write(void **state)
     fixture_remove(path);
 }
 
-static void erased(void **state)
+static void only_flat_directories_are_erased(void **state)
 {
     char path[FIXTURE_DIR];
     int dir = open_fixture(path);
@@ -113,7 +113,7 @@ static void erased(void **state)
     fixture_remove(path);
 }
 
-static void kinds(void **state)
+static void errno_maps_to_an_error_kind(void **state)
 {
     (void)state;
     assert_int_equal(dc_file_error_kind(ENOSPC), DC_EXHAUSTED);
@@ -122,7 +122,7 @@ static void kinds(void **state)
     assert_int_equal(dc_file_error_kind(EIO), DC_DEVICE);
 }
 
-static void short_at_the_end(void **state)
+static void read_is_short_only_at_the_end(void **state)
 {
     char path[FIXTURE_DIR], got[8];
     int dir = open_fixture(path);
@@ -153,7 +153,7 @@ int __wrap_openat(int dir, const char *name, int flags, int mode)
     return -1;
 }
 
-static void unnamed(void **state)
+static void anonymous_file_leaves_no_name(void **state)
 {
     char path[FIXTURE_DIR], got[3];
     int dir = open_fixture(path);
@@ -173,7 +173,7 @@ static void unnamed(void **state)
 }
 
 /* The number may be another thread's by the second time. */
-static void closed_once(void **state)
+static void descriptor_is_closed_only_once(void **state)
 {
     int fd = open("/dev/null", O_RDONLY | O_CLOEXEC), first = fd;
 
@@ -190,10 +190,13 @@ static void closed_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(written_and_read), cmocka_unit_test(failed_write),
-        cmocka_unit_test(erased),           cmocka_unit_test(kinds),
-        cmocka_unit_test(short_at_the_end), cmocka_unit_test(unnamed),
-        cmocka_unit_test(closed_once),
+        cmocka_unit_test(written_file_is_read_back_within_a_limit),
+        cmocka_unit_test(failed_write_leaves_no_file),
+        cmocka_unit_test(only_flat_directories_are_erased),
+        cmocka_unit_test(errno_maps_to_an_error_kind),
+        cmocka_unit_test(read_is_short_only_at_the_end),
+        cmocka_unit_test(anonymous_file_leaves_no_name),
+        cmocka_unit_test(descriptor_is_closed_only_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

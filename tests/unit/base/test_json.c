@@ -14,7 +14,7 @@ static const char text[] = "{\"metadata\":{\"name\":\"p\",\"labels\":{\"a.b/c\":
                            "\"spec\":{\"size\":\"10Ki\",\"n\":9007199254740993,\"on\":true,"
                            "\"claimRef\":{\"uid\":\"u-1\"}}}";
 
-static void paths_and_types(void **state)
+static void paths_return_only_values_of_the_right_type(void **state)
 {
     struct dc_err err = {0};
     dc_autojson json_t *j = NULL;
@@ -38,7 +38,7 @@ static void paths_and_types(void **state)
     assert_null(dc_json_at(NULL, "spec"));
 }
 
-static void labels_and_annotations(void **state)
+static void labels_and_annotations_are_found_by_key(void **state)
 {
     struct dc_err err = {0};
     dc_autojson json_t *j = NULL;
@@ -68,7 +68,7 @@ static void broken_text_says_where(void **state)
     }
 }
 
-static void first_of_an_array(void **state)
+static void find_returns_the_first_matching_element(void **state)
 {
     struct dc_err err = {0};
     static const char list[] = "[{\"type\":\"A\",\"n\":1},3,{\"type\":\"B\",\"n\":2},"
@@ -88,10 +88,10 @@ static void first_of_an_array(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(paths_and_types),
-        cmocka_unit_test(labels_and_annotations),
+        cmocka_unit_test(paths_return_only_values_of_the_right_type),
+        cmocka_unit_test(labels_and_annotations_are_found_by_key),
         cmocka_unit_test(broken_text_says_where),
-        cmocka_unit_test(first_of_an_array),
+        cmocka_unit_test(find_returns_the_first_matching_element),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

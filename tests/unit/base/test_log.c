@@ -89,7 +89,7 @@ static void long_lines_are_cut_and_ended(void **state)
     assert_ptr_equal(strchr(s.text, '\n'), s.text + 4095);
 }
 
-static void failures_say_kind_and_place(void **state)
+static void failures_are_logged_with_kind_and_location(void **state)
 {
     struct dc_err err = {0};
 
@@ -104,7 +104,7 @@ static void failures_say_kind_and_place(void **state)
     assert_non_null(strstr(s.text, " error=\"held by another\"\n"));
 }
 
-static void below_the_threshold_is_silence(void **state)
+static void nothing_is_logged_below_the_threshold(void **state)
 {
     struct dc_err err = {.kind = DC_BUSY};
 
@@ -171,7 +171,7 @@ static void a_writer_gets_the_lines(void **state)
     assert_null(strstr(s.text, "taken"));
 }
 
-static void levels_have_names(void **state)
+static void log_levels_are_parsed_by_name(void **state)
 {
     (void)state;
     assert_int_equal(dc_log_level_parse("debug"), DC_LOG_DEBUG);
@@ -185,10 +185,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_are_quoted_when_they_must),
         cmocka_unit_test(long_lines_are_cut_and_ended),
-        cmocka_unit_test(failures_say_kind_and_place),
-        cmocka_unit_test(below_the_threshold_is_silence),
+        cmocka_unit_test(failures_are_logged_with_kind_and_location),
+        cmocka_unit_test(nothing_is_logged_below_the_threshold),
         cmocka_unit_test(a_writer_gets_the_lines),
-        cmocka_unit_test(levels_have_names),
+        cmocka_unit_test(log_levels_are_parsed_by_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-static void checked_arithmetic(void **state)
+static void arithmetic_detects_overflow_and_decodes_bytes(void **state)
 {
     uint64_t r = 7;
 
@@ -28,7 +28,7 @@ static void checked_arithmetic(void **state)
     assert_int_equal(dc_le16("\x02\xff"), 0xff02);
 }
 
-static void zero_runs(void **state)
+static void any_nonzero_byte_is_detected(void **state)
 {
     char b[4096] = {0};
 
@@ -43,7 +43,7 @@ static void zero_runs(void **state)
     }
 }
 
-static void quantities(void **state)
+static void kubernetes_quantities_are_parsed(void **state)
 {
     static const struct {
         const char *text;
@@ -86,7 +86,7 @@ static void quantities(void **state)
     }
 }
 
-static void decimals(void **state)
+static void only_plain_decimals_are_parsed(void **state)
 {
     uint64_t n = 1;
 
@@ -99,7 +99,7 @@ static void decimals(void **state)
     assert_false(dc_parse_u64("-1", &n));
 }
 
-static void sizes_for_people(void **state)
+static void sizes_are_formatted_with_binary_units(void **state)
 {
     char text[DC_SIZE_TEXT];
 
@@ -114,9 +114,11 @@ static void sizes_for_people(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(checked_arithmetic), cmocka_unit_test(zero_runs),
-        cmocka_unit_test(quantities),         cmocka_unit_test(decimals),
-        cmocka_unit_test(sizes_for_people),
+        cmocka_unit_test(arithmetic_detects_overflow_and_decodes_bytes),
+        cmocka_unit_test(any_nonzero_byte_is_detected),
+        cmocka_unit_test(kubernetes_quantities_are_parsed),
+        cmocka_unit_test(only_plain_decimals_are_parsed),
+        cmocka_unit_test(sizes_are_formatted_with_binary_units),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

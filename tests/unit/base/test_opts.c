@@ -80,7 +80,7 @@ static enum dc_opts_result parse(struct settings *s, char *said, size_t cap, int
     return answer;
 }
 
-static void all_kinds(void **state)
+static void every_option_kind_is_parsed(void **state)
 {
     char *argv[] = {"prog",     "--fast", "--dir",    "/d", "--writers=8",
                     "--memory", "64Mi",   "--driver", "a",  "--driver=b"};
@@ -100,7 +100,7 @@ static void all_kinds(void **state)
 }
 
 /* Flags may stand together, and a value behind its letter. */
-static void letters(void **state)
+static void short_options_can_be_combined(void **state)
 {
     static char *lines[][5] = {{"prog", "-fq", "-d", "/d", "-w8"},
                                {"prog", "-q", "-fd/d", "--writers", "8"},
@@ -118,7 +118,7 @@ static void letters(void **state)
 }
 
 /* A word that may be left out, and how help and manual say so. */
-static void optional_words(void **state)
+static void optional_argument_is_accepted_and_documented(void **state)
 {
     const char *first = NULL, *second = NULL;
     const struct dc_opt none[] = {{.name = NULL}};
@@ -149,7 +149,7 @@ static void optional_words(void **state)
     free(text);
 }
 
-static void letters_are_shown(void **state)
+static void help_shows_short_options(void **state)
 {
     bool all;
     const char *ns;
@@ -182,7 +182,7 @@ static void letters_are_shown(void **state)
     free(text);
 }
 
-static void mistakes_are_told(void **state)
+static void usage_errors_are_explained(void **state)
 {
     static const struct {
         char *argv[4];
@@ -218,9 +218,11 @@ static void mistakes_are_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_kinds),         cmocka_unit_test(letters),
-        cmocka_unit_test(optional_words),    cmocka_unit_test(letters_are_shown),
-        cmocka_unit_test(mistakes_are_told),
+        cmocka_unit_test(every_option_kind_is_parsed),
+        cmocka_unit_test(short_options_can_be_combined),
+        cmocka_unit_test(optional_argument_is_accepted_and_documented),
+        cmocka_unit_test(help_shows_short_options),
+        cmocka_unit_test(usage_errors_are_explained),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

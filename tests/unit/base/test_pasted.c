@@ -11,7 +11,7 @@
 #include "base/num.h"
 #include "base/text/text.h"
 
-static void test_trim(void **state)
+static void line_ends_and_byte_order_marks_are_trimmed(void **state)
 {
     static const struct {
         const char *text, *left;
@@ -38,7 +38,7 @@ static void test_trim(void **state)
     }
 }
 
-static void test_check(void **state)
+static void control_characters_are_reported_by_position(void **state)
 {
     static const struct {
         const char *text, *says; /* NULL: fine */
@@ -62,7 +62,7 @@ static void test_check(void **state)
 #define BEGIN "-----BEGIN CERTIFICATE-----\n"
 #define END   "-----END CERTIFICATE-----\n"
 
-static void test_certificates(void **state)
+static void certificates_are_extracted_from_pasted_text(void **state)
 {
     static const struct {
         const char *text, *left; /* NULL: refused */
@@ -97,9 +97,9 @@ static void test_certificates(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_trim),
-        cmocka_unit_test(test_check),
-        cmocka_unit_test(test_certificates),
+        cmocka_unit_test(line_ends_and_byte_order_marks_are_trimmed),
+        cmocka_unit_test(control_characters_are_reported_by_position),
+        cmocka_unit_test(certificates_are_extracted_from_pasted_text),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,7 +19,7 @@
  * pinned, D: F and doubtful, space: none that day.
  * q: F and partial, U: F and of unknown time.
  */
-static void tables(void **state)
+static void rules_keep_the_expected_backups(void **state)
 {
     static const struct {
         struct dc_retention rules;
@@ -196,7 +196,7 @@ static void pruning_on_the_way_loses_nothing_and_keeps_no_old_chain(void **state
     assert_int_equal(n, 24 + 6 + 6);
 }
 
-static void times_in_names(void **state)
+static void time_is_parsed_from_a_backup_name(void **state)
 {
     (void)state;
     assert_int_equal(dc_retention_parse_name_time("db-19700102-000001"), DAY_S + 1);
@@ -212,13 +212,13 @@ static void times_in_names(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(tables),
+        cmocka_unit_test(rules_keep_the_expected_backups),
         cmocka_unit_test(only_a_period_with_a_rule_ends_a_chain),
         cmocka_unit_test(each_reason_is_reported),
         cmocka_unit_test(a_busy_day_ends_its_chain),
         cmocka_unit_test(a_month_begins_in_its_zone),
         cmocka_unit_test(pruning_on_the_way_loses_nothing_and_keeps_no_old_chain),
-        cmocka_unit_test(times_in_names)};
+        cmocka_unit_test(time_is_parsed_from_a_backup_name)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,7 +11,7 @@
 #include "base/num.h"
 #include "base/text/text.h"
 
-static void test_driver_name(void **state)
+static void csi_driver_names_are_validated(void **state)
 {
     static const struct {
         const char *name;
@@ -42,7 +42,7 @@ static void test_driver_name(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_driver_name)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(csi_driver_names_are_validated)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,7 +43,7 @@ static void *marked(size_t size)
 
 static const size_t sizes[] = {24, 200, 1000, 1032, 1033, 5000, 100000};
 
-static void freed(void **state)
+static void freed_memory_is_wiped(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++) {
@@ -54,7 +54,7 @@ static void freed(void **state)
     free(NULL);
 }
 
-static void moved(void **state)
+static void realloc_wipes_the_old_memory(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++) {
@@ -73,7 +73,7 @@ static void moved(void **state)
     }
 }
 
-static void edges(void **state)
+static void realloc_handles_null_zero_and_large_sizes(void **state)
 {
     void *p = realloc(NULL, 100);
 
@@ -90,9 +90,9 @@ static void edges(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(freed),
-        cmocka_unit_test(moved),
-        cmocka_unit_test(edges),
+        cmocka_unit_test(freed_memory_is_wiped),
+        cmocka_unit_test(realloc_wipes_the_old_memory),
+        cmocka_unit_test(realloc_handles_null_zero_and_large_sizes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

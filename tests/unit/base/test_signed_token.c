@@ -86,7 +86,7 @@ static void refused(const char *dir, const char *name, const char *pass, const c
 static const struct cert good = {
     .cn = NAME, .from_s = -60, .until_s = 3600, .usage = "clientAuth"};
 
-static void says_what_was_signed(void **state)
+static void verified_token_returns_its_payload(void **state)
 {
     static const char *const texts[] = {"{}", "x", "{\"upload\":\"ns/\xc3\xa4\"}"};
     struct dirs d;
@@ -106,7 +106,7 @@ static void says_what_was_signed(void **state)
 }
 
 /* Each character of it counts. */
-static void no_byte_may_change(void **state)
+static void any_changed_byte_is_refused(void **state)
 {
     struct dirs d;
 
@@ -135,7 +135,7 @@ static void no_byte_may_change(void **state)
 }
 
 /* The text of one with the signature of another. */
-static void parts_do_not_mix(void **state)
+static void parts_of_different_tokens_cannot_be_mixed(void **state)
 {
     char mixed[DC_SIGNED_TOKEN_MAX];
     struct dirs d;
@@ -151,7 +151,7 @@ static void parts_do_not_mix(void **state)
     end(&d);
 }
 
-static void certificates(void **state)
+static void unsuitable_certificate_is_refused(void **state)
 {
     static const struct {
         struct cert cert;
@@ -176,7 +176,7 @@ static void certificates(void **state)
     }
 }
 
-static void of_another_authority(void **state)
+static void token_from_another_ca_is_refused(void **state)
 {
     struct dirs a, b;
 
@@ -190,7 +190,7 @@ static void of_another_authority(void **state)
     end(&b);
 }
 
-static void nonsense(void **state)
+static void malformed_tokens_are_refused(void **state)
 {
     static const char *const rows[] = {"",
                                        "decant1.",
@@ -211,7 +211,7 @@ static void nonsense(void **state)
     end(&d);
 }
 
-static void no_key(void **state)
+static void signing_needs_a_valid_key(void **state)
 {
     struct dc_err err = {0};
     char *pass = NULL;
@@ -228,13 +228,13 @@ static void no_key(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(says_what_was_signed),
-        cmocka_unit_test(no_byte_may_change),
-        cmocka_unit_test(parts_do_not_mix),
-        cmocka_unit_test(certificates),
-        cmocka_unit_test(of_another_authority),
-        cmocka_unit_test(nonsense),
-        cmocka_unit_test(no_key),
+        cmocka_unit_test(verified_token_returns_its_payload),
+        cmocka_unit_test(any_changed_byte_is_refused),
+        cmocka_unit_test(parts_of_different_tokens_cannot_be_mixed),
+        cmocka_unit_test(unsuitable_certificate_is_refused),
+        cmocka_unit_test(token_from_another_ca_is_refused),
+        cmocka_unit_test(malformed_tokens_are_refused),
+        cmocka_unit_test(signing_needs_a_valid_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

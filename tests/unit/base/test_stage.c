@@ -54,7 +54,7 @@ static const struct dc_stage_ops script_ops = {
 static const struct dc_stage_ops seekable_ops = {
     .name = "seekable", .pull = script_pull, .seek = script_seek, .close = script_close};
 
-static void counts_and_ends(void **state)
+static void stage_counts_its_spans_and_ends_once(void **state)
 {
     static const enum dc_pull answers[] = {DC_PULL_SPAN, DC_PULL_WAIT, DC_PULL_SPAN,
                                            DC_PULL_SPAN, DC_PULL_END};
@@ -129,7 +129,7 @@ static void seeking_and_closing_a_chain(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(counts_and_ends),
+        cmocka_unit_test(stage_counts_its_spans_and_ends_once),
         cmocka_unit_test(a_failure_names_its_stage),
         cmocka_unit_test(the_last_answer_has_the_lent_buffer),
         cmocka_unit_test(seeking_and_closing_a_chain),

@@ -35,7 +35,7 @@ static const struct {
     {"\xe2\x80", "\\xe2\\x80"},
 };
 
-static void test_rows(void **state)
+static void unprintable_characters_are_escaped(void **state)
 {
     char shown[64];
 
@@ -46,7 +46,7 @@ static void test_rows(void **state)
 }
 
 /* Never half a character, nor half an escape. */
-static void test_cut(void **state)
+static void truncation_splits_no_character_or_escape(void **state)
 {
     char shown[8];
 
@@ -58,7 +58,7 @@ static void test_cut(void **state)
                         "a\\u202e");
 }
 
-static void test_errors(void **state)
+static void error_messages_are_escaped(void **state)
 {
     struct dc_err err = {0};
 
@@ -71,9 +71,9 @@ static void test_errors(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rows),
-        cmocka_unit_test(test_cut),
-        cmocka_unit_test(test_errors),
+        cmocka_unit_test(unprintable_characters_are_escaped),
+        cmocka_unit_test(truncation_splits_no_character_or_escape),
+        cmocka_unit_test(error_messages_are_escaped),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

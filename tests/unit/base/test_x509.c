@@ -34,7 +34,7 @@ static void about(int64_t ms, int64_t want_ms)
     assert_true(ms > want_ms - 10000 && ms < want_ms + 10000);
 }
 
-static void looks(void **state)
+static void certificate_is_parsed_and_its_issuer_checked(void **state)
 {
     struct authority *ours = authority_new("ours"), *other = authority_new("other");
     const struct cert cert = {.cn = "decant-node", .from_s = -60, .until_s = 3600};
@@ -61,7 +61,7 @@ static void looks(void **state)
     authority_free(other);
 }
 
-static void what_is_none(void **state)
+static void invalid_certificate_is_refused(void **state)
 {
     struct dc_x509 got = {.name = "kept"};
     struct dc_err err = {0};
@@ -97,7 +97,9 @@ static int end(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(looks), cmocka_unit_test(what_is_none)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(certificate_is_parsed_and_its_issuer_checked),
+        cmocka_unit_test(invalid_certificate_is_refused)};
 
     return cmocka_run_group_tests(tests, begin, end);
 }

@@ -13,7 +13,7 @@
 
 #define XML(inside) "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Error>" inside "</Error>"
 
-static void explained(void **state)
+static void error_responses_are_explained(void **state)
 {
     static const struct {
         const char *body;
@@ -76,7 +76,7 @@ static void long_texts_are_cut(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(explained),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(error_responses_are_explained),
                                        cmocka_unit_test(long_texts_are_cut)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

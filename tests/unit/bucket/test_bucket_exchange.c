@@ -26,7 +26,7 @@ static int parse(enum dc_exchange_step step, int status, const char *body,
                              ret, err);
 }
 
-static void takes_logins(void **state)
+static void credentials_are_parsed_from_responses(void **state)
 {
     static const struct {
         enum dc_exchange_step step;
@@ -63,7 +63,7 @@ static void takes_logins(void **state)
     }
 }
 
-static void explains_the_rest(void **state)
+static void unusable_responses_are_explained(void **state)
 {
     static const struct {
         enum dc_exchange_step step;
@@ -124,8 +124,8 @@ static void renews_after_half_of_the_time(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(takes_logins),
-        cmocka_unit_test(explains_the_rest),
+        cmocka_unit_test(credentials_are_parsed_from_responses),
+        cmocka_unit_test(unusable_responses_are_explained),
         cmocka_unit_test(renews_after_half_of_the_time),
     };
 

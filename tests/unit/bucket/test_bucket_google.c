@@ -34,7 +34,7 @@ static char *key_file(const char *type, const char *pem, const char *url)
     return all;
 }
 
-static void test_ask(void **state)
+static void token_request_contains_a_signed_jwt(void **state)
 {
     struct dc_google_token_request ask = {0};
     struct dc_err err = {0};
@@ -56,7 +56,7 @@ static void test_ask(void **state)
     free(file);
 }
 
-static void test_wrong_keys(void **state)
+static void invalid_key_is_refused_without_quoting_it(void **state)
 {
     static const struct {
         const char *type, *pem, *why;
@@ -84,7 +84,7 @@ static void test_wrong_keys(void **state)
     assert_null(strstr(err.msg, "secret"));
 }
 
-static void test_answers(void **state)
+static void token_responses_are_parsed_or_refused(void **state)
 {
     static const struct {
         int status;
@@ -121,9 +121,10 @@ static void test_answers(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_ask),
-                                       cmocka_unit_test(test_wrong_keys),
-                                       cmocka_unit_test(test_answers)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(token_request_contains_a_signed_jwt),
+        cmocka_unit_test(invalid_key_is_refused_without_quoting_it),
+        cmocka_unit_test(token_responses_are_parsed_or_refused)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

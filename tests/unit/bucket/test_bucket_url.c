@@ -12,7 +12,7 @@
 #include "base/num.h"
 #include "bucket/object_url.h"
 
-static void urls(void **state)
+static void object_urls_map_to_request_urls(void **state)
 {
     static const struct {
         const char *text, *want, *region;
@@ -82,7 +82,7 @@ static void urls(void **state)
     }
 }
 
-static void refused(void **state)
+static void invalid_object_urls_are_refused(void **state)
 {
     static const struct {
         const char *text, *why;
@@ -116,7 +116,7 @@ static void refused(void **state)
 }
 
 /* A name of a region becomes a part of a host's name: nothing else may. */
-static void moved(void **state)
+static void only_a_valid_region_changes_the_host(void **state)
 {
     static const char *const none[] = {"",
                                        "eu-west-1",
@@ -139,7 +139,7 @@ static void moved(void **state)
     dc_object_url_done(&u);
 }
 
-static void people(void **state)
+static void user_supplied_urls_are_normalised(void **state)
 {
     static const struct {
         const char *text, *want; /* NULL: refused */
@@ -173,8 +173,10 @@ static void people(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(urls), cmocka_unit_test(refused),
-                                       cmocka_unit_test(moved), cmocka_unit_test(people)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(object_urls_map_to_request_urls),
+                                       cmocka_unit_test(invalid_object_urls_are_refused),
+                                       cmocka_unit_test(only_a_valid_region_changes_the_host),
+                                       cmocka_unit_test(user_supplied_urls_are_normalised)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

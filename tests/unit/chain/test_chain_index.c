@@ -158,7 +158,7 @@ static void lines_missing_doubled_or_swapped(void **state)
     }
 }
 
-static void refused(void **state)
+static void malformed_index_is_refused(void **state)
 {
     static const struct {
         const char *text;
@@ -206,7 +206,7 @@ static size_t count_taken(const char *line)
     return n;
 }
 
-static void limits(void **state)
+static void blocks_and_objects_are_limited(void **state)
 {
     (void)state;
     assert_int_equal(count_taken("0 0 10 " SUM "\n"), DC_CHAIN_BLOCKS_MAX);
@@ -221,8 +221,8 @@ int main(void)
         cmocka_unit_test(version_3_has_a_block_size_and_content_checksums),
         cmocka_unit_test(unused_objects_are_left_out),
         cmocka_unit_test(lines_missing_doubled_or_swapped),
-        cmocka_unit_test(refused),
-        cmocka_unit_test(limits),
+        cmocka_unit_test(malformed_index_is_refused),
+        cmocka_unit_test(blocks_and_objects_are_limited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

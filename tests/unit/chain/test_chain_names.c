@@ -12,7 +12,7 @@
 #include "chain/names.h"
 #include "decant/cleanup.h"
 
-static void indexes(void **state)
+static void index_is_recognised_by_its_extension(void **state)
 {
     (void)state;
     assert_true(dc_chain_is_index("s3://b/a/disk.decant-chain"));
@@ -23,7 +23,7 @@ static void indexes(void **state)
     assert_false(dc_chain_is_index("disk"));
 }
 
-static void references(void **state)
+static void only_safe_references_are_accepted(void **state)
 {
     static const char *const good[] = {"disk.zst", "../monday/a_B-1.changes"};
     static const char *const bad[] = {
@@ -39,7 +39,7 @@ static void references(void **state)
             fail_msg("%s", bad[i]);
 }
 
-static void places(void **state)
+static void references_resolve_relative_to_the_index(void **state)
 {
     static const char *const rows[][3] = {
         {"s3://b/tue/d.decant-chain", "d.changes", "s3://b/tue/d.changes"},
@@ -69,7 +69,7 @@ static void places(void **state)
     }
 }
 
-static void versions(void **state)
+static void object_version_goes_into_the_url(void **state)
 {
     static const char *const rows[][3] = {
         {"s3://b/d.decant-chain", "v2", "s3://b/d.zst"},
@@ -97,10 +97,10 @@ static void versions(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(indexes),
-        cmocka_unit_test(references),
-        cmocka_unit_test(places),
-        cmocka_unit_test(versions),
+        cmocka_unit_test(index_is_recognised_by_its_extension),
+        cmocka_unit_test(only_safe_references_are_accepted),
+        cmocka_unit_test(references_resolve_relative_to_the_index),
+        cmocka_unit_test(object_version_goes_into_the_url),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

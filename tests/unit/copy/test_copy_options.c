@@ -17,7 +17,7 @@
 #include "copy/options.h"
 #include "copy/report.h"
 
-static void bytes_without_padding(void **state)
+static void byte_counts_of_a_file_exclude_padding(void **state)
 {
     struct dc_fill_progress p = {.image = 5000, .written = 8192, .durable = 8192, .zero = 1000};
     struct copy_bytes b = copy_count_bytes(&p, DC_TARGET_FILE);
@@ -29,7 +29,7 @@ static void bytes_without_padding(void **state)
 }
 
 /* What a file is called neither moves the cursor nor makes a line of its own. */
-static void lines_have_no_controls(void **state)
+static void output_lines_have_no_control_characters(void **state)
 {
     static const struct {
         const char *name, *shown;
@@ -59,7 +59,7 @@ static void lines_have_no_controls(void **state)
 }
 
 /* A result that has not got there is told where it can be read. */
-static void a_full_output_is_told(void **state)
+static void full_output_device_is_reported(void **state)
 {
     const struct dc_source_info info = {.format = "raw"};
     const struct dc_err none = {0};
@@ -146,7 +146,7 @@ static void complete_options(const struct dc_tool *t, FILE *out)
 }
 
 /* Each option of the table, once in its command's help and in the manual. */
-static void help_and_manual_are_the_table(void **state)
+static void help_and_manual_come_from_the_option_table(void **state)
 {
     struct copy_settings s;
     struct copy_tables t;
@@ -203,7 +203,7 @@ static void line_parse(struct line *l, const char *words)
                      strncmp(words, "copy", 4) == 0 ? COPY_COMMAND_COPY : COPY_COMMAND_INSPECT);
 }
 
-static void words_and_choices(void **state)
+static void arguments_and_options_are_parsed(void **state)
 {
     struct line l;
 
@@ -222,7 +222,7 @@ static void words_and_choices(void **state)
     assert_false(copy_option_was_given(&l.s, "journal")); /* not of this command */
 }
 
-static void sources_by_their_words(void **state)
+static void source_kind_follows_from_the_argument(void **state)
 {
     static const struct {
         const char *word;
@@ -280,7 +280,7 @@ static void request_options_reach_the_spec(void **state)
 }
 
 /* Each refusal names the option, and what it does not go with. */
-static void wrong_combinations(void **state)
+static void conflicting_options_are_refused_by_name(void **state)
 {
     static const struct {
         const char *words;
@@ -360,7 +360,7 @@ static void rules_are_about_options(void **state)
         assert_true(copy_option_was_given(&s, name));
 }
 
-static void interruptions_say_how_to_go_on(void **state)
+static void interruptions_say_how_to_resume(void **state)
 {
     char text[512];
 
@@ -373,7 +373,7 @@ static void interruptions_say_how_to_go_on(void **state)
     assert_null(strstr(text, "same command"));
 }
 
-static void results_as_json(void **state)
+static void result_is_reported_as_json(void **state)
 {
     struct line l;
     struct copy_result r = {.s = &l.s,
@@ -405,7 +405,7 @@ static void results_as_json(void **state)
     assert_int_equal(dc_json_int(cut, "error.exit"), 6);
 }
 
-static void headers_of_images(void **state)
+static void inspect_reports_the_image_header(void **state)
 {
     struct dc_source_info info = {.format = "qcow2",
                                   .virtual_bytes = 1 << 30,
@@ -434,19 +434,19 @@ static void headers_of_images(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(bytes_without_padding),
-        cmocka_unit_test(lines_have_no_controls),
-        cmocka_unit_test(a_full_output_is_told),
+        cmocka_unit_test(byte_counts_of_a_file_exclude_padding),
+        cmocka_unit_test(output_lines_have_no_control_characters),
+        cmocka_unit_test(full_output_device_is_reported),
         cmocka_unit_test(each_failure_has_its_code),
-        cmocka_unit_test(help_and_manual_are_the_table),
-        cmocka_unit_test(words_and_choices),
-        cmocka_unit_test(sources_by_their_words),
-        cmocka_unit_test(wrong_combinations),
+        cmocka_unit_test(help_and_manual_come_from_the_option_table),
+        cmocka_unit_test(arguments_and_options_are_parsed),
+        cmocka_unit_test(source_kind_follows_from_the_argument),
+        cmocka_unit_test(conflicting_options_are_refused_by_name),
         cmocka_unit_test(request_options_reach_the_spec),
         cmocka_unit_test(rules_are_about_options),
-        cmocka_unit_test(interruptions_say_how_to_go_on),
-        cmocka_unit_test(results_as_json),
-        cmocka_unit_test(headers_of_images),
+        cmocka_unit_test(interruptions_say_how_to_resume),
+        cmocka_unit_test(result_is_reported_as_json),
+        cmocka_unit_test(inspect_reports_the_image_header),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

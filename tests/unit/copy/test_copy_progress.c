@@ -90,7 +90,7 @@ static void rate_of_the_last_seconds(void **state)
     assert_true(rate == 0);
 }
 
-static void time_left(void **state)
+static void remaining_time_is_estimated_and_formatted(void **state)
 {
     struct dc_fill_progress p = {.image = 1000 * DC_MIB, .written = 400 * DC_MIB};
     struct copy_rate r = steady(100 * DC_MIB), none = {0}, slow = steady(2);
@@ -111,7 +111,7 @@ static void time_left(void **state)
     assert_string_equal(copy_time_text(3723, text), "1:02:03");
 }
 
-static void bar_fits_the_terminal(void **state)
+static void progress_bar_fits_the_terminal(void **state)
 {
     struct dc_fill_progress p = {.state = DC_FILL_WRITING,
                                  .image = 1000 * DC_MIB,
@@ -174,7 +174,7 @@ static void a_slow_source_is_seen(void **state)
     assert_non_null(strstr(line, "of 1000.0 MiB, 13.0 KiB read  1.00 KiB/s"));
 }
 
-static void progress_as_json(void **state)
+static void progress_is_reported_as_json(void **state)
 {
     struct dc_fill_progress p = {.state = DC_FILL_VERIFYING,
                                  .image = 1000,
@@ -202,10 +202,13 @@ static void progress_as_json(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(percent_of_what_is_known), cmocka_unit_test(rate_of_this_run),
-        cmocka_unit_test(rate_of_the_last_seconds), cmocka_unit_test(time_left),
-        cmocka_unit_test(bar_fits_the_terminal),    cmocka_unit_test(a_slow_source_is_seen),
-        cmocka_unit_test(progress_as_json),
+        cmocka_unit_test(percent_of_what_is_known),
+        cmocka_unit_test(rate_of_this_run),
+        cmocka_unit_test(rate_of_the_last_seconds),
+        cmocka_unit_test(remaining_time_is_estimated_and_formatted),
+        cmocka_unit_test(progress_bar_fits_the_terminal),
+        cmocka_unit_test(a_slow_source_is_seen),
+        cmocka_unit_test(progress_is_reported_as_json),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ static void add(struct dc_attachments *a, const char *node, bool readonly)
     assert_int_equal(dc_attachments_add(a, &at, &err), 0);
 }
 
-static void test_round_trip(void **state)
+static void attachments_survive_encoding(void **state)
 {
     struct dc_attachments a = {0}, got;
     struct dc_err err = {0};
@@ -44,7 +44,7 @@ static void test_round_trip(void **state)
     assert_string_not_equal(got.at[0].token, got.at[1].token);
 }
 
-static void test_find_and_drop(void **state)
+static void attachments_are_found_and_dropped_by_node(void **state)
 {
     struct dc_attachments a = {0};
 
@@ -64,7 +64,7 @@ static void test_find_and_drop(void **state)
     assert_int_equal(a.n, 0);
 }
 
-static void test_at_most_so_many(void **state)
+static void number_of_attachments_is_limited(void **state)
 {
     struct dc_attachments a = {0}, got;
     struct dc_attachment more = {.node = "more"};
@@ -84,7 +84,7 @@ static void test_at_most_so_many(void **state)
     assert_int_equal(got.n, DC_ATTACHED_MAX);
 }
 
-static void test_damaged(void **state)
+static void damaged_record_is_refused(void **state)
 {
 #define LONG       "\"0123456789012345678901234567890123456789\""
 #define NODE(name) "{\"node\":\"" name "\",\"capability\":\"c\",\"token\":\"t\"}"
@@ -121,10 +121,10 @@ static void test_damaged(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_round_trip),
-        cmocka_unit_test(test_find_and_drop),
-        cmocka_unit_test(test_at_most_so_many),
-        cmocka_unit_test(test_damaged),
+        cmocka_unit_test(attachments_survive_encoding),
+        cmocka_unit_test(attachments_are_found_and_dropped_by_node),
+        cmocka_unit_test(number_of_attachments_is_limited),
+        cmocka_unit_test(damaged_record_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

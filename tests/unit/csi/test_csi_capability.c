@@ -40,7 +40,7 @@ static Csi__V1__VolumeCapability *make(struct fixture *f, int mode, const char *
     return &f->cap;
 }
 
-static void test_modes(void **state)
+static void access_modes_are_parsed(void **state)
 {
     static const struct {
         int mode;
@@ -74,7 +74,7 @@ static void test_modes(void **state)
     }
 }
 
-static void test_file_systems(void **state)
+static void only_ext4_and_xfs_are_accepted(void **state)
 {
     static const struct {
         const char *fs;
@@ -95,7 +95,7 @@ static void test_file_systems(void **state)
     }
 }
 
-static void test_missing_parts(void **state)
+static void incomplete_capability_is_refused(void **state)
 {
     struct dc_err err = {0};
     struct dc_cap cap;
@@ -121,7 +121,7 @@ static void test_missing_parts(void **state)
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
 
-static void test_mount_flags_limit(void **state)
+static void overlong_mount_flags_are_refused_without_quoting_them(void **state)
 {
     char half[2049], *flags[] = {half, half};
     struct dc_err err = {0};
@@ -179,7 +179,7 @@ static void test_digest_tells_capabilities_apart(void **state)
     assert_string_not_equal(one, two);
 }
 
-static void test_list(void **state)
+static void capability_list_reports_whether_xfs_is_requested(void **state)
 {
     struct fixture f, g;
     Csi__V1__VolumeCapability *caps[] = {make(&f, MODE(SINGLE_NODE_WRITER), "ext4"),
@@ -199,12 +199,12 @@ static void test_list(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_modes),
-        cmocka_unit_test(test_file_systems),
-        cmocka_unit_test(test_missing_parts),
-        cmocka_unit_test(test_mount_flags_limit),
+        cmocka_unit_test(access_modes_are_parsed),
+        cmocka_unit_test(only_ext4_and_xfs_are_accepted),
+        cmocka_unit_test(incomplete_capability_is_refused),
+        cmocka_unit_test(overlong_mount_flags_are_refused_without_quoting_them),
         cmocka_unit_test(test_digest_tells_capabilities_apart),
-        cmocka_unit_test(test_list),
+        cmocka_unit_test(capability_list_reports_whether_xfs_is_requested),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

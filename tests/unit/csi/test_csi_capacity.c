@@ -23,7 +23,7 @@ static Csi__V1__CapacityRange range_of(int64_t required, int64_t limit)
     return r;
 }
 
-static void test_choose(void **state)
+static void size_is_chosen_within_the_range(void **state)
 {
     static const struct {
         int64_t required, limit;
@@ -64,7 +64,7 @@ static void test_choose(void **state)
     }
 }
 
-static void test_no_range(void **state)
+static void missing_range_gives_the_default_size(void **state)
 {
     struct dc_capacity got;
     struct dc_err err = {0};
@@ -75,7 +75,7 @@ static void test_no_range(void **state)
     assert_true(dc_capacity_fits(NULL, 1));
 }
 
-static void test_grow(void **state)
+static void expansion_rounds_up_and_never_shrinks(void **state)
 {
     static const struct {
         int64_t required, limit;
@@ -117,7 +117,7 @@ static void test_grow(void **state)
     }
 }
 
-static void test_fits(void **state)
+static void size_fits_only_within_the_range(void **state)
 {
     Csi__V1__CapacityRange r = range_of(GI, 2 * GI), open = range_of(GI, 0);
 
@@ -132,10 +132,10 @@ static void test_fits(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_choose),
-        cmocka_unit_test(test_no_range),
-        cmocka_unit_test(test_grow),
-        cmocka_unit_test(test_fits),
+        cmocka_unit_test(size_is_chosen_within_the_range),
+        cmocka_unit_test(missing_range_gives_the_default_size),
+        cmocka_unit_test(expansion_rounds_up_and_never_shrinks),
+        cmocka_unit_test(size_fits_only_within_the_range),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

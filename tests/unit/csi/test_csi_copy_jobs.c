@@ -179,7 +179,7 @@ static bool undone(struct bench *t, const char *id)
            !snap_there(&t->b, "snapshots", id, "");
 }
 
-static void test_source_in_use(void **state)
+static void exclusively_locked_source_is_busy(void **state)
 {
     struct bench *t = *state;
     struct dc_volume_lock held = {0}, shared = {0};
@@ -194,7 +194,7 @@ static void test_source_in_use(void **state)
     dc_volume_lock_release(&shared);
 }
 
-static void test_source_missing(void **state)
+static void missing_source_leaves_nothing_behind(void **state)
 {
     struct bench *t = *state;
     char id[DC_VOLUME_ID], snap[DC_VOLUME_ID];
@@ -210,7 +210,7 @@ static void test_source_missing(void **state)
 }
 
 /* What a copy is of must not change while it runs, and others may copy it too. */
-static void test_held_while_it_runs(void **state)
+static void source_is_locked_while_the_copy_runs(void **state)
 {
     struct bench *t = *state;
     struct dc_volume_lock held = {0};
@@ -231,7 +231,7 @@ static void test_held_while_it_runs(void **state)
 }
 
 /* A caller with too short a deadline comes again, and has what was begun for it. */
-static void test_next_call_finds_it(void **state)
+static void repeated_call_finds_the_running_copy(void **state)
 {
     struct bench *t = *state;
     struct call first, second;
@@ -247,7 +247,7 @@ static void test_next_call_finds_it(void **state)
     assert_true(snap_there(&t->b, "snapshots", first.id, ".new"));
 }
 
-static void test_other_arguments(void **state)
+static void same_name_with_another_source_is_refused(void **state)
 {
     struct bench *t = *state;
     struct call first;
@@ -263,7 +263,7 @@ static void test_other_arguments(void **state)
 }
 
 /* Ready or not: what nobody comes back for is undone, and the source is free. */
-static void test_nobody_comes_back(void **state)
+static void abandoned_copy_is_undone(void **state)
 {
     struct bench *t = *state;
     struct dc_volume_lock held = {0};
@@ -284,7 +284,7 @@ static void test_nobody_comes_back(void **state)
     }
 }
 
-static void test_dropped(void **state)
+static void dropped_copy_is_undone(void **state)
 {
     struct bench *t = *state;
     struct call c;
@@ -300,7 +300,7 @@ static void test_dropped(void **state)
 }
 
 /* The end of the driver waits for no copy, and leaves none. */
-static void test_stop(void **state)
+static void stopping_leaves_no_partial_copy(void **state)
 {
     struct bench *t = *state;
     struct call c;
@@ -327,7 +327,7 @@ static void await_queued(struct bench *t, unsigned n)
 }
 
 /* So many run, more wait for their turn, and only then some are refused. */
-static void test_many(void **state)
+static void copies_queue_before_they_are_refused(void **state)
 {
     enum { ALL = DC_COPY_JOBS_MAX + DC_COPY_JOBS_QUEUE };
     static struct call calls[ALL], more;
@@ -352,7 +352,7 @@ static void test_many(void **state)
         assert_int_equal(call_end(&calls[i]), 0);
 }
 
-static void test_failures(void **state)
+static void failed_copy_is_reported_and_undone(void **state)
 {
     static const struct {
         int sys;
@@ -380,7 +380,7 @@ static void test_failures(void **state)
 }
 
 /* A disk that goes away in mid-copy is told as such. */
-static void test_lost_directory(void **state)
+static void directory_lost_during_a_copy_is_reported(void **state)
 {
     struct bench *t = *state;
     char here[128], away[128];
@@ -403,17 +403,17 @@ static void test_lost_directory(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_source_in_use),
-        TEST(test_source_missing),
-        TEST(test_held_while_it_runs),
-        TEST(test_next_call_finds_it),
-        TEST(test_other_arguments),
-        TEST(test_nobody_comes_back),
-        TEST(test_dropped),
-        TEST(test_stop),
-        TEST(test_many),
-        TEST(test_failures),
-        TEST(test_lost_directory),
+        TEST(exclusively_locked_source_is_busy),
+        TEST(missing_source_leaves_nothing_behind),
+        TEST(source_is_locked_while_the_copy_runs),
+        TEST(repeated_call_finds_the_running_copy),
+        TEST(same_name_with_another_source_is_refused),
+        TEST(abandoned_copy_is_undone),
+        TEST(dropped_copy_is_undone),
+        TEST(stopping_leaves_no_partial_copy),
+        TEST(copies_queue_before_they_are_refused),
+        TEST(failed_copy_is_reported_and_undone),
+        TEST(directory_lost_during_a_copy_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

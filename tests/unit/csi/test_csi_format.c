@@ -57,7 +57,7 @@ static void write_at(const struct bench *b, off_t off, const char *text)
     assert_int_equal(pwrite(b->image, text, strlen(text), off), strlen(text));
 }
 
-static void test_probe(void **state)
+static void image_content_is_recognised(void **state)
 {
     static const struct {
         off_t off;
@@ -106,7 +106,7 @@ static void test_empty_gets_ext4_once(void **state)
     assert_string_equal(data, "user data");
 }
 
-static void test_another_file_system(void **state)
+static void other_file_system_than_requested_is_refused(void **state)
 {
     struct bench *b = *state;
 
@@ -143,7 +143,7 @@ static void test_foreign_file_system_is_recognised(void **state)
 }
 
 /* A crash in mkfs: half a file system, and a record that says so. */
-static void test_cut_short_is_made_anew(void **state)
+static void interrupted_format_is_repeated(void **state)
 {
     struct bench *b = *state;
 
@@ -178,7 +178,7 @@ static void test_xfs_has_only_features_of_linux_5_10(void **state)
     assert_int_equal(superblock[INCOMPATIBLE_FEATURES_AT] & ~KNOWN_FEATURES, 0);
 }
 
-static void test_mkfs_says_why(void **state)
+static void mkfs_failure_is_quoted(void **state)
 {
     struct bench *b = *state;
 
@@ -216,15 +216,15 @@ static void test_former_mkfs_is_waited_for(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_probe),
+        TEST(image_content_is_recognised),
         TEST(test_empty_gets_ext4_once),
-        TEST(test_another_file_system),
+        TEST(other_file_system_than_requested_is_refused),
         TEST(test_data_is_never_formatted_over),
         TEST(test_foreign_file_system_is_recognised),
-        TEST(test_cut_short_is_made_anew),
+        TEST(interrupted_format_is_repeated),
         TEST(test_too_small_for_xfs),
         TEST(test_xfs_has_only_features_of_linux_5_10),
-        TEST(test_mkfs_says_why),
+        TEST(mkfs_failure_is_quoted),
         TEST(test_former_mkfs_is_waited_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,7 +14,7 @@
 #include "base/num.h"
 #include "csi/system/mount.h"
 
-static void test_options(void **state)
+static void mount_options_split_into_flags_and_data(void **state)
 {
     static const struct {
         const char *words[4];
@@ -47,7 +47,7 @@ static void test_options(void **state)
 }
 
 /* proc_pid_mountinfo(5) */
-static void test_lines_of_mountinfo(void **state)
+static void mountinfo_lines_are_parsed(void **state)
 {
     static const char line[] = "36 35 7:5 /mnt1 /a\\040b/c rw,noatime shared:2 master:1 - ext4 "
                                "/dev/loop5 rw,emergency_ro,errors=remount-ro\n";
@@ -82,7 +82,7 @@ static void test_lines_of_mountinfo(void **state)
     assert_false(dc_has_mount_option("", "ro"));
 }
 
-static void test_options_are_bounded(void **state)
+static void overlong_mount_options_are_refused(void **state)
 {
     char word[DC_MOUNT_DATA_MAX + 1], *words[] = {word};
     struct dc_mount_opts got;
@@ -98,7 +98,7 @@ static void test_options_are_bounded(void **state)
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
 
-static void test_look(void **state)
+static void path_inspection_reports_type_and_mount(void **state)
 {
     struct dc_path_info info;
     struct dc_err err = {0};
@@ -131,10 +131,10 @@ static void test_unmount_of_no_mount(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_options),
-        cmocka_unit_test(test_lines_of_mountinfo),
-        cmocka_unit_test(test_options_are_bounded),
-        cmocka_unit_test(test_look),
+        cmocka_unit_test(mount_options_split_into_flags_and_data),
+        cmocka_unit_test(mountinfo_lines_are_parsed),
+        cmocka_unit_test(overlong_mount_options_are_refused),
+        cmocka_unit_test(path_inspection_reports_type_and_mount),
         cmocka_unit_test(test_unmount_of_no_mount),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

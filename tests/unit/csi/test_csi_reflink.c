@@ -152,7 +152,7 @@ static void fill(const struct bench *b)
     put(b->src, "last", SIZE - 4);
 }
 
-static void test_holes_stay_holes(void **state)
+static void copy_preserves_holes(void **state)
 {
     struct bench *b = *state;
 
@@ -171,7 +171,7 @@ static void test_nothing_but_a_hole(void **state)
 }
 
 /* Data that ends before the copy's end, at it, and behind it. */
-static void test_a_part(void **state)
+static void copy_stops_at_the_requested_size(void **state)
 {
     static const uint64_t sizes[] = {1, 3, DC_MIB, DC_MIB + 4100, SIZE - 1};
     struct bench *b = *state;
@@ -188,7 +188,7 @@ static void test_a_part(void **state)
     }
 }
 
-static void test_short_copies(void **state)
+static void short_copies_are_continued(void **state)
 {
     struct bench *b = *state;
 
@@ -213,7 +213,7 @@ static void test_without_copy_file_range(void **state)
     }
 }
 
-static void test_errors(void **state)
+static void errno_maps_to_an_error_kind(void **state)
 {
     static const struct {
         int range_errno, write_errno;
@@ -235,7 +235,7 @@ static void test_errors(void **state)
 }
 
 /* A source that shrinks must end the copy, not turn it for ever. */
-static void test_source_ends(void **state)
+static void shrinking_source_ends_the_copy(void **state)
 {
     struct bench *b = *state;
 
@@ -245,7 +245,7 @@ static void test_source_ends(void **state)
     assert_int_equal(b->err.kind, DC_CORRUPT);
 }
 
-static void test_stop(void **state)
+static void copy_can_be_cancelled(void **state)
 {
     struct bench *b = *state;
 
@@ -255,7 +255,7 @@ static void test_stop(void **state)
     assert_int_equal(b->err.kind, DC_CANCELLED);
 }
 
-static void test_reflink_answers(void **state)
+static void unsupported_reflink_is_no_error(void **state)
 {
     static const struct {
         int sys;
@@ -283,15 +283,15 @@ static void test_reflink_answers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_holes_stay_holes),
+        TEST(copy_preserves_holes),
         TEST(test_nothing_but_a_hole),
-        TEST(test_a_part),
-        TEST(test_short_copies),
+        TEST(copy_stops_at_the_requested_size),
+        TEST(short_copies_are_continued),
         TEST(test_without_copy_file_range),
-        TEST(test_errors),
-        TEST(test_source_ends),
-        TEST(test_stop),
-        TEST(test_reflink_answers),
+        TEST(errno_maps_to_an_error_kind),
+        TEST(shrinking_source_ends_the_copy),
+        TEST(copy_can_be_cancelled),
+        TEST(unsupported_reflink_is_no_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,7 +19,7 @@ static void text_of(size_t len, char *ret)
     ret[len] = '\0';
 }
 
-static void test_text(void **state)
+static void text_fields_are_limited_in_length(void **state)
 {
     struct dc_err err = {0};
     char text[256];
@@ -39,7 +39,7 @@ static void test_text(void **state)
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
 
-static void test_name(void **state)
+static void names_with_control_characters_are_refused(void **state)
 {
     static const struct {
         const char *name;
@@ -66,7 +66,7 @@ static void test_name(void **state)
     }
 }
 
-static void test_path(void **state)
+static void paths_must_be_absolute_without_parent_references(void **state)
 {
     static const struct {
         const char *path;
@@ -94,7 +94,7 @@ static void test_path(void **state)
     assert_int_equal(dc_check_path_field("target_path", path, &err), -1);
 }
 
-static void test_map(void **state)
+static void oversized_map_is_refused_without_quoting_it(void **state)
 {
     Csi__V1__CreateVolumeRequest__SecretsEntry
         one = CSI__V1__CREATE_VOLUME_REQUEST__SECRETS_ENTRY__INIT,
@@ -117,10 +117,10 @@ static void test_map(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_text),
-        cmocka_unit_test(test_name),
-        cmocka_unit_test(test_path),
-        cmocka_unit_test(test_map),
+        cmocka_unit_test(text_fields_are_limited_in_length),
+        cmocka_unit_test(names_with_control_characters_are_refused),
+        cmocka_unit_test(paths_must_be_absolute_without_parent_references),
+        cmocka_unit_test(oversized_map_is_refused_without_quoting_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

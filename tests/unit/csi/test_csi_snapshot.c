@@ -100,7 +100,7 @@ static void test_snapshot_outlives_its_volume(void **state)
     assert_int_equal(snap_entries(b, "snapshots"), 0);
 }
 
-static void test_clones(void **state)
+static void volumes_and_snapshots_are_cloned(void **state)
 {
     struct snap_bench *b = *state;
     char volume[DC_VOLUME_ID], snap[DC_VOLUME_ID], one[DC_VOLUME_ID], two[DC_VOLUME_ID];
@@ -117,7 +117,7 @@ static void test_clones(void **state)
     assert_string_equal(v.fs, "xfs");
 }
 
-static void test_group(void **state)
+static void group_snapshot_is_created_and_removed(void **state)
 {
     struct snap_bench *b = *state;
     char volumes[2][DC_VOLUME_ID];
@@ -146,7 +146,7 @@ static void test_group(void **state)
 }
 
 /* A member whose group is not there: neither seen, nor in the way, nor left by the next start. */
-static void test_member_without_group(void **state)
+static void member_without_its_group_is_hidden_and_removed(void **state)
 {
     struct snap_bench *b = *state;
     char volume[DC_VOLUME_ID];
@@ -168,7 +168,7 @@ static void test_member_without_group(void **state)
     assert_int_equal(snap_entries(b, "snapshots"), 0);
 }
 
-static void test_damaged_records(void **state)
+static void damaged_snapshot_is_reported_and_can_be_removed(void **state)
 {
     struct snap_bench *b = *state;
     char volume[DC_VOLUME_ID], snap[DC_VOLUME_ID], path[256];
@@ -185,7 +185,7 @@ static void test_damaged_records(void **state)
     assert_int_equal(snap_entries(b, "snapshots"), 0);
 }
 
-static void test_lost_directory(void **state)
+static void lost_directory_is_reported_as_unavailable(void **state)
 {
     struct snap_bench *b = *state;
     char volume[DC_VOLUME_ID], snap[DC_VOLUME_ID], here[128], away[128];
@@ -358,11 +358,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_killed_at_each_step), /* first: it forks, the others make threads */
         TEST(test_snapshot_outlives_its_volume),
-        TEST(test_clones),
-        TEST(test_group),
-        TEST(test_member_without_group),
-        TEST(test_damaged_records),
-        TEST(test_lost_directory),
+        TEST(volumes_and_snapshots_are_cloned),
+        TEST(group_snapshot_is_created_and_removed),
+        TEST(member_without_its_group_is_hidden_and_removed),
+        TEST(damaged_snapshot_is_reported_and_can_be_removed),
+        TEST(lost_directory_is_reported_as_unavailable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

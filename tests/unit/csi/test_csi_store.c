@@ -61,7 +61,7 @@ static bool is_there(const struct bench *b, const char *below)
     return lstat(path, &st) == 0;
 }
 
-static void test_create_load_remove(void **state)
+static void volume_is_created_loaded_and_removed(void **state)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("../a/b", 1ull << 40),
@@ -93,7 +93,7 @@ static void test_create_load_remove(void **state)
     assert_int_equal(b->err.kind, DC_NOT_FOUND);
 }
 
-static void test_too_large(void **state)
+static void oversized_volume_leaves_nothing_behind(void **state)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("huge", 1ull << 62);
@@ -116,7 +116,7 @@ static void make(const struct bench *b, const char *name)
 }
 
 /* What a crash in the middle of a create or of a delete leaves goes away with the next start. */
-static void test_sweep(void **state)
+static void crash_leftovers_are_removed_at_the_start(void **state)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("kept", DC_MIB), got;
@@ -154,7 +154,7 @@ static void test_leavings_in_the_way(void **state)
     assert_false(is_there(b, v.id));
 }
 
-static void test_second_driver(void **state)
+static void second_driver_cannot_open_the_directory(void **state)
 {
     struct bench *b = *state;
     struct dc_csi_store *other = NULL;
@@ -164,7 +164,7 @@ static void test_second_driver(void **state)
     assert_null(other);
 }
 
-static void test_list(void **state)
+static void volumes_are_listed_in_order(void **state)
 {
     struct bench *b = *state;
     struct dc_ids ids = {0};
@@ -182,7 +182,7 @@ static void test_list(void **state)
     dc_ids_free(&ids);
 }
 
-static void test_places_are_kept(void **state)
+static void mount_locations_are_saved_and_loaded(void **state)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("staged", DC_MIB);
@@ -200,7 +200,7 @@ static void test_places_are_kept(void **state)
 }
 
 /* A machine that went down just after the record was written: no place is left, and it is no damage. */
-static void test_empty_places(void **state)
+static void empty_locations_file_is_not_damage(void **state)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("a", DC_MIB);
@@ -215,7 +215,7 @@ static void test_empty_places(void **state)
 }
 
 /* A disk that went away is no reason to say that its volumes never were. */
-static void test_lost_directory(void **state)
+static void lost_directory_is_reported_as_unavailable(void **state)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("lost", DC_MIB), got;
@@ -240,7 +240,7 @@ static void test_lost_directory(void **state)
     }
 }
 
-static void test_damaged_record(void **state)
+static void damaged_volume_is_reported_and_can_be_removed(void **state)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("damaged", DC_MIB), got;
@@ -264,10 +264,16 @@ static void test_damaged_record(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_create_load_remove),  TEST(test_too_large),      TEST(test_sweep),
-        TEST(test_leavings_in_the_way), TEST(test_second_driver),  TEST(test_list),
-        TEST(test_places_are_kept),     TEST(test_lost_directory), TEST(test_damaged_record),
-        TEST(test_empty_places),
+        TEST(volume_is_created_loaded_and_removed),
+        TEST(oversized_volume_leaves_nothing_behind),
+        TEST(crash_leftovers_are_removed_at_the_start),
+        TEST(test_leavings_in_the_way),
+        TEST(second_driver_cannot_open_the_directory),
+        TEST(volumes_are_listed_in_order),
+        TEST(mount_locations_are_saved_and_loaded),
+        TEST(lost_directory_is_reported_as_unavailable),
+        TEST(damaged_volume_is_reported_and_can_be_removed),
+        TEST(empty_locations_file_is_not_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

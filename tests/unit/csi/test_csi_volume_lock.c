@@ -9,7 +9,7 @@
 
 #include "csi/store/volume_lock.h"
 
-static void test_one_at_a_time(void **state)
+static void exclusive_lock_has_one_holder(void **state)
 {
     struct dc_volume_lock a = {0}, b = {0}, again = {0};
     struct dc_volume_locks locks;
@@ -33,7 +33,7 @@ static void test_one_at_a_time(void **state)
 }
 
 /* Who only reads keeps out who changes, and the other way round. */
-static void test_shared(void **state)
+static void shared_and_exclusive_locks_exclude_each_other(void **state)
 {
     struct dc_volume_lock a = {0}, b = {0}, alone = {0};
     struct dc_volume_locks locks;
@@ -59,7 +59,8 @@ static void test_shared(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_one_at_a_time),
-                                       cmocka_unit_test(test_shared)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(exclusive_lock_has_one_holder),
+        cmocka_unit_test(shared_and_exclusive_locks_exclude_each_other)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,7 +12,7 @@
 #include "base/num.h"
 #include "csi/store/volume_record.h"
 
-static void test_id(void **state)
+static void volume_ids_are_stable_and_distinct(void **state)
 {
     static const char *const names[] = {"pvc-1", "pvc-2", "a/b", "../../etc",
                                         ".",     "\t",    "a/b "};
@@ -30,7 +30,7 @@ static void test_id(void **state)
     }
 }
 
-static void test_foreign_ids(void **state)
+static void foreign_volume_ids_are_refused(void **state)
 {
     static const char *const ids[] = {
         "",
@@ -48,7 +48,7 @@ static void test_foreign_ids(void **state)
         assert_false(dc_volume_id_ok(ids[i]));
 }
 
-static void test_volume_round_trip(void **state)
+static void volume_record_survives_encoding(void **state)
 {
     const struct dc_volume v = {
         .id = "vol-0123456789abcdef0123456789abcdef",
@@ -73,7 +73,7 @@ static void test_volume_round_trip(void **state)
     assert_string_equal(got.formatting, v.formatting);
 }
 
-static void test_source_round_trip(void **state)
+static void volume_source_survives_encoding_and_is_optional(void **state)
 {
     const struct dc_volume v = {.id = "vol-0123456789abcdef0123456789abcdef",
                                 .name = "n",
@@ -100,7 +100,7 @@ static void test_source_round_trip(void **state)
     assert_false(got.grow);
 }
 
-static void test_snapshot_round_trip(void **state)
+static void snapshot_record_survives_encoding(void **state)
 {
     const struct dc_snapshot s = {.id = "snap-0123456789abcdef0123456789abcdef",
                                   .name = "a/..\n\xc3\xa4",
@@ -131,7 +131,7 @@ static void test_snapshot_round_trip(void **state)
     assert_int_equal(err.kind, DC_CORRUPT);
 }
 
-static void test_groups(void **state)
+static void group_record_is_decoded_unless_damaged(void **state)
 {
 #define GROUP "{\"version\":1,\"id\":\"g\",\"name\":\"n\",\"takenNs\":"
     static const char *const damaged[] = {
@@ -163,7 +163,7 @@ static void test_groups(void **state)
 }
 
 /* No snapshot can be named so that it is a group's member, nor two members alike. */
-static void test_member_ids(void **state)
+static void group_member_ids_never_collide(void **state)
 {
     char one[DC_VOLUME_ID], two[DC_VOLUME_ID], other[DC_VOLUME_ID];
     struct dc_err err = {0};
@@ -180,7 +180,7 @@ static void test_member_ids(void **state)
     assert_false(dc_id_ok(DC_VOLUME_PREFIX, one));
 }
 
-static void test_damaged_volumes(void **state)
+static void damaged_volume_record_is_refused(void **state)
 {
 #define HEAD "{\"version\":1,\"id\":\"v\",\"name\":\"n\","
     static const char *const texts[] = {
@@ -204,7 +204,7 @@ static void test_damaged_volumes(void **state)
     }
 }
 
-static void test_places(void **state)
+static void mount_locations_are_added_and_dropped(void **state)
 {
     struct dc_csi_location staged = {.path = (char[]){"/s"}, .block = true, .cap = "aa"};
     struct dc_csi_location one = {.path = (char[]){"/one"}, .readonly = true, .cap = "bb"};
@@ -236,7 +236,7 @@ static void test_places(void **state)
     assert_null(got.staged.path);
 }
 
-static void test_places_of_another_boot_are_over(void **state)
+static void mount_locations_of_another_boot_are_ignored(void **state)
 {
     struct dc_csi_location staged = {.path = (char[]){"/s"}, .cap = "aa"};
     dc_autolocations struct dc_locations p = {0};
@@ -255,7 +255,7 @@ static void test_places_of_another_boot_are_over(void **state)
     assert_int_equal(err.kind, DC_CORRUPT);
 }
 
-static void test_places_are_bounded(void **state)
+static void number_of_mount_locations_is_limited(void **state)
 {
     dc_autolocations struct dc_locations p = {0};
     struct dc_err err = {0};
@@ -275,17 +275,17 @@ static void test_places_are_bounded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_id),
-        cmocka_unit_test(test_foreign_ids),
-        cmocka_unit_test(test_volume_round_trip),
-        cmocka_unit_test(test_source_round_trip),
-        cmocka_unit_test(test_snapshot_round_trip),
-        cmocka_unit_test(test_groups),
-        cmocka_unit_test(test_member_ids),
-        cmocka_unit_test(test_damaged_volumes),
-        cmocka_unit_test(test_places),
-        cmocka_unit_test(test_places_of_another_boot_are_over),
-        cmocka_unit_test(test_places_are_bounded),
+        cmocka_unit_test(volume_ids_are_stable_and_distinct),
+        cmocka_unit_test(foreign_volume_ids_are_refused),
+        cmocka_unit_test(volume_record_survives_encoding),
+        cmocka_unit_test(volume_source_survives_encoding_and_is_optional),
+        cmocka_unit_test(snapshot_record_survives_encoding),
+        cmocka_unit_test(group_record_is_decoded_unless_damaged),
+        cmocka_unit_test(group_member_ids_never_collide),
+        cmocka_unit_test(damaged_volume_record_is_refused),
+        cmocka_unit_test(mount_locations_are_added_and_dropped),
+        cmocka_unit_test(mount_locations_of_another_boot_are_ignored),
+        cmocka_unit_test(number_of_mount_locations_is_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -89,7 +89,7 @@ static int reset(void **state)
     return 0;
 }
 
-static void threads_follow_memory(void **state)
+static void thread_count_follows_the_memory_limit(void **state)
 {
     (void)state;
     add_random_stream(4 * DC_MIB); /* More than the smallest window holds. */
@@ -179,7 +179,7 @@ static void damage_is_never_accepted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(threads_follow_memory, reset),
+        cmocka_unit_test_setup(thread_count_follows_the_memory_limit, reset),
         cmocka_unit_test_setup(long_runs_and_empty_streams, reset),
         cmocka_unit_test_setup(magic_numbers_inside_blocks, reset),
         cmocka_unit_test_setup(damage_is_never_accepted, reset),

@@ -129,7 +129,7 @@ static enum dc_err_kind ends(const struct kind *k, const void *data, size_t len,
     return kind;
 }
 
-static void any_pieces(void **state)
+static void any_fragment_size_decodes_the_same(void **state)
 {
     static const size_t fragment[] = {1, 7, 4096, 0}, cap[] = {1, 7, 4096, 1 << 16};
     static const unsigned wait[] = {0, 2, 3};
@@ -156,7 +156,7 @@ static void any_pieces(void **state)
 }
 
 /* One after another, some of them empty; pieces of every size around their borders. */
-static void all_members(void **state)
+static void concatenated_members_are_all_decoded(void **state)
 {
     static const size_t parts[][4] = {
         {0, 0, 0, 0}, {SMALL, 0, 1, 0}, {0, SMALL, 0, 1}, {1, 2, 3, SMALL}};
@@ -185,7 +185,7 @@ static void all_members(void **state)
     free(text);
 }
 
-static void no_byte_may_miss(void **state)
+static void any_truncation_is_detected(void **state)
 {
     char *text = text_new(SMALL);
     struct dc_err err;
@@ -215,7 +215,7 @@ static bool ignores_the_rest(const struct kind *k)
            strcmp(k->codec->stage.name, "bzip2") == 0;
 }
 
-static void what_may_follow(void **state)
+static void trailing_bytes_are_accepted_depending_on_the_codec(void **state)
 {
     static const struct {
         const char *bytes;
@@ -241,7 +241,7 @@ static void what_may_follow(void **state)
 }
 
 /* Zeros without end, and a little else; another member that is broken is no such thing. */
-static void the_rest_in_pieces(void **state)
+static void long_trailer_is_skipped_but_a_broken_member_is_not(void **state)
 {
     static const size_t zeros[] = {1, 511, 3 << 20}, others[] = {1, 4000, (1 << 20) + 1};
     char *text = text_new(SMALL), *rest = malloc((3 << 20) + (2 << 20));
@@ -284,7 +284,7 @@ static void the_rest_in_pieces(void **state)
 }
 
 /* An error, or nothing has changed: what would be wrong comes never out as an image. */
-static void no_bit_may_differ(void **state)
+static void any_flipped_bit_is_detected(void **state)
 {
     char *text = text_new(SMALL);
     char *other = malloc(MEMORY);
@@ -324,7 +324,7 @@ static void no_bit_may_differ(void **state)
     free(text);
 }
 
-static void failures_above_pass(void **state)
+static void upstream_failure_is_passed_on(void **state)
 {
     const struct dc_filter_faults faults = {
         .fail_at = 1000, .kind = DC_REMOTE, .fragment = 100};
@@ -385,10 +385,14 @@ static void every_name_has_a_codec(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_pieces),          cmocka_unit_test(all_members),
-        cmocka_unit_test(no_byte_may_miss),    cmocka_unit_test(what_may_follow),
-        cmocka_unit_test(the_rest_in_pieces),  cmocka_unit_test(no_bit_may_differ),
-        cmocka_unit_test(failures_above_pass), cmocka_unit_test(every_name_has_a_codec),
+        cmocka_unit_test(any_fragment_size_decodes_the_same),
+        cmocka_unit_test(concatenated_members_are_all_decoded),
+        cmocka_unit_test(any_truncation_is_detected),
+        cmocka_unit_test(trailing_bytes_are_accepted_depending_on_the_codec),
+        cmocka_unit_test(long_trailer_is_skipped_but_a_broken_member_is_not),
+        cmocka_unit_test(any_flipped_bit_is_detected),
+        cmocka_unit_test(upstream_failure_is_passed_on),
+        cmocka_unit_test(every_name_has_a_codec),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -96,7 +96,7 @@ static struct dc_block_decoder *decoder_new(enum dc_block_kind kind)
     return d;
 }
 
-static void one_after_another(void **state)
+static void decoder_is_reusable_for_consecutive_blocks(void **state)
 {
     static const size_t len[] = {1, SMALL, LARGE, 4096, 512}, behind[] = {0, 1, 511};
     static const uint8_t junk[511] = {0x28, 0xb5, 0x2f, 0xfd, 0xff};
@@ -144,7 +144,7 @@ static void other_sizes_are_refused(void **state)
     }
 }
 
-static void no_byte_may_miss(void **state)
+static void any_truncation_is_detected(void **state)
 {
     struct dc_err err;
 
@@ -161,7 +161,7 @@ static void no_byte_may_miss(void **state)
     }
 }
 
-static void sizes_in_a_range(void **state)
+static void decoded_size_must_be_within_the_range(void **state)
 {
     static const struct {
         size_t least, most;
@@ -197,7 +197,7 @@ static void sizes_in_a_range(void **state)
  * Deflate has no checksum: what matters is that nothing leaves its memory. Where there is one, no
  * other bytes come.
  */
-static void broken_bits_stay_inside(void **state)
+static void corrupt_data_never_overflows_the_buffer(void **state)
 {
     struct dc_err err;
 
@@ -237,9 +237,12 @@ static void counts_that_are_too_large(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_after_another),         cmocka_unit_test(other_sizes_are_refused),
-        cmocka_unit_test(no_byte_may_miss),          cmocka_unit_test(broken_bits_stay_inside),
-        cmocka_unit_test(counts_that_are_too_large), cmocka_unit_test(sizes_in_a_range),
+        cmocka_unit_test(decoder_is_reusable_for_consecutive_blocks),
+        cmocka_unit_test(other_sizes_are_refused),
+        cmocka_unit_test(any_truncation_is_detected),
+        cmocka_unit_test(corrupt_data_never_overflows_the_buffer),
+        cmocka_unit_test(counts_that_are_too_large),
+        cmocka_unit_test(decoded_size_must_be_within_the_range),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -105,7 +105,7 @@ static void is_text(struct t_pulled *got, size_t len)
     assert_memory_equal(got->data, text, len);
 }
 
-static void any_pieces(void **state)
+static void any_fragment_size_decodes_the_same(void **state)
 {
     static const size_t fragment[] = {1, 7, 4096, 0}, cap[] = {1, 7, 4096, 1 << 16};
     static const unsigned wait[] = {0, 2, 3}, keeps[] = {0, 1, 3, 8};
@@ -145,7 +145,7 @@ static void any_pieces(void **state)
 }
 
 /* As a fill does it: a digest above, a head looked at first, blocks below, packed twice. */
-static void nested_in_a_pipeline(void **state)
+static void nested_decoders_work_in_a_pipeline(void **state)
 {
     struct t_ears ears;
 
@@ -195,7 +195,7 @@ static void nested_in_a_pipeline(void **state)
     t_ears_close(&ears);
 }
 
-static void no_byte_may_miss(void **state)
+static void any_truncation_is_detected(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
@@ -221,7 +221,7 @@ static void no_byte_may_miss(void **state)
 }
 
 /* All that was unpacked before the broken byte comes first, in whole buffers. */
-static void what_is_good_comes_first(void **state)
+static void good_data_is_delivered_before_the_error(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
@@ -274,7 +274,7 @@ static void may_be_closed_at_any_time(void **state)
     t_ears_close(&ears);
 }
 
-static void failures_above_pass(void **state)
+static void upstream_failure_is_passed_on(void **state)
 {
     const struct dc_filter_faults faults = {.fail_at = 2000, .kind = DC_REMOTE};
 
@@ -301,7 +301,7 @@ static void failures_above_pass(void **state)
 }
 
 /* A file with holes that claims to be compressed: they are bytes like others. */
-static void holes_are_bytes(void **state)
+static void holes_in_compressed_input_are_read_as_zeros(void **state)
 {
     struct t_packed p = {0};
     struct dc_stage *holes = NULL;
@@ -329,13 +329,13 @@ static void holes_are_bytes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_pieces),
-        cmocka_unit_test(nested_in_a_pipeline),
-        cmocka_unit_test(no_byte_may_miss),
-        cmocka_unit_test(what_is_good_comes_first),
+        cmocka_unit_test(any_fragment_size_decodes_the_same),
+        cmocka_unit_test(nested_decoders_work_in_a_pipeline),
+        cmocka_unit_test(any_truncation_is_detected),
+        cmocka_unit_test(good_data_is_delivered_before_the_error),
         cmocka_unit_test(may_be_closed_at_any_time),
-        cmocka_unit_test(failures_above_pass),
-        cmocka_unit_test(holes_are_bytes),
+        cmocka_unit_test(upstream_failure_is_passed_on),
+        cmocka_unit_test(holes_in_compressed_input_are_read_as_zeros),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

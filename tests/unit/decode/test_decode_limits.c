@@ -128,7 +128,7 @@ static void history_has_a_limit_of_its_own(void **state)
 }
 
 /* Blocks that do not fit side by side are unpacked one after another, not refused. */
-static void xz_does_with_less(void **state)
+static void xz_works_with_little_memory(void **state)
 {
     static const uint64_t memory[] = {600 * DC_KIB, 2 * DC_MIB, 64 * DC_MIB};
     char *text = calloc(1, 20 * LEN);
@@ -161,7 +161,7 @@ lzma_ret __wrap_lzma_stream_decoder_mt(lzma_stream *z, const lzma_mt *options)
 }
 
 /* Blocks are unpacked side by side within a limit of their own, if there is one. */
-static void xz_is_parallel_with_more(void **state)
+static void xz_is_parallel_with_more_memory(void **state)
 {
     struct dc_decode_options options = {.memory_bytes = 8 * DC_MIB, .threads = 4};
     char *text = calloc(1, LEN);
@@ -180,7 +180,7 @@ static void xz_is_parallel_with_more(void **state)
     free(text);
 }
 
-static void xz_padding(void **state)
+static void xz_padding_must_be_a_multiple_of_four(void **state)
 {
     char *text = calloc(1, LEN);
     struct dc_err err;
@@ -206,7 +206,7 @@ static void xz_padding(void **state)
     free(text);
 }
 
-static void zstd_skips_what_is_to_be_skipped(void **state)
+static void zstd_skips_skippable_frames(void **state)
 {
     static const char skippable[] = "\x5a\x2a\x4d\x18\5\0\0\0hello";
     char *text = calloc(1, LEN);
@@ -235,10 +235,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(history_has_a_limit_of_its_own),
         cmocka_unit_test(too_much_memory_is_refused_by_number),
-        cmocka_unit_test(xz_does_with_less),
-        cmocka_unit_test(xz_is_parallel_with_more),
-        cmocka_unit_test(xz_padding),
-        cmocka_unit_test(zstd_skips_what_is_to_be_skipped),
+        cmocka_unit_test(xz_works_with_little_memory),
+        cmocka_unit_test(xz_is_parallel_with_more_memory),
+        cmocka_unit_test(xz_padding_must_be_a_multiple_of_four),
+        cmocka_unit_test(zstd_skips_skippable_frames),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -63,7 +63,7 @@ static enum dc_codec_status unpack(const uint8_t *in, size_t len, size_t fragmen
     return at;
 }
 
-static void any_pieces(void **state)
+static void any_fragment_size_decodes_the_same(void **state)
 {
     static const size_t sizes[] = {1, 7, 4096};
     size_t made = 0;
@@ -91,7 +91,7 @@ static void cut_data_does_not_end(void **state)
 }
 
 /* Each bit of the tables; the sanitizers watch. The zip's CRC finds what still unpacks. */
-static void damaged_tables(void **state)
+static void damaged_tables_are_handled_safely(void **state)
 {
     uint8_t *data = packed.data + GZIP_HEAD;
     size_t made = 0, failed = 0;
@@ -108,9 +108,9 @@ static void damaged_tables(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_pieces),
+        cmocka_unit_test(any_fragment_size_decodes_the_same),
         cmocka_unit_test(cut_data_does_not_end),
-        cmocka_unit_test(damaged_tables),
+        cmocka_unit_test(damaged_tables_are_handled_safely),
     };
 
     return cmocka_run_group_tests(tests, pack_text, free_packed);

@@ -15,7 +15,7 @@
 #include "decant/agent.h"
 #include "decant/decant.h"
 
-static void versions_that_fit(void **state)
+static void version_compatibility_follows_the_rules(void **state)
 {
     static const struct {
         unsigned built_for, at_hand;
@@ -43,7 +43,7 @@ static void versions_that_fit(void **state)
     }
 }
 
-static void the_version_says_itself(void **state)
+static void version_text_matches_the_version_number(void **state)
 {
     char text[32];
 
@@ -95,8 +95,8 @@ static void begin_and_end_go_in_pairs(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(versions_that_fit),
-        cmocka_unit_test(the_version_says_itself),
+        cmocka_unit_test(version_compatibility_follows_the_rules),
+        cmocka_unit_test(version_text_matches_the_version_number),
         cmocka_unit_test(another_version_is_refused),
         cmocka_unit_test(a_struct_of_a_later_version_is_refused),
         cmocka_unit_test(begin_and_end_go_in_pairs),

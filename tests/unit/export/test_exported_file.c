@@ -145,7 +145,7 @@ static void check_packed(struct dc_exported_disk *e, enum dc_export_format forma
         fail_msg("%s: another disk of %zu bytes", tool, (size_t)e->disk.size);
 }
 
-static void formats(void **state)
+static void every_format_contains_the_disk(void **state)
 {
     char command[512];
 
@@ -188,7 +188,7 @@ static void formats(void **state)
 }
 
 /* Any range is the same as that part of the whole. */
-static void ranges(void **state)
+static void any_range_matches_the_whole_file(void **state)
 {
     const struct shape *s = &shapes[3];
     struct dc_exported_disk e;
@@ -227,7 +227,7 @@ static void ranges(void **state)
 }
 
 /* A piece that is packed again has the same bytes, wherever it and all else are in memory. */
-static void packed_again(void **state)
+static void compressing_again_gives_the_same_bytes(void **state)
 {
     static const struct dc_packing *const packings[] = {&dc_packing_gzip, &dc_packing_zstd};
     enum { TIMES = 1000, LEN = 512 };
@@ -255,7 +255,7 @@ static void packed_again(void **state)
 /* --- What is refused, noticed, ended --- */
 
 /* Files are a tar file, also a link with the name of a disk: where it leads is nobody's business. */
-static void tree(void **state)
+static void directory_is_exported_as_a_tar_without_following_links(void **state)
 {
     char copy[FIXTURE_DIR + 8], command[512], digest[DC_DIGEST_TEXT];
     struct dc_exported_disk e;
@@ -280,7 +280,7 @@ static void tree(void **state)
 }
 
 /* Each file alone; nothing outside of the tree, and no link. */
-static void tree_files(void **state)
+static void only_regular_files_inside_the_tree_are_served(void **state)
 {
     static const char *const refused[] = {"link", "../copy",    "sub/../../x",  "none",  "fifo",
                                           "/etc", "lost+found", "lost+found/x", "file/x"};
@@ -331,7 +331,7 @@ static bool is_disk(const char *volume, struct dc_volume_content *ret)
 }
 
 /* A directory is a disk only if nothing is lost by that. */
-static void disk_or_tree(void **state)
+static void directory_is_a_disk_only_if_nothing_is_lost(void **state)
 {
     const char *volume = path_of("volume"), *image = path_of("volume/disk.img");
     struct dc_volume_content content;
@@ -373,7 +373,7 @@ static bool after_one(void *arg, struct dc_err *err)
     return ++*(int *)arg > 1;
 }
 
-static void changes(void **state)
+static void digest_can_be_cancelled_and_changes_are_detected(void **state)
 {
     struct dc_exported_disk e;
     struct dc_err err = {0};
@@ -412,10 +412,13 @@ static int end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(formats),      cmocka_unit_test(ranges),
-        cmocka_unit_test(packed_again), cmocka_unit_test(tree),
-        cmocka_unit_test(tree_files),   cmocka_unit_test(changes),
-        cmocka_unit_test(disk_or_tree),
+        cmocka_unit_test(every_format_contains_the_disk),
+        cmocka_unit_test(any_range_matches_the_whole_file),
+        cmocka_unit_test(compressing_again_gives_the_same_bytes),
+        cmocka_unit_test(directory_is_exported_as_a_tar_without_following_links),
+        cmocka_unit_test(only_regular_files_inside_the_tree_are_served),
+        cmocka_unit_test(digest_can_be_cancelled_and_changes_are_detected),
+        cmocka_unit_test(directory_is_a_disk_only_if_nothing_is_lost),
     };
 
     t_require_program("qemu-img");

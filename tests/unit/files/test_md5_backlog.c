@@ -76,7 +76,7 @@ static void any_number_of_any_lengths(void **state)
 }
 
 /* OpenSSL keeps the number of bits in two words. */
-static void beyond_512_mib(void **state)
+static void md5_is_correct_beyond_512_mib(void **state)
 {
     (void)state;
     for (unsigned i = 0; i < 513; i++) {
@@ -177,7 +177,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(any_number_of_any_lengths, begin_digests),
-        cmocka_unit_test_setup(beyond_512_mib, begin_digests),
+        cmocka_unit_test_setup(md5_is_correct_beyond_512_mib, begin_digests),
         cmocka_unit_test_setup(files_end_one_after_the_other, begin_digests),
         cmocka_unit_test_setup(bytes_wait_for_others_and_failures_for_their_owner,
                                begin_digests),

@@ -58,7 +58,7 @@ static void takes_none(struct scene *s, uint64_t from)
     assert_false(catchup_take(&s->m, from, &off, &len));
 }
 
-static void test_first(void **state)
+static void follower_from_the_start_has_nothing_to_copy(void **state)
 {
     struct scene s;
 
@@ -72,7 +72,7 @@ static void test_first(void **state)
 }
 
 /* A granule of which a part was there is not copied before all of it is. */
-static void test_late(void **state)
+static void late_follower_copies_only_complete_granules(void **state)
 {
     struct scene s;
 
@@ -102,7 +102,7 @@ static void test_late(void **state)
     scene_close(&s);
 }
 
-static void test_passed_over(void **state)
+static void missed_granules_are_copied_later(void **state)
 {
     struct scene s;
 
@@ -128,7 +128,7 @@ static void test_passed_over(void **state)
 }
 
 /* What an earlier run has left is had, whatever the leader does there; the rest is learnt. */
-static void test_own(void **state)
+static void data_of_an_earlier_run_is_not_copied(void **state)
 {
     struct scene s;
 
@@ -166,10 +166,10 @@ static void test_own(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_first),
-        cmocka_unit_test(test_late),
-        cmocka_unit_test(test_passed_over),
-        cmocka_unit_test(test_own),
+        cmocka_unit_test(follower_from_the_start_has_nothing_to_copy),
+        cmocka_unit_test(late_follower_copies_only_complete_granules),
+        cmocka_unit_test(missed_granules_are_copied_later),
+        cmocka_unit_test(data_of_an_earlier_run_is_not_copied),
     };
 
     return cmocka_run_group_tests_name("missed", tests, NULL, NULL);

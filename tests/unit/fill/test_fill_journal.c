@@ -73,7 +73,7 @@ static void what_was_written_is_read(void **state)
 }
 
 /* Each byte of it counts: any that is changed or missing is noticed. */
-static void damage_is_noticed(void **state)
+static void any_changed_or_missing_byte_is_detected(void **state)
 {
     char *text = print(&full);
     size_t len = strlen(text);
@@ -157,7 +157,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_was_written_is_read),
-        cmocka_unit_test(damage_is_noticed),
+        cmocka_unit_test(any_changed_or_missing_byte_is_detected),
         cmocka_unit_test(other_contents_are_refused),
         cmocka_unit_test(files_are_found_kept_and_removed),
     };

@@ -58,7 +58,7 @@ static void granules_are_there_once_all_bytes_are(void **state)
     written_close(&c);
 }
 
-static void gaps_are_found(void **state)
+static void gaps_between_written_ranges_are_found(void **state)
 {
     struct written_map c = open_of(5 * G + 7);
     uint64_t off = 0, len = 0;
@@ -85,7 +85,7 @@ static void gaps_are_found(void **state)
     written_close(&c);
 }
 
-static void text_comes_back(void **state)
+static void ranges_round_trip_through_text(void **state)
 {
     static const char *const wrong[] = {"x",
                                         "0",
@@ -175,7 +175,7 @@ static void as_far_as_asked(void **state)
     written_close(&c);
 }
 
-static void bits_come_back(void **state)
+static void map_round_trips_through_a_bitmap(void **state)
 {
     static const char *const wrong[] = {"", "f", "ff8", "ffg", "FF"};
     struct written_map c = open_of(5 * G + 7), back = open_of(5 * G + 7);
@@ -201,11 +201,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(granules_are_there_once_all_bytes_are),
-        cmocka_unit_test(gaps_are_found),
-        cmocka_unit_test(text_comes_back),
+        cmocka_unit_test(gaps_between_written_ranges_are_found),
+        cmocka_unit_test(ranges_round_trip_through_text),
         cmocka_unit_test(sizes_of_any_kind),
         cmocka_unit_test(as_far_as_asked),
-        cmocka_unit_test(bits_come_back),
+        cmocka_unit_test(map_round_trips_through_a_bitmap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -120,7 +120,7 @@ static void pieces_of_any_size(void **state)
     }
 }
 
-static void only_what_continues(void **state)
+static void only_contiguous_bytes_are_hashed(void **state)
 {
     static const struct {
         uint64_t off, len, then;
@@ -147,7 +147,7 @@ static void only_what_continues(void **state)
     digest_thread_free(now);
 }
 
-static void holes_are_zeros(void **state)
+static void holes_are_hashed_as_zeros(void **state)
 {
     enum { HOLE = 1000000 };
     char *zeros = calloc(1, HOLE), want[DC_DIGEST_TEXT], got[DC_DIGEST_TEXT];
@@ -219,7 +219,7 @@ static void leaves_a_long_piece_at_once(void **state)
     }
 }
 
-static void goes_on_from_a_state(void **state)
+static void digest_resumes_from_a_saved_state(void **state)
 {
     struct digest_thread *h = digest_thread_open("sha512"),
                          *other = digest_thread_open("sha512");
@@ -242,7 +242,7 @@ static void goes_on_from_a_state(void **state)
     digest_thread_free(other);
 }
 
-static void what_cannot_start_says_so(void **state)
+static void failure_to_start_is_reported(void **state)
 {
     struct digest_thread *h = NULL;
     struct dc_err err = {0};
@@ -263,12 +263,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pieces_of_any_size),
-        cmocka_unit_test(only_what_continues),
-        cmocka_unit_test(holes_are_zeros),
+        cmocka_unit_test(only_contiguous_bytes_are_hashed),
+        cmocka_unit_test(holes_are_hashed_as_zeros),
         cmocka_unit_test(drops_what_was_not_taken),
         cmocka_unit_test(leaves_a_long_piece_at_once),
-        cmocka_unit_test(goes_on_from_a_state),
-        cmocka_unit_test(what_cannot_start_says_so),
+        cmocka_unit_test(digest_resumes_from_a_saved_state),
+        cmocka_unit_test(failure_to_start_is_reported),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

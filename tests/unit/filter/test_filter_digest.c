@@ -77,7 +77,7 @@ static struct dc_stage *digest_open(struct dc_stage *up, const char *algorithm,
     return top;
 }
 
-static void digests_what_passes(void **state)
+static void digest_covers_all_bytes_that_pass(void **state)
 {
     static const size_t fragment[] = {1, 7, CAP, 0}, len[] = {0, 1, CAP, 2 * CAP + 1, IMAGE};
     static const unsigned wait[] = {0, 2, 3}, keeps[] = {0, 1, 3, 8};
@@ -115,7 +115,7 @@ static void digests_what_passes(void **state)
 }
 
 /* All that a fill puts on it: another digest, holes from above, a head, blocks. */
-static void works_in_a_pipeline(void **state)
+static void digest_works_among_other_stages(void **state)
 {
     struct t_ears ears;
 
@@ -155,7 +155,7 @@ static void works_in_a_pipeline(void **state)
 }
 
 /* Where nothing is kept above: a hole fills its block, or a part of one. */
-static void holes_keep_the_blocks(void **state)
+static void holes_do_not_change_block_boundaries(void **state)
 {
     enum { BLOCK = CAP + CAP / 2 };
     const struct dc_source_memory m = {.data = image, .len = IMAGE};
@@ -178,7 +178,7 @@ static void holes_keep_the_blocks(void **state)
 }
 
 /* As a reader of tables does: aside, back, across what it knows. What is in flight is forgotten. */
-static void seeks_aside(void **state)
+static void digest_survives_seeks(void **state)
 {
     struct t_ears ears;
 
@@ -228,7 +228,7 @@ static void seeks_aside(void **state)
 }
 
 /* The end alone, after a seek over the rest, is no digest. */
-static void a_gap_is_no_digest(void **state)
+static void a_gap_leaves_no_digest(void **state)
 {
     const struct dc_source_memory m = {.data = image, .len = IMAGE};
     struct dc_stage *top = digest_open(source_open(&m, NULL), "md5", NULL);
@@ -248,7 +248,7 @@ static void a_gap_is_no_digest(void **state)
 }
 
 /* Saved anywhere, also with the thread ahead, and gone on with by another. */
-static void goes_on_in_another_life(void **state)
+static void digest_resumes_in_a_later_run(void **state)
 {
     static const char *const names[] = {"md5", "sha1", "sha256", "sha512"};
 
@@ -306,7 +306,7 @@ static void may_be_closed_at_any_time(void **state)
     t_ears_close(&ears);
 }
 
-static void failures_above_pass(void **state)
+static void upstream_failure_is_passed_on(void **state)
 {
     const struct dc_filter_faults faults = {.fail_at = 9 * CAP, .kind = DC_REMOTE};
 
@@ -328,7 +328,7 @@ static void failures_above_pass(void **state)
     }
 }
 
-static void needs_a_known_algorithm(void **state)
+static void unknown_algorithm_is_refused(void **state)
 {
     struct dc_stage *src = source_open(&(struct dc_source_memory){.data = ""}, NULL),
                     *top = NULL;
@@ -344,11 +344,15 @@ static void needs_a_known_algorithm(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(digests_what_passes),       cmocka_unit_test(works_in_a_pipeline),
-        cmocka_unit_test(holes_keep_the_blocks),     cmocka_unit_test(seeks_aside),
-        cmocka_unit_test(a_gap_is_no_digest),        cmocka_unit_test(goes_on_in_another_life),
-        cmocka_unit_test(may_be_closed_at_any_time), cmocka_unit_test(failures_above_pass),
-        cmocka_unit_test(needs_a_known_algorithm),
+        cmocka_unit_test(digest_covers_all_bytes_that_pass),
+        cmocka_unit_test(digest_works_among_other_stages),
+        cmocka_unit_test(holes_do_not_change_block_boundaries),
+        cmocka_unit_test(digest_survives_seeks),
+        cmocka_unit_test(a_gap_leaves_no_digest),
+        cmocka_unit_test(digest_resumes_in_a_later_run),
+        cmocka_unit_test(may_be_closed_at_any_time),
+        cmocka_unit_test(upstream_failure_is_passed_on),
+        cmocka_unit_test(unknown_algorithm_is_refused),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -66,7 +66,7 @@ static const struct t_flat_ways layouts[] = {
     {.format = T_VHD, .blocks = "...."},
 };
 
-static void layouts_are_read(void **state)
+static void every_layout_is_read(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(layouts); i++) {
@@ -148,7 +148,7 @@ static const struct refusal {
     {T_VHD, 2048, 4, 14, "two blocks of the vhd image", DC_CORRUPT, false},
 };
 
-static void each_is_refused(void **state)
+static void invalid_headers_are_refused(void **state)
 {
     static const struct t_image_ways options = {.threads = 1};
 
@@ -176,7 +176,7 @@ static void each_is_refused(void **state)
 }
 
 /* However short: by range and as a stream, of which nobody knows the length. */
-static void cut_files_fail(void **state)
+static void truncated_files_are_refused(void **state)
 {
     (void)state;
     for (enum t_flat_format format = T_VDI; format <= T_VHD; format++) {
@@ -262,7 +262,7 @@ static void last_part_of_a_zip(void **state)
 }
 
 /* A fixed VHD: what its last bytes say, and what is no footer of this file. */
-static void footers_are_found(void **state)
+static void fixed_vhd_is_recognised_by_its_footer(void **state)
 {
     static const struct {
         unsigned at;
@@ -303,9 +303,12 @@ static void footers_are_found(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(layouts_are_read),   cmocka_unit_test(large_maps_come_in_windows),
-        cmocka_unit_test(each_is_refused),    cmocka_unit_test(cut_files_fail),
-        cmocka_unit_test(footers_are_found),  cmocka_unit_test(heads_of_cut_files),
+        cmocka_unit_test(every_layout_is_read),
+        cmocka_unit_test(large_maps_come_in_windows),
+        cmocka_unit_test(invalid_headers_are_refused),
+        cmocka_unit_test(truncated_files_are_refused),
+        cmocka_unit_test(fixed_vhd_is_recognised_by_its_footer),
+        cmocka_unit_test(heads_of_cut_files),
         cmocka_unit_test(last_part_of_a_zip),
     };
 

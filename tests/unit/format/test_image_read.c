@@ -48,7 +48,7 @@ static void all_ways(const struct t_qcow2 *q, uint32_t block, const char *what)
 }
 
 /* Clusters that lie in the file in another order, with gaps of all sizes. */
-static void scattered(void **state)
+static void clusters_in_any_order_are_read(void **state)
 {
     static const uint8_t order[] = {7, 3, 4, 5, 0, 9, 1, 14, 2, 15, 13, 12};
     struct t_qcow2 q;
@@ -65,7 +65,7 @@ static void scattered(void **state)
 }
 
 /* Blocks of the sink that are larger than clusters: pieces from everywhere. */
-static void mixed(void **state)
+static void small_clusters_are_gathered_into_blocks(void **state)
 {
     struct t_qcow2 q;
 
@@ -86,7 +86,7 @@ static void mixed(void **state)
 }
 
 /* Compressed clusters so small that many share a sector, their guests in any order. */
-static void packed_shared(void **state)
+static void compressed_clusters_may_share_a_sector(void **state)
 {
     struct t_qcow2 q;
 
@@ -111,7 +111,7 @@ static void packed_shared(void **state)
 }
 
 /* One compressed cluster for many places of the guest: it is read again for each. */
-static void packed_same(void **state)
+static void compressed_cluster_may_be_referenced_many_times(void **state)
 {
     struct t_qcow2 q;
 
@@ -129,7 +129,7 @@ static void packed_same(void **state)
 }
 
 /* What is damaged says where, in every way of reading. */
-static void packed_damaged(void **state)
+static void damaged_compressed_cluster_is_reported_with_its_offset(void **state)
 {
     struct t_qcow2 q;
 
@@ -154,7 +154,7 @@ static void packed_damaged(void **state)
 }
 
 /* A small limit: window after window of the guest, and the same bytes. */
-static void windows(void **state)
+static void small_memory_limit_reads_the_image_in_windows(void **state)
 {
     struct t_qcow2 q;
 
@@ -191,7 +191,7 @@ static bool durable(void *arg, uint64_t off, uint64_t *ret_len)
     return end == 300000;
 }
 
-static void skipped(void **state)
+static void durable_ranges_are_skipped(void **state)
 {
     struct t_qcow2 q;
 
@@ -258,7 +258,7 @@ static void skipped_in_little_memory(void **state)
 }
 
 /* One pass: each byte of the file once, and a clear word where that is not enough. */
-static void whole(void **state)
+static void single_pass_reads_each_byte_once_or_fails(void **state)
 {
     struct t_qcow2 q;
 
@@ -321,11 +321,16 @@ static void shuffled_clusters_are_read_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(scattered),      cmocka_unit_test(mixed),
-        cmocka_unit_test(packed_shared),  cmocka_unit_test(packed_same),
-        cmocka_unit_test(packed_damaged), cmocka_unit_test(windows),
-        cmocka_unit_test(skipped),        cmocka_unit_test(skipped_in_little_memory),
-        cmocka_unit_test(whole),          cmocka_unit_test(shuffled_clusters_are_read_once),
+        cmocka_unit_test(clusters_in_any_order_are_read),
+        cmocka_unit_test(small_clusters_are_gathered_into_blocks),
+        cmocka_unit_test(compressed_clusters_may_share_a_sector),
+        cmocka_unit_test(compressed_cluster_may_be_referenced_many_times),
+        cmocka_unit_test(damaged_compressed_cluster_is_reported_with_its_offset),
+        cmocka_unit_test(small_memory_limit_reads_the_image_in_windows),
+        cmocka_unit_test(durable_ranges_are_skipped),
+        cmocka_unit_test(skipped_in_little_memory),
+        cmocka_unit_test(single_pass_reads_each_byte_once_or_fails),
+        cmocka_unit_test(shuffled_clusters_are_read_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

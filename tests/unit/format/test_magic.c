@@ -79,7 +79,7 @@ static const struct row {
     {"html", 0, 11, "\xef\xbb\xbf \r\n<html", DC_BAD_INPUT, "web page"},
 };
 
-static void known_formats(void **state)
+static void formats_are_recognised_by_their_magic(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -179,7 +179,7 @@ static void qcow2_tells_its_size(void **state)
     assert_int_equal(info.virtual_bytes, 0);
 }
 
-static void nothing_at_all(void **state)
+static void empty_source_is_refused(void **state)
 {
     struct dc_source_info info = {0};
     struct dc_err err = {0};
@@ -194,9 +194,12 @@ static void nothing_at_all(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(known_formats),   cmocka_unit_test(old_tars_are_no_disk),
-        cmocka_unit_test(text_is_no_disk), cmocka_unit_test(qcow2_tells_its_size),
-        cmocka_unit_test(nothing_at_all),  cmocka_unit_test(noise_is_no_zlib),
+        cmocka_unit_test(formats_are_recognised_by_their_magic),
+        cmocka_unit_test(old_tars_are_no_disk),
+        cmocka_unit_test(text_is_no_disk),
+        cmocka_unit_test(qcow2_tells_its_size),
+        cmocka_unit_test(empty_source_is_refused),
+        cmocka_unit_test(noise_is_no_zlib),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,7 +20,7 @@ static int check(const struct t_qcow2 *q, struct dc_qcow2_header *h, struct dc_e
     return dc_qcow2_check(h, q->len, err);
 }
 
-static void good_heads(void **state)
+static void valid_headers_are_accepted(void **state)
 {
     (void)state;
     for (unsigned version = 2; version <= 3; version++) {
@@ -74,7 +74,7 @@ static const struct refusal {
     {"header length of 65544 bytes", 3, 100, 4, 65544, DC_CORRUPT},
 };
 
-static void each_is_refused(void **state)
+static void invalid_headers_are_refused(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(refusals); i++) {
@@ -96,7 +96,7 @@ static void each_is_refused(void **state)
 }
 
 /* What a reader need not know is not looked at. */
-static void harmless(void **state)
+static void irrelevant_header_fields_are_ignored(void **state)
 {
     static const struct {
         unsigned at;
@@ -123,7 +123,7 @@ static void harmless(void **state)
     }
 }
 
-static void names_are_quoted(void **state)
+static void errors_quote_feature_and_backing_file_names(void **state)
 {
     struct dc_qcow2_header h;
     struct t_qcow2 q;
@@ -164,7 +164,7 @@ static void names_are_quoted(void **state)
     t_qcow2_free(&q);
 }
 
-static void compression_types(void **state)
+static void compression_type_must_match_its_feature_bit(void **state)
 {
     struct dc_qcow2_header h;
     struct t_qcow2 q;
@@ -196,7 +196,7 @@ static void compression_types(void **state)
 }
 
 /* Every cut of a head ends in an answer, and in memory that is ours. */
-static void cut_heads(void **state)
+static void truncated_header_is_handled_safely(void **state)
 {
     struct t_qcow2 q;
 
@@ -216,9 +216,12 @@ static void cut_heads(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(good_heads),        cmocka_unit_test(each_is_refused),
-        cmocka_unit_test(harmless),          cmocka_unit_test(names_are_quoted),
-        cmocka_unit_test(compression_types), cmocka_unit_test(cut_heads),
+        cmocka_unit_test(valid_headers_are_accepted),
+        cmocka_unit_test(invalid_headers_are_refused),
+        cmocka_unit_test(irrelevant_header_fields_are_ignored),
+        cmocka_unit_test(errors_quote_feature_and_backing_file_names),
+        cmocka_unit_test(compression_type_must_match_its_feature_bit),
+        cmocka_unit_test(truncated_header_is_handled_safely),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -43,7 +43,7 @@ static int reads(const struct t_qcow2 *q, uint64_t spill, size_t memory, struct 
 }
 
 /* Header, L1 and three L2 tables wait, and not one cluster of data. */
-static void passes_in_order(void **state)
+static void ordered_image_spills_only_its_tables(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -58,7 +58,7 @@ static void passes_in_order(void **state)
 }
 
 /* Clusters in any order behind their tables, and little memory: nothing but the tables waits. */
-static void scattered(void **state)
+static void scattered_clusters_after_their_tables_are_not_spilled(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -93,7 +93,7 @@ static void packed_in_order(struct t_qcow2 *q)
 }
 
 /* The tables wait, and the last sector of each cluster. */
-static void packed_passes(void **state)
+static void compressed_image_spills_little(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -126,7 +126,7 @@ static void packed_twice_or_damaged(void **state)
 }
 
 /* With no memory for what the tables say, the same bytes come by way of the spill. */
-static void forgets(void **state)
+static void image_is_read_without_memory_for_its_tables(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -139,7 +139,7 @@ static void forgets(void **state)
 }
 
 /* Tables behind all data: everything waits. */
-static void tables_last(void **state)
+static void data_before_its_tables_is_spilled(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -159,7 +159,7 @@ static void tables_last(void **state)
 }
 
 /* The L1 table last: only then is any of it known. */
-static void l1_last(void **state)
+static void l1_table_may_come_last(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -174,7 +174,7 @@ static void l1_last(void **state)
 }
 
 /* What went to the sink is not there for a second look: said, and never read as zeros. */
-static void needed_twice(void **state)
+static void cluster_referenced_twice_is_refused(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -203,7 +203,7 @@ static void needed_twice(void **state)
 }
 
 /* A stream that ends early is refused wherever it ends. */
-static void cut_off(void **state)
+static void truncated_stream_is_refused(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -218,7 +218,7 @@ static void cut_off(void **state)
     t_qcow2_free(&q);
 }
 
-static void no_place(void **state)
+static void missing_temporary_directory_is_reported(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -241,11 +241,16 @@ static void no_place(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(passes_in_order), cmocka_unit_test(forgets),
-        cmocka_unit_test(scattered),       cmocka_unit_test(tables_last),
-        cmocka_unit_test(l1_last),         cmocka_unit_test(needed_twice),
-        cmocka_unit_test(cut_off),         cmocka_unit_test(no_place),
-        cmocka_unit_test(packed_passes),   cmocka_unit_test(packed_twice_or_damaged),
+        cmocka_unit_test(ordered_image_spills_only_its_tables),
+        cmocka_unit_test(image_is_read_without_memory_for_its_tables),
+        cmocka_unit_test(scattered_clusters_after_their_tables_are_not_spilled),
+        cmocka_unit_test(data_before_its_tables_is_spilled),
+        cmocka_unit_test(l1_table_may_come_last),
+        cmocka_unit_test(cluster_referenced_twice_is_refused),
+        cmocka_unit_test(truncated_stream_is_refused),
+        cmocka_unit_test(missing_temporary_directory_is_reported),
+        cmocka_unit_test(compressed_image_spills_little),
+        cmocka_unit_test(packed_twice_or_damaged),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

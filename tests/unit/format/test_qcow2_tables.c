@@ -78,7 +78,7 @@ static const struct refusal {
     {"compressed cluster for volume offset 4096", L2_1, T_QCOW2_PACKED | 100, DC_CORRUPT},
 };
 
-static void each_is_refused(void **state)
+static void invalid_table_entries_are_refused(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(refusals); i++) {
@@ -99,7 +99,7 @@ static void each_is_refused(void **state)
 }
 
 /* A zero flag is of version 3, and not of extended entries; their bitmap has its own rules. */
-static void refused_by_version(void **state)
+static void entry_flags_depend_on_the_version(void **state)
 {
     static const struct {
         unsigned version;
@@ -147,7 +147,7 @@ static void packed_offset_too_large(void **state)
     t_qcow2_free(&q);
 }
 
-static void odd_and_right(void **state)
+static void unusual_but_valid_entries_are_accepted(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -189,7 +189,7 @@ static void odd_and_right(void **state)
 }
 
 /* Subclusters: all patterns of a few of them, and a volume that ends within one. */
-static void subclusters(void **state)
+static void every_subcluster_pattern_is_read(void **state)
 {
     static const uint32_t patterns[] = {0,          1,          0x80000000, 0x55555555,
                                         0xaaaaaaaa, 0x0ff00ff0, 0x7fffffff, UINT32_MAX};
@@ -208,7 +208,7 @@ static void subclusters(void **state)
 }
 
 /* A table of 2^22 entries for a volume that needs one of them costs nothing. */
-static void large_l1(void **state)
+static void oversized_l1_table_is_accepted(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -266,12 +266,12 @@ static void tables_of_small_clusters(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_is_refused),
-        cmocka_unit_test(refused_by_version),
+        cmocka_unit_test(invalid_table_entries_are_refused),
+        cmocka_unit_test(entry_flags_depend_on_the_version),
         cmocka_unit_test(packed_offset_too_large),
-        cmocka_unit_test(odd_and_right),
-        cmocka_unit_test(subclusters),
-        cmocka_unit_test(large_l1),
+        cmocka_unit_test(unusual_but_valid_entries_are_accepted),
+        cmocka_unit_test(every_subcluster_pattern_is_read),
+        cmocka_unit_test(oversized_l1_table_is_accepted),
         cmocka_unit_test(tables_of_small_clusters),
     };
 

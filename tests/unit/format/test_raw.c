@@ -62,7 +62,7 @@ static void gather(const char *image, const struct dc_source_memory *m,
     t_pull_end(&got);
 }
 
-static void gathers_blocks(void **state)
+static void fragments_are_gathered_into_blocks(void **state)
 {
     static const size_t size[] = {
         0, 1, BLOCK - 1, BLOCK, BLOCK + 1, 3 * BLOCK + 7, 12 * BLOCK, 12 * BLOCK + 1};
@@ -94,7 +94,7 @@ static void gathers_blocks(void **state)
 }
 
 /* A head that was looked at comes first, in a piece of its own: blocks stay blocks. */
-static void gathers_behind_a_head(void **state)
+static void blocks_stay_aligned_after_a_peek(void **state)
 {
     static char image[10 * BLOCK + 9];
 
@@ -125,7 +125,7 @@ static void gathers_behind_a_head(void **state)
 }
 
 /* Holes pass as holes where they begin with a block, and are bytes where they do not. */
-static void passes_holes(void **state)
+static void aligned_holes_are_passed_on_as_holes(void **state)
 {
     enum { LARGE = 4 * BLOCK };
     static char image[20 * BLOCK + 100];
@@ -170,7 +170,7 @@ static void crooked_close(struct dc_stage *st)
     (void)st;
 }
 
-static void crooked_stages_are_named(void **state)
+static void misbehaving_stage_is_named_in_the_error(void **state)
 {
     static const struct dc_stage_ops ops = {
         .name = "crooked", .pull = crooked_pull, .close = crooked_close};
@@ -190,7 +190,7 @@ static void crooked_stages_are_named(void **state)
 }
 
 /* With buffers kept: they are the caller's again, and the window ends with a short block. */
-static void seeks_windows(void **state)
+static void seek_returns_kept_buffers_and_limits_the_range(void **state)
 {
     static char image[8 * BLOCK];
 
@@ -225,7 +225,7 @@ static void seeks_windows(void **state)
     }
 }
 
-static void seeks(void **state)
+static void seek_works_only_inside_the_image(void **state)
 {
     char image[3 * BLOCK], borrowed[BLOCK];
     struct dc_stage *top = NULL;
@@ -249,7 +249,7 @@ static void seeks(void **state)
     dc_stage_close(top);
 }
 
-static void passes_failures_on(void **state)
+static void upstream_failure_is_passed_on(void **state)
 {
     char image[BLOCK] = {0}, borrowed[BLOCK];
     const struct dc_filter_faults faults = {
@@ -270,10 +270,13 @@ static void passes_failures_on(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(gathers_blocks),     cmocka_unit_test(gathers_behind_a_head),
-        cmocka_unit_test(passes_holes),       cmocka_unit_test(crooked_stages_are_named),
-        cmocka_unit_test(seeks_windows),      cmocka_unit_test(seeks),
-        cmocka_unit_test(passes_failures_on),
+        cmocka_unit_test(fragments_are_gathered_into_blocks),
+        cmocka_unit_test(blocks_stay_aligned_after_a_peek),
+        cmocka_unit_test(aligned_holes_are_passed_on_as_holes),
+        cmocka_unit_test(misbehaving_stage_is_named_in_the_error),
+        cmocka_unit_test(seek_returns_kept_buffers_and_limits_the_range),
+        cmocka_unit_test(seek_works_only_inside_the_image),
+        cmocka_unit_test(upstream_failure_is_passed_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,7 +24,7 @@ static int check(const struct t_vhdx *v, struct dc_vhdx *x, struct dc_err *err)
     return dc_vhdx_check(x, v->len, err);
 }
 
-static void good_heads(void **state)
+static void valid_headers_are_accepted(void **state)
 {
     (void)state;
     for (uint32_t block = 1 << 20; block <= 256 << 20; block *= 4) {
@@ -88,7 +88,7 @@ static const struct refusal {
     {"overlap each other", T_VHDX_REGIONS + 32, 8, META, DC_CORRUPT},
 };
 
-static void each_is_refused(void **state)
+static void invalid_headers_are_refused(void **state)
 {
     const struct t_vhdx_ways options = {.blocks = "a.b"};
 
@@ -112,7 +112,7 @@ static void each_is_refused(void **state)
 }
 
 /* One of each pair may be damaged, and both not. */
-static void checksums(void **state)
+static void one_of_two_header_copies_may_be_damaged(void **state)
 {
     static const struct {
         uint64_t damage[2];
@@ -144,7 +144,7 @@ static void checksums(void **state)
 }
 
 /* The header with the larger number counts, whichever it is. */
-static void newest_header(void **state)
+static void header_with_the_higher_sequence_number_wins(void **state)
 {
     const struct t_vhdx_ways options = {.blocks = "a"};
 
@@ -164,7 +164,7 @@ static void newest_header(void **state)
 }
 
 /* An image that was not closed is read if no entry of its log has the header's GUID. */
-static void open_log(void **state)
+static void unclosed_image_is_read_only_if_its_log_is_empty(void **state)
 {
     enum { LOG = 1 << 20, LAST = 2 * LOG - 4096 };
     const struct t_vhdx_ways options = {.blocks = "a"};
@@ -190,7 +190,7 @@ static void open_log(void **state)
     t_vhdx_free(&v);
 }
 
-static void blocks(void **state)
+static void bat_entries_are_decoded_or_refused(void **state)
 {
     static const struct {
         uint64_t entry;
@@ -235,7 +235,7 @@ static void blocks(void **state)
 }
 
 /* "VHDX, BAT Structure": behind the entries of 2^23 sectors' blocks stands that of a bitmap. */
-static void bitmap_entries(void **state)
+static void bat_offsets_skip_sector_bitmap_entries(void **state)
 {
     const struct dc_vhdx small = {.block_bytes = 1 << 20, .sector_bytes = 512};
     const struct dc_vhdx large = {.block_bytes = 256 << 20, .sector_bytes = 512};
@@ -254,10 +254,13 @@ static void bitmap_entries(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(good_heads),     cmocka_unit_test(each_is_refused),
-        cmocka_unit_test(checksums),      cmocka_unit_test(newest_header),
-        cmocka_unit_test(open_log),       cmocka_unit_test(blocks),
-        cmocka_unit_test(bitmap_entries),
+        cmocka_unit_test(valid_headers_are_accepted),
+        cmocka_unit_test(invalid_headers_are_refused),
+        cmocka_unit_test(one_of_two_header_copies_may_be_damaged),
+        cmocka_unit_test(header_with_the_higher_sequence_number_wins),
+        cmocka_unit_test(unclosed_image_is_read_only_if_its_log_is_empty),
+        cmocka_unit_test(bat_entries_are_decoded_or_refused),
+        cmocka_unit_test(bat_offsets_skip_sector_bitmap_entries),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

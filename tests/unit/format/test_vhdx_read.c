@@ -16,7 +16,7 @@
 #include "lib/vhdx_make.h"
 #include "source/source.h"
 
-static void all_layouts(void **state)
+static void every_layout_is_read(void **state)
 {
     static const struct t_vhdx_ways disks[] = {
         {.blocks = "a"},
@@ -50,7 +50,7 @@ static void all_layouts(void **state)
 }
 
 /* Behind the entries of a chunk's blocks stands one that is of no block. */
-static void chunks(void **state)
+static void blocks_are_read_across_a_chunk_boundary(void **state)
 {
     const struct t_vhdx_ways options = {.blocks = "ab", .skip = 4095};
     const uint64_t mib = 1 << 20;
@@ -103,8 +103,8 @@ static void two_blocks_at_one_place(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_layouts),
-        cmocka_unit_test(chunks),
+        cmocka_unit_test(every_layout_is_read),
+        cmocka_unit_test(blocks_are_read_across_a_chunk_boundary),
         cmocka_unit_test(two_blocks_at_one_place),
     };
 

@@ -56,7 +56,7 @@ static void however_it_is_saved(void **state)
     assert_false(dc_vmdk_is_descriptor("version=1\nname=x\n", 17));
 }
 
-static void each_is_refused(void **state)
+static void invalid_descriptors_are_refused(void **state)
 {
     static const struct {
         const char *lines, *says;
@@ -122,7 +122,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(however_it_is_saved),
-        cmocka_unit_test(each_is_refused),
+        cmocka_unit_test(invalid_descriptors_are_refused),
         cmocka_unit_test(as_many_as_the_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

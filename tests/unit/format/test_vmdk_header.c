@@ -21,7 +21,7 @@ static int check(const void *file, size_t len, struct dc_vmdk_header *h, struct 
     return dc_vmdk_check(h, len, err);
 }
 
-static void good_heads(void **state)
+static void valid_headers_are_accepted(void **state)
 {
     (void)state;
     for (enum t_vmdk_layout layout = T_VMDK_SPARSE; layout <= T_VMDK_FOOTER; layout++) {
@@ -78,7 +78,7 @@ static const struct refusal {
     {"method 2", T_VMDK_FRONT, 77, 2, 2, DC_UNSUPPORTED},
 };
 
-static void each_is_refused(void **state)
+static void invalid_headers_are_refused(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(refusals); i++) {
@@ -127,7 +127,7 @@ static const struct {
     {"#", 1, {"unknown type", "qemu-img convert"}},
 };
 
-static void other_files(void **state)
+static void related_vmware_files_are_explained(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(others); i++) {
@@ -142,7 +142,7 @@ static void other_files(void **state)
     }
 }
 
-static void snapshots(void **state)
+static void image_with_a_parent_is_refused(void **state)
 {
     const struct t_vmdk_ways options = {.grains = "a"};
     struct dc_vmdk_header h;
@@ -158,7 +158,7 @@ static void snapshots(void **state)
     t_vmdk_free(&v);
 }
 
-static void footers(void **state)
+static void invalid_footers_are_refused(void **state)
 {
     const struct t_vmdk_ways options = {.layout = T_VMDK_FOOTER, .grains = "ab"};
     static const struct {
@@ -195,7 +195,7 @@ static void footers(void **state)
     }
 }
 
-static void entries(void **state)
+static void table_entries_are_located_or_refused(void **state)
 {
     const struct t_vmdk_ways options = {.grains = "abc", .less = 1024};
     static const struct {
@@ -239,7 +239,7 @@ static void entries(void **state)
     t_vmdk_free(&v);
 }
 
-static void markers(void **state)
+static void stream_markers_are_parsed_or_refused(void **state)
 {
     const struct dc_vmdk_header h = {
         .virtual_bytes = 1 << 20, .grain_bytes = 65536, .table_entries = 512};
@@ -277,7 +277,7 @@ static void markers(void **state)
 }
 
 /* Nothing is read behind the end, and a header that is cut is no header. */
-static void cut_heads(void **state)
+static void truncated_header_is_handled_safely(void **state)
 {
     const struct t_vmdk_ways options = {.grains = "a"};
     struct t_vmdk v;
@@ -299,10 +299,14 @@ static void cut_heads(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(good_heads),  cmocka_unit_test(each_is_refused),
-        cmocka_unit_test(other_files), cmocka_unit_test(snapshots),
-        cmocka_unit_test(footers),     cmocka_unit_test(entries),
-        cmocka_unit_test(markers),     cmocka_unit_test(cut_heads),
+        cmocka_unit_test(valid_headers_are_accepted),
+        cmocka_unit_test(invalid_headers_are_refused),
+        cmocka_unit_test(related_vmware_files_are_explained),
+        cmocka_unit_test(image_with_a_parent_is_refused),
+        cmocka_unit_test(invalid_footers_are_refused),
+        cmocka_unit_test(table_entries_are_located_or_refused),
+        cmocka_unit_test(stream_markers_are_parsed_or_refused),
+        cmocka_unit_test(truncated_header_is_handled_safely),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

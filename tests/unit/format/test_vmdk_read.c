@@ -13,7 +13,7 @@
 #include "lib/image_read.h"
 #include "lib/vmdk_make.h"
 
-static void all_layouts(void **state)
+static void every_layout_is_read(void **state)
 {
     static const char *const disks[] = {"a",   "",      "....",      "a.b",       ".ab..cd",
                                         "0a0", "abcde", "a........", "........a", "a0b......c"};
@@ -54,7 +54,7 @@ static void all_layouts(void **state)
 }
 
 /* What the tables must not say, and what a grain must not be. */
-static void corrupt_images(void **state)
+static void corrupt_tables_and_grains_are_refused(void **state)
 {
     static const struct {
         const char *text;
@@ -95,8 +95,8 @@ static void corrupt_images(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_layouts),
-        cmocka_unit_test(corrupt_images),
+        cmocka_unit_test(every_layout_is_read),
+        cmocka_unit_test(corrupt_tables_and_grains_are_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -42,7 +42,7 @@ static void stream_read(const struct t_vmdk *v, size_t len, const struct dc_sour
 
 static const struct dc_source_memory whole = {0};
 
-static void all_layouts(void **state)
+static void every_layout_is_read(void **state)
 {
     static const char *const disks[] = {"a",   "",      "....",      "a.b",      ".ab..cd",
                                         "0a0", "abcde", "a........", "........a"};
@@ -76,7 +76,7 @@ static void all_layouts(void **state)
 }
 
 /* Grains that follow each other go into one buffer; what is between them is told, not brought. */
-static void few_spans(void **state)
+static void adjacent_grains_share_a_span(void **state)
 {
     const struct t_vmdk_ways options = {
         .layout = T_VMDK_FOOTER, .grains = "abcdefgh........i", .grain_bytes = GRAIN};
@@ -93,7 +93,7 @@ static void few_spans(void **state)
 }
 
 /* Wherever the file is cut, it is not taken for all of it. */
-static void cut_files(void **state)
+static void truncated_stream_is_refused(void **state)
 {
     (void)state;
     for (enum t_vmdk_layout layout = T_VMDK_FRONT; layout <= T_VMDK_FOOTER; layout++) {
@@ -120,7 +120,7 @@ static void cut_files(void **state)
     }
 }
 
-static void refusals(void **state)
+static void invalid_grains_are_refused(void **state)
 {
     static const struct {
         const char *text;
@@ -172,10 +172,10 @@ static void blocks_larger_than_grains(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_layouts),
-        cmocka_unit_test(few_spans),
-        cmocka_unit_test(cut_files),
-        cmocka_unit_test(refusals),
+        cmocka_unit_test(every_layout_is_read),
+        cmocka_unit_test(adjacent_grains_share_a_span),
+        cmocka_unit_test(truncated_stream_is_refused),
+        cmocka_unit_test(invalid_grains_are_refused),
         cmocka_unit_test(blocks_larger_than_grains),
     };
 

@@ -15,7 +15,7 @@
 
 /* --- Tests --- */
 
-static void put(void **state)
+static void put_populates_the_volume_once(void **state)
 {
     struct stack *s = *state;
     char arguments[256];
@@ -30,7 +30,7 @@ static void put(void **state)
 }
 
 /* A part, the rest from there; the gateway is another one by then. */
-static void parts(void **state)
+static void upload_resumes_through_another_gateway(void **state)
 {
     struct stack *s = *state;
     char arguments[256];
@@ -54,7 +54,7 @@ static void parts(void **state)
     assert_true(stack_holds_image());
 }
 
-static void tokens(void **state)
+static void wrong_tokens_paths_and_methods_are_refused(void **state)
 {
     struct stack *s = *state;
 
@@ -74,7 +74,7 @@ static void tokens(void **state)
 }
 
 /* Of no use: told, and the fill waits for the next. */
-static void rejected(void **state)
+static void rejected_upload_is_reported_and_the_fill_keeps_waiting(void **state)
 {
     static const char sum[] =
         "sha256:0000000000000000000000000000000000000000000000000000000000000000";
@@ -98,7 +98,7 @@ static void rejected(void **state)
     decant__v1alpha1__fill_status__free_unpacked(status, NULL);
 }
 
-static void tus(void **state)
+static void tus_upload_populates_the_volume(void **state)
 {
     struct stack *s = *state;
     char arguments[512];
@@ -139,7 +139,7 @@ static void tus(void **state)
 #define TUS "-H 'Tus-Resumable: 1.0.0' "
 
 /* What was announced and never sent is in nobody's way. */
-static void abandoned(void **state)
+static void abandoned_tus_upload_blocks_no_other(void **state)
 {
     struct stack *s = *state;
     char arguments[512];
@@ -157,7 +157,7 @@ static void abandoned(void **state)
 }
 
 /* Begun, left, and begun again with another size, by whichever way. */
-static void begun_again(void **state)
+static void upload_can_restart_with_another_size(void **state)
 {
     struct stack *s = *state;
     char half[512], part[512], arguments[512];
@@ -190,7 +190,7 @@ static void begun_again(void **state)
 }
 
 /* The answer to the last chunk was lost: it is given again. Metadata is what the client has said. */
-static void told_again(void **state)
+static void last_chunk_can_be_repeated(void **state)
 {
     struct stack *s = *state;
     char arguments[512];
@@ -214,7 +214,7 @@ static void told_again(void **state)
     assert_true(stack_holds_image());
 }
 
-static void too_large(void **state)
+static void upload_larger_than_the_pvc_is_refused(void **state)
 {
     struct stack *s = *state;
 
@@ -227,7 +227,7 @@ static void too_large(void **state)
 }
 
 /* virtctl image-upload --archive-path asks for the asynchronous path. */
-static void archive_async(void **state)
+static void archive_is_accepted_on_the_asynchronous_path(void **state)
 {
     struct stack *s = *state;
     char command[512];
@@ -248,7 +248,7 @@ static void archive_async(void **state)
 }
 
 /* What browsers send. A form without a file is refused, and the next one is taken. */
-static void forms(void **state)
+static void form_upload_needs_a_file(void **state)
 {
     struct stack *s = *state;
     char arguments[256];
@@ -263,7 +263,7 @@ static void forms(void **state)
 }
 
 /* The gateway's certificate opens the one service and no other. */
-static void guest(void **state)
+static void gateways_certificate_opens_only_its_service(void **state)
 {
     struct stack *s = *state;
     const struct dc_rpc_tls tls = {.dir = stack_path("gateway"), .peer_name = "decant-node"};
@@ -292,19 +292,20 @@ static void guest(void **state)
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, stack_begin, stack_end)
-    const struct CMUnitTest tests[] = {T(put),
-                                       T(parts),
-                                       T(tokens),
-                                       T(rejected),
-                                       T(tus),
-                                       T(guest),
-                                       T(abandoned),
-                                       T(begun_again),
-                                       T(told_again),
-                                       T(too_large),
-                                       T(archive_async),
-                                       T(forms),
-                                       cmocka_unit_test(stack_gateways_end)};
+    const struct CMUnitTest tests[] = {
+        T(put_populates_the_volume_once),
+        T(upload_resumes_through_another_gateway),
+        T(wrong_tokens_paths_and_methods_are_refused),
+        T(rejected_upload_is_reported_and_the_fill_keeps_waiting),
+        T(tus_upload_populates_the_volume),
+        T(gateways_certificate_opens_only_its_service),
+        T(abandoned_tus_upload_blocks_no_other),
+        T(upload_can_restart_with_another_size),
+        T(last_chunk_can_be_repeated),
+        T(upload_larger_than_the_pvc_is_refused),
+        T(archive_is_accepted_on_the_asynchronous_path),
+        T(form_upload_needs_a_file),
+        cmocka_unit_test(stack_gateways_end)};
 
     t_require_program("curl");
     (void)signal(SIGPIPE, SIG_IGN);

@@ -72,7 +72,7 @@ static unsigned find_upload(struct dc_gw_agents *all, const struct dc_gw_locatio
     return queries;
 }
 
-static void unused_connections_expire(void **state)
+static void unused_agent_connections_expire(void **state)
 {
     static const struct dc_opt_list names = {.item = {"agents.example:1"}, .n = 1};
     static const struct dc_gw_location worker, node = {.agent = "127.0.0.1:3"};
@@ -101,7 +101,7 @@ static void unused_connections_expire(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(unused_connections_expire),
+        cmocka_unit_test(unused_agent_connections_expire),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "gateway/download_request.h"
 
-static void paths(void **state)
+static void download_paths_are_parsed_or_refused(void **state)
 {
     static const char *const wrong[] = {
         "/v1/export/ns/ex/volumes/disk/disk.vmdk", "/v1/export/ns/ex/volumes/disk/disk.imgx",
@@ -48,7 +48,7 @@ static void paths(void **state)
             fail_msg("%s", wrong[i]);
 }
 
-static void manifest_paths(void **state)
+static void manifest_paths_are_parsed_or_refused(void **state)
 {
     static const char *const wrong[] = {
         "/v1/export/ns/ex/manifests/all",          "/v1/export/ns/ex/other/manifests/all",
@@ -71,7 +71,7 @@ static void manifest_paths(void **state)
             fail_msg("%s", wrong[i]);
 }
 
-static void ranges(void **state)
+static void range_header_selects_the_part(void **state)
 {
     static const struct {
         const char *range;
@@ -112,7 +112,7 @@ static void ranges(void **state)
     }
 }
 
-static void etags(void **state)
+static void only_strong_etags_and_the_wildcard_match(void **state)
 {
     (void)state;
     assert_true(dc_gw_etag_listed("\"a\"", "a"));
@@ -128,10 +128,10 @@ static void etags(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(paths),
-        cmocka_unit_test(manifest_paths),
-        cmocka_unit_test(ranges),
-        cmocka_unit_test(etags),
+        cmocka_unit_test(download_paths_are_parsed_or_refused),
+        cmocka_unit_test(manifest_paths_are_parsed_or_refused),
+        cmocka_unit_test(range_header_selects_the_part),
+        cmocka_unit_test(only_strong_etags_and_the_wildcard_match),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -192,7 +192,7 @@ static void same(const char *copy)
     assert_int_equal(t_run(command), 0);
 }
 
-static void whole(void **state)
+static void whole_disk_is_downloaded_as_raw_and_qcow2(void **state)
 {
     struct stack *s = ((struct exported *)*state)->s;
     char arguments[256], command[512], copy[96];
@@ -213,7 +213,7 @@ static void whole(void **state)
 }
 
 /* As clients do that were cut: with the entity tag of what they have. */
-static void parts(void **state)
+static void range_requests_honour_the_etag(void **state)
 {
     struct stack *s = ((struct exported *)*state)->s;
     char arguments[512], etag[128], copy[96];
@@ -259,7 +259,7 @@ static void check_unpacked(const char *tool, const char *copy)
 }
 
 /* While nobody knows how long the file is, it is a stream; afterwards it has ranges, and is the same. */
-static void packed(void **state)
+static void compressed_file_has_ranges_once_its_size_is_known(void **state)
 {
     struct stack *s = ((struct exported *)*state)->s;
     char arguments[256], copy[96];
@@ -282,7 +282,7 @@ static void packed(void **state)
 }
 
 /* What another cluster imports, once the agent has the digest of the file that it will read. */
-static void manifests(void **state)
+static void manifests_contain_the_checksum(void **state)
 {
     struct stack *s = ((struct exported *)*state)->s;
     char digest[96] = "checksum: sha256:";
@@ -307,7 +307,7 @@ static void manifests(void **state)
     (void)snprintf(s->token, sizeof s->token, TOKEN);
 }
 
-static void refused(void **state)
+static void wrong_method_volume_or_token_is_refused(void **state)
 {
     struct exported *e = *state;
     struct stack *s = e->s;
@@ -327,7 +327,7 @@ static void refused(void **state)
 }
 
 /* The download goes on with the next agent, as the disk is the same. */
-static void agent_killed(void **state)
+static void download_continues_with_the_next_agent(void **state)
 {
     struct exported *e = *state;
     struct stack *s = e->s;
@@ -372,7 +372,7 @@ static unsigned long count_faults(pid_t pid)
 }
 
 /* Buffers are used again: a download costs no new page for each of the disk. */
-static void memory_kept(void **state)
+static void download_reuses_its_buffers(void **state)
 {
     struct stack *s = ((struct exported *)*state)->s;
     unsigned long agent = 0, gateway = 0;
@@ -392,9 +392,14 @@ static void memory_kept(void **state)
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, begin, end)
-    const struct CMUnitTest tests[] = {
-        T(manifests), T(whole),        T(parts),       T(packed),
-        T(refused),   T(agent_killed), T(memory_kept), cmocka_unit_test(stack_gateways_end)};
+    const struct CMUnitTest tests[] = {T(manifests_contain_the_checksum),
+                                       T(whole_disk_is_downloaded_as_raw_and_qcow2),
+                                       T(range_requests_honour_the_etag),
+                                       T(compressed_file_has_ranges_once_its_size_is_known),
+                                       T(wrong_method_volume_or_token_is_refused),
+                                       T(download_continues_with_the_next_agent),
+                                       T(download_reuses_its_buffers),
+                                       cmocka_unit_test(stack_gateways_end)};
 
     t_require_program("curl");
     t_require_program("qemu-img");

@@ -12,7 +12,7 @@
 
 #define NOW_NS (1000 * DC_NS_PER_S)
 
-static void test_lacks_volume(void **state)
+static void waiting_for_a_volume_times_out(void **state)
 {
     Decant__V1alpha1__UploadState s = DECANT__V1ALPHA1__UPLOAD_STATE__INIT;
     uint64_t since = 0;
@@ -34,7 +34,7 @@ static void test_lacks_volume(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_lacks_volume)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(waiting_for_a_volume_times_out)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -144,7 +144,7 @@ static void relays_all_bytes_both_ways(void **state)
     dc_gw_relay_stop(relay);
 }
 
-static void takes_both_versions(void **state)
+static void listener_accepts_ipv4_and_ipv6(void **state)
 {
     (void)state;
     listen_on_all(false);
@@ -158,7 +158,7 @@ static void takes_ipv4_where_there_is_no_other(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(takes_both_versions),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(listener_accepts_ipv4_and_ipv6),
                                        cmocka_unit_test(takes_ipv4_where_there_is_no_other),
                                        cmocka_unit_test(relays_all_bytes_both_ways)};
 

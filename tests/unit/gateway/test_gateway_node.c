@@ -76,7 +76,7 @@ static void node_token(struct stack *s, const char *node, int port)
 }
 
 /* The agent that the token names takes the bytes; whoever else is there hears nothing of them. */
-static void one_node(void **state)
+static void upload_goes_only_to_the_agent_in_the_token(void **state)
 {
     struct stack *s = *state;
     struct elsewhere e;
@@ -94,7 +94,7 @@ static void one_node(void **state)
 }
 
 /* Tokens that name no node, and those whose agent was started again: the status says where it is. */
-static void by_status(void **state)
+static void agent_is_otherwise_found_through_the_status(void **state)
 {
     struct stack *s = *state;
     struct elsewhere e;
@@ -111,7 +111,7 @@ static void by_status(void **state)
 }
 
 /* The fill is on another node by now: the token is not used for that one, and it is said where a new one is. */
-static void moved(void **state)
+static void token_for_a_former_node_is_refused(void **state)
 {
     struct stack *s = *state;
     struct elsewhere e;
@@ -129,7 +129,9 @@ static void moved(void **state)
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, stack_begin, stack_end)
-    const struct CMUnitTest tests[] = {T(one_node), T(by_status), T(moved),
+    const struct CMUnitTest tests[] = {T(upload_goes_only_to_the_agent_in_the_token),
+                                       T(agent_is_otherwise_found_through_the_status),
+                                       T(token_for_a_former_node_is_refused),
                                        cmocka_unit_test(stack_gateways_end)};
 
     t_require_program("curl");

@@ -74,7 +74,7 @@ static bool becomes(struct dc_gw_resolver *l, bool ready, const char *why)
     return false;
 }
 
-static void test_silent(void **state)
+static void resolver_is_not_ready_before_dns_answers(void **state)
 {
     static const struct dc_opt_list names = {.item = {"agents.example:9443"}, .n = 1};
     struct dc_gw_resolver *l;
@@ -91,7 +91,7 @@ static void test_silent(void **state)
 }
 
 /* Pods may have what no agent has; and it ends while a lookup goes on. */
-static void test_nobody(void **state)
+static void resolver_handles_missing_agents_and_stops_during_a_lookup(void **state)
 {
     static const struct dc_opt_list names = {.item = {"agents.example:9443"}, .n = 1};
     struct dc_err err = {0};
@@ -119,7 +119,7 @@ static void test_nobody(void **state)
     let_answer(EAI_AGAIN);
 }
 
-static void test_hosts(void **state)
+static void agent_addresses_give_the_host_to_resolve(void **state)
 {
     static const struct {
         const char *below, *name, *host; /* NULL: refused */
@@ -148,9 +148,9 @@ static void test_hosts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_hosts),
-        cmocka_unit_test(test_silent),
-        cmocka_unit_test(test_nobody),
+        cmocka_unit_test(agent_addresses_give_the_host_to_resolve),
+        cmocka_unit_test(resolver_is_not_ready_before_dns_answers),
+        cmocka_unit_test(resolver_handles_missing_agents_and_stops_during_a_lookup),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -60,7 +60,7 @@ static void only_own_members_may_differ_in_a_shared_download(void **state)
 }
 
 /* A row that stands twice would hide a missing one from the compiler's count. */
-static void rows_follow_the_struct(void **state)
+static void field_table_follows_the_struct_order(void **state)
 {
     (void)state;
     for (const struct dc_spec_field *f = dc_fill_fields; f[1].size > 0; f++)
@@ -89,7 +89,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_but_handles_survive_packing),
         cmocka_unit_test(only_own_members_may_differ_in_a_shared_download),
-        cmocka_unit_test(rows_follow_the_struct),
+        cmocka_unit_test(field_table_follows_the_struct_order),
         cmocka_unit_test(a_copy_outlives_its_original),
     };
 

@@ -29,7 +29,7 @@ static struct sockaddr_storage address(const char *text)
     return at;
 }
 
-static void denied_unless_allowed(void **state)
+static void allow_rules_override_deny_rules(void **state)
 {
     static const struct {
         const char *allow[3], *deny[4], *at, *rule; /* rule NULL: let through */
@@ -158,7 +158,7 @@ static void bad_entries_are_named(void **state)
     dc_addresses_free(a);
 }
 
-static void lists_compare(void **state)
+static void address_lists_are_compared_by_content(void **state)
 {
     struct dc_addresses *a = NULL, *b = NULL, *c = NULL;
     struct dc_err err = {0};
@@ -183,10 +183,10 @@ static void lists_compare(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(denied_unless_allowed),
+        cmocka_unit_test(allow_rules_override_deny_rules),
         cmocka_unit_test(other_families_are_refused),
         cmocka_unit_test(bad_entries_are_named),
-        cmocka_unit_test(lists_compare),
+        cmocka_unit_test(address_lists_are_compared_by_content),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

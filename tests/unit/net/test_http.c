@@ -114,7 +114,7 @@ static void fetch_wait(struct fetch *f)
     assert_true(f->done);
 }
 
-static void gets_a_body(void **state)
+static void body_arrives_in_every_framing(void **state)
 {
     static const struct t_reply script[] = {{.body = "hello", .len = 5},
                                             {.body = "hello", .len = 5, .chunked = true},
@@ -144,7 +144,7 @@ static void gets_a_body(void **state)
     t_server_stop(s);
 }
 
-static void sends_what_it_is_told(void **state)
+static void request_is_sent_as_specified(void **state)
 {
     static const struct t_reply script[] = {{.body = "", .len = 0}};
     struct t_server *s = t_server_start(script, 1);
@@ -195,7 +195,7 @@ static void refuses_split_headers_and_bad_urls(void **state)
     fetch_close(&f);
 }
 
-static void a_redirect_home_keeps_secrets(void **state)
+static void same_origin_redirect_keeps_credentials(void **state)
 {
     static const struct t_reply script[] = {
         {.status = 302, .headers = "Location: /next\r\n", .body = "moved", .len = 5},
@@ -220,7 +220,7 @@ static void a_redirect_home_keeps_secrets(void **state)
 }
 
 /* From server a to server b and back to a: what was given for a is seen by neither any more. */
-static void secrets_never_leave_home(void **state)
+static void credentials_never_reach_another_origin(void **state)
 {
     char to_b[128], to_a[128];
     struct t_reply script_a[] = {{.status = 307, .headers = to_b}, {.body = "end", .len = 3}};
@@ -349,7 +349,7 @@ static void failures_have_kinds_and_texts(void **state)
     fetch_close(&f);
 }
 
-static void stalls_and_timeouts(void **state)
+static void stall_and_total_timeouts_end_the_request(void **state)
 {
     static const struct t_reply script[] = {
         {.body = "abcd", .len = 4, .stall = true, .stall_after = 2}};
@@ -503,7 +503,7 @@ static void a_full_receiver_is_no_stall(void **state)
     t_server_stop(s);
 }
 
-static void the_receiver_may_stop(void **state)
+static void receiver_can_stop_the_request(void **state)
 {
     static const struct t_reply script[] = {{.body = "abcd", .len = 4}};
     struct t_server *s = t_server_start(script, 1);
@@ -577,20 +577,20 @@ static void a_long_redirect_is_followed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(gets_a_body),
-        cmocka_unit_test(sends_what_it_is_told),
+        cmocka_unit_test(body_arrives_in_every_framing),
+        cmocka_unit_test(request_is_sent_as_specified),
         cmocka_unit_test(refuses_split_headers_and_bad_urls),
-        cmocka_unit_test(a_redirect_home_keeps_secrets),
-        cmocka_unit_test(secrets_never_leave_home),
+        cmocka_unit_test(same_origin_redirect_keeps_credentials),
+        cmocka_unit_test(credentials_never_reach_another_origin),
         cmocka_unit_test(a_redirect_with_a_long_body_is_left),
         cmocka_unit_test(redirects_are_bounded_and_optional),
         cmocka_unit_test(failures_have_kinds_and_texts),
-        cmocka_unit_test(stalls_and_timeouts),
+        cmocka_unit_test(stall_and_total_timeouts_end_the_request),
         cmocka_unit_test(headers_that_trickle_are_a_stall),
         cmocka_unit_test(a_pause_after_the_last_byte_leaves_the_loop_idle),
         cmocka_unit_test(a_receiver_that_stays_full_stops_the_server),
         cmocka_unit_test(a_full_receiver_is_no_stall),
-        cmocka_unit_test(the_receiver_may_stop),
+        cmocka_unit_test(receiver_can_stop_the_request),
         cmocka_unit_test(callbacks_may_cancel_and_free),
         cmocka_unit_test(a_long_redirect_is_followed),
     };

@@ -12,7 +12,7 @@
 #include "net/http.h"
 #include "net/http_internal.h"
 
-static void certificates(void **state)
+static void certificate_errors_get_specific_advice(void **state)
 {
     /* The words of curl 7.88 with OpenSSL 3. */
     static const struct {
@@ -42,7 +42,7 @@ static void certificates(void **state)
 }
 
 /* A name that nobody knows will not be known in ten seconds; a server that is down may be up. */
-static void what_lasts(void **state)
+static void unknown_host_is_persistent_but_a_refused_connection_is_not(void **state)
 {
     struct dc_err unknown = {0}, down = {0};
 
@@ -56,8 +56,9 @@ static void what_lasts(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(certificates),
-                                       cmocka_unit_test(what_lasts)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(certificate_errors_get_specific_advice),
+        cmocka_unit_test(unknown_host_is_persistent_but_a_refused_connection_is_not)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

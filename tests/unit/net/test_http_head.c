@@ -21,7 +21,7 @@ static void feed(struct http_head *h, const char *text)
     }
 }
 
-static void reads_fields(void **state)
+static void header_fields_are_parsed(void **state)
 {
     struct http_head h = {0};
 
@@ -51,7 +51,7 @@ static void reads_fields(void **state)
     http_head_done(&h);
 }
 
-static void bad_values_are_no_values(void **state)
+static void invalid_header_values_are_ignored(void **state)
 {
     struct http_head h = {0};
     char line[6000] = "ETag: ", where[HTTP_LOCATION_MAX + 100] = "Location: ";
@@ -73,7 +73,7 @@ static void bad_values_are_no_values(void **state)
     assert_false(h.complete);
 }
 
-static void encodings_are_told(void **state)
+static void content_encoding_is_reported(void **state)
 {
     struct http_head h = {0};
 
@@ -89,7 +89,7 @@ static void encodings_are_told(void **state)
 }
 
 /* A Last-Modified stands for one version once nobody can make another in its second. */
-static void dates_settle(void **state)
+static void last_modified_is_strong_only_when_old_enough(void **state)
 {
     static const struct {
         const char *lines;
@@ -124,7 +124,7 @@ static void dates_settle(void **state)
     }
 }
 
-static void content_range(void **state)
+static void content_range_is_parsed_or_refused(void **state)
 {
     static const struct {
         const char *value;
@@ -166,7 +166,7 @@ static void content_range(void **state)
 }
 
 /* The total of a 416 is told, but it is no part. */
-static void no_such_byte(void **state)
+static void status_416_gives_a_total_but_no_range(void **state)
 {
     struct http_head h = {0};
 
@@ -192,9 +192,12 @@ static void status_203_is_200(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(reads_fields),       cmocka_unit_test(bad_values_are_no_values),
-        cmocka_unit_test(encodings_are_told), cmocka_unit_test(dates_settle),
-        cmocka_unit_test(content_range),      cmocka_unit_test(no_such_byte),
+        cmocka_unit_test(header_fields_are_parsed),
+        cmocka_unit_test(invalid_header_values_are_ignored),
+        cmocka_unit_test(content_encoding_is_reported),
+        cmocka_unit_test(last_modified_is_strong_only_when_old_enough),
+        cmocka_unit_test(content_range_is_parsed_or_refused),
+        cmocka_unit_test(status_416_gives_a_total_but_no_range),
         cmocka_unit_test(status_203_is_200),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

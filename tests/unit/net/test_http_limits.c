@@ -105,7 +105,7 @@ static const char *named(struct t_server *s, const char *host, char url[128])
     return url;
 }
 
-static void refused_addresses(void **state)
+static void denied_addresses_are_refused(void **state)
 {
     static const struct {
         const char *host, *allow, *deny, *says; /* says NULL: served */
@@ -149,7 +149,7 @@ static void refused_addresses(void **state)
 }
 
 /* Each hop is looked at, also one that a server chose. */
-static void redirects_are_held_against_it(void **state)
+static void redirects_are_checked_against_the_address_policy(void **state)
 {
     static const struct t_reply second[] = {{.body = "secret", .len = 6}};
     struct t_server *b = t_server_start(second, 1);
@@ -244,7 +244,7 @@ static void rules_hold_through_proxies(void **state)
 }
 
 /* A hop that a server chose goes through the proxy as well, or not at all. */
-static void redirects_through_a_proxy(void **state)
+static void redirects_also_go_through_the_proxy(void **state)
 {
     static const struct t_reply replies[] = {
         {.status = 302, .headers = "Location: http://127.0.0.9:1/secret\r\n"},
@@ -270,7 +270,7 @@ static void redirects_through_a_proxy(void **state)
 }
 
 /* What goes wrong with the proxy is said of the proxy, and never with its password. */
-static void a_proxy_fails(void **state)
+static void proxy_errors_name_the_proxy_but_not_its_password(void **state)
 {
     static const struct {
         const char *url;
@@ -323,7 +323,7 @@ static bool all_begun(const struct fetch f[3])
 }
 
 /* Three at once get the limit together, and each its share; waiting is no stall. */
-static void the_limit_is_shared(void **state)
+static void concurrent_requests_share_the_rate_limit(void **state)
 {
     static char big[400000];
     static const struct t_reply reply = {.body = big, .len = sizeof big};
@@ -436,10 +436,14 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, client_open, client_close)
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(refused_addresses), TEST(redirects_are_held_against_it),
-        TEST(lists_do_not_change),           cmocka_unit_test(rules_hold_through_proxies),
-        TEST(redirects_through_a_proxy),     cmocka_unit_test(a_proxy_fails),
-        TEST(the_limit_is_shared),           TEST(a_held_request_can_be_cancelled),
+        cmocka_unit_test(denied_addresses_are_refused),
+        TEST(redirects_are_checked_against_the_address_policy),
+        TEST(lists_do_not_change),
+        cmocka_unit_test(rules_hold_through_proxies),
+        TEST(redirects_also_go_through_the_proxy),
+        cmocka_unit_test(proxy_errors_name_the_proxy_but_not_its_password),
+        TEST(concurrent_requests_share_the_rate_limit),
+        TEST(a_held_request_can_be_cancelled),
         TEST(an_upload_follows_the_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

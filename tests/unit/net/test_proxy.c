@@ -35,7 +35,7 @@ static const char *found(const struct dc_proxies *p, const char *text, struct dc
     return proxy ? proxy->url : "";
 }
 
-static void by_scheme(void **state)
+static void proxy_is_chosen_by_scheme(void **state)
 {
     static const struct {
         const char *name, *value, *http, *https; /* "": none */
@@ -104,7 +104,7 @@ static void users_stay_out_of_the_text(void **state)
     }
 }
 
-static void exceptions(void **state)
+static void no_proxy_exempts_matching_hosts(void **state)
 {
     static const struct {
         const char *except, *url;
@@ -153,10 +153,10 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup(f, clear)
     const struct CMUnitTest tests[] = {
-        TEST(by_scheme),
+        TEST(proxy_is_chosen_by_scheme),
         TEST(not_of_a_cgi_client),
         TEST(users_stay_out_of_the_text),
-        TEST(exceptions),
+        TEST(no_proxy_exempts_matching_hosts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,7 +11,7 @@
 #include "base/time/clock.h"
 #include "net/http_internal.h"
 
-static void no_limit(void **state)
+static void zero_limit_never_waits(void **state)
 {
     struct dc_rate r;
 
@@ -24,7 +24,7 @@ static void no_limit(void **state)
 }
 
 /* Whatever the size of the pieces, and late timers: the limit is kept and is used. */
-static void keeps_the_rate(void **state)
+static void rate_is_reached_but_not_exceeded(void **state)
 {
     static const struct {
         uint64_t per_s, piece, late_ns;
@@ -79,7 +79,7 @@ static void silence_is_not_saved_up(void **state)
     assert_int_equal(dc_rate_wait_ns(&r, hour - 5), DC_NS_PER_S + 1000); /* no way back */
 }
 
-static void extremes(void **state)
+static void extreme_values_do_not_overflow(void **state)
 {
     struct dc_rate r;
 
@@ -98,10 +98,10 @@ static void extremes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_limit),
-        cmocka_unit_test(keeps_the_rate),
+        cmocka_unit_test(zero_limit_never_waits),
+        cmocka_unit_test(rate_is_reached_but_not_exceeded),
         cmocka_unit_test(silence_is_not_saved_up),
-        cmocka_unit_test(extremes),
+        cmocka_unit_test(extreme_values_do_not_overflow),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

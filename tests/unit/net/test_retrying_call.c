@@ -72,7 +72,7 @@ static struct result run_call(const struct t_reply *script, size_t n,
     return r;
 }
 
-static void tries_are_bounded(void **state)
+static void number_of_retries_is_limited(void **state)
 {
     static const struct {
         struct t_reply reply;
@@ -183,7 +183,7 @@ static void a_long_location_is_complete(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(tries_are_bounded),
+        cmocka_unit_test(number_of_retries_is_limited),
         cmocka_unit_test(retry_after_is_obeyed),
         cmocka_unit_test(a_range_resumes_and_each_byte_comes_once),
         cmocka_unit_test(a_failure_of_the_taker_is_not_tried_again),

@@ -13,7 +13,7 @@
 
 #define S3 "X-Amz-Date=20231114T221220Z&X-Amz-Expires=60&X-Amz-Signature=a"
 
-static void signatures_are_recognized(void **state)
+static void url_signatures_and_expiry_are_recognised(void **state)
 {
     static const struct {
         const char *url, *rest;
@@ -56,7 +56,7 @@ static void signatures_are_recognized(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(signatures_are_recognized),
+        cmocka_unit_test(url_signatures_and_expiry_are_recognised),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

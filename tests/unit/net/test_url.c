@@ -12,7 +12,7 @@
 #include "base/num.h"
 #include "net/url.h"
 
-static void takes_user_out(void **state)
+static void credentials_are_removed_from_the_url(void **state)
 {
     struct dc_url u = {0};
     struct dc_err err = {0};
@@ -48,7 +48,7 @@ static void refuses_what_is_no_web_address(void **state)
 }
 
 /* As people paste them, and as servers redirect. */
-static void pasted(void **state)
+static void pasted_urls_are_cleaned_up(void **state)
 {
     static const char *const rows[][2] = {
         {" http://a/x ", "http://a/x"},
@@ -80,7 +80,7 @@ static void pasted(void **state)
     assert_null(dc_url_unescape("/a%00b"));
 }
 
-static void follows(void **state)
+static void redirect_location_is_resolved_against_the_base(void **state)
 {
     static const struct {
         const char *base, *location, *want;
@@ -126,10 +126,10 @@ static void refuses_other_schemes_on_the_way(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(takes_user_out),
+        cmocka_unit_test(credentials_are_removed_from_the_url),
         cmocka_unit_test(refuses_what_is_no_web_address),
-        cmocka_unit_test(pasted),
-        cmocka_unit_test(follows),
+        cmocka_unit_test(pasted_urls_are_cleaned_up),
+        cmocka_unit_test(redirect_location_is_resolved_against_the_base),
         cmocka_unit_test(refuses_other_schemes_on_the_way),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -39,7 +39,7 @@ static void *ring(void *arg)
     return NULL;
 }
 
-static void rings_wake_the_loop(void **state)
+static void signal_from_another_thread_wakes_the_loop(void **state)
 {
     struct dc_loop *loop = NULL;
     struct ears e = {0};
@@ -75,7 +75,7 @@ static void rings_wake_the_loop(void **state)
     dc_loop_free(loop);
 }
 
-static void without_a_loop(void **state)
+static void wakeup_works_without_a_loop(void **state)
 {
     struct ears e = {0};
     struct dc_err err = {0};
@@ -89,8 +89,8 @@ static void without_a_loop(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rings_wake_the_loop),
-        cmocka_unit_test(without_a_loop),
+        cmocka_unit_test(signal_from_another_thread_wakes_the_loop),
+        cmocka_unit_test(wakeup_works_without_a_loop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

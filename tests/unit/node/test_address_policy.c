@@ -38,7 +38,7 @@ static bool allowed(const struct dc_source_spec *spec, const char *address)
     return ok;
 }
 
-static void by_default(void **state)
+static void local_and_metadata_addresses_are_denied_by_default(void **state)
 {
     static const char *const refused[] = {"127.0.0.1",
                                           "127.9.9.9",
@@ -75,7 +75,7 @@ static void by_default(void **state)
 }
 
 /* All that a name may lead to: as it is, and in the clothes of IPv6. */
-static void own_interfaces(void **state)
+static void addresses_of_own_interfaces_are_denied(void **state)
 {
     struct dc_source_spec spec = {0};
     char text[INET6_ADDRSTRLEN], mapped[INET6_ADDRSTRLEN + 8];
@@ -123,7 +123,7 @@ static bool enter_network(void)
     return ok;
 }
 
-static void node_of_a_pod(void **state)
+static void address_of_the_pods_node_is_denied(void **state)
 {
     static const char *const node[] = {"198.51.100.7", NULL}, *const own[] = {"192.0.2.2",
                                                                               NULL};
@@ -159,7 +159,7 @@ static void node_of_a_pod(void **state)
     dc_address_policy_done(&p);
 }
 
-static void as_asked(void **state)
+static void configured_lists_extend_the_default(void **state)
 {
     static const char *const allow[] = {"127.0.0.0/8", "10.1.2.3", NULL};
     static const char *const deny[] = {"10.0.0.0/8", NULL};
@@ -179,7 +179,7 @@ static void as_asked(void **state)
     dc_address_policy_done(&p);
 }
 
-static void wrong_lists(void **state)
+static void invalid_lists_are_refused(void **state)
 {
     static const char *const wrong[] = {"10.0.0.0/33", NULL};
     const char *many[DC_ADDRESSES_MAX + 1];
@@ -206,9 +206,12 @@ static void wrong_lists(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(by_default),    cmocka_unit_test(own_interfaces),
-        cmocka_unit_test(as_asked),      cmocka_unit_test(wrong_lists),
-        cmocka_unit_test(node_of_a_pod), /* the last: it does not come back */
+        cmocka_unit_test(local_and_metadata_addresses_are_denied_by_default),
+        cmocka_unit_test(addresses_of_own_interfaces_are_denied),
+        cmocka_unit_test(configured_lists_extend_the_default),
+        cmocka_unit_test(invalid_lists_are_refused),
+        cmocka_unit_test(
+            address_of_the_pods_node_is_denied), /* the last: it does not come back */
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

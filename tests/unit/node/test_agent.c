@@ -39,7 +39,7 @@ static struct t_server *serve(struct t_reply *reply)
     return t_server_start(reply, 1);
 }
 
-static void filesystem(void **state)
+static void filesystem_volume_is_populated(void **state)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -79,7 +79,7 @@ static void filesystem(void **state)
     t_server_stop(web);
 }
 
-static void block(void **state)
+static void block_volume_is_populated(void **state)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -103,7 +103,7 @@ static void block(void **state)
 }
 
 /* The claim is deleted: its fill ends, its volume is free, quickly, in whatever it was. */
-static void cancelled(void **state)
+static void cancelled_fill_frees_its_volume_quickly(void **state)
 {
     struct t_reply reply = {.stall = true, .stall_after = 1 << 20};
     struct t_server *web = serve(&reply);
@@ -139,7 +139,7 @@ static void cancelled(void **state)
 }
 
 /* A second fill of the volume is refused; a newer generation of the first takes its place. */
-static void takeover(void **state)
+static void newer_generation_takes_over_but_another_fill_is_refused(void **state)
 {
     struct t_reply stuck = {.stall = true, .stall_after = 1 << 20}, good = {0};
     struct t_server *slow = serve(&stuck), *web = serve(&good);
@@ -170,7 +170,7 @@ static void takeover(void **state)
 }
 
 /* A volume that cannot be taken down keeps its fill from ending. */
-static void stubborn_unstage(void **state)
+static void fill_ends_only_after_unstaging_succeeds(void **state)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -199,7 +199,7 @@ static void stubborn_unstage(void **state)
     t_server_stop(web);
 }
 
-static void attach_fails(void **state)
+static void failed_attach_fails_the_fill(void **state)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -221,7 +221,7 @@ static void attach_fails(void **state)
     t_server_stop(web);
 }
 
-static void too_large(void **state)
+static void oversized_image_fails_permanently(void **state)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -249,7 +249,7 @@ static void too_large(void **state)
 }
 
 /* What a driver refuses is tried again, as kubelet does, also after a restart of the agent. */
-static void refused_by_the_driver(void **state)
+static void refusal_by_the_driver_is_retryable_across_restarts(void **state)
 {
     struct agent_fixture f;
     struct fill_request r;
@@ -303,7 +303,7 @@ static void too_large_for_a_file(void **state)
     t_server_stop(web);
 }
 
-static void stopped_in_the_middle(void **state)
+static void agent_stops_promptly_during_a_fill(void **state)
 {
     struct t_reply reply = {.stall = true, .stall_after = 1 << 20};
     struct t_server *web = serve(&reply);
@@ -329,7 +329,7 @@ static void stopped_in_the_middle(void **state)
 }
 
 /* What an agent that was killed has left is taken down, and the fill can begin again. */
-static void after_a_crash(void **state)
+static void volume_left_by_a_crash_is_detached_before_the_next_fill(void **state)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -367,7 +367,7 @@ static void after_a_crash(void **state)
     t_server_stop(web);
 }
 
-static void looks_at_sources(void **state)
+static void probe_describes_or_refuses_a_source(void **state)
 {
     static const char qed[] = "QED";
     struct t_reply raw = {0}, other = {.body = qed, .len = sizeof qed};
@@ -427,7 +427,7 @@ static void looks_at_sources(void **state)
     t_server_stop(gone);
 }
 
-static void wrong_requests(void **state)
+static void invalid_requests_are_refused(void **state)
 {
     struct agent_fixture f;
     struct fill_request r;
@@ -476,19 +476,19 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(filesystem),
-        cmocka_unit_test(block),
-        cmocka_unit_test(cancelled),
-        cmocka_unit_test(takeover),
-        cmocka_unit_test(stubborn_unstage),
-        cmocka_unit_test(attach_fails),
-        cmocka_unit_test(too_large),
+        cmocka_unit_test(filesystem_volume_is_populated),
+        cmocka_unit_test(block_volume_is_populated),
+        cmocka_unit_test(cancelled_fill_frees_its_volume_quickly),
+        cmocka_unit_test(newer_generation_takes_over_but_another_fill_is_refused),
+        cmocka_unit_test(fill_ends_only_after_unstaging_succeeds),
+        cmocka_unit_test(failed_attach_fails_the_fill),
+        cmocka_unit_test(oversized_image_fails_permanently),
         cmocka_unit_test(too_large_for_a_file),
-        cmocka_unit_test(refused_by_the_driver),
-        cmocka_unit_test(stopped_in_the_middle),
-        cmocka_unit_test(after_a_crash),
-        cmocka_unit_test(looks_at_sources),
-        cmocka_unit_test(wrong_requests),
+        cmocka_unit_test(refusal_by_the_driver_is_retryable_across_restarts),
+        cmocka_unit_test(agent_stops_promptly_during_a_fill),
+        cmocka_unit_test(volume_left_by_a_crash_is_detached_before_the_next_fill),
+        cmocka_unit_test(probe_describes_or_refuses_a_source),
+        cmocka_unit_test(invalid_requests_are_refused),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

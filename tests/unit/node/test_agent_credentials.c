@@ -96,13 +96,13 @@ static void renew(const char *scheme, enum dc_sandboxing mode)
     resume_teardown(&l.w);
 }
 
-static void renews_keys(void **state)
+static void s3_keys_are_renewed(void **state)
 {
     (void)state;
     renew("s3", DC_SANDBOXING_OFF);
 }
 
-static void renews_a_bearer_token(void **state)
+static void bearer_token_is_renewed(void **state)
 {
     (void)state;
     renew("gs", DC_SANDBOXING_OFF);
@@ -121,7 +121,7 @@ static enum dc_sandboxing find_strictest_mode(void)
                : DC_SANDBOXING_AUTO;
 }
 
-static void renews_in_a_child(void **state)
+static void credentials_are_renewed_in_a_sandbox(void **state)
 {
     (void)state;
     renew("s3", find_strictest_mode());
@@ -142,7 +142,7 @@ static void expect_refusal(int64_t seconds, const char *reason, bool retryable)
     resume_teardown(&l.w);
 }
 
-static void only_an_ended_login_is_tried_again(void **state)
+static void only_expired_credentials_are_retried(void **state)
 {
     (void)state;
     expect_refusal(-1, dc_err_reason(DC_UNAVAILABLE), true);
@@ -252,7 +252,7 @@ static void renew_folders(enum dc_sandboxing mode)
     resume_teardown(&l.w);
 }
 
-static void renews_each_folder(void **state)
+static void credentials_of_each_directory_are_renewed(void **state)
 {
     (void)state;
     renew_folders(DC_SANDBOXING_OFF);
@@ -274,7 +274,7 @@ static void expect_folder_refusal(size_t answers, int64_t seconds, enum dc_err_k
     resume_teardown(&l.w);
 }
 
-static void only_a_folder_with_an_ended_login_is_tried_again(void **state)
+static void only_a_directory_with_expired_credentials_is_retried(void **state)
 {
     enum { OWN_LISTING = 1, PUBLIC_FILE = 4, OWN_FILE = 7 };
 
@@ -288,12 +288,12 @@ static void only_a_folder_with_an_ended_login_is_tried_again(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(renews_keys),
-        cmocka_unit_test(renews_a_bearer_token),
-        cmocka_unit_test(renews_in_a_child),
-        cmocka_unit_test(only_an_ended_login_is_tried_again),
-        cmocka_unit_test(renews_each_folder),
-        cmocka_unit_test(only_a_folder_with_an_ended_login_is_tried_again),
+        cmocka_unit_test(s3_keys_are_renewed),
+        cmocka_unit_test(bearer_token_is_renewed),
+        cmocka_unit_test(credentials_are_renewed_in_a_sandbox),
+        cmocka_unit_test(only_expired_credentials_are_retried),
+        cmocka_unit_test(credentials_of_each_directory_are_renewed),
+        cmocka_unit_test(only_a_directory_with_expired_credentials_is_retried),
     };
 
     dc_sandboxed_main(argc, argv, dc_agent_tasks);

@@ -170,7 +170,7 @@ static void copy_tree(const struct copy_case *c, bool is_remote)
     down(&from);
 }
 
-static void copies_are_checked(void **state)
+static void exact_copy_checks_space_and_links(void **state)
 {
     static const struct copy_case cases[] = {
         {.capacity = 400000, .shrinks = true},
@@ -206,7 +206,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(summary_notices_each_change),
                                        cmocka_unit_test(content_checksum_is_stable),
-                                       cmocka_unit_test(copies_are_checked)};
+                                       cmocka_unit_test(exact_copy_checks_space_and_links)};
 
     return cmocka_run_group_tests(tests, group_setup, group_teardown);
 }

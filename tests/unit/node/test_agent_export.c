@@ -202,7 +202,7 @@ static enum dc_err_kind read_at(struct agent_fixture *f, const char *token, cons
 
 /* --- Tests --- */
 
-static void serves(void **state)
+static void export_is_served_only_with_its_token(void **state)
 {
     Decant__V1alpha1__ReadExportResponse *got;
     struct agent_fixture f;
@@ -234,7 +234,7 @@ static void serves(void **state)
 }
 
 /* An empty token would open it to everybody who sends none. */
-static void empty_token(void **state)
+static void export_without_a_token_is_not_public(void **state)
 {
     struct agent_fixture f;
     struct dc_err err = {0};
@@ -274,7 +274,7 @@ static enum dc_err_kind read_at_end(struct agent_fixture *f)
 }
 
 /* What somebody has written is not served as what it was. */
-static void written(void **state)
+static void modified_disk_ends_the_export(void **state)
 {
     struct agent_fixture f;
     struct export x;
@@ -300,7 +300,7 @@ static void written(void **state)
 }
 
 /* The agent ends with its exports, and leaves nothing attached. */
-static void stopped(void **state)
+static void stopping_the_agent_detaches_its_exports(void **state)
 {
     struct agent_fixture f;
     struct export x;
@@ -362,7 +362,7 @@ static void both_calls_mean_one_export(void **state)
     }
 }
 
-static void a_worker_serves(void **state)
+static void worker_serves_an_export_of_its_volume(void **state)
 {
     struct agent_fixture f;
     struct request r;
@@ -567,7 +567,7 @@ static void the_released_log_is_read(void **state)
     t_server_stop(store);
 }
 
-static void wrong_requests(void **state)
+static void invalid_requests_are_refused(void **state)
 {
     Decant__V1alpha1__RegistrySource image = DECANT__V1ALPHA1__REGISTRY_SOURCE__INIT;
     Decant__V1alpha1__ChainExport chain = DECANT__V1ALPHA1__CHAIN_EXPORT__INIT;
@@ -606,18 +606,18 @@ static void wrong_requests(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(serves),
-        cmocka_unit_test(empty_token),
-        cmocka_unit_test(written),
-        cmocka_unit_test(stopped),
+        cmocka_unit_test(export_is_served_only_with_its_token),
+        cmocka_unit_test(export_without_a_token_is_not_public),
+        cmocka_unit_test(modified_disk_ends_the_export),
+        cmocka_unit_test(stopping_the_agent_detaches_its_exports),
         cmocka_unit_test(both_calls_mean_one_export),
-        cmocka_unit_test(a_worker_serves),
+        cmocka_unit_test(worker_serves_an_export_of_its_volume),
         cmocka_unit_test(a_push_reports_its_result),
         cmocka_unit_test(a_push_has_a_share_of_the_bandwidth),
         cmocka_unit_test(a_queued_push_says_so_and_attaches_nothing),
         cmocka_unit_test(a_refused_push_has_the_fields_of_its_error),
         cmocka_unit_test(the_released_log_is_read),
-        cmocka_unit_test(wrong_requests),
+        cmocka_unit_test(invalid_requests_are_refused),
     };
 
     dc_rpc_init();

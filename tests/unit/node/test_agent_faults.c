@@ -170,7 +170,7 @@ static void stopped_beside_a_hanging_driver(void **state)
 }
 
 /* Who asked about a source that hangs has gone, or the agent stops: the look ends. */
-static void looks_are_given_up(void **state)
+static void probes_are_given_up(void **state)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     struct t_reply reply = {.stall = true};
@@ -288,7 +288,7 @@ static void log_back(int old)
 }
 
 /* The journal, the log at its most talkative and what the controller is told. */
-static void secrets_are_kept(void **state)
+static void secrets_appear_in_no_journal_log_or_status(void **state)
 {
     Decant__V1alpha1__Volume__StageSecretsEntry entry, *entries = &entry;
     struct t_reply good = {0}, gone = {.status = 404};
@@ -351,9 +351,9 @@ int main(void)
         cmocka_unit_test(restarted_before_its_driver),
         cmocka_unit_test(stopped_before_its_driver),
         cmocka_unit_test(stopped_beside_a_hanging_driver),
-        cmocka_unit_test(looks_are_given_up),
+        cmocka_unit_test(probes_are_given_up),
         cmocka_unit_test(not_what_was_asked_for),
-        cmocka_unit_test(secrets_are_kept),
+        cmocka_unit_test(secrets_appear_in_no_journal_log_or_status),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -25,7 +25,7 @@
     "\"path\":\"" name "\"}"
 
 /* The version that was probed is taken, and a try replaces what an earlier one has moved to its place. */
-static void files_of_a_hub(void **state)
+static void hub_files_are_fetched_at_the_probed_version(void **state)
 {
     static const char tree[] = "[" HUB_FILE("d/a") "," HUB_FILE("b.bin") "]";
     static char url[] = "hf://o/n", token[] = "hf_x", commit[] = COMMIT, pattern[] = "*.bin",
@@ -197,7 +197,7 @@ static void top_directory_of_another_user(void **state)
 }
 
 /* Trying again helps only where the file system has another size than the claim, and so is shared with others. */
-static void volume_runs_full(void **state)
+static void full_volume_is_retried_only_on_shared_storage(void **state)
 {
     static const struct {
         const char *options;
@@ -354,7 +354,7 @@ static void folders_of_two_sources(void **state)
 }
 
 /* A hub lists a gated model for everybody. A version is for those who can read it, also in a folder. */
-static void a_version_needs_access(void **state)
+static void gated_model_has_a_version_only_with_access(void **state)
 {
     static const char tree[] =
         "[" HUB_FILE("README") ",{\"type\":\"file\",\"size\":4,\"oid\":\"" COMMIT
@@ -420,11 +420,11 @@ static void a_version_needs_access(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(files_of_a_hub),
-        cmocka_unit_test(a_version_needs_access),
+        cmocka_unit_test(hub_files_are_fetched_at_the_probed_version),
+        cmocka_unit_test(gated_model_has_a_version_only_with_access),
         cmocka_unit_test(filled_files_outlast_the_agent),
         cmocka_unit_test(top_directory_of_another_user),
-        cmocka_unit_test(volume_runs_full),
+        cmocka_unit_test(full_volume_is_retried_only_on_shared_storage),
         cmocka_unit_test(folders_of_two_sources),
         cmocka_unit_test(a_folder_may_be_a_repository_of_a_cache),
     };

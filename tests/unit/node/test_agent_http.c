@@ -95,7 +95,7 @@ static struct t_server *serve(struct t_reply *reply)
     return t_server_start(reply, 1);
 }
 
-static void a_fill_and_its_end(void **state)
+static void metrics_count_a_completed_fill(void **state)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -135,7 +135,7 @@ static void a_fill_and_its_end(void **state)
     t_server_stop(web);
 }
 
-static void scraped_on_the_way(void **state)
+static void metrics_show_running_and_waiting_fills(void **state)
 {
     struct t_reply reply = {.stall = true, .stall_after = 1 << 20};
     struct t_server *web = serve(&reply);
@@ -168,7 +168,7 @@ static void scraped_on_the_way(void **state)
     t_server_stop(web);
 }
 
-static void failures(void **state)
+static void metrics_count_failures(void **state)
 {
     struct t_reply reply = {.status = 404};
     struct t_server *web = t_server_start(&reply, 1);
@@ -196,7 +196,7 @@ static void failures(void **state)
 }
 
 /* Not ready from the moment of the stop, but well, and it answers until the end. */
-static void stopping(void **state)
+static void stopping_agent_is_healthy_but_not_ready(void **state)
 {
     struct agent_fixture f;
     struct fill_request r;
@@ -253,7 +253,7 @@ static int get_until(struct agent_fixture *f, const char *path, int status)
     return page.status;
 }
 
-static void a_writer_hangs(void **state)
+static void hanging_writer_thread_fails_the_health_check(void **state)
 {
     struct jam jam = {.work.run = jam_run};
     struct agent_fixture f;
@@ -272,7 +272,7 @@ static void a_writer_hangs(void **state)
     agent_teardown(&f);
 }
 
-static void the_table_hangs(void **state)
+static void locked_job_table_fails_the_health_check(void **state)
 {
     struct agent_fixture f;
 
@@ -290,7 +290,7 @@ static void the_table_hangs(void **state)
 }
 
 /* An endpoint that cannot be had ends the start; one that nobody wants is not there. */
-static void endpoints(void **state)
+static void http_endpoint_is_optional_but_must_be_free(void **state)
 {
     struct agent_fixture f;
     struct dc_agent *other = NULL;
@@ -337,10 +337,13 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_fill_and_its_end), cmocka_unit_test(scraped_on_the_way),
-        cmocka_unit_test(failures),           cmocka_unit_test(stopping),
-        cmocka_unit_test(a_writer_hangs),     cmocka_unit_test(the_table_hangs),
-        cmocka_unit_test(endpoints),
+        cmocka_unit_test(metrics_count_a_completed_fill),
+        cmocka_unit_test(metrics_show_running_and_waiting_fills),
+        cmocka_unit_test(metrics_count_failures),
+        cmocka_unit_test(stopping_agent_is_healthy_but_not_ready),
+        cmocka_unit_test(hanging_writer_thread_fails_the_health_check),
+        cmocka_unit_test(locked_job_table_fails_the_health_check),
+        cmocka_unit_test(http_endpoint_is_optional_but_must_be_free),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -151,7 +151,7 @@ static void journals_left_by_others(void **state)
 }
 
 /* Block volumes go by the driver and the handle. A name that is too long to be kept is hashed. */
-static void devices_of_others(void **state)
+static void block_fill_resumes_only_on_the_same_volume(void **state)
 {
     static const struct {
         const char *left_by; /* the handle's last character */
@@ -197,7 +197,7 @@ static void devices_of_others(void **state)
 }
 
 /* What another try cannot go on with is removed; what it can is not. */
-static void after_failures(void **state)
+static void progress_is_kept_only_if_a_retry_can_resume(void **state)
 {
     static const struct {
         int status;
@@ -234,7 +234,7 @@ static void after_failures(void **state)
 }
 
 /* One that runs is not released, and goes on being resumable. */
-static void released_too_early(void **state)
+static void running_fill_cannot_be_released(void **state)
 {
     struct dc_err err = {0};
     struct resume_fixture w;
@@ -274,9 +274,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(journals_left_by_others),
-        cmocka_unit_test(devices_of_others),
-        cmocka_unit_test(after_failures),
-        cmocka_unit_test(released_too_early),
+        cmocka_unit_test(block_fill_resumes_only_on_the_same_volume),
+        cmocka_unit_test(progress_is_kept_only_if_a_retry_can_resume),
+        cmocka_unit_test(running_fill_cannot_be_released),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -117,7 +117,7 @@ static void fill_from(struct agent_fixture *to, struct agent_fixture *from, int6
     expect_end(to, "fill-1", reason);
 }
 
-static void copies(void **state)
+static void volume_is_copied_between_agents(void **state)
 {
     struct agent_fixture from, to;
     struct lending l;
@@ -199,7 +199,7 @@ static void copies_over_slow_link(void **state)
 }
 
 /* A worker lends the one volume that it has, when it was started for that, and fills none. */
-static void worker_lends(void **state)
+static void worker_serves_its_volume_as_a_clone_source(void **state)
 {
     struct agent_fixture from, to;
     char dir[96], disk[112];
@@ -233,7 +233,7 @@ static void worker_lends(void **state)
 }
 
 /* The agent there was restarted and knows nothing: the next try lends anew. */
-static void not_lent(void **state)
+static void unknown_source_is_reported_as_an_agent_restart(void **state)
 {
     struct agent_fixture from, to;
 
@@ -249,7 +249,7 @@ static void not_lent(void **state)
 
 /* --- Who asks for what --- */
 
-static void answers(void **state)
+static void reads_return_data_or_the_reason_for_refusal(void **state)
 {
     struct agent_fixture f;
     struct dc_err err = {0};
@@ -314,7 +314,7 @@ static void *ask_next(void *arg)
 }
 
 /* Calls that overlap get each byte once, and those beyond the end get nothing. */
-static void overlapping_calls(void **state)
+static void overlapping_reads_get_each_byte_once(void **state)
 {
     struct follower all[6];
     struct agent_fixture f;
@@ -352,7 +352,7 @@ static void overlapping_calls(void **state)
 }
 
 /* It is told that it is to ask again while the driver takes its time; and why it will not be. */
-static void attaching(void **state)
+static void reader_waits_while_the_source_is_attached(void **state)
 {
     struct agent_fixture f;
     struct dc_err err = {0};
@@ -377,7 +377,7 @@ static void attaching(void **state)
 }
 
 /* A fill that is no lending is read by nobody; and what is lent is not to be filled. */
-static void wrong_requests(void **state)
+static void invalid_requests_are_refused(void **state)
 {
     struct agent_fixture f;
     struct dc_err err = {0};
@@ -420,7 +420,7 @@ static void certified(struct dc_rpc_client *c, enum dc_err_kind read, enum dc_er
 }
 
 /* A certificate is for one fill and generation, for reading, and for nothing else. */
-static void certificates(void **state)
+static void copy_certificate_permits_only_reading_its_source(void **state)
 {
     static const struct {
         const char *cn;
@@ -486,15 +486,16 @@ static int group_teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(copies),
-                                       cmocka_unit_test(worker_lends),
-                                       cmocka_unit_test(not_lent),
-                                       cmocka_unit_test(answers),
-                                       cmocka_unit_test(attaching),
-                                       cmocka_unit_test(wrong_requests),
-                                       cmocka_unit_test(certificates),
-                                       cmocka_unit_test(overlapping_calls),
-                                       cmocka_unit_test(copies_over_slow_link)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(volume_is_copied_between_agents),
+        cmocka_unit_test(worker_serves_its_volume_as_a_clone_source),
+        cmocka_unit_test(unknown_source_is_reported_as_an_agent_restart),
+        cmocka_unit_test(reads_return_data_or_the_reason_for_refusal),
+        cmocka_unit_test(reader_waits_while_the_source_is_attached),
+        cmocka_unit_test(invalid_requests_are_refused),
+        cmocka_unit_test(copy_certificate_permits_only_reading_its_source),
+        cmocka_unit_test(overlapping_reads_get_each_byte_once),
+        cmocka_unit_test(copies_over_slow_link)};
 
     return cmocka_run_group_tests(tests, group_setup, group_teardown);
 }

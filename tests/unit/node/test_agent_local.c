@@ -32,7 +32,7 @@ static struct fill_request *blank(struct fill_request *r)
 
 /* --- The worker's one fill --- */
 
-static void directory(void **state)
+static void worker_populates_its_directory(void **state)
 {
     struct local l;
 
@@ -57,7 +57,7 @@ static void directory(void **state)
     down(&l);
 }
 
-static void device(void **state)
+static void worker_populates_its_block_device(void **state)
 {
     struct t_device d;
     struct local l;
@@ -77,7 +77,7 @@ static void device(void **state)
     t_device_close(&d);
 }
 
-static void no_volume(void **state)
+static void worker_does_not_start_without_a_volume(void **state)
 {
     static const char *const wrong[] = {"/nowhere", "/dev/null"};
     struct local l;
@@ -101,7 +101,7 @@ static void no_volume(void **state)
 }
 
 /* Whoever else writes the volume, by whatever name: the fill does not begin. */
-static void held_by_another(void **state)
+static void volume_in_use_is_busy(void **state)
 {
     struct dc_err err = {0};
     struct t_device d;
@@ -154,7 +154,7 @@ static struct fill_request *copy(struct fill_request *r, bool block)
 }
 
 /* Both are there already; what one has, and nothing else, is what the other gets. */
-static void copies(void **state)
+static void worker_copies_its_source_volume(void **state)
 {
     char source[96], disk[160];
     struct t_device d;
@@ -279,7 +279,7 @@ static void copies_of_devices_are_compared(void **state)
 }
 
 /* A tree is copied with its holes, which are filled afterwards; not those behind a link. */
-static void copy_is_preallocated(void **state)
+static void preallocation_fills_holes_without_following_links(void **state)
 {
     char source[96], disk[160];
     struct stat st, original;
@@ -376,7 +376,7 @@ static void disk_is_as_open_as_its_volume(void **state)
 
 /* --- Blank --- */
 
-static void blank_disks(void **state)
+static void blank_disk_replaces_earlier_data(void **state)
 {
     static const char nothing[1];
     struct stat st;
@@ -463,7 +463,7 @@ static void blank_is_nothing_else(void **state)
 
 /* --- Archives --- */
 
-static void archives(void **state)
+static void archive_is_unpacked_only_into_an_empty_volume(void **state)
 {
     struct t_tar tar = some_tar();
     struct stat st;
@@ -582,7 +582,7 @@ static void volumes_are_read_back(void **state)
     free(tar.data);
 }
 
-static void no_archive(void **state)
+static void source_that_is_no_archive_leaves_nothing_behind(void **state)
 {
     struct local l;
 
@@ -595,7 +595,7 @@ static void no_archive(void **state)
     down(&l);
 }
 
-static void probed(void **state)
+static void probe_checks_the_source_against_the_content_type(void **state)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     struct t_tar tar = some_tar();
@@ -643,7 +643,7 @@ static void probed(void **state)
 /* --- Addresses --- */
 
 /* By default nothing on the node itself is fetched, nor looked at. */
-static void refused_addresses(void **state)
+static void addresses_of_the_node_are_refused_by_default(void **state)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     ProtobufCMessage *msg = NULL;
@@ -670,7 +670,7 @@ static void refused_addresses(void **state)
 }
 
 /* A proxy may be where no source may, and knows names that the node does not. */
-static void proxied(void **state)
+static void proxy_may_be_at_a_denied_address(void **state)
 {
     struct local l;
 
@@ -706,25 +706,25 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(directory),
-        cmocka_unit_test(device),
-        cmocka_unit_test(no_volume),
-        cmocka_unit_test(held_by_another),
-        cmocka_unit_test(copies),
+        cmocka_unit_test(worker_populates_its_directory),
+        cmocka_unit_test(worker_populates_its_block_device),
+        cmocka_unit_test(worker_does_not_start_without_a_volume),
+        cmocka_unit_test(volume_in_use_is_busy),
+        cmocka_unit_test(worker_copies_its_source_volume),
         cmocka_unit_test(copies_of_files_are_compared),
         cmocka_unit_test(copies_of_devices_are_compared),
         cmocka_unit_test(disk_is_as_open_as_its_volume),
-        cmocka_unit_test(blank_disks),
+        cmocka_unit_test(blank_disk_replaces_earlier_data),
         cmocka_unit_test(disk_has_the_size_that_is_wanted),
-        cmocka_unit_test(copy_is_preallocated),
+        cmocka_unit_test(preallocation_fills_holes_without_following_links),
         cmocka_unit_test(volumes_are_read_back),
         cmocka_unit_test(blank_is_nothing_else),
-        cmocka_unit_test(archives),
+        cmocka_unit_test(archive_is_unpacked_only_into_an_empty_volume),
         cmocka_unit_test(archive_is_counted_against_the_volume),
-        cmocka_unit_test(no_archive),
-        cmocka_unit_test(probed),
-        cmocka_unit_test(refused_addresses),
-        cmocka_unit_test(proxied),
+        cmocka_unit_test(source_that_is_no_archive_leaves_nothing_behind),
+        cmocka_unit_test(probe_checks_the_source_against_the_content_type),
+        cmocka_unit_test(addresses_of_the_node_are_refused_by_default),
+        cmocka_unit_test(proxy_may_be_at_a_denied_address),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -66,7 +66,7 @@ static unsigned check_lines(const char *fill)
     return n;
 }
 
-static void every_line(void **state)
+static void every_log_line_of_a_fill_identifies_it(void **state)
 {
     static const struct {
         struct t_reply reply;
@@ -125,7 +125,8 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(every_line)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_log_line_of_a_fill_identifies_it)};
 
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -168,7 +168,7 @@ static void expect_image(struct scene *s, const char *what)
     assert_true(t_same(file, what, SIZE, (size_t)st.st_size));
 }
 
-static void upload_goes_on(void **state)
+static void next_worker_resumes_the_upload(void **state)
 {
     struct scene s;
 
@@ -212,7 +212,7 @@ static void expect_new_try(struct scene *s)
     takes(s, other, HALF, HALF);
 }
 
-static void upload_begins_over(void **state)
+static void new_attempt_restarts_the_upload(void **state)
 {
     struct scene s;
 
@@ -226,7 +226,7 @@ static void upload_begins_over(void **state)
     down(&s);
 }
 
-static void upload_was_wrong(void **state)
+static void upload_with_a_wrong_checksum_is_not_resumed(void **state)
 {
     static const char wrong[] =
         "sha256:0000000000000000000000000000000000000000000000000000000000000000";
@@ -270,7 +270,7 @@ static char *largest_journal(void)
     return journal;
 }
 
-static void scattered(void **state)
+static void large_checkpoint_is_reported_less_often(void **state)
 {
     struct dc_journal_record record = {.fill_id = "f"};
     char dir[] = "/tmp/decant-next.XXXXXX", path[64];
@@ -300,10 +300,10 @@ static void scattered(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(upload_goes_on),
-        cmocka_unit_test(upload_begins_over),
-        cmocka_unit_test(upload_was_wrong),
-        cmocka_unit_test(scattered),
+        cmocka_unit_test(next_worker_resumes_the_upload),
+        cmocka_unit_test(new_attempt_restarts_the_upload),
+        cmocka_unit_test(upload_with_a_wrong_checksum_is_not_resumed),
+        cmocka_unit_test(large_checkpoint_is_reported_less_often),
     };
 
     dc_rpc_init();

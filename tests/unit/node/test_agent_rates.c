@@ -59,7 +59,7 @@ static uint64_t begin_two(struct agent_fixture *f, int first, const char *a, con
 }
 
 /* One MiB each at 1 MiB a second: neither is served before the other. */
-static void shared_bandwidth(void **state)
+static void fills_share_the_bandwidth_equally(void **state)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
     struct t_server *web = t_server_start(&good, 1);
@@ -94,7 +94,7 @@ static void shared_bandwidth(void **state)
 }
 
 /* Who leaves, leaves its share to the others: a busy machine has three tries to show it. */
-static void share_is_left(void **state)
+static void cancelled_fill_leaves_its_bandwidth_to_the_others(void **state)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
     struct t_server *web = t_server_start(&good, 1);
@@ -126,7 +126,7 @@ static void share_is_left(void **state)
 }
 
 /* A limit of its own holds for the one that has it. */
-static void own_limit(void **state)
+static void fill_obeys_its_own_rate_limit(void **state)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
     struct t_server *web = t_server_start(&good, 1);
@@ -169,7 +169,7 @@ static uint64_t small_ones(struct agent_fixture *f, int first, const char *url)
 }
 
 /* Fills of one loop take turns: small ones need not wait until large ones have ended. */
-static void fair(void **state)
+static void small_fills_do_not_wait_for_large_ones(void **state)
 {
     char *big = t_image_new(BIG_BYTES, false);
     struct t_reply large = {.body = big, .len = BIG_BYTES};
@@ -222,10 +222,10 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(shared_bandwidth),
-        cmocka_unit_test(share_is_left),
-        cmocka_unit_test(own_limit),
-        cmocka_unit_test(fair),
+        cmocka_unit_test(fills_share_the_bandwidth_equally),
+        cmocka_unit_test(cancelled_fill_leaves_its_bandwidth_to_the_others),
+        cmocka_unit_test(fill_obeys_its_own_rate_limit),
+        cmocka_unit_test(small_fills_do_not_wait_for_large_ones),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

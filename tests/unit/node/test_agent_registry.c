@@ -82,13 +82,13 @@ static void fills(bool worker)
     down(&t);
 }
 
-static void an_agent_fills(void **state)
+static void agent_populates_from_a_registry(void **state)
 {
     (void)state;
     fills(false);
 }
 
-static void a_worker_fills(void **state)
+static void worker_populates_from_a_registry(void **state)
 {
     (void)state;
     fills(true);
@@ -149,7 +149,7 @@ static void a_worker_reads_what_was_pulled(void **state)
 }
 
 /* Two claims of one image share its download. */
-static void claims_share(void **state)
+static void pvcs_of_one_image_share_its_download(void **state)
 {
     static char other[] = "vol-2";
     struct fill t;
@@ -175,7 +175,7 @@ static void claims_share(void **state)
 }
 
 /* What administrators do not let sources be is not a registry either. */
-static void denied_addresses_hold(void **state)
+static void address_policy_applies_to_registries(void **state)
 {
     struct fill t;
 
@@ -194,11 +194,11 @@ static void denied_addresses_hold(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_agent_fills),
-        cmocka_unit_test(a_worker_fills),
+        cmocka_unit_test(agent_populates_from_a_registry),
+        cmocka_unit_test(worker_populates_from_a_registry),
         cmocka_unit_test(a_worker_reads_what_was_pulled),
-        cmocka_unit_test(claims_share),
-        cmocka_unit_test(denied_addresses_hold),
+        cmocka_unit_test(pvcs_of_one_image_share_its_download),
+        cmocka_unit_test(address_policy_applies_to_registries),
     };
     dc_rpc_init();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -71,7 +71,7 @@ static void refused(struct world *w, int64_t generation, const char *because)
 /* --- What it tells --- */
 
 /* Twice restarted, it is told twice; once released, no more. */
-static void running(void **state)
+static void interrupted_fill_is_reported_until_it_is_released(void **state)
 {
     struct world w;
 
@@ -97,7 +97,7 @@ static void running(void **state)
 }
 
 /* The same generation goes on, and so does a newer one. */
-static void gone_on_with(void **state)
+static void interrupted_fill_resumes_in_the_same_or_a_newer_generation(void **state)
 {
     (void)state;
     for (int64_t generation = 1; generation <= 2; generation++) {
@@ -115,7 +115,7 @@ static void gone_on_with(void **state)
 }
 
 /* What has ended is told as it ended, so that nobody does it again. */
-static void ended(void **state)
+static void result_of_a_fill_survives_a_restart(void **state)
 {
     static char sum[] =
         "sha256:0000000000000000000000000000000000000000000000000000000000000000";
@@ -154,7 +154,7 @@ static void ended(void **state)
 
 /* --- What it refuses --- */
 
-static void older_ones(void **state)
+static void older_generations_stay_fenced_after_a_restart(void **state)
 {
     struct world w;
 
@@ -172,7 +172,7 @@ static void older_ones(void **state)
 }
 
 /* A start that was held up longer than the agent lived. */
-static void cancelled_ones(void **state)
+static void cancellation_survives_a_restart(void **state)
 {
     struct dc_err err = {0};
     struct world w;
@@ -194,7 +194,7 @@ static void cancelled_ones(void **state)
 
 /* --- What cannot be written down is not done --- */
 
-static void no_ledger(void **state)
+static void calls_fail_while_the_fill_log_is_unwritable(void **state)
 {
     struct dc_err err = {0};
     struct fill_request r;
@@ -238,7 +238,7 @@ static void no_ledger(void **state)
 }
 
 /* What fills have put aside is nobody's after a crash. */
-static void spill_is_swept(void **state)
+static void spill_files_are_removed_at_the_start(void **state)
 {
     struct world w;
     char path[160];
@@ -271,10 +271,13 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(running),        cmocka_unit_test(gone_on_with),
-        cmocka_unit_test(ended),          cmocka_unit_test(older_ones),
-        cmocka_unit_test(cancelled_ones), cmocka_unit_test(no_ledger),
-        cmocka_unit_test(spill_is_swept),
+        cmocka_unit_test(interrupted_fill_is_reported_until_it_is_released),
+        cmocka_unit_test(interrupted_fill_resumes_in_the_same_or_a_newer_generation),
+        cmocka_unit_test(result_of_a_fill_survives_a_restart),
+        cmocka_unit_test(older_generations_stay_fenced_after_a_restart),
+        cmocka_unit_test(cancellation_survives_a_restart),
+        cmocka_unit_test(calls_fail_while_the_fill_log_is_unwritable),
+        cmocka_unit_test(spill_files_are_removed_at_the_start),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -54,7 +54,7 @@ static char *text(const char *s)
 }
 
 /* Stopped as for an update of the agent, and gone on with under another name of the device. */
-static void block_after_a_stop(void **state)
+static void block_fill_resumes_after_a_stop(void **state)
 {
     struct t_device device;
     struct resume_fixture w;
@@ -91,7 +91,7 @@ static void block_after_a_stop(void **state)
 }
 
 /* Killed: the record is still there, and the volume attached. */
-static void file_after_a_kill(void **state)
+static void file_fill_resumes_after_a_kill(void **state)
 {
     struct resume_fixture w;
     char before[200];
@@ -117,7 +117,7 @@ static void file_after_a_kill(void **state)
 }
 
 /* A newer try takes over from one that hangs, and what was durable is not fetched again. */
-static void file_after_a_takeover(void **state)
+static void file_fill_resumes_after_a_takeover(void **state)
 {
     struct resume_fixture w;
 
@@ -241,7 +241,7 @@ static void backup_of_files_without_its_log(void **state)
 }
 
 /* Who cancels a fill, also one that an agent of before had, does not come back for it. */
-static void cancelled_for_good(void **state)
+static void cancelling_removes_the_progress(void **state)
 {
     struct resume_fixture w;
     struct dc_err err = {0};
@@ -261,7 +261,7 @@ static void cancelled_for_good(void **state)
 /* --- Nobody comes back --- */
 
 /* Fills that this agent does not know: of the one before it. */
-static void forgotten_fills(void **state)
+static void progress_of_unknown_fills_can_be_removed(void **state)
 {
     struct dc_err err = {0};
     char outside[200];
@@ -286,7 +286,7 @@ static void forgotten_fills(void **state)
 }
 
 /* A new agent begins without what nobody has come back for. */
-static void swept_at_the_start(void **state)
+static void old_progress_is_removed_at_the_start(void **state)
 {
     const struct timespec old[2] = {{.tv_sec = time(NULL) - 30 * 24 * 60 * 60},
                                     {.tv_sec = time(NULL) - 30 * 24 * 60 * 60}};
@@ -320,12 +320,12 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(block_after_a_stop),
-        cmocka_unit_test(file_after_a_kill),
-        cmocka_unit_test(file_after_a_takeover),
-        cmocka_unit_test(cancelled_for_good),
-        cmocka_unit_test(forgotten_fills),
-        cmocka_unit_test(swept_at_the_start),
+        cmocka_unit_test(block_fill_resumes_after_a_stop),
+        cmocka_unit_test(file_fill_resumes_after_a_kill),
+        cmocka_unit_test(file_fill_resumes_after_a_takeover),
+        cmocka_unit_test(cancelling_removes_the_progress),
+        cmocka_unit_test(progress_of_unknown_fills_can_be_removed),
+        cmocka_unit_test(old_progress_is_removed_at_the_start),
         cmocka_unit_test(backup_of_files_after_a_stop),
         cmocka_unit_test(backup_of_files_without_its_log),
     };

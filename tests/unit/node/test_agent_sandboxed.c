@@ -130,7 +130,7 @@ static void stop_leaves_no_child(void **state)
     end_test(&w);
 }
 
-static void keeps_the_address_policy(void **state)
+static void sandboxed_fill_obeys_the_address_policy(void **state)
 {
     struct resume_fixture w;
 
@@ -189,7 +189,7 @@ static void keeps_the_budget_of_connections(void **state)
     t_server_stop(web);
 }
 
-static void probes(void **state)
+static void sandboxed_probe_describes_the_source(void **state)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     struct resume_fixture w;
@@ -310,9 +310,9 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(killed_child_ends_its_fill_which_resumes),
         cmocka_unit_test(stop_leaves_no_child),
-        cmocka_unit_test(keeps_the_address_policy),
+        cmocka_unit_test(sandboxed_fill_obeys_the_address_policy),
         cmocka_unit_test(keeps_the_budget_of_connections),
-        cmocka_unit_test(probes),
+        cmocka_unit_test(sandboxed_probe_describes_the_source),
         cmocka_unit_test(reads_a_checksum_file_in_a_child),
         cmocka_unit_test(runs_the_program_that_is_named),
         cmocka_unit_test(unpacks_an_archive_in_a_child),

@@ -153,14 +153,14 @@ static void one_download(unsigned gap_ms)
     scene_close(&s);
 }
 
-static void together_and_staggered(void **state)
+static void simultaneous_and_staggered_fills_share_a_download(void **state)
 {
     (void)state;
     one_download(0);
     one_download(50);
 }
 
-static void reader_is_cancelled(void **state)
+static void followers_complete_after_the_leader_is_cancelled(void **state)
 {
     struct dc_err err = {0};
     char reads[16] = "";
@@ -186,7 +186,7 @@ static void reader_is_cancelled(void **state)
 }
 
 /* A stop in the middle leaves nothing attached, and the next agent can do it again. */
-static void agent_is_stopped(void **state)
+static void stop_during_a_shared_download_leaves_nothing_attached(void **state)
 {
     struct scene s;
 
@@ -209,7 +209,7 @@ static void agent_is_stopped(void **state)
 }
 
 /* Those who share take nothing of the bandwidth: 4 MiB at 2 MiB a second are 2 seconds. */
-static void bandwidth(void **state)
+static void followers_use_no_bandwidth(void **state)
 {
     struct scene s;
 
@@ -234,7 +234,7 @@ static void bandwidth(void **state)
 }
 
 /* Another rate is another download. */
-static void other_rate(void **state)
+static void different_rate_limits_do_not_share_a_download(void **state)
 {
     struct scene s;
 
@@ -277,11 +277,11 @@ int main(int argc, char **argv)
 {
     static const enum dc_sandboxing mode = DC_SANDBOXING_AUTO;
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(together_and_staggered),
-        cmocka_unit_test(reader_is_cancelled),
-        cmocka_unit_test(agent_is_stopped),
-        cmocka_unit_test(bandwidth),
-        cmocka_unit_test(other_rate),
+        cmocka_unit_test(simultaneous_and_staggered_fills_share_a_download),
+        cmocka_unit_test(followers_complete_after_the_leader_is_cancelled),
+        cmocka_unit_test(stop_during_a_shared_download_leaves_nothing_attached),
+        cmocka_unit_test(followers_use_no_bandwidth),
+        cmocka_unit_test(different_rate_limits_do_not_share_a_download),
         cmocka_unit_test(namespaces_share_no_child),
     };
 

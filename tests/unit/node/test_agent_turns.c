@@ -70,7 +70,7 @@ static void cancel(struct agent_fixture *f, const char *fill, int64_t generation
     free_status(status);
 }
 
-static void one_after_the_other(void **state)
+static void fills_beyond_the_limit_wait_in_order(void **state)
 {
     struct t_reply stuck = {.body = image, .len = IMAGE_BYTES, .stall = true};
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
@@ -256,7 +256,7 @@ static enum dc_err_kind put(struct agent_fixture *f, char *upload)
  * Who waits for bytes has no turn, no thread and nothing attached; who gets some waits for a turn with
  * others, and is told so after a while.
  */
-static void uploads(void **state)
+static void upload_takes_a_slot_only_when_data_arrives(void **state)
 {
     char fill[2][32], name[2][32];
     struct agent_fixture f;
@@ -303,10 +303,10 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_after_the_other),
+        cmocka_unit_test(fills_beyond_the_limit_wait_in_order),
         cmocka_unit_test(stopped_while_some_wait),
         cmocka_unit_test(very_many_at_once),
-        cmocka_unit_test(uploads),
+        cmocka_unit_test(upload_takes_a_slot_only_when_data_arrives),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

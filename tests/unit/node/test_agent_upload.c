@@ -124,7 +124,7 @@ static void first(struct agent_fixture *f)
 }
 
 /* The last of three comes first, and waits for the others. */
-static void in_any_order(void **state)
+static void pieces_may_arrive_in_any_order(void **state)
 {
     struct agent_fixture f;
     struct put p[3], end = {&f, "a", SIZE, 0, true, NULL, {0}};
@@ -154,7 +154,7 @@ static void in_any_order(void **state)
 }
 
 /* Nothing is on its way before the first bytes: who sends others is told at once. */
-static void not_at_first(void **state)
+static void later_piece_does_not_wait_before_the_upload_starts(void **state)
 {
     struct agent_fixture f;
     struct dc_err err = {0};
@@ -172,7 +172,7 @@ static void not_at_first(void **state)
 }
 
 /* A piece of one who has gone is not taken from the midst of another's upload. */
-static void not_of_others(void **state)
+static void piece_of_a_replaced_sender_is_refused(void **state)
 {
     struct agent_fixture f;
     struct dc_err err = {0};
@@ -218,7 +218,7 @@ static void expect_corrupt(struct put *end)
 }
 
 /* Who has sent what is of no use hears so as soon as that is known. */
-static void refused_at_once(void **state)
+static void wrong_checksum_is_reported_at_once(void **state)
 {
     struct agent_fixture f;
     struct dc_err err = {0};
@@ -286,7 +286,7 @@ static void wait_use(struct agent_fixture *f, Decant__V1alpha1__VolumeUse use)
 }
 
 /* The first bytes wait until the fill has been started again with a volume, and are taken there. */
-static void volume_comes_later(void **state)
+static void first_bytes_wait_for_the_volume(void **state)
 {
     struct agent_fixture f;
     pthread_t thread;
@@ -314,7 +314,7 @@ static void volume_comes_later(void **state)
 }
 
 /* After an upload that was of no use the volume may go, and why that was so is still known. */
-static void volume_goes_meanwhile(void **state)
+static void rejection_is_remembered_after_the_volume_is_removed(void **state)
 {
     struct agent_fixture f;
     struct dc_err err = {0};
@@ -340,7 +340,7 @@ static void volume_goes_meanwhile(void **state)
 }
 
 /* The agent stops while an upload waits for its fill to be started again. */
-static void stopped_between_fills(void **state)
+static void agent_stops_while_an_upload_awaits_its_next_fill(void **state)
 {
     struct agent_fixture f;
     struct put end;
@@ -396,7 +396,7 @@ static void later_only_for_uploads(void **state)
 }
 
 /* Half of it has come, and more is on its way. */
-static void stopped_meanwhile(void **state)
+static void agent_stops_during_an_upload(void **state)
 {
     struct agent_fixture f;
     pthread_t thread;
@@ -433,23 +433,23 @@ static int confine(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(in_any_order),
-        cmocka_unit_test(not_at_first),
-        cmocka_unit_test(not_of_others),
-        cmocka_unit_test(refused_at_once),
-        cmocka_unit_test(stopped_meanwhile),
-        cmocka_unit_test(volume_comes_later),
-        cmocka_unit_test(volume_goes_meanwhile),
+        cmocka_unit_test(pieces_may_arrive_in_any_order),
+        cmocka_unit_test(later_piece_does_not_wait_before_the_upload_starts),
+        cmocka_unit_test(piece_of_a_replaced_sender_is_refused),
+        cmocka_unit_test(wrong_checksum_is_reported_at_once),
+        cmocka_unit_test(agent_stops_during_an_upload),
+        cmocka_unit_test(first_bytes_wait_for_the_volume),
+        cmocka_unit_test(rejection_is_remembered_after_the_volume_is_removed),
         cmocka_unit_test(volume_is_wanted_again),
         cmocka_unit_test(later_only_for_uploads),
-        cmocka_unit_test(stopped_between_fills),
+        cmocka_unit_test(agent_stops_while_an_upload_awaits_its_next_fill),
         cmocka_unit_test(rejected_bytes_are_erased),
     };
 
     const struct CMUnitTest confined[] = {
-        cmocka_unit_test(in_any_order),
-        cmocka_unit_test(stopped_meanwhile),
-        cmocka_unit_test(volume_goes_meanwhile),
+        cmocka_unit_test(pieces_may_arrive_in_any_order),
+        cmocka_unit_test(agent_stops_during_an_upload),
+        cmocka_unit_test(rejection_is_remembered_after_the_volume_is_removed),
     };
 
     dc_sandboxed_main(argc, argv, dc_agent_tasks);

@@ -60,7 +60,7 @@ static void refused(struct scene *s, const char *fill, bool block, enum dc_err_k
 }
 
 /* Each has its own, none keeps others out, and the worker stays for those that come later. */
-static void each_its_own(void **state)
+static void worker_populates_a_separate_volume_for_each_fill(void **state)
 {
     static const char *const fills[] = {"fill-1", "fill-2"};
     struct fill_request r;
@@ -87,7 +87,7 @@ static void each_its_own(void **state)
     agent_teardown(&s.f);
 }
 
-static void wrong_requests(void **state)
+static void invalid_requests_are_refused(void **state)
 {
     struct scene s;
 
@@ -101,7 +101,7 @@ static void wrong_requests(void **state)
 }
 
 /* One fill alone, a copy, or a volume that is lent: each is for a worker with one volume. */
-static void wrong_options(void **state)
+static void single_volume_options_are_refused(void **state)
 {
     struct scene s;
 
@@ -128,9 +128,9 @@ static void wrong_options(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_its_own),
-        cmocka_unit_test(wrong_requests),
-        cmocka_unit_test(wrong_options),
+        cmocka_unit_test(worker_populates_a_separate_volume_for_each_fill),
+        cmocka_unit_test(invalid_requests_are_refused),
+        cmocka_unit_test(single_volume_options_are_refused),
     };
 
     dc_rpc_init();

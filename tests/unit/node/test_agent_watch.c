@@ -190,7 +190,7 @@ static void upload(struct agent_fixture *f, int n)
 }
 
 /* First what there is, then what changes, and what is released. */
-static void one_stream(void **state)
+static void watch_reports_existing_changed_and_released_fills(void **state)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
     struct t_server *web = t_server_start(&good, 1);
@@ -239,7 +239,7 @@ static size_t threads(void)
 }
 
 /* They hold no stream, no thread, no turn and no volume; all are told, and cancelled, in one go. */
-static void a_thousand_wait(void **state)
+static void thousand_waiting_uploads_hold_no_resources(void **state)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
     struct t_server *web = t_server_start(&good, 1);
@@ -300,8 +300,8 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_stream),
-        cmocka_unit_test(a_thousand_wait),
+        cmocka_unit_test(watch_reports_existing_changed_and_released_fills),
+        cmocka_unit_test(thousand_waiting_uploads_hold_no_resources),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

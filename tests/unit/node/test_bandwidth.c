@@ -32,7 +32,7 @@ static const struct {
     {UINT64_MAX, 2, {UINT64_MAX, 0}, UINT64_MAX / 2},
 };
 
-static void levels(void **state)
+static void fair_share_respects_individual_limits(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
@@ -44,7 +44,7 @@ static void levels(void **state)
     }
 }
 
-static void come_and_go(void **state)
+static void shares_change_as_fills_join_and_leave(void **state)
 {
     struct dc_bandwidth_share a = {0}, b = {.own_limit = 10}, c = {0};
     struct dc_bandwidth l;
@@ -69,7 +69,7 @@ static void come_and_go(void **state)
     dc_bandwidth_done(&l);
 }
 
-static void without_a_limit(void **state)
+static void only_own_limits_apply_without_a_total(void **state)
 {
     struct dc_bandwidth_share a = {0}, b = {.own_limit = 10};
     struct dc_bandwidth l;
@@ -83,7 +83,7 @@ static void without_a_limit(void **state)
     dc_bandwidth_done(&l);
 }
 
-static void connections_are_shared(void **state)
+static void connections_are_divided_among_fills_and_pushes(void **state)
 {
     struct dc_bandwidth_share a = {0}, b = {0}, push = {0}, second = {0};
     struct dc_bandwidth l;
@@ -114,10 +114,10 @@ static void connections_are_shared(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(levels),
-        cmocka_unit_test(come_and_go),
-        cmocka_unit_test(without_a_limit),
-        cmocka_unit_test(connections_are_shared),
+        cmocka_unit_test(fair_share_respects_individual_limits),
+        cmocka_unit_test(shares_change_as_fills_join_and_leave),
+        cmocka_unit_test(only_own_limits_apply_without_a_total),
+        cmocka_unit_test(connections_are_divided_among_fills_and_pushes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -46,7 +46,7 @@ static void no_disk(const char *dir, const char *why)
     assert_null(path);
 }
 
-static void one_disk(void **state)
+static void source_must_contain_a_regular_disk_img(void **state)
 {
     char dir[FIXTURE_DIR], want[FIXTURE_DIR + 16];
     struct dc_err err = {0};
@@ -74,7 +74,7 @@ static void one_disk(void **state)
 }
 
 /* Jobs of one volume share what is kept of it, and the last one takes it away. */
-static void users(void **state)
+static void jobs_share_a_source_volume_until_the_last_ends(void **state)
 {
     static struct dc_agent agent;
     struct dc_journal_record record = {.fill_id = "f-1",
@@ -103,7 +103,7 @@ static void users(void **state)
 }
 
 /* Nothing is said of a device that tells nothing; a count that is another one was a write. */
-static void written(void **state)
+static void write_to_the_source_is_detected(void **state)
 {
     struct dc_job job = {.record.source_volume = {.driver = "d", .volume_id = "v"}};
     struct dc_source_volume o = {.job = &job, .device = -1, .sectors_written = UINT64_MAX};
@@ -121,8 +121,10 @@ static void written(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(one_disk), cmocka_unit_test(users),
-                                       cmocka_unit_test(written)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(source_must_contain_a_regular_disk_img),
+        cmocka_unit_test(jobs_share_a_source_volume_until_the_last_ends),
+        cmocka_unit_test(write_to_the_source_is_detected)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "node/volume.h"
 
-static void offers(void **state)
+static void image_size_follows_the_available_space(void **state)
 {
     static const struct {
         uint64_t available, capacity, file, max;
@@ -38,7 +38,7 @@ static void offers(void **state)
     }
 }
 
-static void needs(void **state)
+static void required_pvc_size_follows_the_image_size(void **state)
 {
     static const struct {
         uint64_t image;
@@ -67,8 +67,8 @@ static void needs(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(offers),
-        cmocka_unit_test(needs),
+        cmocka_unit_test(image_size_follows_the_available_space),
+        cmocka_unit_test(required_pvc_size_follows_the_image_size),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

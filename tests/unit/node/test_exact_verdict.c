@@ -25,7 +25,7 @@ static void only_a_shared_disk_is_watched(void **state)
     assert_int_equal(dc_get_min_available_bytes(&space), 0);
 }
 
-static void judges_space(void **state)
+static void copy_is_refused_without_enough_space(void **state)
 {
     static const struct {
         struct dc_copy_space space; /* needed, requested, shrinks, total, free, available */
@@ -59,7 +59,7 @@ static void judges_space(void **state)
     }
 }
 
-static void any_difference_fails(void **state)
+static void any_difference_from_the_source_fails_the_copy(void **state)
 {
     static const char *const words[DC_TREE_ASPECTS] = {"contents", "owners",     "permissions",
                                                        "times",    "hard links", "attributes"};
@@ -122,9 +122,10 @@ static void the_controller_knows_the_sum_of_an_empty_volume(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(judges_space), cmocka_unit_test(only_a_shared_disk_is_watched),
+        cmocka_unit_test(copy_is_refused_without_enough_space),
+        cmocka_unit_test(only_a_shared_disk_is_watched),
         cmocka_unit_test(the_controller_knows_the_sum_of_an_empty_volume),
-        cmocka_unit_test(any_difference_fails),
+        cmocka_unit_test(any_difference_from_the_source_fails_the_copy),
         cmocka_unit_test(equal_summaries_are_not_enough)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

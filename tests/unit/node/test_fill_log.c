@@ -64,7 +64,7 @@ static void write_text(const char *text)
     assert_int_equal(fclose(f), 0);
 }
 
-static void all_of_it_comes_back(void **state)
+static void every_field_survives_reopening(void **state)
 {
     const struct dc_fill_log_entry e = {.fill_id = "a",
                                         .seen = 3,
@@ -129,7 +129,7 @@ static void order_does_not_matter(void **state)
     }
 }
 
-static void open_or_not(void **state)
+static void fill_is_open_until_cancelled_or_closed(void **state)
 {
     static const struct {
         int64_t seen, cancelled, closed;
@@ -147,7 +147,7 @@ static void open_or_not(void **state)
 }
 
 /* What cannot be read is skipped; what a crash cut off was never promised. */
-static void damaged_lines(void **state)
+static void damaged_lines_are_skipped(void **state)
 {
     struct seen s;
 
@@ -175,7 +175,7 @@ static void damaged_lines(void **state)
 }
 
 /* The latest are kept, and the file does not grow for ever. */
-static void bounded(void **state)
+static void log_keeps_only_the_latest_fills(void **state)
 {
     struct dc_fill_log_entry e = {.fill_id = "kept", .seen = 7};
     struct seen s;
@@ -203,7 +203,7 @@ static void bounded(void **state)
 }
 
 /* A full disk: the call fails, nothing of the line is left, and later ones are well. */
-static void no_room(void **state)
+static void full_disk_leaves_no_partial_line(void **state)
 {
     const struct dc_fill_log_entry first = {.fill_id = "a", .seen = 1};
     const struct dc_fill_log_entry more = {.fill_id = "a", .seen = 2, .claim = "a longer one"};
@@ -232,7 +232,7 @@ static void no_room(void **state)
     dc_fill_log_free(l);
 }
 
-static void not_a_ledger(void **state)
+static void unreadable_log_is_reported(void **state)
 {
     struct dc_fill_log *l = NULL;
     struct dc_err err = {0};
@@ -268,7 +268,7 @@ static void *write_many(void *arg)
     return NULL;
 }
 
-static void many_at_once(void **state)
+static void concurrent_writers_lose_nothing(void **state)
 {
     pthread_t threads[WRITERS];
     struct seen s;
@@ -311,14 +311,14 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(all_of_it_comes_back),
+        TEST(every_field_survives_reopening),
         TEST(order_does_not_matter),
-        TEST(open_or_not),
-        TEST(damaged_lines),
-        TEST(bounded),
-        TEST(no_room),
-        TEST(not_a_ledger),
-        TEST(many_at_once),
+        TEST(fill_is_open_until_cancelled_or_closed),
+        TEST(damaged_lines_are_skipped),
+        TEST(log_keeps_only_the_latest_fills),
+        TEST(full_disk_leaves_no_partial_line),
+        TEST(unreadable_log_is_reported),
+        TEST(concurrent_writers_lose_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

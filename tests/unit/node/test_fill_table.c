@@ -186,7 +186,7 @@ static const struct {
       {START, "a", 3, "v", DC_ADMIT_NEW, DC_OK}}},
 };
 
-static void tell_stories(void **state)
+static void call_sequences_give_the_expected_admissions(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(stories); i++) {
@@ -224,7 +224,7 @@ static unsigned fit(struct dc_table *t, const char *ns, bool upload)
 }
 
 /* However many one namespace has, there is room for others, and uploads are in nobody's way. */
-static void nobody_fills_it(void **state)
+static void one_namespace_cannot_exhaust_the_table(void **state)
 {
     struct dc_err err = {0};
     struct dc_table *t;
@@ -249,7 +249,7 @@ static void nobody_fills_it(void **state)
 }
 
 /* Ended fills that nobody releases are forgotten at last, the oldest first. */
-static void ended_are_bounded(void **state)
+static void oldest_unreleased_fills_are_forgotten(void **state)
 {
     struct dc_err err = {0};
     struct dc_job *list[1024], *found;
@@ -324,7 +324,7 @@ static void released_is_not_shown(void **state)
 }
 
 /* One that the controller has not released is told of, first while it is taken off its volume. */
-static void restarted_is_shown(void **state)
+static void interrupted_fill_is_listed_until_released(void **state)
 {
     const struct dc_job_status ended = {.phase = DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED};
     struct dc_err err = {0};
@@ -370,7 +370,7 @@ static void restarted_is_shown(void **state)
 }
 
 /* A volume's name is its driver's alone. */
-static void drivers_are_apart(void **state)
+static void volume_ids_are_separate_for_each_driver(void **state)
 {
     struct dc_err err = {0};
     struct dc_job *other = NULL, *mine = job("a", 1, "v"), *theirs = job("b", 1, "v");
@@ -386,7 +386,7 @@ static void drivers_are_apart(void **state)
     dc_table_free(t);
 }
 
-static void fences_are_bounded(void **state)
+static void least_recently_used_fences_are_forgotten(void **state)
 {
     struct dc_err err = {0};
     struct dc_table *t;
@@ -407,7 +407,7 @@ static void fences_are_bounded(void **state)
     dc_table_free(t);
 }
 
-static void views(void **state)
+static void status_follows_progress_and_result(void **state)
 {
     const struct dc_fill_progress p = {.state = DC_FILL_FLUSHING, .durable = 5};
     const struct dc_err ok = {0};
@@ -436,7 +436,7 @@ static void views(void **state)
 }
 
 /* What a restart has ended says no more than an unknown fill: it makes room for those that are done. */
-static void restarted_go_first(void **state)
+static void interrupted_fills_are_evicted_first(void **state)
 {
     const struct dc_job_status done = {.phase = DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED};
     struct dc_err err = {0};
@@ -511,16 +511,16 @@ static void only_failed_or_interrupted_work_is_unfinished(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(restarted_go_first),
-        cmocka_unit_test(tell_stories),
-        cmocka_unit_test(nobody_fills_it),
-        cmocka_unit_test(ended_are_bounded),
+        cmocka_unit_test(interrupted_fills_are_evicted_first),
+        cmocka_unit_test(call_sequences_give_the_expected_admissions),
+        cmocka_unit_test(one_namespace_cannot_exhaust_the_table),
+        cmocka_unit_test(oldest_unreleased_fills_are_forgotten),
         cmocka_unit_test(released_do_not_count),
         cmocka_unit_test(released_is_not_shown),
-        cmocka_unit_test(restarted_is_shown),
-        cmocka_unit_test(drivers_are_apart),
-        cmocka_unit_test(fences_are_bounded),
-        cmocka_unit_test(views),
+        cmocka_unit_test(interrupted_fill_is_listed_until_released),
+        cmocka_unit_test(volume_ids_are_separate_for_each_driver),
+        cmocka_unit_test(least_recently_used_fences_are_forgotten),
+        cmocka_unit_test(status_follows_progress_and_result),
         cmocka_unit_test(only_failed_or_interrupted_work_is_unfinished),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -32,7 +32,7 @@ static void expect_claim(const char *key, const char *claim)
     assert_string_equal(dc_json_text_or_empty(json_object_get(wanted, key), "claim"), claim);
 }
 
-static void survives_a_torn_line(void **state)
+static void log_survives_a_torn_line(void **state)
 {
     (void)state;
     expect_claim("a", "");
@@ -58,7 +58,7 @@ static void keeps_one_full_log(void **state)
     expect_claim("b", "app/second");
 }
 
-static void reports_an_unreadable_log(void **state)
+static void unreadable_log_is_reported(void **state)
 {
     dc_autojson json_t *wanted = json_pack("{sn}", "a");
 
@@ -88,9 +88,9 @@ static int remove_dir(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(survives_a_torn_line, create_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(log_survives_a_torn_line, create_dir, remove_dir),
         cmocka_unit_test_setup_teardown(keeps_one_full_log, create_dir, remove_dir),
-        cmocka_unit_test_setup_teardown(reports_an_unreadable_log, create_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(unreadable_log_is_reported, create_dir, remove_dir),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

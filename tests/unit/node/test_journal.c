@@ -75,7 +75,7 @@ static void write_text(const char *dir, const char *name, const char *text)
     fclose(f);
 }
 
-static void round_trip(void **state)
+static void records_are_saved_loaded_and_removed(void **state)
 {
     struct dc_journal_record second = sample;
     struct dc_err err = {0};
@@ -114,7 +114,7 @@ static void round_trip(void **state)
 }
 
 /* What is copied is in it as well. */
-static void copied(void **state)
+static void record_includes_the_source_volume(void **state)
 {
     struct dc_journal_record r = sample;
     struct dc_err err = {0};
@@ -140,7 +140,7 @@ static void copied(void **state)
 #define RECORD(fill, driver, target) RECORD_OF("1", fill, driver, target, "")
 
 /* What is damaged is set aside, told once and stops nobody; what is half-written never counted. */
-static void damaged(void **state)
+static void damaged_records_are_set_aside(void **state)
 {
     static const char *const texts[] = {
         "",
@@ -191,7 +191,7 @@ static void damaged(void **state)
 }
 
 /* Each step comes back as it was; of an older agent's, all may have happened. */
-static void steps(void **state)
+static void attach_steps_survive_saving(void **state)
 {
     struct dc_journal_record r = sample;
     struct dc_err err = {0};
@@ -215,7 +215,7 @@ static void steps(void **state)
 }
 
 /* A pipe or a directory where a record should be does not hold up the start. */
-static void no_files(void **state)
+static void pipe_or_directory_does_not_block_loading(void **state)
 {
     struct dc_err err = {0};
     struct found f = {0};
@@ -248,7 +248,7 @@ static int save_on_full_disk(const char *dir, const struct dc_journal_record *r,
 }
 
 /* What cannot be written down leaves what was. */
-static void full_disk(void **state)
+static void failed_save_keeps_the_previous_record(void **state)
 {
     struct dc_journal_record next = sample;
     struct dc_err err = {0};
@@ -269,7 +269,7 @@ static void full_disk(void **state)
     assert_memory_equal(&f.last, &sample, sizeof sample);
 }
 
-static void no_directory(void **state)
+static void missing_directory_is_reported(void **state)
 {
     struct dc_err save = {0}, load = {0}, open = {0};
     int lock;
@@ -294,7 +294,7 @@ static void age(const char *dir, const char *name, unsigned days)
 }
 
 /* Old journals and half-written files go at the start; records and what is younger stay. */
-static void swept(void **state)
+static void old_progress_files_are_removed(void **state)
 {
     static const struct {
         const char *name;
@@ -333,7 +333,7 @@ static void swept(void **state)
     assert_int_equal(err.kind, DC_DEVICE);
 }
 
-static void progress_removed(void **state)
+static void progress_file_is_removed_on_request(void **state)
 {
     struct dc_err err = {0};
     char *path = dc_progress_path(*state, "f-1");
@@ -353,7 +353,7 @@ static void progress_removed(void **state)
     free(path);
 }
 
-static void fill_ids(void **state)
+static void fill_ids_are_validated(void **state)
 {
     static const struct {
         const char *id;
@@ -379,16 +379,17 @@ static void fill_ids(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(round_trip, setup, teardown),
-        cmocka_unit_test_setup_teardown(copied, setup, teardown),
-        cmocka_unit_test_setup_teardown(damaged, setup, teardown),
-        cmocka_unit_test_setup_teardown(steps, setup, teardown),
-        cmocka_unit_test_setup_teardown(no_files, setup, teardown),
-        cmocka_unit_test_setup_teardown(full_disk, setup, teardown),
-        cmocka_unit_test(no_directory),
-        cmocka_unit_test_setup_teardown(swept, setup, teardown),
-        cmocka_unit_test_setup_teardown(progress_removed, setup, teardown),
-        cmocka_unit_test(fill_ids),
+        cmocka_unit_test_setup_teardown(records_are_saved_loaded_and_removed, setup, teardown),
+        cmocka_unit_test_setup_teardown(record_includes_the_source_volume, setup, teardown),
+        cmocka_unit_test_setup_teardown(damaged_records_are_set_aside, setup, teardown),
+        cmocka_unit_test_setup_teardown(attach_steps_survive_saving, setup, teardown),
+        cmocka_unit_test_setup_teardown(pipe_or_directory_does_not_block_loading, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(failed_save_keeps_the_previous_record, setup, teardown),
+        cmocka_unit_test(missing_directory_is_reported),
+        cmocka_unit_test_setup_teardown(old_progress_files_are_removed, setup, teardown),
+        cmocka_unit_test_setup_teardown(progress_file_is_removed_on_request, setup, teardown),
+        cmocka_unit_test(fill_ids_are_validated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -58,7 +58,7 @@ static void expect_bytes(struct counted *c, const char *kind, unsigned long long
     expect(c, line);
 }
 
-static void progress(void **state)
+static void progress_adds_to_the_byte_counters(void **state)
 {
     static const struct {
         uint64_t pulled, durable, zero, resumed;
@@ -101,7 +101,7 @@ static void progress(void **state)
     end(&c);
 }
 
-static void engines(void **state)
+static void last_used_io_engine_is_reported(void **state)
 {
     struct counted c = begin();
     struct dc_fill_progress none = {0}, uring = {.engine = "uring"},
@@ -118,7 +118,7 @@ static void engines(void **state)
     end(&c);
 }
 
-static void shared(void **state)
+static void shared_fill_is_counted_once(void **state)
 {
     struct counted c = begin();
     struct dc_fill_progress own = {0}, other = {.shared_with = "fill-1"};
@@ -133,7 +133,7 @@ static void shared(void **state)
     end(&c);
 }
 
-static void ends(void **state)
+static void ended_fills_are_counted_by_result(void **state)
 {
     static const enum dc_err_kind kinds[] = {
 #define X(name, grpc, retry, reason) DC_##name,
@@ -159,7 +159,7 @@ static void ends(void **state)
     end(&c);
 }
 
-static void calls(void **state)
+static void csi_calls_are_timed_by_method_and_code(void **state)
 {
     struct counted c = begin();
 
@@ -178,7 +178,7 @@ static void calls(void **state)
 }
 
 /* Each allocation fails in its turn, until none does; the leak checker watches the rest. */
-static void no_memory(void **state)
+static void every_failed_allocation_is_handled(void **state)
 {
     bool fired = true;
 
@@ -197,7 +197,7 @@ static void no_memory(void **state)
 }
 
 /* Nobody counts where nobody has asked for it. */
-static void nobody(void **state)
+static void calls_without_metrics_do_nothing(void **state)
 {
     struct dc_fill_progress p = {.pulled = 1};
 
@@ -241,10 +241,14 @@ static void exports_have_no_connections(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(progress), cmocka_unit_test(engines),
-        cmocka_unit_test(shared),   cmocka_unit_test(ends),
-        cmocka_unit_test(calls),    cmocka_unit_test(no_memory),
-        cmocka_unit_test(nobody),   cmocka_unit_test(exports_have_no_connections),
+        cmocka_unit_test(progress_adds_to_the_byte_counters),
+        cmocka_unit_test(last_used_io_engine_is_reported),
+        cmocka_unit_test(shared_fill_is_counted_once),
+        cmocka_unit_test(ended_fills_are_counted_by_result),
+        cmocka_unit_test(csi_calls_are_timed_by_method_and_code),
+        cmocka_unit_test(every_failed_allocation_is_handled),
+        cmocka_unit_test(calls_without_metrics_do_nothing),
+        cmocka_unit_test(exports_have_no_connections),
     };
 
     if (argc > 1 && strcmp(argv[1], "--page") == 0)

@@ -32,7 +32,7 @@ static void assert_pair(struct dc_kvs list, const char *key, const char *value)
     assert_string_equal(list.v[0].value, value);
 }
 
-static void nothing_is_lost(void **state)
+static void request_keeps_every_field(void **state)
 {
     Decant__V1alpha1__StartFillRequest msg = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
     Decant__V1alpha1__Volume volume = DECANT__V1ALPHA1__VOLUME__INIT;
@@ -166,7 +166,7 @@ static void a_key_goes_with_its_own_url(void **state)
     }
 }
 
-static void images_of_registries(void **state)
+static void registry_source_is_converted_or_refused(void **state)
 {
     Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
     Decant__V1alpha1__RegistrySource from = DECANT__V1ALPHA1__REGISTRY_SOURCE__INIT;
@@ -241,7 +241,7 @@ static void refused(const struct copy *c, bool local, const char *why)
     assert_null(r);
 }
 
-static void copies(void **state)
+static void clone_request_is_converted_or_refused(void **state)
 {
     struct dc_request *r = NULL;
     struct dc_err err = {0};
@@ -304,12 +304,13 @@ static void takes_single_request_url(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(nothing_is_lost),
-                                       cmocka_unit_test(exports_of_nbd_servers),
-                                       cmocka_unit_test(images_of_registries),
-                                       cmocka_unit_test(copies),
-                                       cmocka_unit_test(a_key_goes_with_its_own_url),
-                                       cmocka_unit_test(takes_single_request_url)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(request_keeps_every_field),
+        cmocka_unit_test(exports_of_nbd_servers),
+        cmocka_unit_test(registry_source_is_converted_or_refused),
+        cmocka_unit_test(clone_request_is_converted_or_refused),
+        cmocka_unit_test(a_key_goes_with_its_own_url),
+        cmocka_unit_test(takes_single_request_url)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

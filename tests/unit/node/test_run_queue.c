@@ -67,7 +67,7 @@ static void expect_turn(struct dc_table *t, enum dc_queue_action turn, const cha
     dc_job_unref(t, next);
 }
 
-static void in_their_order(void **state)
+static void jobs_run_in_the_order_of_queueing(void **state)
 {
     static const char *const names[] = {"a", "b", "c", "d", "e"};
     static const char *const queued[] = {"b", "a", "c", "d", "e"};
@@ -113,7 +113,7 @@ static void in_their_order(void **state)
 }
 
 /* A namespace with one fill does not wait for all those of another one; within one they keep their order. */
-static void fair_between_namespaces(void **state)
+static void namespaces_take_turns(void **state)
 {
     static const char *const come[] = {"a/1", "a/2", "a/3", "a/4", "b/1", "b/2", "c/1"};
     static const char *const go[] = {"a/1", "b/1", "c/1", "a/2", "b/2"};
@@ -185,7 +185,7 @@ static void cancelled_had_no_turn(void **state)
 }
 
 /* An upload without data has no turn and wants none; its first bytes queue it behind others. */
-static void parked(void **state)
+static void upload_without_data_takes_no_slot(void **state)
 {
     struct dc_request *req = (struct dc_request *)(void *)&(char){0}; /* is not looked at */
     struct dc_err err = {0};
@@ -234,7 +234,7 @@ static void parked(void **state)
 }
 
 /* Many uploads begin at once: those that have just come are in nobody's way while turns are free. */
-static void turns_to_spare(void **state)
+static void new_uploads_do_not_wait_while_slots_are_free(void **state)
 {
     struct dc_err err = {0};
     struct dc_table *t;
@@ -309,7 +309,7 @@ static void stopped_before_their_turn(void **state)
 }
 
 /* A worker's table: one fill, in any number of tries, until it is released. */
-static void single(void **state)
+static void worker_admits_only_one_fill(void **state)
 {
     struct dc_err err = {0};
     struct dc_table *t;
@@ -552,14 +552,14 @@ static void a_queued_push_knows_whether_the_queue_moves(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(in_their_order),
-        cmocka_unit_test(fair_between_namespaces),
+        cmocka_unit_test(jobs_run_in_the_order_of_queueing),
+        cmocka_unit_test(namespaces_take_turns),
         cmocka_unit_test(cancelled_had_no_turn),
-        cmocka_unit_test(parked),
-        cmocka_unit_test(turns_to_spare),
+        cmocka_unit_test(upload_without_data_takes_no_slot),
+        cmocka_unit_test(new_uploads_do_not_wait_while_slots_are_free),
         cmocka_unit_test(cancelled_on_its_way),
         cmocka_unit_test(stopped_before_their_turn),
-        cmocka_unit_test(single),
+        cmocka_unit_test(worker_admits_only_one_fill),
         cmocka_unit_test(one_namespace_leaves_memory_for_another),
         cmocka_unit_test(refused_fill_waits_without_memory),
         cmocka_unit_test(pushes_leave_room_for_other_namespaces),

@@ -47,7 +47,7 @@ static struct dc_shared_download *enter(struct scene *s, const struct dc_fill_sp
     return share;
 }
 
-static void same_and_others(void **state)
+static void only_equal_sources_share_a_download(void **state)
 {
     static const char *const one[] = {"A: b", NULL}, *const two[] = {"A: b", "C: d", NULL},
                              *const joined[] = {"A: bC: d", NULL};
@@ -97,7 +97,8 @@ static void same_and_others(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(same_and_others, open_scene, close_scene),
+        cmocka_unit_test_setup_teardown(only_equal_sources_share_a_download, open_scene,
+                                        close_scene),
     };
 
     return cmocka_run_group_tests_name("share", tests, NULL, NULL);

@@ -29,7 +29,7 @@ static int hold(void)
     return lock;
 }
 
-static void held_once(void **state)
+static void volume_lock_has_one_holder(void **state)
 {
     struct dc_err err = {0};
     int first = hold(), second = -1;
@@ -46,7 +46,7 @@ static void held_once(void **state)
     assert_int_equal(err.kind, DC_DEVICE);
 }
 
-static void looked_at(void **state)
+static void volume_type_and_size_are_inspected(void **state)
 {
     struct t_device device;
     struct dc_err err = {0};
@@ -92,7 +92,8 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(held_once), TEST(looked_at)};
+    const struct CMUnitTest tests[] = {TEST(volume_lock_has_one_holder),
+                                       TEST(volume_type_and_size_are_inspected)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

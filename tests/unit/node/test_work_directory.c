@@ -108,7 +108,7 @@ static void next_try_removes_only_its_own(void **state)
 }
 
 /* Deeper than any path can be long, and more names than one read brings. */
-static void deep_and_wide(void **state)
+static void very_deep_and_wide_leftovers_are_removed(void **state)
 {
     enum { DEPTH = 3000, WIDTH = 1500 };
     char name[32];
@@ -184,7 +184,7 @@ int main(void)
         TEST(second_fill_of_one_directory_is_refused),
         TEST(name_that_comes_meanwhile_stays),
         TEST(next_try_removes_only_its_own),
-        TEST(deep_and_wide),
+        TEST(very_deep_and_wide_leftovers_are_removed),
         TEST(link_in_its_place_is_not_followed),
         TEST(files_of_a_released_version_are_adopted),
     };

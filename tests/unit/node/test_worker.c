@@ -124,7 +124,7 @@ static void release(struct worker *w)
     call(w, "ReleaseFill", &req.base, NULL);
 }
 
-static void released(void **unused)
+static void worker_exits_after_its_fill_is_released(void **unused)
 {
     struct worker w;
     struct stat st;
@@ -165,7 +165,7 @@ static void stop_is_an_error_only_before_success(void **unused)
     assert_int_equal(exit_code(&w), 0);
 }
 
-static void killed(void **unused)
+static void killed_worker_can_be_restarted(void **unused)
 {
     struct worker w;
 
@@ -182,7 +182,7 @@ static void killed(void **unused)
 }
 
 /* Who looked for another worker at this address has no business with this volume. */
-static void for_one_fill(void **unused)
+static void worker_refuses_other_fills(void **unused)
 {
     Decant__V1alpha1__StartFillRequest req = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
     Decant__V1alpha1__Volume v = DECANT__V1ALPHA1__VOLUME__INIT;
@@ -214,7 +214,7 @@ static void for_one_fill(void **unused)
     assert_int_equal(exit_code(&w), 0);
 }
 
-static void no_volume(void **unused)
+static void worker_exits_without_a_volume(void **unused)
 {
     struct worker w;
 
@@ -258,9 +258,10 @@ static int teardown(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(released),
-                                       TEST(stop_is_an_error_only_before_success), TEST(killed),
-                                       TEST(for_one_fill), TEST(no_volume)};
+    const struct CMUnitTest tests[] = {
+        TEST(worker_exits_after_its_fill_is_released),
+        TEST(stop_is_an_error_only_before_success), TEST(killed_worker_can_be_restarted),
+        TEST(worker_refuses_other_fills), TEST(worker_exits_without_a_volume)};
 
     dc_rpc_init();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

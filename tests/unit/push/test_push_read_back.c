@@ -84,7 +84,7 @@ static void read_object(const struct t_reply *script, size_t n, struct dc_err *e
     assert_true(err->kind != DC_OK || seen == SIZE);
 }
 
-static void good(void **state)
+static void intact_object_passes_despite_interruptions(void **state)
 {
     const struct t_reply whole = {.body = body, .len = SIZE},
                          all = {.body = body, .len = SIZE, .ignore_range = true};
@@ -105,7 +105,7 @@ static void good(void **state)
     assert_int_equal(requests, 3);
 }
 
-static void bad(void **state)
+static void changed_or_missing_object_fails(void **state)
 {
     static char other[SIZE];
     const struct t_reply changed = {.body = other, .len = SIZE},
@@ -182,7 +182,8 @@ static void damage_is_found_in_a_sample_and_in_each_part(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(good), cmocka_unit_test(bad),
+        cmocka_unit_test(intact_object_passes_despite_interruptions),
+        cmocka_unit_test(changed_or_missing_object_fails),
         cmocka_unit_test(only_the_expected_checksum_reduces_the_read_back_to_a_sample),
         cmocka_unit_test(damage_is_found_in_a_sample_and_in_each_part)};
 

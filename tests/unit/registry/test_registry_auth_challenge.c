@@ -12,7 +12,7 @@
 #include "base/num.h"
 #include "registry/auth_challenge.h"
 
-static void challenges(void **state)
+static void challenge_gives_the_token_url(void **state)
 {
     static const struct {
         const char *value, *want; /* url of the token; NULL: basic */
@@ -43,7 +43,7 @@ static void challenges(void **state)
     }
 }
 
-static void refused(void **state)
+static void unsupported_or_insecure_challenges_are_refused(void **state)
 {
     static const char *const unknown[] = {"Negotiate", "Bearer service=\"x\"", "Digest a=b",
                                           ""};
@@ -67,7 +67,7 @@ static void refused(void **state)
     free(url);
 }
 
-static void tokens(void **state)
+static void token_responses_are_parsed_or_refused(void **state)
 {
     static const struct {
         const char *answer, *want; /* NULL: refused */
@@ -101,9 +101,9 @@ static void tokens(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(challenges),
-        cmocka_unit_test(refused),
-        cmocka_unit_test(tokens),
+        cmocka_unit_test(challenge_gives_the_token_url),
+        cmocka_unit_test(unsupported_or_insecure_challenges_are_refused),
+        cmocka_unit_test(token_responses_are_parsed_or_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,7 +36,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-static void platforms(void **state)
+static void index_entry_is_chosen_by_platform(void **state)
 {
     static const struct {
         const char *manifests, *platform;
@@ -103,7 +103,7 @@ static void one_of_several_images(void **state)
     }
 }
 
-static void disks_of_artifacts(void **state)
+static void disk_is_chosen_among_an_artifacts_layers(void **state)
 {
     static const struct {
         const char *first, *second, *wanted, *refused; /* NULL: the second is chosen */
@@ -132,7 +132,7 @@ static void disks_of_artifacts(void **state)
     }
 }
 
-static void documents(void **state)
+static void document_kind_is_recognised(void **state)
 {
     static const struct {
         const char *text, *refused;
@@ -161,7 +161,7 @@ static void documents(void **state)
     }
 }
 
-static void manifests(void **state)
+static void manifests_are_parsed_or_refused(void **state)
 {
     struct dc_oci_manifest m = {0};
     struct dc_err err = {0};
@@ -186,7 +186,7 @@ static void manifests(void **state)
     }
 }
 
-static void configs(void **state)
+static void config_must_match_the_platform(void **state)
 {
     static const struct {
         const char *text, *platform, *refused;
@@ -213,7 +213,7 @@ static void configs(void **state)
     }
 }
 
-static void labels(void **state)
+static void pvc_labels_come_from_the_image_environment(void **state)
 {
     static const char text[] =
         "{\"config\":{\"Env\":[\"PATH=/usr/bin\","
@@ -239,13 +239,13 @@ static void labels(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(platforms),
-        cmocka_unit_test(documents),
-        cmocka_unit_test(manifests),
-        cmocka_unit_test(configs),
-        cmocka_unit_test(labels),
+        cmocka_unit_test(index_entry_is_chosen_by_platform),
+        cmocka_unit_test(document_kind_is_recognised),
+        cmocka_unit_test(manifests_are_parsed_or_refused),
+        cmocka_unit_test(config_must_match_the_platform),
+        cmocka_unit_test(pvc_labels_come_from_the_image_environment),
         cmocka_unit_test(one_of_several_images),
-        cmocka_unit_test(disks_of_artifacts),
+        cmocka_unit_test(disk_is_chosen_among_an_artifacts_layers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,7 +14,7 @@
 
 #define SHA "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
-static void names(void **state)
+static void references_are_normalised(void **state)
 {
     static const char *const rows[][2] = {
         {"docker://r.example/a/b:1", "r.example/a/b:1"},
@@ -42,7 +42,7 @@ static void names(void **state)
 }
 
 /* As pods have it: a tag gives way to what it stood for. */
-static void runtime_names(void **state)
+static void runtime_name_replaces_the_tag_with_the_digest(void **state)
 {
     static const char *const rows[][3] = {
         {"docker://debian", "", "debian"},
@@ -63,7 +63,7 @@ static void runtime_names(void **state)
 }
 
 /* Above all: nobody switches TLS off by writing it into a name. */
-static void refused(void **state)
+static void invalid_references_are_refused(void **state)
 {
     const struct dc_image_choice none = {0};
     static const char *const rows[][2] = {
@@ -98,7 +98,7 @@ static void refused(void **state)
     }
 }
 
-static void carried(void **state)
+static void source_url_carries_platform_disk_and_tls(void **state)
 {
     static const struct {
         struct dc_image_choice choice;
@@ -138,10 +138,10 @@ static void carried(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names),
-        cmocka_unit_test(runtime_names),
-        cmocka_unit_test(refused),
-        cmocka_unit_test(carried),
+        cmocka_unit_test(references_are_normalised),
+        cmocka_unit_test(runtime_name_replaces_the_tag_with_the_digest),
+        cmocka_unit_test(invalid_references_are_refused),
+        cmocka_unit_test(source_url_carries_platform_disk_and_tls),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

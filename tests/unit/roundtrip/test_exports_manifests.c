@@ -63,7 +63,7 @@ static json_t *define(const char *status, const char *name, const char *labels)
        spec ",'template':{'spec':{'domain':{'devices':{'tpm':{" \
             "'persistent':true}}},'volumes':[{'dataVolume':{'name':'data'}}]}}")
 
-static void placement(void **state)
+static void pvc_without_a_starting_pod_is_populated_at_once(void **state)
 {
     static const struct {
         const char *status, *claim;
@@ -103,7 +103,7 @@ static void placement(void **state)
 }
 
 /* The revision comes before the machine, which names it and keeps its identity. */
-static void machine(void **state)
+static void vm_follows_its_revisions_and_keeps_its_identity(void **state)
 {
     dc_autojson json_t *all = define(
         "{'revisions':[{'of':'instancetype','name':'old','labels':{'a':'b'},'data':{'spec':{'"
@@ -132,7 +132,7 @@ static void machine(void **state)
 }
 
 /* Nobody deletes or refuses what is recovered. */
-static void marks(void **state)
+static void recovered_pod_loses_controller_and_admission_fields(void **state)
 {
     dc_autojson json_t *all = define(
         "{'workload':{'kind':'Pod','metadata':{'name':'p','labels':{'app':'a','pod-template-"
@@ -149,7 +149,7 @@ static void marks(void **state)
 }
 
 /* The volume was larger than its claim had asked for. */
-static void sizes(void **state)
+static void pvc_request_is_raised_to_fit_the_disk(void **state)
 {
     dc_autojson json_t *all = define("{}", "data", "{}");
     dc_autojson json_t *pod = load("{'kind':'Pod','spec':{'resources':{'requests':{}}}}");
@@ -182,7 +182,7 @@ static void write_status(json_t *export, const struct dc_ex_memory *m, const jso
     (void)report_push(export, NULL, &volume, 1, 0);
 }
 
-static void left_out(void **state)
+static void manifests_list_what_was_left_out(void **state)
 {
     const struct dc_ex_memory m = {.tree = true,
                                    .transfer.done_s = 1,
@@ -218,7 +218,7 @@ static void left_out(void **state)
 }
 
 /* It may have taken disk.img for all of a file system. A device is a disk for every agent. */
-static void older_agent(void **state)
+static void older_agent_makes_omissions_unknown(void **state)
 {
     const struct dc_ex_memory m = {.size = 4096, .transfer.done_s = 1, .digest = "sha256:01"};
     dc_autojson json_t *files = load(STORES), *disk = load(STORES);
@@ -241,8 +241,12 @@ static void older_agent(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(placement), cmocka_unit_test(machine),  cmocka_unit_test(marks),
-        cmocka_unit_test(sizes),     cmocka_unit_test(left_out), cmocka_unit_test(older_agent),
+        cmocka_unit_test(pvc_without_a_starting_pod_is_populated_at_once),
+        cmocka_unit_test(vm_follows_its_revisions_and_keeps_its_identity),
+        cmocka_unit_test(recovered_pod_loses_controller_and_admission_fields),
+        cmocka_unit_test(pvc_request_is_raised_to_fit_the_disk),
+        cmocka_unit_test(manifests_list_what_was_left_out),
+        cmocka_unit_test(older_agent_makes_omissions_unknown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,7 +9,7 @@
 
 #include "rpc/rpc_priv.h"
 
-static void found(void **state)
+static void lock_checks_of_grpc_can_be_disabled(void **state)
 {
     (void)state;
     dc_rpc_init();
@@ -19,7 +19,7 @@ static void found(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(found)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(lock_checks_of_grpc_can_be_disabled)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -28,7 +28,7 @@ static bool read_bytes(const void *bytes, size_t len, struct dc_rpc_details *ret
     return found;
 }
 
-static void round_trip(void **state)
+static void details_survive_packing(void **state)
 {
     struct dc_rpc_details d = {0};
 
@@ -49,7 +49,7 @@ static void round_trip(void **state)
 }
 
 /* An error's text is cut at a byte; a peer in Go would refuse the whole status for half a letter. */
-static void cut_text(void **state)
+static void truncated_text_stays_valid_utf8(void **state)
 {
     static const struct {
         const char *text, *want;
@@ -77,7 +77,7 @@ static void cut_text(void **state)
 }
 
 /* Of other servers: the first ErrorInfo counts, others' domains are not ours. */
-static void foreign(void **state)
+static void first_error_info_of_another_server_is_used(void **state)
 {
 #define ANY_HELP "\x1a\x0f\x0a\x0bx/q.rpc.Help\x12\x00"
 #define INFO   \
@@ -124,7 +124,7 @@ static void foreign(void **state)
     }
 }
 
-static void long_reason(void **state)
+static void overlong_reason_is_dropped(void **state)
 {
     char text[200];
     struct dc_rpc_details d = {.reason = "old"};
@@ -168,10 +168,10 @@ static void a_failed_call_has_the_fields_of_its_error(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(round_trip),
-        cmocka_unit_test(cut_text),
-        cmocka_unit_test(foreign),
-        cmocka_unit_test(long_reason),
+        cmocka_unit_test(details_survive_packing),
+        cmocka_unit_test(truncated_text_stays_valid_utf8),
+        cmocka_unit_test(first_error_info_of_another_server_is_used),
+        cmocka_unit_test(overlong_reason_is_dropped),
         cmocka_unit_test(a_failed_call_has_the_fields_of_its_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -25,7 +25,7 @@ static void one_layout_for_all_maps(void **state)
 }
 
 /* What is put in comes out, also of a copy; what is repeated counts last. */
-static void maps_and_copies(void **state)
+static void map_entries_survive_copying(void **state)
 {
     static const struct dc_kv pairs[] = {{"key", "first"}, {"empty", ""}, {"key", "last"}};
     Csi__V1__Topology *t = dc_msg_new(&csi__v1__topology__descriptor), *copy;
@@ -48,7 +48,7 @@ static void maps_and_copies(void **state)
     protobuf_c_message_free_unpacked(&copy->base, NULL);
 }
 
-static void texts(void **state)
+static void strings_and_string_lists_are_set(void **state)
 {
     static const char *const items[] = {"a", ""};
     Csi__V1__VolumeCapability__MountVolume *m =
@@ -75,8 +75,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_layout_for_all_maps),
-        cmocka_unit_test(maps_and_copies),
-        cmocka_unit_test(texts),
+        cmocka_unit_test(map_entries_survive_copying),
+        cmocka_unit_test(strings_and_string_lists_are_set),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -29,7 +29,7 @@ static char *text_of(const ProtobufCMessage *msg)
     return dc_buf_steal(&out);
 }
 
-static void hides_secrets(void **state)
+static void csi_secrets_are_hidden(void **state)
 {
     Csi__V1__NodeStageVolumeRequest req = CSI__V1__NODE_STAGE_VOLUME_REQUEST__INIT;
     Csi__V1__NodeStageVolumeRequest__SecretsEntry secret =
@@ -48,7 +48,7 @@ static void hides_secrets(void **state)
 }
 
 /* What opens an export to whoever reads it. */
-static void hides_tokens(void **state)
+static void export_tokens_are_hidden(void **state)
 {
     Decant__V1alpha1__ReadExportRequest req = DECANT__V1ALPHA1__READ_EXPORT_REQUEST__INIT;
 
@@ -60,7 +60,7 @@ static void hides_tokens(void **state)
     free(text);
 }
 
-static void hides_urls(void **state)
+static void url_credentials_and_queries_are_hidden(void **state)
 {
     static const struct {
         const char *url, *shown;
@@ -100,7 +100,7 @@ static void hides_query_of_one_time_link(void **state)
     free(text);
 }
 
-static void cuts(void **state)
+static void long_values_are_truncated(void **state)
 {
     Csi__V1__GetPluginInfoResponse info = CSI__V1__GET_PLUGIN_INFO_RESPONSE__INIT;
     char name[1000];
@@ -168,9 +168,12 @@ static void every_marked_field_is_known(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(hides_secrets), cmocka_unit_test(hides_tokens),
-        cmocka_unit_test(hides_urls),    cmocka_unit_test(hides_query_of_one_time_link),
-        cmocka_unit_test(cuts),          cmocka_unit_test(every_marked_field_is_known),
+        cmocka_unit_test(csi_secrets_are_hidden),
+        cmocka_unit_test(export_tokens_are_hidden),
+        cmocka_unit_test(url_credentials_and_queries_are_hidden),
+        cmocka_unit_test(hides_query_of_one_time_link),
+        cmocka_unit_test(long_values_are_truncated),
+        cmocka_unit_test(every_marked_field_is_known),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

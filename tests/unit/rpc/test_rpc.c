@@ -39,7 +39,7 @@ static void must_start(struct rpc_fixture *f, unsigned workers, unsigned queue)
         fail_msg("%s", err.msg);
 }
 
-static void round_trip(void **state)
+static void calls_succeed_over_a_private_socket(void **state)
 {
     struct rpc_fixture f;
     struct dc_err err = {0};
@@ -57,7 +57,7 @@ static void round_trip(void **state)
 }
 
 /* Every kind and its text survive the way, and a reason of the handler's own. */
-static void failures_travel(void **state)
+static void error_kind_message_and_reason_reach_the_client(void **state)
 {
     static const struct {
         enum dc_err_kind sent;
@@ -106,7 +106,7 @@ static void failures_travel(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void stream_arrives(void **state)
+static void every_streamed_message_arrives(void **state)
 {
     struct rpc_fixture f;
     struct outcome o = {0};
@@ -126,7 +126,7 @@ static void stream_arrives(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void cancel_reaches_handlers(void **state)
+static void cancellation_reaches_the_handlers(void **state)
 {
     struct rpc_fixture f;
     struct outcome stream = {0}, unary = {0};
@@ -151,7 +151,7 @@ static void cancel_reaches_handlers(void **state)
 }
 
 /* Freeing the client ends its calls: done() first, and the server's handlers notice. */
-static void client_goes(void **state)
+static void freeing_the_client_ends_its_calls(void **state)
 {
     struct rpc_fixture f;
     struct outcome o = {0};
@@ -192,7 +192,7 @@ static void deadline_ends_both_sides(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void no_server(void **state)
+static void missing_server_is_unavailable(void **state)
 {
     struct rpc_fixture f = {.endpoint = "unix:///tmp/decant-nobody-here.sock"};
     struct dc_err err = {0};
@@ -205,7 +205,7 @@ static void no_server(void **state)
 }
 
 /* One handler, one place to wait: the third call is told to come again, the first two go on. */
-static void full_queue(void **state)
+static void call_beyond_the_queue_is_refused(void **state)
 {
     struct rpc_fixture f;
     struct outcome first = {0}, second = {0};
@@ -233,7 +233,7 @@ static void full_queue(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void unknown_method(void **state)
+static void unknown_method_is_unsupported(void **state)
 {
     struct rpc_fixture f;
     Csi__V1__NodeGetInfoRequest info = CSI__V1__NODE_GET_INFO_REQUEST__INIT;
@@ -366,7 +366,7 @@ static void stop_does_not_wait_for_idle_clients(void **state)
     dc_rpc_client_free(watching);
 }
 
-static void stop_cuts_the_rest(void **state)
+static void stop_cancels_calls_after_its_timeout(void **state)
 {
     struct rpc_fixture f;
     struct outcome run = {0}, wait = {0};
@@ -406,20 +406,20 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(round_trip),
-        cmocka_unit_test(failures_travel),
-        cmocka_unit_test(stream_arrives),
-        cmocka_unit_test(cancel_reaches_handlers),
-        cmocka_unit_test(client_goes),
+        cmocka_unit_test(calls_succeed_over_a_private_socket),
+        cmocka_unit_test(error_kind_message_and_reason_reach_the_client),
+        cmocka_unit_test(every_streamed_message_arrives),
+        cmocka_unit_test(cancellation_reaches_the_handlers),
+        cmocka_unit_test(freeing_the_client_ends_its_calls),
         cmocka_unit_test(deadline_ends_both_sides),
-        cmocka_unit_test(no_server),
-        cmocka_unit_test(full_queue),
-        cmocka_unit_test(unknown_method),
+        cmocka_unit_test(missing_server_is_unavailable),
+        cmocka_unit_test(call_beyond_the_queue_is_refused),
+        cmocka_unit_test(unknown_method_is_unsupported),
         cmocka_unit_test(client_refuses_to_send),
         cmocka_unit_test(server_refuses_to_send),
         cmocka_unit_test(stop_lets_calls_finish),
         cmocka_unit_test(stop_does_not_wait_for_idle_clients),
-        cmocka_unit_test(stop_cuts_the_rest),
+        cmocka_unit_test(stop_cancels_calls_after_its_timeout),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -54,7 +54,7 @@ static grpc_slice wire_of(const Decant__V1alpha1__PutUploadRequest *req, const v
     return flat;
 }
 
-static void there_and_back(void **state)
+static void bulk_data_survives_any_fragmentation(void **state)
 {
     static const size_t lens[] = {1, 40, 9000, 300000}, pieces[] = {1, 7, 4096, 1 << 20};
     static uint8_t data[300000];
@@ -102,7 +102,7 @@ static void there_and_back(void **state)
 }
 
 /* The field in the middle, as protobuf's own writers have it; not there; where it cannot be left out. */
-static void other_orders(void **state)
+static void bulk_field_may_be_anywhere_or_absent(void **state)
 {
     static char behind[600];
     const struct {
@@ -165,7 +165,7 @@ static void other_orders(void **state)
 }
 
 /* What cannot be sent is given back as well. */
-static void refused(void **state)
+static void unsendable_message_releases_its_data(void **state)
 {
     Decant__V1alpha1__PutUploadRequest req = DECANT__V1ALPHA1__PUT_UPLOAD_REQUEST__INIT;
     static uint8_t large[DC_RPC_MAX_MESSAGE];
@@ -190,9 +190,9 @@ static void refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(there_and_back),
-        cmocka_unit_test(other_orders),
-        cmocka_unit_test(refused),
+        cmocka_unit_test(bulk_data_survives_any_fragmentation),
+        cmocka_unit_test(bulk_field_may_be_anywhere_or_absent),
+        cmocka_unit_test(unsendable_message_releases_its_data),
     };
 
     dc_rpc_init();

@@ -83,7 +83,7 @@ static void call_refused(const char *endpoint, const char *dir, const char *name
 }
 
 /* Every misfit, and the words that lead to it. */
-static void what_is_wrong(void **state)
+static void each_certificate_problem_is_explained(void **state)
 {
     const struct ends *e = *state;
     struct cert old_node = node, old = controller, early = controller, other = controller;
@@ -141,7 +141,7 @@ static void what_is_wrong(void **state)
 }
 
 /* The same words for a call that does not block its thread; none where the server is not there. */
-static void asynchronous(void **state)
+static void asynchronous_calls_explain_certificate_problems(void **state)
 {
     const struct ends *e = *state;
     const struct dc_rpc_tls tls = {.dir = e->client, .peer_name = "other-node"};
@@ -175,7 +175,7 @@ static void asynchronous(void **state)
  * trusted, then the certificates change, then the old authority goes. Whoever is left with the old
  * one is told.
  */
-static void new_authority(void **state)
+static void ca_rotates_without_an_outage(void **state)
 {
     const struct ends *e = *state;
     const struct dc_rpc_tls tls = {.dir = e->client, .peer_name = "decant-node"};
@@ -242,9 +242,9 @@ static void server_outlives_bad_files(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_wrong),
-        cmocka_unit_test(asynchronous),
-        cmocka_unit_test(new_authority),
+        cmocka_unit_test(each_certificate_problem_is_explained),
+        cmocka_unit_test(asynchronous_calls_explain_certificate_problems),
+        cmocka_unit_test(ca_rotates_without_an_outage),
         cmocka_unit_test(server_outlives_bad_files),
     };
     return cmocka_run_group_tests(tests, setup, teardown);

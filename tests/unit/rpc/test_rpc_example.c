@@ -68,7 +68,7 @@ static char *slurp(const char *path)
     return text;
 }
 
-static void works(void **state)
+static void example_server_answers_its_client(void **state)
 {
     const char *endpoint = "unix:///tmp/decant-example.sock";
     char name[] = "example";
@@ -86,7 +86,7 @@ static void works(void **state)
 }
 
 /* The page shows the lines between the two marks, word for word. */
-static void is_in_the_manual(void **state)
+static void manual_shows_the_example_verbatim(void **state)
 {
     char *source = slurp(DECANT_SOURCE_DIR "/tests/unit/rpc/test_rpc_example.c");
     char *page = slurp(DECANT_SOURCE_DIR "/deploy/docs/contributing/rpc.md");
@@ -108,8 +108,8 @@ static void is_in_the_manual(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(works),
-        cmocka_unit_test(is_in_the_manual),
+        cmocka_unit_test(example_server_answers_its_client),
+        cmocka_unit_test(manual_shows_the_example_verbatim),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -97,7 +97,7 @@ static struct dc_rpc_async *watch(struct dc_rpc_client *client, const char *serv
     return call;
 }
 
-static void checks(void **state)
+static void check_reports_the_status_of_each_service(void **state)
 {
     struct rpc_fixture f;
 
@@ -124,7 +124,7 @@ static void checks(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void not_offered(void **state)
+static void health_service_can_be_disabled(void **state)
 {
     struct rpc_fixture f;
 
@@ -138,7 +138,7 @@ static void not_offered(void **state)
 }
 
 /* A server whose one worker and one place to wait are taken is as healthy as before. */
-static void needs_no_worker(void **state)
+static void check_works_while_all_workers_are_busy(void **state)
 {
     struct rpc_fixture f;
     struct outcome a = {0}, b = {0};
@@ -161,7 +161,7 @@ static void needs_no_worker(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void watches(void **state)
+static void watch_reports_status_changes(void **state)
 {
     struct rpc_fixture f;
     struct seen one = {0}, all = {0}, none = {0};
@@ -194,7 +194,7 @@ static void watches(void **state)
 }
 
 /* More changes than messages: what is told last is what holds. */
-static void last_word_counts(void **state)
+static void watch_ends_with_the_latest_status(void **state)
 {
     struct rpc_fixture f;
     struct seen s = {0};
@@ -223,7 +223,7 @@ static void *stop(void *fixture)
     return NULL;
 }
 
-static void stopping(void **state)
+static void stopping_server_ends_its_watches(void **state)
 {
     struct rpc_fixture f;
     struct outcome busy = {0};
@@ -276,7 +276,7 @@ static void idle_watch_does_not_hold_up_the_end(void **state)
 }
 
 /* Watches stay, so there is a limit; whoever leaves makes room. */
-static void too_many_watches(void **state)
+static void number_of_watches_is_limited(void **state)
 {
     enum { MAX = 64 };
     struct rpc_fixture f;
@@ -386,14 +386,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ends_after_a_late_event),
-        cmocka_unit_test(checks),
-        cmocka_unit_test(not_offered),
-        cmocka_unit_test(needs_no_worker),
-        cmocka_unit_test(watches),
-        cmocka_unit_test(last_word_counts),
-        cmocka_unit_test(stopping),
+        cmocka_unit_test(check_reports_the_status_of_each_service),
+        cmocka_unit_test(health_service_can_be_disabled),
+        cmocka_unit_test(check_works_while_all_workers_are_busy),
+        cmocka_unit_test(watch_reports_status_changes),
+        cmocka_unit_test(watch_ends_with_the_latest_status),
+        cmocka_unit_test(stopping_server_ends_its_watches),
         cmocka_unit_test(idle_watch_does_not_hold_up_the_end),
-        cmocka_unit_test(too_many_watches),
+        cmocka_unit_test(number_of_watches_is_limited),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

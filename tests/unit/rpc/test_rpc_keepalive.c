@@ -110,7 +110,7 @@ static void end_well(struct long_call *l, struct rpc_fixture *f)
 }
 
 /* A client that pings a driver all the same loses its call; ours have begun before it, and last longer. */
-static void test_long_calls(void **state)
+static void long_calls_outlast_the_servers_ping_limit(void **state)
 {
     char dir[] = "/tmp/decant-certs.XXXXXX", node[64], controller[64];
     struct rpc_fixture driver, agent;
@@ -145,7 +145,8 @@ static void test_long_calls(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_long_calls)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(long_calls_outlast_the_servers_ping_limit)};
 
     dc_rpc_init();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -78,7 +78,7 @@ static struct answer raw_call(const char *target, const void *bytes, size_t len,
     return a;
 }
 
-static void refused(void **state)
+static void malformed_requests_are_refused(void **state)
 {
     static char large[DC_RPC_MAX_MESSAGE + 64];
     const struct {
@@ -114,7 +114,7 @@ static void refused(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void larger_requests(void **state)
+static void request_size_limit_can_be_raised(void **state)
 {
     static char large[DC_RPC_MAX_MESSAGE + 64];
     const struct dc_rpc_server_config settings = {
@@ -130,7 +130,7 @@ static void larger_requests(void **state)
 }
 
 /* Some kilobytes could be a gigabyte, and the library unpacks before it measures. */
-static void compressed(void **state)
+static void compressed_requests_are_refused(void **state)
 {
     static char zeros[DC_RPC_MAX_MESSAGE / 2];
     struct rpc_fixture f;
@@ -241,7 +241,7 @@ static void foreign_stop(struct foreign *x)
 }
 
 /* What our client makes of what other servers say. */
-static void foreign_answers(void **state)
+static void responses_of_other_servers_are_interpreted(void **state)
 {
     static char large[DC_RPC_MAX_MESSAGE + 64];
     static const char info[] = "\x1a\x23\x0a\x16x/google.rpc.ErrorInfo\x12\x09\x0a\x04LATE"
@@ -302,8 +302,10 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(refused), cmocka_unit_test(larger_requests),
-        cmocka_unit_test(compressed), cmocka_unit_test(foreign_answers)};
+        cmocka_unit_test(malformed_requests_are_refused),
+        cmocka_unit_test(request_size_limit_can_be_raised),
+        cmocka_unit_test(compressed_requests_are_refused),
+        cmocka_unit_test(responses_of_other_servers_are_interpreted)};
 
     return cmocka_run_group_tests(tests, setup, teardown);
 }

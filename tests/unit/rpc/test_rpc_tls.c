@@ -58,7 +58,7 @@ static void must_start(struct rpc_fixture *f, const struct certs *c)
 }
 
 /* Who calls with what, and what comes of it. */
-static void who_may_call(void **state)
+static void only_trusted_peers_can_connect(void **state)
 {
     const struct certs *c = *state;
     const struct {
@@ -87,7 +87,7 @@ static void who_may_call(void **state)
 }
 
 /* A certificate of the right authority with the wrong common name is told so. */
-static void wrong_common_name(void **state)
+static void wrong_common_name_is_denied(void **state)
 {
     const struct certs *c = *state;
     struct rpc_fixture f;
@@ -105,7 +105,7 @@ static void wrong_common_name(void **state)
 }
 
 /* Both sides take up certificates of a new authority; a connection that stands is kept. */
-static void rotation(void **state)
+static void certificates_rotate_without_dropping_connections(void **state)
 {
     const struct certs *c = *state;
     struct rpc_fixture f;
@@ -174,7 +174,7 @@ static void files_are_not_looked_at_for_each_call(void **state)
 }
 
 /* A key that does not belong to its certificate is seen before it is used. */
-static void half_rotated(void **state)
+static void mismatched_key_is_detected_before_use(void **state)
 {
     const struct certs *c = *state;
     struct rpc_fixture f;
@@ -229,7 +229,7 @@ static int take(struct dc_rpc_identity *id, const char *dir, const char *key_of,
 }
 
 /* From memory: none, one that is refused, the right one, one whose key is another's. */
-static void identity(void **state)
+static void client_identity_can_come_from_memory(void **state)
 {
     const struct certs *c = *state;
     struct rpc_fixture f;
@@ -260,7 +260,7 @@ static void identity(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void port_taken(void **state)
+static void port_in_use_is_busy(void **state)
 {
     const struct certs *c = *state;
     struct rpc_fixture f;
@@ -278,12 +278,12 @@ static void port_taken(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(who_may_call),
-        cmocka_unit_test(wrong_common_name),
-        cmocka_unit_test(rotation),
-        cmocka_unit_test(half_rotated),
-        cmocka_unit_test(port_taken),
-        cmocka_unit_test(identity),
+        cmocka_unit_test(only_trusted_peers_can_connect),
+        cmocka_unit_test(wrong_common_name_is_denied),
+        cmocka_unit_test(certificates_rotate_without_dropping_connections),
+        cmocka_unit_test(mismatched_key_is_detected_before_use),
+        cmocka_unit_test(port_in_use_is_busy),
+        cmocka_unit_test(client_identity_can_come_from_memory),
         cmocka_unit_test(files_are_not_looked_at_for_each_call),
     };
     return cmocka_run_group_tests(tests, setup, teardown);

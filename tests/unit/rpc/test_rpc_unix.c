@@ -38,7 +38,7 @@ static void live_socket_is_kept(void **state)
 }
 
 /* What stands at the path before the server starts decides whether it may be replaced. */
-static void path_taken(void **state)
+static void only_a_stale_socket_is_replaced(void **state)
 {
     static const struct {
         bool bound, listening, file;
@@ -78,7 +78,7 @@ static void path_taken(void **state)
     }
 }
 
-static void wrong_settings(void **state)
+static void invalid_endpoints_are_refused(void **state)
 {
     char long_path[200] = "unix:///tmp/";
     const char *const endpoints[] = {"127.0.0.1:0", "unix://relative.sock", long_path};
@@ -142,7 +142,7 @@ static enum met knock_as(const struct rpc_fixture *f, uid_t uid)
 }
 
 /* Another user is kept out by the mode, and by the kernel's word where the mode lets everyone in. */
-static void other_users(void **state)
+static void other_users_are_refused(void **state)
 {
     static const uid_t guests[] = {GUEST};
     const struct {
@@ -188,7 +188,7 @@ static FILE *capture(int *ret_saved)
 }
 
 /* The log says who was refused where; a flood is one line with a count. */
-static void refusal_is_logged(void **state)
+static void refused_connections_are_logged_once(void **state)
 {
     struct rpc_fixture f;
     struct dc_err err = {0};
@@ -236,9 +236,11 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(live_socket_is_kept), cmocka_unit_test(path_taken),
-        cmocka_unit_test(wrong_settings),      cmocka_unit_test(other_users),
-        cmocka_unit_test(refusal_is_logged),
+        cmocka_unit_test(live_socket_is_kept),
+        cmocka_unit_test(only_a_stale_socket_is_replaced),
+        cmocka_unit_test(invalid_endpoints_are_refused),
+        cmocka_unit_test(other_users_are_refused),
+        cmocka_unit_test(refused_connections_are_logged_once),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

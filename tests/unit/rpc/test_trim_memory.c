@@ -48,7 +48,7 @@ static long file_kib(void)
     return sum;
 }
 
-static void clean_pages_go(void **state)
+static void clean_pages_are_released(void **state)
 {
     FILE *f = tmpfile();
     unsigned char *p = map_file(f);
@@ -64,7 +64,7 @@ static void clean_pages_go(void **state)
 }
 
 /* What was written to a private mapping is nowhere else. */
-static void written_pages_stay(void **state)
+static void modified_pages_are_kept(void **state)
 {
     FILE *f = tmpfile();
     unsigned char *closed = map_file(f), *open = map_file(f);
@@ -85,8 +85,8 @@ static void written_pages_stay(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(clean_pages_go),
-        cmocka_unit_test(written_pages_stay),
+        cmocka_unit_test(clean_pages_are_released),
+        cmocka_unit_test(modified_pages_are_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

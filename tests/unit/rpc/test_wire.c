@@ -15,7 +15,7 @@
 
 #define BYTES(s) (const uint8_t *)(s), sizeof(s) - 1
 
-static void texts(void **state)
+static void only_utf8_without_nul_is_text(void **state)
 {
     static const struct {
         const char *bytes;
@@ -46,7 +46,7 @@ static void texts(void **state)
                          cases[i].text);
 }
 
-static void fields(void **state)
+static void wire_fields_are_parsed_or_refused(void **state)
 {
     static const struct {
         const uint8_t *bytes;
@@ -85,7 +85,7 @@ static void fields(void **state)
 }
 
 /* Strings are looked at wherever they are: in a message, in a map's key, in a repeated field. */
-static void whole_messages(void **state)
+static void nested_strings_are_validated(void **state)
 {
     static const struct {
         const uint8_t *bytes;
@@ -143,7 +143,7 @@ static size_t nest(uint8_t *buf, size_t cap, unsigned depth)
     return cap - at;
 }
 
-static void depth(void **state)
+static void nesting_depth_is_limited(void **state)
 {
     uint8_t buf[4096];
     struct dc_err ok = {0}, deep = {0};
@@ -158,10 +158,10 @@ static void depth(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(texts),
-        cmocka_unit_test(fields),
-        cmocka_unit_test(whole_messages),
-        cmocka_unit_test(depth),
+        cmocka_unit_test(only_utf8_without_nul_is_text),
+        cmocka_unit_test(wire_fields_are_parsed_or_refused),
+        cmocka_unit_test(nested_strings_are_validated),
+        cmocka_unit_test(nesting_depth_is_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

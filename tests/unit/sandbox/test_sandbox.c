@@ -183,7 +183,7 @@ static void fills_with_each_engine(void **state)
     assert_fills(DC_SANDBOXING_AUTO, &spec);
 }
 
-static void probes(void **state)
+static void probe_runs_in_a_sandbox(void **state)
 {
     const struct dc_source_spec spec = {.kind = DC_SOURCE_FILE, .url = source};
     struct run r = {0};
@@ -217,7 +217,7 @@ static void an_inspection_cannot_write(void **state)
     assert_ends(&r, DC_DENIED, FAULT_STOPPED);
 }
 
-static void downloads_by_the_parent(void **state)
+static void download_connects_through_the_parent(void **state)
 {
     static const char *const loopback[] = {"127.0.0.0/8", NULL};
     static const char *const machine[] = {DC_ADDRESSES_MACHINE, NULL};
@@ -247,7 +247,7 @@ static void downloads_by_the_parent(void **state)
     t_server_stop(server);
 }
 
-static void gathers_authorities(void **state)
+static void ca_bundle_and_directory_are_combined(void **state)
 {
     char bundle[PATH_BYTES], path[PATH_BYTES], text[64] = "";
 
@@ -376,7 +376,7 @@ static void failures_of_senders_come_back(void **state)
     }
 }
 
-static void wrong_pulls_end_it(void **state)
+static void invalid_pull_requests_end_the_child(void **state)
 {
     struct run r = run_failed_upload(fault_of("inlet", "again"), DC_CHANGED);
 
@@ -442,7 +442,7 @@ static void unpacks_a_backup_as_it_was(void **state)
                 0);
 }
 
-static void missing_directory_is_told(void **state)
+static void missing_directory_is_reported(void **state)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
 
@@ -479,7 +479,7 @@ static void reaches_nothing_outside_its_directory(void **state)
 
 /* --- What is stopped --- */
 
-static void reaches_no_file(void **state)
+static void child_cannot_open_other_files(void **state)
 {
     char path[PATH_BYTES];
 
@@ -492,7 +492,7 @@ static void reaches_no_file(void **state)
     assert_stopped(fault_of("ask", path));
 }
 
-static void reaches_no_socket(void **state)
+static void child_cannot_reach_other_sockets(void **state)
 {
     struct sockaddr_un at = {.sun_family = AF_UNIX};
     char port[8], closed[8], ports[16], proxy[32];
@@ -526,7 +526,7 @@ static void reaches_no_socket(void **state)
 }
 
 /* One of the child's own user. */
-static void reaches_no_process(void **state)
+static void child_cannot_reach_other_processes(void **state)
 {
     int ready[2];
     char number[16];
@@ -567,7 +567,7 @@ static void memory_and_descriptors_end(void **state)
     assert_true(ftruncate(fd, DC_MIB) < 0 && errno == EPERM);
 }
 
-static void has_no_rights_and_inherits_nothing(void **state)
+static void child_has_no_privileges_and_inherits_nothing(void **state)
 {
     dc_autoclose int inherited = fcntl(STDERR_FILENO, F_DUPFD, 100);
     char number[16];
@@ -662,7 +662,7 @@ static void job_of_another_version_is_refused(void **state)
     sandbox_job_done(&taken);
 }
 
-static void wrong_messages_end_it(void **state)
+static void invalid_messages_end_the_child(void **state)
 {
     static const char *const wrong[] = {"success", "short",     "type",   "ready",
                                         "journal", "endless",   "engine", "kind",
@@ -678,7 +678,7 @@ static void wrong_messages_end_it(void **state)
     }
 }
 
-static void crash_is_told(void **state)
+static void crash_is_reported_and_its_output_escaped(void **state)
 {
     const struct dc_fill_spec spec = fault_of("crash", "last\x1b words\nlevel=error");
     const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
@@ -690,7 +690,7 @@ static void crash_is_told(void **state)
     assert_non_null(strstr(logged, "text=\"level=error\"\n"));
 }
 
-static void hang_ends(void **state)
+static void hanging_child_is_ended(void **state)
 {
     const struct dc_fill_spec spec = fault_of("hang", "");
     struct run r;
@@ -738,13 +738,13 @@ static void resumes_after(bool kills)
     t_server_stop(server);
 }
 
-static void killed_it_resumes(void **state)
+static void killed_fill_resumes(void **state)
 {
     (void)state;
     resumes_after(true);
 }
 
-static void cancelled_it_resumes(void **state)
+static void cancelled_fill_resumes(void **state)
 {
     (void)state;
     resumes_after(false);
@@ -761,29 +761,29 @@ int main(int argc, char **argv)
         TEST(without_seccomp_landlock_holds),
         TEST(without_a_process_it_runs_here),
         TEST(fills_with_each_engine),
-        TEST(probes),
+        TEST(probe_runs_in_a_sandbox),
         TEST(an_inspection_cannot_write),
-        TEST(downloads_by_the_parent),
-        TEST(gathers_authorities),
+        TEST(download_connects_through_the_parent),
+        TEST(ca_bundle_and_directory_are_combined),
         TEST(reads_what_the_node_has_pulled),
         TEST(killed_upload_resumes),
         TEST(failures_of_senders_come_back),
-        TEST(wrong_pulls_end_it),
+        TEST(invalid_pull_requests_end_the_child),
         TEST(unpacks_a_backup_as_it_was),
-        TEST(missing_directory_is_told),
+        TEST(missing_directory_is_reported),
         TEST(reaches_nothing_outside_its_directory),
-        TEST(reaches_no_file),
-        TEST(reaches_no_socket),
-        TEST(reaches_no_process),
+        TEST(child_cannot_open_other_files),
+        TEST(child_cannot_reach_other_sockets),
+        TEST(child_cannot_reach_other_processes),
         TEST(ring_reaches_only_the_target),
         TEST(memory_and_descriptors_end),
-        TEST(has_no_rights_and_inherits_nothing),
-        TEST(wrong_messages_end_it),
+        TEST(child_has_no_privileges_and_inherits_nothing),
+        TEST(invalid_messages_end_the_child),
         TEST(job_of_another_version_is_refused),
-        TEST(crash_is_told),
-        TEST(hang_ends),
-        TEST(killed_it_resumes),
-        TEST(cancelled_it_resumes),
+        TEST(crash_is_reported_and_its_output_escaped),
+        TEST(hanging_child_is_ended),
+        TEST(killed_fill_resumes),
+        TEST(cancelled_fill_resumes),
     };
     struct dc_err err = {0};
 

@@ -199,7 +199,7 @@ static void assert_same_file(struct dc_tree_reader *own, struct dc_tree_reader *
 }
 
 /* A chain of backups, and a download that resumes, go on with an agent of the other kind. */
-static void reads_the_same_bytes(void **state)
+static void sandboxed_reader_gives_the_same_bytes(void **state)
 {
     static const char *const paths[] = {"", "file", "sub", "out", "up/other", "none"};
     const bool is_root = add_what_root_can();
@@ -238,7 +238,7 @@ static int pack_volume(const struct dc_tree_opener *opener, size_t most, struct 
     return dc_tree_stream_end(s, err);
 }
 
-static void packs_the_same_bytes(void **state)
+static void sandboxed_packer_gives_the_same_bytes(void **state)
 {
     dc_autobuf struct dc_buf own = DC_BUF(DC_GIB), other = DC_BUF(DC_GIB),
                              part = DC_BUF(DC_GIB);
@@ -344,7 +344,7 @@ static void has_no_devices_and_no_secrets_of_the_storage(void **state)
     assert_fault("privileges", DC_DENIED, TREE_STOPPED);
 }
 
-static void wrong_answers_end_it(void **state)
+static void invalid_responses_end_the_child(void **state)
 {
     static const char *const wrong[] = {"spill", "output", "cancel", "long",   "version",
                                         "large", "short",  "pieces", "endless"};
@@ -354,7 +354,7 @@ static void wrong_answers_end_it(void **state)
         assert_fault(wrong[i], DC_INTERNAL, "an invalid message");
 }
 
-static void crash_and_hang_end_it(void **state)
+static void crash_and_hang_end_the_reader(void **state)
 {
     dc_autobuf struct dc_buf bytes = DC_BUF(DC_GIB);
     struct dc_err err = {0};
@@ -406,14 +406,14 @@ static void missing_parts_are_refused_if_all_are_required(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        TEST(reads_the_same_bytes),
-        TEST(packs_the_same_bytes),
+        TEST(sandboxed_reader_gives_the_same_bytes),
+        TEST(sandboxed_packer_gives_the_same_bytes),
         TEST(long_lists_go_to_the_spill_directory),
         TEST(disk_needs_no_child_once_it_is_found),
         TEST(reads_nothing_else_and_writes_nothing),
         TEST(has_no_devices_and_no_secrets_of_the_storage),
-        TEST(wrong_answers_end_it),
-        TEST(crash_and_hang_end_it),
+        TEST(invalid_responses_end_the_child),
+        TEST(crash_and_hang_end_the_reader),
         TEST(kill_between_calls_is_noticed),
         TEST(missing_parts_are_refused_if_all_are_required),
     };

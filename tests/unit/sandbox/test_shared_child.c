@@ -163,7 +163,7 @@ static void other_credentials_get_another_child(void **state)
     assert_int_equal(children, 2);
 }
 
-static void fills_end_alone(void **state)
+static void failed_fill_does_not_affect_the_others(void **state)
 {
     struct dc_fill_spec small = spec_of(3), wrong = spec_of(4);
 
@@ -332,7 +332,7 @@ int main(int argc, char **argv)
         TEST(one_child_downloads_once),
         TEST(full_child_takes_no_more),
         TEST(other_credentials_get_another_child),
-        TEST(fills_end_alone),
+        TEST(failed_fill_does_not_affect_the_others),
         TEST(kill_ends_all_and_each_resumes),
         TEST(child_that_keeps_a_target_is_killed),
         TEST(broken_target_ends_one_fill),

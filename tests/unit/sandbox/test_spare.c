@@ -118,7 +118,7 @@ static void does_one_job_like_any_child(void **state)
     }
 }
 
-static void takes_a_stream(void **state)
+static void spare_child_reads_a_stream(void **state)
 {
     dc_autoclose int stream = open(source, O_RDONLY | O_CLOEXEC);
     struct dc_fill_spec spec = spec_of(DC_SOURCE_STREAM, "-");
@@ -130,7 +130,7 @@ static void takes_a_stream(void **state)
     assert_filled(&r);
 }
 
-static void is_confined(void **state)
+static void spare_child_is_sandboxed(void **state)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
     struct run r;
@@ -240,12 +240,9 @@ static void ends_with_its_parent(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        TEST(does_one_job_like_any_child),
-        TEST(takes_a_stream),
-        TEST(is_confined),
-        TEST(is_renewed_during_a_long_job),
-        TEST(one_that_has_died_fails_no_job),
-        TEST(keeps_nothing_that_its_job_does_not_need),
+        TEST(does_one_job_like_any_child),    TEST(spare_child_reads_a_stream),
+        TEST(spare_child_is_sandboxed),       TEST(is_renewed_during_a_long_job),
+        TEST(one_that_has_died_fails_no_job), TEST(keeps_nothing_that_its_job_does_not_need),
         TEST(ends_with_its_parent),
     };
 

@@ -41,7 +41,7 @@ static void any_order_and_pieces(void **state)
     free(image);
 }
 
-static void zeros_count_nothing(void **state)
+static void zeros_do_not_change_the_checksum(void **state)
 {
     char *image = calloc(1, LEN);
     struct dc_sum none = {0}, sum = whole(image, LEN, BLOCK);
@@ -56,7 +56,7 @@ static void zeros_count_nothing(void **state)
     free(image);
 }
 
-static void a_short_end_goes_on_with_zeros(void **state)
+static void short_last_block_is_padded_with_zeros(void **state)
 {
     static const size_t ends[] = {1, 7, 240, 241, 511, 513};
     static const uint32_t blocks[] = {512, 4096, 65536}; /* longer than one piece of zeros */
@@ -98,7 +98,7 @@ static void what_differs_is_seen(void **state)
     free(image);
 }
 
-static void sums_carry(void **state)
+static void addition_carries_and_wraps(void **state)
 {
     struct dc_sum a = {.lo = UINT64_MAX, .hi = UINT64_MAX}, one = {.lo = 1};
     const struct dc_sum none = {0};
@@ -112,7 +112,7 @@ static void sums_carry(void **state)
     assert_int_equal(a.hi, 1);
 }
 
-static void text_and_back(void **state)
+static void checksum_round_trips_through_text(void **state)
 {
     static const char *const wrong[] = {"", "0", "g0000000000000000000000000000000",
                                         "0000000000000000000000000000000A",
@@ -134,11 +134,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_order_and_pieces),
-        cmocka_unit_test(zeros_count_nothing),
-        cmocka_unit_test(a_short_end_goes_on_with_zeros),
+        cmocka_unit_test(zeros_do_not_change_the_checksum),
+        cmocka_unit_test(short_last_block_is_padded_with_zeros),
         cmocka_unit_test(what_differs_is_seen),
-        cmocka_unit_test(sums_carry),
-        cmocka_unit_test(text_and_back),
+        cmocka_unit_test(addition_carries_and_wraps),
+        cmocka_unit_test(checksum_round_trips_through_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,7 +13,7 @@
 #include "base/time/clock.h"
 #include "sink/io_request.h"
 
-static void results(void **state)
+static void completion_decides_the_next_step(void **state)
 {
     static const struct {
         enum io_request_op how;
@@ -55,7 +55,7 @@ static void results(void **state)
     }
 }
 
-static void requests_are_bounded(void **state)
+static void zeroing_requests_are_limited_in_size(void **state)
 {
     struct io_request s = {.op = IO_PUNCH, .len = 1 * DC_GIB, .zero_max = IO_ZERO_FIRST};
     struct dc_err err = {0};
@@ -192,12 +192,12 @@ static void space_after_dense_data_stays_thin(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(results),
+        cmocka_unit_test(completion_decides_the_next_step),
         cmocka_unit_test(only_what_is_not_zero_is_written),
         cmocka_unit_test(what_cannot_be_read_is_written),
         cmocka_unit_test(dense_data_is_not_both_read_and_written),
         cmocka_unit_test(space_after_dense_data_stays_thin),
-        cmocka_unit_test(requests_are_bounded),
+        cmocka_unit_test(zeroing_requests_are_limited_in_size),
         cmocka_unit_test(zeros_go_as_fast_as_they_can),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -164,7 +164,7 @@ static enum dc_err_kind run(struct bench *b, uint64_t bytes)
     return b->err.kind;
 }
 
-static void comes_back(void **state)
+static void intact_data_passes(void **state)
 {
     struct bench *b = *state;
 
@@ -195,7 +195,7 @@ static void holes_are_not_read(void **state)
     assert_true(kernel.reads > 0);
 }
 
-static void a_byte_that_differs(void **state)
+static void one_differing_byte_fails(void **state)
 {
     struct bench *b = *state;
     char *block = aligned_alloc(BLOCK, BLOCK);
@@ -228,7 +228,7 @@ static void files_of_other_sizes(void **state)
     assert_int_equal(run(b, odd), DC_DEVICE);
 }
 
-static void through_the_page_cache(void **state)
+static void page_cache_is_flushed_and_dropped_first(void **state)
 {
     struct bench *b = *state;
 
@@ -243,7 +243,7 @@ static void through_the_page_cache(void **state)
 }
 
 /* Each of the reads in turn; interrupted ones are done again. */
-static void reads_that_fail(void **state)
+static void failed_reads_fail_and_interrupted_reads_are_retried(void **state)
 {
     struct bench *b = *state;
     int n = 0;
@@ -263,7 +263,7 @@ static void reads_that_fail(void **state)
     }
 }
 
-static void threads_that_cannot_be_had(void **state)
+static void failure_to_start_a_thread_is_handled(void **state)
 {
     struct bench *b = *state;
 
@@ -273,7 +273,7 @@ static void threads_that_cannot_be_had(void **state)
     assert_int_equal(run(b, LEN), DC_OK); /* one will do */
 }
 
-static void cancelled(void **state)
+static void read_back_can_be_cancelled(void **state)
 {
     struct bench *b = *state;
     struct dc_readback *rb = NULL;
@@ -288,7 +288,7 @@ static void cancelled(void **state)
     assert_int_equal(b->err.kind, DC_CANCELLED);
 }
 
-static void devices(void **state)
+static void devices_of_both_block_sizes_are_verified(void **state)
 {
     static const unsigned blocks[] = {512, 4096};
     struct bench *b = *state;
@@ -325,15 +325,15 @@ static void devices(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(comes_back),
+        TEST(intact_data_passes),
         TEST(holes_are_not_read),
-        TEST(a_byte_that_differs),
+        TEST(one_differing_byte_fails),
         TEST(files_of_other_sizes),
-        TEST(through_the_page_cache),
-        TEST(reads_that_fail),
-        TEST(threads_that_cannot_be_had),
-        TEST(cancelled),
-        TEST(devices),
+        TEST(page_cache_is_flushed_and_dropped_first),
+        TEST(failed_reads_fail_and_interrupted_reads_are_retried),
+        TEST(failure_to_start_a_thread_is_handled),
+        TEST(read_back_can_be_cancelled),
+        TEST(devices_of_both_block_sizes_are_verified),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

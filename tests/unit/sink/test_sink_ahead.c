@@ -48,7 +48,7 @@ static bool flushes_ahead(struct dc_sink *k)
     return k->in_flight > before;
 }
 
-static void writes_go_on_beside_it(void **state)
+static void writes_continue_during_an_early_flush(void **state)
 {
     struct place p;
 
@@ -82,7 +82,7 @@ static void a_busy_target_is_left_alone(void **state)
 }
 
 /* A second flush would succeed, and hide what the first has lost. */
-static void its_failure_ends_the_fill(void **state)
+static void failed_early_flush_ends_the_fill(void **state)
 {
     dc_autoclose int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
     struct dc_err err = {0};
@@ -108,9 +108,9 @@ static enum dc_engine uring = DC_ENGINE_URING, threads = DC_ENGINE_THREADS;
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        EACH(writes_go_on_beside_it),
+        EACH(writes_continue_during_an_early_flush),
         EACH(a_busy_target_is_left_alone),
-        EACH(its_failure_ends_the_fill),
+        EACH(failed_early_flush_ends_the_fill),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -74,7 +74,7 @@ int __wrap_eventfd(unsigned count, int flags)
     return __real_eventfd(count, flags);
 }
 
-static void a_kernel_that_refuses(void **state)
+static void engine_choice_follows_what_the_kernel_allows(void **state)
 {
     static const struct {
         enum dc_engine engine;
@@ -214,7 +214,7 @@ static int without_io_uring(struct place *p)
     return err.kind == DC_OK ? AS_WANTED : NOT_WRITTEN;
 }
 
-static void seccomp_that_forbids(void **state)
+static void threads_are_used_where_seccomp_forbids_io_uring(void **state)
 {
     struct place p;
     int status = 0;
@@ -240,10 +240,10 @@ static void seccomp_that_forbids(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_kernel_that_refuses),
+        cmocka_unit_test(engine_choice_follows_what_the_kernel_allows),
         cmocka_unit_test(a_failed_submit_stays_failed),
         cmocka_unit_test(a_flush_that_cannot_be_asked_for),
-        cmocka_unit_test(seccomp_that_forbids),
+        cmocka_unit_test(threads_are_used_where_seccomp_forbids_io_uring),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -124,7 +124,7 @@ static bool is_free(const struct scene *s)
     return borrowed;
 }
 
-static void test_every_order(void **state)
+static void shared_buffer_is_free_after_the_last_write(void **state)
 {
     static const unsigned orders[][ALL] = {{0, 1, 2}, {0, 2, 1}, {1, 0, 2},
                                            {1, 2, 0}, {2, 0, 1}, {2, 1, 0}};
@@ -168,14 +168,14 @@ static void one_fails(enum dc_engine engine, unsigned which)
     scene_close(&s);
 }
 
-static void test_one_fails(void **state)
+static void failed_sink_releases_the_shared_buffer(void **state)
 {
     for (unsigned i = 0; i < ALL; i++)
         one_fails(engine_of(state), i);
 }
 
 /* Closed with something that was never submitted, or that the kernel would not take. */
-static void test_guest_closed(void **state)
+static void closed_sink_releases_the_shared_buffer(void **state)
 {
     struct scene s;
 
@@ -190,7 +190,7 @@ static void test_guest_closed(void **state)
     scene_close(&s);
 }
 
-static void test_ring_takes_nothing(void **state)
+static void failed_submit_holds_the_buffer_until_close(void **state)
 {
     struct dc_err err = {0};
     struct scene s;
@@ -231,14 +231,14 @@ static void zeros(enum dc_engine engine, bool written)
     scene_close(&s);
 }
 
-static void test_zeros(void **state)
+static void zeros_reach_all_sharing_sinks(void **state)
 {
     zeros(engine_of(state), false);
     zeros(engine_of(state), true);
 }
 
 /* A target that ends inside a block of the others': what is behind its end is not written. */
-static void test_odd_end(void **state)
+static void nothing_is_written_past_the_end_of_a_target(void **state)
 {
     const struct dc_sink_options options = {
         .engine = engine_of(state), .slots = 1, .slot_bytes = SLOT, .min_block = BLOCK};
@@ -269,17 +269,17 @@ int main(void)
 {
     static enum dc_engine uring = DC_ENGINE_URING, threads = DC_ENGINE_THREADS;
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_prestate(test_every_order, &uring),
-        cmocka_unit_test_prestate(test_every_order, &threads),
-        cmocka_unit_test_prestate(test_one_fails, &uring),
-        cmocka_unit_test_prestate(test_one_fails, &threads),
-        cmocka_unit_test_prestate(test_guest_closed, &uring),
-        cmocka_unit_test_prestate(test_guest_closed, &threads),
-        cmocka_unit_test(test_ring_takes_nothing),
-        cmocka_unit_test_prestate(test_zeros, &uring),
-        cmocka_unit_test_prestate(test_zeros, &threads),
-        cmocka_unit_test_prestate(test_odd_end, &uring),
-        cmocka_unit_test_prestate(test_odd_end, &threads),
+        cmocka_unit_test_prestate(shared_buffer_is_free_after_the_last_write, &uring),
+        cmocka_unit_test_prestate(shared_buffer_is_free_after_the_last_write, &threads),
+        cmocka_unit_test_prestate(failed_sink_releases_the_shared_buffer, &uring),
+        cmocka_unit_test_prestate(failed_sink_releases_the_shared_buffer, &threads),
+        cmocka_unit_test_prestate(closed_sink_releases_the_shared_buffer, &uring),
+        cmocka_unit_test_prestate(closed_sink_releases_the_shared_buffer, &threads),
+        cmocka_unit_test(failed_submit_holds_the_buffer_until_close),
+        cmocka_unit_test_prestate(zeros_reach_all_sharing_sinks, &uring),
+        cmocka_unit_test_prestate(zeros_reach_all_sharing_sinks, &threads),
+        cmocka_unit_test_prestate(nothing_is_written_past_the_end_of_a_target, &uring),
+        cmocka_unit_test_prestate(nothing_is_written_past_the_end_of_a_target, &threads),
     };
 
     return cmocka_run_group_tests_name("sink_shared", tests, NULL, NULL);

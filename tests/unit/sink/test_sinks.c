@@ -103,7 +103,7 @@ static enum dc_engine engine_of(void **state)
     return engine;
 }
 
-static void writes_and_zeros(void **state)
+static void data_and_zeros_reach_the_target(void **state)
 {
     struct place p;
     struct dc_err err;
@@ -127,7 +127,7 @@ static void writes_and_zeros(void **state)
     place_close(&p);
 }
 
-static void many_more_than_buffers(void **state)
+static void buffers_are_reused_for_many_writes(void **state)
 {
     struct place p;
     struct dc_err err;
@@ -190,7 +190,7 @@ static void zeros_where_no_range_can_be_zeroed(void **state)
     }
 }
 
-static void short_writes_go_on(void **state)
+static void short_writes_are_continued(void **state)
 {
     struct place p;
     struct dc_err err;
@@ -214,7 +214,7 @@ static void short_writes_go_on(void **state)
     place_close(&p);
 }
 
-static void the_window_is_bounded(void **state)
+static void buffers_and_offsets_are_limited(void **state)
 {
     struct place p;
     struct dc_span span[5] = {0};
@@ -288,7 +288,7 @@ static void all_buffers_in_the_kernel_at_once(void **state)
 }
 
 /* A target opened for reading only: each write fails, all come home, the first is told. */
-static void every_completion_comes_home(void **state)
+static void failed_writes_return_all_buffers(void **state)
 {
     struct place p;
     struct dc_err err;
@@ -341,7 +341,7 @@ static void a_device_that_shrinks_has_gone(void **state)
 }
 
 /* Data and zeros, also such as end within a block of the device's own, over what was there. */
-static void a_device_full_of_garbage(void **state)
+static void data_and_zeros_overwrite_old_content(void **state)
 {
     static const unsigned blocks[] = {512, 4096};
 
@@ -386,7 +386,7 @@ static void a_device_full_of_garbage(void **state)
 }
 
 /* A target that cannot be flushed, by the look of it: nothing becomes durable, also later. */
-static void a_failed_flush_is_told(void **state)
+static void failed_flush_makes_nothing_durable(void **state)
 {
     struct place p;
     struct dc_err err;
@@ -409,7 +409,7 @@ static void a_failed_flush_is_told(void **state)
     place_close(&p);
 }
 
-static void closes_with_writes_in_flight(void **state)
+static void sink_closes_with_writes_in_flight(void **state)
 {
     struct place p;
     struct dc_err err = {0};
@@ -442,20 +442,13 @@ int main(void)
 {
     static enum dc_engine uring = DC_ENGINE_URING, threads = DC_ENGINE_THREADS;
     const struct CMUnitTest tests[] = {
-        EACH(writes_and_zeros),
-        EACH(many_more_than_buffers),
-        EACH(zeros_of_a_new_file_cost_nothing),
-        EACH(zeros_where_no_range_can_be_zeroed),
-        EACH(short_writes_go_on),
-        EACH(the_window_is_bounded),
-        EACH(kept_buffers_come_back_later),
-        EACH(all_buffers_in_the_kernel_at_once),
-        EACH(every_completion_comes_home),
-        EACH(a_device_that_shrinks_has_gone),
-        EACH(a_device_full_of_garbage),
-        EACH(a_failed_flush_is_told),
-        EACH(closes_with_writes_in_flight),
-        EACH(closes_with_a_flush_in_flight),
+        EACH(data_and_zeros_reach_the_target),      EACH(buffers_are_reused_for_many_writes),
+        EACH(zeros_of_a_new_file_cost_nothing),     EACH(zeros_where_no_range_can_be_zeroed),
+        EACH(short_writes_are_continued),           EACH(buffers_and_offsets_are_limited),
+        EACH(kept_buffers_come_back_later),         EACH(all_buffers_in_the_kernel_at_once),
+        EACH(failed_writes_return_all_buffers),     EACH(a_device_that_shrinks_has_gone),
+        EACH(data_and_zeros_overwrite_old_content), EACH(failed_flush_makes_nothing_durable),
+        EACH(sink_closes_with_writes_in_flight),    EACH(closes_with_a_flush_in_flight),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -90,7 +90,7 @@ static int kernel_obeys(void **state)
     return 0;
 }
 
-static void targets_that_are_none(void **state)
+static void invalid_targets_are_refused(void **state)
 {
     struct dc_target t;
     struct dc_err err = {0};
@@ -215,7 +215,7 @@ static void through_the_page_cache_where_it_must(void **state)
     t_device_close(&d);
 }
 
-static void devices_are_held_alone(void **state)
+static void devices_are_opened_exclusively(void **state)
 {
     struct t_device d;
     struct dc_target t, second;
@@ -238,7 +238,7 @@ static void devices_are_held_alone(void **state)
 
 /* --- Space --- */
 
-static void taken_space_stays_taken(void **state)
+static void preallocated_space_stays_allocated(void **state)
 {
     const struct dc_sink_options options = {
         .engine = DC_ENGINE_THREADS, .slots = 4, .slot_bytes = SLOT};
@@ -274,7 +274,7 @@ static void taken_space_stays_taken(void **state)
     }
 }
 
-static void space_that_cannot_be_taken(void **state)
+static void failed_preallocation_is_handled(void **state)
 {
     static const struct {
         int sys, times;
@@ -339,7 +339,7 @@ static void the_end_of_a_file_that_fails(void **state)
 
 /* --- Identity --- */
 
-static void identities_differ(void **state)
+static void each_target_has_its_own_identity(void **state)
 {
     struct place p, q;
     struct t_device d;
@@ -380,16 +380,16 @@ static void identities_differ(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(targets_that_are_none),
+        TEST(invalid_targets_are_refused),
         TEST(what_is_there_stays_until_it_is_emptied),
         TEST(a_file_in_use_is_left_alone),
         TEST(a_file_behind_a_loop_device_is_left_alone),
         TEST(through_the_page_cache_where_it_must),
-        TEST(devices_are_held_alone),
-        TEST(taken_space_stays_taken),
-        TEST(space_that_cannot_be_taken),
+        TEST(devices_are_opened_exclusively),
+        TEST(preallocated_space_stays_allocated),
+        TEST(failed_preallocation_is_handled),
         TEST(the_end_of_a_file_that_fails),
-        TEST(identities_differ),
+        TEST(each_target_has_its_own_identity),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -151,7 +151,7 @@ static void holds(const struct scene *s, uint64_t off, uint64_t len, const char 
         assert_int_equal(got[i], (char)0xa5);
 }
 
-static void test_ranges(void **state)
+static void only_the_given_ranges_are_copied(void **state)
 {
     static const struct dc_target_copy_range ranges[] = {
         {0, BLOCK}, {SLOT, 2 * SLOT}, {5 * SLOT, 7 * SLOT}, {15 * SLOT, SLOT}};
@@ -173,7 +173,7 @@ static void test_ranges(void **state)
 }
 
 /* Zeros are holes, unless the target has to be written, or is a hole already. */
-static void test_zeros(void **state)
+static void zeros_become_holes_where_possible(void **state)
 {
     const struct dc_target_copy_range all = {0, BYTES};
     struct stat st;
@@ -208,7 +208,7 @@ static void test_zeros(void **state)
     scene_close(&s);
 }
 
-static void test_failures(void **state)
+static void failure_identifies_the_source_or_the_target(void **state)
 {
     static const struct {
         int read, write, sys;
@@ -241,7 +241,7 @@ static void test_failures(void **state)
     }
 }
 
-static void test_cancel(void **state)
+static void copy_can_be_cancelled(void **state)
 {
     const struct dc_target_copy_range all = {0, BYTES};
     struct scene s;
@@ -256,7 +256,7 @@ static void test_cancel(void **state)
     scene_close(&s);
 }
 
-static void test_no_thread(void **state)
+static void failure_to_start_a_thread_is_reported(void **state)
 {
     const struct dc_target_copy_range all = {0, BYTES};
     struct dc_target_copy *relay = NULL;
@@ -278,9 +278,11 @@ static void test_no_thread(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_ranges),    cmocka_unit_test(test_zeros),
-        cmocka_unit_test(test_failures),  cmocka_unit_test(test_cancel),
-        cmocka_unit_test(test_no_thread),
+        cmocka_unit_test(only_the_given_ranges_are_copied),
+        cmocka_unit_test(zeros_become_holes_where_possible),
+        cmocka_unit_test(failure_identifies_the_source_or_the_target),
+        cmocka_unit_test(copy_can_be_cancelled),
+        cmocka_unit_test(failure_to_start_a_thread_is_reported),
     };
 
     return cmocka_run_group_tests_name("relay", tests, NULL, NULL);

@@ -11,7 +11,7 @@
 #include "decant/cleanup.h"
 #include "location/checksum_url.h"
 
-static void references_are_resolved(void **state)
+static void checksum_url_is_resolved_against_the_image(void **state)
 {
     /* The image, the reference, and the three results. */
     static const char *const rows[][5] = {
@@ -61,7 +61,7 @@ static void other_servers_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(references_are_resolved),
+        cmocka_unit_test(checksum_url_is_resolved_against_the_image),
         cmocka_unit_test(other_servers_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

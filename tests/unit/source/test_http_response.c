@@ -239,7 +239,7 @@ static const struct row {
     {"nonsense", {.status = 0}, {.validator = ""}, DC_BAD_INPUT, 0},
 };
 
-static void answers(void **state)
+static void response_is_checked_against_the_request(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -261,7 +261,7 @@ static void answers(void **state)
     }
 }
 
-static void learns(void **state)
+static void response_gives_size_validator_and_seekability(void **state)
 {
     struct dc_source_info info;
 
@@ -304,7 +304,7 @@ static void learns(void **state)
     assert_string_equal(info.validator, V1);
 }
 
-static void joins(void **state)
+static void only_strong_validators_allow_joining_responses(void **state)
 {
     static const struct {
         struct dc_http_head head;
@@ -326,9 +326,9 @@ static void joins(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(answers),
-        cmocka_unit_test(learns),
-        cmocka_unit_test(joins),
+        cmocka_unit_test(response_is_checked_against_the_request),
+        cmocka_unit_test(response_gives_size_validator_and_seekability),
+        cmocka_unit_test(only_strong_validators_allow_joining_responses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -52,7 +52,7 @@ static const struct {
     {{"disk/", "disk/etc>/etc"}, "etc/passwd", NULL, "has no file /disk/etc/passwd"},
 };
 
-static void which_file(void **state)
+static void disk_is_chosen_or_the_refusal_explained(void **state)
 {
     char url[200];
 
@@ -89,7 +89,8 @@ static void which_file(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(which_file)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(disk_is_chosen_or_the_refusal_explained)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

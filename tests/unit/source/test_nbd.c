@@ -12,7 +12,7 @@
 #include "location/nbd_url.h"
 #include "source/nbd_requests.h"
 
-static void urls(void **state)
+static void nbd_urls_are_parsed_or_refused(void **state)
 {
     static const struct {
         const char *url, *host, *port, *socket, *export; /* export NULL: refused */
@@ -55,7 +55,7 @@ static void urls(void **state)
     }
 }
 
-static void holes(void **state)
+static void hole_map_keeps_whole_blocks_and_is_limited(void **state)
 {
     struct nbd_holes h = {0};
     uint64_t end = 0, size = 10 * DC_MIB + 5;
@@ -93,8 +93,8 @@ static void holes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(urls),
-        cmocka_unit_test(holes),
+        cmocka_unit_test(nbd_urls_are_parsed_or_refused),
+        cmocka_unit_test(hole_map_keeps_whole_blocks_and_is_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -118,7 +118,7 @@ static void all_comes_in_order(void **state)
 }
 
 /* Nobody who says no size can be gone on with. */
-static void unknown_size(void **state)
+static void upload_of_unknown_size_is_not_resumable(void **state)
 {
     struct sender s = {.to = TOTAL, .piece = 5000};
     struct inlet t;
@@ -171,7 +171,7 @@ static void what_is_wrong_is_refused(void **state)
 }
 
 /* No room, and nobody who pulls: what fits is taken, after a while. */
-static void full(void **state)
+static void full_buffer_accepts_only_what_fits(void **state)
 {
     struct dc_push_source_state s;
     struct dc_err err = {0};
@@ -185,7 +185,7 @@ static void full(void **state)
 }
 
 /* With the head of before: it is not asked for, and after a seek only the rest is. */
-static void goes_on(void **state)
+static void resumed_upload_requests_only_the_rest(void **state)
 {
     const struct dc_push_source_start start = {.buffer_bytes = BUFFER,
                                                .total = TOTAL,
@@ -218,7 +218,7 @@ static void goes_on(void **state)
 }
 
 /* Zeros take no room, and keep their place between bytes; a seek may end in the midst of them. */
-static void zeros(void **state)
+static void zeros_need_no_buffer_space(void **state)
 {
     enum { FIRST = 1000, HOLE = 600000, SOUGHT = 400000 };
     struct dc_push_source_state s;
@@ -258,7 +258,7 @@ static void zeros(void **state)
     end(&t);
 }
 
-static void failed(void **state)
+static void senders_failure_reaches_the_reader(void **state)
 {
     struct dc_err why = {0};
     struct inlet t;
@@ -281,7 +281,7 @@ static void *close_main(void *arg)
 }
 
 /* Who waits for room hears that nobody will make any. */
-static void closed(void **state)
+static void closing_wakes_a_waiting_sender(void **state)
 {
     struct dc_push_source_state s;
     struct dc_err err = {0};
@@ -301,13 +301,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_comes_in_order),
-        cmocka_unit_test(unknown_size),
+        cmocka_unit_test(upload_of_unknown_size_is_not_resumable),
         cmocka_unit_test(what_is_wrong_is_refused),
-        cmocka_unit_test(full),
-        cmocka_unit_test(goes_on),
-        cmocka_unit_test(failed),
-        cmocka_unit_test(zeros),
-        cmocka_unit_test(closed),
+        cmocka_unit_test(full_buffer_accepts_only_what_fits),
+        cmocka_unit_test(resumed_upload_requests_only_the_rest),
+        cmocka_unit_test(senders_failure_reaches_the_reader),
+        cmocka_unit_test(zeros_need_no_buffer_space),
+        cmocka_unit_test(closing_wakes_a_waiting_sender),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

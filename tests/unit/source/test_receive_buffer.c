@@ -106,7 +106,7 @@ static void kept_buffers_come_back_full_and_in_order(void **state)
 }
 
 /* The last one is short; those behind it are empty, and the owner takes them back. */
-static void the_end_is_short(void **state)
+static void only_the_last_buffer_is_short(void **state)
 {
     unsigned char buf[KEEPS + 1][CAP];
     struct receive_buffer in;
@@ -133,7 +133,7 @@ static void the_end_is_short(void **state)
 }
 
 /* More in the ring than the first buffers hold: they drain it, and nothing overtakes it. */
-static void the_ring_comes_first(void **state)
+static void ring_is_drained_before_new_data(void **state)
 {
     unsigned char buf[4][4];
     struct receive_buffer in;
@@ -159,8 +159,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lent_buffers_come_from_the_ring),
         cmocka_unit_test(kept_buffers_come_back_full_and_in_order),
-        cmocka_unit_test(the_end_is_short),
-        cmocka_unit_test(the_ring_comes_first),
+        cmocka_unit_test(only_the_last_buffer_is_short),
+        cmocka_unit_test(ring_is_drained_before_new_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,7 +48,7 @@ static enum dc_tar_event list(const struct t_tar *tar, size_t step, char *ret, s
     return is;
 }
 
-static void entries(void **state)
+static void tar_entries_are_listed_from_any_fragments(void **state)
 {
     static const size_t steps[] = {1, 7, 512, 4096, 1 << 20};
     struct t_tar tar = {0};
@@ -88,7 +88,7 @@ static void entries(void **state)
 }
 
 /* Lengths that only a record or GNU's binary form can tell, and sparse files. */
-static void large_and_sparse(void **state)
+static void large_sizes_are_read_and_sparse_files_refused(void **state)
 {
     struct t_tar tar = {0};
     struct dc_tar t = {0};
@@ -144,7 +144,7 @@ static int search(struct dc_disk_search *s, const char *text, struct dc_err *err
 }
 
 /* What is the disk, or what the refusal says. */
-static void searches(void **state)
+static void disk_is_found_in_the_layers_or_the_refusal_explained(void **state)
 {
     static const struct {
         const char *layers, *disk, *refused;
@@ -188,7 +188,7 @@ static void searches(void **state)
     }
 }
 
-static void one_of_several(void **state)
+static void disk_is_selected_by_name(void **state)
 {
     static const struct {
         const char *layers, *wanted, *disk;
@@ -211,10 +211,10 @@ static void one_of_several(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(entries),
-        cmocka_unit_test(large_and_sparse),
-        cmocka_unit_test(searches),
-        cmocka_unit_test(one_of_several),
+        cmocka_unit_test(tar_entries_are_listed_from_any_fragments),
+        cmocka_unit_test(large_sizes_are_read_and_sparse_files_refused),
+        cmocka_unit_test(disk_is_found_in_the_layers_or_the_refusal_explained),
+        cmocka_unit_test(disk_is_selected_by_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -82,7 +82,7 @@ static struct dc_chain_block make_descending(uint64_t i)
     return (struct dc_chain_block){.off = (1000 - i) * 1000, .len = 990};
 }
 
-static void offsets_may_descend(void **state)
+static void descending_offsets_need_one_request(void **state)
 {
     (void)state;
     assert_int_equal(plan_restore(1000, make_descending).requests, 1);
@@ -139,7 +139,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(blocks_of_one_object_share_a_request),
-        cmocka_unit_test(offsets_may_descend),
+        cmocka_unit_test(descending_offsets_need_one_request),
         cmocka_unit_test(a_repeated_block_is_requested_rarely),
         cmocka_unit_test(only_small_gaps_are_read_through),
         cmocka_unit_test(a_block_may_exceed_the_window),

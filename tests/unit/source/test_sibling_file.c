@@ -11,7 +11,7 @@
 #include "decant/cleanup.h"
 #include "source/sibling_file.h"
 
-static void urls(void **state)
+static void sibling_url_is_built_and_escaped(void **state)
 {
     static const char *const rows[][3] = {
         {"https://h/d/a.vmdk", "b c.vmdk", "https://h/d/b%20c.vmdk"},
@@ -38,7 +38,7 @@ static void urls(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(urls)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(sibling_url_is_built_and_escaped)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,7 +3,7 @@
 #include "base/num.h"
 #include "unit/source/source_fixture.h"
 
-static void zeros_to_the_end(void **state)
+static void blank_source_delivers_its_size_in_zeros(void **state)
 {
     static const uint64_t sizes[] = {1, T_CAP - 1, T_CAP, T_CAP + 1, 5 * T_CAP};
 
@@ -35,7 +35,7 @@ static void zeros_to_the_end(void **state)
     }
 }
 
-static void a_head_is_short(void **state)
+static void head_request_delivers_only_the_head(void **state)
 {
     struct t_pull t;
 
@@ -49,7 +49,7 @@ static void a_head_is_short(void **state)
     t_pull_close(&t);
 }
 
-static void nothing_is_refused(void **state)
+static void size_zero_is_refused(void **state)
 {
     const struct dc_source_spec spec = {.kind = DC_SOURCE_BLANK};
     struct dc_source_options options;
@@ -65,9 +65,9 @@ static void nothing_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(zeros_to_the_end),
-        cmocka_unit_test(a_head_is_short),
-        cmocka_unit_test(nothing_is_refused),
+        cmocka_unit_test(blank_source_delivers_its_size_in_zeros),
+        cmocka_unit_test(head_request_delivers_only_the_head),
+        cmocka_unit_test(size_zero_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -181,7 +181,7 @@ static void a_slow_receiver_is_judged_over_seconds(void **state)
     assert_int_equal(run_for(&d, held_up, 10), 1);
 }
 
-static void refusals_are_obeyed(void **state)
+static void refusals_reduce_the_connection_count(void **state)
 {
     struct download d = {.width.connections = 1};
 
@@ -232,7 +232,7 @@ int main(void)
         cmocka_unit_test(a_burst_is_not_the_rate_of_the_stream),
         cmocka_unit_test(a_trial_that_slows_the_stream_ends_at_once),
         cmocka_unit_test(a_slow_receiver_is_judged_over_seconds),
-        cmocka_unit_test(refusals_are_obeyed),
+        cmocka_unit_test(refusals_reduce_the_connection_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

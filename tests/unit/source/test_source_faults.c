@@ -40,7 +40,7 @@ static int read_all(struct t_pull *t, bool seeks)
 }
 
 /* Each allocation fails in turn: an error, no leak, no crash, and then success. */
-static void no_allocation_is_taken_for_granted(void **state)
+static void every_failed_allocation_is_handled(void **state)
 {
     static const struct t_reply reply = {
         .body = body, .len = BYTES, .etag = V1, .cut = true, .cut_after = 90000};
@@ -153,7 +153,7 @@ static void redirects_that_are_not_followed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_allocation_is_taken_for_granted),
+        cmocka_unit_test(every_failed_allocation_is_handled),
         cmocka_unit_test(a_silent_server_is_asked_again),
         cmocka_unit_test(redirects_that_are_not_followed),
     };

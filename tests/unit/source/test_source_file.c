@@ -84,7 +84,7 @@ static void reads_all_or_the_head(void **state)
 
 enum change { SHORTER, LONGER, TOUCHED };
 
-static void a_change_is_noticed(void **state)
+static void modified_file_is_detected(void **state)
 {
     static const enum change changes[] = {TOUCHED, LONGER, SHORTER};
 
@@ -141,7 +141,7 @@ static void another_file_is_refused(void **state)
     assert_int_equal(err.kind, DC_CHANGED);
 }
 
-static void seeks_stay_inside(void **state)
+static void seek_works_only_inside_the_file(void **state)
 {
     struct dc_source *s = NULL;
     struct dc_err err = {0};
@@ -210,7 +210,7 @@ static void sparse_look(const char *path, uint64_t off, uint64_t *ret_data, uint
 }
 
 /* A hole costs nothing, but for small ones, which are read. */
-static void holes_are_zeros(void **state)
+static void large_holes_are_not_read(void **state)
 {
     const uint64_t size = 64 * DC_GIB;
     int fd = open(*state, O_WRONLY | O_CLOEXEC);
@@ -271,12 +271,12 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, file_make, file_drop)
     const struct CMUnitTest tests[] = {
         TEST(reads_all_or_the_head),
-        TEST(a_change_is_noticed),
+        TEST(modified_file_is_detected),
         TEST(a_change_is_noticed_without_the_end),
         TEST(another_file_is_refused),
-        TEST(seeks_stay_inside),
+        TEST(seek_works_only_inside_the_file),
         TEST(what_is_no_file_is_refused),
-        TEST(holes_are_zeros),
+        TEST(large_holes_are_not_read),
         TEST(small_holes_are_not_looked_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

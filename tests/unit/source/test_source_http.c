@@ -263,7 +263,7 @@ static void without_ranges_there_is_no_seek(void **state)
     }
 }
 
-static void a_broken_window_goes_on(void **state)
+static void a_broken_range_resumes(void **state)
 {
     static const struct t_reply script[] = {
         {WHOLE, .etag = V1, .cut = true, .cut_after = 30000},
@@ -369,7 +369,7 @@ static void the_end_of_a_body_without_length(void **state)
 }
 
 /* Two sources of one fill on the same connections; one goes while the other reads. */
-static void connections_are_shared(void **state)
+static void two_sources_can_share_connections(void **state)
 {
     static const struct t_reply reply = {WHOLE, .etag = V1};
     struct t_server *s = t_server_start(&reply, 1);
@@ -447,11 +447,11 @@ int main(void)
         cmocka_unit_test(a_seek_may_come_at_any_time),
         cmocka_unit_test(windows_that_are_not_served),
         cmocka_unit_test(without_ranges_there_is_no_seek),
-        cmocka_unit_test(a_broken_window_goes_on),
+        cmocka_unit_test(a_broken_range_resumes),
         cmocka_unit_test(progress_is_no_failure),
         cmocka_unit_test(what_is_held_is_told),
         cmocka_unit_test(the_end_of_a_body_without_length),
-        cmocka_unit_test(connections_are_shared),
+        cmocka_unit_test(two_sources_can_share_connections),
         cmocka_unit_test(the_spec_brings_the_rules),
     };
     return cmocka_run_group_tests(tests, body_make, NULL);

@@ -48,7 +48,7 @@ static void has(struct t_server *s, size_t i, const char *text)
 }
 
 /* What is sent is signed, and goes on with the same version. */
-static void requests_are_signed(void **state)
+static void requests_are_signed_and_resume_the_same_version(void **state)
 {
     static const struct t_reply replies[] = {{WHOLE, .cut = true, .cut_after = 170000},
                                              {WHOLE}};
@@ -91,7 +91,7 @@ static void public_objects_need_no_keys(void **state)
 }
 
 /* The server knows the region: by a header, as Amazon says it, or by its error. */
-static void regions_are_found(void **state)
+static void region_is_taken_from_the_response(void **state)
 {
     static const struct t_reply rows[][2] = {
         {{.status = 301,
@@ -119,7 +119,7 @@ static void regions_are_found(void **state)
 }
 
 /* Its other connections sign for the region at once. */
-static void regions_are_shared(void **state)
+static void other_connections_reuse_the_region(void **state)
 {
     static const struct t_reply replies[] = {
         {.status = 301, .headers = "x-amz-bucket-region: eu-west-1\r\n"}, {WHOLE}};
@@ -154,7 +154,7 @@ static void regions_are_shared(void **state)
 }
 
 /* Who only looks at it learns its checksum; a checksum of the parts' checksums is none of the object. */
-static void looks_show_the_checksum(void **state)
+static void probe_reports_the_whole_object_checksum(void **state)
 {
 #define SUM "x-amz-checksum-sha256: 47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
     static const struct {
@@ -194,7 +194,7 @@ static void looks_show_the_checksum(void **state)
     }
 }
 
-static void refusals_say_why(void **state)
+static void refusals_are_explained(void **state)
 {
     static const struct {
         struct t_reply reply;
@@ -268,12 +268,12 @@ static void other_hosts_get_no_keys(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(requests_are_signed),
+        cmocka_unit_test(requests_are_signed_and_resume_the_same_version),
         cmocka_unit_test(public_objects_need_no_keys),
-        cmocka_unit_test(regions_are_found),
-        cmocka_unit_test(regions_are_shared),
-        cmocka_unit_test(refusals_say_why),
-        cmocka_unit_test(looks_show_the_checksum),
+        cmocka_unit_test(region_is_taken_from_the_response),
+        cmocka_unit_test(other_connections_reuse_the_region),
+        cmocka_unit_test(refusals_are_explained),
+        cmocka_unit_test(probe_reports_the_whole_object_checksum),
         cmocka_unit_test(other_hosts_get_no_keys),
     };
 

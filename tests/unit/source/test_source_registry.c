@@ -92,7 +92,7 @@ static void comes_in_every_way(void **state)
 }
 
 /* From the lowest layer up; what the refusal says, or NULL. */
-static void which_file(void **state)
+static void disk_is_chosen_across_layers(void **state)
 {
     static const struct {
         const char *layers[T_OCI_LAYERS];
@@ -134,7 +134,7 @@ static void which_file(void **state)
 }
 
 /* Each answer once with a byte that is another one. */
-static void damage_is_found(void **state)
+static void damaged_manifest_config_or_layer_is_detected(void **state)
 {
     (void)state;
     for (unsigned part = 0; part < 3; part++) {
@@ -167,7 +167,7 @@ static void damage_is_found(void **state)
 }
 
 /* A tag that has moved since somebody looked: what was looked at is what is read. */
-static void a_tag_is_pinned(void **state)
+static void probed_digest_is_read_although_the_tag_moved(void **state)
 {
     struct t_oci_image i;
     char url[200], path[200];
@@ -199,7 +199,7 @@ static void a_tag_is_pinned(void **state)
 }
 
 /* As many bytes as are wanted, and no look at the rest. */
-static void a_look_is_short(void **state)
+static void probe_reads_only_the_head(void **state)
 {
     struct t_oci_image i;
     char url[200];
@@ -226,7 +226,7 @@ static void a_look_is_short(void **state)
 
 #define TOKEN(text) .body = text, .len = sizeof text - 1
 
-static void with_a_token(void **state)
+static void token_is_sent_only_to_the_registry(void **state)
 {
     static const struct t_reply tokens[] = {{TOKEN("{\"token\":\"t1\",\"expires_in\":300}")}};
     struct t_oci_image i;
@@ -268,7 +268,7 @@ static void with_a_token(void **state)
     t_oci_image_free(&i);
 }
 
-static void with_a_password(void **state)
+static void basic_authentication_succeeds_or_is_explained(void **state)
 {
     static const char wants[] = "WWW-Authenticate: Basic realm=\"x\"\r\n";
     struct t_oci_image i;
@@ -317,7 +317,7 @@ static void look(struct dc_loop_timer *timer)
 }
 
 /* A download outlives its token: the next connection has the new one. */
-static void a_token_is_renewed(void **state)
+static void token_is_renewed_during_a_download(void **state)
 {
     static const struct t_reply tokens[] = {{TOKEN("{\"token\":\"t1\",\"expires_in\":1}")},
                                             {TOKEN("{\"token\":\"t2\",\"expires_in\":300}")}};
@@ -353,7 +353,7 @@ static void a_token_is_renewed(void **state)
 }
 
 /* What passes is waited for, what does not pass is not. */
-static void busy_and_gone(void **state)
+static void only_transient_errors_are_retried(void **state)
 {
     static const struct {
         int status;
@@ -385,7 +385,7 @@ static void busy_and_gone(void **state)
 }
 
 /* Of a layer that was there a moment ago: no login for the rest, too many requests, a part of it is lost. */
-static void layers_break(void **state)
+static void interrupted_layer_resumes_or_fails(void **state)
 {
     struct t_oci_image i;
     char url[200];
@@ -608,15 +608,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(comes_in_every_way),
-        cmocka_unit_test(which_file),
-        cmocka_unit_test(damage_is_found),
-        cmocka_unit_test(a_tag_is_pinned),
-        cmocka_unit_test(a_look_is_short),
-        cmocka_unit_test(with_a_token),
-        cmocka_unit_test(with_a_password),
-        cmocka_unit_test(a_token_is_renewed),
-        cmocka_unit_test(busy_and_gone),
-        cmocka_unit_test(layers_break),
+        cmocka_unit_test(disk_is_chosen_across_layers),
+        cmocka_unit_test(damaged_manifest_config_or_layer_is_detected),
+        cmocka_unit_test(probed_digest_is_read_although_the_tag_moved),
+        cmocka_unit_test(probe_reads_only_the_head),
+        cmocka_unit_test(token_is_sent_only_to_the_registry),
+        cmocka_unit_test(basic_authentication_succeeds_or_is_explained),
+        cmocka_unit_test(token_is_renewed_during_a_download),
+        cmocka_unit_test(only_transient_errors_are_retried),
+        cmocka_unit_test(interrupted_layer_resumes_or_fails),
         cmocka_unit_test(each_origin_gets_its_own_token),
         cmocka_unit_test(another_origin_gets_no_password),
         cmocka_unit_test(a_401_for_a_layer_is_answered),

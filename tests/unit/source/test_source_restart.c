@@ -141,7 +141,7 @@ static void it_stays_with_a_mirror(void **state)
 }
 
 /* What does not get better soon is told soon, and what is waited for as well. */
-static void long_waits_are_told(void **state)
+static void long_waits_are_reported(void **state)
 {
     static const struct t_reply tomorrow = {
         .status = 503, .headers = "Retry-After: 86400\r\n", .body = ""};
@@ -206,7 +206,7 @@ static void a_trickle_is_given_up(void **state)
 }
 
 /* The connection before may still count there: who was let in once is let in again. */
-static void a_refusal_may_pass(void **state)
+static void refusal_after_a_successful_request_is_retried(void **state)
 {
     static const struct t_reply script[] = {
         {WHOLE, .etag = "\"1\""}, {.status = 403, .body = ""}, {WHOLE, .etag = "\"1\""}};
@@ -229,9 +229,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(without_a_validator_it_starts_over),
         cmocka_unit_test(it_stays_with_a_mirror),
-        cmocka_unit_test(long_waits_are_told),
+        cmocka_unit_test(long_waits_are_reported),
         cmocka_unit_test(a_trickle_is_given_up),
-        cmocka_unit_test(a_refusal_may_pass),
+        cmocka_unit_test(refusal_after_a_successful_request_is_retried),
     };
     return cmocka_run_group_tests(tests, body_make, NULL);
 }

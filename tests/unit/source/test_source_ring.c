@@ -9,7 +9,7 @@
 
 #include "source/receive_buffer.h"
 
-static void wraps_around(void **state)
+static void data_keeps_its_order_across_the_wrap(void **state)
 {
     struct source_ring r;
     unsigned char in = 0, out = 0, piece[7];
@@ -35,7 +35,7 @@ static void wraps_around(void **state)
     source_ring_done(&r);
 }
 
-static void all_or_nothing(void **state)
+static void put_stores_all_or_nothing(void **state)
 {
     struct source_ring r;
     char out[8];
@@ -73,8 +73,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(another_size_holds_the_same),
-        cmocka_unit_test(wraps_around),
-        cmocka_unit_test(all_or_nothing),
+        cmocka_unit_test(data_keeps_its_order_across_the_wrap),
+        cmocka_unit_test(put_stores_all_or_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

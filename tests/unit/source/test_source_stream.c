@@ -68,7 +68,7 @@ static void begin(struct t_pull *t, int fd)
 
 enum way { PIPE, SOCKET, UNWATCHED, WAYS };
 
-static void streams_come_whole(void **state)
+static void every_kind_of_stream_is_read_completely(void **state)
 {
     static const size_t fragments[] = {7, 4096, BYTES};
 
@@ -196,7 +196,7 @@ static void what_cannot_be_read_is_refused(void **state)
 }
 
 /* Nothing is at address 0 of any process: EIO. */
-static void a_read_error_is_told(void **state)
+static void a_read_error_is_reported(void **state)
 {
     (void)state;
     for (unsigned keeps = 0; keeps < 2; keeps++) {
@@ -217,11 +217,11 @@ static void a_read_error_is_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(streams_come_whole),
+        cmocka_unit_test(every_kind_of_stream_is_read_completely),
         cmocka_unit_test(a_file_tells_what_is_left),
         cmocka_unit_test(it_can_be_left_waiting),
         cmocka_unit_test(what_cannot_be_read_is_refused),
-        cmocka_unit_test(a_read_error_is_told),
+        cmocka_unit_test(a_read_error_is_reported),
     };
     return cmocka_run_group_tests(tests, body_make, NULL);
 }

@@ -257,7 +257,7 @@ static void says_whether_it_locks(void **state)
     assert_int_equal(put_text("a", "x").version[0] != '\0', has_locks);
 }
 
-static void versions_outlast_a_delete(void **state)
+static void old_versions_outlast_a_delete(void **state)
 {
     (void)state;
     const struct dc_object first = put_text("a", "1"), second = put_text("a", "22");
@@ -350,7 +350,7 @@ static int run_contract(bool with_locks)
         TEST(an_aborted_upload_leaves_nothing),
         TEST(says_whether_it_locks),
     };
-    const struct CMUnitTest of_locks[] = {TEST(versions_outlast_a_delete),
+    const struct CMUnitTest of_locks[] = {TEST(old_versions_outlast_a_delete),
                                           TEST(a_lock_keeps_its_version)};
 
     has_locks = with_locks;

@@ -38,7 +38,7 @@ static void takes_no_broken_document_for_whole(void **state)
     }
 }
 
-static void survives_endless_nesting(void **state)
+static void very_deep_nesting_is_handled_safely(void **state)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
 
@@ -55,7 +55,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reads_every_way_to_write_a_text),
         cmocka_unit_test(takes_no_broken_document_for_whole),
-        cmocka_unit_test(survives_endless_nesting),
+        cmocka_unit_test(very_deep_nesting_is_handled_safely),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

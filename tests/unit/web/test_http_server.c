@@ -172,7 +172,7 @@ static void pass_deadline(const struct dc_web *web, int fd)
     fail_msg("a connection is kept for ever");
 }
 
-static void answers(void **state)
+static void requests_get_the_expected_responses(void **state)
 {
     static const struct {
         const char *request, *status, *has, *end;
@@ -226,7 +226,7 @@ static void answers(void **state)
 }
 
 /* What is no HTTP, or too much or too little of it, is answered with an error or cut off in time. */
-static void nonsense(void **state)
+static void malformed_requests_get_an_error_or_are_closed(void **state)
 {
     static char huge[200000];
     static const char *const cases[] = {
@@ -259,7 +259,7 @@ static void nonsense(void **state)
 }
 
 /* Eight from one address; the ninth is turned away and not the server held up. */
-static void crowd(void **state)
+static void connections_per_address_are_limited(void **state)
 {
     struct dc_web *web = serve("127.0.0.1:0");
     char got[1024];
@@ -281,7 +281,7 @@ static void crowd(void **state)
         (void)hear(fd[i], got, sizeof got);
 }
 
-static void tricklers(void **state)
+static void trickling_request_is_closed_at_its_deadline(void **state)
 {
     struct dc_web *web = serve("127.0.0.1:0");
     int fd = visit(web);
@@ -297,7 +297,7 @@ static void tricklers(void **state)
 }
 
 /* Nobody waits behind an answer that has to wait, not even the end. */
-static void slow_answers(void **state)
+static void slow_handler_blocks_neither_others_nor_the_stop(void **state)
 {
     static const char request[] = "GET /late HTTP/1.1\r\nHost: x\r\n\r\n";
     struct dc_web *web = serve("127.0.0.1:0");
@@ -323,7 +323,7 @@ static void slow_answers(void **state)
     }
 }
 
-static void endpoints(void **state)
+static void invalid_endpoints_are_refused(void **state)
 {
     static const struct {
         const char *endpoint;
@@ -359,7 +359,7 @@ static void endpoints(void **state)
     dc_web_stop(NULL);
 }
 
-static void taken(void **state)
+static void port_in_use_is_busy(void **state)
 {
     struct dc_web *web = serve("127.0.0.1:0"), *other = NULL;
     struct dc_err err = {0};
@@ -374,7 +374,7 @@ static void taken(void **state)
     dc_web_stop(serve(endpoint)); /* and is free again at once */
 }
 
-static void both_versions(void **state)
+static void ipv6_wildcard_also_accepts_ipv4(void **state)
 {
     int probe = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
     char got[1024];
@@ -389,7 +389,7 @@ static void both_versions(void **state)
     dc_web_stop(web);
 }
 
-static void without_ipv6(void **state)
+static void ipv6_wildcard_falls_back_to_ipv4(void **state)
 {
     char got[1024];
 
@@ -405,11 +405,15 @@ static void without_ipv6(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(answers),       cmocka_unit_test(nonsense),
-        cmocka_unit_test(crowd),         cmocka_unit_test(tricklers),
-        cmocka_unit_test(endpoints),     cmocka_unit_test(taken),
-        cmocka_unit_test(both_versions), cmocka_unit_test(slow_answers),
-        cmocka_unit_test(without_ipv6),
+        cmocka_unit_test(requests_get_the_expected_responses),
+        cmocka_unit_test(malformed_requests_get_an_error_or_are_closed),
+        cmocka_unit_test(connections_per_address_are_limited),
+        cmocka_unit_test(trickling_request_is_closed_at_its_deadline),
+        cmocka_unit_test(invalid_endpoints_are_refused),
+        cmocka_unit_test(port_in_use_is_busy),
+        cmocka_unit_test(ipv6_wildcard_also_accepts_ipv4),
+        cmocka_unit_test(slow_handler_blocks_neither_others_nor_the_stop),
+        cmocka_unit_test(ipv6_wildcard_falls_back_to_ipv4),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

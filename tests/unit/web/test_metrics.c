@@ -66,7 +66,7 @@ static void expect_page(struct dc_metrics *m, const char *want)
     assert_string_equal(page.data ? page.data : "", want);
 }
 
-static void page(void **state)
+static void page_shows_counters_gauges_and_histograms(void **state)
 {
     struct dc_metrics *m = registry();
     struct dc_family *f = add(m, &calls), *g = add(m, &level), *h = add(m, &seconds);
@@ -102,7 +102,7 @@ static void page(void **state)
     dc_metrics_free(m);
 }
 
-static void refused(void **state)
+static void invalid_metric_definitions_are_refused(void **state)
 {
     static const uint64_t flat[] = {5, 5};
     static const struct dc_metric cases[] = {
@@ -137,7 +137,7 @@ static void refused(void **state)
     dc_metrics_free(m);
 }
 
-static void bounded(void **state)
+static void excess_series_are_counted_as_other(void **state)
 {
     struct dc_metrics *m = registry();
     struct dc_family *f = add(m, &calls);
@@ -162,7 +162,7 @@ static void bounded(void **state)
 }
 
 /* Series go with their objects, and their room is used again. */
-static void cleared(void **state)
+static void cleared_series_make_room_for_new_ones(void **state)
 {
     static const struct dc_metric ages = {.name = "test_age",
                                           .help = "An age.",
@@ -188,7 +188,7 @@ static void cleared(void **state)
 }
 
 /* What cannot be told apart for want of memory is still counted. */
-static void no_memory(void **state)
+static void values_are_counted_despite_failed_allocations(void **state)
 {
     struct dc_metrics *m = registry(), *none = NULL;
     struct dc_family *f = add(m, &calls);
@@ -234,7 +234,7 @@ static void *bump(void *arg)
     return NULL;
 }
 
-static void threads(void **state)
+static void concurrent_updates_are_all_counted(void **state)
 {
     struct dc_metrics *m = registry();
     struct dc_family *f[] = {add(m, &calls), add(m, &seconds)};
@@ -263,7 +263,7 @@ static void threads(void **state)
 
 /* --- The process --- */
 
-static void process(void **state)
+static void process_metrics_are_reported(void **state)
 {
     static const char *const names[] = {
         "process_cpu_seconds_total 0.",
@@ -353,10 +353,14 @@ static void many_series_stay_distinct(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(page),      cmocka_unit_test(refused),
-        cmocka_unit_test(bounded),   cmocka_unit_test(cleared),
-        cmocka_unit_test(no_memory), cmocka_unit_test(threads),
-        cmocka_unit_test(process),   cmocka_unit_test(many_series_stay_distinct),
+        cmocka_unit_test(page_shows_counters_gauges_and_histograms),
+        cmocka_unit_test(invalid_metric_definitions_are_refused),
+        cmocka_unit_test(excess_series_are_counted_as_other),
+        cmocka_unit_test(cleared_series_make_room_for_new_ones),
+        cmocka_unit_test(values_are_counted_despite_failed_allocations),
+        cmocka_unit_test(concurrent_updates_are_all_counted),
+        cmocka_unit_test(process_metrics_are_reported),
+        cmocka_unit_test(many_series_stay_distinct),
     };
 
     if (argc > 1 && strcmp(argv[1], "--page") == 0)

@@ -11,7 +11,7 @@
 #include "base/num.h"
 #include "web/prometheus_text.h"
 
-static void names(void **state)
+static void metric_and_label_names_are_validated(void **state)
 {
     static const struct {
         const char *name;
@@ -43,7 +43,7 @@ static void names(void **state)
 
 #define NO "\xef\xbf\xbd" /* U+FFFD */
 
-static void values(void **state)
+static void label_values_are_sanitised(void **state)
 {
     static const struct {
         const char *given, *want;
@@ -79,7 +79,7 @@ static void values(void **state)
     }
 }
 
-static void long_values(void **state)
+static void long_values_are_truncated_between_characters(void **state)
 {
     char given[1000], got[DC_TEXT_VALUE_MAX + 1];
 
@@ -95,7 +95,7 @@ static void long_values(void **state)
     assert_int_equal(strlen(got), 251);
 }
 
-static void escapes(void **state)
+static void special_characters_are_escaped(void **state)
 {
     dc_autobuf struct dc_buf b = DC_BUF(100);
 
@@ -107,7 +107,7 @@ static void escapes(void **state)
     assert_string_equal(b.data, "\\\\\"\\n");
 }
 
-static void numbers(void **state)
+static void numbers_are_formatted_exactly(void **state)
 {
     static const struct {
         uint64_t n;
@@ -138,8 +138,11 @@ static void numbers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names),   cmocka_unit_test(values),  cmocka_unit_test(long_values),
-        cmocka_unit_test(escapes), cmocka_unit_test(numbers),
+        cmocka_unit_test(metric_and_label_names_are_validated),
+        cmocka_unit_test(label_values_are_sanitised),
+        cmocka_unit_test(long_values_are_truncated_between_characters),
+        cmocka_unit_test(special_characters_are_escaped),
+        cmocka_unit_test(numbers_are_formatted_exactly),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

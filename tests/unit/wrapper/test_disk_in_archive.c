@@ -239,14 +239,14 @@ static void in_every_way(struct t_tar t, const char *format, bool stream)
     free(t.data);
 }
 
-static void tars(void **state)
+static void disk_is_read_from_plain_and_sparse_tars(void **state)
 {
     (void)state;
     in_every_way(tar_plain(), "tar", true);
     in_every_way(tar_sparse(), "tar", true);
 }
 
-static void zips(void **state)
+static void disk_is_read_from_every_kind_of_zip(void **state)
 {
     (void)state;
     in_every_way(zip_of(0, true), "zip", true);
@@ -255,7 +255,7 @@ static void zips(void **state)
 }
 
 /* Any range of it, as the connections of a fill want them. */
-static void seeks(void **state)
+static void any_range_of_the_disk_can_be_read(void **state)
 {
     static const uint64_t places[][2] = {{0, 10},
                                          {HOLE - 5, 10},
@@ -317,7 +317,7 @@ static struct dc_err fails(const struct t_tar *t, const char *format, bool range
     return err;
 }
 
-static void refused(void **state)
+static void ambiguous_or_unreadable_archives_are_refused(void **state)
 {
     struct t_tar two = {0}, plain = tar_plain(), unsized = zip_of(0, false),
                  zip = zip_of(0, true);
@@ -357,10 +357,10 @@ static void refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(tars),
-        cmocka_unit_test(zips),
-        cmocka_unit_test(seeks),
-        cmocka_unit_test(refused),
+        cmocka_unit_test(disk_is_read_from_plain_and_sparse_tars),
+        cmocka_unit_test(disk_is_read_from_every_kind_of_zip),
+        cmocka_unit_test(any_range_of_the_disk_can_be_read),
+        cmocka_unit_test(ambiguous_or_unreadable_archives_are_refused),
     };
     return cmocka_run_group_tests(tests, disk_make, NULL);
 }

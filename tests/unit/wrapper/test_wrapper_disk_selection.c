@@ -16,7 +16,7 @@
 
 #define LONG "nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn/"
 
-static void chooses(void **state)
+static void disk_is_chosen_by_name_or_the_refusal_explained(void **state)
 {
     static const struct {
         const char *files, *wanted, *disk; /* disk NULL: refused */
@@ -72,7 +72,7 @@ static void chooses(void **state)
 }
 
 /* With all files listed, a descriptor stands for the files that are named as its extents. */
-static void chooses_descriptors(void **state)
+static void vmdk_descriptor_is_preferred_to_its_extents(void **state)
 {
     static const struct {
         const char *files, *disk, *says; /* a name that begins with L is of a large file */
@@ -109,7 +109,7 @@ static void chooses_descriptors(void **state)
     }
 }
 
-static void pieces_by_name(void **state)
+static void parts_of_split_files_are_recognised_by_name(void **state)
 {
     static const char *const pieces[] = {"a-s002.vmdk",     "a/b-f001.VMDK.gz",
                                          "a.img.001",       "a.qcow2.xz.07",
@@ -156,9 +156,9 @@ static void many_files_are_no_disk(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(chooses),
-        cmocka_unit_test(chooses_descriptors),
-        cmocka_unit_test(pieces_by_name),
+        cmocka_unit_test(disk_is_chosen_by_name_or_the_refusal_explained),
+        cmocka_unit_test(vmdk_descriptor_is_preferred_to_its_extents),
+        cmocka_unit_test(parts_of_split_files_are_recognised_by_name),
         cmocka_unit_test(many_files_are_no_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
