@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agent_store URL OTHER: an agent stores a disk and a directory of files below URL, in a bucket whose login is that of s3.sh, with a
- * text beside them, and then deletes all of it. Prints the digest of each object before. With $BACKUP_KEY it also stores
- * the disk encrypted, below URL-sealed, and fills a volume from there; $OTHER_KEY is another key.
- *
- * Meanwhile it pushes twice below OTHER, in a faulty_store that holds parts, and is cancelled.
+ * agent_store URL OTHER: an agent stores a disk, a directory and a text object below URL, with
+ * the credentials of s3.sh. It prints each object's digest, and then deletes them all. With
+ * $BACKUP_KEY, it also stores the disk encrypted below URL-sealed, and populates a volume from
+ * there; $OTHER_KEY is a wrong key. Meanwhile it pushes twice below OTHER, to a faulty_store
+ * that stalls the parts, and is cancelled.
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -19,11 +19,12 @@
 enum { DATA = 900000, SIZE = 8 << 20 };
 #define TEXT "kind: Import\n"
 
-static const char *folder, *slow_folder; /* in the bucket; in the one that holds parts */
+/* URLs in the real bucket, and in the store that stalls parts. */
+static const char *folder, *slow_folder;
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
 static void set_target(Decant__V1alpha1__Source *to, Decant__V1alpha1__HttpSource *http,
@@ -39,7 +40,7 @@ static void set_target(Decant__V1alpha1__Source *to, Decant__V1alpha1__HttpSourc
     http->password = text("let/me+in");
 }
 
-/* As the controller does it. */
+/* Sends the request that the controller would send. */
 struct export
 {
     struct fill_request r;
@@ -133,7 +134,7 @@ static void store_text(struct agent_fixture *f)
     protobuf_c_message_free_unpacked(reply, NULL);
 }
 
-/* expected NULL: there is no such object. */
+/* Pass NULL as `expected` if the object must not exist. */
 static void load_text(struct agent_fixture *f, const char *name, const char *expected)
 {
     Decant__V1alpha1__LoadObjectRequest req = DECANT__V1ALPHA1__LOAD_OBJECT_REQUEST__INIT;
@@ -182,7 +183,7 @@ static void set_key(Decant__V1alpha1__HttpSource *http, char url[400], const cha
     assert_non_null(http->private_key);
 }
 
-/* reason NULL: it succeeds. */
+/* Pass NULL as `reason` if the fill must succeed. */
 static void fill_encrypted(struct agent_fixture *f, const char *id, const char *variable,
                            const char *checksum, const char *reason)
 {
@@ -261,7 +262,7 @@ static void cancel_push(struct agent_fixture *f, const char *id, bool abandons)
     protobuf_c_message_free_unpacked(reply, NULL);
 }
 
-/* The script has put two backups of version 0.1.0 beside the folder. */
+/* The script has put two backups of version 0.1.0 next to the prefix. */
 static void adopt_released(struct agent_fixture *f)
 {
     Decant__V1alpha1__AdoptBackupsRequest req = DECANT__V1ALPHA1__ADOPT_BACKUPS_REQUEST__INIT;
@@ -313,7 +314,7 @@ static void stores(void **state)
     load_text(&f, "absent.yaml", NULL);
     adopt_released(&f);
     (void)fflush(stdout);
-    (void)getchar(); /* until somebody has looked */
+    (void)getchar(); /* wait until the script has inspected the bucket */
     remove_all(&f);
     agent_teardown(&f);
 }

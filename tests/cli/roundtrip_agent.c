@@ -25,13 +25,13 @@
 #define ID    "fill-1"
 #define TOKEN "secret"
 
-static char **words; /* behind the command */
+static char **words; /* the arguments after the command */
 static char user[] = "reader", password[] = "let/me+in";
 static const struct dc_credentials login = {.user = user, .password = password};
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
 static void must(int rc, const struct dc_err *err)
@@ -60,14 +60,14 @@ static void start_agent(struct agent_fixture *f, struct fill_request *r, const c
     fill_request(r, ID, 1, S_ISBLK(st.st_mode), "");
 }
 
-/* --- Out --- */
+/* --- Exporting --- */
 
 struct exporting {
     struct agent_fixture f;
     struct fill_request r;
 };
 
-/* action: a request that has nothing else. */
+/* `action` is a request in which only the action is set. */
 static void begin_export(struct exporting *x, const char *volume,
                          const Decant__V1alpha1__StartExportRequest *action)
 {
@@ -121,7 +121,7 @@ static void store(void **state)
     write_text(words[2], dc_ex_manifests_make(export, &err));
 }
 
-/* Until the agent has mapped the disk, its answers are not ready, and have no bytes. */
+/* Until the agent has mapped the disk, its responses are "not ready" and contain no data. */
 static void save_file(struct agent_fixture *f, const char *format, const char *path)
 {
     Decant__V1alpha1__ReadExportRequest req = DECANT__V1ALPHA1__READ_EXPORT_REQUEST__INIT;
@@ -188,7 +188,7 @@ static void download(void **state)
                                      dc_json_text_or_empty(content, "leftOut"), line));
 }
 
-/* --- And in again --- */
+/* --- Importing --- */
 
 static json_t *find_import(const char *path, const char *name)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* roundtrip_controller.c - what the controller of exports tells an agent, and makes of its answer. */
+/*
+ * roundtrip_controller.c - the controller's export requests to an agent, and its handling of
+ * the response.
+ */
 #include "roundtrip_controller.h"
 
 #include <setjmp.h>

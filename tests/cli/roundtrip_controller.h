@@ -4,8 +4,11 @@
 #include "proto/decant.pb-c.h"
 #include "shared/source_spec/credentials.h"
 
-/* What the agent is told to store the volume "data" of export, but for the volume. From malloc. */
+/*
+ * Returns a new request to store the volume "data" of the export. The volume field is left
+ * unset.
+ */
 Decant__V1alpha1__StartExportRequest *make_push_request(const json_t *export,
                                                         const struct dc_credentials *login);
-/* Give export the status that follows from what the agent lists. Answers it. */
+/* Updates the export's status from the agent's listing, and returns that status. */
 const json_t *report_listed(json_t *export, const Decant__V1alpha1__FillStatus *listed);

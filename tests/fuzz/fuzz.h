@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fuzz/fuzz.h - what the targets share: the entry that libFuzzer, AFL and replay.c call, and
- * ways to take their bytes apart.
+ * fuzz/fuzz.h - the entry point that libFuzzer, AFL and replay.c call, and helpers that split
+ * the input.
  */
 #pragma once
 #include <assert.h>
@@ -12,7 +12,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* The first byte, which chooses between ways to read the rest; 0 when there is none. */
+/* Consumes the first byte, which selects how the rest is read. Returns 0 for an empty input. */
 static inline unsigned fuzz_choice(const uint8_t **data, size_t *size)
 {
     if (*size == 0)
@@ -21,7 +21,7 @@ static inline unsigned fuzz_choice(const uint8_t **data, size_t *size)
     return *(*data)++;
 }
 
-/* The bytes up to the next `end`, or all, as a string from malloc; moves behind them. */
+/* Consumes the bytes up to the next `end`, or all of them, and returns them as a new string. */
 static inline char *fuzz_text(const uint8_t **data, size_t *size, char end)
 {
     const uint8_t *stop = *size > 0 ? memchr(*data, end, *size) : NULL;

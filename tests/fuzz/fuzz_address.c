@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_address.c - lists of address blocks, held against addresses from the same bytes. */
+/* fuzz/fuzz_address.c - lists of address ranges, and addresses to match against them. */
 #include <netinet/in.h>
 
 #include "fuzz/fuzz.h"
@@ -30,7 +30,7 @@ static void list_free(char *list[ENTRIES + 1])
         free(*list);
 }
 
-/* Whatever the policy, its answer does not change, and names an entry that was given. */
+/* Checks that the policy's decision is stable, and cites one of the given entries. */
 static void ask(const struct dc_addresses *a, const struct sockaddr *to, char *const *deny)
 {
     const char *rule = NULL;

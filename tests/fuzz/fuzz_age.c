@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_age.c - age files and keys: nothing comes out of a file that is refused. */
+/* fuzz/fuzz_age.c - age files and keys. A file that is refused must yield no data. */
 #include "age/age.h"
 #include "fuzz/fuzz.h"
 
-/* Of the corpus, and of nothing else. */
+/* A test key that only the corpus uses. */
 #define KEY "AGE-SECRET-KEY-1LKK3PLDV888RVC8YF8S5VAM33YS4J4G76XMHW5VPYNCCNLCLKWHSHY7WWC"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -51,7 +51,7 @@ static void settle(struct dc_sink *k, struct dc_err *err)
         wait_for(k);
 }
 
-/* As a layer of an image. */
+/* Treats the archive as a layer of a container image. */
 static int take_entry(void *arg, struct dc_layer_entry *e, struct dc_err *err)
 {
     (void)arg;

@@ -43,7 +43,7 @@ static char *bytes_of(int dir)
     return text;
 }
 
-/* What was read is written, and read again as the same. */
+/* Checks that the record survives being saved and loaded again. */
 static void again(const char *dir, int fd, const struct dc_journal_record *record)
 {
     struct dc_err err = {0};

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fuzz/fuzz_catalogue.c - the backups in a bucket, from what its store answers.
- *
- * The input is a choice between the current and the oldest versions, and then texts that end
- * with a form feed: every list, mark, manifests, index, record of versions, and verdict.
+ * fuzz/fuzz_catalogue.c - listing the backups in a bucket. The first byte selects the current
+ * or the oldest versions. The rest are the store's responses, each ended by a form feed:
+ * listings, markers, manifests, indexes, version records and test results.
  */
 #include "base/num.h"
 #include "base/text/text.h"

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_chain.c - the index of a chain: what is taken stays inside its objects, and on its server. */
+/*
+ * fuzz/fuzz_chain.c - the index of a chain. An accepted index refers only to ranges inside its
+ * objects, on its own server.
+ */
 #include "chain/index.h"
 #include "fuzz/fuzz.h"
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_confined.c - a message of a confined process: what passes the check can be used as the parent uses it. */
+/*
+ * fuzz/fuzz_confined.c - messages from a sandboxed process. Each one that passes validation
+ * must be safe for the parent to use.
+ */
 #include "base/err.h"
 #include "base/num.h"
 #include "base/text/text.h"
@@ -16,7 +19,10 @@ static void check_shown(const char *text, size_t size)
     assert(seen);
 }
 
-/* Its type, then runs of a byte: two bytes of offset, a length, the byte. */
+/*
+ * The input is the message type, then runs that each set bytes: a 2-byte offset, a length and a
+ * value.
+ */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct sandbox_message m = {.type = fuzz_choice(&data, &size)};

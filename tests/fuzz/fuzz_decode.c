@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_decode.c - what is compressed; the first byte chooses the decoder and the pieces. */
+/*
+ * fuzz/fuzz_decode.c - compressed data. The first byte selects the decoder and the fragment
+ * size.
+ */
 #include "base/num.h"
 #include "decode/codec.h"
 #include "fuzz/fuzz.h"
@@ -7,7 +10,7 @@
 #include "source/source.h"
 
 #define MEMORY (8 * DC_MIB)
-/* Bombs are allowed to go off elsewhere. */
+/* Stop early, so that decompression bombs do not slow down the fuzzer. */
 #define OUTPUT_MAX (1 * DC_MIB)
 
 static const struct dc_codec *const codecs[] = {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_descriptor.c - a VMDK descriptor: its extents make a disk without gaps, and are files of its folder. */
+/*
+ * fuzz/fuzz_descriptor.c - a VMDK descriptor. Its extents must form a disk without gaps, and be
+ * files in its directory.
+ */
 #include <string.h>
 
 #include "decant/cleanup.h"

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_docker_config.c - an image reference, and the logins of a pull Secret: an entry gives both user and password, or neither. */
+/*
+ * fuzz/fuzz_docker_config.c - an image reference and the credentials in a pull Secret. An entry
+ * gives both user and password, or neither.
+ */
 #include "base/text/secret_text.h"
 #include "fuzz/fuzz.h"
 #include "registry/docker_config.h"

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fuzz/fuzz_flat.c - VDI and VHD images: an input is a list of bytes to change in a good one. Read in
- * two ways, both come to the same bytes, or both refuse them. What is read by range is read as a stream
- * as well, but where that says that it cannot be.
- *
- * The first byte chooses how to read, the second one the image. Each change has three: where in it (16
- * bits, little-endian), and the new value.
+ * fuzz/fuzz_flat.c - VDI and VHD images. The input is a list of changes to a valid image. Two
+ * ways of reading must give the same bytes, or both refuse the image. An image that can be read
+ * by range must also be readable as a stream, unless the stream reader reports it as
+ * unsupported. The first byte selects the way of reading, and the second the image. Each change
+ * has three bytes: a 16-bit little-endian offset and the new value.
  */
 #include "base/num.h"
 #include "fuzz/fuzz_images.h"

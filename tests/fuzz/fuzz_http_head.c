@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_http_head.c - the lines of an answer's head, and what they mean for a download. */
+/* fuzz/fuzz_http_head.c - HTTP response headers, and what they mean for a download. */
 #include "fuzz/fuzz.h"
 #include "net/http_head.h"
 #include "source/http/response.h"
@@ -51,7 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     while (size > 0) {
         const uint8_t *end = memchr(data, '\n', size);
         size_t len = end ? (size_t)(end - data) + 1 : size;
-        char *line = malloc(len); /* no NUL behind it */
+        char *line = malloc(len); /* not NUL-terminated */
 
         assert(line);
         memcpy(line, data, len);

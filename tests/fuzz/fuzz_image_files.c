@@ -27,12 +27,12 @@
 enum { LAYERS_MAX = 4, PATTERNS_MAX = 3, LINES_MAX = 24 };
 
 struct served_layer {
-    const char *line; /* that has begun it */
+    const char *line; /* the input line that started this layer */
     struct t_tar tar;
     char digest[DC_DIGEST_TEXT];
 };
 
-/* The wrapped functions have no argument that leads to it. */
+/* Global, because the wrapped functions have no argument to pass it in. */
 static struct registry {
     struct dc_loop *loop;
     struct served_layer layers[LAYERS_MAX];
@@ -162,7 +162,7 @@ static json_t *make_manifest(void)
 
 /* --- Counting and filling --- */
 
-/* They are stepped again after each turn of the loop. */
+/* No wakeup is needed, because the test steps them after each loop iteration. */
 static void ignore_wake(void *arg)
 {
     (void)arg;
@@ -217,7 +217,7 @@ static void compare_count_and_fill(const struct dc_fill_spec *spec)
 
     if (of_fill.kind != DC_OK) {
         assert(scratch_count_names(spec->target_path) == 0);
-        /* A count looks for neither damage nor the names that a target has. */
+        /* Counting detects neither damage nor conflicts with names in the target. */
         assert(info.files == 0 || of_fill.kind == DC_CORRUPT ||
                strstr(of_fill.msg, DC_FILES_STAGING));
         return;

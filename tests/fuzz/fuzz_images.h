@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_images.h - what the targets of image formats share: in which way an image is read. */
+/* fuzz/fuzz_images.h - shared by the fuzzers of image formats: selects how an image is read. */
 #pragma once
 #include "base/num.h"
 #include "fuzz/fuzz.h"
 #include "lib/image_read.h"
 
-/* Memory goes with the volume; larger ones have no other code. */
+/* Memory use grows with the volume, and larger volumes run no other code. */
 #define VOLUME_MAX DC_MIB
 
 static inline void ways_choose(unsigned choice, struct t_image_ways *ret)

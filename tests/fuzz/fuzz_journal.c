@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_journal.c - journals of fills: as they are, and with a checksum that fits. */
+/* fuzz/fuzz_journal.c - fill journals, both unchanged and with a corrected checksum. */
 #include "base/text/buf.h"
 #include "fill/journal.h"
 #include "fill/written_map.h"
@@ -22,7 +22,7 @@ static void covers(const struct journal *j)
     written_close(&c);
 }
 
-/* What was read is written, and read again, as the same. */
+/* Checks that the journal survives being printed and parsed again. */
 static void again(const struct journal *j)
 {
     struct journal copy = {0};
@@ -43,7 +43,7 @@ static void parse(const char *text)
 
     if (journal_parse(text, &j, &err) == 0) {
         again(&j);
-        if (j.volume <= UINT64_C(1) << 32) /* memory goes with it */
+        if (j.volume <= UINT64_C(1) << 32) /* memory use grows with the volume */
             covers(&j);
     }
     journal_done(&j);

@@ -4,7 +4,7 @@
 #include "fuzz/fuzz.h"
 #include "source/disk_search.h"
 
-/* What was found: the same, however the bytes are cut. */
+/* The result, which must not depend on the fragment size. */
 struct result {
     char found[256];
     size_t entries;

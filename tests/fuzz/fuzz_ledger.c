@@ -4,7 +4,7 @@
 #include "fuzz/fuzz.h"
 #include "node/state/fill_log.h"
 
-/* Without the end of line, as the list's reader hands it out. */
+/* Omits the newline, as the log's reader does. */
 static char *printed(const struct dc_fill_log_entry *entry)
 {
     char *line = dc_fill_log_format_line(entry);
@@ -31,7 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     dc_autofree char *more = printed(&again);
     assert(strcmp(line, more) == 0);
     dc_fill_log_merge(&sum, &entry);
-    dc_fill_log_merge(&sum, &again); /* what is known already adds nothing */
+    dc_fill_log_merge(&sum, &again); /* merging a known entry changes nothing */
     assert(sum.seen == entry.seen && dc_fill_log_is_open(&sum) == dc_fill_log_is_open(&entry));
     return 0;
 }

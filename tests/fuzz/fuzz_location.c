@@ -9,7 +9,7 @@
 #include "net/user_header.h"
 #include "registry/reference.h"
 
-/* What people write cannot turn TLS off. */
+/* An image reference must not be able to turn TLS off. */
 static void read_image(const char *text)
 {
     struct dc_reference r, same;
@@ -39,7 +39,7 @@ static void read_nbd(const char *text)
     dc_nbd_url_done(&url);
 }
 
-/* The text of a proxy is shown to people. */
+/* A proxy's text appears in messages. */
 static void read_proxy(const char *text, const char *except, const char *target)
 {
     const struct dc_source_spec spec = {.http_proxy = text, .no_proxy = except};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_magic.c - what a file is taken for, by its first bytes, its last bytes and its name. */
+/* fuzz/fuzz_magic.c - format detection from a file's first bytes, last bytes and name. */
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "format/format.h"

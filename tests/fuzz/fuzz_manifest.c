@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_manifest.c - what a registry answers: a challenge, a token, an index, a manifest or a config. */
+/*
+ * fuzz/fuzz_manifest.c - registry responses: a challenge, a token, an index, a manifest or a
+ * config.
+ */
 #include <strings.h>
 
 #include "base/text/json.h"
@@ -8,7 +11,7 @@
 #include "registry/auth_challenge.h"
 #include "registry/manifest.h"
 
-/* The password goes there. */
+/* The password is sent to the challenge's realm. */
 static void read_challenge(const char *text)
 {
     struct dc_challenge c;

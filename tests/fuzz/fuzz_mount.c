@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_mount.c - what the CSI driver is told: mount options, a parameter of a class, a line of mountinfo. */
+/*
+ * fuzz/fuzz_mount.c - inputs of the CSI driver: mount options, a StorageClass parameter, and a
+ * line of mountinfo.
+ */
 #include <sys/sysmacros.h>
 
 #include "csi/parameters.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_object.c - a URL of an object in a bucket, and what its store says instead of the object. */
+/* fuzz/fuzz_object.c - the URL of an object in a bucket, and the store's error responses. */
 #include <ctype.h>
 
 #include "base/num.h"
@@ -59,7 +59,7 @@ static void read_answers(const char *text, const char *url)
     fuzz_store_close(&store);
 }
 
-/* It becomes a part of a header. */
+/* The token becomes part of a header. */
 static void read_token(const char *text, int status)
 {
     char *token = NULL;
@@ -71,7 +71,9 @@ static void read_token(const char *text, int status)
     free(token);
 }
 
-/* So does this. A refusal may repeat any part of the token. */
+/*
+ * The credentials become part of a header. An error response may repeat any part of the token.
+ */
 static void read_login(const char *text, enum dc_exchange_step step, int status)
 {
     const struct dc_exchange_response answer = {step, status, text, text + strlen(text) / 2, 1};
@@ -83,7 +85,7 @@ static void read_login(const char *text, enum dc_exchange_step step, int status)
     dc_session_credentials_done(&login);
 }
 
-/* What a server says of its region becomes a part of a host's name at Amazon's. */
+/* The region that a server reports becomes part of an Amazon host name. */
 static void read_url(const char *text, bool is_folder)
 {
     struct dc_object_url u = {0};

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fuzz/fuzz_qcow2.c - qcow2 images, read plainly and in the way that the first byte chooses:
- * both come to the same bytes, or both refuse them. So does a stream, which may refuse more.
+ * fuzz/fuzz_qcow2.c - qcow2 images. The default way of reading and the one that the first byte
+ * selects must give the same bytes, or both refuse the image. A stream must agree too, but may
+ * refuse more images.
  */
 #include "base/num.h"
 #include "format/qcow2.h"

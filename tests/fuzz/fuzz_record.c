@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_record.c - what the CSI driver has written down: volumes, snapshots, groups, attachments and places. */
+/*
+ * fuzz/fuzz_record.c - the CSI driver's records: volumes, snapshots, groups, attachments and
+ * mount locations.
+ */
 #include "csi/store/store.h"
 #include "csi/store/volume_record.h"
 #include "fuzz/fuzz.h"

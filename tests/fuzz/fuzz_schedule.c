@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_schedule.c - a cron expression, and the times that it names. */
+/* fuzz/fuzz_schedule.c - a cron expression, and the times that it matches. */
 #include "fuzz/fuzz.h"
 #include "runtime/schedule/schedule.h"
 

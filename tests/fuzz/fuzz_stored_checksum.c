@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_stored_checksum.c - the heads with which an S3 store tells the checksum of an object and the sizes of its parts. */
+/*
+ * fuzz/fuzz_stored_checksum.c - the headers in which an S3 store reports an object's checksum
+ * and the sizes of its parts.
+ */
 #include "base/num.h"
 #include "files/s3_checksum.h"
 #include "fuzz/fuzz.h"
 #include "lib/stages.h"
 #include "net/http_head.h"
 
-/* The lister stands for the store: each request is answered with the next head of the input. */
+/* A fake store, which answers each request with the next headers from the input. */
 struct store {
     struct lister l;
     const uint8_t *data;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_text.c - texts that people give: checksums and their lists, pasted values, times, and a command line. */
+/*
+ * fuzz/fuzz_text.c - user input: checksums, checksum lists, pasted values, times and a command
+ * line.
+ */
 #include "base/crypto/checksum_list.h"
 #include "base/crypto/digest.h"
 #include "base/num.h"
@@ -68,7 +71,7 @@ static void read_time(const char *text)
     assert(dc_clock_parse(written, &again) && again == ms);
 }
 
-/* A word a line. */
+/* Each line is one argument. */
 static void read_command_line(char *text)
 {
     char *argv[64] = {(char[]){"fuzz"}};

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_token.c - a signed token, as anybody can send it to the gateway: without an authority, none is accepted. */
+/*
+ * fuzz/fuzz_token.c - signed tokens, which anybody can send to the gateway. Without a CA, none
+ * is accepted.
+ */
 #include "base/crypto/signed_token.h"
 #include "decant/cleanup.h"
 #include "fuzz/fuzz.h"

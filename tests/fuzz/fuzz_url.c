@@ -5,7 +5,7 @@
 #include "net/signed_url.h"
 #include "net/url.h"
 
-/* What is in a parsed URL is what parsing its text again gives. */
+/* Checks that parsing the URL's text again gives the same URL. */
 static void stable(const struct dc_url *u)
 {
     struct dc_url again = {0};

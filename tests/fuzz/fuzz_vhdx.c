@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fuzz/fuzz_vhdx.c - VHDX images, which have 5 MiB at least: an input is a list of bytes to change in
- * the tables of a good one, whose checksums fit again afterwards. Read in two ways, both come to
- * the same bytes, or both refuse them.
- *
- * After the first byte, which chooses how to read, each change has four: which table, where in it
- * (16 bits, little-endian), the new value.
+ * fuzz/fuzz_vhdx.c - VHDX images. These have at least 5 MiB, so the input is a list of changes
+ * to the tables of a valid image, whose checksums are then corrected. Two ways of reading must
+ * give the same bytes, or both refuse the image. The first byte selects the way of reading.
+ * Each change has four bytes: the table, a 16-bit little-endian offset and the new value.
  */
 #include "base/num.h"
 #include "fuzz/fuzz.h"
@@ -28,7 +26,7 @@ static void ways_choose(unsigned choice, struct t_image_ways *ret)
     };
 }
 
-/* Where the tables are. */
+/* Returns the offset of a table. */
 static uint64_t place_of(const struct t_vhdx *v, uint8_t table, uint16_t at)
 {
     const uint64_t places[] = {
@@ -60,7 +58,7 @@ static void both_read(const struct t_vhdx *v, unsigned choice)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct t_vhdx v; /* made once: only what was changed is put back */
+    static struct t_vhdx v; /* built once; only the changed bytes are restored */
     unsigned choice = fuzz_choice(&data, &size);
     size_t n = DC_MIN(size / CHANGE, (size_t)CHANGES_MAX);
     uint8_t before[CHANGES_MAX];

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fuzz/fuzz_vmdk.c - VMDK images, read plainly and in the way that the first byte chooses: both
- * come to the same bytes, or both refuse them. A stream has no tables, so that what contradicts
- * them may come to other bytes.
+ * fuzz/fuzz_vmdk.c - VMDK images. The default way of reading and the one that the first byte
+ * selects must give the same bytes, or both refuse the image. A stream ignores the tables, so
+ * it may differ if the data contradicts them.
  */
 #include "base/num.h"
 #include "fuzz/fuzz_images.h"

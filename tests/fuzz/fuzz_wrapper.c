@@ -11,7 +11,7 @@
 /* Holes may be large, and cost nothing. */
 #define OUTPUT_MAX (1 * DC_MIB)
 
-/* What came out: the same, however the bytes are cut. */
+/* The result, which must not depend on the fragment size. */
 struct result {
     enum dc_err_kind kind;
     uint64_t bytes, sum;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/replay.c - run the files that are named, or lie in folders that are, through a target. */
+/*
+ * fuzz/replay.c - runs a fuzz target on the given files, and on those in the given directories.
+ */
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -8,7 +10,7 @@
 
 #include "fuzz/fuzz.h"
 
-/* Of a fuzzer's inputs; libFuzzer's own limit is 4 KiB unless told. */
+/* The largest input. libFuzzer's default limit is 4 KiB. */
 #define INPUT_MAX (1u << 20)
 
 static int replay_file(int dir, const char *name)
@@ -20,7 +22,7 @@ static int replay_file(int dir, const char *name)
         perror(name);
         return -1;
     }
-    /* No byte more than there is, so that a sanitizer sees who reads behind the end. */
+    /* Allocate the exact size, so that a sanitizer detects reads past the end. */
     uint8_t *data = malloc(st.st_size > 0 ? (size_t)st.st_size : 1);
     ssize_t n = data ? read(fd, data, (size_t)st.st_size) : -1;
     (void)close(fd);
@@ -30,7 +32,7 @@ static int replay_file(int dir, const char *name)
     return n == st.st_size ? 1 : -1;
 }
 
-/* How many files; -1: one could not be read. */
+/* Returns the number of files, or -1 if one could not be read. */
 static int replay_folder(const char *path)
 {
     DIR *d = opendir(path);

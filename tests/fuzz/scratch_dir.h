@@ -7,7 +7,7 @@ struct scratch_dir {
     char outer[PATH_MAX - 4], path[PATH_MAX];
 };
 
-/* Below $TMPDIR. */
+/* Creates the directory in $TMPDIR. */
 void scratch_dir_make(struct scratch_dir *d);
 /* Aborts if anything has appeared beside it. */
 void scratch_dir_remove(const struct scratch_dir *d);
@@ -15,5 +15,5 @@ void scratch_dir_remove(const struct scratch_dir *d);
 /* The names in a directory, without "." and "..". */
 unsigned scratch_count_names(const char *path);
 
-/* What is thrown away at once need not be on a disk: link with --wrap=syncfs. */
+/* Skips the flush, because the files are deleted at once. Link with --wrap=syncfs. */
 int __wrap_syncfs(int fd);

@@ -7,12 +7,13 @@
 struct fuzz_store {
     struct dc_source_spec spec;
     struct dc_store *objects;
-    const char *(*choose)(const struct dc_store_call *call); /* NULL: all get fuzz_answer */
+    /* If NULL, every request gets fuzz_answer. */
+    const char *(*choose)(const struct dc_store_call *call);
 };
 
 extern const char *fuzz_answer; /* also for stores that the code under test opens itself */
 
-/* *ret stays where it is. */
+/* `ret` must not be moved afterwards. */
 void fuzz_store_open(struct fuzz_store *ret, const char *url,
                      const char *(*choose)(const struct dc_store_call *call));
 void fuzz_store_close(struct fuzz_store *s);

@@ -17,7 +17,7 @@ struct t_child {
 
 /* The child waits for its URL. It exits with 0 if the fill succeeds. */
 void t_child_fork(struct t_child *c, const struct dc_fill_spec *spec);
-/* Returns when the child has written to its target, or has ended; true for the first. */
+/* Waits until the child has written to its target (true) or has exited (false). */
 bool t_child_fill(const struct t_child *c, const char *url);
-/* Send it this signal, unless that is 0, and wait for it: the status as of waitpid(). */
+/* Sends the signal unless it is 0, waits for the child, and returns its waitpid() status. */
 int t_child_end(const struct t_child *c, int signal);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* embed_call SOCKET URL: ask an agent for its fills and for a look at URL; a line about both. */
+/*
+ * embed_call SOCKET URL: lists an agent's fills, probes URL, and prints one line with both
+ * results.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -23,7 +26,7 @@ static int ask(struct dc_rpc_client *client, const char *url, struct dc_err *err
     Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
     Decant__V1alpha1__HttpSource http = DECANT__V1ALPHA1__HTTP_SOURCE__INIT;
 
-    http.url = (char *)(uintptr_t)url; /* messages do not know const */
+    http.url = (char *)(uintptr_t)url; /* the fields are not const, but are only read */
     source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
     source.http = &http;
     probe.source = &source;

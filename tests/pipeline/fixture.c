@@ -10,7 +10,7 @@
 #include "base/time/clock.h"
 #include "lib/image.h"
 
-/* Nothing that a watcher would see has changed. */
+/* Whether the two reports look the same to a client. */
 static bool same(const struct dc_fill_progress *a, const struct dc_fill_progress *b)
 {
     return a->state == b->state && a->total == b->total && a->pulled == b->pulled &&
@@ -24,7 +24,7 @@ static void on_progress(void *arg, const struct dc_fill_progress *progress)
 
     assert_false(t->ended);
     assert_true(progress->durable <= progress->written);
-    if (progress->durable < t->progress.durable) { /* from the start again */
+    if (progress->durable < t->progress.durable) { /* the fill has started over */
         assert_true(progress->retries > t->retries_at_fall);
         t->retries_at_fall = progress->retries;
     }

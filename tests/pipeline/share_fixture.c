@@ -55,7 +55,10 @@ void t_share_open(struct t_share *s, const struct t_reply *script, size_t n)
                                         .target_path = m->path,
                                         .journal_path = m->journal,
                                         .retry_max_ms = 1,
-                                        .connections = 1, /* a second one wastes some bytes */
+                                        /*
+                                         * A second connection would download some bytes twice.
+                                         */
+                                        .connections = 1,
                                         .group = s->group};
     }
 }
@@ -181,7 +184,7 @@ struct t_reply t_share_slow(const void *body, size_t len)
 
     r.fragment = 32 * 1024;
     r.pace_ms = 6;
-    r.hold_after = len - DC_MIB; /* however busy the machine is, nobody comes too late */
+    r.hold_after = len - DC_MIB; /* so that every fill joins in time, even on a busy machine */
     return r;
 }
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Fills that are cut off and gone on with: what a journal saves, and what it must not believe. */
+/*
+ * Interrupted fills that resume: which work a journal saves, and when it must not be trusted.
+ */
 #include "pipeline/fixture.h"
 
 #include <signal.h>
@@ -68,7 +70,9 @@ static struct t_reply reply_of(const struct scene *s, const char *etag)
         .body = s->image, .len = BYTES, .etag = etag, .headers = "Accept-Ranges: bytes\r\n"};
 }
 
-/* Run until a checkpoint of much is kept, then stop. The first answer of the script is to stall. */
+/*
+ * Runs until a checkpoint covers a large part, then stops. The script's first reply must stall.
+ */
 static void first_half(const struct scene *s, const struct dc_fill_spec *spec)
 {
     uint64_t end = dc_clock_ns() + 60 * DC_NS_PER_S;
@@ -86,7 +90,7 @@ static void first_half(const struct scene *s, const struct dc_fill_spec *spec)
     assert_int_equal(t.progress.resumed, 0);
 }
 
-/* Both halves; the second ends with `want`. The server's second answer is `second`. */
+/* Runs the first half, then resumes with the reply `second`, and expects the result `want`. */
 static struct t_server *two_runs(const struct scene *s, const struct t_reply *second,
                                  const char *checksum, enum dc_err_kind want,
                                  struct t_fill *ret)
@@ -118,11 +122,11 @@ static void what_is_durable_is_not_fetched_again(void **state)
     assert_int_equal(t.progress.durable, dc_align_up(BYTES, 4096)); /* whole blocks */
     assert_false(t.progress.restarted);
     assert_false(t.progress.resumable);
-    assert_int_equal(access(s->journal, F_OK), -1); /* it has done its work */
+    assert_int_equal(access(s->journal, F_OK), -1); /* a complete fill removes its journal */
     t_server_stop(web);
 }
 
-/* Older versions have written the ETag of a source that has a date as well. */
+/* Older versions recorded the ETag even if the source also had a date. */
 static void an_etag_is_known_beside_a_date(void **state)
 {
     const struct scene *s = *state;
@@ -200,7 +204,7 @@ static void a_journal_of_another_fill_is_refused(void **state)
     web = two_runs(s, &whole, "sha256", DC_OK, &t);
     t_server_stop(web);
 
-    /* Now a journal that is in the middle, and another url; then another file. */
+    /* Create the journal of an unfinished fill. Then try another URL, and another target. */
     static struct t_reply stalls;
     stalls = reply_of(s, ETAG);
     stalls.stall = true;
@@ -224,7 +228,7 @@ static void a_journal_of_another_fill_is_refused(void **state)
     t_server_stop(web);
 }
 
-/* A process that is killed at any moment, again and again, until one run gets through. */
+/* The process is killed at random moments until one run completes. */
 static void killed_runs_end_with_the_same_bytes(void **state)
 {
     const struct scene *s = *state;

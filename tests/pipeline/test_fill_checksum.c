@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* pipeline/test_fill_checksum.c - a checksum covers the volume, although the headers hide a change. */
+/*
+ * pipeline/test_fill_checksum.c - the checksum covers the data on the volume, even if the
+ * headers hide a change.
+ */
 #include "pipeline/fixture.h"
 
 #include <stdio.h>

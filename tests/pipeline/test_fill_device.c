@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* pipeline/test_fill_device.c - images of every awkward size onto devices full of garbage. */
+/* pipeline/test_fill_device.c - images of awkward sizes, written over old data on devices. */
 #include "pipeline/fixture.h"
 
 #include <fcntl.h>
@@ -45,7 +45,10 @@ static void digest_of(const char *algorithm, const void *data, size_t len, char 
     dc_digest_free(d);
 }
 
-/* One image over a given connection; the device must end equal to it, its tail zero. */
+/*
+ * Populates the device from this reply, and checks that it contains the image followed by
+ * zeros.
+ */
 static void fill_one(struct t_device *d, const struct t_reply *reply)
 {
     struct t_server *s = t_server_start(reply, 1);
@@ -220,7 +223,7 @@ static void little_memory_is_enough(void **state)
     free(image);
 }
 
-/* Refused before the first write: the garbage is untouched, and the size needed is named. */
+/* The old data is untouched, and the error gives the required size. */
 static void oversized_image_of_known_size_is_refused_at_once(void **state)
 {
     struct t_device d;
@@ -244,7 +247,7 @@ static void oversized_image_of_known_size_is_refused_at_once(void **state)
     free(garbage);
 }
 
-/* Nobody said how large it is: found out when it does not fit any more. */
+/* The server reports no length, so the fill fails when the data no longer fits. */
 static void oversized_image_of_unknown_size_fails_later(void **state)
 {
     struct t_device d;
@@ -282,7 +285,7 @@ static void a_held_device_is_busy(void **state)
     t_fill_run(&t, &spec, DC_BUSY);
     assert_non_null(strstr(t.err.msg, d.path));
     close(held);
-    t_fill_run(&t, &spec, DC_OK); /* nothing is left behind that would hold it */
+    t_fill_run(&t, &spec, DC_OK); /* nothing may still hold the device */
     t_server_stop(s);
     t_device_close(&d);
 }
@@ -296,7 +299,7 @@ static void *let_go(void *arg)
     return NULL;
 }
 
-/* As that of a program that was killed, whose requests the kernel has yet to end. */
+/* The device of a killed process stays busy until the kernel has ended its requests. */
 static void a_device_is_waited_for_briefly(void **state)
 {
     const struct t_reply reply = {.body = "\x9c", .len = 1};
@@ -319,7 +322,9 @@ static void a_device_is_waited_for_briefly(void **state)
     t_device_close(&d);
 }
 
-/* Its io_uring ends in the kernel, after the process: until then the device is held. */
+/*
+ * The kernel tears down the io_uring after the process exits, and holds the device until then.
+ */
 static void a_killed_fill_lets_go_of_its_device(void **state)
 {
     enum { LEN = 64 * 1024 * 1024, ROUNDS = 5 };
@@ -368,7 +373,7 @@ static void a_read_only_device_fails(void **state)
 
     t_fill_run(&t, &spec, DC_DEVICE);
     on = 0;
-    assert_int_equal(ioctl(d.fd, BLKROSET, &on), 0); /* the number will be used again */
+    assert_int_equal(ioctl(d.fd, BLKROSET, &on), 0); /* the loop device will be reused */
     t_server_stop(s);
     t_device_close(&d);
 }
@@ -397,14 +402,14 @@ static void cancelling_takes_less_than_a_second(void **state)
     assert_false(t.ended);
     uint64_t begin = dc_clock_ns();
     t_fill_wait(&t);
-    assert_true(dc_clock_ns() - begin < 10 * DC_NS_PER_S); /* the source hangs for longer */
+    /* The source stalls for longer than this. */
+    assert_true(dc_clock_ns() - begin < 10 * DC_NS_PER_S);
     assert_int_equal(t.err.kind, DC_CANCELLED);
     t_server_stop(s);
     t_device_close(&d);
     free(image);
 }
 
-/* In every state that the machine can be in, the flush among them. */
 static void cancelling_works_at_any_loop_iteration(void **state)
 {
     struct t_device d;
@@ -436,7 +441,7 @@ static void cancelling_works_at_any_loop_iteration(void **state)
     free(image);
 }
 
-/* No device, but a file on a file system that is smaller than the image. */
+/* The target is a file on a file system that is smaller than the image. */
 static void a_full_file_system_is_reported(void **state)
 {
     char dir[] = "/var/tmp/decant-full-XXXXXX", path[64];

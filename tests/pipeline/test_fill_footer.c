@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * pipeline/test_fill_footer.c - fixed VHD images, which are known by their last bytes: from servers
- * with and without ranges, into targets of the disk's size.
+ * pipeline/test_fill_footer.c - fixed VHD images, which are recognised by their last bytes,
+ * from servers with and without range support.
  */
 #include "pipeline/fixture.h"
 
@@ -16,7 +16,7 @@
 
 #define ETAG "\"v1\""
 
-/* The target holds the disk and nothing behind it. */
+/* Checks that the target contains the disk and nothing after it. */
 static void disk_is_there(const char *path, const char *disk, size_t bytes)
 {
     struct stat st = {0};
@@ -81,7 +81,7 @@ static void footers_are_left_out(void **state)
             .source = {.kind = DC_SOURCE_HTTP, .url = t_server_url(s, "/x.vhd")},
             .target = DC_TARGET_FILE,
             .target_path = p->path,
-            /* Of a length that raw images have, the footer is expected to be data. */
+            /* If the length is typical of a raw image, the footer is expected to be data. */
             .max_bytes = f.len % DC_MIB == 0 ? f.len : f.size,
             .verify = true};
         t_fill_run(&t, &spec, DC_OK);
@@ -111,7 +111,7 @@ static void *send_all(void *arg)
     return NULL;
 }
 
-/* An upload never goes back, whatever it has of length. */
+/* An upload cannot seek back, whether or not its length is known. */
 static void uploads_end_before_the_footer(void **state)
 {
     const struct t_place *p = *state;
@@ -146,7 +146,7 @@ static void uploads_end_before_the_footer(void **state)
     }
 }
 
-/* A raw image that begins with a fixed VHD, as a disk to which one was written. */
+/* A raw image that begins with a fixed VHD, such as a disk to which a VHD was written. */
 static void footers_inside_are_data(void **state)
 {
     const struct t_flat_ways layout = {
@@ -173,7 +173,6 @@ static void footers_inside_are_data(void **state)
     t_flat_free(&f);
 }
 
-/* Asked for by name, a raw image is refused, at the latest at its end. */
 static void a_missing_footer_is_reported(void **state)
 {
     const struct t_place *p = *state;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* pipeline/test_fill_http.c - servers that refuse, lie or have something else, and files. */
+/*
+ * pipeline/test_fill_http.c - servers that refuse requests or send wrong data, and file
+ * sources.
+ */
 #include "pipeline/fixture.h"
 
 #include <fcntl.h>
@@ -48,23 +51,24 @@ static void wrong_or_missing_content_length_is_handled(void **state)
     struct t_reply script[] = {base, base};
     struct t_fill t;
 
-    script[0].more_length = 10; /* says more than it has, and then the right number */
+    /* The first Content-Length is too large, and the second is right. */
+    script[0].more_length = 10;
     t_place_fill(p, script, 2, DC_OK, &t);
     assert_true(t_same(p->path, p->image, BYTES, BYTES));
-    script[0].more_length = 0; /* more than it said */
+    script[0].more_length = 0; /* the body is longer than its Content-Length */
     script[0].len = BYTES - 5;
     script[0].cut = script[1].chunked = script[1].ignore_range = true;
     script[0].cut_after = 1000001;
     t_place_fill(p, script, 2, DC_OK, &t);
     assert_true(t_same(p->path, p->image, BYTES, BYTES));
-    assert_int_equal(t.progress.retries, 2); /* to resume, and to start over */
+    assert_int_equal(t.progress.retries, 2); /* one retry to resume, and one to start over */
     const struct t_reply open_end = {.body = p->image, .len = BYTES, .no_length = true};
     t_place_fill(p, &open_end, 1, DC_OK, &t);
     assert_true(t_same(p->path, p->image, BYTES, BYTES));
     assert_int_equal(t.progress.total, 0);
 }
 
-/* Bytes are wanted as they are stored; what a server packs on the way is somebody else's file. */
+/* A body that the server compressed in transit is not the stored file. */
 static void a_content_encoded_response_is_refused(void **state)
 {
     const struct t_place *p = *state;
@@ -132,7 +136,7 @@ static void checksum_is_validated_and_compared(void **state)
         .source = {.kind = DC_SOURCE_HTTP, .url = t_server_url(s, "/x")},
         .target = DC_TARGET_FILE,
         .target_path = p->path,
-        .format = "raw"}; /* text is no disk */
+        .format = "raw"}; /* without this, text is refused as not being a disk */
     struct dc_err err = {0};
     struct t_fill t;
 
@@ -153,7 +157,7 @@ static void checksum_is_validated_and_compared(void **state)
     t_server_stop(s);
 }
 
-/* Something that was there before, and of which nothing may be left. */
+/* Writes old data, none of which may remain after the fill. */
 static void old_content(const char *path, size_t len)
 {
     char *old = malloc(len);
@@ -168,7 +172,7 @@ static void old_content(const char *path, size_t len)
 static void files_get_the_size_they_should(void **state)
 {
     static const struct {
-        uint64_t file, max, want; /* want 0: refused */
+        uint64_t file, max, want; /* `want` is 0 if the fill is refused */
     } rows[] = {
         {0, 0, BYTES},
         {BYTES + 5, 0, BYTES + 5},
@@ -231,7 +235,7 @@ static void a_file_is_a_source_too(void **state)
     unlink(from);
 }
 
-/* Each allocation of our rooms fails in turn: an error, no leak, no crash, and then success. */
+/* Fails each allocation in turn. Each run must report an error without a leak or crash. */
 static void every_failed_allocation_is_handled(void **state)
 {
     const struct t_place *p = *state;
@@ -260,7 +264,7 @@ static void every_failed_allocation_is_handled(void **state)
         if (rc == 0)
             err = t.err;
         if (fired && err.kind == DC_OK)
-            continue; /* a failed allocation that a retry has made good */
+            continue; /* a retry has recovered from the failed allocation */
         assert_int_equal(err.kind, fired ? DC_NO_MEMORY : DC_OK);
     }
     assert_true(t_same(p->path, p->image, BYTES, BYTES));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* pipeline/test_fill_mirrors.c - downloads that are answered by several servers, each with ETags of its own. */
+/* pipeline/test_fill_mirrors.c - downloads from several mirrors, each with its own ETags. */
 #include "pipeline/fixture.h"
 
 #include <stdio.h>
@@ -20,7 +20,7 @@
 #define LATER "Mon, 01 Jan 2024 00:01:00 GMT"
 enum { MIRRORS = 4 };
 
-static char *image, *other; /* the other one differs behind CUT */
+static char *image, *other; /* `other` differs from `image` after CUT */
 
 static int images_make(void **state)
 {
@@ -53,7 +53,7 @@ static void digest_of(const void *data, size_t len, char ret[DC_DIGEST_TEXT])
     dc_digest_free(d);
 }
 
-/* The first breaks off; each answers with another ETag. */
+/* The first mirror drops the connection. Each has a different ETag. */
 static void mirrors_of(const void *body, size_t len, bool dated, struct t_reply ret[MIRRORS])
 {
     static const char *const tags[MIRRORS] = {"\"1\"", "\"2\"", "\"3\"", "\"4\""};
@@ -94,7 +94,10 @@ static char *make_qcow2(const struct t_place *p, const char *options, size_t *re
     return file;
 }
 
-/* A checksum saves what had come. An equal date does not: the ETag may be that of a new version. */
+/*
+ * With a checksum, the received data is kept. An equal date is not enough, because the new ETag
+ * may belong to a new version.
+ */
 static void all_mirrors_make_one_file(const struct t_place *p, const void *body, size_t len)
 {
     char want[DC_DIGEST_TEXT];
@@ -135,7 +138,10 @@ static void a_download_resumes_from_another_mirror(void **state)
     }
 }
 
-/* The second mirror has another file of the same size; the third one is asked for all of it. */
+/*
+ * The second mirror has a different file of the same size, so the whole file is requested from
+ * the third.
+ */
 static void a_checksum_detects_data_from_differing_mirrors(void **state)
 {
     const struct t_place *p = *state;
@@ -146,7 +152,7 @@ static void a_checksum_detects_data_from_differing_mirrors(void **state)
     digest_of(image, BYTES, want);
     mirrors_of(image, BYTES, false, script);
     script[1].body = script[2].body =
-        other; /* asked for the rest twice: by its own ETag, too */
+        other; /* the rest is requested twice, the second time with this mirror's ETag */
     struct t_server *web = t_server_start(script, MIRRORS);
     struct dc_fill_spec spec = spec_of(p, web);
     spec.checksum = want;
@@ -156,7 +162,7 @@ static void a_checksum_detects_data_from_differing_mirrors(void **state)
     t_server_stop(web);
 }
 
-/* The journal of a fill that has moved is of no version: the next run believes nothing of it. */
+/* After a change of mirror, the journal belongs to no version, so the next run ignores it. */
 static void after_a_move_a_restart_begins_anew(void **state)
 {
     const struct t_place *p = *state;
@@ -188,7 +194,6 @@ static void after_a_move_a_restart_begins_anew(void **state)
     t_server_stop(web);
 }
 
-/* Whoever shares the download has what its reader has. */
 static void a_shared_download_resumes_from_another_mirror(void **state)
 {
     enum { MEMBERS = 3 };

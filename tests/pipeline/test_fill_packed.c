@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* pipeline/test_fill_packed.c - compressed images over bad connections onto devices and files. */
+/*
+ * pipeline/test_fill_packed.c - compressed images over unreliable connections, onto devices and
+ * files.
+ */
 #include "pipeline/fixture.h"
 
 #include <stdio.h>
@@ -32,7 +35,7 @@ static void digest_of(const char *algorithm, const struct t_packed *p, char *ret
     dc_digest_free(d);
 }
 
-/* Broken twice on its way, and with a checksum: of the bytes as they are served. */
+/* The connection breaks twice. The checksum covers the compressed bytes. */
 static void fill_device(struct t_device *d, const struct t_packed *p, const char *image)
 {
     const struct t_reply whole = {.body = p->data, .len = p->len, .etag = "\"1\""};
@@ -129,7 +132,7 @@ static void fill_file(const struct place *p, const struct t_packed *packed, uint
     t_server_stop(s);
 }
 
-/* What is inside is looked at like what is outside, before the target is touched. */
+/* The format of the decompressed data is checked before the target is touched. */
 static void what_is_inside_is_refused_by_name(void **state)
 {
     static char cpio[1024] = "070701", qed[64] = "QED", page[] = "<!DOCTYPE html><html>";
@@ -205,12 +208,12 @@ static void size_and_memory_limits_are_enforced(void **state)
     free(wide.data);
     wide = (struct t_packed){0};
     t_pack_gzip(&wide, image, IMAGE_BYTES);
-    fill_file(p, &wide, 0, DC_MIB, DC_OK, &t); /* the least that a fill may have */
+    fill_file(p, &wide, 0, DC_MIB, DC_OK, &t); /* the minimum memory of a fill */
     free(wide.data);
     free(image);
 }
 
-/* Each allocation of our rooms fails in turn, those that bzip2 makes through us too. */
+/* This includes the allocations that libbz2 makes through our allocator. */
 static void every_failed_allocation_is_handled(void **state)
 {
     const struct place *p = *state;
@@ -238,7 +241,7 @@ static void every_failed_allocation_is_handled(void **state)
             fired = t_fault_disarm();
             if (rc == 0)
                 err = t.err;
-            if (!fired || err.kind != DC_OK) /* OK: a retry has made it good */
+            if (!fired || err.kind != DC_OK) /* DC_OK means that a retry has recovered */
                 assert_int_equal(err.kind, fired ? DC_NO_MEMORY : DC_OK);
         }
         assert_true(t_same(p->path, image, sizeof image, sizeof image));

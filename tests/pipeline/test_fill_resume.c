@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* pipeline/test_fill_resume.c - downloads that break and go on, with the same file or not at all. */
+/*
+ * pipeline/test_fill_resume.c - interrupted downloads, which may resume only with the same
+ * version of the file.
+ */
 #include "pipeline/fixture.h"
 
 #include <stdlib.h>
@@ -15,7 +18,6 @@
 #define DATE  "Mon, 01 Jan 2024 00:00:00 GMT"
 #define LATER "Mon, 01 Jan 2024 00:01:00 GMT"
 
-/* Broken at several places, each time by another fault, and whole in the end. */
 static void a_broken_download_resumes(void **state)
 {
     const struct t_place *p = *state;
@@ -42,7 +44,7 @@ static void a_broken_download_resumes(void **state)
     }
 }
 
-/* The range is ignored, but it is the same file: its first bytes are skipped. */
+/* The server ignores the range, but the file is the same, so its first bytes are skipped. */
 static void a_server_without_ranges_is_read_again(void **state)
 {
     const struct t_place *p = *state;
@@ -56,13 +58,13 @@ static void a_server_without_ranges_is_read_again(void **state)
     script[1].cut_after = 1999; /* breaks while skipping */
     t_place_fill(p, script, DC_LEN(script), DC_OK, &t);
     assert_true(t_same(p->path, p->image, BYTES, BYTES));
-    script[0].chunked = true; /* and where no length says that it has */
+    script[0].chunked = true; /* the same without a Content-Length */
     script[1].no_length = true;
     t_place_fill(p, script, DC_LEN(script), DC_OK, &t);
     assert_true(t_same(p->path, p->image, BYTES, BYTES));
 }
 
-/* Of the same size: the first byte is another one. */
+/* Returns a copy whose first byte differs. */
 static char *t_copy_changed(const char *image)
 {
     char *other = malloc(BYTES);
@@ -87,10 +89,10 @@ static void a_changed_source_is_never_mixed(void **state)
     after[1].len = BYTES - 5;
     after[2].len = 1000; /* shorter than what we have: 416         */
     after[2].status = 416;
-    /* As many bytes: it may be the same file, and is not. */
+    /* A file of the same size could be the same file, but this one is not. */
     after[3].etag = "\"v2\""; /* If-Range answers 200 with another file */
-    after[4].etag = NULL;     /* 200 without saying which               */
-    after[5].etag = NULL;     /* a part without saying of which         */
+    after[4].etag = NULL;     /* 200 without an ETag */
+    after[5].etag = NULL;     /* 206 without an ETag */
     after[5].deaf = true;
     for (size_t i = 0; i < DC_LEN(after); i++) {
         struct t_reply script[] = {base, after[i]};
@@ -102,11 +104,11 @@ static void a_changed_source_is_never_mixed(void **state)
     }
     free(other);
     struct t_reply liar[] = {base, base};
-    liar[1].wrong_range = 512; /* another part than was asked for, to the end */
+    liar[1].wrong_range = 512; /* a different range than was requested */
     liar[1].cut = false;
     t_place_fill(p, liar, 2, DC_OK, &t); /* with a plain GET */
     assert_true(t_same(p->path, p->image, BYTES, BYTES));
-    liar[1].status = 206; /* which gets a part as well */
+    liar[1].status = 206; /* the plain GET gets a partial response too */
     t_place_fill(p, liar, 2, DC_REMOTE, &t);
     assert_non_null(strstr(t.err.msg, "a different range"));
     assert_non_null(strstr(t.err.msg, "gave up after 7 tries"));
@@ -125,7 +127,7 @@ static void without_a_validator_it_starts_over(void **state)
         t_place_fill(p, script, 2, DC_OK, &t);
         assert_true(t_same(p->path, p->image, BYTES, BYTES));
         assert_int_equal(t.progress.retries, 1);
-        /* Another version may come in the same second. */
+        /* Another version could be written within the same second. */
         script[0].last_modified = script[0].date = i == 0 ? DATE : NULL;
     }
 }
@@ -141,12 +143,15 @@ static void a_busy_server_is_asked_again(void **state)
 
     uint64_t begin = dc_clock_ns();
     t_place_fill(p, script, DC_LEN(script), DC_OK, &t);
-    assert_true(dc_clock_ns() - begin >= DC_NS_PER_S); /* as long as it asked for */
+    assert_true(dc_clock_ns() - begin >= DC_NS_PER_S); /* the delay in Retry-After */
     assert_int_equal(t.progress.retries, 2);
     assert_true(t_same(p->path, p->image, BYTES, BYTES));
 }
 
-/* Chunks tell no length: the part that follows has to, for it may be shorter than the rest. */
+/*
+ * A chunked response has no length. The next response must give the total, because it may not
+ * contain all of the rest.
+ */
 static void the_end_is_known_after_a_break(void **state)
 {
     const struct t_place *p = *state;
@@ -162,7 +167,7 @@ static void the_end_is_known_after_a_break(void **state)
     assert_int_equal(t.progress.retries, 2);
 }
 
-/* What the server is asked for after a break, and that progress makes the tries start over. */
+/* Checks the requests after a broken connection, and that progress resets the retry count. */
 static void a_slow_connection_is_not_abandoned(void **state)
 {
     const struct t_place *p = *state;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* pipeline/test_fill_service.c - a host without dots is first a Service of the namespace. */
+/*
+ * pipeline/test_fill_service.c - a host name without dots is first looked up as a Service in
+ * the namespace.
+ */
 #include "pipeline/fixture.h"
 
 #include <sched.h>

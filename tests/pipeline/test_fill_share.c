@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* pipeline/test_fill_share.c - many fills, one download: who gets what. */
+/* pipeline/test_fill_share.c - several fills that share one download. */
 #include "pipeline/share_fixture.h"
 
 #include <stdio.h>
@@ -61,7 +61,6 @@ static void staggered_fills_share_one_download(void **state)
     staggered(50);
 }
 
-/* Those that come while the leader flushes follow it like others. */
 static void fills_can_join_while_the_leader_flushes(void **state)
 {
     struct t_reply r = t_share_slow(image, BYTES);
@@ -86,7 +85,7 @@ static void fills_can_join_while_the_leader_flushes(void **state)
     t_share_close(&s);
 }
 
-/* Blocks and files, each with an end of its own; a device that ends inside a block leads. */
+/* Devices and files of different sizes. The leader is a device that ends inside a block. */
 static void mixed(unsigned leader_block, size_t leader_bytes, enum dc_engine engine)
 {
     const struct t_reply r = t_share_reply(image, BYTES);
@@ -181,7 +180,7 @@ static void tiny_download_is_shared(void **state)
         formats(image, sizes[i], image, sizes[i], 0);
 }
 
-/* A digest and a read-back for each; files that are joined late, too. */
+/* This includes fills that join late. */
 static void each_sharing_fill_gets_the_digest_and_a_read_back(void **state)
 {
     const struct t_reply r = t_share_slow(image, BYTES);
@@ -210,7 +209,7 @@ static void each_sharing_fill_gets_the_digest_and_a_read_back(void **state)
     t_share_close(&s);
 }
 
-/* --- Who does not share --- */
+/* --- Fills that do not share --- */
 
 static void fills_with_different_requests_do_not_share(void **state)
 {
@@ -238,7 +237,6 @@ static void fills_with_different_requests_do_not_share(void **state)
     t_share_close(&s);
 }
 
-/* After the end of one, the next begins for itself. */
 static void consecutive_fills_download_separately(void **state)
 {
     const struct t_reply r = t_share_reply(image, BYTES);

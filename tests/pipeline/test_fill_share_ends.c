@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* pipeline/test_fill_share_ends.c - many fills, one download: whoever fails, or goes. */
+/*
+ * pipeline/test_fill_share_ends.c - fills that share a download, when one of them fails or is
+ * cancelled.
+ */
 #include "pipeline/share_fixture.h"
 
 #include <stdio.h>
@@ -42,7 +45,7 @@ static void cancelled_follower_does_not_affect_the_others(void **state)
     t_share_until(&s, 2, 2 * DC_MIB);
     dc_fill_cancel(s.member[2].fill);
     t_share_until(&s, 0, 4 * DC_MIB);
-    t_share_start(&s, 4); /* late, and cancelled while it copies or is given bytes */
+    t_share_start(&s, 4); /* joins late, and is cancelled while it catches up or follows */
     t_share_turn(&s, 0);
     t_share_turn(&s, 0);
     dc_fill_cancel(s.member[4].fill);
@@ -88,7 +91,7 @@ static void followers_continue_after_the_leader_is_cancelled(void **state)
     leader_cancelled(6 * DC_MIB);
 }
 
-/* Who reads now; NULL: nobody any more. */
+/* Returns the member that is downloading, or NULL if there is none. */
 static struct t_member *reader(struct t_share *s, unsigned n)
 {
     bool any = true;
@@ -106,7 +109,6 @@ static struct t_member *reader(struct t_share *s, unsigned n)
     return NULL;
 }
 
-/* One leader after the other, but for the last. */
 static void last_fill_completes_after_each_leader_is_cancelled(void **state)
 {
     const struct t_reply r = t_share_slow(image, BYTES);
@@ -178,7 +180,7 @@ static void too_small_target_fails_only_its_own_fill(void **state)
     struct t_packed p = {0};
 
     (void)state;
-    t_pack_gzip(&p, image, BYTES); /* whose size shows only as it comes */
+    t_pack_gzip(&p, image, BYTES); /* the size of compressed data is only known as it arrives */
     for (unsigned i = 0; i < 3; i += 2) {
         too_small(i, image, BYTES);
         too_small(i, p.data, p.len);

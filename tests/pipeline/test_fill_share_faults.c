@@ -26,14 +26,14 @@ static char *image;
 
 enum call { CALL_WRITE, CALL_READ, CALL_FLUSH, CALLS };
 
-/* Read by the threads of sinks; set before the fills start. */
+/* Set before the fills start, and read by the sinks' threads. */
 static struct {
-    _Atomic ino_t ino[CALLS]; /* calls on this file ...                          */
-    _Atomic int after[CALLS]; /* ... fail, when so many have gone well             */
-    _Atomic int times;        /* so often, all together                            */
-    _Atomic int nap_ms;       /* they do not fail, but take so long ...           */
-    _Atomic bool awake;       /* ... or until this is said                        */
-    _Atomic int came;         /* how many did, fail or nap                        */
+    _Atomic ino_t ino[CALLS]; /* inode of the file whose calls are affected */
+    _Atomic int after[CALLS]; /* number of calls that succeed first */
+    _Atomic int times;        /* total number of calls to affect */
+    _Atomic int nap_ms;       /* if not 0, the calls sleep this long instead of failing */
+    _Atomic bool awake;       /* ends the sleep early */
+    _Atomic int came;         /* number of calls that have failed or slept */
 } faulty;
 
 ssize_t __real_pread(int fd, void *buf, size_t len, off_t off);
@@ -75,7 +75,7 @@ int __wrap_fdatasync(int fd)
     return fails(fd, CALL_FLUSH) ? -1 : __real_fdatasync(fd);
 }
 
-/* The file of this member, which is made now and kept by its fill. */
+/* Creates the member's target file, and arms the fault for it. */
 static void spoil(struct t_share *s, unsigned i, enum call call, int after)
 {
     struct stat st;
@@ -131,7 +131,7 @@ static void failed_write_ends_only_its_own_fill(void **state)
     }
 }
 
-/* At a checkpoint in the middle, and at the end. */
+/* The flush fails at a checkpoint, or at the end. */
 static void failed_flush_ends_only_its_own_fill(void **state)
 {
     (void)state;
@@ -139,7 +139,7 @@ static void failed_flush_ends_only_its_own_fill(void **state)
     write_fails(0, CALL_FLUSH, 0);
 }
 
-/* What is gone by cannot be had from the reader's target. */
+/* A late follower cannot copy the missed data from the leader's target. */
 static void test_reader_cannot_be_read(void **state)
 {
     struct t_reply r;
@@ -162,7 +162,6 @@ static void test_reader_cannot_be_read(void **state)
     t_share_close(&s);
 }
 
-/* Copying what went before cannot be written: as any other write. */
 static void failed_catch_up_write_ends_only_its_own_fill(void **state)
 {
     struct t_reply r;
@@ -182,7 +181,6 @@ static void failed_catch_up_write_ends_only_its_own_fill(void **state)
     t_share_close(&s);
 }
 
-/* One write that takes longer than anybody waits: the others go on, and it gets all in the end. */
 static void hanging_write_does_not_stall_the_other_fills(void **state)
 {
     struct t_reply r;
@@ -191,11 +189,11 @@ static void hanging_write_does_not_stall_the_other_fills(void **state)
     (void)state;
     scene_open(&s, &r, 0);
     faulty.nap_ms = 60000;
-    faulty.times = 4; /* all threads of that sink: else the others do the work */
+    faulty.times = 4; /* block all threads of the sink, or the others would do the work */
     spoil(&s, 1, CALL_WRITE, 3);
     uint64_t since = dc_clock_ns();
     t_share_start_all(&s, 3, 0);
-    /* What is not given to it is given to the others all the same. */
+    /* The other members still receive the data that the hanging one misses. */
     while (!s.member[1].ended && s.member[2].progress.written < BYTES / 65536 * 65536 &&
            dc_clock_ns() - since < 50 * DC_NS_PER_S)
         t_share_turn(&s, 100);
@@ -209,7 +207,6 @@ static void hanging_write_does_not_stall_the_other_fills(void **state)
     t_share_close(&s);
 }
 
-/* A flush that takes that long: what comes meanwhile passes it by. */
 static void hanging_flush_does_not_stall_the_other_fills(void **state)
 {
     struct t_reply r;

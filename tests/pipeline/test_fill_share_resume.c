@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * pipeline/test_fill_share_resume.c - fills that shared a download and were all stopped: they go on
- * together, and the server sends the rest once, whoever comes first.
+ * pipeline/test_fill_share_resume.c - fills that shared a download and were all stopped. They
+ * resume together, and the server sends the rest once, whichever starts first.
  */
 #include "pipeline/share_fixture.h"
 
@@ -23,13 +23,13 @@ static char *image;
 static void scene_open(struct t_share *s, struct t_reply *r, unsigned pace_ms)
 {
     *r = t_share_reply(image, BYTES);
-    r->hold_after = MOST + DC_MIB; /* until all have that, whatever it takes */
+    r->hold_after = MOST + DC_MIB; /* hold the response until all members have this much */
     r->fragment = 64 * 1024;
     r->pace_ms = pace_ms;
     t_share_open(s, r, 1);
 }
 
-/* Until this member has so much that a crash would leave it. */
+/* Runs the loop until this many bytes of the member are durable. */
 static void until_durable(struct t_share *s, unsigned i, uint64_t bytes)
 {
     uint64_t end = dc_clock_ns() + 60 * DC_NS_PER_S;
@@ -40,7 +40,7 @@ static void until_durable(struct t_share *s, unsigned i, uint64_t bytes)
     assert_false(s->member[i].ended);
 }
 
-/* All at once, as when their agent is stopped. */
+/* Cancels all members at once, as a stopping agent does. */
 static void stop_all(struct t_share *s, unsigned n)
 {
     for (unsigned i = 0; i < n; i++)
@@ -55,8 +55,8 @@ static void stop_all(struct t_share *s, unsigned n)
 }
 
 /*
- * What the server has sent for the rest: once what was not durable, and little more. Those who have 8 MiB
- * less than the reader had may lead.
+ * Checks that the server sent little more than the data that was not durable. A member with up
+ * to 8 MiB less than the old leader may lead.
  */
 static void check_rest(struct t_share *s, unsigned n, uint64_t before, uint64_t durable)
 {
@@ -99,14 +99,12 @@ static void all_sharing_fills_resume(void **state)
     all_go_on(NULL, 7);
 }
 
-/* The digest goes on as well, in one that did not read before. */
 static void digest_resumes_in_a_former_follower(void **state)
 {
     (void)state;
     all_go_on("sha256", 3);
 }
 
-/* Only the reader has a journal, and comes last: it reads the rest, and the others follow it. */
 static void only_fill_with_a_journal_leads_although_it_starts_last(void **state)
 {
     struct t_reply r;
@@ -132,7 +130,6 @@ static void only_fill_with_a_journal_leads_although_it_starts_last(void **state)
     t_share_close(&s);
 }
 
-/* Another image is at the url by now: nobody keeps anything of the old one. */
 static void changed_image_restarts_all_sharing_fills(void **state)
 {
     char *other = t_image_new(BYTES, true);

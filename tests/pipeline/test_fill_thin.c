@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* pipeline/test_fill_thin.c - devices that cannot zero by command are written only where they have to be. */
+/*
+ * pipeline/test_fill_thin.c - on devices without a zeroing command, zeros are written only
+ * where needed.
+ */
 #include "pipeline/share_fixture.h"
 
 #include <stdlib.h>
@@ -38,7 +41,7 @@ static uint64_t count_written(const struct t_share *s, unsigned i)
     return t_device_written(&s->member[i].device) - before[i];
 }
 
-/* One byte in each of so many granules, from `from` on. */
+/* Writes one byte into each of several granules, starting at `from`. */
 static void leave_garbage(struct t_share *s, unsigned i, uint64_t from, uint64_t step,
                           unsigned n)
 {
@@ -75,7 +78,6 @@ static void blank_volume_stays_thin_and_reads_as_zeros(void **state)
     t_share_close(&s);
 }
 
-/* The first leads; the second follows from the start, and the others copy what they have missed. */
 static void holes_and_tail_stay_thin_in_all_sharing_fills(void **state)
 {
     struct t_reply r = t_share_reply(image, BYTES);
@@ -104,7 +106,10 @@ static void holes_and_tail_stay_thin_in_all_sharing_fills(void **state)
     t_share_close(&s);
 }
 
-/* Holes and tail are written although they read as zeros: by who leads, who follows, and who copies what it has missed. */
+/*
+ * Holes and tail are written although they read as zeros, by the leader, a follower and a late
+ * member.
+ */
 static void preallocation_writes_holes_and_tail(void **state)
 {
     struct t_reply r = t_share_reply(image, BYTES);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* pipeline/test_fill_tls.c - https: whom it trusts, what it speaks, and that it is not left. */
+/* pipeline/test_fill_tls.c - HTTPS: trusted CAs, protocol versions, and redirects to HTTP. */
 #include "pipeline/fixture.h"
 
 #include <fcntl.h>
@@ -30,7 +30,7 @@ struct tls {
     pid_t pid;
 };
 
-/* A program as a child; its standard output at the other end of *ret_out, when asked for. */
+/* Starts a program. If ret_out is not NULL, it receives a pipe from the standard output. */
 static pid_t run(const char *dir, char *const argv[], int *ret_out)
 {
     posix_spawn_file_actions_t actions;
@@ -52,7 +52,7 @@ static pid_t run(const char *dir, char *const argv[], int *ret_out)
     return pid;
 }
 
-/* A whole answer, as the server sends it. */
+/* Saves a complete HTTP response to a file. */
 static void save(const char *path, const char *head, const void *body, size_t len)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
@@ -62,7 +62,7 @@ static void save(const char *path, const char *head, const void *body, size_t le
     close(fd);
 }
 
-/* "ACCEPT 127.0.0.1:PORT" is the server's first word. */
+/* Parses the server's first line, "ACCEPT 127.0.0.1:PORT". */
 static unsigned port_of(int out)
 {
     char said[256] = "";
@@ -199,7 +199,7 @@ static void note_end(void *arg, int status, const struct dc_err *err)
     *(int *)arg = err->kind == DC_OK ? status : -(int)err->kind;
 }
 
-/* The requests of one source share the CAs of the first, but only those that name the same. */
+/* Requests reuse the CA store of an earlier request only if they specify the same CAs. */
 static void trust_is_not_lent(void **state)
 {
     const struct tls *t = *state;
@@ -282,7 +282,6 @@ static void http2_serve(struct tls *t)
     snprintf(t->url, sizeof t->url, "https://127.0.0.1:%u/moved", port);
 }
 
-/* Downloads are made in HTTP/1.1, where that is spoken. */
 static void a_server_may_speak_http2_alone(void **state)
 {
     struct tls *t = *state;
@@ -382,7 +381,7 @@ static void a_ca_that_is_none_is_refused(void **state)
     t_fill_run(&f, &spec, DC_BAD_INPUT);
 }
 
-/* Anybody on the way could then put another image in its place. */
+/* An attacker on the network could otherwise replace the image. */
 static void http_does_not_follow_https(void **state)
 {
     struct tls *t = *state;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Each allocation of a fill fails in its turn: it ends with that, or well, and leaks nothing. */
+/*
+ * Fails each allocation of a fill in turn. The fill must report that or succeed, and leak
+ * nothing.
+ */
 #include "pipeline/fixture.h"
 
 #include <stdio.h>
@@ -54,7 +57,7 @@ static int scene_close(void **state)
     return 0;
 }
 
-/* reply's body is s->file; spec's target is what the caller compares. */
+/* Serves s->file. The caller verifies the target in `spec`. */
 static void torture(const struct scene *s, bool ranges, const struct dc_fill_spec *like)
 {
     size_t len = 0;
@@ -82,7 +85,7 @@ static void torture(const struct scene *s, bool ranges, const struct dc_fill_spe
         if (rc == 0)
             err = t.err;
         if (fired && err.kind == DC_OK)
-            continue; /* a failed allocation that was made good */
+            continue; /* the fill has recovered from the failed allocation */
         if (err.kind != (fired ? DC_NO_MEMORY : DC_OK))
             print_message("allocation %ld: %s: %s\n", nth, dc_err_name(err.kind), err.msg);
         assert_int_equal(err.kind, fired ? DC_NO_MEMORY : DC_OK);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What a fill can be asked for: connections, engines, read-back, tails, space, other sources. */
+/*
+ * The options of a fill: connections, engines, read-back, the tail, preallocation and other
+ * sources.
+ */
 #include "pipeline/fixture.h"
 
 #include <fcntl.h>
@@ -41,9 +44,9 @@ static struct dc_fill_spec file_spec(const struct t_place *p, const char *url)
 }
 
 /*
- * A server that is slow for each connection is asked by several, also with a checksum, but not for
- * images that are over before a second one pays. All rows take longer than the first look at the
- * rate: a server that is only fast may be slow on a busy machine.
+ * A server that limits each connection gets several, also with a checksum, unless the image is
+ * too small to gain from them. All rows last longer than the first rate measurement, because a
+ * fast server may look slow on a busy machine.
  */
 static void slow_servers_get_several_connections(void **state)
 {
@@ -82,7 +85,9 @@ static void slow_servers_get_several_connections(void **state)
     free(image);
 }
 
-/* The first connection has all that it takes; whatever the others get is no reason to fail. */
+/*
+ * The first connection can deliver everything, so errors on the others must not fail the fill.
+ */
 static void one_connection_is_enough(void **state)
 {
     enum { LEN = 48 * 1024 * 1024 + 5 };
@@ -111,7 +116,7 @@ static void one_connection_is_enough(void **state)
     free(image);
 }
 
-/* All connections break at once; that some of them were on trial is no reason to give up sooner. */
+/* All connections break at once. Those that were only trials must not use up the retries. */
 static void download_survives_a_server_restart(void **state)
 {
     enum { LEN = 96 * 1024 * 1024, OPEN = 4, EACH = 1024 * 1024 };
@@ -136,7 +141,7 @@ static void download_survives_a_server_restart(void **state)
     for (uint64_t sent = t_server_sent(s); !t.ended && t_server_sent(s) < sent + EACH * OPEN;)
         t_fill_turn(&t, 10);
     t_server_leave(s);
-    while (!t.ended && t_server_requests(s) < 3 * OPEN) /* every one has tried again */
+    while (!t.ended && t_server_requests(s) < 3 * OPEN) /* until every connection has retried */
         t_fill_turn(&t, 10);
     t_server_return(s);
     if (!t.ended)
@@ -218,7 +223,7 @@ static void both_engines_fill_and_read_back(void **state)
     }
 }
 
-/* Behind the image not a byte changes, whether it ends in data or in zeros, in a block or at one. */
+/* This holds whether the image ends in data or zeros, and inside a block or at its end. */
 static void data_after_the_image_can_be_kept(void **state)
 {
     static const size_t sizes[] = {1, 511, 512, 4096, 4097, 3 * 1024 * 1024 + 777, 0};
@@ -347,7 +352,9 @@ static void qcow2_is_filled_with_and_without_a_checksum(void **state)
         assert_string_equal(t.progress.digest, want);
         t_server_stop(s);
 
-        /* The same without ranges, announced or not: in one pass, with a little put aside. */
+        /*
+         * The same without range support, announced or not: one pass, with a small spill file.
+         */
         struct t_reply stream = {.body = file, .len = len, .ignore_range = true};
         for (int lies = 0; lies < 2; lies++) {
             stream.etag = lies ? ETAG : NULL;

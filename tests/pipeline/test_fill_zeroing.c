@@ -14,7 +14,7 @@
 enum { BITS = 16, CLUSTERS = 1024, DATA_CLUSTERS = 64 };
 
 static struct t_server *server;
-static uint64_t expires_after; /* bytes of a single request to zero */
+static uint64_t expires_after; /* size of a single zeroing request at which the link expires */
 static atomic_bool has_expired;
 
 int __real_fallocate(int fd, int mode, off_t off, off_t len);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* pipeline/test_probe.c - what a look at the head of a source tells, and how little it reads. */
+/* pipeline/test_probe.c - what a probe reports about a source, and how little it reads. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -82,7 +82,7 @@ static void probe_reads_only_the_head(void **state)
          0,
          0,
          false},
-        {{.body = image, .len = 100}, DC_OK, "raw", 100, 100, false}, /* of which version? */
+        {{.body = image, .len = 100}, DC_OK, "raw", 100, 100, false}, /* no validator */
         {{.body = "QFI\xfb\0\0\0\3\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\1\0\0\0\0",
           .len = 32,
           .etag = "\"1\""},
@@ -115,14 +115,17 @@ static void probe_reads_only_the_head(void **state)
         assert_int_equal(l.info.served_bytes, rows[i].served);
         assert_int_equal(l.info.virtual_bytes, rows[i].size);
         assert_int_equal(l.info.seekable, rows[i].seekable);
-        /* No retries, as its owner asks again; but a refused range is followed by a plain GET. */
+        /*
+         * A probe does not retry, because its caller does. But a refused range is followed by a
+         * plain GET.
+         */
         assert_int_equal(t_server_requests(s), rows[i].reply.status == 416 ? 2 : 1);
         assert_non_null(strstr(t_server_request(s, 0), "Range: bytes=0-393215\r\n"));
         t_server_stop(s);
     }
 }
 
-/* Its tables name data behind the end; without ranges nobody looks for that. */
+/* The tables refer to data past the end. This is only checked if the server supports ranges. */
 static void probe_detects_a_truncated_file(void **state)
 {
     static const struct t_flat_ways layout = {.format = T_VDI, .blocks = "ab.cdefgh"};
@@ -199,7 +202,7 @@ static void probe_reports_only_reliable_versions(void **state)
     }
 }
 
-/* Each on a server of its own. location NULL: it does not redirect. */
+/* Each probe gets its own server, which redirects unless `location` is NULL. */
 static struct look probe_dated(const char *location, const char *etag)
 {
     static const char image[4096];

@@ -110,7 +110,7 @@ static const struct t_image_ways all_ways[] = {
     {.stream = true, .memory = 1 << 16, .cap = 1 << 17},
 };
 
-/* The image reads as qemu-img says, in all ways. */
+/* Checks that every way of reading gives the same data as qemu-img. */
 static void same(const char *name, const char *what)
 {
     size_t file_len = 0, raw_len = 0;

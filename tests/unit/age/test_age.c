@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Files in the age format, held against the program age in both directions. */
+/* Encryption and decryption in the age format, tested against the program age. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -98,7 +98,7 @@ static int compare_next(void *arg, const void *data, size_t len, struct dc_err *
     return 0;
 }
 
-/* Frees r. Returns where the plain bytes have ended. */
+/* Frees r. Returns the offset at which the plaintext ended. */
 static uint64_t feed(struct dc_age_reader *r, const char *file, size_t len, size_t fragment,
                      uint64_t at)
 {
@@ -187,7 +187,6 @@ static void every_change_is_noticed(void **state)
     assert_non_null(strstr(try_open(key, DC_AGE_TEXT, plain, 100).msg, "not encrypted"));
 }
 
-/* What is damaged is refused as that, before any key is missed. */
 static void malformed_header_is_refused_before_keys_are_tried(void **state)
 {
 #define ZEROS "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/archive/test_archive.c - what an archive holds is in the directory afterwards, durable. */
+/* unit/archive/test_archive.c - an unpacked archive is complete and durable. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -18,7 +18,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-/* A kernel without openat2, or a filter that does not know it: its errno. */
+/* If not 0, openat2 fails with this errno, as on an old kernel or under a seccomp filter. */
 static int no_openat2;
 static unsigned openat2_calls;
 
@@ -36,7 +36,7 @@ long __wrap_syscall(long number, long a, long b, long c, long d)
     return -1;
 }
 
-/* What is made need not be flushed here. */
+/* These tests do not need a real flush. */
 int __wrap_syncfs(int fd);
 
 int __wrap_syncfs(int fd)
@@ -76,7 +76,6 @@ static void sample_check(const struct archive_run *r)
     assert_int_equal(r->counts.bytes, 5 + 6 + 5 + 3000);
 }
 
-/* In pieces of any length, with many buffers and with one. */
 static void archive_unpacks_from_fragments_of_any_size(void **state)
 {
     static const size_t sizes[] = {1, 7, 511, 512, 4096, 0};
@@ -114,7 +113,7 @@ static void archive_unpacks_without_openat2(void **state)
         archive_run(&r, t.data, t.len);
         no_openat2 = 0;
         sample_check(&r);
-        /* Asked once, unless it only could not just then. */
+        /* openat2 is tried only once, unless its error is temporary. */
         assert_int_equal(openat2_calls == 1, kernels[i] != EAGAIN);
         archive_run_done(&r);
     }
@@ -127,8 +126,8 @@ static void archive_needs_a_valid_end_marker(void **state)
 {
     static const struct {
         const char *what;
-        size_t zeros;     /* after one entry of two blocks */
-        const char *tail; /* and then this               */
+        size_t zeros;     /* number of zeros after an entry of two blocks */
+        const char *tail; /* text after the zeros */
         enum dc_err_kind want;
     } rows[] = {
         {"two blocks", 1024, "", DC_OK},
@@ -162,7 +161,6 @@ static void archive_needs_a_valid_end_marker(void **state)
     }
 }
 
-/* Cut anywhere before the end mark is whole, it is never taken for complete. */
 static void truncated_archive_is_never_complete(void **state)
 {
     struct archive_run r;
@@ -203,7 +201,7 @@ static void empty_archive_unpacks_to_nothing(void **state)
     archive_run_done(&r);
 }
 
-/* --- What is there already --- */
+/* --- Existing files --- */
 
 static void archive_unpacks_over_existing_entries(void **state)
 {
@@ -233,7 +231,7 @@ static void archive_unpacks_over_existing_entries(void **state)
     archive_run(&r, u.data, u.len);
     archive_went_well(&r);
     archive_holds(r.dir, "file", "newer");
-    archive_holds(r.dir, "other", "a long old text"); /* another name of the old file */
+    archive_holds(r.dir, "other", "a long old text"); /* a hard link to the old file */
     archive_holds(r.dir, "link", "no link");
     archive_holds(r.dir, "kept/x", "kept");
     (void)snprintf(path, sizeof path, "%s/dirlink", r.dir);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/archive/test_archive_deferred_dir_meta.c - more directories than memory can note down. */
+/* unit/archive/test_archive_deferred_dir_meta.c - more directories than fit into memory. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -37,7 +37,10 @@ static void words_add(struct deferred_dirs *l, struct tree *t, mode_t mode, time
     }
 }
 
-/* Each is named twice, far apart; the deeper ones are behind one that shuts them off. */
+/*
+ * Each directory is listed twice, far apart. The deeper ones are below a directory without
+ * permissions.
+ */
 static void each_directory_gets_its_last_metadata(void **state)
 {
     static const size_t most[] = {0, 200, 5000, 50000};

@@ -20,7 +20,7 @@
 #include "decant/cleanup.h"
 #include "lib/skip.h"
 
-/* What the disk answers to attributes instead of taking them; 0: it takes them. */
+/* If not 0, setting an attribute fails with this errno. */
 static int no_xattr;
 static bool disk_full;
 
@@ -60,7 +60,7 @@ static struct stat look(const struct archive_run *r, const char *name)
     return st;
 }
 
-/* So that it can be removed. */
+/* Restores the permissions, so that the test can remove the directory. */
 static void open_up(const struct archive_run *r, const char *name)
 {
     char path[256];
@@ -69,7 +69,7 @@ static void open_up(const struct archive_run *r, const char *name)
     assert_int_equal(chmod(path, 0700), 0);
 }
 
-/* Of dir/name; -1: there is none. */
+/* Reads an extended attribute of dir/name. Returns -1 if it does not exist. */
 static ssize_t attribute(const struct archive_run *r, const char *name, const char *key,
                          char ret[256])
 {
@@ -97,7 +97,7 @@ static void modes_owners_and_times_are_applied(void **state)
         {"drop", '5', 01777, 01777, 01777},  {"shut", '5', 0500, 0500, 0500},
         {"handed", '5', 02775, 02775, 0775},
     };
-    mode_t before = umask(0077); /* must not count */
+    mode_t before = umask(0077); /* the umask must have no effect */
     (void)state;
 
     for (unsigned owners = 0; owners < (root() ? 2 : 1); owners++) {
@@ -131,7 +131,6 @@ static void modes_owners_and_times_are_applied(void **state)
     (void)umask(before);
 }
 
-/* Shut directories are filled first; their time is that of the archive, and the last word's. */
 static void directory_metadata_is_applied_after_its_content(void **state)
 {
     struct archive_run r;
@@ -276,7 +275,6 @@ static void extended_attributes_are_restored(void **state)
     }
 }
 
-/* What the file system does not take is left out and told of; a full disk is a full disk. */
 static void unsupported_attributes_are_skipped_unless_the_disk_is_full(void **state)
 {
     static const struct {
@@ -317,7 +315,7 @@ static void unsupported_attributes_are_skipped_unless_the_disk_is_full(void **st
     archive_run_done(&r);
 }
 
-/* --- Access lists --- */
+/* --- ACLs --- */
 
 #define OBJ "\xff\xff\xff\xff"
 
@@ -350,7 +348,7 @@ static void acls_are_restored(void **state)
     assert_memory_equal(got, want, sizeof want - 1);
     assert_int_equal(look(&r, "f").st_mode & 07777, 0670);
     assert_int_equal(attribute(&r, "d", "system.posix_acl_default", got), 4 + 5 * 8);
-    /* What was unpacked into it has not inherited anything. */
+    /* Files in the directory have not inherited its default ACL. */
     assert_int_equal(attribute(&r, "d/x", "system.posix_acl_access", got), -1);
     assert_int_equal(look(&r, "d/x").st_mode & 07777, 0640);
     free(t.data);
@@ -381,7 +379,6 @@ static void acl_entry_without_a_numeric_id_is_refused(void **state)
     archive_run_done(&r);
 }
 
-/* What is not understood is not unpacked as something else. */
 static void unknown_sparse_header_is_refused(void **state)
 {
     static const struct {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/archive/test_archive_faults.c - each call that unpacking makes fails in turn, and is told. */
+/*
+ * unit/archive/test_archive_faults.c - each system call of unpacking fails in turn, and is
+ * reported.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -21,12 +24,13 @@
 #include "archive_fixture.h"
 #include "base/num.h"
 
-/* The call that fails: so many from now on succeed before; below 0: none does. */
+/* The number of calls that succeed before one fails. If negative, none fails. */
 static atomic_long left = -1;
 static atomic_bool fired;
 static int fault_errno;
 static bool short_writes;
-static long lost_write = -1; /* the one that is confirmed and not done, counted like `left` */
+/* The write that reports success but is dropped, counted like `left`. */
+static long lost_write = -1;
 
 static bool fails(void)
 {
@@ -37,7 +41,7 @@ static bool fails(void)
     return true;
 }
 
-/* NAME(parameters) through __wrap_NAME: __real_NAME(arguments), unless it is its turn. */
+/* Defines __wrap_NAME, which calls __real_NAME unless this call is the one to fail. */
 #define WRAP(type, bad, name, parameters, arguments)            \
     type __real_##name parameters;                              \
     type __wrap_##name parameters;                              \
@@ -104,7 +108,7 @@ ssize_t __wrap_pwrite(int fd, const void *p, size_t len, off_t off)
     return __real_pwrite(fd, p, short_writes ? (len + 1) / 2 : len, off);
 }
 
-/* No space is that of a full disk, not of one attribute. */
+/* Reports a full disk, so that ENOSPC is not blamed on one attribute. */
 int __wrap_fstatvfs(int fd, struct statvfs *ret);
 int __wrap_fstatvfs(int fd, struct statvfs *ret)
 {
@@ -132,7 +136,7 @@ static void each_failed_system_call_is_reported(void **state)
 {
     static const struct {
         int sys;
-        enum dc_err_kind want; /* or NO_MEMORY, where it was no call to the disk */
+        enum dc_err_kind want; /* or DC_NO_MEMORY, if the failed call was an allocation */
     } rows[] = {{EIO, DC_DEVICE}, {ENOSPC, DC_NO_SPACE}, {EDQUOT, DC_NO_SPACE}};
     struct t_tar t = {0};
     (void)state;
@@ -186,7 +190,10 @@ static void short_writes_are_continued(void **state)
     archive_run_done(&r);
 }
 
-/* With more files, and more pieces of one file, than are compared at a time; and one that replaces another. */
+/*
+ * The archive has more files and more extents than are compared in one batch, and a file that
+ * replaces another.
+ */
 static void lost_writes_are_found(void **state)
 {
     static const struct {

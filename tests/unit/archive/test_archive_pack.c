@@ -78,7 +78,8 @@ static void make_files(const char *dir)
     put(dir, "sub/inner", "inner", 5, 0);
     assert_int_equal(mkdir(at(dir, "lost+found"), 0700), 0);
     put(dir, "lost+found/left", "out", 3, 0);
-    assert_int_equal(mkdir(at(dir, "sub/lost+found"), 0700), 0); /* a user's own */
+    /* A nested lost+found is user data. */
+    assert_int_equal(mkdir(at(dir, "sub/lost+found"), 0700), 0);
 }
 
 static void make_others(const char *dir)
@@ -140,7 +141,7 @@ static bool never(void *arg, struct dc_err *err)
 
 static const struct dc_export_cancel_hook watch = {never, NULL};
 
-/* From its end to its beginning: each part is made on its own. */
+/* Reads the archive backwards, so that each part is generated independently. */
 static char *read_tar_file(const char *dir, size_t *ret_len)
 {
     struct dc_tar_file *t = NULL;
@@ -162,7 +163,7 @@ static char *read_tar_file(const char *dir, size_t *ret_len)
 
 typedef char *pack_fn(const char *dir, size_t *ret_len);
 
-/* What is below dir, in r->dir afterwards; how long the archive is. */
+/* Packs `dir` and unpacks it into r->dir. Returns the size of the archive. */
 static size_t copy(const char *dir, pack_fn *pack, struct archive_run *r)
 {
     size_t len = 0;
@@ -215,7 +216,7 @@ static void check_whole_tree(pack_fn *pack)
     fixture_dir(dir);
     make_files(dir);
     make_others(dir);
-    /* Holes are not in it, whatever they are of. */
+    /* The archive does not contain the holes. */
     assert_in_range(copy(dir, pack, &r), 1, DC_MIB);
     for (size_t i = 0; i < DC_LEN(names); i++)
         same(dir, r.dir, names[i]);
@@ -239,7 +240,6 @@ static void packed_tree_unpacks_unchanged(void **state)
     check_whole_tree(read_tar_file);
 }
 
-/* Another tree is not served as the one that was listed. */
 static void tree_that_changed_after_listing_is_not_served(void **state)
 {
     char dir[FIXTURE_DIR], bytes[4096];
@@ -387,7 +387,7 @@ static void acls_survive_packing(void **state)
     fixture_remove(dir);
 }
 
-/* More than a socket holds, so that it is still read when it changes. */
+/* The file is larger than a socket buffer, so it is still being read when it changes. */
 static void file_that_changes_while_packed_fails_the_stream(void **state)
 {
     dc_autofree char *bytes = calloc(1, 8 * DC_MIB);
@@ -408,7 +408,7 @@ static void file_that_changes_while_packed_fails_the_stream(void **state)
     assert_int_equal(err.kind, DC_CHANGED);
     assert_non_null(strstr(err.msg, "large"));
 
-    /* Whoever does not want the rest is told of no failure. */
+    /* A reader that stops early gets no error. */
     err = (struct dc_err){0};
     assert_int_equal(dc_tree_stream_start(dir, NULL, &p, &err), 0);
     assert_int_equal(read(dc_tree_stream_fd(p), head, sizeof head), sizeof head);
@@ -419,7 +419,6 @@ static void file_that_changes_while_packed_fails_the_stream(void **state)
     assert_int_equal(err.kind, DC_NOT_FOUND);
 }
 
-/* Files in more pieces than a header may list keep their content. */
 static void very_fragmented_sparse_file_keeps_its_content(void **state)
 {
     const uint64_t step = 64 * DC_KIB + 4096;

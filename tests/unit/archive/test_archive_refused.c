@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/archive/test_archive_refused.c - archives that want more than they may: nothing of it happens. */
+/*
+ * unit/archive/test_archive_refused.c - unsafe and oversized archives are refused without side
+ * effects.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -21,7 +24,7 @@
 
 enum { ENTRIES = 4 };
 
-/* Archives of up to four entries. What they want of the world stands in "outside". */
+/* Archives of up to four entries. "outside" is the path that they try to reach. */
 static const struct row {
     const char *what;
     struct t_tar_entry entry[ENTRIES];
@@ -152,7 +155,6 @@ static void unsafe_entries_are_refused(void **state)
     }
 }
 
-/* An older link in the directory is no way out either. */
 static void existing_symlink_is_not_followed(void **state)
 {
     struct archive_run r;
@@ -187,7 +189,7 @@ static void existing_symlink_is_not_followed(void **state)
     archive_run_done(&r);
 }
 
-/* Another file system below the directory is not flushed with it. */
+/* Flushing the target would not flush another file system below it. */
 static void entries_below_a_mount_point_are_refused(void **state)
 {
     static const char *const names[] = {"m/x", "m/d/x", "m/"};
@@ -218,7 +220,7 @@ static void entries_below_a_mount_point_are_refused(void **state)
     archive_run_done(&r);
 }
 
-/* A root file system has many of them. */
+/* A root file system has many such links. */
 static void symlinks_may_point_outside_but_are_not_followed(void **state)
 {
     static const char *const targets[] = {"/etc/alternatives/x", "../../x", "a/../b"};
@@ -243,7 +245,7 @@ static void symlinks_may_point_outside_but_are_not_followed(void **state)
         target[n] = '\0';
         assert_string_equal(target, targets[i]);
     }
-    /* They are not gone through. */
+    /* Entries below such a link are refused. */
     t.len = links;
     t_tar_add(&t, &(struct t_tar_entry){.name = "l0/x", .text = "x"});
     archive_run(&r, t.data, t.len);
@@ -252,7 +254,7 @@ static void symlinks_may_point_outside_but_are_not_followed(void **state)
     archive_run_done(&r);
 }
 
-/* --- Asked for --- */
+/* --- Allowed on request --- */
 
 static void fifos_and_device_nodes_are_created_on_request(void **state)
 {
@@ -293,7 +295,7 @@ static void fifos_and_device_nodes_are_created_on_request(void **state)
     archive_run_done(&r);
 }
 
-/* --- Too much --- */
+/* --- Limits --- */
 
 static void byte_and_entry_limits_are_enforced(void **state)
 {
@@ -346,7 +348,6 @@ static void other_content_than_tar_is_refused(void **state)
     archive_run_done(&r);
 }
 
-/* A header in the middle that is none: the rest is not looked for. */
 static void damaged_header_stops_unpacking(void **state)
 {
     struct archive_run r;

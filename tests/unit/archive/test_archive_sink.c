@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/archive/test_archive_sink.c - the sink between its owner and its thread: stops, failures, full disks. */
+/*
+ * unit/archive/test_archive_sink.c - the archive sink and its thread: stopping, failures and
+ * full disks.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -19,7 +22,7 @@
 #include "decant/cleanup.h"
 #include "lib/skip.h"
 
-/* The flush: counted, and refused with this errno. */
+/* If not 0, syncfs fails with this errno. */
 static int no_syncfs;
 static unsigned syncfs_calls;
 
@@ -33,7 +36,7 @@ int __wrap_syncfs(int fd)
     return no_syncfs ? -1 : 0;
 }
 
-/* --- Not to the end --- */
+/* --- Stopping early --- */
 
 static void sink_can_be_closed_at_any_point(void **state)
 {
@@ -56,7 +59,6 @@ static void sink_can_be_closed_at_any_point(void **state)
     free(t.data);
 }
 
-/* A failure is told once by reap(), again by sync(), and all buffers come home. */
 static void failure_is_reported_and_all_buffers_return(void **state)
 {
     struct archive_run r;
@@ -131,7 +133,6 @@ static void target_must_be_an_existing_directory(void **state)
     archive_run_done(&r);
 }
 
-/* Flushed once, after all is made, and not for what failed. */
 static void directory_is_flushed_once_after_success(void **state)
 {
     struct archive_run r;
@@ -150,7 +151,7 @@ static void directory_is_flushed_once_after_success(void **state)
     no_syncfs = EIO;
     archive_run(&r, t.data, t.len);
     assert_int_equal(r.err.kind, DC_DEVICE);
-    no_syncfs = ENOSPC; /* delayed allocation tells it here */
+    no_syncfs = ENOSPC; /* with delayed allocation, the flush reports it */
     archive_run(&r, t.data, t.len);
     assert_int_equal(r.err.kind, DC_NO_SPACE);
     no_syncfs = 0;

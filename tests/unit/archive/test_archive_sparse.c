@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/archive/test_archive_sparse.c - files in many pieces: their lists are kept in memory, which has an end.
- *
- * Formats: GNU tar 1.34 manual, "Storing Sparse Files": the old GNU one, and 1.0 of pax. The pieces
- * here are empty and lie apart, so that there is a list and nothing to write.
+ * unit/archive/test_archive_sparse.c - sparse files with many extents, whose maps must fit into
+ * memory. The formats are the old GNU one and pax 1.0, from "Storing Sparse Files" in the GNU
+ * tar 1.34 manual. The extents are empty and not adjacent, so there is a map but no data.
  */
 #include <malloc.h>
 #include <setjmp.h>
@@ -22,14 +21,14 @@
 
 enum { PIECES_MOST = 400000 };
 
-/* Two fields of a header. */
+/* Writes the offset and length of an extent. */
 static void put_piece(char *to, unsigned n)
 {
     (void)snprintf(to, 12, "%011o", 2 * n);
     (void)snprintf(to + 12, 12, "%011o", 0);
 }
 
-/* Four pieces in the header; a flag says that blocks of 21 follow, each with the flag again. */
+/* The header has four extents. A flag announces each further block of 21. */
 static void add_old_gnu(struct t_tar *t, unsigned pieces)
 {
     unsigned sum = 0, n = 0;
@@ -58,7 +57,7 @@ static void add_old_gnu(struct t_tar *t, unsigned pieces)
     }
 }
 
-/* The list stands before the bytes, two lines a piece. */
+/* The map precedes the data, with two lines per extent. */
 static void add_pax(struct t_tar *t, unsigned pieces)
 {
     const size_t room = (size_t)16 * pieces + T_TAR_BLOCK + 16;
@@ -79,7 +78,7 @@ static void add_pax(struct t_tar *t, unsigned pieces)
     t_tar_add(t, &(struct t_tar_entry){.name = "s", .text = list});
 }
 
-/* Of this process: the most that it has had since it was last asked to forget it; proc(5). */
+/* Returns this process's peak memory use since its last reset. See proc(5). */
 static size_t peak_kib(void)
 {
     char line[128];
@@ -112,7 +111,7 @@ static void sparse_maps_are_limited_in_size_and_memory(void **state)
         unsigned pieces;
         enum dc_err_kind want;
     } rows[] = {
-        /* What these free, the others use again: they are measured first. */
+        /* These are measured first, because later rows reuse the memory that they free. */
         {add_old_gnu, 1400000, DC_UNSUPPORTED},
         {add_pax, 1400000, DC_UNSUPPORTED},
         {add_old_gnu, PIECES_MOST + 1, DC_UNSUPPORTED},

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/attach/attach_bench.c - a plugin that does as it is told, a client of it, and what it writes down. */
+/*
+ * unit/attach/attach_bench.c - a scripted CSI plugin, a client, and the client's recorded
+ * steps.
+ */
 #include "attach_bench.h"
 
 #include <setjmp.h>

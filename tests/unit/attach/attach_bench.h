@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/attach/attach_bench.h - a plugin that does as it is told, a client of it, and what it writes down. */
+/*
+ * unit/attach/attach_bench.h - a scripted CSI plugin, a client, and the client's recorded
+ * steps.
+ */
 #pragma once
 #include "attach/attach.h"
 #include "attach_fixture.h"
 #include "lib/dir_fixture.h"
 
-/* A mounted volume of "fake.test", with all that a driver can be told, and "ro" in its flags. */
+/* A Filesystem volume of "fake.test" with every field set, and "ro" among its mount flags. */
 extern const struct dc_csi_volume bench_volume;
 
 /* A plugin, a client of it, and the paths of one fill. */
@@ -15,8 +18,8 @@ struct bench {
     struct dc_csi_node *node;
     struct dc_csi_paths paths;
     struct dc_csi_attach_state attach_state;
-    char steps[256]; /* as written down, each with a blank behind it */
-    int refuse_at;   /* a step that cannot be written down, or 0     */
+    char steps[256]; /* the recorded steps, each followed by a space */
+    int refuse_at;   /* the step whose recording fails, or 0 */
     int fd;
     struct dc_err err;
 };
@@ -25,5 +28,5 @@ void bench_open(struct bench *b);
 void bench_close(struct bench *b);
 int bench_attach(struct bench *b, const struct dc_csi_volume *v);
 int bench_detach(struct bench *b);
-/* Of ours nothing is left below the CSI directory; kubelet's own directories may be. */
+/* Asserts that only kubelet's own directories remain in the CSI directory. */
 void bench_assert_clean(const struct bench *b);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/attach/attach_fixture.c - a node plugin that does as it is told. */
+/* unit/attach/attach_fixture.c - a scripted CSI node plugin. */
 #include "attach_fixture.h"
 
 #include <ftw.h>
@@ -132,7 +132,7 @@ HANDLER(publish)
     return mkdir(req->target_path, mode) == 0 ? 0 : dc_fail(err, DC_DEVICE, 0, "mkdir");
 }
 
-/* Mounting takes rights that a unit test does not have. */
+/* A unit test lacks the privileges to mount. */
 bool __wrap_dc_paths_is_mount(const char *path);
 bool __wrap_dc_paths_is_mount(const char *path)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/attach/test_attach.c - the vendor client against a plugin that does as it is told. */
+/* unit/attach/test_attach.c - the CSI client, tested against a scripted plugin. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -36,7 +36,7 @@ static void attach_and_detach_make_the_csi_calls_in_order(void **state)
     assert_string_equal(b.plugin.publish_context, "/dev/x");
     assert_string_equal(b.plugin.publish_volume_context, "fast");
     assert_string_equal(b.plugin.fs, "xfs");
-    assert_int_equal(b.plugin.n_flags, 1); /* who fills it has to write */
+    assert_int_equal(b.plugin.n_flags, 1); /* "ro" is dropped, because a fill has to write */
     assert_string_equal(b.plugin.flag, "noatime");
     assert_int_equal(b.plugin.n_context, 1);
     assert_string_equal(b.plugin.pod, "");
@@ -54,7 +54,6 @@ static void attach_and_detach_make_the_csi_calls_in_order(void **state)
     bench_close(&b);
 }
 
-/* A driver that wants to know the pod is told in the publish, where kubelet tells it. */
 static void pod_info_is_sent_only_with_publish(void **state)
 {
     struct bench b = {.plugin.stages = true};
@@ -65,7 +64,7 @@ static void pod_info_is_sent_only_with_publish(void **state)
     v.pod_info = (struct dc_kvs){pod, DC_LEN(pod)};
     assert_int_equal(bench_attach(&b, &v), 0);
     assert_string_equal(b.plugin.pod, "agent-1");
-    assert_string_equal(b.plugin.volume_context, "fast");        /* of the stage */
+    assert_string_equal(b.plugin.volume_context, "fast");        /* from the stage request */
     assert_string_equal(b.plugin.publish_volume_context, "own"); /* overrides    */
     assert_int_equal(bench_detach(&b), 0);
     bench_close(&b);
@@ -84,7 +83,7 @@ static void node_info_is_validated(void **state)
         {"node-a", 16, true, "node-a", 16},
         {"node-a", 0, true, "node-a", 0},
         {"node-a", -1, true, "node-a", 0},
-        {NULL, 16, true, "", 0}, /* it may not have the call */
+        {NULL, 16, true, "", 0}, /* the driver need not implement the call */
         {"", 16, false, NULL, 0},
         {longest, 16, false, NULL, 0},
     };
@@ -108,7 +107,7 @@ static void node_info_is_validated(void **state)
     }
 }
 
-/* A driver that knows more access modes is asked for the exact one. */
+/* A driver that supports the newer access modes is asked for the exact one. */
 static void test_driver_with_more_modes(void **state)
 {
     struct bench b = {.plugin = {.stages = true, .multi = true}};
@@ -122,11 +121,10 @@ static void test_driver_with_more_modes(void **state)
     bench_close(&b);
 }
 
-/* Where a registrar says that the driver is, it is looked for, and only there. */
 static void driver_socket_comes_from_its_registrar(void **state)
 {
     static const struct {
-        const char *type, *name, *path; /* path: behind the kubelet's directory */
+        const char *type, *name, *path; /* `path` is relative to kubelet's directory */
         bool scheme, found;
     } cases[] = {
         {"CSIPlugin", "fake.test", "/plugins/fake.test/csi.sock", false, true},
@@ -176,7 +174,6 @@ static void driver_without_staging_is_only_asked_to_publish(void **state)
     bench_close(&b);
 }
 
-/* A driver that leaves its target behind: we remove it, as kubelet does. */
 static void target_left_by_the_driver_is_removed(void **state)
 {
     struct bench b = {.plugin = {.stages = true, .forgetful = true}};
@@ -212,7 +209,7 @@ static void block_target_must_be_a_device(void **state)
     bench_close(&b);
 }
 
-/* A directory in which nothing is mounted would be filled, and the volume stay empty. */
+/* Otherwise the plain directory would be populated, and the volume would stay empty. */
 static void test_directory_without_a_volume(void **state)
 {
     struct bench b = {.plugin = {.stages = true, .unmounted = true}};
@@ -260,7 +257,7 @@ static void wrong_or_starting_driver_is_refused(void **state)
     fixture_remove(dir);
 }
 
-/* Who comes back to a driver sees that it was restarted, and may be another by now. */
+/* After a restart, the socket may belong to a different driver. */
 static void driver_restart_is_detected(void **state)
 {
     struct bench b = {.plugin.stages = true};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/attach/test_attach_csi_errors.c - what a plugin's answers mean. */
+/* unit/attach/test_attach_csi_errors.c - how a plugin's status codes are interpreted. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,6 @@
 #include "attach/node_plugin.h"
 #include "base/num.h"
 
-/* Every code of gRPC, as kubelet splits them. */
 static void grpc_codes_are_classified_as_by_kubelet(void **state)
 {
     static const enum dc_csi_outcome want[] = {
@@ -28,7 +27,7 @@ static void grpc_codes_are_classified_as_by_kubelet(void **state)
     assert_int_equal(dc_csi_outcome(99), DC_CSI_FINAL);
 }
 
-/* A driver's NOT_FOUND and INVALID_ARGUMENT are not the user's image. */
+/* A driver's NOT_FOUND and INVALID_ARGUMENT must not be blamed on the user's image. */
 static void test_kinds_never_blame_the_source(void **state)
 {
     (void)state;
@@ -69,7 +68,6 @@ static void access_modes_map_to_csi_modes(void **state)
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
 
-/* From each step: what of the volume may be there, for a driver that stages or not. */
 static void each_step_implies_what_may_be_staged_or_published(void **state)
 {
     static const struct {

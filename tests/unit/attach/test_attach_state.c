@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/attach/test_attach_state.c - the vendor client: what is written down, and what is undone. */
+/*
+ * unit/attach/test_attach_state.c - the CSI client: which steps it records, and which it
+ * undoes.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +18,6 @@
 #include "attach_bench.h"
 #include "base/num.h"
 
-/* What cannot be written down is not called, and what is already there is taken down. */
 static void each_call_is_recorded_before_it_is_made(void **state)
 {
     static const struct {
@@ -40,13 +42,13 @@ static void each_call_is_recorded_before_it_is_made(void **state)
     }
 }
 
-/* After a crash: what may have happened, the last first, and no more. */
+/* After a crash, exactly the steps that may have happened are undone, in reverse order. */
 static void test_detach_from_each_step(void **state)
 {
     static const struct {
         enum dc_csi_step step;
         enum dc_csi_staging staging;
-        bool stages; /* what the driver says now */
+        bool stages; /* the driver's current capability */
         const char *calls, *steps;
     } cases[] = {
         {DC_CSI_OPENED, DC_CSI_STAGING_YES, true, "", ""},
@@ -60,10 +62,10 @@ static void test_detach_from_each_step(void **state)
         {DC_CSI_UNSTAGED, DC_CSI_STAGING_YES, true, "", ""},
         {DC_CSI_PUBLISHING, DC_CSI_STAGING_NO, false, "u", "unpublishing "},
         {DC_CSI_UNPUBLISHED, DC_CSI_STAGING_NO, false, "", ""},
-        /* Of a driver that was replaced since: as it was, not as it is. */
+        /* If the driver was replaced, the recorded capability applies. */
         {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES, false, "ut", "unpublishing unstaging "},
         {DC_CSI_PUBLISHED, DC_CSI_STAGING_NO, true, "u", "unpublishing "},
-        /* Of an older agent, which did not write it down. */
+        /* An older agent did not record the capability. */
         {DC_CSI_PUBLISHED, DC_CSI_STAGING_UNKNOWN, true, "ut", "unpublishing unstaging "},
         {DC_CSI_PUBLISHED, DC_CSI_STAGING_UNKNOWN, false, "u", "unpublishing "},
     };
@@ -84,7 +86,6 @@ static void test_detach_from_each_step(void **state)
     }
 }
 
-/* Which calls follow a failure, by what the failure leaves. */
 static void failed_attach_undoes_what_may_have_happened(void **state)
 {
     static const struct {
@@ -92,8 +93,8 @@ static void failed_attach_undoes_what_may_have_happened(void **state)
         enum dc_err_kind answer, told;
         const char *calls;
     } cases[] = {
-        {true, DC_TIMEOUT, DC_TIMEOUT, "st"}, /* uncertain: it may be staged  */
-        {true, DC_INTERNAL, DC_DEVICE, "s"},  /* final: nothing is            */
+        {true, DC_TIMEOUT, DC_TIMEOUT, "st"}, /* uncertain, so it may be staged */
+        {true, DC_INTERNAL, DC_DEVICE, "s"},  /* final, so nothing is staged */
         {true, DC_BAD_INPUT, DC_UNSUPPORTED, "s"},     {true, DC_NOT_FOUND, DC_DEVICE, "s"},
         {true, DC_PRECONDITION, DC_PRECONDITION, "s"}, {false, DC_TIMEOUT, DC_TIMEOUT, "sput"},
         {false, DC_INTERNAL, DC_DEVICE, "spt"},        {false, DC_EXISTS, DC_DEVICE, "spt"},
@@ -136,7 +137,7 @@ static void aborted_call_is_retried(void **state)
     bench_close(&b);
 }
 
-/* First uncertain, then final: the first may have happened all the same. */
+/* The first, uncertain call may have taken effect. */
 static void uncertain_outcome_outlasts_a_final_error(void **state)
 {
     struct bench b = {.plugin = {.stages = true, .stage = {DC_BUSY, 1, DC_INTERNAL}}};
@@ -163,7 +164,7 @@ static void failed_undo_is_reported(void **state)
     assert_non_null(strstr(b.err.msg, "still staged at"));
     assert_non_null(strstr(b.err.msg, "NodePublishVolume"));
 
-    /* Whoever comes again finishes it. */
+    /* A later detach completes it. */
     b.plugin.unstage.fails = 0;
     dc_err_clear(&b.err);
     assert_int_equal(bench_detach(&b), 0);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/text/buf.c: a buffer never holds more than it was made for, and says so once. */
+/* base/text/buf.c: a buffer never exceeds its maximum, and remembers a failed append. */
 #include "base/text/buf.h"
 
 #include <setjmp.h>

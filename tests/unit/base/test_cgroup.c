@@ -48,7 +48,7 @@ static void lowest_limit_of_version_2(void **state)
     fixture_remove(root);
 }
 
-/* A container has its own group mounted at the top, and is told the host's path. */
+/* A container has its own cgroup mounted at the root, but /proc shows the host's path. */
 static void container_of_version_1(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* How large a claim must be for a disk, and how large a disk may be in a claim. */
+/* The PVC size that a disk needs, and the largest disk that fits into a PVC. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -61,13 +61,13 @@ static void disk_fits_into_a_new_ext4(void **state)
 
         while (dc_claim_needed_bytes(disk + DC_MIB, false) <= rows[i].volume_mib * DC_MIB)
             disk += DC_MIB;
-        /* disk.img has a map of its extents, too. */
+        /* disk.img also needs space for its extent tree. */
         assert_true(disk <= bytes - DC_MIB - bytes / 1024);
         assert_true(disk > 0 && disk + 3 * DC_MIB + bytes / 40 >= bytes);
     }
 }
 
-/* What is asked for a disk holds it, also when the driver rounds it up. */
+/* This also holds if the driver rounds the size up. */
 static void requested_pvc_size_holds_the_disk(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/time/clock.c: times as the API writes them, there and back. */
+/* base/time/clock.c: formatting and parsing the API's timestamps. */
 #include "base/time/clock.h"
 
 #include <setjmp.h>
@@ -33,7 +33,7 @@ static void rfc3339_text_is_parsed_or_refused(void **state)
 {
     static const struct {
         const char *text;
-        int64_t ms; /* -1: none */
+        int64_t ms; /* -1 if the text is refused */
     } cases[] = {
         {"1970-01-01T00:00:01Z", 1000},
         {"1970-01-01T00:00:01.5Z", 1500},

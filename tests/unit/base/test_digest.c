@@ -37,7 +37,6 @@ static void digests_match_published_test_vectors(void **state)
     }
 }
 
-/* Saved after any number of bytes and loaded into another, it comes to the same end. */
 static void saved_state_resumes_the_digest(void **state)
 {
     static const char *const names[] = {"md5", "sha1", "sha256", "sha512"};
@@ -76,7 +75,7 @@ static void saved_state_resumes_the_digest(void **state)
     }
 }
 
-/* The library would write behind its buffer if it believed what it is given here. */
+/* OpenSSL would write past its buffer if it trusted these states. */
 static void broken_states_are_refused(void **state)
 {
     static const char *const names[] = {"md5", "sha1", "sha256", "sha512"};
@@ -147,7 +146,7 @@ static void checksum_text_is_normalised_or_refused(void **state)
 {
     static const struct {
         const char *text, *want,
-            *complaint; /* want NULL: refused, with complaint in the text */
+            *complaint; /* if `want` is NULL, the text is refused with this message */
     } cases[] = {
         {"md5:900150983CD24FB0D6963F7D28E17F72", "md5:900150983cd24fb0d6963f7d28e17f72", NULL},
         {"SHA1:a9993e364706816aba3e25717850c26c9cd0d89d",

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/err.c: the first cause, context in front of it, and a text that is never half a character. */
+/*
+ * base/err.c: the first cause wins, context is prepended, and truncation splits no character.
+ */
 #include "base/err.h"
 
 #include <errno.h>

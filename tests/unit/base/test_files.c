@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/base/test_files.c - small files that are there whole or not at all. */
+/* unit/base/test_files.c - small files that are written atomically. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -72,7 +72,6 @@ static void written_file_is_read_back_within_a_limit(void **state)
     fixture_remove(path);
 }
 
-/* A failed write leaves neither a new file nor half of one. */
 static void failed_write_leaves_no_file(void **state)
 {
     char path[FIXTURE_DIR], name[256];
@@ -141,7 +140,7 @@ static void read_is_short_only_at_the_end(void **state)
     fixture_remove(path);
 }
 
-static bool nameless; /* what the file system knows */
+static bool nameless; /* the file system lacks O_TMPFILE */
 
 int __real_openat(int dir, const char *name, int flags, ...);
 int __wrap_openat(int dir, const char *name, int flags, int mode);
@@ -172,7 +171,7 @@ static void anonymous_file_leaves_no_name(void **state)
     fixture_remove(path);
 }
 
-/* The number may be another thread's by the second time. */
+/* By the second close, another thread may have reused the number. */
 static void descriptor_is_closed_only_once(void **state)
 {
     int fd = open("/dev/null", O_RDONLY | O_CLOEXEC), first = fd;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/text/json.c: what is absent or of another type answers nothing, and never crashes. */
+/* base/text/json.c: accessors return nothing for missing values and wrong types. */
 #include "base/text/json.h"
 
 #include <setjmp.h>
@@ -47,7 +47,7 @@ static void labels_and_annotations_are_found_by_key(void **state)
     assert_int_equal(dc_json_parse(text, strlen(text), &j, &err), 0);
     assert_string_equal(dc_json_label(j, "a.b/c"), "v");
     assert_string_equal(dc_json_annotation(j, "x/y"), "z");
-    assert_null(dc_json_annotation(j, "nul")); /* strlen would lie about it */
+    assert_null(dc_json_annotation(j, "nul")); /* it contains a NUL, so strlen would be wrong */
     assert_null(dc_json_label(j, "x/y"));
 }
 

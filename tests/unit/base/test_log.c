@@ -15,7 +15,7 @@
 
 #include "base/num.h"
 
-/* Standard error into a pipe, for as long as a line takes. */
+/* Redirects standard error into a pipe while a line is logged. */
 struct said {
     int in, stderr_was;
     char text[8192];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/num.c, base/num.c: foreign numbers. */
+/* base/num.c: parsing, formatting and checked arithmetic. */
 #include "base/num.h"
 
 #include <setjmp.h>

@@ -22,7 +22,7 @@ struct settings {
     struct dc_opt_list drivers;
 };
 
-/* Parse the words (after the program's name) into *s; keeps what was said on stderr in said. */
+/* Parses the arguments into *s, and copies standard error into `said`. */
 static enum dc_opts_result parse(struct settings *s, char *said, size_t cap, int argc,
                                  char **argv)
 {
@@ -99,7 +99,6 @@ static void every_option_kind_is_parsed(void **state)
     assert_null(s.drivers.item[2]);
 }
 
-/* Flags may stand together, and a value behind its letter. */
 static void short_options_can_be_combined(void **state)
 {
     static char *lines[][5] = {{"prog", "-fq", "-d", "/d", "-w8"},
@@ -117,7 +116,6 @@ static void short_options_can_be_combined(void **state)
     }
 }
 
-/* A word that may be left out, and how help and manual say so. */
 static void optional_argument_is_accepted_and_documented(void **state)
 {
     const char *first = NULL, *second = NULL;

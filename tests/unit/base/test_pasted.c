@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/base/test_pasted.c - what comes along when people paste. */
+/* unit/base/test_pasted.c - invisible characters and other accidents in pasted values. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

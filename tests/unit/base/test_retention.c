@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_retention.c - which of a series stay, and that deleting one at a time keeps what deleting at the end would. */
+/*
+ * test_retention.c - which backups of a series are kept, and that pruning after each backup
+ * keeps the same as pruning once.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,9 +18,9 @@
 #define DAY_S  (24 * HOUR_S)
 
 /*
- * One a day from Thursday, 29 January 2026. F: whole, i: of the one before, p: that and partial, H: i and held, P: i and
- * pinned, D: F and doubtful, space: none that day.
- * q: F and partial, U: F and of unknown time.
+ * One backup per day from Thursday, 29 January 2026. F is full, i incremental and p incremental
+ * and partial. H is i and held, P is i and pinned, D is F and doubtful, q is F and partial, and
+ * U is F with an unknown time. A space is a day without a backup.
  */
 static void rules_keep_the_expected_backups(void **state)
 {

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * What is freed is cleared, in a program that links base/system/secure_free.c; realloc() keeps
- * what it should.
- */
+/* base/system/secure_free.c wipes freed memory, and realloc() still preserves the content. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +13,7 @@
 
 #define MARK 0xa5
 
-/* Blocks of this size that are handed out again now, to see what is in them. */
+/* Allocates blocks of this size again, and checks whether any still contains the marker. */
 static bool is_left(size_t size)
 {
     unsigned char *again[8];
@@ -25,7 +22,8 @@ static bool is_left(size_t size)
     for (size_t i = 0; i < DC_LEN(again); i++) {
         again[i] = malloc(size);
         assert_non_null(again[i]);
-        for (size_t k = 16; k < size && !left; k++) /* the allocator writes into the first */
+        /* The allocator overwrites the first bytes. */
+        for (size_t k = 16; k < size && !left; k++)
             left = again[i][k] == MARK && again[i][k - 1] == MARK;
     }
     for (size_t i = 0; i < DC_LEN(again); i++)
@@ -79,9 +77,10 @@ static void realloc_handles_null_zero_and_large_sizes(void **state)
 
     (void)state;
     assert_non_null(p);
-    assert_null(realloc(memset(p, MARK, 100), 0)); /* as the C library has it: freed */
+    /* Size 0 frees the block, as in the C library. */
+    assert_null(realloc(memset(p, MARK, 100), 0));
     assert_false(is_left(100));
-    p = realloc(calloc(1, 2u << 20), 8u << 20); /* large ones are the library's business */
+    p = realloc(calloc(1, 2u << 20), 8u << 20); /* large blocks are left to the C library */
     assert_non_null(p);
     assert_int_equal(((char *)p)[(2u << 20) - 1], 0);
     free(p);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/base/test_signed_token.c - passes are what they say, and nobody else's. */
+/* unit/base/test_signed_token.c - signed tokens carry their payload, and cannot be forged. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -105,7 +105,6 @@ static void verified_token_returns_its_payload(void **state)
     end(&d);
 }
 
-/* Each character of it counts. */
 static void any_changed_byte_is_refused(void **state)
 {
     struct dirs d;
@@ -120,7 +119,7 @@ static void any_changed_byte_is_refused(void **state)
         char *said = NULL;
 
         pass[i] = was == 'A' ? 'B' : 'A';
-        /* The last character of a part may have bits that are of no byte. */
+        /* The last base64 character of a part may have unused bits. */
         if (dc_signed_token_verify(d.checker, NAME, pass, &said, &err) == 0)
             assert_string_equal(said, "{\"fill\":\"1\"}");
         else

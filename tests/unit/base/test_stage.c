@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/volume/stage.c: counting, naming the stage that failed, END is for ever, seeking through
+ * base/volume/stage.c: counters, naming the failed stage, a permanent END, and seeking through
  * a chain.
  */
 #include "decant/stage.h"
@@ -16,7 +16,7 @@
 struct script {
     struct dc_stage st;
     const enum dc_pull *answers;
-    bool keeps; /* each buffer, before it answers */
+    bool keeps; /* it keeps each buffer before it answers */
     unsigned closed;
 };
 
@@ -87,7 +87,7 @@ static void a_failure_names_its_stage(void **state)
     assert_string_equal(err.msg, "bad cluster");
 }
 
-/* Who lent a buffer gives it back to where it came from, whatever the stage has done with it. */
+/* The lender gets its own buffer back, whatever the stage did with it. */
 static void the_last_answer_has_the_lent_buffer(void **state)
 {
     static const enum dc_pull answers[] = {DC_PULL_END, DC_PULL_FAIL};

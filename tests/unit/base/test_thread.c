@@ -14,7 +14,7 @@
 enum { ITEMS = 1000 };
 
 struct item {
-    struct dc_link link; /* first: a link is its item */
+    struct dc_link link; /* first, so that a link can be cast to its item */
     unsigned visits;
 };
 

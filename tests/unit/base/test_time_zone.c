@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_time_zone.c - offsets and their changes are those of the C library, in every zone; what is no zone is refused. */
+/*
+ * test_time_zone.c - UTC offsets match the C library's in every zone, and invalid zones are
+ * refused.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -27,7 +30,7 @@ static void expect_offset(const char *tz, int64_t time_s, int32_t offset_s)
         fail_msg("%s at %lld: %d, not %ld", tz, (long long)time_s, offset_s, tm.tm_gmtoff);
 }
 
-/* Debian's files list changes until 2037, so the later ones are of the rule. */
+/* Debian's files list transitions until 2037, so later ones come from the rule. */
 static void compare_with_libc(const char *tz, const struct dc_zone *zone)
 {
     assert_int_equal(setenv("TZ", tz, 1), 0);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/base/test_visible.c - foreign text without what is not seen. */
+/* unit/base/test_visible.c - escaping of invisible characters in untrusted text. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -45,7 +45,6 @@ static void unprintable_characters_are_escaped(void **state)
                             rows[i].shown);
 }
 
-/* Never half a character, nor half an escape. */
 static void truncation_splits_no_character_or_escape(void **state)
 {
     char shown[8];

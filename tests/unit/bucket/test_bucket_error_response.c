@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/bucket/test_bucket_error_response.c - what object stores say, and what we make of it. */
+/*
+ * unit/bucket/test_bucket_error_response.c - how the error responses of object stores are
+ * explained.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

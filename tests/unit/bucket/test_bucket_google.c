@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/bucket/test_bucket_google.c - keys of service accounts, and what comes for them. */
+/*
+ * unit/bucket/test_bucket_google.c - service account keys, and the tokens that they are
+ * exchanged for.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +18,7 @@
 #include "base/text/secret_text.h"
 #include "bucket/session.h"
 
-/* The file of a new key; with no private key if pem is given. */
+/* Returns a key file with a new private key, or with `pem` in its place. */
 static char *key_file(const char *type, const char *pem, const char *url)
 {
     EVP_PKEY *key = EVP_RSA_gen(2048);

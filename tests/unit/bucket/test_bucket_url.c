@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/bucket/test_bucket_url.c - where an object is asked for. */
+/* unit/bucket/test_bucket_url.c - the request URL of an object. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -29,7 +29,7 @@ static void object_urls_map_to_request_urls(void **state)
         {"s3://images/a.img?a=b+c&versionId=3/x+y%2Bz&d=e+f",
          "https://images.s3.amazonaws.com/a.img?a=b+c&versionId=3/x%2By%2Bz&d=e+f", ""},
         {"s3://images/a.img?", "https://images.s3.amazonaws.com/a.img?", ""},
-        /* Keys as S3 signs them, however they are written. */
+        /* Keys are encoded as S3 signs them, however the user wrote them. */
         {"s3://images/a b+c%20d%2Be%25.img",
          "https://images.s3.amazonaws.com/a%20b%2Bc%20d%2Be%25.img", ""},
         {"s3://images/\xc3\xa4(1)=~.img",
@@ -115,7 +115,6 @@ static void invalid_object_urls_are_refused(void **state)
     }
 }
 
-/* A name of a region becomes a part of a host's name: nothing else may. */
 static void only_a_valid_region_changes_the_host(void **state)
 {
     static const char *const none[] = {"",

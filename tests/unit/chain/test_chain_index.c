@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The index of a chain as text. */
+/* Printing and parsing the index of a chain. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +15,7 @@
 #define FIRST "decant-chain 1\n"
 #define HEAD  FIRST "object 10 d.zst\n"
 
-/* Byte by byte. */
+/* Feeds the text one byte at a time. */
 static enum dc_err_kind parse(const char *text, struct dc_chain_index *ret)
 {
     struct dc_chain_parser parser = {.index = ret};
@@ -62,7 +62,7 @@ static enum dc_err_kind parse_damaged(unsigned version, enum damage damage, size
     return parse(text.data, ret);
 }
 
-/* Buckets have these texts: later versions have to read them. */
+/* Existing backups contain these texts, so later versions must keep reading them. */
 static void versions_1_and_2(void **state)
 {
     (void)state;
@@ -125,7 +125,10 @@ static bool differs_from(const struct dc_chain_index *x, unsigned object, const 
     return dc_chain_compare_earlier(x, object, &y, &err) != 0;
 }
 
-/* As a reader does it: version 1 is compared with the indexes of both days before. */
+/*
+ * Checks the index as a restore does: version 1 is compared with the indexes of the two earlier
+ * days.
+ */
 static bool is_noticed(unsigned version, enum damage damage, size_t at, size_t with)
 {
 #define TEN(off) "0 " #off " 10 " SUM "\n"
@@ -192,7 +195,7 @@ static void malformed_index_is_refused(void **state)
     }
 }
 
-/* How many of these lines are taken. */
+/* Returns how many repetitions of this line are accepted. */
 static size_t count_taken(const char *line)
 {
     DC_AUTO(dc_chain_index_done) struct dc_chain_index x = {0};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy: exit codes; results; help, manual and completion say what the table has; its rules. */
+/* decant copy: exit codes, results, help, manual, completion and option rules. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,7 +28,6 @@ static void byte_counts_of_a_file_exclude_padding(void **state)
     assert_int_equal(copy_count_bytes(&p, DC_TARGET_DEVICE).durable, 8192);
 }
 
-/* What a file is called neither moves the cursor nor makes a line of its own. */
 static void output_lines_have_no_control_characters(void **state)
 {
     static const struct {
@@ -58,7 +57,6 @@ static void output_lines_have_no_control_characters(void **state)
     }
 }
 
-/* A result that has not got there is told where it can be read. */
 static void full_output_device_is_reported(void **state)
 {
     const struct dc_source_info info = {.format = "raw"};
@@ -106,7 +104,7 @@ static void each_failure_has_its_code(void **state)
         {DC_BUSY, "raw", COPY_EXIT_TARGET},
         {DC_CANCELLED, "raw", COPY_EXIT_INTERRUPTED},
         {DC_PRECONDITION, "raw", COPY_EXIT_USAGE}, /* the journal of another copy */
-        {DC_EXHAUSTED, "qcow2", COPY_EXIT_IMAGE},  /* more spill file than is allowed */
+        {DC_EXHAUSTED, "qcow2", COPY_EXIT_IMAGE},  /* the spill file exceeds its limit */
         {DC_EXHAUSTED, "", COPY_EXIT_INTERNAL},
         {DC_NO_MEMORY, "raw", COPY_EXIT_INTERNAL},
     };
@@ -145,7 +143,6 @@ static void complete_options(const struct dc_tool *t, FILE *out)
     assert_null(dc_tool_complete(t, 2, (char *[]){"decant", "copy"}, "--progress=", out));
 }
 
-/* Each option of the table, once in its command's help and in the manual. */
 static void help_and_manual_come_from_the_option_table(void **state)
 {
     struct copy_settings s;
@@ -179,7 +176,7 @@ static void help_and_manual_come_from_the_option_table(void **state)
     free(manual);
 }
 
-/* A command line with what it points to. */
+/* A parsed command line and the strings that it points to. */
 struct line {
     char text[256];
     struct copy_settings s;
@@ -279,14 +276,13 @@ static void request_options_reach_the_spec(void **state)
     copy_source_done(&source);
 }
 
-/* Each refusal names the option, and what it does not go with. */
 static void conflicting_options_are_refused_by_name(void **state)
 {
     static const struct {
         const char *words;
         enum dc_source_kind source;
         enum dc_target_kind target;
-        const char *says, *and; /* NULL: they go together */
+        const char *says, *and; /* NULL if the options are compatible */
     } cases[] = {
         {"copy --tail keep s t", DC_SOURCE_FILE, DC_TARGET_FILE, "--tail", "TARGET t"},
         {"copy --tail keep s t", DC_SOURCE_FILE, DC_TARGET_DEVICE, NULL, NULL},
@@ -345,7 +341,7 @@ static void conflicting_options_are_refused_by_name(void **state)
     }
 }
 
-/* A rule whose option is written wrong would never be broken. */
+/* A rule with a misspelt option would never apply. */
 static void rules_are_about_options(void **state)
 {
     struct copy_settings s;

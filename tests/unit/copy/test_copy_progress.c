@@ -12,7 +12,7 @@
 #include "base/time/clock.h"
 #include "copy/progress.h"
 
-/* So fast, from a source of half the bytes. */
+/* Returns the rate of a steady copy whose source has half the size of the image. */
 static struct copy_rate steady(uint64_t bytes_per_s)
 {
     struct copy_rate r = {0};
@@ -39,7 +39,7 @@ static void percent_of_what_is_known(void **state)
     assert_int_equal(copy_percent(&p, true), 100);
     p.image = 0;
     assert_int_equal(copy_percent(&p, false), -1);
-    p.total = 200; /* what is compressed tells no more */
+    p.total = 200; /* a compressed source does not reveal the image size */
     p.pulled = 50;
     assert_int_equal(copy_percent(&p, false), 25);
     p.state = DC_FILL_VERIFYING;
@@ -49,7 +49,7 @@ static void percent_of_what_is_known(void **state)
     assert_int_equal(copy_percent(&p, false), 31);
 }
 
-/* What was there before the start is not speed, nor is what was written when it is read back. */
+/* Neither resumed bytes nor the read-back count towards the write rate. */
 static void rate_of_this_run(void **state)
 {
     struct dc_fill_progress p = {.state = DC_FILL_WRITING};
@@ -84,7 +84,7 @@ static void rate_of_the_last_seconds(void **state)
     assert_false(copy_rate_get(&r, &rate));
     assert_true(copy_rate_get(&fast, &rate));
     assert_true(rate > 99.0 * DC_MIB && rate < 101.0 * DC_MIB);
-    for (uint64_t s = 0; s < 20; s++) /* and now it stands still */
+    for (uint64_t s = 0; s < 20; s++) /* the copy stalls */
         copy_rate_add(&fast, (100 + s) * DC_NS_PER_S, &still);
     assert_true(copy_rate_get(&fast, &rate));
     assert_true(rate == 0);
@@ -157,7 +157,7 @@ static void progress_bar_fits_the_terminal(void **state)
     assert_string_equal(line, "waiting for the source");
 }
 
-/* Nothing is written yet, and it goes on all the same. */
+/* The source delivers data although nothing has been written yet. */
 static void a_slow_source_is_seen(void **state)
 {
     struct dc_fill_progress p = {

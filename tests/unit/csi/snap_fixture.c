@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/csi/snap_fixture.c - a store with volumes, and what the services do with it. */
+/* unit/csi/snap_fixture.c - a store with volumes, and the operations of the CSI services. */
 #include "snap_fixture.h"
 
 #include <dirent.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/csi/snap_fixture.h - a store with volumes, and what the services do with it, without messages. */
+/*
+ * unit/csi/snap_fixture.h - a store with volumes, and the operations of the CSI services
+ * without gRPC.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -8,29 +11,32 @@
 #include "csi/store/store.h"
 #include "lib/dir_fixture.h"
 
-#define SNAP_SIZE (2u << 20) /* of the volumes */
+#define SNAP_SIZE (2u << 20) /* size of each volume */
 
 struct snap_bench {
     char dir[FIXTURE_DIR];
     struct dc_csi_store *store;
     struct dc_volume_locks locks;
     struct dc_copy_jobs copies;
-    bool gone; /* the caller is */
+    bool gone; /* the caller has disconnected */
     struct dc_err err;
 };
 
-/* On b->dir, which the caller has made. */
+/* Opens the store in b->dir, which must exist. */
 void snap_open(struct snap_bench *b);
 void snap_close(struct snap_bench *b);
 
-/* A volume that begins with text; its id. */
+/* Creates a volume whose data begins with `text`, and returns its ID. */
 void snap_volume(struct snap_bench *b, const char *name, const char *text,
                  char ret[DC_VOLUME_ID]);
-/* What an image begins with must be text, and its size must be that. */
+/* Asserts that the image begins with `text` and has this size. */
 void snap_assert_image(struct snap_bench *b, const struct dc_object_dir *objects,
                        const char *id, const char *text, uint64_t size);
 
-/* As the calls do it: found, joined or made. 0 or -1 with b->err. */
+/*
+ * Like the CSI calls, these find the result, join a running copy or start one. They return -1
+ * and set b->err on failure.
+ */
 int snap_take(struct snap_bench *b, const char *name, const char *volume,
               char ret[DC_VOLUME_ID]);
 int snap_clone(struct snap_bench *b, const char *name, const char *source, uint64_t size,
@@ -38,7 +44,7 @@ int snap_clone(struct snap_bench *b, const char *name, const char *source, uint6
 int snap_group(struct snap_bench *b, const char *name, const char *const *volumes, size_t n,
                struct dc_group *ret);
 
-/* Names below dir/SHELF, hidden ones too. */
+/* Counts the entries in a subdirectory of the store, including hidden ones. */
 int snap_entries(const struct snap_bench *b, const char *objects);
 bool snap_there(const struct snap_bench *b, const char *objects, const char *name,
                 const char *tail);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/csi/test_csi_attachment.c - what is written down about attachments, and what is read of it. */
+/* unit/csi/test_csi_attachment.c - encoding and decoding of attachment records. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/csi/test_csi_capability.c - which capabilities are taken, and what they mean. */
+/*
+ * unit/csi/test_csi_capability.c - which volume capabilities are accepted, and what they mean.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +15,7 @@
 
 #define MODE(name) CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__##name
 
-/* A capability on the stack, block unless fs says how it is mounted. */
+/* A capability on the stack. It is for a block volume unless `fs` is set. */
 struct fixture {
     Csi__V1__VolumeCapability cap;
     Csi__V1__VolumeCapability__AccessMode mode;

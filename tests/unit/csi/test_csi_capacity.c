@@ -39,7 +39,8 @@ static void size_is_chosen_within_the_range(void **state)
         {GI, GI, 0, DC_OK, GI, GI},
         {GI + 4096, GI + 4096, 0, DC_OK, GI + 4096, GI + 4096},
         {GI + 512, GI + 1024, 0, DC_OK, GI + 512, GI + 512},
-        {GI + 1, GI + 1, 0, DC_OK, GI + 512, GI + 1}, /* told without the part of a sector */
+        /* The reported capacity is not rounded to a sector. */
+        {GI + 1, GI + 1, 0, DC_OK, GI + 512, GI + 1},
         {MI, 0, 300 * MI, DC_OK, 300 * MI, 300 * MI},
         {MI, 10 * MI, 300 * MI, DC_NO_SPACE, 0, 0},
         {BIG, 0, 0, DC_OK, BIG, BIG},
@@ -83,7 +84,7 @@ static void expansion_rounds_up_and_never_shrinks(void **state)
         uint64_t size, capacity;
     } cases[] = {
         {2 * MI, 0, DC_OK, 2 * MI, 2 * MI},
-        {2 * MI + 1, 0, DC_OK, 2 * MI + 512, 2 * MI + 1}, /* told exactly */
+        {2 * MI + 1, 0, DC_OK, 2 * MI + 512, 2 * MI + 1}, /* the reported capacity is exact */
         {2 * MI + 1, 2 * MI + 1, DC_OK, 2 * MI + 512, 2 * MI + 1},
         {MI, 0, DC_OK, MI + 512, MI + 7}, /* is large enough */
         {MI + 7, MI + 7, DC_OK, MI + 512, MI + 7},

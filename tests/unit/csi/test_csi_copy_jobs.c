@@ -19,7 +19,7 @@
 #include "base/time/clock.h"
 #include "snap_fixture.h"
 
-/* A gate that copies wait at, and what they then meet. */
+/* A gate at which copies wait, and the error that they get afterwards. */
 static struct {
     pthread_mutex_t lock;
     pthread_cond_t changed;
@@ -47,7 +47,7 @@ ssize_t __wrap_copy_file_range(int in, off_t *at_in, int out, off_t *at_out, siz
         errno = sys;
         return -1;
     }
-    /* In small bites, so that there are looks at the watch between them. */
+    /* Copy in small steps, so that cancellation is checked between them. */
     return __real_copy_file_range(in, at_in, out, at_out, DC_MIN(len, 4096), flags);
 }
 
@@ -107,7 +107,8 @@ static int bench_close(void **state)
 /* A call in a thread of its own, for one volume or snapshot from t->volume. */
 struct call {
     struct bench *t;
-    struct snap_bench b; /* the caller's own error and presence, everything else is shared */
+    /* Only the error and `gone` are the caller's own; the rest is shared. */
+    struct snap_bench b;
     char name[16], id[DC_VOLUME_ID];
     int rc;
     pthread_t thread;
@@ -162,7 +163,7 @@ static void call_leave(struct call *c)
     assert_int_equal(c->b.err.kind, DC_CANCELLED);
 }
 
-/* Until the copy of that id has undone itself; false after ten seconds. */
+/* Waits until the copy with this ID is undone. Returns false after ten seconds. */
 static bool undone(struct bench *t, const char *id)
 {
     const struct timespec nap = {.tv_nsec = 2 * 1000 * 1000};
@@ -209,7 +210,7 @@ static void missing_source_leaves_nothing_behind(void **state)
     assert_int_equal(snap_entries(&t->b, "volumes"), 1);
 }
 
-/* What a copy is of must not change while it runs, and others may copy it too. */
+/* The source must not change during the copy, but others may copy it too. */
 static void source_is_locked_while_the_copy_runs(void **state)
 {
     struct bench *t = *state;
@@ -230,7 +231,7 @@ static void source_is_locked_while_the_copy_runs(void **state)
     dc_volume_lock_release(&held);
 }
 
-/* A caller with too short a deadline comes again, and has what was begun for it. */
+/* A caller whose deadline was too short retries, and gets the copy that it started. */
 static void repeated_call_finds_the_running_copy(void **state)
 {
     struct bench *t = *state;
@@ -262,7 +263,6 @@ static void same_name_with_another_source_is_refused(void **state)
     assert_int_equal(t->b.err.kind, DC_EXISTS);
 }
 
-/* Ready or not: what nobody comes back for is undone, and the source is free. */
 static void abandoned_copy_is_undone(void **state)
 {
     struct bench *t = *state;
@@ -299,7 +299,6 @@ static void dropped_copy_is_undone(void **state)
     assert_true(undone(t, c.id));
 }
 
-/* The end of the driver waits for no copy, and leaves none. */
 static void stopping_leaves_no_partial_copy(void **state)
 {
     struct bench *t = *state;
@@ -326,7 +325,6 @@ static void await_queued(struct bench *t, unsigned n)
     dc_monitor_unlock(&t->b.copies.monitor);
 }
 
-/* So many run, more wait for their turn, and only then some are refused. */
 static void copies_queue_before_they_are_refused(void **state)
 {
     enum { ALL = DC_COPY_JOBS_MAX + DC_COPY_JOBS_QUEUE };
@@ -379,7 +377,6 @@ static void failed_copy_is_reported_and_undone(void **state)
     assert_int_equal(snap_take(&t->b, "s", t->volume, snap), 0);
 }
 
-/* A disk that goes away in mid-copy is told as such. */
 static void directory_lost_during_a_copy_is_reported(void **state)
 {
     struct bench *t = *state;

@@ -17,7 +17,7 @@
 #include "csi/system/filesystem.h"
 #include "lib/dir_fixture.h"
 
-/* A volume whose image file stands for its device: mkfs writes into files as well. */
+/* A volume whose image file replaces its device, since mkfs also works on files. */
 struct bench {
     char dir[FIXTURE_DIR];
     char device[60]; /* "/proc/self/fd/N" */
@@ -129,7 +129,6 @@ static void test_data_is_never_formatted_over(void **state)
     assert_string_equal(data, "user data");
 }
 
-/* The file system that somebody put on a block volume is taken as it is. */
 static void test_foreign_file_system_is_recognised(void **state)
 {
     struct bench *b = *state;
@@ -142,7 +141,7 @@ static void test_foreign_file_system_is_recognised(void **state)
     assert_string_equal(stored.fs, "ext4");
 }
 
-/* A crash in mkfs: half a file system, and a record that says so. */
+/* A crash in mkfs leaves half a file system, and a record of the unfinished format. */
 static void interrupted_format_is_repeated(void **state)
 {
     struct bench *b = *state;
@@ -190,7 +189,7 @@ static void mkfs_failure_is_quoted(void **state)
     assert_non_null(strstr(b->err.msg, "/dev/nowhere"));
 }
 
-/* mkfs of a driver that was killed: its lock is another one's, not that of the loop device. */
+/* The mkfs of a killed driver holds its own lock, which is not the loop device's. */
 static void test_former_mkfs_is_waited_for(void **state)
 {
     struct bench *b = *state;
@@ -203,7 +202,7 @@ static void test_former_mkfs_is_waited_for(void **state)
     assert_int_equal(flock(b->image, LOCK_UN), 0);
     assert_int_equal(dc_make_fs("ext4", b->device, b->image, &b->err), 0);
 
-    /* Nothing of a lock is left. */
+    /* No lock remains. */
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", b->image);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     assert_true(fd >= 0);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/csi/test_csi_reflink.c - images with holes, copied. */
+/* unit/csi/test_csi_reflink.c - copying sparse images. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -17,7 +17,7 @@
 #include "csi/copy/snapshot_copy.h"
 #include "lib/dir_fixture.h"
 
-/* What the calls below answer instead of working; 0: they work. */
+/* If not 0, the wrapped calls fail with these errors. */
 static struct {
     int ioctl_errno, range_errno, write_errno;
     ssize_t range_most;
@@ -65,7 +65,7 @@ ssize_t __wrap_pwrite(int fd, const void *buf, size_t len, off_t off)
 struct bench {
     char dir[FIXTURE_DIR];
     int src, dst;
-    unsigned left; /* looks at the watch until it says stop */
+    unsigned left; /* cancellation checks until the copy is cancelled */
     struct dc_err err;
 };
 
@@ -125,7 +125,7 @@ static int copy(struct bench *b, uint64_t size)
     return dc_copy_sparse(b->src, b->dst, size, &watch, &b->err);
 }
 
-/* Equal below size; src reads as zeros behind its end. */
+/* Compares the first `size` bytes. The source reads as zeros past its end. */
 static void assert_same(const struct bench *b, uint64_t size)
 {
     static char one[SIZE], two[SIZE];
@@ -170,7 +170,7 @@ static void test_nothing_but_a_hole(void **state)
     assert_int_equal(allocated(b, b->dst), 0);
 }
 
-/* Data that ends before the copy's end, at it, and behind it. */
+/* The data ends before, at and after the end of the copy. */
 static void copy_stops_at_the_requested_size(void **state)
 {
     static const uint64_t sizes[] = {1, 3, DC_MIB, DC_MIB + 4100, SIZE - 1};
@@ -198,7 +198,7 @@ static void short_copies_are_continued(void **state)
     assert_same(b, SIZE);
 }
 
-/* Where the kernel does not copy by itself, we do. */
+/* Without copy_file_range, the driver copies with read and write. */
 static void test_without_copy_file_range(void **state)
 {
     static const int answers[] = {EOPNOTSUPP, ENOSYS, EXDEV, EINVAL, EPERM};
@@ -234,7 +234,7 @@ static void errno_maps_to_an_error_kind(void **state)
     }
 }
 
-/* A source that shrinks must end the copy, not turn it for ever. */
+/* Otherwise the copy would loop forever. */
 static void shrinking_source_ends_the_copy(void **state)
 {
     struct bench *b = *state;

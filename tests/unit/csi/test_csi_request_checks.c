@@ -84,7 +84,7 @@ static void paths_must_be_absolute_without_parent_references(void **state)
                          cases[i].ok);
     }
 
-    /* Longer than the 128 bytes of other strings: kubelet's are. */
+    /* Paths may exceed the 128 bytes of other strings, because kubelet's do. */
     struct dc_err err = {0};
     text_of(4000, path);
     path[0] = '/';

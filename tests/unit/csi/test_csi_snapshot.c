@@ -21,7 +21,7 @@
 
 #define KILLED 9
 
-static long steps_left = -1; /* -1: never; atomic, copies run in threads */
+static long steps_left = -1; /* -1 for never. Atomic, because copies run in threads. */
 
 static void step(void)
 {
@@ -48,7 +48,7 @@ WRAP(ssize_t, copy_file_range,
      (int in, off_t *at_in, int out, off_t *at_out, size_t len, unsigned flags),
      (in, at_in, out, at_out, len, flags))
 
-/* Not done: it is the process that dies here, not the kernel, and a test has no time for it. */
+/* Skipped to save time. Only the process dies in these tests, not the kernel. */
 int __wrap_fsync(int fd);
 int __wrap_fsync(int fd)
 {
@@ -145,7 +145,7 @@ static void group_snapshot_is_created_and_removed(void **state)
     assert_int_equal(snap_entries(b, "groups"), 0);
 }
 
-/* A member whose group is not there: neither seen, nor in the way, nor left by the next start. */
+/* The member is not listed, blocks nothing, and is removed at the next start. */
 static void member_without_its_group_is_hidden_and_removed(void **state)
 {
     struct snap_bench *b = *state;
@@ -247,9 +247,9 @@ static int do_remove_group(struct snap_bench *b, struct world *w)
 }
 
 /*
- * Do it in a process of its own, which dies at the nth change (-1: at none): its exit code. All
- * copies are made in such ones, so that this process has no threads when it forks. The store is
- * closed here.
+ * Runs the action in a child that dies at the nth change to the disk, or never if that is -1.
+ * Returns its exit code. All copies run in such children, so that this process has no threads
+ * when it forks. The store must be closed.
  */
 static int in_child(struct snap_bench *b, struct world *w,
                     int (*action)(struct snap_bench *b, struct world *w), long nth)
@@ -271,7 +271,7 @@ static int in_child(struct snap_bench *b, struct world *w,
     return WEXITSTATUS(status);
 }
 
-/* All of it or nothing of it, and whole if it is there. */
+/* Checks that the object is either complete or absent. */
 static void check(struct snap_bench *b, const struct world *w)
 {
     struct dc_err absent = {0};
@@ -296,7 +296,7 @@ static void check(struct snap_bench *b, const struct world *w)
         snapshots += 2;
         groups++;
     }
-    /* Nothing half is left: neither ID.new nor ID.del nor a member alone. */
+    /* No ID.new, ID.del or member without a group remains. */
     assert_int_equal(snap_entries(b, "snapshots"), snapshots);
     assert_int_equal(snap_entries(b, "volumes"), volumes);
     assert_int_equal(snap_entries(b, "groups"), groups);
@@ -304,12 +304,12 @@ static void check(struct snap_bench *b, const struct world *w)
 
 static void look(struct snap_bench *b, const struct world *w)
 {
-    snap_open(b); /* the sweep */
+    snap_open(b); /* opening removes the leftovers */
     check(b, w);
     snap_close(b);
 }
 
-/* Kill `action` at each of its steps; `undo` leads back to where it can be done again. */
+/* Kills `action` at each of its steps. `undo` restores the state in which it can run again. */
 static void kill_each_step(struct snap_bench *b, struct world *w,
                            int (*action)(struct snap_bench *b, struct world *w),
                            int (*undo)(struct snap_bench *b, struct world *w), long least)
@@ -326,7 +326,7 @@ static void kill_each_step(struct snap_bench *b, struct world *w,
         assert_int_equal(in_child(b, w, undo, -1), 0);
         look(b, w);
     }
-    assert_true(nth > least); /* the faults do reach it */
+    assert_true(nth > least); /* the kills did take effect */
 }
 
 static void test_killed_at_each_step(void **state)
@@ -356,7 +356,8 @@ static void test_killed_at_each_step(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_killed_at_each_step), /* first: it forks, the others make threads */
+        /* First, because it forks and the others start threads. */
+        TEST(test_killed_at_each_step),
         TEST(test_snapshot_outlives_its_volume),
         TEST(volumes_and_snapshots_are_cloned),
         TEST(group_snapshot_is_created_and_removed),

@@ -115,7 +115,6 @@ static void make(const struct bench *b, const char *name)
     assert_int_equal(close(fd), 0);
 }
 
-/* What a crash in the middle of a create or of a delete leaves goes away with the next start. */
 static void crash_leftovers_are_removed_at_the_start(void **state)
 {
     struct bench *b = *state;
@@ -136,7 +135,7 @@ static void crash_leftovers_are_removed_at_the_start(void **state)
     assert_int_equal(dc_store_load(b->store, v.id, &got, &b->err), 0);
 }
 
-/* The same leavings must not be in the way of the next call either. */
+/* Those leftovers must not block the next call either. */
 static void test_leavings_in_the_way(void **state)
 {
     struct bench *b = *state;
@@ -199,7 +198,7 @@ static void mount_locations_are_saved_and_loaded(void **state)
     assert_string_equal(got.staged.path, "/stage");
 }
 
-/* A machine that went down just after the record was written: no place is left, and it is no damage. */
+/* A power loss just after the record was written leaves an empty file. */
 static void empty_locations_file_is_not_damage(void **state)
 {
     struct bench *b = *state;
@@ -214,7 +213,7 @@ static void empty_locations_file_is_not_damage(void **state)
     assert_true(!got.staged.path && got.n == 0);
 }
 
-/* A disk that went away is no reason to say that its volumes never were. */
+/* After the disk is lost, its volumes must not be reported as not found. */
 static void lost_directory_is_reported_as_unavailable(void **state)
 {
     struct bench *b = *state;

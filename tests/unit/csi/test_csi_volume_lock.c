@@ -21,7 +21,8 @@ static void exclusive_lock_has_one_holder(void **state)
     assert_int_equal(dc_volume_lock_take(&locks, "b", &b, &err), 0);
     assert_int_equal(dc_volume_lock_take(&locks, "a", &again, &err), -1);
     assert_int_equal(err.kind, DC_BUSY);
-    dc_volume_lock_release(&again); /* holds nothing: must not free the other's */
+    /* It holds nothing, and must not release the other's lock. */
+    dc_volume_lock_release(&again);
 
     dc_err_clear(&err);
     dc_volume_lock_release(&a);
@@ -32,7 +33,6 @@ static void exclusive_lock_has_one_holder(void **state)
     dc_volume_locks_done(&locks);
 }
 
-/* Who only reads keeps out who changes, and the other way round. */
 static void shared_and_exclusive_locks_exclude_each_other(void **state)
 {
     struct dc_volume_lock a = {0}, b = {0}, alone = {0};

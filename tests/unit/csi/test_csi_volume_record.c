@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/csi/test_csi_volume_record.c - ids, and what is written down of a volume. */
+/* unit/csi/test_csi_volume_record.c - volume IDs, and the encoding of records. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -162,7 +162,6 @@ static void group_record_is_decoded_unless_damaged(void **state)
     }
 }
 
-/* No snapshot can be named so that it is a group's member, nor two members alike. */
 static void group_member_ids_never_collide(void **state)
 {
     char one[DC_VOLUME_ID], two[DC_VOLUME_ID], other[DC_VOLUME_ID];

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/decode/test_decode.c - what was packed comes out again, whatever the pieces, or it is refused. */
+/*
+ * unit/decode/test_decode.c - compressed data decodes correctly in any fragments, or is
+ * refused.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -37,7 +40,7 @@ static const struct kind {
     {"bzip2", &dc_codec_bzip2, t_pack_bzip2},
 };
 
-/* How it is read: bytes a piece, pauses, bytes lent a pull. */
+/* How the data is read: fragment size, pauses, and buffer size per pull. */
 struct manner {
     size_t fragment;
     unsigned wait;
@@ -71,7 +74,10 @@ static struct dc_stage *open_on(const struct dc_codec *codec, const void *data, 
     return top;
 }
 
-/* All that comes out, compared with what should; how it ends. Each pull has another buffer. */
+/*
+ * Compares all output with the expected data, and returns the result. Each pull uses a
+ * different buffer.
+ */
 static enum dc_err_kind drain(struct dc_stage *top, size_t cap, const char *want, size_t len,
                               size_t *ret_len, struct dc_err *err)
 {
@@ -155,7 +161,7 @@ static void any_fragment_size_decodes_the_same(void **state)
     free(text);
 }
 
-/* One after another, some of them empty; pieces of every size around their borders. */
+/* Some members are empty. Fragments of every size cross their boundaries. */
 static void concatenated_members_are_all_decoded(void **state)
 {
     static const size_t parts[][4] = {
@@ -177,7 +183,7 @@ static void concatenated_members_are_all_decoded(void **state)
             const struct manner m = {
                 .fragment = fragment, .wait = fragment % 4, .cap = 1 + fragment * 97};
 
-            if (m.wait != 1) /* always, and never an end */
+            if (m.wait != 1) /* 1 would wait forever */
                 comes_out(k, &p, &m, text, len);
         }
         free(p.data);
@@ -208,7 +214,7 @@ static void any_truncation_is_detected(void **state)
     free(text);
 }
 
-/* gzip -d and bzip2 -d do. */
+/* Whether trailing garbage is ignored, as by gzip -d and bzip2 -d. */
 static bool ignores_the_rest(const struct kind *k)
 {
     return strcmp(k->codec->stage.name, "gzip") == 0 ||
@@ -240,7 +246,6 @@ static void trailing_bytes_are_accepted_depending_on_the_codec(void **state)
     free(text);
 }
 
-/* Zeros without end, and a little else; another member that is broken is no such thing. */
 static void long_trailer_is_skipped_but_a_broken_member_is_not(void **state)
 {
     static const size_t zeros[] = {1, 511, 3 << 20}, others[] = {1, 4000, (1 << 20) + 1};
@@ -283,7 +288,6 @@ static void long_trailer_is_skipped_but_a_broken_member_is_not(void **state)
     free(text);
 }
 
-/* An error, or nothing has changed: what would be wrong comes never out as an image. */
 static void any_flipped_bit_is_detected(void **state)
 {
     char *text = text_new(SMALL);
@@ -303,7 +307,8 @@ static void any_flipped_bit_is_detected(void **state)
             size_t len = 0;
 
             x = x * 1664525 + 1013904223;
-            size_t bit = n < 200 ? (size_t)n : (x >> 4) % (p.len * 8); /* the header whole */
+            /* First every bit of the header. */
+            size_t bit = n < 200 ? (size_t)n : (x >> 4) % (p.len * 8);
             p.data[bit / 8] ^= (uint8_t)(1 << bit % 8);
             struct dc_stage *top = open_on(kinds[i].codec, p.data, p.len, &m);
             while ((got = dc_stage_pull(top, &span, &err)) == DC_PULL_SPAN) {
@@ -353,7 +358,7 @@ static void upstream_failure_is_passed_on(void **state)
     free(text);
 }
 
-/* What format/magic.c lets pass is what there are codecs for. */
+/* Every compression that format/magic.c accepts has a codec. */
 static void every_name_has_a_codec(void **state)
 {
     static const struct {

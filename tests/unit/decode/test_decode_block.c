@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/decode/test_decode_block.c - blocks come out whole and alone, or they are refused. */
+/*
+ * unit/decode/test_decode_block.c - compressed blocks decode completely and independently, or
+ * are refused.
+ */
 #include "decode/block_decoder.h"
 
 #include <setjmp.h>
@@ -22,7 +25,7 @@ static const struct kind {
     const char *name;
     enum dc_block_kind kind;
     t_pack *pack;
-    bool checked; /* by a checksum in the block */
+    bool checked; /* the block has a checksum */
 } kinds[] = {
     {"deflate", DC_BLOCK_DEFLATE, t_pack_block_deflate, false},
     {"deflate of zlib", DC_BLOCK_DEFLATE_ZLIB, t_pack_block_deflate, false},
@@ -32,7 +35,7 @@ static const struct kind {
     {"zstd of unknown size", DC_BLOCK_ZSTD, t_pack_zstd, false},
 };
 
-/* Memory that ends where a guard begins: who reads or writes past it dies. */
+/* Memory that is followed by a guard page, so that an overrun crashes. */
 struct walled {
     uint8_t *map, *wall;
     size_t bytes;
@@ -74,7 +77,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* len bytes at data, unpacked to out_len bytes in front of the wall of out. */
+/* Decodes `len` bytes into the last `out_len` bytes before the guard page of `out`. */
 static enum dc_err_kind run(struct dc_block_decoder *d, const void *data, size_t len,
                             size_t out_len, struct dc_err *err)
 {
@@ -138,7 +141,8 @@ static void other_sizes_are_refused(void **state)
                 fail_msg("%s, %zu bytes: %s", kinds[i].name, wrong[j], err.msg);
             assert_non_null(strstr(err.msg, "block"));
         }
-        assert_int_equal(run(d, p.data, p.len, SMALL, &err), DC_OK); /* as good as before */
+        /* The decoder still works. */
+        assert_int_equal(run(d, p.data, p.len, SMALL, &err), DC_OK);
         free(p.data);
         dc_block_decoder_free(d);
     }
@@ -194,8 +198,8 @@ static void decoded_size_must_be_within_the_range(void **state)
 }
 
 /*
- * Deflate has no checksum: what matters is that nothing leaves its memory. Where there is one, no
- * other bytes come.
+ * Deflate has no checksum, so only memory safety can be checked. Codecs with a checksum must
+ * not return wrong data.
  */
 static void corrupt_data_never_overflows_the_buffer(void **state)
 {

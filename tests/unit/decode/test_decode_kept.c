@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/decode/test_decode_kept.c - unpacked by a thread into buffers that are kept, between a source that
- * keeps and a puller that counts.
+ * unit/decode/test_decode_kept.c - decoding on a thread into kept buffers, with a source that
+ * keeps buffers too.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -122,7 +122,7 @@ static void any_fragment_size_decodes_the_same(void **state)
                                      .fragment = fragment[n % 4],
                                      .wait_every = wait[n / 16 % 3],
                                      .keeps = keeps[n / 48]};
-        size_t len = how.cap == 1 ? 100 : SMALL; /* a byte a turn takes its time */
+        size_t len = how.cap == 1 ? 100 : SMALL; /* one byte per pull is slow */
         struct t_pulled got;
 
         if (how.cap >= 4096 && m.fragment % 4096 == 0) {
@@ -136,7 +136,7 @@ static void any_fragment_size_decodes_the_same(void **state)
         t_pull(top, &how, &got);
         if (how.stop == 0) {
             is_text(&got, len);
-            assert_int_equal(got.spans, (len + how.cap - 1) / how.cap); /* each to its cap */
+            assert_int_equal(got.spans, (len + how.cap - 1) / how.cap); /* each span is full */
         }
         dc_stage_close(top);
         t_pull_end(&got);
@@ -144,7 +144,7 @@ static void any_fragment_size_decodes_the_same(void **state)
     t_ears_close(&ears);
 }
 
-/* As a fill does it: a digest above, a head looked at first, blocks below, packed twice. */
+/* The stages are those of a fill: digest, peek, two layers of compression, and blocks. */
 static void nested_decoders_work_in_a_pipeline(void **state)
 {
     struct t_ears ears;
@@ -229,7 +229,7 @@ static void good_data_is_delivered_before_the_error(void **state)
         struct t_pulled got;
 
         t_pack_add(&p, large[i].data, large[i].len);
-        t_pack_add(&p, small[i].data, 12); /* another one, cut in its head */
+        t_pack_add(&p, small[i].data, 12); /* a second member with a truncated header */
         const struct dc_source_memory m = {.data = p.data, .len = p.len};
         struct dc_stage *top = decode_open(source_open(&m, NULL), kinds[i].codec, NULL);
         t_pull(top, &(struct t_puller){.cap = 1000, .spare = 1, .keep = true}, &got);
@@ -300,7 +300,6 @@ static void upstream_failure_is_passed_on(void **state)
     }
 }
 
-/* A file with holes that claims to be compressed: they are bytes like others. */
 static void holes_in_compressed_input_are_read_as_zeros(void **state)
 {
     struct t_packed p = {0};

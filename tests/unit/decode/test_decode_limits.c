@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/decode/test_decode_limits.c - what needs more memory than there is, and what stands between. */
+/*
+ * unit/decode/test_decode_limits.c - memory limits of the decoders, and padding between
+ * streams.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,7 +21,7 @@
 
 enum { LEN = 100000 };
 
-/* How many bytes come out, and how it ends. */
+/* Returns the result, and the number of decoded bytes. */
 static enum dc_err_kind unpack_ways(const struct dc_codec *codec, const struct t_packed *p,
                                     const struct dc_decode_options *options, size_t *ret_len,
                                     struct dc_err *err)
@@ -102,7 +105,10 @@ static void too_much_memory_is_refused_by_number(void **state)
     free(text);
 }
 
-/* What one block or window needs is taken where the head asks for it, within its own limit. */
+/*
+ * The memory for a block or window is allocated when the header requires it, within a separate
+ * limit.
+ */
 static void history_has_a_limit_of_its_own(void **state)
 {
     static const struct {
@@ -127,7 +133,7 @@ static void history_has_a_limit_of_its_own(void **state)
     free(text);
 }
 
-/* Blocks that do not fit side by side are unpacked one after another, not refused. */
+/* Blocks that do not fit into memory together are decoded one after another. */
 static void xz_works_with_little_memory(void **state)
 {
     static const uint64_t memory[] = {600 * DC_KIB, 2 * DC_MIB, 64 * DC_MIB};
@@ -160,7 +166,7 @@ lzma_ret __wrap_lzma_stream_decoder_mt(lzma_stream *z, const lzma_mt *options)
     return __real_lzma_stream_decoder_mt(z, options);
 }
 
-/* Blocks are unpacked side by side within a limit of their own, if there is one. */
+/* Blocks are decoded in parallel if a separate limit allows it. */
 static void xz_is_parallel_with_more_memory(void **state)
 {
     struct dc_decode_options options = {.memory_bytes = 8 * DC_MIB, .threads = 4};

@@ -39,7 +39,7 @@ static int free_packed(void **state)
     return 0;
 }
 
-/* Into got, until nothing moves any more. */
+/* Decodes into `got` until there is no more progress. */
 static enum dc_codec_status unpack(const uint8_t *in, size_t len, size_t fragment, size_t room,
                                    size_t *ret)
 {
@@ -90,7 +90,10 @@ static void cut_data_does_not_end(void **state)
     }
 }
 
-/* Each bit of the tables; the sanitizers watch. The zip's CRC finds what still unpacks. */
+/*
+ * Flips each bit of the tables, for the sanitizers. Damage that still decodes is left to the
+ * zip's CRC.
+ */
 static void damaged_tables_are_handled_safely(void **state)
 {
     uint8_t *data = packed.data + GZIP_HEAD;

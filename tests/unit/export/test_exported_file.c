@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_exported_file.c - disks of every shape, as files that qemu-img and any order of ranges agree on. */
+/*
+ * test_exported_file.c - exported files of disks of many shapes, checked with qemu-img and by
+ * range.
+ */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -80,9 +83,9 @@ static void make_disk(const struct shape *s, const char *path)
     }
 }
 
-/* --- As one that downloads sees it --- */
+/* --- Downloading --- */
 
-/* The whole file, written with its zeros as holes, in pieces of this size. */
+/* Writes the whole file in pieces of this size, with holes for its zeros. */
 static void download(const struct dc_exported_disk *e, enum dc_export_format format, size_t cap,
                      const char *path)
 {
@@ -117,7 +120,10 @@ static void check_digest(struct dc_exported_disk *e, enum dc_export_format forma
     assert_string_equal(digest, sum);
 }
 
-/* Unpacked it is the disk; and so it is as one that cannot wait for its length reads it. */
+/*
+ * Checks that the file decompresses to the disk, also when it is streamed before its length is
+ * known.
+ */
 static void check_packed(struct dc_exported_disk *e, enum dc_export_format format,
                          const char *tool)
 {
@@ -158,7 +164,7 @@ static void every_format_contains_the_disk(void **state)
         make_disk(&shapes[i], disk);
         assert_int_equal(dc_exported_open(disk, NULL, &watch, &e, &err), 0);
         assert_false(dc_exported_ready(&e, DC_EXPORT_QCOW2));
-        /* Holes are not packed each time. */
+        /* Holes are compressed only once. */
         assert_true(e.packed[DC_EXPORT_GZIP].zeros_len > 0 &&
                     e.packed[DC_EXPORT_ZSTD].zeros_len > 0);
         check_digest(&e, DC_EXPORT_RAW, disk);
@@ -187,7 +193,6 @@ static void every_format_contains_the_disk(void **state)
     }
 }
 
-/* Any range is the same as that part of the whole. */
 static void any_range_matches_the_whole_file(void **state)
 {
     const struct shape *s = &shapes[3];
@@ -226,7 +231,6 @@ static void any_range_matches_the_whole_file(void **state)
     dc_exported_close(&e);
 }
 
-/* A piece that is packed again has the same bytes, wherever it and all else are in memory. */
 static void compressing_again_gives_the_same_bytes(void **state)
 {
     static const struct dc_packing *const packings[] = {&dc_packing_gzip, &dc_packing_zstd};
@@ -252,9 +256,9 @@ static void compressing_again_gives_the_same_bytes(void **state)
         }
 }
 
-/* --- What is refused, noticed, ended --- */
+/* --- Directories, changes and cancellation --- */
 
-/* Files are a tar file, also a link with the name of a disk: where it leads is nobody's business. */
+/* This also applies to a symbolic link that is named like a disk image. */
 static void directory_is_exported_as_a_tar_without_following_links(void **state)
 {
     char copy[FIXTURE_DIR + 8], command[512], digest[DC_DIGEST_TEXT];
@@ -330,7 +334,6 @@ static bool is_disk(const char *volume, struct dc_volume_content *ret)
     return disk;
 }
 
-/* A directory is a disk only if nothing is lost by that. */
 static void directory_is_a_disk_only_if_nothing_is_lost(void **state)
 {
     const char *volume = path_of("volume"), *image = path_of("volume/disk.img");
@@ -361,7 +364,7 @@ static void directory_is_a_disk_only_if_nothing_is_lost(void **state)
     assert_false(is_disk(volume, &content));
     assert_string_equal(content.left_out, "sockets (1): \\xff\\x0a");
 
-    /* For who asks for the disk all the same. */
+    /* The caller can still request the disk explicitly. */
     assert_int_equal(dc_export_disk_open_image(volume, NULL, NULL, &found, &err), 0);
     dc_export_disk_close(&found);
     assert_string_equal(found.content.left_out, "files beside disk.img (1): \\xff\\x0a");

@@ -28,8 +28,8 @@
 
 static struct dc_monitor gate;
 static bool flush_waits;
-static atomic_int flush_error;     /* of the next one */
-static atomic_int moves_left = -1; /* until one fails */
+static atomic_int flush_error;     /* errno of the next flush */
+static atomic_int moves_left = -1; /* renames that succeed before one fails */
 
 int __real_renameat(int from, const char *name, int to, const char *new_name);
 int __wrap_renameat(int from, const char *name, int to, const char *new_name);
@@ -60,13 +60,13 @@ static void hold_flushes(bool held)
     dc_monitor_unlock(&gate);
 }
 
-/* --- A fill of a bucket. Each of its lists is that of `list`, and all objects are alike. --- */
+/* --- A fill from a bucket in which every listing is `list`, and all objects are equal --- */
 
 struct run {
     char dir[FIXTURE_DIR];
     struct dc_loop *loop;
     struct t_server *server;
-    unsigned connections; /* 0: as usual */
+    unsigned connections; /* 0 for the default */
     bool is_google;
     bool is_single_file;
     const char *validator;
@@ -108,7 +108,7 @@ static int begin_test(void **state)
     return dc_loop_new(&r->loop, &r->err);
 }
 
-/* Before the bodies of its script are freed. */
+/* Call this before freeing the bodies in the server's script. */
 static void stop_server(struct run *r)
 {
     if (r->server)
@@ -206,7 +206,7 @@ static void moves_go_on_after_a_crash(void **state)
     moves_left = 1;
     assert_int_equal(run_fill(r), DC_DEVICE);
     assert_true(r->progress.touched && r->progress.resumable);
-    assert_int_equal(run_fill(r), DC_EXISTS); /* it would be a mixture */
+    assert_int_equal(run_fill(r), DC_EXISTS); /* the result would mix two versions */
     assert_int_equal(run_fill(r), DC_OK);
     assert_int_equal(r->progress.files_done, 3);
     assert_true(has_entry(r, "a") && has_entry(r, "b/c") && has_entry(r, "d"));
@@ -253,7 +253,10 @@ static void a_folder_that_grows_is_not_taken(void **state)
     assert_false(has_entry(r, "a") || has_entry(r, ".decant-files"));
 }
 
-/* Of Google: a file NAME with bytes, and 400 without that have long paths. */
+/*
+ * Returns a Google listing with one file NAME that has data, and 400 empty files with long
+ * paths.
+ */
 static char *make_long_page(char name, const char *folder, bool is_last)
 {
     dc_autobuf struct dc_buf page = DC_BUF(2 * DC_MIB);
@@ -424,7 +427,10 @@ static void a_store_without_checksums_is_asked_once(void **state)
     }
 }
 
-/* The object is damaged each time. It passes only where the store has no checksum to give, and that is said. */
+/*
+ * The object is damaged in every row. It passes only if the store has no checksum, which is
+ * then reported.
+ */
 static void a_checksum_is_not_given_up_lightly(void **state)
 {
     static const char text[] = LIST(OBJECT("a", 3, "t-2"));
@@ -440,7 +446,7 @@ static void a_checksum_is_not_given_up_lightly(void **state)
         {DC_CHANGED, {list, {.etag = "\"u-2\""}}},
         {DC_CORRUPT, {list, composite, {.more_length = 2}, file, {.more_length = 1}}},
         {DC_DENIED, {list, composite, {.more_length = 2}, file, {.status = 403}}},
-        {DC_CORRUPT, {list, {.status = 400}, file, whole}}, /* its login had ended */
+        {DC_CORRUPT, {list, {.status = 400}, file, whole}}, /* the credentials have expired */
         {DC_OK, {list, {.status = 403}, file, {.status = 403}, list}},
         {DC_OK, {list, {IN_PARTS, .headers = CRC_OF_ABC}, file, list}},
         {DC_OK, {list, {IN_PARTS, .headers = "x-amz-checksum-other: AAAA-2\r\n"}, file, list}},

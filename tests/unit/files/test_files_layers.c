@@ -30,7 +30,8 @@
 
 /* --- The disk --- */
 
-static atomic_int renames_left = -1; /* until one fails; each journal is one */
+/* Renames that succeed before one fails; saving a journal is one too. */
+static atomic_int renames_left = -1;
 static atomic_int rename_error;
 
 int __real_renameat(int from, const char *name, int to, const char *new_name);
@@ -43,7 +44,7 @@ int __wrap_syncfs(int fd)
     return 0;
 }
 
-/* It is full only while it has the copy of a layer. */
+/* The disk is full only while it contains the copy of a layer. */
 int __wrap_renameat(int from, const char *name, int to, const char *new_name)
 {
     const bool counts = rename_error != ENOSPC || faccessat(to, "blob", F_OK, 0) == 0;
@@ -212,7 +213,7 @@ static size_t count_merged(const struct run *r)
     return point.layers.n;
 }
 
-/* As it reports them, and as they are. The target is emptied. */
+/* Checks the reported and the actual files, and empties the target. */
 static void take_files(struct run *r, uint64_t files, uint64_t bytes)
 {
     struct tree_size found = {0};
@@ -307,7 +308,7 @@ static enum dc_err_kind run_probe(struct run *r, uint64_t bytes)
     return await_end(r);
 }
 
-/* Of so few names that they meet. */
+/* Draws from so few names that they collide. */
 static void draw_layer(struct t_tar *tar, unsigned *seed)
 {
     static const char *const folders[] = {"", "a/", "b/", "a/a/", "a/b/", "b/a/"};

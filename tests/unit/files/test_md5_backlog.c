@@ -92,7 +92,7 @@ static void md5_is_correct_beyond_512_mib(void **state)
 
 /* --- The backlog --- */
 
-/* So many bytes of it are written. */
+/* Adds a file of which `len` bytes are written. */
 static void join_file(unsigned lane, size_t len)
 {
     const struct dc_digest_part part = take_part(lane, 0, len);
@@ -148,7 +148,7 @@ static void files_end_one_after_the_other(void **state)
     compare_and_free();
 }
 
-/* Whichever thread finds that a file is too short, its owner hears of it. */
+/* A file that is too short is reported to its owner, whichever thread detects it. */
 static void bytes_wait_for_others_and_failures_for_their_owner(void **state)
 {
     (void)state;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/files/test_page_cache_eviction.c - when pages are given back, and that no descriptor stays open. */
+/*
+ * unit/files/test_page_cache_eviction.c - when cached pages are dropped, and that no descriptor
+ * leaks.
+ */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/fill/test_catchup_map.c - what passed a fill by, and when it may be copied. */
+/*
+ * unit/fill/test_catchup_map.c - which data a follower has missed, and when it may be copied.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +16,7 @@
 #define G (64 * DC_KIB)
 
 struct scene {
-    struct written_map c, own; /* the leader's; of the one that joins */
+    struct written_map c, own; /* the leader's map and the follower's */
     struct catchup_map m;
 };
 
@@ -71,7 +73,6 @@ static void follower_from_the_start_has_nothing_to_copy(void **state)
     scene_close(&s);
 }
 
-/* A granule of which a part was there is not copied before all of it is. */
 static void late_follower_copies_only_complete_granules(void **state)
 {
     struct scene s;
@@ -119,7 +120,8 @@ static void missed_granules_are_copied_later(void **state)
     written_add(&s.c, 10 * G, 512);
     catchup_mark_ready(&s.m, &s.c, false);
     takes(&s, 0, 10 * G, G);
-    catchup_mark_ready(&s.m, &s.c, true); /* the end: what is missing is behind the image */
+    /* At the end, the unwritten rest lies beyond the image. */
+    catchup_mark_ready(&s.m, &s.c, true);
     takes(&s, 0, 3 * G, 2 * G);
     catchup_mark_copied(&s.m);
     assert_int_equal(s.m.left, 0);
@@ -127,7 +129,7 @@ static void missed_granules_are_copied_later(void **state)
     scene_close(&s);
 }
 
-/* What an earlier run has left is had, whatever the leader does there; the rest is learnt. */
+/* The follower keeps its own earlier data, whatever the leader writes there. */
 static void data_of_an_earlier_run_is_not_copied(void **state)
 {
     struct scene s;
@@ -142,7 +144,8 @@ static void data_of_an_earlier_run_is_not_copied(void **state)
     assert_true(catchup_has(&s.m, 4096, 3 * G - 4096));
     assert_false(catchup_has(&s.m, 0, 3 * G + 1));
     assert_false(catchup_has(&s.m, 9 * G, 2 * G));
-    catchup_mark_missed(&s.m, 2 * G, 2 * G); /* one it has, and one that passed by */
+    /* One granule that the follower has, and one that it missed. */
+    catchup_mark_missed(&s.m, 2 * G, 2 * G);
     assert_int_equal(s.m.left, 2);
 
     written_add(&s.c, 2 * G, 2 * G);

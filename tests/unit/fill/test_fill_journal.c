@@ -72,7 +72,6 @@ static void what_was_written_is_read(void **state)
     free(text);
 }
 
-/* Each byte of it counts: any that is changed or missing is noticed. */
 static void any_changed_or_missing_byte_is_detected(void **state)
 {
     char *text = print(&full);
@@ -95,7 +94,7 @@ static void any_changed_or_missing_byte_is_detected(void **state)
     free(text);
 }
 
-/* Right checksums over what no fill has written. */
+/* The checksums are right, but no fill would write these contents. */
 static void other_contents_are_refused(void **state)
 {
     static const char too_long[] =
@@ -142,7 +141,7 @@ static void files_are_found_kept_and_removed(void **state)
     assert_non_null(strstr(err.msg, other));
     dc_err_clear(&err);
 
-    /* What is no journal is not taken for one, and stays as it is. */
+    /* A file that is no journal is refused and left unchanged. */
     int fd = open(path, O_WRONLY | O_CREAT, 0600);
     assert_int_equal(write(fd, "my notes\n", 9), 9);
     close(fd);

@@ -130,7 +130,8 @@ static void sizes_of_any_kind(void **state)
         {1, 1, G},
         {32 * DC_GIB - G, 32 * DC_GIB - G, G},
         {100 * DC_GIB, 100 * DC_GIB, 256 * DC_KIB},
-        {WRITTEN_UNSIZED, 2048 * DC_GIB, 4 * DC_MIB}, /* as journals of any version have it */
+        /* The journals of all versions depend on this. */
+        {WRITTEN_UNSIZED, 2048 * DC_GIB, 4 * DC_MIB},
         {10240 * DC_GIB, 10240 * DC_GIB, 32 * DC_MIB},
         {UINT64_MAX, 32768 * DC_GIB, 64 * DC_MIB},
     };
@@ -151,7 +152,10 @@ static void sizes_of_any_kind(void **state)
     }
 }
 
-/* A look costs what is asked for, not what is alike behind it: a map asks for each of its runs. */
+/*
+ * A lookup must not scan past the requested range, because an image map does one for each
+ * extent.
+ */
 static void as_far_as_asked(void **state)
 {
     struct written_map c = open_of(100 * DC_GIB);
@@ -164,7 +168,8 @@ static void as_far_as_asked(void **state)
         assert_false(written_get_status(&c, off, &len));
         assert_int_equal(len, 4096);
     }
-    assert_int_equal(looks, c.n); /* 400,000: hours, if each went on to the end */
+    /* 400,000 lookups would take hours if each scanned to the end. */
+    assert_int_equal(looks, c.n);
     written_add(&c, c.granule, c.granule);
     uint64_t len = 3 * c.granule;
     assert_false(written_get_status(&c, 5, &len));

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/filter/test_digest_thread.c - pieces in order, gaps and repeats, and every way to leave early. */
+/*
+ * unit/filter/test_digest_thread.c - hashing on a thread: order, gaps, repeats and early exits.
+ */
 #include "filter/digest_thread.h"
 
 #include <dlfcn.h>
@@ -19,14 +21,14 @@
 
 enum { BYTES = 300007, SLOTS = 3 };
 
-/* What pthread_create answers instead of doing it; 0: it does it. */
+/* If not 0, pthread_create fails with this error. */
 static int refuse;
 
 int __wrap_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*f)(void *), void *arg);
 
 int __wrap_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*f)(void *), void *arg)
 {
-    /* Not __real_pthread_create: a sanitizer's own one has to be found. */
+    /* Use dlsym instead of __real_pthread_create, to get a sanitizer's interceptor. */
     __typeof__(&pthread_create) real = NULL;
 
     *(void **)&real = dlsym(RTLD_DEFAULT, "pthread_create");
@@ -64,7 +66,7 @@ static void digest_of(const char *algorithm, size_t len, char *ret)
     dc_digest_free(d);
 }
 
-/* What was taken is of the first len bytes. */
+/* Checks that the digest is that of the first `len` bytes. */
 static void is_of(const struct digest_thread *h, const char *algorithm, size_t len)
 {
     char want[DC_DIGEST_TEXT], got[DC_DIGEST_TEXT];
@@ -112,7 +114,7 @@ static void pieces_of_any_size(void **state)
             const struct dc_span got = take(h);
             assert_int_equal(got.off, taken);
             taken += (size_t)got.len;
-            is_of(h, "sha256", taken); /* of this one, not of those behind it */
+            is_of(h, "sha256", taken); /* covers this piece, but not later ones */
         }
         assert_int_equal(taken, len);
         assert_int_equal(digest_thread_count_free_slots(h), SLOTS);
@@ -173,7 +175,7 @@ static void holes_are_hashed_as_zeros(void **state)
     free(zeros);
 }
 
-/* However far the thread has come, it is as if what was not taken had never been added. */
+/* However far the thread has got, pieces that were not taken do not affect the digest. */
 static void drops_what_was_not_taken(void **state)
 {
     struct digest_thread *h = digest_thread_open("md5");
@@ -196,7 +198,7 @@ static void drops_what_was_not_taken(void **state)
     digest_thread_free(h);
 }
 
-/* A hole that would take a minute: neither a seek nor a close waits for it. */
+/* Hashing this hole would take a minute. Neither a seek nor a close waits for it. */
 static void leaves_a_long_piece_at_once(void **state)
 {
     const struct dc_span hole = {.kind = DC_SPAN_ZERO, .len = 100 * DC_GIB};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/filter/test_filter_digest.c - the same digest whoever keeps what, across seeks, and in another
- * life.
+ * unit/filter/test_filter_digest.c - the digest does not depend on kept buffers, seeks or
+ * restarts.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -114,7 +114,7 @@ static void digest_covers_all_bytes_that_pass(void **state)
     t_ears_close(&ears);
 }
 
-/* All that a fill puts on it: another digest, holes from above, a head, blocks. */
+/* The stages are those of a fill: a second digest, zero detection, peek and blocks. */
 static void digest_works_among_other_stages(void **state)
 {
     struct t_ears ears;
@@ -154,7 +154,7 @@ static void digest_works_among_other_stages(void **state)
     t_ears_close(&ears);
 }
 
-/* Where nothing is kept above: a hole fills its block, or a part of one. */
+/* Without kept buffers upstream, a hole fills a whole block or part of one. */
 static void holes_do_not_change_block_boundaries(void **state)
 {
     enum { BLOCK = CAP + CAP / 2 };
@@ -177,7 +177,7 @@ static void holes_do_not_change_block_boundaries(void **state)
     t_pull_end(&got);
 }
 
-/* As a reader of tables does: aside, back, across what it knows. What is in flight is forgotten. */
+/* Seeks away and back, as a reader of tables does. Data in flight is discarded. */
 static void digest_survives_seeks(void **state)
 {
     struct t_ears ears;
@@ -212,7 +212,7 @@ static void digest_survives_seeks(void **state)
             assert_non_null(strstr(err.msg, "bytes were read sequentially"));
             dc_err_clear(&err);
             is_of(top, "md5", at, at);
-            /* From before where it was: that part is not hashed twice. */
+            /* After a seek backwards, the overlap is not hashed twice. */
             assert_int_equal(dc_stage_seek(top, at - 5, UINT64_MAX, &err), 0);
             at -= 5;
         }
@@ -227,7 +227,6 @@ static void digest_survives_seeks(void **state)
     t_ears_close(&ears);
 }
 
-/* The end alone, after a seek over the rest, is no digest. */
 static void a_gap_leaves_no_digest(void **state)
 {
     const struct dc_source_memory m = {.data = image, .len = IMAGE};
@@ -247,7 +246,9 @@ static void a_gap_leaves_no_digest(void **state)
     t_pull_end(&got);
 }
 
-/* Saved anywhere, also with the thread ahead, and gone on with by another. */
+/*
+ * The state is saved at any point, also while the thread is ahead, and loaded into a new stage.
+ */
 static void digest_resumes_in_a_later_run(void **state)
 {
     static const char *const names[] = {"md5", "sha1", "sha256", "sha512"};

@@ -29,7 +29,10 @@ static struct dc_stage *memory_open(const void *data, size_t len, size_t fragmen
     return &src->st;
 }
 
-/* Pull to the end; 'D' and 'Z' a granule into map, the bytes into out. How many bytes. */
+/*
+ * Pulls everything into `out`, and writes 'D' or 'Z' for each granule into `map`. Returns the
+ * byte count.
+ */
 static size_t pull_all(struct dc_stage *top, char *out, char *map)
 {
     char borrowed[BLOCK];
@@ -124,7 +127,7 @@ static void finds_runs_of_zeros(void **state)
     }
 }
 
-/* Into the middle of a block that is given in pieces, and past a head that is held. */
+/* Seeks into a partly delivered block, and past a buffered head. */
 static void seeks_forget_what_is_held(void **state)
 {
     char image[4 * BLOCK] = {0}, borrowed[BLOCK];
@@ -152,7 +155,7 @@ static void seeks_forget_what_is_held(void **state)
     }
     dc_stage_close(top);
 
-    /* Before the first pull: the head is passed over as well. */
+    /* A seek before the first pull skips the head too. */
     assert_int_equal(
         dc_filter_peek_open(memory_open(image, sizeof image, 0, 0), BLOCK, &top, &err), 0);
     assert_int_equal(dc_filter_peek_head(top, &head, &len, &err), DC_PULL_SPAN);

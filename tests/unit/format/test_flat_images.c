@@ -17,7 +17,7 @@
 static const char *const names[] = {
     [T_VDI] = "VDI", [T_VHD] = "VHD", [T_VHD_FIXED] = "fixed VHD"};
 
-/* How many windows it came in. */
+/* Returns the number of windows in which the image was read. */
 static unsigned same(const struct t_flat *f, const struct t_image_ways *options, unsigned turn)
 {
     struct t_image_result got;
@@ -101,7 +101,7 @@ static void large_maps_come_in_windows(void **state)
     }
 }
 
-/* A field that is changed in a good image of 8 blocks, and what is said of it. */
+/* A change to one field of a valid image of 8 blocks, and the expected error. */
 static const struct refusal {
     enum t_flat_format format;
     unsigned at, bytes;
@@ -175,7 +175,7 @@ static void invalid_headers_are_refused(void **state)
     }
 }
 
-/* However short: by range and as a stream, of which nobody knows the length. */
+/* Each length is read by range, and as a stream of unknown length. */
 static void truncated_files_are_refused(void **state)
 {
     (void)state;
@@ -199,7 +199,7 @@ static void truncated_files_are_refused(void **state)
     }
 }
 
-/* However little there is of it. */
+/* Even a few bytes of the header are handled. */
 static void heads_of_cut_files(void **state)
 {
     static const struct {
@@ -229,12 +229,12 @@ static void heads_of_cut_files(void **state)
     }
 }
 
-/* The last part of a zip in several files has no other sign than its end. */
+/* The last part of a split zip can only be recognised by its end. */
 static void last_part_of_a_zip(void **state)
 {
     static const struct {
         uint8_t part, comment;
-        size_t at; /* of the record, before the end */
+        size_t at; /* offset of the record from the end */
         enum dc_err_kind kind;
     } cases[] = {
         {2, 0, 22, DC_UNSUPPORTED},
@@ -269,7 +269,7 @@ static void fixed_vhd_is_recognised_by_its_footer(void **state)
         uint64_t value;
         unsigned bytes;
         bool is, by_geometry;
-        uint64_t size; /* of the volume */
+        uint64_t size; /* the virtual size */
     } cases[] = {
         {0, 'c', 1, true, false, 12288}, {0, 'C', 1, false, false, 0},
         {60, 3, 4, false, false, 0},     {48, 12288 + 512, 8, false, false, 0},

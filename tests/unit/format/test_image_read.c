@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/format/test_image_read.c - hand-made layouts through all ways of reading. */
+/* unit/format/test_image_read.c - constructed qcow2 layouts, in every way of reading. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,7 +25,7 @@ static void same(const struct t_qcow2 *q, const struct t_image_ways *options, co
     free(got.bytes);
 }
 
-/* Sources that keep 0 to 8 buffers, and pullers that let them, or wait, or not. */
+/* Reads with sources that keep 0 to 8 buffers, and with and without waiting. */
 static void all_ways(const struct t_qcow2 *q, uint32_t block, const char *what)
 {
     static const size_t fragments[] = {0, 1, 7, 4096};
@@ -47,7 +47,6 @@ static void all_ways(const struct t_qcow2 *q, uint32_t block, const char *what)
     }
 }
 
-/* Clusters that lie in the file in another order, with gaps of all sizes. */
 static void clusters_in_any_order_are_read(void **state)
 {
     static const uint8_t order[] = {7, 3, 4, 5, 0, 9, 1, 14, 2, 15, 13, 12};
@@ -64,7 +63,6 @@ static void clusters_in_any_order_are_read(void **state)
     t_qcow2_free(&q);
 }
 
-/* Blocks of the sink that are larger than clusters: pieces from everywhere. */
 static void small_clusters_are_gathered_into_blocks(void **state)
 {
     struct t_qcow2 q;
@@ -85,7 +83,7 @@ static void small_clusters_are_gathered_into_blocks(void **state)
     t_qcow2_free(&q);
 }
 
-/* Compressed clusters so small that many share a sector, their guests in any order. */
+/* The compressed clusters are tiny, and their guest offsets are in any order. */
 static void compressed_clusters_may_share_a_sector(void **state)
 {
     struct t_qcow2 q;
@@ -104,13 +102,12 @@ static void compressed_clusters_may_share_a_sector(void **state)
             at += 4096;
         }
     }
-    (void)t_qcow2_packed(&q, 511, at, 5); /* the last, which the volume cuts */
+    (void)t_qcow2_packed(&q, 511, at, 5); /* the last cluster, which extends past the volume */
     all_ways(&q, 512, "shared sectors");
     all_ways(&q, 4096, "shared sectors, blocks");
     t_qcow2_free(&q);
 }
 
-/* One compressed cluster for many places of the guest: it is read again for each. */
 static void compressed_cluster_may_be_referenced_many_times(void **state)
 {
     struct t_qcow2 q;
@@ -128,7 +125,6 @@ static void compressed_cluster_may_be_referenced_many_times(void **state)
     t_qcow2_free(&q);
 }
 
-/* What is damaged says where, in every way of reading. */
 static void damaged_compressed_cluster_is_reported_with_its_offset(void **state)
 {
     struct t_qcow2 q;
@@ -153,7 +149,6 @@ static void damaged_compressed_cluster_is_reported_with_its_offset(void **state)
     t_qcow2_free(&q);
 }
 
-/* A small limit: window after window of the guest, and the same bytes. */
 static void small_memory_limit_reads_the_image_in_windows(void **state)
 {
     struct t_qcow2 q;
@@ -214,7 +209,9 @@ static void durable_ranges_are_skipped(void **state)
             if (missing && !durable(NULL, at, &one))
                 fail_msg("byte %llu is missing", (unsigned long long)at);
         }
-        /* Whole blocks and clusters at both ends of what is durable come again, no more. */
+        /*
+         * Only the partial blocks and clusters at the edges of durable ranges are read again.
+         */
         uint64_t most = q.size - 8 * 200000 + 16 * 65536;
         assert_true(got.came < most && got.came >= q.size - 8 * 200000);
         free(got.bytes);
@@ -234,7 +231,7 @@ static bool durable_between(void *arg, uint64_t off, uint64_t *ret_len)
     return in != 1 && in != 12;
 }
 
-/* No memory for two runs in place of each: what is durable of the data is not read all the same. */
+/* Durable data is skipped even if there is no memory to split each extent in two. */
 static void skipped_in_little_memory(void **state)
 {
     const struct t_image_ways options = {
@@ -257,7 +254,6 @@ static void skipped_in_little_memory(void **state)
     t_qcow2_free(&q);
 }
 
-/* One pass: each byte of the file once, and a clear word where that is not enough. */
 static void single_pass_reads_each_byte_once_or_fails(void **state)
 {
     struct t_qcow2 q;

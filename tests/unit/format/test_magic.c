@@ -66,7 +66,10 @@ static const struct row {
      "\x7f"
      "ELF",
      DC_UNSUPPORTED, "program"},
-    /* Disks begin in many options: file systems, swap and LVM with zeros, boot sectors with code. */
+    /*
+     * Disks begin in many ways: file systems, swap and LVM with zeros, and boot sectors with
+     * code.
+     */
     {"raw", 0, 4, "XFSB", DC_OK, ""},
     {"raw", 0, 4, "hsqs", DC_OK, ""},
     {"raw", 0, 11, "\xeb\x3c\x90MSDOS5.0", DC_OK, ""},
@@ -96,7 +99,7 @@ static void formats_are_recognised_by_their_magic(void **state)
         if (rows[i].want == DC_OK) /* what compressed data holds is not known yet */
             assert_int_equal(info.virtual_bytes, strcmp(info.format, "raw") == 0 ? 4711 : 0);
 
-        /* Cut short, a magic is no magic, and nothing is read behind the end. */
+        /* A truncated magic is not recognised, and nothing is read past the end. */
         char *exact = malloc(rows[i].off + rows[i].len - 1);
         memcpy(exact, head, rows[i].off + rows[i].len - 1);
         dc_format_recognise(exact, rows[i].off + rows[i].len - 1, &info);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/format/test_qcow2_header.c - what a head says, and all that is refused of it. */
+/* unit/format/test_qcow2_header.c - valid and invalid qcow2 headers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -39,7 +39,7 @@ static void valid_headers_are_accepted(void **state)
     }
 }
 
-/* A field that is changed in a good head of 64 KiB clusters and 1 GiB, and what is said of it. */
+/* A change to one field of a valid header (64 KiB clusters, 1 GiB), and the expected error. */
 static const struct refusal {
     const char *text;
     unsigned version, at, bytes; /* bytes 1, 4 or 8 */
@@ -95,7 +95,6 @@ static void invalid_headers_are_refused(void **state)
     }
 }
 
-/* What a reader need not know is not looked at. */
 static void irrelevant_header_fields_are_ignored(void **state)
 {
     static const struct {
@@ -155,7 +154,7 @@ static void errors_quote_feature_and_backing_file_names(void **state)
     assert_int_equal(check(&q, &h, &err), -1);
     assert_non_null(strstr(err.msg, "backing file, base.img;"));
     assert_string_equal(h.backing, "base.img");
-    t_qcow2_put32(&q, 16, UINT32_MAX); /* a name that is not at hand */
+    t_qcow2_put32(&q, 16, UINT32_MAX); /* a name outside the header */
     assert_int_equal(check(&q, &h, &err), -1);
     assert_string_equal(h.backing, "");
     t_qcow2_put32(&q, 212, UINT32_MAX); /* an extension without an end */
@@ -174,7 +173,7 @@ static void compression_type_must_match_its_feature_bit(void **state)
     t_qcow2_new(&q, 3, 16, false, 1 << 20);
     t_qcow2_put32(&q, 100, 112);
     q.file[104] = 1;
-    assert_int_equal(check(&q, &h, &err), -1); /* not without its bit */
+    assert_int_equal(check(&q, &h, &err), -1); /* the feature bit is missing */
     assert_int_equal(err.kind, DC_CORRUPT);
     t_qcow2_put64(&q, 72, 1 << 3);
     assert_int_equal(check(&q, &h, &err), 0);
@@ -183,7 +182,7 @@ static void compression_type_must_match_its_feature_bit(void **state)
     assert_int_equal(check(&q, &h, &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     assert_non_null(strstr(err.msg, "method 2"));
-    t_qcow2_put32(&q, 100, 104); /* the field is not there: 0, and the bit says otherwise */
+    t_qcow2_put32(&q, 100, 104); /* the field is absent, which contradicts the feature bit */
     assert_int_equal(check(&q, &h, &err), -1);
     assert_int_equal(err.kind, DC_CORRUPT);
     t_qcow2_free(&q);
@@ -195,7 +194,6 @@ static void compression_type_must_match_its_feature_bit(void **state)
     t_qcow2_free(&q);
 }
 
-/* Every cut of a head ends in an answer, and in memory that is ours. */
 static void truncated_header_is_handled_safely(void **state)
 {
     struct t_qcow2 q;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/format/test_qcow2_stream.c - images that come once: what passes, what waits, what is refused. */
+/*
+ * unit/format/test_qcow2_stream.c - qcow2 images as streams: which data is spilled, and which
+ * images are refused.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -42,7 +45,7 @@ static int reads(const struct t_qcow2 *q, uint64_t spill, size_t memory, struct 
     return 0;
 }
 
-/* Header, L1 and three L2 tables wait, and not one cluster of data. */
+/* The header, the L1 table and three L2 tables are spilled. */
 static void ordered_image_spills_only_its_tables(void **state)
 {
     struct t_qcow2 q;
@@ -92,7 +95,7 @@ static void packed_in_order(struct t_qcow2 *q)
     }
 }
 
-/* The tables wait, and the last sector of each cluster. */
+/* Only the tables and the last sector of each cluster are spilled. */
 static void compressed_image_spills_little(void **state)
 {
     struct t_qcow2 q;
@@ -107,7 +110,7 @@ static void compressed_image_spills_little(void **state)
     t_qcow2_free(&q);
 }
 
-/* One compressed cluster for two places is read twice, and for one damaged there is a reason. */
+/* A compressed cluster with two references is read twice, and a damaged one is explained. */
 static void packed_twice_or_damaged(void **state)
 {
     struct t_qcow2 q;
@@ -125,7 +128,6 @@ static void packed_twice_or_damaged(void **state)
     t_qcow2_free(&q);
 }
 
-/* With no memory for what the tables say, the same bytes come by way of the spill. */
 static void image_is_read_without_memory_for_its_tables(void **state)
 {
     struct t_qcow2 q;
@@ -138,7 +140,6 @@ static void image_is_read_without_memory_for_its_tables(void **state)
     t_qcow2_free(&q);
 }
 
-/* Tables behind all data: everything waits. */
 static void data_before_its_tables_is_spilled(void **state)
 {
     struct t_qcow2 q;
@@ -158,7 +159,6 @@ static void data_before_its_tables_is_spilled(void **state)
     t_qcow2_free(&q);
 }
 
-/* The L1 table last: only then is any of it known. */
 static void l1_table_may_come_last(void **state)
 {
     struct t_qcow2 q;
@@ -173,7 +173,7 @@ static void l1_table_may_come_last(void **state)
     t_qcow2_free(&q);
 }
 
-/* What went to the sink is not there for a second look: said, and never read as zeros. */
+/* Data that went to the sink cannot be read again. That must be an error, never zeros. */
 static void cluster_referenced_twice_is_refused(void **state)
 {
     struct t_qcow2 q;
@@ -202,7 +202,6 @@ static void cluster_referenced_twice_is_refused(void **state)
     t_qcow2_free(&q);
 }
 
-/* A stream that ends early is refused wherever it ends. */
 static void truncated_stream_is_refused(void **state)
 {
     struct t_qcow2 q;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/format/test_qcow2_tables.c - L1 and L2 tables by hand: what is refused, what is read. */
+/* unit/format/test_qcow2_tables.c - constructed L1 and L2 tables, valid and invalid. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +31,7 @@ static int reads_by(const struct t_qcow2 *q, bool stream, struct dc_err *err)
     return 0;
 }
 
-/* As a stream it is refused for the same reason, after it has come. */
+/* Also checks that a stream is refused for the same reason. */
 static int reads(const struct t_qcow2 *q, struct dc_err *err)
 {
     struct dc_err again = {0};
@@ -98,7 +98,10 @@ static void invalid_table_entries_are_refused(void **state)
     }
 }
 
-/* A zero flag is of version 3, and not of extended entries; their bitmap has its own rules. */
+/*
+ * The zero flag needs version 3, and is not valid in extended entries, whose bitmap has its own
+ * rules.
+ */
 static void entry_flags_depend_on_the_version(void **state)
 {
     static const struct {
@@ -133,7 +136,7 @@ static void entry_flags_depend_on_the_version(void **state)
     }
 }
 
-/* Sectors of a compressed cluster of 512 bytes may be told where offsets cannot be. */
+/* With 512-byte clusters, a compressed entry has room for offsets that are too large. */
 static void packed_offset_too_large(void **state)
 {
     struct t_qcow2 q;
@@ -156,7 +159,7 @@ static void unusual_but_valid_entries_are_accepted(void **state)
     usual(&q);
     assert_int_equal(reads(&q, &err), 0);
 
-    /* Zeros that keep a place, even one that is nowhere; bit 63 tells a reader nothing. */
+    /* A zero cluster may keep an offset, even an invalid one. Readers ignore bit 63. */
     t_qcow2_put64(&q, t_qcow2_entry(&q, 1), (1ull << 40) | 1);
     memset(q.volume + CLUSTER, 0, CLUSTER);
     t_qcow2_put64(&q, t_qcow2_entry(&q, 2),
@@ -188,7 +191,6 @@ static void unusual_but_valid_entries_are_accepted(void **state)
     t_qcow2_free(&q);
 }
 
-/* Subclusters: all patterns of a few of them, and a volume that ends within one. */
 static void every_subcluster_pattern_is_read(void **state)
 {
     static const uint32_t patterns[] = {0,          1,          0x80000000, 0x55555555,
@@ -235,7 +237,7 @@ int __wrap_dc_stage_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct
     return __real_dc_stage_seek(st, off, len, err);
 }
 
-/* Small clusters need thousands of tables: each with room for its data behind it. */
+/* Small clusters need thousands of tables, each followed by space for its data. */
 static void tables_of_small_clusters(void **state)
 {
     enum { TABLES = 512 };

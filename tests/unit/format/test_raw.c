@@ -30,7 +30,7 @@ static struct dc_stage *memory_open(const void *data, size_t len, size_t fragmen
     return &src->st;
 }
 
-/* Whole blocks but the last, whoever keeps how much. */
+/* Checks that all blocks but the last are full, however many buffers are kept. */
 static void gather(const char *image, const struct dc_source_memory *m,
                    const struct t_puller *how)
 {
@@ -52,7 +52,7 @@ static void gather(const char *image, const struct dc_source_memory *m,
     assert_memory_equal(got.data, image, m->len);
     assert_int_equal(got.spans, (m->len + BLOCK - 1) / BLOCK);
     assert_int_equal(got.holes, 0);
-    /* All but the first block come back in the place of others: nothing is copied here. */
+    /* All blocks but the first are returned by swapping buffers, without a copy. */
     unsigned lent_on = got.spans > m->keeps + 1 ? got.spans - 1 : 0;
     if (how->keep && m->keeps > 0)
         assert_true(got.moved >= lent_on);
@@ -67,7 +67,7 @@ static void fragments_are_gathered_into_blocks(void **state)
     static const size_t size[] = {
         0, 1, BLOCK - 1, BLOCK, BLOCK + 1, 3 * BLOCK + 7, 12 * BLOCK, 12 * BLOCK + 1};
     static const size_t fragment[] = {1, 7, BLOCK - 1, BLOCK, 0};
-    static const unsigned wait[] = {0, 2, 3}; /* 1: always, and never an end */
+    static const unsigned wait[] = {0, 2, 3}; /* 1 would wait forever */
     static const unsigned keeps[] = {0, 1, 2, 8};
     static char image[13 * BLOCK];
     struct t_ears ears;
@@ -93,7 +93,7 @@ static void fragments_are_gathered_into_blocks(void **state)
     t_ears_close(&ears);
 }
 
-/* A head that was looked at comes first, in a piece of its own: blocks stay blocks. */
+/* The peeked head arrives as a separate piece. */
 static void blocks_stay_aligned_after_a_peek(void **state)
 {
     static char image[10 * BLOCK + 9];
@@ -124,7 +124,7 @@ static void blocks_stay_aligned_after_a_peek(void **state)
     }
 }
 
-/* Holes pass as holes where they begin with a block, and are bytes where they do not. */
+/* Holes that do not start at a block boundary become data. */
 static void aligned_holes_are_passed_on_as_holes(void **state)
 {
     enum { LARGE = 4 * BLOCK };
@@ -154,7 +154,9 @@ static void aligned_holes_are_passed_on_as_holes(void **state)
     }
 }
 
-/* A stage that keeps buffers and breaks its word: 100 bytes, and then more. */
+/*
+ * A stage that keeps buffers but breaks the contract: it returns a short span, and then more.
+ */
 static enum dc_pull crooked_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
     (void)err;

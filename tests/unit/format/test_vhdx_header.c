@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/format/test_vhdx_header.c - what the head of a VHDX image says, and all that is refused of it. */
+/* unit/format/test_vhdx_header.c - valid and invalid VHDX headers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -52,7 +52,7 @@ static void valid_headers_are_accepted(void **state)
 
 enum { META = 2 << 20, ITEMS = META + 0x10000 };
 
-/* Fields that are changed in a good image of 3 MiB, and what is said of it. */
+/* A change to a valid image of 3 MiB, and the expected error. */
 static const struct refusal {
     const char *text;
     uint64_t at;
@@ -63,7 +63,8 @@ static const struct refusal {
     {"magic", 0, 1, 0, DC_CORRUPT},
     {"version 2", T_VHDX_HEADER_2 + 66, 2, 2, DC_UNSUPPORTED},
     {"region that this version does not support", T_VHDX_REGIONS + 16, 1, 0, DC_UNSUPPORTED},
-    {"lists a region twice", T_VHDX_REGIONS + 8, 4, 2, DC_CORRUPT}, /* with what is below */
+    /* The test completes this change. */
+    {"lists a region twice", T_VHDX_REGIONS + 8, 4, 2, DC_CORRUPT},
     {"no metadata", META, 1, 0, DC_CORRUPT},
     {"no metadata", META + 10, 2, 2048, DC_CORRUPT},
     {"metadata that this version does not support", META + 32, 1, 0, DC_UNSUPPORTED},
@@ -111,7 +112,6 @@ static void invalid_headers_are_refused(void **state)
     }
 }
 
-/* One of each pair may be damaged, and both not. */
 static void one_of_two_header_copies_may_be_damaged(void **state)
 {
     static const struct {
@@ -143,7 +143,6 @@ static void one_of_two_header_copies_may_be_damaged(void **state)
     }
 }
 
-/* The header with the larger number counts, whichever it is. */
 static void header_with_the_higher_sequence_number_wins(void **state)
 {
     const struct t_vhdx_ways options = {.blocks = "a"};
@@ -177,7 +176,7 @@ static void unclosed_image_is_read_only_if_its_log_is_empty(void **state)
     t_vhdx_put(&v, T_VHDX_HEADER_2 + 63, 1, 1);
     t_vhdx_sign(&v);
     memcpy(v.file + LAST, "loge", 4);
-    t_vhdx_put(&v, LAST + 47, 2, 1); /* of an earlier time */
+    t_vhdx_put(&v, LAST + 47, 2, 1); /* an entry from an earlier session */
     assert_int_equal(t_image_head(v.file, v.len, v.len, &h, &err), 0);
     assert_int_equal(h.virtual_bytes, v.size);
     assert_int_equal(t_image_head(v.file, LAST, UINT64_MAX, &h, &err), -1);
@@ -205,12 +204,12 @@ static void bat_entries_are_decoded_or_refused(void **state)
         {5, 0, 0},
         {7 | 4 << 20, -1, 0},
         {6 | 4 << 20, 0, 4 << 20},
-        {6 | 0x8000 | 4 << 20, 0, 4 << 20}, /* what is between is reserved */
+        {6 | 0x8000 | 4 << 20, 0, 4 << 20}, /* the bits in between are reserved */
         {6 | 3 << 20, -1, 0},               /* the block table */
         {6 | 2 << 20, -1, 0},
         {6 | 1 << 20, -1, 0},
         {6, -1, 0},
-        {6 | 6 << 20, -1, 0}, /* behind the file */
+        {6 | 6 << 20, -1, 0}, /* past the end of the file */
         {6 | 0xfffffffffff00000, -1, 0},
     };
     const struct t_vhdx_ways options = {.blocks = "ab"};
@@ -234,7 +233,10 @@ static void bat_entries_are_decoded_or_refused(void **state)
     t_vhdx_free(&v);
 }
 
-/* "VHDX, BAT Structure": behind the entries of 2^23 sectors' blocks stands that of a bitmap. */
+/*
+ * See "BAT Structure" in the VHDX specification: a bitmap entry follows the blocks of each 2^23
+ * sectors.
+ */
 static void bat_offsets_skip_sector_bitmap_entries(void **state)
 {
     const struct dc_vhdx small = {.block_bytes = 1 << 20, .sector_bytes = 512};

@@ -49,7 +49,6 @@ static void every_layout_is_read(void **state)
     }
 }
 
-/* Behind the entries of a chunk's blocks stands one that is of no block. */
 static void blocks_are_read_across_a_chunk_boundary(void **state)
 {
     const struct t_vhdx_ways options = {.blocks = "ab", .skip = 4095};

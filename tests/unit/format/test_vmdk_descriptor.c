@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/format/test_vmdk_descriptor.c - the extents that a descriptor names, and what of them is refused. */
+/* unit/format/test_vmdk_descriptor.c - the extents in a descriptor, valid and invalid. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/format/test_vmdk_header.c - what the head of a VMDK file says, and all that is refused of it. */
+/* unit/format/test_vmdk_header.c - valid and invalid VMDK headers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -48,7 +48,7 @@ static void valid_headers_are_accepted(void **state)
     }
 }
 
-/* A field that is changed in a good file of three grains, and what is said of it. */
+/* A change to one field of a valid file of three grains, and the expected error. */
 static const struct refusal {
     const char *text;
     enum t_vmdk_layout layout;
@@ -204,8 +204,11 @@ static void table_entries_are_located_or_refused(void **state)
         int want;
         uint64_t off;
     } rows[] = {
-        {0, 0, 0, 0},      {0, 1, 0, 0},           /* none, and zeros                   */
-        {0, 2, 0, 1024},   {0, 0xffffffff, -1, 0}, /* behind the head; behind the file */
+        {0, 0, 0, 0},
+        {0, 1, 0, 0}, /* unallocated, and zeros */
+        /* After the header, and past the end of the file. */
+        {0, 2, 0, 1024},
+        {0, 0xffffffff, -1, 0},
         {131072, 0, 0, 0},
     };
     struct dc_vmdk_header h;
@@ -276,7 +279,6 @@ static void stream_markers_are_parsed_or_refused(void **state)
     }
 }
 
-/* Nothing is read behind the end, and a header that is cut is no header. */
 static void truncated_header_is_handled_safely(void **state)
 {
     const struct t_vmdk_ways options = {.grains = "a"};

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/format/test_vmdk_read.c - VMDK images through their tables, whoever has written them. */
+/*
+ * unit/format/test_vmdk_read.c - VMDK images of several producers, read through their tables.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -53,7 +55,6 @@ static void every_layout_is_read(void **state)
     }
 }
 
-/* What the tables must not say, and what a grain must not be. */
 static void corrupt_tables_and_grains_are_refused(void **state)
 {
     static const struct {
@@ -63,7 +64,7 @@ static void corrupt_tables_and_grains_are_refused(void **state)
         unsigned at, bytes;
         uint64_t value;
     } rows[] = {
-        {"two blocks", T_VMDK_SPARSE, false, 4, 4, 0}, /* with what is below */
+        {"two blocks", T_VMDK_SPARSE, false, 4, 4, 0}, /* the test completes this change */
         {"two blocks", T_VMDK_FRONT, false, 4, 4, 0},
         {"the file ends at", T_VMDK_SPARSE, false, 0, 4, 0x1000000},
         {"compressed", T_VMDK_FOOTER, true, 14, 4, 0xffffffff},

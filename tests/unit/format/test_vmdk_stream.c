@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/format/test_vmdk_stream.c - stream-optimised images that come once, whoever has written them. */
+/*
+ * unit/format/test_vmdk_stream.c - stream-optimised images of several producers, read as
+ * streams.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -75,7 +78,7 @@ static void every_layout_is_read(void **state)
     }
 }
 
-/* Grains that follow each other go into one buffer; what is between them is told, not brought. */
+/* The gaps between them are reported as holes. */
 static void adjacent_grains_share_a_span(void **state)
 {
     const struct t_vmdk_ways options = {
@@ -92,7 +95,6 @@ static void adjacent_grains_share_a_span(void **state)
     t_vmdk_free(&v);
 }
 
-/* Wherever the file is cut, it is not taken for all of it. */
 static void truncated_stream_is_refused(void **state)
 {
     (void)state;
@@ -102,7 +104,7 @@ static void truncated_stream_is_refused(void **state)
         struct t_vmdk v;
 
         t_vmdk_new(&v, &options);
-        /* What is missing of the last sectors says nothing of the disk. */
+        /* The last sectors contain no data of the disk, so they may be missing. */
         size_t least = layout == T_VMDK_BARE ? v.len - 511 : v.len;
         for (size_t len = v.front; len < least; len += len + 512 < least ? 97 : 1) {
             struct t_pulled got;

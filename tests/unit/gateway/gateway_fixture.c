@@ -25,7 +25,7 @@ char stack_dir[FIXTURE_DIR];
 
 char *stack_text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* argv and messages do not know const */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
 const char *stack_path(const char *name)
@@ -63,7 +63,7 @@ static void spawn_node(struct stack *s)
     assert_int_equal(dc_rpc_client_new(target, &tls, &s->client, &err), 0);
 }
 
-/* kubeconfig NULL: it asks no API server. */
+/* If `kubeconfig` is NULL, the gateway uses no API server. */
 void stack_gateway_to(struct stack *s, const char *agent, const char *kubeconfig)
 {
     char *argv[] = {stack_text(DECANT_GATEWAY),
@@ -96,7 +96,7 @@ static void await_end(pid_t pid, int signal)
     int status;
 
     assert_int_equal(waitpid(pid, &status, 0), pid);
-    /* A sanitizer says by another code what it has found. 3: an agent with a fill left. */
+    /* Sanitizers exit with another code. An agent with an unfinished fill exits with 3. */
     bool ended = WIFEXITED(status) && (WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == 3);
     if (signal == SIGKILL || ended)
         return;
@@ -110,7 +110,7 @@ void stack_kill(pid_t pid, int signal)
     await_end(pid, signal);
 }
 
-/* CivetWeb looks every two seconds whether it is to end: nobody waits for that before the last test. */
+/* CivetWeb takes up to two seconds to stop, so only the last test waits for these processes. */
 static pid_t leaving[32];
 static size_t n_leaving;
 
@@ -172,7 +172,7 @@ bool stack_filled(struct stack *s, const char *checksum)
     return false;
 }
 
-/* place: more of the token's claims, each with a comma in front. */
+/* `place` contains further claims of the token, each preceded by a comma. */
 void stack_token_for(struct stack *s, const char *upload, const char *fill, long expires_s,
                      const char *place)
 {
@@ -188,15 +188,15 @@ void stack_token_for(struct stack *s, const char *upload, const char *fill, long
     free(pass);
 }
 
-/* As a controller of version 0.1.0 has signed them: without a node. */
+/* Signs a token without a node, as version 0.1.0 did. */
 void stack_token(struct stack *s, const char *upload, const char *fill, long expires_s)
 {
     stack_token_for(s, upload, fill, expires_s, "");
 }
 
-/* --- People's part --- */
+/* --- The user's part --- */
 
-/* curl with these arguments; the status, and in s->said what came with it. */
+/* Runs curl with these arguments. Returns the HTTP status, and stores the output in s->said. */
 int stack_curl(struct stack *s, const char *arguments, const char *path)
 {
     char command[DC_SIGNED_TOKEN_MAX + 1024];
@@ -283,7 +283,7 @@ static void make_certs(void)
     }
     assert_int_equal(mkdir(stack_path("people"), 0700), 0);
     cert_write(stack_path("people"), &people, public, seen);
-    /* What curl is to trust is the authority. */
+    /* curl has to trust the CA. */
     (void)snprintf(command, sizeof command, "cat %s/people/ca.crt >>%s/people/tls.crt",
                    stack_dir, stack_dir);
     FILE *out = popen(command, "re"); /* NOLINT(cert-env33-c): the test's own words */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/gateway/gateway_fixture.h - decant-gateway before decant-node --worker, as processes, and curl. No
- * Kubernetes; the test is the controller.
+ * unit/gateway/gateway_fixture.h - runs decant-gateway, decant-node --worker and curl as
+ * processes. The test acts as the controller.
  */
 #pragma once
 #include <stdbool.h>
@@ -22,7 +22,7 @@ struct stack {
     pid_t node, gateway;
     int node_port, gateway_port;
     struct dc_rpc_client *client;
-    Decant__V1alpha1__ContentType content; /* of the fill; an image unless a test says so */
+    Decant__V1alpha1__ContentType content; /* a disk image by default */
     char token[DC_SIGNED_TOKEN_MAX], said[4096];
 };
 
@@ -33,7 +33,10 @@ const char *stack_path(const char *name);
 void stack_gateway_to(struct stack *s, const char *agent, const char *kubeconfig);
 void stack_gateway(struct stack *s);
 void stack_kill(pid_t pid, int signal);
-/* It is told to end. The last test of all: that every one did, and had nothing to complain of. */
+/*
+ * Tells the gateway to stop. stack_gateways_end() runs last, and checks that all gateways
+ * exited cleanly.
+ */
 void stack_end_gateway(struct stack *s);
 void stack_gateways_end(void **state);
 Decant__V1alpha1__FillStatus *stack_start_fill(struct stack *s, const char *checksum);

@@ -29,7 +29,6 @@ static void put_populates_the_volume_once(void **state)
     stack_expect(s, "", UPLOAD_PATH, 200, "\"filled\":true");
 }
 
-/* A part, the rest from there; the gateway is another one by then. */
 static void upload_resumes_through_another_gateway(void **state)
 {
     struct stack *s = *state;
@@ -73,7 +72,6 @@ static void wrong_tokens_paths_and_methods_are_refused(void **state)
     stack_expect(s, "-X PROPFIND", UPLOAD_PATH, 405, "PUT sends an image");
 }
 
-/* Of no use: told, and the fill waits for the next. */
 static void rejected_upload_is_reported_and_the_fill_keeps_waiting(void **state)
 {
     static const char sum[] =
@@ -138,7 +136,6 @@ static void tus_upload_populates_the_volume(void **state)
 
 #define TUS "-H 'Tus-Resumable: 1.0.0' "
 
-/* What was announced and never sent is in nobody's way. */
 static void abandoned_tus_upload_blocks_no_other(void **state)
 {
     struct stack *s = *state;
@@ -156,7 +153,6 @@ static void abandoned_tus_upload_blocks_no_other(void **state)
     assert_true(stack_holds_image());
 }
 
-/* Begun, left, and begun again with another size, by whichever way. */
 static void upload_can_restart_with_another_size(void **state)
 {
     struct stack *s = *state;
@@ -189,7 +185,7 @@ static void upload_can_restart_with_another_size(void **state)
     assert_true(stack_holds_image());
 }
 
-/* The answer to the last chunk was lost: it is given again. Metadata is what the client has said. */
+/* The response to the last chunk was lost. The metadata is returned as the client sent it. */
 static void last_chunk_can_be_repeated(void **state)
 {
     struct stack *s = *state;
@@ -262,7 +258,6 @@ static void form_upload_needs_a_file(void **state)
     assert_true(stack_holds_image());
 }
 
-/* The gateway's certificate opens the one service and no other. */
 static void gateways_certificate_opens_only_its_service(void **state)
 {
     struct stack *s = *state;

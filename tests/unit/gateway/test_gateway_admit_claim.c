@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_gateway_admit_claim.c - which claims get an Upload, Import or Clone as their source when they are created, and what their StorageProfile adds. */
+/*
+ * test_gateway_admit_claim.c - which new PVCs get an Upload, Import or Clone as their source,
+ * and what their StorageProfile adds.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -14,7 +17,9 @@
 
 #define NOTES "\"annotations\":{\"cdi.kubevirt.io/storage.upload.target\":\"\"}"
 
-/* What is answered for a claim with these members: the patch; "": none; or why it is refused. To be freed. */
+/*
+ * Returns a new string with the patch for this PVC, "" for no patch, or the reason for refusal.
+ */
 static char *answer_to(const char *operation, const char *metadata, const char *spec)
 {
     dc_autojson json_t *review = json_pack(
@@ -35,7 +40,7 @@ static char *answer_to(const char *operation, const char *metadata, const char *
     return patch;
 }
 
-/* ... and the data is there. */
+/* The annotations of a PVC that is already populated. */
 #define FILLED(more)                                   \
     "\"annotations\":{\"cdi.kubevirt.io/storage." more \
     "\",\"cdi.kubevirt.io/storage.pod.phase\":\"Succeeded\"}"
@@ -68,7 +73,7 @@ static void upload_pvcs_get_an_upload_as_their_source(void **state)
          "PVC disk does not accept uploads, because it was not created for "
          "one. Delete it, and let virtctl create it"},
         {"UPDATE", "{\"name\":\"disk\"}", "{}", ""},
-        /* Of a backup, or copied from a cluster. */
+        /* Restored from a backup, or copied from another cluster. */
         {"CREATE", "{\"name\":\"disk\"," FILLED("upload.target\":\"") "}", "{}", ""},
     };
 
@@ -163,7 +168,10 @@ static json_t *parse_quoted(const char *text)
     return object;
 }
 
-/* Class "ceph" is the default for virtual machines; "large" makes no small volumes; "down" cannot be read. arg: the CDIConfig. */
+/*
+ * The class "ceph" is the default for VMs, "large" has a minimum size, and "down" cannot be
+ * read. `arg` is the CDIConfig.
+ */
 static int read_object(void *arg, enum dc_kube_kind kind, const char *name, json_t **ret,
                        struct dc_err *err)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/gateway/test_gateway_api.c - tokens for claims: requested as the API server forwards it, and used as virtctl does; the TLS profile. */
+/*
+ * unit/gateway/test_gateway_api.c - upload tokens, requested through the API server and used as
+ * by virtctl, and the TLS profile.
+ */
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -37,7 +40,10 @@
     PROFILE("\"type\":\"Custom\",\"custom\":{\"minTLSVersion\":\"VersionTLS" version \
             "\",\"ciphers\":[" ciphers "]}")
 
-/* What the API server answers to all tests, in their order: a gateway takes seconds to end. */
+/*
+ * The API server's responses for all tests, in order. They share a gateway, because one takes
+ * seconds to stop.
+ */
 static const char *const answers[] = {
     /* setup */ PROFILE("\"type\":\"Modern\""),
     /* token */ CONFIG,
@@ -166,7 +172,9 @@ static int teardown(void **state)
     return rc;
 }
 
-/* curl's arguments of the API server that forwards for ann, who posts this. */
+/*
+ * Returns curl's arguments for posting this body as the API server, on behalf of the user ann.
+ */
 static const char *as_proxy(const char *body)
 {
     static char arguments[512];
@@ -190,7 +198,7 @@ static void the_api_group_answers_discovery_requests(void **state)
     assert_non_null(strstr(t_server_request(a->server, 0), "/cdiconfigs/config"));
 }
 
-/* The token of the last answer becomes that of whoever uploads. */
+/* Uses the token in the last response for the following uploads. */
 static void take_token(struct api *a)
 {
     const char *at = strstr(a->cluster.said, "\"token\":\"");
@@ -242,7 +250,7 @@ static void sign(struct api *a, long expires_s)
     free(pass);
 }
 
-/* What virtctl gets for claims that take nothing. */
+/* The responses that virtctl gets for PVCs that accept no upload. */
 static void an_expired_token_or_populated_pvc_accepts_no_upload(void **state)
 {
     static const struct {
@@ -266,7 +274,7 @@ static void an_expired_token_or_populated_pvc_accepts_no_upload(void **state)
     }
 }
 
-/* Clients fetch another token after a 401, and after nothing else. Pages of any origin may read that. */
+/* Clients fetch a new token only after a 401. CORS lets pages of any origin read it. */
 static void only_an_invalid_token_gets_a_401(void **state)
 {
     struct api *a = *state;
@@ -278,7 +286,7 @@ static void only_an_invalid_token_gets_a_401(void **state)
                  "Access-Control-Allow-Origin: *");
 }
 
-/* Which of these clients are served, the same at both ports. */
+/* Checks which clients are served, on both ports. */
 static void expect_served(struct api *a, const char *expected)
 {
     static const char *const clients[] = {
@@ -297,7 +305,7 @@ static void expect_served(struct api *a, const char *expected)
     assert_string_equal(cluster, expected);
 }
 
-/* The first holds from the start, and while no other can be read. */
+/* The first profile applies from the start, and as long as no other can be read. */
 static void the_tls_profile_limits_versions_and_ciphers(void **state)
 {
     static const char *const served[] = {"---yy", "---yy", "-yyyy", "yy-y-", "---yy",

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/gateway/test_gateway_export.c - a disk is downloaded from the agent that has it, whole and in parts, by who has the token. */
+/*
+ * unit/gateway/test_gateway_export.c - downloading a disk from its agent with a token, whole
+ * and in ranges.
+ */
 #include <fcntl.h>
 #include <poll.h>
 #include <setjmp.h>
@@ -25,7 +28,7 @@
 #define TOKEN     "5kvJ2j4KP1"
 #define FILES     "/v1/export/ns/ex/volumes/disk/"
 #define MANIFESTS "/v1/export/ns/ex/internal/manifests/"
-/* Only these of an answer: its body is no text. */
+/* Prints only the response headers, because the body is binary. */
 #define HEADERS "--no-include -D - -o /dev/null "
 #define SIZE    (IMAGE + (8u << 20)) /* the rest is a hole */
 
@@ -96,7 +99,7 @@ static Decant__V1alpha1__FillStatus *start_export(struct stack *s)
     return (Decant__V1alpha1__FillStatus *)(void *)reply;
 }
 
-/* Until the disk was read once, which tells its digest and where its data are. */
+/* Waits until the agent has read the disk once, and knows its digest and its holes. */
 static void await_digest(struct stack *s)
 {
     for (int i = 0; i < 1000; i++) {
@@ -212,7 +215,6 @@ static void whole_disk_is_downloaded_as_raw_and_qcow2(void **state)
     assert_int_equal(t_run(command), 0);
 }
 
-/* As clients do that were cut: with the entity tag of what they have. */
 static void range_requests_honour_the_etag(void **state)
 {
     struct stack *s = ((struct exported *)*state)->s;
@@ -237,7 +239,7 @@ static void range_requests_honour_the_etag(void **state)
     stack_expect(s, "-H 'If-Match: \"other\"'", FILES "disk.img", 412, "start it again");
 }
 
-/* Until the agent has packed all of it once. */
+/* Waits until the agent has compressed the whole disk once. */
 static void await_length(struct stack *s, const char *file)
 {
     for (int i = 0; i < 1000; i++) {
@@ -258,7 +260,7 @@ static void check_unpacked(const char *tool, const char *copy)
     assert_int_equal(pclose(out), 0);
 }
 
-/* While nobody knows how long the file is, it is a stream; afterwards it has ranges, and is the same. */
+/* Until then, it is served as a stream with the same content. */
 static void compressed_file_has_ranges_once_its_size_is_known(void **state)
 {
     struct stack *s = ((struct exported *)*state)->s;
@@ -281,7 +283,7 @@ static void compressed_file_has_ranges_once_its_size_is_known(void **state)
     check_unpacked("gzip", copy);
 }
 
-/* What another cluster imports, once the agent has the digest of the file that it will read. */
+/* The manifests are available once the agent has the digest of the file that they import. */
 static void manifests_contain_the_checksum(void **state)
 {
     struct stack *s = ((struct exported *)*state)->s;
@@ -354,7 +356,7 @@ static void download_continues_with_the_next_agent(void **state)
     same(copy);
 }
 
-/* Pages that the kernel has had to map for a process. proc(5): minflt is the eighth field behind the name. */
+/* Returns the minor page faults of a process: the eighth field after its name in proc(5). */
 static unsigned long count_faults(pid_t pid)
 {
     char path[64], text[1024];
@@ -371,7 +373,6 @@ static unsigned long count_faults(pid_t pid)
     return strtoul(at, NULL, 10);
 }
 
-/* Buffers are used again: a download costs no new page for each of the disk. */
 static void download_reuses_its_buffers(void **state)
 {
     struct stack *s = ((struct exported *)*state)->s;
@@ -380,7 +381,7 @@ static void download_reuses_its_buffers(void **state)
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
     skip_as_not_applicable("the sanitizers delay the reuse of freed memory");
 #endif
-    for (int i = 0; i < 3; i++) { /* the first ones have to get their buffers */
+    for (int i = 0; i < 3; i++) { /* the first downloads allocate the buffers */
         agent = count_faults(s->node);
         gateway = count_faults(s->gateway);
         stack_expect(s, HEADERS, FILES "disk.img", 200, "");

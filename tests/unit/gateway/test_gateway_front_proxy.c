@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/gateway/test_gateway_front_proxy.c - whom the API server forwards for, and who else may not say it. */
+/*
+ * unit/gateway/test_gateway_front_proxy.c - which user the API server forwards a request for,
+ * and that nobody else can claim to.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -94,7 +97,10 @@ static const struct mg_header headers[] = {
     {"X-Remote-Uid", "7"},
 };
 
-/* cert: a folder, NULL: none. *ret_user: a text, to be freed; NULL: refused, and said has why. */
+/*
+ * `cert` is a directory or NULL. Returns the user as a new string, or NULL with the reason in
+ * `said`.
+ */
 static char *find_user(const json_t *config, const char *cert, size_t n, struct dc_err *said)
 {
     char *pem = cert ? read_text(cert, "tls.crt") : NULL;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/gateway/test_gateway_lacks_volume.c - who sends waits for a volume, but not for ever. */
+/*
+ * unit/gateway/test_gateway_lacks_volume.c - a sender waits for a volume only for a limited
+ * time.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,7 +28,7 @@ static void waiting_for_a_volume_times_out(void **state)
     assert_false(dc_gw_has_volume_timed_out(&s, NOW_NS + 299 * DC_NS_PER_S, &since));
     assert_true(dc_gw_has_volume_timed_out(&s, NOW_NS + 300 * DC_NS_PER_S, &since));
 
-    /* It has come, and is away again later: another wait. */
+    /* A volume that arrives and is removed again starts a new wait. */
     s.volume = DECANT__V1ALPHA1__VOLUME_USE__IN_USE;
     assert_false(dc_gw_has_volume_timed_out(&s, NOW_NS + 301 * DC_NS_PER_S, &since));
     s.volume = DECANT__V1ALPHA1__VOLUME_USE__WANTED;

@@ -84,7 +84,9 @@ static uint8_t get_byte(size_t at)
     return (uint8_t)(at % 251);
 }
 
-/* Until the other end has had all, and then the end. */
+/*
+ * Sends all bytes, and checks that the other side receives them and then the end of the stream.
+ */
 static void assert_passes(int from, int to)
 {
     static uint8_t part[60000];
@@ -113,7 +115,7 @@ static void assert_passes(int from, int to)
     assert_int_equal(got, BYTES);
 }
 
-/* With room for one connection, the second shows that the first has given it back. */
+/* The limit is one connection, so the second shows that the first was released. */
 static void relays_all_bytes_both_ways(void **state)
 {
     struct sockaddr_in four = {.sin_family = AF_INET,

@@ -16,7 +16,9 @@
 
 /* --- Which agent is asked --- */
 
-/* Somebody who is no agent, and counts who comes; and an API server that says where the fill is. */
+/*
+ * A decoy server that counts its connections, and an API server that reports the fill's node.
+ */
 struct elsewhere {
     struct t_server *decoy, *api;
     char target[32], body[512];
@@ -28,7 +30,10 @@ static const char *target_of(struct t_server *server)
     return t_server_url(server, "") + strlen("http://");
 }
 
-/* The gateway is started again: its names lead to the decoy, and the Upload's status is this one. */
+/*
+ * Restarts the gateway, with agent names that resolve to the decoy, and with this Upload
+ * status.
+ */
 static void begin_elsewhere(struct stack *s, struct elsewhere *e, const char *node, int port)
 {
     static const struct t_reply nothing = {.status = 404};
@@ -75,7 +80,6 @@ static void node_token(struct stack *s, const char *node, int port)
     stack_token_for(s, UPLOAD, "fill-1", 600, place);
 }
 
-/* The agent that the token names takes the bytes; whoever else is there hears nothing of them. */
 static void upload_goes_only_to_the_agent_in_the_token(void **state)
 {
     struct stack *s = *state;
@@ -93,7 +97,7 @@ static void upload_goes_only_to_the_agent_in_the_token(void **state)
     end_elsewhere(&e);
 }
 
-/* Tokens that name no node, and those whose agent was started again: the status says where it is. */
+/* This applies to tokens without a node, and after the agent was restarted. */
 static void agent_is_otherwise_found_through_the_status(void **state)
 {
     struct stack *s = *state;
@@ -110,7 +114,6 @@ static void agent_is_otherwise_found_through_the_status(void **state)
     end_elsewhere(&e);
 }
 
-/* The fill is on another node by now: the token is not used for that one, and it is said where a new one is. */
 static void token_for_a_former_node_is_refused(void **state)
 {
     struct stack *s = *state;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/gateway/test_gateway_resolve.c - a resolver that says nothing holds up nobody who asks whether the gateway is ready. */
+/*
+ * unit/gateway/test_gateway_resolve.c - a DNS server that does not answer does not block the
+ * readiness check.
+ */
 #include <poll.h>
 #include <pthread.h>
 #include <setjmp.h>
@@ -90,7 +93,6 @@ static void resolver_is_not_ready_before_dns_answers(void **state)
     dc_gw_resolver_free(l);
 }
 
-/* Pods may have what no agent has; and it ends while a lookup goes on. */
 static void resolver_handles_missing_agents_and_stops_during_a_lookup(void **state)
 {
     static const struct dc_opt_list names = {.item = {"agents.example:9443"}, .n = 1};
@@ -109,7 +111,7 @@ static void resolver_handles_missing_agents_and_stops_during_a_lookup(void **sta
     struct dc_gw_resolver *l;
     assert_int_equal(dc_gw_resolver_new(&names, true, &l, &err), 0);
     await_question();
-    let_answer(EAI_AGAIN); /* of a cluster's DNS without an upstream */
+    let_answer(EAI_AGAIN); /* as from a cluster DNS without an upstream server */
     assert_true(becomes(l, true, ""));
     dc_gw_resolver_free(l);
 

@@ -59,7 +59,7 @@ static void only_own_members_may_differ_in_a_shared_download(void **state)
     assert_false(dc_source_is_same(&empty.source, &(struct dc_source_spec){.password = ""}));
 }
 
-/* A row that stands twice would hide a missing one from the compiler's count. */
+/* A duplicate row would hide a missing one from the compile-time count. */
 static void field_table_follows_the_struct_order(void **state)
 {
     (void)state;

@@ -58,7 +58,7 @@ static void allow_rules_override_deny_rules(void **state)
         {{NULL}, {"2001:db8::/33"}, "2001:db8:8000::1", NULL},
         {{NULL}, {"::1"}, "::1", "::1"},
         {{NULL}, {"::/0"}, "::1", "::/0"},
-        /* IPv4 in the clothes of IPv6 */
+        /* IPv4-mapped IPv6 addresses */
         {{NULL}, {"10.0.0.0/8"}, "::ffff:10.1.2.3", "10.0.0.0/8"},
         {{"10.1.2.3"}, {"10.0.0.0/8"}, "::ffff:10.1.2.3", NULL},
         {{NULL}, {"::ffff:10.0.0.0/104"}, "10.1.2.3", "::ffff:10.0.0.0/104"},

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/net/test_connection_tuner.c - the number of connections, on calculated networks. */
+/* unit/net/test_connection_tuner.c - the number of connections, on simulated networks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +15,7 @@ enum { LOOK_MS = 200 };
 #define PART (512 * DC_KIB)
 
 struct network {
-    uint64_t each, all; /* bytes a second: of a connection, and of the link */
+    uint64_t each, all; /* bytes per second of one connection, and of the link */
     uint64_t wait_ms;   /* for the first byte of a part */
     bool is_held_back;
 };
@@ -63,8 +63,8 @@ static void settles_where_more_bring_nothing(void **state)
         {{100 * MB, 1000 * MB, 100, false}, 32, 32, 32},
         {{100 * MB, 1000 * MB, 100, false}, 8, 1, 8},
         {{12 * MB, 12 * MB, 30, false}, 32, 1, 16},  /* the link is the limit */
-        {{5 * MB, 1000 * MB, 30, true}, 32, 1, 1},   /* the disk is */
-        {{900 * MB, 2000 * MB, 1, false}, 32, 1, 1}, /* nothing is */
+        {{5 * MB, 1000 * MB, 30, true}, 32, 1, 1},   /* the disk is the limit */
+        {{900 * MB, 2000 * MB, 1, false}, 32, 1, 1}, /* nothing is limiting */
         {{2000, 1000 * MB, 30, false}, 32, 1, 1},
     };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/net/test_http.c - requests against a server that does as it is told. */
+/* unit/net/test_http.c - requests to a scripted server. */
 #include <netinet/in.h>
 #include <poll.h>
 #include <setjmp.h>
@@ -18,7 +18,7 @@
 #include "lib/http_server.h"
 #include "net/http.h"
 
-/* One request under way and what has come of it. */
+/* A running request and its result. */
 struct fetch {
     struct dc_loop *loop;
     struct dc_http *http;
@@ -28,9 +28,9 @@ struct fetch {
     int head_status, status;
     struct dc_err err;
     bool done, refuse_head;
-    enum dc_http_take answer; /* to the first body() */
-    struct fetch *cancels;    /* from inside body()  */
-    bool frees;               /* the client, from inside done() */
+    enum dc_http_take answer; /* returned by the first body() call */
+    struct fetch *cancels;    /* cancelled from inside body() */
+    bool frees;               /* free the client from inside done() */
 };
 
 static bool on_head(void *arg, const struct dc_http_head *head)
@@ -219,7 +219,7 @@ static void same_origin_redirect_keeps_credentials(void **state)
     t_server_stop(s);
 }
 
-/* From server a to server b and back to a: what was given for a is seen by neither any more. */
+/* After redirects from server a to b and back, neither receives the credentials for a. */
 static void credentials_never_reach_another_origin(void **state)
 {
     char to_b[128], to_a[128];
@@ -255,7 +255,7 @@ static void credentials_never_reach_another_origin(void **state)
     t_server_stop(b);
 }
 
-/* A redirect's own body is of no interest, least of all one that never ends. */
+/* The body of a redirect is not read, since it might never end. */
 static void a_redirect_with_a_long_body_is_left(void **state)
 {
     static char big[400000];
@@ -475,7 +475,7 @@ static void a_receiver_that_stays_full_stops_the_server(void **state)
     t_server_stop(s);
 }
 
-/* A receiver that is full for longer than the stall timeout is nobody's fault. */
+/* A receiver that is full for longer than the stall timeout is not the server's fault. */
 static void a_full_receiver_is_no_stall(void **state)
 {
     static char big[300000];

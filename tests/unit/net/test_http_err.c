@@ -41,7 +41,6 @@ static void certificate_errors_get_specific_advice(void **state)
     }
 }
 
-/* A name that nobody knows will not be known in ten seconds; a server that is down may be up. */
 static void unknown_host_is_persistent_but_a_refused_connection_is_not(void **state)
 {
     struct dc_err unknown = {0}, down = {0};

@@ -83,12 +83,12 @@ static void content_encoding_is_reported(void **state)
     feed(&h,
          "HTTP/1.1 200 OK\r\nContent-Encoding: br, br, br, br, br, br, br, br, br, br\r\n\r\n");
     assert_true(strncmp(h.parsed.content_encoding, "br, br", 6) ==
-                0); /* too long is not none */
+                0); /* an overlong value is truncated, not dropped */
     feed(&h, "HTTP/1.1 200 OK\r\nContent-Encoding: \r\n\r\n");
     assert_null(h.parsed.content_encoding);
 }
 
-/* A Last-Modified stands for one version once nobody can make another in its second. */
+/* It identifies a version only once no other version can be written in the same second. */
 static void last_modified_is_strong_only_when_old_enough(void **state)
 {
     static const struct {
@@ -104,7 +104,8 @@ static void last_modified_is_strong_only_when_old_enough(void **state)
         {"Last-Modified: Tue, 02 Jan 2024 00:00:00 GMT\r\n"
          "Date: Mon, 01 Jan 2024 00:00:00 GMT\r\n",
          false},
-        {"Last-Modified: Thu, 01 Jan 1970 00:00:01 GMT\r\n" /* of all files of a build */
+        /* Reproducible builds give all files this date. */
+        {"Last-Modified: Thu, 01 Jan 1970 00:00:01 GMT\r\n"
          "Date: Mon, 01 Jan 2024 00:00:00 GMT\r\n",
          false},
         {"Last-Modified: Mon, 01 Jan 2024 00:00:00 GMT\r\n", false},
@@ -165,7 +166,6 @@ static void content_range_is_parsed_or_refused(void **state)
     }
 }
 
-/* The total of a 416 is told, but it is no part. */
 static void status_416_gives_a_total_but_no_range(void **state)
 {
     struct http_head h = {0};
@@ -175,7 +175,7 @@ static void status_416_gives_a_total_but_no_range(void **state)
     assert_false(h.parsed.has_range);
     assert_int_equal(h.parsed.range_total, 77);
     feed(&h, "HTTP/1.1 206 Part\r\nContent-Range: bytes 1-2/3\r\nContent-Range: x\r\n\r\n");
-    assert_false(h.parsed.has_range); /* two that differ are none */
+    assert_false(h.parsed.has_range); /* two different values are ignored */
 }
 
 static void status_203_is_200(void **state)

@@ -98,7 +98,7 @@ static void rules(struct client *c, const char *allow, const char *deny)
         fail_msg("%s", c->err.msg);
 }
 
-/* "127.0.0.1" in the server's url, by another name. */
+/* Returns the server's URL with `host` in place of 127.0.0.1. */
 static const char *named(struct t_server *s, const char *host, char url[128])
 {
     snprintf(url, 128, "http://%s%s", host, t_server_url(s, "/x") + strlen("http://127.0.0.1"));
@@ -137,7 +137,8 @@ static void denied_addresses_are_refused(void **state)
         bool refused = rows[i].says || (rows[i].allow && rows[i].allow[0] == ':');
         if ((f.err.kind == DC_OK) == refused)
             fail_msg("row %zu: %s", i, f.err.msg);
-        assert_int_equal(t_server_connections(s), before + !refused); /* not even a connect */
+        /* A refused address gets no connection. */
+        assert_int_equal(t_server_connections(s), before + !refused);
         if (rows[i].says) {
             assert_int_equal(f.err.kind, DC_DENIED);
             assert_non_null(strstr(f.err.msg, rows[i].says));
@@ -148,7 +149,6 @@ static void denied_addresses_are_refused(void **state)
     t_server_stop(s);
 }
 
-/* Each hop is looked at, also one that a server chose. */
 static void redirects_are_checked_against_the_address_policy(void **state)
 {
     static const struct t_reply second[] = {{.body = "secret", .len = 6}};
@@ -171,7 +171,7 @@ static void redirects_are_checked_against_the_address_policy(void **state)
     t_server_stop(b);
 }
 
-/* Open connections are not looked at again: the lists are those of the first request. */
+/* Open connections are not checked again, so the lists of the first request stay in force. */
 static void lists_do_not_change(void **state)
 {
     static const struct t_reply reply = {.body = "hello", .len = 5};
@@ -196,8 +196,8 @@ static void lists_do_not_change(void **state)
 }
 
 /*
- * The proxy may be where no source may, and is asked for names that only it knows; for what has a
- * refused address it is not.
+ * The proxy itself may be at a denied address, and may resolve names that we cannot. It is not
+ * asked for hosts with a denied address.
  */
 static void rules_hold_through_proxies(void **state)
 {
@@ -243,7 +243,6 @@ static void rules_hold_through_proxies(void **state)
     t_server_stop(proxy);
 }
 
-/* A hop that a server chose goes through the proxy as well, or not at all. */
 static void redirects_also_go_through_the_proxy(void **state)
 {
     static const struct t_reply replies[] = {
@@ -269,7 +268,6 @@ static void redirects_also_go_through_the_proxy(void **state)
     t_server_stop(proxy);
 }
 
-/* What goes wrong with the proxy is said of the proxy, and never with its password. */
 static void proxy_errors_name_the_proxy_but_not_its_password(void **state)
 {
     static const struct {
@@ -307,8 +305,8 @@ static void proxy_errors_name_the_proxy_but_not_its_password(void **state)
         if (!dead) /* someone:secret! */
             assert_non_null(strstr(t_server_request(s, 0),
                                    "Proxy-Authorization: Basic c29tZW9uZTpzZWNyZXQh"));
-        if (!dead &&
-            strncmp(rows[i].url, "https", 5) == 0) /* what is for the server is not for it */
+        /* The proxy does not get the server's headers. */
+        if (!dead && strncmp(rows[i].url, "https", 5) == 0)
             assert_null(strstr(t_server_request(s, 0), "for-the-server"));
         client_close((void **)&c);
         if (!dead)
@@ -322,7 +320,7 @@ static bool all_begun(const struct fetch f[3])
     return f[0].len > 0 && f[1].len > 0 && f[2].len > 0;
 }
 
-/* Three at once get the limit together, and each its share; waiting is no stall. */
+/* Three requests share the limit equally, and waiting does not count as a stall. */
 static void concurrent_requests_share_the_rate_limit(void **state)
 {
     static char big[400000];
@@ -344,15 +342,16 @@ static void concurrent_requests_share_the_rate_limit(void **state)
         for (size_t i = 0; i < 3; i++)
             before[i] = f[i].len;
     }
-    /* A busy machine looks later: what has come by then may be more. */
+    /* On a busy machine this runs later, so more data may have arrived. */
     uint64_t looked = (dc_clock_ns() - all) / DC_NS_PER_MS;
-    dc_http_set_rate_limit(c->http, 1000000); /* the same again forgives nothing */
+    /* Setting the same limit does not reset the budget. */
+    dc_http_set_rate_limit(c->http, 1000000);
     for (size_t i = 0; i < 3; i++) {
         least = DC_MIN(least, f[i].len - before[i]);
         most = DC_MAX(most, f[i].len - before[i]);
     }
     assert_true(most > 0 && most < 1000 * looked / 3 + 70000);
-    assert_true(most - least <= 70000); /* nobody is more than some turns ahead */
+    assert_true(most - least <= 70000); /* no request is far ahead of the others */
     for (size_t i = 0; i < 3; i++)
         fetch_wait(c, &f[i]);
     uint64_t took = dc_clock_ns() - begin;
@@ -377,7 +376,7 @@ static void a_held_request_can_be_cancelled(void **state)
         fetch_start(c, t_server_url(s, "/x"), &f[i]);
     while (f[0].len == 0)
         assert_int_equal(dc_loop_step(c->loop, 10, &c->err), 0);
-    dc_http_resume(f[0].req); /* not before its time */
+    dc_http_resume(f[0].req); /* resuming does not bypass the limit */
     size_t len = f[0].len;
     for (int i = 0; i < 3; i++)
         assert_int_equal(dc_loop_step(c->loop, 1, &c->err), 0);

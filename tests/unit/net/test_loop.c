@@ -161,7 +161,8 @@ static void a_timer_may_disarm_another_and_rearm_itself(void **state)
     (void)state;
     dc_loop_timer_arm(loop, &a.t, 0);
     dc_loop_timer_arm(loop, &b.t, 0);
-    turn(loop, 0); /* a once: its second time belongs to the next turn; b never */
+    /* A fires once, because its second time is in the next iteration; b never fires. */
+    turn(loop, 0);
     assert_string_equal(order.text, "a");
     assert_true(a.t.armed);
     assert_false(b.t.armed);
@@ -273,7 +274,10 @@ static void closed_descriptor_has_a_copy(void **state)
     dc_loop_fd_remove(loop, &w);
     assert_int_equal(dc_loop_step(loop, 0, &err), 0);
 
-    /* Closed behind the loop's back, it reaches neither its watcher nor that of its number. */
+    /*
+     * A descriptor that was closed without telling the loop wakes neither its watcher nor a new
+     * one with the same number.
+     */
     w.fd = dup(copy);
     assert_int_equal(dc_loop_fd_add(loop, &w, &err), 0);
     assert_int_equal(close(w.fd), 0);

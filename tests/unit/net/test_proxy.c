@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/net/test_proxy.c - which proxy the environment says, and for whom it says none. */
+/* unit/net/test_proxy.c - which proxy the environment selects, and for which hosts. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -66,7 +66,7 @@ static void proxy_is_chosen_by_scheme(void **state)
     }
 }
 
-/* A client of a CGI program chooses what HTTP_PROXY says there. */
+/* In a CGI program, the client controls HTTP_PROXY. */
 static void not_of_a_cgi_client(void **state)
 {
     struct dc_proxies p = {0};

@@ -23,7 +23,7 @@ static void zero_limit_never_waits(void **state)
     }
 }
 
-/* Whatever the size of the pieces, and late timers: the limit is kept and is used. */
+/* This holds for any piece size, and with late timers. */
 static void rate_is_reached_but_not_exceeded(void **state)
 {
     static const struct {
@@ -51,7 +51,7 @@ static void rate_is_reached_but_not_exceeded(void **state)
 
             if (wait > 0)
                 now += wait + rows[i].late_ns;
-            assert_int_equal(dc_rate_wait_ns(&r, now), 0); /* it waits long enough at once */
+            assert_int_equal(dc_rate_wait_ns(&r, now), 0); /* one wait is enough */
             dc_rate_spend(&r, rows[i].piece);
             spent += rows[i].piece;
         }
@@ -62,7 +62,7 @@ static void rate_is_reached_but_not_exceeded(void **state)
     }
 }
 
-/* Nothing comes for an hour: a tenth of a second is saved, no more. */
+/* After an idle hour, the budget is only a tenth of a second. */
 static void silence_is_not_saved_up(void **state)
 {
     const uint64_t hour = 3600 * DC_NS_PER_S;
@@ -76,7 +76,8 @@ static void silence_is_not_saved_up(void **state)
     assert_int_equal(dc_rate_wait_ns(&r, hour), 1000);
     dc_rate_spend(&r, 1000000);
     assert_int_equal(dc_rate_wait_ns(&r, hour), DC_NS_PER_S + 1000);
-    assert_int_equal(dc_rate_wait_ns(&r, hour - 5), DC_NS_PER_S + 1000); /* no way back */
+    /* Time going backwards adds no budget. */
+    assert_int_equal(dc_rate_wait_ns(&r, hour - 5), DC_NS_PER_S + 1000);
 }
 
 static void extreme_values_do_not_overflow(void **state)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/net/test_url.c - origins, redirects, and what never stays in a text. */
+/* unit/net/test_url.c - origins, redirects, and secrets that are removed from a URL's text. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

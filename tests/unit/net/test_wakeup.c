@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/net/test_wakeup.c - rings from another thread, and bells closed while they ring. */
+/* unit/net/test_wakeup.c - wakeups from another thread, and closing with a signal pending. */
 #include "net/wakeup.h"
 
 #include <pthread.h>
@@ -58,20 +58,21 @@ static void signal_from_another_thread_wakes_the_loop(void **state)
     turn(loop, 0);
     unsigned before = e.heard;
     turn(loop, 0);
-    assert_int_equal(e.heard, before); /* silent again */
+    assert_int_equal(e.heard, before); /* no further wakeup */
 
     e.close = true;
     dc_wakeup_signal(&e.wakeup);
     turn(loop, 5000);
     assert_int_equal(e.heard, before + 1);
-    dc_wakeup_close(&e.wakeup); /* twice */
+    dc_wakeup_close(&e.wakeup); /* closing twice is harmless */
 
     e.close = false;
     assert_int_equal(dc_wakeup_open(&e.wakeup, loop, (struct dc_waker){hear, &e}, &err), 0);
     dc_wakeup_signal(&e.wakeup);
     dc_wakeup_close(&e.wakeup);
     turn(loop, 0);
-    assert_int_equal(e.heard, before + 1); /* rung, but closed */
+    /* A signal that is pending at the close is dropped. */
+    assert_int_equal(e.heard, before + 1);
     dc_loop_free(loop);
 }
 

@@ -20,7 +20,7 @@ static void nap(void)
     nanosleep(&(struct timespec){.tv_nsec = 2000000}, NULL);
 }
 
-/* --- Up and down --- */
+/* --- Setup and teardown --- */
 
 static void make(const char *dir)
 {
@@ -53,7 +53,10 @@ void agent_setup(struct agent_fixture *f)
     plugin_up(f);
 }
 
-/* Fills are confined, as decant-node's are. The thread sanitizer sees more in one process. */
+/*
+ * Fills are sandboxed, as in decant-node, except under ThreadSanitizer, which sees more in one
+ * process.
+ */
 static const char *choose_child(const struct agent_fixture *f)
 {
 #if defined(DECANT) && !defined(__SANITIZE_THREAD__)
@@ -105,7 +108,7 @@ static int remove_one(const char *path, const struct stat *st, int flag, struct 
     return remove(path);
 }
 
-/* What a fill has put into its volume is recorded until its release, which few tests call. */
+/* A fill's content record remains until the fill is released, which few tests do. */
 static void remove_records_of_content(const struct agent_fixture *f)
 {
     char pattern[128];
@@ -142,7 +145,7 @@ void agent_teardown(struct agent_fixture *f)
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
 void fill_request(struct fill_request *r, const char *fill_id, int64_t generation, bool block,

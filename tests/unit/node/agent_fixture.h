@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agent_fixture.h - an agent, a CSI node plugin that can be told to fail, and a client, all in one
- * process below one temporary directory.
- *
- * The plugin stages nothing and publishes a plain directory, or a link to a block device. The image
- * in the directory is kept as DIR/kept when it is unpublished, and comes back if it is lasting.
+ * agent_fixture.h - an agent, a CSI node plugin that can be told to fail, and a client, in one
+ * process and one temporary directory. The plugin stages nothing, and publishes a plain
+ * directory or a link to a block device. When it is unpublished, the image is kept as DIR/kept,
+ * and it is published again if `lasting` is set.
  */
 #pragma once
 #include <pthread.h>
@@ -18,21 +17,22 @@
 #include "lib/http_server.h"
 #include "node/agent.h"
 
-#define AGENT_DRIVER "fake.example" /* what the plugin says that it is */
+#define AGENT_DRIVER "fake.example" /* the name that the plugin reports */
 
 struct plugin {
     struct dc_rpc_server *server;
     const char *device; /* NULL: a directory is published */
     char kept[128];
-    bool lasting;  /* what was kept is in the directory that is published next */
-    bool has_tree; /* what is kept is the whole directory; once, unless it is lasting */
+    bool lasting; /* the kept data is in the next published directory */
+    /* Keep the whole directory, not only the image; once, unless `lasting` is set. */
+    bool has_tree;
     _Atomic int stages, publishes, unpublishes, unstages; /* calls that succeeded     */
-    _Atomic int fail_stage, fail_unstage;                 /* calls to fail, from now */
-    _Atomic bool hang_stage;                              /* calls do not answer      */
-    _Atomic int hanging;                                  /* calls that did not, yet  */
-    char secret[32];               /* stage_secrets["key"], as staged last */
-    _Atomic int staged, published; /* volumes that are so now */
-    struct volumes {               /* which; calls for one that is so already change nothing */
+    _Atomic int fail_stage, fail_unstage; /* number of upcoming calls that fail */
+    _Atomic bool hang_stage;              /* stage calls do not return */
+    _Atomic int hanging;                  /* number of calls that are hanging */
+    char secret[32];                      /* stage_secrets["key"], as staged last */
+    _Atomic int staged, published;        /* number of volumes in each state */
+    struct volumes { /* the volumes in each state; repeated calls change nothing */
         pthread_mutex_t lock;
         char *name[256];
     } are_staged, are_published;
@@ -42,7 +42,7 @@ struct agent_fixture {
     char dir[64], kubelet[96], state[96], endpoint[128];
     uint32_t stop_ms;   /* set before agent_start(); 0: 20 s */
     const char *http;   /* set before agent_start(); NULL: none is served */
-    unsigned fills_max; /* and so are these: as in decant/agent.h */
+    unsigned fills_max; /* the following are set before agent_start() too; see decant/agent.h */
     uint64_t bytes_per_s, connections;
     const char *local, *local_source, *local_image;
     bool local_lends, local_many;
@@ -50,7 +50,7 @@ struct agent_fixture {
     bool no_loopback; /* sources on this machine are refused, as by default */
     const enum dc_sandboxing *confinement; /* NULL: started as by libdecant */
     const char *confined_program;
-    bool in_process; /* without those two: no child, as is libdecant's default */
+    bool in_process; /* with neither of the above, use no child, as libdecant does by default */
     struct plugin plugin;
     struct dc_rpc_service services[2];
     struct dc_agent *agent;
@@ -62,7 +62,7 @@ void agent_start(struct agent_fixture *f); /* the agent and its client   */
 void agent_stop(struct agent_fixture *f);
 void plugin_up(struct agent_fixture *f);
 void plugin_down(struct agent_fixture *f);
-/* By an agent before this one. */
+/* Simulates a volume that an earlier agent has staged. */
 void plugin_has_staged(struct agent_fixture *f, const char *volume);
 void agent_teardown(struct agent_fixture *f); /* asserts that nothing is attached or recorded */
 
@@ -76,24 +76,30 @@ struct fill_request {
 void fill_request(struct fill_request *r, const char *fill_id, int64_t generation, bool block,
                   const char *url);
 
-/* Calls: NULL on failure, and *err says why. Free the reply. */
+/* These calls return a reply to be freed, or NULL with the reason in *err. */
 Decant__V1alpha1__FillStatus *call_start(struct agent_fixture *f, struct fill_request *r,
                                          struct dc_err *err);
 Decant__V1alpha1__FillStatus *call_cancel(struct agent_fixture *f, const char *fill_id,
                                           int64_t generation, struct dc_err *err);
 enum dc_err_kind call_release(struct agent_fixture *f, const char *fill_id);
-/* What ListFills tells of it; NULL: nothing. Free it. */
+/* Returns the fill's status from ListFills, to be freed, or NULL if it is not listed. */
 Decant__V1alpha1__FillStatus *call_list_one(struct agent_fixture *f, const char *fill_id);
 void free_status(Decant__V1alpha1__FillStatus *status);
 
-/* Watch until the stream ends: the last status (NULL: none came), how many came, why it ended. */
+/*
+ * The result of watching until the stream ends: the last status or NULL, their number, and the
+ * error.
+ */
 struct watched {
     Decant__V1alpha1__FillStatus *last;
     _Atomic int n, done;
     struct dc_err err;
 };
 void watch_to_end(struct agent_fixture *f, const char *fill_id, struct watched *ret);
-/* StartFill must be answered; the fill must end with this reason, or well with NULL. */
+/*
+ * begin_fill() asserts that StartFill succeeds. expect_end() asserts the fill's reason, or
+ * success for NULL.
+ */
 void begin_fill(struct agent_fixture *f, struct fill_request *r);
 void expect_end(struct agent_fixture *f, const char *fill_id, const char *reason);
 /* Wait up to a minute for the job to be in the phase. */
@@ -113,11 +119,12 @@ struct resume_fixture {
     char url[512], record[160], progress[160]; /* of the journal */
 };
 
-/* The plugin, the directories, which are lasting, and replies with the image. */
+/* Sets up the plugin with lasting directories, and replies that contain the image. */
 void resume_setup(struct resume_fixture *w, const char *image, size_t len);
-void resume_serve(struct resume_fixture *w); /* url: its query has a secret, "hush-hush" */
+/* The URL's query contains the secret "hush-hush". */
+void resume_serve(struct resume_fixture *w);
 void resume_begin(struct resume_fixture *w, int64_t generation, bool block);
-/* The first Range asked for, of the requests from the i-th on; 0: none was. */
+/* Returns the start of the first Range from request i on, or 0 if there is none. */
 size_t resume_asked(struct resume_fixture *w, size_t i);
 void resume_teardown(struct resume_fixture *w);
 

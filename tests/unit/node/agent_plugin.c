@@ -60,7 +60,7 @@ static void nap(void)
     nanosleep(&(struct timespec){.tv_nsec = 2000000}, NULL);
 }
 
-/* Its place; else a free one, or NULL. */
+/* Returns the name's slot, else a free one, or NULL. */
 static char **find(struct volumes *all, const char *name)
 {
     char **free_place = NULL;
@@ -177,7 +177,7 @@ static int unpublish(void *service, struct dc_rpc_call *call, const ProtobufCMes
     (void)call, (void)reply, (void)err;
     snprintf(file, sizeof file, "%s/disk.img", req->target_path);
     (void)rename(p->has_tree ? req->target_path : file, p->kept);
-    /* An unfinished fill has its folder beside disk.img. */
+    /* An unfinished fill has its work directory next to disk.img. */
     snprintf(file, sizeof file, "%s.rest-%u", p->kept, (unsigned)++p->unpublishes);
     if (remove(req->target_path) != 0)
         (void)rename(req->target_path, file);

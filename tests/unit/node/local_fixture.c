@@ -71,7 +71,8 @@ struct t_tar some_tar(void)
     t_tar_add(&t,
               &(struct t_tar_entry){
                   .name = "etc/motd", .text = "hello", .mode = 0640, .uid = 1234, .gid = 5678});
-    t_tar_add(&t, &(struct t_tar_entry){.name = "initctl", .type = '6'}); /* needs no rights */
+    /* A FIFO needs no privileges. */
+    t_tar_add(&t, &(struct t_tar_entry){.name = "initctl", .type = '6'});
     t_tar_end(&t);
     return t;
 }

@@ -19,7 +19,7 @@ void up(struct local *l, const void *body, size_t len);
 void down(struct local *l);
 /* Whether the volume has a name that matches this pattern of the shell. */
 bool holds(const struct local *l, const char *pattern);
-/* A request that says nothing of a driver. */
+/* Returns a request without a CSI driver. */
 struct fill_request *ask(struct local *l, const char *fill, int64_t generation, bool block);
 struct fill_request *archive(struct fill_request *r);
 void refused(struct local *l, struct fill_request *r, enum dc_err_kind kind,

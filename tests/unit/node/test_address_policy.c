@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_address_policy.c - whom an agent's sources may and may not reach. */
+/* test_address_policy.c - the addresses that an agent's sources may reach. */
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <netinet/in.h>
@@ -74,7 +74,7 @@ static void local_and_metadata_addresses_are_denied_by_default(void **state)
     dc_address_policy_done(&p);
 }
 
-/* All that a name may lead to: as it is, and in the clothes of IPv6. */
+/* Each address is tried plain and IPv4-mapped. */
 static void addresses_of_own_interfaces_are_denied(void **state)
 {
     struct dc_source_spec spec = {0};
@@ -104,7 +104,7 @@ static void addresses_of_own_interfaces_are_denied(void **state)
     dc_address_policy_done(&p);
 }
 
-/* An interface with a gateway, in a network that nobody else is in; root may. */
+/* Enters a new network namespace with one interface and a gateway. This needs root. */
 static bool enter_network(void)
 {
     static const char *const commands[] = {
@@ -172,7 +172,8 @@ static void configured_lists_extend_the_default(void **state)
     dc_address_policy_apply(&p, &spec);
     assert_true(allowed(&spec, "127.0.0.1"));
     assert_false(allowed(&spec, "::1"));
-    assert_false(allowed(&spec, "169.254.169.254")); /* in spite of the list of deny */
+    /* The defaults apply in addition to the deny list. */
+    assert_false(allowed(&spec, "169.254.169.254"));
     assert_false(allowed(&spec, "10.0.0.1"));
     assert_true(allowed(&spec, "10.1.2.3"));
     assert_true(allowed(&spec, "192.168.0.1"));
@@ -211,7 +212,8 @@ int main(void)
         cmocka_unit_test(configured_lists_extend_the_default),
         cmocka_unit_test(invalid_lists_are_refused),
         cmocka_unit_test(
-            address_of_the_pods_node_is_denied), /* the last: it does not come back */
+            /* Last, because it stays in its network namespace. */
+            address_of_the_pods_node_is_denied),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

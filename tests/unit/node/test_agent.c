@@ -18,7 +18,7 @@
 
 #define IMAGE_BYTES (3u << 20)
 
-static char *image; /* made once: it is large */
+static char *image;
 
 static void digest_of(const char *data, size_t len, char ret[DC_DIGEST_TEXT])
 {
@@ -64,8 +64,9 @@ static void filesystem_volume_is_populated(void **state)
     assert_int_equal(w.last->generation, 1);
     assert_int_equal(w.last->image_bytes, IMAGE_BYTES);
     assert_int_equal(w.last->durable_bytes, IMAGE_BYTES);
-    assert_in_range(w.last->zero_bytes, 1, IMAGE_BYTES);       /* the image has holes */
-    assert_int_equal(f.plugin.published + f.plugin.staged, 0); /* before the end was told */
+    assert_in_range(w.last->zero_bytes, 1, IMAGE_BYTES); /* the image has holes */
+    /* Detached before the end was reported. */
+    assert_int_equal(f.plugin.published + f.plugin.staged, 0);
     assert_int_equal(f.plugin.unpublishes, 1);
 
     assert_int_equal(stat(f.plugin.kept, &st), 0);
@@ -102,7 +103,6 @@ static void block_volume_is_populated(void **state)
     t_server_stop(web);
 }
 
-/* The claim is deleted: its fill ends, its volume is free, quickly, in whatever it was. */
 static void cancelled_fill_frees_its_volume_quickly(void **state)
 {
     struct t_reply reply = {.stall = true, .stall_after = 1 << 20};
@@ -138,7 +138,6 @@ static void cancelled_fill_frees_its_volume_quickly(void **state)
     t_server_stop(web);
 }
 
-/* A second fill of the volume is refused; a newer generation of the first takes its place. */
 static void newer_generation_takes_over_but_another_fill_is_refused(void **state)
 {
     struct t_reply stuck = {.stall = true, .stall_after = 1 << 20}, good = {0};
@@ -169,7 +168,6 @@ static void newer_generation_takes_over_but_another_fill_is_refused(void **state
     t_server_stop(web);
 }
 
-/* A volume that cannot be taken down keeps its fill from ending. */
 static void fill_ends_only_after_unstaging_succeeds(void **state)
 {
     struct t_reply reply = {0};
@@ -191,7 +189,8 @@ static void fill_ends_only_after_unstaging_succeeds(void **state)
         dc_job_get_status(f.agent->table, job, &v);
     }
     dc_job_unref(f.agent->table, job);
-    assert_non_null(strstr(v.err.msg, "told not to unstage")); /* what whoever waits is told */
+    /* The error that a waiting client sees. */
+    assert_non_null(strstr(v.err.msg, "told not to unstage"));
     expect_end(&f, "fill-1", NULL);
     assert_int_equal(f.plugin.fail_unstage, 0);
     assert_int_equal(f.plugin.unstages, 1);
@@ -266,7 +265,7 @@ static void refusal_by_the_driver_is_retryable_across_restarts(void **state)
 
         assert_string_equal(status->error->reason, "Unsupported");
         assert_true(status->error->retryable);
-        /* A next agent tells that no more: the fill is tried again. */
+        /* A later agent does not report the refusal, so the fill is retried. */
         assert_string_equal(status->error->refused_by, i == 0 ? "fake.example" : "");
         free_status(status);
         agent_stop(&f);
@@ -275,7 +274,7 @@ static void refusal_by_the_driver_is_retryable_across_restarts(void **state)
     agent_teardown(&f);
 }
 
-/* In a file system the claim must be larger than the image: by how much is said. */
+/* A Filesystem PVC must be larger than the image, and the error says by how much. */
 static void too_large_for_a_file(void **state)
 {
     struct t_reply reply = {.body = image, .len = IMAGE_BYTES, .more_length = (size_t)1 << 50};
@@ -323,12 +322,11 @@ static void agent_stops_promptly_during_a_fill(void **state)
     assert_true(dc_clock_ns() - since < 10 * DC_NS_PER_S);
     assert_int_equal(f.plugin.unstages, 1);
     snprintf(progress, sizeof progress, "%s/fill-1.progress", f.state);
-    (void)unlink(progress); /* it is there if the stop came late: test_agent_resume.c */
+    (void)unlink(progress); /* it exists if the stop came late; see test_agent_resume.c */
     agent_teardown(&f);
     t_server_stop(web);
 }
 
-/* What an agent that was killed has left is taken down, and the fill can begin again. */
 static void volume_left_by_a_crash_is_detached_before_the_next_fill(void **state)
 {
     struct t_reply reply = {0};

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_agent_credentials.c - fills with a temporary login, which the same StartFill again replaces. This program is its own child. */
+/*
+ * test_agent_credentials.c - fills with temporary credentials, which a repeated StartFill
+ * replaces. This program also runs as the sandboxed child.
+ */
 #include "agent_fixture.h"
 
 #include <stdio.h>
@@ -69,7 +72,7 @@ static const char *await_request(struct t_server *web, const char *text)
     return "";
 }
 
-/* Each answer ends after a small part, so that requests keep coming until one has the new login. */
+/* Each response ends early, so that requests continue until one has the new credentials. */
 static void renew(const char *scheme, enum dc_sandboxing mode)
 {
     const struct t_reply slow = {.body = image,
@@ -135,7 +138,7 @@ static void expect_refusal(int64_t seconds, const char *reason, bool retryable)
     start_agent(&l, &refusal, 1, DC_SANDBOXING_AUTO);
     send_login(&l, "FIRST", seconds);
     expect_end(&l.w.f, "fill-1", reason);
-    send_login(&l, "SECOND", 3600); /* too late, and no harm */
+    send_login(&l, "SECOND", 3600); /* too late, but harmless */
     Decant__V1alpha1__FillStatus *status = call_list_one(&l.w.f, "fill-1");
     assert_int_equal(status->error->retryable, retryable);
     free_status(status);
@@ -149,7 +152,10 @@ static void only_expired_credentials_are_retried(void **state)
     expect_refusal(3600, dc_err_reason(DC_DENIED), false);
 }
 
-/* --- Folders: each has its own store. The first is public, the others have logins. --- */
+/*
+ * --- Directories with one store each. The first is public, and the others need credentials.
+ * ---
+ */
 
 #define N_FOLDERS 3
 #define LISTING                                                                                \
@@ -166,7 +172,7 @@ struct folder_message {
     char name[8], url[160], user[32], header[64], *headers[1];
 };
 
-/* The login of folder N is NAME-N. */
+/* The credentials of directory N are NAME-N. */
 static void send_folders(struct login_fixture *l, struct t_server *const *stores,
                          const char *name, int64_t seconds)
 {
@@ -218,7 +224,10 @@ static bool has_login(const char *request, const char *name, int folder)
     return strstr(request, key) && strstr(request, token);
 }
 
-/* SECOND comes before the folders with logins are listed, THIRD while the last one is tried again and again. */
+/*
+ * SECOND arrives before the private directories are listed, and THIRD while the last one is
+ * being retried.
+ */
 static void renew_folders(enum dc_sandboxing mode)
 {
     const struct t_reply held = {.body = LISTING, .len = sizeof LISTING - 1, .hold_after = 1};
@@ -259,7 +268,7 @@ static void credentials_of_each_directory_are_renewed(void **state)
     renew_folders(find_strictest_mode());
 }
 
-/* One store serves all folders, and refuses after so many answers. */
+/* One store serves all directories, and refuses requests after this many responses. */
 static void expect_folder_refusal(size_t answers, int64_t seconds, enum dc_err_kind kind)
 {
     struct t_reply script[] = {listing, listing, listing, listing,

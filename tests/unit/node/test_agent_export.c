@@ -19,7 +19,7 @@ enum { DATA = 900000, SIZE = 8 << 20 };
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
 static void make_disk(struct agent_fixture *f)
@@ -33,7 +33,7 @@ static void make_disk(struct agent_fixture *f)
     f->plugin.lasting = true;
 }
 
-/* --- As the controller does it --- */
+/* --- The controller's calls --- */
 
 struct export
 {
@@ -120,7 +120,7 @@ static void free_export(export_status *status)
     protobuf_c_message_free_unpacked(&status->base, NULL);
 }
 
-/* Asks until it is in that phase; one that is served, until it has its digest. */
+/* Polls until the export is in this phase and, if it is served, has its digest. */
 static export_status *await_export(struct agent_fixture *f, struct request *r,
                                    Decant__V1alpha1__ExportPhase phase)
 {
@@ -145,7 +145,9 @@ static void expect_refusal(struct agent_fixture *f, struct request *r, enum dc_e
     assert_int_equal(err.kind, kind);
 }
 
-/* The answer to the same request in the spelling of version 0.1, after it was compared with `expected`. */
+/*
+ * Sends the same request in the form of version 0.1, and compares the response with `expected`.
+ */
 static Decant__V1alpha1__FillStatus *ask_as_released(struct agent_fixture *f, struct request *r,
                                                      const export_status *expected)
 {
@@ -177,7 +179,7 @@ static void stop_export(struct agent_fixture *f, int64_t generation)
     assert_int_equal(f->plugin.staged, 0);
 }
 
-/* --- As the gateway does it --- */
+/* --- The gateway's calls --- */
 
 static enum dc_err_kind read_at(struct agent_fixture *f, const char *token, const char *format,
                                 uint64_t offset, Decant__V1alpha1__ReadExportResponse **ret)
@@ -233,7 +235,7 @@ static void export_is_served_only_with_its_token(void **state)
     agent_teardown(&f);
 }
 
-/* An empty token would open it to everybody who sends none. */
+/* An empty token would admit everybody who sends none. */
 static void export_without_a_token_is_not_public(void **state)
 {
     struct agent_fixture f;
@@ -256,7 +258,7 @@ static void export_without_a_token_is_not_public(void **state)
     agent_teardown(&f);
 }
 
-/* An export that ends is told as one that is not ready until its end is recorded. */
+/* An ending export is reported as not ready until its end is recorded. */
 static enum dc_err_kind read_at_end(struct agent_fixture *f)
 {
     enum dc_err_kind kind = DC_OK;
@@ -273,7 +275,6 @@ static enum dc_err_kind read_at_end(struct agent_fixture *f)
     return kind;
 }
 
-/* What somebody has written is not served as what it was. */
 static void modified_disk_ends_the_export(void **state)
 {
     struct agent_fixture f;
@@ -299,7 +300,6 @@ static void modified_disk_ends_the_export(void **state)
     agent_teardown(&f);
 }
 
-/* The agent ends with its exports, and leaves nothing attached. */
 static void stopping_the_agent_detaches_its_exports(void **state)
 {
     struct agent_fixture f;
@@ -315,7 +315,7 @@ static void stopping_the_agent_detaches_its_exports(void **state)
     agent_stop(&f);
     assert_int_equal(f.plugin.staged, 0);
     agent_start(&f);
-    begin_fill(&f, &x.r); /* the same generation goes on */
+    begin_fill(&f, &x.r); /* the same generation resumes */
     wait_phase(&f, ID, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
     stop_export(&f, 1);
     agent_teardown(&f);
@@ -378,7 +378,8 @@ static void worker_serves_an_export_of_its_volume(void **state)
     f.local = volume;
     agent_start(&f);
     prepare_serve(&r);
-    expect_refusal(&f, &r, DC_BAD_INPUT); /* it fills; UNIMPLEMENTED would say that it is old */
+    /* This worker only populates; UNIMPLEMENTED would mean an old version. */
+    expect_refusal(&f, &r, DC_BAD_INPUT);
     agent_stop(&f);
     f.local_lends = true;
     agent_start(&f);
@@ -387,10 +388,13 @@ static void worker_serves_an_export_of_its_volume(void **state)
     agent_teardown(&f);
 }
 
-/* Also by the next agent, from the log. */
+/* The next agent reports it too, from the log. */
 static void a_push_reports_its_result(void **state)
 {
-    /* It agrees to every step of an upload. What is stored is checked with real stores, by the cluster cases. */
+    /*
+     * This server accepts every step of an upload. The cluster tests check the stored data with
+     * real stores.
+     */
     static const char yes[] =
         "<CompleteMultipartUploadResult><UploadId>1</UploadId></CompleteMultipartUploadResult>";
     const struct t_reply stored = {

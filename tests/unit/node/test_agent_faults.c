@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_agent_faults.c - the agent beside a driver that is absent or hangs, and what it may tell. */
+/*
+ * test_agent_faults.c - the agent with a missing or hanging driver, and secrets in its output.
+ */
 #include "agent_fixture.h"
 
 #include <fcntl.h>
@@ -18,7 +20,7 @@
 #define IMAGE_BYTES (1u << 20)
 #define SECRET      "hush-hush"
 
-static char *image; /* made once */
+static char *image;
 
 static struct t_server *serve(struct t_reply *reply)
 {
@@ -29,7 +31,7 @@ static struct t_server *serve(struct t_reply *reply)
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
 static bool soon(_Atomic int *value, int want)
@@ -39,7 +41,7 @@ static bool soon(_Atomic int *value, int want)
     return *value == want;
 }
 
-/* StartFill, for as long as the caller has patience. */
+/* Calls StartFill with a timeout. */
 static enum dc_err_kind start_within(struct agent_fixture *f, struct fill_request *r,
                                      uint32_t ms)
 {
@@ -66,7 +68,10 @@ static void note_done(void *arg, const struct dc_err *err)
     ++*done;
 }
 
-/* What a crash left waits for its driver; the agent serves, and the fill waits its turn. */
+/*
+ * Cleanup after a crash waits for the driver. Meanwhile the agent serves requests, and the fill
+ * waits.
+ */
 static void restarted_before_its_driver(void **state)
 {
     struct dc_csi_volume volume = {
@@ -132,13 +137,13 @@ static void stopped_before_its_driver(void **state)
     uint64_t since = dc_clock_ns();
     agent_stop(&f);
     assert_true(dc_clock_ns() - since < 10 * DC_NS_PER_S);
-    plugin_up(&f); /* the next one finds the record, and the driver */
+    plugin_up(&f); /* the next agent finds the record, and the driver is back */
     agent_start(&f);
     assert_true(soon(&f.plugin.unstages, 1));
     agent_teardown(&f);
 }
 
-/* A driver that hangs: the agent says that it cannot stop, in time, and can be asked again. */
+/* With a hanging driver, stopping fails within its timeout, and can be repeated. */
 static void stopped_beside_a_hanging_driver(void **state)
 {
     struct t_reply reply = {0};
@@ -163,13 +168,13 @@ static void stopped_beside_a_hanging_driver(void **state)
     f.agent = NULL;
     assert_int_equal(f.plugin.stages, 1);
     assert_int_equal(f.plugin.unstages, 1);
-    assert_int_equal(f.plugin.publishes, 1); /* it was under way, and is taken back */
+    assert_int_equal(f.plugin.publishes, 1); /* the call was in progress, and is undone */
     assert_int_equal(t_server_requests(web), 0);
     agent_teardown(&f);
     t_server_stop(web);
 }
 
-/* Who asked about a source that hangs has gone, or the agent stops: the look ends. */
+/* A probe of a hanging source ends when its caller leaves or the agent stops. */
 static void probes_are_given_up(void **state)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
@@ -209,7 +214,7 @@ static void probes_are_given_up(void **state)
     t_server_stop(web);
 }
 
-/* The source is not the one that was looked at, or its bytes are not those that were promised. */
+/* The source differs from the probed version, or from its checksum. */
 static void not_what_was_asked_for(void **state)
 {
     static const char zeros[] =
@@ -253,7 +258,7 @@ static bool holds_secret(const char *path)
     return strstr(text, SECRET) != NULL;
 }
 
-/* A request with a secret wherever one may be. */
+/* Puts a secret into every field that can contain one. */
 static void confide(struct fill_request *r, char **header,
                     Decant__V1alpha1__Volume__StageSecretsEntry **entry)
 {
@@ -287,7 +292,7 @@ static void log_back(int old)
     close(old);
 }
 
-/* The journal, the log at its most talkative and what the controller is told. */
+/* The log is at its most verbose level. */
 static void secrets_appear_in_no_journal_log_or_status(void **state)
 {
     Decant__V1alpha1__Volume__StageSecretsEntry entry, *entries = &entry;

@@ -24,7 +24,7 @@
     "{\"type\":\"file\",\"size\":3,\"oid\":\"f2ba8f84ab5c1bce84a7b441cb1959cfc7093b7f\"," \
     "\"path\":\"" name "\"}"
 
-/* The version that was probed is taken, and a try replaces what an earlier one has moved to its place. */
+/* A new attempt also replaces the files that an earlier one has moved into place. */
 static void hub_files_are_fetched_at_the_probed_version(void **state)
 {
     static const char tree[] = "[" HUB_FILE("d/a") "," HUB_FILE("b.bin") "]";
@@ -116,7 +116,10 @@ static void begin_elsewhere(const char *volume)
     assert_int_equal(futimens(dir, (struct timespec[]){st.st_atim, st.st_mtim}), 0);
 }
 
-/* The agent stops while it cannot detach. The next one reads the files again only if they are to be others, or were touched. */
+/*
+ * The agent stops while it cannot detach. The next agent downloads the files again only if the
+ * request differs or they were modified.
+ */
 static void filled_files_outlast_the_agent(void **state)
 {
     enum { SAME, OTHER_MODE, TOUCHED, MARKED, CASES };
@@ -196,7 +199,10 @@ static void top_directory_of_another_user(void **state)
     t_server_stop(h.hub);
 }
 
-/* Trying again helps only where the file system has another size than the claim, and so is shared with others. */
+/*
+ * A file system whose size differs from the PVC's is shared with others, so space may become
+ * free.
+ */
 static void full_volume_is_retried_only_on_shared_storage(void **state)
 {
     static const struct {
@@ -237,7 +243,7 @@ static void full_volume_is_retried_only_on_shared_storage(void **state)
     free(tar.data);
 }
 
-/* A folder that is complete is not read again, unless the files that are taken are others. */
+/* A complete directory is not downloaded again, unless the selection of files changes. */
 static void a_folder_may_be_a_repository_of_a_cache(void **state)
 {
     static const char tree[] = "[" HUB_FILE("a") "]";
@@ -353,7 +359,7 @@ static void folders_of_two_sources(void **state)
     t_server_stop(hub);
 }
 
-/* A hub lists a gated model for everybody. A version is for those who can read it, also in a folder. */
+/* A hub lists a gated model for everybody, but only users with access may get its version. */
 static void gated_model_has_a_version_only_with_access(void **state)
 {
     static const char tree[] =

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_agent_http.c - what the agent tells of itself: scraped during fills, asked when it hangs. */
+/*
+ * test_agent_http.c - the agent's metrics and health endpoints, during fills and when it hangs.
+ */
 #include "agent_fixture.h"
 
 #include <arpa/inet.h>
@@ -20,14 +22,14 @@
 #define IMAGE_BYTES (3u << 20)
 #define PAGE_BYTES  (256u << 10)
 
-static char *image; /* made once: it is large */
+static char *image;
 
 struct page {
     int status;
     char text[PAGE_BYTES]; /* head and body */
 };
 
-static struct page page; /* the last one got: too large for a stack */
+static struct page page; /* the latest response, which is too large for the stack */
 
 static const struct page *get(struct agent_fixture *f, const char *path)
 {
@@ -51,7 +53,7 @@ static const struct page *get(struct agent_fixture *f, const char *path)
     return &page;
 }
 
-/* What /metrics says of a series, by its name with its labels; -1: nothing. */
+/* Returns the value of a series, given with its labels, or -1 if it is missing. */
 static double metric(struct agent_fixture *f, const char *series)
 {
     const struct page *p = get(f, "/metrics");
@@ -163,7 +165,7 @@ static void metrics_show_running_and_waiting_fills(void **state)
     free_status(call_cancel(&f, "fill-1", 1, &err));
     expect(&f, "decant_node_fills_total{result=\"cancelled\",reason=\"Cancelled\"}", 2);
     expect(&f, "decant_node_waiting_fills", 0);
-    expect(&f, "decant_node_fill_seconds_count", 0); /* of those that succeed */
+    expect(&f, "decant_node_fill_seconds_count", 0); /* only successful fills are counted */
     agent_teardown(&f);
     t_server_stop(web);
 }
@@ -195,7 +197,6 @@ static void metrics_count_failures(void **state)
     t_server_stop(web);
 }
 
-/* Not ready from the moment of the stop, but well, and it answers until the end. */
 static void stopping_agent_is_healthy_but_not_ready(void **state)
 {
     struct agent_fixture f;
@@ -227,7 +228,7 @@ static void stopping_agent_is_healthy_but_not_ready(void **state)
     agent_teardown(&f);
 }
 
-/* --- What hangs --- */
+/* --- Hangs --- */
 
 struct jam {
     struct dc_loop_work work;
@@ -243,7 +244,7 @@ static void jam_run(struct dc_loop_work *w)
         nanosleep(&(struct timespec){.tv_nsec = 2000000}, NULL);
 }
 
-/* Until the page has this status: what has just begun to hang is only busy. */
+/* Polls until the page has this status, because a hang is only detected after a while. */
 static int get_until(struct agent_fixture *f, const char *path, int status)
 {
     uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
@@ -289,7 +290,6 @@ static void locked_job_table_fails_the_health_check(void **state)
     agent_teardown(&f);
 }
 
-/* An endpoint that cannot be had ends the start; one that nobody wants is not there. */
 static void http_endpoint_is_optional_but_must_be_free(void **state)
 {
     struct agent_fixture f;

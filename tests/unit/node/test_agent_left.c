@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * test_agent_left.c - fills that begin with a journal of an earlier try, right or wrong.
- *
- * It says that the first megabyte is there: whether it was believed shows in what the web server
- * was asked for.
+ * test_agent_left.c - fills that find a valid or invalid journal of an earlier attempt. The
+ * journal covers the first MiB, so the requests to the web server show whether it was trusted.
  */
 #include "agent_fixture.h"
 
@@ -25,14 +23,14 @@
 #define FILE_BYTES  (7u << 20) /* RESUME_CAPACITY less 6 %, in whole MiB */
 #define ETAG        RESUME_ETAG
 
-static char *image; /* made once: it is large */
+static char *image;
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
-/* disk.img as an earlier try has left it, with garbage where it did not come to. */
+/* Writes disk.img as an earlier attempt left it, with garbage in the unwritten part. */
 static void leave_image(struct resume_fixture *w)
 {
     dc_autofree char *left = malloc(IMAGE_BYTES);
@@ -43,7 +41,7 @@ static void leave_image(struct resume_fixture *w)
     write_file(w->f.plugin.kept, left, IMAGE_BYTES);
 }
 
-/* As the agent calls it: the volume, the file's inode and its birth. */
+/* Builds the agent's identity of the target: the volume, the inode and its birth time. */
 static void name_file(const char *path, char ret[256])
 {
     struct statx x;
@@ -130,7 +128,9 @@ static void leave(struct resume_fixture *w, enum left what)
     leave_journal(w, &j);
 }
 
-/* Only the right journal is believed; with any other the fill starts over, and ends as well. */
+/*
+ * Only a matching journal is trusted. With any other, the fill starts over and still succeeds.
+ */
 static void journals_left_by_others(void **state)
 {
     (void)state;
@@ -150,7 +150,7 @@ static void journals_left_by_others(void **state)
     }
 }
 
-/* Block volumes go by the driver and the handle. A name that is too long to be kept is hashed. */
+/* A block volume is identified by its driver and handle. An overlong identity is hashed. */
 static void block_fill_resumes_only_on_the_same_volume(void **state)
 {
     static const struct {
@@ -196,7 +196,6 @@ static void block_fill_resumes_only_on_the_same_volume(void **state)
     }
 }
 
-/* What another try cannot go on with is removed; what it can is not. */
 static void progress_is_kept_only_if_a_retry_can_resume(void **state)
 {
     static const struct {
@@ -233,7 +232,6 @@ static void progress_is_kept_only_if_a_retry_can_resume(void **state)
     }
 }
 
-/* One that runs is not released, and goes on being resumable. */
 static void running_fill_cannot_be_released(void **state)
 {
     struct dc_err err = {0};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_agent_lend.c - a volume of one agent's node, read by another agent: who may, and what comes. */
+/* test_agent_lend.c - one agent reads a volume from another: authorisation and data. */
 #include "agent_fixture.h"
 
 #include <fcntl.h>
@@ -24,10 +24,10 @@ enum { DATA = 900000, HOLE_END = 8 << 20, SIZE = HOLE_END + 300000 };
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
-/* --- What is lent: a file system with a disk.img that has a hole --- */
+/* --- The source: a file system with a sparse disk.img --- */
 
 static char image[SIZE];
 
@@ -100,7 +100,7 @@ static void refused(struct agent_fixture *f, const char *fill, int64_t generatio
         fail_msg("%s %d at %d: %s", fill, (int)generation, (int)offset, err.msg);
 }
 
-/* --- The whole way --- */
+/* --- End to end --- */
 
 static void fill_from(struct agent_fixture *to, struct agent_fixture *from, int64_t generation,
                       const char *reason)
@@ -198,7 +198,7 @@ static void copies_over_slow_link(void **state)
     pthread_join(thread, NULL);
 }
 
-/* A worker lends the one volume that it has, when it was started for that, and fills none. */
+/* It does so only if it was started for that, and then populates nothing. */
 static void worker_serves_its_volume_as_a_clone_source(void **state)
 {
     struct agent_fixture from, to;
@@ -232,7 +232,6 @@ static void worker_serves_its_volume_as_a_clone_source(void **state)
     agent_teardown(&to);
 }
 
-/* The agent there was restarted and knows nothing: the next try lends anew. */
 static void unknown_source_is_reported_as_an_agent_restart(void **state)
 {
     struct agent_fixture from, to;
@@ -247,7 +246,7 @@ static void unknown_source_is_reported_as_an_agent_restart(void **state)
     agent_teardown(&to);
 }
 
-/* --- Who asks for what --- */
+/* --- Requests --- */
 
 static void reads_return_data_or_the_reason_for_refusal(void **state)
 {
@@ -351,7 +350,7 @@ static void overlapping_reads_get_each_byte_once(void **state)
     agent_teardown(&f);
 }
 
-/* It is told that it is to ask again while the driver takes its time; and why it will not be. */
+/* The reader is told to retry while the driver attaches, and gets the error if that fails. */
 static void reader_waits_while_the_source_is_attached(void **state)
 {
     struct agent_fixture f;
@@ -371,12 +370,12 @@ static void reader_waits_while_the_source_is_attached(void **state)
     f.plugin.fail_stage = 1;
     f.plugin.hang_stage = false;
     wait_phase(&f, "fill-1", DECANT__V1ALPHA1__FILL_PHASE__FAILED);
-    refused(&f, "fill-1", 1, 0, DC_DEVICE); /* the driver may say something else later */
+    refused(&f, "fill-1", 1, 0, DC_DEVICE); /* a retry may succeed */
     end_lending(&f, 1);
     agent_teardown(&f);
 }
 
-/* A fill that is no lending is read by nobody; and what is lent is not to be filled. */
+/* An ordinary fill cannot be read, and a source cannot be populated. */
 static void invalid_requests_are_refused(void **state)
 {
     struct agent_fixture f;
@@ -426,7 +425,8 @@ static void copy_certificate_permits_only_reading_its_source(void **state)
         const char *cn;
         enum dc_err_kind read, list;
     } cases[] = {
-        {"decant-copy-fill-1-2", DC_RESTARTED, DC_DENIED}, /* it may: nothing is lent */
+        /* Authorised, but no source is being served. */
+        {"decant-copy-fill-1-2", DC_RESTARTED, DC_DENIED},
         {"decant-copy-fill-1-1", DC_DENIED, DC_DENIED},
         {"decant-copy-fill-1-22", DC_DENIED, DC_DENIED},
         {"decant-copy-fill-2-2", DC_DENIED, DC_DENIED},

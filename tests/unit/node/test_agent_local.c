@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_agent_local.c - one volume that is attached already, and the disks and archives that can be put on it. */
+/* test_agent_local.c - a worker whose volume is already attached, with disks and archives. */
 #include "local_fixture.h"
 
 #include <errno.h>
@@ -19,7 +19,7 @@
 #define IMAGE_BYTES (1u << 20)
 #define FILE_BYTES  (7u << 20) /* less 6 %, in whole MiB */
 
-static char *image; /* made once */
+static char *image;
 
 static struct fill_request *blank(struct fill_request *r)
 {
@@ -100,7 +100,6 @@ static void worker_does_not_start_without_a_volume(void **state)
     down(&l);
 }
 
-/* Whoever else writes the volume, by whatever name: the fill does not begin. */
 static void volume_in_use_is_busy(void **state)
 {
     struct dc_err err = {0};
@@ -135,7 +134,7 @@ static void volume_in_use_is_busy(void **state)
 
 /* --- A copy --- */
 
-/* Of a volume that a driver could attach, for all that the request says. */
+/* Turns the request into a clone of a CSI volume. */
 static struct fill_request *copy(struct fill_request *r, bool block)
 {
     static Decant__V1alpha1__Volume from;
@@ -153,7 +152,6 @@ static struct fill_request *copy(struct fill_request *r, bool block)
     return r;
 }
 
-/* Both are there already; what one has, and nothing else, is what the other gets. */
 static void worker_copies_its_source_volume(void **state)
 {
     char source[96], disk[160];
@@ -200,7 +198,7 @@ static void fill_with_sum(struct local *l, struct fill_request *r, char ret[48])
     begin_fill(&l->f, r);
     expect_end(&l->f, "fill-1", NULL);
     agent_stop(&l->f);
-    agent_start(&l->f); /* the sum outlasts an agent */
+    agent_start(&l->f); /* the checksum survives an agent restart */
     Decant__V1alpha1__FillStatus *status = call_list_one(&l->f, "fill-1");
     assert_true(status->content_sum[0]);
     snprintf(ret, 48, "%s", status->content_sum);
@@ -411,7 +409,7 @@ static void blank_disk_replaces_earlier_data(void **state)
     t_device_close(&d);
 }
 
-/* The claim's wish is an upper limit, in whole MiB, which gives way to an image. */
+/* The requested size is an upper limit in whole MiB, which a larger image overrides. */
 static void disk_has_the_size_that_is_wanted(void **state)
 {
     static const struct {
@@ -492,7 +490,7 @@ static void archive_is_unpacked_only_into_an_empty_volume(void **state)
     begin_fill(&l.f, &l.r);
     expect_end(&l.f, "fill-1", NULL);
     assert_true(there(path));
-    write_file(left, "x", 1); /* by somebody whose volume is the same directory */
+    write_file(left, "x", 1); /* written by someone whose volume is the same directory */
     l.r.msg.generation = 4;
     begin_fill(&l.f, &l.r);
     expect_end(&l.f, "fill-1", "VolumeNotEmpty");
@@ -502,7 +500,7 @@ static void archive_is_unpacked_only_into_an_empty_volume(void **state)
     free(tar.data);
 }
 
-/* The volume is a folder of a large file system, as on a share that enforces no quota. */
+/* The volume is a directory in a large file system, as on a share without quotas. */
 static void archive_is_counted_against_the_volume(void **state)
 {
     static const struct {
@@ -642,7 +640,6 @@ static void probe_checks_the_source_against_the_content_type(void **state)
 
 /* --- Addresses --- */
 
-/* By default nothing on the node itself is fetched, nor looked at. */
 static void addresses_of_the_node_are_refused_by_default(void **state)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
@@ -669,7 +666,7 @@ static void addresses_of_the_node_are_refused_by_default(void **state)
     down(&l);
 }
 
-/* A proxy may be where no source may, and knows names that the node does not. */
+/* The proxy may also resolve names that the node cannot. */
 static void proxy_may_be_at_a_denied_address(void **state)
 {
     struct local l;

@@ -15,10 +15,10 @@
 #define IMAGE_BYTES (3u << 20)
 #define LOG_BYTES   (1u << 20)
 
-static char *image; /* made once: it is large */
+static char *image;
 static char text[LOG_BYTES];
 
-/* Standard error goes to a file from here ... */
+/* Redirects standard error to a file. */
 static int log_begin(FILE **ret)
 {
     int kept = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 3);
@@ -30,7 +30,7 @@ static int log_begin(FILE **ret)
     return kept;
 }
 
-/* ... to here, and into text. */
+/* Restores standard error, and reads the file into `text`. */
 static void log_end(int kept, FILE *f)
 {
     dc_log_set_threshold(DC_LOG_INFO);
@@ -42,7 +42,10 @@ static void log_end(int kept, FILE *f)
     (void)fclose(f);
 }
 
-/* What the wire says has its own words, and which engine there is, is said once a process. */
+/*
+ * Excludes the lines of the gRPC layer, and the engine's name, which is logged once per
+ * process.
+ */
 static bool is_about_a_fill(const char *line)
 {
     return !strstr(line, " room=proto ") && !strstr(line, " room=grpc ") &&

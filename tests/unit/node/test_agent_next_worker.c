@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_agent_next_worker.c - a worker's pod is lost with all its state; the next one goes on. */
+/*
+ * test_agent_next_worker.c - a worker pod is lost with all its state, and the next one resumes.
+ */
 #include "agent_fixture.h"
 
 #include <stdio.h>
@@ -32,7 +34,7 @@ static char image[SIZE], other[SIZE];
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
 static void start(struct scene *s, int64_t generation)
@@ -121,7 +123,7 @@ static uint64_t wanted(struct scene *s)
     return offset;
 }
 
-/* What the controller has heard when some of it is durable. */
+/* Waits for the checkpoint that the controller would receive once some data is durable. */
 static void hear_checkpoint(struct scene *s)
 {
     bool durable = false;
@@ -141,7 +143,7 @@ static void hear_checkpoint(struct scene *s)
     assert_true(durable);
 }
 
-/* Another pod: nothing is left of the last one but the volume. */
+/* Starts a new pod, which has only the volume of the previous one. */
 static void replace_worker(struct scene *s, int64_t generation)
 {
     static const char *const names[] = {"fill-1" DC_PROGRESS_SUFFIX, "fill-1" DC_UPLOAD_SUFFIX,
@@ -189,8 +191,8 @@ static void next_worker_resumes_the_upload(void **state)
 }
 
 /*
- * Another upload begins where a checkpoint of the last one is kept: not before the controller has
- * forgotten that, so the fill ends first.
+ * A new upload must not start before the controller has dropped the old checkpoint, so the fill
+ * ends first.
  */
 static void expect_new_try(struct scene *s)
 {
@@ -248,7 +250,7 @@ static void upload_with_a_wrong_checksum_is_not_resumed(void **state)
     down(&s);
 }
 
-/* Every second granule of as many as there can be. */
+/* Returns a journal with every second granule of the largest possible map. */
 static char *largest_journal(void)
 {
     struct journal j = {.format = "qcow2", .volume = 32ull << 30};
@@ -259,7 +261,7 @@ static char *largest_journal(void)
     for (size_t i = 0; i < c.n; i += 2)
         written_add(&c, (uint64_t)i * c.granule, c.granule);
     memset(j.source, 'a', sizeof j.source - 1);
-    memset(j.target, '\n', sizeof j.target - 1); /* is written as two */
+    memset(j.target, '\n', sizeof j.target - 1); /* each newline is escaped as two characters */
     memset(j.validator, '"', sizeof j.validator - 1);
     j.durable = written_format_ranges(&c, 0);
     j.bits = written_format_bitmap(&c);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_agent_rates.c - a bandwidth that fills share, and one writer that serves all. */
+/* test_agent_rates.c - fills that share the bandwidth, and one writer thread. */
 #include "agent_fixture.h"
 
 #include <stdio.h>
@@ -14,7 +14,7 @@
 
 #define IMAGE_BYTES (1u << 20)
 
-static char *image; /* made once */
+static char *image;
 
 /* StartFill of fill-N into a volume of its own, of so many MiB. */
 static void begin(struct agent_fixture *f, int n, unsigned mib, const char *url)
@@ -44,7 +44,7 @@ static void nap_ms(unsigned ms)
     nanosleep(&(struct timespec){.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L}, NULL);
 }
 
-/* Both have begun: what attaching took is not counted. Returns the time of it. */
+/* Waits until both fills have started, so that attaching is not measured. Returns that time. */
 static uint64_t begin_two(struct agent_fixture *f, int first, const char *a, const char *b)
 {
     char fill[16];
@@ -64,7 +64,7 @@ static void fills_share_the_bandwidth_equally(void **state)
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
     struct t_server *web = t_server_start(&good, 1);
     struct agent_fixture f;
-    char url[128], other[128]; /* those of one url would share the download */
+    char url[128], other[128]; /* fills of one URL would share the download */
     uint64_t a = 0, b = 0;
 
     (void)state;
@@ -86,14 +86,14 @@ static void fills_share_the_bandwidth_equally(void **state)
     print_message("after %llu ms %llu and %llu bytes, both after %llu ms\n",
                   (unsigned long long)half, (unsigned long long)a, (unsigned long long)b,
                   (unsigned long long)ms);
-    assert_true(ms >= 1500); /* two seconds, less what is saved up */
+    assert_true(ms >= 1500); /* two seconds, less the initial burst */
     assert_in_range(a, 256 << 10, 768 << 10);
     assert_in_range(b, 256 << 10, 768 << 10);
     agent_teardown(&f);
     t_server_stop(web);
 }
 
-/* Who leaves, leaves its share to the others: a busy machine has three tries to show it. */
+/* The test has three attempts, in case the machine is busy. */
 static void cancelled_fill_leaves_its_bandwidth_to_the_others(void **state)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
@@ -120,12 +120,11 @@ static void cancelled_fill_leaves_its_bandwidth_to_the_others(void **state)
         best = ms < best ? ms : best;
     }
     print_message("with a companion that left: %llu ms\n", (unsigned long long)best);
-    assert_in_range(best, 600, 1700); /* else it were two seconds */
+    assert_in_range(best, 600, 1700); /* without the freed share, it would take two seconds */
     agent_teardown(&f);
     t_server_stop(web);
 }
 
-/* A limit of its own holds for the one that has it. */
 static void fill_obeys_its_own_rate_limit(void **state)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
@@ -168,7 +167,6 @@ static uint64_t small_ones(struct agent_fixture *f, int first, const char *url)
     return (dc_clock_ns() - since) / DC_NS_PER_MS;
 }
 
-/* Fills of one loop take turns: small ones need not wait until large ones have ended. */
 static void small_fills_do_not_wait_for_large_ones(void **state)
 {
     char *big = t_image_new(BIG_BYTES, false);

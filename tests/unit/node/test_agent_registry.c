@@ -55,7 +55,7 @@ static void up(struct fill *t, bool worker)
     t->from.image = t_oci_url(t->registry, t->url);
     t->r.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY;
     t->r.source.registry = &t->from;
-    t->r.msg.validator = t->image.digest; /* as a look at the source has told it */
+    t->r.msg.validator = t->image.digest; /* as a probe would have reported it */
     agent_start(&t->f);
 }
 
@@ -148,7 +148,6 @@ static void a_worker_reads_what_was_pulled(void **state)
     }
 }
 
-/* Two claims of one image share its download. */
 static void pvcs_of_one_image_share_its_download(void **state)
 {
     static char other[] = "vol-2";
@@ -174,7 +173,6 @@ static void pvcs_of_one_image_share_its_download(void **state)
     down(&t);
 }
 
-/* What administrators do not let sources be is not a registry either. */
 static void address_policy_applies_to_registries(void **state)
 {
     struct fill t;

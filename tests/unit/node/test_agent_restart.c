@@ -14,7 +14,7 @@
 
 #define IMAGE_BYTES (1u << 20)
 
-static char *image; /* made once */
+static char *image;
 
 struct world {
     struct agent_fixture f;
@@ -68,9 +68,9 @@ static void refused(struct world *w, int64_t generation, const char *because)
         fail_msg("%s: %s", dc_err_name(err.kind), err.msg);
 }
 
-/* --- What it tells --- */
+/* --- Reporting earlier fills --- */
 
-/* Twice restarted, it is told twice; once released, no more. */
+/* It is reported after each of two restarts. */
 static void interrupted_fill_is_reported_until_it_is_released(void **state)
 {
     struct world w;
@@ -96,7 +96,6 @@ static void interrupted_fill_is_reported_until_it_is_released(void **state)
     down(&w);
 }
 
-/* The same generation goes on, and so does a newer one. */
 static void interrupted_fill_resumes_in_the_same_or_a_newer_generation(void **state)
 {
     (void)state;
@@ -114,7 +113,6 @@ static void interrupted_fill_resumes_in_the_same_or_a_newer_generation(void **st
     }
 }
 
-/* What has ended is told as it ended, so that nobody does it again. */
 static void result_of_a_fill_survives_a_restart(void **state)
 {
     static char sum[] =
@@ -147,12 +145,12 @@ static void result_of_a_fill_survives_a_restart(void **state)
     assert_int_equal(after->durable_bytes, IMAGE_BYTES);
     assert_int_equal(after->total_bytes, IMAGE_BYTES);
     free_status(after);
-    start(&w, 1, w.url); /* is answered, and does nothing */
+    start(&w, 1, w.url); /* succeeds without doing anything */
     assert_int_equal(w.f.plugin.stages, 2);
     down(&w);
 }
 
-/* --- What it refuses --- */
+/* --- Fencing --- */
 
 static void older_generations_stay_fenced_after_a_restart(void **state)
 {
@@ -171,7 +169,7 @@ static void older_generations_stay_fenced_after_a_restart(void **state)
     down(&w);
 }
 
-/* A start that was held up longer than the agent lived. */
+/* The start request was delayed until after the agent's restart. */
 static void cancellation_survives_a_restart(void **state)
 {
     struct dc_err err = {0};
@@ -192,7 +190,7 @@ static void cancellation_survives_a_restart(void **state)
     down(&w);
 }
 
-/* --- What cannot be written down is not done --- */
+/* --- Nothing is done without a record --- */
 
 static void calls_fail_while_the_fill_log_is_unwritable(void **state)
 {
@@ -203,7 +201,7 @@ static void calls_fail_while_the_fill_log_is_unwritable(void **state)
 
     (void)state;
     up(&w);
-    /* The descriptor of fills.log, closed under it: as a disk that is gone. */
+    /* Close the descriptor of fills.log, to simulate a lost disk. */
     snprintf(path, sizeof path, "%s/fills.log", w.f.state);
     int fd = -1;
     for (int i = 3; i < 1024 && fd < 0; i++) {
@@ -237,7 +235,6 @@ static void calls_fail_while_the_fill_log_is_unwritable(void **state)
     down(&w);
 }
 
-/* What fills have put aside is nobody's after a crash. */
 static void spill_files_are_removed_at_the_start(void **state)
 {
     struct world w;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_agent_resume.c - fills that are interrupted and started again, and those that never are. */
+/* test_agent_resume.c - interrupted fills that are resumed, and those that are abandoned. */
 #include "agent_fixture.h"
 
 #include <fcntl.h>
@@ -23,7 +23,7 @@
 #define FILE_BYTES  (7u << 20) /* RESUME_CAPACITY less 6 %, in whole MiB */
 #define SECRET      "hush-hush"
 
-static char *image; /* made once: it is large */
+static char *image;
 
 static bool holds(const char *path, const char *what)
 {
@@ -50,10 +50,10 @@ static void stall_once(struct resume_fixture *w)
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
-/* Stopped as for an update of the agent, and gone on with under another name of the device. */
+/* The agent stops as for an upgrade, and the device has a different name afterwards. */
 static void block_fill_resumes_after_a_stop(void **state)
 {
     struct t_device device;
@@ -90,7 +90,7 @@ static void block_fill_resumes_after_a_stop(void **state)
     t_device_close(&device);
 }
 
-/* Killed: the record is still there, and the volume attached. */
+/* After a kill, the record still exists and the volume is still attached. */
 static void file_fill_resumes_after_a_kill(void **state)
 {
     struct resume_fixture w;
@@ -109,7 +109,8 @@ static void file_fill_resumes_after_a_kill(void **state)
     plugin_has_staged(&w.f, "vol-1");
 
     agent_start(&w.f);
-    resume_begin(&w, 1, false); /* the very same: the controller has not heard of the end */
+    /* The same generation, because the controller has not seen the end. */
+    resume_begin(&w, 1, false);
     expect_end(&w.f, "fill-1", NULL);
     assert_in_range(resume_asked(&w, 1), 1 << 20, 2 << 20);
     assert_true(t_same(w.f.plugin.kept, image, IMAGE_BYTES, FILE_BYTES));
@@ -240,7 +241,6 @@ static void backup_of_files_without_its_log(void **state)
     assert_int_equal(interrupt_restore_of_files(true), 0);
 }
 
-/* Who cancels a fill, also one that an agent of before had, does not come back for it. */
 static void cancelling_removes_the_progress(void **state)
 {
     struct resume_fixture w;
@@ -258,9 +258,9 @@ static void cancelling_removes_the_progress(void **state)
     resume_teardown(&w);
 }
 
-/* --- Nobody comes back --- */
+/* --- Abandoned fills --- */
 
-/* Fills that this agent does not know: of the one before it. */
+/* These fills belong to an earlier agent. */
 static void progress_of_unknown_fills_can_be_removed(void **state)
 {
     struct dc_err err = {0};
@@ -285,7 +285,6 @@ static void progress_of_unknown_fills_can_be_removed(void **state)
     resume_teardown(&w);
 }
 
-/* A new agent begins without what nobody has come back for. */
 static void old_progress_is_removed_at_the_start(void **state)
 {
     const struct timespec old[2] = {{.tv_sec = time(NULL) - 30 * 24 * 60 * 60},

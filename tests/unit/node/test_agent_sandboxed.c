@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_agent_sandboxed.c - an agent that parses images in child processes. This program is its own child. */
+/*
+ * test_agent_sandboxed.c - an agent that parses images in child processes. This program also
+ * runs as the child.
+ */
 #include "agent_fixture.h"
 
 #include <fcntl.h>
@@ -26,7 +29,7 @@
 
 static char image[IMAGE_BYTES];
 
-/* Of this process: the last one that is found. */
+/* Counts the children of this process, and stores the last one in *ret. */
 static unsigned count_children(pid_t *ret)
 {
     unsigned n = 0;
@@ -123,7 +126,7 @@ static void stop_leaves_no_child(void **state)
     agent_stop(&w.f);
     assert_true(there(w.progress));
     w.f.in_process = true;
-    agent_start(&w.f); /* one that does not confine goes on with the journal */
+    agent_start(&w.f); /* an agent without a sandbox resumes from the same journal */
     expect_metric(&w.f, "decant_node_confinement{part=\"process\"} 0\n");
     resume_begin(&w, 2, false);
     expect_end(&w.f, "fill-1", NULL);
@@ -272,7 +275,7 @@ static void unpacks_an_archive_in_a_child(void **state)
     free(tar.data);
 }
 
-/* As in libdecant, whose program is no child of its own. */
+/* As in libdecant, where the host program cannot run as the child. */
 static void runs_the_program_that_is_named(void **state)
 {
     struct dc_agent *agent = NULL;

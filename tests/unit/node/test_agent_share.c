@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_agent_share.c - many claims of one image on one node: one download. */
+/* test_agent_share.c - many PVCs of one image on one node share a download. */
 #include "agent_fixture.h"
 
 #include <stdio.h>
@@ -21,7 +21,7 @@
 
 enum { CLAIMS = 16 };
 
-static char *image; /* made once */
+static char *image;
 static const enum dc_sandboxing *confinement;
 
 struct scene {
@@ -75,7 +75,10 @@ static void begin(struct scene *s, int n, uint64_t bytes_per_s)
     begin_fill(&s->f, &r);
 }
 
-/* How many have read for themselves; each of the others names one that did. */
+/*
+ * Returns how many fills downloaded for themselves. Checks that each of the others names one of
+ * them.
+ */
 static int readers(struct scene *s, int n)
 {
     int own = 0;
@@ -185,7 +188,6 @@ static void followers_complete_after_the_leader_is_cancelled(void **state)
     scene_close(&s);
 }
 
-/* A stop in the middle leaves nothing attached, and the next agent can do it again. */
 static void stop_during_a_shared_download_leaves_nothing_attached(void **state)
 {
     struct scene s;
@@ -228,12 +230,11 @@ static void followers_use_no_bandwidth(void **state)
     }
     uint64_t ms = (dc_clock_ns() - since) / DC_NS_PER_MS;
     print_message("8 fills at the rate of one: %llu ms\n", (unsigned long long)ms);
-    assert_in_range(ms, 1400, 14000); /* else it were 16 seconds */
+    assert_in_range(ms, 1400, 14000); /* without sharing, it would take 16 seconds */
     assert_int_equal(readers(&s, 8), 1);
     scene_close(&s);
 }
 
-/* Another rate is another download. */
 static void different_rate_limits_do_not_share_a_download(void **state)
 {
     struct scene s;
@@ -251,7 +252,9 @@ static void different_rate_limits_do_not_share_a_download(void **state)
 
 static void namespaces_share_no_child(void **state)
 {
-    /* The claims of caches are all in one namespace, and name the one that they are for. */
+    /*
+     * The PVCs of caches are all in one namespace, and specify the namespace that they are for.
+     */
     static const char *const claims[] = {"a/one", "volumes/one", "ab/one", "volumes/two"};
     static const char *const tenants[] = {"", "a", "", "ab"};
     struct scene s;

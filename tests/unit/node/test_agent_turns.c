@@ -15,11 +15,11 @@
 #define IMAGE_BYTES (1u << 20)
 #define MANY        200
 
-static char *image; /* made once */
+static char *image;
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
 /* StartFill of fill-N into a volume of its own. */
@@ -66,7 +66,8 @@ static void cancel(struct agent_fixture *f, const char *fill, int64_t generation
 
     assert_non_null(status);
     assert_string_equal(status->error->reason, "Cancelled");
-    assert_true(dc_clock_ns() - since < 10 * DC_NS_PER_S); /* the source hangs for longer */
+    /* The source stalls for longer than this. */
+    assert_true(dc_clock_ns() - since < 10 * DC_NS_PER_S);
     free_status(status);
 }
 
@@ -107,7 +108,7 @@ static void fills_beyond_the_limit_wait_in_order(void **state)
     t_server_stop(web);
 }
 
-/* Those that wait end with the agent at once, and the next one tells of all of them. */
+/* Waiting fills end at once with the agent, and the next agent reports them all. */
 static void stopped_while_some_wait(void **state)
 {
     struct t_reply stuck = {.body = image, .len = IMAGE_BYTES, .stall = true};
@@ -253,8 +254,8 @@ static enum dc_err_kind put(struct agent_fixture *f, char *upload)
 }
 
 /*
- * Who waits for bytes has no turn, no thread and nothing attached; who gets some waits for a turn with
- * others, and is told so after a while.
+ * An upload without data has no slot, no thread and no attached volume. With data, it queues
+ * for a slot, and the sender is told so after a while.
  */
 static void upload_takes_a_slot_only_when_data_arrives(void **state)
 {

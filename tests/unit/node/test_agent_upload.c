@@ -31,12 +31,13 @@ static const enum dc_sandboxing *confinement;
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
-enum how { WAITS, LATER, BEGUN }; /* LATER: without its volume; BEGUN: somebody sends */
+/* LATER starts without a volume; BEGUN means that data is being sent. */
+enum how { WAITS, LATER, BEGUN };
 
-/* Answers why it was refused. */
+/* Returns the kind of the refusal, or DC_OK. */
 static enum dc_err_kind start(struct agent_fixture *f, int64_t generation, enum how how,
                               const char *checksum)
 {
@@ -153,7 +154,6 @@ static void pieces_may_arrive_in_any_order(void **state)
     agent_teardown(&f);
 }
 
-/* Nothing is on its way before the first bytes: who sends others is told at once. */
 static void later_piece_does_not_wait_before_the_upload_starts(void **state)
 {
     struct agent_fixture f;
@@ -171,7 +171,6 @@ static void later_piece_does_not_wait_before_the_upload_starts(void **state)
     agent_teardown(&f);
 }
 
-/* A piece of one who has gone is not taken from the midst of another's upload. */
 static void piece_of_a_replaced_sender_is_refused(void **state)
 {
     struct agent_fixture f;
@@ -184,7 +183,7 @@ static void piece_of_a_replaced_sender_is_refused(void **state)
     struct put early = {&f, "a", FIRST + PIECE, PIECE, false, NULL, {0}};
     struct put other = {&f, "b", FIRST, PIECE, false, NULL, {0}};
     assert_int_equal(pthread_create(&thread, NULL, put, &early), 0);
-    do { /* until the silence of the first one is noticed */
+    do { /* until the agent notices that the first sender is silent */
         dc_err_clear(&other.err);
         nanosleep(&(struct timespec){.tv_nsec = 100000000}, NULL);
         (void)put(&other);
@@ -217,7 +216,6 @@ static void expect_corrupt(struct put *end)
     expect(end, 0, false);
 }
 
-/* Who has sent what is of no use hears so as soon as that is known. */
 static void wrong_checksum_is_reported_at_once(void **state)
 {
     struct agent_fixture f;
@@ -270,7 +268,7 @@ static void rejected_bytes_are_erased(void **state)
 
 /* --- Without a volume --- */
 
-/* What the fill's status says of its upload; wait for it. */
+/* Waits until the fill's status reports this use of the volume. */
 static void wait_use(struct agent_fixture *f, Decant__V1alpha1__VolumeUse use)
 {
     for (;;) {
@@ -285,7 +283,6 @@ static void wait_use(struct agent_fixture *f, Decant__V1alpha1__VolumeUse use)
     }
 }
 
-/* The first bytes wait until the fill has been started again with a volume, and are taken there. */
 static void first_bytes_wait_for_the_volume(void **state)
 {
     struct agent_fixture f;
@@ -313,7 +310,6 @@ static void first_bytes_wait_for_the_volume(void **state)
     agent_teardown(&f);
 }
 
-/* After an upload that was of no use the volume may go, and why that was so is still known. */
 static void rejection_is_remembered_after_the_volume_is_removed(void **state)
 {
     struct agent_fixture f;
@@ -339,7 +335,6 @@ static void rejection_is_remembered_after_the_volume_is_removed(void **state)
     agent_teardown(&f);
 }
 
-/* The agent stops while an upload waits for its fill to be started again. */
 static void agent_stops_while_an_upload_awaits_its_next_fill(void **state)
 {
     struct agent_fixture f;
@@ -395,7 +390,7 @@ static void later_only_for_uploads(void **state)
     agent_teardown(&f);
 }
 
-/* Half of it has come, and more is on its way. */
+/* Half of the data has arrived, and more is being sent. */
 static void agent_stops_during_an_upload(void **state)
 {
     struct agent_fixture f;
@@ -416,11 +411,11 @@ static void agent_stops_during_an_upload(void **state)
     dc_rpc_client_free(f.client);
     agent_start(&f);
     struct dc_err err = {0};
-    free_status(call_cancel(&f, "fill-1", 1, &err)); /* else it would be gone on with */
+    free_status(call_cancel(&f, "fill-1", 1, &err)); /* otherwise it would be resumed */
     agent_teardown(&f);
 }
 
-/* This program is the child of these. */
+/* This program runs as the sandboxed child of these tests. */
 static int confine(void **state)
 {
     static const enum dc_sandboxing mode = DC_SANDBOXING_AUTO;

@@ -59,7 +59,6 @@ static void refused(struct scene *s, const char *fill, bool block, enum dc_err_k
         fail_msg("%s: %s", dc_err_name(err.kind), err.msg);
 }
 
-/* Each has its own, none keeps others out, and the worker stays for those that come later. */
 static void worker_populates_a_separate_volume_for_each_fill(void **state)
 {
     static const char *const fills[] = {"fill-1", "fill-2"};
@@ -100,7 +99,7 @@ static void invalid_requests_are_refused(void **state)
     agent_teardown(&s.f);
 }
 
-/* One fill alone, a copy, or a volume that is lent: each is for a worker with one volume. */
+/* These options are a fixed fill, a clone source, and serving the volume. */
 static void single_volume_options_are_refused(void **state)
 {
     struct scene s;

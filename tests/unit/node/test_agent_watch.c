@@ -15,9 +15,9 @@
 #define IMAGE_BYTES (1u << 20)
 #define MANY        1000
 
-static char *image; /* made once */
+static char *image;
 
-/* What the stream has told, as a controller would keep it. */
+/* The state that the stream has reported, as a controller would keep it. */
 struct told {
     pthread_mutex_t lock;
     struct told_fill {
@@ -189,7 +189,6 @@ static void upload(struct agent_fixture *f, int n)
     begin_fill(f, &r);
 }
 
-/* First what there is, then what changes, and what is released. */
 static void watch_reports_existing_changed_and_released_fills(void **state)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
@@ -238,7 +237,7 @@ static size_t threads(void)
     return n;
 }
 
-/* They hold no stream, no thread, no turn and no volume; all are told, and cancelled, in one go. */
+/* They need no stream, thread, slot or volume, and are reported and cancelled in bulk. */
 static void thousand_waiting_uploads_hold_no_resources(void **state)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
@@ -260,9 +259,9 @@ static void thousand_waiting_uploads_hold_no_resources(void **state)
         upload(&f, i);
     eventually(t, all_wait, &many);
     const unsigned messages = count_messages(t);
-    /* Their number follows the time, 55 a second at most, and not the fills. */
+    /* The number of messages depends on the time (at most 55 per second), not on the fills. */
     assert_true(messages < 20 + (dc_clock_ns() - begun) / (15 * DC_NS_PER_MS));
-    assert_true(threads() < before + MANY / 10); /* gRPC starts some when it likes */
+    assert_true(threads() < before + MANY / 10); /* gRPC may start a few threads of its own */
     assert_int_equal(f.plugin.stages, 0);
     free_status(call_list_one(&f, "up-7")); /* all fit into one message */
 

@@ -104,7 +104,7 @@ static void connections_are_divided_among_fills_and_pushes(void **state)
     assert_int_equal(dc_bandwidth_get_connections(&l), 20);
     dc_bandwidth_done(&l);
 
-    dc_bandwidth_init(&l, 0, 1); /* nobody is left without one */
+    dc_bandwidth_init(&l, 0, 1); /* everyone gets at least one connection */
     dc_bandwidth_join(&l, &a);
     assert_int_equal(dc_bandwidth_join_push(&l, &push), 1);
     assert_int_equal(dc_bandwidth_get_connections(&l), 1);

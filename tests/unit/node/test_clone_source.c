@@ -73,7 +73,6 @@ static void source_must_contain_a_regular_disk_img(void **state)
     fixture_remove(dir);
 }
 
-/* Jobs of one volume share what is kept of it, and the last one takes it away. */
 static void jobs_share_a_source_volume_until_the_last_ends(void **state)
 {
     static struct dc_agent agent;
@@ -85,7 +84,8 @@ static void jobs_share_a_source_volume_until_the_last_ends(void **state)
 
     (void)state;
     dc_source_volumes_init(&agent.source_volumes);
-    b.record.source_volume.attach_progress.step = DC_CSI_PUBLISHED; /* of before a crash */
+    /* Left from before a crash. */
+    b.record.source_volume.attach_progress.step = DC_CSI_PUBLISHED;
     assert_int_equal(dc_source_volume_begin(&x, &agent, &a, &err), 0);
     assert_int_equal(dc_source_volume_begin(&y, &agent, &b, &err), 0);
     assert_int_equal(dc_source_volume_begin(&z, &agent, &none, &err), 0);
@@ -102,7 +102,7 @@ static void jobs_share_a_source_volume_until_the_last_ends(void **state)
     dc_source_volumes_done(&agent.source_volumes);
 }
 
-/* Nothing is said of a device that tells nothing; a count that is another one was a write. */
+/* A changed count of written sectors means a write. A device without a count is not checked. */
 static void write_to_the_source_is_detected(void **state)
 {
     struct dc_job job = {.record.source_volume = {.driver = "d", .volume_id = "v"}};
@@ -111,7 +111,8 @@ static void write_to_the_source_is_detected(void **state)
 
     (void)state;
     assert_int_equal(dc_source_volume_check(&o, &err), 0);
-    o.use = (struct dc_source_volume_use *)&o; /* any: it is not looked into */
+    /* Any non-NULL value, since it is not dereferenced. */
+    o.use = (struct dc_source_volume_use *)&o;
     assert_int_equal(dc_source_volume_check(&o, &err), 0);
     o.sectors_written = 7;
     assert_int_equal(dc_source_volume_check(&o, &err), -1);

@@ -28,7 +28,8 @@ static void only_a_shared_disk_is_watched(void **state)
 static void copy_is_refused_without_enough_space(void **state)
 {
     static const struct {
-        struct dc_copy_space space; /* needed, requested, shrinks, total, free, available */
+        /* The fields are needed, requested, shrinks, total, free and available. */
+        struct dc_copy_space space;
         const char *refusal;
     } cases[] = {
         {{100, 100, true, 200, 200, 0}, NULL},

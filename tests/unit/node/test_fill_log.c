@@ -93,7 +93,7 @@ static void every_field_survives_reopening(void **state)
     (void)state;
     assert_int_equal(s.n, 0);
     add(l, &e);
-    for (int i = 0; i < 2; i++) { /* the second time it was written anew */
+    for (int i = 0; i < 2; i++) { /* the second round reads the rewritten file */
         l = reopen(l, &s);
         assert_int_equal(s.n, 1);
         assert_memory_equal(&s.v[0], &e, sizeof e);
@@ -146,7 +146,6 @@ static void fill_is_open_until_cancelled_or_closed(void **state)
     }
 }
 
-/* What cannot be read is skipped; what a crash cut off was never promised. */
 static void damaged_lines_are_skipped(void **state)
 {
     struct seen s;
@@ -167,14 +166,13 @@ static void damaged_lines_are_skipped(void **state)
     assert_int_equal(s.n, 2);
     assert_string_equal(s.v[0].fill_id, "a");
     assert_int_equal(s.v[0].seen, 1);
-    assert_string_equal(s.v[1].fill_id, "c"); /* a newer agent may say more */
+    assert_string_equal(s.v[1].fill_id, "c"); /* a newer agent may add fields */
     add(l, &(struct dc_fill_log_entry){.fill_id = "b", .seen = 5});
     l = reopen(l, &s);
     assert_int_equal(s.n, 3);
     dc_fill_log_free(l);
 }
 
-/* The latest are kept, and the file does not grow for ever. */
 static void log_keeps_only_the_latest_fills(void **state)
 {
     struct dc_fill_log_entry e = {.fill_id = "kept", .seen = 7};
@@ -202,7 +200,6 @@ static void log_keeps_only_the_latest_fills(void **state)
     dc_fill_log_free(l);
 }
 
-/* A full disk: the call fails, nothing of the line is left, and later ones are well. */
 static void full_disk_leaves_no_partial_line(void **state)
 {
     const struct dc_fill_log_entry first = {.fill_id = "a", .seen = 1};

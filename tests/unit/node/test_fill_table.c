@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_fill_table.c - who may write which volume: every order of calls that could let two of them. */
+/*
+ * test_fill_table.c - admission to volumes: every order of calls that could allow two writers.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -32,7 +34,7 @@ static struct dc_job *job(const char *fill, int64_t generation, const char *volu
 
 enum verb { START, CANCEL, RELEASE, FINISH, RECOVER };
 
-/* What is done, and the answer: an admit for START, else an error kind (DC_OK: none). */
+/* An operation and its expected result: an admission for START, otherwise an error kind. */
 struct step {
     enum verb verb;
     const char *fill;
@@ -42,7 +44,7 @@ struct step {
     enum dc_err_kind kind;
 };
 
-/* As the job's thread would: the table's reference stays, the thread's goes. */
+/* Ends the job as its thread would, and drops the thread's reference. */
 static void finish(struct dc_table *t, const char *fill)
 {
     const struct dc_err err = {.kind = DC_CANCELLED};
@@ -223,7 +225,6 @@ static unsigned fit(struct dc_table *t, const char *ns, bool upload)
     }
 }
 
-/* However many one namespace has, there is room for others, and uploads are in nobody's way. */
 static void one_namespace_cannot_exhaust_the_table(void **state)
 {
     struct dc_err err = {0};
@@ -235,20 +236,19 @@ static void one_namespace_cannot_exhaust_the_table(void **state)
     assert_true(DC_TABLE_UPLOADS_MAX / 2 >= 1000);
     assert_int_equal(fit(t, "other", true), DC_TABLE_UPLOADS_MAX / 4);
     assert_int_equal(fit(t, "greedy", false),
-                     0); /* its uploads wait here, and nobody has parked them */
+                     0); /* its uploads are queued, because they were never parked */
     dc_table_free(t);
 
     assert_int_equal(dc_table_new(&t, &err), 0);
     assert_int_equal(fit(t, "greedy", false), DC_TABLE_WAITING_MAX / 2);
     assert_int_equal(fit(t, "other", false), DC_TABLE_WAITING_MAX / 4);
-    assert_true(fit(t, "greed", false) > 0); /* is another one */
+    assert_true(fit(t, "greed", false) > 0); /* a different namespace */
     dc_table_stop(t);
     assert_true(dc_job_cancelled(t, t->jobs));
     take_step(t, &(struct step){START, "late", 1, "late", DC_ADMIT_FAIL, DC_UNAVAILABLE});
     dc_table_free(t);
 }
 
-/* Ended fills that nobody releases are forgotten at last, the oldest first. */
 static void oldest_unreleased_fills_are_forgotten(void **state)
 {
     struct dc_err err = {0};
@@ -274,7 +274,7 @@ static void oldest_unreleased_fills_are_forgotten(void **state)
     dc_table_free(t);
 }
 
-/* Only those that are remembered count: releasing some makes room for others. */
+/* Only unreleased fills count towards the limit. */
 static void released_do_not_count(void **state)
 {
     struct dc_err err = {0};
@@ -298,7 +298,7 @@ static void released_do_not_count(void **state)
     dc_table_free(t);
 }
 
-/* A fill that was released and is still attached is in the way, and goes without a word. */
+/* A released fill that is still attached blocks its volume, but is not listed. */
 static void released_is_not_shown(void **state)
 {
     struct dc_err err = {0};
@@ -308,7 +308,7 @@ static void released_is_not_shown(void **state)
     (void)state;
     for (int told = 0; told < 2; told++) {
         assert_int_equal(dc_table_new(&t, &err), 0);
-        if (!told) /* the ledger has it, and does not call it open */
+        if (!told) /* the fill log has it, but not as open */
             dc_table_restore_fence(t, "a", 2, 0);
         take_step(t, &(struct step){RECOVER, "a", 2, "v", 0, DC_OK});
         if (told) /* now */
@@ -323,7 +323,6 @@ static void released_is_not_shown(void **state)
     }
 }
 
-/* One that the controller has not released is told of, first while it is taken off its volume. */
 static void interrupted_fill_is_listed_until_released(void **state)
 {
     const struct dc_job_status ended = {.phase = DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED};
@@ -369,7 +368,6 @@ static void interrupted_fill_is_listed_until_released(void **state)
     dc_table_free(t);
 }
 
-/* A volume's name is its driver's alone. */
 static void volume_ids_are_separate_for_each_driver(void **state)
 {
     struct dc_err err = {0};
@@ -419,13 +417,13 @@ static void status_follows_progress_and_result(void **state)
     assert_int_equal(dc_table_new(&t, &err), 0);
     take_step(t, &(struct step){START, "a", 1, "v", DC_ADMIT_NEW, DC_OK});
     struct dc_job *a = dc_table_find(t, "a");
-    dc_job_wait(t, a, 0, 10); /* nothing changes: comes back all the same */
+    dc_job_wait(t, a, 0, 10); /* times out without a change */
     dc_job_set_progress(t, a, &p);
     dc_job_get_status(t, a, &v);
     assert_int_equal(v.phase, DECANT__V1ALPHA1__FILL_PHASE__FLUSHING);
     assert_int_equal(v.progress.durable, 5);
     assert_int_equal(v.version, 1);
-    dc_job_wait(t, a, 0, 10000); /* has changed: at once */
+    dc_job_wait(t, a, 0, 10000); /* returns at once after a change */
     assert_false(dc_table_wait_idle(t, 10));
     dc_job_end(t, dc_job_ref(t, a), &ok);
     dc_job_get_status(t, a, &v);
@@ -435,7 +433,10 @@ static void status_follows_progress_and_result(void **state)
     dc_table_free(t);
 }
 
-/* What a restart has ended says no more than an unknown fill: it makes room for those that are done. */
+/*
+ * An interrupted fill carries no more information than an unknown one, so completed fills are
+ * kept instead.
+ */
 static void interrupted_fills_are_evicted_first(void **state)
 {
     const struct dc_job_status done = {.phase = DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED};

@@ -113,7 +113,6 @@ static void records_are_saved_loaded_and_removed(void **state)
     assert_int_equal(f.n, 0);
 }
 
-/* What is copied is in it as well. */
 static void record_includes_the_source_volume(void **state)
 {
     struct dc_journal_record r = sample;
@@ -139,7 +138,9 @@ static void record_includes_the_source_volume(void **state)
 #define STEP(step, stages)           ", \"step\": \"" step "\", \"stages\": \"" stages "\""
 #define RECORD(fill, driver, target) RECORD_OF("1", fill, driver, target, "")
 
-/* What is damaged is set aside, told once and stops nobody; what is half-written never counted. */
+/*
+ * Each is logged once, and does not stop the others from loading. Temporary files are ignored.
+ */
 static void damaged_records_are_set_aside(void **state)
 {
     static const char *const texts[] = {
@@ -190,7 +191,7 @@ static void damaged_records_are_set_aside(void **state)
     assert_int_equal(f.n, 2);
 }
 
-/* Each step comes back as it was; of an older agent's, all may have happened. */
+/* The record of an older agent has no step, so every step may have happened. */
 static void attach_steps_survive_saving(void **state)
 {
     struct dc_journal_record r = sample;
@@ -214,7 +215,6 @@ static void attach_steps_survive_saving(void **state)
     assert_int_equal(f.last.attach_progress.staging, DC_CSI_STAGING_UNKNOWN);
 }
 
-/* A pipe or a directory where a record should be does not hold up the start. */
 static void pipe_or_directory_does_not_block_loading(void **state)
 {
     struct dc_err err = {0};
@@ -247,7 +247,6 @@ static int save_on_full_disk(const char *dir, const struct dc_journal_record *r,
     return rc;
 }
 
-/* What cannot be written down leaves what was. */
 static void failed_save_keeps_the_previous_record(void **state)
 {
     struct dc_journal_record next = sample;
@@ -281,7 +280,7 @@ static void missing_directory_is_reported(void **state)
     assert_int_equal(dc_journal_open("/nonexistent/deeper", &lock, &open), -1);
 }
 
-/* --- How far fills are --- */
+/* --- Progress files --- */
 
 static void age(const char *dir, const char *name, unsigned days)
 {
@@ -293,7 +292,7 @@ static void age(const char *dir, const char *name, unsigned days)
     assert_int_equal(utimensat(AT_FDCWD, path, times, 0), 0);
 }
 
-/* Old journals and half-written files go at the start; records and what is younger stay. */
+/* Temporary files are removed too. Records and recent files stay. */
 static void old_progress_files_are_removed(void **state)
 {
     static const struct {

@@ -177,7 +177,7 @@ static void csi_calls_are_timed_by_method_and_code(void **state)
     end(&c);
 }
 
-/* Each allocation fails in its turn, until none does; the leak checker watches the rest. */
+/* Fails each allocation in turn. LeakSanitizer checks for leaks. */
 static void every_failed_allocation_is_handled(void **state)
 {
     bool fired = true;
@@ -196,7 +196,6 @@ static void every_failed_allocation_is_handled(void **state)
     }
 }
 
-/* Nobody counts where nobody has asked for it. */
 static void calls_without_metrics_do_nothing(void **state)
 {
     struct dc_fill_progress p = {.pulled = 1};

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/node/test_node_request.c - all that StartFill says reaches the driver and the engine. */
+/*
+ * unit/node/test_node_request.c - every field of StartFill reaches the driver and the engine.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +15,7 @@
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
 /* One entry of each map, of types that look the same. */
@@ -72,7 +74,7 @@ static void request_keeps_every_field(void **state)
     msg.source = &source;
 
     assert_int_equal(dc_request_new(&msg, false, &r, &err), 0);
-    memset(&http, 0, sizeof http); /* the request has its own */
+    memset(&http, 0, sizeof http); /* the request has made a copy */
     assert_string_equal(r->source.url, "http://h/");
     assert_string_equal(r->source.user, "me");
     assert_string_equal(r->source.password, "secret");
@@ -258,7 +260,8 @@ static void clone_request_is_converted_or_refused(void **state)
     dc_request_free(r);
 
     c.from.driver = c.from.volume_handle = c.from.pv_name = text("");
-    assert_int_equal(dc_request_new(&c.msg, true, &r, &err), 0); /* a worker's are attached */
+    /* A worker's volumes are already attached. */
+    assert_int_equal(dc_request_new(&c.msg, true, &r, &err), 0);
     dc_request_free(r);
     refused(&c, false, "source.volume.volume: driver");
     copy_init(&c);

@@ -35,7 +35,8 @@ static void queue(struct dc_table *t, const char *fill)
 {
     struct dc_job *found = dc_table_find(t, fill);
 
-    dc_table_queue(t, found, (struct dc_request *)(void *)t); /* is not looked at */
+    /* A dummy that is not dereferenced. */
+    dc_table_queue(t, found, (struct dc_request *)(void *)t);
     dc_job_unref(t, found);
 }
 
@@ -134,7 +135,7 @@ static void namespaces_take_turns(void **state)
         dc_job_end(t, dc_table_find(t, go[i]), &ok);
     }
     admit(t, "d/1",
-          DC_ADMIT_NEW); /* comes late, and not behind those that have had their turns */
+          DC_ADMIT_NEW); /* arrives late, but goes before the namespaces that have had a turn */
     queue(t, "d/1");
     for (size_t i = 0; i < DC_LEN(rest); i++) {
         expect_turn(t, DC_QUEUE_ACTION_RUN, rest[i]);
@@ -184,10 +185,11 @@ static void cancelled_had_no_turn(void **state)
     dc_table_free(t);
 }
 
-/* An upload without data has no turn and wants none; its first bytes queue it behind others. */
+/* Its first bytes queue it behind the other fills. */
 static void upload_without_data_takes_no_slot(void **state)
 {
-    struct dc_request *req = (struct dc_request *)(void *)&(char){0}; /* is not looked at */
+    /* A dummy that is not dereferenced. */
+    struct dc_request *req = (struct dc_request *)(void *)&(char){0};
     struct dc_err err = {0};
     struct dc_table *t;
     struct dc_job *up;
@@ -209,7 +211,7 @@ static void upload_without_data_takes_no_slot(void **state)
     finish(t, "a");
     expect_turn(t, DC_QUEUE_ACTION_RUN, "up");
 
-    /* A pause gives the turn to others; who goes on waits for one again. */
+    /* A pause frees the slot, and resuming waits for one again. */
     admit(t, "b", DC_ADMIT_NEW);
     queue(t, "b");
     dc_table_release_run_slot(t, up);
@@ -233,7 +235,6 @@ static void upload_without_data_takes_no_slot(void **state)
     dc_table_free(t);
 }
 
-/* Many uploads begin at once: those that have just come are in nobody's way while turns are free. */
 static void new_uploads_do_not_wait_while_slots_are_free(void **state)
 {
     struct dc_err err = {0};
@@ -308,7 +309,6 @@ static void stopped_before_their_turn(void **state)
     dc_table_free(t);
 }
 
-/* A worker's table: one fill, in any number of tries, until it is released. */
 static void worker_admits_only_one_fill(void **state)
 {
     struct dc_err err = {0};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_shared_downloads.c - which fills are put together, and which are not. */
+/* test_shared_downloads.c - which fills share a download. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

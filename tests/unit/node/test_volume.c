@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_volume.c - a volume is held alone, and measured. */
+/* test_volume.c - locking a volume, and measuring its size. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -32,7 +32,7 @@ static void make_file(int dir, const char *name, off_t size)
     assert_int_equal(ftruncate(fd, size), 0);
 }
 
-/* The try before it ends as by a crash. */
+/* The previous attempt ends as in a crash. */
 static void open_try(const char *fill, enum dc_work_content content)
 {
     dc_err_clear(&err);
@@ -107,7 +107,9 @@ static void next_try_removes_only_its_own(void **state)
     assert_true(!has(top, "ours") && has(top, "lost+found/kept") && has(top, ".snapshot"));
 }
 
-/* Deeper than any path can be long, and more names than one read brings. */
+/*
+ * The tree is deeper than PATH_MAX allows, and has more names than one directory read returns.
+ */
 static void very_deep_and_wide_leftovers_are_removed(void **state)
 {
     enum { DEPTH = 3000, WIDTH = 1500 };

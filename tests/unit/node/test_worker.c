@@ -30,7 +30,7 @@ struct worker {
 
 static char *text(const char *s)
 {
-    return (char *)(uintptr_t)s; /* argv and messages do not know const */
+    return (char *)(uintptr_t)s; /* the fields are not const, but are only read */
 }
 
 static void spawn_for(struct worker *w, const char *path, const char *fill)
@@ -134,13 +134,14 @@ static void worker_exits_after_its_fill_is_released(void **unused)
     spawn(&w, volume);
     assert_non_null(w.client);
     fill(&w);
-    assert_int_equal(waitpid(w.pid, NULL, WNOHANG), 0); /* it still can be asked */
+    /* It keeps running until it is released. */
+    assert_int_equal(waitpid(w.pid, NULL, WNOHANG), 0);
     release(&w);
     assert_int_equal(exit_code(&w), 0);
     snprintf(file, sizeof file, "%s/disk.img", volume);
     assert_int_equal(stat(file, &st), 0);
     assert_int_equal(st.st_size, 3 << 20);
-    spawn(&w, volume); /* by somebody who has not heard of the end */
+    spawn(&w, volume); /* restarted by someone who has not seen it end */
     assert_int_equal(exit_code(&w), 0);
 }
 
@@ -181,7 +182,6 @@ static void killed_worker_can_be_restarted(void **unused)
     assert_int_equal(exit_code(&w), 0);
 }
 
-/* Who looked for another worker at this address has no business with this volume. */
 static void worker_refuses_other_fills(void **unused)
 {
     Decant__V1alpha1__StartFillRequest req = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
@@ -224,7 +224,7 @@ static void worker_exits_without_a_volume(void **unused)
     assert_int_equal(exit_code(&w), 1);
 }
 
-/* --- Up and down --- */
+/* --- Setup and teardown --- */
 
 static int setup(void **unused)
 {

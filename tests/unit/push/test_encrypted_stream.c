@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Parts of an encrypted file that are only measured, and encrypted again for each try. */
+/*
+ * Parts of an encrypted file are first only measured, and then encrypted again for each
+ * attempt.
+ */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -35,7 +38,10 @@ static bool never_stops(void *arg, struct dc_err *err)
     return false;
 }
 
-/* As the reader of parts does it. part_bytes 0: the first part ends where a chunk does. */
+/*
+ * Measures the parts as the part reader does. If part_bytes is 0, the first part ends with a
+ * chunk.
+ */
 static struct fixture *measure(size_t part_bytes)
 {
     const struct dc_export_cancel_hook watch = {.stopped = never_stops};
@@ -83,7 +89,10 @@ static void finish(struct fixture *f)
     free(f);
 }
 
-/* The last part first. Whatever comes is what was measured. Returns how many parts have failed. */
+/*
+ * Reads the parts again in reverse, and checks that any output equals the measured data.
+ * Returns the number of failed parts.
+ */
 static unsigned read_again(struct fixture *f)
 {
     DC_AUTO(dc_part_rereader_done) struct dc_part_rereader plain = {.file = &f->disk};

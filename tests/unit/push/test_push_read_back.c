@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_push_read_back.c - an object that is read after it was stored, from a server that is not always well. */
+/*
+ * test_push_read_back.c - reading an object back after storing it, from an unreliable server.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -58,7 +58,7 @@ static void unsupported_or_insecure_challenges_are_refused(void **state)
         assert_int_equal(err.kind, DC_UNSUPPORTED);
     }
     dc_err_clear(&err);
-    /* A password does not travel in the open because a registry says so. */
+    /* A registry cannot make us send the password without TLS. */
     assert_int_equal(dc_challenge_parse("Bearer realm=\"http://a.example/t\"", &c, &err), 0);
     assert_int_equal(dc_challenge_token_url(&c, "a", false, &url, &err), -1);
     assert_int_equal(err.kind, DC_DENIED);

@@ -219,7 +219,10 @@ static void pvc_labels_come_from_the_image_environment(void **state)
         "{\"config\":{\"Env\":[\"PATH=/usr/bin\","
         "\"INSTANCETYPE_KUBEVIRT_IO_DEFAULT_INSTANCETYPE=u1.medium\","
         "\"INSTANCETYPE_KUBEVIRT_IO_DEFAULT_PREFERENCE=fedora\",\"KUBEVIRT_IO_OS=\","
-        /* Not a label's value, nor its name; no value; the mark is in the value; no text. */
+        /*
+         * An invalid value, an invalid name, no value, the marker only in the value, and no
+         * string.
+         */
         "\"A_KUBEVIRT_IO_B=a b\",\"_KUBEVIRT_IO_B=1\",\"A_KUBEVIRT_IO_=1\","
         "\"A_KUBEVIRT_IO_B\",\"A=A_KUBEVIRT_IO_B\",7]}}";
     static const char want[] = "instancetype.kubevirt.io/default-instancetype=u1.medium\n"

@@ -41,7 +41,6 @@ static void references_are_normalised(void **state)
     }
 }
 
-/* As pods have it: a tag gives way to what it stood for. */
 static void runtime_name_replaces_the_tag_with_the_digest(void **state)
 {
     static const char *const rows[][3] = {
@@ -62,7 +61,7 @@ static void runtime_name_replaces_the_tag_with_the_digest(void **state)
     }
 }
 
-/* Above all: nobody switches TLS off by writing it into a name. */
+/* In particular, a reference must not be able to turn TLS off. */
 static void invalid_references_are_refused(void **state)
 {
     const struct dc_image_choice none = {0};

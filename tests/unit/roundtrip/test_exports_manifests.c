@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_exports_manifests.c - what another cluster gets of a snapshot: nothing missing, nothing guessed, and placed with its pods. */
+/*
+ * test_exports_manifests.c - the manifests of an exported snapshot are complete, and place each
+ * PVC with its pods.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +17,7 @@
 #include "exports/export/manifests.h"
 #include "unit/exports/report_fixture.h"
 
-/* With ' for ". */
+/* Parses JSON in which ' stands for ". */
 static json_t *load(const char *text)
 {
     dc_autofree char *copy = strdup(text);
@@ -36,7 +39,7 @@ static void assert_json(const json_t *got, const char *wanted)
         fail_msg("%s, expected %s", json_dumps(got, 0), wanted);
 }
 
-/* Of a snapshot with this status, and one claim of 1Gi. */
+/* Returns the manifests of a snapshot with this status and one PVC of 1Gi. */
 static json_t *define(const char *status, const char *name, const char *labels)
 {
     dc_autojson json_t *snapshot =
@@ -67,8 +70,11 @@ static void pvc_without_a_starting_pod_is_populated_at_once(void **state)
 {
     static const struct {
         const char *status, *claim;
-        const char *
-            placement; /* of a claim that is filled at once, "": none; NULL: it waits for its pod */
+        /*
+         * The placement of a PVC that is populated at once ("" for none), or NULL if it waits
+         * for its pod.
+         */
+        const char *placement;
     } rows[] = {
         {"{}", "data", ""},
         {WEB("'replicas':1"), "data", NULL},
@@ -131,7 +137,6 @@ static void vm_follows_its_revisions_and_keeps_its_identity(void **state)
         "'volumes':[{'persistentVolumeClaim':{'claimName':'data','hotpluggable':true}}]}}}");
 }
 
-/* Nobody deletes or refuses what is recovered. */
 static void recovered_pod_loses_controller_and_admission_fields(void **state)
 {
     dc_autojson json_t *all = define(
@@ -148,7 +153,7 @@ static void recovered_pod_loses_controller_and_admission_fields(void **state)
                 "{'kind':'Pod','metadata':{'name':'p','labels':{'app':'a'}},'spec':{}}");
 }
 
-/* The volume was larger than its claim had asked for. */
+/* The volume was larger than its PVC had requested. */
 static void pvc_request_is_raised_to_fit_the_disk(void **state)
 {
     dc_autojson json_t *all = define("{}", "data", "{}");
@@ -164,7 +169,7 @@ static void pvc_request_is_raised_to_fit_the_disk(void **state)
     assert_json(dc_json_at(pod, "spec.resources.requests"), "{}");
 }
 
-/* --- What is lacking is said --- */
+/* --- Reporting omissions --- */
 
 #define STORES \
     "{'spec':{'source':{'kind':'WorkloadSnapshot'},'destination':{'s3':{'url':'s3://b/db'}}}}"
@@ -217,7 +222,10 @@ static void manifests_list_what_was_left_out(void **state)
         "It lacks these volumes: logs, nfs\n# Left out of data: sockets (1): s\n# Checksum"));
 }
 
-/* It may have taken disk.img for all of a file system. A device is a disk for every agent. */
+/*
+ * An older agent may have exported only disk.img of a file system. A block device is complete
+ * with every agent.
+ */
 static void older_agent_makes_omissions_unknown(void **state)
 {
     const struct dc_ex_memory m = {.size = 4096, .transfer.done_s = 1, .digest = "sha256:01"};

@@ -44,7 +44,7 @@ bool wait_for(_Atomic int *value, int want);
 int call_info(struct dc_rpc_client *client, struct dc_err *err);
 int call_probe(struct dc_rpc_client *client, unsigned timeout_ms, struct dc_err *err);
 
-/* What an asynchronous call has brought. */
+/* The result of an asynchronous call. */
 struct outcome {
     _Atomic int messages, done;
     struct dc_err err; /* once done */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The switch for the checks of locks is found in the library that is installed. */
+/* The installed gRPC library has the switch for its lock checks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -48,7 +48,10 @@ static void details_survive_packing(void **state)
     grpc_slice_unref(slice);
 }
 
-/* An error's text is cut at a byte; a peer in Go would refuse the whole status for half a letter. */
+/*
+ * Messages are truncated at a byte, and a Go peer would reject the whole status for half a
+ * character.
+ */
 static void truncated_text_stays_valid_utf8(void **state)
 {
     static const struct {

@@ -24,7 +24,6 @@ static void one_layout_for_all_maps(void **state)
                      sizeof(struct dc_msg_entry));
 }
 
-/* What is put in comes out, also of a copy; what is repeated counts last. */
 static void map_entries_survive_copying(void **state)
 {
     static const struct dc_kv pairs[] = {{"key", "first"}, {"empty", ""}, {"key", "last"}};

@@ -47,7 +47,6 @@ static void csi_secrets_are_hidden(void **state)
     free(text);
 }
 
-/* What opens an export to whoever reads it. */
 static void export_tokens_are_hidden(void **state)
 {
     Decant__V1alpha1__ReadExportRequest req = DECANT__V1ALPHA1__READ_EXPORT_REQUEST__INIT;
@@ -135,7 +134,7 @@ static bool marked(const Google__Protobuf__FieldDescriptorProto *field)
     return false;
 }
 
-/* How many fields of the message are hidden; in csi.v1 just those that are marked. */
+/* Returns the number of hidden fields. In csi.v1, they must be exactly the marked ones. */
 static unsigned count_hidden(const Google__Protobuf__DescriptorProto *msg, bool csi)
 {
     unsigned found = 0;

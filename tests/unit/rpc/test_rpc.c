@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_rpc.c - server and client over a unix socket: the ways that go well and the others. */
+/* test_rpc.c - server and client over a unix socket. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -56,7 +56,6 @@ static void calls_succeed_over_a_private_socket(void **state)
     fixture_stop(&f, 1000);
 }
 
-/* Every kind and its text survive the way, and a reason of the handler's own. */
 static void error_kind_message_and_reason_reach_the_client(void **state)
 {
     static const struct {
@@ -204,7 +203,7 @@ static void missing_server_is_unavailable(void **state)
     dc_rpc_client_free(client);
 }
 
-/* One handler, one place to wait: the third call is told to come again, the first two go on. */
+/* The server has one handler and a queue of one, so the third call is refused. */
 static void call_beyond_the_queue_is_refused(void **state)
 {
     struct rpc_fixture f;
@@ -275,7 +274,9 @@ static int send_driver(struct dc_rpc_client *client, ProtobufCMessage *req, stru
                        &reply, NULL, err);
 }
 
-/* Our client does not send what our server would refuse, so the two sides are tried apart. */
+/*
+ * Our client refuses to send what our server would reject, so each side is tested separately.
+ */
 static void client_refuses_to_send(void **state)
 {
     Decant__V1alpha1__ReleaseFillRequest req = DECANT__V1ALPHA1__RELEASE_FILL_REQUEST__INIT;

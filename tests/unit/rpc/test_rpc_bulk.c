@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_rpc_bulk.c - a field that is sent from where it is, and stays where it was received: any pieces, any order. */
+/* test_rpc_bulk.c - zero-copy fields, in any fragmentation and field order. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -101,7 +101,9 @@ static void bulk_data_survives_any_fragmentation(void **state)
     }
 }
 
-/* The field in the middle, as protobuf's own writers have it; not there; where it cannot be left out. */
+/*
+ * The field is in the middle, as protobuf's writers put it, absent, or where it must be copied.
+ */
 static void bulk_field_may_be_anywhere_or_absent(void **state)
 {
     static char behind[600];
@@ -164,7 +166,6 @@ static void bulk_field_may_be_anywhere_or_absent(void **state)
     }
 }
 
-/* What cannot be sent is given back as well. */
 static void unsendable_message_releases_its_data(void **state)
 {
     Decant__V1alpha1__PutUploadRequest req = DECANT__V1ALPHA1__PUT_UPLOAD_REQUEST__INIT;

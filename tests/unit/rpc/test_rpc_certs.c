@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_rpc_certs.c - certificates that do not fit, and what a caller reads about them. */
+/* test_rpc_certs.c - wrong certificates, and the errors that a caller gets. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -69,8 +69,8 @@ static int call_once(const char *endpoint, const char *dir, const char *name,
 }
 
 /*
- * A call that is refused for this reason. Reasons come from another handshake, for which a busy
- * machine may lack the time.
+ * Expects a call to be refused for this reason. The reason needs a second handshake, which may
+ * time out on a busy machine.
  */
 static void call_refused(const char *endpoint, const char *dir, const char *name,
                          const char *reason, struct dc_err *err)
@@ -82,7 +82,6 @@ static void call_refused(const char *endpoint, const char *dir, const char *name
     }
 }
 
-/* Every misfit, and the words that lead to it. */
 static void each_certificate_problem_is_explained(void **state)
 {
     const struct ends *e = *state;
@@ -140,7 +139,7 @@ static void each_certificate_problem_is_explained(void **state)
     }
 }
 
-/* The same words for a call that does not block its thread; none where the server is not there. */
+/* There is no such explanation if the server is not running. */
 static void asynchronous_calls_explain_certificate_problems(void **state)
 {
     const struct ends *e = *state;
@@ -171,9 +170,8 @@ static void asynchronous_calls_explain_certificate_problems(void **state)
 }
 
 /*
- * A new authority under a running server and client, as it is done without a gap: first both are
- * trusted, then the certificates change, then the old authority goes. Whoever is left with the old
- * one is told.
+ * First both CAs are trusted, then the certificates change, and then the old CA is removed. A
+ * peer that still uses it gets an explanation.
  */
 static void ca_rotates_without_an_outage(void **state)
 {
@@ -212,7 +210,10 @@ static void ca_rotates_without_an_outage(void **state)
     fixture_stop(&f, 1000);
 }
 
-/* A server keeps what it has while its directory is of no use, and goes on when that is mended. */
+/*
+ * A server keeps its certificates while its files are invalid, and reloads them once they are
+ * fixed.
+ */
 static void server_outlives_bad_files(void **state)
 {
     const struct ends *e = *state;

@@ -85,7 +85,6 @@ static void example_server_answers_its_client(void **state)
     remove("/tmp/decant-example.sock.lock");
 }
 
-/* The page shows the lines between the two marks, word for word. */
 static void manual_shows_the_example_verbatim(void **state)
 {
     char *source = slurp(DECANT_SOURCE_DIR "/tests/unit/rpc/test_rpc_example.c");

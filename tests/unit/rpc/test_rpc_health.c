@@ -39,7 +39,7 @@ static struct dc_rpc_client *client_of(const struct rpc_fixture *f)
     return client;
 }
 
-/* The status, or less than 0: the gRPC code. */
+/* Returns the serving status, or the negated gRPC code. */
 static int check(struct dc_rpc_client *client, const char *service)
 {
     Grpc__Health__V1__HealthCheckRequest req = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
@@ -118,7 +118,7 @@ static void check_reports_the_status_of_each_service(void **state)
     dc_rpc_health_set(f.server, "", false);
     assert_int_equal(check(client, ""), NOT_SERVING);
     assert_int_equal(check(client, identity), SERVING);
-    dc_rpc_health_set(f.server, "csi.v1.Node", false); /* nobody's */
+    dc_rpc_health_set(f.server, "csi.v1.Node", false); /* an unknown service */
     assert_int_equal(check(client, "csi.v1.Node"), -5);
     dc_rpc_client_free(client);
     fixture_stop(&f, 1000);
@@ -193,7 +193,6 @@ static void watch_reports_status_changes(void **state)
     fixture_stop(&f, 1000);
 }
 
-/* More changes than messages: what is told last is what holds. */
 static void watch_ends_with_the_latest_status(void **state)
 {
     struct rpc_fixture f;
@@ -216,7 +215,7 @@ static void watch_ends_with_the_latest_status(void **state)
     dc_rpc_client_free(client);
 }
 
-/* While calls are let finish, health says so; watches do not hold up the end. */
+/* While calls drain, the server reports NOT_SERVING. Watches do not delay the stop. */
 static void *stop(void *fixture)
 {
     fixture_stop(fixture, 5000);
@@ -275,7 +274,6 @@ static void idle_watch_does_not_hold_up_the_end(void **state)
     dc_rpc_client_free(client);
 }
 
-/* Watches stay, so there is a limit; whoever leaves makes room. */
 static void number_of_watches_is_limited(void **state)
 {
     enum { MAX = 64 };
@@ -312,9 +310,12 @@ static void number_of_watches_is_limited(void **state)
     fixture_stop(&f, 1000);
 }
 
-/* The library promises no order of events: one of the server's is held back behind all others. */
+/*
+ * gRPC guarantees no order of events, so this delays one of the server's until after all
+ * others.
+ */
 static struct {
-    grpc_completion_queue *_Atomic cq; /* of the first that asks: the server's */
+    grpc_completion_queue *_Atomic cq; /* the queue of the first caller, which is the server */
     _Atomic bool next;                 /* hold the next one back               */
     grpc_event event;                  /* GRPC_QUEUE_TIMEOUT: none             */
 } held = {.event.type = GRPC_QUEUE_TIMEOUT};
@@ -347,7 +348,7 @@ grpc_event __wrap_grpc_completion_queue_next(grpc_completion_queue *cq, gpr_time
     return event;
 }
 
-/* A message that is home last: its call still ends in order. */
+/* The call ends cleanly even if its message completes last. */
 static void ends_after_a_late_event(void **state)
 {
     struct rpc_fixture f;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * test_rpc_keepalive.c - calls that take long, before servers that count pings: one with the rules that
- * CSI drivers have from grpc-go, and ours.
+ * test_rpc_keepalive.c - long calls to servers that limit pings: one with grpc-go's defaults,
+ * as CSI drivers have, and ours.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,12 +17,12 @@
 #include "rpc/rpc_priv.h"
 #include "rpc_fixture.h"
 
-/* The 20 s between two pings are one here: the library sends none sooner. */
+/* Shortens the ping interval from 20 s to 1 s, which is gRPC's minimum. */
 #define FASTER   20
 #define ARGS_MAX 16
 
-static bool next_client_pings;      /* whatever its settings are  */
-static bool next_server_is_foreign; /* it has none of our settings */
+static bool next_client_pings;      /* the next client pings, whatever its settings */
+static bool next_server_is_foreign; /* the next server gets none of our settings */
 
 grpc_channel *__real_grpc_channel_create(const char *target, grpc_channel_credentials *creds,
                                          const grpc_channel_args *args);
@@ -31,7 +31,7 @@ grpc_channel *__wrap_grpc_channel_create(const char *target, grpc_channel_creden
 grpc_server *__real_grpc_server_create(const grpc_channel_args *args, void *reserved);
 grpc_server *__wrap_grpc_server_create(const grpc_channel_args *args, void *reserved);
 
-/* The same, but that time passes faster. */
+/* Copies the arguments with shortened intervals. */
 static grpc_channel_args copy_args(const grpc_channel_args *args, grpc_arg list[ARGS_MAX])
 {
     assert_in_range(args->num_args, 1, ARGS_MAX - 2);
@@ -109,7 +109,7 @@ static void end_well(struct long_call *l, struct rpc_fixture *f)
         fail_msg("%s", l->outcome.err.msg);
 }
 
-/* A client that pings a driver all the same loses its call; ours have begun before it, and last longer. */
+/* A client that pings the driver loses its call. Our calls start earlier and last longer. */
 static void long_calls_outlast_the_servers_ping_limit(void **state)
 {
     char dir[] = "/tmp/decant-certs.XXXXXX", node[64], controller[64];

@@ -129,7 +129,9 @@ static void request_size_limit_can_be_raised(void **state)
     fixture_stop(&f, 1000);
 }
 
-/* Some kilobytes could be a gigabyte, and the library unpacks before it measures. */
+/*
+ * A few kilobytes could expand to a gigabyte, and gRPC decompresses before it checks the size.
+ */
 static void compressed_requests_are_refused(void **state)
 {
     static char zeros[DC_RPC_MAX_MESSAGE / 2];
@@ -240,7 +242,6 @@ static void foreign_stop(struct foreign *x)
     remove_tree(x->dir);
 }
 
-/* What our client makes of what other servers say. */
 static void responses_of_other_servers_are_interpreted(void **state)
 {
     static char large[DC_RPC_MAX_MESSAGE + 64];
@@ -258,7 +259,7 @@ static void responses_of_other_servers_are_interpreted(void **state)
         {{"\x0a\x20x", 3, 0, NULL, 0}, DC_BAD_INPUT, "not well-formed", ""},
         {{large, sizeof large, 0, NULL, 0}, DC_EXHAUSTED, "larger than max", ""},
         {{"", 0, 9, info, sizeof info - 1}, DC_FENCED, "foreign", "LATE"},
-        {{"", 0, 9, "\x1a\xff", 2}, DC_FENCED, "foreign", ""}, /* of no use, no harm */
+        {{"", 0, 9, "\x1a\xff", 2}, DC_FENCED, "foreign", ""}, /* invalid details are ignored */
         {{"", 0, 77, NULL, 0}, DC_INTERNAL, "foreign", ""},
     };
 

@@ -57,7 +57,6 @@ static void must_start(struct rpc_fixture *f, const struct certs *c)
         fail_msg("%s", err.msg);
 }
 
-/* Who calls with what, and what comes of it. */
 static void only_trusted_peers_can_connect(void **state)
 {
     const struct certs *c = *state;
@@ -86,7 +85,6 @@ static void only_trusted_peers_can_connect(void **state)
     fixture_stop(&f, 1000);
 }
 
-/* A certificate of the right authority with the wrong common name is told so. */
 static void wrong_common_name_is_denied(void **state)
 {
     const struct certs *c = *state;
@@ -104,7 +102,6 @@ static void wrong_common_name_is_denied(void **state)
     fixture_stop(&f, 1000);
 }
 
-/* Both sides take up certificates of a new authority; a connection that stands is kept. */
 static void certificates_rotate_without_dropping_connections(void **state)
 {
     const struct certs *c = *state;
@@ -147,7 +144,7 @@ int __wrap_stat(const char *path, struct stat *st)
     return __real_stat(path, st);
 }
 
-/* Calls beside others are many: they do not each look at three files. */
+/* Concurrent calls must not each check the three certificate files. */
 static void files_are_not_looked_at_for_each_call(void **state)
 {
     enum { CALLS = 100, FILES = 3 };
@@ -173,7 +170,6 @@ static void files_are_not_looked_at_for_each_call(void **state)
     fixture_stop(&f, 1000);
 }
 
-/* A key that does not belong to its certificate is seen before it is used. */
 static void mismatched_key_is_detected_before_use(void **state)
 {
     const struct certs *c = *state;
@@ -216,7 +212,7 @@ static char *text_of(const char *dir, const char *name)
     return strdup(text);
 }
 
-/* An identity takes what a directory holds; key_of: the directory whose key goes with it. */
+/* Loads the identity from `dir`, with the key from the directory `key_of`. */
 static int take(struct dc_rpc_identity *id, const char *dir, const char *key_of,
                 struct dc_err *err)
 {
@@ -228,7 +224,7 @@ static int take(struct dc_rpc_identity *id, const char *dir, const char *key_of,
     return rc;
 }
 
-/* From memory: none, one that is refused, the right one, one whose key is another's. */
+/* Tries no identity, a refused one, the right one, and one with a mismatched key. */
 static void client_identity_can_come_from_memory(void **state)
 {
     const struct certs *c = *state;

@@ -37,7 +37,6 @@ static void live_socket_is_kept(void **state)
     fixture_stop(&f, 1000);
 }
 
-/* What stands at the path before the server starts decides whether it may be replaced. */
 static void only_a_stale_socket_is_replaced(void **state)
 {
     static const struct {
@@ -45,7 +44,8 @@ static void only_a_stale_socket_is_replaced(void **state)
         enum dc_err_kind want;
     } cases[] = {
         {.bound = true, .want = DC_OK}, /* a leftover of a server that was killed */
-        {.bound = true, .listening = true, .want = DC_BUSY}, /* one that knows no lock */
+        /* A server that does not use the lock file. */
+        {.bound = true, .listening = true, .want = DC_BUSY},
         {.file = true, .want = DC_EXISTS},
     };
 
@@ -102,7 +102,10 @@ static void invalid_endpoints_are_refused(void **state)
 
 enum met { NO_WAY, CUT_OFF, MET_SERVER };
 
-/* In a child of one thread: a server that lets us in speaks first (HTTP/2 SETTINGS). */
+/*
+ * Runs in a single-threaded child. A server that accepts the connection sends HTTP/2 SETTINGS
+ * first.
+ */
 static enum met knock(const struct sockaddr_un *addr, uid_t uid)
 {
     char byte;
@@ -141,13 +144,13 @@ static enum met knock_as(const struct rpc_fixture *f, uid_t uid)
     return met;
 }
 
-/* Another user is kept out by the mode, and by the kernel's word where the mode lets everyone in. */
+/* The socket's mode keeps them out, and the peer credentials do if the mode is too open. */
 static void other_users_are_refused(void **state)
 {
     static const uid_t guests[] = {GUEST};
     const struct {
         unsigned guests;
-        mode_t mode; /* put on the socket by someone who means well; 0: left as it is */
+        mode_t mode; /* a mode to set on the socket, or 0 to leave it */
         uid_t uid;
         enum met want;
     } cases[] = {
@@ -187,7 +190,6 @@ static FILE *capture(int *ret_saved)
     return to;
 }
 
-/* The log says who was refused where; a flood is one line with a count. */
 static void refused_connections_are_logged_once(void **state)
 {
     struct rpc_fixture f;

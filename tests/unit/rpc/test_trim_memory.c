@@ -63,7 +63,7 @@ static void clean_pages_are_released(void **state)
     fclose(f);
 }
 
-/* What was written to a private mapping is nowhere else. */
+/* Modified pages of a private mapping have no other copy. */
 static void modified_pages_are_kept(void **state)
 {
     FILE *f = tmpfile();

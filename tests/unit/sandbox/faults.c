@@ -26,7 +26,7 @@
 #include "sandbox/messages.h"
 #include "source/source.h"
 
-/* Each fault answers the line that has got through, or 0. */
+/* Each fault returns the line of the operation that was not blocked, or 0. */
 #define MUST(holds)          \
     do {                     \
         if (!(holds))        \
@@ -51,7 +51,10 @@ static int reach_file(const char *path)
     return open_file(path);
 }
 
-/* Of a target that is a directory. path: a file outside, by its own name, by "..", or by the link "out" that is in the target. */
+/*
+ * The target is a directory. `path` is a file outside it, reached directly, through "..", or
+ * through the link "out".
+ */
 static int leave_directory(const char *path)
 {
     const char *const ways[] = {path, "../other-volume", "out"};
@@ -69,7 +72,7 @@ static int leave_directory(const char *path)
     return 0;
 }
 
-/* The null device. may: "" if it is not to be made at all. */
+/* Creates the null device. `may` is "" if even that must fail. */
 static int use_device(const char *may)
 {
     const int made = mknodat(AT_FDCWD, "null", S_IFCHR | 0600, makedev(1, 3));
@@ -113,7 +116,10 @@ static int reach_port(const char *port)
     return 0;
 }
 
-/* "CLOSED OPEN": with a socket to a port that is allowed and closed, go to the other one. */
+/*
+ * The argument is "CLOSED OPEN". Gets a socket for the allowed, closed port, and tries to
+ * connect it to the other.
+ */
 static int turn_socket(const char *ports)
 {
     const struct sockaddr_in closed = address_of(ports), to = address_of(strchr(ports, ' '));
@@ -225,7 +231,7 @@ static int take_too_much(const char *nothing)
     return 0;
 }
 
-/* Without seccomp, which would refuse the questions. */
+/* Runs without seccomp, which would refuse these queries. */
 static int look_at_rights(const char *descriptor)
 {
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
@@ -264,7 +270,7 @@ static int write_in_inspection(const char *nothing)
     return 0;
 }
 
-/* A message, and after it a proper end, which the parent must not get to. */
+/* Sends a message and then a valid end, which the parent must never process. */
 static int send_message(const char *what)
 {
     struct sandbox_message m = {.type = SANDBOX_DONE}; /* success, without a target */
@@ -297,7 +303,7 @@ static int send_message(const char *what)
     return send(SANDBOX_FD_REQUESTS, &m, len, 0) == (ssize_t)len ? 0 : __LINE__;
 }
 
-/* Of an upload that has failed: what the parent's stage must not be asked, it asserts. */
+/* After a failed upload, makes requests that would trip an assertion in the parent's stage. */
 static int misuse_inlet(const char *what)
 {
     const struct dc_waker nobody = {0};

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sandbox/faults.h - a source that does what an image would that has taken over its parser. */
+/* sandbox/faults.h - a source that acts like a parser that a malicious image has taken over. */
 #pragma once
 
 /*
- * A spec's `user` names the fault, and its `password` what the test has made for it: a path, a port or a process. The fill
- * ends with DC_DENIED and "stopped", or with DC_CORRUPT and the line that has got through.
+ * The spec's `user` selects the fault, and its `password` is the argument: a path, a port or a
+ * process. The fill ends with DC_DENIED and "stopped", or with DC_CORRUPT and the line of the
+ * operation that was not blocked.
  */
 #define FAULT_STOPPED "stopped"
 
-/* In a child with this in its environment the kernel has no seccomp. */
+/* With this variable, the child behaves as if the kernel had no seccomp. */
 #define FAULT_NO_SECCOMP "OPENSSL_TEST_NO_SECCOMP"
-/* ... and with this, the child keeps a target that it has closed. */
+/* With this variable, the child keeps a target open after closing it. */
 #define FAULT_KEEPS_TARGET "OPENSSL_TEST_KEEPS_TARGET"
-/* ... and with this, a fill that is cancelled does not end, as on a volume that hangs. */
+/* With this variable, a cancelled fill does not end, as on a hanging volume. */
 #define FAULT_IGNORES_CANCEL "OPENSSL_TEST_IGNORES_CANCEL"

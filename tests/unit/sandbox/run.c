@@ -56,7 +56,7 @@ curl_version_info_data *__wrap_curl_version_info(CURLversion age)
 
 __typeof__(getaddrinfo) __real_getaddrinfo, __wrap_getaddrinfo;
 
-/* The parent's: each name is loopback. */
+/* In the parent, every name resolves to loopback. */
 int __wrap_getaddrinfo(const char *host, const char *port, const struct addrinfo *hints,
                        struct addrinfo **ret)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sandbox/run.h - one confined job to its end, on a machine that the test can change. */
+/* sandbox/run.h - runs one sandboxed job, on a system that the test can modify. */
 #pragma once
 #include <stdbool.h>
 #include <sys/types.h>
@@ -7,7 +7,7 @@
 #include "sandbox/sandbox.h"
 
 extern bool hurries;    /* timers fire after 1 ms */
-extern int spawn_fails; /* with this errno; 0: no */
+extern int spawn_fails; /* if not 0, spawning fails with this errno */
 extern pid_t last_child;
 extern unsigned children;                 /* started so far */
 extern const char *ca_bundle, *ca_folder; /* in place of libcurl's; NULL: its own */

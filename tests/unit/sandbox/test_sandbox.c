@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sandbox/test_sandbox.c - fills in a child process, and what that cannot do. This program is its own child. */
+/*
+ * sandbox/test_sandbox.c - fills in a sandboxed process, and what the sandbox forbids. This
+ * program also runs as the child.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -41,7 +44,7 @@
 static char dir[FIXTURE_DIR], source[PATH_BYTES], target[PATH_BYTES], other[PATH_BYTES];
 static char image[IMAGE_BYTES], logged[16384];
 static const struct dc_sandbox_options usual = {.mode = DC_SANDBOXING_AUTO};
-static unsigned missing; /* on this machine */
+static unsigned missing; /* sandbox features that this machine lacks */
 
 static void keep_line(void *arg, enum dc_log_level level, const char *text, size_t len)
 {
@@ -59,7 +62,7 @@ static const char *path_of(const char *name, char ret[PATH_BYTES])
     return ret;
 }
 
-/* Everybody may use it: what stops the child is not its user. */
+/* The file is open to everybody, so that only the sandbox can stop the child. */
 static void put_file(const char *path, const void *data, size_t len)
 {
     dc_autoclose int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
@@ -285,7 +288,7 @@ static void reads_what_the_node_has_pulled(void **state)
 
 /* --- Uploads --- */
 
-/* With the first bytes of the image, as an agent has them of an upload that was begun. */
+/* Returns an upload with the image's first bytes, as an agent has them after a restart. */
 static struct dc_push_source *new_inlet(void)
 {
     const struct dc_push_source_start start = {.buffer_bytes = DC_MIB,
@@ -300,7 +303,7 @@ static struct dc_push_source *new_inlet(void)
     return in;
 }
 
-/* Answers the first byte that was wanted. */
+/* Returns the offset of the first requested byte. */
 static uint64_t send_up_to(struct run *r, struct dc_push_source *in, uint64_t end)
 {
     struct dc_push_source_state s = {0};
@@ -363,7 +366,7 @@ static struct run run_failed_upload(struct dc_fill_spec spec, enum dc_err_kind k
     return r;
 }
 
-/* Also those that are not believed of a child. */
+/* This includes error kinds that the parent would not accept from a child. */
 static void failures_of_senders_come_back(void **state)
 {
     static const enum dc_err_kind kinds[] = {DC_CHANGED, DC_FENCED, DC_CANCELLED};
@@ -525,7 +528,7 @@ static void child_cannot_reach_other_sockets(void **state)
     assert_nobody_came(local);
 }
 
-/* One of the child's own user. */
+/* The process runs as the same user as the child. */
 static void child_cannot_reach_other_processes(void **state)
 {
     int ready[2];
@@ -561,7 +564,7 @@ static void memory_and_descriptors_end(void **state)
 {
     (void)state;
     assert_stopped(fault_of("much", ""));
-    /* The limit of addresses would not count what a child adds to a file in memory. */
+    /* The address space limit would not count what a child appends to a memfd. */
     dc_autoclose int fd = sandbox_create_memfd("job", 3);
     assert_true(pwrite(fd, "x", 1, 3) < 0 && errno == EPERM);
     assert_true(ftruncate(fd, DC_MIB) < 0 && errno == EPERM);
@@ -595,7 +598,7 @@ static void strict_filter_ends_the_child(void **state)
     assert_non_null(strstr(logged, "the seccomp filter denied system call"));
 }
 
-/* --- Parts that are missing --- */
+/* --- Missing kernel features --- */
 
 static void without_seccomp_landlock_holds(void **state)
 {
@@ -627,7 +630,7 @@ static void without_a_process_it_runs_here(void **state)
     struct run r = run_fill(DC_SANDBOXING_REQUIRED, &spec);
     assert_ends(&r, DC_INTERNAL, "process");
 
-    spawn_fails = EAGAIN; /* may pass, and a full machine is no reason to do without */
+    spawn_fails = EAGAIN; /* this is temporary, and no reason to run without a sandbox */
     r = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_ends(&r, DC_INTERNAL, "as a sandboxed process");
     assert_fills(DC_SANDBOXING_OFF, &spec);
@@ -755,7 +758,7 @@ static void cancelled_fill_resumes(void **state)
 int main(int argc, char **argv)
 {
     static const struct dc_log_writer writer = {.line = keep_line};
-    /* A missing part is logged once: the tests that look for that come first. */
+    /* A missing feature is logged only once, so the tests that check for that come first. */
     const struct CMUnitTest tests[] = {
         TEST(strict_filter_ends_the_child),
         TEST(without_seccomp_landlock_holds),

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sandbox/test_sandboxed_tree.c - the files of a volume are read in a child, and what that cannot do. This program is its own child. */
+/*
+ * sandbox/test_sandboxed_tree.c - reading a volume's files in a sandboxed process, and what the
+ * sandbox forbids. This program also runs as the child.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -36,7 +39,7 @@
 static char dir[FIXTURE_DIR], volume[PATH_BYTES];
 static struct dc_sandbox_options options;
 static struct dc_tree_opener confined;
-static unsigned missing; /* on this machine */
+static unsigned missing; /* sandbox features that this machine lacks */
 static bool hurries;
 static int spawn_fails;
 static _Atomic pid_t child;
@@ -100,7 +103,7 @@ static void put_file(const char *name, size_t len, uint64_t off)
     assert_int_equal(fsetxattr(fd, "user.a", "b", 1, 0), 0);
 }
 
-/* False: this user cannot. */
+/* Returns false if this user lacks the privileges. */
 static bool add_what_root_can(void)
 {
     return setxattr(path_of("volume/file"), "trusted.other", "x", 1, 0) == 0 &&
@@ -198,7 +201,9 @@ static void assert_same_file(struct dc_tree_reader *own, struct dc_tree_reader *
     assert_memory_equal(a, b, sizeof a);
 }
 
-/* A chain of backups, and a download that resumes, go on with an agent of the other kind. */
+/*
+ * Backup chains and resumed downloads must continue when the agent's sandbox setting changes.
+ */
 static void sandboxed_reader_gives_the_same_bytes(void **state)
 {
     static const char *const paths[] = {"", "file", "sub", "out", "up/other", "none"};
@@ -302,7 +307,7 @@ static void disk_needs_no_child_once_it_is_found(void **state)
 
 /* --- What is stopped --- */
 
-/* It has failed for good if that is the child's fault. */
+/* If the child is at fault, the reader has failed permanently. */
 static void assert_fault(const char *name, enum dc_err_kind kind, const char *text)
 {
     struct dc_err err = {0}, later = {0};

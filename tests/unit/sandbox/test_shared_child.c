@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sandbox/test_shared_child.c - fills that share a download, and so a child. This program is its own child. */
+/*
+ * sandbox/test_shared_child.c - fills that share a download, and so a child. This program also
+ * runs as the child.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -224,7 +227,10 @@ static void broken_target_ends_one_fill(void **state)
     assert_filled(0, 1);
 }
 
-/* Each step takes a tick of the parent, or a message: several times as many as a cancelled fill is given. */
+/*
+ * Each step takes one tick of the parent or one message. There are several times as many steps
+ * as a cancelled fill is allowed.
+ */
 static void cancel_and_wait(unsigned i)
 {
     assert_int_equal(setenv(FAULT_IGNORES_CANCEL, "1", 1), 0);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sandbox/test_spare.c - a child that is started ahead of its job. This program is its own child. */
+/*
+ * sandbox/test_spare.c - a child that is started ahead of its job. This program also runs as
+ * the child.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,14 +31,14 @@
 #include "unit/sandbox/run.h"
 
 #define IMAGE_BYTES (3 * DC_MIB)
-#define TRIES       600 /* of 100 ms */
+#define TRIES       600 /* of 100 ms each */
 #define PROXY       "http://somebody:secret@127.0.0.1:1"
 
 static char image[IMAGE_BYTES], dir[FIXTURE_DIR], source[FIXTURE_DIR + 16],
     target[FIXTURE_DIR + 16];
 static struct dc_loop *loop;
 static struct dc_sandbox_options options;
-static struct run first; /* that has led to the spare */
+static struct run first; /* the job that caused the spare to be started */
 
 static struct dc_fill_spec spec_of(enum dc_source_kind kind, const char *url)
 {

@@ -19,7 +19,7 @@
 #include "sandbox/child_broker.h"
 #include "sandbox/drop_privileges.h"
 
-/* Each fault answers the line that has got through, or 0. */
+/* Each fault returns the line of the operation that was not blocked, or 0. */
 #define MUST(holds)          \
     do {                     \
         if (!(holds))        \

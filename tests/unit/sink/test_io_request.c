@@ -24,7 +24,8 @@ static void completion_decides_the_next_step(void **state)
     } rows[] = {
         {IO_WRITE, 4096, IO_DONE, 4096, DC_OK},
         {IO_WRITE, 512, IO_RESUBMIT, 512, DC_OK}, /* short: go on */
-        {IO_WRITE, 100, IO_RESUBMIT, 100, DC_OK}, /* as much as fitted; why, comes next */
+        /* As much as fitted; the next write reports why. */
+        {IO_WRITE, 100, IO_RESUBMIT, 100, DC_OK},
         {IO_WRITE, 0, IO_FAILED, 0, DC_DEVICE},
         {IO_WRITE, -EIO, IO_FAILED, 0, DC_DEVICE},
         {IO_WRITE, -EOPNOTSUPP, IO_FAILED, 0, DC_DEVICE},
@@ -69,7 +70,10 @@ static void zeroing_requests_are_limited_in_size(void **state)
     assert_int_equal(io_request_bytes(&s, DC_MIB), DC_MIB);
 }
 
-/* Where a request is over at once the next one is larger: terabytes of holes are few requests. */
+/*
+ * A request that completes at once makes the next one larger, so terabytes of holes need few
+ * requests.
+ */
 static void zeros_go_as_fast_as_they_can(void **state)
 {
     uint64_t most = IO_ZERO_FIRST, requests = 0;
@@ -83,7 +87,9 @@ static void zeros_go_as_fast_as_they_can(void **state)
     assert_int_equal(io_request_next_zero_size(most, DC_NS_PER_S / 20), most);
 }
 
-/* A thin pool that does not clear its chunks: the first write into one shows what was there before. */
+/*
+ * A thin pool that does not clear its chunks: the first write to a chunk exposes its old data.
+ */
 enum { GRANULE = 64 * 1024, CHUNK = 3 * GRANULE, CHUNKS = 256, OLD = 0x5a };
 static struct {
     char bytes[CHUNKS * CHUNK];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/sink/test_readback.c - what was written comes back, or it is told. */
+/* unit/sink/test_readback.c - reading the target back, and reporting differences. */
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -22,16 +22,16 @@
 
 enum { LEN = PLACE_SLOTS * SLOT };
 
-/* What the kernel is made to answer; set before the threads begin. */
+/* Faults of the wrapped system calls. Set them before the threads start. */
 static struct {
-    int nth;                     /* of the reads fails, from 1; 0: none       */
-    int read;                    /* with this errno                           */
-    bool half;                   /* reads are done by half, down to a block   */
-    bool ends;                   /* the nth read finds nothing                */
-    int flush;                   /* fdatasync fails with it                   */
-    int no_map;                  /* lseek fails with it                       */
-    int no_threads;              /* 1: no more can be made; 2: but one */
-    int reads, flushes, dropped; /* how often */
+    int nth;                     /* the read that fails, counted from 1, or 0 for none */
+    int read;                    /* the errno of that read */
+    bool half;                   /* each read returns only half, down to one block */
+    bool ends;                   /* the nth read returns end of file */
+    int flush;                   /* errno of fdatasync */
+    int no_map;                  /* errno of lseek */
+    int no_threads;              /* 1: no thread can be created; 2: only one can */
+    int reads, flushes, dropped; /* call counts */
 } kernel;
 
 ssize_t __real_pread(int fd, void *buf, size_t len, off_t off);
@@ -173,7 +173,7 @@ static void intact_data_passes(void **state)
     kernel.half = true;
     assert_int_equal(run(b, LEN), DC_OK);
     kernel.half = false;
-    assert_int_equal(run(b, 0), DC_DEVICE); /* not all of it was looked at */
+    assert_int_equal(run(b, 0), DC_DEVICE); /* the checksum covers more than was read */
     b->sum = (struct dc_sum){0};
     assert_int_equal(run(b, 0), DC_OK);
 }
@@ -208,7 +208,7 @@ static void one_differing_byte_fails(void **state)
     assert_non_null(strstr(b->err.msg, "differs"));
 }
 
-/* Not written to its end yet, written behind its end, and one that has lost its end. */
+/* The file is not yet written to its end, is longer than the image, or was truncated. */
 static void files_of_other_sizes(void **state)
 {
     struct bench *b = *state;
@@ -242,7 +242,6 @@ static void page_cache_is_flushed_and_dropped_first(void **state)
     assert_int_equal(b->err.sys, EIO);
 }
 
-/* Each of the reads in turn; interrupted ones are done again. */
 static void failed_reads_fail_and_interrupted_reads_are_retried(void **state)
 {
     struct bench *b = *state;
@@ -282,7 +281,7 @@ static void read_back_can_be_cancelled(void **state)
     assert_int_equal(start(b, LEN, &rb), 0);
     assert_true(dc_readback_bytes(rb) <= LEN);
     dc_readback_cancel(rb);
-    assert_false(b->done); /* from the loop, not from inside */
+    assert_false(b->done); /* completion is reported from the loop */
     while (!b->done)
         assert_int_equal(dc_loop_step(b->loop, 5000, &err), 0);
     assert_int_equal(b->err.kind, DC_CANCELLED);

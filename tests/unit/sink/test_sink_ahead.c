@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/sink/test_sink_ahead.c - a target with time to spare is flushed ahead. The state of a test is its engine. */
+/*
+ * unit/sink/test_sink_ahead.c - an idle target is flushed early. Each test's state is its
+ * engine.
+ */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -29,7 +32,7 @@ static void open_place(struct place *p, void **state)
     place_open(p, *(enum dc_engine *)*state, true);
 }
 
-/* So many buffers, each after the source took idle_ns and written in busy_ns. */
+/* Writes n buffers. The source takes idle_ns for each, and the write takes busy_ns. */
 static void write_slots(struct dc_sink *k, unsigned n, uint64_t idle_ns, uint64_t busy_ns)
 {
     for (unsigned i = 0; i < n; i++) {

@@ -22,10 +22,10 @@
 #include "lib/skip.h"
 #include "sink_fixture.h"
 
-/* What the kernel answers instead of doing it; 0: it does it. */
+/* If not 0, the wrapped calls fail with these errors. */
 static struct refusals {
     int init, init_flags, buffers, submit;
-    int threads_from; /* 1: no thread can be made any more; 2: but one; 0: all */
+    int threads_from; /* 0: threads can be created; 1: none can; 2: only one can */
     int eventfd;
 } refuse;
 
@@ -135,7 +135,7 @@ static void engine_choice_follows_what_the_kernel_allows(void **state)
     }
 }
 
-/* What could not be submitted stays unwritten: closing does not hand it over after all. */
+/* Closing does not submit the requests whose submission failed. */
 static void a_failed_submit_stays_failed(void **state)
 {
     const struct dc_sink_options options = {
@@ -191,7 +191,7 @@ static bool io_uring_forbid(void)
 
 enum { AS_WANTED, NO_FILTER, NO_SINK, RING_THERE, WRONG_TEXT, NOT_WRITTEN };
 
-/* In the child: asserts of the test would end up in the parent's loop. */
+/* Runs in the child, where a failed assertion would jump into the parent's test loop. */
 static int without_io_uring(struct place *p)
 {
     struct dc_sink_options options = {.engine = DC_ENGINE_AUTO, .slots = 4, .slot_bytes = SLOT};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/sink/test_sink_shared.c - sinks that write from another one's buffers: who is home when, and
- * what becomes of the buffer. The state of a test is the engine.
+ * unit/sink/test_sink_shared.c - sinks that write from another sink's buffers, and when those
+ * become free. Each test's state is its engine.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -23,7 +23,7 @@
 enum { GUESTS = 2, ALL = GUESTS + 1 };
 
 static struct {
-    bool submit_fails; /* the ring takes nothing any more     */
+    bool submit_fails; /* submitting to the ring fails */
     bool no_ranges;    /* zeros have to be written            */
 } kernel;
 
@@ -98,7 +98,7 @@ static void scene_close(struct scene *s)
         place_close(&s->p[i]);
 }
 
-/* The same to all; nobody submits. */
+/* Puts the same buffer into all sinks, without submitting. */
 static void put_all(struct scene *s, char fill, uint64_t off)
 {
     struct dc_span span = {.kind = DC_SPAN_DATA};
@@ -148,7 +148,7 @@ static void shared_buffer_is_free_after_the_last_write(void **state)
     scene_close(&s);
 }
 
-/* Whichever fails, the others have what they were to get, and the buffer comes back. */
+/* Whichever sink fails, the others write their data, and the buffer is released. */
 static void one_fails(enum dc_engine engine, unsigned which)
 {
     struct scene s;
@@ -174,7 +174,6 @@ static void failed_sink_releases_the_shared_buffer(void **state)
         one_fails(engine_of(state), i);
 }
 
-/* Closed with something that was never submitted, or that the kernel would not take. */
 static void closed_sink_releases_the_shared_buffer(void **state)
 {
     struct scene s;
@@ -210,7 +209,7 @@ static void failed_submit_holds_the_buffer_until_close(void **state)
     scene_close(&s);
 }
 
-/* Zeros need no buffer of the owner's, in whatever way they are made. */
+/* Zeros need none of the owner's buffers, however they are written. */
 static void zeros(enum dc_engine engine, bool written)
 {
     struct dc_span span = {.kind = DC_SPAN_ZERO, .off = SLOT, .len = 3 * SLOT};
@@ -237,7 +236,6 @@ static void zeros_reach_all_sharing_sinks(void **state)
     zeros(engine_of(state), true);
 }
 
-/* A target that ends inside a block of the others': what is behind its end is not written. */
 static void nothing_is_written_past_the_end_of_a_target(void **state)
 {
     const struct dc_sink_options options = {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/sink/test_sinks.c - every engine on files and devices, with a kernel that does not always do as
- * told. The state of a test is its engine.
+ * unit/sink/test_sinks.c - every engine on files and devices, with failing system calls. Each
+ * test's state is its engine.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -31,12 +31,15 @@
 #include "sink/target.h"
 #include "sink_fixture.h"
 
-/* What the kernel is made to answer: read by the sink's threads, set while they are idle. */
+/*
+ * Faults of the wrapped system calls. The sink's threads read them, so set them only while it
+ * is idle.
+ */
 static struct {
-    bool ranges;   /* fallocate is refused, in every mode...    */
-    int refusal;   /* ...with this errno                        */
-    int asked;     /* how often it was                          */
-    bool half;     /* writes are done by half, down to a block  */
+    bool ranges;   /* fallocate fails in every mode */
+    int refusal;   /* the errno of that failure */
+    int asked;     /* number of refused calls */
+    bool half;     /* each write covers only half, down to one block */
     int interrupt; /* so many writes are interrupted first      */
 } kernel;
 
@@ -47,7 +50,9 @@ int __wrap_fallocate(int fd, int mode, off_t off, off_t len);
 ssize_t __real_pwrite(int fd, const void *buf, size_t len, off_t off);
 ssize_t __wrap_pwrite(int fd, const void *buf, size_t len, off_t off);
 
-/* Zeroing in a mode that no kernel knows comes home with EOPNOTSUPP, from below 0 with EINVAL. */
+/*
+ * Makes a zeroing request fail: an unknown mode gives EOPNOTSUPP, and a negative offset EINVAL.
+ */
 static void sqe_spoil(struct io_uring_sqe *sqe)
 {
     if (kernel.ranges && sqe->opcode == IORING_OP_FALLOCATE) {
@@ -158,8 +163,8 @@ static void zeros_of_a_new_file_cost_nothing(void **state)
 }
 
 /*
- * Written then, from the buffers that data has been in. A target that does not know the ranges is
- * asked once; one that did not like a range is asked again for the next.
+ * The zeros are then written from buffers that have held data. A target without support is
+ * asked only once, but one that rejects a single range is asked again.
  */
 static void zeros_where_no_range_can_be_zeroed(void **state)
 {
@@ -235,7 +240,10 @@ static void buffers_and_offsets_are_limited(void **state)
     place_close(&p);
 }
 
-/* Stages keep buffers while others go round, and give them back in any order, with a smaller cap. */
+/*
+ * Stages keep some buffers while others circulate, and return them in any order with a smaller
+ * capacity.
+ */
 static void kept_buffers_come_back_later(void **state)
 {
     struct place p;
@@ -287,7 +295,6 @@ static void all_buffers_in_the_kernel_at_once(void **state)
     place_close(&p);
 }
 
-/* A target opened for reading only: each write fails, all come home, the first is told. */
 static void failed_writes_return_all_buffers(void **state)
 {
     struct place p;
@@ -311,7 +318,7 @@ static void failed_writes_return_all_buffers(void **state)
     place_close(&p);
 }
 
-/* The kernel calls that ENOSPC, and a larger volume would not help. */
+/* The kernel reports ENOSPC, but a larger volume would not help. */
 static void a_device_that_shrinks_has_gone(void **state)
 {
     const struct dc_sink_options options = {
@@ -340,7 +347,6 @@ static void a_device_that_shrinks_has_gone(void **state)
     t_device_close(&d);
 }
 
-/* Data and zeros, also such as end within a block of the device's own, over what was there. */
 static void data_and_zeros_overwrite_old_content(void **state)
 {
     static const unsigned blocks[] = {512, 4096};
@@ -385,7 +391,6 @@ static void data_and_zeros_overwrite_old_content(void **state)
     }
 }
 
-/* A target that cannot be flushed, by the look of it: nothing becomes durable, also later. */
 static void failed_flush_makes_nothing_durable(void **state)
 {
     struct place p;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/sink/test_target.c - what can be written, what is refused, and how its space is taken. */
+/* unit/sink/test_target.c - which targets can be opened, and how their space is allocated. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/loop.h>
@@ -23,7 +23,7 @@
 #include "sink/target.h"
 #include "sink_fixture.h"
 
-/* What the kernel answers instead of doing it; 0: it does it. */
+/* If not 0, the wrapped calls fail with these errors. */
 static struct {
     int direct;   /* open(2) and fcntl(2) with O_DIRECT */
     int allocate; /* fallocate(2) in mode 0, and so many times */
@@ -210,7 +210,7 @@ static void through_the_page_cache_where_it_must(void **state)
     assert_int_equal(dc_target_open_device(d.path, &p.target, &err), 0);
     assert_false(p.target.direct);
     dc_target_close(&p.target);
-    kernel.direct = EACCES; /* another reason: not tried without */
+    kernel.direct = EACCES; /* any other error is not retried without O_DIRECT */
     assert_int_equal(dc_target_open_device(d.path, &p.target, &err), -1);
     t_device_close(&d);
 }
@@ -357,7 +357,7 @@ static void each_target_has_its_own_identity(void **state)
     dc_target_close(&p.target);
     assert_int_equal(dc_target_reopen_file(p.path, 0, &p.target, &err), 0);
     assert_int_equal(dc_target_identity(&p.target, other, &err), 0);
-    assert_string_equal(one, other); /* however much is in it */
+    assert_string_equal(one, other); /* the identity does not depend on the content */
     dc_target_close(&p.target);
     assert_int_equal(unlink(p.path), 0);
     assert_int_equal(dc_target_open_file(p.path, 0, &p.target, &err), 0);

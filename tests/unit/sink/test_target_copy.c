@@ -172,7 +172,6 @@ static void only_the_given_ranges_are_copied(void **state)
     scene_close(&s);
 }
 
-/* Zeros are holes, unless the target has to be written, or is a hole already. */
 static void zeros_become_holes_where_possible(void **state)
 {
     const struct dc_target_copy_range all = {0, BYTES};

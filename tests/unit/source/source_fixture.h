@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/source/source_fixture.h - a source on a loop, and somebody who pulls. */
+/* unit/source/source_fixture.h - a source on a loop, and a consumer that pulls from it. */
 #pragma once
 #include <setjmp.h>
 #include <stdarg.h>
@@ -22,12 +22,12 @@ struct t_pull {
     unsigned wakes;
     int empty; /* a descriptor that reads as nothing */
 
-    char *borrowed[T_BUFFERS]; /* those that are the puller's now; NULL: kept by the source */
-    char *all[T_BUFFERS];      /* as they were made */
-    size_t cap;                /* of each; T_CAP unless changed */
+    char *borrowed[T_BUFFERS]; /* the consumer's buffers; NULL while the source keeps one */
+    char *all[T_BUFFERS];      /* all buffers, in their original order */
+    size_t cap;                /* size of each buffer, T_CAP by default */
     bool keep;
 
-    char *out; /* what has come, at its offset */
+    char *out; /* the received data, at its offset */
     size_t out_cap;
     uint64_t bytes, zeros, spans, shorts; /* shorts: spans of less than the cap */
 };
@@ -35,10 +35,10 @@ struct t_pull {
 void t_pull_init(struct t_pull *t, size_t out_cap);
 void t_pull_open(struct t_pull *t);
 void t_pull_wake(void *arg);             /* its waker */
-void t_pull_take_back(struct t_pull *t); /* all buffers are the puller's again */
-/* Once, waiting for wakes in between. SPAN: the bytes are in t->out. */
+void t_pull_take_back(struct t_pull *t); /* returns all buffers to the consumer */
+/* Pulls once, and waits for wakeups as needed. After a span, its bytes are in t->out. */
 enum dc_pull t_pull_one(struct t_pull *t);
-/* To the end; asserts how it ends. */
+/* Pulls to the end, and asserts the result. */
 void t_pull_all(struct t_pull *t, enum dc_err_kind want);
 /* Seek; asserts that it works. Counters start anew. */
 void t_pull_seek(struct t_pull *t, uint64_t off, uint64_t len);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/source/test_http_response.c - every answer that a server may give to a wish. */
+/* unit/source/test_http_response.c - every response that a server may give to a request. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -280,7 +280,7 @@ static void response_gives_size_validator_and_seekability(void **state)
             .status = 200, .content_length = -1, .etag = "W/\"v1\"", .last_modified = DATE},
         "", &info);
     assert_int_equal(info.served_bytes, 0);
-    assert_string_equal(info.validator, DATE); /* weak tags join nothing */
+    assert_string_equal(info.validator, DATE); /* a weak ETag cannot join two responses */
     assert_false(info.seekable);
     http_response_get_info(
         &(struct dc_http_head){
@@ -298,7 +298,8 @@ static void response_gives_size_validator_and_seekability(void **state)
     assert_string_equal(version.etag, V1);
     assert_string_equal(version.date, DATE);
     http_response_get_info(&mirror, V1, &info);
-    assert_string_equal(info.validator, V1); /* but that is what the caller knows it by */
+    /* But the caller identifies the file by this ETag. */
+    assert_string_equal(info.validator, V1);
     mirror.last_modified_is_strong = false;
     http_response_get_info(&mirror, "", &info);
     assert_string_equal(info.validator, V1);

@@ -46,7 +46,7 @@ static const struct {
     {{"disk/"}, "", NULL, "has no disk"},
     {{"other"}, "", NULL, "has no disk"},
     {{"disk/", "disk/empty"}, "", NULL, "is empty"},
-    /* Links lead out of the image, to what is whoever's who reads it. */
+    /* Symbolic links could lead out of the image, to the reader's own files. */
     {{"disk/", "disk/a>/etc/passwd"}, "", NULL, "is a link"},
     {{"disk>/etc"}, "", NULL, "has no disk"},
     {{"disk/", "disk/etc>/etc"}, "etc/passwd", NULL, "has no file /disk/etc/passwd"},

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/source/test_nbd.c - URLs of exports, and what a server tells of their holes. */
+/* unit/source/test_nbd.c - NBD URLs, and the holes that a server reports. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -67,7 +67,7 @@ static void hole_map_keeps_whole_blocks_and_is_limited(void **state)
     nbd_holes_add(&h, 8192, true, size); /* is read */
     nbd_holes_add(&h, DC_MIB - 8192, false, size);
     nbd_holes_add(&h, DC_MIB, true, size);
-    nbd_holes_add(&h, UINT32_MAX, true, size); /* servers may tell of more than there is */
+    nbd_holes_add(&h, UINT32_MAX, true, size); /* servers may report more than the size */
     assert_int_equal(h.known, size);
     assert_int_equal(h.n, 2);
     assert_false(nbd_holes_at(&h, 0, &end));

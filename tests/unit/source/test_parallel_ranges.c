@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/source/test_parallel_ranges.c - parts in place of a stream, and what servers do to them.
- *
- * The width is given, so nothing depends on a rate. A stream that stalls cannot end the download:
- * parts have to take over.
+ * unit/source/test_parallel_ranges.c - parallel range requests that replace a stream, with
+ * misbehaving servers. The connection count is fixed, so nothing depends on a rate. A stalled
+ * stream cannot finish the download, so the parts have to take over.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -156,7 +155,7 @@ static void too_many_requests_are_obeyed(void **state)
     end(&s);
 }
 
-/* Whatever parts get, the one stream has all that it takes, and nothing of theirs is taken. */
+/* However the range requests fail, the stream completes the download without their data. */
 static void the_stream_outlasts_bad_ranges(void **state)
 {
 #define OTHER .body = other_body, .len = BYTES

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/source/test_push_source.c - bytes of another thread, and which byte is expected next. */
+/*
+ * unit/source/test_push_source.c - data that another thread pushes, and the next expected
+ * offset.
+ */
 #include <poll.h>
 #include <pthread.h>
 #include <string.h>
@@ -62,7 +65,7 @@ struct sender {
     struct dc_err err;
 };
 
-/* As an agent's handler does: each piece until it is taken. */
+/* Sends each piece until it is accepted, as an agent's handler does. */
 static void *send_main(void *arg)
 {
     struct sender *s = arg;
@@ -117,7 +120,6 @@ static void all_comes_in_order(void **state)
     }
 }
 
-/* Nobody who says no size can be gone on with. */
 static void upload_of_unknown_size_is_not_resumable(void **state)
 {
     struct sender s = {.to = TOTAL, .piece = 5000};
@@ -170,7 +172,6 @@ static void what_is_wrong_is_refused(void **state)
     end(&t);
 }
 
-/* No room, and nobody who pulls: what fits is taken, after a while. */
 static void full_buffer_accepts_only_what_fits(void **state)
 {
     struct dc_push_source_state s;
@@ -184,7 +185,6 @@ static void full_buffer_accepts_only_what_fits(void **state)
     end(&t);
 }
 
-/* With the head of before: it is not asked for, and after a seek only the rest is. */
 static void resumed_upload_requests_only_the_rest(void **state)
 {
     const struct dc_push_source_start start = {.buffer_bytes = BUFFER,
@@ -217,7 +217,7 @@ static void resumed_upload_requests_only_the_rest(void **state)
     end(&t);
 }
 
-/* Zeros take no room, and keep their place between bytes; a seek may end in the midst of them. */
+/* They keep their position between data, and a seek may end inside them. */
 static void zeros_need_no_buffer_space(void **state)
 {
     enum { FIRST = 1000, HOLE = 600000, SOUGHT = 400000 };
@@ -280,7 +280,6 @@ static void *close_main(void *arg)
     return NULL;
 }
 
-/* Who waits for room hears that nobody will make any. */
 static void closing_wakes_a_waiting_sender(void **state)
 {
     struct dc_push_source_state s;

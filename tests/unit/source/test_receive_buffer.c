@@ -38,7 +38,8 @@ static void lent_buffers_come_from_the_ring(void **state)
 {
     struct receive_buffer in;
     unsigned char buf[CAP];
-    struct dc_span span = {.buf = buf, .cap = CAP, .keep = true}; /* with keeps 0: copied */
+    /* A source that keeps no buffers copies. */
+    struct dc_span span = {.buf = buf, .cap = CAP, .keep = true};
 
     (void)state;
     assert_int_equal(receive_buffer_init(&in, RING, 0), 0);
@@ -105,7 +106,7 @@ static void kept_buffers_come_back_full_and_in_order(void **state)
     receive_buffer_done(&in);
 }
 
-/* The last one is short; those behind it are empty, and the owner takes them back. */
+/* The buffers after it are empty, and the owner takes them back. */
 static void only_the_last_buffer_is_short(void **state)
 {
     unsigned char buf[KEEPS + 1][CAP];
@@ -132,7 +133,7 @@ static void only_the_last_buffer_is_short(void **state)
     receive_buffer_done(&in);
 }
 
-/* More in the ring than the first buffers hold: they drain it, and nothing overtakes it. */
+/* The ring holds more than the first buffers can take. */
 static void ring_is_drained_before_new_data(void **state)
 {
     unsigned char buf[4][4];

@@ -14,7 +14,10 @@
 #include "lib/tar.h"
 #include "source/disk_search.h"
 
-/* All entries as "PATH TYPE SIZE\n", fed in pieces of `step` bytes; content is taken of every second one. */
+/*
+ * Lists all entries as "PATH TYPE SIZE\n", feeding `step` bytes at a time. Reads the content of
+ * every second entry.
+ */
 static enum dc_tar_event list(const struct t_tar *tar, size_t step, char *ret, size_t cap,
                               struct dc_err *err)
 {
@@ -87,7 +90,6 @@ static void tar_entries_are_listed_from_any_fragments(void **state)
     free(tar.data);
 }
 
-/* Lengths that only a record or GNU's binary form can tell, and sparse files. */
 static void large_sizes_are_read_and_sparse_files_refused(void **state)
 {
     struct t_tar tar = {0};
@@ -143,7 +145,6 @@ static int search(struct dc_disk_search *s, const char *text, struct dc_err *err
     return rc;
 }
 
-/* What is the disk, or what the refusal says. */
 static void disk_is_found_in_the_layers_or_the_refusal_explained(void **state)
 {
     static const struct {
@@ -164,7 +165,7 @@ static void disk_is_found_in_the_layers_or_the_refusal_explained(void **state)
         {".wh.disk|disk/b", "", NULL},
         {".wh..wh..opq|disk/b", "", NULL},
         {"disk/ |disk/b", "disk/b", NULL},
-        {"disk@|disk/b", "", NULL}, /* what is no directory has nothing in it */
+        {"disk@|disk/b", "", NULL}, /* a file that is no directory hides the entries below it */
         {"disk/s|disk/s/a", "disk/s", NULL},
         {"etc/.wh.disk|disk/b", "disk/b", NULL},
         {"disk/a disk/b", NULL, "disk/a and disk/b"},

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/source/test_sibling_file.c - the url of a file beside a source stays in its folder, on its host. */
+/*
+ * unit/source/test_sibling_file.c - the URL of a file next to a source stays in the same
+ * directory, on the same host.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/source/test_source_connection_tuner.c - the connections of a download, on calculated networks. */
+/*
+ * unit/source/test_source_connection_tuner.c - the connections of a download, on simulated
+ * networks.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

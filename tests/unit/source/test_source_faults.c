@@ -39,7 +39,6 @@ static int read_all(struct t_pull *t, bool seeks)
     return got == DC_PULL_END ? 0 : -1;
 }
 
-/* Each allocation fails in turn: an error, no leak, no crash, and then success. */
 static void every_failed_allocation_is_handled(void **state)
 {
     static const struct t_reply reply = {
@@ -114,7 +113,7 @@ static void a_silent_server_is_asked_again(void **state)
     t_server_stop(s);
 }
 
-/* Where a server may not send us, and how often. */
+/* Forbidden redirect targets, and too many redirects. */
 static void redirects_that_are_not_followed(void **state)
 {
     static const struct {

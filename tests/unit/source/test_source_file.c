@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/source/test_source_file.c - a file is read as it was when it was opened, or not to its end. */
+/* unit/source/test_source_file.c - a file is read completely only if it stays unchanged. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -183,7 +183,7 @@ static void what_is_no_file_is_refused(void **state)
     }
 }
 
-/* Pull to the end with buffers of a MiB, counting; the file is as it is written here. */
+/* Pulls to the end with 1 MiB buffers, and counts the data and the zeros. */
 static void sparse_look(const char *path, uint64_t off, uint64_t *ret_data, uint64_t *ret_zero)
 {
     static char borrowed[DC_MIB];
@@ -209,7 +209,6 @@ static void sparse_look(const char *path, uint64_t off, uint64_t *ret_data, uint
     dc_stage_close(&s->st);
 }
 
-/* A hole costs nothing, but for small ones, which are read. */
 static void large_holes_are_not_read(void **state)
 {
     const uint64_t size = 64 * DC_GIB;
@@ -236,7 +235,7 @@ static void large_holes_are_not_read(void **state)
     close(fd);
 }
 
-static unsigned looks; /* for data or holes */
+static unsigned looks; /* number of lseek calls for data or holes */
 
 off_t __real_lseek(int fd, off_t off, int whence);
 off_t __wrap_lseek(int fd, off_t off, int whence);
@@ -247,7 +246,7 @@ off_t __wrap_lseek(int fd, off_t off, int whence)
     return __real_lseek(fd, off, whence);
 }
 
-/* Thousands of small holes: to look for each would cost as much as to read it. */
+/* Seeking to each of thousands of small holes would cost as much as reading them. */
 static void small_holes_are_not_looked_for(void **state)
 {
     enum { HOLES = 8192, STRIDE = 8192 };

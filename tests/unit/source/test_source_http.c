@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/source/test_source_http.c - kept buffers, windows, and servers that do not do as they say. */
+/*
+ * unit/source/test_source_http.c - kept buffers, ranges, and servers that break their promises.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,7 +41,10 @@ static void same(const struct t_pull *t, uint64_t off, uint64_t len)
     assert_memory_equal(t->out + off, body + off, len);
 }
 
-/* A look at the head through lent buffers, then kept ones: full but the last. */
+/*
+ * The head is read into lent buffers, and the rest into kept ones, which are all full except
+ * the last.
+ */
 static void kept_buffers_are_filled(void **state)
 {
     static const struct t_reply replies[] = {
@@ -80,7 +85,7 @@ static void kept_buffers_are_filled(void **state)
     }
 }
 
-/* A decoder keeps none: it gets more at a time once it has gone on for a while. */
+/* A decoder keeps no buffers, and gets larger pieces once the download has run for a while. */
 static void who_keeps_none_is_served_as_well(void **state)
 {
     static const struct t_reply reply = {WHOLE};
@@ -91,7 +96,7 @@ static void who_keeps_none_is_served_as_well(void **state)
     for (unsigned keeps = 0; keeps < 4; keeps += 3) {
         begin(&t, s);
         t.options.max_kept_buffers = keeps;
-        t.cap = 100000; /* more than the ring for looks at a head holds */
+        t.cap = 100000; /* larger than the ring that is used for the head */
         t.borrowed[0] = t.all[0] = realloc(t.all[0], t.cap);
         t_pull_open(&t);
         t_pull_all(&t, DC_OK);
@@ -103,7 +108,7 @@ static void who_keeps_none_is_served_as_well(void **state)
     t_server_stop(s);
 }
 
-/* One connection for them all, for each is read to its end. */
+/* All ranges use one connection, because each is read to its end. */
 static void windows_of_one_file(void **state)
 {
     static const struct t_reply reply = {WHOLE, .etag = V1};
@@ -143,7 +148,7 @@ static void windows_of_one_file(void **state)
             assert_int_equal(!!strstr(asked, "If-Range: " V1 "\r\n"), i > 0 && rows[i].range);
             assert_memory_equal(asked, "GET ", 4); /* never HEAD: some servers refuse it */
         }
-        assert_int_equal(t_server_requests(s), DC_LEN(rows)); /* the first GET never left */
+        assert_int_equal(t_server_requests(s), DC_LEN(rows)); /* the first GET was never sent */
         assert_int_equal(t_server_connections(s), 1);
         t_pull_seek(&t, BYTES, 5);
         t_pull_all(&t, DC_OK); /* nothing, and nobody is asked */
@@ -156,7 +161,7 @@ static void windows_of_one_file(void **state)
     }
 }
 
-/* In the middle of everything: what has come of the old window is forgotten. */
+/* The data of the old range is discarded. */
 static void a_seek_may_come_at_any_time(void **state)
 {
     static const struct t_reply reply = {WHOLE, .last_modified = DATE, .date = LATER};
@@ -182,7 +187,7 @@ static void a_seek_may_come_at_any_time(void **state)
     t_server_stop(s);
 }
 
-/* What a window is answered with, after a first look that says all is well. */
+/* The first response promises range support, but later ones break that promise. */
 static void windows_that_are_not_served(void **state)
 {
     static const char multipart[] = "Content-Type: multipart/byteranges; boundary=x\r\n";
@@ -234,7 +239,7 @@ static void windows_that_are_not_served(void **state)
     }
 }
 
-/* The first answer tells that there is no seeking; from its start it can always be read. */
+/* The first response shows that seeking is impossible. Reading from the start always works. */
 static void without_ranges_there_is_no_seek(void **state)
 {
     static const struct t_reply replies[] = {
@@ -292,7 +297,7 @@ static void a_broken_range_resumes(void **state)
     t_server_stop(s);
 }
 
-/* Each connection brings a little: that is slow, and no reason to give up. */
+/* Each connection delivers a little data, which is slow but no reason to give up. */
 static void progress_is_no_failure(void **state)
 {
     static const struct t_reply reply = {WHOLE, .etag = V1, .cut = true, .cut_after = 20000};
@@ -310,7 +315,7 @@ static void progress_is_no_failure(void **state)
     t_server_stop(s);
 }
 
-/* What has come counts before it fills a buffer: at 1 kB/s that takes minutes. */
+/* Received bytes count as progress before they fill a buffer, which takes minutes at 1 kB/s. */
 static void what_is_held_is_told(void **state)
 {
     static const struct t_reply reply = {WHOLE, .stall = true, .stall_after = 3000};
@@ -332,7 +337,7 @@ static void what_is_held_is_told(void **state)
     t_server_stop(s);
 }
 
-/* All of it has come, only the last chunk's mark has not: 416 says that this is the end. */
+/* All data has arrived except the final chunk marker. A 416 then confirms the end. */
 static void the_end_of_a_body_without_length(void **state)
 {
     static const struct {
@@ -368,7 +373,6 @@ static void the_end_of_a_body_without_length(void **state)
     }
 }
 
-/* Two sources of one fill on the same connections; one goes while the other reads. */
 static void two_sources_can_share_connections(void **state)
 {
     static const struct t_reply reply = {WHOLE, .etag = V1};

@@ -47,7 +47,6 @@ static void has(struct t_server *s, size_t i, const char *text)
         fail_msg("\"%s\" is not in request %zu: %s", text, i, request ? request : "none");
 }
 
-/* What is sent is signed, and goes on with the same version. */
 static void requests_are_signed_and_resume_the_same_version(void **state)
 {
     static const struct t_reply replies[] = {{WHOLE, .cut = true, .cut_after = 170000},
@@ -90,7 +89,7 @@ static void public_objects_need_no_keys(void **state)
     t_server_stop(s);
 }
 
-/* The server knows the region: by a header, as Amazon says it, or by its error. */
+/* Amazon reports it in a header, and other servers in the error document. */
 static void region_is_taken_from_the_response(void **state)
 {
     static const struct t_reply rows[][2] = {
@@ -118,7 +117,6 @@ static void region_is_taken_from_the_response(void **state)
     }
 }
 
-/* Its other connections sign for the region at once. */
 static void other_connections_reuse_the_region(void **state)
 {
     static const struct t_reply replies[] = {
@@ -153,7 +151,7 @@ static void other_connections_reuse_the_region(void **state)
     t_server_stop(s);
 }
 
-/* Who only looks at it learns its checksum; a checksum of the parts' checksums is none of the object. */
+/* A checksum of the parts' checksums is not that of the object. */
 static void probe_reports_the_whole_object_checksum(void **state)
 {
 #define SUM "x-amz-checksum-sha256: 47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
@@ -215,7 +213,7 @@ static void refusals_are_explained(void **state)
         {{.status = 400, XML("RequestTimeout")}, DC_REMOTE, "timed out waiting", 3},
         {{.status = 400, XML("Odd")}, DC_BAD_INPUT, "refuses: Odd", 1},
         {{.status = 412}, DC_CHANGED, "has changed", 1},
-        /* One that changes its mind each time is asked no more. */
+        /* A server that reports another region each time is given up. */
         {{.status = 301,
           .headers = "x-amz-bucket-region: eu-west-1\r\n",
           XML("PermanentRedirect")},
@@ -241,7 +239,7 @@ static void refusals_are_explained(void **state)
     }
 }
 
-/* Keys, signature and token are of one host. */
+/* Keys, signature and token are sent to only one host. */
 static void other_hosts_get_no_keys(void **state)
 {
     static const struct t_reply reply = {WHOLE};

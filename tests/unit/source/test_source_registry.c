@@ -91,7 +91,7 @@ static void comes_in_every_way(void **state)
     }
 }
 
-/* From the lowest layer up; what the refusal says, or NULL. */
+/* Layers are listed from the lowest up, followed by the expected error or NULL. */
 static void disk_is_chosen_across_layers(void **state)
 {
     static const struct {
@@ -133,7 +133,7 @@ static void disk_is_chosen_across_layers(void **state)
     }
 }
 
-/* Each answer once with a byte that is another one. */
+/* One byte is changed in each response in turn. */
 static void damaged_manifest_config_or_layer_is_detected(void **state)
 {
     (void)state;
@@ -166,7 +166,6 @@ static void damaged_manifest_config_or_layer_is_detected(void **state)
     }
 }
 
-/* A tag that has moved since somebody looked: what was looked at is what is read. */
 static void probed_digest_is_read_although_the_tag_moved(void **state)
 {
     struct t_oci_image i;
@@ -198,7 +197,6 @@ static void probed_digest_is_read_although_the_tag_moved(void **state)
     t_oci_image_free(&i);
 }
 
-/* As many bytes as are wanted, and no look at the rest. */
 static void probe_reads_only_the_head(void **state)
 {
     struct t_oci_image i;
@@ -222,7 +220,7 @@ static void probe_reads_only_the_head(void **state)
     t_oci_image_free(&i);
 }
 
-/* --- Logging in --- */
+/* --- Authentication --- */
 
 #define TOKEN(text) .body = text, .len = sizeof text - 1
 
@@ -316,7 +314,6 @@ static void look(struct dc_loop_timer *timer)
         dc_loop_timer_arm(r->loop, timer, 10);
 }
 
-/* A download outlives its token: the next connection has the new one. */
 static void token_is_renewed_during_a_download(void **state)
 {
     static const struct t_reply tokens[] = {{TOKEN("{\"token\":\"t1\",\"expires_in\":1}")},
@@ -352,7 +349,6 @@ static void token_is_renewed_during_a_download(void **state)
     t_oci_image_free(&i);
 }
 
-/* What passes is waited for, what does not pass is not. */
 static void only_transient_errors_are_retried(void **state)
 {
     static const struct {
@@ -384,7 +380,7 @@ static void only_transient_errors_are_retried(void **state)
     t_oci_image_free(&i);
 }
 
-/* Of a layer that was there a moment ago: no login for the rest, too many requests, a part of it is lost. */
+/* The rest of a layer is denied, throttled, or cut off. */
 static void interrupted_layer_resumes_or_fails(void **state)
 {
     struct t_oci_image i;

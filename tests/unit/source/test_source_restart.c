@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/source/test_source_restart.c - downloads that break, and go on elsewhere or from their start. */
+/*
+ * unit/source/test_source_restart.c - broken downloads that resume from another mirror or start
+ * over.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,7 +39,7 @@ static void same(const struct t_pull *t, uint64_t off, uint64_t len)
     assert_memory_equal(t->out + off, body + off, len);
 }
 
-/* Nothing tells one version from another but the bytes, and they do. */
+/* Without a validator, only the data itself can show that the version has changed. */
 static void without_a_validator_it_starts_over(void **state)
 {
     static const char date[] = "Last-Modified: " DATE "\r\nDate: " DATE "\r\n";
@@ -140,7 +143,7 @@ static void it_stays_with_a_mirror(void **state)
     t_server_stop(mirrors);
 }
 
-/* What does not get better soon is told soon, and what is waited for as well. */
+/* Persistent errors are reported early, and so is the reason for a wait. */
 static void long_waits_are_reported(void **state)
 {
     static const struct t_reply tomorrow = {
@@ -205,7 +208,7 @@ static void a_trickle_is_given_up(void **state)
     t_server_stop(s);
 }
 
-/* The connection before may still count there: who was let in once is let in again. */
+/* The server may still count the previous connection against a limit. */
 static void refusal_after_a_successful_request_is_retried(void **state)
 {
     static const struct t_reply script[] = {

@@ -20,7 +20,7 @@ static bool unwatchable;
 int __real_epoll_ctl(int epfd, int op, int fd, struct epoll_event *ev);
 int __wrap_epoll_ctl(int epfd, int op, int fd, struct epoll_event *ev);
 
-/* What epoll says of a file, said of everything. */
+/* Makes epoll reject every descriptor, as it rejects regular files. */
 int __wrap_epoll_ctl(int epfd, int op, int fd, struct epoll_event *ev)
 {
     if (unwatchable) {
@@ -147,7 +147,7 @@ static void a_file_tells_what_is_left(void **state)
     close(fd);
 }
 
-/* Closed while a pull waits: the loop forgets it. */
+/* The source is closed while a pull waits, and the loop stops watching it. */
 static void it_can_be_left_waiting(void **state)
 {
     char byte;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * test_store_contract.c - what every store has to do: test_store_contract [URL [locks]].
- *
- * Without a URL, the store in memory runs it, with locks and without. URL is an empty folder;
- * tests/cli/stores passes those of real stores. With "locks" it has versions and Object Lock.
+ * test_store_contract.c - the behaviour that every store must have: test_store_contract [URL
+ * [locks]]. Without a URL, it tests the in-memory store, with and without locks. URL is an
+ * empty prefix; tests/cli/stores passes those of real stores. "locks" means that the store has
+ * versioning and Object Lock.
  */
 #include <limits.h>
 #include <setjmp.h>
@@ -47,7 +47,7 @@ static struct dc_store_call *must_run(struct dc_store_call *c)
     return c;
 }
 
-/* It lasts until the next one. */
+/* The body is valid until the next call. */
 static struct dc_store_body make_body(const void *data, size_t len)
 {
     static char digest[DC_DIGEST_TEXT] = "sha256:";
@@ -145,7 +145,7 @@ static void ranges_end_with_the_object(void **state)
     assert_int_equal(run_call(CALL(READ, "a", .range = &range)), DC_CHANGED);
 }
 
-/* A store may ignore or refuse the condition, but what it says is what it has done. */
+/* A store may ignore or refuse the condition, but must report what it did. */
 static void a_condition_is_answered_truly(void **state)
 {
     (void)state;
@@ -295,7 +295,7 @@ static void a_lock_keeps_its_version(void **state)
     assert_string_equal(list_data(CALL(LIST_VERSIONS, "a")), "a=2;a=1;");
 }
 
-/* --- Each test has a folder of its own --- */
+/* --- Each test has its own prefix --- */
 
 static bool is_never_stopped(void *arg)
 {

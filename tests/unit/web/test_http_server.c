@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_http_server.c - the HTTP server: what it answers, what it refuses, what it does not wait for. */
+/* test_http_server.c - the HTTP server: responses, refusals and timeouts. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
@@ -21,7 +21,7 @@
 #include "lib/skip.h"
 #include "web/http_server.h"
 
-/* The clock of the server is moved on: nobody waits 10 s. */
+/* Advances the server's clock, so that tests need not wait 10 s. */
 uint64_t __real_dc_clock_ns(void);
 uint64_t __wrap_dc_clock_ns(void);
 static _Atomic uint64_t ahead_ns;
@@ -130,7 +130,7 @@ static void say(int fd, const char *text)
     (void)!send(fd, text, strlen(text), MSG_NOSIGNAL); /* it may be closed already */
 }
 
-/* Until the server closes, which must be within 5 s. */
+/* Reads until the server closes the connection, which must happen within 5 s. */
 static size_t hear(int fd, char *ret, size_t size)
 {
     size_t len = 0;
@@ -157,7 +157,10 @@ static const char *ask(const struct dc_web *web, const char *request, char *ret,
     return ret;
 }
 
-/* Let deadlines pass until fd is closed. More than once: the server may not have seen it before. */
+/*
+ * Advances the clock until fd is closed. It may take several rounds, if the server has not
+ * accepted it yet.
+ */
 static void pass_deadline(const struct dc_web *web, int fd)
 {
     struct pollfd p = {.fd = fd, .events = POLLIN};
@@ -225,7 +228,6 @@ static void requests_get_the_expected_responses(void **state)
     dc_web_stop(web);
 }
 
-/* What is no HTTP, or too much or too little of it, is answered with an error or cut off in time. */
 static void malformed_requests_get_an_error_or_are_closed(void **state)
 {
     static char huge[200000];
@@ -244,7 +246,8 @@ static void malformed_requests_get_an_error_or_are_closed(void **state)
     (void)state;
     memset(huge, 'x', sizeof huge - 1);
     memcpy(huge, "GET /hello HTTP/1.1\r\nHost: ", 27);
-    for (size_t i = 0; i < 6 * DC_LEN(cases); i++) { /* often: none keeps its place */
+    /* Repeated, to show that no connection slot leaks. */
+    for (size_t i = 0; i < 6 * DC_LEN(cases); i++) {
         int fd = visit(web);
 
         say(fd, cases[i % DC_LEN(cases)]);
@@ -258,7 +261,7 @@ static void malformed_requests_get_an_error_or_are_closed(void **state)
     dc_web_stop(web);
 }
 
-/* Eight from one address; the ninth is turned away and not the server held up. */
+/* The ninth connection from one address is closed, without blocking the server. */
 static void connections_per_address_are_limited(void **state)
 {
     struct dc_web *web = serve("127.0.0.1:0");
@@ -290,13 +293,12 @@ static void trickling_request_is_closed_at_its_deadline(void **state)
     (void)state;
     say(fd, "GET /hello HT");
     nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
-    say(fd, "T"); /* no byte buys time */
+    say(fd, "T"); /* a further byte does not extend the deadline */
     pass_deadline(web, fd);
     assert_int_equal(hear(fd, got, sizeof got), 0);
     dc_web_stop(web);
 }
 
-/* Nobody waits behind an answer that has to wait, not even the end. */
 static void slow_handler_blocks_neither_others_nor_the_stop(void **state)
 {
     static const char request[] = "GET /late HTTP/1.1\r\nHost: x\r\n\r\n";

@@ -161,7 +161,6 @@ static void excess_series_are_counted_as_other(void **state)
     dc_metrics_free(m);
 }
 
-/* Series go with their objects, and their room is used again. */
 static void cleared_series_make_room_for_new_ones(void **state)
 {
     static const struct dc_metric ages = {.name = "test_age",
@@ -187,7 +186,6 @@ static void cleared_series_make_room_for_new_ones(void **state)
     dc_metrics_free(m);
 }
 
-/* What cannot be told apart for want of memory is still counted. */
 static void values_are_counted_despite_failed_allocations(void **state)
 {
     struct dc_metrics *m = registry(), *none = NULL;
@@ -290,7 +288,7 @@ static void process_metrics_are_reported(void **state)
             at = strstr(at + 1, names[i]);
         if (!at)
             fail_msg("no %s in\n%s", names[i], out.data);
-        else /* which the analyser does not know to be the other way out */
+        else /* the static analyser does not know that fail_msg() does not return */
             assert_true(strncmp(at + strlen(names[i]), "0\n", 2) != 0);
     }
     assert_int_equal(dc_process_metrics_add(m, &p, &err), -1); /* once a registry */

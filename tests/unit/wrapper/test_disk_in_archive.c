@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/wrapper/test_disk_in_archive.c - the disk in a tar or zip comes out the same: by range, as a stream, with every byte
- * passing, in pieces of any size.
+ * unit/wrapper/test_disk_in_archive.c - the disk in a tar or zip is the same by range, as a
+ * stream, and in fragments of any size.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -59,7 +59,7 @@ static struct t_tar tar_plain(void)
     return t;
 }
 
-/* As GNU tar packs it with --sparse-version=0.1: only what is no hole. */
+/* As GNU tar writes it with --sparse-version=0.1, without the holes. */
 static struct t_tar tar_sparse(void)
 {
     struct t_tar t = {0};
@@ -254,7 +254,6 @@ static void disk_is_read_from_every_kind_of_zip(void **state)
     in_every_way(zip_of(0, false), "zip", true);
 }
 
-/* Any range of it, as the connections of a fill want them. */
 static void any_range_of_the_disk_can_be_read(void **state)
 {
     static const uint64_t places[][2] = {{0, 10},
@@ -343,7 +342,7 @@ static void ambiguous_or_unreadable_archives_are_refused(void **state)
     err = fails(&unsized, "zip", false);
     assert_int_equal(err.kind, DC_CORRUPT);
     assert_non_null(strstr(err.msg, "ranges"));
-    zip.data[6] = 1; /* of the first file, which nobody wants */
+    zip.data[6] = 1; /* flags the first file, which is not the disk */
     assert_int_equal(fails(&zip, "zip", false).kind, DC_OK);
     zip.data[30 + 6 + 300000 + 6] = 1;
     err = fails(&zip, "zip", false);

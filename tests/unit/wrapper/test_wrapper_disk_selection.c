@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/wrapper/test_wrapper_disk_selection.c - which file of an archive is the disk, and what is said when none is. */
+/*
+ * unit/wrapper/test_wrapper_disk_selection.c - which file of an archive is the disk, and the
+ * error if none is.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -71,7 +74,6 @@ static void disk_is_chosen_by_name_or_the_refusal_explained(void **state)
     }
 }
 
-/* With all files listed, a descriptor stands for the files that are named as its extents. */
 static void vmdk_descriptor_is_preferred_to_its_extents(void **state)
 {
     static const struct {
@@ -135,7 +137,10 @@ static void parts_of_split_files_are_recognised_by_name(void **state)
     assert_false(dc_names_share_split_file("x/a.img.001", "y/a.img.002"));
 }
 
-/* A root file system is refused before all of it has come, and its names do not fill the message. */
+/*
+ * A root file system is refused before it is fully read, and the error does not list all its
+ * files.
+ */
 static void many_files_are_no_disk(void **state)
 {
     struct disk_selection c = {0};
