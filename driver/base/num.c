@@ -71,7 +71,7 @@ static const struct suffix suffixes[] = {
  * Parses "12.5" as 125 with one decimal place. Returns the end of the number, or NULL if it has
  * no digits or too many.
  */
-static const char *digits_read(const char *s, unsigned __int128 *ret, int *ret_places)
+static const char *read_digits(const char *s, unsigned __int128 *ret, int *ret_places)
 {
     unsigned __int128 n = 0;
     int places = 0, seen = 0;
@@ -95,7 +95,7 @@ static const char *digits_read(const char *s, unsigned __int128 *ret, int *ret_p
     return s;
 }
 
-static bool suffix_read(const char *s, struct suffix *ret)
+static bool read_suffix(const char *s, struct suffix *ret)
 {
     uint64_t n;
 
@@ -125,8 +125,8 @@ bool dc_parse_quantity(const char *s, uint64_t *ret)
 
     if (*s == '+')
         s++;
-    s = digits_read(s, &n, &places);
-    if (!s || !suffix_read(s, &suffix))
+    s = read_digits(s, &n, &places);
+    if (!s || !read_suffix(s, &suffix))
         return false;
 
     for (int i = 0; i < suffix.power; i++) {

@@ -22,7 +22,7 @@ enum {
 };
 
 /* Returns the bytes written or verified in this run. */
-static uint64_t volume_done(const struct dc_fill_progress *p)
+static uint64_t count_bytes_of_this_run(const struct dc_fill_progress *p)
 {
     if (p->state == DC_FILL_VERIFYING)
         return p->verified;
@@ -42,7 +42,7 @@ void copy_rate_add(struct copy_rate *r, uint64_t now_ns, const struct dc_fill_pr
     unsigned at = soon ? newest : r->n % COPY_RATE_SAMPLES;
 
     r->sample[at].ns = now_ns;
-    r->sample[at].volume = volume_done(p);
+    r->sample[at].volume = count_bytes_of_this_run(p);
     r->sample[at].source = p->pulled;
     r->n += !soon;
 }
@@ -68,7 +68,7 @@ bool copy_rate_get(const struct copy_rate *r, double *ret_bytes_per_s)
 }
 
 /* Returns the image bytes done, excluding the padding and zeros written after the image. */
-static uint64_t image_done(const struct dc_fill_progress *p)
+static uint64_t count_image_bytes_done(const struct dc_fill_progress *p)
 {
     uint64_t done = p->state == DC_FILL_VERIFYING ? p->verified : p->written;
 
@@ -76,24 +76,24 @@ static uint64_t image_done(const struct dc_fill_progress *p)
 }
 
 /* Progress as `done` out of `all` bytes. `all` is 0 if unknown. */
-struct measure {
+struct progress_fraction {
     uint64_t done, all;
     bool source;
 };
 
-static struct measure measure_progress(const struct dc_fill_progress *p)
+static struct progress_fraction measure_progress(const struct dc_fill_progress *p)
 {
     if (p->image > 0)
-        return (struct measure){.done = image_done(p), .all = p->image};
+        return (struct progress_fraction){.done = count_image_bytes_done(p), .all = p->image};
     if (p->state == DC_FILL_VERIFYING)
-        return (struct measure){0};
-    return (struct measure){
+        return (struct progress_fraction){0};
+    return (struct progress_fraction){
         .done = DC_MIN(p->pulled, p->total), .all = p->total, .source = true};
 }
 
 int copy_percent(const struct dc_fill_progress *p, bool ended)
 {
-    struct measure m = measure_progress(p);
+    struct progress_fraction m = measure_progress(p);
 
     if (ended)
         return 100;
@@ -104,7 +104,7 @@ int copy_percent(const struct dc_fill_progress *p, bool ended)
 
 bool copy_eta(const struct dc_fill_progress *p, const struct copy_rate *r, uint64_t *ret_s)
 {
-    struct measure m = measure_progress(p);
+    struct progress_fraction m = measure_progress(p);
     double rate;
 
     if (m.all == 0 || !compute_rate(r, m.source, &rate) || rate < 1)
@@ -136,7 +136,7 @@ const char *copy_time_text(uint64_t seconds, char ret[COPY_TIME_TEXT])
 static void format_total(const struct dc_fill_progress *p, char ret[OF_MAX])
 {
     char done[DC_SIZE_TEXT], all[DC_SIZE_TEXT];
-    struct measure m = measure_progress(p);
+    struct progress_fraction m = measure_progress(p);
 
     ret[0] = '\0';
     if (m.all > 0 && m.source)
@@ -175,7 +175,8 @@ static void format_bar_suffix(const struct dc_fill_progress *p, const struct cop
         (void)snprintf(left, sizeof left, "  ETA %s", copy_time_text(eta_s, time));
     (void)snprintf(ret, TAIL_MAX, "%s%s%s%s%s%s%s",
                    !ended && p->state == DC_FILL_VERIFYING ? "verifying " : "",
-                   dc_size_text(image_done(p), done), of, files, speed, retries, left);
+                   dc_size_text(count_image_bytes_done(p), done), of, files, speed, retries,
+                   left);
 }
 
 void copy_bar_text(const struct dc_fill_progress *p, const struct copy_rate *r, bool ended,
@@ -260,7 +261,7 @@ json_t *copy_progress_json(const struct dc_fill_progress *p, const struct copy_r
 
 enum { BAR_MS = 200, JSON_MS = 1000, COLUMNS = 80 };
 
-static unsigned terminal_columns(void)
+static unsigned get_terminal_columns(void)
 {
     struct winsize w;
 
@@ -271,7 +272,7 @@ static void display_bar(struct copy_display *d, bool ended)
 {
     char line[COPY_LINE];
 
-    copy_bar_text(&d->last, &d->rate, ended, terminal_columns(), line);
+    copy_bar_text(&d->last, &d->rate, ended, get_terminal_columns(), line);
     fprintf(stderr, "\r%s\033[K", line); /* ESC [K clears the rest of the line. */
     fflush(stderr);
     d->drawn = true;

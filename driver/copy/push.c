@@ -43,7 +43,7 @@
 
 /* --- Probing DISK --- */
 
-struct content {
+struct disk_probe {
     struct dc_loop *loop;
     struct dc_source_info info; /* The format is also "raw" for a directory. */
     struct dc_err err;          /* The error that decant copy would report for DISK. */
@@ -52,7 +52,7 @@ struct content {
 
 static void on_probed(void *arg, const struct dc_source_info *info, const struct dc_err *err)
 {
-    struct content *c = arg;
+    struct disk_probe *c = arg;
 
     c->info = *info;
     c->err = *err;
@@ -63,14 +63,14 @@ static void on_probed(void *arg, const struct dc_source_info *info, const struct
  * Detects DISK's format. Skips anything but a block device or non-empty file, leaving any error
  * to the push.
  */
-static int probe_disk(const char *path, struct content *c, struct dc_err *err)
+static int probe_disk(const char *path, struct disk_probe *c, struct dc_err *err)
 {
     const struct dc_source_spec spec = {.kind = DC_SOURCE_FILE, .url = path};
     const struct dc_probe_events events = {.done = on_probed, .arg = c};
     struct dc_probe *probe = NULL;
     struct stat st;
 
-    *c = (struct content){.info.format = "raw"};
+    *c = (struct disk_probe){.info.format = "raw"};
     if (stat(path, &st) != 0 ||
         !(S_ISBLK(st.st_mode) || (S_ISREG(st.st_mode) && st.st_size > 0)))
         return 0;
@@ -84,12 +84,12 @@ static int probe_disk(const char *path, struct content *c, struct dc_err *err)
     return err->kind == DC_OK ? 0 : -1;
 }
 
-static bool is_format(const struct content *c, const char *format)
+static bool is_format(const struct disk_probe *c, const char *format)
 {
     return strcmp(c->info.format, format) == 0;
 }
 
-static bool is_raw(const struct content *c)
+static bool is_raw(const struct disk_probe *c)
 {
     return is_format(c, "raw") && c->err.kind == DC_OK;
 }
@@ -105,7 +105,7 @@ static const char *const export_names[] = {
 /*
  * Known extensions. The first match wins. COPY_FILE_AUTO marks formats that push cannot write.
  */
-static const struct ending {
+static const struct file_extension {
     /* The extension, and the format name that a probe reports for such files. */
     const char *text, *magic;
     enum copy_file_format format;
@@ -126,7 +126,7 @@ static const struct ending {
     {".xva", "tar", COPY_FILE_AUTO},
 };
 
-static const struct ending *find_ending(const char *url, bool is_encrypted)
+static const struct file_extension *find_ending(const char *url, bool is_encrypted)
 {
     size_t len = strlen(url) -
                  (is_encrypted && dc_ends_with(url, DC_AGE_ENDING) ? strlen(DC_AGE_ENDING) : 0);
@@ -152,10 +152,10 @@ static bool is_push_to_chain(const struct copy_settings *s)
 
 /* --- Choosing the format --- */
 
-static int choose_by_url(const struct copy_settings *s, const struct content *c, unsigned *ret,
-                         struct dc_err *err)
+static int choose_format_by_url(const struct copy_settings *s, const struct disk_probe *c,
+                                unsigned *ret, struct dc_err *err)
 {
-    const struct ending *e = find_ending(s->target, s->key != NULL);
+    const struct file_extension *e = find_ending(s->target, s->key != NULL);
 
     if (is_push_to_registry(s))
         *ret = is_format(c, "qcow2") ? COPY_FILE_RAW : COPY_FILE_QCOW2;
@@ -175,7 +175,7 @@ static int choose_by_url(const struct copy_settings *s, const struct content *c,
 }
 
 /* For a DISK that is not raw, checks that an import would get back the disk inside it. */
-static int check_content(const struct copy_settings *s, const struct content *c,
+static int check_content(const struct copy_settings *s, const struct disk_probe *c,
                          unsigned format, struct dc_err *err)
 {
     const bool packs = format == COPY_FILE_GZIP || format == COPY_FILE_ZSTD;
@@ -214,15 +214,15 @@ static int choose_push_format(const struct copy_settings *s, struct dc_push_spec
                               bool *ret_lookalike, struct dc_err *err)
 {
     unsigned format = s->file_format;
-    struct content c;
+    struct disk_probe c;
     bool tree = false;
 
     if (probe_disk(s->source, &c, err) != 0)
         return -1;
     bool lookalike = (s->raw_disk && !is_raw(&c)) || c.err.kind != DC_OK;
     if (s->raw_disk)
-        c = (struct content){.info.format = "raw"};
-    if ((format == COPY_FILE_AUTO && choose_by_url(s, &c, &format, err) != 0) ||
+        c = (struct disk_probe){.info.format = "raw"};
+    if ((format == COPY_FILE_AUTO && choose_format_by_url(s, &c, &format, err) != 0) ||
         (!is_raw(&c) && check_content(s, &c, format, err) != 0))
         return -1;
     if (is_push_to_registry(s) && format != COPY_FILE_RAW && format != COPY_FILE_QCOW2)
@@ -246,7 +246,7 @@ static int choose_push_format(const struct copy_settings *s, struct dc_push_spec
     "decant push: interrupted; the same command sends only what is missing\n"
 #define INTERRUPT_MESSAGE_ENCRYPTED "decant push: interrupted; an encrypted push starts over\n"
 
-struct command {
+struct push_command {
     char source_id[DC_PUSH_SOURCE_SIZE];
     const struct copy_settings *s;
     /* The settings with URL as the source. `to` points into them. */
@@ -336,7 +336,7 @@ static int check_overlap(const struct dc_push_spec *spec, struct dc_err *err)
     return 0;
 }
 
-static int parse_push_arguments(struct command *c, struct dc_push_spec *spec,
+static int parse_push_arguments(struct push_command *c, struct dc_push_spec *spec,
                                 struct dc_err *err)
 {
     if (!is_push_to_registry(c->s) && !dc_is_explicit_path(c->s->target) &&
@@ -377,21 +377,21 @@ static int parse_push_arguments(struct command *c, struct dc_push_spec *spec,
 
 static void on_stop(void *arg)
 {
-    struct command *c = arg;
+    struct push_command *c = arg;
 
     c->interrupted = true;
 }
 
 static bool is_stopped(void *arg)
 {
-    const struct command *c = arg;
+    const struct push_command *c = arg;
 
     return c->interrupted;
 }
 
 static void on_progress(void *arg, const struct dc_push_progress *p)
 {
-    struct command *c = arg;
+    struct push_command *c = arg;
 
     c->shown.state = DC_FILL_WRITING;
     c->shown.written = c->shown.pulled = p->disk;
@@ -405,8 +405,8 @@ static void on_progress(void *arg, const struct dc_push_progress *p)
     copy_display_update(&c->display, &c->shown);
 }
 
-static int run_push(struct command *c, struct dc_push_spec *spec, struct dc_push_result *ret,
-                    struct dc_err *err)
+static int run_push(struct push_command *c, struct dc_push_spec *spec,
+                    struct dc_push_result *ret, struct dc_err *err)
 {
     struct copy_stop *stop = NULL;
     int rc = -1;
@@ -494,7 +494,7 @@ static json_t *result_json(const struct copy_settings *s, const struct dc_push_s
 
 enum copy_exit copy_run_push(const struct copy_settings *s)
 {
-    struct command c = {.s = s};
+    struct push_command c = {.s = s};
     struct dc_push_result result = {0};
     struct dc_err err = {0};
     struct dc_push_spec spec = {.path = s->source,

@@ -113,7 +113,7 @@ json_t *copy_error_json(const struct dc_err *err, enum copy_exit code)
  * Returns the I/O engine requested with --engine, or NULL for auto. An explicit choice never
  * falls back.
  */
-static const char *engine_of(const struct copy_settings *s)
+static const char *get_requested_engine(const struct copy_settings *s)
 {
     static const char *const names[] = {
         [COPY_ENGINE_URING] = "uring", [COPY_ENGINE_THREADS] = "threads"};
@@ -137,7 +137,7 @@ json_t *copy_result_json(const struct copy_result *r)
         "{s:o, s:o, s:I, s:I, s:o, s:b, s:b, s:b, s:b, s:o, s:o}", "digest",
         copy_text_json(p->digest), "validator", copy_text_json(p->validator), "retries",
         (json_int_t)p->retries, "connections", (json_int_t)r->connections, "engine",
-        copy_text_json(engine_of(r->s)), "verified", ok && r->s->verify, "restarted",
+        copy_text_json(get_requested_engine(r->s)), "verified", ok && r->s->verify, "restarted",
         p->restarted, "incomplete", !ok && p->touched, "resumable", !ok && p->resumable,
         "error", copy_error_json(&r->err, r->code), "note", copy_text_json(p->note));
 

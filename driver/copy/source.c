@@ -384,7 +384,7 @@ static int load_ca_file(const char *path, struct copy_source *src, struct dc_err
     return src->ca_pem ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificates");
 }
 
-static int headers_check(const struct dc_opt_list *headers, struct dc_err *err)
+static int check_headers(const struct dc_opt_list *headers, struct dc_err *err)
 {
     for (size_t i = 0; i < headers->n; i++) {
         size_t name = strcspn(headers->item[i], ": \t\r\n");
@@ -412,7 +412,7 @@ static int check_cidr_option(const char *option, const struct dc_opt_list *block
 static int apply_web_options(const struct copy_settings *s, struct copy_source *src,
                              struct dc_err *err)
 {
-    if (headers_check(&s->headers, err) != 0 ||
+    if (check_headers(&s->headers, err) != 0 ||
         check_cidr_option("--allow-address", &s->allow, err) != 0 ||
         check_cidr_option("--deny-address", &s->deny, err) != 0 ||
         (s->user && parse_user_option(s->user, src, err) != 0) ||

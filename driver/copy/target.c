@@ -38,7 +38,7 @@ static bool is_source(const struct copy_source *source, const char *path)
 }
 
 /* Returns the resolved, malloc'ed parent directory of path, or NULL if it does not exist. */
-static char *parent_of(const char *path)
+static char *resolve_parent(const char *path)
 {
     const char *slash = strrchr(path, '/');
     dc_autofree char *dir = slash ? strndup(path, (size_t)(slash - path) + 1) : strdup(".");
@@ -52,7 +52,7 @@ static char *parent_of(const char *path)
  */
 static bool is_in_dev_directory(const char *path)
 {
-    dc_autofree char *dir = parent_of(path);
+    dc_autofree char *dir = resolve_parent(path);
     struct stat dev, st;
 
     return dir && (strcmp(dir, "/dev") == 0 || strncmp(dir, "/dev/", 5) == 0) &&
@@ -137,7 +137,7 @@ static int detect_target_kind(const struct copy_settings *s, enum dc_target_kind
 }
 
 /* The journal gets overwritten too, so it must not be SOURCE or TARGET. */
-static int journal_check(const struct copy_settings *s, const struct copy_source *source,
+static int check_journal(const struct copy_settings *s, const struct copy_source *source,
                          struct dc_err *err)
 {
     struct stat journal, target;
@@ -168,7 +168,7 @@ int copy_target_parse(const struct copy_settings *s, const struct copy_source *s
         return dc_fail(err, DC_BAD_INPUT, 0, "SOURCE and TARGET are the same");
     int rc = source->has_files ? check_directory(s->target, &t.kind, err)
                                : detect_target_kind(s, &t.kind, err);
-    if (rc != 0 || (s->journal && journal_check(s, source, err) != 0))
+    if (rc != 0 || (s->journal && check_journal(s, source, err) != 0))
         return -1;
     t.path = realpath(s->target, NULL);
     if (!t.path)

@@ -56,7 +56,7 @@ bool copy_has_web_identity(void)
 
 /* --- One exchange, on a loop of its own --- */
 
-struct attempt {
+struct exchange_attempt {
     struct copy_web_identity *w;
     struct dc_loop *loop;
     struct dc_loop_timer close_timer;
@@ -86,7 +86,7 @@ static int read_token(char **ret, struct dc_err *err)
 static void on_exchanged(void *arg, struct dc_session_credentials *credentials,
                          const struct dc_err *err)
 {
-    struct attempt *a = arg;
+    struct exchange_attempt *a = arg;
 
     a->exchange = NULL;
     *a->err = *err;
@@ -99,7 +99,7 @@ static void on_exchanged(void *arg, struct dc_session_credentials *credentials,
 
 static void poll_for_close(struct dc_loop_timer *t)
 {
-    struct attempt *a = dc_container_of(t, struct attempt, close_timer);
+    struct exchange_attempt *a = dc_container_of(t, struct exchange_attempt, close_timer);
 
     if (a->w->closed)
         dc_loop_stop(a->loop);
@@ -110,7 +110,7 @@ static void poll_for_close(struct dc_loop_timer *t)
 /* Runs one token exchange. `failures` counts the consecutive failures before it. */
 static int exchange_token(struct copy_web_identity *w, unsigned failures, struct dc_err *err)
 {
-    struct attempt a = {.w = w, .close_timer.fire = poll_for_close, .err = err};
+    struct exchange_attempt a = {.w = w, .close_timer.fire = poll_for_close, .err = err};
     DC_AUTO(dc_secret_free) char *token = NULL;
     struct dc_http *http = NULL;
 

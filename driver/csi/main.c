@@ -31,7 +31,7 @@ struct settings {
 };
 
 /* Returns the path in "unix:///a/b.sock" or "/a/b.sock", or NULL for any other form. */
-static const char *socket_path(const char *endpoint)
+static const char *parse_socket_path(const char *endpoint)
 {
     if (strncmp(endpoint, SCHEME, strlen(SCHEME)) == 0)
         endpoint += strlen(SCHEME);
@@ -42,9 +42,9 @@ static const char *socket_path(const char *endpoint)
  * Returns the endpoint of the registration socket. If the option is a directory, the socket is
  * DRIVER-reg.sock in it.
  */
-static char *registration_endpoint(const struct settings *s)
+static char *make_registration_endpoint(const struct settings *s)
 {
-    const char *path = socket_path(s->registration);
+    const char *path = parse_socket_path(s->registration);
     struct stat st;
 
     if (!path)
@@ -106,7 +106,7 @@ static int serve_until_signal(const struct settings *s, struct dc_csi_driver *d,
     int sig = 0;
 
     dc_autofree char *endpoint = dc_asprintf(SCHEME "%s", d->socket);
-    dc_autofree char *told = s->registration ? registration_endpoint(s) : NULL;
+    dc_autofree char *told = s->registration ? make_registration_endpoint(s) : NULL;
     if (!endpoint)
         return dc_fail(err, DC_NO_MEMORY, 0, "endpoint");
     if (s->registration && !told)
@@ -143,7 +143,7 @@ static int run_driver(const struct settings *s, const sigset_t *stop, struct dc_
     if (dc_csi_driver_init(&d, s->driver_name, s->node_id, err) != 0 ||
         dc_csi_set_zones(&d, s->zone, &s->zone_nodes, err) != 0)
         return -1;
-    d.socket = socket_path(s->endpoint);
+    d.socket = parse_socket_path(s->endpoint);
     if (!d.socket)
         return dc_fail(err, DC_BAD_INPUT, 0, "--endpoint '%s': expected unix:///PATH.sock",
                        s->endpoint);

@@ -12,7 +12,7 @@
 
 #define PIECE ((size_t)DC_MIB)
 
-struct reading {
+struct digest_run {
     struct dc_exported_disk *exported;
     const struct dc_export_cancel_hook *watch;
     struct dc_digest *digest;
@@ -25,7 +25,7 @@ static void free_digest(struct dc_digest **d)
     dc_digest_free(*d);
 }
 
-static int add_zeros(const struct reading *r, uint64_t n, struct dc_err *err)
+static int add_zeros(const struct digest_run *r, uint64_t n, struct dc_err *err)
 {
     while (n > 0) {
         size_t part = (size_t)DC_MIN(n, PIECE);
@@ -39,7 +39,8 @@ static int add_zeros(const struct reading *r, uint64_t n, struct dc_err *err)
     return 0;
 }
 
-static int read_all(const struct reading *r, enum dc_export_format format, struct dc_err *err)
+static int read_all(const struct digest_run *r, enum dc_export_format format,
+                    struct dc_err *err)
 {
     uint64_t size = dc_exported_size(r->exported, format);
     struct dc_export_piece p;
@@ -59,7 +60,7 @@ static int read_all(const struct reading *r, enum dc_export_format format, struc
 }
 
 /* Compresses and hashes every piece, recording each compressed length. */
-static int measure_compressed_pieces(const struct reading *r, enum dc_export_format format,
+static int measure_compressed_pieces(const struct digest_run *r, enum dc_export_format format,
                                      struct dc_err *err)
 {
     struct dc_packed_disk *p = &r->exported->packed[format];
@@ -100,7 +101,7 @@ int dc_exported_digest(struct dc_exported_disk *e, enum dc_export_format format,
 {
     dc_autofree char *buf = malloc(PIECE), *zeros = calloc(1, PIECE);
     DC_AUTO(free_digest) struct dc_digest *digest = NULL;
-    struct reading r = {.exported = e, .watch = watch, .buf = buf, .zeros = zeros};
+    struct digest_run r = {.exported = e, .watch = watch, .buf = buf, .zeros = zeros};
 
     if (!buf || !zeros)
         return dc_fail(err, DC_NO_MEMORY, 0, "digest of an export");

@@ -18,7 +18,7 @@
 /* Each block adds about 80 bytes to every index, which is 1 % of this size. */
 #define SMALL_BLOCK (8 * DC_KIB)
 
-struct cutting {
+struct boundary_list {
     uint64_t *starts;
     size_t n, max;
     uint64_t block; /* Maximum block size. */
@@ -27,7 +27,7 @@ struct cutting {
 };
 
 /* Adds blocks up to offset `at`. Returns false if there are too many. */
-static bool cut_at(struct cutting *c, uint64_t at)
+static bool add_blocks_up_to(struct boundary_list *c, uint64_t at)
 {
     for (; c->at < at; c->at = DC_MIN(c->at + c->block, at)) {
         if (c->n == c->max)
@@ -37,18 +37,18 @@ static bool cut_at(struct cutting *c, uint64_t at)
     return true;
 }
 
-static bool cut_member(struct cutting *c, const struct dc_tar_member *m)
+static bool add_member_boundaries(struct boundary_list *c, const struct dc_tar_member *m)
 {
     const uint64_t size = m->end - m->start;
 
     if (size >= c->block / 2)
-        return cut_at(c, m->content) && cut_at(c, m->end);
-    return m->path_hash % c->small >= size || cut_at(c, m->start);
+        return add_blocks_up_to(c, m->content) && add_blocks_up_to(c, m->end);
+    return m->path_hash % c->small >= size || add_blocks_up_to(c, m->start);
 }
 
 /* Sets *ret_fits to false if there are too many blocks. */
-static int cut_tree(struct cutting *c, const struct dc_tar_file *tar, bool *ret_fits,
-                    struct dc_err *err)
+static int find_block_boundaries(struct boundary_list *c, const struct dc_tar_file *tar,
+                                 bool *ret_fits, struct dc_err *err)
 {
     const size_t count = dc_tar_file_count(tar);
     struct dc_tar_member batch[512];
@@ -58,9 +58,9 @@ static int cut_tree(struct cutting *c, const struct dc_tar_file *tar, bool *ret_
         if (i % DC_LEN(batch) == 0 &&
             dc_tar_file_get_members(tar, i, DC_MIN(count - i, DC_LEN(batch)), batch, err) != 0)
             return -1;
-        fits = cut_member(c, &batch[i % DC_LEN(batch)]);
+        fits = add_member_boundaries(c, &batch[i % DC_LEN(batch)]);
     }
-    *ret_fits = fits && cut_at(c, dc_tar_file_size(tar));
+    *ret_fits = fits && add_blocks_up_to(c, dc_tar_file_size(tar));
     return 0;
 }
 
@@ -75,13 +75,13 @@ int dc_tree_cuts_make(const struct dc_tar_file *tar, size_t max_blocks,
     for (uint64_t small = SMALL_BLOCK; 2 * small <= BLOCK_PIECES_MAX * DC_PACKING_PIECE;
          small *= 2) {
         const uint64_t pieces = DC_MAX(2 * small / DC_PACKING_PIECE, (uint64_t)1);
-        struct cutting c = {.starts = starts,
-                            .max = max_blocks,
-                            .block = pieces * DC_PACKING_PIECE,
-                            .small = small};
+        struct boundary_list c = {.starts = starts,
+                                  .max = max_blocks,
+                                  .block = pieces * DC_PACKING_PIECE,
+                                  .small = small};
         bool fits;
 
-        if (cut_tree(&c, tar, &fits, err) != 0)
+        if (find_block_boundaries(&c, tar, &fits, err) != 0)
             return -1;
         if (!fits)
             continue;

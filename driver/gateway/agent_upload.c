@@ -44,7 +44,7 @@ static void chunk_unref(void *arg)
 }
 
 /* Ensures that `p` has a buffer that gRPC is not using. Returns false if out of memory. */
-static bool piece_renew(struct dc_gw_piece *p)
+static bool renew_piece(struct dc_gw_piece *p)
 {
     if (p->chunk && atomic_load(&p->chunk->refs) == 1)
         return true;
@@ -55,12 +55,12 @@ static bool piece_renew(struct dc_gw_piece *p)
     return p->chunk;
 }
 
-static char *piece_data(struct dc_gw_piece *p)
+static char *get_piece_data(struct dc_gw_piece *p)
 {
     return p->chunk->data;
 }
 
-static uint64_t end_of(const struct dc_gw_piece *p)
+static uint64_t get_piece_end(const struct dc_gw_piece *p)
 {
     return p->off + (p->len - p->from);
 }
@@ -91,7 +91,8 @@ static bool is_accepted(const struct dc_gw_piece *p)
 {
     const Decant__V1alpha1__UploadState *a = p->answer;
 
-    return p->err.kind == DC_OK && a && !a->done && !a->problem && a->offset >= end_of(p);
+    return p->err.kind == DC_OK && a && !a->done && !a->problem &&
+           a->offset >= get_piece_end(p);
 }
 
 static bool has_unaccepted_piece(struct dc_gw_sender *s)
@@ -254,7 +255,7 @@ static void send_next_piece(struct dc_gw_sender *s)
 }
 
 /* Queues the piece that was being filled, and advances `s->filling`. */
-static void pieces_add(struct dc_gw_sender *s)
+static void add_pieces(struct dc_gw_sender *s)
 {
     struct dc_gw_piece *p = &s->piece[s->filling];
 
@@ -273,8 +274,8 @@ static void pieces_add(struct dc_gw_sender *s)
  * accepted and nothing is in flight. `*ret_heard` is the last successful response, which the
  * caller frees, or NULL.
  */
-static bool pieces_await(struct dc_gw_sender *s, unsigned left,
-                         Decant__V1alpha1__UploadState **ret_heard)
+static bool await_piece_responses(struct dc_gw_sender *s, unsigned left,
+                                  Decant__V1alpha1__UploadState **ret_heard)
 {
     bool trouble;
 
@@ -302,7 +303,7 @@ static int take_first_response(struct dc_gw_sender *s, Decant__V1alpha1__UploadS
 static void resend_pieces(struct dc_gw_sender *s, uint64_t wanted)
 {
     dc_monitor_lock(&s->monitor);
-    while (s->n > 0 && wanted >= end_of(get_piece(s, 0)))
+    while (s->n > 0 && wanted >= get_piece_end(get_piece(s, 0)))
         drop_first(s);
     for (unsigned i = 0; i < s->n; i++) {
         struct dc_gw_piece *p = get_piece(s, i);
@@ -321,7 +322,7 @@ static void resend_pieces(struct dc_gw_sender *s, uint64_t wanted)
 }
 
 /* Waits for the calls in flight, then discards all pending pieces. */
-static void pieces_drop(struct dc_gw_sender *s)
+static void drop_pieces(struct dc_gw_sender *s)
 {
     dc_monitor_lock(&s->monitor);
     s->stopped = true;
@@ -333,7 +334,7 @@ static void pieces_drop(struct dc_gw_sender *s)
     dc_monitor_unlock(&s->monitor);
 }
 
-static void pieces_free(struct dc_gw_sender *s)
+static void free_pieces(struct dc_gw_sender *s)
 {
     state_free(s->last_response);
     for (size_t i = 0; i < DC_LEN(s->piece); i++)
@@ -367,7 +368,7 @@ static void sleep_before_retry(void)
     (void)nanosleep(&ts, NULL);
 }
 
-static void state_set(struct dc_gw_sender *s, Decant__V1alpha1__UploadState *state)
+static void set_state(struct dc_gw_sender *s, Decant__V1alpha1__UploadState *state)
 {
     if (s->state)
         decant__v1alpha1__upload_state__free_unpacked(s->state, NULL);
@@ -398,7 +399,7 @@ static int find_agent(struct dc_gw_sender *s, uint64_t patience_ns, struct dc_er
     }
     dc_gw_agent_unref(s->locator.wanted.agents, s->agent);
     s->agent = agent;
-    state_set(s, state);
+    set_state(s, state);
     return 0;
 }
 
@@ -429,7 +430,7 @@ static int call_agent(struct dc_gw_sender *s, Decant__V1alpha1__PutUploadRequest
 
     if (call_without_bytes(s, req, &state, err) != 0)
         return -1;
-    state_set(s, state);
+    set_state(s, state);
     return 0;
 }
 
@@ -482,7 +483,7 @@ static int handle_unaccepted_piece(struct dc_gw_sender *s, struct dc_err *err)
     Decant__V1alpha1__UploadState *state;
 
     if (take_first_response(s, &state, err) == 0) {
-        state_set(s, state);
+        set_state(s, state);
         /* Check this separately, because at offset 0 check_offset() would miss a rejection. */
         if (!s->done && state->problem)
             return fail_with_problem(s, err);
@@ -492,7 +493,7 @@ static int handle_unaccepted_piece(struct dc_gw_sender *s, struct dc_err *err)
         return -1;
     }
     if (s->done)
-        pieces_drop(s);
+        drop_pieces(s);
     else
         resend_pieces(s, s->agent_offset);
     return 0;
@@ -506,20 +507,20 @@ static int await_pieces(struct dc_gw_sender *s, unsigned left, struct dc_err *er
     do {
         Decant__V1alpha1__UploadState *heard;
 
-        trouble = pieces_await(s, left, &heard);
+        trouble = await_piece_responses(s, left, &heard);
         if (heard)
-            state_set(s, heard);
+            set_state(s, heard);
         if (trouble && handle_unaccepted_piece(s, err) != 0) {
-            pieces_drop(s);
+            drop_pieces(s);
             return -1;
         }
     } while (trouble);
     return 0;
 }
 
-static int send_filled(struct dc_gw_sender *s, unsigned left, struct dc_err *err)
+static int send_full_piece(struct dc_gw_sender *s, unsigned left, struct dc_err *err)
 {
-    pieces_add(s);
+    add_pieces(s);
     int rc = await_pieces(s, left, err);
     s->piece[s->filling].len = 0;
     return rc;
@@ -530,7 +531,7 @@ char *dc_gw_sender_get_buffer(struct dc_gw_sender *s, size_t *ret)
     struct dc_gw_piece *p = &s->piece[s->filling];
 
     *ret = DC_GW_CHUNK - p->len;
-    return p->len > 0 || piece_renew(p) ? piece_data(p) + p->len : NULL;
+    return p->len > 0 || renew_piece(p) ? get_piece_data(p) + p->len : NULL;
 }
 
 int dc_gw_sender_commit_buffer(struct dc_gw_sender *s, size_t len, bool soon,
@@ -540,12 +541,12 @@ int dc_gw_sender_commit_buffer(struct dc_gw_sender *s, size_t len, bool soon,
 
     p->len += len;
     s->client_offset += len;
-    return p->len < DC_GW_CHUNK && !soon ? 0 : send_filled(s, DC_GW_PIECES - 1, err);
+    return p->len < DC_GW_CHUNK && !soon ? 0 : send_full_piece(s, DC_GW_PIECES - 1, err);
 }
 
 int dc_gw_sender_flush(struct dc_gw_sender *s, struct dc_err *err)
 {
-    return s->piece[s->filling].len > 0 ? send_filled(s, 0, err) : await_pieces(s, 0, err);
+    return s->piece[s->filling].len > 0 ? send_full_piece(s, 0, err) : await_pieces(s, 0, err);
 }
 
 /* --- Beginning and ending an upload --- */
@@ -634,12 +635,12 @@ static void leave_upload(struct dc_gw_sender *s)
 
 void dc_gw_sender_close(struct dc_gw_sender *s)
 {
-    pieces_drop(s);
+    drop_pieces(s);
     if (s->agent && !s->done)
         leave_upload(s);
     dc_gw_agent_unref(s->locator.wanted.agents, s->agent);
     if (s->state)
         decant__v1alpha1__upload_state__free_unpacked(s->state, NULL);
-    pieces_free(s);
+    free_pieces(s);
     dc_monitor_done(&s->monitor);
 }

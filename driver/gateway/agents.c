@@ -52,7 +52,7 @@ struct upload_query {
     Decant__V1alpha1__UploadState *state;
 };
 
-struct asked {
+struct agent_query {
     struct upload_query *q;
     struct dc_gw_agent *agent;
     struct dc_rpc_async *call;
@@ -336,7 +336,7 @@ static struct upload_query *query_new(void)
 static void on_state(void *arg, ProtobufCMessage *msg)
 {
     Decant__V1alpha1__UploadState *state = (Decant__V1alpha1__UploadState *)msg;
-    struct asked *a = arg;
+    struct agent_query *a = arg;
 
     dc_monitor_lock(&a->q->monitor);
     if (!a->q->state || (a->q->state->done && !state->done)) {
@@ -353,7 +353,7 @@ static void on_state(void *arg, ProtobufCMessage *msg)
 
 static void on_done(void *arg, const struct dc_err *err)
 {
-    struct asked *a = arg;
+    struct agent_query *a = arg;
     struct upload_query *q = a->q;
 
     dc_monitor_lock(&q->monitor);
@@ -368,7 +368,7 @@ static void on_done(void *arg, const struct dc_err *err)
 static void ask_agent(struct upload_query *q, struct dc_gw_agent *agent,
                       const Decant__V1alpha1__FindUploadRequest *req)
 {
-    struct asked *a = calloc(1, sizeof *a);
+    struct agent_query *a = calloc(1, sizeof *a);
     const struct dc_rpc_events events = {
         .message = on_state, .done = on_done, .arg = a, .unary = true};
     struct dc_rpc_async *call = NULL;
@@ -381,7 +381,7 @@ static void ask_agent(struct upload_query *q, struct dc_gw_agent *agent,
     dc_monitor_unlock(&q->monitor);
     if (!a)
         return;
-    *a = (struct asked){.q = q, .agent = agent};
+    *a = (struct agent_query){.q = q, .agent = agent};
     if (dc_rpc_async_start(agent->rpc, &decant__v1alpha1__uploads__descriptor, "FindUpload",
                            &req->base, FIND_MS, &events, &call, &err) != 0) {
         on_done(a, &err);

@@ -104,7 +104,7 @@ static void fill_request(const struct dc_gw_export_reader *r,
     }
 }
 
-static int status_of(const struct dc_err *err)
+static int get_http_status(const struct dc_err *err)
 {
     return err->kind == DC_DENIED                                  ? UNAUTHORIZED
            : err->kind == DC_UNSUPPORTED                           ? NOT_FOUND
@@ -122,7 +122,7 @@ static int describe_file(struct dc_gw_export_reader *r, int *ret_status, struct 
                     "ReadExport", &req.base, DESCRIBE_MS, &reply, NULL, err) != 0) {
         dc_gw_record_call(DC_GW_AGENTS, err->kind != DC_UNAVAILABLE && err->kind != DC_REMOTE &&
                                             err->kind != DC_TIMEOUT);
-        *ret_status = status_of(err);
+        *ret_status = get_http_status(err);
         return -1;
     }
     dc_gw_record_call(DC_GW_AGENTS, true);
@@ -271,7 +271,7 @@ static int await_piece(struct dc_gw_export_piece *p, struct dc_err *err)
 }
 
 /* Waits until an agent serves the same file again, and resumes at `from`. */
-static int reopen(struct dc_gw_export_reader *r, uint64_t from, struct dc_err *err)
+static int reopen_export(struct dc_gw_export_reader *r, uint64_t from, struct dc_err *err)
 {
     uint64_t until = dc_clock_ns() + RECONNECT_TIMEOUT_NS, end = r->end;
     char etag[sizeof r->etag];
@@ -305,7 +305,7 @@ int dc_gw_export_read(struct dc_gw_export_reader *r,
 
     while (await_piece(p, err) != 0) {
         if (err->kind == DC_CHANGED || err->kind == DC_DENIED || err->kind == DC_INTERNAL ||
-            reopen(r, from, err) != 0)
+            reopen_export(r, from, err) != 0)
             return -1;
         p = &r->piece[r->next_piece];
     }

@@ -38,7 +38,7 @@ static bool parse_number(const char **at, uint64_t *ret)
 }
 
 /* Parses "bytes FIRST-LAST/TOTAL". See RFC 9110 section 14.4. */
-static bool range_parse(const char *text, struct range *ret)
+static bool parse_range(const char *text, struct range *ret)
 {
     struct range r = {.given = true};
     uint64_t last;
@@ -64,7 +64,7 @@ static int read_content_range(struct dc_gw_request *r, struct range *ret, struct
     *ret = (struct range){.total = length > 0 ? (uint64_t)length : 0, .len = UINT64_MAX};
     if (!text)
         return 0;
-    if (!range_parse(text, ret))
+    if (!parse_range(text, ret))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "Content-Range \"%.80s\": expected \"bytes FIRST-LAST/TOTAL\"", text);
     if (length >= 0 && (uint64_t)length != ret->len)
@@ -75,7 +75,7 @@ static int read_content_range(struct dc_gw_request *r, struct range *ret, struct
     return 0;
 }
 
-static void reply_filled(struct dc_gw_request *r, const struct dc_gw_sender *s)
+static void reply_populated(struct dc_gw_request *r, const struct dc_gw_sender *s)
 {
     dc_gw_reply(r, 200, "Filled", NULL,
                 "PVC %s is populated: all bytes are durable%s and it will be Bound in a moment",
@@ -112,7 +112,7 @@ static void put_range(struct dc_gw_request *r, struct dc_gw_sender *s)
         return;
     }
     if (s->done) {
-        reply_filled(r, s);
+        reply_populated(r, s);
         return;
     }
     (void)snprintf(headers, sizeof headers, "Upload-Offset: %" PRIu64 "\r\n", s->agent_offset);

@@ -68,7 +68,7 @@ static int write_metrics(void *arg, struct dc_buf *ret, struct dc_err *err)
 }
 
 /* Tells `decant doctor` how long calls to the API server and to agents have been failing. */
-static int answer_failing(void *arg, struct dc_buf *ret, struct dc_err *err)
+static int answer_peer_failures(void *arg, struct dc_buf *ret, struct dc_err *err)
 {
     (void)arg, (void)err;
     dc_buf_addf(ret, "{\"api\":%" PRIu64 ",\"agents\":%" PRIu64 "}\n",
@@ -110,7 +110,7 @@ int dc_gw_metrics_new(const char *endpoint, struct dc_gw_resolver *resolver,
                    {"/readyz", "200 while at least one agent is known", NULL, answer_readyz, m,
                     false},
                    {"/failing", "seconds for which its calls have been failing",
-                    "application/json", answer_failing, m, false},
+                    "application/json", answer_peer_failures, m, false},
                    {0}},
     };
     if (dc_program_metrics_new(families, N_FAMILIES, m->family, &m->process, &m->all, err) !=

@@ -128,7 +128,7 @@ int dc_gw_forward_body(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t
 
 /* --- Responses --- */
 
-static const char *status_text(int status)
+static const char *get_status_text(int status)
 {
     return mg_get_response_code_text(NULL, status);
 }
@@ -137,7 +137,7 @@ static const char *status_text(int status)
  * Like CDI's upload proxy, the virtctl paths allow any origin by default. That is safe because
  * browsers never add the token automatically.
  */
-static const char *allowed_origin(const struct dc_gw_request *r)
+static const char *get_allowed_origin(const struct dc_gw_request *r)
 {
     const char *given = r->gw->allow_origin;
 
@@ -146,7 +146,7 @@ static const char *allowed_origin(const struct dc_gw_request *r)
 
 static void add_cors(const struct dc_gw_request *r, struct dc_buf *b)
 {
-    const char *origin = allowed_origin(r);
+    const char *origin = get_allowed_origin(r);
 
     if (!origin)
         return;
@@ -159,7 +159,7 @@ static void add_cors(const struct dc_gw_request *r, struct dc_buf *b)
 static void write_head(struct dc_gw_request *r, int status, const char *headers,
                        const char *type, size_t len, struct dc_buf *b)
 {
-    dc_buf_addf(b, "HTTP/1.1 %d %s\r\n", status, status_text(status));
+    dc_buf_addf(b, "HTTP/1.1 %d %s\r\n", status, get_status_text(status));
     if (type)
         dc_buf_addf(b, "Content-Type: %s\r\n", type);
     if (status != 204)
@@ -268,7 +268,7 @@ void dc_gw_reply(struct dc_gw_request *r, int status, const char *reason, const 
 }
 
 /* Maps an error to an HTTP status. `useless` means that the uploaded content was rejected. */
-static int status_of(const struct dc_err *err, bool useless)
+static int get_http_status(const struct dc_err *err, bool useless)
 {
     switch ((int)err->kind) {
     case DC_NO_SPACE:
@@ -302,7 +302,7 @@ void dc_gw_reply_error(struct dc_gw_request *r, const struct dc_gw_sender *s,
 {
     bool useless = s && s->content_rejected;
     bool moved = s && s->locator.moved;
-    int status = moved ? 401 : status_of(err, useless);
+    int status = moved ? 401 : get_http_status(err, useless);
     char headers[200] = "";
     int n = 0;
 

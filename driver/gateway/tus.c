@@ -42,7 +42,7 @@ void dc_gw_tus_options(struct dc_gw_request *r)
         "Upload-Metadata, Upload-Offset, X-HTTP-Method-Override\r\n");
 }
 
-static const char *method_of(const struct dc_gw_request *r)
+static const char *get_effective_method(const struct dc_gw_request *r)
 {
     const char *other = dc_gw_header(r, "X-HTTP-Method-Override");
 
@@ -165,10 +165,11 @@ static void digest_free_at(struct dc_digest **d)
     dc_digest_free(*d);
 }
 
-enum checked { CHECKED_OK, CHECKED_WRONG, CHECKED_FAILED };
+enum checksum_result { CHECKED_OK, CHECKED_WRONG, CHECKED_FAILED };
 
-static enum checked verify_and_forward_chunk(struct dc_gw_request *r, struct dc_gw_sender *s,
-                                             const char *wanted, struct dc_err *err)
+static enum checksum_result verify_and_forward_chunk(struct dc_gw_request *r,
+                                                     struct dc_gw_sender *s, const char *wanted,
+                                                     struct dc_err *err)
 {
     DC_AUTO(digest_free_at) struct dc_digest *d = NULL;
     char algorithm[16], is[DC_DIGEST_TEXT];
@@ -206,7 +207,7 @@ static void reply_chunk_accepted(struct dc_gw_request *r, const struct dc_gw_sen
 static void receive_chunk(struct dc_gw_request *r, struct dc_gw_sender *s)
 {
     const char *checksum = dc_gw_header(r, "Upload-Checksum");
-    enum checked got = CHECKED_OK;
+    enum checksum_result got = CHECKED_OK;
     struct dc_err err = {0};
 
     if (checksum)
@@ -330,7 +331,7 @@ static void terminate_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
 
 void dc_gw_handle_tus(struct dc_gw_request *r)
 {
-    const char *version = dc_gw_header(r, "Tus-Resumable"), *method = method_of(r);
+    const char *version = dc_gw_header(r, "Tus-Resumable"), *method = get_effective_method(r);
     struct dc_gw_sender s;
     struct dc_err err = {0};
 

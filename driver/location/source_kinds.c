@@ -65,7 +65,7 @@ static int parse_nbd(const char *text, struct dc_location *ret, struct dc_err *e
 
 #define ON_SERVER (DC_TRAIT_NETWORK | DC_TRAIT_NEEDS_URL)
 
-static const struct kind {
+static const struct source_kind_info {
     unsigned traits;
     const char *schemes[3];
     /* NULL if the URL is only used in messages. */
@@ -108,7 +108,7 @@ int dc_kind_check(enum dc_source_kind kind, struct dc_err *err)
     return dc_fail(err, DC_UNSUPPORTED, 0, "unknown source kind %d", (int)kind);
 }
 
-static bool has_scheme(const struct kind *kind, const char *url)
+static bool has_scheme(const struct source_kind_info *kind, const char *url)
 {
     for (size_t i = 0; i < DC_LEN(kind->schemes) && kind->schemes[i]; i++)
         if (strncasecmp(url, kind->schemes[i], strlen(kind->schemes[i])) == 0)

@@ -58,13 +58,13 @@ void dc_fields_pack(const struct dc_spec_field *table, unsigned roles, const voi
 
 /* --- Unpack --- */
 
-struct reading {
+struct field_reader {
     const char *at;
     const char **items; /* Storage for the items of all lists. NULL during the counting pass. */
     size_t n_items;
 };
 
-static const char *take_text(struct reading *r)
+static const char *take_text(struct field_reader *r)
 {
     if (*r->at++ == '-')
         return NULL;
@@ -73,7 +73,7 @@ static const char *take_text(struct reading *r)
     return text;
 }
 
-static const char **take_list(struct reading *r)
+static const char **take_list(struct field_reader *r)
 {
     const char **list = r->items ? r->items + r->n_items : NULL;
 
@@ -87,7 +87,7 @@ static const char **take_list(struct reading *r)
     return list;
 }
 
-static void take_fields(const struct dc_spec_field *table, struct reading *r, void *to)
+static void take_fields(const struct dc_spec_field *table, struct field_reader *r, void *to)
 {
     for (const struct dc_spec_field *f = table; f->size > 0; f++) {
         if (f->type == DC_FIELD_VALUE) {
@@ -104,7 +104,7 @@ static void take_fields(const struct dc_spec_field *table, struct reading *r, vo
 int dc_fields_unpack(const struct dc_spec_field *table, struct dc_packed *p, size_t offset,
                      void *to, struct dc_err *err)
 {
-    struct reading counted = {.at = p->bytes + offset};
+    struct field_reader counted = {.at = p->bytes + offset};
 
     take_fields(table, &counted, to);
     if (counted.n_items == 0)
@@ -112,7 +112,7 @@ int dc_fields_unpack(const struct dc_spec_field *table, struct dc_packed *p, siz
     p->lists = calloc(counted.n_items, sizeof *p->lists);
     if (!p->lists)
         return dc_fail(err, DC_NO_MEMORY, 0, "description of the source");
-    take_fields(table, &(struct reading){.at = p->bytes + offset, .items = p->lists}, to);
+    take_fields(table, &(struct field_reader){.at = p->bytes + offset, .items = p->lists}, to);
     return 0;
 }
 

@@ -25,13 +25,13 @@
 
 #define NAME "hand-over-root"
 
-static int fail(const char *what)
+static int report_errno(const char *what)
 {
     (void)fprintf(stderr, NAME ": %s: %s\n", what, strerror(errno));
     return 1;
 }
 
-static int install(const char *dir)
+static int install_program(const char *dir)
 {
     char path[256];
     ssize_t n;
@@ -41,10 +41,10 @@ static int install(const char *dir)
     /* Truncate any partial copy left by a container that was killed. */
     int to = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0755);
     if (from < 0 || to < 0)
-        return fail(path);
+        return report_errno(path);
     while ((n = sendfile(to, from, NULL, 1 << 20)) > 0)
         ;
-    return n == 0 && fchmod(to, 0755) == 0 && close(to) == 0 ? 0 : fail(path);
+    return n == 0 && fchmod(to, 0755) == 0 && close(to) == 0 ? 0 : report_errno(path);
 }
 
 #define MESSAGE_SIZE 4096 /* Must match fill/image_root.c. */
@@ -85,32 +85,33 @@ static void send_fd(int to, int fd)
     (void)sendmsg(to, &msg, MSG_NOSIGNAL); /* On failure, the worker connects again. */
 }
 
-static void stop(int number)
+static void exit_on_signal(int number)
 {
     (void)number;
     _exit(0);
 }
 
-static int serve(const char *path, const char *root)
+static int serve_root(const char *path, const char *root)
 {
     struct sockaddr_un at = {.sun_family = AF_UNIX};
     int dir = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
     int socket_fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     if (dir < 0 || socket_fd < 0 || strlen(path) >= sizeof at.sun_path)
-        return fail(root);
+        return report_errno(root);
     (void)snprintf(at.sun_path, sizeof at.sun_path, "%s", path);
-    (void)signal(SIGTERM, stop); /* PID 1 of a container ignores signals without a handler. */
-    (void)signal(SIGINT, stop);
+    (void)signal(SIGTERM,
+                 exit_on_signal); /* PID 1 of a container ignores signals without a handler. */
+    (void)signal(SIGINT, exit_on_signal);
     (void)unlink(path);
     (void)umask(0); /* The worker may run as another user. */
     if (bind(socket_fd, (struct sockaddr *)&at, sizeof at) != 0 || listen(socket_fd, 8) != 0)
-        return fail(path);
+        return report_errno(path);
     for (;;) {
         int peer = accept4(socket_fd, NULL, NULL, SOCK_CLOEXEC);
 
         if (peer < 0 && errno != EINTR && errno != ECONNABORTED)
-            return fail(path);
+            return report_errno(path);
         if (peer < 0)
             continue;
         send_fd(peer, dir);
@@ -121,9 +122,9 @@ static int serve(const char *path, const char *root)
 int main(int argc, char **argv)
 {
     if (argc == 3 && strcmp(argv[1], "install") == 0)
-        return install(argv[2]);
+        return install_program(argv[2]);
     if (argc == 4 && strcmp(argv[1], "serve") == 0)
-        return serve(argv[2], argv[3]);
+        return serve_root(argv[2], argv[3]);
     (void)fprintf(stderr, "usage: " NAME " install DIR | serve SOCKET ROOT\n");
     return 2;
 }

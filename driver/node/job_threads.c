@@ -49,7 +49,7 @@ static int thread_new(struct task *task, struct dc_err *err)
     return rc == 0 ? 0 : dc_fail(err, DC_NO_MEMORY, rc, "thread for a fill");
 }
 
-static int task_start(struct dc_agent *agent, struct dc_job *job, struct dc_request *req,
+static int start_task(struct dc_agent *agent, struct dc_job *job, struct dc_request *req,
                       struct dc_err *err)
 {
     struct task *task = malloc(sizeof *task);
@@ -96,7 +96,7 @@ void dc_jobs_schedule(struct dc_agent *agent)
             continue;
         }
         job->req = NULL;
-        if (task_start(agent, job, req, &err) != 0) {
+        if (start_task(agent, job, req, &err) != 0) {
             job->req = req;
             end_unstarted_job(agent, job, &err);
         }
@@ -185,7 +185,7 @@ static void start_on_thread(struct dc_agent *agent, struct dc_job *job, struct d
     struct dc_err err = {0};
 
     dc_table_start_without_slot(agent->table, job);
-    if (task_start(agent, job, req, &err) == 0)
+    if (start_task(agent, job, req, &err) == 0)
         return;
     job->req = req;
     end_unstarted_job(agent, job, &err);
@@ -209,7 +209,7 @@ void dc_job_start(struct dc_agent *agent, struct dc_job *job, struct dc_request 
 int dc_job_detach(struct dc_agent *agent, struct dc_job *job, struct dc_err *err)
 {
     (void)dc_job_ref(agent->table, job);
-    if (task_start(agent, job, NULL, err) == 0)
+    if (start_task(agent, job, NULL, err) == 0)
         return 0;
     dc_job_end(agent->table, job, err);
     return -1;

@@ -117,7 +117,7 @@ static const char *const phase_names[N_PHASES] = {
     [P_SUCCEEDED] = "succeeded", [P_FAILED] = "failed",
 };
 
-enum bytes { B_PULLED, B_DURABLE, B_ZERO, B_RESUMED, B_PUSHED, N_BYTES };
+enum byte_counter { B_PULLED, B_DURABLE, B_ZERO, B_RESUMED, B_PUSHED, N_BYTES };
 static const char *const bytes_names[N_BYTES] = {"pulled", "durable", "zero", "resumed",
                                                  "pushed"};
 
@@ -150,7 +150,7 @@ struct dc_node_metrics {
 
 /* --- Setup and teardown --- */
 
-static const char *result_of(enum dc_err_kind how)
+static const char *get_result_label(enum dc_err_kind how)
 {
     return how == DC_OK ? "succeeded" : how == DC_CANCELLED ? "cancelled" : "failed";
 }
@@ -158,7 +158,7 @@ static const char *result_of(enum dc_err_kind how)
 static void make_series(struct dc_node_metrics *m)
 {
     for (size_t i = 0; i < DC_LEN(kinds); i++)
-        m->ended[i] = dc_series_of(m->family[FILLS_TOTAL], result_of(kinds[i]),
+        m->ended[i] = dc_series_of(m->family[FILLS_TOTAL], get_result_label(kinds[i]),
                                    kinds[i] == DC_OK ? "OK" : dc_err_reason(kinds[i]));
     for (size_t i = 0; i < N_PHASES; i++)
         m->phase[i] = dc_series_of(m->family[FILLS], phase_names[i]);
@@ -269,7 +269,7 @@ void dc_node_metrics_sandboxing(struct dc_node_metrics *m, unsigned missing)
  * Returns the canonical name of a gRPC status code, as documented in
  * google.golang.org/grpc/codes.
  */
-static const char *code_name(int status)
+static const char *get_code_name(int status)
 {
     static const char *const names[] = {
         "OK",
@@ -299,13 +299,13 @@ void dc_node_metrics_csi(void *arg, const char *method, int grpc_status, uint64_
     struct dc_node_metrics *m = arg;
 
     if (m)
-        dc_series_observe(dc_series_of(m->family[CSI_SECONDS], method, code_name(grpc_status)),
-                          ns);
+        dc_series_observe(
+            dc_series_of(m->family[CSI_SECONDS], method, get_code_name(grpc_status)), ns);
 }
 
 /* --- The /metrics response --- */
 
-static enum phase phase_of(const struct dc_job *job)
+static enum phase get_phase_label(const struct dc_job *job)
 {
     static const enum phase phases[] = {
         [DECANT__V1ALPHA1__FILL_PHASE__ATTACHING] = P_ATTACHING,
@@ -341,9 +341,10 @@ int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct 
     if (!lock_table_with_timeout(t))
         return dc_fail(err, DC_TIMEOUT, 0, "the job table is not responding");
     for (const struct dc_job *job = t->jobs; job; job = job->next) {
-        n[phase_of(job)]++;
-        pulling += phase_of(job) == P_WRITING && job->kind == DC_JOB_FILL && !job->upload;
-        if (phase_of(job) == P_WRITING && job->kind != DC_JOB_EXPORT)
+        n[get_phase_label(job)]++;
+        pulling +=
+            get_phase_label(job) == P_WRITING && job->kind == DC_JOB_FILL && !job->upload;
+        if (get_phase_label(job) == P_WRITING && job->kind != DC_JOB_EXPORT)
             connections += job->status.progress.connections;
     }
     const uint64_t max = t->running_max, held = t->memory.held, budget = t->memory.bytes;

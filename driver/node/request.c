@@ -17,12 +17,12 @@
 #include "node/upload/upload_priv.h"
 #include "registry/reference.h"
 
-static const char *or_null(const char *s)
+static const char *null_if_empty(const char *s)
 {
     return s && s[0] ? s : NULL;
 }
 
-static const char *url_of(const Decant__V1alpha1__HttpSource *http)
+static const char *get_source_url(const Decant__V1alpha1__HttpSource *http)
 {
     if (http->single_request_url[0])
         return http->single_request_url;
@@ -36,7 +36,7 @@ static bool has_key(const Decant__V1alpha1__HttpSource *http)
 
 /* --- Sources --- */
 
-static int blank_source(bool archive, struct dc_source_spec *ret, struct dc_err *err)
+static int convert_blank_source(bool archive, struct dc_source_spec *ret, struct dc_err *err)
 {
     if (archive)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -46,8 +46,8 @@ static int blank_source(bool archive, struct dc_source_spec *ret, struct dc_err 
     return 0;
 }
 
-static int upload_source(const Decant__V1alpha1__UploadSource *upload,
-                         struct dc_source_spec *ret, struct dc_err *err)
+static int convert_upload_source(const Decant__V1alpha1__UploadSource *upload,
+                                 struct dc_source_spec *ret, struct dc_err *err)
 {
     const char *slash = strchr(upload->upload, '/');
 
@@ -60,8 +60,8 @@ static int upload_source(const Decant__V1alpha1__UploadSource *upload,
     return 0;
 }
 
-static int registry_source(bool archive, const Decant__V1alpha1__RegistrySource *from,
-                           struct dc_source_spec *ret, struct dc_err *err)
+static int convert_registry_source(bool archive, const Decant__V1alpha1__RegistrySource *from,
+                                   struct dc_source_spec *ret, struct dc_err *err)
 {
     struct dc_reference image;
 
@@ -73,23 +73,24 @@ static int registry_source(bool archive, const Decant__V1alpha1__RegistrySource 
     *ret = (struct dc_source_spec){
         .kind = DC_SOURCE_REGISTRY,
         .url = from->image,
-        .user = or_null(from->user),
-        .password = or_null(from->password),
-        .ca_pem = or_null(from->ca_bundle),
+        .user = null_if_empty(from->user),
+        .password = null_if_empty(from->password),
+        .ca_pem = null_if_empty(from->ca_bundle),
     };
     return 0;
 }
 
 /* Converts an HttpSource whose URL has a non-HTTP scheme, such as nbd://. */
-static int server_source(const Decant__V1alpha1__HttpSource *from, enum dc_source_kind kind,
-                         struct dc_source_spec *ret, struct dc_err *err)
+static int convert_server_source(const Decant__V1alpha1__HttpSource *from,
+                                 enum dc_source_kind kind, struct dc_source_spec *ret,
+                                 struct dc_err *err)
 {
     DC_AUTO(dc_location_done) struct dc_location location = {0};
 
     *ret = (struct dc_source_spec){.kind = kind,
                                    .url = from->url,
-                                   .ca_pem = or_null(from->ca_bundle),
-                                   .disk = or_null(from->disk)};
+                                   .ca_pem = null_if_empty(from->ca_bundle),
+                                   .disk = null_if_empty(from->disk)};
     if (dc_location_parse(ret, &location, err) != 0)
         return dc_wrap(err, "source.http.url");
     /* An Import must not give access to files or sockets on the node. */
@@ -104,8 +105,8 @@ static int server_source(const Decant__V1alpha1__HttpSource *from, enum dc_sourc
  * Creates the spec of a clone source. Its path or data stream is set once the volume is
  * attached.
  */
-static int volume_source(bool archive, enum dc_source_kind kind, struct dc_source_spec *ret,
-                         struct dc_err *err)
+static int convert_volume_source(bool archive, enum dc_source_kind kind,
+                                 struct dc_source_spec *ret, struct dc_err *err)
 {
     if (archive)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -126,8 +127,9 @@ static int check_key(const Decant__V1alpha1__HttpSource *http, struct dc_err *er
                : dc_wrap(err, "source.http.private_key");
 }
 
-static int http_source(const Decant__V1alpha1__HttpSource *http, struct dc_source_spec *ret,
-                       const char ***ret_headers, struct dc_err *err)
+static int convert_http_source(const Decant__V1alpha1__HttpSource *http,
+                               struct dc_source_spec *ret, const char ***ret_headers,
+                               struct dc_err *err)
 {
     if (http->single_request_url[0] && (http->url[0] || has_key(http)))
         return dc_fail(
@@ -150,14 +152,14 @@ static int http_source(const Decant__V1alpha1__HttpSource *http, struct dc_sourc
     *ret_headers = headers;
     *ret = (struct dc_source_spec){
         .kind = DC_SOURCE_HTTP,
-        .url = url_of(http),
+        .url = get_source_url(http),
         .single_request = http->single_request_url[0] != '\0',
-        .key = or_null(http->private_key),
-        .user = or_null(http->user),
-        .password = or_null(http->password),
+        .key = null_if_empty(http->private_key),
+        .user = null_if_empty(http->user),
+        .password = null_if_empty(http->password),
         .headers = http->n_headers ? headers : NULL,
-        .ca_pem = or_null(http->ca_bundle),
-        .disk = or_null(http->disk),
+        .ca_pem = null_if_empty(http->ca_bundle),
+        .disk = null_if_empty(http->disk),
     };
     return 0;
 }
@@ -166,11 +168,11 @@ static void convert_connection(const Decant__V1alpha1__Connection *from,
                                struct dc_source_spec *to)
 {
     to->insecure = from->insecure_skip_verify;
-    to->http_proxy = or_null(from->http_proxy);
-    to->https_proxy = or_null(from->https_proxy);
-    to->no_proxy = or_null(from->no_proxy);
-    to->service_namespace = or_null(from->service_namespace);
-    to->proxy_ca_pem = or_null(from->proxy_ca_bundle);
+    to->http_proxy = null_if_empty(from->http_proxy);
+    to->https_proxy = null_if_empty(from->https_proxy);
+    to->no_proxy = null_if_empty(from->no_proxy);
+    to->service_namespace = null_if_empty(from->service_namespace);
+    to->proxy_ca_pem = null_if_empty(from->proxy_ca_bundle);
 }
 
 static int convert_source(const Decant__V1alpha1__Source *msg, bool archive,
@@ -180,24 +182,25 @@ static int convert_source(const Decant__V1alpha1__Source *msg, bool archive,
     *ret_headers = NULL;
     if (msg && (msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_BLANK ||
                 msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_ADDED_SPACE))
-        return blank_source(archive, ret, err);
+        return convert_blank_source(archive, ret, err);
     if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD)
-        return upload_source(msg->upload, ret, err);
+        return convert_upload_source(msg->upload, ret, err);
     if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_VOLUME)
-        return volume_source(archive, DC_SOURCE_VOLUME, ret, err);
+        return convert_volume_source(archive, DC_SOURCE_VOLUME, ret, err);
     if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_REMOTE)
-        return volume_source(archive, DC_SOURCE_REMOTE, ret, err);
+        return convert_volume_source(archive, DC_SOURCE_REMOTE, ret, err);
     if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY)
-        return registry_source(archive, msg->registry, ret, err);
-    if (!msg || msg->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_HTTP || !url_of(msg->http)[0])
+        return convert_registry_source(archive, msg->registry, ret, err);
+    if (!msg || msg->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_HTTP ||
+        !get_source_url(msg->http)[0])
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "source: expected http with a url, registry, blank, upload, volume, or remote");
     enum dc_source_kind kind;
     if (dc_kind_of_url(msg->http->url, &kind) && !dc_kind_has_trait(kind, DC_TRAIT_WEB) &&
         !has_key(msg->http))
-        return server_source(msg->http, kind, ret, err);
-    return http_source(msg->http, ret, ret_headers, err);
+        return convert_server_source(msg->http, kind, ret, err);
+    return convert_http_source(msg->http, ret, ret_headers, err);
 }
 
 bool dc_request_is_archive(Decant__V1alpha1__ContentType type)
@@ -268,8 +271,8 @@ static int convert_file_options(const Decant__V1alpha1__Source *msg, bool archiv
     spec->headers = copy_list(headers, n_headers, &next);
     spec->include = copy_list((const char *const *)files->include, files->n_include, &next);
     spec->exclude = copy_list((const char *const *)files->exclude, files->n_exclude, &next);
-    spec->endpoint = or_null(files->endpoint);
-    spec->layout = or_null(files->layout);
+    spec->endpoint = null_if_empty(files->endpoint);
+    spec->layout = null_if_empty(files->layout);
     return 0;
 }
 
@@ -277,8 +280,9 @@ static int convert_file_options(const Decant__V1alpha1__Source *msg, bool archiv
  * Validates the list of directories. Their sources are converted later: see
  * node/fill/multiple_sources.h.
  */
-static int directories_source(const Decant__V1alpha1__Source *msg, struct dc_source_spec *ret,
-                              const char ***ret_headers, struct dc_err *err)
+static int convert_directories_source(const Decant__V1alpha1__Source *msg,
+                                      struct dc_source_spec *ret, const char ***ret_headers,
+                                      struct dc_err *err)
 {
     const Decant__V1alpha1__Files *files = msg->files;
 
@@ -340,7 +344,7 @@ int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__Con
             err, DC_BAD_INPUT, 0,
             "source.files: required with FILES, optional with ARCHIVE, and invalid otherwise");
     if (is_files && msg->files->n_folders > 0)
-        return directories_source(msg, ret, ret_headers, err);
+        return convert_directories_source(msg, ret, ret_headers, err);
     if ((exact && check_exact(msg, archive, err) != 0) ||
         convert_source(msg, archive, ret, ret_headers, err) != 0)
         return -1;
@@ -389,7 +393,7 @@ static int check_volume(const char *which, const Decant__V1alpha1__Volume *v, bo
     return 0;
 }
 
-static const Decant__V1alpha1__VolumeSource *source_volume_of(
+static const Decant__V1alpha1__VolumeSource *get_source_volume(
     const Decant__V1alpha1__StartFillRequest *req)
 {
     const Decant__V1alpha1__Source *s = req->source;
@@ -400,7 +404,7 @@ static const Decant__V1alpha1__VolumeSource *source_volume_of(
 static int check_source_volume(const Decant__V1alpha1__StartFillRequest *req, bool local,
                                struct dc_err *err)
 {
-    const Decant__V1alpha1__VolumeSource *from = source_volume_of(req);
+    const Decant__V1alpha1__VolumeSource *from = get_source_volume(req);
 
     if (!from)
         return 0;
@@ -441,7 +445,7 @@ static int check_remote(const Decant__V1alpha1__StartFillRequest *req, struct dc
 static int check_clone_source(const Decant__V1alpha1__StartFillRequest *req, bool local,
                               struct dc_err *err)
 {
-    if (req->volume || !source_volume_of(req))
+    if (req->volume || !get_source_volume(req))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "lend: expected source.volume, which is served, and no volume");
     return check_source_volume(req, local, err);
@@ -562,7 +566,8 @@ static int check_export(const Decant__V1alpha1__StartExportRequest *req, bool lo
     if (req->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE)
         return check_serve(req->serve, err);
     if (!to || to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND__NOT_SET ||
-        (to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET && !url_of(to->bucket)[0]))
+        (to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET &&
+         !get_source_url(to->bucket)[0]))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "expected serve, or push or chain with a bucket or registry as destination");
@@ -645,8 +650,9 @@ static void take_credentials(struct dc_session_credentials *to,
                              const Decant__V1alpha1__HttpSource *http)
 {
     if (http->login_expires > 0 && http->n_headers == 1)
-        *to = (struct dc_session_credentials){or_null(http->user), or_null(http->password),
-                                              http->headers[0], http->login_expires};
+        *to = (struct dc_session_credentials){null_if_empty(http->user),
+                                              null_if_empty(http->password), http->headers[0],
+                                              http->login_expires};
 }
 
 /* `source` must have passed dc_request_source(). */
@@ -666,7 +672,7 @@ static void take_source_credentials(struct dc_request *r,
 static int convert_fill(struct dc_request *r, struct dc_err *err)
 {
     const Decant__V1alpha1__StartFillRequest *msg = r->msg;
-    const Decant__V1alpha1__VolumeSource *from = source_volume_of(msg);
+    const Decant__V1alpha1__VolumeSource *from = get_source_volume(msg);
 
     r->kind = msg->lend ? DC_JOB_CLONE_SOURCE : DC_JOB_FILL;
     r->id = msg->fill_id;
@@ -696,9 +702,9 @@ static int convert_export(struct dc_request *r, struct dc_err *err)
     if (to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET)
         take_credentials(&r->credentials[0], to->bucket);
     int rc = to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET
-                 ? http_source(to->bucket, &r->destination, &r->headers, err)
-                 : registry_source(false, to->registry, &r->destination, err);
-    r->destination.service_namespace = or_null(to->service_namespace);
+                 ? convert_http_source(to->bucket, &r->destination, &r->headers, err)
+                 : convert_registry_source(false, to->registry, &r->destination, err);
+    r->destination.service_namespace = null_if_empty(to->service_namespace);
     r->destination.insecure = to->insecure_skip_verify;
     return rc == 0 ? 0 : dc_wrap(err, "StartExport: destination");
 }

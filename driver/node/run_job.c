@@ -48,7 +48,7 @@ static const char *format_decimal(char text[24], uint64_t n)
     return text;
 }
 
-static void log_begin(const struct job_run *r)
+static void log_job_start(const struct job_run *r)
 {
     const struct dc_journal_record *rec = &r->job->record;
     char generation[24];
@@ -63,7 +63,7 @@ static void log_begin(const struct job_run *r)
            {"driver", rec->driver}, {"volume", rec->volume_id});
 }
 
-static void log_end(const struct job_run *r, const struct dc_err *err)
+static void log_job_end(const struct job_run *r, const struct dc_err *err)
 {
     const struct dc_journal_record *rec = &r->job->record;
     struct dc_job_status v;
@@ -122,7 +122,7 @@ static int record_attach_step(void *arg, const struct dc_csi_progress *reach,
     return dc_journal_step(r->agent->state_dir, &r->job->record, reach->step, err);
 }
 
-static int driver_open(struct job_run *r, bool *ret_new, struct dc_err *err)
+static int open_driver(struct job_run *r, bool *ret_new, struct dc_err *err)
 {
     const struct dc_journal_record *rec = &r->job->record;
 
@@ -161,7 +161,7 @@ static int write_volume(struct job_run *r, struct dc_err *err)
 }
 
 /* Fills, serves or pushes, once all volumes of the job are attached. */
-static int do_work(struct job_run *r, struct dc_err *err)
+static int run_attached_job(struct job_run *r, struct dc_err *err)
 {
     if (r->job->kind == DC_JOB_FILL)
         return write_volume(r, err);
@@ -186,7 +186,7 @@ static int attach_for_fill(struct job_run *r, struct dc_err *err)
     bool is_new;
 
     r->job->refused_by = rec->driver;
-    if (driver_open(r, &is_new, err) != 0)
+    if (open_driver(r, &is_new, err) != 0)
         return dc_wrap(err, "reach the CSI driver %s", rec->driver);
     if (is_new)
         log_driver(r);
@@ -225,7 +225,7 @@ static int attach_and_work(struct job_run *r, struct dc_err *err)
     /* A job without a volume gets here only if it could not be parked. */
     if (r->job->attach_later)
         return dc_fail(err, DC_NO_MEMORY, 0, "out of memory while waiting for an upload");
-    return attach_volumes(r, err) == 0 ? do_work(r, err) : -1;
+    return attach_volumes(r, err) == 0 ? run_attached_job(r, err) : -1;
 }
 
 /*
@@ -240,7 +240,7 @@ static int detach_once(struct job_run *r, struct dc_err *err)
     if (dc_source_volume_detach(&r->source_volume, err) != 0)
         return -1;
     if (!r->node && dc_csi_needs_driver(&r->attach_state.progress) &&
-        driver_open(r, &ignored, err) != 0)
+        open_driver(r, &ignored, err) != 0)
         return -1;
     if (dc_csi_detach(r->node, rec->volume_id, &rec->paths, &r->attach_state, err) != 0) {
         dc_csi_node_free(r->node);
@@ -356,7 +356,7 @@ static struct dc_job *job_run(struct job_run *r)
 
     r->attach_state = (struct dc_csi_attach_state){
         .progress = r->job->record.attach_progress, .write = record_attach_step, .arg = r};
-    log_begin(r);
+    log_job_start(r);
     if (r->req) {
         if (dc_source_volume_begin(&r->source_volume, r->agent, r->job, &err) == 0)
             (void)attach_and_work(r, &err); /* The result is in `err`. */
@@ -390,7 +390,7 @@ static struct dc_job *job_run(struct job_run *r)
     dc_request_free(dc_steal(r->req));
     if (r->job->upload)
         dc_upload_forget(r->agent, r->job);
-    log_end(r, &err);
+    log_job_end(r, &err);
     record_outcome(r, &err);
     return dc_job_end_and_get_next(r->agent->table, r->job, &err);
 }

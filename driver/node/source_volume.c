@@ -156,7 +156,7 @@ static int record_attach_step(void *arg, const struct dc_csi_progress *reach,
     return dc_journal_step(o->agent->state_dir, &o->job->record, reach->step, err);
 }
 
-static int driver_open(struct dc_source_volume *o, struct dc_err *err)
+static int open_driver(struct dc_source_volume *o, struct dc_err *err)
 {
     const struct dc_journal_record *rec = &o->job->record;
     bool ignored;
@@ -187,7 +187,7 @@ static bool parse_sectors_written(const char *line, uint64_t *ret)
     return dc_parse_u64(word, ret);
 }
 
-static uint64_t sectors_written(int device)
+static uint64_t read_sectors_written(int device)
 {
     char path[64], line[256] = "";
     uint64_t n;
@@ -210,7 +210,7 @@ int dc_source_volume_attach(struct dc_source_volume *o, const struct dc_csi_volu
 
     o->attach_state.write = record_attach_step;
     o->attach_state.arg = o;
-    if (driver_open(o, err) != 0)
+    if (open_driver(o, err) != 0)
         return dc_wrap(err, "reach the CSI driver %s of the source volume", rec->driver);
     lock_shared_volume(o);
     o->use->replayed = o->use->replayed && o->attach_state.shared;
@@ -219,7 +219,7 @@ int dc_source_volume_attach(struct dc_source_volume *o, const struct dc_csi_volu
     unlock_shared_volume(o, dc_csi_needs_driver(&o->attach_state.progress));
     if (rc != 0)
         return dc_wrap(err, "attach source volume %s", rec->volume_id);
-    o->sectors_written = sectors_written(o->device);
+    o->sectors_written = read_sectors_written(o->device);
     return 0;
 }
 
@@ -235,14 +235,14 @@ int dc_source_volume_open_local(struct dc_source_volume *o, struct dc_job *job,
     o->device = open(path, O_RDONLY | O_CLOEXEC);
     if (o->device < 0)
         return dc_fail(err, DC_DEVICE, errno, "open source volume %s", path);
-    o->sectors_written = sectors_written(o->device);
+    o->sectors_written = read_sectors_written(o->device);
     return 0;
 }
 
 int dc_source_volume_check(const struct dc_source_volume *o, struct dc_err *err)
 {
     if (!o->job || o->sectors_written == UINT64_MAX ||
-        o->sectors_written == sectors_written(o->device))
+        o->sectors_written == read_sectors_written(o->device))
         return 0;
     if (o->job->kind == DC_JOB_EXPORT)
         return dc_fail(err, DC_CHANGED, 0, "volume %s was modified while it was exported",
@@ -261,7 +261,7 @@ int dc_source_volume_detach(struct dc_source_volume *o, struct dc_err *err)
     dc_close_at(&o->device);
     o->attach_state.write = record_attach_step;
     o->attach_state.arg = o;
-    if (!o->node && dc_csi_needs_driver(&o->attach_state.progress) && driver_open(o, err) != 0)
+    if (!o->node && dc_csi_needs_driver(&o->attach_state.progress) && open_driver(o, err) != 0)
         return -1;
     lock_shared_volume(o);
     int rc = dc_csi_detach(o->node, rec->volume_id, &rec->paths, &o->attach_state, err);

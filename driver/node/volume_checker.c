@@ -45,29 +45,29 @@ static const uint8_t acl[] = {
     0x20, 0, 0, 0, 255, 255, 255, 255, /* other::--- */
 };
 
-struct witness {
+struct volume_test {
     int fd; /* The block device, the disk image or the volume's root directory. */
     uint64_t seed;
     char lacking[128]; /* Comma-separated kinds of metadata that were not preserved. */
     struct dc_err err;
 };
 
-static int check_disk(struct witness *w)
+static int check_disk(struct volume_test *w)
 {
     return dc_pattern_compare(w->fd, w->seed, DC_PATTERN_BYTES, &w->err);
 }
 
-static int check_start(struct witness *w)
+static int check_start(struct volume_test *w)
 {
     return dc_pattern_compare_start(w->fd, w->seed, &w->err);
 }
 
-static int check_zeros(struct witness *w)
+static int check_zeros(struct volume_test *w)
 {
     return dc_pattern_compare(w->fd, w->seed, 0, &w->err);
 }
 
-static int write_disk(struct witness *w)
+static int write_disk(struct volume_test *w)
 {
     return dc_pattern_write(w->fd, w->seed, &w->err);
 }
@@ -80,12 +80,12 @@ static int refuse_name(void *arg, const char *name, struct dc_err *err)
                : dc_fail(err, DC_CORRUPT, 0, "a new volume already contains %s", name);
 }
 
-static int check_empty(struct witness *w)
+static int check_empty(struct volume_test *w)
 {
     return dc_dir_each(w->fd, refuse_name, NULL, &w->err);
 }
 
-static void expect_kept(struct witness *w, bool is_kept, const char *what)
+static void expect_kept(struct volume_test *w, bool is_kept, const char *what)
 {
     const size_t used = strlen(w->lacking);
 
@@ -102,7 +102,7 @@ static bool has_attribute(int fd, const char *name, const void *value, size_t le
            memcmp(found, value, len) == 0;
 }
 
-static int check_tree(struct witness *w)
+static int check_tree(struct volume_test *w)
 {
     dc_autoclose int fd = openat(w->fd, DATA, O_RDONLY | O_CLOEXEC);
     struct stat file, link, directory;
@@ -146,7 +146,7 @@ static void add_metadata(int dir, int fd)
     (void)!fchownat(dir, DIRECTORY, OWNER, OWNER, 0);
 }
 
-static int write_tree(struct witness *w)
+static int write_tree(struct volume_test *w)
 {
     if (check_empty(w) != 0)
         return -1;
@@ -164,16 +164,16 @@ static int write_tree(struct witness *w)
     return check_tree(w);
 }
 
-static int remove_tree(struct witness *w)
+static int remove_tree(struct volume_test *w)
 {
     return dc_dir_erase(w->fd, DIRECTORY, &w->err);
 }
 
-static int run_task(struct witness *w, const char *name, const char *path)
+static int run_task(struct volume_test *w, const char *name, const char *path)
 {
     static const struct {
         const char *name;
-        int (*run)(struct witness *w);
+        int (*run)(struct volume_test *w);
         int access;
     } tasks[] = {
         {"check-disk", check_disk, O_RDONLY},   {"check-zeros", check_zeros, O_RDONLY},
@@ -201,7 +201,7 @@ static int run_task(struct witness *w, const char *name, const char *path)
 
 int main(int argc, char **argv)
 {
-    struct witness w = {0};
+    struct volume_test w = {0};
 
     if (argc == 2 && strcmp(argv[1], "wait") == 0)
         return pause();

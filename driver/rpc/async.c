@@ -197,7 +197,7 @@ static void *client_main(void *arg)
 }
 
 /* Starts the client's thread on first use. The caller holds `client->monitor`. */
-static int thread_start(struct dc_rpc_client *client, struct dc_err *err)
+static int start_thread(struct dc_rpc_client *client, struct dc_err *err)
 {
     if (client->cq)
         return 0;
@@ -219,7 +219,7 @@ static int register_call(struct dc_rpc_async *a, const ProtobufCServiceDescripto
     struct dc_rpc_client *client = a->client;
 
     dc_monitor_lock(&client->monitor);
-    int rc = thread_start(client, err);
+    int rc = start_thread(client, err);
     if (rc == 0)
         a->call = dc_rpc_call_new(a->channel, client->cq, service, a->method->name, timeout_ms);
     if (a->call) {

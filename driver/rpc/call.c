@@ -110,7 +110,7 @@ static void on_closed(struct dc_rpc_tag *tag, bool ok)
     call_unref(c);
 }
 
-static void status_op(struct dc_rpc_call *c, const struct dc_err *err, grpc_op *op)
+static void prepare_status_op(struct dc_rpc_call *c, const struct dc_err *err, grpc_op *op)
 {
     int code = dc_err_grpc(err->kind);
 
@@ -137,7 +137,7 @@ void dc_rpc_call_finish(struct dc_rpc_call *c, const struct dc_err *err)
         ops[n].op = GRPC_OP_SEND_MESSAGE;
         ops[n++].data.send_message.send_message = c->out;
     }
-    status_op(c, err, &ops[n++]);
+    prepare_status_op(c, err, &ops[n++]);
     dc_rpc_start_batch(c->call, ops, n, &c->finished);
 }
 
@@ -215,7 +215,7 @@ static void call_run(struct dc_rpc_job *job)
     dc_rpc_call_finish(c, &err);
 }
 
-static struct dc_rpc_workers *workers_of(const struct dc_rpc_call *c)
+static struct dc_rpc_workers *get_call_workers(const struct dc_rpc_call *c)
 {
     const struct dc_rpc_server *s = c->server;
 
@@ -232,11 +232,11 @@ static void on_received(struct dc_rpc_tag *tag, bool ok)
         dc_rpc_health_answer(c->server->health, c);
     else if (c->method->quick)
         call_run(&c->job);
-    else if (!dc_rpc_workers_submit(workers_of(c), &c->job))
+    else if (!dc_rpc_workers_submit(get_call_workers(c), &c->job))
         dc_rpc_call_refuse(c, DC_UNAVAILABLE, "too many concurrent calls; try again");
 }
 
-static bool health_lookup(struct dc_rpc_call *c, const char *method)
+static bool find_health_method(struct dc_rpc_call *c, const char *method)
 {
     if (strcmp(method, "Check") == 0)
         c->health = DC_RPC_HEALTH_CHECK;
@@ -249,7 +249,7 @@ static bool health_lookup(struct dc_rpc_call *c, const char *method)
  * Looks up the service and method for a path such as "/csi.v1.Identity/Probe". Returns false if
  * unknown.
  */
-static bool call_lookup(struct dc_rpc_call *c)
+static bool find_method(struct dc_rpc_call *c)
 {
     dc_autofree char *path = grpc_slice_to_c_string(c->details.method);
     char *slash = path && path[0] == '/' ? strchr(path + 1, '/') : NULL;
@@ -258,7 +258,7 @@ static bool call_lookup(struct dc_rpc_call *c)
         return false;
     *slash = '\0';
     if (c->server->health && strcmp(path + 1, grpc__health__v1__health__descriptor.name) == 0)
-        return health_lookup(c, slash + 1);
+        return find_health_method(c, slash + 1);
     for (unsigned i = 0; i < c->server->n_services && !c->service; i++)
         if (strcmp(c->server->services[i].desc->name, path + 1) == 0)
             c->service = &c->server->services[i];
@@ -310,7 +310,7 @@ int dc_rpc_check_caller(const struct dc_rpc_call *call, const char *common_name,
 /* Accepts or rejects a new call. Health checks are accepted even during shutdown. */
 static void call_admit(struct dc_rpc_call *c)
 {
-    bool found = call_lookup(c);
+    bool found = find_method(c);
     struct dc_err err = {0};
 
     if (call_check_peer(c, found, &err) != 0)

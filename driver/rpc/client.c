@@ -82,7 +82,7 @@ static bool have_certs_changed(struct dc_rpc_client *client)
  * Replaces the channel if the certificates have changed. Keeps the old one if they cannot be
  * loaded, as in the middle of a rotation.
  */
-static void channel_refresh(struct dc_rpc_client *client)
+static void refresh_channel(struct dc_rpc_client *client)
 {
     struct dc_err ignored = {0};
     struct dc_rpc_channel *fresh;
@@ -102,7 +102,7 @@ int dc_rpc_channel_get(struct dc_rpc_client *client, struct dc_rpc_channel **ret
 
     dc_monitor_lock(&client->monitor);
     if (client->channel)
-        channel_refresh(client);
+        refresh_channel(client);
     else
         rc = channel_new(client, &client->channel, err);
     if (rc == 0) {

@@ -59,7 +59,7 @@ void dc_rpc_health_free(struct dc_rpc_health *h)
 }
 
 /* Returns the service's index in `serving`, or `n_services` + 1 if it is unknown. */
-static unsigned service_index(const struct dc_rpc_health *h, const char *name)
+static unsigned find_service_index(const struct dc_rpc_health *h, const char *name)
 {
     unsigned i = 0;
 
@@ -70,7 +70,7 @@ static unsigned service_index(const struct dc_rpc_health *h, const char *name)
     return i < h->n_services ? i : h->n_services + 1;
 }
 
-static int status_of(const struct dc_rpc_health *h, unsigned which)
+static int get_serving_status(const struct dc_rpc_health *h, unsigned which)
 {
     if (which > h->n_services)
         return NOT_KNOWN;
@@ -114,7 +114,7 @@ static void watch_send(struct dc_rpc_health *h, struct dc_rpc_call *call)
 {
     struct dc_rpc_watch *w = &call->watch;
     struct dc_err err = {0};
-    int status = status_of(h, w->service_index);
+    int status = get_serving_status(h, w->service_index);
     grpc_op ops[2] = {0};
     size_t n = 0;
 
@@ -187,7 +187,7 @@ static void check_service(struct dc_rpc_health *h, struct dc_rpc_call *call,
     if (which > h->n_services)
         dc_fail(&err, DC_NOT_FOUND, 0, "unknown service %.200s", service);
     else
-        (void)pack_status(status_of(h, which), &call->out, &err);
+        (void)pack_status(get_serving_status(h, which), &call->out, &err);
     dc_rpc_call_finish(call, &err);
 }
 
@@ -203,7 +203,7 @@ void dc_rpc_health_answer(struct dc_rpc_health *h, struct dc_rpc_call *call)
     }
     const char *service = ((Grpc__Health__V1__HealthCheckRequest *)msg)->service;
     pthread_mutex_lock(&h->lock);
-    call->watch.service_index = service_index(h, service);
+    call->watch.service_index = find_service_index(h, service);
     call->watch.sent_status = -1;
     if (call->health == DC_RPC_HEALTH_WATCH)
         watch_begin(h, call);
@@ -222,7 +222,7 @@ static void send_to_watchers(struct dc_rpc_health *h)
 void dc_rpc_health_update(struct dc_rpc_health *h, const char *service, bool serving)
 {
     pthread_mutex_lock(&h->lock);
-    unsigned which = service ? service_index(h, service) : 0;
+    unsigned which = service ? find_service_index(h, service) : 0;
     unsigned end = service ? which + 1 : h->n_services + 1;
     for (; which < end && which <= h->n_services; which++)
         h->serving[which] = serving;

@@ -45,7 +45,7 @@ int dc_rpc_pack(const ProtobufCMessage *msg, grpc_byte_buffer **ret, struct dc_e
 /* Key and length of a bytes field: at most 5 bytes each. */
 #define FIELD_MAX 10
 
-static size_t varint_put(uint8_t *to, uint64_t value)
+static size_t put_varint(uint8_t *to, uint64_t value)
 {
     size_t n = 0;
 
@@ -60,9 +60,9 @@ static void add_bulk(const struct dc_rpc_bulk *bulk, grpc_byte_buffer *to)
 {
     grpc_slice_buffer *all = &to->data.raw.slice_buffer;
     uint8_t field[FIELD_MAX];
-    size_t n = varint_put(field, (uint64_t)bulk->field << 3 | DC_WIRE_BYTES);
+    size_t n = put_varint(field, (uint64_t)bulk->field << 3 | DC_WIRE_BYTES);
 
-    n += varint_put(field + n, bulk->len);
+    n += put_varint(field + n, bulk->len);
     grpc_slice_buffer_add(all, grpc_slice_from_copied_buffer((const char *)field, n));
     grpc_slice_buffer_add(all,
                           grpc_slice_new_with_user_data((void *)(uintptr_t)bulk->data,
@@ -160,7 +160,7 @@ int dc_rpc_unpack(const ProtobufCMessageDescriptor *desc, grpc_byte_buffer *byte
 /* --- Unpacking without copying a large field --- */
 
 /* Copies `len` bytes from offset `off`. The range must be within the buffer. */
-static void copy_out(const grpc_byte_buffer *bytes, size_t off, size_t len, uint8_t *to)
+static void copy_from_buffer(const grpc_byte_buffer *bytes, size_t off, size_t len, uint8_t *to)
 {
     const grpc_slice_buffer *all = &bytes->data.raw.slice_buffer;
 
@@ -211,12 +211,12 @@ int dc_rpc_unpack_except_field(const ProtobufCMessageDescriptor *desc, uint32_t 
     /* Not expected, because dc_rpc_common_args() disables compression. */
     if (bytes->type != GRPC_BB_RAW || bytes->data.raw.compression != GRPC_COMPRESS_NONE)
         return dc_rpc_unpack(desc, bytes, ret, err);
-    copy_out(bytes, 0, n, rest);
+    copy_from_buffer(bytes, 0, n, rest);
     if (!find_field(rest, n, field, &begin, &range) || range.len > total - range.off ||
         total - range.off - range.len > TAIL_MAX)
         return dc_rpc_unpack(desc, bytes, ret, err);
     size_t behind = range.off + range.len, tail = total - behind;
-    copy_out(bytes, behind, tail, rest + begin);
+    copy_from_buffer(bytes, behind, tail, rest + begin);
     if (unpack_message(desc, rest, begin + tail, ret, err) != 0)
         return -1;
     *ret_range = range;
@@ -240,7 +240,7 @@ int dc_rpc_unpack_large(const ProtobufCMessageDescriptor *desc, uint32_t field,
             return dc_fail(err, DC_NO_MEMORY, 0, "%s", desc->name);
         }
         to->len = range.len;
-        copy_out(bytes, range.off, range.len, to->data);
+        copy_from_buffer(bytes, range.off, range.len, to->data);
     }
     *ret = msg;
     return 0;

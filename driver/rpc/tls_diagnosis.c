@@ -42,7 +42,7 @@ static void handshake_done(struct handshake *l)
 }
 
 /* Returns the common name. It is untrusted, so anything but printable ASCII becomes '?'. */
-static const char *common_name(X509_NAME *name, char ret[static 64])
+static const char *get_common_name(X509_NAME *name, char ret[static 64])
 {
     if (X509_NAME_get_text_by_NID(name, NID_commonName, ret, 64) < 0)
         (void)snprintf(ret, 64, "?");
@@ -93,7 +93,7 @@ bool dc_rpc_diagnose_own_cert(const struct dc_rpc_pems *pems, bool server,
     if (!fault[0])
         return false;
     (void)snprintf(ret_why, DC_RPC_DIAGNOSIS_MAX, "tls.crt is for '%s': %s",
-                   common_name(X509_get_subject_name(x), cn), fault);
+                   get_common_name(X509_get_subject_name(x), cn), fault);
     return true;
 }
 
@@ -161,7 +161,7 @@ static int read_byte(SSL *ssl)
     return SSL_read(ssl, &byte, 1);
 }
 
-static bool handshake_do(struct handshake *l, int (*step)(SSL *ssl))
+static bool run_handshake(struct handshake *l, int (*step)(SSL *ssl))
 {
     for (;;) {
         int rc = step(l->ssl);
@@ -196,7 +196,7 @@ static bool use_client_cert(SSL_CTX *ctx, const struct dc_rpc_pems *pems)
            SSL_CTX_use_PrivateKey(ctx, key) == 1;
 }
 
-static bool handshake_begin(struct handshake *l, const struct dc_rpc_pems *pems,
+static bool begin_handshake(struct handshake *l, const struct dc_rpc_pems *pems,
                             const char *target, const char *peer_name)
 {
     static const unsigned char h2[] = "\x02h2";
@@ -235,8 +235,8 @@ static bool diagnose_server_cert(const struct handshake *l, const char *peer_nam
 
     if (!x)
         return false;
-    (void)common_name(X509_get_subject_name(x), cn);
-    (void)common_name(X509_get_issuer_name(x), issuer);
+    (void)get_common_name(X509_get_subject_name(x), cn);
+    (void)get_common_name(X509_get_issuer_name(x), issuer);
     describe_cert_problem(x, true, fault);
     if (fault[0])
         (void)snprintf(ret, DC_RPC_DIAGNOSIS_MAX, "the server's certificate, for '%s': %s", cn,
@@ -268,8 +268,8 @@ static void explain_refusal(const struct dc_rpc_pems *pems,
         return;
     }
     if (x) {
-        (void)common_name(X509_get_subject_name(x), cn);
-        (void)common_name(X509_get_issuer_name(x), issuer);
+        (void)get_common_name(X509_get_subject_name(x), cn);
+        (void)get_common_name(X509_get_issuer_name(x), issuer);
     }
     (void)snprintf(ret, DC_RPC_DIAGNOSIS_MAX,
                    "the server refuses this client: tls.crt is for '%s' and issued by '%s'; "
@@ -289,12 +289,12 @@ bool dc_rpc_diagnose_handshake(const struct dc_rpc_tls *tls, const char *target,
                        err.msg);
         return true;
     }
-    if (!handshake_begin(&l, &pems, target, tls->peer_name))
+    if (!begin_handshake(&l, &pems, target, tls->peer_name))
         return false;
-    bool shook = handshake_do(&l, SSL_connect);
+    bool shook = run_handshake(&l, SSL_connect);
     if (diagnose_server_cert(&l, tls->peer_name, ret_why))
         return true;
-    if (shook && handshake_do(&l, read_byte))
+    if (shook && run_handshake(&l, read_byte))
         return false; /* The server accepted us. */
     if (!SSL_get0_peer_certificate(l.ssl) || dc_clock_ns() >= l.until_ns)
         return false; /* Inconclusive: the server is slow or shutting down. */

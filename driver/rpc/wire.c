@@ -95,7 +95,7 @@ bool dc_wire_enter_bytes_field(struct dc_wire *w, uint32_t number, size_t *ret_l
  * Returns the length of the UTF-8 character at `p`, or 0 if it is invalid or NUL. See Unicode
  * 15, table 3-7.
  */
-static size_t utf8_char(const uint8_t *p, size_t left)
+static size_t measure_utf8_char(const uint8_t *p, size_t left)
 {
     uint8_t lo = 0x80, hi = 0xbf;
     size_t n;
@@ -126,7 +126,7 @@ static size_t utf8_char(const uint8_t *p, size_t left)
 bool dc_wire_is_text(const uint8_t *data, size_t len)
 {
     for (size_t i = 0; i < len;) {
-        size_t n = utf8_char(data + i, len - i);
+        size_t n = measure_utf8_char(data + i, len - i);
 
         if (n == 0)
             return false;

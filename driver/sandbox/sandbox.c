@@ -202,14 +202,14 @@ void dc_sandboxed_cancel(struct dc_sandboxed *c)
 
 /* --- Checking sandbox support --- */
 
-struct check {
+struct sandbox_check {
     struct dc_loop *loop;
     struct dc_err *err;
 };
 
 static void on_checked(void *arg, const struct dc_source_info *info, const struct dc_err *err)
 {
-    const struct check *check = arg;
+    const struct sandbox_check *check = arg;
 
     (void)info;
     *check->err = *err;
@@ -220,7 +220,7 @@ int dc_sandbox_check(const struct dc_sandbox_options *options, unsigned *ret_mis
                      struct dc_err *err)
 {
     struct sandbox_job job = {.kind = SANDBOX_CHECK, .spec.source.kind = DC_SOURCE_FILE};
-    struct check check = {.err = err};
+    struct sandbox_check check = {.err = err};
     struct dc_sandboxed *c = NULL;
 
     *ret_missing = SANDBOX_ALL_PARTS;

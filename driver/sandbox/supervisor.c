@@ -38,14 +38,14 @@ enum {
     RELEASE_TRIES = 100, /* Each retry waits 1 ms longer, for a total of 5 s. */
 };
 
-enum state { STARTING, RUNNING, ENDING };
+enum child_state { STARTING, RUNNING, ENDING };
 
 struct sandbox_supervisor {
     struct dc_loop *loop;
     struct dc_sandboxed_group *group; /* NULL if the child accepts no more jobs. */
     /* Replenished after a second or when the child ends, so as not to slow the job's start. */
     struct dc_sandboxed_spare *spare;
-    enum state state;
+    enum child_state state;
     const char *input; /* What the child parses, for error messages. */
     struct sandbox_process process;
     struct sandbox_network *network;

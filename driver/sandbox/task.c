@@ -19,7 +19,7 @@
 /* How often stopped() is polled while the loop is idle. */
 #define POLL_MS 200u
 
-struct waiting {
+struct child_wait {
     struct dc_loop *loop;
     struct dc_loop_timer poll_timer;
     bool is_over;
@@ -28,12 +28,12 @@ struct waiting {
 
 static void rearm_poll_timer(struct dc_loop_timer *t)
 {
-    dc_loop_timer_arm(dc_container_of(t, struct waiting, poll_timer)->loop, t, POLL_MS);
+    dc_loop_timer_arm(dc_container_of(t, struct child_wait, poll_timer)->loop, t, POLL_MS);
 }
 
 static void on_done(void *arg, const struct dc_source_info *info, const struct dc_err *err)
 {
-    struct waiting *w = arg;
+    struct child_wait *w = arg;
 
     (void)info;
     *w->err = *err;
@@ -41,7 +41,7 @@ static void on_done(void *arg, const struct dc_source_info *info, const struct d
 }
 
 static int await_child(struct dc_sandboxed *c, const struct dc_task_call *call,
-                       struct waiting *w)
+                       struct child_wait *w)
 {
     struct dc_err broken = {0};
 
@@ -61,7 +61,7 @@ static int await_child(struct dc_sandboxed *c, const struct dc_task_call *call,
 
 static int dispatch_task(const struct dc_sandbox_options *options, const struct dc_task *task,
                          const struct dc_task_call *call, struct dc_buf *output,
-                         struct waiting *w)
+                         struct child_wait *w)
 {
     /*
      * Do not use a spare child: children die with the thread that started them, and this thread
@@ -95,7 +95,7 @@ static int dispatch_task(const struct dc_sandbox_options *options, const struct 
 int dc_task_run(const struct dc_sandbox_options *options, const struct dc_task *task,
                 const struct dc_task_call *call, struct dc_buf *output, struct dc_err *err)
 {
-    struct waiting w = {.loop = call->loop, .poll_timer.fire = rearm_poll_timer, .err = err};
+    struct child_wait w = {.loop = call->loop, .poll_timer.fire = rearm_poll_timer, .err = err};
 
     *output = DC_BUF(DC_TASK_OUTPUT_MAX);
     rearm_poll_timer(&w.poll_timer);

@@ -212,8 +212,9 @@ static int call_for_result(struct dc_tree_reader *r, const struct sandbox_call *
     return rc;
 }
 
-static int find_rest(struct dc_tree_reader *r, char ret_left_out[DC_LEFT_OUT_SIZE],
-                     bool *ret_is_all, struct dc_err *err)
+static int request_omitted_content(struct dc_tree_reader *r,
+                                   char ret_left_out[DC_LEFT_OUT_SIZE], bool *ret_is_all,
+                                   struct dc_err *err)
 {
     const struct sandbox_call call = {.type = SANDBOX_FIND_REST};
     struct sandbox_result result;
@@ -357,7 +358,8 @@ static int start_child(struct sandboxed_tree *t, const struct sandbox_job *job,
 static int open_reader(const void *arg, const char *directory, struct dc_tree_reader **ret,
                        struct dc_err *err)
 {
-    static const struct dc_tree_reader_ops ops = {.find_omitted_content = find_rest,
+    static const struct dc_tree_reader_ops ops = {.find_omitted_content =
+                                                      request_omitted_content,
                                                   .list = list_files,
                                                   .read = read_tar,
                                                   .cut = split_tar,

@@ -470,7 +470,7 @@ static bool is_accepting(const struct dc_web *web, uint64_t now)
 }
 
 /* Returns the poll(2) timeout until the next deadline, or -1 if there is none. */
-static int wait_ms(const struct dc_web *web, uint64_t now)
+static int get_poll_timeout(const struct dc_web *web, uint64_t now)
 {
     uint64_t next = now < web->pause_until_ns ? web->pause_until_ns : UINT64_MAX;
     MHD_UNSIGNED_LONG_LONG own;
@@ -501,7 +501,7 @@ static void *web_main(void *arg)
         uint64_t now = dc_clock_ns();
 
         fds[LISTEN].fd = is_accepting(web, now) ? web->listen_fd : -1; /* poll() ignores -1. */
-        if (poll(fds, N, wait_ms(web, now)) < 0)
+        if (poll(fds, N, get_poll_timeout(web, now)) < 0)
             continue; /* Interrupted, so `revents` is stale. */
         if (fds[DONE].revents)
             (void)eventfd_read(web->done_fd, &answers);
@@ -513,7 +513,7 @@ static void *web_main(void *arg)
     return NULL;
 }
 
-static int thread_start(struct dc_web *web, struct dc_err *err)
+static int start_thread(struct dc_web *web, struct dc_err *err)
 {
     pthread_attr_t attr;
 
@@ -564,7 +564,7 @@ int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct
     int rc = dc_threads_start(&web->background, 1);
     if (rc != 0)
         return dc_fail(err, DC_NO_MEMORY, rc, "thread of the HTTP endpoint");
-    if (thread_start(web, err) != 0)
+    if (start_thread(web, err) != 0)
         return -1;
     *ret = dc_steal(web);
     return 0;

@@ -271,7 +271,7 @@ static struct dc_series *series_link(struct dc_family *f, struct dc_series *s)
     return s;
 }
 
-static struct dc_series *series_other(struct dc_family *f)
+static struct dc_series *get_overflow_series(struct dc_family *f)
 {
     if (!f->overflowed)
         series_link(f, f->other);
@@ -294,7 +294,7 @@ static struct dc_series *series_find(struct dc_family *f, const struct label_val
         return f->other;
     struct dc_series *fresh = f->n_series < max ? series_new(f->metric, wanted) : NULL;
     if (!fresh)
-        return series_other(f);
+        return get_overflow_series(f);
     fresh->next_in_slot = *slot;
     *slot = fresh;
     f->n_series++;
@@ -359,7 +359,7 @@ void dc_series_observe(struct dc_series *s, uint64_t n)
 
 /* --- Text output --- */
 
-static uint64_t value_of(const _Atomic uint64_t *n)
+static uint64_t load_value(const _Atomic uint64_t *n)
 {
     return atomic_load_explicit(n, memory_order_relaxed);
 }
@@ -410,12 +410,12 @@ static void write_histogram(struct dc_buf *out, const struct dc_series *s)
     uint64_t count = 0;
 
     for (unsigned i = 0; i <= what->n_bounds; i++) {
-        count += value_of(&s->counts[i]);
+        count += load_value(&s->counts[i]);
         write_name(out, s, "_bucket", i);
         write_number(out, count, 0);
     }
     write_name(out, s, "_sum", NO_BOUND);
-    write_number(out, value_of(&s->n), what->decimals);
+    write_number(out, load_value(&s->n), what->decimals);
     write_name(out, s, "_count", NO_BOUND);
     write_number(out, count, 0);
 }
@@ -435,7 +435,7 @@ static void write_family(struct dc_buf *out, const struct dc_family *f)
             continue;
         }
         write_name(out, s, "", NO_BOUND);
-        write_number(out, value_of(&s->n), f->metric->decimals);
+        write_number(out, load_value(&s->n), f->metric->decimals);
     }
 }
 

@@ -32,7 +32,7 @@ bool dc_text_label_ok(const char *name)
            strcmp(name, "quantile") != 0;
 }
 
-static unsigned char byte_at(const char *s, size_t i)
+static unsigned char get_byte(const char *s, size_t i)
 {
     return (unsigned char)s[i];
 }
@@ -43,7 +43,7 @@ static unsigned char byte_at(const char *s, size_t i)
  */
 static size_t measure_character(const char *s)
 {
-    unsigned char first = byte_at(s, 0), low = 0x80, high = 0xbf;
+    unsigned char first = get_byte(s, 0), low = 0x80, high = 0xbf;
     size_t len = first < 0x80 ? 1 : first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
 
     if (first > 0xf4)
@@ -57,17 +57,17 @@ static size_t measure_character(const char *s)
     if (first == 0xf4)
         high = 0x8f;
     for (size_t i = 1; i < len; i++, low = 0x80, high = 0xbf)
-        if (byte_at(s, i) < low || byte_at(s, i) > high)
+        if (get_byte(s, i) < low || get_byte(s, i) > high)
             return 0;
     return len;
 }
 
 static bool is_control(const char *s, size_t len)
 {
-    unsigned char c = byte_at(s, 0);
+    unsigned char c = get_byte(s, 0);
 
     if (len == 2 && c == 0xc2)
-        return byte_at(s, 1) < 0xa0; /* U+0080 to U+009F. */
+        return get_byte(s, 1) < 0xa0; /* U+0080 to U+009F. */
     return len == 1 && ((c < ' ' && c != '\n') || c == 0x7f);
 }
 

@@ -39,8 +39,9 @@ static int derive_wrap_key(struct secrets *s, const uint8_t share[DC_AGE_KEY],
     return dc_age_hkdf(s->shared, DC_AGE_KEY, salt, sizeof salt, X25519_INFO, s->derived, err);
 }
 
-static int make_proof(struct secrets *s, const struct dc_age_identity *id,
-                      enum dc_age_kind kind, uint8_t ret[DC_AGE_KEY], struct dc_err *err)
+static int compute_writer_proof(struct secrets *s, const struct dc_age_identity *id,
+                                enum dc_age_kind kind, uint8_t ret[DC_AGE_KEY],
+                                struct dc_err *err)
 {
     const size_t len = strlen(kinds[kind]);
     uint8_t text[FILE_KEY + 16];
@@ -93,7 +94,7 @@ int dc_age_header_make(const struct dc_age_identity *id, enum dc_age_kind kind,
         dc_age_x25519(s.ephemeral, id->recipient, s.shared, err) != 0 ||
         derive_wrap_key(&s, share, id, err) != 0 ||
         dc_age_encrypt(s.derived, zeros, s.file_key, FILE_KEY, wrapped, err) != 0 ||
-        make_proof(&s, id, kind, proof, err) != 0)
+        compute_writer_proof(&s, id, kind, proof, err) != 0)
         return -1;
     size_t len = (size_t)snprintf(text, DC_AGE_WRITTEN_HEADER_MAX,
                                   DC_AGE_MAGIC "-> X25519 %s\n%s\n-> " WRITER " %s %s\n%s\n---",
@@ -112,18 +113,18 @@ int dc_age_header_make(const struct dc_age_identity *id, enum dc_age_kind kind,
 
 /* --- Parse --- */
 
-struct text {
+struct text_span {
     const char *at;
     size_t len;
 };
 
 struct stanza {
-    struct text words[WORDS]; /* The stanza's first few arguments. */
+    struct text_span words[WORDS]; /* The stanza's first few arguments. */
     size_t n_words;
-    struct text body; /* The first line of the stanza's body. */
+    struct text_span body; /* The first line of the stanza's body. */
 };
 
-static bool is_word(struct text t, const char *word)
+static bool is_word(struct text_span t, const char *word)
 {
     return t.at && t.len == strlen(word) && memcmp(t.at, word, t.len) == 0;
 }
@@ -138,7 +139,7 @@ static int find_digit(char c)
 }
 
 /* Returns whether t is canonical unpadded base64, whose unused trailing bits are zero. */
-static bool is_base64(struct text t)
+static bool is_base64(struct text_span t)
 {
     for (size_t i = 0; i < t.len; i++)
         if (find_digit(t.at[i]) < 0)
@@ -147,7 +148,7 @@ static bool is_base64(struct text t)
     return t.len % 4 != 1 && (t.len == 0 || (find_digit(t.at[t.len - 1]) & spare) == 0);
 }
 
-static bool decode_key(struct text t, uint8_t ret[DC_AGE_KEY])
+static bool decode_key(struct text_span t, uint8_t ret[DC_AGE_KEY])
 {
     unsigned bits = 0, have = 0, bytes = 0;
 
@@ -168,25 +169,25 @@ static bool decode_key(struct text t, uint8_t ret[DC_AGE_KEY])
  * Returns the text before the next `end` character, or all of it, and advances *rest past that
  * character.
  */
-static struct text cut_at(struct text *rest, char end)
+static struct text_span take_until(struct text_span *rest, char end)
 {
     const char *found = memchr(rest->at, end, rest->len);
-    const struct text first = {rest->at, found ? (size_t)(found - rest->at) : rest->len};
+    const struct text_span first = {rest->at, found ? (size_t)(found - rest->at) : rest->len};
     const size_t taken = first.len + (found != NULL);
 
-    *rest = (struct text){rest->at + taken, rest->len - taken};
+    *rest = (struct text_span){rest->at + taken, rest->len - taken};
     return first;
 }
 
-static bool parse_stanza_arguments(struct text line, struct stanza *ret)
+static bool parse_stanza_arguments(struct text_span line, struct stanza *ret)
 {
-    if (line.len == 0 || line.at[line.len - 1] == ' ' || !is_word(cut_at(&line, ' '), "->"))
+    if (line.len == 0 || line.at[line.len - 1] == ' ' || !is_word(take_until(&line, ' '), "->"))
         return false;
     for (size_t i = 0; i < line.len; i++)
         if (line.at[i] < ' ' || line.at[i] > '~')
             return false;
     for (; line.len > 0; ret->n_words++) {
-        const struct text word = cut_at(&line, ' ');
+        const struct text_span word = take_until(&line, ' ');
 
         if (word.len == 0)
             return false;
@@ -197,13 +198,13 @@ static bool parse_stanza_arguments(struct text line, struct stanza *ret)
 }
 
 /* Parses one stanza and advances *rest, which must contain whole lines. */
-static bool parse_stanza(struct text *rest, struct stanza *ret)
+static bool parse_stanza(struct text_span *rest, struct stanza *ret)
 {
     *ret = (struct stanza){0};
-    if (!parse_stanza_arguments(cut_at(rest, '\n'), ret))
+    if (!parse_stanza_arguments(take_until(rest, '\n'), ret))
         return false;
     while (rest->len > 0) {
-        const struct text line = cut_at(rest, '\n');
+        const struct text_span line = take_until(rest, '\n');
 
         if (line.len > COLUMNS || !is_base64(line))
             return false;
@@ -217,7 +218,7 @@ static bool parse_stanza(struct text *rest, struct stanza *ret)
 
 /* --- Open --- */
 
-struct opening {
+struct header_opener {
     const struct dc_age_keys *keys;
     struct secrets secrets;
     /* The identity that unwrapped the file key, or NULL. */
@@ -225,7 +226,7 @@ struct opening {
     struct stanza writer; /* The decant.dev/writer stanza, zeroed if absent. */
 };
 
-static void wipe_opening(struct opening *o)
+static void wipe_opening(struct header_opener *o)
 {
     wipe_secrets(&o->secrets);
 }
@@ -235,7 +236,7 @@ static int fail_damaged(struct dc_err *err)
     return dc_fail(err, DC_CORRUPT, 0, "the header of the encrypted file is damaged");
 }
 
-static int unwrap_file_key(struct opening *o, const struct stanza *x, struct dc_err *err)
+static int unwrap_file_key(struct header_opener *o, const struct stanza *x, struct dc_err *err)
 {
     static const uint8_t zeros[DC_AGE_NONCE];
     uint8_t share[DC_AGE_KEY], wrapped[DC_AGE_KEY];
@@ -256,7 +257,7 @@ static int unwrap_file_key(struct opening *o, const struct stanza *x, struct dc_
     return 0;
 }
 
-static int read_stanzas(struct opening *o, struct text rest, struct dc_err *err)
+static int read_stanzas(struct header_opener *o, struct text_span rest, struct dc_err *err)
 {
     struct stanza stanza;
 
@@ -271,9 +272,9 @@ static int read_stanzas(struct opening *o, struct text rest, struct dc_err *err)
     return 0;
 }
 
-static int fail_wrong_key(const struct opening *o, struct dc_err *err)
+static int fail_wrong_key(const struct header_opener *o, struct dc_err *err)
 {
-    const struct text name = o->writer.words[2];
+    const struct text_span name = o->writer.words[2];
 
     for (unsigned i = 0; i < o->keys->n; i++)
         if (is_word(name, o->keys->identities[i].name))
@@ -287,11 +288,11 @@ static int fail_wrong_key(const struct opening *o, struct dc_err *err)
                    (int)name.len, name.at);
 }
 
-static int check_writer(struct opening *o, enum dc_age_kind kind, struct dc_err *err)
+static int check_writer(struct header_opener *o, enum dc_age_kind kind, struct dc_err *err)
 {
     uint8_t is[DC_AGE_KEY], wanted[DC_AGE_KEY];
 
-    if (make_proof(&o->secrets, o->identity, kind, wanted, err) != 0)
+    if (compute_writer_proof(&o->secrets, o->identity, kind, wanted, err) != 0)
         return -1;
     if (decode_key(o->writer.body, is) && dc_age_is_equal(is, wanted, sizeof is))
         return 0;
@@ -305,7 +306,7 @@ int dc_age_header_open(const struct dc_age_keys *keys, enum dc_age_kind kind, co
                        size_t len, struct dc_age_payload *ret, unsigned *ret_identity,
                        struct dc_err *err)
 {
-    DC_AUTO(wipe_opening) struct opening o = {.keys = keys};
+    DC_AUTO(wipe_opening) struct header_opener o = {.keys = keys};
     const size_t magic = strlen(DC_AGE_MAGIC);
     const char *text = data, *mark = memmem(data, len, MAC_MARK, strlen(MAC_MARK));
     uint8_t is[DC_AGE_KEY], wanted[DC_AGE_KEY];
@@ -319,9 +320,10 @@ int dc_age_header_open(const struct dc_age_keys *keys, enum dc_age_kind kind, co
     const size_t digits = stanzas_end + strlen("--- "), nonce = digits + KEY_DIGITS + 1;
     if (len < nonce + NONCE)
         return 0;
-    if (text[nonce - 1] != '\n' || !decode_key((struct text){text + digits, KEY_DIGITS}, is))
+    if (text[nonce - 1] != '\n' ||
+        !decode_key((struct text_span){text + digits, KEY_DIGITS}, is))
         return fail_damaged(err);
-    if (read_stanzas(&o, (struct text){text + magic, stanzas_end - magic}, err) != 0)
+    if (read_stanzas(&o, (struct text_span){text + magic, stanzas_end - magic}, err) != 0)
         return -1;
     if (!o.identity)
         return fail_wrong_key(&o, err);

@@ -11,7 +11,7 @@
 #include "chain/backup_names.h"
 #include "chain/manifests_header.h"
 
-struct opening {
+struct manifests_state {
     struct dc_store_directory directory;
     struct dc_backup *backup;
     char *text; /* Text of the first valid version. */
@@ -26,8 +26,8 @@ const char *dc_backup_manifests_name(const struct dc_backup *backup)
 }
 
 /* Decrypts and verifies the manifests. The caller frees *ret, even after a failure. */
-static int decrypt_and_verify(const struct opening *o, struct dc_buf *stored, char **ret,
-                              struct dc_err *err)
+static int decrypt_and_verify(const struct manifests_state *o, struct dc_buf *stored,
+                              char **ret, struct dc_err *err)
 {
     dc_autobuf struct dc_buf plain = {0};
     const char *documents;
@@ -52,7 +52,7 @@ static int decrypt_and_verify(const struct opening *o, struct dc_buf *stored, ch
     return 0;
 }
 
-static int open_version(struct opening *o, struct dc_object version, struct dc_err *err)
+static int open_version(struct manifests_state *o, struct dc_object version, struct dc_err *err)
 {
     dc_autobuf struct dc_buf stored = DC_BUF(DC_MIB);
     DC_AUTO(dc_secret_free) char *text = NULL;
@@ -77,7 +77,7 @@ static int open_version(struct opening *o, struct dc_object version, struct dc_e
 
 static int open_listed(void *arg, const struct dc_object *v, struct dc_err *err)
 {
-    struct opening *o = arg;
+    struct manifests_state *o = arg;
 
     if (v->kind != DC_OBJECT_DATA || strcmp(v->name, dc_backup_manifests_name(o->backup)) != 0)
         return 0;
@@ -88,7 +88,7 @@ static int open_listed(void *arg, const struct dc_object *v, struct dc_err *err)
  * When reading oldest versions, compare all versions: MinIO lets a writer backdate one, so the
  * oldest may be forged.
  */
-static int open_candidate_versions(const struct dc_catalogue *c, struct opening *o,
+static int open_candidate_versions(const struct dc_catalogue *c, struct manifests_state *o,
                                    struct dc_err *err)
 {
     const char *name = dc_backup_manifests_name(o->backup);
@@ -101,7 +101,7 @@ static int open_candidate_versions(const struct dc_catalogue *c, struct opening 
     return open_version(o, chosen, err);
 }
 
-static void free_manifests_state(struct opening *o)
+static void free_manifests_state(struct manifests_state *o)
 {
     dc_secret_free(&o->text);
     dc_buf_free(&o->versions);
@@ -111,9 +111,9 @@ int dc_catalogue_open_manifests(const struct dc_catalogue *c, struct dc_backup *
                                 char **ret, struct dc_err *flaw, struct dc_err *err)
 {
     DC_AUTO(free_manifests_state)
-    struct opening o = {.directory = dc_catalogue_directory(c, backup),
-                        .backup = backup,
-                        .versions = DC_BUF(DC_KIB)};
+    struct manifests_state o = {.directory = dc_catalogue_directory(c, backup),
+                                .backup = backup,
+                                .versions = DC_BUF(DC_KIB)};
 
     *ret = NULL;
     if (open_candidate_versions(c, &o, err) != 0)

@@ -40,7 +40,7 @@ static int remove_backup(const struct dc_catalogue *c, const struct dc_backup *b
     return 0;
 }
 
-struct pruning {
+struct prune_run {
     const struct dc_catalogue *catalogue;
     bool dry_run;
     dc_pruned_fn *each;
@@ -50,7 +50,7 @@ struct pruning {
 static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_decision turn,
                         struct dc_err *err)
 {
-    const struct pruning *p = arg;
+    const struct prune_run *p = arg;
     struct dc_removed removed = {.keep_reason = ""};
 
     if (turn == DC_PRUNE_NEEDED)
@@ -74,5 +74,5 @@ int dc_catalogue_prune(struct dc_catalogue *c, const struct dc_prune_policy *k, 
 {
     if (dc_catalogue_apply_retention(k, c, err) != 0)
         return -1;
-    return dc_prune_each(c, k, prune_backup, &(struct pruning){c, dry_run, each, arg}, err);
+    return dc_prune_each(c, k, prune_backup, &(struct prune_run){c, dry_run, each, arg}, err);
 }

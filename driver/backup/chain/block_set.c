@@ -45,8 +45,8 @@ void dc_block_set_done(struct dc_block_set *s)
 }
 
 /* Returns the first block with from's checksum that does not sort before `from`, or NULL. */
-static const struct dc_chain_block *find_from(const struct dc_block_set *s,
-                                              const struct dc_chain_block *from)
+static const struct dc_chain_block *find_first_block_from(const struct dc_block_set *s,
+                                                          const struct dc_chain_block *from)
 {
     size_t first = 0;
 
@@ -76,6 +76,6 @@ const struct dc_chain_block *dc_block_set_find(const struct dc_block_set *s,
         next.object = before->object;
         next.off = before->off + before->len;
     }
-    const struct dc_chain_block *found = find_from(s, &next);
-    return found ? found : find_from(s, &any);
+    const struct dc_chain_block *found = find_first_block_from(s, &next);
+    return found ? found : find_first_block_from(s, &any);
 }

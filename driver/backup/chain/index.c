@@ -70,13 +70,13 @@ int dc_chain_set_block(struct dc_chain_index *x, size_t i, const struct dc_chain
 
 /* --- Write --- */
 
-struct writer {
+struct index_writer {
     struct dc_buf *text; /* NULL to compute only the checksum. */
     struct dc_digest *digest;
     struct dc_err err;
 };
 
-__attribute__((format(printf, 2, 3))) static void write_line(struct writer *w,
+__attribute__((format(printf, 2, 3))) static void write_line(struct index_writer *w,
                                                              const char *format, ...)
 {
     char line[DC_CHAIN_LINE];
@@ -91,7 +91,7 @@ __attribute__((format(printf, 2, 3))) static void write_line(struct writer *w,
         (void)dc_digest_add(w->digest, line, strlen(line), &w->err);
 }
 
-static void write_header(struct writer *w, const struct dc_chain_index *x)
+static void write_header(struct index_writer *w, const struct dc_chain_index *x)
 {
     char key[1 + DC_SHA256_HEX] = "";
 
@@ -104,7 +104,7 @@ static void write_header(struct writer *w, const struct dc_chain_index *x)
         write_line(w, "block-size %" PRIu64 "%s\n", x->block_bytes, key);
 }
 
-static void write_block(struct writer *w, const struct dc_chain_index *x, unsigned object,
+static void write_block(struct index_writer *w, const struct dc_chain_index *x, unsigned object,
                         const struct dc_chain_block *b)
 {
     char sha256[DC_SHA256_HEX], content[2 + 2 * DC_CHAIN_CONTENT_BYTES] = "";
@@ -124,7 +124,7 @@ static int write_lines(const struct dc_chain_index *x, struct dc_buf *text,
 {
     bool used[DC_CHAIN_OBJECTS_MAX] = {0};
     unsigned number[DC_CHAIN_OBJECTS_MAX] = {0}, n = 0;
-    struct writer w = {.text = text};
+    struct index_writer w = {.text = text};
     uint8_t sha256[DC_SHA256_BYTES];
     char hex[DC_SHA256_HEX];
 

@@ -13,7 +13,7 @@
 #define OLDEST          "oldest" /* Matches DC_VERSION_OLDEST in store/object.h. */
 #define URL_MAX         ((size_t)128 * 1024)
 
-static bool has_ending(const char *url, size_t end)
+static bool has_extension(const char *url, size_t end)
 {
     const size_t len = strlen(DC_CHAIN_ENDING);
 
@@ -24,15 +24,15 @@ static bool has_ending(const char *url, size_t end)
  * Returns the offset where the URL's path ends, before any query or "#REGION". Some servers
  * take the path in the query, so a query that ends with the index extension counts as path.
  */
-static size_t path_end(const char *url)
+static size_t find_path_end(const char *url)
 {
     if (!strstr(url, "://"))
         return strlen(url);
-    return has_ending(url, strcspn(url, "#")) ? strcspn(url, "#") : strcspn(url, "?#");
+    return has_extension(url, strcspn(url, "#")) ? strcspn(url, "#") : strcspn(url, "?#");
 }
 
 /* Returns the start of the path component that ends at `end`. */
-static size_t part_start(const char *url, size_t end)
+static size_t find_component_start(const char *url, size_t end)
 {
     while (end > 0 && url[end - 1] != '/')
         end--;
@@ -41,11 +41,11 @@ static size_t part_start(const char *url, size_t end)
 
 bool dc_chain_is_index(const char *url)
 {
-    return has_ending(url, path_end(url));
+    return has_extension(url, find_path_end(url));
 }
 
 /* Returns the length of the valid name at the start of text, or 0. */
-static size_t name_length(const char *text)
+static size_t measure_valid_name(const char *text)
 {
     size_t len = strspn(text, NAME_CHARACTERS);
 
@@ -54,7 +54,7 @@ static size_t name_length(const char *text)
 
 bool dc_chain_is_name(const char *name)
 {
-    return name[0] && !name[name_length(name)];
+    return name[0] && !name[measure_valid_name(name)];
 }
 
 bool dc_chain_is_reference(const char *text)
@@ -62,7 +62,7 @@ bool dc_chain_is_reference(const char *text)
     if (strncmp(text, UP, strlen(UP)) != 0)
         return dc_chain_is_name(text);
     const char *directory = text + strlen(UP);
-    size_t len = name_length(directory);
+    size_t len = measure_valid_name(directory);
     return len > 0 && directory[len] == '/' && dc_chain_is_name(directory + len + 1);
 }
 
@@ -75,7 +75,8 @@ bool dc_chain_is_version(const char *text)
 
 char *dc_chain_replace_extension(const char *url, const char *ending, struct dc_err *err)
 {
-    const size_t end = path_end(url) - strlen(DC_CHAIN_ENDING), start = part_start(url, end);
+    const size_t end = find_path_end(url) - strlen(DC_CHAIN_ENDING),
+                 start = find_component_start(url, end);
     dc_autofree char *name = dc_asprintf("%.*s%s", (int)(end - start), url + start, ending);
 
     if (!name)
@@ -119,12 +120,12 @@ static char *locate_object(const char *url, const char *reference, const char *v
 {
     dc_autobuf struct dc_buf text = DC_BUF(URL_MAX);
     const char *scheme = strstr(url, "://");
-    const size_t end = path_end(url);
-    size_t directory = part_start(url, end);
+    const size_t end = find_path_end(url);
+    size_t directory = find_component_start(url, end);
 
     /* Only file systems resolve "..", so do it here for URLs. */
     if (scheme && strncmp(reference, UP, strlen(UP)) == 0) {
-        directory = part_start(url, directory - 1);
+        directory = find_component_start(url, directory - 1);
         reference += strlen(UP);
     }
     if (scheme && directory <= (size_t)(scheme - url) + strlen("://")) {

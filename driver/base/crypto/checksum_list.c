@@ -33,9 +33,9 @@ static const char *find_file_name(char *line)
 }
 
 /* How closely a line's file name matches the wanted one, from worst to best. */
-enum match { MATCH_NONE, MATCH_IN_OTHER_DIRECTORY, MATCH_NAME, MATCH_PATH };
+enum match_quality { MATCH_NONE, MATCH_IN_OTHER_DIRECTORY, MATCH_NAME, MATCH_PATH };
 
-static enum match match_path(const char *listed, const char *wanted)
+static enum match_quality match_path(const char *listed, const char *wanted)
 {
     if (strcmp(listed, wanted) == 0)
         return MATCH_PATH;
@@ -44,17 +44,17 @@ static enum match match_path(const char *listed, const char *wanted)
     return strchr(listed, '/') ? MATCH_IN_OTHER_DIRECTORY : MATCH_NAME;
 }
 
-struct search {
+struct checksum_search {
     const char *name;
     /* The best checksum found for `name`, and the last checksum seen for any file. */
     char best[DC_DIGEST_TEXT], last[DC_DIGEST_TEXT];
     size_t lines; /* Number of lines that contain a checksum. */
-    enum match best_match;
+    enum match_quality best_match;
     bool in_unknown_section; /* The following lines have an unsupported algorithm. */
     bool has_conflict;       /* Two matches of equal priority have different checksums. */
 };
 
-static void match_checksum_line(struct search *s, const char *text, size_t len)
+static void match_checksum_line(struct checksum_search *s, const char *text, size_t len)
 {
     char line[LINE_SIZE], sum[DC_DIGEST_TEXT];
     struct dc_err ignored = {0};
@@ -71,7 +71,7 @@ static void match_checksum_line(struct search *s, const char *text, size_t len)
         return;
     s->lines++;
     memcpy(s->last, sum, sizeof sum);
-    const enum match match = match_path(find_file_name(line), s->name);
+    const enum match_quality match = match_path(find_file_name(line), s->name);
     if (match == MATCH_NONE || match < s->best_match)
         return;
     if (match > s->best_match) {
@@ -87,7 +87,7 @@ static void match_checksum_line(struct search *s, const char *text, size_t len)
 int dc_checksum_list_find(const char *text, size_t len, const char *name,
                           char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
-    struct search s = {.name = name};
+    struct checksum_search s = {.name = name};
 
     if (len >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0))
         return dc_fail(err, DC_BAD_INPUT, 0,

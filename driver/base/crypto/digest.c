@@ -74,13 +74,14 @@ struct dc_digest {
 };
 
 /* Header written by dc_digest_save(). The algorithm's context follows. */
-struct saved {
+struct saved_state_header {
     char name[8];
     uint64_t bytes;
 };
-_Static_assert(sizeof(struct saved) + sizeof(union context) <= DC_DIGEST_STATE, "room to save");
+_Static_assert(sizeof(struct saved_state_header) + sizeof(union context) <= DC_DIGEST_STATE,
+               "room to save");
 
-static const struct algorithm *algorithm_find(const char *name, size_t len)
+static const struct algorithm *find_algorithm(const char *name, size_t len)
 {
     for (size_t i = 0; i < DC_LEN(algorithms); i++) {
         if (strlen(algorithms[i].name) == len &&
@@ -97,7 +98,7 @@ static void digest_free_at(struct dc_digest **d)
 
 int dc_digest_new(const char *algorithm, struct dc_digest **ret, struct dc_err *err)
 {
-    const struct algorithm *a = algorithm_find(algorithm, strlen(algorithm));
+    const struct algorithm *a = find_algorithm(algorithm, strlen(algorithm));
 
     if (!a)
         return dc_fail(
@@ -237,7 +238,7 @@ void dc_digest_copy(struct dc_digest *to, const struct dc_digest *from)
 
 size_t dc_digest_save(const struct dc_digest *d, uint8_t ret[DC_DIGEST_STATE])
 {
-    struct saved s = {.bytes = d->bytes};
+    struct saved_state_header s = {.bytes = d->bytes};
 
     memcpy(s.name, d->algorithm->name, strlen(d->algorithm->name));
     memcpy(ret, &s, sizeof s);
@@ -256,7 +257,7 @@ static unsigned read_context_member(const union context *c, size_t at)
 int dc_digest_load(struct dc_digest *d, const void *state, size_t len, struct dc_err *err)
 {
     const struct algorithm *a = d->algorithm;
-    struct saved s, want = {0};
+    struct saved_state_header s, want = {0};
     union context c;
 
     if (len != sizeof s + a->size)
@@ -333,7 +334,7 @@ void dc_sha256_to_base64(const uint8_t bytes[DC_SHA256_BYTES], char ret[DC_SHA25
 }
 
 /* Returns the algorithm whose digests have this many hex digits, or NULL. */
-static const struct algorithm *algorithm_by_digits(size_t digits)
+static const struct algorithm *find_algorithm_by_digits(size_t digits)
 {
     for (size_t i = 0; i < DC_LEN(algorithms); i++)
         if (algorithms[i].bytes * 2 == digits)
@@ -352,10 +353,10 @@ static const struct algorithm *parse_algorithm_prefix(const char **text)
 {
     size_t len = strcspn(*text, ": =(");
     /* OpenSSL 3 prints SHA2-256(NAME)= HEX. */
-    const struct algorithm *a = strncmp(*text, "SHA2-256(", 9) == 0 ? algorithm_by_digits(64)
-                                : strncmp(*text, "SHA2-512(", 9) == 0
-                                    ? algorithm_by_digits(128)
-                                    : algorithm_find(*text, len);
+    const struct algorithm *a =
+        strncmp(*text, "SHA2-256(", 9) == 0   ? find_algorithm_by_digits(64)
+        : strncmp(*text, "SHA2-512(", 9) == 0 ? find_algorithm_by_digits(128)
+                                              : find_algorithm(*text, len);
     const char *rest = *text + len, *close = memrchr(rest, ')', strcspn(rest, "\r\n"));
 
     if (close && rest[strspn(rest, " ")] == '(')
@@ -366,7 +367,7 @@ static const struct algorithm *parse_algorithm_prefix(const char **text)
 }
 
 /* Validates the hex digits of a checksum. A file name may follow them, but no further lines. */
-static int digits_check(const struct algorithm *a, const char *hex, size_t len,
+static int check_digits(const struct algorithm *a, const char *hex, size_t len,
                         struct dc_err *err)
 {
     const char *end = hex + len, *next = end + strcspn(end, "\r\n");
@@ -406,8 +407,8 @@ int dc_checksum_parse(const char *text, char ret[DC_DIGEST_TEXT], struct dc_err 
             "checksum algorithm \"%.*s\" is not known; use md5, sha1, sha256 or sha512",
             (int)DC_MIN(colon - text, 32), text);
     if (!a)
-        a = algorithm_by_digits(len);
-    if (digits_check(a, hex, len, err) != 0)
+        a = find_algorithm_by_digits(len);
+    if (check_digits(a, hex, len, err) != 0)
         return -1;
     int n = snprintf(ret, DC_DIGEST_TEXT, "%s:", a->name);
     for (size_t k = 0; k < len; k++)
@@ -419,7 +420,7 @@ int dc_checksum_parse(const char *text, char ret[DC_DIGEST_TEXT], struct dc_err 
 int dc_checksum_parse_or_algorithm(const char *text, char ret[DC_DIGEST_TEXT],
                                    struct dc_err *err)
 {
-    const struct algorithm *a = algorithm_find(text, strlen(text));
+    const struct algorithm *a = find_algorithm(text, strlen(text));
 
     if (!a)
         return dc_checksum_parse(text, ret, err);

@@ -98,7 +98,7 @@ bool dc_pem_common_name(X509 *x, char *ret, size_t size)
 /* Limit on certificates per CA bundle. Even the system bundle has only a few hundred. */
 #define CA_MAX 1000
 
-static bool time_ms(const ASN1_TIME *time, int64_t *ret)
+static bool convert_time_to_ms(const ASN1_TIME *time, int64_t *ret)
 {
     struct tm tm;
 
@@ -115,8 +115,8 @@ int dc_x509_parse(const char *pem, struct dc_x509 *ret, struct dc_err *err)
 
     if (!x)
         return dc_fail(err, DC_BAD_INPUT, 0, "no valid PEM certificate was found");
-    if (!time_ms(X509_get0_notBefore(x), &cert.not_before_ms) ||
-        !time_ms(X509_get0_notAfter(x), &cert.not_after_ms))
+    if (!convert_time_to_ms(X509_get0_notBefore(x), &cert.not_before_ms) ||
+        !convert_time_to_ms(X509_get0_notAfter(x), &cert.not_after_ms))
         return dc_fail(err, DC_BAD_INPUT, 0, "a certificate has invalid dates");
     if (X509_NAME_get_text_by_NID(X509_get_subject_name(x), NID_commonName, cert.name,
                                   sizeof cert.name) < 0)

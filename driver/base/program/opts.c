@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "base/program/built_features.h"
 
-static const struct dc_opt *opt_find(const struct dc_program *p, const char *name, size_t len)
+static const struct dc_opt *find_opt(const struct dc_program *p, const char *name, size_t len)
 {
     for (const struct dc_opt *o = p->opts; o->name; o++) {
         if (strlen(o->name) == len && strncmp(o->name, name, len) == 0)
@@ -61,7 +61,7 @@ static bool parse_size(const char *text, uint64_t *ret)
     return dc_parse_quantity(quantity, ret);
 }
 
-static int number_set(const struct dc_opt *o, const char *value, struct dc_err *err)
+static int set_number(const struct dc_opt *o, const char *value, struct dc_err *err)
 {
     bool size = o->kind == DC_OPT_SIZE;
     uint64_t n = 0;
@@ -82,7 +82,7 @@ static int number_set(const struct dc_opt *o, const char *value, struct dc_err *
 }
 
 /* Stores the index of value among the option's choices ("a|b|c"). */
-static int choice_set(const struct dc_opt *o, const char *value, struct dc_err *err)
+static int set_choice(const struct dc_opt *o, const char *value, struct dc_err *err)
 {
     const char *at = o->arg;
 
@@ -99,7 +99,7 @@ static int choice_set(const struct dc_opt *o, const char *value, struct dc_err *
                    value, o->arg);
 }
 
-static int opt_set(const struct dc_opt *o, const char *value, struct dc_err *err)
+static int set_option(const struct dc_opt *o, const char *value, struct dc_err *err)
 {
     struct dc_opt_list *list = o->value;
 
@@ -113,7 +113,7 @@ static int opt_set(const struct dc_opt *o, const char *value, struct dc_err *err
     case DC_OPT_U64:
     case DC_OPT_SIZE:
     case DC_OPT_DURATION:
-        return number_set(o, value, err);
+        return set_number(o, value, err);
     case DC_OPT_LIST:
         if (list->n == DC_OPT_LIST_MAX)
             return dc_fail(err, DC_BAD_INPUT, 0, "--%s: at most %d may be given", o->name,
@@ -121,12 +121,12 @@ static int opt_set(const struct dc_opt *o, const char *value, struct dc_err *err
         list->item[list->n++] = value;
         return 0;
     case DC_OPT_CHOICE:
-        return choice_set(o, value, err);
+        return set_choice(o, value, err);
     }
     return 0;
 }
 
-struct parse {
+struct parser {
     const struct dc_tool *tool; /* NULL for a program without commands. */
     const struct dc_program *p;
     int argc, i; /* i indexes the current argument, and advances over an option's value. */
@@ -138,7 +138,7 @@ struct parse {
     const struct dc_opt *unfinished;  /* the last option, if its value is missing */
 };
 
-static int parse_positional_arg(struct parse *w, struct dc_err *err)
+static int parse_positional_arg(struct parser *w, struct dc_err *err)
 {
     const char *arg = w->argv[w->i];
     const struct dc_positional_arg *word = w->p->positional_args;
@@ -157,7 +157,7 @@ static int parse_positional_arg(struct parse *w, struct dc_err *err)
 }
 
 /* Sets an option. `value` is the value attached to it, as in --name=VALUE, or NULL. */
-static int apply_option(struct parse *w, const struct dc_opt *o, const char *value,
+static int apply_option(struct parser *w, const struct dc_opt *o, const char *value,
                         struct dc_err *err)
 {
     if (o->kind == DC_OPT_FLAG && value)
@@ -170,14 +170,14 @@ static int apply_option(struct parse *w, const struct dc_opt *o, const char *val
         value = w->argv[++w->i];
     }
     w->seen |= 1ull << (o - w->p->opts);
-    return opt_set(o, value, err);
+    return set_option(o, value, err);
 }
 
-static int parse_long_option(struct parse *w, struct dc_err *err)
+static int parse_long_option(struct parser *w, struct dc_err *err)
 {
     const char *arg = w->argv[w->i], *value = NULL;
     size_t len = strcspn(arg + 2, "=");
-    const struct dc_opt *o = opt_find(w->p, arg + 2, len);
+    const struct dc_opt *o = find_opt(w->p, arg + 2, len);
 
     if (!o)
         return dc_fail(err, DC_BAD_INPUT, 0, "unknown option --%.*s", (int)len, arg + 2);
@@ -187,7 +187,7 @@ static int parse_long_option(struct parse *w, struct dc_err *err)
 }
 
 /* Parses short options: "-n VALUE", "-nVALUE", "-n=VALUE", or combined flags as in "-Aw". */
-static int parse_short_options(struct parse *w, struct dc_err *err)
+static int parse_short_options(struct parser *w, struct dc_err *err)
 {
     const char *arg = w->argv[w->i];
 
@@ -206,7 +206,7 @@ static int parse_short_options(struct parse *w, struct dc_err *err)
     return 0;
 }
 
-static int parse_argument(struct parse *w, struct dc_err *err)
+static int parse_argument(struct parser *w, struct dc_err *err)
 {
     const char *arg = w->argv[w->i];
 
@@ -226,7 +226,7 @@ static int parse_argument(struct parse *w, struct dc_err *err)
     return 0;
 }
 
-static int args_parse(struct parse *w, struct dc_err *err)
+static int parse_args(struct parser *w, struct dc_err *err)
 {
     const struct dc_program *p = w->p;
 
@@ -271,10 +271,10 @@ static bool has_argument(int argc, char **argv, const char *wanted)
     return false;
 }
 
-static enum dc_opts_result parse_program(struct parse *w)
+static enum dc_opts_result parse_program(struct parser *w)
 {
     struct dc_err err = {0};
-    const int rc = args_parse(w, &err);
+    const int rc = parse_args(w, &err);
 
     if (w->wants_help || has_argument(w->argc, w->argv, "--help"))
         dc_program_help(w->tool, w->p, stdout);
@@ -287,7 +287,7 @@ static enum dc_opts_result parse_program(struct parse *w)
 
 enum dc_opts_result dc_opts_parse(const struct dc_program *program, int argc, char **argv)
 {
-    return parse_program(&(struct parse){.p = program, .argc = argc, .argv = argv});
+    return parse_program(&(struct parser){.p = program, .argc = argc, .argv = argv});
 }
 
 /* --- Tools with several commands --- */
@@ -299,7 +299,7 @@ enum dc_opts_result dc_opts_parse(const struct dc_program *program, int argc, ch
 static bool takes_next_argument(const struct dc_tool *tool, const char *arg)
 {
     for (const struct dc_program *p = tool->commands; p->name; p++) {
-        const struct dc_opt *o = arg[1] == '-' ? opt_find(p, arg + 2, strlen(arg + 2))
+        const struct dc_opt *o = arg[1] == '-' ? find_opt(p, arg + 2, strlen(arg + 2))
                                  : arg[2]      ? NULL
                                                : find_short_option(p, arg[1]);
 
@@ -339,7 +339,7 @@ const struct dc_opt *dc_tool_parse_partial(const struct dc_command_position *pla
                                            char **argv,
                                            const struct dc_positional_arg **ret_word)
 {
-    struct parse w = {.p = place->command, .argc = argc, .argv = argv, .place = *place};
+    struct parser w = {.p = place->command, .argc = argc, .argv = argv, .place = *place};
 
     for (w.i = 1; w.i < argc; w.i++)
         (void)parse_argument(&w, &(struct dc_err){0});
@@ -417,7 +417,7 @@ enum dc_opts_result dc_tool_parse(const struct dc_tool *tool, int argc, char **a
 
     *ret = at.command;
     if (at.command)
-        return parse_program(&(struct parse){
+        return parse_program(&(struct parser){
             .tool = tool, .p = at.command, .argc = argc, .argv = argv, .place = at});
     if (strcmp(word, "completion") == 0)
         return print_completion(tool, next, wants_help);

@@ -96,13 +96,13 @@ int dc_file_create_spill(const char *dir, const void *owner)
     return at < 0 ? -1 : dc_file_create_anonymous(at, name);
 }
 
-enum flush { FLUSH_NOTHING, FLUSH_FILE, FLUSH_FILE_SYSTEM };
+enum flush_scope { FLUSH_NOTHING, FLUSH_FILE, FLUSH_FILE_SYSTEM };
 
 /*
  * Writes a temporary file and renames it. syncfs(2) only reports errors that occurred after its
  * descriptor was opened, so it is called on dir rather than on the new file.
  */
-static int replace_file(int dir, const char *name, const char *text, enum flush flush,
+static int replace_file(int dir, const char *name, const char *text, enum flush_scope flush,
                         struct dc_err *err)
 {
     char tmp[NAME_MAX + 1];

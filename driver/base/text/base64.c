@@ -10,7 +10,7 @@
 #include "decant/cleanup.h"
 
 /* Returns the value of a base64 digit, or -1 if c is not one. */
-static int digit_of(char c)
+static int decode_digit(char c)
 {
     if (c >= 'A' && c <= 'Z')
         return c - 'A';
@@ -27,7 +27,7 @@ static bool is_space(char c)
 }
 
 /* Counts the '=' characters in s. Returns -1 if s contains anything else but whitespace. */
-static int padding_of(const char *s)
+static int count_padding(const char *s)
 {
     int pad = 0;
 
@@ -49,7 +49,7 @@ int dc_base64_decode(const char *text, char **ret, size_t *ret_len, struct dc_er
     if (!out)
         return dc_fail(err, DC_NO_MEMORY, 0, "base64");
     for (; *text && *text != '='; text++) {
-        int digit = digit_of(*text);
+        int digit = decode_digit(*text);
 
         if (is_space(*text))
             continue;
@@ -62,7 +62,7 @@ int dc_base64_decode(const char *text, char **ret, size_t *ret_len, struct dc_er
             out[len++] = (char)(bits >> (6 - 2 * ((digits + 3) % 4)) & 0xff);
     }
 
-    int pad = padding_of(text);
+    int pad = count_padding(text);
     if (digits % 4 == 1 || pad != (int)((4 - digits % 4) % 4))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "invalid base64: it is truncated, or has data after the padding");

@@ -110,7 +110,7 @@ json_t *dc_json_find(const json_t *array, const char *key, const char *value)
     return NULL;
 }
 
-static const char *metadata_of(const json_t *object, const char *map, const char *key)
+static const char *get_metadata_string(const json_t *object, const char *map, const char *key)
 {
     const json_t *v = json_object_get(dc_json_at(object, map), key);
     const char *s = json_string_value(v);
@@ -120,12 +120,12 @@ static const char *metadata_of(const json_t *object, const char *map, const char
 
 const char *dc_json_annotation(const json_t *object, const char *key)
 {
-    return metadata_of(object, "metadata.annotations", key);
+    return get_metadata_string(object, "metadata.annotations", key);
 }
 
 const char *dc_json_label(const json_t *object, const char *key)
 {
-    return metadata_of(object, "metadata.labels", key);
+    return get_metadata_string(object, "metadata.labels", key);
 }
 
 bool dc_json_is_deleting(const json_t *object)

@@ -56,7 +56,7 @@ static void keep_latest(const struct dc_retention *r, struct dc_retained *series
 /*
  * The earliest backup and the earliest undamaged backup found in a period. Either may be NULL.
  */
-struct firsts {
+struct first_backups {
     struct dc_retained *any, *good;
 };
 
@@ -64,7 +64,7 @@ struct firsts {
  * Keeps a period's earliest backups. Returns whether the period has an undamaged backup, and so
  * counts towards the limit.
  */
-static bool keep_first_of_period(struct firsts *f, enum dc_period period)
+static bool keep_first_of_period(struct first_backups *f, enum dc_period period)
 {
     const bool counts = f->good != NULL;
 
@@ -72,7 +72,7 @@ static bool keep_first_of_period(struct firsts *f, enum dc_period period)
         f->any->kept |= 1u << period;
     if (f->good)
         f->good->kept |= 1u << period;
-    *f = (struct firsts){0};
+    *f = (struct first_backups){0};
     return counts;
 }
 
@@ -83,7 +83,7 @@ static bool keep_first_of_period(struct firsts *f, enum dc_period period)
 static void keep_periods(const struct dc_retention *r, enum dc_period period,
                          struct dc_retained *series, size_t n)
 {
-    struct firsts firsts = {0};
+    struct first_backups firsts = {0};
     size_t left = r->periods[period];
     int64_t current = 0;
 

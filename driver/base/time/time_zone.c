@@ -114,7 +114,7 @@ static bool parse_rule(const char *at, struct dc_zone *z)
 #define HEADER_SIZE 44
 #define TYPE_SIZE   6
 
-struct block {
+struct tzif_block {
     const uint8_t *times, *type_of, *types;
     size_t n_times, n_types, n_leaps, size;
 };
@@ -128,7 +128,8 @@ static uint64_t read_number(const uint8_t *at, size_t len)
     return n;
 }
 
-static bool find_block(const uint8_t *data, size_t len, size_t time_size, struct block *ret)
+static bool find_block(const uint8_t *data, size_t len, size_t time_size,
+                       struct tzif_block *ret)
 {
     enum { UT_FLAGS, STANDARD_FLAGS, LEAPS, TIMES, TYPES, CHARACTERS, COUNTS };
     size_t n[COUNTS];
@@ -153,7 +154,7 @@ static bool find_block(const uint8_t *data, size_t len, size_t time_size, struct
     return true;
 }
 
-static bool read_offset(const struct block *b, size_t type, int32_t *ret)
+static bool read_offset(const struct tzif_block *b, size_t type, int32_t *ret)
 {
     if (type >= b->n_types)
         return false;
@@ -161,7 +162,7 @@ static bool read_offset(const struct block *b, size_t type, int32_t *ret)
     return *ret > -26 * HOUR_S && *ret < 26 * HOUR_S;
 }
 
-static bool read_changes(const struct block *b, struct dc_zone *z)
+static bool read_changes(const struct tzif_block *b, struct dc_zone *z)
 {
     int64_t before_s = INT64_MIN;
     int32_t offset_s;
@@ -191,7 +192,7 @@ static bool read_changes(const struct block *b, struct dc_zone *z)
  */
 bool dc_zone_parse(const uint8_t *data, size_t len, struct dc_zone *ret)
 {
-    struct block old, b;
+    struct tzif_block old, b;
     struct dc_zone z = {0};
     char rule[RULE_SIZE] = "";
 

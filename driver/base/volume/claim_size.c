@@ -48,7 +48,7 @@ uint64_t dc_claim_min_bytes(uint64_t disk, bool block)
     return block ? bytes : round_up_to_mib(scale_up(bytes, 100, 100 - OVERHEAD_PERCENT));
 }
 
-static uint64_t disk_in_ext4(const struct ext4_size *s, uint64_t mib)
+static uint64_t get_disk_mib_in_ext4(const struct ext4_size *s, uint64_t mib)
 {
     uint64_t left = mib * (100 - s->percent) / 100;
 
@@ -66,7 +66,7 @@ static uint64_t find_ext4_mib(uint64_t disk_mib)
     for (size_t i = DC_LEN(small_sizes); i-- > 0;) {
         const struct ext4_size *s = &small_sizes[i];
 
-        if (disk_in_ext4(s, s->from) < disk_mib)
+        if (get_disk_mib_in_ext4(s, s->from) < disk_mib)
             return DC_MIN(enough, scale_up(disk_mib + s->fixed, 100, 100 - s->percent));
         enough = s->from;
     }

@@ -19,7 +19,7 @@
 /* Queued calls check for cancellation less often, because there can be many. */
 #define POLL_QUEUED_NS (10 * POLL_NS)
 
-enum state { RUNNING, READY, FAILED };
+enum copy_state { RUNNING, READY, FAILED };
 
 struct dc_copy {
     struct dc_copy_jobs *copies;
@@ -27,7 +27,7 @@ struct dc_copy {
     struct dc_snapshot_copy work;
     char id[DC_VOLUME_ID];
     char *args;
-    enum state state;
+    enum copy_state state;
     bool has_waiter;        /* A call is waiting for the result. */
     bool taken;             /* A call has claimed the result and owns ID.new. */
     bool drop;              /* The copy should be discarded. */
@@ -52,7 +52,7 @@ void dc_copy_jobs_done(struct dc_copy_jobs *c)
     dc_monitor_done(&c->monitor);
 }
 
-static void wait_ns(struct dc_copy_jobs *c, uint64_t ns)
+static void wait_for_change(struct dc_copy_jobs *c, uint64_t ns)
 {
     (void)dc_monitor_wait_until(&c->monitor, dc_clock_ns() + ns);
 }
@@ -65,7 +65,7 @@ static bool is_abandoned(const struct dc_copy *copy)
            (!copy->has_waiter && dc_clock_ns() - copy->idle_since_ns > copy->copies->linger_ns);
 }
 
-static bool must_stop(void *arg)
+static bool should_cancel_copy(void *arg)
 {
     struct dc_copy *copy = arg;
 
@@ -98,7 +98,7 @@ static void unlink_copy(struct dc_copy_jobs *c, const struct dc_copy *copy)
 static bool await_result_claimed(struct dc_copy_jobs *c, const struct dc_copy *copy)
 {
     while (!copy->taken && !is_abandoned(copy))
-        wait_ns(c, copy->has_waiter ? c->linger_ns : c->linger_ns / 8 + 1);
+        wait_for_change(c, copy->has_waiter ? c->linger_ns : c->linger_ns / 8 + 1);
     return copy->taken;
 }
 
@@ -106,7 +106,7 @@ static void *copy_thread(void *arg)
 {
     struct dc_copy *copy = arg;
     struct dc_copy_jobs *c = copy->copies;
-    const struct dc_copy_watch watch = {must_stop, copy};
+    const struct dc_copy_watch watch = {should_cancel_copy, copy};
     struct dc_err failed = {0};
 
     int rc = dc_snapshot_copy_run(&copy->work, &watch, &failed);
@@ -213,7 +213,7 @@ static int await_copy_slot(struct dc_copy_jobs *c, const char *id,
                        c->running + c->queued);
     c->queued++;
     while (c->running >= DC_COPY_JOBS_MAX && !c->stopping && !gone && !find_copy(c, id)) {
-        wait_ns(c, POLL_QUEUED_NS);
+        wait_for_change(c, POLL_QUEUED_NS);
         gone = caller->gone(caller->arg);
     }
     c->queued--;
@@ -246,7 +246,7 @@ static int await_end(struct dc_copy_jobs *c, struct dc_copy *copy,
                      const struct dc_copy_caller *caller, struct dc_err *err)
 {
     while (copy->state == RUNNING) {
-        wait_ns(c, POLL_NS);
+        wait_for_change(c, POLL_NS);
         if (copy->state != RUNNING || !caller->gone(caller->arg))
             continue;
         copy->has_waiter = false;

@@ -52,7 +52,7 @@ static ssize_t copy_through_buffer(int src, int dst, uint64_t off, size_t len)
     return n;
 }
 
-static ssize_t copy_some(int src, int dst, uint64_t off, size_t len)
+static ssize_t copy_next_range(int src, int dst, uint64_t off, size_t len)
 {
     off_t in = (off_t)off, out = (off_t)off;
     ssize_t n = copy_file_range(src, &in, dst, &out, len, 0);
@@ -72,7 +72,7 @@ static int copy_data(int src, int dst, uint64_t off, uint64_t end,
 
         if (watch->stop(watch->arg))
             return dc_fail(err, DC_CANCELLED, 0, "the copy was cancelled");
-        ssize_t n = copy_some(src, dst, off, DC_MIN(left, STEP));
+        ssize_t n = copy_next_range(src, dst, off, DC_MIN(left, STEP));
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)

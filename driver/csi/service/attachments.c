@@ -95,8 +95,9 @@ static int check_other_attachments(const struct dc_attachments *a,
     return 0;
 }
 
-static int take_slot(struct dc_csi_driver *d, const char *id, const struct dc_attachment *want,
-                     struct dc_attachments *a, struct dc_err *err)
+static int take_attach_slot(struct dc_csi_driver *d, const char *id,
+                            const struct dc_attachment *want, struct dc_attachments *a,
+                            struct dc_err *err)
 {
     pthread_mutex_lock(&d->attach_slots);
     const bool is_taken = check_attach_limit(d, want->node, err) == 0 &&
@@ -121,7 +122,8 @@ static int attach_volume(struct dc_csi_driver *d, const struct dc_volume *v,
         return dc_fail(err, DC_EXISTS, 0,
                        "volume %s is attached to node %s with another capability or readonly",
                        id, want->node);
-    if (check_other_attachments(a, want, id, err) != 0 || take_slot(d, id, want, a, err) != 0)
+    if (check_other_attachments(a, want, id, err) != 0 ||
+        take_attach_slot(d, id, want, a, err) != 0)
         return -1;
     dc_csi_sleep_ms(v->parameters.delay_ms[DC_DELAY_ATTACH]);
     dc_log(DC_LOG_INFO, "csi", "volume attached", {"volume", id}, {"node", want->node});
@@ -184,8 +186,8 @@ int dc_csi_controller_publish(void *service, struct dc_rpc_call *call,
  * Returns true if the detach affects a node that this process serves. An empty `node` means all
  * nodes.
  */
-static bool detaches_here(const struct dc_csi_driver *d, const struct dc_attachments *a,
-                          const char *node)
+static bool is_detach_from_served_node(const struct dc_csi_driver *d,
+                                       const struct dc_attachments *a, const char *node)
 {
     for (size_t i = 0; i < a->n; i++)
         if ((!node[0] || strcmp(node, a->at[i].node) == 0) &&
@@ -207,7 +209,7 @@ static int detach_volume(struct dc_csi_driver *d, const char *id, const char *no
         return -1;
     if (a.n == 0 || (node[0] != '\0' && !dc_attachment_of(&a, node)))
         return 0;
-    if (detaches_here(d, &a, node) && dc_check_unused(d->store, id, err) != 0)
+    if (is_detach_from_served_node(d, &a, node) && dc_check_unused(d->store, id, err) != 0)
         return -1;
     if (dc_store_load(d->store, id, &v, &(struct dc_err){0}) == 0)
         dc_csi_sleep_ms(v.parameters.delay_ms[DC_DELAY_DETACH]);

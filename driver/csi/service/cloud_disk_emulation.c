@@ -76,7 +76,8 @@ int dc_csi_begin_restore(struct dc_csi_driver *d, struct dc_volume *v, struct dc
     return 0;
 }
 
-static int break_restores(const struct dc_csi_driver *d, const char *source, struct dc_err *err)
+static int fail_unfinished_restores(const struct dc_csi_driver *d, const char *source,
+                                    struct dc_err *err)
 {
     dc_autoids struct dc_ids ids = {0};
     struct dc_volume v;
@@ -108,7 +109,8 @@ static int remove_snapshots(const struct dc_csi_driver *d, const char *volume,
         if (dc_snapshot_load(d->store, ids.id[i], &s, &(struct dc_err){0}) != 0 ||
             strcmp(s.volume, volume) != 0 || s.group[0])
             continue;
-        if (break_restores(d, s.id, err) != 0 || dc_snapshot_remove(d->store, s.id, err) != 0)
+        if (fail_unfinished_restores(d, s.id, err) != 0 ||
+            dc_snapshot_remove(d->store, s.id, err) != 0)
             return -1;
     }
     return 0;
@@ -121,5 +123,5 @@ int dc_csi_drop_dependents(const struct dc_csi_driver *d, const char *id, struct
     if (dc_store_load(d->store, id, &v, &(struct dc_err){0}) == 0 &&
         v.parameters.owns_snapshots && remove_snapshots(d, id, err) != 0)
         return -1;
-    return break_restores(d, id, err);
+    return fail_unfinished_restores(d, id, err);
 }

@@ -51,15 +51,15 @@ static int read_sources(const Csi__V1__CreateVolumeGroupSnapshotRequest *req,
 }
 
 /* Scratch space for a group snapshot, too large for the stack. */
-struct work {
+struct group_scratch {
     struct dc_copy_item items[DC_GROUP_MAX];
     struct dc_copy_source_info was[DC_GROUP_MAX];
     struct dc_snapshot members[DC_GROUP_MAX];
     char args[DC_GROUP_MAX * DC_VOLUME_ID];
 };
 
-static int plan_items(const struct dc_csi_driver *d, const struct dc_group *g, struct work *w,
-                      struct dc_err *err)
+static int plan_items(const struct dc_csi_driver *d, const struct dc_group *g,
+                      struct group_scratch *w, struct dc_err *err)
 {
     struct dc_volume v;
     size_t used = 0;
@@ -78,7 +78,7 @@ static int plan_items(const struct dc_csi_driver *d, const struct dc_group *g, s
     return 0;
 }
 
-static void describe_members(const struct dc_group *g, struct work *w)
+static void describe_members(const struct dc_group *g, struct group_scratch *w)
 {
     for (size_t i = 0; i < g->n; i++) {
         struct dc_snapshot *s = &w->members[i];
@@ -99,7 +99,7 @@ static int take_group_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call
                                struct dc_group *g, struct dc_err *err)
 {
     const struct dc_copy_caller caller = {dc_csi_is_call_cancelled, call};
-    dc_autofree struct work *w = calloc(1, sizeof *w);
+    dc_autofree struct group_scratch *w = calloc(1, sizeof *w);
 
     if (!w)
         return dc_fail(err, DC_NO_MEMORY, 0, "group snapshot");

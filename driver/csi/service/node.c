@@ -19,7 +19,7 @@
      dc_check_map_field("volume_context", (req)->n_volume_context, (req)->volume_context,    \
                         (err)) != 0)
 
-static int check_stages(const struct dc_csi_driver *d, struct dc_err *err)
+static int check_staging_supported(const struct dc_csi_driver *d, struct dc_err *err)
 {
     if (!d->no_stage)
         return 0;
@@ -39,7 +39,7 @@ static int stage_volume(void *service, struct dc_rpc_call *call, const ProtobufC
 
     (void)call;
     (void)reply;
-    if (check_stages(d, err) != 0 ||
+    if (check_staging_supported(d, err) != 0 ||
         dc_check_text_field("volume_id", req->volume_id, err) != 0 ||
         dc_check_path_field("staging_target_path", req->staging_target_path, err) != 0 ||
         dc_csi_parse_capability(d, req->volume_capability, &cap, err) != 0 ||
@@ -66,7 +66,7 @@ static int unstage_volume(void *service, struct dc_rpc_call *call, const Protobu
 
     (void)call;
     (void)reply;
-    if (check_stages(d, err) != 0 ||
+    if (check_staging_supported(d, err) != 0 ||
         dc_check_text_field("volume_id", req->volume_id, err) != 0 ||
         dc_check_path_field("staging_target_path", req->staging_target_path, err) != 0 ||
         dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0)

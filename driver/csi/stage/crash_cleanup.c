@@ -49,7 +49,7 @@ static int sweep_volume(struct dc_csi_store *store, const char *private, const c
 }
 
 /* Removes an internal staging directory. This fails harmlessly if it is still mounted. */
-static int remove_idle(void *arg, const char *name, struct dc_err *err)
+static int remove_unmounted_staging(void *arg, const char *name, struct dc_err *err)
 {
     const int *dir = arg;
 
@@ -72,5 +72,5 @@ int dc_clean_after_crash(struct dc_csi_store *store, const char *private, struct
                        &own, (const struct dc_field[]){{"volume", ids.id[i]}, {NULL, NULL}});
     }
     dc_autoclose int dir = open(private, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return dir < 0 ? 0 : dc_dir_each(dir, remove_idle, &dir, err);
+    return dir < 0 ? 0 : dc_dir_each(dir, remove_unmounted_staging, &dir, err);
 }

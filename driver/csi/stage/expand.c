@@ -12,7 +12,7 @@
 #include "csi/system/filesystem.h"
 #include "csi/system/loop_device.h"
 
-static int image_size(int image, const char *id, uint64_t *ret, struct dc_err *err)
+static int get_image_size(int image, const char *id, uint64_t *ret, struct dc_err *err)
 {
     struct stat st;
 
@@ -45,7 +45,7 @@ static int grow_image(struct dc_csi_store *store, struct dc_volume *v, int image
     struct dc_err ignored = {0};
     uint64_t now;
 
-    if (image_size(image, v->id, &now, err) != 0)
+    if (get_image_size(image, v->id, &now, err) != 0)
         return -1;
     if (now < v->size)
         return dc_fail(

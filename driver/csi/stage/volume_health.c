@@ -137,7 +137,7 @@ int dc_volume_health(struct dc_csi_store *store, const char *id, struct dc_condi
                : check_health(&session, ret, err);
 }
 
-static int usage_of_fs(const char *path, struct dc_usage *ret, struct dc_err *err)
+static int get_fs_usage(const char *path, struct dc_usage *ret, struct dc_err *err)
 {
     struct statvfs vfs;
 
@@ -172,7 +172,7 @@ static int get_usage_at(struct dc_session *session, const struct dc_csi_location
         return -1;
     /* The volume condition reports the same failure. */
     if (ours && !place->block)
-        (void)usage_of_fs(place->path, ret, &own);
+        (void)get_fs_usage(place->path, ret, &own);
     if (place->block && (ours || place == &session->locations.staged))
         *ret = (struct dc_usage){
             .known = session->image >= 0, .block = true, .total = session->v.size};

@@ -263,7 +263,7 @@ static int add_id(void *arg, const char *name, struct dc_err *err)
     return 0;
 }
 
-static int by_text(const void *a, const void *b)
+static int compare_ids(const void *a, const void *b)
 {
     return strcmp(a, b);
 }
@@ -280,7 +280,7 @@ int dc_object_dir_list(const struct dc_object_dir *objects, struct dc_ids *ret,
         return -1;
     }
     if (l.ids.n > 0)
-        qsort(l.ids.id, l.ids.n, sizeof *l.ids.id, by_text);
+        qsort(l.ids.id, l.ids.n, sizeof *l.ids.id, compare_ids);
     *ret = l.ids;
     return 0;
 }
@@ -291,15 +291,15 @@ void dc_ids_free(struct dc_ids *ids)
     *ids = (struct dc_ids){0};
 }
 
-struct sweep {
+struct object_sweep {
     const struct dc_object_dir *objects;
     int (*each)(void *arg, const char *id, struct dc_err *err);
     void *arg;
 };
 
-static int sweep_one(void *arg, const char *name, struct dc_err *err)
+static int sweep_object(void *arg, const char *name, struct dc_err *err)
 {
-    const struct sweep *s = arg;
+    const struct object_sweep *s = arg;
     struct dc_err own = {0};
     int rc = 0;
 
@@ -319,9 +319,9 @@ int dc_object_dir_sweep(const struct dc_object_dir *objects,
                         int (*each)(void *arg, const char *id, struct dc_err *err), void *arg,
                         struct dc_err *err)
 {
-    struct sweep s = {objects, each, arg};
+    struct object_sweep s = {objects, each, arg};
 
-    if (dc_dir_each(objects->dir, sweep_one, &s, err) != 0)
+    if (dc_dir_each(objects->dir, sweep_object, &s, err) != 0)
         return dc_wrap(err, "sweep %s", objects->path);
     return 0;
 }

@@ -150,7 +150,7 @@ static int run_program(char *const argv[], int device, int lock, int worst, stru
  * Reopens the image for flock(2). The loop device shares the original open file, and would keep
  * a lock on it after the driver and mkfs have exited.
  */
-static int open_again(int fd)
+static int reopen_image(int fd)
 {
     char path[40];
 
@@ -169,7 +169,7 @@ static int run_on_device(char *const argv[], const char *device, int image, int 
 
     if (held < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s", device);
-    dc_autoclose int lock = open_again(image);
+    dc_autoclose int lock = reopen_image(image);
     if (lock < 0)
         return dc_fail(err, DC_DEVICE, errno, "open the image of %s again", device);
     if (flock(lock, LOCK_EX | LOCK_NB) != 0)

@@ -30,7 +30,7 @@
 /*
  * Reads one line from /sys/block/loopN/loop/NAME. Returns false if the device is not attached.
  */
-static bool sysfs_read(int number, const char *name, char *buf, size_t size)
+static bool read_sysfs(int number, const char *name, char *buf, size_t size)
 {
     char path[96];
 
@@ -50,7 +50,7 @@ static bool is_attached(int number)
 {
     char text[8];
 
-    return sysfs_read(number, "autoclear", text, sizeof text);
+    return read_sysfs(number, "autoclear", text, sizeof text);
 }
 
 /* Opens /dev/loopN, creating the node if needed. A container's /dev may not be a devtmpfs. */
@@ -74,7 +74,7 @@ static void describe_device(int number, struct dc_loop_device *ret)
 
     *ret = (struct dc_loop_device){.rdev = makedev(LOOP_MAJOR, (unsigned)number)};
     (void)snprintf(ret->path, sizeof ret->path, "/dev/loop%d", number);
-    ret->direct = sysfs_read(number, "dio", dio, sizeof dio) && strcmp(dio, "1") == 0;
+    ret->direct = read_sysfs(number, "dio", dio, sizeof dio) && strcmp(dio, "1") == 0;
 }
 
 /* Returns true if loopN is backed by `image` and has the given read-only setting. */
@@ -129,14 +129,14 @@ static int hold_device(int number, device_test_fn *fn, const void *arg, int *ret
     return 0;
 }
 
-struct image {
+struct backing_image {
     struct stat st;
     bool readonly;
 };
 
 static bool backs_image(int number, const void *arg)
 {
-    const struct image *image = arg;
+    const struct backing_image *image = arg;
 
     return has_backing_file(number, &image->st, image->readonly);
 }
@@ -147,7 +147,7 @@ static bool backs_image(int number, const void *arg)
  */
 static int find_device(int image_fd, bool readonly, int *ret, int *ret_fd, struct dc_err *err)
 {
-    struct image image = {.readonly = readonly};
+    struct backing_image image = {.readonly = readonly};
 
     if (fstat(image_fd, &image.st) != 0)
         return dc_fail(err, DC_DEVICE, errno, "stat of a volume's image");
@@ -189,10 +189,10 @@ static int disable_autoclear(int number, int fd, struct dc_err *err)
     return 0;
 }
 
-enum try_answer { TRY_DONE, TRY_AGAIN, TRY_FAIL };
+enum attach_result { TRY_DONE, TRY_AGAIN, TRY_FAIL };
 
-static enum try_answer try_attach(int control, const struct loop_config *config,
-                                  int *ret_number, struct dc_err *err)
+static enum attach_result try_attach(int control, const struct loop_config *config,
+                                     int *ret_number, struct dc_err *err)
 {
     int number = ioctl(control, LOOP_CTL_GET_FREE);
     if (number < 0) {
@@ -239,7 +239,7 @@ int dc_loop_device_attach(int image_fd, const char *label, bool readonly,
         return dc_fail(err, DC_DEVICE, errno,
                        "open /dev/loop-control: load the kernel's loop module on this node");
 
-    enum try_answer answer = TRY_AGAIN;
+    enum attach_result answer = TRY_AGAIN;
     for (int i = 0; i < ATTACH_TRIES && answer == TRY_AGAIN; i++)
         answer = try_attach(control, &config, &number, err);
     if (answer == TRY_AGAIN)
@@ -306,13 +306,13 @@ int dc_loop_device_refresh(int image_fd, bool readonly, struct dc_err *err)
     return 0;
 }
 
-static bool backing_deleted(int number, const void *arg)
+static bool has_deleted_image(int number, const void *arg)
 {
     static const char tail[] = " (deleted)";
     const char *dir = arg;
     char file[4096];
 
-    if (!sysfs_read(number, "backing_file", file, sizeof file))
+    if (!read_sysfs(number, "backing_file", file, sizeof file))
         return false;
     size_t len = strlen(file), cut = strlen(dir);
     return len > sizeof tail && strcmp(file + len - (sizeof tail - 1), tail) == 0 &&
@@ -323,14 +323,14 @@ static bool backing_deleted(int number, const void *arg)
  * Detaches the device if its image was deleted. Always returns false, so that
  * find_loop_number() visits every device once.
  */
-static bool clear_deleted(int number, const void *arg)
+static bool detach_if_deleted(int number, const void *arg)
 {
     struct dc_err err = {0};
     int held = -1;
 
-    if (!backing_deleted(number, arg))
+    if (!has_deleted_image(number, arg))
         return false;
-    if (hold_device(number, backing_deleted, arg, &held, &err) != 0 ||
+    if (hold_device(number, has_deleted_image, arg, &held, &err) != 0 ||
         (held >= 0 && detach_device(number, held, &err) != 0))
         dc_log_err(DC_LOG_WARN, "csi", "ignoring: loop device of a deleted image", &err, NULL);
     return false;
@@ -338,5 +338,5 @@ static bool clear_deleted(int number, const void *arg)
 
 void dc_loop_device_sweep_deleted(const char *dir)
 {
-    (void)find_loop_number(clear_deleted, dir);
+    (void)find_loop_number(detach_if_deleted, dir);
 }

@@ -129,7 +129,7 @@ static const char *find_field(const char *line, int n)
     return at;
 }
 
-static bool device_of(const char *line, dev_t *ret)
+static bool parse_device_number(const char *line, dev_t *ret)
 {
     const char *at = find_field(line, 2);
     char *end;
@@ -149,7 +149,8 @@ bool dc_mount_point_of(const char *line, const char *path, dev_t *ret)
     const char *point = find_field(line, 4);
     dev_t dev;
 
-    if (!point || !device_of(line, &dev) || !same_path(point, strcspn(point, " "), path))
+    if (!point || !parse_device_number(line, &dev) ||
+        !same_path(point, strcspn(point, " "), path))
         return false;
     *ret = dev;
     return true;
@@ -232,7 +233,7 @@ bool dc_parse_superblock_options(const char *line, dev_t dev, char *ret, size_t 
     const char *tail = strstr(line, " - ");
     dev_t of;
 
-    if (!tail || !device_of(line, &of) || of != dev)
+    if (!tail || !parse_device_number(line, &of) || of != dev)
         return false;
     tail = find_field(tail + 3, 2);
     if (!tail)

@@ -90,7 +90,7 @@ static int set_dir_metadata(const struct deferred_dir *d, struct tree *t, struct
     return tree_flush_entry(t, fd, err);
 }
 
-struct applying {
+struct apply_state {
     struct tree *tree;
     char last[PATH_MAX]; /* The previous record's path. */
 };
@@ -102,7 +102,7 @@ struct applying {
 static int apply_record(void *arg, const void *record, struct dc_err *err)
 {
     const struct deferred_dir *d = record;
-    struct applying *a = arg;
+    struct apply_state *a = arg;
     char show[ENTRY_PATH_SHOW];
 
     if (strcmp(a->last, d->bytes) == 0)
@@ -115,7 +115,7 @@ static int apply_record(void *arg, const void *record, struct dc_err *err)
 
 int deferred_dirs_apply(struct deferred_dirs *l, struct tree *t, struct dc_err *err)
 {
-    struct applying a = {.tree = t, .last = "/"}; /* No entry has this path. */
+    struct apply_state a = {.tree = t, .last = "/"}; /* No entry has this path. */
 
     return sorter_drain(&l->sorter, apply_record, &a, err);
 }

@@ -121,7 +121,7 @@ int meta_set_privileged(const char *directory, const char *entry, const char *na
  * Sets an attribute, through the parent if the sandbox lacks the privilege. Returns 0 or an
  * errno value.
  */
-static int attribute_write(int fd, struct archive_entry *e, const char *name, const void *value,
+static int write_attribute(int fd, struct archive_entry *e, const char *name, const void *value,
                            size_t size)
 {
     /* The path was already validated when the entry was created. */
@@ -135,10 +135,10 @@ static int attribute_write(int fd, struct archive_entry *e, const char *name, co
     return dc_broker()->set_attribute(path[0] ? path : ".", name, value, size);
 }
 
-static int attribute_set(int fd, struct archive_entry *e, const char *name, const void *value,
+static int set_attribute(int fd, struct archive_entry *e, const char *name, const void *value,
                          size_t size, struct dc_err *err)
 {
-    const int sys = attribute_write(fd, e, name, value, size);
+    const int sys = write_attribute(fd, e, name, value, size);
     char show[ENTRY_PATH_SHOW];
 
     if (sys == 0)
@@ -210,7 +210,7 @@ static int set_xattrs(int fd, struct archive_entry *e, const struct meta *m,
         const struct xattr x = next_unique_xattr(e, &ahead);
 
         if (!attribute_wanted(x.name, m, options) ||
-            attribute_set(fd, e, x.name, x.value, x.size, err) == 0)
+            set_attribute(fd, e, x.name, x.value, x.size, err) == 0)
             continue;
         if (err->kind != DC_UNSUPPORTED)
             return -1;
@@ -235,7 +235,7 @@ static int set_access_acl(int fd, struct archive_entry *e,
     if (acl_to_xattr(e, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, &acl, err) != 0)
         return -1;
     *ret_set = acl.len > 0;
-    return acl.len == 0 ? 0 : attribute_set(fd, e, ACL_ACCESS, acl.data, acl.len, err);
+    return acl.len == 0 ? 0 : set_attribute(fd, e, ACL_ACCESS, acl.data, acl.len, err);
 }
 
 int meta_apply_to_file(int fd, struct archive_entry *e,

@@ -32,7 +32,7 @@ const char *entry_path_show(const char *name, char ret[ENTRY_PATH_SHOW])
 /*
  * Sets *ret to the next path component and advances *at. Returns its length, or 0 at the end.
  */
-static size_t part_next(const char **at, const char **ret)
+static size_t next_component(const char **at, const char **ret)
 {
     *at += strspn(*at, "/");
     size_t n = strcspn(*at, "/");
@@ -41,7 +41,7 @@ static size_t part_next(const char **at, const char **ret)
     return n;
 }
 
-static bool part_is(const char *part, size_t n, const char *word)
+static bool is_component(const char *part, size_t n, const char *word)
 {
     return strlen(word) == n && memcmp(part, word, n) == 0;
 }
@@ -57,10 +57,10 @@ int entry_path_clean(const char *path, char ret[PATH_MAX], struct dc_err *err)
     if (*path == '/')
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "its path is absolute; create the archive again with relative paths");
-    while ((n = part_next(&path, &part)) > 0) {
-        if (part_is(part, n, "."))
+    while ((n = next_component(&path, &part)) > 0) {
+        if (is_component(part, n, "."))
             continue;
-        if (part_is(part, n, ".."))
+        if (is_component(part, n, ".."))
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "\"..\" in its path could lead out of the directory; create the "
                            "archive again from the parent directory");

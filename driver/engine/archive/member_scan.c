@@ -191,7 +191,7 @@ static int add_path_to_error(const struct scan *s, struct dc_err *err)
 }
 
 /* Visits the innermost directory's next name, or returns to its parent. */
-static int take_step(struct scan *s, struct dc_err *err)
+static int visit_next_name(struct scan *s, struct dc_err *err)
 {
     struct level *l = &s->levels[s->depth - 1];
 
@@ -221,7 +221,7 @@ static int walk_tree(struct scan *s, struct dc_err *err)
     if (add_member(s, s->root->root, ".", (struct member){0}, err) != 0)
         return add_path_to_error(s, err);
     while (s->depth > 0) {
-        if (dc_export_check_cancelled(s->watch, err) != 0 || take_step(s, err) != 0)
+        if (dc_export_check_cancelled(s->watch, err) != 0 || visit_next_name(s, err) != 0)
             return -1;
     }
     return member_list_finish(s->list, err);

@@ -71,7 +71,7 @@ static int writer_fail(struct dc_pack *p, struct dc_err *err)
 /*
  * Warnings are ignored, so that names and link targets in any encoding are stored as raw bytes.
  */
-static int header_write(struct dc_pack *p, struct dc_err *err)
+static int write_header(struct dc_pack *p, struct dc_err *err)
 {
     int rc = archive_write_header(p->writer, p->entry);
 
@@ -80,7 +80,7 @@ static int header_write(struct dc_pack *p, struct dc_err *err)
 
 /* --- File contents --- */
 
-static int bytes_write(struct dc_pack *p, uint64_t len, struct dc_err *err)
+static int write_bytes(struct dc_pack *p, uint64_t len, struct dc_err *err)
 {
     if (archive_write_data(p->writer, p->chunk, (size_t)len) != (la_ssize_t)len)
         return writer_fail(p, err);
@@ -88,18 +88,18 @@ static int bytes_write(struct dc_pack *p, uint64_t len, struct dc_err *err)
 }
 
 /* libarchive must be fed zeros for holes too, although it does not store them. */
-static int hole_write(struct dc_pack *p, uint64_t len, struct dc_err *err)
+static int write_hole(struct dc_pack *p, uint64_t len, struct dc_err *err)
 {
     memset(p->chunk, 0, DC_MIN(len, CHUNK));
     for (uint64_t n; len > 0; len -= n) {
         n = DC_MIN(len, CHUNK);
-        if (bytes_write(p, n, err) != 0)
+        if (write_bytes(p, n, err) != 0)
             return -1;
     }
     return 0;
 }
 
-static int piece_write(struct dc_pack *p, int fd, uint64_t at, uint64_t len, struct dc_err *err)
+static int write_piece(struct dc_pack *p, int fd, uint64_t at, uint64_t len, struct dc_err *err)
 {
     while (len > 0) {
         ssize_t n = pread(fd, p->chunk, DC_MIN(len, CHUNK), (off_t)at);
@@ -111,7 +111,7 @@ static int piece_write(struct dc_pack *p, int fd, uint64_t at, uint64_t len, str
                            (unsigned long long)at);
         if (n == 0)
             return dc_fail(err, DC_CHANGED, 0, "it was truncated while it was read");
-        if (bytes_write(p, (uint64_t)n, err) != 0)
+        if (write_bytes(p, (uint64_t)n, err) != 0)
             return -1;
         at += (uint64_t)n;
         len -= (uint64_t)n;
@@ -119,21 +119,21 @@ static int piece_write(struct dc_pack *p, int fd, uint64_t at, uint64_t len, str
     return 0;
 }
 
-static int content_write(struct dc_pack *p, int fd, uint64_t size, struct dc_err *err)
+static int write_content(struct dc_pack *p, int fd, uint64_t size, struct dc_err *err)
 {
     bool whole = archive_entry_sparse_reset(p->entry) == 0;
     la_int64_t at = 0, len = 0;
     uint64_t done = 0;
 
     if (whole)
-        return piece_write(p, fd, 0, size, err);
+        return write_piece(p, fd, 0, size, err);
     while (archive_entry_sparse_next(p->entry, &at, &len) == ARCHIVE_OK) {
-        if (hole_write(p, (uint64_t)at - done, err) != 0 ||
-            piece_write(p, fd, (uint64_t)at, (uint64_t)len, err) != 0)
+        if (write_hole(p, (uint64_t)at - done, err) != 0 ||
+            write_piece(p, fd, (uint64_t)at, (uint64_t)len, err) != 0)
             return -1;
         done = (uint64_t)at + (uint64_t)len;
     }
-    return hole_write(p, size - done, err);
+    return write_hole(p, size - done, err);
 }
 
 static bool is_unchanged(const struct stat *a, const struct stat *b)
@@ -143,12 +143,12 @@ static bool is_unchanged(const struct stat *a, const struct stat *b)
            a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
 }
 
-static int file_write(struct dc_pack *p, int fd, const struct stat *st, struct dc_err *err)
+static int write_file(struct dc_pack *p, int fd, const struct stat *st, struct dc_err *err)
 {
     struct stat now;
 
     if (pack_add_sparse_map(p->entry, fd, (uint64_t)st->st_size, err) != 0 ||
-        header_write(p, err) != 0 || content_write(p, fd, (uint64_t)st->st_size, err) != 0)
+        write_header(p, err) != 0 || write_content(p, fd, (uint64_t)st->st_size, err) != 0)
         return -1;
     if (fstat(fd, &now) != 0 || !is_unchanged(st, &now))
         return dc_fail(err, DC_CHANGED, 0, "it changed while it was read");
@@ -158,7 +158,7 @@ static int file_write(struct dc_pack *p, int fd, const struct stat *st, struct d
 /* --- An entry of each kind --- */
 
 /* If the inode has already been archived, writes a hard link entry and sets *ret_linked. */
-static int link_write(struct dc_pack *p, const struct stat *st, bool *ret_linked,
+static int write_link(struct dc_pack *p, const struct stat *st, bool *ret_linked,
                       struct dc_err *err)
 {
     const uint64_t end = spool_length(&p->link_paths);
@@ -176,20 +176,20 @@ static int link_write(struct dc_pack *p, const struct stat *st, bool *ret_linked
     archive_entry_set_hardlink(p->entry, first);
     archive_entry_set_size(p->entry, 0);
     *ret_linked = true;
-    return header_write(p, err);
+    return write_header(p, err);
 }
 
-static int symlink_write(struct dc_pack *p, int dir, const char *name, struct dc_err *err)
+static int write_symlink(struct dc_pack *p, int dir, const char *name, struct dc_err *err)
 {
     char to[PATH_MAX];
 
     if (pack_read_symlink(dir, name, to, err) != 0)
         return -1;
     archive_entry_set_symlink(p->entry, to);
-    return header_write(p, err);
+    return write_header(p, err);
 }
 
-static int level_enter(struct dc_pack *p, int fd, struct dc_err *err)
+static int enter_level(struct dc_pack *p, int fd, struct dc_err *err)
 {
     int own = openat(fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *dir = own < 0 ? NULL : fdopendir(own);
@@ -204,17 +204,17 @@ static int level_enter(struct dc_pack *p, int fd, struct dc_err *err)
     return 0;
 }
 
-static int dir_write(struct dc_pack *p, int fd, struct dc_err *err)
+static int write_dir(struct dc_pack *p, int fd, struct dc_err *err)
 {
     if (p->depth == DC_PACK_DEPTH_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "it is more than %d directories deep: move it to a higher directory, or "
                        "clone the volume with its CSI driver",
                        DC_PACK_DEPTH_MAX);
-    return header_write(p, err) == 0 ? level_enter(p, fd, err) : -1;
+    return write_header(p, err) == 0 ? enter_level(p, fd, err) : -1;
 }
 
-static int entry_write(struct dc_pack *p, int dir, const char *name, struct stat *st,
+static int write_entry(struct dc_pack *p, int dir, const char *name, struct stat *st,
                        struct dc_err *err)
 {
     dc_autoclose int fd = -1;
@@ -227,15 +227,15 @@ static int entry_write(struct dc_pack *p, int dir, const char *name, struct stat
     pack_stat(p->entry, st);
     if (pack_attributes(p->entry, dir, name, &p->left, err) != 0)
         return -1;
-    if (link_write(p, st, &linked, err) != 0)
+    if (write_link(p, st, &linked, err) != 0)
         return -1;
     if (linked)
         return 0;
     if (S_ISREG(st->st_mode))
-        return file_write(p, fd, st, err);
+        return write_file(p, fd, st, err);
     if (S_ISDIR(st->st_mode))
-        return dir_write(p, fd, err);
-    return S_ISLNK(st->st_mode) ? symlink_write(p, dir, name, err) : header_write(p, err);
+        return write_dir(p, fd, err);
+    return S_ISLNK(st->st_mode) ? write_symlink(p, dir, name, err) : write_header(p, err);
 }
 
 /* --- The whole tree --- */
@@ -267,7 +267,7 @@ static int pack_directory_entry(struct dc_pack *p, int dir, const char *name,
         dc_left_out_add(&p->left, DC_LEFT_SOCKET, NULL, p->path);
         return 0;
     }
-    if (entry_write(p, dir, name, &st, err) == 0)
+    if (write_entry(p, dir, name, &st, err) == 0)
         return 0;
     return err->kind == DC_CANCELLED ? -1 : dc_wrap(err, "%s", entry_path_show(p->path, show));
 }
@@ -290,14 +290,14 @@ static int pack_next_entry(struct dc_pack *p, struct dc_err *err)
     return 0;
 }
 
-static int tree_write(struct dc_pack *p, struct dc_err *err)
+static int write_tree(struct dc_pack *p, struct dc_err *err)
 {
     struct stat st;
 
     memcpy(p->path, ".", 2);
     if (fstat(p->root, &st) != 0)
         return dc_fail(err, tree_source_error_kind(errno), errno, "stat the volume");
-    if (entry_write(p, p->root, ".", &st, err) != 0)
+    if (write_entry(p, p->root, ".", &st, err) != 0)
         return -1;
     while (p->depth > 0)
         if (pack_next_entry(p, err) != 0)
@@ -334,7 +334,7 @@ int dc_pack_write(const char *directory, const char *spill_dir, const struct dc_
                         .link_paths = spool_in_spill_dir(spill_dir)};
     locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
     locale_t before = plain ? uselocale(plain) : (locale_t)0;
-    const int rc = writer_open(&p, err) == 0 ? tree_write(&p, err) : -1;
+    const int rc = writer_open(&p, err) == 0 ? write_tree(&p, err) : -1;
 
     while (p.depth > 0)
         (void)closedir(p.level[--p.depth].dir);

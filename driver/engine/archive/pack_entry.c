@@ -117,7 +117,7 @@ static int add_acl(struct archive_entry *e, int type, const char *value, size_t 
     return 0;
 }
 
-static ssize_t attribute_get(struct archive_entry *e, int dir, const char *file,
+static ssize_t get_attribute(struct archive_entry *e, int dir, const char *file,
                              const char *name, char ret[XATTR_SIZE_MAX])
 {
     return dc_broker() ? dc_broker()->get_attribute(archive_entry_pathname(e), name, ret)
@@ -139,7 +139,7 @@ static int add_attribute(struct archive_entry *e, int dir, const char *file, con
         dc_left_out_add(left, DC_LEFT_ATTRIBUTE, name, archive_entry_pathname(e));
         return 0;
     }
-    ssize_t len = attribute_get(e, dir, file, name, value);
+    ssize_t len = get_attribute(e, dir, file, name, value);
     if (len < 0)
         return errno == ENODATA ? 0
                                 : dc_fail(err, tree_source_error_kind(errno), errno,
@@ -187,7 +187,7 @@ int pack_attributes(struct archive_entry *e, int dir, const char *name,
     size_t room = ATTRIBUTE_BYTES;
 
     record_omitted_flags(e, dir, name, left);
-    ssize_t len = attribute_get(e, dir, name, "", names);
+    ssize_t len = get_attribute(e, dir, name, "", names);
     if (len < 0)
         return errno == EOPNOTSUPP
                    ? 0

@@ -22,7 +22,7 @@ int patterns_validate(const char *const *patterns, struct dc_err *err)
     return 0;
 }
 
-static uint64_t match_each(const char *const *patterns, const char *name, int flags)
+static uint64_t find_matching_patterns(const char *const *patterns, const char *name, int flags)
 {
     char below[PATH_MAX];
     uint64_t bits = 0;
@@ -44,12 +44,12 @@ static uint64_t match_each(const char *const *patterns, const char *name, int fl
 /* The rules are those of the Hugging Face client's allow_patterns. */
 uint64_t patterns_match(const char *const *patterns, const char *name)
 {
-    return match_each(patterns, name, 0);
+    return find_matching_patterns(patterns, name, 0);
 }
 
 uint64_t patterns_match_tree(const char *const *patterns, const char *name)
 {
-    return match_each(patterns, name, FNM_LEADING_DIR);
+    return find_matching_patterns(patterns, name, FNM_LEADING_DIR);
 }
 
 int patterns_require_matches(const char *const *patterns, uint64_t bits, const char *purpose,

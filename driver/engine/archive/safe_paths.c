@@ -513,7 +513,7 @@ static bool is_kept(const char *name, const char *const *kept)
     return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
 }
 
-enum step { STEP_EMPTY, STEP_DOWN, STEP_FAIL };
+enum clear_step { STEP_EMPTY, STEP_DOWN, STEP_FAIL };
 
 /* Removes a file or empty directory. Returns false with errno set on failure. */
 static bool remove_entry(int dir, const char *name)
@@ -524,7 +524,8 @@ static bool remove_entry(int dir, const char *name)
 }
 
 /* Removes entries until it finds a non-empty directory, which it opens as *ret_child. */
-static enum step clear_dir(DIR *d, const char *const *kept, int *ret_child, struct dc_err *err)
+static enum clear_step clear_dir(DIR *d, const char *const *kept, int *ret_child,
+                                 struct dc_err *err)
 {
     struct dirent *e;
 
@@ -557,7 +558,7 @@ static enum step clear_dir(DIR *d, const char *const *kept, int *ret_child, stru
  */
 enum { LAST_SLOT = 32 };
 
-struct clearing {
+struct clear_state {
     struct clearing_slot {
         DIR *dir;
         bool has_emptied_child; /* Another pass has to remove it. */
@@ -565,14 +566,14 @@ struct clearing {
     uint64_t depth;
 };
 
-static void clearing_done(struct clearing *c)
+static void clearing_done(struct clear_state *c)
 {
     for (size_t i = 0; i < DC_LEN(c->slots); i++)
         dc_dir_close_at(&c->slots[i].dir);
 }
 
 /* Takes over fd as the directory at the current depth. fd may be -1 with errno set. */
-static int open_slot(struct clearing *c, int fd, struct dc_err *err)
+static int open_slot(struct clear_state *c, int fd, struct dc_err *err)
 {
     struct clearing_slot *slot = &c->slots[DC_MIN(c->depth, (uint64_t)LAST_SLOT)];
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);
@@ -589,7 +590,8 @@ static int open_slot(struct clearing *c, int fd, struct dc_err *err)
 }
 
 /* Using ".." is safe because nothing else modifies the volume. */
-static int return_to_parent(struct clearing *c, struct clearing_slot *slot, struct dc_err *err)
+static int return_to_parent(struct clear_state *c, struct clearing_slot *slot,
+                            struct dc_err *err)
 {
     if (--c->depth >= LAST_SLOT)
         return open_slot(c, openat(dirfd(slot->dir), "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
@@ -602,13 +604,14 @@ static int return_to_parent(struct clearing *c, struct clearing_slot *slot, stru
 
 int tree_clear(int root, const char *const *kept, struct dc_err *err)
 {
-    DC_AUTO(clearing_done) struct clearing c = {0};
+    DC_AUTO(clearing_done) struct clear_state c = {0};
     int rc = open_slot(&c, openat(root, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), err);
 
     while (rc == 0) {
         struct clearing_slot *slot = &c.slots[DC_MIN(c.depth, (uint64_t)LAST_SLOT)];
         int child = -1;
-        const enum step step = clear_dir(slot->dir, c.depth == 0 ? kept : NULL, &child, err);
+        const enum clear_step step =
+            clear_dir(slot->dir, c.depth == 0 ? kept : NULL, &child, err);
 
         if (step == STEP_FAIL)
             return -1;

@@ -174,7 +174,7 @@ static int reader_fail(struct unpack *u, struct dc_err *err)
  * also count their size on disk, except in a backup, which must fit into a volume the size of
  * its tar file.
  */
-static int check_room(const struct unpack *u, struct dc_err *err)
+static int check_space_limit(const struct unpack *u, struct dc_err *err)
 {
     const uint64_t room = u->options->room_bytes;
     char text[DC_SIZE_TEXT];
@@ -207,7 +207,7 @@ static int count_bytes(struct unpack *u, size_t len, struct dc_err *err)
             "the files in the archive exceed the limit of %llu bytes; raise the limit",
             (unsigned long long)u->options->max_bytes);
     u->counts->bytes = bytes + len;
-    return check_room(u, err);
+    return check_space_limit(u, err);
 }
 
 static int write_at(struct unpack *u, int fd, const char *p, size_t len, uint64_t off,
@@ -228,7 +228,7 @@ static int write_at(struct unpack *u, int fd, const char *p, size_t len, uint64_
 }
 
 /* Writes each data extent at its offset, leaving holes in between. */
-static int content_write(struct unpack *u, int fd, uint64_t size, struct dc_err *err)
+static int write_content(struct unpack *u, int fd, uint64_t size, struct dc_err *err)
 {
     const void *p = NULL;
     size_t len = 0;
@@ -289,7 +289,7 @@ static int extract_file(struct unpack *u, const char *path, struct archive_entry
         return dc_fail(err, tree_target_error_kind(errno == EINVAL ? EFBIG : errno), errno,
                        "set its size to %lld bytes", (long long)size);
     if ((u->readback && file_readback_begin(u->readback, path, err) != 0) ||
-        content_write(u, fd, (uint64_t)size, err) != 0 ||
+        write_content(u, fd, (uint64_t)size, err) != 0 ||
         meta_apply_to_file(fd, e, u->options, &u->counts->left, err) != 0 ||
         tree_close_file(u->tree, &fd, err) != 0)
         return -1;
@@ -425,7 +425,7 @@ static int extract_layer_entry(struct unpack *u, struct archive_entry *e, struct
  * would corrupt the file. Only warnings about name encoding are accepted, since names are kept
  * as raw bytes.
  */
-static int header_check(struct unpack *u, int rc, struct archive_entry *e, struct dc_err *err)
+static int check_header(struct unpack *u, int rc, struct archive_entry *e, struct dc_err *err)
 {
     const char *name = archive_entry_pathname(e), *text = archive_error_string(u->reader);
     char show[ENTRY_PATH_SHOW];
@@ -452,7 +452,7 @@ static int process_entry(struct unpack *u, struct archive_entry *e, struct dc_er
     u->counts->entries++;
     if ((u->options->choose ? extract_layer_entry(u, e, err)
                             : extract_entry(u, e, name, archive_entry_hardlink(e), err)) == 0)
-        return check_room(u, err);
+        return check_space_limit(u, err);
     if (err->kind == DC_CANCELLED)
         return -1;
     return dc_wrap(err, "entry %s", entry_path_show(name ? name : "", show));
@@ -471,7 +471,7 @@ static int fail_not_tar(struct unpack *u, struct dc_err *err)
                    "optionally compressed");
 }
 
-static int entries_read(struct unpack *u, struct dc_err *err)
+static int read_entries(struct unpack *u, struct dc_err *err)
 {
     struct archive_entry *e = NULL;
 
@@ -490,7 +490,7 @@ static int entries_read(struct unpack *u, struct dc_err *err)
         unpack_log_end_header(u->input->log, (uint64_t)u->entry_at,
                               (uint64_t)archive_filter_bytes(u->reader, 0),
                               (uint64_t)archive_entry_size(e));
-        if (header_check(u, rc, e, err) != 0 || process_entry(u, e, err) != 0)
+        if (check_header(u, rc, e, err) != 0 || process_entry(u, e, err) != 0)
             return -1;
         /* Skip any unread data of this entry. */
         if (archive_read_data_skip(u->reader) < ARCHIVE_WARN)
@@ -538,7 +538,7 @@ static int reader_open(struct unpack *u, struct dc_err *err)
     return 0;
 }
 
-static int archive_unpack(struct unpack *u, struct dc_err *err)
+static int unpack_archive(struct unpack *u, struct dc_err *err)
 {
     DC_AUTO(reader_free_at) struct archive *reader = archive_read_new();
     DC_AUTO(file_readback_free)
@@ -553,7 +553,7 @@ static int archive_unpack(struct unpack *u, struct dc_err *err)
     const struct unpack_log_subject logged = {u->counts, &u->entries_made, &u->deferred,
                                               readback};
     if (unpack_log_begin(u->input->log, &logged, err) != 0 || reader_open(u, err) != 0 ||
-        entries_read(u, err) != 0 || check_end_marker(u, err) != 0 ||
+        read_entries(u, err) != 0 || check_end_marker(u, err) != 0 ||
         unpack_log_remove(u->input->log, err) != 0 ||
         overrides_check_patterns(&u->overrides, err) != 0 ||
         (readback && file_readback_compare(readback, err) != 0) ||
@@ -580,7 +580,7 @@ int unpack_run(const struct unpack_input *input, struct tree *t,
     locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
     locale_t before = plain ? uselocale(plain) : (locale_t)0;
 
-    int rc = archive_unpack(&u, err);
+    int rc = unpack_archive(&u, err);
     unpack_log_end(input->log);
     deferred_dirs_done(&u.deferred);
     ceph_fuse_done(&u.ceph_fuse);

@@ -21,7 +21,7 @@
 #define RECORD_MAX           (16 * DC_MIB)
 
 /* Followed by the NUL-terminated path and the data. A tar header has no path. */
-struct record {
+struct log_record {
     uint32_t path_len, data_len;
     /* For a directory, whose data is its default ACL. */
     uint32_t mode, mtime_ns;
@@ -82,7 +82,7 @@ static void append_bytes(struct unpack_log *l, const void *data, size_t len)
     l->bytes += len;
 }
 
-static void append_record(struct unpack_log *l, const struct record *r, const char *path,
+static void append_record(struct unpack_log *l, const struct log_record *r, const char *path,
                           const void *data)
 {
     append_bytes(l, r, sizeof *r);
@@ -93,11 +93,11 @@ static void append_record(struct unpack_log *l, const struct record *r, const ch
 static void log_directory(void *arg, const char *path, mode_t mode,
                           const struct timespec *mtime, const void *acl, size_t acl_len)
 {
-    const struct record r = {.path_len = (uint32_t)strlen(path) + 1,
-                             .data_len = (uint32_t)acl_len,
-                             .mode = mode,
-                             .mtime_ns = (uint32_t)mtime->tv_nsec,
-                             .mtime_s = mtime->tv_sec};
+    const struct log_record r = {.path_len = (uint32_t)strlen(path) + 1,
+                                 .data_len = (uint32_t)acl_len,
+                                 .mode = mode,
+                                 .mtime_ns = (uint32_t)mtime->tv_nsec,
+                                 .mtime_s = mtime->tv_sec};
 
     append_record(arg, &r, path, acl);
 }
@@ -163,7 +163,7 @@ void unpack_log_free(struct unpack_log *l)
 static int load_record(struct unpack_log *l, uint64_t *at, struct dc_err *err)
 {
     char path[PATH_MAX];
-    struct record r;
+    struct log_record r;
 
     if (dc_file_read_at(l->fd, &r, sizeof r, *at) < sizeof r || r.path_len > PATH_MAX ||
         r.data_len > RECORD_MAX)
@@ -313,7 +313,7 @@ void unpack_log_end_header(struct unpack_log *l, uint64_t at, uint64_t end, uint
         collect_header(l, DC_MIN(l->content_at, l->input_end));
         if (!l->header.failed && l->header.len >= end - at) {
             l->entry.header_record = l->bytes;
-            append_record(l, &(struct record){.data_len = (uint32_t)(end - at)}, NULL,
+            append_record(l, &(struct log_record){.data_len = (uint32_t)(end - at)}, NULL,
                           l->header.data);
         }
     }

@@ -23,7 +23,7 @@
 
 enum { SLOTS_MAX = 64 };
 
-enum work { WORK_RUNS, WORK_DONE, WORK_FAILED };
+enum work_state { WORK_RUNS, WORK_DONE, WORK_FAILED };
 
 struct slot {
     struct dc_link link; /* Used in the channels to and from the worker thread. */
@@ -60,7 +60,7 @@ struct sink_archive {
     struct unpack_log *log; /* NULL if there are no checkpoints. */
     struct dc_link *held;   /* The buffer being read. */
     struct dc_err err;      /* Other threads may read this once `work` is WORK_FAILED. */
-    _Atomic enum work work;
+    _Atomic enum work_state work;
 };
 
 static struct sink_archive *archive_of(struct dc_sink *k)
@@ -134,9 +134,9 @@ static void run_thread(void *arg, unsigned index)
         continue;
 }
 
-static enum work get_work_state(struct sink_archive *s, struct dc_err *err)
+static enum work_state get_work_state(struct sink_archive *s, struct dc_err *err)
 {
-    const enum work at = s->work;
+    const enum work_state at = s->work;
 
     if (at == WORK_FAILED)
         *err = s->err;
@@ -299,7 +299,7 @@ static void archive_close_at(struct sink_archive **s)
         archive_close(&(*s)->k);
 }
 
-static int slots_make(struct sink_archive *s, struct dc_err *err)
+static int make_slots(struct sink_archive *s, struct dc_err *err)
 {
     s->mem = malloc(s->options.slots * s->options.slot_bytes);
     if (!s->mem)
@@ -335,7 +335,7 @@ static int open_sink(int dir, const char *name, const struct dc_archive_options 
     s->thread = (struct dc_threads){.run = run_thread, .arg = s};
     dc_channel_init(&s->filled);
     dc_channel_init(&s->read);
-    if (slots_make(s, err) != 0 ||
+    if (make_slots(s, err) != 0 ||
         (name && (dir < 0 ? tree_open(name, &s->tree, err)
                           : tree_open_below(dir, name, &s->tree, err)) != 0))
         return -1;

@@ -149,7 +149,7 @@ int dc_tar_file_get_members(const struct dc_tar_file *t, size_t first, size_t n,
 }
 
 /* The state of one read. It keeps a directory open, since the next file is usually in it. */
-struct reading {
+struct read_state {
     const struct dc_tar_file *tar;
     struct member_reader reader;
     int dir;
@@ -158,7 +158,7 @@ struct reading {
     char path[PATH_MAX]; /* Starts with the directory's path. */
 };
 
-static int change_directory(struct reading *r, uint32_t member, struct dc_err *err)
+static int change_directory(struct read_state *r, uint32_t member, struct dc_err *err)
 {
     if (r->dir >= 0 && r->dir_member == member)
         return 0;
@@ -170,7 +170,7 @@ static int change_directory(struct reading *r, uint32_t member, struct dc_err *e
     return tree_open_source_dir(&r->tar->root, r->path, &r->dir, err);
 }
 
-static int open_member(struct reading *r, uint32_t i, const struct member *m,
+static int open_member(struct read_state *r, uint32_t i, const struct member *m,
                        struct tar_entry *ret, struct dc_err *err)
 {
     char link[PATH_MAX];
@@ -191,7 +191,7 @@ static int open_member(struct reading *r, uint32_t i, const struct member *m,
 }
 
 /* Reads at archive offset off, up to the end of member i or *len bytes, and updates *len. */
-static int read_member(struct reading *r, uint32_t i, uint64_t off, char *to, size_t *len,
+static int read_member(struct read_state *r, uint32_t i, uint64_t off, char *to, size_t *len,
                        struct dc_err *err)
 {
     struct entry_cache *cache = r->tar->open_entries;
@@ -217,7 +217,7 @@ static int read_member(struct reading *r, uint32_t i, uint64_t off, char *to, si
 int dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,
                      struct dc_err *err)
 {
-    struct reading r = {.tar = t, .reader.list = &t->list, .dir = -1};
+    struct read_state r = {.tar = t, .reader.list = &t->list, .dir = -1};
     char *at = to;
     uint32_t i = 0;
     int rc = member_list_find(&t->list, off, &i, err);

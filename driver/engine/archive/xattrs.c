@@ -18,7 +18,7 @@
 /* --- POSIX ACLs in the kernel's xattr format --- */
 
 /* One ACL entry. The kernel requires entries to be sorted by tag and then by ID. */
-struct line {
+struct acl_entry {
     uint16_t tag, perm;
     uint32_t id;
 };
@@ -45,7 +45,7 @@ static uint16_t to_kernel_acl_tag(int tag)
 
 static int compare_acl_entries(const void *a, const void *b)
 {
-    const struct line *x = a, *y = b;
+    const struct acl_entry *x = a, *y = b;
 
     if (x->tag != y->tag)
         return x->tag < y->tag ? -1 : 1;
@@ -69,7 +69,7 @@ static int collect_acl_entries(struct archive_entry *e, int type, struct dc_buf 
     char show[ENTRY_PATH_SHOW];
 
     while (archive_entry_acl_next(e, type, &kind, &perm, &tag, &id, &name) == ARCHIVE_OK) {
-        struct line line = {.tag = to_kernel_acl_tag(tag), .perm = (uint16_t)(perm & 7)};
+        struct acl_entry line = {.tag = to_kernel_acl_tag(tag), .perm = (uint16_t)(perm & 7)};
         bool numbered = line.tag == ACL_USER || line.tag == ACL_GROUP;
 
         if (line.tag == 0)
@@ -95,10 +95,10 @@ int acl_to_xattr(struct archive_entry *e, int type, struct dc_buf *ret, struct d
         return 0;
     if (collect_acl_entries(e, type, &lines, err) != 0)
         return -1;
-    size_t n = lines.len / sizeof(struct line);
+    size_t n = lines.len / sizeof(struct acl_entry);
     if (n == 0)
         return 0;
-    struct line *line = (struct line *)(void *)lines.data;
+    struct acl_entry *line = (struct acl_entry *)(void *)lines.data;
     qsort(line, n, sizeof *line, compare_acl_entries);
     if (add_acl_bytes(ret, &head, sizeof head, err) != 0)
         return -1;

@@ -60,7 +60,7 @@ static int bzip2_open(const struct dc_codec_limits *room, void **ret, struct dc_
     return 0;
 }
 
-static int stream_begin(struct bzip2 *b)
+static int begin_stream(struct bzip2 *b)
 {
     b->z = (bz_stream){.bzalloc = bzip2_alloc, .bzfree = bzip2_free, .opaque = b};
     b->taken = 0;
@@ -102,7 +102,7 @@ static enum dc_codec_status bzip2_step(void *codec, struct dc_codec_io *io, stru
     if (!b->begun && io->in_left == 0)
         return b->streams > 0 ? DC_CODEC_BETWEEN : DC_CODEC_INSIDE;
     if (!b->begun)
-        rc = stream_begin(b);
+        rc = begin_stream(b);
     if (rc != BZ_OK)
         return bzip2_fail(b, rc, err);
 

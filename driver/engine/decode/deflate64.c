@@ -27,12 +27,12 @@ enum {
  * Huffman lookup table, indexed by the next `bits` input bits. An entry is (symbol << 4) | code
  * length, or 0 for an invalid code.
  */
-struct table {
+struct huffman_table {
     unsigned bits;
     uint16_t entry[1 << CODE_BITS];
 };
 
-enum at {
+enum decoder_state {
     AT_BLOCK,
     AT_STORED_LENGTH,
     AT_STORED,
@@ -44,10 +44,10 @@ enum at {
     AT_COPY,
     AT_END
 };
-enum move { MOVED, PAUSED, BROKEN };
+enum step_result { MOVED, PAUSED, BROKEN };
 
 struct deflate64 {
-    enum at at;
+    enum decoder_state at;
     bool last_block;
     uint64_t bits, made;
     unsigned n_bits;
@@ -56,7 +56,7 @@ struct deflate64 {
     unsigned n_literals, n_distances, n_code_lengths, n_read;
     uint8_t lengths[LITERALS + DISTANCES];
     /* `distances` first holds the table for the code lengths. */
-    struct table literals, distances;
+    struct huffman_table literals, distances;
     uint8_t window[WINDOW];
 };
 
@@ -75,7 +75,7 @@ static unsigned take_bits(struct deflate64 *d, unsigned n)
  * Builds a Huffman table (RFC 1951, section 3.2.2). Returns false if the code is
  * oversubscribed.
  */
-static bool build_table(struct table *t, const uint8_t *lengths, unsigned n)
+static bool build_table(struct huffman_table *t, const uint8_t *lengths, unsigned n)
 {
     unsigned code = 0;
 
@@ -102,8 +102,8 @@ static bool build_table(struct table *t, const uint8_t *lengths, unsigned n)
 }
 
 /* Looks up the next symbol and its code length, without consuming any bits. */
-static enum move peek_symbol(const struct deflate64 *d, const struct table *t, unsigned *ret,
-                             unsigned *ret_bits)
+static enum step_result peek_symbol(const struct deflate64 *d, const struct huffman_table *t,
+                                    unsigned *ret, unsigned *ret_bits)
 {
     unsigned entry = t->entry[d->bits & ((1u << t->bits) - 1)];
 
@@ -126,7 +126,7 @@ static bool take_code(struct deflate64 *d, unsigned code_bits, unsigned extra, u
     return true;
 }
 
-static enum move enter_state(struct deflate64 *d, enum at at)
+static enum step_result enter_state(struct deflate64 *d, enum decoder_state at)
 {
     d->at = at;
     return MOVED;
@@ -134,7 +134,7 @@ static enum move enter_state(struct deflate64 *d, enum at at)
 
 /* --- Block headers --- */
 
-static enum move build_tables(struct deflate64 *d)
+static enum step_result build_tables(struct deflate64 *d)
 {
     return d->lengths[END_OF_BLOCK] > 0 &&
                    build_table(&d->literals, d->lengths, d->n_literals) &&
@@ -143,7 +143,7 @@ static enum move build_tables(struct deflate64 *d)
                : BROKEN;
 }
 
-static enum move read_block(struct deflate64 *d)
+static enum step_result read_block(struct deflate64 *d)
 {
     if (d->last_block)
         return enter_state(d, AT_END);
@@ -166,7 +166,7 @@ static enum move read_block(struct deflate64 *d)
     return build_tables(d);
 }
 
-static enum move read_stored_length(struct deflate64 *d)
+static enum step_result read_stored_length(struct deflate64 *d)
 {
     if (d->n_bits < 32)
         return PAUSED;
@@ -174,7 +174,7 @@ static enum move read_stored_length(struct deflate64 *d)
     return (d->left ^ take_bits(d, 16)) == 0xffff ? enter_state(d, AT_STORED) : BROKEN;
 }
 
-static enum move read_counts(struct deflate64 *d)
+static enum step_result read_counts(struct deflate64 *d)
 {
     if (d->n_bits < 14)
         return PAUSED;
@@ -186,7 +186,7 @@ static enum move read_counts(struct deflate64 *d)
     return enter_state(d, AT_CODE_LENGTHS);
 }
 
-static enum move read_code_length(struct deflate64 *d)
+static enum step_result read_code_length(struct deflate64 *d)
 {
     static const uint8_t order[CODE_LENGTHS] = {16, 17, 18, 0, 8,  7, 9,  6, 10, 5,
                                                 11, 4,  12, 3, 13, 2, 14, 1, 15};
@@ -206,14 +206,14 @@ static enum move read_code_length(struct deflate64 *d)
  * Reads a code length. Symbol 16 repeats the previous length, and 17 and 18 repeat zero (RFC
  * 1951, section 3.2.7).
  */
-static enum move read_length(struct deflate64 *d)
+static enum step_result read_length(struct deflate64 *d)
 {
     const unsigned all = d->n_literals + d->n_distances;
     unsigned symbol, bits;
 
     if (d->n_read == all)
         return build_tables(d);
-    enum move move = peek_symbol(d, &d->distances, &symbol, &bits);
+    enum step_result move = peek_symbol(d, &d->distances, &symbol, &bits);
     if (move != MOVED)
         return move;
     unsigned times = symbol < 16 ? 1 : symbol < 18 ? 3 : 11;
@@ -235,7 +235,7 @@ static void put_byte(struct deflate64 *d, struct dc_codec_io *io, unsigned byte)
     io->out_left--;
 }
 
-static enum move read_stored(struct deflate64 *d, struct dc_codec_io *io)
+static enum step_result read_stored(struct deflate64 *d, struct dc_codec_io *io)
 {
     if (d->left == 0)
         return enter_state(d, AT_BLOCK);
@@ -250,10 +250,11 @@ static enum move read_stored(struct deflate64 *d, struct dc_codec_io *io)
  * Reads a literal or match length. There are four length codes per number of extra bits (RFC
  * 1951, section 3.2.5).
  */
-static enum move read_symbol(struct deflate64 *d, struct dc_codec_io *io)
+static enum step_result read_symbol(struct deflate64 *d, struct dc_codec_io *io)
 {
     unsigned symbol, bits;
-    enum move move = io->out_left > 0 ? peek_symbol(d, &d->literals, &symbol, &bits) : PAUSED;
+    enum step_result move =
+        io->out_left > 0 ? peek_symbol(d, &d->literals, &symbol, &bits) : PAUSED;
 
     if (move != MOVED)
         return move;
@@ -272,10 +273,10 @@ static enum move read_symbol(struct deflate64 *d, struct dc_codec_io *io)
 }
 
 /* Reads a match distance. There are two distance codes per number of extra bits. */
-static enum move read_distance(struct deflate64 *d)
+static enum step_result read_distance(struct deflate64 *d)
 {
     unsigned symbol, bits;
-    enum move move = peek_symbol(d, &d->distances, &symbol, &bits);
+    enum step_result move = peek_symbol(d, &d->distances, &symbol, &bits);
 
     if (move != MOVED)
         return move;
@@ -286,7 +287,7 @@ static enum move read_distance(struct deflate64 *d)
     return d->distance <= d->made ? enter_state(d, AT_COPY) : BROKEN;
 }
 
-static enum move copy_bytes(struct deflate64 *d, struct dc_codec_io *io)
+static enum step_result copy_bytes(struct deflate64 *d, struct dc_codec_io *io)
 {
     for (; d->left > 0 && io->out_left > 0; d->left--)
         put_byte(d, io, d->window[(d->made - d->distance) % WINDOW]);
@@ -295,7 +296,7 @@ static enum move copy_bytes(struct deflate64 *d, struct dc_codec_io *io)
 
 /* --- The codec --- */
 
-static enum move decode_next(struct deflate64 *d, struct dc_codec_io *io)
+static enum step_result decode_next(struct deflate64 *d, struct dc_codec_io *io)
 {
     for (; d->n_bits <= 56 && io->in_left > 0; io->in_left--, d->n_bits += 8)
         d->bits |= (uint64_t)*io->in++ << d->n_bits;
@@ -328,7 +329,7 @@ static enum dc_codec_status deflate64_step(void *codec, struct dc_codec_io *io,
                                            struct dc_err *err)
 {
     struct deflate64 *d = codec;
-    enum move move = MOVED;
+    enum step_result move = MOVED;
 
     while (move == MOVED)
         move = decode_next(d, io);

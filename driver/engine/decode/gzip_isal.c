@@ -39,7 +39,7 @@ static int gzip_open(const struct dc_codec_limits *room, void **ret, struct dc_e
     return 0;
 }
 
-static void member_begin(struct gzip *g)
+static void begin_member(struct gzip *g)
 {
     isal_inflate_init(&g->s);
     isal_gzip_header_init(&g->header);
@@ -51,8 +51,8 @@ static void member_begin(struct gzip *g)
  * Starts the next member, if any. After the first member, gzip_next() consumes the magic, so it
  * is replayed to the library.
  */
-static enum dc_codec_status member_next(struct gzip *g, struct dc_codec_io *io,
-                                        struct dc_err *err)
+static enum dc_codec_status begin_next_member(struct gzip *g, struct dc_codec_io *io,
+                                              struct dc_err *err)
 {
     static uint8_t magic[] = GZIP_MAGIC;
     enum gzip_next next = g->members > 0 ? gzip_next(&g->seen, io) : GZIP_NEXT_MEMBER;
@@ -63,7 +63,7 @@ static enum dc_codec_status member_next(struct gzip *g, struct dc_codec_io *io,
     }
     if (next != GZIP_NEXT_MEMBER)
         return next == GZIP_NEXT_NONE ? DC_CODEC_TRAILING : DC_CODEC_BETWEEN;
-    member_begin(g);
+    begin_member(g);
     if (g->members > 0) {
         g->s.next_in = magic;
         g->s.avail_in = GZIP_MAGIC_BYTES;
@@ -90,7 +90,7 @@ static enum dc_codec_status gzip_step(void *codec, struct dc_codec_io *io, struc
     if (g->at == GZIP_BETWEEN && io->in_left == 0)
         return g->members > 0 ? DC_CODEC_BETWEEN : DC_CODEC_INSIDE;
     if (g->at == GZIP_BETWEEN) {
-        enum dc_codec_status at = member_next(g, io, err);
+        enum dc_codec_status at = begin_next_member(g, io, err);
 
         if (at != DC_CODEC_INSIDE || io->in_left == 0)
             return at;

@@ -81,8 +81,8 @@ static enum dc_codec_status gzip_fail(const struct gzip *g, int rc, struct dc_er
  * Starts the next member, if any. After the first member, gzip_next() consumes the magic, so it
  * is replayed to the library.
  */
-static enum dc_codec_status member_next(struct gzip *g, struct dc_codec_io *io,
-                                        struct dc_err *err)
+static enum dc_codec_status begin_next_member(struct gzip *g, struct dc_codec_io *io,
+                                              struct dc_err *err)
 {
     static const uint8_t magic[] = GZIP_MAGIC;
     enum gzip_next next = g->members > 0 ? gzip_next(&g->seen, io) : GZIP_NEXT_MEMBER;
@@ -113,7 +113,7 @@ static enum dc_codec_status gzip_step(void *codec, struct dc_codec_io *io, struc
     if (!g->begun && io->in_left == 0)
         return g->members > 0 ? DC_CODEC_BETWEEN : DC_CODEC_INSIDE;
     if (!g->begun) {
-        enum dc_codec_status at = member_next(g, io, err);
+        enum dc_codec_status at = begin_next_member(g, io, err);
 
         if (at != DC_CODEC_INSIDE || io->in_left == 0)
             return at;

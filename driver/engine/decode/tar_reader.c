@@ -289,7 +289,7 @@ static bool has_valid_checksum(const unsigned char *block)
            ((int64_t)wanted == plain || (int64_t)wanted == with_sign);
 }
 
-static size_t field_copy(char *to, const unsigned char *field, size_t len)
+static size_t copy_field(char *to, const unsigned char *field, size_t len)
 {
     size_t n = strnlen((const char *)field, len);
 
@@ -303,10 +303,10 @@ static void parse_path(struct dc_tar *t)
     size_t n = 0;
 
     if (memcmp(t->block + AT_MAGIC, "ustar\0", 6) == 0)
-        n = field_copy(t->path, t->block + AT_PREFIX, PREFIX);
+        n = copy_field(t->path, t->block + AT_PREFIX, PREFIX);
     if (n > 0)
         t->path[n++] = '/';
-    (void)field_copy(t->path + n, t->block + AT_NAME, NAME);
+    (void)copy_field(t->path + n, t->block + AT_NAME, NAME);
 }
 
 static enum dc_tar_type get_entry_type(char flag, const char *path)
@@ -395,7 +395,7 @@ static int refuse_sparse(const struct dc_tar *t, struct dc_err *err)
 }
 
 /* Starts an entry. Sets `*ret_entry` unless more of its sparse map has to be read first. */
-static int entry_begin(struct dc_tar *t, char flag, bool *ret_entry, struct dc_err *err)
+static int begin_entry(struct dc_tar *t, char flag, bool *ret_entry, struct dc_err *err)
 {
     bool more = t->sparse.kind == DC_TAR_SPARSE_CONTENT;
 
@@ -463,7 +463,7 @@ static int parse_header(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
     /* Links and directories have no content, whatever their size field says. */
     if (t->type != DC_TAR_FILE && t->type != DC_TAR_OTHER)
         t->left = t->padding = 0;
-    return entry_begin(t, flag, ret_entry, err);
+    return begin_entry(t, flag, ret_entry, err);
 }
 
 /* Clears the previous entry's path, size and sparse map. */
@@ -479,7 +479,7 @@ static void reset_entry(struct dc_tar *t)
 /*
  * Skips unread content and padding, or collects an extended header. Returns the bytes consumed.
  */
-static size_t content_skip(struct dc_tar *t, const char *data, size_t len)
+static size_t skip_content(struct dc_tar *t, const char *data, size_t len)
 {
     size_t n = (size_t)DC_MIN(t->left, (uint64_t)len);
 
@@ -503,7 +503,7 @@ enum dc_tar_event dc_tar_read(struct dc_tar *t, const void *data, size_t len, si
 
     while (used < len && !t->ended && !entry) {
         if (!t->in_sparse_map && (t->left > 0 || t->padding > 0)) {
-            used += content_skip(t, at + used, len - used);
+            used += skip_content(t, at + used, len - used);
             continue;
         }
         reset_entry(t);

@@ -18,7 +18,7 @@
 #define BYTES_MAX     (UINT64_C(1) << 60)
 
 /* A list record. It is followed by the NUL-terminated path, version and digest. */
-struct record {
+struct list_record {
     uint64_t size;
     uint32_t texts; /* Total length of the three strings. */
     uint16_t name_at, kind;
@@ -112,7 +112,7 @@ static int keep_record(struct file_list *l, const struct file_entry *e, const ch
                        struct dc_err *err)
 {
     char bytes[FILE_RECORD_MAX];
-    struct record head = {
+    struct list_record head = {
         .size = e->size, .name_at = (uint16_t)e->name_at, .kind = (uint16_t)e->kind};
 
     assert(strlen(e->version) < FILE_VERSION_SIZE && strlen(e->digest) < DC_DIGEST_TEXT);
@@ -240,7 +240,7 @@ int file_list_end(struct file_list *l, char ret[DC_DIGEST_TEXT], struct dc_err *
 /* Decodes a record and returns its length. */
 static size_t parse_record(const char *bytes, struct file_entry *ret)
 {
-    struct record head;
+    struct list_record head;
 
     memcpy(&head, bytes, sizeof head);
     *ret = (struct file_entry){.kind = (enum file_kind)head.kind,

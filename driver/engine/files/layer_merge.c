@@ -64,7 +64,7 @@ struct lower_dir {
     struct layer_merge *merge;
 };
 
-static int set_aside(void *arg, const char *name, struct dc_err *err)
+static int move_name_aside(void *arg, const char *name, struct dc_err *err)
 {
     const struct lower_dir *d = arg;
     char number[24], show[ENTRY_PATH_SHOW];
@@ -98,7 +98,7 @@ static int remove_name(struct layer_merge *m, int dir, const char *name, const c
         return 0;
     if (!m->replaces)
         return name_conflicts_fail(path, is_directory || for_directory, err);
-    return set_aside(&(struct lower_dir){dir, m}, name, err);
+    return move_name_aside(&(struct lower_dir){dir, m}, name, err);
 }
 
 int layer_merge_delete(struct layer_merge *m, const struct file_entry *e, struct dc_err *err)
@@ -126,7 +126,7 @@ int layer_merge_delete(struct layer_merge *m, const struct file_entry *e, struct
     if (is_above)
         return remove_name(m, dir, name, e->path, true, err);
     if (strcmp(name, WHITEOUT_OPAQUE) == 0)
-        return dc_dir_each(dir, set_aside, &(struct lower_dir){dir, m}, err);
+        return dc_dir_each(dir, move_name_aside, &(struct lower_dir){dir, m}, err);
     if (strncmp(name, WHITEOUT, strlen(WHITEOUT)) == 0)
         name += strlen(WHITEOUT);
     return remove_name(m, dir, name, e->path, e->kind == FILE_DIRECTORY, err);

@@ -136,13 +136,13 @@ static int add_object(struct file_list *list, const struct dc_object *o, struct 
     return file_list_add(list, &e, err);
 }
 
-enum verdict { IS_FILE, IS_MARKER, IS_UNDECIDED };
+enum object_class { IS_FILE, IS_MARKER, IS_UNDECIDED };
 
 /*
  * Decides whether an empty object "a" only marks the directory "a/", as some tools create. Keys
  * such as "a.txt" sort between the two, so this needs lookahead.
  */
-static enum verdict classify_object(const struct bucket_lister *b, size_t i)
+static enum object_class classify_object(const struct bucket_lister *b, size_t i)
 {
     const char *name = b->waiting[i].name;
     const size_t len = strlen(name);
@@ -173,7 +173,7 @@ static int add_page_entries(struct bucket_lister *b, struct dc_err *err)
         all[b->n_waiting++] = b->page.entries[i];
         b->page.entries[i].name = NULL;
     }
-    for (enum verdict is;
+    for (enum object_class is;
          done < b->n_waiting && (is = classify_object(b, done)) != IS_UNDECIDED; done++) {
         if (is == IS_FILE && add_object(b->l.list, &all[done], err) != 0)
             return -1;

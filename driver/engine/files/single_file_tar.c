@@ -14,7 +14,7 @@
  * Replaces `path` with `name`, or returns false if `name` is not under it. An invalid name is
  * kept as it is, for the file list to reject.
  */
-static bool descend(const char *name, char path[PATH_MAX])
+static bool extend_common_path(const char *name, char path[PATH_MAX])
 {
     const size_t len = strlen(path);
     struct dc_err ignored = {0};
@@ -39,7 +39,7 @@ bool single_file_find(const char *start, size_t len, uint64_t layer_bytes,
     ret->path[0] = '\0';
     while (tar.type == DC_TAR_DIRECTORY) {
         if (dc_tar_read(&tar, start + at, len - at, &used, &ignored) != DC_TAR_ENTRY ||
-            !descend(tar.path, ret->path))
+            !extend_common_path(tar.path, ret->path))
             return false;
         at += used;
     }

@@ -24,7 +24,7 @@
 enum { AT_HOST = 5, AT_TIME = 12, AT_DATE = 14, AT_NAME_LENGTH = 28, AT_UNIX_MODE = 40 };
 enum { HOST_DOS = 0, HOST_UNIX = 3, HOST_MACOS = 19 };
 
-enum step { STEP_HEADER, STEP_CONTENT, STEP_END };
+enum unzip_step { STEP_HEADER, STEP_CONTENT, STEP_END };
 
 struct unzip {
     const struct unpack_input *input;
@@ -32,7 +32,7 @@ struct unzip {
     uint64_t size;
     struct zip_directory directory; /* The unread part of the central directory. */
     uint64_t claimed;               /* Total compressed size of the entries so far. */
-    enum step step;
+    enum unzip_step step;
     struct dc_buf header;
     struct dc_codec_limits limits;
 

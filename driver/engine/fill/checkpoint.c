@@ -51,7 +51,7 @@ int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found, str
     return 0;
 }
 
-static bool same_version(const struct dc_fill *f, const struct journal *j)
+static bool is_same_version(const struct dc_fill *f, const struct journal *j)
 {
     const struct dc_source_info *info = &f->source.info;
 
@@ -318,7 +318,7 @@ static enum resume_result resume_from(struct dc_fill *f, const struct journal *j
 
     if (use != RESUME_OK)
         return use;
-    if (!same_version(f, j) || j->volume != written->size ||
+    if (!is_same_version(f, j) || j->volume != written->size ||
         (written->sums && !dc_sum_parse(j->sum, &written->sum)))
         return RESUME_START_OVER;
     if (!(j->bits ? written_parse_bitmap(written, j->bits)

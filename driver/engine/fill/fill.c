@@ -81,7 +81,7 @@ static void report_skipped_metadata(struct dc_sink *k, struct dc_fill_progress *
  * Builds a progress report, starting from the previous one. `shown` is the state to report to
  * users.
  */
-static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
+static void read_progress(const struct dc_fill *f, enum dc_fill_state shown,
                           struct dc_fill_progress *p)
 {
     const struct reader_totals total = readers_total(f);
@@ -445,7 +445,7 @@ static void fill_end(struct dc_fill *f)
     /* Resuming cannot fix a corrupt source. */
     if (err.kind == DC_CORRUPT)
         (void)checkpoint_discard(f, &ignored);
-    progress_read(f, states[f->state].shown, &progress);
+    read_progress(f, states[f->state].shown, &progress);
     fill_free(f);
     ev.done(ev.arg, &progress, &err);
 }
@@ -537,7 +537,7 @@ static void on_tick(struct dc_loop_timer *t)
     struct dc_fill_progress now;
 
     dc_loop_timer_arm(f->loop, t, TICK_MS);
-    progress_read(f, states[f->state].shown, &now);
+    read_progress(f, states[f->state].shown, &now);
     report_stalled_target(f, &now);
     if (f->ev.progress && !progress_is_same(&now, &f->report)) {
         f->report = now;

@@ -15,7 +15,7 @@
 #include "location/source_kinds.h"
 #include "net/signed_url.h"
 
-static int target_check(const struct dc_fill_spec *spec, struct dc_err *err)
+static int check_target(const struct dc_fill_spec *spec, struct dc_err *err)
 {
     if (!spec->target_path || !spec->target_path[0])
         return dc_fail(err, DC_BAD_INPUT, 0, "the fill has no target");
@@ -44,7 +44,7 @@ static int target_check(const struct dc_fill_spec *spec, struct dc_err *err)
     return 0;
 }
 
-static int source_check(const struct dc_fill_spec *spec, struct dc_err *err)
+static int check_source(const struct dc_fill_spec *spec, struct dc_err *err)
 {
     const char *format = spec->format;
     char names[DC_IMAGE_NAMES];
@@ -137,7 +137,7 @@ int fill_request_make(const struct dc_fill_spec *spec, struct fill_request *ret,
 {
     struct fill_request a = {.initial_bytes_per_s = spec->source.bytes_per_s};
 
-    if (target_check(spec, err) != 0 || source_check(spec, err) != 0)
+    if (check_target(spec, err) != 0 || check_source(spec, err) != 0)
         return -1;
     if (copy_request(spec, &a, err) != 0 || parse_checksum(spec->checksum, &a, err) != 0 ||
         set_source_names(&a, err) != 0) {

@@ -215,7 +215,7 @@ int image_read_map(struct dc_fill *f, struct reader *c, struct dc_err *err)
  * Returns the advice to give the user if the image cannot be streamed within the spill file's
  * limit.
  */
-static const char *spill_advice(const struct dc_fill *f)
+static const char *get_spill_advice(const struct dc_fill *f)
 {
     if (f->source.readers[0].pipe.n_decoders > 0)
         return "unpack it first, and use the image itself";
@@ -239,7 +239,7 @@ int image_read_stream(struct dc_fill *f, struct reader *c, struct dc_err *err)
         .spill_dir = spec->spill_dir ? spec->spill_dir : FILL_SPILL_DIR,
         .spill_bytes = spec->spill_bytes > 0 ? spec->spill_bytes : SPILL_BYTES,
         .threads = DC_MIN(dc_count_processors(), (unsigned)BASE_THREADS),
-        .advice = spill_advice(f)};
+        .advice = get_spill_advice(f)};
 
     if (reserve_table_memory(f, err) != 0)
         return -1;

@@ -44,7 +44,7 @@ static int open_here_or_by_parent(struct dc_fill *f, bool keep)
                : dc_target_open(spec, keep, &f->out.target, &f->err);
 }
 
-static int target_open(struct dc_fill *f, bool keep)
+static int open_target(struct dc_fill *f, bool keep)
 {
     const struct dc_fill_spec *spec = &f->request.spec;
 
@@ -99,7 +99,7 @@ int fill_sink_watch(struct dc_fill *f)
 }
 
 /* Opens the sink. For a directory target, sizes are checked as the archive is unpacked. */
-static int sink_open(struct dc_fill *f)
+static int open_sink(struct dc_fill *f)
 {
     struct dc_archive_options options;
     char log_name[NAME_MAX];
@@ -141,7 +141,7 @@ static int sink_open(struct dc_fill *f)
 
 int fill_sink_open(struct dc_fill *f)
 {
-    if (sink_open(f) == 0)
+    if (open_sink(f) == 0)
         return fill_sink_watch(f);
     f->checkpoint.resumed = 0; /* An archive sink may have rejected the journal. */
     return -1;
@@ -162,7 +162,7 @@ static int open_with_journal(struct dc_fill *f)
     bool covered = f->request.spec.journal_path || f->request.spec.verify ||
                    f->request.spec.sums_content || f->request.spec.group;
     const bool is_archive = f->request.spec.target == DC_TARGET_DIRECTORY;
-    if (target_open(f, found) == 0 &&
+    if (open_target(f, found) == 0 &&
         (!covered || (is_archive && f->request.spec.journal_path
                           ? checkpoint_resume_archive
                           : checkpoint_resume)(f, found ? &j : NULL, &f->err) == 0))

@@ -80,7 +80,7 @@ static void describe_image(struct dc_fill *f)
                               : READ_STREAM;
 }
 
-static int format_open(struct dc_fill *f)
+static int open_format(struct dc_fill *f)
 {
     struct reader *c = &f->source.readers[0];
 
@@ -106,7 +106,7 @@ enum fill_state fill_open_target(struct dc_fill *f)
     f->out.synced_ns = dc_clock_ns();
     if (f->ranges.order == READ_IMAGE_TABLES)
         return FILL_READ_TABLES;
-    return format_open(f) == 0 && readers_begin(f, &f->err) == 0 ? FILL_WRITE : FILL_ABORT;
+    return open_format(f) == 0 && readers_begin(f, &f->err) == 0 ? FILL_WRITE : FILL_ABORT;
 }
 
 enum fill_state fill_read_tables(struct dc_fill *f)

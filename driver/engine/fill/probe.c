@@ -57,8 +57,8 @@ static int count_table(void *arg, uint64_t off, uint64_t len, struct dc_err *err
  * Validates the image's first tables, if the source is seekable and its size is known. Returns
  * DC_PULL_SPAN if no problem was found. Call again after DC_PULL_WAIT.
  */
-static enum dc_pull probe_tables_check(struct probe_tables *t, struct pipeline *p,
-                                       uint64_t file_bytes, struct dc_err *err)
+static enum dc_pull check_probed_tables(struct probe_tables *t, struct pipeline *p,
+                                        uint64_t file_bytes, struct dc_err *err)
 {
     const struct dc_image_load_options options = {
         .file_bytes = file_bytes, .block = BLOCK_BYTES, .memory_bytes = MAP_BYTES};
@@ -141,7 +141,7 @@ static bool inspect_source(struct dc_probe *p)
         return false;
     p->has_head = true;
     return p->err.kind != DC_OK ||
-           probe_tables_check(&p->tables, &p->pipe, pipeline_file_bytes(&p->pipe), &p->err) !=
+           check_probed_tables(&p->tables, &p->pipe, pipeline_file_bytes(&p->pipe), &p->err) !=
                DC_PULL_WAIT;
 }
 

@@ -12,7 +12,7 @@
 #include "fill/state.h"
 
 /* Returns the image's size, or OPEN_END if it is unknown. */
-static uint64_t image_end(const struct dc_fill *f)
+static uint64_t get_image_end(const struct dc_fill *f)
 {
     return f->image.state >= IMAGE_SIZED ? f->image.bytes : OPEN_END;
 }
@@ -23,7 +23,7 @@ static uint64_t image_end(const struct dc_fill *f)
  */
 static bool take_missing_range(struct dc_fill *f, uint64_t *ret_from, uint64_t *ret_end)
 {
-    uint64_t end = image_end(f), off = f->ranges.cursor, len = 0;
+    uint64_t end = get_image_end(f), off = f->ranges.cursor, len = 0;
 
     if (f->ranges.cursor >= end)
         return false;

@@ -25,7 +25,7 @@
 
 /* --- Joining a leader --- */
 
-static int sink_open(struct dc_fill *f)
+static int open_sink(struct dc_fill *f)
 {
     const struct dc_fill *l = f->sharing.leader;
 
@@ -83,7 +83,7 @@ static enum fill_state open_target(struct dc_fill *f)
      */
     if (f->checkpoint.resumed > 0 && checkpoint_needs_recheck(f))
         return checkpoint_discard(f, &f->err) == 0 ? FILL_START_OVER : FILL_ABORT;
-    if (sink_open(f) != 0)
+    if (open_sink(f) != 0)
         return FILL_ABORT;
     f->out.synced_ns = f->out.last_completion_ns = dc_clock_ns();
     l->sharing.needs_drain = l->sharing.needs_drain || f->sharing.catchup.left > 0;
@@ -159,7 +159,7 @@ bool follower_stop_copy(struct dc_fill *f)
  * the leader's pauses. A slow target may never be idle then, so it also flushes after
  * FLUSH_OVERDUE_NS.
  */
-static bool flush_due(const struct dc_fill *f)
+static bool is_flush_due(const struct dc_fill *f)
 {
     return f->out.sink->in_flight == 0 &&
            (f->sharing.leader->state == FILL_WRITE ? follower_has_unflushed(f, FLUSH_OVERDUE_NS)
@@ -170,7 +170,7 @@ static bool flush_due(const struct dc_fill *f)
  * Saves the journal, rate-limited so that many followers on a slow disk cannot monopolize the
  * event loop.
  */
-static int journal_write(struct dc_fill *f)
+static int write_journal(struct dc_fill *f)
 {
     uint64_t begun = dc_clock_ns();
 
@@ -204,7 +204,7 @@ static int flush_target(struct dc_fill *f)
     f->out.synced_ns = dc_clock_ns();
     f->sharing.copied_durable = f->sharing.copied_flushing;
     fill_wake(f->sharing.leader);
-    return journal_write(f);
+    return write_journal(f);
 }
 
 /*
@@ -233,7 +233,7 @@ enum fill_state fill_follow(struct dc_fill *f)
         return FILL_START_OVER;
     if (!f->sharing.copy && f->sharing.catchup.ready > 0 && start_copy(f) != 0)
         return FILL_ABORT;
-    if ((f->out.syncing || flush_due(f)) && flush_target(f) != 0)
+    if ((f->out.syncing || is_flush_due(f)) && flush_target(f) != 0)
         return FILL_ABORT;
     if (f->sharing.leader->image.state == IMAGE_CHECKED && f->sharing.catchup.left == 0 &&
         !f->sharing.copy && f->out.sink->in_flight == 0 && !f->out.syncing)

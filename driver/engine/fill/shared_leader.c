@@ -191,8 +191,8 @@ static void skip_follower(const struct dc_fill *f, struct dc_fill *t, uint64_t o
         catchup_mark_missed(&t->sharing.catchup, off, end - off);
 }
 
-static void follower_put(const struct dc_fill *f, struct dc_fill *t, struct dc_span span,
-                         uint64_t image_bytes)
+static void put_to_follower(const struct dc_fill *f, struct dc_fill *t, struct dc_span span,
+                            uint64_t image_bytes)
 {
     uint64_t end = span.off + image_bytes;
 
@@ -222,7 +222,7 @@ void sharing_put(struct dc_fill *f, const struct dc_span *span, uint64_t image_b
     for (struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next) {
         if (!is_following(t))
             continue;
-        follower_put(f, t, *span, image_bytes);
+        put_to_follower(f, t, *span, image_bytes);
         if (!is_following(t))
             fill_wake(t);
     }

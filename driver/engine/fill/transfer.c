@@ -38,7 +38,7 @@ enum {
  */
 #define TAIL_PIECE_MIN (64 * DC_MIB)
 
-enum step {
+enum step_result {
     STEP_MOVED,
     STEP_WAIT, /* No data yet. The source will wake the fill. */
     STEP_FULL, /* No free buffer. The next completed write wakes the fill. */
@@ -88,7 +88,7 @@ static int put_span(struct dc_fill *f, struct dc_span *span, uint64_t image_byte
     return 0;
 }
 
-static int data_put(struct dc_fill *f, struct dc_span *span)
+static int put_data(struct dc_fill *f, struct dc_span *span)
 {
     uint64_t bytes = span->len;
     uint64_t len = f->out.sink->stream ? bytes : dc_align_up(bytes, f->out.sink->block);
@@ -200,7 +200,7 @@ static int put_pending_zeros(struct dc_fill *f, struct reader *c, struct dc_span
     if (f->request.spec.keep_tail && whole == 0) {
         memset(span->buf, 0, (size_t)bytes);
         span->kind = DC_SPAN_DATA;
-        return data_put(f, span);
+        return put_data(f, span);
     }
     span->kind = DC_SPAN_ZERO;
     span->len = dc_align_up(span->off + bytes, block) - span->off;
@@ -220,7 +220,7 @@ static bool is_already_written(const struct dc_fill *f, const struct dc_span *sp
            written_has(&f->checkpoint.written, span->off, span->len);
 }
 
-static enum step write_span(struct dc_fill *f, struct reader *c, struct dc_span *span)
+static enum step_result write_span(struct dc_fill *f, struct reader *c, struct dc_span *span)
 {
     uint64_t end = 0;
 
@@ -245,7 +245,7 @@ static enum step write_span(struct dc_fill *f, struct reader *c, struct dc_span 
     bool there = is_already_written(f, span);
     if (span->kind == DC_SPAN_DATA && !there) {
         c->zero_closed = c->zero_len > 0;
-        return data_put(f, span) == 0 ? STEP_MOVED : STEP_FAIL;
+        return put_data(f, span) == 0 ? STEP_MOVED : STEP_FAIL;
     }
     if (span->kind == DC_SPAN_ZERO && !there)
         accumulate_zeros(c, span->off, span->len);
@@ -260,7 +260,8 @@ static enum step write_span(struct dc_fill *f, struct reader *c, struct dc_span 
  * Clips a span to the reader's range and writes it. A stream that continues from the header
  * read does not stop at the range's end by itself.
  */
-static enum step clip_and_write_span(struct dc_fill *f, struct reader *c, struct dc_span *span)
+static enum step_result clip_and_write_span(struct dc_fill *f, struct reader *c,
+                                            struct dc_span *span)
 {
     if (c->end != OPEN_END) {
         assert(span->off == c->pos);
@@ -317,7 +318,7 @@ static int end_at_footer(struct dc_fill *f, struct reader *c, uint64_t padding)
                    f->image.bytes, padding);
 }
 
-static enum step reader_ended(struct dc_fill *f, struct reader *c)
+static enum step_result reader_ended(struct dc_fill *f, struct reader *c)
 {
     uint64_t padding = 0;
 
@@ -334,7 +335,7 @@ static enum step reader_ended(struct dc_fill *f, struct reader *c)
     return STEP_MOVED;
 }
 
-static enum step reader_pull(struct dc_fill *f, struct reader *c, struct dc_span *span)
+static enum step_result reader_pull(struct dc_fill *f, struct reader *c, struct dc_span *span)
 {
     void *borrowed = span->buf;
 
@@ -368,7 +369,7 @@ static enum step reader_pull(struct dc_fill *f, struct reader *c, struct dc_span
     return STEP_FAIL;
 }
 
-static enum step reader_step(struct dc_fill *f, struct reader *c)
+static enum step_result reader_step(struct dc_fill *f, struct reader *c)
 {
     struct dc_span span = {0};
     uint64_t off, len;
@@ -395,7 +396,7 @@ static enum step reader_step(struct dc_fill *f, struct reader *c)
 
 /* --- The write loop --- */
 
-static bool checkpoint_due(const struct dc_fill *f)
+static bool is_checkpoint_due(const struct dc_fill *f)
 {
     return f->sharing.yields ||
            (!f->out.sink->stream && f->out.sink->submitted > f->out.sink->durable &&
@@ -449,7 +450,7 @@ static enum fill_state write_tail(struct dc_fill *f)
     while (!fill_is_all_queued(f)) {
         const uint64_t before = f->out.tail_at;
 
-        if (checkpoint_due(f))
+        if (is_checkpoint_due(f))
             return FILL_DRAIN;
         if (f->out.sink->in_flight == 0 && put_tail_piece(f) != 0)
             return FILL_ABORT;
@@ -486,7 +487,7 @@ static enum fill_state begin_checkpoint(struct dc_fill *f)
     return f->err.kind == DC_OK ? FILL_WRITE : FILL_ABORT;
 }
 
-static enum step put_deferred_zeros(struct dc_fill *f)
+static enum step_result put_deferred_zeros(struct dc_fill *f)
 {
     struct dc_span span = {0};
 
@@ -501,16 +502,16 @@ static enum step put_deferred_zeros(struct dc_fill *f)
 /*
  * Advances each reader by one span. Returns STEP_WAIT only if all of them are waiting for data.
  */
-static enum step readers_step(struct dc_fill *f)
+static enum step_result readers_step(struct dc_fill *f)
 {
-    enum step best = STEP_WAIT;
+    enum step_result best = STEP_WAIT;
 
     if (!sharing_ready(f))
         return STEP_FULL;
     if (readers_are_finished(f))
         return put_deferred_zeros(f);
     for (unsigned i = 0; i < f->source.n_readers; i++) {
-        enum step got =
+        enum step_result got =
             f->source.readers[i].finished ? STEP_WAIT : reader_step(f, &f->source.readers[i]);
 
         if (got == STEP_FAIL || got == STEP_FULL)
@@ -537,7 +538,7 @@ enum fill_state fill_write(struct dc_fill *f)
             return FILL_READ_TABLES;
         if (readers_are_finished(f) && deferred_zeros_is_empty(&f->out.deferred))
             return write_tail(f);
-        if (checkpoint_due(f) && !checkpoint_must_wait(f))
+        if (is_checkpoint_due(f) && !checkpoint_must_wait(f))
             return begin_checkpoint(f);
         if (f->sharing.needs_drain)
             return FILL_SETTLE;
@@ -573,7 +574,7 @@ static void on_verified(void *arg, const struct dc_err *err)
     fill_wake(f);
 }
 
-static int verify_start(struct dc_fill *f)
+static int start_verification(struct dc_fill *f)
 {
     const struct dc_readback_events ev = {.done = on_verified, .arg = f};
     struct dc_target target = f->out.target;
@@ -594,7 +595,7 @@ enum fill_state fill_verify(struct dc_fill *f)
 {
     if (f->verify.done)
         return FILL_FINISH; /* fill_run() has already handled any error. */
-    if (!f->verify.readback && verify_start(f) != 0)
+    if (!f->verify.readback && start_verification(f) != 0)
         return FILL_ABORT;
     return FILL_VERIFY;
 }

@@ -43,13 +43,13 @@ struct filter_digest {
     size_t empty_state_len;
 };
 
-static void spare_push(struct filter_digest *f, const struct dc_span *span)
+static void push_spare(struct filter_digest *f, const struct dc_span *span)
 {
     assert(f->n_spares < f->st.keeps);
     f->spares[f->n_spares++] = *span;
 }
 
-static void spare_pop(struct filter_digest *f)
+static void pop_spare(struct filter_digest *f)
 {
     memmove(f->spares, f->spares + 1, --f->n_spares * sizeof *f->spares);
 }
@@ -80,7 +80,7 @@ static enum dc_pull pass_spare_up(struct filter_digest *f, struct dc_err *err)
     enum dc_pull got = dc_stage_pull(f->st.up, &span, err);
 
     if (got == DC_PULL_WAIT && !span.buf) {
-        spare_pop(f);
+        pop_spare(f);
         return DC_PULL_SPAN;
     }
     if (got != DC_PULL_SPAN)
@@ -88,7 +88,7 @@ static enum dc_pull pass_spare_up(struct filter_digest *f, struct dc_err *err)
     if (span.kind == DC_SPAN_ZERO && span.buf == f->spares[0].buf)
         span.buf = NULL; /* A hole does not use the buffer, so it remains the oldest spare. */
     else
-        spare_pop(f);
+        pop_spare(f);
     add_span(f, &span);
     return DC_PULL_SPAN;
 }
@@ -104,7 +104,7 @@ static void queue_filled_spare(struct filter_digest *f, enum dc_span_kind kind)
     span.off = f->next;
     span.len = f->filled;
     f->filled = 0;
-    spare_pop(f);
+    pop_spare(f);
     add_span(f, &span);
 }
 
@@ -154,7 +154,7 @@ static enum dc_pull keep_buffer_and_wait(struct filter_digest *f, struct dc_span
                                          struct dc_err *err)
 {
     if (f->held < f->st.keeps) {
-        spare_push(f, span);
+        push_spare(f, span);
         span->buf = NULL;
         f->held++;
     }
@@ -182,7 +182,7 @@ static enum dc_pull pull_async(struct filter_digest *f, struct dc_span *span,
         return DC_PULL_FAIL;
     *span = made;
     if (made.buf) {
-        spare_push(f, &borrowed); /* Keep the new buffer in exchange for the one returned. */
+        push_spare(f, &borrowed); /* Keep the new buffer in exchange for the one returned. */
     } else {                      /* A hole has no buffer, so return the caller's. */
         span->buf = borrowed.buf;
         span->cap = borrowed.cap;

@@ -60,7 +60,7 @@ static bool is_stopped(struct digest_thread *h)
 }
 
 /* Hashes one span. Returns false on error or cancellation. */
-static bool piece_hash(struct digest_thread *h, const struct piece *p, struct dc_err *err)
+static bool hash_piece(struct digest_thread *h, const struct piece *p, struct dc_err *err)
 {
     const char *data =
         p->span.kind == DC_SPAN_DATA ? (const char *)p->span.buf + p->from : NULL;
@@ -78,7 +78,7 @@ static bool piece_hash(struct digest_thread *h, const struct piece *p, struct dc
 }
 
 /* Waits for the next span to hash. Returns NULL when the thread should exit. */
-static const struct piece *piece_wait(struct digest_thread *h)
+static const struct piece *await_piece(struct digest_thread *h)
 {
     const struct piece *p = NULL;
 
@@ -101,9 +101,9 @@ static void hash_pieces(void *arg, unsigned index)
     const struct piece *p;
 
     (void)index;
-    while ((p = piece_wait(h))) {
+    while ((p = await_piece(h))) {
         struct dc_err err = {0};
-        bool done = piece_hash(h, p, &err);
+        bool done = hash_piece(h, p, &err);
 
         dc_monitor_lock(&h->monitor);
         h->err = err;
@@ -213,7 +213,7 @@ int digest_thread_hash_inline(struct digest_thread *h, const struct dc_span *spa
     assert(digest_thread_empty(h)); /* The hash thread is idle, so the digest is safe to use. */
     p->span = *span;
     select_bytes_to_hash(h, p);
-    if (!piece_hash(h, p, err))
+    if (!hash_piece(h, p, err))
         return -1;
     dc_digest_copy(h->taken, p->after);
     return 0;

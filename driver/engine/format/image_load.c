@@ -199,7 +199,7 @@ int image_load_walk_flat_table(struct dc_image_load *load, const struct image_fl
 
 /* --- Loading a map --- */
 
-static enum dc_pull table_fetch(struct dc_image_load *load, struct dc_err *err)
+static enum dc_pull fetch_table(struct dc_image_load *load, struct dc_err *err)
 {
     enum dc_pull got = image_fetch(&load->fetch, load->up, err);
 
@@ -243,7 +243,7 @@ enum dc_pull dc_image_load_step(struct dc_image_load *load, struct dc_image_map 
 
     while (load->wanted || load->guest < h->virtual_bytes) {
         if (load->wanted) {
-            enum dc_pull got = table_fetch(load, err);
+            enum dc_pull got = fetch_table(load, err);
 
             if (got != DC_PULL_SPAN)
                 return got;

@@ -52,7 +52,7 @@ void dc_image_map_total(const struct dc_image_map *map, struct dc_image_total *r
 
 /* --- Skipping written ranges --- */
 
-struct skip {
+struct run_filter {
     struct dc_image_map *map;
     dc_image_durable *durable;
     void *arg;
@@ -61,7 +61,8 @@ struct skip {
     size_t splits; /* How many more runs may be split in two. */
 };
 
-static void keep_run(struct skip *s, const struct dc_image_run *r, uint64_t from, uint64_t to)
+static void keep_run(struct run_filter *s, const struct dc_image_run *r, uint64_t from,
+                     uint64_t to)
 {
     if (from == to)
         return;
@@ -79,7 +80,7 @@ static void keep_run(struct skip *s, const struct dc_image_run *r, uint64_t from
 }
 
 /* Keeps the unwritten parts of a run, splitting it at block boundaries. */
-static void skip_written_blocks(struct skip *s, const struct dc_image_run *r)
+static void skip_written_blocks(struct run_filter *s, const struct dc_image_run *r)
 {
     /* Everything before `kept` has been processed. */
     uint64_t at = 0, kept = 0, bytes = r->bytes;
@@ -103,7 +104,7 @@ static void skip_written_blocks(struct skip *s, const struct dc_image_run *r)
 }
 
 /* Keeps a compressed cluster unless all of it is already written. */
-static void skip_written_cluster(struct skip *s, const struct dc_image_run *r)
+static void skip_written_cluster(struct run_filter *s, const struct dc_image_run *r)
 {
     uint64_t bytes = image_run_bytes(s->map, r), at = 0;
 
@@ -122,7 +123,7 @@ static void skip_written_cluster(struct skip *s, const struct dc_image_run *r)
  * Filters all runs and counts the result by class. `spare` is the number of splits allowed.
  * Zeros get at most half, since they are cheaper to rewrite than data.
  */
-static void filter_runs(struct skip *s, size_t spare, size_t ret_n[3])
+static void filter_runs(struct run_filter *s, size_t spare, size_t ret_n[3])
 {
     const struct dc_image_map *m = s->map;
     size_t all = m->zeros + m->data + m->partial, before = 0;
@@ -150,7 +151,7 @@ static void filter_runs(struct skip *s, size_t spare, size_t ret_n[3])
 bool dc_image_map_skip(struct dc_image_map *map, enum dc_image_skip how,
                        dc_image_durable *durable, void *arg)
 {
-    struct skip s = {.map = map, .durable = durable, .arg = arg};
+    struct run_filter s = {.map = map, .durable = durable, .arg = arg};
     size_t n[3], spare = SIZE_MAX;
 
     filter_runs(&s, spare, n);

@@ -167,7 +167,7 @@ static int grow_runs(struct map_builder *b, struct dc_err *err)
     return 0;
 }
 
-static int run_add(struct map_builder *b, enum dc_image_kind kind, uint64_t guest,
+static int add_run(struct map_builder *b, enum dc_image_kind kind, uint64_t guest,
                    uint64_t host, uint64_t bytes, struct dc_err *err)
 {
     const struct dc_image_run run = {
@@ -189,7 +189,7 @@ static int run_add(struct map_builder *b, enum dc_image_kind kind, uint64_t gues
 }
 
 /* Adds an extent as a run of whole blocks, plus runs for its unaligned start and end. */
-static int extent_add(struct map_builder *b, const struct image_extent *e, struct dc_err *err)
+static int add_extent(struct map_builder *b, const struct image_extent *e, struct dc_err *err)
 {
     uint64_t block = b->map->block, end = e->guest + e->len;
     uint64_t first = dc_align_up(e->guest, block), last = dc_align_down(end, block);
@@ -201,17 +201,17 @@ static int extent_add(struct map_builder *b, const struct image_extent *e, struc
         last = end;
     last = DC_MAX(last, first);
     if (e->kind == DC_IMAGE_COMPRESSED)
-        return run_add(
+        return add_run(
             b, last - first == e->len ? DC_IMAGE_COMPRESSED : DC_IMAGE_PARTIAL_COMPRESSED,
             e->guest, e->host, e->bytes, err);
     if (!zeros && first > e->guest &&
-        run_add(b, DC_IMAGE_PARTIAL, e->guest, e->host, first - e->guest, err) != 0)
+        add_run(b, DC_IMAGE_PARTIAL, e->guest, e->host, first - e->guest, err) != 0)
         return -1;
-    if (last > first && run_add(b, e->kind, first, zeros ? 0 : e->host + (first - e->guest),
+    if (last > first && add_run(b, e->kind, first, zeros ? 0 : e->host + (first - e->guest),
                                 last - first, err) != 0)
         return -1;
     if (!zeros && end > last &&
-        run_add(b, DC_IMAGE_PARTIAL, last, e->host + (last - e->guest), end - last, err) != 0)
+        add_run(b, DC_IMAGE_PARTIAL, last, e->host + (last - e->guest), end - last, err) != 0)
         return -1;
     return 0;
 }
@@ -228,7 +228,7 @@ int map_builder_add(struct map_builder *b, const struct image_extent *e, struct 
     }
     struct image_extent done = *o;
     *o = *e;
-    return done.len > 0 ? extent_add(b, &done, err) : 0;
+    return done.len > 0 ? add_extent(b, &done, err) : 0;
 }
 
 int map_builder_flush_extent(struct map_builder *b, struct dc_err *err)
@@ -236,7 +236,7 @@ int map_builder_flush_extent(struct map_builder *b, struct dc_err *err)
     struct image_extent done = b->open;
 
     b->open.len = 0;
-    return done.len > 0 ? extent_add(b, &done, err) : 0;
+    return done.len > 0 ? add_extent(b, &done, err) : 0;
 }
 
 bool map_builder_needs_region(const struct map_builder *b, size_t i)
@@ -265,7 +265,7 @@ static void trim_compressed_runs(struct map_builder *b)
 }
 
 /* Sets `map->data_end`, and rejects overlapping runs if the format forbids them. */
-static int data_check(const struct map_builder *b, struct dc_err *err)
+static int check_data(const struct map_builder *b, struct dc_err *err)
 {
     struct dc_image_map *map = b->map;
     uint64_t end = b->data_end;
@@ -302,7 +302,7 @@ int map_builder_finish(struct map_builder *b, struct dc_image_map **ret, struct 
     }
     if (map->head.has_inexact_sizes)
         trim_compressed_runs(b);
-    if (data_check(b, err) != 0)
+    if (check_data(b, err) != 0)
         return -1;
     *ret = dc_steal(b->map);
     return 0;

@@ -92,7 +92,7 @@ void partial_blocks_free(struct partial_blocks *m)
     free(m);
 }
 
-static int part_compare(const void *a_at, const void *b_at)
+static int compare_parts(const void *a_at, const void *b_at)
 {
     const struct part *a = a_at, *b = b_at;
 
@@ -123,7 +123,7 @@ static bool collect_next_batch(struct partial_blocks *m)
     if (m->used == 0)
         return false;
     memset(m->blocks, 0, m->used * size);
-    qsort(m->parts, m->n_parts, sizeof *m->parts, part_compare);
+    qsort(m->parts, m->n_parts, sizeof *m->parts, compare_parts);
     m->ready = false;
     return true;
 }
@@ -188,7 +188,7 @@ static int copy_fragment(struct partial_blocks *m, const struct part *p, struct 
     return 0;
 }
 
-static enum dc_pull batch_read(struct partial_blocks *m, struct dc_err *err)
+static enum dc_pull read_batch(struct partial_blocks *m, struct dc_err *err)
 {
     while (m->read < m->n_parts) {
         if (m->window == 0)
@@ -231,7 +231,7 @@ enum dc_pull partial_blocks_pull(struct partial_blocks *m, struct dc_span *span,
     if (m->given == m->used && !collect_next_batch(m))
         return DC_PULL_END;
     if (!m->ready) {
-        enum dc_pull got = batch_read(m, err);
+        enum dc_pull got = read_batch(m, err);
 
         if (got != DC_PULL_SPAN)
             return got;

@@ -208,7 +208,7 @@ static int reader_open(struct image_stream *s, struct dc_err *err)
                                 err);
 }
 
-static enum dc_pull window_load(struct image_stream *s, struct dc_err *err)
+static enum dc_pull load_window(struct image_stream *s, struct dc_err *err)
 {
     if (!s->load && load_open(s, err) != 0)
         return DC_PULL_FAIL;
@@ -243,7 +243,7 @@ static enum dc_pull stream_pull(struct dc_stage *st, struct dc_span *span, struc
     struct dc_span borrowed = {.buf = span->buf, .cap = span->cap};
 
     while (s->phase != STREAM_DRAIN) {
-        enum dc_pull got = s->phase == STREAM_LOAD ? window_load(s, err) : DC_PULL_SPAN;
+        enum dc_pull got = s->phase == STREAM_LOAD ? load_window(s, err) : DC_PULL_SPAN;
 
         if (got == DC_PULL_SPAN)
             got = dc_stage_pull(s->reader, &borrowed, err);

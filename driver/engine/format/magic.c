@@ -262,7 +262,7 @@ static const struct magic *detect_by_pattern(const uint8_t *head, size_t len)
     return is_old_tar(head, len) ? find_magic_by_name("tar") : NULL;
 }
 
-static const struct magic *magic_find(const uint8_t *head, size_t len)
+static const struct magic *find_magic(const uint8_t *head, size_t len)
 {
     for (size_t i = 0; i < DC_LEN(magics); i++) {
         const struct magic *m = &magics[i];
@@ -351,7 +351,7 @@ static bool is_text(const uint8_t *head, size_t len)
 
 void dc_format_recognise(const void *head, size_t len, struct dc_source_info *ret)
 {
-    const struct magic *m = magic_find(head, len);
+    const struct magic *m = find_magic(head, len);
     const char *name = m                        ? m->name
                        : is_web_page(head, len) ? WEB_PAGE
                        : is_text(head, len)     ? TEXT

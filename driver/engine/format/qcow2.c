@@ -31,12 +31,12 @@ static const struct dc_qcow2_header *header_of(const struct dc_image_load *load)
 }
 
 /* Returns the L2 table offset in entry `i` of the buffered part of the L1 table. */
-static uint64_t l2_offset(const struct image_table *l1, uint64_t i)
+static uint64_t get_l2_offset(const struct image_table *l1, uint64_t i)
 {
     return dc_be64(l1->buf + 8 * i) & QCOW2_OFFSET_BITS;
 }
 
-static int off_compare(const void *a, const void *b)
+static int compare_offsets(const void *a, const void *b)
 {
     return memcmp(a, b, sizeof(uint64_t));
 }
@@ -45,7 +45,7 @@ static int off_compare(const void *a, const void *b)
  * Sets `l1->has_duplicates` if two buffered entries point to the same L2 table. Tables are
  * cluster-aligned, so they cannot overlap in any other way.
  */
-static int l1_check(struct image_table *l1, struct dc_err *err)
+static int check_l1(struct image_table *l1, struct dc_err *err)
 {
     size_t n = l1->len / 8;
     dc_autofree uint64_t *off = malloc(l1->len + 1);
@@ -53,8 +53,8 @@ static int l1_check(struct image_table *l1, struct dc_err *err)
     if (!off)
         return dc_fail(err, DC_NO_MEMORY, 0, "map of a qcow2 image");
     for (size_t i = 0; i < n; i++)
-        off[i] = l2_offset(l1, i);
-    qsort(off, n, sizeof *off, off_compare);
+        off[i] = get_l2_offset(l1, i);
+    qsort(off, n, sizeof *off, compare_offsets);
     l1->has_duplicates = false;
     for (size_t i = 1; i < n; i++)
         l1->has_duplicates = l1->has_duplicates || (off[i] != 0 && off[i] == off[i - 1]);
@@ -70,7 +70,7 @@ static int reject_duplicate_l2(const struct dc_image_load *load, uint64_t index,
     uint64_t first = (l1->off - header_of(load)->l1_off) / 8;
 
     for (uint64_t i = 0; l1->has_duplicates && i < index - first; i++) {
-        if (l2_offset(l1, i) == off)
+        if (get_l2_offset(l1, i) == off)
             return dc_fail(err, DC_CORRUPT, 0,
                            "L2 tables %" PRIu64 " and %" PRIu64 " are both at %" PRIu64,
                            first + i, index, off);
@@ -92,7 +92,7 @@ static uint64_t extend_over_nearby_tables(const struct dc_image_load *load, uint
 
     most = DC_MIN(most, load->build.map->file_bytes);
     for (uint64_t i = index + 1 - first; i < l1->len / 8; i++) {
-        uint64_t next = l2_offset(l1, i);
+        uint64_t next = get_l2_offset(l1, i);
 
         if (next == 0)
             continue;
@@ -139,7 +139,7 @@ static int add_extent(struct dc_image_load *load, const struct qcow2_cluster *c,
 }
 
 /* Adds an uncompressed cluster to the map, by subcluster if it is only partly allocated. */
-static int data_add(struct dc_image_load *load, const struct qcow2_cluster *c, uint64_t guest,
+static int add_data(struct dc_image_load *load, const struct qcow2_cluster *c, uint64_t guest,
                     struct dc_err *err)
 {
     const struct dc_qcow2_header *h = header_of(load);
@@ -158,7 +158,7 @@ static int data_add(struct dc_image_load *load, const struct qcow2_cluster *c, u
     return 0;
 }
 
-static int cluster_add(struct dc_image_load *load, const uint8_t *entry, struct dc_err *err)
+static int add_cluster(struct dc_image_load *load, const uint8_t *entry, struct dc_err *err)
 {
     const struct dc_qcow2_header *h = header_of(load);
     struct qcow2_cluster c = {0};
@@ -168,7 +168,7 @@ static int cluster_add(struct dc_image_load *load, const uint8_t *entry, struct 
         return -1;
     load->guest += qcow2_guest_bytes(h, guest);
     if (c.kind == DC_IMAGE_DATA)
-        return data_add(load, &c, guest, err);
+        return add_data(load, &c, guest, err);
     const struct image_extent e = {
         .kind = c.kind,
         .guest = guest,
@@ -194,7 +194,7 @@ static int l2_walk(struct dc_image_load *load, uint64_t off, struct dc_err *err)
 
         if (!entry)
             break;
-        if (cluster_add(load, entry, err) != 0)
+        if (add_cluster(load, entry, err) != 0)
             return -1;
     }
     return 0;
@@ -246,7 +246,7 @@ int qcow2_walk(struct dc_image_load *load, struct dc_err *err)
 
     if (!entry)
         return request_l1_table(load, index, h->l1_off + 8 * index, err);
-    if (l1->fresh && l1_check(l1, err) != 0)
+    if (l1->fresh && check_l1(l1, err) != 0)
         return -1;
     if (qcow2_l1_entry(h, load->build.map->file_bytes, entry, index, &off, err) != 0)
         return -1;

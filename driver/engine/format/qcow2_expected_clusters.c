@@ -33,7 +33,7 @@ static void swap_items(struct qcow2_expect *e, size_t a, size_t b)
     e->heap[b] = x;
 }
 
-static int host_compare(const void *a_at, const void *b_at)
+static int compare_host_offsets(const void *a_at, const void *b_at)
 {
     const struct qcow2_expected *a = a_at, *b = b_at;
 
@@ -46,7 +46,7 @@ static int host_compare(const void *a_at, const void *b_at)
  */
 static void drop_second_half(struct qcow2_expect *e)
 {
-    qsort(e->heap, e->n, sizeof *e->heap, host_compare);
+    qsort(e->heap, e->n, sizeof *e->heap, compare_host_offsets);
     e->n /= 2;
     e->dropped_from = e->heap[e->n].host;
 }
@@ -80,7 +80,7 @@ static void pop_first(struct qcow2_expect *e)
     }
 }
 
-static void l1_push(struct qcow2_expect *e, uint64_t index)
+static void push_l1_entry(struct qcow2_expect *e, uint64_t index)
 {
     uint64_t covers = qcow2_l1_covers(&e->h), size = e->h.virtual_bytes;
     uint64_t entries = size / covers + (size % covers != 0);
@@ -113,7 +113,7 @@ int qcow2_expect_new(const struct dc_qcow2_header *h, uint32_t block, size_t mem
         free(e);
         return dc_fail(err, DC_NO_MEMORY, 0, "tables of a streamed qcow2 image");
     }
-    l1_push(e, 0);
+    push_l1_entry(e, 0);
     *ret = e;
     return 0;
 }
@@ -166,7 +166,7 @@ static void run_push(struct qcow2_expect *e)
     push_item(e, &run);
 }
 
-static void run_add(struct qcow2_expect *e, uint64_t guest, uint64_t host)
+static void add_run(struct qcow2_expect *e, uint64_t guest, uint64_t host)
 {
     uint32_t len = qcow2_guest_bytes(&e->h, guest);
 
@@ -207,7 +207,7 @@ static void predict_from_l2(struct qcow2_expect *e, const struct qcow2_expected 
         if (qcow2_l2_entry(&e->h, UINT64_MAX, bytes + at, guest, &c, &err) != 0)
             break;
         if (c.kind == DC_IMAGE_DATA && c.allocated == UINT32_MAX && c.host >= behind)
-            run_add(e, guest, c.host);
+            add_run(e, guest, c.host);
         if (c.kind == DC_IMAGE_COMPRESSED && c.host >= behind)
             push_compressed_cluster(e, guest, &c);
         guest += qcow2_cluster(&e->h);
@@ -246,7 +246,7 @@ void qcow2_expect_add_table(struct qcow2_expect *e, const struct qcow2_expected 
         if (table.host != 0)
             push_item(e, &table);
     }
-    l1_push(e, piece->guest + piece->len / 8);
+    push_l1_entry(e, piece->guest + piece->len / 8);
 }
 
 /* --- Reloading dropped items --- */
@@ -298,7 +298,7 @@ void qcow2_expect_reload(struct qcow2_expect *e, uint64_t pos, qcow2_expect_read
 
         /* Stop at the first part of the L1 table that has not arrived yet. */
         if (e->h.l1_off + 8 * (index + n) > pos) {
-            l1_push(e, index);
+            push_l1_entry(e, index);
             break;
         }
         if (!reload_l1_entries(e, index, n, read, arg))

@@ -103,7 +103,7 @@ static int read_subclusters(uint64_t bitmap, uint64_t guest, uint32_t *ret, stru
  * Checks that the used part of a cluster lies within the file. Writers need not pad the last
  * cluster.
  */
-static int data_check(const struct dc_qcow2_header *h, uint64_t file_bytes, uint64_t raw,
+static int check_data(const struct dc_qcow2_header *h, uint64_t file_bytes, uint64_t raw,
                       uint64_t guest, const struct qcow2_cluster *c, struct dc_err *err)
 {
     uint32_t cluster = qcow2_cluster(h);
@@ -151,7 +151,7 @@ int qcow2_l2_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, const u
         *ret = (struct qcow2_cluster){.kind = DC_IMAGE_ZEROS};
         return 0;
     }
-    if (data_check(h, file_bytes, raw, guest, &c, err) != 0)
+    if (check_data(h, file_bytes, raw, guest, &c, err) != 0)
         return -1;
     *ret = c;
     return 0;
@@ -200,7 +200,7 @@ static void copy_printable(const uint8_t *from, size_t len, char ret[DC_QCOW2_NA
 }
 
 /* Looks up the name of the lowest unknown incompatible feature bit. */
-static void feature_name(const uint8_t *table, size_t len, struct dc_qcow2_header *h)
+static void find_feature_name(const uint8_t *table, size_t len, struct dc_qcow2_header *h)
 {
     uint64_t unknown = h->incompatible & ~KNOWN_INCOMPATIBLE;
 
@@ -218,7 +218,7 @@ static void feature_name(const uint8_t *table, size_t len, struct dc_qcow2_heade
  * Extracts names for error messages from the header extensions. Stops silently at malformed
  * data.
  */
-static void extensions_parse(const uint8_t *head, size_t len, struct dc_qcow2_header *h)
+static void parse_extensions(const uint8_t *head, size_t len, struct dc_qcow2_header *h)
 {
     size_t at = h->header_bytes;
 
@@ -229,14 +229,14 @@ static void extensions_parse(const uint8_t *head, size_t len, struct dc_qcow2_he
         if (type == EXT_END || bytes > len - at)
             return;
         if (type == EXT_FEATURES)
-            feature_name(head + at, bytes, h);
+            find_feature_name(head + at, bytes, h);
         if (type == EXT_DATA_FILE)
             copy_printable(head + at, bytes, h->data_file);
         at += (size_t)dc_align_up(bytes, 8);
     }
 }
 
-static void v3_parse(const uint8_t *head, size_t len, struct dc_qcow2_header *h)
+static void parse_v3_fields(const uint8_t *head, size_t len, struct dc_qcow2_header *h)
 {
     h->incompatible = dc_be64(head + 72);
     h->autoclear = dc_be64(head + 88);
@@ -268,8 +268,8 @@ int dc_qcow2_parse(const void *head_bytes, size_t len, struct dc_qcow2_header *r
     h.snapshots = dc_be32(head + 60);
     h.header_bytes = HEADER_V2;
     if (h.version == 3)
-        v3_parse(head, len, &h);
-    extensions_parse(head, len, &h);
+        parse_v3_fields(head, len, &h);
+    parse_extensions(head, len, &h);
     if (h.backing_off > 0 && h.backing_off < len && h.backing_bytes <= len - h.backing_off)
         copy_printable(head + h.backing_off, h.backing_bytes, h.backing);
     *ret = h;
@@ -317,7 +317,7 @@ static int check_header_supported(const struct dc_qcow2_header *h, struct dc_err
 }
 
 /* Rejects invalid or contradictory header fields. */
-static int fields_check(const struct dc_qcow2_header *h, struct dc_err *err)
+static int check_fields(const struct dc_qcow2_header *h, struct dc_err *err)
 {
     bool extended = h->incompatible & QCOW2_EXTENDED_L2;
 
@@ -351,7 +351,7 @@ static int fields_check(const struct dc_qcow2_header *h, struct dc_err *err)
 }
 
 /* Checks the L1 table's size and position (qcow2 spec, "Cluster mapping"). */
-static int l1_check(const struct dc_qcow2_header *h, uint64_t file_bytes, struct dc_err *err)
+static int check_l1(const struct dc_qcow2_header *h, uint64_t file_bytes, struct dc_err *err)
 {
     uint64_t cluster = 1ull << h->cluster_bits, covers = qcow2_l1_covers(h);
     uint64_t bytes = 8ull * h->l1_entries, end;
@@ -389,7 +389,7 @@ static int l1_check(const struct dc_qcow2_header *h, uint64_t file_bytes, struct
 
 int dc_qcow2_check(const struct dc_qcow2_header *h, uint64_t file_bytes, struct dc_err *err)
 {
-    if (check_header_supported(h, err) != 0 || fields_check(h, err) != 0)
+    if (check_header_supported(h, err) != 0 || check_fields(h, err) != 0)
         return -1;
-    return l1_check(h, file_bytes, err);
+    return check_l1(h, file_bytes, err);
 }

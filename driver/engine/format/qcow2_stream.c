@@ -51,7 +51,7 @@ struct qcow2_packed {
 
 enum { OUT_BYTES = 1024 * 1024 }; /* Increased to one cluster if necessary. */
 
-static size_t out_bytes(const struct dc_image_head *h)
+static size_t get_output_buffer_size(const struct dc_image_head *h)
 {
     return DC_MAX((size_t)h->cluster_bytes, (size_t)OUT_BYTES);
 }
@@ -68,7 +68,7 @@ static int allocate_cluster_buffers(struct qcow2_packed *p, const struct dc_imag
 {
     /* The largest size that an L2 entry can express. */
     p->in = malloc(2 * (size_t)h->cluster_bytes);
-    p->out = malloc(out_bytes(h));
+    p->out = malloc(get_output_buffer_size(h));
     if (!p->in || !p->out)
         return dc_fail(err, DC_NO_MEMORY, 0, "compressed clusters of a streamed qcow2 image");
     return image_decoder_new(h, &p->decoder, err);
@@ -82,7 +82,7 @@ static bool can_append_cluster(const struct qcow2_packed *p, const struct dc_ima
                                uint64_t guest)
 {
     return p->len == 0 || (p->given == 0 && guest == p->guest + p->len &&
-                           p->len + h->cluster_bytes <= out_bytes(h));
+                           p->len + h->cluster_bytes <= get_output_buffer_size(h));
 }
 
 /* Reads until `len` input bytes are buffered. Returns DC_PULL_END if the file ends first. */
@@ -489,7 +489,7 @@ static int finish_first_pass(struct qcow2_stream *s, struct dc_err *err)
     return dc_qcow2_check(&s->h, s->pos, err);
 }
 
-static void table_read(void *arg, uint64_t off, void *buf, size_t len)
+static void read_table(void *arg, uint64_t off, void *buf, size_t len)
 {
     const struct qcow2_stream *s = arg;
 
@@ -497,11 +497,11 @@ static void table_read(void *arg, uint64_t off, void *buf, size_t len)
 }
 
 /* Sets `s->piece` to the next expected item, or `*unknown` to the number of bytes to spill. */
-static void piece_next(struct qcow2_stream *s, uint64_t *unknown)
+static void next_piece(struct qcow2_stream *s, uint64_t *unknown)
 {
     s->taken = 0;
     if (s->spill && qcow2_expect_needs_reload(s->expect, s->pos))
-        qcow2_expect_reload(s->expect, s->pos, table_read, s);
+        qcow2_expect_reload(s->expect, s->pos, read_table, s);
     if (!qcow2_expect_at(s->expect, s->pos, &s->piece, unknown)) {
         s->piece.len = 0;
     } else if ((s->piece.kind == QCOW2_EXPECT_DATA || s->piece.kind == QCOW2_EXPECT_PACKED) &&
@@ -522,7 +522,7 @@ static enum dc_pull run_first_pass(struct qcow2_stream *s, struct dc_span *span,
         enum dc_pull got;
 
         if (s->piece.len == 0)
-            piece_next(s, &unknown);
+            next_piece(s, &unknown);
         bool joins = s->piece.len > 0 && s->piece.kind == QCOW2_EXPECT_PACKED &&
                      can_append_cluster(&s->packed, &s->head, s->piece.guest);
         if (!joins && deliver_decompressed(&s->packed, s->options.block, span))
@@ -561,7 +561,7 @@ static int check_not_delivered(void *arg, uint64_t off, uint64_t len, struct dc_
     return qcow2_written_overlaps(&s->delivered, off, len) ? fail_shared_cluster(err) : 0;
 }
 
-static int map_check(struct qcow2_stream *s, struct dc_err *err)
+static int check_map(struct qcow2_stream *s, struct dc_err *err)
 {
     for (size_t i = s->map->zeros; i < s->map->zeros + s->map->data + s->map->partial; i++) {
         const struct dc_image_run *r = &s->map->runs[i];
@@ -585,7 +585,7 @@ static int reader_open(struct qcow2_stream *s, struct dc_err *err)
                                 s->waker, &s->reader, err);
 }
 
-static enum dc_pull window_load(struct qcow2_stream *s, struct dc_err *err)
+static enum dc_pull load_window(struct qcow2_stream *s, struct dc_err *err)
 {
     const struct dc_image_load_options options = {.file_bytes = s->pos,
                                                   .block = s->options.block,
@@ -608,7 +608,7 @@ static enum dc_pull window_load(struct qcow2_stream *s, struct dc_err *err)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "rest of a streamed qcow2 image");
         return DC_PULL_FAIL;
     }
-    if (map_check(s, err) != 0 || reader_open(s, err) != 0)
+    if (check_map(s, err) != 0 || reader_open(s, err) != 0)
         return DC_PULL_FAIL;
     s->phase = STREAM_READ;
     return DC_PULL_SPAN;
@@ -620,7 +620,7 @@ static enum dc_pull pull_rest(struct qcow2_stream *s, struct dc_span *span, stru
         enum dc_pull got = DC_PULL_SPAN;
 
         if (s->phase == STREAM_LOAD)
-            got = window_load(s, err);
+            got = load_window(s, err);
         if (got != DC_PULL_SPAN)
             return got;
         got = dc_stage_pull(s->reader, span, err);
@@ -634,7 +634,7 @@ static enum dc_pull pull_rest(struct qcow2_stream *s, struct dc_span *span, stru
 
 /* --- The stage --- */
 
-static void span_copy(struct dc_span *to, const struct dc_span *from)
+static void copy_span(struct dc_span *to, const struct dc_span *from)
 {
     to->kind = from->kind;
     to->off = from->off;
@@ -651,13 +651,13 @@ static enum dc_pull stream_pull(struct dc_stage *st, struct dc_span *span, struc
         enum dc_pull got = run_first_pass(s, &borrowed, err);
 
         if (got == DC_PULL_SPAN)
-            span_copy(span, &borrowed);
+            copy_span(span, &borrowed);
         if (got != DC_PULL_END)
             return got;
     }
     enum dc_pull got = pull_rest(s, &borrowed, err);
     if (got == DC_PULL_SPAN)
-        span_copy(span, &borrowed);
+        copy_span(span, &borrowed);
     return got;
 }
 

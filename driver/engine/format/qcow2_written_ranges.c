@@ -118,7 +118,7 @@ static void range_close(struct qcow2_written_list *p)
     p->ranges++;
 }
 
-static void range_add(struct qcow2_written_list *l, uint64_t host, uint64_t end)
+static void add_range(struct qcow2_written_list *l, uint64_t host, uint64_t end)
 {
     if (l->to != host || l->from == l->to) {
         range_close(l);
@@ -130,7 +130,7 @@ static void range_add(struct qcow2_written_list *l, uint64_t host, uint64_t end)
 void qcow2_written_add(struct qcow2_written *p, uint64_t host, uint64_t guest, uint64_t len)
 {
     p->sum += hash_cluster_range(p, host, guest, len);
-    range_add(&p->data, host, host + len);
+    add_range(&p->data, host, host + len);
 }
 
 /* Hashes a compressed cluster's position, distinctly from an uncompressed one's. */
@@ -144,7 +144,7 @@ void qcow2_written_add_packed(struct qcow2_written *p, uint64_t host, uint64_t e
 {
     p->sum += hash_compressed_position(host, guest);
     if (end > host) /* The range is empty if another cluster has the same offset. */
-        range_add(&p->packed, host, end);
+        add_range(&p->packed, host, end);
 }
 
 void qcow2_written_end(struct qcow2_written *p)
@@ -157,7 +157,7 @@ void qcow2_written_end(struct qcow2_written *p)
 /* --- Looking up delivered clusters --- */
 
 /* Finds the first range that ends after `cluster`. Returns false if there is none. */
-static bool range_find(const struct qcow2_written_list *p, uint64_t cluster, uint64_t *ret_from,
+static bool find_range(const struct qcow2_written_list *p, uint64_t cluster, uint64_t *ret_from,
                        uint64_t *ret_to)
 {
     size_t low = 0, high = p->marks;
@@ -193,8 +193,8 @@ static bool is_run_delivered(void *arg, const struct dc_image_run *run, uint64_t
     unsigned bits = p->data.bits;
 
     if (run->kind == DC_IMAGE_COMPRESSED) /* Compressed clusters are delivered whole. */
-        return range_find(&p->packed, run->host, &from, &to) && from <= run->host;
-    if (run->kind != DC_IMAGE_DATA || !range_find(&p->data, host >> bits, &from, &to))
+        return find_range(&p->packed, run->host, &from, &to) && from <= run->host;
+    if (run->kind != DC_IMAGE_DATA || !find_range(&p->data, host >> bits, &from, &to))
         return false;
     bool passed = from <= host >> bits;
     uint64_t left = ((passed ? to : from) << bits) - host;
@@ -202,7 +202,7 @@ static bool is_run_delivered(void *arg, const struct dc_image_run *run, uint64_t
     return passed;
 }
 
-static uint64_t map_sum(const struct qcow2_written *p, const struct dc_image_map *map)
+static uint64_t hash_map_runs(const struct qcow2_written *p, const struct dc_image_map *map)
 {
     uint64_t sum = 0;
 
@@ -219,11 +219,11 @@ static uint64_t map_sum(const struct qcow2_written *p, const struct dc_image_map
 
 bool qcow2_written_skip(struct qcow2_written *p, struct dc_image_map *map)
 {
-    uint64_t all = map_sum(p, map);
+    uint64_t all = hash_map_runs(p, map);
 
     if (!dc_image_map_skip(map, DC_IMAGE_SKIP_ALL, is_run_delivered, p))
         return false;
-    p->sum -= all - map_sum(p, map);
+    p->sum -= all - hash_map_runs(p, map);
     return true;
 }
 
@@ -236,7 +236,7 @@ static bool overlaps_range(const struct qcow2_written_list *l, uint64_t off, uin
 {
     uint64_t from = 0, to = 0;
 
-    return range_find(l, off >> l->bits, &from, &to) && from << l->bits < off + len;
+    return find_range(l, off >> l->bits, &from, &to) && from << l->bits < off + len;
 }
 
 bool qcow2_written_overlaps(const struct qcow2_written *p, uint64_t off, uint64_t len)

@@ -59,7 +59,7 @@ struct vdi {
 
 _Static_assert(sizeof(struct vdi) <= DC_IMAGE_PRIVATE_BYTES, "a head has room for it");
 
-static void fields_read(const uint8_t *head, struct vdi *ret)
+static void read_fields(const uint8_t *head, struct vdi *ret)
 {
     static const uint8_t none[UUID_BYTES];
 
@@ -98,7 +98,7 @@ static int check_header_supported(const struct vdi *v, uint32_t version, struct 
     return 0;
 }
 
-static int fields_check(const struct vdi *v, uint64_t file_bytes, struct dc_err *err)
+static int check_fields(const struct vdi *v, uint64_t file_bytes, struct dc_err *err)
 {
     uint64_t table_end = v->table_off + 4ull * v->blocks;
 
@@ -138,7 +138,7 @@ static int vdi_parse(const void *head, size_t len, uint64_t file_bytes,
         return dc_fail(err, DC_CORRUPT, 0,
                        "the VDI header ends after %zu bytes; fetch the image again", len);
     uint32_t version = dc_le32(h + VERSION_AT);
-    fields_read(h, &v);
+    read_fields(h, &v);
     *ret_info =
         (struct dc_image_info){.version = version >> 16, .cluster_bytes = v.block_bytes};
     (void)snprintf(ret_info->variant, sizeof ret_info->variant, "%s",
@@ -148,14 +148,14 @@ static int vdi_parse(const void *head, size_t len, uint64_t file_bytes,
                    : v.type == TYPE_DIFFERENCE ? "differencing"
                                                : "");
     *ret = (struct dc_image_head){.virtual_bytes = v.virtual_bytes, .exclusive = true};
-    if (check_header_supported(&v, version, err) != 0 || fields_check(&v, file_bytes, err) != 0)
+    if (check_header_supported(&v, version, err) != 0 || check_fields(&v, file_bytes, err) != 0)
         return -1;
     ret->table_covers = (uint64_t)v.block_bytes * TABLE_COVERS;
     memcpy(ret->format_data, &v, sizeof v);
     return 0;
 }
 
-static int entry_read(const struct dc_image_load *load, const uint8_t *entry, uint64_t n,
+static int read_entry(const struct dc_image_load *load, const uint8_t *entry, uint64_t n,
                       uint64_t len, struct image_extent *ret, struct dc_err *err)
 {
     const struct vdi *v = (const void *)load->build.map->head.format_data;
@@ -182,7 +182,7 @@ static int vdi_walk(struct dc_image_load *load, struct dc_err *err)
                                           .off = v->table_off,
                                           .entry_bytes = 4,
                                           .block_bytes = v->block_bytes,
-                                          .entry = entry_read};
+                                          .entry = read_entry};
 
     return image_load_walk_flat_table(load, &flat, err);
 }

@@ -75,7 +75,7 @@ static bool has_valid_checksum(const uint8_t *bytes, size_t len, size_t sum_at)
  * requested size in the footer, so the geometry is used for their images. See
  * vpc_ignore_current_size() in QEMU's block/vpc.c.
  */
-static uint64_t volume_size(const uint8_t *footer)
+static uint64_t get_volume_size(const uint8_t *footer)
 {
     uint64_t sectors =
         (uint64_t)dc_be16(footer + CYLINDERS_AT) * footer[HEADS_AT] * footer[SECTORS_AT];
@@ -93,10 +93,10 @@ bool dc_vhd_is_footer(const void *tail, uint64_t before, uint64_t *ret_padding)
     const uint64_t size = dc_be64(t + SIZE_AT);
 
     if (memcmp(t, "conectix", 8) != 0 || dc_be32(t + TYPE_AT) != TYPE_FIXED || size > before ||
-        before - size > PADDING_MAX || volume_size(t) > before ||
+        before - size > PADDING_MAX || get_volume_size(t) > before ||
         !has_valid_checksum(t, FOOTER_BYTES, SUM_AT))
         return false;
-    *ret_padding = size < before ? before - volume_size(t) : 0;
+    *ret_padding = size < before ? before - get_volume_size(t) : 0;
     return true;
 }
 
@@ -110,7 +110,7 @@ static void describe_image(const struct vhd *v, struct dc_image_info *ret)
                                                 : "");
 }
 
-static int footer_check(const uint8_t *footer, const struct vhd *v, struct dc_err *err)
+static int check_footer(const uint8_t *footer, const struct vhd *v, struct dc_err *err)
 {
     if (!has_valid_checksum(footer, FOOTER_BYTES, SUM_AT))
         return dc_fail(err, DC_CORRUPT, 0,
@@ -132,7 +132,7 @@ static int footer_check(const uint8_t *footer, const struct vhd *v, struct dc_er
     return 0;
 }
 
-static int header_parse(const uint8_t *header, struct vhd *v, struct dc_err *err)
+static int parse_header(const uint8_t *header, struct vhd *v, struct dc_err *err)
 {
     if (memcmp(header, "cxsparse", 8) != 0 ||
         !has_valid_checksum(header, HEADER_BYTES, HEADER_SUM_AT))
@@ -155,7 +155,7 @@ static int header_parse(const uint8_t *header, struct vhd *v, struct dc_err *err
     return 0;
 }
 
-static int table_check(const struct vhd *v, uint64_t file_bytes, struct dc_err *err)
+static int check_table(const struct vhd *v, uint64_t file_bytes, struct dc_err *err)
 {
     uint64_t end = 0;
 
@@ -178,7 +178,7 @@ static int table_check(const struct vhd *v, uint64_t file_bytes, struct dc_err *
     return 0;
 }
 
-static void head_make(const struct vhd *v, struct dc_image_head *ret)
+static void make_head(const struct vhd *v, struct dc_image_head *ret)
 {
     *ret = (struct dc_image_head){.virtual_bytes = v->virtual_bytes, .exclusive = true};
     ret->table_covers =
@@ -196,11 +196,11 @@ static int vhd_parse(const void *head, size_t len, uint64_t file_bytes,
         return dc_fail(err, DC_CORRUPT, 0,
                        "the VHD footer ends after %zu bytes; fetch the image again", len);
     struct vhd v = {.type = dc_be32(footer + TYPE_AT),
-                    .virtual_bytes = volume_size(footer),
+                    .virtual_bytes = get_volume_size(footer),
                     .header_off = dc_be64(footer + HEADER_AT)};
     describe_image(&v, ret_info);
-    head_make(&v, ret);
-    if (footer_check(footer, &v, err) != 0)
+    make_head(&v, ret);
+    if (check_footer(footer, &v, err) != 0)
         return -1;
     if (v.header_off >= FOOTER_BYTES && v.header_off <= len &&
         len - v.header_off < HEADER_BYTES && len < DC_IMAGE_HEAD_BYTES)
@@ -213,11 +213,11 @@ static int vhd_parse(const void *head, size_t len, uint64_t file_bytes,
                        "the header of the dynamic VHD image is at %" PRIu64
                        "; expected it after the first footer",
                        v.header_off);
-    if (header_parse(footer + v.header_off, &v, err) != 0)
+    if (parse_header(footer + v.header_off, &v, err) != 0)
         return -1;
     describe_image(&v, ret_info);
-    head_make(&v, ret);
-    return table_check(&v, file_bytes, err);
+    make_head(&v, ret);
+    return check_table(&v, file_bytes, err);
 }
 
 /*
@@ -249,9 +249,9 @@ static int vhd_parse_more(const void *tail, size_t len, uint64_t file_bytes,
         return 0;
     if (!dc_vhd_is_footer(tail, file_bytes - FOOTER_BYTES, &padding))
         return dc_trailer_check(tail, file_bytes, err);
-    v.virtual_bytes = volume_size(tail);
+    v.virtual_bytes = get_volume_size(tail);
     describe_image(&v, info);
-    head_make(&v, h);
+    make_head(&v, h);
     h->format = format;
     return 0;
 }
@@ -260,7 +260,7 @@ static int vhd_parse_more(const void *tail, size_t len, uint64_t file_bytes,
  * Decodes a block table entry. Like QEMU, ignores the block's sector bitmap, because writers
  * fill new blocks with zeros.
  */
-static int entry_read(const struct dc_image_load *load, const uint8_t *entry, uint64_t n,
+static int read_entry(const struct dc_image_load *load, const uint8_t *entry, uint64_t n,
                       uint64_t len, struct image_extent *ret, struct dc_err *err)
 {
     const struct vhd *v = (const void *)load->build.map->head.format_data;
@@ -293,7 +293,7 @@ static int vhd_walk(struct dc_image_load *load, struct dc_err *err)
                                           .off = v->table_off,
                                           .entry_bytes = 4,
                                           .block_bytes = v->block_bytes,
-                                          .entry = entry_read};
+                                          .entry = read_entry};
 
     if (v->type != TYPE_FIXED)
         return image_load_walk_flat_table(load, &flat, err);

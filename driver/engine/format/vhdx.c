@@ -57,7 +57,7 @@ static bool header_is_valid(const uint8_t *h)
 }
 
 /* Returns the valid header with the higher sequence number, or NULL (MS-VHDX, "Headers"). */
-static const uint8_t *header_current(const uint8_t *front)
+static const uint8_t *find_current_header(const uint8_t *front)
 {
     const uint8_t *one = front + HEADER_1, *two = front + HEADER_2;
 
@@ -66,7 +66,7 @@ static const uint8_t *header_current(const uint8_t *front)
     return header_is_valid(one) && dc_le64(one + 8) >= dc_le64(two + 8) ? one : two;
 }
 
-static int header_parse(const uint8_t *h, struct dc_vhdx *v, struct dc_err *err)
+static int parse_header(const uint8_t *h, struct dc_vhdx *v, struct dc_err *err)
 {
     if (!h)
         return dc_fail(err, DC_CORRUPT, 0,
@@ -121,7 +121,7 @@ static bool table_is_valid(const uint8_t *t)
            dc_le32(t + 8) <= ENTRIES_MAX;
 }
 
-static int region_parse(const uint8_t *e, struct dc_vhdx *v, struct dc_err *err)
+static int parse_region(const uint8_t *e, struct dc_vhdx *v, struct dc_err *err)
 {
     /* Region GUIDs in on-disk byte order (MS-VHDX, "Region Table Entry"). */
     static const char bat[] =
@@ -158,7 +158,7 @@ int dc_vhdx_parse_headers(const void *front_bytes, size_t len, struct dc_vhdx *r
             "the VHDX image ends after %zu bytes, inside its header; fetch the image "
             "again",
             len);
-    if (header_parse(header_current(front), &v, err) != 0)
+    if (parse_header(find_current_header(front), &v, err) != 0)
         return -1;
     const uint8_t *table = front + REGIONS_1;
     if (!table_is_valid(table))
@@ -168,7 +168,7 @@ int dc_vhdx_parse_headers(const void *front_bytes, size_t len, struct dc_vhdx *r
                        "the VHDX image has no valid region table: neither checksum matches; "
                        "fetch the image again");
     for (uint32_t i = 0; i < dc_le32(table + 8); i++) {
-        if (region_parse(table + 16 + i * ENTRY_BYTES, &v, err) != 0)
+        if (parse_region(table + 16 + i * ENTRY_BYTES, &v, err) != 0)
             return -1;
     }
     *ret = v;
@@ -177,12 +177,18 @@ int dc_vhdx_parse_headers(const void *front_bytes, size_t len, struct dc_vhdx *r
 
 /* --- Metadata --- */
 
-enum item { PARAMETERS, DISK_SIZE, LOGICAL_SECTOR, ITEMS_NEEDED, OTHER = ITEMS_NEEDED };
+enum metadata_item {
+    PARAMETERS,
+    DISK_SIZE,
+    LOGICAL_SECTOR,
+    ITEMS_NEEDED,
+    OTHER = ITEMS_NEEDED
+};
 
 /* See MS-VHDX, "Known Metadata Items". Those marked OTHER are not needed to read the disk. */
 static const struct {
     const char *guid;
-    enum item item;
+    enum metadata_item item;
     uint32_t bytes;
 } items[] = {
     {"\x37\x67\xa1\xca\x36\xfa\x43\x4d\xb3\xb6\x33\xf0\xaa\x44\xe7\x6b", PARAMETERS, 8},
@@ -196,7 +202,7 @@ static const struct {
     {"\x2d\x5f\xd3\xa8\x0b\xb3\x4d\x45\xab\xf7\xd3\xd8\x48\x34\xab\x0c", OTHER, 0},
 };
 
-static int item_parse(const uint8_t *region, size_t len, const uint8_t *e,
+static int parse_item(const uint8_t *region, size_t len, const uint8_t *e,
                       const uint8_t *found[ITEMS_NEEDED], struct dc_err *err)
 {
     uint32_t off = dc_le32(e + GUID), flags = dc_le32(e + GUID + 8);
@@ -232,7 +238,7 @@ int dc_vhdx_parse_metadata(const void *region_bytes, size_t len, struct dc_vhdx 
                        "the VHDX image has no metadata at %" PRIu64 "; fetch the image again",
                        v->metadata.off);
     for (unsigned i = 0; i < dc_le16(region + 10); i++) {
-        if (item_parse(region, len, region + (i + 1) * ENTRY_BYTES, found, err) != 0)
+        if (parse_item(region, len, region + (i + 1) * ENTRY_BYTES, found, err) != 0)
             return -1;
     }
     for (unsigned i = 0; i < ITEMS_NEEDED; i++) {
@@ -257,7 +263,7 @@ static bool overlaps(const struct dc_vhdx_region *r, uint64_t off, uint64_t len)
     return off < r->off + r->bytes && r->off < off + len;
 }
 
-static int region_check(const struct dc_vhdx_region *r, uint64_t file_bytes, const char *what,
+static int check_region(const struct dc_vhdx_region *r, uint64_t file_bytes, const char *what,
                         struct dc_err *err)
 {
     if (r->off < DC_MIB || r->off % DC_MIB != 0 || r->off > INT64_MAX || r->bytes == 0)
@@ -275,20 +281,20 @@ static int region_check(const struct dc_vhdx_region *r, uint64_t file_bytes, con
 
 int dc_vhdx_check_metadata(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *err)
 {
-    return region_check(&v->metadata, file_bytes, "metadata", err);
+    return check_region(&v->metadata, file_bytes, "metadata", err);
 }
 
-static int regions_check(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *err)
+static int check_regions(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *err)
 {
     if (dc_vhdx_check_metadata(v, file_bytes, err) != 0 ||
-        region_check(&v->bat, file_bytes, "block table", err) != 0)
+        check_region(&v->bat, file_bytes, "block table", err) != 0)
         return -1;
     if (overlaps(&v->bat, v->metadata.off, v->metadata.bytes))
         return dc_fail(err, DC_CORRUPT, 0, "the tables of the VHDX image overlap each other");
     return 0;
 }
 
-static int sizes_check(const struct dc_vhdx *v, struct dc_err *err)
+static int check_sizes(const struct dc_vhdx *v, struct dc_err *err)
 {
     if (v->sector_bytes != 512 && v->sector_bytes != 4096)
         return dc_fail(err, DC_CORRUPT, 0,
@@ -313,7 +319,7 @@ int dc_vhdx_check(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *e
 {
     uint64_t blocks;
 
-    if (regions_check(v, file_bytes, err) != 0 || sizes_check(v, err) != 0)
+    if (check_regions(v, file_bytes, err) != 0 || check_sizes(v, err) != 0)
         return -1;
     if (v->has_parent)
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -402,7 +408,7 @@ static int vhdx_parse(const void *head, size_t len, uint64_t file_bytes,
     return 0;
 }
 
-static int metadata_parse(const void *region, size_t len, uint64_t file_bytes,
+static int parse_metadata(const void *region, size_t len, uint64_t file_bytes,
                           struct dc_image_head *h, struct dc_image_info *info,
                           struct dc_err *err)
 {
@@ -423,7 +429,7 @@ static int metadata_parse(const void *region, size_t len, uint64_t file_bytes,
 static int request_log(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_image_head *h,
                        struct dc_err *err)
 {
-    if (region_check(&v->log, file_bytes, "log", err) != 0)
+    if (check_region(&v->log, file_bytes, "log", err) != 0)
         return -1;
     if (overlaps(&v->log, v->metadata.off, v->metadata.bytes))
         return dc_fail(err, DC_CORRUPT, 0, "the tables of the VHDX image overlap each other");
@@ -449,7 +455,7 @@ static int vhdx_parse_more(const void *bytes, size_t len, uint64_t file_bytes,
         if (!dc_all_zero(v->log_guid, GUID))
             return request_log(v, file_bytes, h, err);
     } else if (h->more.off == v->metadata.off) {
-        return metadata_parse(bytes, len, file_bytes, h, info, err);
+        return parse_metadata(bytes, len, file_bytes, h, info, err);
     } else if (dc_vhdx_check_log(bytes, len, v, err) != 0) {
         return -1;
     }
@@ -458,8 +464,8 @@ static int vhdx_parse_more(const void *bytes, size_t len, uint64_t file_bytes,
     return 0;
 }
 
-static int block_entry(const struct dc_image_load *load, const uint8_t *entry, uint64_t n,
-                       uint64_t len, struct image_extent *ret, struct dc_err *err)
+static int add_block_entry(const struct dc_image_load *load, const uint8_t *entry, uint64_t n,
+                           uint64_t len, struct image_extent *ret, struct dc_err *err)
 {
     uint64_t host = 0;
 
@@ -482,7 +488,7 @@ static int vhdx_walk(struct dc_image_load *load, struct dc_err *err)
                                           .entry_bytes = 8,
                                           .block_bytes = v->block_bytes,
                                           .chunk_entries = dc_vhdx_chunk_blocks(v),
-                                          .entry = block_entry};
+                                          .entry = add_block_entry};
 
     return image_load_walk_flat_table(load, &flat, err);
 }

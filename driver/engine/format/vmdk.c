@@ -96,7 +96,7 @@ static int vmdk_parse(const void *head, size_t len, uint64_t file_bytes,
  * Reads the footer of a stream-optimized image, whose header lacks the grain directory's
  * offset.
  */
-static int footer_read(struct dc_image_load *load, struct dc_err *err)
+static int read_footer(struct dc_image_load *load, struct dc_err *err)
 {
     struct dc_image_map *map = load->build.map;
     uint64_t at = map->file_bytes - DC_VMDK_END_BYTES;
@@ -121,21 +121,21 @@ static int footer_read(struct dc_image_load *load, struct dc_err *err)
  * A sparse file within the concatenated extents. Its internal offsets are relative to
  * `file_off`.
  */
-struct sparse {
+struct sparse_extent {
     const struct dc_vmdk_header *h;
     uint64_t start; /* Disk offset of the extent. */
     uint64_t file_off, file_bytes;
 };
 
 static const uint8_t *find_directory_entry(const struct dc_image_load *load,
-                                           const struct sparse *s, uint64_t index)
+                                           const struct sparse_extent *s, uint64_t index)
 {
     return image_load_get_entry(load, IMAGE_TABLE_OUTER,
                                 s->file_off + s->h->dir_off + 4 * index, 4);
 }
 
 /* Requests as much of the grain directory as fits in the buffer. */
-static int request_grain_directory(struct dc_image_load *load, const struct sparse *s,
+static int request_grain_directory(struct dc_image_load *load, const struct sparse_extent *s,
                                    uint64_t index, struct dc_err *err)
 {
     uint64_t left = dc_vmdk_count_tables(s->h) - index,
@@ -153,8 +153,8 @@ static int request_grain_directory(struct dc_image_load *load, const struct spar
  * Returns the new end.
  */
 static uint64_t extend_over_nearby_tables(const struct dc_image_load *load,
-                                          const struct sparse *s, uint64_t index, uint64_t end,
-                                          uint64_t most)
+                                          const struct sparse_extent *s, uint64_t index,
+                                          uint64_t end, uint64_t most)
 {
     uint64_t bytes = 4ull * s->h->table_entries;
 
@@ -172,7 +172,7 @@ static uint64_t extend_over_nearby_tables(const struct dc_image_load *load,
     return end;
 }
 
-static int request_grain_table(struct dc_image_load *load, const struct sparse *s,
+static int request_grain_table(struct dc_image_load *load, const struct sparse_extent *s,
                                uint64_t index, uint64_t off, struct dc_err *err)
 {
     uint64_t bytes = 4ull * s->h->table_entries;
@@ -190,8 +190,8 @@ static int request_grain_table(struct dc_image_load *load, const struct sparse *
 }
 
 /* Adds the grain at `load->guest` to the map, stopping at disk offset `end`. */
-static int grain_add(struct dc_image_load *load, const struct sparse *s, const uint8_t *table,
-                     uint64_t end, struct dc_err *err)
+static int add_grain(struct dc_image_load *load, const struct sparse_extent *s,
+                     const uint8_t *table, uint64_t end, struct dc_err *err)
 {
     const struct dc_vmdk_header *h = s->h;
     const uint64_t at = load->guest - s->start, within = at % h->grain_bytes;
@@ -217,7 +217,7 @@ static int grain_add(struct dc_image_load *load, const struct sparse *s, const u
 }
 
 /* Walks one grain table, or at most `most` bytes of the disk. */
-static int walk_sparse(struct dc_image_load *load, const struct sparse *s, uint64_t most,
+static int walk_sparse(struct dc_image_load *load, const struct sparse_extent *s, uint64_t most,
                        struct dc_err *err)
 {
     const uint64_t covers = dc_vmdk_table_covers(s->h), at = load->guest - s->start;
@@ -237,7 +237,7 @@ static int walk_sparse(struct dc_image_load *load, const struct sparse *s, uint6
     if (!table)
         return request_grain_table(load, s, index, off, err);
     for (uint64_t end = load->guest + len; load->guest < end;) {
-        if (grain_add(load, s, table, end, err) != 0)
+        if (add_grain(load, s, table, end, err) != 0)
             return -1;
     }
     return 0;
@@ -246,7 +246,7 @@ static int walk_sparse(struct dc_image_load *load, const struct sparse *s, uint6
 static int walk_extent(struct dc_image_load *load, const struct dc_vmdk_extent *x,
                        struct dc_err *err)
 {
-    const struct sparse s = {&x->header, x->start, x->file_off, x->file_bytes};
+    const struct sparse_extent s = {&x->header, x->start, x->file_off, x->file_bytes};
     const uint64_t at = load->guest - x->start, stretch = image_load_region_remaining(load);
     struct image_extent e = {.kind = DC_IMAGE_ZEROS, .len = DC_MIN(x->bytes - at, stretch)};
 
@@ -263,12 +263,12 @@ static int walk_extent(struct dc_image_load *load, const struct dc_vmdk_extent *
 static int vmdk_walk(struct dc_image_load *load, struct dc_err *err)
 {
     const struct vmdk *v = vmdk_of(&load->build.map->head);
-    const struct sparse s = {.h = &v->header, .file_bytes = load->build.map->file_bytes};
+    const struct sparse_extent s = {.h = &v->header, .file_bytes = load->build.map->file_bytes};
 
     if (v->layout)
         return walk_extent(load, dc_vmdk_layout_find(v->layout, load->guest), err);
     if (v->header.dir_off == DC_VMDK_DIR_IN_END)
-        return footer_read(load, err);
+        return read_footer(load, err);
     return walk_sparse(load, &s, v->header.virtual_bytes - load->guest, err);
 }
 

@@ -25,12 +25,12 @@ enum { EXTENT_NAME_MAX = 255 }; /* Maximum length of a file name. */
 
 /* --- Lines --- */
 
-struct text {
+struct text_span {
     const char *at;
     size_t len;
 };
 
-static void skip_blanks(struct text *t)
+static void skip_blanks(struct text_span *t)
 {
     for (; t->len > 0 && (t->at[0] == ' ' || t->at[0] == '\t'); t->len--)
         t->at++;
@@ -40,14 +40,14 @@ static void skip_blanks(struct text *t)
  * Takes the next line, without leading blanks or the newline. Returns false at the end of the
  * text.
  */
-static bool next_line(struct text *rest, struct text *ret)
+static bool next_line(struct text_span *rest, struct text_span *ret)
 {
     const char *end = memchr(rest->at, '\n', rest->len);
     size_t len = end ? (size_t)(end - rest->at) : rest->len;
 
     if (rest->len == 0 || rest->at[0] == '\0')
         return false;
-    *ret = (struct text){rest->at, len};
+    *ret = (struct text_span){rest->at, len};
     rest->at += len + (end != NULL);
     rest->len -= len + (end != NULL);
     skip_blanks(ret);
@@ -58,7 +58,7 @@ static bool next_line(struct text *rest, struct text *ret)
  * Copies an untrusted value up to a quote or the end of the line. Replaces anything but
  * printable ASCII, since it may be logged.
  */
-static void copy_value(struct text from, char ret[DC_VMDK_NAME])
+static void copy_value(struct text_span from, char ret[DC_VMDK_NAME])
 {
     size_t n = 0;
 
@@ -71,7 +71,7 @@ static void copy_value(struct text from, char ret[DC_VMDK_NAME])
 }
 
 /* Extracts the value if the line has the form key=value or key = "value". */
-static bool parse_key_value(struct text line, const char *key, char ret[DC_VMDK_NAME])
+static bool parse_key_value(struct text_span line, const char *key, char ret[DC_VMDK_NAME])
 {
     size_t n = strlen(key);
 
@@ -83,38 +83,38 @@ static bool parse_key_value(struct text line, const char *key, char ret[DC_VMDK_
         return false;
     while (n < line.len && strchr(" \t\"", line.at[n]))
         n++;
-    copy_value((struct text){line.at + n, line.len - n}, ret);
+    copy_value((struct text_span){line.at + n, line.len - n}, ret);
     return true;
 }
 
 /* Takes the next word or quoted string from the line. */
-static struct text take_word(struct text *line)
+static struct text_span take_word(struct text_span *line)
 {
     const bool quoted = line->len > 0 && line->at[0] == '"';
-    struct text word = {line->at + quoted, 0};
+    struct text_span word = {line->at + quoted, 0};
 
     while (quoted + word.len < line->len && !strchr(quoted ? "\"" : " \t\"", word.at[word.len]))
         word.len++;
     const size_t used = word.len + 2 * (size_t)quoted;
     if (used > line->len) /* Unterminated quote. */
-        return (struct text){line->at, 0};
+        return (struct text_span){line->at, 0};
     line->at += used;
     line->len -= used;
     skip_blanks(line);
     return word;
 }
 
-static bool is_word(struct text word, const char *text)
+static bool is_word(struct text_span word, const char *text)
 {
     return word.len == strlen(text) && strncasecmp(word.at, text, word.len) == 0;
 }
 
 /* The fields of a line such as: RW 8192 FLAT "disk-flat.vmdk" 0 */
 struct extent_line {
-    struct text access, sectors, type, name, offset;
+    struct text_span access, sectors, type, name, offset;
 };
 
-static bool split_extent(struct text line, struct extent_line *ret)
+static bool split_extent(struct text_span line, struct extent_line *ret)
 {
     ret->access = take_word(&line);
     ret->sectors = take_word(&line);
@@ -130,8 +130,9 @@ static bool split_extent(struct text line, struct extent_line *ret)
 bool dc_vmdk_is_descriptor(const void *head, size_t len)
 {
     char text[DC_PLAIN_TEXT_ROOM(DC_IMAGE_HEAD_BYTES)], value[DC_VMDK_NAME];
-    struct text rest = {text, dc_normalize_text(head, DC_MIN(len, DC_IMAGE_HEAD_BYTES), text)},
-                line;
+    struct text_span rest = {text,
+                             dc_normalize_text(head, DC_MIN(len, DC_IMAGE_HEAD_BYTES), text)},
+                     line;
 
     /* A hand-written descriptor may omit the signature line. */
     while (next_line(&rest, &line)) {
@@ -144,11 +145,11 @@ bool dc_vmdk_is_descriptor(const void *head, size_t len)
     return false;
 }
 
-static void parse_properties(struct text rest, struct dc_vmdk_header *h)
+static void parse_properties(struct text_span rest, struct dc_vmdk_header *h)
 {
     char parent_id[DC_VMDK_NAME] = NO_PARENT, version[DC_VMDK_NAME] = "", key[DC_VMDK_NAME];
     struct extent_line extent;
-    struct text line;
+    struct text_span line;
     uint64_t number = 0;
 
     while (next_line(&rest, &line)) {
@@ -171,7 +172,7 @@ void dc_vmdk_descriptor_parse(const void *text, size_t len, struct dc_vmdk_heade
     char plain[DC_PLAIN_TEXT_ROOM(DC_IMAGE_HEAD_BYTES)];
 
     len = dc_normalize_text(text, DC_MIN(len, DC_IMAGE_HEAD_BYTES), plain);
-    parse_properties((struct text){plain, len}, h);
+    parse_properties((struct text_span){plain, len}, h);
 }
 
 static int check_complete(const struct dc_vmdk_header *h, struct dc_err *err)
@@ -289,7 +290,7 @@ const struct dc_vmdk_extent *dc_vmdk_layout_find(const struct dc_vmdk_layout *la
 
 /* --- Extent lines --- */
 
-static bool parse_sectors(struct text word, uint64_t *ret_bytes)
+static bool parse_sectors(struct text_span word, uint64_t *ret_bytes)
 {
     char digits[DC_VMDK_NAME];
     uint64_t sectors = 0;
@@ -314,7 +315,7 @@ static bool is_utf8(const char *name)
  * Converts a Latin-1 name to UTF-8. VMware on Windows writes names in the host's code page, but
  * the files have UTF-8 names elsewhere.
  */
-static void convert_latin(struct text word, char *ret)
+static void convert_latin(struct text_span word, char *ret)
 {
     for (size_t i = 0; i < word.len; i++) {
         const uint8_t c = (uint8_t)word.at[i];
@@ -329,15 +330,15 @@ static void convert_latin(struct text word, char *ret)
 /*
  * Extracts an extent's file name. The name is untrusted and must not lead out of the directory.
  */
-static int parse_extent_name(struct text word, bool latin, char ret[2 * EXTENT_NAME_MAX + 1],
-                             struct dc_err *err)
+static int parse_extent_name(struct text_span word, bool latin,
+                             char ret[2 * EXTENT_NAME_MAX + 1], struct dc_err *err)
 {
     char shown[DC_VMDK_NAME];
     bool plain = true;
 
     copy_value(word, shown);
     if (word.len > 2 && strncmp(word.at, "./", 2) == 0)
-        word = (struct text){word.at + 2, word.len - 2};
+        word = (struct text_span){word.at + 2, word.len - 2};
     (void)snprintf(ret, EXTENT_NAME_MAX + 1, "%.*s", (int)word.len, word.at);
     if (latin && word.len <= EXTENT_NAME_MAX && !is_utf8(ret))
         convert_latin(word, ret);
@@ -386,7 +387,7 @@ static int parse_extent_kind(const struct extent_line *e, enum dc_vmdk_extent_ki
     return 0;
 }
 
-static int refuse_line(struct text line, struct dc_err *err)
+static int refuse_line(struct text_span line, struct dc_err *err)
 {
     char text[DC_VMDK_NAME], shown[DC_VMDK_NAME];
 
@@ -401,7 +402,7 @@ static int refuse_line(struct text line, struct dc_err *err)
  * Parses one line. Malformed lines are errors, because skipping an extent would misplace all
  * later data.
  */
-static int parse_line(struct text line, bool latin, struct dc_vmdk_layout *layout,
+static int parse_line(struct text_span line, bool latin, struct dc_vmdk_layout *layout,
                       struct dc_err *err)
 {
     enum dc_vmdk_extent_kind kind = DC_EXTENT_ZERO;
@@ -443,7 +444,7 @@ int dc_vmdk_layout_parse(const void *text, size_t len, struct dc_vmdk_layout **r
 
     if (!plain)
         return dc_fail(err, DC_NO_MEMORY, 0, "VMDK descriptor");
-    struct text rest = {plain, dc_normalize_text(text, len, plain)}, line;
+    struct text_span rest = {plain, dc_normalize_text(text, len, plain)}, line;
     parse_properties(rest, &h);
     if (check_complete(&h, err) != 0 || dc_vmdk_layout_new(&layout, err) != 0 ||
         dc_sha256_hex(text, len, layout->digest, err) != 0)

@@ -56,7 +56,7 @@ static uint64_t load_sectors(const uint8_t *at)
     return bytes;
 }
 
-static void sparse_parse(const uint8_t *head, struct dc_vmdk_header *h)
+static void parse_sparse_header(const uint8_t *head, struct dc_vmdk_header *h)
 {
     uint64_t dir = dc_le64(head + AT_DIR);
 
@@ -73,7 +73,7 @@ static void sparse_parse(const uint8_t *head, struct dc_vmdk_header *h)
 }
 
 /* Parses the part of the embedded descriptor that lies within `head`. */
-static void embedded_parse(const uint8_t *head, size_t len, struct dc_vmdk_header *h)
+static void parse_embedded_descriptor(const uint8_t *head, size_t len, struct dc_vmdk_header *h)
 {
     uint64_t off = load_sectors(head + AT_DESCRIPTOR), end;
     uint64_t bytes = load_sectors(head + AT_DESCRIPTOR_SIZE);
@@ -108,14 +108,14 @@ int dc_vmdk_parse(const void *head_bytes, size_t len, struct dc_vmdk_header *ret
         return dc_fail(err, DC_CORRUPT, 0,
                        "the VMDK header ends after %zu bytes; fetch the image again", len);
     } else {
-        sparse_parse(head, &h);
-        embedded_parse(head, len, &h);
+        parse_sparse_header(head, &h);
+        parse_embedded_descriptor(head, len, &h);
     }
     *ret = h;
     return 0;
 }
 
-static int kind_check(const struct dc_vmdk_header *h, struct dc_err *err)
+static int check_kind(const struct dc_vmdk_header *h, struct dc_err *err)
 {
     if (h->kind == DC_VMDK_COWD || h->kind == DC_VMDK_SESPARSE)
         return dc_fail(
@@ -135,7 +135,7 @@ static int kind_check(const struct dc_vmdk_header *h, struct dc_err *err)
     return dc_vmdk_descriptor_check(h, err);
 }
 
-static int compression_check(const struct dc_vmdk_header *h, struct dc_err *err)
+static int check_compression(const struct dc_vmdk_header *h, struct dc_err *err)
 {
     bool flag = h->flags & FLAG_COMPRESSED;
 
@@ -160,7 +160,7 @@ static int compression_check(const struct dc_vmdk_header *h, struct dc_err *err)
     return 0;
 }
 
-static int sizes_check(const struct dc_vmdk_header *h, struct dc_err *err)
+static int check_sizes(const struct dc_vmdk_header *h, struct dc_err *err)
 {
     if (h->virtual_bytes > INT64_MAX)
         return dc_fail(err, DC_CORRUPT, 0,
@@ -224,7 +224,7 @@ static int check_header_offsets(const struct dc_vmdk_header *h, uint64_t file_by
 
 int dc_vmdk_check(const struct dc_vmdk_header *h, uint64_t file_bytes, struct dc_err *err)
 {
-    if (kind_check(h, err) != 0 || compression_check(h, err) != 0 || sizes_check(h, err) != 0)
+    if (check_kind(h, err) != 0 || check_compression(h, err) != 0 || check_sizes(h, err) != 0)
         return -1;
     return check_header_offsets(h, file_bytes, err);
 }
@@ -278,7 +278,7 @@ int dc_vmdk_parse_footer(const void *end_bytes, struct dc_vmdk_header *h, uint64
         return dc_fail(err, DC_CORRUPT, 0,
                        "the VMDK image has no footer at its end to locate its grain directory; "
                        "fetch the image again");
-    sparse_parse(footer, &f);
+    parse_sparse_header(footer, &f);
     if (f.virtual_bytes != h->virtual_bytes || f.grain_bytes != h->grain_bytes ||
         f.table_entries != h->table_entries || f.compression != h->compression)
         return dc_fail(err, DC_CORRUPT, 0,

@@ -147,7 +147,7 @@ static enum dc_pull read_leading_metadata(struct vmdk_stream *s, struct dc_err *
 
 /* --- Grains --- */
 
-static int order_check(const struct vmdk_stream *s, struct dc_err *err)
+static int check_order(const struct vmdk_stream *s, struct dc_err *err)
 {
     if (s->grain.guest >= s->next)
         return 0;
@@ -204,7 +204,7 @@ static enum dc_pull handle_end_marker(struct vmdk_stream *s, struct dc_err *err)
 }
 
 /* Reads up to the next grain's marker. Returns DC_PULL_END if there are no more grains. */
-static enum dc_pull grain_next(struct vmdk_stream *s, struct dc_err *err)
+static enum dc_pull next_grain(struct vmdk_stream *s, struct dc_err *err)
 {
     while (s->grain.bytes == 0) {
         struct dc_vmdk_marker m = {0};
@@ -224,7 +224,7 @@ static enum dc_pull grain_next(struct vmdk_stream *s, struct dc_err *err)
                     (s->closed && m.kind != DC_VMDK_MARK_GRAIN);
         if (m.kind == DC_VMDK_MARK_GRAIN) {
             s->grain = m;
-            return order_check(s, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
+            return check_order(s, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
         }
         s->skip = DC_VMDK_SECTOR + m.bytes;
     }
@@ -235,7 +235,7 @@ static enum dc_pull grain_next(struct vmdk_stream *s, struct dc_err *err)
  * Decompresses the buffered grain. `out` must hold a whole grain, even if the disk ends after
  * `len` bytes.
  */
-static int grain_unpack(struct vmdk_stream *s, void *out, uint64_t len, struct dc_err *err)
+static int unpack_grain(struct vmdk_stream *s, void *out, uint64_t len, struct dc_err *err)
 {
     uint64_t bytes = DC_VMDK_GRAIN_HEAD + s->grain.bytes;
 
@@ -278,10 +278,10 @@ static void deliver_buffered_grain(struct vmdk_stream *s, struct dc_span *span)
  * Appends the next grain to the `*len` bytes in the span. Returns DC_PULL_END if there is none,
  * or if it is not adjacent or does not fit.
  */
-static enum dc_pull grain_add(struct vmdk_stream *s, struct dc_span *span, uint64_t *len,
+static enum dc_pull add_grain(struct vmdk_stream *s, struct dc_span *span, uint64_t *len,
                               struct dc_err *err)
 {
-    enum dc_pull got = grain_next(s, err);
+    enum dc_pull got = next_grain(s, err);
 
     if (got != DC_PULL_SPAN)
         return got;
@@ -298,7 +298,7 @@ static enum dc_pull grain_add(struct vmdk_stream *s, struct dc_span *span, uint6
         (void)dc_fail(err, DC_NO_MEMORY, 0, "grains of a streamed VMDK image");
         return DC_PULL_FAIL;
     }
-    if (grain_unpack(s, fits ? (uint8_t *)span->buf + *len : s->out, n, err) != 0)
+    if (unpack_grain(s, fits ? (uint8_t *)span->buf + *len : s->out, n, err) != 0)
         return DC_PULL_FAIL;
     if (!fits) {
         s->held = n;
@@ -315,7 +315,7 @@ static enum dc_pull grains_pull(struct vmdk_stream *s, struct dc_span *span, str
     enum dc_pull got = DC_PULL_SPAN;
 
     while (got == DC_PULL_SPAN && s->held == 0)
-        got = grain_add(s, span, &len, err);
+        got = add_grain(s, span, &len, err);
     if (got == DC_PULL_FAIL || (got == DC_PULL_WAIT && len == 0))
         return got;
     if (len > 0) {

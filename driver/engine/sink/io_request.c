@@ -224,8 +224,8 @@ enum dc_err_kind io_request_err_kind(int sys)
     return sys == ENOSPC || sys == EDQUOT || sys == EFBIG ? DC_NO_SPACE : DC_DEVICE;
 }
 
-static enum io_request_next slot_fail(const struct io_request *s, int res, uint64_t requested,
-                                      struct dc_err *err)
+static enum io_request_next fail_request(const struct io_request *s, int res,
+                                         uint64_t requested, struct dc_err *err)
 {
     static const char *const doing[] = {"write", "punch", "zero", "write zeros to"};
     int sys = res < 0 ? -res : EIO;
@@ -272,7 +272,7 @@ enum io_request_next io_request_advance(struct io_request *s, int res, uint64_t 
     if (s->op == IO_READ)
         handle_read_result(s, res > 0 && (uint64_t)res == requested);
     else if (by_range ? res != 0 : res <= 0)
-        return slot_fail(s, res, requested, err);
+        return fail_request(s, res, requested, err);
     else /* Continue after a short write, to reach the end or the real error. */
         s->done += by_range ? requested : (uint64_t)res;
     if (s->op == IO_WRITE_ZEROS && s->done == s->zeros_end)

@@ -42,10 +42,10 @@ struct dc_readback {
     struct dc_err err; /* The first error, which stops all threads. */
 };
 
-/* --- In the read threads. cache_drop() and holes_skip() need the lock. --- */
+/* --- In the read threads. drop_cache() and skip_holes() need the lock. --- */
 
 /* Without O_DIRECT, flushes and drops the page cache so that reads reach the device. */
-static int cache_drop(struct dc_readback *rb)
+static int drop_cache(struct dc_readback *rb)
 {
     rb->prepared = true;
     if (fcntl(rb->fd, F_GETFL) & O_DIRECT)
@@ -57,7 +57,7 @@ static int cache_drop(struct dc_readback *rb)
 }
 
 /* Advances to the next data extent of a file. Devices are read in full. */
-static void holes_skip(struct dc_readback *rb)
+static void skip_holes(struct dc_readback *rb)
 {
     uint64_t from = rb->next;
 
@@ -92,9 +92,9 @@ static size_t claim_next_range(struct dc_readback *rb, uint64_t *ret_off)
 
     pthread_mutex_lock(&rb->lock);
     bool going = rb->err.kind == DC_OK && !atomic_load(&rb->cancelled) &&
-                 (rb->prepared || cache_drop(rb) == 0) && rb->next < rb->bytes;
+                 (rb->prepared || drop_cache(rb) == 0) && rb->next < rb->bytes;
     if (going)
-        holes_skip(rb);
+        skip_holes(rb);
     if (going && rb->next < rb->bytes) {
         *ret_off = rb->next;
         n = DC_MIN(rb->data_to - rb->next, rb->buffer);
@@ -105,7 +105,7 @@ static size_t claim_next_range(struct dc_readback *rb, uint64_t *ret_off)
 }
 
 /* Reads whole blocks. The result is short only at the end of a file. */
-static int piece_read(const struct dc_readback *rb, char *buf, uint64_t off, size_t len,
+static int read_piece(const struct dc_readback *rb, char *buf, uint64_t off, size_t len,
                       size_t *ret, struct dc_err *err)
 {
     size_t want = (size_t)dc_align_up(len, rb->block), got = 0;
@@ -156,7 +156,7 @@ static void run_thread(void *arg, unsigned index)
     char *buf = rb->mem + (size_t)index * rb->buffer;
 
     while (err.kind == DC_OK && (len = claim_next_range(rb, &off)) > 0) {
-        if (piece_read(rb, buf, off, len, &got, &err) != 0)
+        if (read_piece(rb, buf, off, len, &got, &err) != 0)
             break;
         dc_sum_add(&sum, off, buf, got, rb->block);
         atomic_fetch_add(&rb->read, len);
@@ -180,7 +180,7 @@ static void readback_free_at(struct dc_readback **rb)
         readback_free(*rb);
 }
 
-static int sums_compare(const struct dc_readback *rb, struct dc_err *err)
+static int compare_sums(const struct dc_readback *rb, struct dc_err *err)
 {
     char got[DC_SUM_TEXT], want[DC_SUM_TEXT];
 
@@ -202,7 +202,7 @@ static void readback_ended(struct dc_loop_work *work)
     struct dc_err err = rb->err;
 
     if (err.kind == DC_OK)
-        (void)sums_compare(rb, &err);
+        (void)compare_sums(rb, &err);
     readback_free(rb);
     ev.done(ev.arg, &err);
 }

@@ -34,7 +34,7 @@ enum {
     EDGE_MAX = 16 * 1024 * 1024, /* Maximum zeros to write explicitly at each end of a hole. */
 };
 
-static uint64_t sysfs_number(const char *path)
+static uint64_t read_sysfs_number(const char *path)
 {
     char text[32];
     uint64_t n = 0;
@@ -52,7 +52,7 @@ static uint64_t sysfs_number(const char *path)
  * The device number cannot be reused while `fd` is open. See Linux's
  * Documentation/ABI/stable/sysfs-block.
  */
-static uint64_t discard_granularity(int fd)
+static uint64_t get_discard_granularity(int fd)
 {
     static const char *const places[] = {"", "../"};
     struct stat st;
@@ -65,12 +65,12 @@ static uint64_t discard_granularity(int fd)
 
         (void)snprintf(path, sizeof path, "/sys/dev/block/%u:%u/%squeue/discard_granularity",
                        major(st.st_rdev), minor(st.st_rdev), places[i]);
-        n = sysfs_number(path);
+        n = read_sysfs_number(path);
     }
     return n;
 }
 
-static uint32_t zero_granule(uint64_t n)
+static uint32_t choose_zero_granule(uint64_t n)
 {
     if (n <= DC_ZERO_GRANULE_MIN || n > GRANULE_MAX || (n & (n - 1)) != 0)
         return DC_ZERO_GRANULE_MIN;
@@ -172,12 +172,12 @@ int dc_target_open_device(const char *path, struct dc_target *ret, struct dc_err
     if (block <= 0 || (block & (block - 1)) != 0)
         return dc_fail(err, DC_DEVICE, 0, "device %s has logical blocks of %d bytes", path,
                        block);
-    uint64_t discards = discard_granularity(fd);
+    uint64_t discards = get_discard_granularity(fd);
     uint32_t chunk = find_chunk(fd, discards);
     *ret = (struct dc_target){.fd = dc_steal_fd(&fd),
                               .size = size,
                               .block = (uint32_t)block,
-                              .zero_granule = zero_granule(discards),
+                              .zero_granule = choose_zero_granule(discards),
                               .chunk = chunk,
                               .zeroes_chunks =
                                   discards > PAGE && chunk % discards == 0 && chunk <= EDGE_MAX,
@@ -255,7 +255,7 @@ static bool lock_range(int fd, short type, off_t from, off_t len)
  * block our own sandboxed child. On such file systems, the content is only tested for locks,
  * and one byte far past its end stays locked.
  */
-static int file_lock(int fd, const char *path, struct dc_err *err)
+static int lock_file(int fd, const char *path, struct dc_err *err)
 {
     const off_t far = INT64_MAX / 2;
 
@@ -268,17 +268,17 @@ static int file_lock(int fd, const char *path, struct dc_err *err)
 }
 
 /* Ensures exclusive use of a regular file before it is modified. */
-static int file_claim(int fd, const char *path, struct stat *ret, struct dc_err *err)
+static int claim_file(int fd, const char *path, struct stat *ret, struct dc_err *err)
 {
     if (fstat(fd, ret) != 0)
         return dc_fail(err, DC_DEVICE, errno, "stat %s", path);
     if (!S_ISREG(ret->st_mode))
         return dc_fail(err, DC_DEVICE, 0, "target %s is not a regular file", path);
-    return file_lock(fd, path, err) != 0 ? -1 : reject_loop_backing_file(path, ret, err);
+    return lock_file(fd, path, err) != 0 ? -1 : reject_loop_backing_file(path, ret, err);
 }
 
 /* ETXTBSY means that the file is swap space or a running executable. */
-static enum dc_err_kind open_err_kind(int sys)
+static enum dc_err_kind classify_open_error(int sys)
 {
     return sys == ETXTBSY ? DC_BUSY : io_request_err_kind(sys);
 }
@@ -298,8 +298,8 @@ int dc_target_reopen_file(const char *path, uint64_t max_bytes, struct dc_target
     dc_autoclose int fd =
         open_direct(path, O_CREAT | O_NOFOLLOW | O_NONBLOCK, FILE_MODE, &direct);
     if (fd < 0 || clear_flag(fd, O_NONBLOCK) != 0)
-        return dc_fail(err, open_err_kind(errno), errno, "open %s", path);
-    if (file_claim(fd, path, &st, err) != 0)
+        return dc_fail(err, classify_open_error(errno), errno, "open %s", path);
+    if (claim_file(fd, path, &st, err) != 0)
         return -1;
 
     *ret = (struct dc_target){.fd = dc_steal_fd(&fd),
@@ -314,7 +314,7 @@ int dc_target_reopen_file(const char *path, uint64_t max_bytes, struct dc_target
 int dc_target_truncate(struct dc_target *t, struct dc_err *err)
 {
     if (ftruncate(t->fd, 0) != 0)
-        return dc_fail(err, open_err_kind(errno), errno, "empty the target");
+        return dc_fail(err, classify_open_error(errno), errno, "empty the target");
     t->reads_zero = true;
     t->keep_space = false;
     return 0;
@@ -391,7 +391,7 @@ int dc_target_open(const struct dc_fill_spec *spec, bool keep, struct dc_target 
 
 /* --- Preallocation --- */
 
-static uint64_t free_bytes(int fd)
+static uint64_t get_free_bytes(int fd)
 {
     struct statvfs fs;
 
@@ -412,7 +412,7 @@ static int allocate_space(int fd, uint64_t bytes)
 static int fail_no_space(const struct dc_target *t, uint64_t bytes, struct dc_err *err)
 {
     char need[DC_SIZE_TEXT], have[DC_SIZE_TEXT];
-    uint64_t left = free_bytes(t->fd);
+    uint64_t left = get_free_bytes(t->fd);
 
     /* No errno, to indicate a size problem rather than full storage. */
     return dc_fail(err, DC_NO_SPACE, 0,

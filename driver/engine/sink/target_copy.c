@@ -65,7 +65,7 @@ static uint64_t claim_next_range(struct dc_target_copy *r, uint64_t *ret_off)
 }
 
 /* Reads whole blocks from the source target, padding with zeros past its end. */
-static int piece_read(const struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
+static int read_piece(const struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
                       struct dc_err *err)
 {
     const size_t want = (size_t)dc_align_up(len, r->from.block);
@@ -101,7 +101,7 @@ static int run_request(struct dc_target_copy *r, struct io_request *s, struct dc
     return 0;
 }
 
-static int piece_write(struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
+static int write_piece(struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
                        struct dc_err *err)
 {
     struct io_request data = {.op = IO_WRITE, .buf = buf, .off = off, .len = len};
@@ -150,14 +150,14 @@ static int put_buffer(struct dc_target_copy *r, char *buf, uint64_t off, uint64_
             zeros->len += run;
             end->zeros += run;
         } else if (put_zeros(r, zeros, &end->err) != 0 ||
-                   piece_write(r, buf + at, off + at, run, &end->err) != 0) {
+                   write_piece(r, buf + at, off + at, run, &end->err) != 0) {
             return -1;
         }
     }
     return 0;
 }
 
-static int piece_copy(struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
+static int copy_piece(struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
                       struct dc_target_copy_end *end)
 {
     struct io_zeroing_stats survey = io_zeroing_stats_init(&r->to);
@@ -168,7 +168,7 @@ static int piece_copy(struct dc_target_copy *r, char *buf, uint64_t off, uint64_
 
     for (uint64_t at = 0, n; at < len && !atomic_load(&r->cancelled); at += n) {
         n = DC_MIN(len - at, DC_TARGET_COPY_BUFFER);
-        end->from_failed = piece_read(r, buf, off + at, n, &end->err) != 0;
+        end->from_failed = read_piece(r, buf, off + at, n, &end->err) != 0;
         if (end->from_failed || put_buffer(r, buf, off + at, n, &zeros, end) != 0)
             return -1;
     }
@@ -201,7 +201,7 @@ static void run_thread(void *arg, unsigned index)
     char *buf = r->mem + (size_t)index * THREAD_BYTES;
 
     while (end.err.kind == DC_OK && (len = claim_next_range(r, &off)) > 0)
-        (void)piece_copy(r, buf, off, len, &end);
+        (void)copy_piece(r, buf, off, len, &end);
     add_result(r, &end);
 }
 

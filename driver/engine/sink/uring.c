@@ -41,7 +41,7 @@ static struct sink_uring *uring_of(struct dc_sink *k)
     return (struct sink_uring *)(void *)k;
 }
 
-static void slot_prep(struct sink_uring *u, struct io_request *s)
+static void prepare_sqe(struct sink_uring *u, struct io_request *s)
 {
     struct io_uring_sqe *sqe = io_uring_get_sqe(&u->ring);
     uint64_t off = s->off + s->done, len = io_request_bytes(s, u->w.slot_bytes);
@@ -83,7 +83,7 @@ static void slot_prep(struct sink_uring *u, struct io_request *s)
  * Handles a failed submission. Unsubmitted requests will never complete, so stop counting them
  * as in flight.
  */
-static int submit_failed(struct sink_uring *u, int rc, struct dc_err *err)
+static int handle_submit_failure(struct sink_uring *u, int rc, struct dc_err *err)
 {
     unsigned left = io_uring_sq_ready(&u->ring);
 
@@ -101,7 +101,7 @@ static int submit_failed(struct sink_uring *u, int rc, struct dc_err *err)
  * written as they hold, which spares small images the cost. Registration fails under a low
  * locked memory limit, which costs CPU time but not throughput.
  */
-static void buffers_register(struct sink_uring *u)
+static void register_buffers(struct sink_uring *u)
 {
     struct iovec iov[SINK_MAX_SLOTS];
 
@@ -119,17 +119,17 @@ static int uring_submit(struct dc_sink *k, struct dc_err *err)
 
     if (u->w.failed)
         return 0;
-    buffers_register(u);
+    register_buffers(u);
     for (struct io_request *next, *s = write_buffers_take_ready(&u->w); s; s = next) {
         next = s->next;
-        slot_prep(u, s);
+        prepare_sqe(u, s);
     }
     for (int tries = 0; io_uring_sq_ready(&u->ring) > 0; tries++) {
         int rc = io_uring_submit(&u->ring);
 
         if ((rc < 0 && rc != -EINTR && rc != -EAGAIN && rc != -EBUSY) ||
             (rc <= 0 && tries >= SUBMIT_TRIES))
-            return submit_failed(u, rc < 0 ? rc : -EAGAIN, err);
+            return handle_submit_failure(u, rc < 0 ? rc : -EAGAIN, err);
     }
     return 0;
 }
@@ -292,7 +292,7 @@ static int init_own_ring(struct sink_uring *u, unsigned entries)
     return rc == -EINVAL ? io_uring_queue_init(entries, &u->ring, 0) : rc;
 }
 
-static int ring_open(struct sink_uring *u, struct dc_err *err)
+static int open_ring(struct sink_uring *u, struct dc_err *err)
 {
     int rc = dc_broker() ? map_restricted_ring(u) : init_own_ring(u, u->w.n_slots + 1);
 
@@ -322,7 +322,7 @@ int dc_sink_uring_open(const struct dc_target *target, const struct dc_sink_opti
     if (!u)
         return dc_fail(err, DC_NO_MEMORY, 0, "sink");
     if (write_buffers_init(&u->w, &uring_ops, target, options, err) != 0 ||
-        ring_open(u, err) != 0)
+        open_ring(u, err) != 0)
         return -1;
     u->w.k.fd = u->ring.ring_fd;
     *ret = &dc_steal(u)->w.k;

@@ -62,7 +62,7 @@ static void queue_request(struct write_buffers *w, struct io_request *s)
     w->ready_end = &s->next;
 }
 
-static void load_reset(struct write_buffers *w)
+static void reset_load(struct write_buffers *w)
 {
     uint64_t now = dc_clock_ns();
 
@@ -135,7 +135,7 @@ int write_buffers_init(struct write_buffers *w, const struct dc_sink_ops *ops,
                                 .zero_max = IO_ZERO_FIRST,
                                 .flush = {.op = IO_FLUSH}};
     w->ready_end = &w->ready;
-    load_reset(w);
+    reset_load(w);
     if (target)
         copy_target_properties(w, target, options->min_block);
     w->mem_bytes = w->buffer_owner ? w->slot_bytes : w->slot_bytes * w->n_slots;
@@ -294,7 +294,7 @@ static void flush_completed(struct write_buffers *w, int res, struct dc_err *err
         queue_request(w, &w->flush);
         return;
     }
-    load_reset(w);
+    reset_load(w);
     if (w->sync != SYNC_AHEAD) {
         w->sync = res == 0 ? SYNC_OK : SYNC_BAD;
         w->sync_res = res;
@@ -371,7 +371,7 @@ int write_buffers_reaped(struct write_buffers *w, bool failed_before, struct dc_
     return w->ready ? w->k.ops->submit(&w->k, err) : 0;
 }
 
-static bool has_time_to_spare(const struct write_buffers_load *load)
+static bool is_mostly_idle(const struct write_buffers_load *load)
 {
     return load->busy_ns * 100 <= (dc_clock_ns() - load->since_ns) * EARLY_FLUSH_BUSY_PERCENT;
 }
@@ -381,7 +381,7 @@ void write_buffers_flush_ahead(struct dc_sink *k)
     struct write_buffers *w = write_buffers_of(k);
 
     if (k->in_flight > 0 || w->sync != SYNC_IDLE || w->failed ||
-        w->load.bytes < EARLY_FLUSH_BYTES || !has_time_to_spare(&w->load))
+        w->load.bytes < EARLY_FLUSH_BYTES || !is_mostly_idle(&w->load))
         return;
     w->sync = SYNC_AHEAD;
     k->in_flight++;

@@ -51,7 +51,7 @@ enum { SMALL_HOLES_AT_ONCE = 64 };
  * Returns the offset of the next data or hole at or after `pos`, or the file size if there is
  * none.
  */
-static uint64_t extent_next(struct source_extents *e, uint64_t pos, int whence)
+static uint64_t next_extent(struct source_extents *e, uint64_t pos, int whence)
 {
     off_t at = lseek(e->fd, (off_t)pos, whence);
 
@@ -68,8 +68,8 @@ static uint64_t find_data_end(struct source_extents *e, uint64_t pos)
     uint64_t end = pos;
 
     for (int i = 0; i < SMALL_HOLES_AT_ONCE; i++) {
-        end = extent_next(e, end, SEEK_HOLE);
-        uint64_t data = end < e->size ? extent_next(e, end, SEEK_DATA) : end;
+        end = next_extent(e, end, SEEK_HOLE);
+        uint64_t data = end < e->size ? next_extent(e, end, SEEK_DATA) : end;
 
         if (end == e->size || data - end >= SOURCE_HOLE_MIN) {
             e->unscanned_bytes = 0;
@@ -81,9 +81,9 @@ static uint64_t find_data_end(struct source_extents *e, uint64_t pos)
     return end + DC_MIN(e->unscanned_bytes, e->size - end);
 }
 
-static void extents_find(struct source_extents *e, uint64_t pos)
+static void find_extents(struct source_extents *e, uint64_t pos)
 {
-    uint64_t data = extent_next(e, pos, SEEK_DATA);
+    uint64_t data = next_extent(e, pos, SEEK_DATA);
 
     e->from = pos;
     e->hole = data - pos >= SOURCE_HOLE_MIN;
@@ -99,7 +99,7 @@ static void extents_find(struct source_extents *e, uint64_t pos)
 static bool is_in_hole(struct source_extents *e, uint64_t pos, uint64_t *ret_end)
 {
     if (!e->cannot_find_holes && (pos < e->from || pos >= e->to))
-        extents_find(e, pos);
+        find_extents(e, pos);
     *ret_end = e->cannot_find_holes ? e->size : e->to;
     return e->hole && !e->cannot_find_holes;
 }
@@ -229,8 +229,8 @@ static const struct dc_stage_ops file_ops = {
     .close = file_close,
 };
 
-static int file_size(int fd, const struct stat *st, const char *path, uint64_t *ret,
-                     struct dc_err *err)
+static int get_file_size(int fd, const struct stat *st, const char *path, uint64_t *ret,
+                         struct dc_err *err)
 {
     if (S_ISREG(st->st_mode)) {
         *ret = (uint64_t)st->st_size;
@@ -278,7 +278,7 @@ int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
         return dc_fail(err, classify_open_error(errno), errno, "open %s", spec->url);
     if (fstat(fd, &st) != 0)
         return dc_fail(err, DC_REMOTE, errno, "stat %s", spec->url);
-    if (file_size(fd, &st, spec->url, &info.served_bytes, err) != 0)
+    if (get_file_size(fd, &st, spec->url, &info.served_bytes, err) != 0)
         return -1;
     build_file_validator(&st, spec->kind, info.served_bytes, options->validator,
                          info.validator);

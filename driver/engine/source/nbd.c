@@ -265,7 +265,7 @@ static void on_connected(void *arg)
     nbd_progress(s);
 }
 
-static int connect_begin(struct source_nbd *s, struct dc_err *err)
+static int begin_connecting(struct source_nbd *s, struct dc_err *err)
 {
     const struct dc_source_spec *spec = &s->spec.spec;
     const struct nbd_socket_spec how = {.url = &s->url,
@@ -285,7 +285,7 @@ static void on_retry(struct dc_loop_timer *t)
     struct source_nbd *s = dc_container_of(t, struct source_nbd, retry);
 
     dc_err_clear(&s->err);
-    if (connect_begin(s, &s->err) != 0)
+    if (begin_connecting(s, &s->err) != 0)
         nbd_fail(s);
 }
 
@@ -421,7 +421,7 @@ int dc_source_nbd_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     s->options.validator = NULL;
     if (dc_nbd_url_parse(spec->url, &s->url, err) != 0 ||
         dc_source_copy_make(spec, &s->spec, err) != 0 ||
-        make_buffers(s, choose_piece_bytes(options), err) != 0 || connect_begin(s, err) != 0)
+        make_buffers(s, choose_piece_bytes(options), err) != 0 || begin_connecting(s, err) != 0)
         return -1;
     if (options->http)
         dc_http_set_rate_limit(options->http, spec->bytes_per_s);

@@ -233,7 +233,7 @@ static void on_yield_timer(struct dc_loop_timer *t)
     registry_wake(dc_container_of(t, struct source_registry, yield_timer));
 }
 
-static const char *wait_reason(const struct source_registry *s)
+static const char *get_wait_reason(const struct source_registry *s)
 {
     if (s->layer.source)
         return s->layer.source->wait_reason;
@@ -256,7 +256,7 @@ static enum dc_pull registry_pull(struct dc_stage *st, struct dc_span *span, str
             err->kind = DC_REMOTE;
         if (got == DC_PULL_FAIL)
             registry_fail(s, err);
-        (void)snprintf(s->src.wait_reason, sizeof s->src.wait_reason, "%s", wait_reason(s));
+        (void)snprintf(s->src.wait_reason, sizeof s->src.wait_reason, "%s", get_wait_reason(s));
         if (got != DC_PULL_SPAN || span->len > 0)
             return got;
         if (++pieces == STEPS_BEFORE_YIELD) {
@@ -268,7 +268,7 @@ static enum dc_pull registry_pull(struct dc_stage *st, struct dc_span *span, str
         *err = s->err;
         return DC_PULL_FAIL;
     }
-    (void)snprintf(s->src.wait_reason, sizeof s->src.wait_reason, "%s", wait_reason(s));
+    (void)snprintf(s->src.wait_reason, sizeof s->src.wait_reason, "%s", get_wait_reason(s));
     return s->state == REGISTRY_ENDED ? DC_PULL_END : DC_PULL_WAIT;
 }
 

@@ -20,7 +20,7 @@
  * Returns the length of the directory part, with its slash, within the first `end` bytes of
  * `path`.
  */
-static size_t directory_length(const char *path, size_t end)
+static size_t measure_directory_part(const char *path, size_t end)
 {
     const char *slash = memrchr(path, '/', end);
 
@@ -30,7 +30,7 @@ static size_t directory_length(const char *path, size_t end)
 static char *replace_name(const char *url, const char *name, struct dc_err *err)
 {
     dc_autobuf struct dc_buf made = DC_BUF(URL_MAX_BYTES);
-    const size_t end = strcspn(url, "?#"), directory = directory_length(url, end);
+    const size_t end = strcspn(url, "?#"), directory = measure_directory_part(url, end);
 
     /* Without a path, `name` would replace the host. */
     if (directory <= strcspn(url, "/") + strlen("//")) {
@@ -89,12 +89,13 @@ static char *locate_url(const char *text, const char *name, struct dc_err *err)
 static bool is_in_same_directory(const char *file, const char *path, bool is_directory)
 {
     dc_autofree char *real = realpath(path, NULL);
-    const size_t len = directory_length(file, strlen(file));
+    const size_t len = measure_directory_part(file, strlen(file));
 
     if (real && is_directory)
         return strlen(real) == (len > 1 ? len - 1 : len) &&
                strncmp(file, real, strlen(real)) == 0;
-    return real && directory_length(real, strlen(real)) == len && strncmp(file, real, len) == 0;
+    return real && measure_directory_part(real, strlen(real)) == len &&
+           strncmp(file, real, len) == 0;
 }
 
 /*
@@ -104,7 +105,7 @@ static bool is_in_same_directory(const char *file, const char *path, bool is_dir
  */
 static char *locate_file(const char *path, const char *name, struct dc_err *err)
 {
-    const int len = (int)directory_length(path, strlen(path));
+    const int len = (int)measure_directory_part(path, strlen(path));
     dc_autofree char *directory = dc_asprintf("%.*s.", len, path);
     dc_autofree char *given = dc_asprintf("%.*s%s", len, path, name);
     dc_autofree char *real = given && directory ? realpath(given, NULL) : NULL;
@@ -132,7 +133,8 @@ static char *locate_sandboxed(const char *path, const char *name, struct dc_err 
 {
     if (dc_broker()->check_sibling(name, err) != 0)
         return NULL;
-    char *given = dc_asprintf("%.*s%s", (int)directory_length(path, strlen(path)), path, name);
+    char *given =
+        dc_asprintf("%.*s%s", (int)measure_directory_part(path, strlen(path)), path, name);
     if (!given)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "path of a file");
     return given;

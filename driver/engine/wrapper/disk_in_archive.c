@@ -89,7 +89,7 @@ void dc_archive_member_unref(struct dc_archive_member *disk)
 
 static const char *const formats[] = {"tar", "zip"};
 
-static const char *known_format(const char *format)
+static const char *find_known_format(const char *format)
 {
     for (size_t i = 0; i < DC_LEN(formats); i++) {
         if (strcmp(formats[i], format) == 0)
@@ -100,7 +100,7 @@ static const char *known_format(const char *format)
 
 bool dc_wrapper_supports_format(const char *format)
 {
-    return known_format(format) != NULL;
+    return find_known_format(format) != NULL;
 }
 
 int dc_wrapper_check_name(const char *path, uint64_t bytes, struct dc_err *err)
@@ -625,7 +625,7 @@ static int wrapper_new(struct dc_stage *up, const struct dc_wrapper_options *opt
     if (!w)
         return dc_fail(err, DC_NO_MEMORY, 0, "archive");
     *w = (struct wrapper){.st = {.ops = &stream_ops, .up = up},
-                          .format = known_format(options->format),
+                          .format = find_known_format(options->format),
                           .by_range = options->by_range > 0,
                           .whole = options->whole,
                           .reader = {.up = up,

@@ -19,7 +19,7 @@ static const char *get_base_name(const char *path)
     return slash ? slash + 1 : path;
 }
 
-static bool has_ending(const char *path, const char *ending)
+static bool has_extension(const char *path, const char *ending)
 {
     const char *dot = strrchr(path, '.');
 
@@ -28,13 +28,13 @@ static bool has_ending(const char *path, const char *ending)
 
 bool ova_is_manifest(const char *path)
 {
-    return has_ending(path, ".mf");
+    return has_extension(path, ".mf");
 }
 
 int ova_begin_metadata_file(struct ova *o, const struct dc_archive_member *file,
                             struct dc_err *err)
 {
-    const bool describes = has_ending(file->name, ".ovf") && !o->descriptor.root;
+    const bool describes = has_extension(file->name, ".ovf") && !o->descriptor.root;
 
     o->has_descriptor |= describes;
     o->reads_manifest = ova_is_manifest(file->name) && !o->manifest;

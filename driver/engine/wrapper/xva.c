@@ -293,14 +293,14 @@ static int fail_block(const struct xva *x, uint64_t number, const char *what,
  * Returns true if the last block lacks a checksum although earlier ones had one. The oldest
  * exports have none at all.
  */
-static bool lacks_sum(const struct xva *x)
+static bool is_block_checksum_missing(const struct xva *x)
 {
     return x->unchecked && x->sum != XVA_SUM_UNKNOWN;
 }
 
 static int begin_block(struct xva *x, uint64_t number, uint64_t bytes, struct dc_err *err)
 {
-    if (lacks_sum(x))
+    if (is_block_checksum_missing(x))
         return fail_block(x, x->blocks - 1, "has no checksum", err);
     if (x->blocks == 0 && (number > 0 || bytes == 0))
         return fail_block(x, 0, "is missing, or not the first", err);
@@ -411,7 +411,7 @@ static enum dc_pull take_step(struct xva *x, struct wrapper_files *f, struct wra
         return read_block(x, r, span, err);
     struct dc_archive_member file = {0};
     got = next_file(f, r, &file, err);
-    if (got == DC_PULL_END && (x->pos < x->bytes || lacks_sum(x)))
+    if (got == DC_PULL_END && (x->pos < x->bytes || is_block_checksum_missing(x)))
         return fail_truncated(x, err);
     return got == DC_PULL_SPAN && handle_file(x, &file, err) != 0 ? DC_PULL_FAIL : got;
 }

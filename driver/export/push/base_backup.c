@@ -73,7 +73,7 @@ static bool is_recorded(const struct base_object *o, const char *version)
 /* --- Blocks --- */
 
 /* State for verifying one object's blocks, which sort_blocks() has ordered by offset. */
-struct reading {
+struct block_verifier {
     struct dc_call_range range;
     const struct base_object *object;
     struct dc_digest *digest;
@@ -92,7 +92,8 @@ static size_t find_block(const struct base_object *o, size_t from, uint64_t off)
     return from;
 }
 
-static int end_block(struct reading *r, const struct dc_chain_block *block, struct dc_err *err)
+static int end_block(struct block_verifier *r, const struct dc_chain_block *block,
+                     struct dc_err *err)
 {
     const struct base_object *o = r->object;
     uint8_t sha256[DC_SHA256_BYTES];
@@ -111,7 +112,7 @@ static int end_block(struct reading *r, const struct dc_chain_block *block, stru
 static int verify_blocks(struct dc_call_range *range, const void *data, size_t len,
                          struct dc_err *err)
 {
-    struct reading *r = dc_container_of(range, struct reading, range);
+    struct block_verifier *r = dc_container_of(range, struct block_verifier, range);
 
     for (size_t done = 0, n; done < len; done += n) {
         const struct dc_chain_block *block = &r->object->index->blocks[r->block];
@@ -137,7 +138,7 @@ static int discard_plaintext(void *arg, const void *plain, size_t len, struct dc
 static int verify_chunks(struct dc_call_range *range, const void *data, size_t len,
                          struct dc_err *err)
 {
-    struct reading *r = dc_container_of(range, struct reading, range);
+    struct block_verifier *r = dc_container_of(range, struct block_verifier, range);
 
     if (len == 0 || dc_age_reader_feed(r->reader, data, len, discard_plaintext, NULL, err) == 0)
         return 0;
@@ -146,7 +147,7 @@ static int verify_chunks(struct dc_call_range *range, const void *data, size_t l
 }
 
 /* Converts the plaintext range to the range of encrypted chunks that contains it. */
-static int convert_to_ciphertext_range(struct reading *r, struct dc_err *err)
+static int convert_to_ciphertext_range(struct block_verifier *r, struct dc_err *err)
 {
     const struct dc_chain_object *o = &r->object->index->objects[r->object->i];
     const struct dc_age_range plain = {r->range.at, r->range.end};
@@ -161,8 +162,8 @@ static int convert_to_ciphertext_range(struct reading *r, struct dc_err *err)
 }
 
 /* Verifies the blocks that start within `bytes` of the next block. */
-static int read_piece(const struct dc_store_directory *f, struct reading *r, uint64_t bytes,
-                      struct dc_err *err)
+static int read_piece(const struct dc_store_directory *f, struct block_verifier *r,
+                      uint64_t bytes, struct dc_err *err)
 {
     const struct dc_chain_index *x = r->object->index;
     struct dc_call_range *range = &r->range;
@@ -185,7 +186,7 @@ static int read_piece(const struct dc_store_directory *f, struct reading *r, uin
 }
 
 /* Verifies a random range, so that repeated backups eventually find any damage. */
-static int read_sample(const struct dc_store_directory *f, struct reading *r,
+static int read_sample(const struct dc_store_directory *f, struct block_verifier *r,
                        struct dc_err *err)
 {
     const struct base_object *o = r->object;
@@ -198,7 +199,7 @@ static int read_sample(const struct dc_store_directory *f, struct reading *r,
     return r->block < o->index->n_blocks ? read_piece(f, r, bytes, err) : 0;
 }
 
-static int read_all(const struct dc_store_directory *f, struct reading *r,
+static int read_all(const struct dc_store_directory *f, struct block_verifier *r,
                     const struct dc_base_versions *versions, struct dc_err *err)
 {
     r->block = find_block(r->object, 0, 0);
@@ -247,7 +248,7 @@ static int check_object(const struct dc_store_directory *f, const struct base_ob
     struct dc_chain_index sorted = *object->index;
     dc_autofree struct dc_chain_block *blocks = sort_blocks(object, &sorted.n_blocks);
     struct base_object in_order = *object;
-    struct reading r = {.range.take = verify_blocks, .object = &in_order};
+    struct block_verifier r = {.range.take = verify_blocks, .object = &in_order};
     struct dc_object head;
 
     if (!blocks)

@@ -52,7 +52,7 @@ enum { CONNECTIONS_FIRST = 4 };
 #define MEMORY_PER_THREAD (4 * DC_MIB)
 
 /* One upload connection and the part that it is sending, if any. */
-struct lane {
+struct upload_connection {
     struct dc_store_call call;
     struct dc_part *part;
     struct dc_call_stream stream; /* The request body if the part is not buffered. */
@@ -81,7 +81,7 @@ struct push {
     struct dc_encrypted_stream sealed;
     struct dc_resumable_upload to;
     struct dc_part_reader *reader;
-    struct lane *lanes;
+    struct upload_connection *lanes;
     unsigned n_lanes;
     unsigned n_held;                  /* Number of parts allocated at a time. */
     struct dc_connection_tuner tuner; /* Tunes how many connections are used. */
@@ -131,14 +131,14 @@ static void count_part(struct push *p, const struct dc_part *part)
 static int read_part_again(struct dc_call_stream *s, uint64_t at, void *to, size_t cap,
                            size_t *ret, struct dc_err *err)
 {
-    struct lane *l = dc_container_of(s, struct lane, stream);
+    struct upload_connection *l = dc_container_of(s, struct upload_connection, stream);
 
     if (l->resealing.file)
         return dc_part_reencryptor_read(&l->resealing, l->part, at, to, cap, ret, err);
     return dc_part_rereader_read(&l->rereading, l->part, at, to, cap, ret, err);
 }
 
-static void start_part(struct push *p, struct lane *l, struct dc_part *part)
+static void start_part(struct push *p, struct upload_connection *l, struct dc_part *part)
 {
     l->part = part;
     l->stream.read = read_part_again;
@@ -172,7 +172,7 @@ static void resize_part_pool(struct push *p)
  * Accounts for a sent part and tunes the connection count. Parts take seconds and tend to
  * finish together, so each sample covers one part per connection.
  */
-static void sample_throughput(struct push *p, const struct lane *l)
+static void sample_throughput(struct push *p, const struct upload_connection *l)
 {
     const uint64_t now_ms = dc_clock_ms(), taken_ms = now_ms - p->round.since_ms + 1;
 
@@ -199,7 +199,7 @@ static void sample_throughput(struct push *p, const struct lane *l)
 }
 
 /* Handles a part upload that has succeeded or failed. */
-static int end_part(struct push *p, struct lane *l, struct dc_err *err)
+static int end_part(struct push *p, struct upload_connection *l, struct dc_err *err)
 {
     *err = l->call.err;
     if (err->kind != DC_OK)
@@ -226,7 +226,8 @@ static int reject_existing_object(struct push *p, struct dc_err *err)
  * Starts sending the next part that the store lacks. Sets *ret_ended when there are no more
  * parts.
  */
-static int start_next_part(struct push *p, struct lane *l, bool *ret_ended, struct dc_err *err)
+static int start_next_part(struct push *p, struct upload_connection *l, bool *ret_ended,
+                           struct dc_err *err)
 {
     struct dc_part *part;
 
@@ -292,7 +293,7 @@ static int send_parts(struct push *p, struct dc_err *err)
             restart_upload_with_md5(p, err) != 0)
             return -1;
         for (unsigned i = 0; i < p->n_lanes; i++) {
-            struct lane *l = &p->lanes[i];
+            struct upload_connection *l = &p->lanes[i];
 
             if (l->part && l->call.finished && end_part(p, l, err) != 0)
                 return -1;
@@ -495,7 +496,7 @@ static int write_marker(const struct push *p, struct dc_err *err)
 
 /* --- Running a push --- */
 
-static size_t part_size(const struct push *p)
+static size_t choose_part_size(const struct push *p)
 {
     uint64_t least = dc_disk_file_max_size(&p->file) / DC_PARTS_MAX + 1;
 
@@ -509,7 +510,7 @@ static int start_reader(struct push *p, struct dc_err *err)
                                        .arg = &p->file,
                                        .get_position = dc_disk_file_position};
     struct dc_part_file file = p->blocks ? dc_changed_blocks_get_stream(&p->changes) : whole;
-    const size_t part = part_size(p);
+    const size_t part = choose_part_size(p);
     const uint64_t affordable = p->spec->memory_bytes / LANE_MEMORY;
     unsigned most = dc_connection_limit(p->spec->connections);
 
@@ -630,7 +631,7 @@ static int begin_upload(struct push *p, struct dc_err *err)
  */
 static int push_parts(struct push *p, struct dc_err *err)
 {
-    p->to.upload.part_bytes = part_size(p);
+    p->to.upload.part_bytes = choose_part_size(p);
     if (dc_resumable_upload_find(&p->to, err) != 0 || check_target(p, err) != 0 ||
         (!p->replaces_chain && write_marker(p, err) != 0))
         return -1;

@@ -46,7 +46,7 @@ static int make_marker_names(const char *name, const char *owner, char ret_mark[
 
 /* --- Reserve --- */
 
-struct reserving {
+struct reservation_state {
     const struct dc_store_directory *directory;
     const struct dc_reservation *wanted;
     char marker[DC_OWNER_TEXT], intent[NAME_SIZE];
@@ -60,7 +60,7 @@ struct reserving {
     } seen;
 };
 
-static void classify_name(struct reserving *r, const char *name)
+static void classify_name(struct reservation_state *r, const char *name)
 {
     const size_t len = strlen(r->marker);
 
@@ -83,7 +83,7 @@ static int classify_object(void *arg, const struct dc_object *o, struct dc_err *
     return 0;
 }
 
-static int probe_object(struct reserving *r, const char *name, struct dc_err *err)
+static int probe_object(struct reservation_state *r, const char *name, struct dc_err *err)
 {
     bool has;
 
@@ -96,7 +96,7 @@ static int probe_object(struct reserving *r, const char *name, struct dc_err *er
 
 static int classify_version(void *arg, const struct dc_object *v, struct dc_err *err)
 {
-    struct reserving *r = arg;
+    struct reservation_state *r = arg;
 
     if (v->kind != DC_OBJECT_DATA)
         return 0;
@@ -111,14 +111,14 @@ static int classify_version(void *arg, const struct dc_object *v, struct dc_err 
  * With Object Lock, old versions also conflict, because a recovery would mistake them for this
  * backup.
  */
-static int survey_versions(struct reserving *r, struct dc_err *err)
+static int survey_versions(struct reservation_state *r, struct dc_err *err)
 {
     if (!r->wanted->is_locked || r->wanted->n_absent == 0 || r->seen.has_marker)
         return 0;
     return dc_directory_list_versions(r->directory, "", classify_version, r, err);
 }
 
-static int survey_directory(struct reserving *r, struct dc_err *err)
+static int survey_directory(struct reservation_state *r, struct dc_err *err)
 {
     const struct dc_reservation *w = r->wanted;
 
@@ -146,7 +146,7 @@ static bool is_free(const struct survey *s)
     return !s->has_marker && !s->object[0] && !s->intent[0];
 }
 
-static int create_marker(struct reserving *r, struct dc_err *err)
+static int create_marker(struct reservation_state *r, struct dc_err *err)
 {
     enum dc_put_created created;
 
@@ -161,7 +161,7 @@ static int create_marker(struct reserving *r, struct dc_err *err)
  * Tests for conditional write support by creating the intent object a second time, which must
  * be rejected.
  */
-static int check_conditional_writes(struct reserving *r, struct dc_err *err)
+static int check_conditional_writes(struct reservation_state *r, struct dc_err *err)
 {
     enum dc_put_created created;
 
@@ -176,7 +176,7 @@ static int check_conditional_writes(struct reserving *r, struct dc_err *err)
         dc_directory_object_path(r->directory, r->marker));
 }
 
-static int reserve_with_intent(struct reserving *r, struct dc_err *err)
+static int reserve_with_intent(struct reservation_state *r, struct dc_err *err)
 {
     struct dc_err ignored = {0}; /* The credentials may not allow deleting the intent. */
     int rc = write_text(r->directory, r->intent, &r->text, err);
@@ -193,7 +193,8 @@ static int reserve_with_intent(struct reserving *r, struct dc_err *err)
     return rc;
 }
 
-static int read_owner(struct reserving *r, struct dc_directory_owner *ret, struct dc_err *err)
+static int read_owner(struct reservation_state *r, struct dc_directory_owner *ret,
+                      struct dc_err *err)
 {
     dc_autofree char *mark = NULL;
 
@@ -212,7 +213,7 @@ static int read_owner(struct reserving *r, struct dc_directory_owner *ret, struc
 }
 
 /* Builds the marker. Call this after a request, so that the store's clock is known. */
-static int build_marker(struct reserving *r, struct dc_err *err)
+static int build_marker(struct reservation_state *r, struct dc_err *err)
 {
     const struct dc_reservation *w = r->wanted;
     struct dc_directory_record record = {.time_s = dc_store_now(r->directory->store)};
@@ -232,7 +233,8 @@ static int build_marker(struct reserving *r, struct dc_err *err)
     return dc_marker_end(&r->text, err);
 }
 
-static int reserve(struct reserving *r, struct dc_directory_owner *ret, struct dc_err *err)
+static int reserve_directory(struct reservation_state *r, struct dc_directory_owner *ret,
+                             struct dc_err *err)
 {
     const struct dc_reservation *w = r->wanted;
     struct dc_directory_owner found = {0};
@@ -258,14 +260,15 @@ static int set_found(void *arg, const struct dc_object *o, struct dc_err *err)
     return 0;
 }
 
-static int reserve_hold(struct reserving *r, struct dc_directory_owner *ret, struct dc_err *err)
+static int reserve_hold(struct reservation_state *r, struct dc_directory_owner *ret,
+                        struct dc_err *err)
 {
     bool is_complete = false;
 
     if (dc_directory_list(r->directory, DC_BACKUP_MANIFESTS, set_found, &is_complete, err) != 0)
         return -1;
     if (is_complete)
-        return reserve(r, ret, err);
+        return reserve_directory(r, ret, err);
     *ret = (struct dc_directory_owner){.obstacle = DC_BACKUP_MANIFESTS};
     return 0;
 }
@@ -282,7 +285,8 @@ int dc_owner_reserve(const struct dc_store_directory *f, const char *mark,
                      const struct dc_reservation *wanted, struct dc_directory_owner *ret,
                      struct dc_err *err)
 {
-    struct reserving r = {.directory = f, .wanted = wanted, .text = DC_BUF(DC_MARKER_MAX)};
+    struct reservation_state r = {
+        .directory = f, .wanted = wanted, .text = DC_BUF(DC_MARKER_MAX)};
 
     if (make_marker_names(mark, wanted->owner, r.marker, r.intent, err) != 0)
         return -1;
@@ -292,7 +296,7 @@ int dc_owner_reserve(const struct dc_store_directory *f, const char *mark,
             err, DC_BAD_INPUT, 0,
             "expected object names that consist of letters, digits, '.', '-' and '_'");
     int rc = strcmp(r.marker, DC_BACKUP_HOLD) == 0 ? reserve_hold(&r, ret, err)
-                                                   : reserve(&r, ret, err);
+                                                   : reserve_directory(&r, ret, err);
     dc_buf_free(&r.text);
     return rc;
 }
@@ -301,7 +305,7 @@ int dc_owner_reserve(const struct dc_store_directory *f, const char *mark,
 
 #define ANOTHER_OWNER "it has another owner"
 
-struct removing {
+struct removal_state {
     const struct dc_store_directory *directory;
     char marker[DC_OWNER_TEXT], intent[NAME_SIZE];
     char *text;      /* The marker's contents, or NULL if there is no marker. */
@@ -324,7 +328,7 @@ struct removing {
 
 static int count_object(void *arg, const struct dc_object *o, struct dc_err *err)
 {
-    struct removing *r = arg;
+    struct removal_state *r = arg;
     const char *name = o->name;
     const bool is_manifests = dc_backup_is_manifests(name);
 
@@ -342,7 +346,7 @@ static int count_object(void *arg, const struct dc_object *o, struct dc_err *err
     return 0;
 }
 
-static int count_objects(struct removing *r, struct dc_err *err)
+static int count_objects(struct removal_state *r, struct dc_err *err)
 {
     r->found = (struct found){0};
     return dc_directory_list(r->directory, "", count_object, r, err);
@@ -364,7 +368,7 @@ static bool contains_object_name(const char *text, char before, int len, const c
 static int add_volume(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     static const char *const endings[] = {".zst", ".gz", DC_CHAIN_CHANGES};
-    struct removing *r = arg;
+    struct removal_state *r = arg;
     const char *name = o->name;
     dc_autofree char *index = NULL;
 
@@ -390,7 +394,7 @@ static int add_volume(void *arg, const struct dc_object *o, struct dc_err *err)
  * Creates a marker for a directory that has none. The manifests are deleted first, so the
  * marker must record the objects that they reference.
  */
-static int adopt_directory(struct removing *r, const struct dc_removal *w,
+static int adopt_directory(struct removal_state *r, const struct dc_removal *w,
                            const char **ret_kept, struct dc_err *err)
 {
     if (!r->found.has_manifests) {
@@ -415,7 +419,7 @@ static int adopt_directory(struct removing *r, const struct dc_removal *w,
     return 0;
 }
 
-static int fail_to_remove(const struct removing *r, struct dc_err *err)
+static int fail_to_remove(const struct removal_state *r, struct dc_err *err)
 {
     return dc_fail(
         err, DC_REMOTE, 0,
@@ -437,7 +441,7 @@ static bool uses_multipart_upload(const char *name)
  * Deletes the test restore result, which no marker lists. Its versions remain if the bucket
  * locks all objects by default.
  */
-static int remove_verdict(const struct removing *r, struct dc_err *err)
+static int remove_test_result(const struct removal_state *r, struct dc_err *err)
 {
     const struct dc_own_versions all = {.directory = r->directory};
     struct dc_err ignored = {0};
@@ -454,7 +458,7 @@ static int remove_verdict(const struct removing *r, struct dc_err *err)
  * A backup counts as complete while its manifests exist, so confirm that they are gone before
  * deleting further objects.
  */
-static int remove_objects(struct removing *r, struct dc_err *err)
+static int remove_objects(struct removal_state *r, struct dc_err *err)
 {
     char name[DC_OWNER_TEXT];
 
@@ -475,7 +479,7 @@ static int remove_objects(struct removing *r, struct dc_err *err)
         return -1;
     if (r->found.count > 0)
         return fail_to_remove(r, err);
-    if (remove_verdict(r, err) != 0 ||
+    if (remove_test_result(r, err) != 0 ||
         dc_directory_remove_object(r->directory, r->intent, err) != 0 ||
         dc_directory_remove_object(r->directory, r->marker, err) != 0 ||
         count_objects(r, err) != 0)
@@ -487,13 +491,13 @@ static int remove_objects(struct removing *r, struct dc_err *err)
 
 static bool is_own_name(void *arg, const char *name)
 {
-    const struct removing *r = arg;
+    const struct removal_state *r = arg;
 
     return dc_marker_has_object(r->text, name) || strcmp(name, r->marker) == 0;
 }
 
 struct marker_search {
-    struct removing *r;
+    struct removal_state *r;
     const char *owner;
     /* When the backup started, or when the owner's oldest marker version was written. */
     int64_t since_ms;
@@ -503,7 +507,7 @@ struct marker_search {
 static int read_marker_version(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     struct marker_search *s = arg;
-    struct removing *r = s->r;
+    struct removal_state *r = s->r;
     dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
     struct dc_directory_owner found;
     struct dc_directory_record record;
@@ -534,7 +538,7 @@ static int read_marker_version(void *arg, const struct dc_object *v, struct dc_e
 
 static int add_delete_marker(void *arg, const struct dc_object *o, struct dc_err *err)
 {
-    const struct removing *r = arg;
+    const struct removal_state *r = arg;
 
     return dc_marker_has_object(r->text, o->name)
                ? dc_directory_remove_object(r->directory, o->name, err)
@@ -545,7 +549,7 @@ static int add_delete_marker(void *arg, const struct dc_object *o, struct dc_err
  * Versions older than the marker might belong to someone else, so they only get a delete
  * marker.
  */
-static int remove_own_versions(struct removing *r, const struct dc_own_versions *own,
+static int remove_own_versions(struct removal_state *r, const struct dc_own_versions *own,
                                unsigned *ret_count, struct dc_err *err)
 {
     char name[DC_OWNER_TEXT];
@@ -567,7 +571,7 @@ static int remove_own_versions(struct removing *r, const struct dc_own_versions 
         return -1;
     if (r->found.count > 0)
         return fail_to_remove(r, err);
-    if (remove_verdict(r, err) != 0)
+    if (remove_test_result(r, err) != 0)
         return -1;
     /*
      * The intent predates the marker, but its name includes the owner, so delete all its
@@ -583,7 +587,7 @@ static int remove_own_versions(struct removing *r, const struct dc_own_versions 
  * Deletes the owner's versions unless they are protected. Sets *ret_done to false if no version
  * of the marker names the owner.
  */
-static int remove_versions(struct removing *r, const struct dc_removal *w,
+static int remove_versions(struct removal_state *r, const struct dc_removal *w,
                            struct dc_removed *ret, bool *ret_done, struct dc_err *err)
 {
     struct marker_search mark = {.r = r, .owner = w->owner};
@@ -622,8 +626,8 @@ static int remove_versions(struct removing *r, const struct dc_removal *w,
  * Falls back to plain deletes if an unlocked backup's credentials have no permissions for
  * versions.
  */
-static int remove_marked(struct removing *r, const struct dc_removal *w, struct dc_removed *ret,
-                         struct dc_err *err)
+static int remove_marked(struct removal_state *r, const struct dc_removal *w,
+                         struct dc_removed *ret, struct dc_err *err)
 {
     const bool has_versions = r->version[0];
     bool done = false;
@@ -644,8 +648,8 @@ static int remove_marked(struct removing *r, const struct dc_removal *w, struct 
     return remove_objects(r, err);
 }
 
-static int remove_backup(struct removing *r, const struct dc_removal *w, struct dc_removed *ret,
-                         struct dc_err *err)
+static int remove_backup(struct removal_state *r, const struct dc_removal *w,
+                         struct dc_removed *ret, struct dc_err *err)
 {
     struct dc_removed result = {.keep_reason = ""};
     struct dc_directory_owner found;
@@ -691,9 +695,9 @@ static int remove_backup(struct removing *r, const struct dc_removal *w, struct 
 int dc_owner_remove(const struct dc_store_directory *f, const char *mark,
                     const struct dc_removal *wanted, struct dc_removed *ret, struct dc_err *err)
 {
-    struct removing r = {.directory = f,
-                         .made = DC_BUF(DC_MARKER_MAX),
-                         .owner_name = "a schedule that deletes it"};
+    struct removal_state r = {.directory = f,
+                              .made = DC_BUF(DC_MARKER_MAX),
+                              .owner_name = "a schedule that deletes it"};
     int rc = make_marker_names(mark, wanted->owner, r.marker, r.intent, err) == 0
                  ? remove_backup(&r, wanted, ret, err)
                  : -1;
@@ -706,7 +710,7 @@ int dc_owner_remove(const struct dc_store_directory *f, const char *mark,
 
 /* --- Lock --- */
 
-static int lock_directory(struct removing *r, const char *owner, struct dc_err *err)
+static int lock_directory(struct removal_state *r, const char *owner, struct dc_err *err)
 {
     const struct dc_own_versions own = {r->directory, is_own_name, r, 0};
     struct marker_search mark = {.r = r, .owner = owner};
@@ -725,7 +729,7 @@ static int lock_directory(struct removing *r, const char *owner, struct dc_err *
 int dc_owner_lock(const struct dc_store_directory *f, const char *mark, const char *owner,
                   struct dc_err *err)
 {
-    struct removing r = {.directory = f};
+    struct removal_state r = {.directory = f};
     const int rc = make_marker_names(mark, owner, r.marker, r.intent, err) == 0
                        ? lock_directory(&r, owner, err)
                        : -1;
@@ -737,7 +741,7 @@ int dc_owner_lock(const struct dc_store_directory *f, const char *mark, const ch
 /* --- Take over --- */
 
 /* Changes only the owner and name lines of the marker. */
-static int rewrite_marker(struct removing *r, const struct dc_reservation *w,
+static int rewrite_marker(struct removal_state *r, const struct dc_reservation *w,
                           struct dc_err *err)
 {
     struct dc_directory_owner found;
@@ -754,8 +758,8 @@ static int rewrite_marker(struct removing *r, const struct dc_reservation *w,
     return write_text(r->directory, r->marker, &r->made, err);
 }
 
-static int take_over_directory(struct removing *r, const struct dc_reservation *w, bool *ret,
-                               struct dc_err *err)
+static int take_over_directory(struct removal_state *r, const struct dc_reservation *w,
+                               bool *ret, struct dc_err *err)
 {
     const struct dc_removal unmarked = {.owner = w->owner, .unmarked = true};
     dc_autofree char *mark = NULL;
@@ -779,7 +783,7 @@ static int take_over_directory(struct removing *r, const struct dc_reservation *
 int dc_owner_take_over(const struct dc_store_directory *f, const char *mark,
                        const struct dc_reservation *wanted, bool *ret, struct dc_err *err)
 {
-    struct removing r = {
+    struct removal_state r = {
         .directory = f, .made = DC_BUF(DC_MARKER_MAX), .owner_name = wanted->owner_name};
     int rc = make_marker_names(mark, wanted->owner, r.marker, r.intent, err) == 0
                  ? take_over_directory(&r, wanted, ret, err)

@@ -196,14 +196,14 @@ int dc_push_lock_backup(const struct dc_push_object *o, const char *owner, struc
                                                  : -1;
 }
 
-struct emptying {
+struct directory_removal {
     struct dc_store_directory directory;
     unsigned count;
 };
 
 static int remove_listed(void *arg, const struct dc_object *o, struct dc_err *err)
 {
-    struct emptying *e = arg;
+    struct directory_removal *e = arg;
 
     if (!dc_directory_is_plain_name(o->name))
         return 0; /* Decant did not create this object. */
@@ -213,7 +213,7 @@ static int remove_listed(void *arg, const struct dc_object *o, struct dc_err *er
 
 int dc_push_remove_directory(const struct dc_push_object *o, unsigned *ret, struct dc_err *err)
 {
-    struct emptying e = {.directory = dc_store_get_directory(o->store)};
+    struct directory_removal e = {.directory = dc_store_get_directory(o->store)};
 
     if (!o->store->path[o->store->bucket_len])
         return dc_fail(err, DC_BAD_INPUT, 0, "%s has no parent directory",

@@ -14,7 +14,7 @@
 /* Versions to delete between listings. A listing cannot be continued from a deleted version. */
 #define BATCH 32u
 
-struct search {
+struct protection_search {
     const struct dc_own_versions *of;
     struct dc_protection found;
 };
@@ -27,7 +27,7 @@ static bool is_own_data(const struct dc_own_versions *of, const struct dc_object
 
 static int record_protection(void *arg, const struct dc_object *v, struct dc_err *err)
 {
-    struct search *s = arg;
+    struct protection_search *s = arg;
     struct dc_store_call hold =
         DC_DIRECTORY_CALL(s->of->directory, GET_HOLD, v->name, .version = v->version);
     struct dc_object_lock lock;
@@ -49,7 +49,7 @@ static int record_protection(void *arg, const struct dc_object *v, struct dc_err
 int dc_own_versions_protection(const struct dc_own_versions *v, struct dc_protection *ret,
                                struct dc_err *err)
 {
-    struct search s = {.of = v};
+    struct protection_search s = {.of = v};
 
     if (dc_directory_list_versions(v->directory, "", record_protection, &s, err) != 0)
         return -1;
@@ -59,15 +59,15 @@ int dc_own_versions_protection(const struct dc_own_versions *v, struct dc_protec
 
 static int extend_lock(void *arg, const struct dc_object *v, struct dc_err *err)
 {
-    const struct dc_own_versions *of = ((const struct search *)arg)->of;
+    const struct dc_own_versions *of = ((const struct protection_search *)arg)->of;
 
     return is_own_data(of, v) ? dc_lock_extend(of->directory, v->name, v->version, err) : 0;
 }
 
 int dc_own_versions_lock(const struct dc_own_versions *v, struct dc_err *err)
 {
-    return dc_directory_list_versions(v->directory, "", extend_lock, &(struct search){.of = v},
-                                      err);
+    return dc_directory_list_versions(v->directory, "", extend_lock,
+                                      &(struct protection_search){.of = v}, err);
 }
 
 struct batch {

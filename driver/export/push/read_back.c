@@ -9,7 +9,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-struct reading {
+struct read_back_state {
     const struct dc_store_directory *directory;
     const struct dc_read_back *what;
     uint64_t size;      /* The size of the whole object. */
@@ -19,8 +19,8 @@ struct reading {
 };
 
 /* One connection, and the part that it is reading. */
-struct lane {
-    struct reading *reading;
+struct read_connection {
+    struct read_back_state *reading;
     struct dc_store_call call;
     struct dc_call_range range;
     struct dc_digest *digest;
@@ -31,7 +31,7 @@ struct lane {
 static int hash_data(struct dc_call_range *range, const void *data, size_t len,
                      struct dc_err *err)
 {
-    struct lane *l = dc_container_of(range, struct lane, range);
+    struct read_connection *l = dc_container_of(range, struct read_connection, range);
 
     if (range->total > l->reading->size)
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -48,7 +48,7 @@ static const char *get_version(const struct dc_store_directory *f,
     return f->lock.until_s > 0 ? what->version : NULL;
 }
 
-static void request_range(struct lane *l)
+static void request_range(struct read_connection *l)
 {
     const struct dc_store_directory *f = l->reading->directory;
     const struct dc_read_back *what = l->reading->what;
@@ -59,7 +59,7 @@ static void request_range(struct lane *l)
     dc_store_start(&l->call);
 }
 
-static int start_part(struct reading *r, struct lane *l, struct dc_err *err)
+static int start_part(struct read_back_state *r, struct read_connection *l, struct dc_err *err)
 {
     if (!l->digest && dc_digest_new("sha256", &l->digest, err) != 0)
         return -1;
@@ -73,7 +73,7 @@ static int start_part(struct reading *r, struct lane *l, struct dc_err *err)
 }
 
 /* Handles a finished request, by continuing the lane's part or by verifying it. */
-static int end_range(struct lane *l, struct dc_err *err)
+static int end_range(struct read_connection *l, struct dc_err *err)
 {
     uint8_t sha256[DC_SHA256_BYTES];
 
@@ -99,12 +99,13 @@ static int end_range(struct lane *l, struct dc_err *err)
                    dc_store_show(&l->call), l->part_at, l->range.at);
 }
 
-static int run_lanes(struct reading *r, struct lane *lanes, unsigned n, struct dc_err *err)
+static int run_connections(struct read_back_state *r, struct read_connection *lanes, unsigned n,
+                           struct dc_err *err)
 {
     for (;;) {
         bool is_busy = false, has_finished_call = false;
 
-        for (struct lane *l = lanes; l < lanes + n; l++) {
+        for (struct read_connection *l = lanes; l < lanes + n; l++) {
             if ((l->part && l->call.finished && end_range(l, err) != 0) ||
                 (!l->part && r->next < r->end && start_part(r, l, err) != 0))
                 return -1;
@@ -124,8 +125,8 @@ static int read_parts(const struct dc_store_directory *f, const struct dc_read_b
                       unsigned first, unsigned end, struct dc_err *err)
 {
     const unsigned n = DC_MAX(what->connections, 1u);
-    dc_autofree struct lane *lanes = calloc(n, sizeof *lanes);
-    struct reading r = {.directory = f, .what = what, .next = first, .end = end};
+    dc_autofree struct read_connection *lanes = calloc(n, sizeof *lanes);
+    struct read_back_state r = {.directory = f, .what = what, .next = first, .end = end};
 
     if (!lanes)
         return dc_fail(err, DC_NO_MEMORY, 0, "connections");
@@ -133,7 +134,7 @@ static int read_parts(const struct dc_store_directory *f, const struct dc_read_b
         r.size += what->sent->parts[i].bytes;
         r.next_at += i < first ? what->sent->parts[i].bytes : 0;
     }
-    const int rc = run_lanes(&r, lanes, n, err);
+    const int rc = run_connections(&r, lanes, n, err);
     for (unsigned i = 0; i < n; i++) {
         dc_store_end(&lanes[i].call);
         dc_digest_free(lanes[i].digest);

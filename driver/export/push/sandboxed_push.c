@@ -18,7 +18,7 @@
 #include "store/object.h"
 
 /* The fields of struct dc_push_spec that struct dc_task_call does not already carry. */
-struct order {
+struct push_parameters {
     enum dc_export_format format;
     enum dc_push_content content;
     struct dc_object_lock lock;
@@ -32,7 +32,7 @@ struct order {
 
 enum { REPORT_PROGRESS, IS_ABANDONED, IS_UNCHANGED };
 
-struct question {
+struct child_request {
     uint32_t what;
     struct dc_push_progress progress;
     char waits[256];
@@ -42,11 +42,11 @@ struct question {
 
 struct child_end {
     const struct dc_task_call *call;
-    struct question told;
+    struct child_request told;
     uint64_t *bytes_per_s; /* In the spec. */
 };
 
-static bool ask_parent(const struct child_end *c, const struct question *q)
+static bool ask_parent(const struct child_end *c, const struct child_request *q)
 {
     return c->call->ask(c->call->arg, q, sizeof *q);
 }
@@ -61,12 +61,12 @@ static bool is_child_stopped(void *arg)
 
 static bool is_abandoned(void *arg)
 {
-    return ask_parent(arg, &(struct question){.what = IS_ABANDONED});
+    return ask_parent(arg, &(struct child_request){.what = IS_ABANDONED});
 }
 
 static int check_disk(void *arg, struct dc_err *err)
 {
-    return ask_parent(arg, &(struct question){.what = IS_UNCHANGED})
+    return ask_parent(arg, &(struct child_request){.what = IS_UNCHANGED})
                ? 0
                : dc_fail(err, DC_CHANGED, 0, "the disk has changed");
 }
@@ -87,7 +87,7 @@ static void send_progress(void *arg, const struct dc_push_progress *p)
 
 static int run_push(const struct dc_task_call *call, struct dc_buf *output, struct dc_err *err)
 {
-    const struct order *o = call->input;
+    const struct push_parameters *o = call->input;
     struct child_end c = {.call = call, .told.what = REPORT_PROGRESS};
     struct dc_push_spec spec = {.loop = call->loop,
                                 .path = call->volume,
@@ -147,7 +147,7 @@ static bool answer_child(void *arg, const void *question, size_t len)
 {
     struct parent_end *p = arg;
     const struct dc_push_spec *s = p->spec;
-    struct question q;
+    struct child_request q;
 
     if (len != sizeof q)
         return false;
@@ -191,14 +191,14 @@ int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec 
             struct dc_push_result *ret, struct dc_err *err)
 {
     struct parent_end p = {.spec = spec};
-    struct order order = {.format = spec->format,
-                          .content = spec->content,
-                          .is_standalone = spec->is_standalone,
-                          .lock = spec->lock,
-                          .connections = spec->connections,
-                          .max_tries = spec->max_tries,
-                          .read_back = spec->read_back,
-                          .continues = spec->changes_since != NULL};
+    struct push_parameters order = {.format = spec->format,
+                                    .content = spec->content,
+                                    .is_standalone = spec->is_standalone,
+                                    .lock = spec->lock,
+                                    .connections = spec->connections,
+                                    .max_tries = spec->max_tries,
+                                    .read_back = spec->read_back,
+                                    .continues = spec->changes_since != NULL};
     struct dc_task_call call = {.loop = spec->loop,
                                 .server = spec->to,
                                 .volume = spec->path,

@@ -110,7 +110,7 @@ const char *dc_standalone_resolve_base(const struct dc_store_directory *f, const
 
 /* --- Backups that need the target --- */
 
-struct search {
+struct dependant_search {
     const struct dc_store_directory *directory;
     char index[NAME_SIZE];
     /* The target directory as other indexes reference it, such as "../monday/". */
@@ -122,7 +122,7 @@ struct search {
  * Resolves symbolic links, because releases up to 0.4 recorded a base backup by the link's
  * name.
  */
-static bool references_target(const struct search *s, const char *text)
+static bool references_target(const struct dependant_search *s, const char *text)
 {
     char name[NAME_SIZE];
 
@@ -144,7 +144,7 @@ static bool references_target(const struct search *s, const char *text)
  */
 static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *err)
 {
-    const struct search *s = arg;
+    const struct dependant_search *s = arg;
     const char *slash = strchr(o->name, '/');
     struct dc_store_directory there = *s->directory;
     dc_autofree char *index = NULL, *etags = NULL;
@@ -171,7 +171,7 @@ static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *
                    o->name);
 }
 
-static int check_neighbours(struct search *s, struct dc_err *err)
+static int check_neighbours(struct dependant_search *s, struct dc_err *err)
 {
     struct dc_store *store = s->directory->store;
     const char *path = store->path + store->bucket_len;
@@ -207,7 +207,7 @@ int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_rep
                                struct dc_err *err)
 {
     const bool is_chain = dc_ends_with(f->store->name, DC_CHAIN_ENDING);
-    struct search s = {.directory = f};
+    struct dependant_search s = {.directory = f};
     char name[NAME_SIZE];
     bool exists = false;
 

@@ -46,7 +46,7 @@ bool dc_directory_is_listed_name(const char *name)
 
 /* --- One object --- */
 
-struct search {
+struct version_search {
     struct dc_store_call call;
     struct dc_object oldest;
 };
@@ -57,7 +57,7 @@ struct search {
  */
 static int scan_version_page(void *arg, const struct dc_object *o, struct dc_err *err)
 {
-    struct search *s = arg;
+    struct version_search *s = arg;
 
     (void)err;
     if (o == s->call.entries && dc_store_track_oldest_version(&s->call, &s->oldest))
@@ -68,7 +68,7 @@ static int scan_version_page(void *arg, const struct dc_object *o, struct dc_err
 int dc_directory_find_oldest(const struct dc_store_directory *f, const char *name,
                              struct dc_object *ret, struct dc_err *err)
 {
-    struct search s = {.call = DC_DIRECTORY_CALL(f, LIST_VERSIONS, name)};
+    struct version_search s = {.call = DC_DIRECTORY_CALL(f, LIST_VERSIONS, name)};
 
     if (dc_store_run(&s.call, scan_version_page, &s, err) != 0)
         return -1;
@@ -122,7 +122,7 @@ int dc_directory_read_range(const struct dc_store_directory *f, const char *name
     return 0;
 }
 
-struct loading {
+struct text_download {
     struct dc_call_range range;
     struct dc_buf *to;
 };
@@ -130,7 +130,7 @@ struct loading {
 static int add_to_buffer(struct dc_call_range *range, const void *data, size_t len,
                          struct dc_err *err)
 {
-    struct dc_buf *to = dc_container_of(range, struct loading, range)->to;
+    struct dc_buf *to = dc_container_of(range, struct text_download, range)->to;
 
     return dc_buf_add(to, data, len) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "text of an object");
 }
@@ -138,7 +138,7 @@ static int add_to_buffer(struct dc_call_range *range, const void *data, size_t l
 int dc_directory_load(const struct dc_store_directory *f, const char *name, char *version,
                       struct dc_buf *ret, struct dc_err *err)
 {
-    struct loading l = {.range = {.end = DC_MIB, .take = add_to_buffer}, .to = ret};
+    struct text_download l = {.range = {.end = DC_MIB, .take = add_to_buffer}, .to = ret};
 
     if (dc_directory_read_range(f, name, version, &l.range, err) != 0)
         return -1;

@@ -61,8 +61,8 @@ int dc_judge_copy_space(const struct dc_copy_space *space, struct dc_err *err)
                    dc_size_text(get_usable_bytes(space), available));
 }
 
-static bool differ_in(const struct dc_tree_summary *a, const struct dc_tree_summary *b,
-                      enum dc_tree_aspect aspect)
+static bool is_aspect_different(const struct dc_tree_summary *a,
+                                const struct dc_tree_summary *b, enum dc_tree_aspect aspect)
 {
     return !dc_sum_same(&a->sums[aspect], &b->sums[aspect]);
 }
@@ -83,14 +83,14 @@ int dc_judge_exact_copy(const struct dc_tree_summary *before,
     /* Even an empty tree has a root directory. */
     if (source->entries == 0)
         return dc_fail(err, DC_INTERNAL, 0, "the source volume was not read for comparison");
-    if (differ_in(before, source, DC_TREE_TIMES))
+    if (is_aspect_different(before, source, DC_TREE_TIMES))
         return dc_fail(err, DC_CHANGED, 0,
                        "the source volume was modified while it was copied; stop the program "
                        "that writes to it");
     if (left_out[0])
         return dc_fail(err, DC_UNSUPPORTED, 0, "the copy is not exact: %s", left_out);
     for (enum dc_tree_aspect aspect = 0; aspect < DC_TREE_ASPECTS; aspect++)
-        if (differ_in(source, copy, aspect))
+        if (is_aspect_different(source, copy, aspect))
             return dc_fail(err, DC_UNSUPPORTED, 0,
                            "the copy is not exact: the %s of its files differ from the source",
                            names[aspect]);

@@ -61,7 +61,7 @@ void dc_clone_sources_done(struct dc_clone_sources *all)
 
 /* --- The job --- */
 
-static void no_wake(void *arg)
+static void ignore_wakeup(void *arg)
 {
     (void)arg; /* File sources never return DC_PULL_WAIT. */
 }
@@ -79,8 +79,8 @@ static int open_disk(struct dc_clone_source *l, const struct dc_request *req,
     if (disk)
         spec.url = disk;
     dc_source_options_default(&options);
-    return dc_source_open(NULL, &spec, &options, (struct dc_waker){no_wake, NULL}, &l->src,
-                          err);
+    return dc_source_open(NULL, &spec, &options, (struct dc_waker){ignore_wakeup, NULL},
+                          &l->src, err);
 }
 
 static void add_source(struct dc_clone_sources *all, struct dc_clone_source *l)

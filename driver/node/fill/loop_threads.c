@@ -9,7 +9,7 @@
 #include "decant/log.h"
 #include "node/fill/fill.h"
 
-struct writer {
+struct loop_thread {
     struct dc_loop *loop;
     pthread_t thread;
     bool runs;
@@ -18,12 +18,12 @@ struct writer {
 struct dc_loop_threads {
     unsigned n;
     _Atomic unsigned turn;
-    struct writer v[DC_LOOP_THREADS_MAX];
+    struct loop_thread v[DC_LOOP_THREADS_MAX];
 };
 
 static void *writer_main(void *arg)
 {
-    struct writer *w = arg;
+    struct loop_thread *w = arg;
     struct dc_err err = {0};
 
     /*
@@ -37,7 +37,7 @@ static void *writer_main(void *arg)
     return NULL;
 }
 
-static int writer_start(struct writer *w, struct dc_err *err)
+static int start_writer(struct loop_thread *w, struct dc_err *err)
 {
     if (dc_loop_new(&w->loop, err) != 0)
         return -1;
@@ -56,7 +56,7 @@ int dc_loop_threads_new(unsigned n, struct dc_loop_threads **ret, struct dc_err 
         return dc_fail(err, DC_NO_MEMORY, 0, "writers");
     w->n = n < 1 ? 1 : n > DC_LOOP_THREADS_MAX ? DC_LOOP_THREADS_MAX : n;
     for (unsigned i = 0; i < w->n; i++) {
-        if (writer_start(&w->v[i], err) != 0) {
+        if (start_writer(&w->v[i], err) != 0) {
             dc_loop_threads_free(w);
             return -1;
         }

@@ -4,7 +4,7 @@
 
 #include "sink/added_space.h"
 
-struct run {
+struct zeroing_job {
     struct dc_table *table;
     struct dc_job *job;
 };
@@ -15,7 +15,7 @@ struct run {
  */
 static bool report_progress(void *arg, uint64_t bytes)
 {
-    const struct run *r = arg;
+    const struct zeroing_job *r = arg;
     struct dc_job_status status;
 
     dc_job_get_status(r->table, r->job, &status);
@@ -27,7 +27,7 @@ static bool report_progress(void *arg, uint64_t bytes)
 int dc_run_added_space(struct dc_agent *agent, struct dc_job *job,
                        const Decant__V1alpha1__StartFillRequest *msg, struct dc_err *err)
 {
-    struct run run = {agent->table, job};
+    struct zeroing_job run = {agent->table, job};
     const struct dc_added_space spec = {.path = job->record.paths.target,
                                         .source_bytes = msg->source->added_space->source_bytes,
                                         .reported_bytes = msg->volume->provisioned_bytes,

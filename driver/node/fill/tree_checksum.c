@@ -40,7 +40,7 @@ struct walk {
  * Hashed for each entry, followed by its path and any link target. Checksums are stored, so
  * this layout must not change.
  */
-struct record {
+struct entry_record {
     uint64_t kind, size, lo, hi; /* Little-endian. */
 };
 
@@ -122,9 +122,9 @@ static int add_contents(struct walk *w, const char *name, struct stat *st, struc
 
     if (is_file && w->spec->reads_data && find_file_sum(w, name, st, &content, err) != 0)
         return -1;
-    const struct record head = {htole64(st->st_mode & S_IFMT),
-                                htole64(is_file ? (uint64_t)st->st_size : 0),
-                                htole64(content.lo), htole64(content.hi)};
+    const struct entry_record head = {htole64(st->st_mode & S_IFMT),
+                                      htole64(is_file ? (uint64_t)st->st_size : 0),
+                                      htole64(content.lo), htole64(content.hi)};
     const size_t len = begin_record(w, &head, sizeof head);
     const ssize_t n =
         S_ISLNK(st->st_mode) ? readlinkat(w->dir, name, w->buf + len, PATH_MAX) : 0;

@@ -16,7 +16,7 @@ void dc_job_changed(struct dc_table *t, struct dc_job *job, bool news)
     dc_monitor_wake_all(&t->monitor);
 }
 
-static Decant__V1alpha1__GoneFill *gone_new(const struct dc_fence *f)
+static Decant__V1alpha1__GoneFill *make_gone_fill(const struct dc_fence *f)
 {
     Decant__V1alpha1__GoneFill *gone = malloc(sizeof *gone);
 
@@ -44,7 +44,7 @@ bool dc_table_list_removed(struct dc_table *t, uint64_t since,
     for (const struct dc_fence *f = t->fences.first; f && *ret; f = f->next) {
         if (f->removed_at_change <= since)
             continue;
-        (*ret)[*ret_n] = gone_new(f);
+        (*ret)[*ret_n] = make_gone_fill(f);
         *ret_n += (*ret)[*ret_n] != NULL;
     }
     dc_monitor_unlock(&t->monitor);

@@ -164,8 +164,8 @@ static int record_local_source(const struct dc_agent *agent, const struct dc_req
 }
 
 /* Builds the journal record for a worker pod that serves its already attached volume. */
-static int record_served(const struct dc_agent *agent, const struct dc_request *req,
-                         struct dc_journal_record *ret, struct dc_err *err)
+static int build_serving_record(const struct dc_agent *agent, const struct dc_request *req,
+                                struct dc_journal_record *ret, struct dc_err *err)
 {
     (void)snprintf(ret->driver, sizeof ret->driver, "%s", DC_NO_TARGET_DRIVER);
     (void)snprintf(ret->volume_id, sizeof ret->volume_id, "%s", ret->fill_id);
@@ -200,8 +200,8 @@ static int find_local_volume(const struct dc_agent *agent, struct dc_journal_rec
     return dc_volume_inspect(path, ret_block, err);
 }
 
-static int record_local(const struct dc_agent *agent, const struct dc_request *req,
-                        struct dc_journal_record *ret, struct dc_err *err)
+static int build_local_record(const struct dc_agent *agent, const struct dc_request *req,
+                              struct dc_journal_record *ret, struct dc_err *err)
 {
     bool block;
 
@@ -215,7 +215,7 @@ static int record_local(const struct dc_agent *agent, const struct dc_request *r
                            ? "this worker serves its volume, and does not populate it"
                            : "this worker populates its volume, and does not serve it");
     if (agent->local_serves)
-        return record_served(agent, req, ret, err);
+        return build_serving_record(agent, req, ret, err);
     (void)snprintf(ret->driver, sizeof ret->driver, "local");
     if (find_local_volume(agent, ret, &block, err) != 0 ||
         check_mode("volume", req->volume.block, block, err) != 0)
@@ -230,7 +230,7 @@ static int build_journal_record(const struct dc_agent *agent, const struct dc_re
     (void)snprintf(ret->fill_id, sizeof ret->fill_id, "%s", req->id);
     (void)snprintf(ret->claim, sizeof ret->claim, "%s", req->claim);
     if (agent->local_volume)
-        return record_local(agent, req, ret, err);
+        return build_local_record(agent, req, ret, err);
     /*
      * Jobs without a target volume get a unique placeholder, so that they conflict with no
      * writer.

@@ -21,7 +21,7 @@
 #define EXPORT(name) DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_##name
 
 /* Backing storage for a message under construction. */
-struct parts {
+struct message_storage {
     struct dc_agent *agent;
     const struct dc_job *job;
     struct dc_job_status now;
@@ -41,7 +41,7 @@ static char *borrow_text(const char *text)
     return (char *)(uintptr_t)text; /* protobuf-c lacks const, but only reads the string. */
 }
 
-static void free_parts(struct parts *p)
+static void free_parts(struct message_storage *p)
 {
     if (p->error)
         decant__v1alpha1__fill_error__free_unpacked(p->error, NULL);
@@ -51,7 +51,7 @@ static void free_parts(struct parts *p)
 }
 
 /* Copies the job's status into `p`. Returns false if out of memory. */
-static bool read_job(struct parts *p)
+static bool read_job(struct message_storage *p)
 {
     struct dc_err ignored = {0}; /* The only possible error is DC_NO_MEMORY. */
 
@@ -83,7 +83,8 @@ static Decant__V1alpha1__FileStat *describe_stat(const struct dc_file_stat *s,
  * Returns the VolumeContent message, or NULL if there is nothing to report. `note` describes
  * what the fill omitted.
  */
-static Decant__V1alpha1__VolumeContent *describe_content(struct parts *p, const char *note)
+static Decant__V1alpha1__VolumeContent *describe_content(struct message_storage *p,
+                                                         const char *note)
 {
     struct dc_volume_content *content = &p->content;
 
@@ -109,7 +110,7 @@ static Decant__V1alpha1__VolumeContent *describe_content(struct parts *p, const 
 
 /* --- Export status --- */
 
-static void describe_export(struct parts *p, Decant__V1alpha1__ExportStatus *ret)
+static void describe_export(struct message_storage *p, Decant__V1alpha1__ExportStatus *ret)
 {
     static const Decant__V1alpha1__ExportPhase phases[] = {
         [FILL(ATTACHING)] = EXPORT(ATTACHING), [FILL(WRITING)] = EXPORT(PUSHING),
@@ -151,7 +152,7 @@ static void describe_export(struct parts *p, Decant__V1alpha1__ExportStatus *ret
 Decant__V1alpha1__ExportStatus *dc_export_status_new(struct dc_agent *agent,
                                                      const struct dc_job *job)
 {
-    DC_AUTO(free_parts) struct parts p = {.agent = agent, .job = job};
+    DC_AUTO(free_parts) struct message_storage p = {.agent = agent, .job = job};
     Decant__V1alpha1__ExportStatus status;
 
     if (!read_job(&p))
@@ -183,7 +184,7 @@ char *dc_checkpoint_report(struct dc_agent *agent, const struct dc_job *job)
 }
 
 /* Returns false if out of memory. */
-static bool describe_fill(struct parts *p, Decant__V1alpha1__FillStatus *ret)
+static bool describe_fill(struct message_storage *p, Decant__V1alpha1__FillStatus *ret)
 {
     struct dc_fill_progress *now = &p->now.progress;
     const struct dc_job *job = p->job;
@@ -241,7 +242,7 @@ static bool describe_fill(struct parts *p, Decant__V1alpha1__FillStatus *ret)
 Decant__V1alpha1__FillStatus *dc_fill_status_new(struct dc_agent *agent,
                                                  const struct dc_job *job)
 {
-    DC_AUTO(free_parts) struct parts p = {.agent = agent, .job = job};
+    DC_AUTO(free_parts) struct message_storage p = {.agent = agent, .job = job};
     Decant__V1alpha1__ExportStatus export;
     struct dc_legacy_status_view view;
 

@@ -38,24 +38,24 @@ struct dc_fill_log {
 
 /* --- Reading --- */
 
-struct known {
+struct numbered_entry {
     struct dc_fill_log_entry entry;
     uint64_t line; /* Number of the last line about this fill. */
 };
 
-struct fills {
-    struct known *v;
+struct fill_list {
+    struct numbered_entry *v;
     size_t n, cap;
     uint64_t lines;
     unsigned bad; /* Number of damaged lines. */
 };
 
-static void fills_done(struct fills *f)
+static void fills_done(struct fill_list *f)
 {
     free(f->v);
 }
 
-static struct known *fills_find(const struct fills *f, const char *fill_id)
+static struct numbered_entry *find_fill(const struct fill_list *f, const char *fill_id)
 {
     for (size_t i = f->n; i > 0; i--)
         if (strcmp(f->v[i - 1].entry.fill_id, fill_id) == 0)
@@ -64,10 +64,10 @@ static struct known *fills_find(const struct fills *f, const char *fill_id)
 }
 
 /* Returns a slot for another fill, evicting the least recently updated one if necessary. */
-static struct known *allocate_entry(struct fills *f)
+static struct numbered_entry *allocate_entry(struct fill_list *f)
 {
     if (f->n == DC_FILL_LOG_FILLS_MAX) {
-        struct known *oldest = f->v;
+        struct numbered_entry *oldest = f->v;
 
         for (size_t i = 1; i < f->n; i++)
             oldest = f->v[i].line < oldest->line ? &f->v[i] : oldest;
@@ -75,7 +75,7 @@ static struct known *allocate_entry(struct fills *f)
     }
     if (f->n == f->cap) {
         size_t cap = f->cap ? 2 * f->cap : 64;
-        struct known *v = realloc(f->v, cap * sizeof *v);
+        struct numbered_entry *v = realloc(f->v, cap * sizeof *v);
 
         if (!v)
             return NULL;
@@ -85,29 +85,30 @@ static struct known *allocate_entry(struct fills *f)
     return &f->v[f->n++];
 }
 
-static int fills_add(struct fills *f, const struct dc_fill_log_entry *line, struct dc_err *err)
+static int add_fill(struct fill_list *f, const struct dc_fill_log_entry *line,
+                    struct dc_err *err)
 {
-    struct known *known = fills_find(f, line->fill_id);
+    struct numbered_entry *known = find_fill(f, line->fill_id);
 
     if (!known) {
         known = allocate_entry(f);
         if (!known)
             return dc_fail(err, DC_NO_MEMORY, 0, "records of earlier fills");
-        *known = (struct known){0};
+        *known = (struct numbered_entry){0};
     }
     dc_fill_log_merge(&known->entry, line);
     known->line = ++f->lines;
     return 0;
 }
 
-static int by_line(const void *a, const void *b)
+static int compare_line_numbers(const void *a, const void *b)
 {
-    const struct known *x = a, *y = b;
+    const struct numbered_entry *x = a, *y = b;
 
     return (x->line > y->line) - (x->line < y->line);
 }
 
-static int fills_parse(struct fills *f, char *text, struct dc_err *err)
+static int parse_fill_lines(struct fill_list *f, char *text, struct dc_err *err)
 {
     for (char *line = text, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
         struct dc_fill_log_entry entry;
@@ -116,23 +117,23 @@ static int fills_parse(struct fills *f, char *text, struct dc_err *err)
         *end = '\0';
         if (dc_fill_log_parse_line(line, &entry, &why) != 0)
             f->bad++;
-        else if (fills_add(f, &entry, err) != 0)
+        else if (add_fill(f, &entry, err) != 0)
             return -1;
     }
     return 0;
 }
 
-static int fills_load(int dir, struct fills *ret, struct dc_err *err)
+static int load_fills(int dir, struct fill_list *ret, struct dc_err *err)
 {
     dc_autofree char *text = NULL;
 
     if (dc_file_read(dir, NAME, FILE_MAX, &text, err) != 0)
         return dc_wrap(err, "read " NAME ", the record of earlier fills; if it is damaged, "
                             "remove it while no fill is running on this node");
-    if (text && fills_parse(ret, text, err) != 0)
+    if (text && parse_fill_lines(ret, text, err) != 0)
         return -1;
     if (ret->n > 0)
-        qsort(ret->v, ret->n, sizeof *ret->v, by_line);
+        qsort(ret->v, ret->n, sizeof *ret->v, compare_line_numbers);
     return 0;
 }
 
@@ -153,7 +154,7 @@ static int open_for_append(struct dc_fill_log *l, struct dc_err *err)
  * Rewrites the log with one line per fill. The caller holds both locks, unless `l` is not
  * shared yet.
  */
-static int write_compacted(struct dc_fill_log *l, const struct fills *f, struct dc_err *err)
+static int write_compacted(struct dc_fill_log *l, const struct fill_list *f, struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(FILE_MAX);
 
@@ -173,9 +174,9 @@ static int write_compacted(struct dc_fill_log *l, const struct fills *f, struct 
 
 static int rewrite_log(struct dc_fill_log *l, struct dc_err *err)
 {
-    DC_AUTO(fills_done) struct fills f = {0};
+    DC_AUTO(fills_done) struct fill_list f = {0};
 
-    return fills_load(l->dir, &f, err) == 0 ? write_compacted(l, &f, err) : -1;
+    return load_fills(l->dir, &f, err) == 0 ? write_compacted(l, &f, err) : -1;
 }
 
 /*
@@ -255,7 +256,7 @@ int dc_fill_log_open(const char *dir,
                      void (*found)(void *arg, const struct dc_fill_log_entry *entry), void *arg,
                      struct dc_fill_log **ret, struct dc_err *err)
 {
-    DC_AUTO(fills_done) struct fills f = {0};
+    DC_AUTO(fills_done) struct fill_list f = {0};
     DC_AUTO(fill_log_free_at) struct dc_fill_log *l = calloc(1, sizeof *l);
     char bad[16];
 
@@ -267,7 +268,7 @@ int dc_fill_log_open(const char *dir,
     l->dir = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (l->dir < 0)
         return dc_fail(err, DC_DEVICE, errno, "open the state directory %s", dir);
-    if (fills_load(l->dir, &f, err) != 0 || write_compacted(l, &f, err) != 0)
+    if (load_fills(l->dir, &f, err) != 0 || write_compacted(l, &f, err) != 0)
         return dc_wrap(err, "%s", dir);
     if (f.bad > 0) {
         (void)snprintf(bad, sizeof bad, "%u", f.bad);

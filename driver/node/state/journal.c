@@ -80,7 +80,7 @@ static int remove_name(const char *dir, const char *name, struct dc_err *err)
     return dc_dir_sync(fd, err);
 }
 
-static const char *staging_text(enum dc_csi_staging staging)
+static const char *format_staging(enum dc_csi_staging staging)
 {
     switch (staging) {
     case DC_CSI_STAGING_NO:
@@ -98,7 +98,7 @@ static json_t *source_volume_json(const struct dc_journal_source *o)
     return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "driver", o->driver, "volume",
                      o->volume_id, "staging", o->paths.staging, "target", o->paths.target,
                      "step", dc_csi_step_name(o->attach_progress.step), "stages",
-                     staging_text(o->attach_progress.staging));
+                     format_staging(o->attach_progress.staging));
 }
 
 int dc_journal_save(const char *dir, const struct dc_journal_record *r, struct dc_err *err)
@@ -111,7 +111,7 @@ int dc_journal_save(const char *dir, const struct dc_journal_record *r, struct d
                   "generation", (json_int_t)r->generation, "claim", r->claim, "driver",
                   r->driver, "volume", r->volume_id, "staging", r->paths.staging, "target",
                   r->paths.target, "step", dc_csi_step_name(r->attach_progress.step), "stages",
-                  staging_text(r->attach_progress.staging), "origin", source_volume);
+                  format_staging(r->attach_progress.staging), "origin", source_volume);
     dc_autofree char *text = j ? dc_json_text(j) : NULL;
     char name[NAME_SIZE];
 
@@ -172,7 +172,7 @@ static bool parse_attach_state(const json_t *j, bool told, struct dc_csi_progres
     if (!step || !stages || !dc_csi_step_parse(step, &ret->step))
         return false;
     for (int s = DC_CSI_STAGING_UNKNOWN; s <= DC_CSI_STAGING_YES; s++) {
-        if (strcmp(staging_text((enum dc_csi_staging)s), stages) != 0)
+        if (strcmp(format_staging((enum dc_csi_staging)s), stages) != 0)
             continue;
         ret->staging = (enum dc_csi_staging)s;
         return true;
@@ -240,7 +240,7 @@ static int read_record(int dir, const char *name, struct dc_journal_record *ret,
     return 0;
 }
 
-struct load {
+struct record_loader {
     int dir;
     const char *path;
     void (*found)(void *arg, const struct dc_journal_record *record);
@@ -250,7 +250,8 @@ struct load {
 /*
  * Logs an unreadable record instead of failing, so that the other volumes are still detached.
  */
-static void report_bad_record(const struct load *l, const char *name, const struct dc_err *why)
+static void report_bad_record(const struct record_loader *l, const char *name,
+                              const struct dc_err *why)
 {
     const struct dc_field fields[] = {{"journal", l->path}, {"record", name}, {NULL, NULL}};
     char aside[NAME_MAX + 1];
@@ -270,9 +271,9 @@ static void report_bad_record(const struct load *l, const char *name, const stru
                why, fields);
 }
 
-static int load_one(void *arg, const char *name, struct dc_err *err)
+static int load_record_file(void *arg, const char *name, struct dc_err *err)
 {
-    const struct load *l = arg;
+    const struct record_loader *l = arg;
     struct dc_journal_record record;
     struct dc_err own = {0};
 
@@ -294,7 +295,7 @@ int dc_journal_load(const char *dir,
 
     if (fd < 0)
         return -1;
-    return dc_dir_each(fd, load_one, &(struct load){fd, dir, found, arg}, err);
+    return dc_dir_each(fd, load_record_file, &(struct record_loader){fd, dir, found, arg}, err);
 }
 
 /* --- Fill progress --- */
@@ -330,7 +331,7 @@ void dc_progress_forget(const char *dir, const char *fill_id)
                    fields);
 }
 
-struct sweep {
+struct stale_file_sweep {
     int dir;
     time_t oldest; /* Files modified before this time are removed. */
 };
@@ -339,7 +340,7 @@ struct sweep {
  * Some files are written only when a fill begins, so they are as recent as any other file of
  * that fill. Its ID is the first `len` bytes of `name`.
  */
-static bool has_recent_progress(const struct sweep *s, const char *name, size_t len)
+static bool has_recent_progress(const struct stale_file_sweep *s, const char *name, size_t len)
 {
     char sibling[2 * NAME_MAX];
     struct stat st;
@@ -353,7 +354,7 @@ static bool has_recent_progress(const struct sweep *s, const char *name, size_t 
     return false;
 }
 
-static bool is_stale(const struct sweep *s, const char *name)
+static bool is_stale(const struct stale_file_sweep *s, const char *name)
 {
     if (name[0] == '.') /* No fill ID starts with a dot. */
         return false;
@@ -366,10 +367,10 @@ static bool is_stale(const struct sweep *s, const char *name)
     return false;
 }
 
-static int sweep_one(void *arg, const char *name, struct dc_err *err)
+static int remove_if_stale(void *arg, const char *name, struct dc_err *err)
 {
     const struct dc_field fields[] = {{"file", name}, {NULL, NULL}};
-    const struct sweep *s = arg;
+    const struct stale_file_sweep *s = arg;
     struct dc_err own = {0};
 
     (void)err;
@@ -391,6 +392,7 @@ int dc_progress_sweep(const char *dir, struct dc_err *err)
 
     if (fd < 0)
         return -1;
-    struct sweep s = {.dir = fd, .oldest = time(NULL) - (time_t)(DC_PROGRESS_DAYS * DAY_S)};
-    return dc_dir_each(fd, sweep_one, &s, err);
+    struct stale_file_sweep s = {.dir = fd,
+                                 .oldest = time(NULL) - (time_t)(DC_PROGRESS_DAYS * DAY_S)};
+    return dc_dir_each(fd, remove_if_stale, &s, err);
 }

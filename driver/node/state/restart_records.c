@@ -22,7 +22,7 @@
 
 /* --- Fills --- */
 
-static struct dc_fill_log_entry entry_of(const char *fill_id)
+static struct dc_fill_log_entry make_log_entry(const char *fill_id)
 {
     struct dc_fill_log_entry e = {0};
 
@@ -33,7 +33,7 @@ static struct dc_fill_log_entry entry_of(const char *fill_id)
 int dc_record_started(struct dc_agent *agent, const struct dc_job *job, struct dc_err *err)
 {
     const struct dc_journal_record *rec = &job->record;
-    struct dc_fill_log_entry e = entry_of(rec->fill_id);
+    struct dc_fill_log_entry e = make_log_entry(rec->fill_id);
 
     e.seen = rec->generation;
     memcpy(e.claim, rec->claim, sizeof e.claim);
@@ -45,7 +45,7 @@ int dc_record_started(struct dc_agent *agent, const struct dc_job *job, struct d
 int dc_record_cancelled(struct dc_agent *agent, const char *fill_id, int64_t generation,
                         struct dc_err *err)
 {
-    struct dc_fill_log_entry e = entry_of(fill_id);
+    struct dc_fill_log_entry e = make_log_entry(fill_id);
 
     e.cancelled = DC_MAX(generation, (int64_t)0);
     return dc_fill_log_add(agent->fill_log, &e, err);
@@ -54,7 +54,7 @@ int dc_record_cancelled(struct dc_agent *agent, const char *fill_id, int64_t gen
 int dc_record_released(struct dc_agent *agent, const char *fill_id, int64_t generation,
                        struct dc_err *err)
 {
-    struct dc_fill_log_entry e = entry_of(fill_id);
+    struct dc_fill_log_entry e = make_log_entry(fill_id);
 
     e.closed = generation;
     return dc_fill_log_add(agent->fill_log, &e, err);
@@ -133,7 +133,7 @@ static void restore_progress(const struct dc_job *job, const struct dc_fill_log_
 int dc_record_ended(struct dc_agent *agent, struct dc_job *job, const struct dc_err *how,
                     struct dc_err *err)
 {
-    struct dc_fill_log_entry e = entry_of(job->record.fill_id);
+    struct dc_fill_log_entry e = make_log_entry(job->record.fill_id);
     struct dc_fill_log_outcome *o = &e.outcome;
     struct dc_job_status v;
 
@@ -215,7 +215,7 @@ int dc_restore_jobs(struct dc_agent *agent, struct dc_err *err)
 
 /* --- Spill files --- */
 
-static int erase_one(void *arg, const char *name, struct dc_err *err)
+static int remove_spill_file(void *arg, const char *name, struct dc_err *err)
 {
     const int *dir = arg;
 
@@ -236,5 +236,5 @@ int dc_clear_spill_dir(struct dc_agent *agent, struct dc_err *err)
         open(agent->spill_dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (dir < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s", agent->spill_dir);
-    return dc_dir_each(dir, erase_one, &dir, err);
+    return dc_dir_each(dir, remove_spill_file, &dir, err);
 }

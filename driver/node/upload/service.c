@@ -59,7 +59,7 @@ static int on_find(void *service, struct dc_rpc_call *call, const ProtobufCMessa
 #define BULK   6u
 #define PIECES 64
 
-struct put {
+struct put_call {
     struct dc_agent *agent;
     struct dc_rpc_call *call;
     const Decant__V1alpha1__PutUploadRequest *req;
@@ -69,7 +69,7 @@ struct put {
     unsigned run; /* The engine run that this call feeds. */
 };
 
-static int check_put(const struct put *p, struct dc_err *err)
+static int check_put(const struct put_call *p, struct dc_err *err)
 {
     const Decant__V1alpha1__PutUploadRequest *req = p->req;
     size_t len = strlen(req->sender);
@@ -90,7 +90,7 @@ static int check_put(const struct put *p, struct dc_err *err)
 /*
  * Makes this client the upload's only sender, or fails with DC_BUSY. Requires the uploads lock.
  */
-static int become_sender(struct put *p, struct dc_err *err)
+static int become_sender(struct put_call *p, struct dc_err *err)
 {
     struct dc_upload *u = p->u;
 
@@ -105,7 +105,7 @@ static int become_sender(struct put *p, struct dc_err *err)
     return 0;
 }
 
-static bool has_run_ended(const struct put *p)
+static bool has_run_ended(const struct put_call *p)
 {
     return p->u->done || p->u->gone || p->u->run != p->run;
 }
@@ -130,7 +130,7 @@ static bool has_bytes(struct dc_upload *u)
     return s.wanted > 0 || s.ended || s.total > 0;
 }
 
-static bool has_data(const struct put *p)
+static bool has_data(const struct put_call *p)
 {
     return p->len > 0 || p->req->last;
 }
@@ -139,7 +139,7 @@ static bool has_data(const struct put *p)
  * Limits unfinished uploads, so that one namespace cannot block others. Requires the uploads
  * lock.
  */
-static int check_open_upload_limit(const struct put *p, struct dc_err *err)
+static int check_open_upload_limit(const struct put_call *p, struct dc_err *err)
 {
     unsigned all = 0, own = 0;
 
@@ -159,7 +159,7 @@ static int check_open_upload_limit(const struct put *p, struct dc_err *err)
  * Queues a parked job when its first bytes arrive, or asks the controller for a volume if it
  * has none. Requires the uploads lock, and releases it temporarily.
  */
-static int wake_fill(struct put *p, struct dc_err *err)
+static int wake_fill(struct put_call *p, struct dc_err *err)
 {
     struct dc_uploads *all = &p->agent->uploads;
 
@@ -178,13 +178,13 @@ static int wake_fill(struct put *p, struct dc_err *err)
 }
 
 /* Requires the uploads lock. */
-static bool lacks_run_slot(const struct put *p)
+static bool lacks_run_slot(const struct put_call *p)
 {
     return p->u->job && dc_table_lacks_run_slot(p->agent->table, p->u->job);
 }
 
 /* Fails with the reason why the upload cannot accept data. Requires the uploads lock. */
-static int fail_unready(const struct put *p, struct dc_err *err)
+static int fail_unready(const struct put_call *p, struct dc_err *err)
 {
     if (p->u->gone)
         return dc_fail(err, DC_NOT_FOUND, 0, "the transfer has ended; check the PVC's events");
@@ -199,7 +199,7 @@ static int fail_unready(const struct put *p, struct dc_err *err)
  * Returns true if one more waiting call could block other namespaces. Requires the uploads
  * lock.
  */
-static bool has_too_many_waiters(const struct put *p)
+static bool has_too_many_waiters(const struct put_call *p)
 {
     unsigned all = 0, own = 0;
 
@@ -210,14 +210,14 @@ static bool has_too_many_waiters(const struct put *p)
     return !dc_fair_share_allows(own, all, WAITING_MAX);
 }
 
-static bool has_time_left(const struct put *p)
+static bool has_time_left(const struct put_call *p)
 {
     uint64_t left_ns = p->until_ns - DC_MIN(p->until_ns, dc_clock_ns());
 
     return left_ns > (lacks_run_slot(p) ? (WAIT_MS - RUN_SLOT_WAIT_MS) * DC_NS_PER_MS : 0);
 }
 
-static int wait_a_while(struct put *p, struct dc_err *err)
+static int wait_for_upload_change(struct put_call *p, struct dc_err *err)
 {
     if (has_too_many_waiters(p))
         return fail_unready(p, err);
@@ -231,7 +231,8 @@ static int wait_a_while(struct put *p, struct dc_err *err)
  * Waits for a usable push source. Sets `*ret` to NULL if the upload is done, or if the job is
  * parked and this request does not start it. Requires the uploads lock.
  */
-static int await_push_source(struct put *p, struct dc_push_source **ret, struct dc_err *err)
+static int await_push_source(struct put_call *p, struct dc_push_source **ret,
+                             struct dc_err *err)
 {
     struct dc_upload *u = p->u;
 
@@ -249,7 +250,8 @@ static int await_push_source(struct put *p, struct dc_push_source **ret, struct 
             return 0;
         if (u->gone || !has_time_left(p))
             return fail_unready(p, err);
-        if (parked && !u->needs_volume ? wake_fill(p, err) != 0 : wait_a_while(p, err) != 0)
+        if (parked && !u->needs_volume ? wake_fill(p, err) != 0
+                                       : wait_for_upload_change(p, err) != 0)
             return -1;
     }
     *ret = u->done ? NULL : u->push_source;
@@ -260,7 +262,8 @@ static int await_push_source(struct put *p, struct dc_push_source **ret, struct 
  * Acquires the push source until release_push_source(). `*ret` may be NULL, as for
  * await_push_source(). Requires the uploads lock.
  */
-static int acquire_push_source(struct put *p, struct dc_push_source **ret, struct dc_err *err)
+static int acquire_push_source(struct put_call *p, struct dc_push_source **ret,
+                               struct dc_err *err)
 {
     struct dc_upload *u = p->u;
 
@@ -276,7 +279,7 @@ static int acquire_push_source(struct put *p, struct dc_push_source **ret, struc
     return 0;
 }
 
-static void release_push_source(struct put *p)
+static void release_push_source(struct put_call *p)
 {
     struct dc_uploads *all = &p->agent->uploads;
 
@@ -287,7 +290,7 @@ static void release_push_source(struct put *p)
 }
 
 /* Ensures that the job has a run slot before it accepts data, also after a pause. */
-static int activate_fill(struct put *p, struct dc_err *err)
+static int activate_fill(struct put_call *p, struct dc_err *err)
 {
     struct dc_uploads *all = &p->agent->uploads;
 
@@ -309,8 +312,8 @@ static int activate_fill(struct put *p, struct dc_err *err)
 /*
  * Feeds as much data as fits before the timeout. `*ret` is the push source's resulting state.
  */
-static int put_data(struct put *p, struct dc_push_source *in, struct dc_push_source_state *ret,
-                    struct dc_err *err)
+static int put_data(struct put_call *p, struct dc_push_source *in,
+                    struct dc_push_source_state *ret, struct dc_err *err)
 {
     uint64_t from = p->req->offset;
     struct iovec pieces[PIECES];
@@ -330,7 +333,8 @@ static int put_data(struct put *p, struct dc_push_source *in, struct dc_push_sou
  * Waits for the preceding chunk if this one arrived early, then checks that no other client has
  * taken over.
  */
-static int await_previous_chunk(struct put *p, struct dc_push_source *in, struct dc_err *err)
+static int await_previous_chunk(struct put_call *p, struct dc_push_source *in,
+                                struct dc_err *err)
 {
     struct dc_uploads *all = &p->agent->uploads;
     struct dc_push_source_state s;
@@ -349,7 +353,7 @@ static int await_previous_chunk(struct put *p, struct dc_push_source *in, struct
     return rc;
 }
 
-static int put_bytes(struct put *p, struct dc_push_source *in, struct dc_err *err)
+static int put_bytes(struct put_call *p, struct dc_push_source *in, struct dc_err *err)
 {
     const Decant__V1alpha1__PutUploadRequest *req = p->req;
     struct dc_push_source_state s;
@@ -379,7 +383,7 @@ static int put_bytes(struct put *p, struct dc_push_source *in, struct dc_err *er
 }
 
 /* After the last byte, waits for the fill's result or for the call's deadline. */
-static void await_end(struct put *p)
+static void await_end(struct put_call *p)
 {
     struct dc_uploads *all = &p->agent->uploads;
 
@@ -390,7 +394,7 @@ static void await_end(struct put *p)
     dc_monitor_unlock(&all->monitor);
 }
 
-static int receive_data(struct put *p, struct dc_err *err)
+static int receive_data(struct put_call *p, struct dc_err *err)
 {
     struct dc_uploads *all = &p->agent->uploads;
     struct dc_push_source_state s = {0};
@@ -409,7 +413,7 @@ static int receive_data(struct put *p, struct dc_err *err)
     return rc;
 }
 
-static void leave_upload(struct put *p)
+static void leave_upload(struct put_call *p)
 {
     struct dc_uploads *all = &p->agent->uploads;
 
@@ -424,11 +428,11 @@ static int on_put(void *service, struct dc_rpc_call *call, const ProtobufCMessag
 {
     const Decant__V1alpha1__PutUploadRequest *req =
         (const Decant__V1alpha1__PutUploadRequest *)msg;
-    struct put p = {.agent = service,
-                    .call = call,
-                    .req = req,
-                    .len = dc_rpc_get_bulk_len(call),
-                    .until_ns = dc_clock_ns() + WAIT_MS * DC_NS_PER_MS};
+    struct put_call p = {.agent = service,
+                         .call = call,
+                         .req = req,
+                         .len = dc_rpc_get_bulk_len(call),
+                         .until_ns = dc_clock_ns() + WAIT_MS * DC_NS_PER_MS};
     int rc = -1;
 
     if (check_put(&p, err) != 0)

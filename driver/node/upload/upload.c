@@ -109,7 +109,7 @@ static void format_resume_file_name(const struct dc_upload *u, char ret[DC_FILL_
     (void)snprintf(ret, DC_FILL_ID_MAX + 16, "%s" DC_UPLOAD_SUFFIX, u->fill_id);
 }
 
-static int state_dir(const struct dc_upload *u, struct dc_err *err)
+static int open_state_dir(const struct dc_upload *u, struct dc_err *err)
 {
     int fd = open(u->agent->state_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -142,7 +142,7 @@ void dc_upload_save_resume_file(struct dc_upload *u, struct dc_push_source *in)
     if (!text)
         return;
     format_resume_file_name(u, name);
-    dc_autoclose int dir = state_dir(u, &err);
+    dc_autoclose int dir = open_state_dir(u, &err);
     if (dir < 0 || dc_file_write(dir, name, text, &err) != 0)
         dc_log_err(DC_LOG_WARN, "node",
                    "cannot save the upload's progress, so it would start over after a restart",
@@ -152,7 +152,7 @@ void dc_upload_save_resume_file(struct dc_upload *u, struct dc_push_source *in)
     dc_monitor_unlock(&u->agent->uploads.monitor);
 }
 
-static int hex_digit(char c)
+static int decode_hex_digit(char c)
 {
     return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
@@ -166,7 +166,7 @@ static bool parse_resume_file(const char *text, uint64_t *ret_total, uint8_t *re
         return false;
     hex++;
     for (size_t i = 0; i < DC_PUSH_SOURCE_HEAD_BYTES; i++) {
-        int high = hex_digit(hex[2 * i]), low = hex_digit(hex[2 * i + 1]);
+        int high = decode_hex_digit(hex[2 * i]), low = decode_hex_digit(hex[2 * i + 1]);
 
         if (high < 0 || low < 0)
             return false;
@@ -187,7 +187,7 @@ static size_t load_resume_file(const struct dc_upload *u, uint64_t *ret_total,
     struct dc_err ignored = {0};
 
     format_resume_file_name(u, name);
-    dc_autoclose int dir = state_dir(u, &ignored);
+    dc_autoclose int dir = open_state_dir(u, &ignored);
     if (dir < 0 || dc_file_read(dir, name, RESUME_FILE_MAX, &text, &ignored) != 0 || !text ||
         !parse_resume_file(text, ret_total, ret_head)) {
         *ret_total = 0;
@@ -507,7 +507,7 @@ bool dc_upload_allows_pipelining(const struct dc_upload *u,
 }
 
 /* Requires the uploads lock. */
-static Decant__V1alpha1__VolumeUse volume_use(const struct dc_upload *u)
+static Decant__V1alpha1__VolumeUse get_volume_use(const struct dc_upload *u)
 {
     if (u->awaits_next_job)
         return DECANT__V1ALPHA1__VOLUME_USE__UNUSED;
@@ -531,7 +531,7 @@ static void copy_state(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
     ret->busy = dc_upload_busy(u);
     ret->ahead = dc_upload_allows_pipelining(u, &s);
     ret->content_type = u->content_type;
-    ret->volume = volume_use(u);
+    ret->volume = get_volume_use(u);
     if (u->problem.kind != DC_OK)
         ret->problem = dc_fill_error_new(&u->problem);
 }

@@ -102,7 +102,7 @@ struct address {
     uint8_t bytes[16];
 };
 
-struct block {
+struct address_block {
     /* If set, this function matches addresses instead of `at` and `bits`. */
     bool (*matches)(int family, const uint8_t *address);
     struct address at;
@@ -111,7 +111,7 @@ struct block {
 };
 
 struct dc_addresses {
-    struct block *allow, *deny;
+    struct address_block *allow, *deny;
     size_t n_allow, n_deny;
 };
 
@@ -133,15 +133,15 @@ static struct address unmap_ipv4(const struct address *a)
     return v4;
 }
 
-static bool address_read(const char *text, struct address *ret)
+static bool read_address(const char *text, struct address *ret)
 {
     *ret = (struct address){.family = strchr(text, ':') ? AF_INET6 : AF_INET};
     return inet_pton(ret->family, text, ret->bytes) == 1;
 }
 
-static bool block_parse(const char *text, struct block *ret)
+static bool parse_block(const char *text, struct address_block *ret)
 {
-    struct block b = {0};
+    struct address_block b = {0};
     char address[DC_ADDRESS_TEXT];
     const char *slash = strchr(text, '/');
     size_t len = slash ? (size_t)(slash - text) : strlen(text);
@@ -159,7 +159,7 @@ static bool block_parse(const char *text, struct block *ret)
     }
     memcpy(address, text, len);
     address[len] = '\0';
-    if (!address_read(address, &b.at))
+    if (!read_address(address, &b.at))
         return false;
     unsigned most = b.at.family == AF_INET ? 32 : 128;
     if (slash && (!dc_parse_u64(slash + 1, &bits) || bits > most))
@@ -173,7 +173,7 @@ static bool block_parse(const char *text, struct block *ret)
     return true;
 }
 
-static int list_parse(const char *const *list, const char *name, struct block **ret,
+static int parse_list(const char *const *list, const char *name, struct address_block **ret,
                       size_t *ret_n, struct dc_err *err)
 {
     size_t n = 0;
@@ -187,11 +187,11 @@ static int list_parse(const char *const *list, const char *name, struct block **
                        name, DC_ADDRESSES_MAX);
     if (n == 0)
         return 0;
-    dc_autofree struct block *blocks = calloc(n, sizeof *blocks);
+    dc_autofree struct address_block *blocks = calloc(n, sizeof *blocks);
     if (!blocks)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of addresses");
     for (size_t i = 0; i < n; i++) {
-        if (!block_parse(list[i], &blocks[i]))
+        if (!parse_block(list[i], &blocks[i]))
             return dc_fail(
                 err, DC_BAD_INPUT, 0,
                 "\"%.80s\" in the list of addresses to %s is neither an address nor a CIDR "
@@ -215,8 +215,8 @@ int dc_addresses_new(const char *const *allow, const char *const *deny,
 
     if (!a)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of addresses");
-    if (list_parse(allow, "allow", &a->allow, &a->n_allow, err) != 0 ||
-        list_parse(deny, "deny", &a->deny, &a->n_deny, err) != 0)
+    if (parse_list(allow, "allow", &a->allow, &a->n_allow, err) != 0 ||
+        parse_list(deny, "deny", &a->deny, &a->n_deny, err) != 0)
         return -1;
     *ret = dc_steal(a);
     return 0;
@@ -231,7 +231,7 @@ void dc_addresses_free(struct dc_addresses *a)
     free(a);
 }
 
-static bool is_in_block(const struct address *a, const struct block *b)
+static bool is_in_block(const struct address *a, const struct address_block *b)
 {
     unsigned whole = b->bits / 8, rest = b->bits % 8;
 
@@ -245,8 +245,8 @@ static bool is_in_block(const struct address *a, const struct block *b)
     return rest == 0 || ((a->bytes[whole] ^ b->at.bytes[whole]) >> (8 - rest)) == 0;
 }
 
-static const struct block *find_block(const struct block *blocks, size_t n,
-                                      const struct address *a)
+static const struct address_block *find_block(const struct address_block *blocks, size_t n,
+                                              const struct address *a)
 {
     for (size_t i = 0; i < n; i++) {
         if (is_in_block(a, &blocks[i]))
@@ -255,10 +255,10 @@ static const struct block *find_block(const struct block *blocks, size_t n,
     return NULL;
 }
 
-static const struct block *find_refusing_block(const struct dc_addresses *p,
-                                               const struct address *a)
+static const struct address_block *find_refusing_block(const struct dc_addresses *p,
+                                                       const struct address *a)
 {
-    const struct block *by = find_block(p->deny, p->n_deny, a);
+    const struct address_block *by = find_block(p->deny, p->n_deny, a);
 
     return by && !find_block(p->allow, p->n_allow, a) ? by : NULL;
 }
@@ -305,8 +305,8 @@ bool dc_addresses_has_deny_rules(const struct dc_addresses *a)
     return a && a->n_deny > 0;
 }
 
-static bool are_blocks_equal(const struct block *a, size_t n_a, const struct block *b,
-                             size_t n_b)
+static bool are_blocks_equal(const struct address_block *a, size_t n_a,
+                             const struct address_block *b, size_t n_b)
 {
     for (size_t i = 0; n_a == n_b && i < n_a; i++) {
         if (strcmp(a[i].text, b[i].text) != 0)
@@ -327,7 +327,7 @@ bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
                         const char **ret_rule)
 {
     struct address at, loopback;
-    const struct block *by = NULL;
+    const struct address_block *by = NULL;
 
     if (!dc_addresses_has_deny_rules(a))
         return true;

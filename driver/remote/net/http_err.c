@@ -46,7 +46,7 @@ bool http_is_alpn_error(CURLcode rc, const char *detail)
  * Not our text: curl uses one error code for all certificate problems, so match the messages of
  * OpenSSL and curl.
  */
-static const char *certificate_hint(const char *detail)
+static const char *get_certificate_hint(const char *detail)
 {
     if (strstr(detail, "subject name") || strstr(detail, "host name") ||
         strstr(detail, "mismatch"))
@@ -88,7 +88,8 @@ void http_err_set(struct dc_err *err, CURLcode rc, const char *name, const char 
     for (size_t i = 0; i < DC_LEN(meanings); i++) {
         if (meanings[i].rc != rc)
             continue;
-        const char *hint = rc == CURLE_PEER_FAILED_VERIFICATION ? certificate_hint(what) : NULL;
+        const char *hint =
+            rc == CURLE_PEER_FAILED_VERIFICATION ? get_certificate_hint(what) : NULL;
         (void)dc_fail(err, meanings[i].kind, 0, "%s: %s; %s", name, what,
                       hint ? hint : meanings[i].hint);
         /* Set afterwards, so that no strerror() text is appended. */

@@ -103,7 +103,7 @@ static void parse_status_line(struct http_head *h, const char *line)
     }
 }
 
-static uint32_t retry_after(const char *value)
+static uint32_t parse_retry_after(const char *value)
 {
     uint64_t seconds = 0;
 
@@ -236,7 +236,7 @@ static void parse_header(struct http_head *h, const char *name, const char *valu
     } else if (strcasecmp(name, "server") == 0) {
         h->parsed.is_from_nginx = strcasestr(value, "nginx") || strcasestr(value, "openresty");
     } else if (strcasecmp(name, "retry-after") == 0) {
-        h->parsed.retry_after_s = retry_after(value);
+        h->parsed.retry_after_s = parse_retry_after(value);
     } else {
         parse_store_header(h, name, value);
     }

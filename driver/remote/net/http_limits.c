@@ -24,7 +24,7 @@ void dc_rate_init(struct dc_rate *r, uint64_t per_s, uint64_t now_ns)
 }
 
 /* Adds the tokens earned since the last refill. Fractions of a byte carry over. */
-static void rate_refill(struct dc_rate *r, uint64_t now_ns)
+static void refill_rate_budget(struct dc_rate *r, uint64_t now_ns)
 {
     int64_t most = (int64_t)DC_MAX(r->per_s / BURST_DIVISOR, (uint64_t)BURST_MIN);
 
@@ -48,7 +48,7 @@ uint64_t dc_rate_wait_ns(struct dc_rate *r, uint64_t now_ns)
 {
     if (r->per_s == 0)
         return 0;
-    rate_refill(r, now_ns);
+    refill_rate_budget(r, now_ns);
     if (r->tokens > 0)
         return 0;
     __extension__ unsigned __int128 wait =

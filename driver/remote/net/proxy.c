@@ -50,7 +50,7 @@ static char *get_url_part(CURLU *u, CURLUPart what, unsigned flags)
     return copy;
 }
 
-static int proxy_parse(const char *name, const char *where, const char *value,
+static int parse_proxy(const char *name, const char *where, const char *value,
                        struct dc_proxy *ret, struct dc_err *err)
 {
     dc_autofree char *text = dc_asprintf("%s%s", strstr(value, "://") ? "" : "http://",
@@ -81,15 +81,15 @@ static int proxy_parse(const char *name, const char *where, const char *value,
     return ret->url ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "proxy");
 }
 
-static int proxy_read(const char *small, const char *capitals, struct dc_proxy *ret,
+static int read_proxy(const char *small, const char *capitals, struct dc_proxy *ret,
                       struct dc_err *err)
 {
     const char *value = get_variable(small, capitals);
 
     if (value)
-        return proxy_parse(small, "in the environment", value, ret, err);
+        return parse_proxy(small, "in the environment", value, ret, err);
     value = get_variable("all_proxy", "ALL_PROXY");
-    return value ? proxy_parse("all_proxy", "in the environment", value, ret, err) : 0;
+    return value ? parse_proxy("all_proxy", "in the environment", value, ret, err) : 0;
 }
 
 int dc_proxies_read(struct dc_proxies *ret, struct dc_err *err)
@@ -99,8 +99,8 @@ int dc_proxies_read(struct dc_proxies *ret, struct dc_err *err)
     /* In a CGI program, HTTP_PROXY comes from the client's "Proxy" header (CVE-2016-5385). */
     const char *capitals = getenv("REQUEST_METHOD") ? NULL : "HTTP_PROXY";
 
-    if (proxy_read("http_proxy", capitals, &p.http, err) != 0 ||
-        proxy_read("https_proxy", "HTTPS_PROXY", &p.https, err) != 0)
+    if (read_proxy("http_proxy", capitals, &p.http, err) != 0 ||
+        read_proxy("https_proxy", "HTTPS_PROXY", &p.https, err) != 0)
         return -1;
     p.no_proxy = except ? strdup(except) : NULL;
     if (except && !p.no_proxy)
@@ -118,7 +118,7 @@ static bool is_given(const char *text)
 static int take_proxy(const char *name, const char *value, struct dc_proxy *ret,
                       struct dc_err *err)
 {
-    return is_given(value) ? proxy_parse(name, "of the source", value, ret, err) : 0;
+    return is_given(value) ? parse_proxy(name, "of the source", value, ret, err) : 0;
 }
 
 int dc_proxies_from_spec(const struct dc_source_spec *spec, struct dc_proxies *ret,
@@ -159,7 +159,7 @@ void dc_proxies_done(struct dc_proxies *p)
 
 /* --- no_proxy --- */
 
-struct place {
+struct proxy_target {
     char host[HOST_MAX]; /* Lower case, without brackets or a trailing dot. */
     const char *port;
     struct sockaddr_storage address; /* ss_family is 0 unless the host is a literal address. */
@@ -176,7 +176,7 @@ static void trim_dot(char *name)
 /*
  * Extracts the host and port from an origin such as "https://host:443" or "https://[::1]:443".
  */
-static bool parse_host_and_port(const struct dc_url *url, struct place *ret)
+static bool parse_host_and_port(const struct dc_url *url, struct proxy_target *ret)
 {
     const char *host = strstr(url->origin, "://") + 3, *colon = strrchr(host, ':');
     bool v6 = host[0] == '[';
@@ -186,7 +186,7 @@ static bool parse_host_and_port(const struct dc_url *url, struct place *ret)
     len -= v6 ? 2 : 0;
     if (len >= sizeof ret->host)
         return false;
-    *ret = (struct place){.port = colon + 1};
+    *ret = (struct proxy_target){.port = colon + 1};
     memcpy(ret->host, host, len);
     trim_dot(ret->host);
     struct sockaddr_in *in4 = (void *)&ret->address;
@@ -198,7 +198,7 @@ static bool parse_host_and_port(const struct dc_url *url, struct place *ret)
     return true;
 }
 
-static bool cidr_matches(const char *network, const struct place *at)
+static bool cidr_matches(const char *network, const struct proxy_target *at)
 {
     const char *const deny[] = {network, NULL}, *rule = NULL;
     struct dc_addresses *a = NULL;
@@ -211,7 +211,7 @@ static bool cidr_matches(const char *network, const struct place *at)
     return inside;
 }
 
-static bool domain_matches(const char *name, const struct place *at)
+static bool domain_matches(const char *name, const struct proxy_target *at)
 {
     size_t n, len = strlen(at->host);
 
@@ -225,7 +225,7 @@ static bool domain_matches(const char *name, const struct place *at)
 }
 
 /* Returns whether one no_proxy entry matches. Modifies the entry. */
-static bool no_proxy_entry_matches(char *entry, const struct place *at)
+static bool no_proxy_entry_matches(char *entry, const struct proxy_target *at)
 {
     char *colon = strrchr(entry, ':'), *bracket = strrchr(entry, ']');
     bool v6 = bracket || (colon && strchr(entry, ':') != colon);
@@ -243,7 +243,7 @@ static bool no_proxy_entry_matches(char *entry, const struct place *at)
     return strcmp(entry, "*") == 0 || domain_matches(entry, at) || cidr_matches(entry, at);
 }
 
-static bool matches_no_proxy(const char *except, const struct place *at)
+static bool matches_no_proxy(const char *except, const struct proxy_target *at)
 {
     char entry[HOST_MAX + 8];
 
@@ -264,7 +264,7 @@ static bool matches_no_proxy(const char *except, const struct place *at)
 const struct dc_proxy *dc_proxies_find(const struct dc_proxies *p, const struct dc_url *url)
 {
     const struct dc_proxy *proxy = url->https ? &p->https : &p->http;
-    struct place at;
+    struct proxy_target at;
 
     if (!proxy->url || (parse_host_and_port(url, &at) && matches_no_proxy(p->no_proxy, &at)))
         return NULL;

@@ -73,7 +73,7 @@ void dc_temporary_credentials_free(struct dc_temporary_login *t)
     free(t);
 }
 
-static bool fits(const char *text, size_t size)
+static bool fits_buffer(const char *text, size_t size)
 {
     return !text || strlen(text) < size;
 }
@@ -84,9 +84,9 @@ int dc_temporary_credentials_set(struct dc_temporary_login *t,
 {
     struct dc_session_credentials other;
 
-    if (!fits(credentials->user, DC_CREDENTIALS_KEY_SIZE) ||
-        !fits(credentials->password, DC_CREDENTIALS_KEY_SIZE) ||
-        !fits(credentials->header, DC_CREDENTIALS_HEADER_SIZE))
+    if (!fits_buffer(credentials->user, DC_CREDENTIALS_KEY_SIZE) ||
+        !fits_buffer(credentials->password, DC_CREDENTIALS_KEY_SIZE) ||
+        !fits_buffer(credentials->header, DC_CREDENTIALS_HEADER_SIZE))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "the temporary credentials are too long; limit: %d bytes for a key, %d for a token",

@@ -70,7 +70,8 @@ static int set_peer_verification(struct dc_tls_pipe *p, const struct dc_tls_trus
     return 0;
 }
 
-static int handshake(struct dc_tls_pipe *p, const struct dc_tls_trust *t, struct dc_err *err)
+static int run_handshake(struct dc_tls_pipe *p, const struct dc_tls_trust *t,
+                         struct dc_err *err)
 {
     if (SSL_connect(p->ssl) == 1)
         return 0;
@@ -104,7 +105,7 @@ int dc_tls_pipe_open(int fd, const struct dc_tls_trust *t, struct dc_tls_pipe **
     if (rc == 0)
         rc = set_peer_verification(p, t, err);
     if (rc == 0)
-        rc = handshake(p, t, err);
+        rc = run_handshake(p, t, err);
     ERR_clear_error();
     if (rc != 0) {
         dc_tls_pipe_close(p);

@@ -36,7 +36,7 @@ void dc_url_done(struct dc_url *url)
  * Sets *ret to a malloc'ed copy of a URL part, or to NULL if it is absent. Returns -1 if out of
  * memory.
  */
-static int url_part(CURLU *u, CURLUPart part, unsigned flags, char **ret)
+static int get_url_part(CURLU *u, CURLUPart part, unsigned flags, char **ret)
 {
     autocurlstr char *text = NULL;
     CURLUcode rc = curl_url_get(u, part, &text, flags);
@@ -51,10 +51,10 @@ static int url_part(CURLU *u, CURLUPart part, unsigned flags, char **ret)
 }
 
 /* Moves the decoded user and password out of the URL, so that they never appear in messages. */
-static int url_take_user(CURLU *u, struct dc_url *url)
+static int take_url_credentials(CURLU *u, struct dc_url *url)
 {
-    if (url_part(u, CURLUPART_USER, CURLU_URLDECODE, &url->user) != 0 ||
-        url_part(u, CURLUPART_PASSWORD, CURLU_URLDECODE, &url->password) != 0)
+    if (get_url_part(u, CURLUPART_USER, CURLU_URLDECODE, &url->user) != 0 ||
+        get_url_part(u, CURLUPART_PASSWORD, CURLU_URLDECODE, &url->password) != 0)
         return -1;
     curl_url_set(u, CURLUPART_USER, NULL, 0);
     curl_url_set(u, CURLUPART_PASSWORD, NULL, 0);
@@ -63,15 +63,16 @@ static int url_take_user(CURLU *u, struct dc_url *url)
     return 0;
 }
 
-static int url_describe(CURLU *u, struct dc_url *url, struct dc_err *err)
+static int describe_url(CURLU *u, struct dc_url *url, struct dc_err *err)
 {
     dc_autofree char *scheme = NULL, *host = NULL, *port = NULL, *path = NULL;
 
-    if (url_take_user(u, url) != 0 || url_part(u, CURLUPART_URL, 0, &url->text) != 0 ||
-        url_part(u, CURLUPART_SCHEME, 0, &scheme) != 0 ||
-        url_part(u, CURLUPART_HOST, 0, &host) != 0 ||
-        url_part(u, CURLUPART_PORT, CURLU_DEFAULT_PORT, &port) != 0 ||
-        url_part(u, CURLUPART_PATH, 0, &path) != 0)
+    if (take_url_credentials(u, url) != 0 ||
+        get_url_part(u, CURLUPART_URL, 0, &url->text) != 0 ||
+        get_url_part(u, CURLUPART_SCHEME, 0, &scheme) != 0 ||
+        get_url_part(u, CURLUPART_HOST, 0, &host) != 0 ||
+        get_url_part(u, CURLUPART_PORT, CURLU_DEFAULT_PORT, &port) != 0 ||
+        get_url_part(u, CURLUPART_PATH, 0, &path) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "url");
     url->https = scheme && strcmp(scheme, "https") == 0;
     if (scheme && !url->https && strcmp(scheme, "http") != 0)
@@ -94,7 +95,7 @@ static int url_describe(CURLU *u, struct dc_url *url, struct dc_err *err)
  * Trims surrounding whitespace and encodes inner spaces as %20, as browsers do for typed URLs
  * and redirects (RFC 3986, appendix C and section 2.1).
  */
-static int url_clean(const char *text, char **ret, struct dc_err *err)
+static int clean_url(const char *text, char **ret, struct dc_err *err)
 {
     static const char around[] = " \t\r\n";
     size_t len, n = 0;
@@ -136,7 +137,7 @@ int dc_url_parse(const char *text, struct dc_url *ret, struct dc_err *err)
 
     if (!u)
         return dc_fail(err, DC_NO_MEMORY, 0, "url");
-    if (url_clean(text, &clean, err) != 0)
+    if (clean_url(text, &clean, err) != 0)
         return -1;
     CURLUcode rc = curl_url_set(u, CURLUPART_URL, clean, CURLU_NON_SUPPORT_SCHEME);
     if (rc != CURLUE_OK)
@@ -144,7 +145,7 @@ int dc_url_parse(const char *text, struct dc_url *ret, struct dc_err *err)
             err, rc == CURLUE_OUT_OF_MEMORY ? DC_NO_MEMORY : DC_BAD_INPUT, 0,
             "the url is not valid (%s); expected http://host/path or https://host/path",
             curl_url_strerror(rc));
-    if (url_describe(u, &url, err) != 0)
+    if (describe_url(u, &url, err) != 0)
         return -1;
     *ret = url;
     url = (struct dc_url){0};
@@ -161,14 +162,14 @@ int dc_url_follow(const struct dc_url *base, const char *location, struct dc_url
 
     if (!u || curl_url_set(u, CURLUPART_URL, base->text, 0) != CURLUE_OK)
         return dc_fail(err, DC_NO_MEMORY, 0, "url");
-    if (url_clean(location, &clean, err) != 0)
+    if (clean_url(location, &clean, err) != 0)
         return dc_wrap(err, "redirect from %s", base->name);
     CURLUcode rc = curl_url_set(u, CURLUPART_URL, clean, CURLU_NON_SUPPORT_SCHEME);
     if (rc != CURLUE_OK)
         return dc_fail(err, rc == CURLUE_OUT_OF_MEMORY ? DC_NO_MEMORY : DC_REMOTE, 0,
                        "%s redirects to an invalid URL (%s)", base->name,
                        curl_url_strerror(rc));
-    if (url_describe(u, &url, err) != 0)
+    if (describe_url(u, &url, err) != 0)
         return dc_wrap(err, "redirect from %s", base->name);
 
     /* Ignore credentials that a server puts into its Location header. */
@@ -195,11 +196,11 @@ char *dc_url_host_header(const char *text)
     dc_autofree char *host = NULL, *port = NULL;
 
     if (!u || curl_url_set(u, CURLUPART_URL, text, 0) != CURLUE_OK ||
-        url_part(u, CURLUPART_PORT, CURLU_NO_DEFAULT_PORT, &port) != 0)
+        get_url_part(u, CURLUPART_PORT, CURLU_NO_DEFAULT_PORT, &port) != 0)
         return NULL;
     /* If a name has no ASCII form, leave it to the request to report that. */
-    if (url_part(u, CURLUPART_HOST, CURLU_PUNYCODE, &host) != 0 || !host)
-        (void)url_part(u, CURLUPART_HOST, 0, &host);
+    if (get_url_part(u, CURLUPART_HOST, CURLU_PUNYCODE, &host) != 0 || !host)
+        (void)get_url_part(u, CURLUPART_HOST, 0, &host);
     return host && port ? dc_asprintf("%s:%s", host, port) : dc_steal(host);
 }
 

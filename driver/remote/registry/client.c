@@ -32,7 +32,7 @@ enum {
     REPORT_WAIT_MS = 1000,
 };
 
-enum asked { REQUEST_DOCUMENT, REQUEST_TOKEN, REQUEST_RENEWAL, REQUEST_FOREIGN_TOKEN };
+enum request_kind { REQUEST_DOCUMENT, REQUEST_TOKEN, REQUEST_RENEWAL, REQUEST_FOREIGN_TOKEN };
 
 struct dc_registry_client {
     struct dc_call_server server;
@@ -40,7 +40,7 @@ struct dc_registry_client {
     struct dc_registry_events ev;
 
     struct dc_call call;
-    enum asked request_kind;
+    enum request_kind request_kind;
     const char *plain[2], *secret[2]; /* The call's Accept and Authorization header lists. */
     struct dc_loop_timer renew;
 
@@ -70,14 +70,15 @@ struct dc_registry_client {
     struct dc_err tls_err;
 };
 
-static int start_call(struct dc_registry_client *c, enum asked what, struct dc_err *err);
+static int start_call(struct dc_registry_client *c, enum request_kind what, struct dc_err *err);
 
 static struct dc_registry_client *client_of(struct dc_call *call)
 {
     return dc_container_of(call, struct dc_registry_client, call);
 }
 
-static const char *image_name(const struct dc_registry_client *c, char ret[DC_REFERENCE_TEXT])
+static const char *format_image_name(const struct dc_registry_client *c,
+                                     char ret[DC_REFERENCE_TEXT])
 {
     return dc_reference_text(c->access.image, ret);
 }
@@ -119,7 +120,7 @@ static int check_status(const struct dc_registry_client *c, struct dc_err *err)
     const char *user = c->access.user;
     const int status = c->call.status;
 
-    image_name(c, image);
+    format_image_name(c, image);
     if (status == 200)
         return 0;
     if (status == 404)
@@ -169,7 +170,7 @@ static int check_digest(const struct dc_registry_client *c, char ret[DC_DIGEST_T
     return dc_fail(err, DC_CORRUPT, 0,
                    "%s: the registry's response has the digest %.71s, expected %.71s; the "
                    "image is damaged in the registry: push it again",
-                   image_name(c, image), ret, wanted);
+                   format_image_name(c, image), ret, wanted);
 }
 
 /*
@@ -199,7 +200,7 @@ static void handle_document(struct dc_registry_client *c)
 
     if (check_digest(c, digest, &err) == 0 &&
         dc_json_parse(dc_call_text(&c->call), c->call.text.len, &document, &err) != 0)
-        (void)dc_wrap(&err, "%s: the registry's response", image_name(c, image));
+        (void)dc_wrap(&err, "%s: the registry's response", format_image_name(c, image));
     if (err.kind == DC_OK)
         (void)check_type(c, document, &err);
     finish_document(c, document, digest, &err);
@@ -425,7 +426,7 @@ static void on_call_done(struct dc_call *call)
         continue_or_finish(c);
 }
 
-static int start_call(struct dc_registry_client *c, enum asked what, struct dc_err *err)
+static int start_call(struct dc_registry_client *c, enum request_kind what, struct dc_err *err)
 {
     /* Starting a call cancels any running token renewal, so reschedule that. */
     if (c->request_kind == REQUEST_RENEWAL && !c->call.finished)

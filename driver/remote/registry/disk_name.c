@@ -30,7 +30,7 @@ static size_t find_ending(const char *name, size_t len, const char *const *endin
     return 0;
 }
 
-static const char *base_name(const char *path)
+static const char *get_base_name(const char *path)
 {
     const char *slash = strrchr(path, '/');
 
@@ -50,14 +50,14 @@ static bool is_apple_double(const char *name)
 
 bool dc_name_is_disk(const char *path)
 {
-    const char *name = base_name(path);
+    const char *name = get_base_name(path);
 
     return !is_apple_double(name) && has_disk_ending(name, strlen(name));
 }
 
 bool dc_name_is_ova(const char *path)
 {
-    const char *name = base_name(path), *dot = strrchr(name, '.');
+    const char *name = get_base_name(path), *dot = strrchr(name, '.');
 
     return !is_apple_double(name) && dot && strcasecmp(dot, ".ova") == 0;
 }
@@ -65,7 +65,7 @@ bool dc_name_is_ova(const char *path)
 bool dc_name_is_iso(const char *path)
 {
     static const char *const iso[] = {".iso", NULL};
-    const char *name = base_name(path);
+    const char *name = get_base_name(path);
 
     return !is_apple_double(name) && find_ending(name, strlen(name), iso) > 0;
 }
@@ -75,7 +75,7 @@ bool dc_name_is_companion_file(const char *path)
     static const char *const endings[] = {".md5", ".sha1", ".sha256", ".sha512", "sum",
                                           "sums", ".sig",  ".asc",    ".pem",    ".md",
                                           ".txt", ".json", ".yaml",   ".yml",    NULL};
-    const char *name = base_name(path);
+    const char *name = get_base_name(path);
 
     return find_ending(name, strlen(name), endings) > 0 || strcasecmp(name, "README") == 0 ||
            strcasecmp(name, "LICENSE") == 0;
@@ -103,7 +103,7 @@ static bool is_extent(const char *name, struct dc_disk_piece *ret)
 }
 
 /* Matches counters such as "001", "07", "part3" or "ab", but not a year or date. */
-static bool is_counter(const char *text)
+static bool is_part_counter(const char *text)
 {
     bool part = strncasecmp(text, "part", 4) == 0;
 
@@ -132,11 +132,11 @@ static bool has_counter(const char *name, struct dc_disk_piece *ret)
         ret->advice = "join them first with: zip -s 0 PARTS.zip --out WHOLE.zip";
         return true;
     }
-    return (ret->of_disk || find_ending(name, len, archives) > 0) && is_counter(dot + 1);
+    return (ret->of_disk || find_ending(name, len, archives) > 0) && is_part_counter(dot + 1);
 }
 
 /* Matches the numbered block files of an XVA export or a macOS sparse bundle. */
-static bool is_block(const char *path, const char *name, struct dc_disk_piece *ret)
+static bool is_numbered_block(const char *path, const char *name, struct dc_disk_piece *ret)
 {
     const char *directory = strstr(path, "Ref:"), *bands = strstr(path, ".sparsebundle/bands/");
 
@@ -152,11 +152,11 @@ static bool is_block(const char *path, const char *name, struct dc_disk_piece *r
 
 bool dc_name_is_split_piece(const char *path, struct dc_disk_piece *ret)
 {
-    const char *name = base_name(path);
+    const char *name = get_base_name(path);
     struct dc_disk_piece piece;
 
-    if (is_apple_double(name) ||
-        !(is_extent(name, &piece) || has_counter(name, &piece) || is_block(path, name, &piece)))
+    if (is_apple_double(name) || !(is_extent(name, &piece) || has_counter(name, &piece) ||
+                                   is_numbered_block(path, name, &piece)))
         return false;
     piece.stem += (size_t)(name - path);
     *ret = piece;

@@ -8,7 +8,7 @@
 
 #include "source/source.h"
 
-static bool differs(const char *known, const char *seen)
+static bool is_known_to_differ(const char *known, const char *seen)
 {
     return known[0] && strcmp(known, seen) != 0;
 }
@@ -18,7 +18,8 @@ enum dc_version_match dc_version_compare(const struct dc_version *known,
 {
     if (known->bytes > 0 && seen->bytes > 0 && known->bytes != seen->bytes)
         return DC_VERSION_RESIZED;
-    return differs(known->etag, seen->etag) || differs(known->date, seen->date)
+    return is_known_to_differ(known->etag, seen->etag) ||
+                   is_known_to_differ(known->date, seen->date)
                ? DC_VERSION_DOUBTFUL
                : DC_VERSION_SAME;
 }

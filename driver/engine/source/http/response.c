@@ -65,7 +65,7 @@ static int fail_resized(const struct http_expectation *wish, uint64_t now, struc
                    wish->name, wish->total, now);
 }
 
-static int status_check(const struct dc_http_head *head, const struct http_expectation *wish,
+static int check_status(const struct dc_http_head *head, const struct http_expectation *wish,
                         struct dc_err *err)
 {
     int status = head->status;
@@ -96,7 +96,7 @@ static int status_check(const struct dc_http_head *head, const struct http_expec
  * Checks that the response is for the expected file version. A 206 must repeat the ETag, but
  * may omit the date after If-Range (RFC 9110, section 15.3.7). A 416 may omit both.
  */
-static int version_check(const struct dc_http_head *head, const struct http_expectation *wish,
+static int check_version(const struct dc_http_head *head, const struct http_expectation *wish,
                          struct dc_err *err)
 {
     const struct dc_version known =
@@ -125,7 +125,7 @@ static int check_unsatisfiable_range(const struct dc_http_head *head,
 
     if (wish->got == 0 && now == 0)
         return dc_fail(err, DC_BAD_INPUT, 0, "%s is empty; expected a disk image", wish->name);
-    if (version_check(head, wish, err) != 0)
+    if (check_version(head, wish, err) != 0)
         return -1;
     if (now == wish->got)
         return 0;
@@ -235,7 +235,7 @@ int http_response_check(const struct dc_http_head *head, const struct http_expec
 
     if (nothing && check_unsatisfiable_range(head, wish, err) != 0)
         return -1;
-    if (!nothing && status_check(head, wish, err) != 0)
+    if (!nothing && check_status(head, wish, err) != 0)
         return -1;
     if (!nothing && !wish->any_encoding && head->content_encoding &&
         !are_supported_encodings(head->content_encoding))
@@ -243,7 +243,7 @@ int http_response_check(const struct dc_http_head *head, const struct http_expec
                        "%s was sent with Content-Encoding: %s, although no encoding was "
                        "requested; configure the server to send the file unchanged",
                        wish->name, head->content_encoding);
-    if (!nothing && version_check(head, wish, err) != 0)
+    if (!nothing && check_version(head, wish, err) != 0)
         return -1;
     if (!nothing && !wish->only_head &&
         (part ? check_partial_response : check_full_response)(head, wish, err) != 0)

@@ -84,7 +84,7 @@ static int lock_temp_file(int dir, const char *id)
     return fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0 ? dc_steal_fd(&fd) : -1;
 }
 
-struct search {
+struct temp_file_search {
     /* The call that lists the temporary files, or NULL to delete abandoned ones. */
     struct dc_store_call *call;
     int dir;
@@ -93,7 +93,7 @@ struct search {
 
 static int visit_temp_file(void *arg, const char *id, struct dc_err *err)
 {
-    const struct search *s = arg;
+    const struct temp_file_search *s = arg;
     struct stat st;
 
     if (!dc_starts_with(id, s->prefix) || fstatat(s->dir, id, &st, 0) != 0)
@@ -109,7 +109,7 @@ static int visit_temp_file(void *arg, const char *id, struct dc_err *err)
     return entry ? 0 : -1;
 }
 
-static int scan_temp_files(struct search *s, const char *name, struct dc_err *err)
+static int scan_temp_files(struct temp_file_search *s, const char *name, struct dc_err *err)
 {
     return make_prefix(name, s->prefix, err) == 0 ? dc_dir_each(s->dir, visit_temp_file, s, err)
                                                   : -1;
@@ -151,7 +151,8 @@ static int publish_file(struct dc_store_call *c, int *fd, const char *id, struct
         return directory_fail(c, "flush", err);
     directory_describe(&st, &c->object);
     if (c->upload)
-        (void)scan_temp_files(&(struct search){.dir = dir}, name, &(struct dc_err){0});
+        (void)scan_temp_files(&(struct temp_file_search){.dir = dir}, name,
+                              &(struct dc_err){0});
     return 0;
 }
 
@@ -176,7 +177,7 @@ int directory_list_uploads(struct dc_store_call *c, struct dc_err *err)
 
     if (dir < 0)
         return errno == ENOENT ? 0 : directory_fail(c, "list the directory of", err);
-    return scan_temp_files(&(struct search){.call = c, .dir = dir}, name, err);
+    return scan_temp_files(&(struct temp_file_search){.call = c, .dir = dir}, name, err);
 }
 
 int directory_begin(struct dc_store_call *c, struct dc_err *err)
