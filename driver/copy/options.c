@@ -112,7 +112,7 @@ static struct dc_opt *add_push_opts(struct dc_opt *o, struct copy_settings *s)
         .kind = DC_OPT_STRING,
         .value = &s->lock_for,
         .arg = "DURATION",
-        .help = "Lock the objects with S3 Object Lock, so that nobody can delete it for this "
+        .help = "Lock the objects with S3 Object Lock, so that nobody can delete them for this "
                 "time, such as 12h or 30d. The locks of earlier "
                 "objects that a chain needs are extended."};
     *o++ = (struct dc_opt){

@@ -133,13 +133,14 @@ int dc_gw_resolver_new(const struct dc_opt_list *names, bool workers,
     if (!l)
         return dc_fail(err, DC_NO_MEMORY, 0, "lookout");
     *l = (struct dc_gw_resolver){.names = *names, .workers = workers, .refs = 2};
-    (void)dc_fail(&l->why, DC_UNAVAILABLE, 0, "the agents' names are being looked up");
+    (void)dc_fail(&l->why, DC_UNAVAILABLE, 0,
+                  "the agents' DNS names are still being looked up");
     dc_monitor_init(&l->monitor);
     int rc = pthread_create(&l->thread, NULL, resolver_main, l);
     if (rc != 0) {
         l->refs = 1;
         unref_resolver(l);
-        return dc_fail(err, DC_NO_MEMORY, rc, "thread for the agents' names");
+        return dc_fail(err, DC_NO_MEMORY, rc, "start a thread for DNS lookups");
     }
     *ret = l;
     return 0;

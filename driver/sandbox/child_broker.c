@@ -190,7 +190,7 @@ static int ask_for_text(const struct sandbox_message *m, char **ret, struct dc_e
     if (take_error(&answer, err) != 0)
         return -1;
     *ret = fd >= 0 ? sandbox_read_memory_file(fd, &len) : NULL;
-    return fd < 0 || *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "an answer of the parent");
+    return fd < 0 || *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "response of the parent process");
 }
 
 static int read_journal(const char *path, char **ret, struct dc_err *err)

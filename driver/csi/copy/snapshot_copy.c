@@ -212,7 +212,7 @@ static int copy_images(struct dc_snapshot_copy *t, const struct dc_copy_watch *w
 static int finish_part(const struct dc_image_copy *p, struct dc_err *err)
 {
     if (ftruncate(p->image, (off_t)p->item.size) != 0 || fsync(p->image) != 0)
-        return dc_fail(err, dc_file_error_kind(errno), errno, "make an image of %llu bytes",
+        return dc_fail(err, dc_file_error_kind(errno), errno, "create an image of %llu bytes",
                        (unsigned long long)p->item.size);
     return dc_dir_sync(p->dir, err);
 }

@@ -266,11 +266,10 @@ int dc_csi_check_attached(const struct dc_csi_served_node *node, const char *id,
     if (dc_attachments_load(d->store, id, &a, err) != 0)
         return -1;
     if (!token)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "publish_context has no '" TOKEN_KEY
-            "': the driver requires attachment, pass on what ControllerPublishVolume "
-            "has answered");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "publish_context has no '" TOKEN_KEY
+                       "': the driver requires attachment; pass the publish_context that "
+                       "ControllerPublishVolume returned");
     here = dc_attachment_of(&a, node->id);
     if (!here)
         return dc_fail(err, DC_PRECONDITION, 0, "volume %s is not attached to node %s", id,

@@ -126,7 +126,7 @@ int dc_expand_at_path(struct dc_csi_store *store, const char *id, const char *pa
     if (!dc_capacity_fits(range, session.v.capacity) &&
         (uint64_t)range->required_bytes > session.v.capacity)
         return dc_fail(err, DC_NO_SPACE, 0,
-                       "volume %s has %llu bytes and %lld are asked for: call "
+                       "volume %s has %llu bytes, but %lld were requested: call "
                        "ControllerExpandVolume first",
                        id, (unsigned long long)session.v.capacity,
                        (long long)range->required_bytes);

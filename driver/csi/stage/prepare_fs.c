@@ -70,7 +70,7 @@ int dc_format_volume(struct dc_csi_store *store, struct dc_volume *v, int image,
         make_fs(store, &now, image, device, fs[0] ? fs : default_fs, err) != 0)
         return -1;
     if (fs[0] != '\0' && strcmp(fs, now.fs) != 0)
-        return dc_fail(err, DC_PRECONDITION, 0, "volume %s has %s on it, and %s was asked for",
+        return dc_fail(err, DC_PRECONDITION, 0, "volume %s contains %s, but %s was requested",
                        v->id, now.fs, fs);
     if (strcmp(v->fs, now.fs) != 0 && dc_store_save(store, &now, err) != 0)
         return -1;

@@ -86,14 +86,14 @@ static int make_target(const struct dc_csi_location *want, struct dc_err *err)
     if (!want->block) {
         if (mkdir(want->path, 0750) != 0 && errno != EEXIST)
             return dc_fail(err, errno == ENOENT ? DC_PRECONDITION : DC_DEVICE, errno,
-                           "make the target directory %s", want->path);
+                           "create the target directory %s", want->path);
         return 0;
     }
     dc_autoclose int fd =
         open(want->path, O_RDONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
     if (fd < 0)
         return dc_fail(err, errno == ENOENT ? DC_PRECONDITION : DC_DEVICE, errno,
-                       "make the target file %s", want->path);
+                       "create the target file %s", want->path);
     return 0;
 }
 
@@ -130,7 +130,7 @@ static int remove_target(const char *path, struct dc_err *err)
     if (lstat(path, &st) != 0) {
         if (errno == ENOENT || errno == ENOTDIR)
             return 0;
-        return dc_fail(err, DC_DEVICE, errno, "look at %s", path);
+        return dc_fail(err, DC_DEVICE, errno, "inspect %s", path);
     }
     if (S_ISREG(st.st_mode) && st.st_size > 0)
         return dc_fail(err, DC_PRECONDITION, 0,

@@ -76,7 +76,7 @@ static int check_fs(const struct dc_csi_location *staged, dev_t dev, struct dc_c
             c, "the file system was made read-only by an error: unpublish the volume, then "
                "check it");
     else if (has_errors(dev))
-        set_abnormal(c, "the file system has met errors: unpublish the volume, then check it");
+        set_abnormal(c, "the file system has errors: unpublish the volume, then check it");
     return 0;
 }
 

@@ -153,7 +153,7 @@ int dc_object_dir_make_image(int dir, int *ret_fd, struct dc_err *err)
     int fd = openat(dir, "image", O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
     if (fd < 0)
-        return dc_fail(err, dc_file_error_kind(errno), errno, "make the image");
+        return dc_fail(err, dc_file_error_kind(errno), errno, "create the image");
     *ret_fd = fd;
     return 0;
 }

@@ -87,7 +87,7 @@ static int make_image(int dir, uint64_t size, struct dc_err *err)
     if (dc_object_dir_make_image(dir, &fd, err) != 0)
         return -1;
     if (ftruncate(fd, (off_t)size) != 0 || fsync(fd) != 0)
-        return dc_fail(err, dc_file_error_kind(errno), errno, "make an image of %llu bytes",
+        return dc_fail(err, dc_file_error_kind(errno), errno, "create an image of %llu bytes",
                        (unsigned long long)size);
     return 0;
 }
@@ -263,7 +263,7 @@ static void close_at(struct dc_csi_store **store)
 int dc_store_open(const char *dir, struct dc_csi_store **ret, struct dc_err *err)
 {
     if (mkdir(dir, 0700) != 0 && errno != EEXIST)
-        return dc_fail(err, dc_file_error_kind(errno), errno, "make the data directory %s",
+        return dc_fail(err, dc_file_error_kind(errno), errno, "create the data directory %s",
                        dir);
 
     DC_AUTO(close_at) struct dc_csi_store *store = calloc(1, sizeof *store);

@@ -180,7 +180,7 @@ static int disable_autoclear(int number, int fd, struct dc_err *err)
     struct loop_info64 info;
 
     if (ioctl(fd, LOOP_GET_STATUS64, &info) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "look at /dev/loop%d", number);
+        return dc_fail(err, DC_DEVICE, errno, "inspect /dev/loop%d", number);
     if (!(info.lo_flags & LO_FLAGS_AUTOCLEAR))
         return 0;
     info.lo_flags &= ~(unsigned)LO_FLAGS_AUTOCLEAR;
@@ -284,9 +284,10 @@ int dc_loop_device_detach(int image_fd, bool readonly, struct dc_err *err)
             return 0;
         (void)nanosleep(&wait, NULL);
     }
-    return dc_fail(err, DC_PRECONDITION, 0,
-                   "/dev/loop%d is still open; end whatever uses it (fuser /dev/loop%d)",
-                   number, number);
+    return dc_fail(
+        err, DC_PRECONDITION, 0,
+        "/dev/loop%d is still open; stop the process that uses it (fuser /dev/loop%d)", number,
+        number);
 }
 
 bool dc_is_loop_device(dev_t dev)

@@ -199,7 +199,7 @@ int dc_path_inspect(const char *path, struct dc_path_info *ret, struct dc_err *e
         if (sys == EIO && inspect_by_mountinfo(path, ret))
             return 0;
         if (sys != ENOENT && sys != ENOTDIR)
-            return dc_fail(err, DC_DEVICE, sys, "look at %s", path);
+            return dc_fail(err, DC_DEVICE, sys, "inspect %s", path);
         *ret = (struct dc_path_info){0};
         return 0;
     }

@@ -15,7 +15,7 @@ int catchup_open(const struct written_map *c, const struct written_map *own,
     struct catchup_map m = {.n = c->n, .granule = c->granule, .state = calloc(c->n + 1, 1)};
 
     if (!m.state)
-        return dc_fail(err, DC_NO_MEMORY, 0, "map of what is to be copied");
+        return dc_fail(err, DC_NO_MEMORY, 0, "map of the data to copy from another fill");
     for (size_t i = 0; i < m.n; i++) {
         if (written_has(own, (uint64_t)i * c->granule, written_granule_bytes(c, i))) {
             m.state[i] = OWN;
