@@ -109,7 +109,7 @@ static struct t_server *two_runs(const struct scene *s, const struct t_reply *se
     return web;
 }
 
-static void what_is_durable_is_not_fetched_again(void **state)
+static void durable_data_is_not_fetched_again(void **state)
 {
     const struct scene *s = *state;
     const struct t_reply whole = reply_of(s, ETAG);
@@ -178,7 +178,7 @@ static void a_changed_source_starts_over(void **state)
     free(other);
 }
 
-static void without_a_validator_it_starts_over(void **state)
+static void fill_starts_over_without_a_validator(void **state)
 {
     const struct scene *s = *state;
     struct t_reply none = reply_of(s, NULL);
@@ -258,9 +258,9 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, scene_open, scene_close)
     const struct CMUnitTest tests[] = {
-        TEST(what_is_durable_is_not_fetched_again), TEST(an_etag_is_known_beside_a_date),
+        TEST(durable_data_is_not_fetched_again),    TEST(an_etag_is_known_beside_a_date),
         TEST(a_checksum_covers_both_runs),          TEST(a_changed_source_starts_over),
-        TEST(without_a_validator_it_starts_over),   TEST(a_journal_of_another_fill_is_refused),
+        TEST(fill_starts_over_without_a_validator), TEST(a_journal_of_another_fill_is_refused),
         TEST(killed_runs_end_with_the_same_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -68,7 +68,7 @@ static uint64_t change_each_response(const struct t_place *p, const struct t_qco
 }
 
 /* A shared cluster rules out one pass, and a table behind its data rules out a stream. */
-static void test_image_that_is_read_twice(void **state)
+static void checksum_covers_an_image_that_is_read_twice(void **state)
 {
     enum { BITS = 16, CLUSTERS = 32 };
     struct t_qcow2 q;
@@ -131,7 +131,7 @@ static void very_many_tables_are_read_again_for_the_checksum(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_image_that_is_read_twice),
+        cmocka_unit_test(checksum_covers_an_image_that_is_read_twice),
         cmocka_unit_test(checksum_covers_data_between_close_tables),
         cmocka_unit_test(very_many_tables_are_read_again_for_the_checksum),
     };

@@ -141,7 +141,7 @@ static void image_of_zeros_fills_the_device(void **state)
     t_device_close(&d);
 }
 
-static void the_tail_is_zeroed_in_pieces_unless_it_is_known_to_be(void **state)
+static void tail_is_zeroed_in_pieces_unless_it_is_known_to_be_zero(void **state)
 {
     const struct t_reply reply = {.body = "\x9c", .len = 1};
     struct t_device d;
@@ -475,7 +475,7 @@ int main(void)
         cmocka_unit_test(any_image_size_fills_4096_byte_blocks),
         cmocka_unit_test(any_fragment_size_fills_the_device),
         cmocka_unit_test(image_of_zeros_fills_the_device),
-        cmocka_unit_test(the_tail_is_zeroed_in_pieces_unless_it_is_known_to_be),
+        cmocka_unit_test(tail_is_zeroed_in_pieces_unless_it_is_known_to_be_zero),
         cmocka_unit_test(zeroing_ends_at_the_limit_or_with_the_image),
         cmocka_unit_test(little_memory_is_enough),
         cmocka_unit_test(oversized_image_of_known_size_is_refused_at_once),

@@ -133,7 +133,7 @@ static void fill_file(const struct place *p, const struct t_packed *packed, uint
 }
 
 /* The format of the decompressed data is checked before the target is touched. */
-static void what_is_inside_is_refused_by_name(void **state)
+static void unsupported_inner_format_is_refused_by_name(void **state)
 {
     static char cpio[1024] = "070701", qed[64] = "QED", page[] = "<!DOCTYPE html><html>";
     static const struct {
@@ -256,7 +256,7 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, place_open, place_close)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_compression_fills_a_device),
-        TEST(what_is_inside_is_refused_by_name),
+        TEST(unsupported_inner_format_is_refused_by_name),
         TEST(at_most_two_compression_layers_are_accepted),
         TEST(size_and_memory_limits_are_enforced),
         TEST(every_failed_allocation_is_handled),

@@ -114,7 +114,7 @@ static void a_changed_source_is_never_mixed(void **state)
     assert_non_null(strstr(t.err.msg, "gave up after 7 tries"));
 }
 
-static void without_a_validator_it_starts_over(void **state)
+static void download_starts_over_without_a_validator(void **state)
 {
     const struct t_place *p = *state;
     const struct t_reply base = {.body = p->image, .len = BYTES};
@@ -199,9 +199,12 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, t_place_open, t_place_close)
     const struct CMUnitTest tests[] = {
-        TEST(a_broken_download_resumes),          TEST(a_server_without_ranges_is_read_again),
-        TEST(a_changed_source_is_never_mixed),    TEST(without_a_validator_it_starts_over),
-        TEST(a_busy_server_is_asked_again),       TEST(the_end_is_known_after_a_break),
+        TEST(a_broken_download_resumes),
+        TEST(a_server_without_ranges_is_read_again),
+        TEST(a_changed_source_is_never_mixed),
+        TEST(download_starts_over_without_a_validator),
+        TEST(a_busy_server_is_asked_again),
+        TEST(the_end_is_known_after_a_break),
         TEST(a_slow_connection_is_not_abandoned),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

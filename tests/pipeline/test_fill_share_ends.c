@@ -15,7 +15,7 @@
 
 static char *image;
 
-static void test_all_report_a_stall(void **state)
+static void all_sharing_fills_report_a_stall(void **state)
 {
     struct t_reply r = t_share_reply(image, BYTES);
     struct t_share s;
@@ -242,7 +242,7 @@ int main(void)
         cmocka_unit_test(all_sharing_fills_can_be_cancelled),
         cmocka_unit_test(too_small_target_fails_only_its_own_fill),
         cmocka_unit_test(source_failure_ends_all_sharing_fills),
-        cmocka_unit_test(test_all_report_a_stall),
+        cmocka_unit_test(all_sharing_fills_report_a_stall),
     };
 
     return cmocka_run_group_tests_name("fill_share_ends", tests, make, unmake);

@@ -140,7 +140,7 @@ static void failed_flush_ends_only_its_own_fill(void **state)
 }
 
 /* A late follower cannot copy the missed data from the leader's target. */
-static void test_reader_cannot_be_read(void **state)
+static void follower_recovers_if_the_leaders_target_is_unreadable(void **state)
 {
     struct t_reply r;
     struct t_share s;
@@ -247,7 +247,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(failed_write_ends_only_its_own_fill),
         cmocka_unit_test(failed_flush_ends_only_its_own_fill),
-        cmocka_unit_test(test_reader_cannot_be_read),
+        cmocka_unit_test(follower_recovers_if_the_leaders_target_is_unreadable),
         cmocka_unit_test(failed_catch_up_write_ends_only_its_own_fill),
         cmocka_unit_test(hanging_write_does_not_stall_the_other_fills),
         cmocka_unit_test(hanging_flush_does_not_stall_the_other_fills),

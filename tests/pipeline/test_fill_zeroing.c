@@ -57,7 +57,7 @@ static void copy_to_device(const struct t_reply *reply, const char *checksum, co
     t_device_close(&device);
 }
 
-static void test_holes_are_zeroed_after_the_download(void **state)
+static void holes_are_zeroed_after_the_download(void **state)
 {
     struct t_qcow2 q;
 
@@ -81,7 +81,7 @@ static void test_holes_are_zeroed_after_the_download(void **state)
 }
 
 /* Zeroing it all at once would pause the download for long. The server waits for it to begin. */
-static void test_raw_hole_is_zeroed_as_it_arrives(void **state)
+static void raw_hole_is_zeroed_as_it_arrives(void **state)
 {
     const size_t bytes = 80 * DC_MIB;
     char *disk = calloc(1, bytes);
@@ -101,8 +101,8 @@ static void test_raw_hole_is_zeroed_as_it_arrives(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_holes_are_zeroed_after_the_download),
-        cmocka_unit_test(test_raw_hole_is_zeroed_as_it_arrives),
+        cmocka_unit_test(holes_are_zeroed_after_the_download),
+        cmocka_unit_test(raw_hole_is_zeroed_as_it_arrives),
     };
 
     return cmocka_run_group_tests_name("fill_zeroing", tests, NULL, NULL);

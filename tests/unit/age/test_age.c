@@ -113,7 +113,7 @@ static uint64_t feed(struct dc_age_reader *r, const char *file, size_t len, size
     return at;
 }
 
-static void what_age_writes_is_read_but_not_trusted(void **state)
+static void output_of_age_is_decrypted_but_not_trusted(void **state)
 {
     static const size_t fragments[] = {1, 1, 7, 7, 4096, 1 << 20, 4096};
 
@@ -289,7 +289,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(age_decrypts_what_we_encrypt),
-        cmocka_unit_test(what_age_writes_is_read_but_not_trusted),
+        cmocka_unit_test(output_of_age_is_decrypted_but_not_trusted),
         cmocka_unit_test(any_range_is_read_alone),
         cmocka_unit_test(every_change_is_noticed),
         cmocka_unit_test(malformed_header_is_refused_before_keys_are_tried),

@@ -466,7 +466,7 @@ static bool refuse_bytes(void *arg, const void *data, size_t len)
 }
 
 /* The headers of the links fill the writer's first block, so one of them gets the error. */
-static void stopped_at_hard_link(void **state)
+static void packing_can_be_cancelled_at_a_hard_link(void **state)
 {
     const struct dc_pack_out out = {.put = refuse_bytes};
     char dir[FIXTURE_DIR], name[16], left_out[DC_LEFT_OUT_SIZE];
@@ -494,7 +494,7 @@ int main(void)
         cmocka_unit_test(file_that_changes_while_packed_fails_the_stream),
         cmocka_unit_test(very_fragmented_sparse_file_keeps_its_content),
         cmocka_unit_test(too_deep_tree_is_refused),
-        cmocka_unit_test(stopped_at_hard_link),
+        cmocka_unit_test(packing_can_be_cancelled_at_a_hard_link),
         cmocka_unit_test(file_read_in_pieces_is_scanned_for_holes_once),
     };
 

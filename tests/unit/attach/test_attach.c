@@ -108,7 +108,7 @@ static void node_info_is_validated(void **state)
 }
 
 /* A driver that supports the newer access modes is asked for the exact one. */
-static void test_driver_with_more_modes(void **state)
+static void newer_access_modes_are_used_if_supported(void **state)
 {
     struct bench b = {.plugin = {.stages = true, .multi = true}};
 
@@ -210,7 +210,7 @@ static void block_target_must_be_a_device(void **state)
 }
 
 /* Otherwise the plain directory would be populated, and the volume would stay empty. */
-static void test_directory_without_a_volume(void **state)
+static void target_without_a_mount_is_refused(void **state)
 {
     struct bench b = {.plugin = {.stages = true, .unmounted = true}};
 
@@ -292,8 +292,8 @@ int main(void)
         cmocka_unit_test(attach_and_detach_make_the_csi_calls_in_order),
         cmocka_unit_test(pod_info_is_sent_only_with_publish),
         cmocka_unit_test(node_info_is_validated),
-        cmocka_unit_test(test_directory_without_a_volume),
-        cmocka_unit_test(test_driver_with_more_modes),
+        cmocka_unit_test(target_without_a_mount_is_refused),
+        cmocka_unit_test(newer_access_modes_are_used_if_supported),
         cmocka_unit_test(driver_socket_comes_from_its_registrar),
         cmocka_unit_test(driver_without_staging_is_only_asked_to_publish),
         cmocka_unit_test(target_left_by_the_driver_is_removed),

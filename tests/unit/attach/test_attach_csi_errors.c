@@ -28,7 +28,7 @@ static void grpc_codes_are_classified_as_by_kubelet(void **state)
 }
 
 /* A driver's NOT_FOUND and INVALID_ARGUMENT must not be blamed on the user's image. */
-static void test_kinds_never_blame_the_source(void **state)
+static void driver_errors_never_blame_the_source(void **state)
 {
     (void)state;
     for (int code = 1; code <= 16; code++) {
@@ -108,7 +108,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(grpc_codes_are_classified_as_by_kubelet),
-        cmocka_unit_test(test_kinds_never_blame_the_source),
+        cmocka_unit_test(driver_errors_never_blame_the_source),
         cmocka_unit_test(access_modes_map_to_csi_modes),
         cmocka_unit_test(each_step_implies_what_may_be_staged_or_published),
     };

@@ -74,7 +74,7 @@ static void unsafe_path_components_are_refused(void **state)
     }
 }
 
-static void test_long_paths_are_refused_not_cut(void **state)
+static void long_paths_are_refused_not_truncated(void **state)
 {
     const struct dc_csi_volume v = {
         .driver = "d", .volume_id = "id", .pv_name = "p", .block = true};
@@ -97,7 +97,7 @@ static bool is_there(const char *path)
     return stat(path, &st) == 0;
 }
 
-static void test_remove_stops_at_our_own(void **state)
+static void only_our_own_directories_are_removed(void **state)
 {
     char dir[FIXTURE_DIR], one[128], two[128], base[128];
     struct dc_err err = {0};
@@ -139,8 +139,8 @@ int main(void)
         cmocka_unit_test(block_paths_follow_kubelets_layout),
         cmocka_unit_test(mount_paths_contain_the_hashed_volume_id),
         cmocka_unit_test(unsafe_path_components_are_refused),
-        cmocka_unit_test(test_long_paths_are_refused_not_cut),
-        cmocka_unit_test(test_remove_stops_at_our_own),
+        cmocka_unit_test(long_paths_are_refused_not_truncated),
+        cmocka_unit_test(only_our_own_directories_are_removed),
         cmocka_unit_test(mount_points_are_recognised),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

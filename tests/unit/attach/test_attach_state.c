@@ -43,7 +43,7 @@ static void each_call_is_recorded_before_it_is_made(void **state)
 }
 
 /* After a crash, exactly the steps that may have happened are undone, in reverse order. */
-static void test_detach_from_each_step(void **state)
+static void detach_undoes_each_recorded_step(void **state)
 {
     static const struct {
         enum dc_csi_step step;
@@ -172,7 +172,7 @@ static void failed_undo_is_reported(void **state)
     bench_close(&b);
 }
 
-static void test_detach_of_a_deleted_volume(void **state)
+static void detach_of_a_deleted_volume_succeeds(void **state)
 {
     struct bench b = {.plugin = {.stages = true,
                                  .unpublish = {DC_NOT_FOUND, -1, DC_OK},
@@ -187,7 +187,7 @@ static void test_detach_of_a_deleted_volume(void **state)
 }
 
 /* After the plugin was down, the next call finds it again at once. */
-static void test_driver_that_comes_back(void **state)
+static void restarted_driver_is_reached_at_once(void **state)
 {
     struct bench b = {.plugin.stages = true};
 
@@ -226,13 +226,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_call_is_recorded_before_it_is_made),
-        cmocka_unit_test(test_detach_from_each_step),
+        cmocka_unit_test(detach_undoes_each_recorded_step),
         cmocka_unit_test(failed_attach_undoes_what_may_have_happened),
         cmocka_unit_test(aborted_call_is_retried),
         cmocka_unit_test(uncertain_outcome_outlasts_a_final_error),
         cmocka_unit_test(failed_undo_is_reported),
-        cmocka_unit_test(test_detach_of_a_deleted_volume),
-        cmocka_unit_test(test_driver_that_comes_back),
+        cmocka_unit_test(detach_of_a_deleted_volume_succeeds),
+        cmocka_unit_test(restarted_driver_is_reached_at_once),
     };
     return cmocka_run_group_tests(tests, group_begin, group_end);
 }

@@ -24,7 +24,7 @@ static void text_is_appended_and_dropped_in_order(void **state)
     assert_int_equal(b.len, 0);
 }
 
-static void stops_at_its_maximum(void **state)
+static void buffer_never_exceeds_its_maximum(void **state)
 {
     dc_autobuf struct dc_buf b = DC_BUF(8);
 
@@ -63,7 +63,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(text_is_appended_and_dropped_in_order),
-        cmocka_unit_test(stops_at_its_maximum),
+        cmocka_unit_test(buffer_never_exceeds_its_maximum),
         cmocka_unit_test(buffer_is_usable_after_a_reset),
         cmocka_unit_test(stealing_nothing_is_an_empty_string),
     };

@@ -30,7 +30,7 @@ static void put(const char *name, const char *line)
     assert_int_equal(fclose(f), 0);
 }
 
-static void lowest_limit_of_version_2(void **state)
+static void lowest_memory_limit_applies_in_cgroup_v2(void **state)
 {
     (void)state;
     fixture_dir(root);
@@ -49,7 +49,7 @@ static void lowest_limit_of_version_2(void **state)
 }
 
 /* A container has its own cgroup mounted at the root, but /proc shows the host's path. */
-static void container_of_version_1(void **state)
+static void containers_memory_limit_is_found_in_cgroup_v1(void **state)
 {
     (void)state;
     fixture_dir(root);
@@ -84,9 +84,10 @@ static void cpu_quota_gives_the_processor_count(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(lowest_limit_of_version_2),
-                                       cmocka_unit_test(container_of_version_1),
-                                       cmocka_unit_test(cpu_quota_gives_the_processor_count)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(lowest_memory_limit_applies_in_cgroup_v2),
+        cmocka_unit_test(containers_memory_limit_is_found_in_cgroup_v1),
+        cmocka_unit_test(cpu_quota_gives_the_processor_count)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -31,7 +31,7 @@ static void digits_have_the_known_values(void **state)
     assert_false(dc_crc_init(&c, "crc64"));
 }
 
-static void any_cut_gives_the_same(void **state)
+static void crc_is_the_same_for_any_split(void **state)
 {
     struct dc_crc c;
 
@@ -69,7 +69,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(digits_have_the_known_values),
-        cmocka_unit_test(any_cut_gives_the_same),
+        cmocka_unit_test(crc_is_the_same_for_any_split),
         cmocka_unit_test(pieces_may_be_terabytes_apart),
     };
 

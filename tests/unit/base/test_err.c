@@ -66,7 +66,7 @@ static void long_texts_are_cut_between_characters(void **state)
     }
 }
 
-static void one_row_per_kind(void **state)
+static void each_kind_has_a_unique_reason_and_a_grpc_code(void **state)
 {
     (void)state;
     for (int k = DC_OK + 1; k <= DC_NOT_REPLAYED; k++) {
@@ -168,7 +168,7 @@ int main(void)
         cmocka_unit_test(context_is_prepended_to_the_message),
         cmocka_unit_test(failed_allocation_reports_out_of_memory_once),
         cmocka_unit_test(long_texts_are_cut_between_characters),
-        cmocka_unit_test(one_row_per_kind),
+        cmocka_unit_test(each_kind_has_a_unique_reason_and_a_grpc_code),
         cmocka_unit_test(fields_outlast_any_text),
         cmocka_unit_test(a_text_of_the_full_length_is_no_field),
         cmocka_unit_test(error_round_trips_through_a_record),

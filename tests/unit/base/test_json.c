@@ -51,7 +51,7 @@ static void labels_and_annotations_are_found_by_key(void **state)
     assert_null(dc_json_label(j, "x/y"));
 }
 
-static void broken_text_says_where(void **state)
+static void parse_error_gives_the_line(void **state)
 {
     static const char *const bad[] = {"", "{", "{\"a\":1,\"a\":2}", "[1,2] x",
                                       "{\"a\":\"\xff\"}"};
@@ -90,7 +90,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(paths_return_only_values_of_the_right_type),
         cmocka_unit_test(labels_and_annotations_are_found_by_key),
-        cmocka_unit_test(broken_text_says_where),
+        cmocka_unit_test(parse_error_gives_the_line),
         cmocka_unit_test(find_returns_the_first_matching_element),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -106,7 +106,7 @@ static void the_last_answer_has_the_lent_buffer(void **state)
     }
 }
 
-static void seeking_and_closing_a_chain(void **state)
+static void seek_and_close_reach_the_whole_chain(void **state)
 {
     struct script source = {.st.ops = &seekable_ops}, filter = {.st.ops = &script_ops};
     struct dc_err err = {0};
@@ -132,7 +132,7 @@ int main(void)
         cmocka_unit_test(stage_counts_its_spans_and_ends_once),
         cmocka_unit_test(a_failure_names_its_stage),
         cmocka_unit_test(the_last_answer_has_the_lent_buffer),
-        cmocka_unit_test(seeking_and_closing_a_chain),
+        cmocka_unit_test(seek_and_close_reach_the_whole_chain),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -82,7 +82,7 @@ static size_t make_file(const char *rule, uint8_t ret[256])
            (size_t)snprintf((char *)ret + 2 * sizeof block, 128, "\n%s\n", rule);
 }
 
-static void each_form_of_a_rule(void **state)
+static void every_rule_form_agrees_with_libc(void **state)
 {
     static const char *const rules[] = {"CET-1CEST,M3.5.0,M10.5.0/3",
                                         "<-02>2<-01>,M3.5.0/-1,M10.5.0/0",
@@ -111,7 +111,7 @@ static void each_form_of_a_rule(void **state)
         assert_false(dc_zone_parse(file, make_file(bad[i], file), &zone));
 }
 
-static void what_is_no_zone_is_refused(void **state)
+static void invalid_zones_are_refused(void **state)
 {
     static const char *const names[] = {
         "Europe/Atlantis", "Europe",        "Local", "localtime",
@@ -136,8 +136,8 @@ static void what_is_no_zone_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(all_zones_agree_with_libc),
-                                       cmocka_unit_test(each_form_of_a_rule),
-                                       cmocka_unit_test(what_is_no_zone_is_refused)};
+                                       cmocka_unit_test(every_rule_form_agrees_with_libc),
+                                       cmocka_unit_test(invalid_zones_are_refused)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

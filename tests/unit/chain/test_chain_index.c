@@ -63,7 +63,7 @@ static enum dc_err_kind parse_damaged(unsigned version, enum damage damage, size
 }
 
 /* Existing backups contain these texts, so later versions must keep reading them. */
-static void versions_1_and_2(void **state)
+static void versions_1_and_2_keep_their_format(void **state)
 {
     (void)state;
     for (unsigned version = 1; version <= 2; version++) {
@@ -144,7 +144,7 @@ static bool is_noticed(unsigned version, enum damage damage, size_t at, size_t w
     return version == 1 && (differs_from(&x, 0, earlier[0]) || differs_from(&x, 1, earlier[1]));
 }
 
-static void lines_missing_doubled_or_swapped(void **state)
+static void missing_doubled_or_swapped_lines_are_detected(void **state)
 {
     (void)state;
     for (unsigned version = 1; version <= 2; version++) {
@@ -220,10 +220,10 @@ static void blocks_and_objects_are_limited(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(versions_1_and_2),
+        cmocka_unit_test(versions_1_and_2_keep_their_format),
         cmocka_unit_test(version_3_has_a_block_size_and_content_checksums),
         cmocka_unit_test(unused_objects_are_left_out),
-        cmocka_unit_test(lines_missing_doubled_or_swapped),
+        cmocka_unit_test(missing_doubled_or_swapped_lines_are_detected),
         cmocka_unit_test(malformed_index_is_refused),
         cmocka_unit_test(blocks_and_objects_are_limited),
     };

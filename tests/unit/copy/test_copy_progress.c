@@ -26,7 +26,7 @@ static struct copy_rate steady(uint64_t bytes_per_s)
     return r;
 }
 
-static void percent_of_what_is_known(void **state)
+static void percentage_uses_the_known_size(void **state)
 {
     struct dc_fill_progress p = {.image = 1000};
 
@@ -50,7 +50,7 @@ static void percent_of_what_is_known(void **state)
 }
 
 /* Neither resumed bytes nor the read-back count towards the write rate. */
-static void rate_of_this_run(void **state)
+static void rate_counts_only_this_runs_writes(void **state)
 {
     struct dc_fill_progress p = {.state = DC_FILL_WRITING};
     struct copy_rate r = {0};
@@ -72,7 +72,7 @@ static void rate_of_this_run(void **state)
     assert_true(rate == 7.0 * DC_MIB);
 }
 
-static void rate_of_the_last_seconds(void **state)
+static void rate_covers_only_the_last_seconds(void **state)
 {
     const struct dc_fill_progress none = {0}, still = {.written = 2000 * DC_MIB};
     struct copy_rate r = {0}, fast = steady(100 * DC_MIB);
@@ -202,9 +202,9 @@ static void progress_is_reported_as_json(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(percent_of_what_is_known),
-        cmocka_unit_test(rate_of_this_run),
-        cmocka_unit_test(rate_of_the_last_seconds),
+        cmocka_unit_test(percentage_uses_the_known_size),
+        cmocka_unit_test(rate_counts_only_this_runs_writes),
+        cmocka_unit_test(rate_covers_only_the_last_seconds),
         cmocka_unit_test(remaining_time_is_estimated_and_formatted),
         cmocka_unit_test(progress_bar_fits_the_terminal),
         cmocka_unit_test(a_slow_source_is_seen),

@@ -156,7 +156,7 @@ static void digest_of(Csi__V1__VolumeCapability *cap, char ret[DC_SHA256_HEX])
     memcpy(ret, c.digest, DC_SHA256_HEX);
 }
 
-static void test_digest_tells_capabilities_apart(void **state)
+static void different_capabilities_have_different_digests(void **state)
 {
     char ab[] = "ab", c[] = "c", a[] = "a", bc[] = "bc";
     char *first[] = {ab, c}, *second[] = {a, bc};
@@ -205,7 +205,7 @@ int main(void)
         cmocka_unit_test(only_ext4_and_xfs_are_accepted),
         cmocka_unit_test(incomplete_capability_is_refused),
         cmocka_unit_test(overlong_mount_flags_are_refused_without_quoting_them),
-        cmocka_unit_test(test_digest_tells_capabilities_apart),
+        cmocka_unit_test(different_capabilities_have_different_digests),
         cmocka_unit_test(capability_list_reports_whether_xfs_is_requested),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -83,7 +83,7 @@ static void image_content_is_recognised(void **state)
     }
 }
 
-static void test_empty_gets_ext4_once(void **state)
+static void empty_volume_is_formatted_once(void **state)
 {
     struct bench *b = *state;
     struct dc_volume stored;
@@ -116,7 +116,7 @@ static void other_file_system_than_requested_is_refused(void **state)
     assert_int_equal(b->err.kind, DC_PRECONDITION);
 }
 
-static void test_data_is_never_formatted_over(void **state)
+static void data_is_never_formatted_over(void **state)
 {
     struct bench *b = *state;
     char data[10] = "";
@@ -129,7 +129,7 @@ static void test_data_is_never_formatted_over(void **state)
     assert_string_equal(data, "user data");
 }
 
-static void test_foreign_file_system_is_recognised(void **state)
+static void foreign_file_system_is_recognised(void **state)
 {
     struct bench *b = *state;
     struct dc_volume stored;
@@ -154,7 +154,7 @@ static void interrupted_format_is_repeated(void **state)
     assert_string_equal(b->v.formatting, "");
 }
 
-static void test_too_small_for_xfs(void **state)
+static void volume_too_small_for_xfs_is_refused(void **state)
 {
     struct bench *b = *state;
 
@@ -163,7 +163,7 @@ static void test_too_small_for_xfs(void **state)
     assert_int_equal(b->err.kind, DC_NO_SPACE);
 }
 
-static void test_xfs_has_only_features_of_linux_5_10(void **state)
+static void xfs_has_only_features_of_linux_5_10(void **state)
 {
     /* The low byte of sb_features_incompat; ftype, sparse inodes, meta UUID and bigtime. */
     enum { INCOMPATIBLE_FEATURES_AT = 219, KNOWN_FEATURES = 0x0f };
@@ -190,7 +190,7 @@ static void mkfs_failure_is_quoted(void **state)
 }
 
 /* The mkfs of a killed driver holds its own lock, which is not the loop device's. */
-static void test_former_mkfs_is_waited_for(void **state)
+static void mkfs_of_a_killed_driver_is_awaited(void **state)
 {
     struct bench *b = *state;
     char path[40];
@@ -216,15 +216,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(image_content_is_recognised),
-        TEST(test_empty_gets_ext4_once),
+        TEST(empty_volume_is_formatted_once),
         TEST(other_file_system_than_requested_is_refused),
-        TEST(test_data_is_never_formatted_over),
-        TEST(test_foreign_file_system_is_recognised),
+        TEST(data_is_never_formatted_over),
+        TEST(foreign_file_system_is_recognised),
         TEST(interrupted_format_is_repeated),
-        TEST(test_too_small_for_xfs),
-        TEST(test_xfs_has_only_features_of_linux_5_10),
+        TEST(volume_too_small_for_xfs_is_refused),
+        TEST(xfs_has_only_features_of_linux_5_10),
         TEST(mkfs_failure_is_quoted),
-        TEST(test_former_mkfs_is_waited_for),
+        TEST(mkfs_of_a_killed_driver_is_awaited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

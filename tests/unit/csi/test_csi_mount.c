@@ -119,7 +119,7 @@ static void path_inspection_reports_type_and_mount(void **state)
     assert_false(info.exists);
 }
 
-static void test_unmount_of_no_mount(void **state)
+static void unmounting_a_plain_path_succeeds(void **state)
 {
     struct dc_err err = {0};
 
@@ -135,7 +135,7 @@ int main(void)
         cmocka_unit_test(mountinfo_lines_are_parsed),
         cmocka_unit_test(overlong_mount_options_are_refused),
         cmocka_unit_test(path_inspection_reports_type_and_mount),
-        cmocka_unit_test(test_unmount_of_no_mount),
+        cmocka_unit_test(unmounting_a_plain_path_succeeds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

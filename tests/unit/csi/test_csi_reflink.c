@@ -162,7 +162,7 @@ static void copy_preserves_holes(void **state)
     assert_true(allocated(b, b->dst) <= 64 * DC_KIB);
 }
 
-static void test_nothing_but_a_hole(void **state)
+static void empty_image_is_copied_without_allocating(void **state)
 {
     struct bench *b = *state;
 
@@ -199,7 +199,7 @@ static void short_copies_are_continued(void **state)
 }
 
 /* Without copy_file_range, the driver copies with read and write. */
-static void test_without_copy_file_range(void **state)
+static void copy_works_without_copy_file_range(void **state)
 {
     static const int answers[] = {EOPNOTSUPP, ENOSYS, EXDEV, EINVAL, EPERM};
     struct bench *b = *state;
@@ -284,10 +284,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(copy_preserves_holes),
-        TEST(test_nothing_but_a_hole),
+        TEST(empty_image_is_copied_without_allocating),
         TEST(copy_stops_at_the_requested_size),
         TEST(short_copies_are_continued),
-        TEST(test_without_copy_file_range),
+        TEST(copy_works_without_copy_file_range),
         TEST(errno_maps_to_an_error_kind),
         TEST(shrinking_source_ends_the_copy),
         TEST(copy_can_be_cancelled),

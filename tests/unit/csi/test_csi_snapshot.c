@@ -77,7 +77,7 @@ static int bench_close(void **state)
     return 0;
 }
 
-static void test_snapshot_outlives_its_volume(void **state)
+static void snapshot_outlives_its_volume(void **state)
 {
     struct snap_bench *b = *state;
     char volume[DC_VOLUME_ID], snap[DC_VOLUME_ID];
@@ -329,7 +329,7 @@ static void kill_each_step(struct snap_bench *b, struct world *w,
     assert_true(nth > least); /* the kills did take effect */
 }
 
-static void test_killed_at_each_step(void **state)
+static void kill_at_any_step_leaves_all_or_nothing(void **state)
 {
     struct snap_bench *b = *state;
     struct world w;
@@ -357,8 +357,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         /* First, because it forks and the others start threads. */
-        TEST(test_killed_at_each_step),
-        TEST(test_snapshot_outlives_its_volume),
+        TEST(kill_at_any_step_leaves_all_or_nothing),
+        TEST(snapshot_outlives_its_volume),
         TEST(volumes_and_snapshots_are_cloned),
         TEST(group_snapshot_is_created_and_removed),
         TEST(member_without_its_group_is_hidden_and_removed),

@@ -136,7 +136,7 @@ static void crash_leftovers_are_removed_at_the_start(void **state)
 }
 
 /* Those leftovers must not block the next call either. */
-static void test_leavings_in_the_way(void **state)
+static void crash_leftovers_do_not_block_the_next_call(void **state)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("again", DC_MIB);
@@ -266,7 +266,7 @@ int main(void)
         TEST(volume_is_created_loaded_and_removed),
         TEST(oversized_volume_leaves_nothing_behind),
         TEST(crash_leftovers_are_removed_at_the_start),
-        TEST(test_leavings_in_the_way),
+        TEST(crash_leftovers_do_not_block_the_next_call),
         TEST(second_driver_cannot_open_the_directory),
         TEST(volumes_are_listed_in_order),
         TEST(mount_locations_are_saved_and_loaded),

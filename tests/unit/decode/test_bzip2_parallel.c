@@ -102,7 +102,7 @@ static void thread_count_follows_the_memory_limit(void **state)
     assert_int_equal(decode(16, 0), DC_OK);
 }
 
-static void long_runs_and_empty_streams(void **state)
+static void long_runs_and_empty_streams_are_decoded(void **state)
 {
     (void)state;
     add_stream(0);
@@ -134,7 +134,7 @@ static void add_stream_containing(uint64_t magic)
     add_stream(len);
 }
 
-static void magic_numbers_inside_blocks(void **state)
+static void magic_numbers_inside_blocks_are_not_boundaries(void **state)
 {
     static const uint64_t magics[] = {0x314159265359, 0x177245385090};
 
@@ -180,8 +180,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(thread_count_follows_the_memory_limit, reset),
-        cmocka_unit_test_setup(long_runs_and_empty_streams, reset),
-        cmocka_unit_test_setup(magic_numbers_inside_blocks, reset),
+        cmocka_unit_test_setup(long_runs_and_empty_streams_are_decoded, reset),
+        cmocka_unit_test_setup(magic_numbers_inside_blocks_are_not_boundaries, reset),
         cmocka_unit_test_setup(damage_is_never_accepted, reset),
     };
 

@@ -228,7 +228,7 @@ static void take_files(struct run *r, uint64_t files, uint64_t bytes)
 }
 
 /* Each size is a bit of its own, so their sum tells which files there are. */
-static void a_merge_goes_on_wherever_it_ends(void **state)
+static void interrupted_merge_resumes_from_any_point(void **state)
 {
     static const char *const names[2][6] = {
         {"kept", "changed", "gone/a", "opaque/a", "was-dir/a", "was-file"},
@@ -407,7 +407,8 @@ static void past_a_limit_nothing_is_known(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_merge_goes_on_wherever_it_ends, begin_test, end_test),
+        cmocka_unit_test_setup_teardown(interrupted_merge_resumes_from_any_point, begin_test,
+                                        end_test),
         cmocka_unit_test_setup_teardown(a_layer_without_ranges_takes_one_request, begin_test,
                                         end_test),
         cmocka_unit_test_setup_teardown(a_copy_gives_way_whenever_the_disk_is_full, begin_test,

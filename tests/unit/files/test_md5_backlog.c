@@ -58,7 +58,7 @@ static struct dc_digest_part take_part(unsigned lane, unsigned round, size_t len
     return part;
 }
 
-static void any_number_of_any_lengths(void **state)
+static void md5_is_correct_for_any_lanes_and_lengths(void **state)
 {
     static const size_t lengths[] = {0, 1, 63, 64, 65, 127, 128, 4096, 4099, 70001, 55};
     struct dc_digest_part parts[DC_MD5_LANES];
@@ -176,7 +176,7 @@ static void bytes_wait_for_others_and_failures_for_their_owner(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(any_number_of_any_lengths, begin_digests),
+        cmocka_unit_test_setup(md5_is_correct_for_any_lanes_and_lengths, begin_digests),
         cmocka_unit_test_setup(md5_is_correct_beyond_512_mib, begin_digests),
         cmocka_unit_test_setup(files_end_one_after_the_other, begin_digests),
         cmocka_unit_test_setup(bytes_wait_for_others_and_failures_for_their_owner,

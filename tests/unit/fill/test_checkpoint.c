@@ -58,7 +58,7 @@ static uint64_t note_digest(struct dc_fill *f)
     return f->checkpoint.digest.at;
 }
 
-static void test_waits_for_hashed_bytes(void **state)
+static void checkpoint_waits_for_hashed_bytes(void **state)
 {
     struct dc_fill *f = *state;
 
@@ -72,7 +72,7 @@ static void test_waits_for_hashed_bytes(void **state)
     }
 }
 
-static void test_stream_does_not_wait(void **state)
+static void checkpoint_of_a_stream_does_not_wait(void **state)
 {
     struct dc_fill *f = *state;
 
@@ -81,7 +81,7 @@ static void test_stream_does_not_wait(void **state)
     assert_false(checkpoint_must_wait(f));
 }
 
-static void test_follower_must_have_caught_up(void **state)
+static void follower_saves_a_digest_only_after_catching_up(void **state)
 {
     static struct dc_fill follower;
     struct dc_fill *leader = follower.sharing.leader = *state;
@@ -101,10 +101,12 @@ static void test_follower_must_have_caught_up(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_waits_for_hashed_bytes, open_fill, close_fill),
-        cmocka_unit_test_setup_teardown(test_stream_does_not_wait, open_fill, close_fill),
-        cmocka_unit_test_setup_teardown(test_follower_must_have_caught_up, open_fill,
+        cmocka_unit_test_setup_teardown(checkpoint_waits_for_hashed_bytes, open_fill,
                                         close_fill),
+        cmocka_unit_test_setup_teardown(checkpoint_of_a_stream_does_not_wait, open_fill,
+                                        close_fill),
+        cmocka_unit_test_setup_teardown(follower_saves_a_digest_only_after_catching_up,
+                                        open_fill, close_fill),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -51,7 +51,7 @@ static void assert_same(const struct journal *a, const struct journal *b)
         assert_string_equal(a->digest_state, b->digest_state);
 }
 
-static void what_was_written_is_read(void **state)
+static void journal_round_trips_through_text(void **state)
 {
     struct journal some = full, back = {0};
     struct dc_err err = {0};
@@ -155,7 +155,7 @@ static void files_are_found_kept_and_removed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_was_written_is_read),
+        cmocka_unit_test(journal_round_trips_through_text),
         cmocka_unit_test(any_changed_or_missing_byte_is_detected),
         cmocka_unit_test(other_contents_are_refused),
         cmocka_unit_test(files_are_found_kept_and_removed),

@@ -120,7 +120,7 @@ static void ranges_round_trip_through_text(void **state)
     }
 }
 
-static void sizes_of_any_kind(void **state)
+static void granule_size_follows_the_volume_size(void **state)
 {
     static const struct {
         uint64_t size, covered;
@@ -156,7 +156,7 @@ static void sizes_of_any_kind(void **state)
  * A lookup must not scan past the requested range, because an image map does one for each
  * extent.
  */
-static void as_far_as_asked(void **state)
+static void lookup_scans_only_the_requested_range(void **state)
 {
     struct written_map c = open_of(100 * DC_GIB);
     uint64_t looks = 0;
@@ -208,8 +208,8 @@ int main(void)
         cmocka_unit_test(granules_are_there_once_all_bytes_are),
         cmocka_unit_test(gaps_between_written_ranges_are_found),
         cmocka_unit_test(ranges_round_trip_through_text),
-        cmocka_unit_test(sizes_of_any_kind),
-        cmocka_unit_test(as_far_as_asked),
+        cmocka_unit_test(granule_size_follows_the_volume_size),
+        cmocka_unit_test(lookup_scans_only_the_requested_range),
         cmocka_unit_test(map_round_trips_through_a_bitmap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

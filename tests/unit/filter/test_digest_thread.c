@@ -94,7 +94,7 @@ static struct dc_span take(struct digest_thread *h)
     return got;
 }
 
-static void pieces_of_any_size(void **state)
+static void digest_is_the_same_for_any_piece_size(void **state)
 {
     static const size_t piece[] = {1, 7, 4096, 100003, BYTES};
 
@@ -176,7 +176,7 @@ static void holes_are_hashed_as_zeros(void **state)
 }
 
 /* However far the thread has got, pieces that were not taken do not affect the digest. */
-static void drops_what_was_not_taken(void **state)
+static void dropped_pieces_do_not_affect_the_digest(void **state)
 {
     struct digest_thread *h = digest_thread_open("md5");
     size_t taken = 0;
@@ -264,10 +264,10 @@ static void failure_to_start_is_reported(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pieces_of_any_size),
+        cmocka_unit_test(digest_is_the_same_for_any_piece_size),
         cmocka_unit_test(only_contiguous_bytes_are_hashed),
         cmocka_unit_test(holes_are_hashed_as_zeros),
-        cmocka_unit_test(drops_what_was_not_taken),
+        cmocka_unit_test(dropped_pieces_do_not_affect_the_digest),
         cmocka_unit_test(leaves_a_long_piece_at_once),
         cmocka_unit_test(digest_resumes_from_a_saved_state),
         cmocka_unit_test(failure_to_start_is_reported),

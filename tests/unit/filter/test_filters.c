@@ -60,7 +60,7 @@ static size_t pull_all(struct dc_stage *top, char *out, char *map)
     }
 }
 
-static void peek_holds_and_lets_pass(void **state)
+static void peek_shows_the_head_and_passes_it_on(void **state)
 {
     static const size_t want[] = {1, 4, 5, 6, 100};
 
@@ -85,7 +85,7 @@ static void peek_holds_and_lets_pass(void **state)
 }
 
 /* Each letter is a granule of the image: data or zeros. The map must come out the same. */
-static void finds_runs_of_zeros(void **state)
+static void runs_of_zeros_are_detected(void **state)
 {
     static const char *const maps[] = {
         "D",
@@ -128,7 +128,7 @@ static void finds_runs_of_zeros(void **state)
 }
 
 /* Seeks into a partly delivered block, and past a buffered head. */
-static void seeks_forget_what_is_held(void **state)
+static void seek_discards_buffered_data(void **state)
 {
     char image[4 * BLOCK] = {0}, borrowed[BLOCK];
     struct dc_stage *peek = NULL, *top = NULL;
@@ -165,7 +165,7 @@ static void seeks_forget_what_is_held(void **state)
     dc_stage_close(top);
 }
 
-static void faults_come_as_asked(void **state)
+static void fault_filter_injects_the_configured_faults(void **state)
 {
     const struct dc_filter_faults crumbs = {.fragment = 1, .wait_every = 2};
     const struct dc_filter_faults fail = {.fail_at = 3, .kind = DC_CORRUPT, .fragment = 1};
@@ -193,10 +193,10 @@ static void faults_come_as_asked(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(peek_holds_and_lets_pass),
-        cmocka_unit_test(finds_runs_of_zeros),
-        cmocka_unit_test(seeks_forget_what_is_held),
-        cmocka_unit_test(faults_come_as_asked),
+        cmocka_unit_test(peek_shows_the_head_and_passes_it_on),
+        cmocka_unit_test(runs_of_zeros_are_detected),
+        cmocka_unit_test(seek_discards_buffered_data),
+        cmocka_unit_test(fault_filter_injects_the_configured_faults),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -200,7 +200,7 @@ static void truncated_files_are_refused(void **state)
 }
 
 /* Even a few bytes of the header are handled. */
-static void heads_of_cut_files(void **state)
+static void truncated_header_is_explained(void **state)
 {
     static const struct {
         size_t len;
@@ -230,7 +230,7 @@ static void heads_of_cut_files(void **state)
 }
 
 /* The last part of a split zip can only be recognised by its end. */
-static void last_part_of_a_zip(void **state)
+static void last_part_of_a_split_zip_is_refused(void **state)
 {
     static const struct {
         uint8_t part, comment;
@@ -308,8 +308,8 @@ int main(void)
         cmocka_unit_test(invalid_headers_are_refused),
         cmocka_unit_test(truncated_files_are_refused),
         cmocka_unit_test(fixed_vhd_is_recognised_by_its_footer),
-        cmocka_unit_test(heads_of_cut_files),
-        cmocka_unit_test(last_part_of_a_zip),
+        cmocka_unit_test(truncated_header_is_explained),
+        cmocka_unit_test(last_part_of_a_split_zip_is_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

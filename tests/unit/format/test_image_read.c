@@ -232,7 +232,7 @@ static bool durable_between(void *arg, uint64_t off, uint64_t *ret_len)
 }
 
 /* Durable data is skipped even if there is no memory to split each extent in two. */
-static void skipped_in_little_memory(void **state)
+static void durable_data_is_skipped_with_little_memory(void **state)
 {
     const struct t_image_ways options = {
         .durable = durable_between, .memory = 1 << 16, .block = 4096};
@@ -324,7 +324,7 @@ int main(void)
         cmocka_unit_test(damaged_compressed_cluster_is_reported_with_its_offset),
         cmocka_unit_test(small_memory_limit_reads_the_image_in_windows),
         cmocka_unit_test(durable_ranges_are_skipped),
-        cmocka_unit_test(skipped_in_little_memory),
+        cmocka_unit_test(durable_data_is_skipped_with_little_memory),
         cmocka_unit_test(single_pass_reads_each_byte_once_or_fails),
         cmocka_unit_test(shuffled_clusters_are_read_once),
     };

@@ -168,7 +168,7 @@ static void text_is_no_disk(void **state)
     }
 }
 
-static void qcow2_tells_its_size(void **state)
+static void qcow2_header_gives_the_virtual_size(void **state)
 {
     struct dc_source_info info = {.served_bytes = 100};
     char head[DC_MAGIC_BYTES] = "QFI\xfb\0\0\0\3";
@@ -200,7 +200,7 @@ int main(void)
         cmocka_unit_test(formats_are_recognised_by_their_magic),
         cmocka_unit_test(old_tars_are_no_disk),
         cmocka_unit_test(text_is_no_disk),
-        cmocka_unit_test(qcow2_tells_its_size),
+        cmocka_unit_test(qcow2_header_gives_the_virtual_size),
         cmocka_unit_test(empty_source_is_refused),
         cmocka_unit_test(noise_is_no_zlib),
     };

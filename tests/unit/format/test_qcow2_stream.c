@@ -111,7 +111,7 @@ static void compressed_image_spills_little(void **state)
 }
 
 /* A compressed cluster with two references is read twice, and a damaged one is explained. */
-static void packed_twice_or_damaged(void **state)
+static void shared_or_damaged_compressed_clusters_are_handled(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -249,7 +249,7 @@ int main(void)
         cmocka_unit_test(truncated_stream_is_refused),
         cmocka_unit_test(missing_temporary_directory_is_reported),
         cmocka_unit_test(compressed_image_spills_little),
-        cmocka_unit_test(packed_twice_or_damaged),
+        cmocka_unit_test(shared_or_damaged_compressed_clusters_are_handled),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

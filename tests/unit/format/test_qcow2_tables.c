@@ -137,7 +137,7 @@ static void entry_flags_depend_on_the_version(void **state)
 }
 
 /* With 512-byte clusters, a compressed entry has room for offsets that are too large. */
-static void packed_offset_too_large(void **state)
+static void oversized_compressed_offset_is_refused(void **state)
 {
     struct t_qcow2 q;
     struct dc_err err;
@@ -238,7 +238,7 @@ int __wrap_dc_stage_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct
 }
 
 /* Small clusters need thousands of tables, each followed by space for its data. */
-static void tables_of_small_clusters(void **state)
+static void thousands_of_tables_need_few_seeks(void **state)
 {
     enum { TABLES = 512 };
 
@@ -270,11 +270,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(invalid_table_entries_are_refused),
         cmocka_unit_test(entry_flags_depend_on_the_version),
-        cmocka_unit_test(packed_offset_too_large),
+        cmocka_unit_test(oversized_compressed_offset_is_refused),
         cmocka_unit_test(unusual_but_valid_entries_are_accepted),
         cmocka_unit_test(every_subcluster_pattern_is_read),
         cmocka_unit_test(oversized_l1_table_is_accepted),
-        cmocka_unit_test(tables_of_small_clusters),
+        cmocka_unit_test(thousands_of_tables_need_few_seeks),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

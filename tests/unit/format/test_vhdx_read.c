@@ -82,7 +82,7 @@ static void blocks_are_read_across_a_chunk_boundary(void **state)
     t_vhdx_free(&v);
 }
 
-static void two_blocks_at_one_place(void **state)
+static void overlapping_blocks_are_refused(void **state)
 {
     const struct t_vhdx_ways options = {.blocks = "ab"};
     const struct t_image_ways read = {0};
@@ -104,7 +104,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_layout_is_read),
         cmocka_unit_test(blocks_are_read_across_a_chunk_boundary),
-        cmocka_unit_test(two_blocks_at_one_place),
+        cmocka_unit_test(overlapping_blocks_are_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

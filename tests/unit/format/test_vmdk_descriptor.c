@@ -29,7 +29,7 @@ static void assert_one_extent(const char *text, size_t len, const char *name)
     dc_vmdk_layout_unref(layout);
 }
 
-static void however_it_is_saved(void **state)
+static void descriptor_is_read_in_any_encoding(void **state)
 {
     static const char *const texts[][2] = {
         {HEAD "RW 8 VMFS \"a b.vmdk\"", "a b.vmdk"},
@@ -100,7 +100,7 @@ static void invalid_descriptors_are_refused(void **state)
     }
 }
 
-static void as_many_as_the_limit(void **state)
+static void number_of_extents_is_limited(void **state)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_VMDK_DESCRIPTOR_MAX);
     struct dc_vmdk_layout *layout = NULL;
@@ -121,9 +121,9 @@ static void as_many_as_the_limit(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(however_it_is_saved),
+        cmocka_unit_test(descriptor_is_read_in_any_encoding),
         cmocka_unit_test(invalid_descriptors_are_refused),
-        cmocka_unit_test(as_many_as_the_limit),
+        cmocka_unit_test(number_of_extents_is_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

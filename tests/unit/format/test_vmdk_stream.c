@@ -156,7 +156,7 @@ static void invalid_grains_are_refused(void **state)
     }
 }
 
-static void blocks_larger_than_grains(void **state)
+static void target_blocks_larger_than_grains_are_refused(void **state)
 {
     const struct dc_vmdk_header h = {
         .grain_bytes = GRAIN, .compression = 1, .table_entries = 1};
@@ -178,7 +178,7 @@ int main(void)
         cmocka_unit_test(adjacent_grains_share_a_span),
         cmocka_unit_test(truncated_stream_is_refused),
         cmocka_unit_test(invalid_grains_are_refused),
-        cmocka_unit_test(blocks_larger_than_grains),
+        cmocka_unit_test(target_blocks_larger_than_grains_are_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -49,7 +49,7 @@ static void run_for(struct run *r, const struct network *n, unsigned most, unsig
     }
 }
 
-static void settles_where_more_bring_nothing(void **state)
+static void connection_count_settles_where_more_gain_nothing(void **state)
 {
     static const struct {
         struct network network;
@@ -93,7 +93,7 @@ static void trials_that_do_not_pay_become_rare(void **state)
     assert_int_equal(r.width.connections, 32);
 }
 
-static void follows_refusals_and_its_share(void **state)
+static void connection_count_follows_refusals_and_the_limit(void **state)
 {
     const struct network throttled = {5 * MB, 1000 * MB, 30, false};
     struct run r = {.width.connections = 1};
@@ -115,9 +115,9 @@ static void follows_refusals_and_its_share(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(settles_where_more_bring_nothing),
+        cmocka_unit_test(connection_count_settles_where_more_gain_nothing),
         cmocka_unit_test(trials_that_do_not_pay_become_rare),
-        cmocka_unit_test(follows_refusals_and_its_share),
+        cmocka_unit_test(connection_count_follows_refusals_and_the_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

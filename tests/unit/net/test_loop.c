@@ -79,7 +79,7 @@ static void a_watcher_may_remove_another(void **state)
     dc_loop_free(p.loop);
 }
 
-static void change_and_bad_fd(void **state)
+static void events_can_change_and_a_bad_fd_is_refused(void **state)
 {
     struct dc_err err = {0};
     struct pair p = {.loop = make()};
@@ -295,7 +295,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_watcher_may_remove_another),
-        cmocka_unit_test(change_and_bad_fd),
+        cmocka_unit_test(events_can_change_and_a_bad_fd_is_refused),
         cmocka_unit_test(timers_fire_in_order),
         cmocka_unit_test(a_timer_may_disarm_another_and_rearm_itself),
         cmocka_unit_test(work_comes_from_other_threads),

@@ -67,7 +67,7 @@ static void proxy_is_chosen_by_scheme(void **state)
 }
 
 /* In a CGI program, the client controls HTTP_PROXY. */
-static void not_of_a_cgi_client(void **state)
+static void http_proxy_is_ignored_in_a_cgi_program(void **state)
 {
     struct dc_proxies p = {0};
     struct dc_err err = {0};
@@ -154,7 +154,7 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup(f, clear)
     const struct CMUnitTest tests[] = {
         TEST(proxy_is_chosen_by_scheme),
-        TEST(not_of_a_cgi_client),
+        TEST(http_proxy_is_ignored_in_a_cgi_program),
         TEST(users_stay_out_of_the_text),
         TEST(no_proxy_exempts_matching_hosts),
     };

@@ -31,7 +31,7 @@ static void credentials_are_removed_from_the_url(void **state)
     dc_url_done(&u);
 }
 
-static void refuses_what_is_no_web_address(void **state)
+static void only_http_urls_are_accepted(void **state)
 {
     static const char *const bad[] = {"",         "ftp://host/x",  "file:///etc/passwd",
                                       "https://", "http://ho st/", "nonsense://x"};
@@ -127,7 +127,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(credentials_are_removed_from_the_url),
-        cmocka_unit_test(refuses_what_is_no_web_address),
+        cmocka_unit_test(only_http_urls_are_accepted),
         cmocka_unit_test(pasted_urls_are_cleaned_up),
         cmocka_unit_test(redirect_location_is_resolved_against_the_base),
         cmocka_unit_test(refuses_other_schemes_on_the_way),

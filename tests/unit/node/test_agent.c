@@ -275,7 +275,7 @@ static void refusal_by_the_driver_is_retryable_across_restarts(void **state)
 }
 
 /* A Filesystem PVC must be larger than the image, and the error says by how much. */
-static void too_large_for_a_file(void **state)
+static void oversized_image_reports_the_required_pvc_size(void **state)
 {
     struct t_reply reply = {.body = image, .len = IMAGE_BYTES, .more_length = (size_t)1 << 50};
     struct t_server *web = t_server_start(&reply, 1);
@@ -481,7 +481,7 @@ int main(void)
         cmocka_unit_test(fill_ends_only_after_unstaging_succeeds),
         cmocka_unit_test(failed_attach_fails_the_fill),
         cmocka_unit_test(oversized_image_fails_permanently),
-        cmocka_unit_test(too_large_for_a_file),
+        cmocka_unit_test(oversized_image_reports_the_required_pvc_size),
         cmocka_unit_test(refusal_by_the_driver_is_retryable_across_restarts),
         cmocka_unit_test(agent_stops_promptly_during_a_fill),
         cmocka_unit_test(volume_left_by_a_crash_is_detached_before_the_next_fill),

@@ -72,7 +72,7 @@ static void note_done(void *arg, const struct dc_err *err)
  * Cleanup after a crash waits for the driver. Meanwhile the agent serves requests, and the fill
  * waits.
  */
-static void restarted_before_its_driver(void **state)
+static void cleanup_after_a_restart_waits_for_the_driver(void **state)
 {
     struct dc_csi_volume volume = {
         .driver = "fake.example", .volume_id = "vol-1", .pv_name = "pv-1"};
@@ -113,7 +113,7 @@ static void restarted_before_its_driver(void **state)
 }
 
 /* A driver that never comes does not keep the agent from stopping; its record stays. */
-static void stopped_before_its_driver(void **state)
+static void agent_stops_without_its_driver(void **state)
 {
     struct dc_journal_record record = {
         .fill_id = "fill-1",
@@ -144,7 +144,7 @@ static void stopped_before_its_driver(void **state)
 }
 
 /* With a hanging driver, stopping fails within its timeout, and can be repeated. */
-static void stopped_beside_a_hanging_driver(void **state)
+static void stop_times_out_with_a_hanging_driver(void **state)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -215,7 +215,7 @@ static void probes_are_given_up(void **state)
 }
 
 /* The source differs from the probed version, or from its checksum. */
-static void not_what_was_asked_for(void **state)
+static void changed_source_or_wrong_checksum_fails_the_fill(void **state)
 {
     static const char zeros[] =
         "sha256:0000000000000000000000000000000000000000000000000000000000000000";
@@ -353,11 +353,11 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(restarted_before_its_driver),
-        cmocka_unit_test(stopped_before_its_driver),
-        cmocka_unit_test(stopped_beside_a_hanging_driver),
+        cmocka_unit_test(cleanup_after_a_restart_waits_for_the_driver),
+        cmocka_unit_test(agent_stops_without_its_driver),
+        cmocka_unit_test(stop_times_out_with_a_hanging_driver),
         cmocka_unit_test(probes_are_given_up),
-        cmocka_unit_test(not_what_was_asked_for),
+        cmocka_unit_test(changed_source_or_wrong_checksum_fails_the_fill),
         cmocka_unit_test(secrets_appear_in_no_journal_log_or_status),
     };
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -176,7 +176,7 @@ int __wrap_fchmod(int fd, mode_t mode)
 }
 
 /* As in a worker pod that is not root. */
-static void top_directory_of_another_user(void **state)
+static void root_directory_may_belong_to_another_user(void **state)
 {
     struct hub_fill h;
     struct local l;
@@ -283,7 +283,7 @@ static void a_folder_may_be_a_repository_of_a_cache(void **state)
     down(&l);
 }
 
-static void folders_of_two_sources(void **state)
+static void two_sources_populate_separate_directories(void **state)
 {
     static const char tree[] = "[" HUB_FILE("d/a") "]";
     static char url[] = "hf://o/n@" COMMIT,
@@ -429,9 +429,9 @@ int main(void)
         cmocka_unit_test(hub_files_are_fetched_at_the_probed_version),
         cmocka_unit_test(gated_model_has_a_version_only_with_access),
         cmocka_unit_test(filled_files_outlast_the_agent),
-        cmocka_unit_test(top_directory_of_another_user),
+        cmocka_unit_test(root_directory_may_belong_to_another_user),
         cmocka_unit_test(full_volume_is_retried_only_on_shared_storage),
-        cmocka_unit_test(folders_of_two_sources),
+        cmocka_unit_test(two_sources_populate_separate_directories),
         cmocka_unit_test(a_folder_may_be_a_repository_of_a_cache),
     };
 

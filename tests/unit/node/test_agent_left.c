@@ -131,7 +131,7 @@ static void leave(struct resume_fixture *w, enum left what)
 /*
  * Only a matching journal is trusted. With any other, the fill starts over and still succeeds.
  */
-static void journals_left_by_others(void **state)
+static void only_a_matching_journal_is_trusted(void **state)
 {
     (void)state;
     for (enum left what = LEFT_RIGHT; what <= LEFT_NO_IMAGE; what++) {
@@ -271,7 +271,7 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(journals_left_by_others),
+        cmocka_unit_test(only_a_matching_journal_is_trusted),
         cmocka_unit_test(block_fill_resumes_only_on_the_same_volume),
         cmocka_unit_test(progress_is_kept_only_if_a_retry_can_resume),
         cmocka_unit_test(running_fill_cannot_be_released),

@@ -169,7 +169,7 @@ static void *run_slow_link(void *arg)
     return NULL;
 }
 
-static void copies_over_slow_link(void **state)
+static void copy_succeeds_over_a_slow_link(void **state)
 {
     dc_autoclose int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     struct slow_link link = {listener, {.sun_family = AF_UNIX}};
@@ -495,7 +495,7 @@ int main(void)
         cmocka_unit_test(invalid_requests_are_refused),
         cmocka_unit_test(copy_certificate_permits_only_reading_its_source),
         cmocka_unit_test(overlapping_reads_get_each_byte_once),
-        cmocka_unit_test(copies_over_slow_link)};
+        cmocka_unit_test(copy_succeeds_over_a_slow_link)};
 
     return cmocka_run_group_tests(tests, group_setup, group_teardown);
 }

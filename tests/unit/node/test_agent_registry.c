@@ -109,7 +109,7 @@ static pid_t hand_over(const char *socket, const char *root)
 }
 
 /* The node's container runtime has the image: mounted here, or in another container. */
-static void a_worker_reads_what_was_pulled(void **state)
+static void worker_reads_an_image_that_the_node_pulled(void **state)
 {
     char root[100], socket[120], path[200];
 
@@ -194,7 +194,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(agent_populates_from_a_registry),
         cmocka_unit_test(worker_populates_from_a_registry),
-        cmocka_unit_test(a_worker_reads_what_was_pulled),
+        cmocka_unit_test(worker_reads_an_image_that_the_node_pulled),
         cmocka_unit_test(pvcs_of_one_image_share_its_download),
         cmocka_unit_test(address_policy_applies_to_registries),
     };

@@ -109,7 +109,7 @@ static void fills_beyond_the_limit_wait_in_order(void **state)
 }
 
 /* Waiting fills end at once with the agent, and the next agent reports them all. */
-static void stopped_while_some_wait(void **state)
+static void waiting_fills_end_when_the_agent_stops(void **state)
 {
     struct t_reply stuck = {.body = image, .len = IMAGE_BYTES, .stall = true};
     struct t_server *slow = t_server_start(&stuck, 1);
@@ -167,7 +167,7 @@ static void note_done(void *arg, const struct dc_err *err)
 }
 
 /* All calls are under way before the first is answered. */
-static void very_many_at_once(void **state)
+static void many_simultaneous_fills_all_complete(void **state)
 {
     struct t_reply good = {.body = image, .len = 64 << 10};
     struct t_server *web = t_server_start(&good, 1);
@@ -305,8 +305,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(fills_beyond_the_limit_wait_in_order),
-        cmocka_unit_test(stopped_while_some_wait),
-        cmocka_unit_test(very_many_at_once),
+        cmocka_unit_test(waiting_fills_end_when_the_agent_stops),
+        cmocka_unit_test(many_simultaneous_fills_all_complete),
         cmocka_unit_test(upload_takes_a_slot_only_when_data_arrives),
     };
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -371,7 +371,7 @@ static void volume_is_wanted_again(void **state)
     agent_teardown(&f);
 }
 
-static void later_only_for_uploads(void **state)
+static void only_uploads_may_attach_later(void **state)
 {
     struct agent_fixture f;
     struct dc_err err = {0};
@@ -436,7 +436,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(first_bytes_wait_for_the_volume),
         cmocka_unit_test(rejection_is_remembered_after_the_volume_is_removed),
         cmocka_unit_test(volume_is_wanted_again),
-        cmocka_unit_test(later_only_for_uploads),
+        cmocka_unit_test(only_uploads_may_attach_later),
         cmocka_unit_test(agent_stops_while_an_upload_awaits_its_next_fill),
         cmocka_unit_test(rejected_bytes_are_erased),
     };

@@ -98,7 +98,7 @@ static void request_keeps_every_field(void **state)
     dc_request_free(r);
 }
 
-static void exports_of_nbd_servers(void **state)
+static void nbd_url_is_accepted_unless_it_is_a_unix_socket(void **state)
 {
     static const struct {
         const char *url;
@@ -282,7 +282,7 @@ static void clone_request_is_converted_or_refused(void **state)
     refused(&c, false, "contentType kubevirt");
 }
 
-static void takes_single_request_url(void **state)
+static void single_request_url_excludes_the_ordinary_url(void **state)
 {
     const Decant__V1alpha1__ContentType disk = DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT;
     Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
@@ -309,11 +309,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(request_keeps_every_field),
-        cmocka_unit_test(exports_of_nbd_servers),
+        cmocka_unit_test(nbd_url_is_accepted_unless_it_is_a_unix_socket),
         cmocka_unit_test(registry_source_is_converted_or_refused),
         cmocka_unit_test(clone_request_is_converted_or_refused),
         cmocka_unit_test(a_key_goes_with_its_own_url),
-        cmocka_unit_test(takes_single_request_url)};
+        cmocka_unit_test(single_request_url_excludes_the_ordinary_url)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

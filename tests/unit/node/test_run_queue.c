@@ -145,7 +145,7 @@ static void namespaces_take_turns(void **state)
 }
 
 /* Those that were cancelled before their turn do not count against their namespace. */
-static void cancelled_had_no_turn(void **state)
+static void cancelled_fill_does_not_use_its_namespaces_turn(void **state)
 {
     struct dc_err err = {0};
     struct dc_table *t;
@@ -268,7 +268,7 @@ static void new_uploads_do_not_wait_while_slots_are_free(void **state)
 }
 
 /* One that is cancelled before it has a request ends when it gets one. */
-static void cancelled_on_its_way(void **state)
+static void fill_cancelled_before_queueing_ends_at_once(void **state)
 {
     struct dc_err err = {0};
     struct dc_table *t;
@@ -287,7 +287,7 @@ static void cancelled_on_its_way(void **state)
 }
 
 /* All that wait are to end when the agent stops, and none begins. */
-static void stopped_before_their_turn(void **state)
+static void stopping_ends_all_waiting_fills(void **state)
 {
     struct dc_err err = {0};
     struct dc_table *t;
@@ -554,11 +554,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(jobs_run_in_the_order_of_queueing),
         cmocka_unit_test(namespaces_take_turns),
-        cmocka_unit_test(cancelled_had_no_turn),
+        cmocka_unit_test(cancelled_fill_does_not_use_its_namespaces_turn),
         cmocka_unit_test(upload_without_data_takes_no_slot),
         cmocka_unit_test(new_uploads_do_not_wait_while_slots_are_free),
-        cmocka_unit_test(cancelled_on_its_way),
-        cmocka_unit_test(stopped_before_their_turn),
+        cmocka_unit_test(fill_cancelled_before_queueing_ends_at_once),
+        cmocka_unit_test(stopping_ends_all_waiting_fills),
         cmocka_unit_test(worker_admits_only_one_fill),
         cmocka_unit_test(one_namespace_leaves_memory_for_another),
         cmocka_unit_test(refused_fill_waits_without_memory),

@@ -73,7 +73,7 @@ static void second_fill_of_one_directory_is_refused(void **state)
     expect_refusal(begin_try("two", DC_WORK_DISK), first.name);
 }
 
-static void name_that_comes_meanwhile_stays(void **state)
+static void file_created_during_the_fill_is_not_replaced(void **state)
 {
     struct stat st;
 
@@ -184,7 +184,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(content_is_refused_by_name),
         TEST(second_fill_of_one_directory_is_refused),
-        TEST(name_that_comes_meanwhile_stays),
+        TEST(file_created_during_the_fill_is_not_replaced),
         TEST(next_try_removes_only_its_own),
         TEST(very_deep_and_wide_leftovers_are_removed),
         TEST(link_in_its_place_is_not_followed),

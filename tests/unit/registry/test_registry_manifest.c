@@ -82,7 +82,7 @@ static void index_entry_is_chosen_by_platform(void **state)
     }
 }
 
-static void one_of_several_images(void **state)
+static void image_is_chosen_by_its_disk_name(void **state)
 {
     const struct dc_oci_choices choices = {.item = {{"sha256:1", "a.raw"},
                                                     {"sha256:2", "b.raw"},
@@ -247,7 +247,7 @@ int main(void)
         cmocka_unit_test(manifests_are_parsed_or_refused),
         cmocka_unit_test(config_must_match_the_platform),
         cmocka_unit_test(pvc_labels_come_from_the_image_environment),
-        cmocka_unit_test(one_of_several_images),
+        cmocka_unit_test(image_is_chosen_by_its_disk_name),
         cmocka_unit_test(disk_is_chosen_among_an_artifacts_layers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,7 +11,7 @@
 #include "proto/csi.pb-c.h"
 #include "rpc/msg.h"
 
-static void one_layout_for_all_maps(void **state)
+static void all_map_entries_share_one_layout(void **state)
 {
     (void)state;
     assert_int_equal(offsetof(Csi__V1__Topology__SegmentsEntry, key),
@@ -73,7 +73,7 @@ static void strings_and_string_lists_are_set(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_layout_for_all_maps),
+        cmocka_unit_test(all_map_entries_share_one_layout),
         cmocka_unit_test(map_entries_survive_copying),
         cmocka_unit_test(strings_and_string_lists_are_set),
     };

@@ -277,7 +277,7 @@ static int send_driver(struct dc_rpc_client *client, ProtobufCMessage *req, stru
 /*
  * Our client refuses to send what our server would reject, so each side is tested separately.
  */
-static void client_refuses_to_send(void **state)
+static void client_refuses_to_send_an_invalid_request(void **state)
 {
     Decant__V1alpha1__ReleaseFillRequest req = DECANT__V1ALPHA1__RELEASE_FILL_REQUEST__INIT;
     struct rpc_fixture f;
@@ -302,7 +302,7 @@ static void client_refuses_to_send(void **state)
 }
 
 /* A reply with bad text fails the call on the server, with the field's name. */
-static void server_refuses_to_send(void **state)
+static void server_refuses_to_send_an_invalid_reply(void **state)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     struct rpc_fixture f;
@@ -416,8 +416,8 @@ int main(void)
         cmocka_unit_test(missing_server_is_unavailable),
         cmocka_unit_test(call_beyond_the_queue_is_refused),
         cmocka_unit_test(unknown_method_is_unsupported),
-        cmocka_unit_test(client_refuses_to_send),
-        cmocka_unit_test(server_refuses_to_send),
+        cmocka_unit_test(client_refuses_to_send_an_invalid_request),
+        cmocka_unit_test(server_refuses_to_send_an_invalid_reply),
         cmocka_unit_test(stop_lets_calls_finish),
         cmocka_unit_test(stop_does_not_wait_for_idle_clients),
         cmocka_unit_test(stop_cancels_calls_after_its_timeout),

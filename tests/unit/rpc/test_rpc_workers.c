@@ -53,7 +53,7 @@ static void jobs_that_wait_hold_up_no_others(void **state)
     (void)pthread_barrier_destroy(&all);
 }
 
-static void nobody_is_woken_where_all_are_busy(void **state)
+static void no_thread_is_signalled_while_all_are_busy(void **state)
 {
     struct meeting_job jobs[4];
     struct dc_rpc_workers *w;
@@ -79,7 +79,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(jobs_that_wait_hold_up_no_others),
-        cmocka_unit_test(nobody_is_woken_where_all_are_busy),
+        cmocka_unit_test(no_thread_is_signalled_while_all_are_busy),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

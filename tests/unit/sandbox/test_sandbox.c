@@ -173,7 +173,7 @@ static void assert_nobody_came(int listener)
 
 /* --- What works --- */
 
-static void fills_with_each_engine(void **state)
+static void sandboxed_fill_works_with_each_engine(void **state)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
 
@@ -266,7 +266,7 @@ static void ca_bundle_and_directory_are_combined(void **state)
     assert_string_equal(text, "one\ntwo\n\nthree\n\n");
 }
 
-static void reads_what_the_node_has_pulled(void **state)
+static void child_reads_an_image_that_the_node_pulled(void **state)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_MOUNTED_IMAGE, "docker://registry.test/a:1");
     dc_autoclose int root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -367,7 +367,7 @@ static struct run run_failed_upload(struct dc_fill_spec spec, enum dc_err_kind k
 }
 
 /* This includes error kinds that the parent would not accept from a child. */
-static void failures_of_senders_come_back(void **state)
+static void senders_error_kind_is_preserved(void **state)
 {
     static const enum dc_err_kind kinds[] = {DC_CHANGED, DC_FENCED, DC_CANCELLED};
 
@@ -403,7 +403,7 @@ static struct dc_fill_spec into_directory(struct dc_fill_spec spec)
     return spec;
 }
 
-static void unpacks_a_backup_as_it_was(void **state)
+static void child_restores_the_attributes_of_a_backup(void **state)
 {
     static const char name[] = "trusted.overlay.opaque";
     struct dc_fill_spec spec = into_directory(spec_of(DC_SOURCE_FILE, source));
@@ -455,7 +455,7 @@ static void missing_directory_is_reported(void **state)
     assert_ends(&r, DC_NOT_FOUND, target);
 }
 
-static void reaches_nothing_outside_its_directory(void **state)
+static void child_reaches_nothing_outside_its_directory(void **state)
 {
     struct dc_fill_spec spec = into_directory(fault_of("attributes", other));
     struct stat before, after;
@@ -560,7 +560,7 @@ static void ring_reaches_only_the_target(void **state)
     assert_stopped(fault_of("ring", other));
 }
 
-static void memory_and_descriptors_end(void **state)
+static void memory_and_descriptors_are_limited(void **state)
 {
     (void)state;
     assert_stopped(fault_of("much", ""));
@@ -600,7 +600,7 @@ static void strict_filter_ends_the_child(void **state)
 
 /* --- Missing kernel features --- */
 
-static void without_seccomp_landlock_holds(void **state)
+static void landlock_applies_without_seccomp(void **state)
 {
     const struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
     struct dc_err err = {0};
@@ -619,7 +619,7 @@ static void without_seccomp_landlock_holds(void **state)
         assert_stopped(fault_of("open", other));
 }
 
-static void without_a_process_it_runs_here(void **state)
+static void fill_runs_in_process_if_no_child_can_exist(void **state)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
 
@@ -761,25 +761,25 @@ int main(int argc, char **argv)
     /* A missing feature is logged only once, so the tests that check for that come first. */
     const struct CMUnitTest tests[] = {
         TEST(strict_filter_ends_the_child),
-        TEST(without_seccomp_landlock_holds),
-        TEST(without_a_process_it_runs_here),
-        TEST(fills_with_each_engine),
+        TEST(landlock_applies_without_seccomp),
+        TEST(fill_runs_in_process_if_no_child_can_exist),
+        TEST(sandboxed_fill_works_with_each_engine),
         TEST(probe_runs_in_a_sandbox),
         TEST(an_inspection_cannot_write),
         TEST(download_connects_through_the_parent),
         TEST(ca_bundle_and_directory_are_combined),
-        TEST(reads_what_the_node_has_pulled),
+        TEST(child_reads_an_image_that_the_node_pulled),
         TEST(killed_upload_resumes),
-        TEST(failures_of_senders_come_back),
+        TEST(senders_error_kind_is_preserved),
         TEST(invalid_pull_requests_end_the_child),
-        TEST(unpacks_a_backup_as_it_was),
+        TEST(child_restores_the_attributes_of_a_backup),
         TEST(missing_directory_is_reported),
-        TEST(reaches_nothing_outside_its_directory),
+        TEST(child_reaches_nothing_outside_its_directory),
         TEST(child_cannot_open_other_files),
         TEST(child_cannot_reach_other_sockets),
         TEST(child_cannot_reach_other_processes),
         TEST(ring_reaches_only_the_target),
-        TEST(memory_and_descriptors_end),
+        TEST(memory_and_descriptors_are_limited),
         TEST(child_has_no_privileges_and_inherits_nothing),
         TEST(invalid_messages_end_the_child),
         TEST(job_of_another_version_is_refused),

@@ -23,7 +23,7 @@ static struct dc_sum whole(const char *image, size_t len, uint32_t block)
     return sum;
 }
 
-static void any_order_and_pieces(void **state)
+static void checksum_is_independent_of_order_and_pieces(void **state)
 {
     char *image = t_image_new(LEN, true);
     struct dc_sum want = whole(image, LEN, BLOCK), got = {0}, half = {0};
@@ -75,7 +75,7 @@ static void short_last_block_is_padded_with_zeros(void **state)
     free(image);
 }
 
-static void what_differs_is_seen(void **state)
+static void changed_swapped_or_missing_blocks_are_detected(void **state)
 {
     char *image = t_image_new(LEN, false), swapped[BLOCK];
     struct dc_sum want = whole(image, LEN, BLOCK), got;
@@ -133,10 +133,10 @@ static void checksum_round_trips_through_text(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_order_and_pieces),
+        cmocka_unit_test(checksum_is_independent_of_order_and_pieces),
         cmocka_unit_test(zeros_do_not_change_the_checksum),
         cmocka_unit_test(short_last_block_is_padded_with_zeros),
-        cmocka_unit_test(what_differs_is_seen),
+        cmocka_unit_test(changed_swapped_or_missing_blocks_are_detected),
         cmocka_unit_test(addition_carries_and_wraps),
         cmocka_unit_test(checksum_round_trips_through_text),
     };

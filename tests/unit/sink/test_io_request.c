@@ -139,7 +139,7 @@ static void pool_zero(uint64_t off, uint64_t len, uint64_t buf_bytes)
     assert_int_equal(next, IO_DONE);
 }
 
-static void only_what_is_not_zero_is_written(void **state)
+static void zeroing_writes_only_over_nonzero_data(void **state)
 {
     static const uint64_t buffers[] = {4096, 5 * 4096, GRANULE, 4 * GRANULE};
     const uint64_t from = CHUNK + 512, to = 6 * CHUNK + 4096;
@@ -159,7 +159,7 @@ static void only_what_is_not_zero_is_written(void **state)
     }
 }
 
-static void what_cannot_be_read_is_written(void **state)
+static void unreadable_range_is_overwritten_with_zeros(void **state)
 {
     (void)state;
     memset(&pool, 0, sizeof pool);
@@ -199,8 +199,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(completion_decides_the_next_step),
-        cmocka_unit_test(only_what_is_not_zero_is_written),
-        cmocka_unit_test(what_cannot_be_read_is_written),
+        cmocka_unit_test(zeroing_writes_only_over_nonzero_data),
+        cmocka_unit_test(unreadable_range_is_overwritten_with_zeros),
         cmocka_unit_test(dense_data_is_not_both_read_and_written),
         cmocka_unit_test(space_after_dense_data_stays_thin),
         cmocka_unit_test(zeroing_requests_are_limited_in_size),

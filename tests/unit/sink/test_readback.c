@@ -209,7 +209,7 @@ static void one_differing_byte_fails(void **state)
 }
 
 /* The file is not yet written to its end, is longer than the image, or was truncated. */
-static void files_of_other_sizes(void **state)
+static void file_size_may_differ_unless_data_is_lost(void **state)
 {
     struct bench *b = *state;
     const size_t odd = 3 * SLOT + BLOCK + 5;
@@ -327,7 +327,7 @@ int main(void)
         TEST(intact_data_passes),
         TEST(holes_are_not_read),
         TEST(one_differing_byte_fails),
-        TEST(files_of_other_sizes),
+        TEST(file_size_may_differ_unless_data_is_lost),
         TEST(page_cache_is_flushed_and_dropped_first),
         TEST(failed_reads_fail_and_interrupted_reads_are_retried),
         TEST(failure_to_start_a_thread_is_handled),

@@ -114,7 +114,7 @@ static void invalid_targets_are_refused(void **state)
     rmdir(dir);
 }
 
-static void what_is_there_stays_until_it_is_emptied(void **state)
+static void reopened_file_keeps_its_data_until_emptied(void **state)
 {
     struct place p;
     struct dc_target t;
@@ -187,7 +187,7 @@ static void a_file_behind_a_loop_device_is_left_alone(void **state)
     place_close(&p);
 }
 
-static void through_the_page_cache_where_it_must(void **state)
+static void page_cache_is_used_without_o_direct(void **state)
 {
     const struct dc_sink_options options = {.slots = 4, .slot_bytes = SLOT};
     struct place p;
@@ -381,10 +381,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(invalid_targets_are_refused),
-        TEST(what_is_there_stays_until_it_is_emptied),
+        TEST(reopened_file_keeps_its_data_until_emptied),
         TEST(a_file_in_use_is_left_alone),
         TEST(a_file_behind_a_loop_device_is_left_alone),
-        TEST(through_the_page_cache_where_it_must),
+        TEST(page_cache_is_used_without_o_direct),
         TEST(devices_are_opened_exclusively),
         TEST(preallocated_space_stays_allocated),
         TEST(failed_preallocation_is_handled),

@@ -94,7 +94,7 @@ static pthread_t send_start(struct sender *s)
     return thread;
 }
 
-static void all_comes_in_order(void **state)
+static void pushed_data_arrives_in_order(void **state)
 {
     static const size_t pieces[] = {1000, 4096, 65536, TOTAL};
 
@@ -146,7 +146,7 @@ static void refused(int rc, struct dc_err *err, enum dc_err_kind kind, const cha
     dc_err_clear(err);
 }
 
-static void what_is_wrong_is_refused(void **state)
+static void wrong_offsets_and_sizes_are_refused(void **state)
 {
     struct dc_push_source_state s;
     struct dc_err err = {0};
@@ -299,9 +299,9 @@ static void closing_wakes_a_waiting_sender(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_comes_in_order),
+        cmocka_unit_test(pushed_data_arrives_in_order),
         cmocka_unit_test(upload_of_unknown_size_is_not_resumable),
-        cmocka_unit_test(what_is_wrong_is_refused),
+        cmocka_unit_test(wrong_offsets_and_sizes_are_refused),
         cmocka_unit_test(full_buffer_accepts_only_what_fits),
         cmocka_unit_test(resumed_upload_requests_only_the_rest),
         cmocka_unit_test(senders_failure_reaches_the_reader),

@@ -57,7 +57,7 @@ static unsigned run_for(struct download *d, struct network n, unsigned seconds)
 static const struct network throttled = {5 * MB, 1000 * MB, 30, false};
 static const struct network full_link = {1000 * MB, 12 * MB, 30, false};
 
-static void settles_where_more_gain_nothing(void **state)
+static void connection_count_settles_where_more_gain_nothing(void **state)
 {
     const struct {
         struct network network;
@@ -227,7 +227,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(requests_are_limited_only_where_that_costs_little),
-        cmocka_unit_test(settles_where_more_gain_nothing),
+        cmocka_unit_test(connection_count_settles_where_more_gain_nothing),
         cmocka_unit_test(connections_are_closed_when_the_gain_ends),
         cmocka_unit_test(fewer_connections_are_tried),
         cmocka_unit_test(trials_without_a_gain_become_rare),

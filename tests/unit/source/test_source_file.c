@@ -65,7 +65,7 @@ static uint64_t pull_all(struct dc_source *s, struct dc_err *err)
     return at;
 }
 
-static void reads_all_or_the_head(void **state)
+static void whole_file_or_its_head_is_read(void **state)
 {
     static const uint64_t head[] = {0, 1, 512, BYTES, BYTES + 1};
 
@@ -160,7 +160,7 @@ static void seek_works_only_inside_the_file(void **state)
     dc_stage_close(&s->st);
 }
 
-static void what_is_no_file_is_refused(void **state)
+static void missing_paths_and_directories_are_refused(void **state)
 {
     static const struct {
         const char *path;
@@ -269,12 +269,12 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, file_make, file_drop)
     const struct CMUnitTest tests[] = {
-        TEST(reads_all_or_the_head),
+        TEST(whole_file_or_its_head_is_read),
         TEST(modified_file_is_detected),
         TEST(a_change_is_noticed_without_the_end),
         TEST(another_file_is_refused),
         TEST(seek_works_only_inside_the_file),
-        TEST(what_is_no_file_is_refused),
+        TEST(missing_paths_and_directories_are_refused),
         TEST(large_holes_are_not_read),
         TEST(small_holes_are_not_looked_for),
     };

@@ -86,7 +86,7 @@ static void kept_buffers_are_filled(void **state)
 }
 
 /* A decoder keeps no buffers, and gets larger pieces once the download has run for a while. */
-static void who_keeps_none_is_served_as_well(void **state)
+static void consumer_without_kept_buffers_gets_full_spans(void **state)
 {
     static const struct t_reply reply = {WHOLE};
     struct t_server *s = t_server_start(&reply, 1);
@@ -109,7 +109,7 @@ static void who_keeps_none_is_served_as_well(void **state)
 }
 
 /* All ranges use one connection, because each is read to its end. */
-static void windows_of_one_file(void **state)
+static void consecutive_ranges_share_one_connection(void **state)
 {
     static const struct t_reply reply = {WHOLE, .etag = V1};
     static const struct {
@@ -316,7 +316,7 @@ static void progress_is_no_failure(void **state)
 }
 
 /* Received bytes count as progress before they fill a buffer, which takes minutes at 1 kB/s. */
-static void what_is_held_is_told(void **state)
+static void buffered_bytes_count_as_progress(void **state)
 {
     static const struct t_reply reply = {WHOLE, .stall = true, .stall_after = 3000};
     struct t_server *s = t_server_start(&reply, 1);
@@ -411,7 +411,7 @@ static void two_sources_can_share_connections(void **state)
     t_server_stop(s);
 }
 
-static void the_spec_brings_the_rules(void **state)
+static void address_rules_and_rate_limit_come_from_the_spec(void **state)
 {
     static const struct t_reply reply = {.body = body, .len = 60000};
     const char *const deny[] = {"127.0.0.0/8", NULL}, *const bad[] = {"everything", NULL};
@@ -446,17 +446,17 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(kept_buffers_are_filled),
-        cmocka_unit_test(who_keeps_none_is_served_as_well),
-        cmocka_unit_test(windows_of_one_file),
+        cmocka_unit_test(consumer_without_kept_buffers_gets_full_spans),
+        cmocka_unit_test(consecutive_ranges_share_one_connection),
         cmocka_unit_test(a_seek_may_come_at_any_time),
         cmocka_unit_test(windows_that_are_not_served),
         cmocka_unit_test(without_ranges_there_is_no_seek),
         cmocka_unit_test(a_broken_range_resumes),
         cmocka_unit_test(progress_is_no_failure),
-        cmocka_unit_test(what_is_held_is_told),
+        cmocka_unit_test(buffered_bytes_count_as_progress),
         cmocka_unit_test(the_end_of_a_body_without_length),
         cmocka_unit_test(two_sources_can_share_connections),
-        cmocka_unit_test(the_spec_brings_the_rules),
+        cmocka_unit_test(address_rules_and_rate_limit_come_from_the_spec),
     };
     return cmocka_run_group_tests(tests, body_make, NULL);
 }

@@ -58,7 +58,7 @@ static void asked(struct t_server *s, size_t i, const char *text, bool want)
 }
 
 /* Plain, gzip and zstd; kept buffers or none; a connection that is cut goes on by range. */
-static void comes_in_every_way(void **state)
+static void disk_is_read_from_plain_gzip_and_zstd_layers(void **state)
 {
     t_pack *const packs[] = {NULL, t_pack_gzip, t_pack_zstd};
 
@@ -603,7 +603,7 @@ static void tokens_of_another_origin_are_renewed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(comes_in_every_way),
+        cmocka_unit_test(disk_is_read_from_plain_gzip_and_zstd_layers),
         cmocka_unit_test(disk_is_chosen_across_layers),
         cmocka_unit_test(damaged_manifest_config_or_layer_is_detected),
         cmocka_unit_test(probed_digest_is_read_although_the_tag_moved),

@@ -40,7 +40,7 @@ static void same(const struct t_pull *t, uint64_t off, uint64_t len)
 }
 
 /* Without a validator, only the data itself can show that the version has changed. */
-static void without_a_validator_it_starts_over(void **state)
+static void download_starts_over_without_a_validator(void **state)
 {
     static const char date[] = "Last-Modified: " DATE "\r\nDate: " DATE "\r\n";
     static char other[BYTES];
@@ -97,7 +97,7 @@ static void without_a_validator_it_starts_over(void **state)
 }
 
 /* A redirector that names another mirror each time; each has a tag of its own, and some lack the file. */
-static void it_stays_with_a_mirror(void **state)
+static void download_stays_with_one_mirror(void **state)
 {
     static const struct t_reply at_mirrors[] = {
         {WHOLE, .etag = "\"1\"", .last_modified = DATE, .date = LATER, .cut = true,
@@ -230,8 +230,8 @@ static void refusal_after_a_successful_request_is_retried(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(without_a_validator_it_starts_over),
-        cmocka_unit_test(it_stays_with_a_mirror),
+        cmocka_unit_test(download_starts_over_without_a_validator),
+        cmocka_unit_test(download_stays_with_one_mirror),
         cmocka_unit_test(long_waits_are_reported),
         cmocka_unit_test(a_trickle_is_given_up),
         cmocka_unit_test(refusal_after_a_successful_request_is_retried),

@@ -51,7 +51,7 @@ static void put_stores_all_or_nothing(void **state)
     source_ring_done(&r);
 }
 
-static void another_size_holds_the_same(void **state)
+static void resized_ring_keeps_its_data(void **state)
 {
     struct source_ring r;
     char got[8] = "";
@@ -72,7 +72,7 @@ static void another_size_holds_the_same(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(another_size_holds_the_same),
+        cmocka_unit_test(resized_ring_keeps_its_data),
         cmocka_unit_test(data_keeps_its_order_across_the_wrap),
         cmocka_unit_test(put_stores_all_or_nothing),
     };

@@ -112,7 +112,7 @@ static void every_kind_of_stream_is_read_completely(void **state)
     }
 }
 
-static void a_file_tells_what_is_left(void **state)
+static void file_is_read_from_its_current_offset(void **state)
 {
     char path[] = "/var/tmp/decant-stream-XXXXXX";
     int fd = mkstemp(path);
@@ -148,7 +148,7 @@ static void a_file_tells_what_is_left(void **state)
 }
 
 /* The source is closed while a pull waits, and the loop stops watching it. */
-static void it_can_be_left_waiting(void **state)
+static void source_can_be_closed_while_a_pull_waits(void **state)
 {
     char byte;
     struct dc_span span = {.buf = &byte, .cap = 1};
@@ -172,7 +172,7 @@ static void it_can_be_left_waiting(void **state)
     close(fd[1]);
 }
 
-static void what_cannot_be_read_is_refused(void **state)
+static void unreadable_descriptors_are_refused(void **state)
 {
     struct dc_source_options options;
     int fds[] = {-1, open("/tmp", O_RDONLY | O_CLOEXEC),
@@ -218,9 +218,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_kind_of_stream_is_read_completely),
-        cmocka_unit_test(a_file_tells_what_is_left),
-        cmocka_unit_test(it_can_be_left_waiting),
-        cmocka_unit_test(what_cannot_be_read_is_refused),
+        cmocka_unit_test(file_is_read_from_its_current_offset),
+        cmocka_unit_test(source_can_be_closed_while_a_pull_waits),
+        cmocka_unit_test(unreadable_descriptors_are_refused),
         cmocka_unit_test(a_read_error_is_reported),
     };
     return cmocka_run_group_tests(tests, body_make, NULL);

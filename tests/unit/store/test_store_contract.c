@@ -109,7 +109,7 @@ static const char *list_data(struct dc_store_call *c)
 
 /* --- Objects --- */
 
-static void objects_come_back_and_go(void **state)
+static void objects_are_written_read_and_deleted(void **state)
 {
     (void)state;
     assert_int_equal(run_call(CALL(STAT, "a")), DC_NOT_FOUND);
@@ -250,7 +250,7 @@ static void an_aborted_upload_leaves_nothing(void **state)
 
 /* --- Versions and locks --- */
 
-static void says_whether_it_locks(void **state)
+static void store_reports_whether_it_has_locks(void **state)
 {
     (void)state;
     assert_int_equal(run_call(CALL(CHECK_LOCKS, "")), has_locks ? DC_OK : DC_PRECONDITION);
@@ -341,14 +341,14 @@ static int close_store(void **state)
 static int run_contract(bool with_locks)
 {
     const struct CMUnitTest of_all[] = {
-        TEST(objects_come_back_and_go),
+        TEST(objects_are_written_read_and_deleted),
         TEST(ranges_end_with_the_object),
         TEST(a_condition_is_answered_truly),
         TEST(lists_keep_names_and_folders),
         TEST(long_lists_are_whole),
         TEST(parts_become_one_object),
         TEST(an_aborted_upload_leaves_nothing),
-        TEST(says_whether_it_locks),
+        TEST(store_reports_whether_it_has_locks),
     };
     const struct CMUnitTest of_locks[] = {TEST(old_versions_outlast_a_delete),
                                           TEST(a_lock_keeps_its_version)};
