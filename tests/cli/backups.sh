@@ -1,18 +1,18 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Backups that are stored in the steps of an agent, by the program `object`, at the server `at`
-# and in the bucket `in`.
+# Helpers that store backups as an agent does, with the program `object`, on the server `at` and in the bucket
+# `in`.
 : "${object:?}" "${at:?}" "${in:?}"
 
-# begin URL-PATH OWNER VOLUME...: the mark of a folder.
+# begin URL-PATH OWNER VOLUME...: writes the owner marker of a prefix.
 begin()
 {
     local volume objects=("manifests.yaml${KEY:+.age}")
     for volume in "${@:3}"; do objects+=("$volume".{decant-chain,{zst,changes}{,.age},decant-etags}); done
     "$object" reserve "s3+http://$at/$in/$1/.decant-owner" "$2" "${objects[@]}" >out 2>err || wrong "no mark in $1"
 }
-# store URL-PATH OWNER BASE VOLUME...: a backup of ./VOLUME; BASE - is none. FIRST: a line before its manifests. KEY: a file to encrypt with.
-# MORE: a further object of its manifests.
+# store URL-PATH OWNER BASE VOLUME...: backs up ./VOLUME. BASE is - for a full backup. Optional variables: FIRST
+# is a line to put before the manifests, KEY a key file, and MORE a further object for the manifests.
 store()
 {
     local volume type ending=zst since=() decryption=''

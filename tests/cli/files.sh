@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Copies of trees of files into the directory `to`, for who has sourced lib.sh, which sets this.
+# Helpers that copy trees of files into the directory `to`. Source lib.sh first.
 : "${decant:?}"
 
 fresh() { rm -rf to && mkdir to; }
@@ -11,7 +11,7 @@ gives()
     exits 0 copy --output json "${@:2}" to
     diff -r "$1" to >difference || wrong "${*:2} differs from $1: $(head -3 difference)"
 }
-# fails CODE TEXT ARGUMENT...: and leaves nothing behind.
+# fails CODE TEXT ARGUMENT...: the copy fails with this code and text, and leaves nothing behind.
 fails()
 {
     fresh
@@ -19,7 +19,7 @@ fails()
     says err "$2"
     [[ -z $(ls -A to) ]] || wrong "${*:3} has left $(ls -A to)"
 }
-# has_files PATH...: and no others.
+# has_files PATH...: the target contains exactly these files.
 has_files() { [[ $(cd to && find . -type f -printf '%P\n' | LC_ALL=C sort | xargs) == "$*" ]] || wrong "expected $*, found $(find to -type f)"; }
 # begin_copy ARGUMENT...: `copy` is a process that has a checkpoint. It cannot end before it is continued.
 begin_copy()
@@ -30,7 +30,7 @@ begin_copy()
     wait_for to/.decant-files/journal
     signal_copy STOP
 }
-# signal_copy SIGNAL: and its confined child, which does the work.
+# signal_copy SIGNAL: signals the copy and its sandboxed child, which does the work.
 signal_copy()
 {
     local child
@@ -55,7 +55,7 @@ layer()
     curl -sf -T "$1" "$to&digest=$digest" -o /dev/null || wrong "$1 is not uploaded" >&2
     jq -n --arg type "$2" "{mediaType: \$type, digest: \"$digest\", size: $(stat -c %s "$1"), annotations: {$3}}"
 }
-# artifact TAG: of the layers on standard input, and $config.
+# artifact TAG: pushes an artifact with the layers on standard input, and with $config.
 artifact()
 {
     local type=application/vnd.oci.image.manifest.v1+json

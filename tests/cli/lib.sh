@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# What the scripts of this folder share: a directory of their own, decant run and its words
-# checked, devices full of garbage, servers. Sourced with the program as the first argument; all of
-# it is gone when the script ends.
+# Shared helpers of these scripts: a temporary directory, running decant and checking its output, devices with
+# old data, and servers. Source it with the program as the first argument. Everything is removed when the script
+# ends.
 
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
 # shellcheck source-path=SCRIPTDIR source=../lib/cache.sh
@@ -14,7 +14,7 @@ dir=$(mktemp -d /var/tmp/decant-cli.XXXXXX)
 bad=0 devices=() servers=() mounts=()
 export DECANT_STRICT_FILTER=1
 unset http_proxy https_proxy all_proxy REGISTRY_AUTH_FILE
-export XDG_RUNTIME_DIR=$dir XDG_CONFIG_HOME=$dir/settings DOCKER_CONFIG=$dir/docker # no login of this machine
+export XDG_RUNTIME_DIR=$dir XDG_CONFIG_HOME=$dir/settings DOCKER_CONFIG=$dir/docker # ignore this machine's credentials
 stop()
 {
     local what
@@ -26,7 +26,7 @@ stop()
 trap stop EXIT
 cd "$dir" || exit 1
 
-# wrong TEXT: and what decant said.
+# wrong TEXT: records a failure, and prints it with decant's output.
 wrong()
 {
     echo "wrong: $*"
@@ -42,9 +42,9 @@ find_engines()
     engines=(uring threads)
     can_use io_uring || { engines=(threads) && skipped_without io_uring; }
 }
-# The script's last word.
+# Call this last: it gives the script's exit status.
 ended() { ((bad == 0)); }
-# exits CODE ARGUMENT...: run decant; its words are in out and err.
+# exits CODE ARGUMENT...: runs decant and checks its exit code. Its output is in the files out and err.
 exits()
 {
     local want=$1 got=0
@@ -52,7 +52,7 @@ exits()
     timeout -k 1 300 "$decant" "$@" >out 2>err || got=$?
     [[ $got == "$want" ]] || wrong "decant $* exits with $got, not $want"
 }
-# refuses TEXT ARGUMENT...: a command line that is wrong. TARGETs are called x.
+# refuses TEXT ARGUMENT...: decant rejects the command line with this text. The target must be called x.
 refuses()
 {
     local text=$1
@@ -68,8 +68,8 @@ jq() { gojq "$@"; }
 skopeo() { command skopeo --insecure-policy "$@"; }
 json() { jq -e "$1" out >/dev/null || wrong "not so: $1"; }
 
-# luks_make ARGUMENT...: qemu-img create with a passphrase. Its measurement of how many iterations that
-# is worth fails where the clock of a thread's time is coarse, and mostly passes the next time.
+# luks_make ARGUMENT...: runs qemu-img create with a passphrase. Its benchmark of the iteration count can fail
+# if the thread clock is coarse, so it is retried.
 luks_make()
 {
     local i
@@ -80,7 +80,7 @@ luks_make()
     return 1
 }
 
-# garbage BYTES: into standard output.
+# garbage BYTES: writes this many bytes of garbage to standard output.
 garbage() { tr '\0' '\245' </dev/zero | head -c "$1"; }
 
 # device_make BYTES [SECTOR]: `device` is a loop device full of garbage, or empty if there are none.
@@ -103,7 +103,7 @@ mounted()
     mounts+=("$1")
 }
 
-# wait_for FILE [REGEX]: until it has something in it, or this, or a minute is over.
+# wait_for FILE [REGEX]: waits up to a minute until the file is not empty, or matches REGEX.
 wait_for()
 {
     local i
@@ -114,9 +114,9 @@ wait_for()
     wrong "$1 does not come"
 }
 # shellcheck disable=SC2034 # for the tests that source this
-readonly DURABLE='"durable": *"[0-9a-f]' # what a journal has when there is something to go on with
+readonly DURABLE='"durable": *"[0-9a-f]' # matches a journal from which a copy can resume
 
-# serve: `url` is of this directory, served by ./server.
+# serve: serves this directory with ./server, and sets `url`.
 serve()
 {
     rm -f port

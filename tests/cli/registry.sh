@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# A container registry, for who has sourced lib.sh, which sets these.
+# Starts a container registry. Source lib.sh first.
 : "${dir:?}"
 
 # registry NAME [VARIABLE=VALUE...]: sets `at` to its address.

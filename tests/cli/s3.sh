@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# An S3 server, for who has sourced lib.sh, which sets these.
+# Starts an S3 server. Source lib.sh first.
 : "${here:?}" "${dir:?}"
 
 s3=$("$here/../cluster/build" s3 2>build.log)/s3 || { cat build.log; exit 1; }
@@ -12,7 +12,7 @@ start_s3()
 {
     local name=$1
     mkdir -p "$name.data/images"
-    rm -f "$name.address" # of an earlier server: the new one empties it at a time of its own
+    rm -f "$name.address" # left by an earlier server; the new one would truncate it too late
     ROOT_ACCESS_KEY=reader ROOT_SECRET_KEY=let/me+in "$s3" "${@:2}" "$name.data" >"$name.address" 2>"$name.log" &
     servers+=($!)
     wait_for "$name.address" ^127

@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# exports.sh HEADERS LIBRARY...: what the libraries export is what the headers in HEADERS declare,
-# neither more nor less.
+# exports.sh HEADERS LIBRARY...: the libraries export exactly the symbols that the headers in HEADERS declare.
 set -euo pipefail
 headers=$(realpath "$1")
 shift
@@ -26,7 +25,7 @@ bad=0
 for library in "$@"; do
     dynamic=()
     [[ $library == *.a ]] || dynamic=(-D)
-    # Sanitizers add names of theirs; A is the version.
+    # Sanitizers add their own symbols, and type A is the version.
     nm "${dynamic[@]}" --defined-only --extern-only --no-demangle "$library" |
         awk 'NF == 3 && $2 != "A" && $3 !~ /^(__asan|__odr_asan|__ubsan|__tsan|__sancov|__start_|__stop_)/ {
             sub(/@.*/, "", $3); print $3 }' | sort -u >"$work/exported"
