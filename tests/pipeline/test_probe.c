@@ -58,48 +58,60 @@ static void probe_reads_only_the_head(void **state)
 {
     static char image[300000];
     static const struct {
+        const char *name;
         struct t_reply reply;
         enum dc_err_kind want;
         const char *format;
         uint64_t served, size;
         bool seekable;
     } rows[] = {
-        {{.body = image, .len = sizeof image, .etag = "\"1\""},
+        {"a server with ranges",
+         {.body = image, .len = sizeof image, .etag = "\"1\""},
          DC_OK,
          "raw",
          sizeof image,
          sizeof image,
          true},
-        {{.body = image, .len = sizeof image, .ignore_range = true},
+        {"a server that ignores ranges",
+         {.body = image, .len = sizeof image, .ignore_range = true},
          DC_OK,
          "raw",
          sizeof image,
          sizeof image,
          false},
-        {{.body = image, .len = sizeof image, .ignore_range = true, .chunked = true},
+        {"a chunked response",
+         {.body = image, .len = sizeof image, .ignore_range = true, .chunked = true},
          DC_OK,
          "raw",
          0,
          0,
          false},
-        {{.body = image, .len = 100}, DC_OK, "raw", 100, 100, false}, /* no validator */
-        {{.body = "QFI\xfb\0\0\0\3\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\1\0\0\0\0",
+        {"no validator", {.body = image, .len = 100}, DC_OK, "raw", 100, 100, false},
+        {"a truncated qcow2 header",
+         {.body = "QFI\xfb\0\0\0\3\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\1\0\0\0\0",
           .len = 32,
           .etag = "\"1\""},
-         DC_CORRUPT, /* its header is longer */
+         DC_CORRUPT,
          "qcow2",
          32,
          1ull << 32,
          true},
-        {{.body = "\x1f\x8b\x08", .len = 3, .etag = "\"1\""}, DC_OK, "gzip", 3, 0, true},
-        {{.status = 416, .headers = "Content-Range: bytes */0\r\n", .body = "", .len = 0},
+        {"gzip",
+         {.body = "\x1f\x8b\x08", .len = 3, .etag = "\"1\""},
+         DC_OK,
+         "gzip",
+         3,
+         0,
+         true},
+        {"an empty file",
+         {.status = 416, .headers = "Content-Range: bytes */0\r\n", .body = "", .len = 0},
          DC_BAD_INPUT,
          "",
          0,
          0,
          false},
-        {{.status = 404, .body = "", .len = 0}, DC_NOT_FOUND, "", 0, 0, false},
-        {{.status = 503, .body = "", .len = 0}, DC_REMOTE, "", 0, 0, false},
+        {"not found", {.status = 404, .body = "", .len = 0}, DC_NOT_FOUND, "", 0, 0, false},
+        {"unavailable", {.status = 503, .body = "", .len = 0}, DC_REMOTE, "", 0, 0, false},
     };
 
     (void)state;
@@ -109,7 +121,7 @@ static void probe_reads_only_the_head(void **state)
 
         assert_true(l.done);
         if (l.err.kind != rows[i].want)
-            print_message("row %zu: %s\n", i, l.err.msg);
+            print_message("%s: %s\n", rows[i].name, l.err.msg);
         assert_int_equal(l.err.kind, rows[i].want);
         assert_string_equal(l.info.format, rows[i].format);
         assert_int_equal(l.info.served_bytes, rows[i].served);

@@ -25,28 +25,41 @@
 static void rules_keep_the_expected_backups(void **state)
 {
     static const struct {
+        const char *name;
         struct dc_retention rules;
         const char *series, *kept;
     } rows[] = {
-        {{0}, "FiFp", "xxxx"},
-        {{.last = 2}, "FFFF", "..xx"},
-        {{.last = 2}, "FiiFi", "...xx"},
-        {{.last = 2}, "FiiiF", "xxxxx"},
-        {{.last = 1}, "FiFppp", "..xxxx"},
-        {{.last = 1}, "FiHiiF", "xxx..x"},
-        {{.last = 1}, "FPiFiF", "xx...x"},
-        {{.periods = {[DC_DAILY] = 3}}, "FFF     FF", "..x     xx"},
-        {{.periods = {[DC_WEEKLY] = 2}}, "FFFFFFFFFFFFF", "....x......xx"},
-        {{.periods = {[DC_WEEKLY] = 9}}, "FFFFFFF", "x...x.x"},
-        {{.periods = {[DC_MONTHLY] = 1}}, "FiiFiiF", "...x..x"},
-        {{.periods = {[DC_MONTHLY] = 1}}, "FFipiiF", ".xxxx.x"},
-        {{.periods = {[DC_DAILY] = 9}}, "U", "x"},
-        {{.last = 1}, "FqFqq", "..x.x"},
-        {{.periods = {[DC_DAILY] = 2}}, "FFDF", ".xxx"},
-        {{.periods = {[DC_DAILY] = 2}}, "FFUF", ".x.x"},
-        {{.last = 1}, "FFDD", ".xxx"},
-        {{.periods = {[DC_MONTHLY] = 1}}, "FFFDFFF", "...xx.x"},
-        {{.periods = {[DC_YEARLY] = 5}}, "FFFFF", "x...x"},
+        {"no rules", {0}, "FiFp", "xxxx"},
+        {"the last two", {.last = 2}, "FFFF", "..xx"},
+        {"the last two are one chain", {.last = 2}, "FiiFi", "...xx"},
+        {"a kept backup needs its chain", {.last = 2}, "FiiiF", "xxxxx"},
+        {"partial backups do not count", {.last = 1}, "FiFppp", "..xxxx"},
+        {"a held backup keeps its bases", {.last = 1}, "FiHiiF", "xxx..x"},
+        {"a pinned backup keeps its base", {.last = 1}, "FPiFiF", "xx...x"},
+        {"days without a backup do not count",
+         {.periods = {[DC_DAILY] = 3}},
+         "FFF     FF",
+         "..x     xx"},
+        {"two weeks", {.periods = {[DC_WEEKLY] = 2}}, "FFFFFFFFFFFFF", "....x......xx"},
+        {"more weeks than there are", {.periods = {[DC_WEEKLY] = 9}}, "FFFFFFF", "x...x.x"},
+        {"the first of the month", {.periods = {[DC_MONTHLY] = 1}}, "FiiFiiF", "...x..x"},
+        {"the first of the month is incremental",
+         {.periods = {[DC_MONTHLY] = 1}},
+         "FFipiiF",
+         ".xxxx.x"},
+        {"an unknown time", {.periods = {[DC_DAILY] = 9}}, "U", "x"},
+        {"partial full backups", {.last = 1}, "FqFqq", "..x.x"},
+        {"a doubtful backup does not count for its day",
+         {.periods = {[DC_DAILY] = 2}},
+         "FFDF",
+         ".xxx"},
+        {"an unknown time counts for no day", {.periods = {[DC_DAILY] = 2}}, "FFUF", ".x.x"},
+        {"doubtful backups do not count as the last", {.last = 1}, "FFDD", ".xxx"},
+        {"the first of the month is doubtful",
+         {.periods = {[DC_MONTHLY] = 1}},
+         "FFFDFFF",
+         "...xx.x"},
+        {"the first of the year", {.periods = {[DC_YEARLY] = 5}}, "FFFFF", "x...x"},
     };
 
     (void)state;
@@ -73,7 +86,7 @@ static void rules_keep_the_expected_backups(void **state)
         for (size_t i = 0; rows[r].series[i]; i++)
             kept[i] = rows[r].series[i] == ' ' ? ' ' : series[n++].kept ? 'x' : '.';
         if (strcmp(kept, rows[r].kept) != 0)
-            fail_msg("row %zu: %s", r, kept);
+            fail_msg("%s: %s", rows[r].name, kept);
     }
 }
 

@@ -194,16 +194,24 @@ static void a_replica_is_replaced_only_while_another_keeps_its_data(void **state
 {
     /* Each volume has one letter per backup, which is its line. '-' is an unfinished backup. */
     static const struct {
+        const char *name;
         const char *volume, *lines, *other, *other_lines;
         bool is_replaced;
     } rows[] = {
-        {"db-1", "abb", "db-10", "xxy", true},   {"db-1", "abb", "db-0", "xyy", false},
-        {"db-1", "aab", "db-0", "xyy", true},    {"db-1", "abc", "db-0", "xxy", false},
-        {"db-1", "a-b", "db-0", "xyx", true},    {"db-1", "abb", "fs-0", "xxx", false},
-        {"db-1", "abb", "db-1-0", "xxx", false}, {"db-a", "abb", "db-b", "xxx", false},
-        {"db-1", "abb", "dc-0", "xxx", false},   {"-1", "abb", "-0", "xxx", true},
-        {"db-1", "aaa", "db-0", "xyz", true},    {"db-1", "aaa", "fs-0", "xyz", true},
-        {"db-1", "aba", "db-0", "xyy", true},    {"data", "abb", "logs", "xxx", false},
+        {"another replica continues its line", "db-1", "abb", "db-10", "xxy", true},
+        {"both replicas changed at once", "db-1", "abb", "db-0", "xyy", false},
+        {"the replicas changed on different days", "db-1", "aab", "db-0", "xyy", true},
+        {"it changed twice", "db-1", "abc", "db-0", "xxy", false},
+        {"an unfinished backup in between", "db-1", "a-b", "db-0", "xyx", true},
+        {"a volume of another set", "db-1", "abb", "fs-0", "xxx", false},
+        {"a name with one more number", "db-1", "abb", "db-1-0", "xxx", false},
+        {"suffixes that are no numbers", "db-a", "abb", "db-b", "xxx", false},
+        {"another prefix of the same length", "db-1", "abb", "dc-0", "xxx", false},
+        {"an empty prefix", "-1", "abb", "-0", "xxx", true},
+        {"it never changed", "db-1", "aaa", "db-0", "xyz", true},
+        {"it never changed, with another set", "db-1", "aaa", "fs-0", "xyz", true},
+        {"it returned to its first line", "db-1", "aba", "db-0", "xyy", true},
+        {"names without numbers", "data", "abb", "logs", "xxx", false},
     };
 
     (void)state;
@@ -224,7 +232,7 @@ static void a_replica_is_replaced_only_while_another_keeps_its_data(void **state
         }
         if (dc_history_is_of_replaced_replica(&c, &c.backups[2], rows[i].volume) !=
             rows[i].is_replaced)
-            fail_msg("row %zu", i);
+            fail_msg("%s", rows[i].name);
     }
 }
 

@@ -265,16 +265,21 @@ static void last_part_of_a_split_zip_is_refused(void **state)
 static void fixed_vhd_is_recognised_by_its_footer(void **state)
 {
     static const struct {
+        const char *name;
         unsigned at;
         uint64_t value;
         unsigned bytes;
         bool is, by_geometry;
         uint64_t size; /* the virtual size */
     } cases[] = {
-        {0, 'c', 1, true, false, 12288}, {0, 'C', 1, false, false, 0},
-        {60, 3, 4, false, false, 0},     {48, 12288 + 512, 8, false, false, 0},
-        {0, 'c', 1, true, true, 12288},  {56, 20, 2, true, true, 20 * 512},
-        {56, 20, 2, true, false, 12288}, {56, 25, 2, false, true, 0},
+        {"a valid footer", 0, 'c', 1, true, false, 12288},
+        {"a wrong cookie", 0, 'C', 1, false, false, 0},
+        {"a dynamic disk", 60, 3, 4, false, false, 0},
+        {"a size larger than the file", 48, 12288 + 512, 8, false, false, 0},
+        {"sized by geometry", 0, 'c', 1, true, true, 12288},
+        {"a smaller geometry", 56, 20, 2, true, true, 20 * 512},
+        {"a geometry that is not used", 56, 20, 2, true, false, 12288},
+        {"a geometry larger than the file", 56, 25, 2, false, true, 0},
     };
 
     (void)state;
@@ -295,7 +300,7 @@ static void fixed_vhd_is_recognised_by_its_footer(void **state)
                                                  &err),
                          0);
         if ((head.format != NULL) != cases[i].is || head.virtual_bytes != cases[i].size)
-            fail_msg("case %zu: %d bytes", i, (int)head.virtual_bytes);
+            fail_msg("%s: %d bytes", cases[i].name, (int)head.virtual_bytes);
         t_flat_free(&f);
     }
 }

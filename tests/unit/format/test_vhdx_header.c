@@ -192,25 +192,26 @@ static void unclosed_image_is_read_only_if_its_log_is_empty(void **state)
 static void bat_entries_are_decoded_or_refused(void **state)
 {
     static const struct {
+        const char *name;
         uint64_t entry;
         int want;
         uint64_t off;
     } rows[] = {
-        {0, 0, 0},
-        {1, 0, 0},
-        {2 | 7 << 20, 0, 0},
-        {3 | 7 << 20, 0, 0},
-        {4, -1, 0},
-        {5, 0, 0},
-        {7 | 4 << 20, -1, 0},
-        {6 | 4 << 20, 0, 4 << 20},
-        {6 | 0x8000 | 4 << 20, 0, 4 << 20}, /* the bits in between are reserved */
-        {6 | 3 << 20, -1, 0},               /* the block table */
-        {6 | 2 << 20, -1, 0},
-        {6 | 1 << 20, -1, 0},
-        {6, -1, 0},
-        {6 | 6 << 20, -1, 0}, /* past the end of the file */
-        {6 | 0xfffffffffff00000, -1, 0},
+        {"not present", 0, 0, 0},
+        {"undefined", 1, 0, 0},
+        {"zero", 2 | 7 << 20, 0, 0},
+        {"unmapped", 3 | 7 << 20, 0, 0},
+        {"the invalid state 4", 4, -1, 0},
+        {"unmapped, as in older drafts", 5, 0, 0},
+        {"partially present", 7 | 4 << 20, -1, 0},
+        {"present", 6 | 4 << 20, 0, 4 << 20},
+        {"reserved bits are ignored", 6 | 0x8000 | 4 << 20, 0, 4 << 20},
+        {"inside the block table", 6 | 3 << 20, -1, 0},
+        {"inside the metadata", 6 | 2 << 20, -1, 0},
+        {"inside the log", 6 | 1 << 20, -1, 0},
+        {"inside the header", 6, -1, 0},
+        {"past the end of the file", 6 | 6 << 20, -1, 0},
+        {"the largest offset", 6 | 0xfffffffffff00000, -1, 0},
     };
     const struct t_vhdx_ways options = {.blocks = "ab"};
     struct t_vhdx v;
@@ -226,7 +227,7 @@ static void bat_entries_are_decoded_or_refused(void **state)
         err = (struct dc_err){0};
         t_vhdx_put(&v, v.bat, rows[i].entry, 8);
         if (dc_vhdx_decode_bat_entry(&x, v.len, v.file + v.bat, 0, &off, &err) != rows[i].want)
-            fail_msg("entry %zu: %s", i, err.msg);
+            fail_msg("%s: %s", rows[i].name, err.msg);
         if (rows[i].want == 0)
             assert_int_equal(off, rows[i].off);
     }

@@ -162,18 +162,19 @@ static void invalid_footers_are_refused(void **state)
 {
     const struct t_vmdk_ways options = {.layout = T_VMDK_FOOTER, .grains = "ab"};
     static const struct {
+        const char *name;
         unsigned at; /* from the footer's marker */
         uint64_t value;
         const char *text;
     } rows[] = {
-        {8, 1, "no footer"},
-        {12, 2, "no footer"},
-        {512, 0, "no footer"},
-        {1024 + 12, 1, "no footer"},
-        {512 + 12, 1, "contradict"},
-        {512 + 20, 1, "contradict"},
-        {512 + 56, 0, "inside its header"},
-        {512 + 56, 1 << 20, "the file ends at"},
+        {"the marker has a size", 8, 1, "no footer"},
+        {"the marker has another type", 12, 2, "no footer"},
+        {"a wrong magic", 512, 0, "no footer"},
+        {"no end marker", 1024 + 12, 1, "no footer"},
+        {"another capacity", 512 + 12, 1, "contradict"},
+        {"another grain size", 512 + 20, 1, "contradict"},
+        {"the directory is at offset 0", 512 + 56, 0, "inside its header"},
+        {"the directory is past the end", 512 + 56, 1 << 20, "the file ends at"},
     };
 
     (void)state;
@@ -189,7 +190,7 @@ static void invalid_footers_are_refused(void **state)
         assert_int_equal(dc_vmdk_parse_footer(v.file + end, &h, v.len, &err), -1);
         assert_int_equal(err.kind, DC_CORRUPT);
         if (!strstr(err.msg, rows[i].text))
-            fail_msg("footer %zu: %s", i, err.msg);
+            fail_msg("%s: %s", rows[i].name, err.msg);
         assert_true(h.dir_off == DC_VMDK_DIR_IN_END);
         t_vmdk_free(&v);
     }

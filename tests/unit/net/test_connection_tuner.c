@@ -52,20 +52,28 @@ static void run_for(struct run *r, const struct network *n, unsigned most, unsig
 static void connection_count_settles_where_more_gain_nothing(void **state)
 {
     static const struct {
+        const char *name;
         struct network network;
         unsigned most, settled, widest;
     } rows[] = {
-        {{5 * MB, 1000 * MB, 30, false}, 32, 32, 32},
-        {{5 * MB, 1000 * MB, 30, false}, 12, 12, 12},
-        {{5 * MB, 1000 * MB, 30, false}, 1, 1, 1},
-        {{5 * MB, 30 * MB, 30, false}, 32, 8, 16},
-        /* Eight parts bring less than the stream here, and 32 bring more. */
-        {{100 * MB, 1000 * MB, 100, false}, 32, 32, 32},
-        {{100 * MB, 1000 * MB, 100, false}, 8, 1, 8},
-        {{12 * MB, 12 * MB, 30, false}, 32, 1, 16},  /* the link is the limit */
-        {{5 * MB, 1000 * MB, 30, true}, 32, 1, 1},   /* the disk is the limit */
-        {{900 * MB, 2000 * MB, 1, false}, 32, 1, 1}, /* nothing is limiting */
-        {{2000, 1000 * MB, 30, false}, 32, 1, 1},
+        {"each connection is throttled", {5 * MB, 1000 * MB, 30, false}, 32, 32, 32},
+        {"throttled, with a limit of 12", {5 * MB, 1000 * MB, 30, false}, 12, 12, 12},
+        {"throttled, with a limit of 1", {5 * MB, 1000 * MB, 30, false}, 1, 1, 1},
+        {"the link carries six connections", {5 * MB, 30 * MB, 30, false}, 32, 8, 16},
+        {"a distant server, where only 32 parts gain",
+         {100 * MB, 1000 * MB, 100, false},
+         32,
+         32,
+         32},
+        {"a distant server, where eight parts bring less than the stream",
+         {100 * MB, 1000 * MB, 100, false},
+         8,
+         1,
+         8},
+        {"the link is the limit", {12 * MB, 12 * MB, 30, false}, 32, 1, 16},
+        {"the disk is the limit", {5 * MB, 1000 * MB, 30, true}, 32, 1, 1},
+        {"one connection is fast enough", {900 * MB, 2000 * MB, 1, false}, 32, 1, 1},
+        {"almost no data arrives", {2000, 1000 * MB, 30, false}, 32, 1, 1},
     };
 
     (void)state;
@@ -75,7 +83,7 @@ static void connection_count_settles_where_more_gain_nothing(void **state)
         run_for(&r, &rows[i].network, rows[i].most, 5);
         if (r.width.is_trial || r.width.connections != rows[i].settled ||
             r.widest != rows[i].widest)
-            fail_msg("row %zu: %u connections, and %u at most", i, r.width.connections,
+            fail_msg("%s: %u connections, and %u at most", rows[i].name, r.width.connections,
                      r.widest);
     }
 }

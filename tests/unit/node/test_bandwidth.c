@@ -11,25 +11,26 @@
 #include "node/fill/fill.h"
 
 static const struct {
+    const char *name;
     uint64_t total;
     size_t n;
     uint64_t own[4];
     uint64_t level;
 } cases[] = {
-    {100, 1, {0}, 100},
-    {100, 2, {0, 0}, 50},
-    {100, 3, {0, 0, 0}, 33},
-    {100, 2, {10, 0}, 90},        /* the other gets what is left               */
-    {100, 2, {0, 10}, 90},        /* in whatever order                         */
-    {100, 2, {60, 0}, 50},        /* an own limit above the share changes nothing */
-    {100, 4, {10, 20, 0, 0}, 35}, /* two leave something                       */
-    {100, 4, {10, 30, 0, 0}, 30}, /* the second only once the first has left   */
-    {100, 3, {40, 10, 0}, 50},    /* above the first level, below the last one */
-    {100, 2, {10, 20}, 50},       /* nobody wants the rest                     */
-    {100, 0, {0}, 100},           /* nobody at all                             */
-    {2, 4, {0, 0, 0, 0}, 1},      /* not 0, which is no limit                  */
-    {UINT64_MAX, 2, {0, 0}, UINT64_MAX / 2},
-    {UINT64_MAX, 2, {UINT64_MAX, 0}, UINT64_MAX / 2},
+    {"one fill", 100, 1, {0}, 100},
+    {"two fills", 100, 2, {0, 0}, 50},
+    {"three fills", 100, 3, {0, 0, 0}, 33},
+    {"the other gets what is left", 100, 2, {10, 0}, 90},
+    {"the order does not matter", 100, 2, {0, 10}, 90},
+    {"a limit above the share changes nothing", 100, 2, {60, 0}, 50},
+    {"two limits leave something", 100, 4, {10, 20, 0, 0}, 35},
+    {"a limit that is below the share only after the first", 100, 4, {10, 30, 0, 0}, 30},
+    {"a limit between the first and the last share", 100, 3, {40, 10, 0}, 50},
+    {"nobody wants the rest", 100, 2, {10, 20}, 50},
+    {"no fills", 100, 0, {0}, 100},
+    {"never 0, which would mean no limit", 2, 4, {0, 0, 0, 0}, 1},
+    {"the largest total", UINT64_MAX, 2, {0, 0}, UINT64_MAX / 2},
+    {"the largest limit", UINT64_MAX, 2, {UINT64_MAX, 0}, UINT64_MAX / 2},
 };
 
 static void fair_share_respects_individual_limits(void **state)
@@ -40,7 +41,7 @@ static void fair_share_respects_individual_limits(void **state)
             dc_bandwidth_compute_fair_share(cases[i].total, cases[i].own, cases[i].n);
 
         if (level != cases[i].level)
-            fail_msg("case %zu: %llu", i, (unsigned long long)level);
+            fail_msg("%s: %llu", cases[i].name, (unsigned long long)level);
     }
 }
 

@@ -69,6 +69,7 @@ static json_t *define(const char *status, const char *name, const char *labels)
 static void pvc_without_a_starting_pod_is_populated_at_once(void **state)
 {
     static const struct {
+        const char *name;
         const char *status, *claim;
         /*
          * The placement of a PVC that is populated at once ("" for none), or NULL if it waits
@@ -76,22 +77,25 @@ static void pvc_without_a_starting_pod_is_populated_at_once(void **state)
          */
         const char *placement;
     } rows[] = {
-        {"{}", "data", ""},
-        {WEB("'replicas':1"), "data", NULL},
-        {WEB("'replicas':0"), "data", "db/0"},
-        {WEB("'replicas':1,'paused':true"), "data", "db/0"},
-        {OF("Pod", USES), "data", NULL},
-        {OF("Pod", "'volumes':[{'name':'tmp','ephemeral':{}}]"), "db-tmp", NULL},
-        {SET("'replicas':2"), "data-db-1", NULL},
-        {SET("'replicas':2"), "data-db-2", "db/2"},
-        {SET("'replicas':0"), "data-db-0", "db/0"},
-        {SET("'replicas':2,'ordinals':{'start':5}"), "data-db-6", NULL},
-        {SET("'replicas':2,'ordinals':{'start':5}"), "data-db-1", "db/1"},
-        {SET("'replicas':2"), "data-db-01", ""},
-        {VM("'runStrategy':'Always'"), "data", NULL},
-        {VM("'running':true"), "state", NULL},
-        {VM("'runStrategy':'Halted'"), "state", "db/0"},
-        {VM("'runStrategy':'Manual'"), "data", "db/0"},
+        {"no workload", "{}", "data", ""},
+        {"a running Deployment", WEB("'replicas':1"), "data", NULL},
+        {"a Deployment without replicas", WEB("'replicas':0"), "data", "db/0"},
+        {"a paused Deployment", WEB("'replicas':1,'paused':true"), "data", "db/0"},
+        {"a pod", OF("Pod", USES), "data", NULL},
+        {"a pod's ephemeral volume", OF("Pod", "'volumes':[{'name':'tmp','ephemeral':{}}]"),
+         "db-tmp", NULL},
+        {"a running replica", SET("'replicas':2"), "data-db-1", NULL},
+        {"a replica beyond the count", SET("'replicas':2"), "data-db-2", "db/2"},
+        {"a StatefulSet without replicas", SET("'replicas':0"), "data-db-0", "db/0"},
+        {"a running replica with a start ordinal", SET("'replicas':2,'ordinals':{'start':5}"),
+         "data-db-6", NULL},
+        {"a replica below the start ordinal", SET("'replicas':2,'ordinals':{'start':5}"),
+         "data-db-1", "db/1"},
+        {"a name that is no ordinal", SET("'replicas':2"), "data-db-01", ""},
+        {"a VM that always runs", VM("'runStrategy':'Always'"), "data", NULL},
+        {"the state of a running VM", VM("'running':true"), "state", NULL},
+        {"the state of a halted VM", VM("'runStrategy':'Halted'"), "state", "db/0"},
+        {"a VM that is started manually", VM("'runStrategy':'Manual'"), "data", "db/0"},
     };
 
     (void)state;
@@ -104,7 +108,7 @@ static void pvc_without_a_starting_pod_is_populated_at_once(void **state)
 
         if (!dc_json_annotation(claim, DC_ANNOTATION_IMMEDIATE) != !rows[i].placement ||
             strcmp(where ? where : "", rows[i].placement ? rows[i].placement : "") != 0)
-            fail_msg("row %zu: %s", i, json_dumps(claim, 0));
+            fail_msg("%s: %s", rows[i].name, json_dumps(claim, 0));
     }
 }
 

@@ -33,55 +33,89 @@ static void only_stored_files_with_a_date_are_checked(void **state)
         assert_int_equal(http_can_detect_overwrite(&rows[i].before), rows[i].expected);
 }
 
+static const struct {
+    const char *name;
+    enum overwrite_evidence expected;
+    struct http_file_status before, after;
+} pairs[] = {
+    {"the same date", OVERWRITE_RULED_OUT, {BEFORE(OLD)}, {AFTER(OLD)}},
+    {"the same placeholder date", OVERWRITE_RULED_OUT, {BEFORE(1)}, {AFTER(1)}},
+    {"modified at the end", OVERWRITE_SHOWN, {BEFORE(OLD)}, {AFTER(END)}},
+    {"modified a minute before the start", OVERWRITE_SHOWN, {BEFORE(OLD)}, {AFTER(START - 60)}},
+    {"nginx: the size changes within one second",
+     OVERWRITE_SHOWN,
+     {BEFORE(OLD), .bytes = 1, .has_nginx_etag = true},
+     {AFTER(OLD), .bytes = 2}},
+    {"nginx: the same size",
+     OVERWRITE_RULED_OUT,
+     {BEFORE(OLD), .bytes = 1, .has_nginx_etag = true},
+     {AFTER(OLD), .bytes = 1}},
+    {"another size with the same date",
+     OVERWRITE_RULED_OUT,
+     {BEFORE(OLD), .bytes = 1},
+     {AFTER(OLD), .bytes = 2}},
+    {"the file that caused a restart still grows",
+     OVERWRITE_SHOWN,
+     {BEFORE(START), .bytes = 1, .follows_change = true},
+     {AFTER(END), .bytes = 2}},
+    {"the file that caused a restart has a new date",
+     OVERWRITE_NOT_SHOWN,
+     {BEFORE(START), .follows_change = true},
+     {AFTER(END)}},
+    {"an error page without a date", OVERWRITE_UNKNOWN, {BEFORE(OLD)}, {AFTER(0)}},
+    {"an error page of another type",
+     OVERWRITE_UNKNOWN,
+     {BEFORE(OLD)},
+     {AFTER(END), .type_hash = 1}},
+    {"a redirect to an error page",
+     OVERWRITE_UNKNOWN,
+     {BEFORE(OLD)},
+     {AFTER(END), .is_redirected = true}},
+    {"a mirror's copy from before the start",
+     OVERWRITE_NOT_SHOWN,
+     {BEFORE(OLD), .bytes = 1},
+     {AFTER(START - 61), .bytes = 1}},
+    {"a mirror's copy that is older", OVERWRITE_NOT_SHOWN, {BEFORE(START)}, {AFTER(START - 1)}},
+    {"a mirror's copy without a size",
+     OVERWRITE_NOT_SHOWN,
+     {BEFORE(OLD), .bytes = 1},
+     {AFTER(OLD + 1)}},
+    {"a mirror's copy, where only it has a size",
+     OVERWRITE_NOT_SHOWN,
+     {BEFORE(OLD)},
+     {AFTER(OLD + 1), .bytes = 1}},
+    {"a larger version copied with its date",
+     OVERWRITE_SHOWN,
+     {BEFORE(OLD), .bytes = 1},
+     {AFTER(OLD + 1), .bytes = 2}},
+    {"a smaller version copied with its date",
+     OVERWRITE_SHOWN,
+     {BEFORE(OLD), .bytes = 2},
+     {AFTER(OLD + 1), .bytes = 1}},
+    {"each response is dated anew",
+     OVERWRITE_NOT_SHOWN,
+     {BEFORE(START), .bytes = 1},
+     {AFTER(END - 2), .bytes = 2}},
+    {"each response is dated by a clock that lags",
+     OVERWRITE_NOT_SHOWN,
+     {BEFORE(START - 300)},
+     {AFTER(END - 298)}},
+    {"modified shortly before the end", OVERWRITE_SHOWN, {BEFORE(START)}, {AFTER(END - 3)}},
+    {"nginx dates no response anew",
+     OVERWRITE_SHOWN,
+     {BEFORE(START), .has_nginx_etag = true},
+     {AFTER(END)}},
+};
+
 static void each_pair_of_responses_has_its_evidence(void **state)
 {
-    static const struct {
-        enum overwrite_evidence expected;
-        struct http_file_status before, after;
-    } rows[] = {
-        {OVERWRITE_RULED_OUT, {BEFORE(OLD)}, {AFTER(OLD)}},
-        {OVERWRITE_RULED_OUT, {BEFORE(1)}, {AFTER(1)}},
-        {OVERWRITE_SHOWN, {BEFORE(OLD)}, {AFTER(END)}},
-        {OVERWRITE_SHOWN, {BEFORE(OLD)}, {AFTER(START - 60)}},
-        /* The size changes within one second. */
-        {OVERWRITE_SHOWN,
-         {BEFORE(OLD), .bytes = 1, .has_nginx_etag = true},
-         {AFTER(OLD), .bytes = 2}},
-        {OVERWRITE_RULED_OUT,
-         {BEFORE(OLD), .bytes = 1, .has_nginx_etag = true},
-         {AFTER(OLD), .bytes = 1}},
-        {OVERWRITE_RULED_OUT, {BEFORE(OLD), .bytes = 1}, {AFTER(OLD), .bytes = 2}},
-        /* The file that caused a restart is still being written. */
-        {OVERWRITE_SHOWN,
-         {BEFORE(START), .bytes = 1, .follows_change = true},
-         {AFTER(END), .bytes = 2}},
-        {OVERWRITE_NOT_SHOWN, {BEFORE(START), .follows_change = true}, {AFTER(END)}},
-        /* The page for an expired link. */
-        {OVERWRITE_UNKNOWN, {BEFORE(OLD)}, {AFTER(0)}},
-        {OVERWRITE_UNKNOWN, {BEFORE(OLD)}, {AFTER(END), .type_hash = 1}},
-        {OVERWRITE_UNKNOWN, {BEFORE(OLD)}, {AFTER(END), .is_redirected = true}},
-        /* A mirror's copy. */
-        {OVERWRITE_NOT_SHOWN, {BEFORE(OLD), .bytes = 1}, {AFTER(START - 61), .bytes = 1}},
-        {OVERWRITE_NOT_SHOWN, {BEFORE(START)}, {AFTER(START - 1)}},
-        {OVERWRITE_NOT_SHOWN, {BEFORE(OLD), .bytes = 1}, {AFTER(OLD + 1)}},
-        {OVERWRITE_NOT_SHOWN, {BEFORE(OLD)}, {AFTER(OLD + 1), .bytes = 1}},
-        /* A new version that was copied with its date. */
-        {OVERWRITE_SHOWN, {BEFORE(OLD), .bytes = 1}, {AFTER(OLD + 1), .bytes = 2}},
-        {OVERWRITE_SHOWN, {BEFORE(OLD), .bytes = 2}, {AFTER(OLD + 1), .bytes = 1}},
-        /* Each response is dated anew, perhaps by a clock that lags. */
-        {OVERWRITE_NOT_SHOWN, {BEFORE(START), .bytes = 1}, {AFTER(END - 2), .bytes = 2}},
-        {OVERWRITE_NOT_SHOWN, {BEFORE(START - 300)}, {AFTER(END - 298)}},
-        {OVERWRITE_SHOWN, {BEFORE(START)}, {AFTER(END - 3)}},
-        {OVERWRITE_SHOWN, {BEFORE(START), .has_nginx_etag = true}, {AFTER(END)}},
-    };
-
     (void)state;
-    for (size_t i = 0; i < DC_LEN(rows); i++) {
+    for (size_t i = 0; i < DC_LEN(pairs); i++) {
         const enum overwrite_evidence got =
-            http_find_overwrite_evidence(&rows[i].before, &rows[i].after);
+            http_find_overwrite_evidence(&pairs[i].before, &pairs[i].after);
 
-        if (got != rows[i].expected)
-            fail_msg("row %zu: got %d", i, (int)got);
+        if (got != pairs[i].expected)
+            fail_msg("%s: got %d", pairs[i].name, (int)got);
     }
 }
 
