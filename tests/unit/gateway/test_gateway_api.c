@@ -231,7 +231,7 @@ static void unauthorised_or_invalid_token_requests_are_refused(void **state)
 
     stack_expect(&a->cluster, "-H 'X-Remote-User: ann' -d '{}'", TOKENS, 401,
                  "no client certificate");
-    stack_expect(&a->cluster, as_proxy(body), TOKENS, 403, "ann may not create");
+    stack_expect(&a->cluster, as_proxy(body), TOKENS, 403, "ann is not allowed to create");
     stack_expect(&a->cluster, as_proxy("{\"spec\":{\"pvcName\":\"a/b\"}}"), TOKENS, 422,
                  "expected the name of a PVC");
     stack_expect(&a->cluster, as_proxy("none"), TOKENS, 400, "expected a JSON object");

@@ -45,7 +45,7 @@ static void worker_populates_its_directory(void **state)
     expect_end(&l.f, "fill-1", NULL);
     assert_true(t_same(l.file, image, IMAGE_BYTES, FILE_BYTES));
     refused(&l, ask(&l, "fill-2", 1, false), DC_EXISTS,
-            "only runs fill fill-1 (PVC ns/claim) alone");
+            "only runs fill fill-1 (PVC ns/claim); start another worker");
     begin_fill(&l.f, ask(&l, "fill-1", 2, false)); /* another try of the same */
     expect_end(&l.f, "fill-1", NULL);
     assert_false(dc_agent_over(l.f.agent));
