@@ -87,7 +87,7 @@ void discard_cache_after_its_source_pvc_is_written(void)
     sim_await(count_spares("v3") == 1);
 }
 
-/* The driver restores in the image's size alone, and the larger volume is expanded afterwards. */
+/* The driver restores only at the image's size, so the volume is expanded afterwards. */
 void keep_expansion_of_spare(void)
 {
     sim_create("{kind: StorageClass, provisioner: " SIM_DRIVER ", metadata: {name: exact}, "
@@ -143,7 +143,7 @@ void keep_spares_of_a_golden_image(void)
     sim_settle();
     sim_allow_faults(true);
 
-    /* As KubeVirt writes it. */
+    /* Write the source as KubeVirt does. */
     const char *old = get_image();
     create_disk("second", sim_text("source: {pvc: {namespace: app, name: %s}}", old), "v1");
     sim_await(count_spares("v1") == 1);
@@ -173,10 +173,10 @@ void keep_spares_of_a_datasource_snapshot(void)
     await_event(create_disk("first", "sourceRef: {kind: DataSource, name: os}", "v1"),
                 "SettingsIgnored");
     sim_patch(datasource, "{metadata: {annotations: {" DC_ANNOTATION_SPARES ": '2'}}}");
-    sim_settle(); /* a DataVolume takes the annotation that the controller has seen */
+    sim_settle(); /* A DataVolume copies the annotation only once the controller has seen it. */
     create_disk("second", "sourceRef: {kind: DataSource, name: os}", "v1");
     sim_await(count_spares("v1") == 2);
-    /* A claim of the same name is another image. */
+    /* Another PVC with the same name is a different image. */
     create_disk("other", "source: {pvc: {namespace: app, name: golden}}", "v1");
     sim_await(sim_count(DC_KUBE_CLONE, NULL) == 1);
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/cache_nodes.c - a cache of volumes that are local to a node: the source is read once, and claims are spread. */
+/*
+ * sim/cache_nodes.c - caches of node-local volumes: the source is read once, and PVCs are
+ * spread over the nodes.
+ */
 #include <string.h>
 
 #include "base/num.h"
@@ -7,7 +10,10 @@
 
 #define LOCAL "storageClassName: local"
 
-/* A third node, and a class that binds at once and has all its volumes on the first one unless it is told otherwise. */
+/*
+ * Adds a third node, and an Immediate StorageClass that provisions on the first node by
+ * default.
+ */
 static void add_node_and_class(void)
 {
     sim_create("{kind: Node, metadata: {name: node-3, labels: {kubernetes.io/os: linux, "
@@ -41,7 +47,7 @@ static size_t count_copies(void)
     return n;
 }
 
-/* Six come while the image is downloaded, and three later. */
+/* Six PVCs are created during the download, and three later. */
 static void fill_three_nodes(bool scheduled)
 {
     const json_t *import = create_cached("app", "image", URL, 0), *claims[9];
@@ -66,7 +72,7 @@ static void fill_three_nodes(bool scheduled)
     assert_fills(URL, 1);
     assert_true(on[0] > 0 && on[1] > 0 && on[2] > 0);
     assert_true(!sim_is_calm() || (on[0] == 3 && on[1] == 3 && count_copies() == 2));
-    /* Each is 256 KiB more from the source. */
+    /* Each probe reads 256 KiB from the source. */
     assert_true(!sim_is_calm() || sim_source(URL)->probes <= DC_LEN(claims) + 4);
     sim_delete(import);
     sim_await(sim_copies(URL) == DC_LEN(claims));
@@ -89,7 +95,10 @@ void spread_spares_over_nodes(void)
     allow_worker_pods();
     add_node_and_class();
     prepare_cache(3, LOCAL);
-    /* It has waited for its local copy, though a spare beside the cached volume was there sooner. */
+    /*
+     * The PVC has waited for its local copy, although a spare on the cached volume's node was
+     * ready sooner.
+     */
     assert_false(is_on_node(sim_get(DC_KUBE_PVC, "app", "first"), 1));
     for (size_t number = 1; number <= 3; number++) {
         size_t n = 0;
@@ -101,7 +110,7 @@ void spread_spares_over_nodes(void)
     assert_fills(URL, 1);
 }
 
-/* One spare is on each node. */
+/* Each node has one spare. */
 void place_claims_with_spares(void)
 {
     const json_t *pair[2], *loose[3];
@@ -113,7 +122,7 @@ void place_claims_with_spares(void)
             create_claim_with(i ? "right" : "left", import,
                               "annotations: {" DC_ANNOTATION_PLACEMENT ": serve/0}", LOCAL);
         await_filled(pair[i], "v1");
-        /* As a provisioner of that node does, although it makes no volume. */
+        /* The provisioner on that node sets this annotation, although it creates no volume. */
         sim_patch(pair[i],
                   "{metadata: {annotations: {" DC_ANNOTATION_SELECTED_NODE ": node-%d}}}",
                   is_on_node(pair[i], 1) ? 2 : 1);
@@ -131,7 +140,7 @@ void place_claims_with_spares(void)
     }
 }
 
-/* Among nodes that suit a claim alike, it takes one with a spare. */
+/* Among equally suitable nodes, a PVC prefers one with a spare. */
 void prefer_node_of_spare(void)
 {
     add_node_and_class();
@@ -160,7 +169,7 @@ void recover_from_a_lost_local_copy(void)
     assert_true(has_state(import, "Ready"));
 }
 
-/* Three images fill the namespace's limit. */
+/* Three images reach the namespace's cache limit. */
 void copy_from_another_node_when_the_cache_is_full(void)
 {
     const json_t *import = NULL;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/cache_proofs.c - what a claim knows before it gets data from the cache: the version, the namespace, the content. */
+/*
+ * sim/cache_proofs.c - what is verified before a PVC gets cached data: the version, the
+ * namespace and the content.
+ */
 #include <string.h>
 
 #include "base/num.h"
@@ -72,14 +75,14 @@ void find_damage_in_copy(void)
     assert_false(is_inherited(plain));
 }
 
-/* The driver could clone the damage on the first node. */
+/* On the first node, the driver could clone the damaged volume. */
 void find_damage_in_local_copy(void)
 {
     const json_t *import = create_cached("app", "image", URL, 0);
 
     await_filled(create_on_node("near", import, 1), URL);
     sim_set_content(find_cached("image"), "rotten");
-    sim_patch(import, "{spec: {cache: {spares: 2}}}"); /* one of them on the other node */
+    sim_patch(import, "{spec: {cache: {spares: 2}}}"); /* One of them is on the other node. */
     sim_await(has_state(import, "Failed"));
     await_filled(create_on_node("next", import, 1), URL);
 }
@@ -102,10 +105,13 @@ void share_file_listings_between_pvcs(void)
     for (size_t i = 0; i < DC_LEN(claims); i++)
         await_filled(claims[i], FOLDER);
     sim_await(count_spares(FOLDER) == 1);
-    sim_require_if_calm(source->probes ==
-                        2); /* before the cached volume is filled, and after */
+    /* One before the cached volume is populated, and one after. */
+    sim_require_if_calm(source->probes == 2);
 
-    /* An answer from before a claim has come is none for it; and it outlasts the claim that it waits for. */
+    /*
+     * A PVC does not use a probe that began before it was created. The next probe survives the
+     * deletion of the first PVC.
+     */
     source->http_status = 403;
     const json_t *leader = create_claim("leader", import, "");
     sim_await(is_waiting_for(leader, "Probing"));

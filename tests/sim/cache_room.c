@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/cache_room.c - the cache under a ResourceQuota of the hidden namespace, beside other refusals, and in storage that is full. */
+/*
+ * sim/cache_room.c - the cache under a ResourceQuota in the volumes namespace, with other
+ * rejections, and on full storage.
+ */
 #include <string.h>
 
 #include "base/num.h"
 #include "sim/cache_world.h"
 
-static unsigned quota_gib; /* 0: there is none */
+static unsigned quota_gib; /* 0 means no quota. */
 static bool refuses_clones;
 
 void lift_refusals(void)
@@ -14,7 +17,7 @@ void lift_refusals(void)
     refuses_clones = false;
 }
 
-/* With the words of Kubernetes' plugin/resourcequota. */
+/* Uses the messages of Kubernetes' plugin/resourcequota. */
 bool serve_quota(const struct sim_request *request, struct sim_reply *ret)
 {
     unsigned used = 0;
@@ -42,7 +45,7 @@ static const json_t *create_bystander(const char *name, const char *more)
     return create_claim(name, create_import(name, URL "2"), more);
 }
 
-/* The cached volume's claim leaves no room for its own hidden claim. */
+/* The cached PVC leaves no quota for its own temporary PVC. */
 void give_up_caching_under_a_quota(void)
 {
     const json_t *import = create_cached("app", "image", URL, 2);
@@ -79,7 +82,7 @@ void evict_cache_when_a_pvc_hits_the_quota(void)
     sim_await(strstr(sim_dump(sim_latest(import)), "needs the quota or storage capacity") ||
               !sim_is_calm());
 
-    /* A new spare has no room for its hidden claim, and does not keep what it has. */
+    /* A new spare has no quota for its temporary PVC, and releases the quota that it holds. */
     sim_run_for(5 * SIM_MINUTE);
     const json_t *clone = create_claim("clone", import, "");
     sim_within(30 * SIM_SECOND, is_bound(clone));
@@ -92,7 +95,7 @@ void evict_cache_when_a_pvc_hits_the_quota(void)
     assert_null(sim_latest(cached));
 }
 
-/* Between two tries the claim asks the source again. */
+/* The PVC probes the source again between attempts. */
 void give_up_caching_after_repeated_rejections(void)
 {
     const json_t *import = prepare_cache(0, "");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/cache_spares.c - the spares of a cache: how they are made, taken and dropped. */
+/* sim/cache_spares.c - how a cache's spares are created, taken and deleted. */
 #include <string.h>
 
 #include "base/num.h"
@@ -24,7 +24,7 @@ static bool says_quota(const json_t *import)
                   "exceeded quota");
 }
 
-/* Several are refused, so that one of them comes before the other cache in any order. */
+/* Several caches are rejected, so that in any order one of them precedes the other cache. */
 void keep_caching_when_spares_are_rejected(void)
 {
     const json_t *refused[4];
@@ -73,7 +73,7 @@ void bind_spares_to_new_pvcs(void)
     sim_await(sim_copies("v1") == 4 && sim_count(DC_KUBE_PV, NULL) == 4);
 }
 
-/* With storage that does nothing, only a spare can serve. */
+/* The storage is paused, so only a spare can serve the PVC. */
 void take_spare_of_node(void)
 {
     sim_allow_faults(false);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/cache_world.c - makes Imports with a cache, and looks at what that holds. */
+/* sim/cache_world.c - creates Imports with a cache, and inspects the cache. */
 #include "sim/cache_world.h"
 
 #include <string.h>

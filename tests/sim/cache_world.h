@@ -13,19 +13,19 @@
         if (dc_cache_role_of(claim, HIDDEN) == (role))
 
 const json_t *create_cached(const char *ns, const char *name, const char *url, unsigned spares);
-/* As the scheduler leaves it, in the class that waits for that. */
+/* Creates a WaitForFirstConsumer PVC for which the scheduler has selected this node. */
 const json_t *create_on_node(const char *name, const json_t *import, unsigned number);
 const json_t *volume_of(const json_t *claim);
 const json_t *find_cached(const char *import);
-/* Those that can be taken. */
+/* Counts the available spares. */
 size_t count_spares(const char *content);
 bool has_state(const json_t *import, const char *state);
-/* A fault may make a fill begin again; a calm run is exact. */
+/* The count is exact only in a calm run, because a fault may restart a fill. */
 void assert_fills(const char *url, unsigned n);
-/* Events get no faults, but a crash loses those that were not sent. */
+/* Events get no faults, but a crash loses the unsent ones. */
 void await_event(const json_t *object, const char *reason);
 void assert_metric(const char *line);
-/* An Import whose cache is filled by its first claim, without faults. */
+/* Creates an Import and populates its cache through a first PVC, without faults. */
 const json_t *prepare_cache(unsigned spares, const char *more);
 const json_t *use_image(const char *ns, const char *image, const char *name, const char *more);
 

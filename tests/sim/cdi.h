@@ -19,35 +19,35 @@
 /* test_cdi.c gives each the controllers, their arguments and the neighbours. */
 extern const struct sim_scenario datavolume_scenarios[], writer_scenarios[], source_scenarios[],
     kind_scenarios[], cron_scenarios[], version_scenarios[],
-    agentless_scenarios[]; /* no name ends them */
+    agentless_scenarios[]; /* Each array ends with an entry without a name. */
 #define SCENARIO(function) .name = #function, .run = function
-/* Of every scenario; one that has its own check calls it. */
+/* The invariants of all scenarios. A scenario with its own check has to call this. */
 void check_invariants(const struct sim_change *change);
 
-/* From now on the run fails when the object is deleted (I15). Answers it. */
+/* Makes the run fail if the object is deleted (I15). Returns the object. */
 const json_t *guard_object(const json_t *object);
 
 const json_t *create_datavolume(const char *name, const char *source, const char *storage);
-/* A virtual machine with one DataVolume of its own name. */
+/* Creates a VM with one DataVolume of the same name. */
 const json_t *create_machine(const char *name, const char *source, const char *storage,
                              bool runs);
 const json_t *datavolume_of(const json_t *machine);
-/* The DataVolume "disk", done with; no fault is looked for on the way there. */
+/* Creates and populates the DataVolume "disk", without faults. */
 const json_t *prepare_disk(const char *content);
-/* An event is sent once, and dies with the controller. */
+/* An event is sent only once, so a crash can lose it. */
 void await_event(const json_t *object, const char *reason);
 /* An empty, Available volume with the name "static". */
 void create_static_volume(const char *class);
-/* A running pod that can write to the claim. */
+/* Creates a running pod that can write to the PVC. */
 const json_t *create_writer(const char *claim);
-/* The claim with the name of the object; NULL: there is none. */
+/* Returns the PVC with the object's name, or NULL. */
 const json_t *claim_of(const json_t *object);
 
 /* These look at the latest version of the object. */
 const char *text_at(const json_t *object, const char *path);
 bool has_text(const json_t *object, const char *path, const char *text);
 #define has_phase(object, phase) has_text((object), "status.phase", (phase))
-/* state: "False/Error"; the message contains text. */
+/* `state` is, for example, "False/Error". The message has to contain `text`. */
 bool has_condition(const json_t *object, const char *type, const char *state, const char *text);
 bool holds_content(const json_t *object, const char *content);
 

@@ -36,9 +36,9 @@ const json_t *prepare_disk(const char *content)
     return dv;
 }
 
-/* --- Filling --- */
+/* --- Populating --- */
 
-/* Clients take a phase that goes back for a new DataVolume. */
+/* If the phase went backwards, clients would assume a new DataVolume. */
 static void check_phases(const struct sim_change *change)
 {
     static const char order[] = "Pending ImportScheduled CloneScheduled UploadScheduled "
@@ -85,7 +85,7 @@ static void imports_an_image(void)
     assert_in_range(sim_events(dv, "ImportSucceeded"), sim_is_calm(), 1);
 }
 
-/* All at once, each before what it needs; the sizes are found. */
+/* Each object is created before what it references, and the sizes are detected. */
 static void populates_from_each_kind_of_source(void)
 {
     const json_t *of_datasource = sim_create(
@@ -131,7 +131,7 @@ static void populates_from_each_kind_of_source(void)
     }
 }
 
-/* --- Sources that are wrong --- */
+/* --- Invalid sources --- */
 
 static void retries_a_missing_image(void)
 {
@@ -191,7 +191,7 @@ static void waits_for_a_secret(void)
     sim_await(has_phase(dv, "Succeeded"));
 }
 
-/* Kubernetes binds claims to Available volumes, whatever source they name. */
+/* Kubernetes binds PVCs to Available PVs regardless of their data source. */
 static void fails_on_an_unpopulated_volume(void)
 {
     create_static_volume("static");
@@ -206,7 +206,7 @@ static void fails_on_an_unpopulated_volume(void)
     await_event(copy, "CloneSourceNotBound");
     sim_delete(copy);
 
-    /* Without its Population, and for a new controller. */
+    /* The failure survives a restart and the loss of the Population. */
     sim_settle();
     sim_stop_controller();
     sim_each (population, DC_KUBE_POPULATION, NS)
@@ -263,7 +263,7 @@ static void takes_a_volume_that_has_the_data(void)
                   holds_content(claim_of(filled[i]), IMAGE));
 }
 
-/* --- The wrong order --- */
+/* --- Objects created in the wrong order --- */
 
 const json_t *create_machine(const char *name, const char *source, const char *storage,
                              bool runs)
@@ -282,7 +282,7 @@ const json_t *datavolume_of(const json_t *machine)
     return sim_get(DC_KUBE_DATAVOLUME, NS, sim_name(machine));
 }
 
-/* KubeVirt starts the pod that the class waits for only in the phase PendingPopulation. */
+/* KubeVirt starts the first consumer pod only in the phase PendingPopulation. */
 static void vm_is_created_before_its_image(void)
 {
     const json_t *machine =
@@ -296,7 +296,7 @@ static void vm_is_created_before_its_image(void)
     assert_true(holds_content(claim_of(machine), "golden"));
 }
 
-/* KubeVirt needs the labels to create the machine that the class waits for. */
+/* KubeVirt needs the labels before it can create the VM that is the first consumer. */
 static void clones_are_validated_without_a_consumer(void)
 {
     static const char label[] = "instancetype.kubevirt.io/default-preference";
@@ -312,7 +312,7 @@ static void clones_are_validated_without_a_consumer(void)
     sim_within(PROMPTLY, has_phase(small, "Failed"));
     await_event(small, "CloneValidationFailed");
 
-    /* Their source waits for a consumer too. The second has no size, and so no claim yet. */
+    /* Their source waits for a consumer too. The second has no size, and so no PVC yet. */
     const char *of_fits = "{pvc: {name: fits}}";
     sim_patch(claim_of(fits), "{metadata: {labels: {%s: cirros}}}", label);
     const json_t *sized = create_datavolume("sized", of_fits, SIZED);
@@ -321,7 +321,7 @@ static void clones_are_validated_without_a_consumer(void)
                              dc_json_label(sim_latest(unsized), label));
 }
 
-/* The modes of a claim cannot be changed. */
+/* A PVC's modes cannot be changed later. */
 static void waits_for_its_class(void)
 {
     const json_t *dv = create_datavolume(
@@ -340,7 +340,7 @@ static void waits_for_its_class(void)
     sim_await(has_phase(dv, "Succeeded"));
 }
 
-/* Class, profile, driver and DataVolume come from one repository, in any order. */
+/* GitOps tools apply the StorageClass, profile, driver and DataVolume in any order. */
 static void waits_for_its_profile(void)
 {
     sim_create("{kind: StorageClass, metadata: {name: new}, provisioner: new.example.org}");
@@ -358,7 +358,7 @@ static void waits_for_its_profile(void)
     assert_true(has_text(claim_of(dv), "spec.volumeMode", "Block"));
 }
 
-/* The API server has asked only about the namespace of the DataSource. */
+/* The API server has checked permissions only for the DataSource's namespace. */
 static void datasource_in_another_namespace_needs_permission(void)
 {
     create_datasource("os", "{pvc: {namespace: other, name: disk}}");
@@ -374,7 +374,7 @@ static void datasource_in_another_namespace_needs_permission(void)
     assert_int_equal(sim_count(DC_KUBE_CLONE, NS) + sim_count(DC_KUBE_PVC, NS), 0);
 }
 
-/* Also through another one, and with the labels of the image. */
+/* Also through another DataSource, and including the image's labels. */
 static void datasource_follows_its_source(void)
 {
     const json_t *claim = sim_create_filled_claim(NS, "disk", "v1");
@@ -427,7 +427,7 @@ static void clone_gets_a_mode_of_its_profile(void)
                      2048 * DC_MIB);
 }
 
-/* By claim: whether its agent was asked to allocate all of it. */
+/* For each PVC, whether its agent was asked to preallocate it. */
 static json_t *allocated;
 
 static bool note_allocation(struct sim_call *call)
@@ -511,7 +511,7 @@ static void clones_by_the_class_of_the_profile(void)
     assert_string_equal(class_of_next_snapshot("two"), "snapshots");
 }
 
-/* From the objects that people write to the pod. */
+/* Follows the settings from the user's objects to the worker pod. */
 static void settings_reach_the_worker(void)
 {
     configure("workload: {tolerations: [{key: reserved, operator: Exists}]}, config: "
@@ -533,12 +533,12 @@ static void settings_reach_the_worker(void)
     }
 }
 
-/* The labels of the image come from its container then. */
+/* In this case, the image's labels come from its container. */
 static void imports_an_image_that_only_the_node_can_pull(void)
 {
     struct sim_source *source = sim_source("docker://r.example.org/a");
 
-    sim_each (node, DC_KUBE_NODE, NULL) /* which could mount the image */
+    sim_each (node, DC_KUBE_NODE, NULL) /* Otherwise the nodes could mount the image. */
         sim_patch_status(node, "{nodeInfo: {kubeletVersion: v1.36.0, containerRuntimeVersion: "
                                "'containerd://2.1.0'}}");
     source->http_status = 401;
@@ -575,7 +575,7 @@ static void reports_unsupported_settings(void)
                      0);
 }
 
-/* --- Whose the claim is --- */
+/* --- Ownership of the PVC --- */
 
 static void two_datavolumes_compete_for_one_pvc(void)
 {
@@ -594,7 +594,7 @@ static void two_datavolumes_compete_for_one_pvc(void)
     assert_true(sim_is_owned_by(sim_latest(claim), dv) && holds_content(claim, "theirs"));
 }
 
-/* An annotation counts before the gate. */
+/* An annotation overrides the feature gate. */
 static void feature_gate_allows_pvc_adoption(void)
 {
     sim_await(sim_get(DC_KUBE_CDI, NULL, "cdi"));
@@ -657,11 +657,11 @@ static void nothing_inherits_gitops_tracking_metadata(void)
 
     sim_await(has_phase(dv, "Succeeded") &&
               has_condition(cron, "UpToDate", "True/UpToDate", ""));
-    sim_patch(claim_of(dv), "{metadata: {" MARKS "}}"); /* as version 0.2.0 has made it */
+    sim_patch(claim_of(dv), "{metadata: {" MARKS "}}"); /* As version 0.2.0 created it. */
     sim_within(PROMPTLY, !has_marks(claim_of(dv)));
     assert_string_equal(dc_json_label(claim_of(dv), "app"), "db");
 
-    /* An adopted claim is in the manifests itself. */
+    /* An adopted PVC keeps its GitOps markers, because it is in the user's manifests. */
     sim_patch(sim_create_filled_claim(NS, "taken", "theirs"), "{metadata: {" MARKS "}}");
     dv = sim_patch(create_datavolume("taken", BLANK, SIZED),
                    "{metadata: {annotations: {" CDI "allowClaimAdoption: 'true'}}}");

@@ -25,7 +25,7 @@ static const json_t *get_datasource(void)
     return sim_get(DC_KUBE_DATASOURCE, NS, "os");
 }
 
-/* The claim or snapshot that the DataSource names; NULL: none. */
+/* Returns the PVC or snapshot that the DataSource references, or NULL. */
 const json_t *get_image(void)
 {
     const char *claim = dc_json_str(get_datasource(), "spec.source.pvc.name");
@@ -41,7 +41,7 @@ static bool is_up_to_date(const json_t *cron)
     return has_condition(cron, "UpToDate", "True/UpToDate", "");
 }
 
-/* A second later, so that it is not taken for the poll before. */
+/* Waits a second first, so that the request differs from the previous poll's. */
 void ask_for_poll(const json_t *cron)
 {
     sim_await(!sim_get(DC_KUBE_IMPORT, NS, sim_text("dataimportcron-%s", sim_uid(cron))) ||
@@ -65,7 +65,7 @@ const json_t *publish_version(const json_t *cron, const char *version)
     return await_version(cron, version);
 }
 
-/* A cron whose first image holds "v1"; no fault is looked for on the way there. */
+/* Creates a DataImportCron whose first image contains "v1", without faults. */
 const json_t *prepare_cron(const char *spec)
 {
     sim_allow_faults(false);
@@ -84,7 +84,7 @@ static bool is_outdated_in_metrics(const json_t *cron)
                                           sim_name(cron)));
 }
 
-/* Whoever clones from the DataSource finds its image. */
+/* The image that the DataSource references must always exist. */
 void check_images(const struct sim_change *change)
 {
     check_invariants(change);
@@ -138,7 +138,7 @@ static void collects_images_of_another_datasource(void)
     sim_await(!sim_latest(old));
 }
 
-/* The image that has not been in use for longest goes, which is not the oldest. */
+/* The least recently used image is deleted, which here is not the oldest. */
 static void an_earlier_version_is_reused_when_it_returns(void)
 {
     const json_t *cron = prepare_cron(ONCE ", importsToKeep: 2"),
@@ -150,7 +150,7 @@ static void an_earlier_version_is_reused_when_it_returns(void)
     sim_await(!sim_latest(second));
 }
 
-/* A new version every fourth day, and a server that is away for two. */
+/* A new version appears every fourth day, and the server is down for two days. */
 static void follows_a_schedule_for_weeks(void)
 {
     const json_t *cron =
@@ -191,7 +191,7 @@ static void polls_although_the_last_poll_is_in_the_future(void)
     sim_within(2 * SIM_HOUR, holds_content(get_image(), "v2"));
 }
 
-/* The file comes later than the cron, which takes its images with it. */
+/* The file appears after the DataImportCron. Deleting the DataImportCron deletes its images. */
 static void waits_for_a_source_that_appears_later(void)
 {
     sim_source(IMAGE)->http_status = 404;
@@ -207,7 +207,7 @@ static void waits_for_a_source_that_appears_later(void)
     sim_await(!get_datasource() && sim_count(DC_KUBE_PVC, NS) == 0);
 }
 
-/* Seen at once, although nothing is due. */
+/* The change takes effect at once, although no poll is due. */
 static void profile_asks_for_snapshots(void)
 {
     const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1"), *claim = get_image();
@@ -310,7 +310,7 @@ static void snapshots_are_deleted_with_their_cron(void)
     sim_await(sim_count(DC_KUBE_SNAPSHOT, NS) == 0);
 }
 
-/* --- What stays --- */
+/* --- What must not be deleted --- */
 
 static const json_t *create_labelled_claim(const char *name, const json_t *annotations)
 {
@@ -320,7 +320,9 @@ static const json_t *create_labelled_claim(const char *name, const json_t *annot
                       name, sim_dump(annotations));
 }
 
-/* Earlier releases of CDI kept only the claim of an image; a restore copies its label and annotations. */
+/*
+ * Earlier releases of CDI kept only an image's PVC. A restore copies its label and annotations.
+ */
 static void copies_of_an_image_are_not_collected(void)
 {
     const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1");
@@ -332,7 +334,7 @@ static void copies_of_an_image_are_not_collected(void)
     const json_t *alone = create_labelled_claim("alone", sim_yaml("{}"));
     sim_await(!sim_latest(alone));
 
-    /* Nor is what a virtual machine has taken over. */
+    /* A PVC that a VM has taken over is not collected either. */
     const json_t *owner =
         sim_create("{kind: ConfigMap, metadata: {namespace: " NS ", name: machine}}");
     sim_patch(guard_object(sim_get(DC_KUBE_DATAVOLUME, NS, sim_name(get_image()))),
@@ -343,7 +345,7 @@ static void copies_of_an_image_are_not_collected(void)
     sim_settle();
 }
 
-/* The image goes as soon as the last of them does. */
+/* The outdated image stays while `holder` exists, and is deleted right after it. */
 static void expect_image_held_by(const json_t *cron, const json_t *holder, const char *next)
 {
     const json_t *image = get_image();
@@ -365,7 +367,7 @@ static void needed_images_stay(void)
                                     ", name: %s}}}}",
                                     sim_name(get_image())),
                          "v2");
-    /* It has no Clone while it waits for its class. */
+    /* It has no Clone while it waits for its StorageClass. */
     expect_image_held_by(cron,
                          create_datavolume("waits",
                                            sim_text("{pvc: {name: %s}}", sim_name(get_image())),
@@ -378,7 +380,10 @@ static void needed_images_stay(void)
                          "v4");
 }
 
-/* The DataSource names nothing, the new version cannot be imported, and none is to be kept. */
+/*
+ * The DataSource is empty, the new version cannot be imported, and no old version is to be
+ * kept.
+ */
 static void last_good_image_stays(void)
 {
     const json_t *cron = prepare_cron(ONCE ", importsToKeep: 0");
@@ -393,7 +398,7 @@ static void last_good_image_stays(void)
     assert_null(get_image());
 }
 
-/* As after a restore: a DataVolume without a status, whose claim is yet to come. */
+/* As after a restore, the DataVolume has no status, and its PVC does not exist yet. */
 static void restored_image_stays(void)
 {
     prepare_cron(ONCE);
@@ -420,7 +425,7 @@ static void restored_snapshot_stays(void)
                 !dc_json_is_deleting(sim_latest(snapshot)));
 }
 
-/* The cache shows the label that somebody has just taken off. */
+/* The controller's cache still shows a label that was just removed. */
 static void label_is_removed_just_before_the_update(void)
 {
     const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1");
@@ -439,7 +444,7 @@ static void label_is_removed_just_before_the_update(void)
     sim_settle();
 }
 
-/* The version whose image is "os-000000000000". */
+/* Requests the version whose image is named "os-000000000000". */
 static void ask_for_zeros(const json_t *cron)
 {
     sim_patch(cron,
@@ -465,7 +470,7 @@ static void image_was_never_populated(void)
     assert_true(holds_content(get_image(), "v1"));
 }
 
-/* The snapshot of its name is of an earlier DataVolume, and does not stand for its data. */
+/* The snapshot with this name belongs to an earlier DataVolume, and has other data. */
 static void datavolume_is_newer_than_the_snapshot(void)
 {
     const json_t *cron = prepare_cron(ONCE), *claim = get_image();
@@ -488,7 +493,7 @@ static void claim_has_the_name_of_an_image(void)
         guard_object(sim_create_filled_claim(NS, "os-000000000000", "theirs"));
 
     ask_for_zeros(cron);
-    /* With a cache that lags, it is the DataVolume that finds the claim. */
+    /* With a stale cache, the conflict is detected only by the DataVolume. */
     sim_within(PROMPTLY,
                has_condition(cron, "UpToDate", "False/Outdated",
                              "PVC os-000000000000 exists and has no label") ||
@@ -499,7 +504,7 @@ static void claim_has_the_name_of_an_image(void)
     assert_true(holds_content(get_image(), "v1"));
 }
 
-/* --- Crons that compete --- */
+/* --- Competing DataImportCrons --- */
 
 static void two_crons_compete_for_one_datasource(void)
 {
@@ -533,7 +538,7 @@ static void crons_share_a_poll(void)
         sim_within(15 * SIM_MINUTE, is_up_to_date(crons[i]));
 }
 
-/* --- Never green in silence --- */
+/* --- Failures are always reported --- */
 
 static void an_unanswered_poll_is_reported(void)
 {
@@ -603,7 +608,7 @@ static bool refuse_delete(const struct sim_request *request, struct sim_reply *r
     return true;
 }
 
-/* Neither a poll nor an old image that stays keeps the new version out. */
+/* An Import or old image that cannot be deleted does not block the new version. */
 static void rejected_deletions_do_not_block_a_new_version(void)
 {
     refused_kind = SIM_KINDS;
@@ -674,7 +679,10 @@ static void images_follow_the_settings_of_the_profile(void)
     assert_false(has_text(profile, "status.snapshotClass", "images"));
 }
 
-/* Also where no policy has asked when the cron was created; and a quota must not make it ask without a pause. */
+/*
+ * This holds even if no admission policy checked the DataImportCron. A quota must not cause a
+ * hot loop of checks.
+ */
 static void source_in_another_namespace_needs_permission(void)
 {
     refused_kind = DC_KUBE_DATAVOLUME;

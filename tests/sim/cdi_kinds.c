@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cdi_kinds.c - scenarios in which the kind DataVolume is deleted, or passes to CDI. Claims stay. */
+/*
+ * cdi_kinds.c - scenarios in which the DataVolume CRD is deleted, or taken over by CDI. PVCs
+ * must survive.
+ */
 #include "runtime/names.h"
 #include "sim/cdi.h"
 
@@ -25,7 +28,10 @@ static void delete_kind(const json_t *machine)
     assert_true(holds_content(claim_of(machine), IMAGE));
 }
 
-/* To orphan the claim does not help: virt-controller makes the DataVolume again, which adopts it. */
+/*
+ * Orphaning the PVC is not enough, because virt-controller recreates the DataVolume, which
+ * adopts it.
+ */
 static void vm_keeps_its_disk(void)
 {
     const json_t *machine = prepare_machine(), *first = datavolume_of(machine);
@@ -49,7 +55,10 @@ static void roles_are_removed_with_the_crd(void)
     delete_kind(machine);
 }
 
-/* As by helm uninstall; and with Decant back, the claim goes with its DataVolume again. */
+/*
+ * Runs the uninstall hook, as helm uninstall does. After a reinstall, the PVC is deleted with
+ * its DataVolume again.
+ */
 static void release_claims(const json_t *dv)
 {
     static const char *const args[] = {"--release-claims", NULL};
@@ -98,7 +107,7 @@ static void cdi_takes_over_the_crds(void)
 }
 
 const struct sim_scenario kind_scenarios[] = {
-    /* Controllers look for a kind that is missing again and again. */
+    /* Controllers poll for a missing CRD. */
     {SCENARIO(vm_keeps_its_disk), .allows = SIM_POLLING},
     {SCENARIO(roles_are_removed_with_the_crd), .allows = SIM_FORBIDDEN | SIM_POLLING,
      .max_runs = 3},

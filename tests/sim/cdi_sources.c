@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cdi_sources.c - scenarios of claims that name a VolumeImportSource, VolumeUploadSource or VolumeCloneSource. */
+/*
+ * cdi_sources.c - scenarios of PVCs that reference a VolumeImportSource, VolumeUploadSource or
+ * VolumeCloneSource.
+ */
 #include "runtime/names.h"
 #include "sim/cdi.h"
 
@@ -23,7 +26,7 @@ static void await_content(const json_t *claim, const char *content)
     assert_true(holds_content(claim, content));
 }
 
-/* Each claim comes before its source. */
+/* Each PVC is created before its source. */
 static void populates_from_cdi_volume_sources(void)
 {
     const json_t *const claims[] = {create_claim("disk", "VolumeImportSource", ""),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cdi_writers.c - scenarios of a DataVolume that clones a claim to which a pod writes. */
+/* cdi_writers.c - scenarios of a DataVolume that clones a PVC while a pod writes to it. */
 #include <string.h>
 
 #include "runtime/names.h"
@@ -10,7 +10,7 @@ static bool waits_for_writer(const json_t *dv)
     return has_condition(dv, "Running", "False/CloneSourceInUse", "pod writer-disk");
 }
 
-/* What a writer leaves is whole only when it has ended. */
+/* A writer's data is consistent only after it has exited. */
 static void stop_writer(const json_t *pod, const json_t *claim, const char *content)
 {
     sim_set_content(claim, content);
@@ -25,7 +25,10 @@ static void expect_clone(const json_t *dv, const char *content)
     sim_await(sim_count(DC_KUBE_SNAPSHOT, NULL) == 0);
 }
 
-/* A plain Clone does not wait, and its snapshot is for no DataVolume, not even one that has waited for a consumer. */
+/*
+ * A plain Clone does not wait. No DataVolume may share its snapshot, not even one that was
+ * waiting for a consumer.
+ */
 static void clone_waits_for_a_writer(void)
 {
     const json_t *disk = claim_of(prepare_disk("torn"));
@@ -53,7 +56,7 @@ static void clone_waits_for_a_writer(void)
     expect_clone(late, "whole");
 }
 
-/* The DataVolume "copy", when the snapshot for it is asked for and not cut yet. */
+/* Returns the DataVolume "copy" once its snapshot is requested but not taken yet. */
 static const json_t *begin_clone(void)
 {
     prepare_disk("first");
@@ -92,7 +95,10 @@ static void writer_starts_and_stops_unobserved(void)
     expect_clone(dv, "whole");
 }
 
-/* The controller has not seen its own hidden claim when the writer makes it drop the snapshot. */
+/*
+ * The controller has not seen its own temporary PVC when the writer makes it discard the
+ * snapshot.
+ */
 static bool loses_hidden_claim;
 
 static bool lose_hidden_claim(const struct sim_request *request, struct sim_reply *ret)

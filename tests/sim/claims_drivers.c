@@ -16,7 +16,7 @@ static const json_t *create_class(const char *name, bool expands, const char *pa
                       name, expands ? "true" : "false", parameters);
 }
 
-/* It asks for 1100Mi in the class "strict". */
+/* The source requests 1100Mi in the StorageClass "strict". */
 static const json_t *create_source(bool expands, const char *parameters)
 {
     create_class("strict", expands, parameters);
@@ -47,7 +47,7 @@ static const json_t *clone_into(const char *name, const char *spec, const char *
         sim_text("storageClassName: %s, resources: {requests: {storage: %s}}", class, size));
 }
 
-/* The times are those of a calm run, in which each fallback is reported, too. */
+/* The times apply to a calm run, which also has to report each fallback. */
 static void expect_clone(const json_t *claim, uint64_t within_s, const char *strategy,
                          uint64_t gib, int fallbacks)
 {
@@ -98,7 +98,7 @@ void restore_a_snapshot_and_expand_the_volume(void)
     const json_t *claim = clone_into("disk", OF_DATA, "strict", "4500Mi");
 
     expect_clone(claim, 40, "csi", 5, 1);
-    /* So kubelet expands it when a pod has it. */
+    /* This makes kubelet expand it when a pod uses it. */
     sim_await(dc_json_text_is(sim_latest(claim), "status.allocatedResourceStatuses.storage",
                               "NodeResizePending"));
     assert_int_equal(dc_json_quantity(sim_latest(claim), "status.capacity.storage"),
@@ -114,7 +114,7 @@ void copy_without_expansion(void)
     await_only(2);
 }
 
-/* The volume that was restored goes, though its class retains volumes. */
+/* The restored volume is deleted, although its StorageClass retains volumes. */
 void copy_without_resizer(void)
 {
     create_source(true, STRICT);
@@ -126,7 +126,7 @@ void copy_without_resizer(void)
     await_only(2);
 }
 
-/* Nothing tells the pool of a snapshot whose claim is gone. */
+/* The pool of a snapshot is unknown once its PVC is gone. */
 void find_pool_of_snapshot(void)
 {
     const json_t *data = create_source(false, STRICT);
@@ -138,7 +138,7 @@ void find_pool_of_snapshot(void)
     await_only(1);
 }
 
-/* The second claim comes while the snapshot of the first one fails. */
+/* The second PVC is created while the first one's snapshot is failing. */
 void copy_without_snapshot(void)
 {
     const json_t *data = create_source(false, "sizeStep: 1Gi, snapshots: 'false'");
@@ -162,14 +162,17 @@ void copy_without_snapshotter(void)
     const json_t *claim = clone_into("disk", OF_DATA, "strict", "1100Mi");
 
     sim_within(11 * SIM_MINUTE, is_bound(claim));
-    /* A new controller keeps its finalizer until the snapshot that was given up has gone. */
+    /* A new controller keeps its finalizer until the abandoned snapshot is gone. */
     sim_pause(&sim_snapshotter, sim_is_calm());
     expect_clone(claim, 1, "copy", 2, 1);
     sim_pause(&sim_snapshotter, false);
     await_only(2);
 }
 
-/* A pod cannot read the source while the claim for a temporary volume has the name that it needs. */
+/*
+ * A pod cannot read the source while the PVC of a temporary volume occupies the name that it
+ * needs.
+ */
 void copy_by_pod_after_use(void)
 {
     allow_worker_pods();
@@ -184,7 +187,9 @@ void copy_by_pod_after_use(void)
     sim_set_content(data, "v1");
     const json_t *writer = create_user("writer", data, NULL);
     sim_await(dc_json_has_condition(sim_latest(writer), "Ready"));
-    /* Only without its own class are others tried, and those have another pool. */
+    /*
+     * Other StorageClasses are tried only if the source's is gone, and they have another pool.
+     */
     sim_delete(sim_get(DC_KUBE_STORAGECLASS, NULL, "kept"));
     sim_settle();
     const json_t *claim = clone_into("disk", OF_DATA ", strategy: copy", "fast", "1Gi");
@@ -245,7 +250,7 @@ void zero_the_extra_space_with_a_worker_pod(void)
     zero_the_extra_space_of_a_larger_clone();
 }
 
-/* The scratch volume and the clone must have room for the volume, not just for its files. */
+/* The scratch volume and the clone must be as large as the volume, and not just its files. */
 void ignore_used_size_of_snapshot(void)
 {
     create_source(false, STRICT ", snapshotSize: used");

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/claims_placement.c - fills and worker pods heed what the CDIConfig says about nodes and pods. */
+/*
+ * sim/claims_placement.c - fills and worker pods follow the CDIConfig's settings for nodes and
+ * pods.
+ */
 #include <string.h>
 
 #include "sim/claims_world.h"
@@ -71,7 +74,7 @@ static void expect_member(const json_t *object, const char *key, const char *yam
                 sim_dump(json_object_get(object, key)));
 }
 
-/* The scheduler has chosen a node that is not allowed, so no agent fills there. */
+/* The scheduler has chosen a node that is not allowed, so its agent is not used. */
 void run_worker_pods_only_on_allowed_nodes(void)
 {
     const json_t *import = create_import("image", URL);
@@ -98,7 +101,7 @@ void run_worker_pods_only_on_allowed_nodes(void)
     create_user("db", other, "node-1");
     assert_null(json_object_get(await_worker(other), "priorityClassName"));
 
-    /* Pods that cannot start are made again with what the settings say then. */
+    /* Pods that cannot start are recreated with the current settings. */
     assert_false(is_bound(claim));
     set_status("workload: null");
     await_filled(claim, URL);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/claims_reports.c - scenarios about what people are told, and what that costs: Populations, Imports, Uploads. */
+/*
+ * sim/claims_reports.c - what Populations, Imports and Uploads report, and how many requests
+ * that takes.
+ */
 #include <string.h>
 
 #include "base/num.h"
@@ -18,7 +21,10 @@ void write_the_population_once_for_a_fast_import(void)
 {
     const json_t *import = create_import("image", URL), *waiting[60];
 
-    /* Filled in no time: created once, written once, and no Event of a phase that has passed. */
+    /*
+     * For a fast import, the Population is created once and written once. Past phases get no
+     * Event.
+     */
     sim_source(URL)->fill_ms = 10;
     const json_t *quick = create_claim("quick", import, "");
     await_filled(quick, URL);
@@ -27,7 +33,7 @@ void write_the_population_once_for_a_fast_import(void)
     sim_require_if_calm(sim_events(quick, "Provisioning") == 0);
     sim_require_if_calm(sim_events(quick, "Populated") == 1);
 
-    /* A phase that lasts has its Event with the Population. */
+    /* A longer phase gets an Event together with the Population. */
     sim_pause(&sim_provisioner, true);
     const json_t *slow = create_claim("slow", import, "");
     sim_within(2 * SIM_SECOND,
@@ -39,7 +45,7 @@ void write_the_population_once_for_a_fast_import(void)
     assert_non_null(
         strstr(sim_metrics(), "\ndecant_controller_queue_claims{state=\"delayed\"} 1\n"));
 
-    /* However many wait and have nothing new to say, the one that has is written soon. */
+    /* A PVC with news is written promptly, however many unchanged ones are waiting. */
     for (size_t i = 0; i < DC_LEN(waiting); i++)
         waiting[i] = create_claim(sim_text("waits-%zu", i), import, "storageClassName: late");
     sim_settle();
@@ -62,9 +68,9 @@ void replace_older_population(void)
 }
 
 static struct {
-    int kind; /* -1: none */
+    int kind; /* -1 for none. */
     enum dc_kube_verb verb;
-    bool by_webhook; /* that is down */
+    bool by_webhook; /* The refusal comes from a webhook that is down. */
 } refused = {.kind = -1};
 
 bool serve_refusals(const struct sim_request *request, struct sim_reply *ret)
@@ -91,7 +97,10 @@ void report_failing_webhook(void)
     await_filled(claim, URL);
 }
 
-/* They are for display: the claim is bound all the same, and they are not asked for for ever. A hidden claim is needed. */
+/*
+ * Populations are only informational: the PVC is bound anyway, and Decant stops retrying. A
+ * temporary PVC is required.
+ */
 void survive_refused_populations(void)
 {
     static const enum dc_kube_verb verbs[] = {DC_KUBE_CREATE, DC_KUBE_MERGE_PATCH,
@@ -116,7 +125,7 @@ void survive_refused_populations(void)
     await_filled(claim, URL);
 }
 
-/* While claims keep coming and wait for the cluster, each gets its Event; and when that is over, its Population. */
+/* While new PVCs keep arriving, each gets only its Event. The Populations follow afterwards. */
 void defer_status_writes_while_pvcs_keep_arriving(void)
 {
     const json_t *import = create_import("image", URL), *claims[20];
@@ -142,7 +151,7 @@ static bool is_probed(const json_t *import)
     return dc_json_has_condition(sim_latest(import), "Probed");
 }
 
-/* The list of ten million files takes its time. */
+/* Listing ten million files takes a long time. */
 void await_long_listing(void)
 {
     sim_source("s3+http://store.example.org/bucket/set/")->probe_ms = 20 * SIM_MINUTE;
@@ -155,7 +164,7 @@ void await_long_listing(void)
     sim_within(2 * SIM_MINUTE, is_probed(import));
 }
 
-/* Each bundle is within its limit, and a call cannot carry them all. */
+/* Each CA bundle is within its limit, but together they exceed that of a call. */
 void refuse_large_certificates(void)
 {
     static const char s3[] = "{url: 's3://bucket/set/', certConfigMap: ca}";
@@ -181,7 +190,7 @@ void refuse_large_certificates(void)
 
 void probe_imports_once_an_agent_is_ready(void)
 {
-    /* Without an agent it says so, and is probed when one comes. */
+    /* The Import reports that there is no agent, and is probed when one appears. */
     sim_set_agent_ready("node-1", false);
     sim_set_agent_ready("node-2", false);
     const json_t *import = create_import("image", URL);
@@ -190,7 +199,7 @@ void probe_imports_once_an_agent_is_ready(void)
     sim_within(2 * SIM_SECOND, is_probed(import));
     assert_string_equal(dc_json_str(sim_latest(import), "status.format"), "raw");
 
-    /* What was found serves the claims of the next seconds; a later one asks again. */
+    /* PVCs reuse the probe for a few seconds. A later PVC probes again. */
     await_filled(create_claim("soon", import, ""), URL);
     sim_require(!sim_is_calm() || sim_source(URL)->probes == 1, "the source is probed twice");
     sim_run_for(SIM_MINUTE);
@@ -202,7 +211,7 @@ void probe_imports_once_an_agent_is_ready(void)
                     dc_json_int(sim_latest(import), "status.virtualSize") == 2 * DC_MIB,
                 "the Import has an old size");
 
-    /* A server that is down is asked again, and the error goes. */
+    /* A server that is down is retried, and the error is then cleared. */
     sim_source(URL "?other")->http_status = 503;
     const json_t *other = create_import("other", URL "?other");
     sim_within(2 * SIM_SECOND,
@@ -212,7 +221,7 @@ void probe_imports_once_an_agent_is_ready(void)
     sim_await(is_probed(other));
     assert_null(dc_json_at(sim_latest(other), "status.error"));
 
-    /* A new controller does not ask again what is known. */
+    /* A new controller does not repeat the probe. */
     sim_settle();
     probes = sim_source(URL)->probes;
     sim_stop_controller();
@@ -233,7 +242,7 @@ static void expect_count(const json_t *import, unsigned reads)
                      100 * DC_GIB);
 }
 
-/* However many claims there are, probes download layers once for each version. */
+/* However many PVCs there are, probes download the layers once for each version. */
 void download_layers_once_for_all_probes(void)
 {
     sim_source(URL)->has_layers = true;
@@ -263,7 +272,10 @@ void download_layers_once_for_all_probes(void)
 
 #define SILENT "http://silent.example.org/disk.img"
 
-/* Servers that do not answer hold so many probes, on all agents, and keep no claim and no other namespace waiting. */
+/*
+ * Unresponsive servers occupy only a limited number of probes, and delay no PVC and no other
+ * namespace.
+ */
 void share_probe_slots_fairly_between_namespaces(void)
 {
     sim_source(SILENT)->probe_ms = 20 * SIM_SECOND;
@@ -282,7 +294,7 @@ void share_probe_slots_fairly_between_namespaces(void)
     sim_within(20 * SIM_SECOND, sim_source(SILENT)->probes >= 16);
     sim_require_if_calm(sim_source(SILENT)->probes == 16);
 
-    /* Nor does a claim that is deleted wait for its probe. */
+    /* A deleted PVC does not wait for its probe either. */
     const json_t *stuck =
         create_claim("stuck", sim_get(DC_KUBE_IMPORT, "app", "silent-23"), "");
     sim_within(5 * SIM_SECOND,
@@ -313,7 +325,7 @@ static bool is_withdrawn(const json_t *upload, const char *reason)
            !dc_json_at(sim_latest(upload), "status.url") && !has_token(upload);
 }
 
-/* Nothing is said of the first claim before all have gone, and for as long again as that took. */
+/* The status writes are deferred while PVCs keep being deleted. */
 void close_uploads_when_their_pvcs_are_deleted(void)
 {
     const json_t *uploads[4], *claims[4];
@@ -324,7 +336,7 @@ void close_uploads_when_their_pvcs_are_deleted(void)
         sim_await(is_ready(uploads[i]));
         assert_true(has_token(uploads[i]));
     }
-    /* One that goes with its Upload costs no request. */
+    /* Deleting a PVC together with its Upload causes no write to the Secret. */
     size_t secrets = sim_requests(DC_KUBE_MERGE_PATCH, DC_KUBE_SECRET);
     sim_delete(claims[3]);
     sim_delete(uploads[3]);
@@ -358,7 +370,7 @@ void report_refused_token(void)
     }
 }
 
-/* A controller has ended before it could say that a claim is gone. */
+/* The controller exits before it can report that a PVC is gone. */
 void close_uploads_whose_pvcs_were_deleted_during_a_restart(void)
 {
     const json_t *left = create_upload("left"), *awaited = create_upload("awaited"),
@@ -376,7 +388,7 @@ void close_uploads_whose_pvcs_were_deleted_during_a_restart(void)
     assert_true(is_ready(awaited) && has_token(awaited));
     assert_true(sim_equal(sim_latest(unnamed), unnamed, "metadata.resourceVersion"));
 
-    /* Tokens are renewed at half their life, for as long as nobody sends. */
+    /* Tokens are renewed after half their lifetime, until an upload begins. */
     size_t secrets = sim_requests(DC_KUBE_MERGE_PATCH, DC_KUBE_SECRET);
     sim_run_for(2 * SIM_HOUR);
     assert_true(sim_requests(DC_KUBE_MERGE_PATCH, DC_KUBE_SECRET) >= secrets + 4);

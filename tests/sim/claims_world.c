@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/claims_world.c - makes the objects of the volume populator's scenarios, and checks what must hold in all of them. */
+/*
+ * sim/claims_world.c - creates the objects of the volume populator's scenarios, and checks
+ * their invariants.
+ */
 #include "sim/claims_world.h"
 
 #include <string.h>
@@ -69,7 +72,7 @@ void require_attachments(void)
     sim_settle();
 }
 
-/* --- How far a claim is --- */
+/* --- The progress of a PVC --- */
 
 const json_t *hidden_claim_of(const json_t *claim)
 {
@@ -111,7 +114,9 @@ void await_filled(const json_t *claim, const char *content)
     assert_string_equal(sim_content(claim), content);
     sim_await(!sim_has_finalizer(sim_latest(claim), DC_CLAIM_FINALIZER) &&
               !hidden_claim_of(claim));
-    /* It is for display: its finalizer waits two seconds for it, and no longer. */
+    /*
+     * The Population is only informational, so the finalizer waits at most two seconds for it.
+     */
     if (sim_is_calm())
         sim_within(2 * SIM_SECOND,
                    dc_json_text_is(population_of(claim), "status.phase", "Succeeded"));

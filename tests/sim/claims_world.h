@@ -12,27 +12,30 @@
 const json_t *create_import(const char *name, const char *url);
 const json_t *create_clone(const char *name, const char *spec);
 const json_t *create_upload(const char *name);
-/* more: further members of its spec, in YAML; it has the class "fast" unless they say otherwise. */
+/* `more` is YAML with further members of the spec. The default StorageClass is "fast". */
 const json_t *create_claim(const char *name, const json_t *source, const char *more);
-/* The same in any namespace, with members of its metadata. */
+/* Like create_claim(), with members of the metadata, which may include a namespace. */
 const json_t *create_claim_with(const char *name, const json_t *source, const char *metadata,
                                 const char *more);
-/* A pod that can write to the claim, on any node or on this one. */
+/* Creates a pod that can write to the PVC. `node` may be NULL. */
 const json_t *create_user(const char *name, const json_t *claim, const char *node);
 void allow_worker_pods(void);
 void require_attachments(void);
 
-/* As they are now; NULL: there is none. */
+/* These return the current object, or NULL. */
 const json_t *hidden_claim_of(const json_t *claim);
 const json_t *population_of(const json_t *claim);
-const char *reason_of(const json_t *object); /* of its first condition; "" */
+const char *reason_of(const json_t *object); /* The reason of its first condition, or "". */
 bool is_waiting_for(const json_t *claim, const char *reason);
 bool is_filling(const json_t *claim);
 bool is_bound(const json_t *claim);
-/* Until it is bound with this content, its Population says so, and nothing else is left of its fill. */
+/*
+ * Waits until the PVC is bound with this content, its Population has succeeded, and the
+ * temporary objects are gone.
+ */
 void await_filled(const json_t *claim, const char *content);
 
-/* Attaches at once what is asked for, and holds an attachment until it is detached. */
+/* Attaches volumes immediately, and keeps each VolumeAttachment until it is detached. */
 extern const struct sim_neighbour attacher;
 extern struct attacher_state {
     unsigned detaches;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/exports_application.c - the scenarios of backups that have more than the workload; test_exports.c runs them. */
+/*
+ * sim/exports_application.c - scenarios of backups that include other objects than the
+ * workload. test_exports.c runs them.
+ */
 #include "sim/exports_application.h"
 
 #include <stdlib.h>
@@ -10,7 +13,7 @@
 
 #define NS  "shop"
 #define ALL "include: [Services, ServiceAccounts, ConfigMaps, Schedule"
-/* In base64, as each Secret here has it; and what each ConfigMap has. */
+/* The value in each Secret, in base64, and that in each ConfigMap. */
 #define PASSWORD "aHVudGVyMg=="
 #define SETTING  "colour-is-blue"
 
@@ -73,7 +76,7 @@ static const char *folder_of(const char *backup)
     return sim_text(BUCKET "/db/%s", backup);
 }
 
-/* An array; NULL: the folder has no manifests. */
+/* Returns an array, or NULL if the backup has no manifests. */
 static const json_t *read_documents(const char *backup)
 {
     const char *text = sim_bucket_read(sim_text("%s/manifests.yaml", folder_of(backup)));
@@ -92,7 +95,7 @@ static const json_t *read_documents(const char *backup)
     return all;
 }
 
-/* "Service/front ConfigMap/settings ", without the volumes and the workload. */
+/* Returns a list such as "Service/front ConfigMap/settings ", without volumes and workload. */
 static const char *list_stored(const char *backup)
 {
     const char *text = "";
@@ -128,7 +131,10 @@ void check_application(const struct sim_change *change)
                 "%s shows what a Secret or a ConfigMap has", sim_name(change->after));
 }
 
-/* What is recovered elsewhere is accepted, and takes nothing from the original before somebody resumes it. */
+/*
+ * A schedule that is recovered elsewhere is valid, and does not affect the original until it is
+ * resumed.
+ */
 static void recover_schedule(const char *backup)
 {
     static const char *const kinds[] = {"WorkloadSnapshot", "VolumeExport"};
@@ -202,7 +208,10 @@ void stores_secrets_encrypted(void)
     assert_true(sim_contains(left_out, "Secret token: it is the token of a ServiceAccount"));
 }
 
-/* The manifests are in the bucket, the controller dies, and the next one would write others. */
+/*
+ * The controller crashes after storing the manifests, and the next one would write different
+ * ones.
+ */
 void keeps_the_first_manifests(void)
 {
     const json_t *schedule = create_schedule(NS, "db", "@yearly");
@@ -221,7 +230,7 @@ void keeps_the_first_manifests(void)
                              "ConfigMap lost: it does not exist"));
 }
 
-/* The role is that of version 0.1.0, and a ConfigMap is as large as one can be. */
+/* The role is that of version 0.1.0, and a ConfigMap has the maximum size. */
 void continues_without_objects_that_it_cannot_include(void)
 {
     const size_t size = 1000 * DC_KIB;
@@ -314,7 +323,7 @@ static int send_as_user(enum dc_kube_verb verb, const char *more)
         .status;
 }
 
-/* Each addition is refused until the user has its permission, and no other helps. */
+/* Each option is refused until the user has exactly the permission that it needs. */
 void checks_the_users_permission_for_each_included_kind(void)
 {
     static const struct {
@@ -352,7 +361,9 @@ void checks_the_users_permission_for_each_included_kind(void)
         send_as_user(DC_KUBE_MERGE_PATCH, "snapshotsToKeep: 3, include: [Secrets]"), 200);
 }
 
-/* The machine names the copy that it ran by, which another cluster accepts. */
+/*
+ * The stored VM references its copy of the instance type, so that another cluster accepts it.
+ */
 void stores_an_instance_type(void)
 {
     const json_t *snapshot = take_snapshot((struct snapshot){.ns = NS, .name = "vm"});

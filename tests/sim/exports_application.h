@@ -3,7 +3,7 @@
 #pragma once
 #include "sim/sim.h"
 
-/* With check_exports(). */
+/* Includes check_exports(). */
 void check_application(const struct sim_change *change);
 
 void stores_the_application(void);

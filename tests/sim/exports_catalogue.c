@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/exports_catalogue.c - what a schedule makes of changes in its bucket that are not its own. */
+/* sim/exports_catalogue.c - how a schedule reacts when others change its bucket. */
 #include "sim/exports_catalogue.h"
 
 #include <string.h>
@@ -25,7 +25,8 @@ struct shop open_shop(const char *destination, const char *more)
     struct shop s = {.destination = destination};
 
     sim_allow_faults(false);
-    sim_bucket_is.removing = NULL; /* which expects that nobody else touches the bucket */
+    /* That check assumes that nothing else touches the bucket. */
+    sim_bucket_is.removing = NULL;
     prepare_backups(NS);
     s.schedule = create_schedule(NS, "db", "@yearly");
     follow_again(&s, more);
@@ -42,7 +43,7 @@ const json_t *find_entry(const struct shop *s, const char *name)
     return dc_json_find(get_status(s, "snapshots"), "name", name);
 }
 
-/* The snapshot goes, so that a backup which is lost is not stored again. */
+/* Deletes the snapshot afterwards, so that a lost backup is not stored again. */
 const char *store_in(const struct shop *s, struct snapshot what)
 {
     const char *name = take_scheduled(s->schedule, what);
@@ -111,7 +112,9 @@ void counts_only_what_the_bucket_has(void)
     sim_bucket_erase(in_folder(pruned, ""));
     sim_bucket_put(in_folder(base, "data.zst"), NULL);
     sim_allow_faults(true);
-    /* A controller that starts reads the bucket, and so begins the new chain one backup earlier. */
+    /*
+     * A restarted controller reads the bucket, and so starts the new chain one backup earlier.
+     */
     const bool was_full = !dc_json_at(find_entry(&s, store(&s)), "changesSince");
     sim_require_if_calm(!was_full);
     sim_await(intact_is(&s, "BackupLost", pruned) && has_metric("lost", 1) &&
@@ -261,7 +264,7 @@ void notices_a_deleted_key(void)
     give_key(first_key);
     sim_await(intact_is(&s, "Intact", "") && !get_status(&s, "readError"));
 
-    /* A backup that fails brings the hourly check forward. */
+    /* A failed backup triggers the hourly check early. */
     sim_delete(sim_get(DC_KUBE_SECRET, NS, "key"));
     const char *name = take_scheduled(s.schedule, (struct snapshot){0});
     sim_within(5 * SIM_MINUTE, get_status(&s, "readError"));
@@ -284,7 +287,7 @@ void notices_a_replaced_key(void)
     sim_patch(s.export, "{spec: {drill: {acknowledgedDamage: [%s]}}}", key);
     sim_await(!has_backup(s.export, saved) && intact_is(&s, "Intact", ""));
 
-    give_key(sim_text("%s\n%s", first_key, second_key)); /* a rotation */
+    give_key(sim_text("%s\n%s", first_key, second_key)); /* Rotate the key. */
     store(&s);
     sim_await(!has_backup(s.export, later) && intact_is(&s, "Intact", ""));
 }
@@ -304,7 +307,9 @@ void obeys_legal_holds(void)
     sim_await(dc_json_text_is(find_entry(&s, held), "outdated", "it has a legal hold"));
     assert_true(comes_back(held));
 
-    /* A login that may not ask learns of it by the refusal. */
+    /*
+     * If the credentials cannot read legal holds, Decant finds out when a deletion is refused.
+     */
     one->has_legal_hold = false;
     one = memory_bucket_find(bucket, in_folder(held, "manifests.yaml"), "");
     one->has_legal_hold = sim_bucket_is.hides_holds = true;

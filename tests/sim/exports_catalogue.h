@@ -1,24 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/exports_catalogue.h - scenarios in which the bucket knows better than the cluster (I19). */
+/*
+ * sim/exports_catalogue.h - scenarios in which the bucket differs from the status, and takes
+ * precedence (I19).
+ */
 #pragma once
 
 #include "sim/exports_fixture.h"
 #include "sim/neighbours/bucket.h"
 
-/* The schedule db of the namespace shop, which takes a snapshot when it is told to. */
+/* The schedule db in the namespace shop, which takes snapshots on request. */
 struct shop {
     const json_t *schedule, *export;
     const char *destination;
 };
 
-/* more: members of the export's spec. Faults are off afterwards. */
+/* `more` has further members of the export's spec. Faults are disabled afterwards. */
 struct shop open_shop(const char *destination, const char *more);
-/* Answers its name, once the export has deleted what it wants to. */
+/* Stores a backup, waits for retention, and returns the backup's name. */
 const char *store_in(const struct shop *s, struct snapshot what);
-/* Deletes the export, and answers its UID. */
+/* Deletes the export, and returns its UID. */
 const char *lose_cluster(const struct shop *s);
 void follow_again(struct shop *s, const char *more);
-/* Has a drill restore the latest backup, and ends the drills. */
+/* Runs a drill on the latest backup, and then disables drills. */
 void drill_latest(const struct shop *s);
 const json_t *find_entry(const struct shop *s, const char *name);
 const char *in_folder(const char *backup, const char *object);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/exports_copies.c - an export's temporary copy must not get somebody else's PV. */
+/* sim/exports_copies.c - an export's temporary copy must not be bound to an unrelated PV. */
 #include "runtime/names.h"
 #include "sim/exports_fixture.h"
 
@@ -36,7 +36,7 @@ void refuses_an_unpopulated_copy(void)
     sim_pause(&copier, true);
     const json_t *export = back_up("shop", "monday", "db");
     sim_await(dc_json_text_is(sim_get(DC_KUBE_PV, NULL, "other"), "status.phase", "Bound"));
-    sim_run_for(SIM_MINUTE); /* the binder writes the claim after the volume */
+    sim_run_for(SIM_MINUTE); /* The binder updates the PVC after the PV. */
     sim_pause(&copier, false);
     sim_await(export_is(export, "Pending", "Unsupported") &&
               export_says(export, "not populated"));

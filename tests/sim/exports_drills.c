@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/exports_drills.c - the scenarios of drills, with the real controller of claims; test_exports.c runs them. */
+/*
+ * sim/exports_drills.c - scenarios of drills (test restores), with the real PVC controller.
+ * test_exports.c runs them.
+ */
 #include "sim/exports_drills.h"
 
 #include "base/num.h"
@@ -11,9 +14,9 @@
 
 static struct {
     const json_t *schedule, *export;
-    json_t *filled; /* by the URL of an Import: a claim has got its data */
-    bool has_quota; /* and it is full */
-    bool is_tight;  /* the claim of a drill leaves no quota for others */
+    json_t *filled; /* The set of Import URLs from which a PVC was populated. */
+    bool has_quota; /* A quota exists, and is exhausted. */
+    bool is_tight;  /* A drill's PVC leaves no quota for others. */
     bool encrypts;
     void (*check_removal)(const char *folder, bool done);
 } world;
@@ -186,7 +189,7 @@ static void await_drill(void)
                                  get_status("drill.completionTime") && is_clean());
 }
 
-/* In a class that retains its volumes. */
+/* The StorageClass retains its volumes. */
 void drill_verifies_a_backup(void)
 {
     sim_create("{kind: StorageClass, metadata: {name: kept, " SIM_PRIVATE
@@ -208,7 +211,7 @@ void drill_verifies_a_backup(void)
     assert_true(has_metric("damaged", 0));
 }
 
-/* A key that does not fit is trouble, and no damage. */
+/* A wrong key is reported as a problem, but not as damage. */
 void drill_verifies_encrypted_backups(void)
 {
     world.encrypts = true;
@@ -250,7 +253,7 @@ void drill_verifies_adopted_backups_by_local_time(void)
     assert_int_equal(dc_time_s(get_status("drill"), "startTime") / 60 % 60, 15);
 }
 
-/* The bit is in the object that the latest builds on. */
+/* The flipped bit is in the base of the latest backup. */
 void finds_a_flipped_bit(void)
 {
     begin_backups("snapshotsToKeep: 3, fullEvery: 3");
@@ -264,8 +267,8 @@ void finds_a_flipped_bit(void)
     sim_allow_faults(false);
     assert_true(proven_is("False", "Damaged", "volume logs"));
     sim_require_if_calm(export_is(world.export, "Scheduled", "Damaged"));
-    sim_await(
-        export_is(world.export, "Scheduled", "Damaged")); /* after a lost call is repeated */
+    /* A lost call may have to be repeated first. */
+    sim_await(export_is(world.export, "Scheduled", "Damaged"));
     assert_true(dc_json_at(get_entry(latest), "damage") &&
                 dc_json_at(get_entry(base), "suspect"));
     assert_true(!sim_is_calm() || sim_events(world.export, "BackupDamaged") == 1);
@@ -284,7 +287,7 @@ void finds_a_flipped_bit(void)
     sim_await(count_backups(world.export) == 3 && proven_is("True", "Restored", ""));
 }
 
-/* Each way to be damaged is found in its turn; and one that is repaired counts again. */
+/* Drills find each kind of damage in turn. A repaired backup counts as good again. */
 void reads_older_backups_in_turn(void)
 {
     begin_backups("fullEvery: 1");
@@ -309,7 +312,7 @@ void reads_older_backups_in_turn(void)
     sim_await(dc_json_at(get_entry(first), "restoreTime") && has_metric("damaged", 2));
 }
 
-/* check_drills() sees to it that none of this is taken for damage. */
+/* check_drills() verifies that none of these errors is reported as damage. */
 void distinguishes_temporary_errors_from_damage(void)
 {
     begin_backups("");
@@ -366,7 +369,7 @@ void a_drill_yields_to_backups(void)
     assert_true(proven_is("True", "Restored", ""));
 }
 
-/* Whenever drills end, their own objects go and those of others stay. */
+/* Whenever a drill ends, it deletes its own objects and no others. */
 void a_drill_deletes_only_its_own_objects(void)
 {
     begin_backups("");
@@ -400,7 +403,7 @@ void a_drill_deletes_only_its_own_objects(void)
     sim_await(is_clean());
 }
 
-/* Deleting the claim would delete that volume. */
+/* Deleting the PVC would delete that volume. */
 void a_drill_keeps_an_unrelated_volume(void)
 {
     begin_backups("");

@@ -4,7 +4,7 @@
 #include "sim/sim.h"
 
 extern const struct sim_neighbour drill_watcher;
-/* With check_exports(). */
+/* Includes check_exports(). */
 void check_drills(const struct sim_change *change);
 bool serve_quota(const struct sim_request *request, struct sim_reply *ret);
 

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/exports_encrypted.c - scenarios of exports with a key: nothing is ever stored in the clear. */
+/*
+ * sim/exports_encrypted.c - scenarios of encrypted exports. Nothing may be stored unencrypted.
+ */
 #include "sim/exports_fixture.h"
 
 #include "base/num.h"
 #include "base/text/base64.h"
 #include "decant/cleanup.h"
 
-/* Of tests, and of nothing else. */
+/* These keys are used only in tests. */
 const char first_key[] =
     "AGE-SECRET-KEY-1LKK3PLDV888RVC8YF8S5VAM33YS4J4G76XMHW5VPYNCCNLCLKWHSHY7WWC";
 const char second_key[] =
@@ -69,7 +71,7 @@ void encrypts_a_workload(void)
     for (size_t i = 0; i < DC_LEN(objects); i++)
         assert_string_equal(sim_bucket_key(sim_text(BUCKET "/%s", objects[i])), first_key);
 
-    /* A plain backup of version 0.1, which has no mark. */
+    /* An unencrypted backup of version 0.1, which has no marker. */
     sim_bucket_put(BUCKET "/old/manifests.yaml", "plain");
     const json_t *third = export_encrypted("again", WORKLOAD, "tuesday", "old", "");
     sim_await(export_is(third, "Pending", "FolderTaken"));

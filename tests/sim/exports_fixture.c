@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/exports_fixture.c - makes exports and their sources, and holds what exports say against what the bucket has. */
+/*
+ * sim/exports_fixture.c - creates exports and their sources, and compares their status with the
+ * bucket.
+ */
 #include "sim/exports_fixture.h"
 
 #include "base/num.h"
@@ -9,10 +12,10 @@
 #include "runtime/schedule/scheduled_snapshot.h"
 
 static struct {
-    int numbers; /* of scheduled snapshots */
-    json_t
-        *stored; /* by UID of a schedule's export: when its last complete backup was listed */
-    size_t complete; /* backups that could be recovered before one was deleted */
+    int numbers; /* The counter for scheduled snapshots. */
+    /* Maps the UID of a schedule's export to when its last complete backup was listed. */
+    json_t *stored;
+    size_t complete; /* The number of recoverable backups before a deletion. */
     bool had_logs;
 } world;
 
@@ -168,7 +171,7 @@ const char *take_scheduled(const json_t *schedule, struct snapshot s)
 
 /* --- Copies --- */
 
-/* NULL: the snapshot is gone. */
+/* Returns NULL if the snapshot is gone. */
 static const char *read_snapshot(const char *ns, const char *name)
 {
     const json_t *snapshot = sim_get(DC_KUBE_SNAPSHOT, ns, name);
@@ -309,7 +312,10 @@ void check_health(const json_t *export, uint64_t period_ms)
                 sim_name(export), (int)((sim_now() - stored_ms) / SIM_HOUR));
 }
 
-/* I15: of a schedule, all other backups stay readable, enough complete ones stay, and so does a copy of each volume. */
+/*
+ * I15: after a deletion, a schedule's other backups are readable, enough are complete, and each
+ * volume has a copy.
+ */
 static void check_removal(const char *folder, bool done)
 {
     sim_each (export, DC_KUBE_VOLUMEEXPORT, NULL) {
@@ -324,7 +330,9 @@ static void check_removal(const char *folder, bool done)
         json_array_foreach (list, i, backup) {
             const bool has_data = has_volume(export, backup, "data");
 
-            /* One call deletes several, which the status lists until its answer. */
+            /*
+             * One call can delete several backups, and the status lists them until it returns.
+             */
             const bool is_deleted =
                 sim_bucket_count(sim_text("%s/%s/manifests", url_of(export),
                                           dc_json_str(backup, "name"))) == 0;
@@ -355,5 +363,5 @@ static void begin_run(void)
     sim_bucket_is.removing = check_removal;
 }
 
-/* After sim_bucket. */
+/* List this after sim_bucket. */
 const struct sim_neighbour copier = {.name = "copier", .act = fill_copies, .begin = begin_run};

@@ -60,7 +60,7 @@ static bool answer_as_reported(struct sim_call *call)
     return true;
 }
 
-/* Its agent answers with `reported`, which starts in the phase ATTACHING. */
+/* The agent responds with `reported`, which starts in the phase ATTACHING. */
 static const json_t *create_scripted_export(const char *more)
 {
     give_login("shop");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/exports_imports.c - claims whose Import has spec.backup, in each state of the bucket. */
+/* sim/exports_imports.c - PVCs whose Import has spec.backup, for each state of the bucket. */
 #include <string.h>
 
 #include "chain/lineage.h"
@@ -82,7 +82,8 @@ void starts_empty_only_if_no_backup_ever_had_the_volume(void)
     sim_await(waits_with(claim, "ifNone"));
     sim_bucket_erase(BUCKET);
     sim_run_for(SIM_HOUR);
-    sim_require_if_calm(waits_with(claim, "ifNone")); /* else the last look may have failed */
+    /* In other runs, the last check may have failed. */
+    sim_require_if_calm(waits_with(claim, "ifNone"));
     sim_await(waits_with(claim, "ifNone"));
     sim_patch(import, "{spec: {backup: {ifNone: Empty}}}");
     await_empty(claim);
@@ -337,7 +338,7 @@ void an_empty_start_hides_no_backup(void)
     sim_patch(import, "{spec: {backup: {name: %s}}}", good);
     await_backup(claim, good);
 
-    /* The choice is recorded, so the next restore needs no person. */
+    /* The choice is recorded, so the next restore needs no decision from the user. */
     sim_patch(import, "{spec: {backup: {name: null}}}");
     const char *next = store_line(&s, get_lineage(claim));
     sim_await(!has_backup(s.export, good));
@@ -393,7 +394,7 @@ void a_rehearsal_stays_out_of_production(void)
     const struct shop s = open_shop(to_bucket("db"), "");
     const char *own = store_line(&s, "line=old");
 
-    /* To an export in another cluster, the owner of the url is unknown. */
+    /* An export in another cluster does not know the owner of the URL. */
     sim_bucket_put(BUCKET "/db/.decant-owner-db", NULL);
     prepare_backups("rehearsal");
     const json_t *schedule = create_schedule("rehearsal", "db", "@yearly");

@@ -20,7 +20,10 @@ static int64_t find_lock(const char *folder, const char *name)
     return sim_bucket_locked_until(sim_text(BUCKET "/db%s/%s", folder, name));
 }
 
-/* Whatever fails meanwhile, all objects have one date, and the manifests name what was locked. */
+/*
+ * Despite faults, all objects are locked until the same date, and the manifests list the locked
+ * versions.
+ */
 void locks_a_backup(void)
 {
     (void)take_snapshot((struct snapshot){.ns = "shop", .name = "db"});
@@ -44,7 +47,7 @@ void locks_a_backup(void)
                         content_of("shop", "db", "data"));
 }
 
-/* They would ignore the lock; also the one that is asked for the manifests. */
+/* Such agents would ignore the lock, including the one that stores the manifests. */
 void released_agents_lock_nothing(void)
 {
     (void)take_snapshot((struct snapshot){.ns = "shop", .name = "db"});
@@ -57,7 +60,7 @@ void released_agents_lock_nothing(void)
     sim_bucket_is.unknown = "StartExport";
     sim_run_for(10 * SIM_MINUTE);
     sim_await(export_is(export, "Pending", "AgentOutdated"));
-    assert_int_equal(sim_bucket_count(BUCKET), 1); /* the mark */
+    assert_int_equal(sim_bucket_count(BUCKET), 1); /* Only the marker. */
     sim_bucket_is.unknown = "StoreLockedObject";
     sim_within(SIM_HOUR, dc_json_text_is(sim_latest(export), "status.push.progress", "99%"));
     sim_run_for(10 * SIM_MINUTE);
@@ -67,7 +70,7 @@ void released_agents_lock_nothing(void)
     assert_true(find_lock("", "manifests.yaml") > 0);
 }
 
-/* Backups go on meanwhile, and nothing is wrong. */
+/* Backups continue meanwhile, and the export stays healthy. */
 void retention_waits_for_locks(void)
 {
     const json_t *schedule = create_schedule("shop", "db", "0 0 * * *");
@@ -92,8 +95,9 @@ void retention_waits_for_locks(void)
     sim_within(5 * SIM_HOUR, count_backups(export) == 2);
     assert_int_equal(sim_bucket_count(sim_text(BUCKET "/db/%s", names[0])), 0);
     sim_await(!export_says(export, "lock"));
+    /* Retried with the hourly check. */
     if (sim_is_calm())
-        assert_in_range(sim_bucket_is.locked_removals, 1, 26); /* with the hourly reading */
+        assert_in_range(sim_bucket_is.locked_removals, 1, 26);
 }
 
 static const char *store_backup(const json_t *export, const json_t *schedule)
@@ -105,7 +109,10 @@ static const char *store_backup(const json_t *export, const json_t *schedule)
     return name;
 }
 
-/* All that a recovery reads has the date of the status, and that is a quarter of an hour or more ahead. whole: its chain's first. */
+/*
+ * Everything that a recovery reads is locked until the date in the status, at least 15 minutes
+ * ahead. `whole` is the chain's full backup.
+ */
 static bool stays_locked(const json_t *export, const char *name, const char *whole)
 {
     const int64_t until_s = dc_time_s(
@@ -120,7 +127,10 @@ static bool stays_locked(const json_t *export, const char *name, const char *who
     return until_s - now_ms / 1000 >= 15 * 60;
 }
 
-/* The one that is held, the one that it needs, and the latest, though no other comes; then the same for an heir. */
+/*
+ * Locks are renewed for a held backup, its base, and the latest backup, even without new
+ * backups. An export that adopts them does the same.
+ */
 void kept_backups_stay_locked(void)
 {
     const json_t *schedule = create_schedule("shop", "db", "@yearly");
@@ -151,7 +161,7 @@ void kept_backups_stay_locked(void)
                                     owner));
     sim_await(stays_locked(export, held, whole) && stays_locked(export, latest, latest));
 
-    /* Its lock runs out when nothing keeps it any more. */
+    /* The lock expires once nothing keeps the backup. */
     sim_bucket_put(sim_text(BUCKET "/db/%s/.decant-hold", held), NULL);
     sim_patch(export, "{spec: {snapshotsToKeep: 1}}");
     sim_within(35 * SIM_MINUTE, count_backups(export) == 1);

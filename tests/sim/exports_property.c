@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/exports_property.c - random days in the life of a bucket, by the run's seed.
+ * sim/exports_property.c - applies random events to a bucket, chosen by the run's seed.
  *
- * The controller, and the code that reads, adopts, holds and deletes, are the real ones. What
- * is good is judged from the objects themselves:
+ * The controller and the code that reads, adopts, holds and deletes backups are real. The
+ * checks use the stored objects themselves:
  *
- *   - no deletion costs a held backup, or the last good one of a line, anything that it needs;
- *   - a backup is chosen unasked only if it descends from all that no restore has passed over;
- *   - the status calls nothing good that is not, and hides no backup that is.
+ *   - no deletion breaks a held backup, or the last good backup of a line;
+ *   - a backup is chosen automatically only if it descends from all backups that no restore
+ *     has passed over;
+ *   - the status lists exactly the good backups as good.
  */
 #include <stdio.h>
 #include <string.h>
@@ -32,20 +33,23 @@ static struct {
     const char *names[STEPS + 1];
     size_t n;
     bool is_partial[STEPS + 1], is_precious[STEPS + 1];
-    const char *key; /* the text of the Secret; NULL: nothing is encrypted */
+    const char *key; /* The text of the Secret, or NULL without encryption. */
     unsigned deletions;
-    /* Two sets of volumes that are backed up in turn, as by two clusters; and the origin of each backup. */
+    /*
+     * `live` is two sets of volumes that are backed up in turn, as by two clusters. `of` is the
+     * origin of each backup.
+     */
     struct origin {
         struct dc_lineage lineage;
-        uint64_t ancestors, passed_over; /* a bit for each backup */
+        uint64_t ancestors, passed_over; /* Bit masks of backups. */
     } live[2], of[STEPS + 1];
     unsigned lines;
-    const char *pushed_needs; /* the object that the pushed backup depends on; NULL: none */
+    const char *pushed_needs; /* The object that the pushed backup depends on, or NULL. */
     bool had_it;              /* before the deletion */
     const json_t *saved;      /* the export in a snapshot of etcd */
 } world;
 
-/* --- The truth --- */
+/* --- The actual state --- */
 
 static const char *name_manifests(const char *name)
 {
@@ -65,7 +69,7 @@ static bool is_whole(size_t i)
            (world.is_partial[i] || has_volume(world.names[i], "logs"));
 }
 
-/* The first identity of a text encrypts. */
+/* Whether the Secret still contains the key that this backup was encrypted with. */
 static bool is_opened(size_t i)
 {
     return !world.key ||
@@ -119,9 +123,9 @@ static bool is_view_true(void)
     return true;
 }
 
-/* --- What happens --- */
+/* --- Events --- */
 
-/* Mostly one that is still there. */
+/* Usually picks one that still exists. */
 static const char *pick_backup(void)
 {
     return world.names[world.n - 1 - sim_random((uint32_t)DC_MIN(world.n, 5u))];
@@ -208,7 +212,7 @@ static void lose_objects(void)
     sim_bucket_erase(choices[sim_random(DC_LEN(choices))]);
 }
 
-/* Nobody can know of a flipped bit before a drill has read it. */
+/* A flipped bit is undetectable until a drill reads it. */
 static void flip_and_drill(void)
 {
     if (!is_whole(world.n - 1) || !is_opened(world.n - 1))
@@ -245,14 +249,14 @@ static void move_to_another_cluster(void)
 {
     const char *owner = lose_cluster(&world.shop);
 
-    sim_bucket_erase(in_folder("pushed", "")); /* or its base would not be adopted */
+    sim_bucket_erase(in_folder("pushed", "")); /* Otherwise its base would not be adopted. */
     world.pushed_needs = NULL;
 
     follow_again(&world.shop, sim_text("%s, adoptFrom: [%s]", pick_rules(), owner));
     sim_await(dc_json_at(sim_latest(world.shop.export), "status.adoptedFrom"));
 }
 
-/* The volumes that were live go on as the second set. */
+/* The previously live volumes continue as the second set. */
 static void begin_line(struct origin origin)
 {
     (void)snprintf(origin.lineage.line, sizeof origin.lineage.line, "line-%u", world.lines++);
@@ -274,7 +278,7 @@ static void restore_volumes(void)
         world.of[i].ancestors | UINT64_C(1) << i, (UINT64_C(1) << world.n) - 1});
 }
 
-/* A user's push beside the scheduled backups, with the changes since one of them. */
+/* A user pushes an incremental backup that is based on a scheduled one. */
 static void push_changes(void)
 {
     const char *base = pick_backup(), *blocks = name_blocks(base);
@@ -326,7 +330,7 @@ static void check_choice(void)
                 "with %u lines: %s", ends, chosen ? chosen->name : err.msg);
 }
 
-/* The export returns to what it was at the previous call. */
+/* Reverts the export to its state at the previous call. */
 static void restore_etcd(void)
 {
     const json_t *saved = world.saved;
@@ -390,7 +394,7 @@ static void pass_days(const char *key)
         const uint32_t event = sim_random(DC_LEN(events));
 
         sim_run_for(5 * SIM_MINUTE);
-        if (sim_random(2)) /* else the next event meets a status that is out of date */
+        if (sim_random(2)) /* Otherwise the next event meets an outdated status. */
             sim_within(2 * SIM_HOUR, is_view_true());
         sim_note("event %u", event);
         events[event]();

@@ -33,7 +33,7 @@ static const char *folder_of(const char *name)
     return sim_text(BUCKET "/db/%s", name);
 }
 
-/* Chains of two, of which one stays; so does what others have put there. */
+/* With chains of two backups, one chain is kept. Unrelated objects stay too. */
 void follows_a_schedule(void)
 {
     const json_t *schedule = create_schedule("shop", "db", "@hourly");
@@ -57,7 +57,7 @@ void follows_a_schedule(void)
     assert_int_equal(sim_count(DC_KUBE_VOLUMEEXPORT, "shop"), 1);
 }
 
-/* What happens on a day, and what the export says in its evening. */
+/* What happens on a day, and what the export reports that evening. */
 static const struct day {
     const char *reason;
     struct snapshot snapshot;
@@ -89,7 +89,7 @@ static const struct day {
     {.reason = "OnSchedule", .snapshot.dropped_logs = true},
 };
 
-/* The bucket's trouble lasts for two hours. */
+/* Problems with the bucket last for two hours. */
 static void pass_day(const json_t *export, const json_t *schedule, const struct day *day)
 {
     sim_bucket_is.denies = day->denied;
@@ -97,7 +97,7 @@ static void pass_day(const json_t *export, const json_t *schedule, const struct 
     sim_pause(&copier, day->stuck);
     const char *name = day->skipped ? NULL : take_scheduled(schedule, day->snapshot);
 
-    if (day->skipped) /* what is stuck stays so */
+    if (day->skipped) /* A stuck copy stays stuck. */
         sim_pause(&copier, true);
     for (int hour = 1; hour <= 24; hour++) {
         sim_run_for(SIM_HOUR);
@@ -123,14 +123,16 @@ void follows_a_schedule_for_weeks(void)
     const size_t with_logs = count_backups(export);
     sim_patch(export, "{spec: {volumesToForget: [logs]}}");
     sim_await(count_backups(export) < with_logs && count_backups(export) <= 4);
-    /* The mark of the url; and of each backup its mark, the manifests, and an index and an object of the volume. */
+    /*
+     * The URL has one marker. Each backup has a marker, manifests, an index and a data object.
+     */
     sim_await(sim_bucket_count(BUCKET) == 1 + 4 * count_backups(export));
     assert_null(dc_json_at(sim_latest(export), "status.unfinished"));
     if (sim_is_calm())
         assert_in_range(sim_requests(DC_KUBE_LIST, DC_KUBE_WORKLOADSNAPSHOT), 1, 2);
 }
 
-/* One that takes for ever makes way for a later one, and what it has stored goes. */
+/* An endless push is abandoned for a later snapshot, and its objects are deleted. */
 void gives_up_a_push(void)
 {
     const json_t *schedule = create_schedule("shop", "db", "@hourly");
@@ -163,7 +165,10 @@ static const char *get_seconds(const json_t *export, const char *path)
     return sim_text("%lld", (long long)dc_time_s(sim_latest(export), path));
 }
 
-/* Both take snapshots of the same names. The second goes on there when the first is gone, and leaves its backups alone. */
+/*
+ * Both schedules use the same snapshot names. The second takes over the prefix when the first
+ * is gone, but leaves its backups alone.
+ */
 void two_schedules_compete(void)
 {
     const json_t *shop = create_schedule("shop", "db", "@hourly"),
@@ -199,7 +204,10 @@ static void adopt_from(const json_t *export, const char *uid)
     sim_patch(export, "{spec: {adoptFrom: ['%s']}}", uid);
 }
 
-/* Only by the UID of an export that is gone; then they are continued and deleted like its own. */
+/*
+ * Adoption requires the UID of the deleted export. Adopted backups are continued and pruned
+ * like the export's own.
+ */
 void adopts_earlier_backups(void)
 {
     const json_t *schedule = create_schedule("shop", "db", "@hourly");
@@ -212,7 +220,7 @@ void adopts_earlier_backups(void)
     delete_and_await(lost);
     sim_delete(sim_get(DC_KUBE_WORKLOADSNAPSHOT, "shop", first));
     sim_delete(sim_get(DC_KUBE_WORKLOADSNAPSHOT, "shop", second));
-    sim_settle(); /* or the heir begins to store a snapshot that is gone */
+    sim_settle(); /* Otherwise the new export begins to store a deleted snapshot. */
     const json_t *heir =
         create_export("shop", "heir", WORKLOAD, "db",
                       sim_text("%s, snapshotsToKeep: 1, fullEvery: 3", to_bucket("db")));
@@ -264,7 +272,7 @@ void reports_metrics(void)
     assert_non_null(get_metric("last_success", "test"));
 }
 
-/* Names, labels and owner references are anybody's to write. */
+/* Anybody can write names, labels and owner references. */
 void ignores_objects_with_forged_names_and_labels(void)
 {
     const json_t *schedule = create_schedule("shop", "db", "@hourly"),
@@ -297,7 +305,10 @@ void ignores_objects_with_forged_names_and_labels(void)
     assert_non_null(sim_bucket_recover(folder_of("db-20990101-000000"), "data"));
 }
 
-/* Version 0.1 has left a backup without a mark, a child at work, and a status without a deadline. Its agents are replaced last. */
+/*
+ * Version 0.1 has left a backup without a marker, a running child export, and a status without
+ * a deadline. The agents are upgraded last.
+ */
 void continues_a_schedule_of_an_earlier_release(void)
 {
     const json_t *schedule = create_schedule("shop", "db", "@hourly"),

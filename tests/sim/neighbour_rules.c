@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/neighbour_rules.c - what the controllers of Kubernetes and CSI do, the simulated ones and the real ones. */
+/*
+ * sim/neighbour_rules.c - tests of Kubernetes and CSI controllers, which run against both the
+ * simulated and the real ones.
+ */
 #include "sim/rules.h"
 
 #define CONTAINERS "containers: [{name: c, image: none}]"
@@ -37,7 +40,7 @@ static void check_background(const struct rule_place *at)
     sim_await(!sim_latest(grandchild) && !sim_is_owned_by(sim_latest(shared), owner));
     assert_true(sim_is_owned_by(sim_latest(shared), second));
 
-    create_map(at->ns, "owner", ""); /* its name does not make it the owner */
+    create_map(at->ns, "owner", ""); /* A matching name does not make it the owner. */
     const json_t *late = create_map(at->ns, "late", owned_by(owner));
     sim_await(!sim_latest(late));
 }
@@ -51,7 +54,10 @@ static void check_owner_elsewhere(const struct rule_place *at)
     assert_non_null(sim_latest(owner));
 }
 
-/* The real collector knows a dependent only when its cache has it: this one's end shows that it has those before. */
+/*
+ * The real collector knows only the dependents in its cache. Once it deletes this orphan, it
+ * has seen all earlier ones.
+ */
 static void await_collector(const struct rule_place *at)
 {
     const json_t *stray = create_map(
@@ -89,7 +95,7 @@ static void check_orphan(const struct rule_place *at)
     sim_await(!sim_latest(owner));
     assert_non_null(sim_latest(child));
     assert_null(dc_json_at(sim_latest(child), "metadata.ownerReferences"));
-    sim_delete(child); /* the collector heeds the finalizer of a dependent */
+    sim_delete(child); /* The collector respects a dependent's finalizer. */
     sim_await(!sim_latest(keeper));
     await_collector(at);
     assert_non_null(sim_latest(kept));
@@ -116,7 +122,7 @@ static void check_namespace(const struct rule_place *at)
     sim_await(!sim_latest(ns));
 }
 
-/* --- Claims and volumes --- */
+/* --- PVCs and PVs --- */
 
 static const json_t *create_claim(const struct rule_place *at, const char *name,
                                   const char *class, const char *more)
@@ -180,7 +186,7 @@ static void check_static_volume(const struct rule_place *at)
                                       at->ns, at->ns);
 
     sim_await(is_in_phase(volume, "Available"));
-    /* The binder does not look at where the data is to come from. */
+    /* The binder ignores the data source. */
     const json_t *claim = create_claim(
         at, "a", at->ns, "dataSourceRef: {apiGroup: example.org, kind: Thing, name: t}");
     assert_true(dc_json_is_same_object(await_volume(claim), volume));

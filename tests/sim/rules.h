@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/rules.h - what the simulation claims of Kubernetes. test_rules.c holds the simulation to these rules, and
- * tests/cluster/kube/test_real_rules.c a real cluster. They use sim.h's "Objects", sim_send() and sim_await() only.
+ * sim/rules.h - the Kubernetes behaviour that the simulation relies on. test_rules.c checks
+ * these rules in the simulation, and tests/cluster/kube/test_real_rules.c in a real cluster.
+ * They use only sim.h's "Objects", sim_send() and sim_await().
  */
 #pragma once
 #include "sim/sim.h"
 
-/* Where a rule is tried. */
+/* The environment in which a rule is tested. */
 struct rule_place {
-    const char *ns; /* new, and empty */
+    const char *ns; /* A new, empty namespace. */
     const char *fast_class, *late_class, *snapshot_class;
-    struct dc_kube *kube; /* may watch claims */
+    struct dc_kube *kube; /* A client that is allowed to watch PVCs. */
 };
 
 struct rule {

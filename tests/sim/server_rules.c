@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/server_rules.c - what the API server answers, the simulated one and the real one. */
+/*
+ * sim/server_rules.c - tests of the API server's responses, which run against both the
+ * simulated and the real one.
+ */
 #include <string.h>
 
 #include "kube/cache.h"
@@ -52,7 +55,7 @@ static const json_t *create_map(const struct rule_place *at, const char *metadat
     return sim_create("%s", write_map(at, metadata));
 }
 
-/* Of a custom kind with a status that nobody else writes. */
+/* A Population is a custom resource whose status nothing else writes here. */
 static const json_t *create_population(const struct rule_place *at)
 {
     return sim_create(
@@ -185,7 +188,7 @@ static void check_status(const struct rule_place *at)
     assert_int_equal(MERGE_STATUS(p, "{status: {phase: Unheard}}"), 422);
     assert_int_equal(
         MERGE_STATUS(p, "{status: {lastError: b}, metadata: {resourceVersion: '1'}}"), 409);
-    /* Here a UID guards nothing. */
+    /* A status patch ignores a wrong UID. */
     assert_int_equal(
         MERGE_STATUS(p, "{status: {lastError: b}, metadata: {uid: " OTHER_UID "}}"), 200);
     assert_int_equal(MERGE_STATUS(create_map(at, "name: a"), "{status: {}}"), 404);
@@ -325,7 +328,7 @@ static void check_lists(const struct rule_place *at)
     const json_t *first = sim_send(&list).body;
     assert_int_equal(json_array_size(json_object_get(first, "items")), 2);
     assert_null(json_object_get(json_array_get(json_object_get(first, "items"), 0), "kind"));
-    sim_delete(c); /* later pages are of the moment of the first */
+    sim_delete(c); /* Later pages show the state at the time of the first. */
     list.page = dc_json_str(first, "metadata.continue");
     const json_t *second = sim_send(&list).body;
     assert_text(json_array_get(json_object_get(second, "items"), 0), "metadata.name", "c");

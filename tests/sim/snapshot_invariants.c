@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/snapshot_invariants.c - what holds of WorkloadSnapshots after every change, and the trouble that scenarios make. */
+/*
+ * sim/snapshot_invariants.c - the invariants of WorkloadSnapshots, and the disturbances that
+ * scenarios cause.
+ */
 #include "sim/snapshots.h"
 
 #include <string.h>
@@ -8,7 +11,7 @@
 
 struct snapshot_world snapshot_world;
 
-/* --- Trouble --- */
+/* --- Disturbances --- */
 
 static bool refuse_request(const struct sim_request *request, struct sim_reply *ret)
 {
@@ -82,7 +85,10 @@ static bool has_ended(const json_t *snapshot)
            dc_json_text_is(snapshot, "status.phase", "Failed");
 }
 
-/* I12: whenever this controller dies, the next one can tell that it has to thaw. KubeVirt needs nobody for that. */
+/*
+ * I12: if the controller dies at any point, the next one knows that it has to thaw. KubeVirt
+ * thaws VMs by itself.
+ */
 static void check_freeze_is_recorded(const struct sim_guest *g)
 {
     if (!(g->frozen || g->freezing) || g->timer || snapshot_world.finalizer_forced)
@@ -96,7 +102,10 @@ static void check_freeze_is_recorded(const struct sim_guest *g)
     sim_fail("%s is frozen or about to be, and no snapshot says so", g->name);
 }
 
-/* I13: each volume is there, and was taken while its workload was frozen, unless the status says otherwise. */
+/*
+ * I13: each volume snapshot exists, and was taken during the freeze, unless the status reports
+ * otherwise.
+ */
 static void check_success(const json_t *s)
 {
     const bool has_settled = dc_json_at(s, "status.preHooks") &&

@@ -18,7 +18,7 @@ static const json_t *create_schedule(const char *more_spec)
     return take_snapshot("db", OF_DATA, more_spec);
 }
 
-/* By the number that the schedule has given it; NULL: it is not there. */
+/* Returns the schedule's snapshot with this number, or NULL. */
 static const json_t *find_member(const json_t *schedule, int64_t number)
 {
     sim_each (s, DC_KUBE_WORKLOADSNAPSHOT, NS)
@@ -34,7 +34,7 @@ static const json_t *await_member(const json_t *schedule, int64_t number)
     return find_member(schedule, number);
 }
 
-/* The numbers of those that are there, by their names: "2 3". */
+/* Returns the numbers of the existing snapshots, sorted by name, such as "2 3". */
 static const char *list_members(const json_t *schedule)
 {
     const char *list = "";
@@ -151,7 +151,7 @@ static bool has_gauge(const char *name, const char *value)
                            name, value)) != NULL;
 }
 
-/* Each trouble is over before the next one begins. Day 0 is the 5th of January. */
+/* The failures do not overlap. Day 0 is 5 January. */
 void schedule_survives_weeks_of_failures(void)
 {
     const json_t *schedule = create_schedule("schedule: '0 2 * * *', snapshotsToKeep: 3");
@@ -170,7 +170,7 @@ void schedule_survives_weeks_of_failures(void)
     (void)await_member(schedule, 8);
     expect_members(schedule, "6 7 8");
 
-    /* Failures push out nothing, and do not pile up. */
+    /* Failed snapshots neither displace good ones nor accumulate. */
     sim_pause(&sim_snapshotter, true);
     run_until(15 * SIM_DAY);
     expect_members(schedule, "6 7 8 13");
@@ -181,7 +181,10 @@ void schedule_survives_weeks_of_failures(void)
     expect_members(schedule, "14 15 16");
     assert_true(has_reason(schedule, "OnSchedule"));
 
-    /* For an hour the clock is a year ahead. The snapshot of that time does not stay the latest. */
+    /*
+     * The clock is a year ahead for an hour. The snapshot from that hour must not remain the
+     * latest.
+     */
     sim_shift_wall_clock((int64_t)(365 * SIM_DAY));
     sim_run_for(SIM_HOUR);
     sim_shift_wall_clock(-(int64_t)(365 * SIM_DAY));
@@ -203,7 +206,7 @@ void schedule_deletes_groups(void)
     const json_t *schedule =
         take_snapshot("db", OF_ALL, "schedule: '@hourly', snapshotsToKeep: 1");
 
-    sim_allow_faults(false); /* it would do without the group */
+    sim_allow_faults(false); /* After a fault, the snapshot might not use a group. */
     (void)await_member(schedule, 1);
     sim_allow_faults(true);
     const json_t *oldest = sim_next(DC_KUBE_GROUPSNAPSHOT, NS, NULL);
@@ -215,7 +218,10 @@ void schedule_deletes_groups(void)
     sim_delete(schedule);
 }
 
-/* Neither a copy, label and all, nor the snapshots of an earlier schedule of its name. */
+/*
+ * A schedule ignores a copy with its label, and the snapshots of an earlier schedule with its
+ * name.
+ */
 void schedule_recognises_its_own_snapshots(void)
 {
     const json_t *first = create_schedule("schedule: '@hourly', snapshotsToKeep: 1");
@@ -246,14 +252,17 @@ void schedule_keeps_last_copies(void)
         take_snapshot("db", OF_ALL, "schedule: '@hourly', snapshotsToKeep: 1");
     (void)await_member(schedule, 1);
 
-    /* The workload gives up a claim. */
+    /* The workload drops a PVC. */
     sim_delete(old);
     (void)await_member(schedule, 2);
     (void)await_member(schedule, 3);
     expect_members(schedule, "1 3");
     assert_true(has_message(schedule, "is the last copy of PVC old"));
 
-    /* It gets one that cannot be taken: snapshots without it push out no complete one. */
+    /*
+     * The workload gets a PVC that cannot be snapshotted. Partial snapshots must not displace a
+     * complete one.
+     */
     (void)sim_create(
         "{kind: PersistentVolume, metadata: {name: local}, spec: {capacity: {storage: 1Gi}, "
         "accessModes: [ReadWriteOnce], storageClassName: local, hostPath: {path: "
@@ -315,7 +324,7 @@ void schedule_outlasts_hung_storage(void)
     sim_delete(schedule);
 }
 
-/* The schedule and two snapshots. */
+/* The quota allows the schedule and two snapshots. */
 static bool is_over_quota(const struct sim_request *r)
 {
     return r->verb == DC_KUBE_CREATE && r->kind == DC_KUBE_WORKLOADSNAPSHOT &&
@@ -423,7 +432,7 @@ void schedule_evicts_one_at_a_time(void)
     await_failure(schedule, 5);
     assert_non_null(find_member(schedule, 2));
 
-    /* It has helped after all if somebody else's snapshot took the place. */
+    /* A second eviction is allowed if an unrelated snapshot has taken the freed slot. */
     set_driver_limit(3);
     const json_t *manual =
         sim_create("{kind: VolumeSnapshot, metadata: {namespace: " NS
@@ -460,7 +469,7 @@ void schedule_for_a_nonexistent_date_is_reported(void)
     sim_delete(schedule);
 }
 
-/* The last one of a schedule outlives it, and the schedule. */
+/* A schedule's last snapshot outlives its TTL, and the schedule itself. */
 void snapshots_expire_after_their_ttl(void)
 {
     const json_t *schedule = create_schedule("schedule: '@hourly', ttlSeconds: 60");

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/snapshots.h - what the scenarios of WorkloadSnapshots share. All is in the namespace NS. */
+/*
+ * sim/snapshots.h - helpers for the scenarios of WorkloadSnapshots, which all use the namespace
+ * NS.
+ */
 #pragma once
 #include "sim/neighbours/neighbours.h"
 
@@ -11,11 +14,11 @@
 
 /* Set by a scenario; reset by the neighbour snapshot_trouble. */
 extern struct snapshot_world {
-    bool finalizer_forced; /* a person has removed it, so no status tells of a freeze      */
-    bool
-        tampered; /* a person deletes VolumeSnapshots, and the controller may hear of it late */
-    bool (*refuses)(
-        const struct sim_request *request); /* as a quota or a webhook does; NULL: nothing */
+    /* A user has removed the finalizer, so no status records the freeze. */
+    bool finalizer_forced;
+    bool tampered; /* A user deletes VolumeSnapshots, which the controller may notice late. */
+    /* Optional. Rejects requests like a quota or a webhook. */
+    bool (*refuses)(const struct sim_request *request);
 } snapshot_world;
 extern const struct sim_neighbour snapshot_trouble;
 
@@ -27,7 +30,7 @@ bool is_in_phase(const json_t *snapshot, const char *phase);
 bool has_reason(const json_t *snapshot, const char *reason);
 bool has_message(const json_t *snapshot, const char *part);
 bool has_indication(const json_t *snapshot, const char *indication);
-/* NULL: it is not there. */
+/* Returns NULL if it does not exist. */
 const json_t *find_volume_snapshot(const json_t *snapshot, size_t volume);
 /* Without the class, volumes are taken one after the other. */
 void remove_group_class(void);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/test_backups.c - a schedule together with its export: retention, time zones, requests and holds.
+ * sim/test_backups.c - a schedule together with its export: retention, time zones, requests and
+ * holds.
  *
- * The claim "data" holds the name of each snapshot when that is taken, so a backup shows which one it is.
+ * Each snapshot's name is written to the PVC "data" when it is taken, so the content identifies
+ * a backup.
  */
 #include <stdlib.h>
 
@@ -16,7 +18,7 @@
 
 static struct {
     const json_t *schedule, *export;
-    json_t *taken; /* the names of all snapshots that there were */
+    json_t *taken; /* The names of all snapshots so far. */
 } world;
 
 static void note_snapshot(const struct sim_change *change)
@@ -81,7 +83,7 @@ static bool has_reason(const json_t *object, const char *type, const char *reaso
         "reason", reason);
 }
 
-/* Answers the name of its snapshot. */
+/* Requests a backup, and returns the name of its snapshot. */
 static const char *request(void)
 {
     const size_t n = json_array_size(world.taken);
@@ -101,13 +103,16 @@ static const char *back_up_now(void)
 
 /* --- Requests --- */
 
-/* Three come while the first is being stored, and the schedule keeps only one. */
+/*
+ * Three requests arrive while the first is being stored, and the schedule keeps only one
+ * snapshot.
+ */
 static void each_request_is_stored_once(void)
 {
     begin("schedule: '@yearly', snapshotsToKeep: 1", "snapshotsToKeep: 9");
     sim_patch(world.schedule, "{spec: {suspend: true}}");
-    sim_await(dc_json_at(sim_latest(world.export),
-                         "status.phase")); /* snapshots wait for it from then on */
+    /* From now on, snapshots wait for the export. */
+    sim_await(dc_json_at(sim_latest(world.export), "status.phase"));
     sim_bucket_is.push_ms = 2 * SIM_MINUTE;
     for (int i = 0; i < 3; i++)
         request();
@@ -129,7 +134,8 @@ static void a_request_that_fails_stops_no_other(void)
     sim_within(2 * SIM_DAY, dc_json_at(sim_latest(world.export), "status.givenUp"));
     sim_pause(&copier, false);
     sim_await(count_backups(world.export) > 0 && !get_snapshot(stuck));
-    sim_require_if_calm(!has_backup(world.export, stuck)); /* it may end during a restart */
+    /* In other runs, it may finish during a restart. */
+    sim_require_if_calm(!has_backup(world.export, stuck));
 }
 
 /* --- Backups that store nothing for days --- */
@@ -209,7 +215,7 @@ static void an_old_agent_may_read_back_for_days(void)
     begin_push(DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_VERIFYING);
     assert_false(is_abandoned_within(60));
 
-    /* One that fails and starts over each time is stuck. */
+    /* A push that keeps failing and starting over counts as stuck. */
     for (int i = 0; i < 2; i++) {
         push.phase = DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_PUSHING;
         assert_int_equal(is_abandoned_within(16), i == 1);
@@ -253,7 +259,7 @@ static void a_queued_backup_says_why_and_is_kept(void)
 
 /* --- Suspension --- */
 
-/* As one that has come from a backup. */
+/* A schedule that was recovered from a backup is such a copy. */
 static void a_suspended_copy_ignores_its_request(void)
 {
     begin("schedule: '@yearly', suspend: true, backupRequest: old", "snapshotsToKeep: 1");
@@ -305,7 +311,7 @@ static void a_hold_in_the_bucket_is_obeyed(void)
     sim_await(dc_json_find(dc_json_at(sim_latest(world.export), "status.snapshots"), "hold",
                            "Foreign"));
 
-    /* It is not the export's to remove. */
+    /* The export must not remove a hold that it did not place. */
     sim_patch(world.export, "{spec: {holds: [%s]}}", held);
     sim_await(has_reason(world.export, "Held", "Held"));
     sim_patch(world.export, "{spec: {holds: null}}");
@@ -355,7 +361,7 @@ static void an_ineffective_hold_is_reported(void)
     sim_await(has_reason(world.export, "Held", "BackupIncomplete"));
 }
 
-/* --- Descent --- */
+/* --- Lineage --- */
 
 static void a_new_volume_keeps_the_last_backup_of_the_old(void)
 {
@@ -397,7 +403,7 @@ static int64_t wall_ms(void)
     return ms;
 }
 
-/* When it is 02:30 in Berlin on that day, or would be. */
+/* Returns when it is 02:30 in Berlin on that day, even if that time is skipped. */
 static int64_t find_due_ms(int day)
 {
     const int64_t minutes = day == SPRING ? 60 : day > SPRING && day <= AUTUMN ? 30 : 90;
@@ -406,8 +412,9 @@ static int64_t find_due_ms(int day)
 }
 
 /*
- * The clock is set forward over the idle time, except around its own changes; controllers notice within 10 minutes. None runs
- * in the first week of May, and the bucket denies all from the first snapshot of August until the second.
+ * Skips the idle time by advancing the wall clock, except around DST changes. Controllers
+ * notice a jump within 10 minutes. The controller is down in the first week of May, and the
+ * bucket denies access between the first two snapshots of August.
  */
 static void pass_night(int day)
 {
@@ -415,7 +422,7 @@ static void pass_night(int day)
     const size_t n = json_array_size(world.taken);
     char due[DC_RFC3339_SIZE];
 
-    sim_each (event, DC_KUBE_EVENT, NULL) /* they expire */
+    sim_each (event, DC_KUBE_EVENT, NULL) /* Events expire. */
         sim_delete(event);
     if (day == MAY)
         sim_stop_controller();
@@ -426,7 +433,7 @@ static void pass_night(int day)
     if (day == MAY + 7)
         sim_start_controller(NULL);
     sim_bucket_is.denies |= day == AUGUST;
-    if (day % 5 == 1) { /* at some step of the snapshot or its export */
+    if (day % 5 == 1) { /* Restart at some step of the snapshot or its export. */
         sim_run_for((uint64_t)(day * day) / 20);
         sim_stop_controller();
         sim_start_controller(NULL);
@@ -444,7 +451,7 @@ static void pass_night(int day)
         sim_patch(world.export, "{spec: {holds: [%s]}}", get_taken(n));
 }
 
-/* "0105": month and day of each, and "+" after one that has only changes. */
+/* Lists the month and day of each backup, such as "0105", with "+" after an incremental one. */
 static const char *list_backups(void)
 {
     const json_t *backup;
@@ -461,7 +468,7 @@ static const char *list_backups(void)
 
 static void retention_follows_local_time_for_a_year(void)
 {
-    const bool is_sample = getenv("SIM_RUNS") != NULL; /* as under the sanitizers */
+    const bool is_sample = getenv("SIM_RUNS") != NULL; /* Set for sanitizer builds. */
     const char *snapshots = "";
 
     begin("schedule: '30 2 * * WED,SUN', timeZone: Europe/Berlin, retention: {daily: 2, "

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_bundles.c - agents in the pods of CSI drivers, which come and go in any order. */
+/*
+ * sim/test_bundles.c - agents that are bundled in the pods of CSI drivers, which start and stop
+ * in any order.
+ */
 #include <string.h>
 
 #include "claims/controller.h"
@@ -8,7 +11,8 @@
 #define SYSTEM "decant-system"
 
 static struct {
-    json_t *called, *filling; /* the namespaces of agents that got any call, and a fill */
+    /* The namespaces of the agents that got any call, and that got a fill. */
+    json_t *called, *filling;
 } seen;
 
 static void note_call(const struct sim_call *call)
@@ -82,7 +86,7 @@ static const json_t *begin_long_fill(const char *name)
     return claim;
 }
 
-/* --- Who fills --- */
+/* --- Choosing the agent --- */
 
 static void populate_with_the_agents_bundled_with_the_driver(void)
 {

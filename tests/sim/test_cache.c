@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_cache.c - the cache of an Import and its spares: the source is read once, and no claim gets what it should not. */
+/*
+ * sim/test_cache.c - an Import's cache and its spares. The source is read once, and no PVC gets
+ * the wrong data.
+ */
 #include <string.h>
 
 #include "base/num.h"
@@ -114,7 +117,9 @@ static void read_source_once(void)
     sim_await(sim_copies(URL) == 4 && sim_count(DC_KUBE_PVC, HIDDEN) == 0);
 }
 
-/* No snapshots, a class that retains its volumes and has one to spare, and claims on two nodes. */
+/*
+ * There are no snapshots, the StorageClass retains its volumes, and the PVCs are on two nodes.
+ */
 static void copy_from_cache(void)
 {
     sim_allow_faults(false);
@@ -214,7 +219,7 @@ static void check_the_source_version_again_after_a_wait(void)
     sim_patch(denied, "{metadata: {annotations: {" DC_ANNOTATION_RETRY ": now}}}");
     await_filled(denied, "v1");
 
-    /* What the source has said does not outlast a wait. */
+    /* After a long wait, the source's version is checked again. */
     sim_patch(import, "{spec: {cache: {spares: 0}}}");
     sim_delete(sim_next(DC_KUBE_SNAPSHOT, HIDDEN, NULL));
     sim_settle();
@@ -253,7 +258,7 @@ static const json_t *create_with_login(const char *ns, const char *password)
                       ns);
 }
 
-/* The same spec in three namespaces; and a claim with all the marks of a cached volume. */
+/* Three namespaces use the same spec, and one PVC imitates the metadata of a cached volume. */
 static void keep_the_caches_of_namespaces_apart(void)
 {
     sim_serve_calls(deny_strangers);
@@ -364,7 +369,7 @@ static void set_architecture(const char *node, const char *architecture)
     sim_settle();
 }
 
-/* A node takes the image of its own architecture from an index. */
+/* Each node takes the image for its own architecture from a multi-arch index. */
 static void keep_architectures_apart(void)
 {
     const json_t *import = sim_create("{kind: Import, metadata: {namespace: app, name: image}, "
@@ -401,7 +406,7 @@ static void do_not_cache_an_import_without_spec_cache(void)
     assert_null(dc_json_at(sim_get(DC_KUBE_IMPORT, "app", "image"), "status.cache"));
 }
 
-/* --- Namespaces that share: "app", "friends" and "strangers" --- */
+/* --- Shared caches, with the namespaces "app", "friends" and "strangers" --- */
 
 static void share_among_namespaces(void)
 {
@@ -425,7 +430,7 @@ static void share_among_namespaces(void)
     assert_fills(URL, 1);
     sim_await(has_state(friend, "Ready") && is_waiting_for(denied, "AccessDenied"));
 
-    /* It outlasts the namespace that has filled it. */
+    /* The cache outlives the namespace that populated it. */
     sim_delete(sim_get(DC_KUBE_NAMESPACE, NULL, "app"));
     sim_await(!sim_latest(own));
     await_filled(create_claim("three", friend, ""), "v1");
@@ -484,7 +489,8 @@ static void share_only_between_the_configured_namespaces(void)
     sim_await(has_state(friend, "Ready"));
     sim_stop_controller();
     limits.shared = (struct dc_opt_list){0};
-    static const char *const no_options[] = {NULL}; /* a restart may come after this function */
+    /* Static, because a restart may happen after this function returns. */
+    static const char *const no_options[] = {NULL};
     sim_start_controller(no_options);
     sim_await(has_state(friend, "Empty") && count_spares("v1") == 0);
     await_filled(create_claim("disk", friend, ""), "v1");

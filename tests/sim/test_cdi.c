@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * test_cdi.c - the controllers of DataVolumes, kept claims and DataImportCrons, beside those of claims, DataSources and
- * profiles, on which they build. Here are the invariants; the scenarios are in cdi_*.c.
+ * test_cdi.c - the controllers of DataVolumes, kept PVCs and DataImportCrons, together with
+ * those of PVCs, DataSources and profiles. This file has the invariants, and cdi_*.c the
+ * scenarios.
  */
 #include <string.h>
 
@@ -15,7 +16,7 @@
 #include "sim/cdi.h"
 #include "uploadtargets/uploadtargets.h"
 
-static json_t *guarded; /* by UID */
+static json_t *guarded; /* Keyed by UID. */
 
 const json_t *guard_object(const json_t *object)
 {
@@ -94,7 +95,7 @@ static bool has_data(const json_t *object)
     return content && content[0] && strcmp(content, SIM_PARTIAL) != 0;
 }
 
-/* The claim may have gone before the controller knows it. */
+/* The PVC may be gone before the controller notices. */
 static void check_datavolume(const json_t *before, const json_t *dv)
 {
     const bool succeeded = dc_json_text_is(dv, "status.phase", "Succeeded");
@@ -107,7 +108,10 @@ static void check_datavolume(const json_t *before, const json_t *dv)
                     "I13: DataVolume %s is Succeeded without data", sim_name(dv));
 }
 
-/* A watch that is late shows a DataImportCron and its image still. Kubernetes collects what is created for it then. */
+/*
+ * With a stale cache, the controller may create a DataSource for a deleted DataImportCron.
+ * Kubernetes collects it.
+ */
 static bool is_garbage(const json_t *datasource)
 {
     const json_t *owner = dc_json_find(dc_json_at(datasource, "metadata.ownerReferences"),
@@ -169,7 +173,7 @@ static const struct dc_controller_entry controllers[] = {
     {&dc_volumesources_controller, NULL}, {0},
 };
 
-/* The controllers of claims and of profiles have their own scenarios. */
+/* The controllers of PVCs and profiles have their own scenarios. */
 static bool is_own_write(const struct sim_request *r)
 {
     if (!r->ns || strcmp(r->ns, "decant-volumes") == 0 || r->kind == DC_KUBE_POPULATION)

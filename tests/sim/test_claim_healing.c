@@ -262,7 +262,10 @@ static void leave_unreachable_agent(void)
     const json_t *import = expect_replacement(cut_off_agent, 15 * SIM_MINUTE);
 
     sim_require_if_calm(counts_problems("agent_unreachable", 1));
-    /* After a crash, a PVC waits until the silent agent confirms that its volume is unused (I20). */
+    /*
+     * After a crash, a PVC waits until the unresponsive agent confirms that its volume is
+     * unused (I20).
+     */
     sim_allow_faults(false);
     for (int i = 0; i < 2; i++) {
         const json_t *later = create_claim(sim_text("later-%d", i), import, "");
@@ -285,7 +288,7 @@ static void check_agent_after_failed_call(void)
     await_filled(claim, URL);
 }
 
-/* No controller sees the node or its worker pod go. */
+/* No controller is running when the node and its worker pod disappear. */
 static void leave_lost_agent(void)
 {
     sim_source(URL)->fill_ms = 10 * SIM_MINUTE;
@@ -338,7 +341,7 @@ static void leave_worker_lost_late(void)
     assert_string_not_equal(dc_json_str(sim_latest(claim), "spec.volumeName"), first);
 }
 
-/* No pod has written yet, so there is nothing to run away from. */
+/* No pod has written yet, so the volume does not have to be replaced. */
 static void keep_volume_on_unready_node(void)
 {
     allow_worker_pods();

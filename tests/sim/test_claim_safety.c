@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_claim_safety.c - the volume populator gives a claim all of its source, at rest, and takes nothing of others. */
+/*
+ * sim/test_claim_safety.c - the volume populator copies all of a consistent source, and never
+ * touches unrelated data.
+ */
 #include <string.h>
 
 #include "base/num.h"
@@ -11,7 +14,10 @@
 #include "sim/neighbours/storage.h"
 
 #define OF_DATA "source: {kind: PersistentVolumeClaim, name: data}"
-/* The name of a DataVolume's Clone: it takes its source only while nothing can write to that. */
+/*
+ * A Clone with this name belongs to a DataVolume, so it waits until nothing can write to its
+ * source.
+ */
 #define AT_REST "datavolume-0f8fad5b-d9cb-469f-a165-70867728950e"
 
 static const json_t *create_data(void)
@@ -27,7 +33,7 @@ static const json_t *volume_of(const json_t *claim)
     return sim_get(DC_KUBE_PV, NULL, dc_json_str(sim_latest(claim), "spec.volumeName"));
 }
 
-/* --- Clones of what is at rest --- */
+/* --- Clones of a source without writers --- */
 
 static const json_t *start_pod(const json_t *pod)
 {
@@ -41,7 +47,10 @@ static void remove_pod(const json_t *pod)
     sim_await(!sim_latest(pod));
 }
 
-/* A pod that only reads holds no clone back; a node that has the volume without a pod may not have flushed it. */
+/*
+ * A read-only pod does not delay a clone. A node that has the volume attached without a pod may
+ * not have flushed it yet.
+ */
 static void distinguish_reading_pods_from_writing_pods(void)
 {
     const json_t *data = create_data(), *clone = create_clone(AT_REST, OF_DATA);
@@ -66,7 +75,7 @@ static void distinguish_reading_pods_from_writing_pods(void)
     await_filled(claim, "flushed");
 }
 
-/* A writer comes and goes while one snapshot is taken for two claims. */
+/* A writer starts and exits while one snapshot is taken for two PVCs. */
 static void discard_a_snapshot_taken_during_a_write(void)
 {
     const json_t *data = create_data(), *clone = create_clone(AT_REST, OF_DATA);
@@ -81,7 +90,7 @@ static void discard_a_snapshot_taken_during_a_write(void)
     remove_pod(writer);
     sim_settle();
 
-    /* The driver has cut it at some time since it was asked. */
+    /* The driver took the snapshot at an unknown time after the request. */
     sim_set_content(data, "torn");
     sim_pause(&sim_snapshotter, false);
     sim_await(sim_copies("torn") > 1);
@@ -90,7 +99,7 @@ static void discard_a_snapshot_taken_during_a_write(void)
     await_filled(other, "v2");
 }
 
-/* The writer has left again by the time that the worker pod is gone. */
+/* The writer has exited by the time that the worker pod is gone. */
 static void discard_a_copy_made_during_a_write(void)
 {
     const json_t *data = create_data();
@@ -147,7 +156,10 @@ static void await_volume_after_etcd_restore(void)
     assert_string_equal(sim_content(claim), URL "2");
 }
 
-/* The plain Clone's snapshot is of a disk in use, and ready only when the writer has left. */
+/*
+ * The plain Clone's snapshot is taken while the disk is in use, but becomes ready only after
+ * the writer has exited.
+ */
 static void do_not_share_a_live_snapshot_with_an_exact_clone(void)
 {
     const json_t *data = create_data(), *writer = start_pod(create_user("writer", data, NULL));
@@ -195,7 +207,7 @@ static const json_t *find_source_volume(const json_t *pod)
     return NULL;
 }
 
-/* A worker of a driver that mounts with norecovery what a pod has read-only. */
+/* Simulates a worker whose driver mounts read-only volumes with norecovery. */
 static bool skip_journal(struct sim_call *call)
 {
     Decant__V1alpha1__FillStatus status = DECANT__V1ALPHA1__FILL_STATUS__INIT;
@@ -248,7 +260,7 @@ static const json_t *create_snapshot_copy(void)
         create_clone("copy", "source: {kind: VolumeSnapshot, name: shot}, strategy: copy"), "");
 }
 
-/* What is made of a snapshot is ours, and nothing is lost by replaying its journal at once. */
+/* A volume restored from a snapshot is temporary, so replaying its journal is harmless. */
 static bool require_writable_source(struct sim_call *call)
 {
     const Decant__V1alpha1__StartFillRequest *start = find_start(call);
@@ -273,7 +285,7 @@ static void replay_journal_of_snapshot_in_pod(void)
     replay_journal_of_snapshot();
 }
 
-/* --- All of the source --- */
+/* --- Preserving everything in the source --- */
 
 static bool leave_out_socket(struct sim_call *call)
 {
@@ -317,7 +329,7 @@ static const json_t *find_worker(const json_t *claim)
     sim_fail("no pod fills claim %s", sim_name(claim));
 }
 
-/* Beside a claim that needs none, and would share a pod. */
+/* Another PVC needs no capability, and would otherwise share the pod. */
 static void fill_with_capability(const char *name, const char *spec, const char *capability)
 {
     const json_t *import = sim_create(
@@ -343,7 +355,7 @@ static void fill_with_capability(const char *name, const char *spec, const char 
 
 #define OWNER "{uid: 1000, gid: 1000, mode: 384, mtime: 0}"
 
-/* What a backup has recorded needs a pod that may give files their owners, and make device nodes. */
+/* Restoring a backup needs a pod that can change file owners and create device nodes. */
 static void restore_a_backup_with_a_worker_pod(void)
 {
     allow_worker_pods();
@@ -352,7 +364,7 @@ static void restore_a_backup_with_a_worker_pod(void)
     fill_with_capability("tree", "contentType: archive, deviceNodes: create", "MKNOD");
 }
 
-/* --- What is ours to delete --- */
+/* --- What Decant may delete --- */
 
 static bool is_retained(const char *name, const json_t *source, const json_t *owner)
 {
@@ -364,7 +376,10 @@ static bool is_retained(const char *name, const json_t *source, const json_t *ow
     return dc_json_text_is(volume_of(claim), "spec.persistentVolumeReclaimPolicy", "Retain");
 }
 
-/* In a class that retains, an export's temporary volume goes with its claim, and no other does. */
+/*
+ * Despite the policy Retain, an export's temporary volume is deleted with its PVC. Other
+ * volumes are not.
+ */
 static void delete_an_exports_volume_despite_retain(void)
 {
     const json_t *import = create_import("image", URL);
@@ -395,7 +410,10 @@ static void delete_an_exports_volume_despite_retain(void)
     assert_int_equal(reason, DC_KEPT_MAYBE_SHARED);
 }
 
-/* Another team's objects have our labels, and name the UID of a claim that is being filled or of none. */
+/*
+ * Another team's objects carry Decant's labels, with the UID of a PVC that is being populated
+ * or of none.
+ */
 static void ignore_forged_labels(void)
 {
     create_data();
@@ -485,7 +503,7 @@ static bool find_content(struct sim_call *call)
     return true;
 }
 
-/* The class deletes volumes, and would delete that content. */
+/* The StorageClass has the policy Delete, which would destroy those files. */
 static void retain_a_volume_that_contained_files(void)
 {
     sim_serve_calls(find_content);
@@ -518,13 +536,13 @@ static void replace_agent_pod(const json_t *pod)
         "%s", sim_dump(dc_json_at(was, "status")));
 }
 
-/* An agent that was stopped in order reports no failure, so the generation stays the first. */
+/* An agent that shuts down cleanly reports no failure, so the generation does not increase. */
 static bool find_content_in_first_volume(struct sim_call *call)
 {
     return sim_count(DC_KUBE_PV, NULL) == 1 && find_content(call);
 }
 
-/* What a released agent has written is unknown to the agent that replaces it. */
+/* A new agent does not know what an agent of an earlier release has written. */
 static void start_over_after_an_upgrade(void)
 {
     sim_allow_faults(false);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_claim_waits.c - what a claim waits for before it has a volume, and on which node it gets one. */
+/*
+ * sim/test_claim_waits.c - what a PVC waits for before it has a volume, and which node that
+ * volume is on.
+ */
 #include <string.h>
 
 #include "base/num.h"
@@ -19,7 +22,7 @@ static bool has_event(const json_t *claim, const char *reason, const char *text)
     return false;
 }
 
-/* Within 2 s, by an Event with this text and by its Population. A crash may lose an Event. */
+/* Within 2 s, both an Event and the Population report this text. A crash may lose the Event. */
 static void await_report(const json_t *claim, const char *reason, const char *text,
                          const char *phase)
 {
@@ -49,7 +52,7 @@ static void wait_for_an_import_that_is_created_later(void)
     await_filled(claim, URL);
 }
 
-/* With the size that is needed: a file system takes some of the volume for itself. */
+/* The error reports the required size, including the file system's overhead. */
 static void refuse_small_claims(void)
 {
     sim_source(URL)->bytes = 64 * DC_MIB;
@@ -173,7 +176,7 @@ static void wait_for_an_upload_to_begin(void)
     await_filled(claim, "sent");
 }
 
-/* A wait for people is no stall. */
+/* Waiting for a user does not count as a stall. */
 static void wait_for_a_user_without_a_stall_warning(void)
 {
     const json_t *upload = create_claim("sent", create_upload("image"), ""),
@@ -195,7 +198,7 @@ static bool delay_snapshots(const struct sim_request *request, struct sim_reply 
     return true;
 }
 
-/* The first claim asks for a snapshot, and all that come before it is taken share the next. */
+/* The first PVC requests a snapshot. All that arrive before it is taken share the next one. */
 static void wait_to_share_snapshot(void)
 {
     const json_t *claims[12];
@@ -275,7 +278,10 @@ static void wait_for_consumer(void)
     assert_string_equal(node_of(claim), "node-2");
 }
 
-/* The node that we choose is on the hidden claim alone. One that is gone is taken off the claim. */
+/*
+ * Decant's choice of node is recorded only on the temporary PVC. A selected node that is gone
+ * is removed from the user's PVC.
+ */
 static void populate_without_a_consumer(void)
 {
     const json_t *import = create_import("image", URL);
@@ -342,7 +348,7 @@ static void populate_each_replica_from_one_import(void)
     assert_int_equal(sim_count(DC_KUBE_PVC, HIDDEN), 0);
 }
 
-/* --- Nodes that we choose --- */
+/* --- Choosing nodes --- */
 
 static const json_t *place_claim(const char *name, const json_t *source)
 {
@@ -361,7 +367,10 @@ static void restart_controller(void)
     sim_start_controller(NULL);
 }
 
-/* Claims of one set are apart and those of one replica together, also where another node has fewer volumes. */
+/*
+ * Replicas are spread, and the PVCs of one replica stay together, even if another node has
+ * fewer volumes.
+ */
 static void place_the_pvcs_of_replicas_by_their_names(void)
 {
     const json_t *import = create_import("image", URL);
@@ -373,7 +382,7 @@ static void place_the_pvcs_of_replicas_by_their_names(void)
     assert_string_equal(await_node(place_claim("data-web-1", import)), first);
 }
 
-/* Before any of them has a volume. */
+/* The PVCs are placed before any of them has a volume. */
 static void place_pvcs_that_are_created_together(void)
 {
     const json_t *import = create_import("image", URL);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_claims.c - the volume populator whole: Imports, Clones and Uploads, by agents and by worker pods. */
+/*
+ * sim/test_claims.c - the whole volume populator: Imports, Clones and Uploads, through agents
+ * and worker pods.
+ */
 #include <string.h>
 
 #include "base/num.h"
@@ -7,7 +10,10 @@
 #include "sim/claims_world.h"
 
 #define OF_DATA "source: {kind: PersistentVolumeClaim, name: data}"
-/* The name of a DataVolume's Clone: it takes its source only while nothing can write to that. */
+/*
+ * A Clone with this name belongs to a DataVolume, so it waits until nothing can write to its
+ * source.
+ */
 #define AT_REST "datavolume-0f8fad5b-d9cb-469f-a165-70867728950e"
 
 static void await_no_leftovers(void)
@@ -44,7 +50,7 @@ static const char *fill_for_content_type(const json_t *claim)
     return content ? content : "";
 }
 
-/* By that annotation KubeVirt tells a disk from files. */
+/* KubeVirt uses this annotation to distinguish a disk image from files. */
 static void annotate_pvcs_that_contain_a_disk_image(void)
 {
     const json_t *image = create_import("image", URL);
@@ -112,7 +118,7 @@ static void lose_agent_and_source(void)
     await_no_leftovers();
 }
 
-/* The volume of a class that retains goes too: it holds half an image. */
+/* The volume is deleted despite the policy Retain, because it contains half an image. */
 static void delete_a_pvc_while_it_is_populated(void)
 {
     sim_create("{kind: StorageClass, metadata: {name: kept, " SIM_PRIVATE
@@ -128,7 +134,10 @@ static void delete_a_pvc_while_it_is_populated(void)
     sim_await(sim_count(DC_KUBE_PV, NULL) == 0);
 }
 
-/* I16: an agent that is away holds a deleted claim, and so its namespace, for two minutes. */
+/*
+ * I16: an agent that is down delays the deletion of a PVC, and so of its namespace, by two
+ * minutes.
+ */
 static void delete_a_pvc_while_its_agent_is_down(void)
 {
     sim_source(URL)->fill_ms = SIM_DAY;
@@ -156,7 +165,7 @@ static void warn_of_stall(void)
     await_filled(claim, URL);
 }
 
-/* I3: it is reserved for the hidden claim by name, so Kubernetes binds the two. */
+/* I3: the PV is reserved for the temporary PVC's name, so Kubernetes binds the two. */
 static void never_write_to_an_unrelated_volume(void)
 {
     sim_stop_controller();
@@ -180,7 +189,7 @@ static void never_write_to_an_unrelated_volume(void)
     assert_string_equal(sim_content(volume), "their data");
 }
 
-/* I13: a kept volume proves the source that it was filled from, and no other. */
+/* I13: a kept volume counts as populated only from its original source. */
 static void do_not_accept_a_volume_populated_from_another_source(void)
 {
     sim_create("{kind: StorageClass, metadata: {name: kept, " SIM_PRIVATE
@@ -216,7 +225,7 @@ static unsigned count_on_node(const char *node)
     return n;
 }
 
-/* A new controller goes on where the last one has stopped. */
+/* A new controller continues where the previous one stopped. */
 static void spread_replicas_over_nodes(void)
 {
     const json_t *import = create_import("image", URL);
@@ -231,7 +240,7 @@ static void spread_replicas_over_nodes(void)
     }
 }
 
-/* --- Errors are fields --- */
+/* --- Structured errors --- */
 
 static void check_error(const json_t *object, const char *remedy, int http_status,
                         bool checksum_differs)
@@ -257,7 +266,9 @@ static void report_missing_source(void)
     check_error(population_of(claim), "CorrectSource", 404, false);
     check_error(sim_latest(import), "CorrectSource", 404, false);
 
-    /* The next error has its own fields, which a new controller finds on the hidden claim. */
+    /*
+     * The next error has its own fields, which a new controller reads from the temporary PVC.
+     */
     sim_source(URL)->http_status = 0;
     sim_source(URL)->wrong_checksum = true;
     sim_patch(claim, "{metadata: {annotations: {" DC_ANNOTATION_RETRY ": '1'}}}");
@@ -285,7 +296,7 @@ static void note_released_failure(const json_t *claim, const char *reason, const
     sim_start_controller(NULL);
 }
 
-/* What version 0.1 has said and stored. */
+/* Uses the errors and annotations of version 0.1. */
 static void read_the_state_stored_by_release_0_1(void)
 {
     sim_use_released_agents();
@@ -320,7 +331,7 @@ static void populate_from_an_upload(void)
     sim_send_upload("app", "image", "sent");
     sim_await(is_bound(claim));
     assert_false(is_bound(second));
-    sim_delete(second); /* the Upload would serve it next */
+    sim_delete(second); /* Otherwise the Upload would serve this PVC next. */
     await_filled(claim, "sent");
     await_no_leftovers();
 }
@@ -401,7 +412,10 @@ static void copy_between_pods(void)
     copy_between_nodes();
 }
 
-/* No node gets the second PersistentVolume of a device: the user's pod could not start there. */
+/*
+ * A second PV for the same device must never be used on a node, because the user's pod could
+ * not start there.
+ */
 static void check_device(const struct sim_change *change)
 {
     const json_t *volume;
@@ -459,7 +473,7 @@ static void wait_until_the_source_has_no_writer(void)
     await_no_leftovers();
 }
 
-/* A writer comes and goes while the snapshot is taken and no controller runs. */
+/* A writer starts and exits during the snapshot, while no controller runs. */
 static void distrust_unwatched_snapshot(void)
 {
     const json_t *data = create_data();
@@ -490,7 +504,7 @@ static void start_over_when_the_snapshot_is_deleted(void)
     await_no_leftovers();
 }
 
-/* Kubernetes has given the source an Available volume in place of its data. */
+/* Kubernetes has bound the source to an Available PV, so it lacks its data. */
 static void refuse_an_unpopulated_source(void)
 {
     const json_t *volume = sim_create("{kind: PersistentVolume, metadata: {name: any}, spec: "

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_classes.c - the volume populator in classes of tenants, of Ceph, and without CSI. */
+/*
+ * sim/test_classes.c - the volume populator with per-tenant StorageClasses, with Ceph, and
+ * without CSI.
+ */
 #include <string.h>
 
 #include "base/num.h"
@@ -12,7 +15,7 @@
 #define OF_DATA    "source: {kind: PersistentVolumeClaim, name: data}"
 #define TENANT_KEY "parameters: {encryptionKMSID: tenants}"
 
-/* What the controller has asked for so far in this run. */
+/* The controller's requests so far in this run. */
 static struct asked {
     unsigned snapshots, views, selected_nodes, zeroed_fills, other_fills;
 } asked;
@@ -34,7 +37,7 @@ static void check_and_count(const struct sim_change *change)
                 sim_name(object));
 }
 
-/* The class "own", once the controller has seen it. */
+/* Creates the StorageClass "own", and waits until the controller has seen it. */
 static void create_class(const char *provisioner, const char *notes, const char *more)
 {
     asked = (struct asked){0};
@@ -71,7 +74,7 @@ static void await_only(size_t claims)
     sim_await(sim_count(DC_KUBE_PVC, NULL) == claims && sim_count(DC_KUBE_PV, NULL) == claims);
 }
 
-/* --- Classes of tenants --- */
+/* --- Per-tenant StorageClasses --- */
 
 static void await_made_for_tenant(const json_t *claim)
 {
@@ -110,7 +113,7 @@ static const json_t *find_tenant_claim(const json_t *claim)
     return sim_get(DC_KUBE_PVC, "app", sim_text("prime-%s", sim_uid(claim)));
 }
 
-/* Deleting the volume would delete the directory that the tenant's other claims have. */
+/* Deleting the volume would delete the directory that the tenant's other PVCs use. */
 static void retain_directory_of_tenant(void)
 {
     create_class(SIM_DRIVER, "", "parameters: {subDir: '${pvc.metadata.namespace}'}");
@@ -204,7 +207,7 @@ static void trust_driver_with_private_volumes(void)
     sim_await(sim_count(DC_KUBE_PV, NULL) == 1);
 }
 
-/* --- Habits of Ceph --- */
+/* --- Ceph --- */
 
 static void clone_a_pvc_without_a_snapshot(void)
 {
@@ -285,7 +288,7 @@ static void trust_a_new_volume_to_be_zeroed_only_on_the_first_attempt(void)
     assert_true(asked.other_fills > 0);
 }
 
-/* --- Classes without CSI --- */
+/* --- StorageClasses without CSI --- */
 
 static const json_t *find_front(void)
 {

@@ -683,7 +683,7 @@ static void wait_for_the_next_run_after_an_edit(void)
     }
 }
 
-/* The population of the copies has simulations of its own. */
+/* Other simulations cover populating the copies. */
 static bool is_explored(const struct sim_request *request)
 {
     return request->kind == DC_KUBE_WORKLOADSNAPSHOT || request->kind == DC_KUBE_STATEFULSET ||

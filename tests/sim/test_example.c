@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_example.c - the shortest simulation, to begin another from: a DataSource follows its claim. */
+/* sim/test_example.c - a minimal simulation to start from: a DataSource follows its PVC. */
 #include <string.h>
 
 #include "datasources/datasources.h"
@@ -26,7 +26,7 @@ static void datasource_follows_its_pvc(void)
     sim_within(2 * SIM_SECOND, !is_ready(source));
 }
 
-/* After each change of any object. */
+/* Called after each change of any object. */
 static void check(const struct sim_change *change)
 {
     if (strcmp(change->by, "controller") == 0)

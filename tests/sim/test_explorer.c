@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/test_explorer.c - the simulation fails when it should. A small controller keeps a hidden claim for each claim, and
- * has one flaw at a time: each must be found, for its own reason, and in the kind of run that it takes.
+ * sim/test_explorer.c - tests that the simulation finds bugs. A small controller keeps a
+ * temporary PVC for each PVC, and has one flaw at a time. Each flaw must be reported with the
+ * right reason, in the right kind of run.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,9 +21,9 @@
 
 static enum flaw {
     NO_FLAW,
-    TRUSTS_MEMORY, /* deletes only what this process has made */
-    NEVER_RETRIES, /* takes a request that was sent for done  */
-    TRUSTS_CACHE,  /* takes a volume that it does not see for absent */
+    TRUSTS_MEMORY, /* Deletes only what this process has created. */
+    NEVER_RETRIES, /* Assumes that every request succeeds. */
+    TRUSTS_CACHE,  /* Assumes that a PV which is not in its cache does not exist. */
     IGNORES_GET_ERROR,
     IGNORES_LIST_ERROR,
     DELETES_BLINDLY,
@@ -124,7 +125,7 @@ static void reconcile(struct dc_view *view, const json_t *claim, void *arg,
 
 static void run(void)
 {
-    /* Each crash cancels the lists and watches that are on their way at that moment. */
+    /* Each crash cancels the lists and watches that are in flight. */
     for (uint64_t ms = 1; ms <= 8; ms++) {
         sim_run_for(ms);
         sim_stop_controller();
@@ -176,7 +177,7 @@ static int explore(char *program)
     return sim_main(&scenario, 1, 1, &program);
 }
 
-/* failed_run NULL: all runs pass. */
+/* If `failed_run` is NULL, all runs have to pass. */
 static void expect(enum flaw which, const char *failed_run, const char *reason)
 {
     static char said[256 * 1024];
@@ -250,10 +251,11 @@ static void exploration_goes_on_where_it_stopped(void **state)
     (void)state;
     fixture_dir(folder);
     assert_int_equal(setenv("SIM_PROGRESS", folder, 1), 0);
-    for (int i = 0; i < 2; i++) /* the run that has failed is due again */
+    for (int i = 0; i < 2; i++) /* The failed run is tried again. */
         expect(NEVER_RETRIES, "SIM_REPLAY=flawed:request-2 ", "has not come in time");
     expect(NO_FLAW, NULL, "ok     flawed");
-    expect(TRUSTS_MEMORY, NULL, "ok     flawed"); /* no crash is left to show the flaw */
+    /* No remaining run has a crash that would show the flaw. */
+    expect(TRUSTS_MEMORY, NULL, "ok     flawed");
     assert_int_equal(unsetenv("SIM_PROGRESS"), 0);
     fixture_remove(folder);
 }

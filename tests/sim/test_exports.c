@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_exports.c - VolumeExports and VirtualMachineExports whole: downloads, pushes, and schedules of backups in a bucket. */
+/*
+ * test_exports.c - VolumeExports and VirtualMachineExports: downloads, pushes, and scheduled
+ * backups.
+ */
 #include "claims/controller.h"
 #include "exports/controller.h"
 #include "restores/restores.h"
@@ -45,7 +48,7 @@ static const json_t *run_writer(const char *claim)
                       claim);
 }
 
-/* With it, Decant may create claims in every namespace. */
+/* With CDI's API installed, Decant could create PVCs in every namespace. */
 static void uninstall_cdi(void)
 {
     sim_delete(sim_get(SIM_CLUSTERROLEBINDING, NULL, "decant-datavolumes"));
@@ -81,14 +84,17 @@ static void serves_a_claim(void)
     sim_await(!sim_latest(secret));
 }
 
-/* No reconcile sees the pod; and then none runs at all. */
+/*
+ * First the pod exits before a reconcile sees it, and then it runs while the controller is
+ * down.
+ */
 static void notices_a_pod_that_writes_to_the_volume(void)
 {
     const json_t *claim = sim_create_filled_claim("shop", "disk", "monday");
     const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
 
     sim_await(serves(export, "monday"));
-    sim_allow_faults(false); /* a download knows only of pods that a controller has seen */
+    sim_allow_faults(false); /* A download knows only the pods that a controller has seen. */
     sim_run_for(SIM_MINUTE);
     sim_hold_watches(DC_KUBE_POD, true);
     const json_t *writer = run_writer("disk");
@@ -101,11 +107,11 @@ static void notices_a_pod_that_writes_to_the_volume(void)
     const int64_t generation = get_generation(export);
     sim_start_controller(NULL);
     sim_run_for(SIM_MINUTE);
-    assert_int_equal(get_generation(export), generation); /* downloads go on */
+    assert_int_equal(get_generation(export), generation); /* Downloads continue. */
     sim_stop_controller();
     sim_restart_exports(dc_json_str(get_server(export), "node"));
     sim_start_controller(NULL);
-    /* Only the first answer shows that the agent has restarted, and a fault can lose it. */
+    /* Only the first response shows that the agent has restarted, and a fault can lose it. */
     sim_await(serves(export, "tuesday") &&
               (get_generation(export) > generation || !sim_is_calm()));
 }
@@ -189,7 +195,7 @@ static void stops_orphaned_exports(void)
     sim_within(5 * SIM_SECOND, sim_attached_exports() == 0);
 }
 
-/* Its pod is ready, but nothing gets through. */
+/* The agent's pod is ready, but no call reaches it. */
 static unsigned refused_calls;
 
 static bool refuse_call(struct sim_call *call)
@@ -239,7 +245,7 @@ static void stays_with_its_bundle(void)
     sim_await(!get_bundle(export)[0] && serves(export, "monday"));
 }
 
-/* --- Drivers with limits, and the controller of claims --- */
+/* --- Drivers with limits, using the real PVC controller --- */
 
 static const json_t *create_strict_class(const char *pool)
 {
@@ -248,7 +254,7 @@ static const json_t *create_strict_class(const char *pool)
                       pool);
 }
 
-/* The VolumeSnapshot "before", of a claim that asks for 1100Mi and has 2Gi. */
+/* Takes the VolumeSnapshot "before" of a PVC that requests 1100Mi and has 2Gi. */
 static void take_strict_snapshot(void)
 {
     create_strict_class("one");
@@ -274,7 +280,7 @@ static void serves_a_rounded_snapshot(void)
     sim_within(10 * SIM_SECOND, serves(export, "monday"));
 }
 
-/* I16. Its class has been given another pool. */
+/* I16. The StorageClass has been switched to another pool. */
 static void reports_a_refused_snapshot(void)
 {
     take_strict_snapshot();
@@ -304,7 +310,7 @@ static bool has_no_worker(void)
 
 static bool overtakes_binding;
 
-/* The patch that binds the clone comes a second time, as from a cache that is behind. */
+/* Repeats the patch that binds the clone, as a controller with a stale cache would. */
 static bool repeat_binding(const struct sim_request *request, struct sim_reply *ret)
 {
     if (!overtakes_binding || request->kind != DC_KUBE_PVC ||
@@ -316,7 +322,7 @@ static bool repeat_binding(const struct sim_request *request, struct sim_reply *
     return true;
 }
 
-/* A device of a driver that agents may not call, which the pod reads from a clone. */
+/* The driver is not enabled for direct mode, so a worker pod reads a clone of the device. */
 static void serves_by_a_worker(void)
 {
     const json_t *claim = sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: "
@@ -393,7 +399,7 @@ static void pushes_a_claim(void)
     sim_within(61 * SIM_SECOND, !sim_latest(export));
 }
 
-/* The agent is told that nobody will use the parts: at once, or by the next controller. */
+/* This controller or the next one tells the agent to discard the uploaded parts. */
 static void abandons_a_deleted_push(void)
 {
     sim_create_filled_claim("shop", "disk", "monday");
@@ -441,12 +447,14 @@ static bool delay_success(const struct sim_request *request, struct sim_reply *r
     sim_bucket_is.unreachable = "StartExport";
     sim_hold_watches(DC_KUBE_POD, false);
     *ret = sim_refusal(409, "Conflict", "the object has been modified");
-    ret->delay_ms = 4 * SIM_SECOND; /* more than a stale watch lags */
+    ret->delay_ms = 4 * SIM_SECOND; /* Longer than the delay of a stale watch. */
     return true;
 }
 
-/* The controller hears of the pod when the agent has said that all is there, and the status does not say so yet. The
- * next push does not begin at once. */
+/*
+ * The controller sees the pod after the agent has reported success, but before it writes the
+ * status. The next push is delayed.
+ */
 static void pushes_again_after_a_writer(void)
 {
     const json_t *claim = sim_create_filled_claim("shop", "disk", "monday");
@@ -466,7 +474,7 @@ static void pushes_again_after_a_writer(void)
     assert_string_equal(sim_bucket_read(BUCKET "/disk.zst"), "tuesday");
 }
 
-/* Without the role it leaves nothing in the bucket. */
+/* Without the role, nothing is stored in the bucket. */
 static void backs_up_a_workload(void)
 {
     uninstall_cdi();
@@ -511,7 +519,10 @@ static void agents_of_an_earlier_release_push(void)
     compete_for_a_folder(false);
 }
 
-/* No mark says whose the folder is: first its volumes keep others out, and then its manifests are no obstacle to itself. */
+/*
+ * The prefix has no owner marker. Its volumes keep other exports out, and its manifests do not
+ * block the export itself.
+ */
 static void agents_of_an_earlier_release_complete_a_backup(void)
 {
     sim_bucket_is.released = true;
@@ -593,7 +604,7 @@ static const json_t *get_export_of(const json_t *vmexport)
     return sim_get(DC_KUBE_VOLUMEEXPORT, "shop", sim_text("vmexport-%s", sim_uid(vmexport)));
 }
 
-/* As virtctl does it: the export first, then its token. */
+/* Like virtctl, this creates the export before its token. */
 static void repeats_a_volume_export(void)
 {
     const json_t *claim = sim_create_filled_claim("shop", "disk", "monday");
@@ -617,7 +628,7 @@ static void repeats_a_volume_export(void)
     sim_delete(claim);
     sim_await(export_is(vmexport, "Pending", "SourceNotFound"));
     assert_null(dc_json_at(sim_latest(vmexport), "status.links"));
-    sim_delete(export); /* it is not made again */
+    sim_delete(export); /* It is not recreated. */
     const json_t *brief = create_vmexport("brief", "1s");
     sim_await(!sim_latest(vmexport) && !sim_latest(brief) &&
               sim_count(DC_KUBE_VOLUMEEXPORT, "shop") == 0);
@@ -645,7 +656,7 @@ static void follows_no_foreign_export(void)
     sim_await(export_is(vmexport, "Pending", "SourceNotFound"));
 }
 
-/* --- All --- */
+/* --- Scenarios --- */
 
 static struct dc_agent_settings direct = {.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}},
                                 no_direct;
@@ -696,7 +707,7 @@ static const struct sim_neighbour *const around_drills[] = {
         .controllers = with_agents, .check = check_application, __VA_ARGS__         \
     }
 
-/* All runs take minutes: SIM_SEEDS asks for them. */
+/* All runs together take minutes, so they need SIM_SEEDS. */
 static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(serves_a_claim, .max_runs = 10),
     WITH_AGENTS(notices_a_pod_that_writes_to_the_volume, .max_runs = 1),

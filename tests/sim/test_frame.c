@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/test_frame.c - what runtime/frame/reconciler.h promises, shown with a controller of
- * DataSources that each scenario writes.
+ * sim/test_frame.c - tests the guarantees of runtime/frame/reconciler.h. Each scenario supplies
+ * a small DataSource reconciler.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -151,7 +151,7 @@ static void tell_whether_snapshots_exist(struct dc_view *v, const json_t *object
         say(v, object, dc_view_has_kind(v, DC_KUBE_SNAPSHOT) ? "Snapshots" : "None", out);
 }
 
-/* No request is spent on kinds that are missing. */
+/* No requests are sent for missing CRDs. */
 static void notice_crds_that_are_installed(void)
 {
     memset(&world, 0, sizeof world);
@@ -187,7 +187,10 @@ static bool refuse_snapshots(const struct sim_request *request, struct sim_reply
     return true;
 }
 
-/* kubectl delete -k takes a kind and the role for it: the API server answers 403, not 404. */
+/*
+ * kubectl delete -k removes a CRD and its role, so the API server responds with 403 instead of
+ * 404.
+ */
 static void notice_crds_that_are_deleted(void)
 {
     memset(&world, 0, sizeof world);
@@ -203,7 +206,7 @@ static void notice_crds_that_are_deleted(void)
     sim_run_for(5 * SIM_MINUTE);
     assert_int_equal(world.refusals, 0);
 
-    /* The kind comes back before its role. */
+    /* The CRD returns before its role. */
     sim_install_kind(DC_KUBE_SNAPSHOT, true);
     sim_within(SIM_SECOND, world.refusals > 0);
     world.lacks_role = false;
@@ -265,8 +268,8 @@ static void see_our_own_writes_in_the_cache(void)
 
     const json_t *source = create_source("a");
     sim_run_for(SIM_SECOND);
-    sim_require_if_calm(
-        says(source, "Made")); /* of a write without an answer only the watch tells */
+    /* If the response is lost, only the watch reveals the write. */
+    sim_require_if_calm(says(source, "Made"));
     sim_hold_watches(DC_KUBE_PVC, false);
     sim_await(says(source, "Made"));
     sim_settle();
@@ -293,7 +296,7 @@ static void delete_leftover(struct dc_view *v, const json_t *object, struct dc_o
         dc_delete(out, DC_KUBE_PVC, claim);
 }
 
-/* More than one page of a list, and than one batch. */
+/* There are more objects than fit in one page of a list, or in one batch. */
 static void find_many_leftovers(void)
 {
     begin_with(delete_leftover);
@@ -322,7 +325,7 @@ static void back_off_after_repeated_failures(void)
     sim_run_for(SIM_HOUR);
     assert_true(world.saw_trouble);
     assert_in_range(world.refusals, 3600 / 38,
-                    3600 / 22 + 10); /* every 30 s, 25 % either way */
+                    3600 / 22 + 10); /* Every 30 s, with 25 % jitter. */
     sim_within(38 * SIM_SECOND, says(source, "Made"));
 }
 
@@ -378,7 +381,8 @@ static void notice_a_wait_that_is_overdue(void)
     const json_t *source = begin_with(wait_five_minutes);
 
     sim_run_for(4 * SIM_MINUTE);
-    sim_patch(source, "{metadata: {labels: {any: thing}}}"); /* does not begin it again */
+    /* This does not restart the deadline. */
+    sim_patch(source, "{metadata: {labels: {any: thing}}}");
     sim_run_for(50 * SIM_SECOND);
     assert_false(world.overdue);
     sim_within(20 * SIM_SECOND, world.overdue);
@@ -400,7 +404,10 @@ static void continue_when_the_status_is_pruned(void)
     begin_with(write_unknown_field);
     sim_await(sim_get(DC_KUBE_PVC, NS, "disk"));
     sim_settle();
-    /* A creation whose answer is lost is repeated until the watch shows it, each time after the status. */
+    /*
+     * A create whose response is lost is repeated, after the status, until the watch shows the
+     * object.
+     */
     const size_t repeated = sim_requests(DC_KUBE_CREATE, DC_KUBE_PVC) - 1;
     assert_in_range(sim_requests(DC_KUBE_JSON_PATCH, DC_KUBE_DATASOURCE), 1,
                     DC_MAX(repeated + 3, (size_t)4));
@@ -423,7 +430,7 @@ static void observe_each_generation(void)
     sim_require_if_calm(sim_requests(DC_KUBE_JSON_PATCH, DC_KUBE_DATASOURCE) == 2);
 }
 
-/* Plays the CRD of an earlier release. */
+/* Imitates the CRD of an earlier release. */
 static bool drop_generation(const struct sim_request *request, struct sim_reply *ret)
 {
     if (request->kind != DC_KUBE_DATASOURCE || !request->subresource)
@@ -534,7 +541,7 @@ static void share_one_list_between_reconciles(void)
     sim_start_controller(NULL);
     sim_await(sim_requests(DC_KUBE_LIST, DC_KUBE_POD) > pods);
 
-    /* Those that go away do not take the response with them. */
+    /* Deleting some objects does not cancel the response that the others share. */
     const size_t claims = sim_requests(DC_KUBE_LIST, DC_KUBE_PVC);
     for (size_t i = 0; i < DC_LEN(sources_made); i += 2)
         sim_delete(sources_made[i]);
@@ -563,7 +570,7 @@ static void let_no_lister_starve_another(void)
 static const struct dc_controller_entry controllers[] = {{&controller, NULL}, {0}};
 static const struct sim_neighbour *const neighbours[] = {&sim_binder, NULL};
 
-/* The roles let the controller patch DataSources, and create and delete claims. */
+/* The roles let the controller patch DataSources, and create and delete PVCs. */
 #define SCENARIO(function, ...)                                                  \
     {                                                                            \
         .name = #function, .controllers = controllers, .neighbours = neighbours, \

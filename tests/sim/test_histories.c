@@ -271,7 +271,7 @@ static void replace_at_random(void)
                                          restore_in_place, lose_state};
     const uint32_t way = sim_random(DC_LEN(ways));
 
-    /* Decant makes no room for KubeVirt's own snapshots. */
+    /* Decant does not free snapshot slots for KubeVirt's own snapshots. */
     ways[json_array_size(world.ended) < 2 ? way : 0]();
 }
 

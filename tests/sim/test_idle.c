@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_idle.c - what all controllers together ask of the API server while there is nothing to do. */
+/* sim/test_idle.c - the API requests of all controllers while there is nothing to do. */
 #include "cache/controller.h"
 #include "claims/controller.h"
 #include "datasources/datasources.h"
@@ -13,7 +13,10 @@
 #include "uploadtargets/uploadtargets.h"
 #include "vmexports/controller.h"
 
-/* Longer than the runtime's 10 minutes between two reconciles; a missing kind is asked for after an hour. */
+/*
+ * Longer than the resync period of 10 minutes, and shorter than the hourly check for missing
+ * CRDs.
+ */
 #define IDLE_MINUTES 45u
 
 /* Watches are not counted. */
@@ -36,7 +39,7 @@ static void expect_silence(void)
     }
 }
 
-/* A bound claim, a cached volume and a spare. */
+/* Leaves a bound PVC, a cached volume and a spare. */
 static void leave_work_behind(void)
 {
     const json_t *import =
@@ -82,7 +85,7 @@ static struct dc_claims_settings claims = {
     .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
 static struct dc_cache_limits cache = {.cluster_bytes = 4 * DC_GIB,
                                        .namespace_bytes = 4 * DC_GIB};
-/* As populator/controller/main.c has them. */
+/* The same controllers as in decant-controller. */
 static const struct dc_controller_entry controllers[] = {
     {&dc_claims_controller, &claims},     {&dc_datavolumes_controller, NULL},
     {&dc_kept_claims_controller, NULL},   {&dc_datasources_controller, NULL},

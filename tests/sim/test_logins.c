@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/test_logins.c - Imports and exports that log in as a ServiceAccount.
+ * sim/test_logins.c - Imports and exports that authenticate as a ServiceAccount.
  *
- * The token services are played here, by the documents that driver/remote/bucket/token_exchange.h names.
+ * This file simulates the token services, following the specifications that
+ * driver/remote/bucket/token_exchange.h cites.
  */
 #include <inttypes.h>
 
@@ -24,15 +25,15 @@
 #define PROVIDER \
     "identitynamespace:" POOL ":https://container.googleapis.com/v1/projects/shop-1"
 #define ACCOUNT "reader@shop-1.iam.gserviceaccount.com"
-#define SECRET  "hush-hush" /* in every key and token that a service gives */
+#define SECRET  "hush-hush" /* Part of every key and token that a service issues. */
 #define CA      "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
 
 static struct {
     unsigned asked, given, silent;
-    unsigned google_s; /* how long its logins last */
+    unsigned google_s; /* The lifetime of Google's credentials. */
     bool down, refuses, wants_ca;
-    const char *last; /* the header that an agent has got last */
-    json_t *ends;     /* by the id of a fill or export: of the login that it has */
+    const char *last; /* The last header that an agent received. */
+    json_t *ends;     /* Maps the ID of a fill or export to the expiry of its credentials. */
 } world;
 
 static int64_t now_s(void)
@@ -61,7 +62,7 @@ static const char *get_field(const struct dc_http_spec *r, const char *name)
     return sim_text("%s", value);
 }
 
-/* As tests/sim/core/server.c makes them. */
+/* Checks a token in the format of tests/sim/core/server.c. */
 static void check_token(const char *token, const char *audience)
 {
     const char *start = sim_text("app:reader:%s:", audience);
@@ -150,7 +151,7 @@ static struct sim_reply serve_web(const struct dc_http_spec *r)
 
 /* --- Invariants --- */
 
-/* Wherever a request has it; NULL: nowhere. */
+/* Searches the request for an HttpSource. Returns NULL if it has none. */
 static const Decant__V1alpha1__HttpSource *find_http(const ProtobufCMessage *m)
 {
     if (!m || m->descriptor == &decant__v1alpha1__http_source__descriptor)
@@ -208,7 +209,7 @@ static void check_backups(const struct sim_change *change)
     check_exports(change);
 }
 
-/* All that was started still runs, and never has a login that has ended. */
+/* Checks that all transfers keep running, and never have expired credentials. */
 static void run_for_hours(unsigned hours)
 {
     const char *id;
@@ -222,7 +223,7 @@ static void run_for_hours(unsigned hours)
     assert_true(json_object_size(world.ends) > 0);
 }
 
-/* --- What people do --- */
+/* --- User actions --- */
 
 static void begin(void)
 {
@@ -324,7 +325,7 @@ static void renews_the_credentials_of_a_worker_pod(void)
     renews_the_credentials_of_an_import();
 }
 
-/* The fill goes on with the login that it has. */
+/* The fill continues with its current credentials. */
 static void survives_an_outage_of_the_token_service(void)
 {
     const json_t *binding = prepare();
@@ -340,7 +341,7 @@ static void survives_an_outage_of_the_token_service(void)
     run_for_hours(1);
     assert_true(is_waiting_for(claim, "Filling"));
 
-    sim_allow_faults(false); /* a new controller needs a login to follow the fill */
+    sim_allow_faults(false); /* A new controller would need credentials to follow the fill. */
     sim_delete(binding);
     const unsigned asked = world.asked;
     sim_await(says(population_of(claim), "kubectl create rolebinding"));
@@ -349,7 +350,7 @@ static void survives_an_outage_of_the_token_service(void)
     assert_int_equal(sim_source("s3+" IMAGE)->fills, 1);
 }
 
-/* A probe that is tried for hours gets new logins too. */
+/* A probe that is retried for hours gets new credentials too. */
 static void renews_the_credentials_of_a_long_probe(void)
 {
     prepare();
@@ -409,7 +410,7 @@ static void is_not_blocked_by_an_unresponsive_token_service(void)
     sim_stop_controller();
     sim_start_controller(NULL);
     sim_within(3 * SIM_MINUTE, says(sim_get(DC_KUBE_IMPORT, "app", "i19"), SILENT));
-    /* Their retries would outlast the role binding when the namespace goes. */
+    /* Their retries would outlast the RoleBinding when the namespace is deleted. */
     for (int i = 0; i < 20; i++)
         sim_delete(sim_get(DC_KUBE_IMPORT, "app", sim_text("i%d", i)));
     sim_run_for(5 * SIM_MINUTE);
@@ -430,7 +431,7 @@ static void logs_in_at_google(void)
     assert_string_equal(world.last, "Authorization: Bearer " SECRET "-own");
 }
 
-/* --- Folders --- */
+/* --- spec.folders --- */
 
 static void check_folder_call(const struct sim_call *call)
 {
@@ -469,13 +470,14 @@ static const json_t *import_folders(const char *name, const char *last)
                       name, last);
 }
 
-/* The login that ends first says when. */
+/* The credentials that expire first determine the time of the renewal. */
 static void renews_the_credentials_of_each_source_in_spec_folders(void)
 {
     prepare();
     sim_watch_calls(check_folder_call);
     world.google_s = 1200;
-    sim_source("blank")->fill_ms = 2 * SIM_HOUR; /* the agent's double takes folders for that */
+    /* The simulated agent treats folders as a blank source. */
+    sim_source("blank")->fill_ms = 2 * SIM_HOUR;
     const json_t *claim = create_claim(
         "all", import_folders("all", "gcs: {url: 'gs://data/c/', serviceAccountName: reader}"),
         "");
@@ -554,7 +556,7 @@ static void renews_the_credentials_of_a_push(void)
     assert_true(world.given <= 4 || !sim_is_calm());
 }
 
-/* Hours lie between the calls of a schedule: to store, to delete, and for a drill. */
+/* Hours pass between a schedule's calls to store, to delete, and to run a drill. */
 static void backs_up_and_drills(void)
 {
     prepare();

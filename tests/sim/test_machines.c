@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/test_machines.c - virtual machines from a golden image to a restore, beside a KubeVirt that creates each missing DataVolume
- * at once. The image holds "golden"; a machine holds "first" in the snapshot "monday", and "later" after it.
+ * sim/test_machines.c - VMs from a golden image to a restore, with a KubeVirt that recreates
+ * each missing DataVolume at once. The image contains "golden". A VM contains "first" in the
+ * snapshot "monday", and "later" afterwards.
  */
 #include <string.h>
 
@@ -19,7 +20,7 @@
 #define IMAGES "images"
 #define TARGET "target: {apiGroup: kubevirt.io, kind: VirtualMachine, name: %s}"
 
-static const char *boots_from; /* what a machine has to find on its disk when it starts */
+static const char *boots_from; /* The content that a VM must find on its disk when it starts. */
 
 static const json_t *get_machine(const char *name)
 {
@@ -66,7 +67,10 @@ static void bind_role(const char *ns, const char *role, const char *subject)
                ns, role, role, subject);
 }
 
-/* The controller relies on the policy for DataVolumes that are younger than it by some seconds. */
+/*
+ * The controller trusts the admission policy only for DataVolumes created some seconds after
+ * it.
+ */
 static void publish_image(void)
 {
     sim_create_file("deploy/cdi/admission.yaml");
@@ -119,7 +123,7 @@ static void prepare_snapshot(const char *class)
     sim_allow_faults(true);
 }
 
-/* The machine runs afterwards, and its DataVolume owns its disk. */
+/* Afterwards the VM runs, and its DataVolume owns its disk. */
 static void restore_and_start(const char *machine, const char *disk)
 {
     const json_t *restore = sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
@@ -156,7 +160,7 @@ static void boot_from_a_golden_image(void)
                         "high");
 }
 
-/* The class of the image waits for a pod, so that has no volume yet. */
+/* The image's StorageClass waits for a consumer, so the image has no volume yet. */
 static void wait_for_the_import(void)
 {
     publish_image();
@@ -178,7 +182,10 @@ static void wait_for_the_import(void)
     sim_await(shows("vm", "Running"));
 }
 
-/* While the claim is replaced, KubeVirt and the DataVolume could fill another from the image. */
+/*
+ * While the PVC is being replaced, KubeVirt and the DataVolume could populate a new one from
+ * the image.
+ */
 static void restore_in_place(void)
 {
     prepare_snapshot("fast");
@@ -238,7 +245,7 @@ static const char *name_disk(const char *claim)
     return sim_text("{name: %s, persistentVolumeClaim: {claimName: %s}}", claim, claim);
 }
 
-/* As KubeVirt's own restore does, which gives each claim a new name. */
+/* Imitates KubeVirt's own restore, which gives each PVC a new name. */
 static void switch_to_claims(const char *suffix)
 {
     const char *disk = sim_text("disk-%s", suffix), *state = sim_text("state-%s", suffix);
@@ -261,7 +268,7 @@ static void take_snapshot(const char *name)
     sim_await(dc_json_has_condition(sim_latest(snapshot), "Ready"));
 }
 
-/* Answers its status. */
+/* Returns the restore's status. */
 static const json_t *restore_to(const char *snapshot, const char *machine)
 {
     const json_t *restore =
@@ -281,7 +288,7 @@ static const json_t *undo(const json_t *status)
     return restore_to(dc_json_str(status, "undo.snapshotName"), "vm");
 }
 
-/* What the guest would find: the content of its disks, and of each claim with its state. */
+/* Describes the content of the VM's disks and of its state PVCs. */
 static const char *describe_guest(void)
 {
     const json_t *spec = dc_json_at(get_machine("vm"), "spec.template.spec"), *volume;
@@ -329,7 +336,7 @@ static void undo_a_switch_of_claims(void)
     undo(undone);
     assert_string_equal(describe_guest(), "1Gi disk-b, state-b");
     restore_to("a", "vm");
-    undo(switched); /* which has replaced no data */
+    undo(switched); /* That restore has replaced no data. */
     assert_string_equal(describe_guest(), "1Gi disk-b, state-b");
 }
 
@@ -362,7 +369,7 @@ static void warn_that_a_copy_has_no_tpm(void)
     assert_null(json_object_get(restore_to("a", "vm"), "warning"));
 }
 
-/* --- Beside KubeVirt's own operations --- */
+/* --- Together with KubeVirt's own operations --- */
 
 static void restore_a_clone_with_every_kind_of_disk(void)
 {
@@ -432,7 +439,7 @@ static const struct sim_neighbour *const neighbours[] = {
     SIM_STORAGE, SIM_SNAPSHOTS, &sim_scheduler, &sim_kubelet, &sim_virt_controller,
     &sim_agent,  NULL};
 
-/* The fill of a claim has scenarios of its own. */
+/* Other scenarios cover populating a PVC. */
 static bool is_own_write(const struct sim_request *r)
 {
     return r->ns && strcmp(r->ns, NS) == 0 && r->kind != DC_KUBE_POPULATION;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_profiles.c - what CDI's clients read of a cluster, and of a claim that they have annotated. */
+/*
+ * sim/test_profiles.c - what CDI's clients see of the cluster, and of a PVC that they have
+ * annotated.
+ */
 #include <string.h>
 
 #include "profiles/profiles.h"
@@ -31,14 +34,14 @@ static void profile_follows_its_storage_class(void)
         sim_create("{kind: StorageProfile, metadata: {name: a}, spec: {cloneStrategy: copy}}");
 
     sim_settle();
-    assert_null(dc_json_at(get_profile(), "status")); /* there is no such class */
+    assert_null(dc_json_at(get_profile(), "status")); /* There is no such StorageClass. */
 
     const json_t *class =
         sim_create("{kind: StorageClass, metadata: {name: a}, provisioner: csi.decant.dev}");
     sim_await(dc_json_text_is(get_profile(), "status.cloneStrategy", "copy"));
     assert_true(sim_is_owned_by(sim_latest(written), class));
 
-    /* Of the driver's snapshot classes the default one, else the first by name. */
+    /* The profile uses the driver's default VolumeSnapshotClass, or else the first by name. */
     create_snapshot_class("a", "other", true);
     create_snapshot_class("c", "csi.decant.dev", false);
     create_snapshot_class("b", "csi.decant.dev", false);
@@ -46,7 +49,7 @@ static void profile_follows_its_storage_class(void)
     create_snapshot_class("d", "csi.decant.dev", true);
     sim_await(prefers("d"));
 
-    /* One that is being deleted is left alone, and made again when it is gone. */
+    /* A profile that is being deleted is left alone, and recreated when it is gone. */
     sim_set_finalizer(written, "tests.decant.dev/slow", true);
     sim_delete(written);
     sim_settle();
@@ -110,7 +113,7 @@ static bool has_phase(const json_t *claim, const char *phase)
     return has && strcmp(has, phase) == 0;
 }
 
-/* Kubernetes binds the claim to a free volume, which has nothing of the upload. */
+/* Kubernetes binds the PVC to an Available PV, which lacks the uploaded data. */
 static void upload_target_bound_to_an_unrelated_volume_is_not_populated(void)
 {
     const json_t *claim =

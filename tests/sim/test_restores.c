@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/test_restores.c - restores of a StatefulSet, with the controllers that take its snapshot and fill the copies.
+ * sim/test_restores.c - restores of a StatefulSet, with the controllers that snapshot it and
+ * populate the copies.
  *
- * Replica N holds "first-N" in the snapshot "monday", and "later-N" when a restore begins.
+ * Replica N contains "first-N" in the snapshot "monday", and "later-N" when a restore begins.
  */
 #include <string.h>
 
@@ -20,9 +21,9 @@
 #define SLOW "tests.decant.dev/slow"
 
 static struct {
-    bool replaces;     /* a restore has said that there is no way back */
-    bool guards_later; /* nobody but a restore deletes the claims from here on */
-    unsigned later;    /* replicas that hold "later-N" */
+    bool replaces;     /* A restore has passed its point of no return. */
+    bool guards_later; /* From here on, only a restore may delete the PVCs. */
+    unsigned later;    /* The number of replicas that contain "later-N". */
 } world;
 
 static const json_t *claim_of(const char *set, unsigned replica)
@@ -154,7 +155,7 @@ static bool has_policy(const json_t *claim, const char *policy)
     return dc_json_text_is(volume_of(claim), "spec.persistentVolumeReclaimPolicy", policy);
 }
 
-/* Once the undo snapshots are deleted, no copy is left, nor a volume without a claim. */
+/* Once the undo snapshots are deleted, no copy and no unbound PV is left. */
 static void await_volumes(size_t n)
 {
     sim_each (snapshot, DC_KUBE_WORKLOADSNAPSHOT, NS)
@@ -207,7 +208,10 @@ static void check(const struct sim_change *change)
 
 /* --- Scenarios --- */
 
-/* The fill of the copy has a simulation of its own: every other write gets its faults. */
+/*
+ * Injects faults into every write except those that populate the copy, which have their own
+ * simulation.
+ */
 static void crash_at_each_write(void)
 {
     prepare(1, 1, "Retain");
@@ -221,7 +225,7 @@ static void crash_at_each_write(void)
     await_end(restore, "Succeeded", "Complete", "the workload is restored");
     sim_await(runs(0));
     sim_settle();
-    assert_int_equal(sim_copies("later-0"), 1); /* by which it can be undone */
+    assert_int_equal(sim_copies("later-0"), 1); /* The undo snapshot. */
     await_volumes(1);
     assert_true(has_policy(claim_of("db", 0), "Delete"));
 }
@@ -248,7 +252,7 @@ static void restore_in_place(void)
     assert_true(holds(claim_of("db", 0), "first-0") && holds(claim_of("db", 1), "first-1"));
 }
 
-/* However the target is spelt. */
+/* The two restores specify the same target in different ways. */
 static void restore_twice_at_once(void)
 {
     prepare(1, 1, "Retain");
@@ -266,7 +270,7 @@ static void restore_twice_at_once(void)
     await_volumes(1);
 }
 
-/* Kubernetes deletes the claims of such a StatefulSet when it is scaled down. */
+/* Kubernetes deletes the PVCs of such a StatefulSet when it is scaled down. */
 static void give_up_after_the_stop(void)
 {
     prepare(1, 2, "Delete");
@@ -388,7 +392,7 @@ static void report_what_blocks_the_restore(void)
     await_volumes(1);
 }
 
-/* As after an upgrade of a chart: the template of the snapshot does not fit the selector. */
+/* As after a chart upgrade, the snapshot's pod template does not match the new selector. */
 static void refuse_another_selector(void)
 {
     prepare(1, 1, "Retain");
@@ -536,7 +540,7 @@ static void undo_without_a_workload(void)
     undo_and_expect(restore, "target: {kind: PersistentVolumeClaim}", "later");
 }
 
-/* The field is immutable, so the claim's manifest applies only while the claim has it. */
+/* The field is immutable, so the PVC's manifest applies only if the restored PVC keeps it. */
 static void keep_the_source_of_a_claim(void)
 {
     const char *source = "{apiGroup: " DC_KUBE_GROUP ", kind: Import, name: seed}";
@@ -637,7 +641,7 @@ static void keep_writes_after_the_undo(void)
     const json_t *restore = create_restore("back", STOP);
     sim_await(dc_json_bool(sim_latest(restore), "status.replacing"));
     sim_stop_controller();
-    /* A restore that an earlier release has begun keeps no pods away. */
+    /* A restore that an earlier release began does not block new pods. */
     sim_patch_status(restore, "{fenced: null}");
     sim_patch(get_set(), "{spec: {replicas: 1}}");
     write_all(1, "last");
@@ -668,18 +672,22 @@ static void continue_when_the_undo_snapshot_is_rejected(void)
     assert_int_equal(sim_copies("later-0"), 1);
 }
 
-/* --- Drivers with limits. Where this class exists, the StatefulSet asks it for 1100Mi, and gets 2Gi. --- */
+/*
+ * --- Drivers with limits ---
+ *
+ * If this StorageClass exists, the StatefulSet requests 1100Mi from it, and gets 2Gi.
+ */
 
 static const json_t *create_strict_class(const char *parameters)
 {
-    /* Before prepare(), the guard of the last run would look for that run's claims. */
+    /* Before prepare(), the previous run's guard would look for that run's PVCs. */
     world.guards_later = world.guards_later && sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS) > 0;
     return sim_create("{kind: StorageClass, metadata: {name: strict}, provisioner: " SIM_DRIVER
                       ", parameters: {sizeStep: 1Gi, restoreSize: exact, %s}}",
                       parameters);
 }
 
-/* In place by the driver, and into another pool by a copy. */
+/* The driver restores in place, and Decant copies into another pool. */
 static void restore_rounded_volumes(void)
 {
     create_strict_class("pool: one");
@@ -700,7 +708,10 @@ static void restore_rounded_volumes(void)
     await_volumes(2);
 }
 
-/* I16. The class has been given another pool, so none can restore the snapshot. */
+/*
+ * I16. The StorageClass has been switched to another pool, so no class can restore the
+ * snapshot.
+ */
 static void fail_where_the_driver_refuses(void)
 {
     const json_t *class = create_strict_class("pool: one");

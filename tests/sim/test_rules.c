@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_rules.c - the rules of rules.h in the simulation, also with its neighbours in seeded orders. */
+/*
+ * sim/test_rules.c - runs the rules of rules.h in the simulation, also with the neighbours in
+ * random order.
+ */
 #include "runtime/process/runtime.h"
 #include "sim/core/core.h"
 #include "sim/neighbours/neighbours.h"
@@ -20,7 +23,7 @@ static void check_rule(void)
 static size_t add_rules(size_t n, const struct rule *rule)
 {
     static const struct dc_controller_entry none[] = {{0}};
-    /* No kubelet, as in the cluster that the same rules are tried in. */
+    /* There is no kubelet, as in the real cluster that runs the same rules. */
     static const struct sim_neighbour *const neighbours[] = {
         SIM_STORAGE, SIM_SNAPSHOTS, &sim_workloads, &sim_scheduler, NULL};
 

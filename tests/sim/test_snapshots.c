@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_snapshots.c - the controller of WorkloadSnapshots: what is taken and refused, groups, and that a thaw comes last. */
+/*
+ * sim/test_snapshots.c - the WorkloadSnapshot controller: what it accepts and refuses, groups,
+ * and thawing in every case.
+ */
 #include <string.h>
 
 #include "sim/neighbours/guests.h"
@@ -28,7 +31,7 @@ static void allow_hooks(void)
                      "decant-controller}]}");
 }
 
-/* With a claim of its name. */
+/* Also creates a PVC with the same name. */
 static struct sim_guest *create_pod(const char *name)
 {
     const json_t *claim = sim_create_filled_claim(NS, name, "");
@@ -44,7 +47,7 @@ static struct sim_guest *create_pod(const char *name)
     return sim_add_guest(name, claim);
 }
 
-/* Answers the second one. */
+/* Returns the second pod's guest. */
 static struct sim_guest *create_pods(bool grouped)
 {
     if (!grouped)
@@ -54,14 +57,14 @@ static struct sim_guest *create_pods(bool grouped)
     return create_pod("b");
 }
 
-/* --- What has to come of it --- */
+/* --- Expected results --- */
 
 static bool has_ended(const json_t *snapshot)
 {
     return is_in_phase(snapshot, "Succeeded") || is_in_phase(snapshot, "Failed");
 }
 
-/* A freeze whose answer is lost fails the snapshot. */
+/* A freeze whose response is lost fails the snapshot. */
 static void await_success(const json_t *snapshot)
 {
     sim_await(has_ended(snapshot));
@@ -79,7 +82,10 @@ static bool has_group_label(void)
     return false;
 }
 
-/* I5. Nothing is frozen, nor has been for longer than limit_ms and what it takes to replace a controller. */
+/*
+ * I5. Nothing is frozen, and no freeze lasted longer than limit_ms plus the time to replace a
+ * controller.
+ */
 static void await_release(const json_t *snapshot, uint64_t limit_ms)
 {
     sim_await(
@@ -200,7 +206,7 @@ static bool is_volume_read(const struct sim_request *r)
     return r->verb == DC_KUBE_GET && r->kind == DC_KUBE_PV;
 }
 
-/* I16: when the source cannot be read, and when the driver is away. */
+/* I16: with an unreadable source, and with a driver that is down. */
 static void fails_at_its_deadline(void)
 {
     create_claims();
@@ -237,7 +243,7 @@ static void warns_when_its_volume_is_deleted(void)
     sim_require_if_calm(sim_events(snapshot, "SourceVolumeDeleted") == 1);
 }
 
-/* I11: what is created again under the name, labels and all, has later data. */
+/* I11: a VolumeSnapshot that is recreated with the same name and labels has later data. */
 static void reports_a_deleted_volume_snapshot(void)
 {
     create_claims();
@@ -269,8 +275,9 @@ static void takes_a_group_snapshot(void)
 
     await_success(s);
     await_release(s, LIMIT_MS);
+    /* If the group's response is lost, single VolumeSnapshots are used. */
     if (!sim_is_calm())
-        return; /* a group whose answer is lost gives way to VolumeSnapshots */
+        return;
     assert_true(dc_json_bool(sim_latest(s), "status.volumeGroupSnapshot.used"));
     assert_string_equal(get_volume_text(s, 0, "creationTime"),
                         get_volume_text(s, 1, "creationTime"));
@@ -297,13 +304,13 @@ static void falls_back_from_a_group_to_volume_snapshots(void)
     assert_true(!sim_is_calm() || sim_events(s, "GroupSnapshotFailed") == 1);
 }
 
-/* It is ready long after the deadline, and its VolumeSnapshots a little later. */
+/* The group becomes ready long after the deadline, and its VolumeSnapshots a little later. */
 static void waits_for_a_slow_group(void)
 {
     create_claims();
     const json_t *s = take_snapshot("s", OF_ALL, "");
 
-    sim_allow_faults(false); /* it would do without the group */
+    sim_allow_faults(false); /* After a fault, the snapshot might not use a group. */
     sim_pause(&sim_snapshot_uploader, true);
     sim_await(dc_json_str(sim_next(DC_KUBE_GROUPSNAPSHOT, NS, NULL), "status.creationTime"));
     sim_pause(&sim_group_snapshotter, true);
@@ -341,7 +348,7 @@ static void two_snapshots_take_turns(void)
     await_release(one, LIMIT_MS);
     assert_true(!sim_is_calm() || b->freezes == 2);
     assert_false(has_message(all, "it failed") ||
-                 has_message(one, "it failed")); /* as a second freeze would */
+                 has_message(one, "it failed")); /* A second freeze would fail. */
 }
 
 static void is_deleted_while_frozen(void)
@@ -363,7 +370,7 @@ static void thaws_after_its_finalizer_is_removed(void)
     const struct sim_guest *b = create_pods(false);
     const json_t *s = take_snapshot("s", OF_ALL, "");
 
-    sim_allow_faults(false); /* only this process knows what is frozen */
+    sim_allow_faults(false); /* Only this controller process knows what is frozen. */
     sim_pause(&sim_snapshotter, true);
     sim_await(b->frozen);
     snapshot_world.finalizer_forced = true;
@@ -373,7 +380,7 @@ static void thaws_after_its_finalizer_is_removed(void)
     sim_pause(&sim_snapshotter, false);
 }
 
-/* The other pod does not wait for it, and its own is thawed after all. */
+/* The other pod is thawed without waiting for the hook, and the hook's own pod afterwards. */
 static void a_hook_ends_late(void)
 {
     struct sim_guest *b = create_pods(false);
@@ -391,7 +398,7 @@ static void a_hook_ends_late(void)
     await_release(s, LIMIT_MS);
 }
 
-/* Its first thaw works, long before the hook freezes it. */
+/* The first thaw succeeds long before the hook freezes the guest. */
 static const json_t *begin_slow_hook(void)
 {
     struct sim_guest *b = create_pods(false);
@@ -514,7 +521,10 @@ static void freezes_a_vm(void)
     assert_true(has_indication(s, "GuestAgent"));
 }
 
-/* KubeVirt thaws it, and the volume is taken later: the next controller has to say so. */
+/*
+ * KubeVirt thaws the VM before the volume's snapshot is taken. The next controller has to
+ * report that.
+ */
 static void thaw_without_us(int64_t clock_shift_ms)
 {
     const struct sim_guest *vm = create_machine();
@@ -541,7 +551,10 @@ static void a_vm_thaws_by_itself(void)
     thaw_without_us(0);
 }
 
-/* By the clock of the next controller the limit is not over: only the time of the volume tells. */
+/*
+ * By the next controller's clock, the freeze has not timed out. Only the snapshot's time shows
+ * that it has.
+ */
 static void a_vm_thaws_unnoticed(void)
 {
     thaw_without_us(-2 * (int64_t)SIM_MINUTE);
@@ -558,7 +571,10 @@ static const struct sim_neighbour *const neighbours[] = {
         .run = function, .check = check_snapshots, __VA_ARGS__                   \
     }
 
-/* The usual run has every fault at every write of one freeze, and a sample of the rest; SIM_SEEDS asks for all. */
+/*
+ * By default, one freeze gets every fault at every write, and the rest is sampled. SIM_SEEDS
+ * selects all.
+ */
 static const struct sim_scenario scenarios[] = {
     SCENARIO(snapshots_a_stateful_set, .max_runs = 4),
     SCENARIO(snapshots_other_kinds_of_workload, .max_runs = 1),

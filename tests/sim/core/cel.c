@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/core/cel.c - as much of the Common Expression Language as the manifests in deploy/ use; anything else fails the run.
+ * sim/core/cel.c - evaluates the subset of the Common Expression Language that the manifests in
+ * deploy/ use. Anything else fails the run.
  *
- * An expression is evaluated while it is read. Values are JSON, and NULL is an error, as a member that is absent. An
- * optional is its value or NULL. After cel-spec, doc/langdef.md, and k8s.io/apiserver, pkg/cel/library.
+ * Expressions are evaluated while they are parsed. Values are JSON. NULL represents an error,
+ * such as a missing member, or an empty optional. Based on doc/langdef.md in cel-spec, and
+ * pkg/cel/library in k8s.io/apiserver.
  */
 #include <ctype.h>
 #include <regex.h>
@@ -20,9 +22,9 @@
 struct reader {
     const char *whole, *at;
     json_t *variables;
-    json_t *made;         /* an array: what is freed at the end */
-    const json_t *parent; /* of the latest selection, for has() */
-    bool skipping;        /* the value is not needed            */
+    json_t *made;         /* An array of the values to free at the end. */
+    const json_t *parent; /* The object of the latest field selection, for has(). */
+    bool skipping;        /* Parse without evaluating. */
 };
 
 static const json_t *read_expression(struct reader *r);
@@ -71,7 +73,7 @@ static void read_name(struct reader *r, char ret[NAME_SIZE])
 
 /* --- Regular expressions --- */
 
-/* RE2 as POSIX has it. */
+/* Translates an RE2 pattern to POSIX syntax. */
 static void translate_pattern(const char *from, struct dc_buf *to)
 {
     for (bool in_set = false; *from; from++) {
@@ -164,7 +166,10 @@ static json_t *find_match(const char *pattern, const char *text)
                  : json_string("");
 }
 
-/* A URL is its text, and a quantity its number. False: there is no such function. */
+/*
+ * URLs are represented as strings, and quantities as numbers. Returns false if the function is
+ * unknown.
+ */
 static bool call_on_text(const char *name, const char *text, const char *argument, json_t **ret)
 {
     uint64_t n;
@@ -254,7 +259,7 @@ static const json_t *call_function(struct reader *r, const char *name, const jso
     return hold(r, value);
 }
 
-/* Up to the closing bracket. NULL: one is an error. */
+/* Parses up to the closing bracket. Returns NULL if an element is an error. */
 static const json_t *read_list(struct reader *r, const char *end)
 {
     json_t *list = hold(r, json_array());
@@ -279,7 +284,10 @@ static const json_t *read_unless(struct reader *r, bool skip,
     return value;
 }
 
-/* filter(), exists() and all(): the predicate is read once for each item, and once to get past it. */
+/*
+ * For filter(), exists() and all(). Parses the predicate once for each item, and once more to
+ * skip it.
+ */
 static const json_t *read_macro(struct reader *r, const char *macro, const json_t *list)
 {
     json_t *passed = hold(r, json_array()), *item;
@@ -420,7 +428,7 @@ static const json_t *read_relation(struct reader *r)
     return a && b ? json_boolean(results[i]) : NULL;
 }
 
-/* An operand that decides wins over an error in another. */
+/* As in CEL, an operand that decides the result overrides an error in another operand. */
 static const json_t *read_chain(struct reader *r, const char *operator, const json_t * deciding,
                                 const json_t *(*read)(struct reader *r))
 {

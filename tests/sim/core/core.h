@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/core/core.h - what the parts of the simulation know of each other. A request of the controller goes
+ * sim/core/core.h - the internal interfaces of the simulation. A controller's request passes
+ * through
  *
- *     process.c (its loop) -> wire.c -> rights.c -> server.c (patch.c, rules.c, schema.c, cel.c) -> store.c
+ *     process.c (its loop) -> wire.c -> rights.c
+ *         -> server.c (patch.c, rules.c, schema.c, cel.c) -> store.c
  *
- * and each change goes from store.c to the watches of wire.c, and through explore.c to neighbours and checks.
+ * Each change goes from store.c to the watches in wire.c, and through explore.c to the
+ * neighbours and the invariant checks.
  */
 #pragma once
 #include <stdio.h>
@@ -13,17 +16,17 @@
 
 /* --- values.c --- */
 
-/* What is kept so far stays for all runs; the rest goes when a run ends. */
+/* Values kept before this call last for all runs. Later ones are freed when their run ends. */
 void sim_keep_for_good(void);
 void sim_forget_run(void);
 const char *sim_vtext(const char *format, va_list args) __attribute__((format(printf, 1, 0)));
-/* In a function like printf(): declares text, which is what its arguments say. */
+/* For printf-like functions: declares `text`, and formats the arguments into it. */
 #define SIM_FORMAT(text, format)                \
     va_list args;                               \
     va_start(args, format);                     \
     const char *text = sim_vtext(format, args); \
     va_end(args)
-json_t *sim_documents(const char *yaml); /* an array */
+json_t *sim_documents(const char *yaml); /* Returns an array. */
 json_t *sim_documents_in(const char *path);
 
 struct sim_kind {
@@ -31,7 +34,7 @@ struct sim_kind {
     bool namespaced;
 };
 const struct sim_kind *sim_kind_info(int kind);
-int sim_find_kind(const json_t *object); /* -1: none that is known */
+int sim_find_kind(const json_t *object); /* Returns -1 for an unknown kind. */
 
 /* --- store.c --- */
 
@@ -39,38 +42,43 @@ struct sim_record {
     struct sim_change change;
     uint64_t at;
 };
-uint64_t sim_version(void);                            /* the latest resourceVersion */
-const struct sim_record *sim_record(uint64_t version); /* NULL: before this run, or to come */
-/* Gives after its resourceVersion, and tells all who watch. */
+uint64_t sim_version(void); /* the latest resourceVersion */
+/* Returns NULL unless the version belongs to this run. */
+const struct sim_record *sim_record(uint64_t version);
+/* Stores `after` with a new resourceVersion, and notifies the watchers. */
 void sim_commit(int kind, const json_t *before, json_t *after);
-void sim_store_save(void);    /* what is there now is how each run begins */
-void sim_store_restore(void); /* also before the first object */
+void sim_store_save(void);    /* Each run starts from the saved state. */
+void sim_store_restore(void); /* Also initialises an empty store. */
 bool sim_is_custom(int kind);
-const json_t *sim_crd(int kind);        /* NULL: built in, or not installed */
-int sim_kind_of_crd(const json_t *crd); /* -1: none that is known */
+const json_t *sim_crd(int kind); /* Returns NULL if the kind is built in or not installed. */
+int sim_kind_of_crd(const json_t *crd); /* Returns -1 for an unknown kind. */
 bool sim_is_selected(const json_t *object, const struct sim_request *request);
 json_t *sim_metadata_of(const json_t *object);
 
-/* --- patch.c: both change target --- */
+/* --- patch.c. Both functions modify `target`. --- */
 
-json_t *sim_merge_patch(json_t *target,
-                        const json_t *patch); /* takes and answers a reference */
+/* Takes the reference to `target`, and returns one. */
+json_t *sim_merge_patch(json_t *target, const json_t *patch);
 bool sim_json_patch(json_t *target, const json_t *operations);
 
-/* --- rules.c, schema.c: old is NULL for a new object. What is wrong comes as "field: why"; NULL: nothing. --- */
+/*
+ * --- rules.c and schema.c ---
+ *
+ * `old` is NULL for a new object. Checks return "field: reason", or NULL if it is valid.
+ */
 
 bool sim_has_status(int kind);
 bool sim_has_generation(int kind);
-const json_t *sim_default_class(void); /* NULL: there is none */
+const json_t *sim_default_class(void); /* Returns NULL if there is none. */
 void sim_set_defaults(int kind, json_t *object, const json_t *old);
 const char *sim_validate(int kind, const json_t *object, const json_t *old);
-/* Prunes and defaults. The answer is a field that was dropped. */
+/* Prunes the object and applies defaults. Returns a field that was dropped, or NULL. */
 const char *sim_fit_schema(const json_t *crd, json_t *object);
 const char *sim_check_schema(const json_t *crd, const json_t *object, const json_t *old);
 
 /* --- cel.c --- */
 
-/* variables: an object, by name. NULL: the expression ends in an error. */
+/* `variables` maps names to values. Returns NULL if the evaluation fails. */
 json_t *sim_evaluate(const char *expression, json_t *variables);
 bool sim_matches_pattern(const char *pattern, const char *text);
 
@@ -89,7 +97,7 @@ struct sim_reply sim_review_access(const json_t *review);
 /* --- server.c --- */
 
 void sim_server_begin(void);
-/* As sim_send(), but with the rights checked already. *ret_dropped: a field that the schema does not have. */
+/* Like sim_send(), but without authorization. *ret_dropped is a field that the schema lacks. */
 struct sim_reply sim_serve(const struct sim_request *request, const char **ret_dropped);
 
 /* --- wire.c --- */
@@ -102,19 +110,22 @@ void sim_wire_changed(const struct sim_change *change);
 /* --- process.c --- */
 
 void sim_time_begin(uint64_t seed);
-/* One thing happens, or time passes, at most until limit. False: it is that late, and nothing is left to do. */
+/*
+ * Runs one event, or advances the clock up to `limit`. Returns false once the limit is reached
+ * and nothing is left to do.
+ */
 bool sim_advance(uint64_t limit);
 void sim_crash_soon(uint64_t down_ms);
 int64_t sim_wall_ms(void);
 
 /* --- explore.c --- */
 
-/* The run under way. */
+/* The current run. */
 struct sim_run {
     const struct sim_scenario *scenario;
-    const char *actor;       /* who writes at this moment */
-    uint64_t active_at;      /* of the latest request or change */
-    bool watched[SIM_KINDS]; /* a watch has told of a change */
+    const char *actor;       /* Who is writing at this moment. */
+    uint64_t active_at;      /* The time of the latest request or change. */
+    bool watched[SIM_KINDS]; /* A watch has delivered a change of this kind. */
     unsigned read_faults;    /* injected so far */
 };
 extern struct sim_run sim_run;
@@ -128,9 +139,9 @@ unsigned long sim_prepare(void);
 const char *sim_try_run(const struct sim_scenario *scenario, unsigned seed, FILE *trace_to,
                         double *seconds);
 
-uint64_t sim_latency(void);  /* of a request, or of its answer */
-uint64_t sim_lag(int kind);  /* of what a watch tells          */
-bool sim_breaks_watch(void); /* draw: whether it ends with 410 */
+uint64_t sim_latency(void);  /* The delay of a request or a response. */
+uint64_t sim_lag(int kind);  /* The delay of a watch event. */
+bool sim_breaks_watch(void); /* Draws whether a watch expires with 410. */
 /* Counts a GET, a LIST or the start of a watch, and returns whether it fails. */
 bool sim_draw_read_fault(const struct sim_request *request, bool is_watch);
 void sim_tell_change(const struct sim_change *change);
@@ -142,7 +153,7 @@ void sim_trace_reply(const struct sim_reply *reply);
 
 void sim_invariants_begin(void);
 void sim_violate(enum sim_allowance rule, const char *format, ...) SIM_PRINTF(2);
-/* reply NULL: a neighbour has answered. changed: the store has. */
+/* `reply` is NULL if a neighbour has responded. `changed` means that the store has changed. */
 void sim_check_request(const struct sim_request *request, const struct sim_reply *reply,
                        bool changed);
 void sim_check_idle(void);
@@ -153,7 +164,7 @@ const char *sim_describe(const struct sim_request *request);
 
 void sim_install(void);
 
-/* Of neighbours/: they are in every cluster. */
+/* These neighbours run in every scenario. */
 extern const struct sim_neighbour sim_collector, sim_protection;
 void sim_contents_begin(void);
 

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/core/explore.c - the runs of a scenario, and who is told of what during one.
+ * sim/core/explore.c - performs the runs of a scenario, and notifies neighbours and checks of
+ * changes. The order of the runs is:
  *
- *     calm -> crash-N, answer-N, request-N for each write N -> stale-KIND for each kind -> seed-N
- *          -> reads-KIND for each kind that is read without a cache
+ *     calm -> crash-N, answer-N, request-N for each write N -> stale-KIND for each kind
+ *          -> seed-N -> reads-KIND for each kind that is read without a cache
  *
- * Each scenario has a child process, so that the others still run after it has failed in whatever way. Nothing is
- * traced at first: a run that fails is repeated, with the trace.
+ * Each scenario runs in a child process, so that no failure can stop the others. Tracing is off
+ * at first, and a failed run is repeated with tracing.
  */
 #include <errno.h>
 #include <fnmatch.h>
@@ -24,13 +25,13 @@
 #include "sim/core/generated.h"
 
 #define SEEDS              4
-#define FAULT_RUNS_MIN     2 /* of each scenario, unless SIM_RUNS asks for a quick pass */
-#define SEEDED_FAULTS      4 /* in one run, so that it comes to an end */
+#define FAULT_RUNS_MIN     2 /* For each scenario, unless SIM_RUNS asks for fewer. */
+#define SEEDED_FAULTS      4 /* The limit for one run, so that it terminates. */
 #define SEEDED_READ_FAULTS 4
-#define RUNS_PER_READ_RUN  4 /* in a sample */
+#define RUNS_PER_READ_RUN  4 /* A sample has one run with failing reads for this many others. */
 #define STALE_MS           (3 * SIM_SECOND)
 #define NEIGHBOURS_MAX     32
-#define RUN_MAX_S          300 /* of real time: only a run that hangs takes them */
+#define RUN_MAX_S          300 /* In real time. Only a run that hangs reaches it. */
 #define TRACE_LINES        120
 #define NAME_SIZE          32
 
@@ -40,7 +41,7 @@ static const char *const mode_names[] = {"calm",  "crash", "answer", "request",
 
 struct plan {
     enum mode mode;
-    unsigned number; /* of the write, the kind or the seed */
+    unsigned number; /* Identifies the write, the kind or the seed. */
 };
 
 struct actor {
@@ -63,10 +64,10 @@ static struct state {
     /* The read that failed last, or NULL once it has been sent again. */
     const char *awaited_retry;
     bool faults_allowed;
-    bool checking; /* the scenario's check() and serve() are called */
+    bool checking; /* Whether the scenario's check() and serve() are called. */
 } state;
 
-/* What a child tells its parent. */
+/* What a child process reports to its parent. */
 static struct progress {
     struct plan plan;
     unsigned runs, possible_runs;
@@ -109,7 +110,7 @@ void sim_trace_reply(const struct sim_reply *reply)
 
 static void trace_log(void *arg, enum dc_log_level level, const char *text, size_t len)
 {
-    const char *rest = strchr(text, ' '); /* behind the time */
+    const char *rest = strchr(text, ' '); /* Skip the timestamp. */
 
     (void)arg, (void)level;
     sim_note("    log:%.*s", (int)(text + len - rest - 1), rest);
@@ -212,7 +213,7 @@ bool sim_breaks_watch(void)
     return draw_trouble(100);
 }
 
-/* Mostly short, now and then a hundred times as long. */
+/* Returns a delay that is usually short, and occasionally a hundred times as long. */
 static uint64_t draw_delay(uint32_t calm_ms)
 {
     if (state.plan.mode != SEED)
@@ -378,7 +379,9 @@ static void begin_run(const struct sim_scenario *scenario, struct plan plan)
     add_neighbours(scenario->neighbours);
 }
 
-/* What the scenario has held up goes on, and its own invariants give way to the deletion of all. */
+/*
+ * Resumes whatever the scenario has paused, and disables its invariants for the final deletion.
+ */
 static void take_down(void)
 {
     state.checking = false;
@@ -417,7 +420,7 @@ static void run_once(const struct sim_scenario *scenario, struct plan plan)
 
 /* --- All runs --- */
 
-/* The same for one seed and scenario, whichever others run. The next seed moves on by one. */
+/* The choice depends only on the seed and the scenario. The next seed picks the next run. */
 static size_t pick_between(const struct sim_scenario *scenario, size_t from, size_t to)
 {
     size_t hash = from;
@@ -442,7 +445,9 @@ static const char *name_plan(struct plan plan, char ret[2 * NAME_SIZE])
     return plan.mode == CALM ? "calm" : ret;
 }
 
-/* With SIM_PROGRESS, a file that lists the runs which have passed, as exploring can take hours. */
+/*
+ * With SIM_PROGRESS, opens the list of runs that have passed, so that a long search can resume.
+ */
 static FILE *open_passed(const struct sim_scenario *scenario, size_t *ret_count)
 {
     const char *folder = getenv("SIM_PROGRESS");
@@ -495,7 +500,7 @@ static void select_write_faults_and_lags(const struct sim_scenario *scenario,
     const size_t taken = DC_MIN(runs, s->limit);
     for (size_t k = 1; k <= taken; k++) {
         const size_t i = k * runs / taken - 1;
-        /* The first is a crash: a stale cache or a seeded run may do a scenario no harm. */
+        /* Start with a crash, because a stale cache or a seeded run may have no effect. */
         const size_t end = (i + 1) * n / runs;
 
         s->plans[s->n++] = plans[pick_between(
@@ -573,7 +578,7 @@ static struct plan read_plan(const char *name)
              name);
 }
 
-/* One run, or all if plan is NULL. *ret_seconds: of the processor. */
+/* Performs one run, or all if `plan` is NULL. *ret_seconds is the CPU time. */
 static bool run_in_child(const struct sim_scenario *scenario, const struct plan *plan, FILE *to,
                          double *ret_seconds)
 {
@@ -591,7 +596,7 @@ static bool run_in_child(const struct sim_scenario *scenario, const struct plan 
         else
             explore(scenario);
         progress->finished = true;
-        exit(0); /* a sanitizer looks for leaks */
+        exit(0); /* Lets a sanitizer check for leaks. */
     }
     sim_require(child > 0 && wait4(child, &status, 0, &usage) == child, "no child process");
     progress->quiet = false;
@@ -680,8 +685,8 @@ unsigned long sim_prepare(void)
     progress =
         mmap(NULL, sizeof *progress, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     sim_require(progress != MAP_FAILED, "out of memory");
-    (void)setenv("CMOCKA_TEST_ABORT", "1",
-                 1); /* else an assertion outside its tests says nothing */
+    /* Otherwise cmocka prints nothing for an assertion outside a test. */
+    (void)setenv("CMOCKA_TEST_ABORT", "1", 1);
     dc_log_to(&log);
     read_sample();
     sim_run.actor = "test";
@@ -702,7 +707,7 @@ static void run_if_selected(const struct sim_scenario *s, int argc, char **argv,
     const size_t len = strlen(s->name);
 
     if (replay && strncmp(replay, s->name, len) == 0 && replay[len] == ':') {
-        trace = stdout; /* in this process, for a debugger */
+        trace = stdout; /* Run in this process, for a debugger. */
         run_once(s, read_plan(replay + len + 1));
         tally->ran = argc;
     } else if (!replay && is_named(s->name, argc, argv)) {

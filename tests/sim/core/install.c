@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/core/install.c - the cluster that each run begins with: deploy/'s own manifests, and other projects' kinds. */
+/*
+ * sim/core/install.c - sets up the initial cluster of each run: the manifests of deploy/, and
+ * the CRDs of other projects.
+ */
 #include <string.h>
 
 #include "sim/core/core.h"
 
-static const json_t *crds[SIM_KINDS]; /* as they are before the server has them */
+static const json_t *crds[SIM_KINDS]; /* As in the manifests, without the server's defaults. */
 
 static void install_object(const json_t *object)
 {
@@ -41,7 +44,7 @@ static void install_folder(const char *folder)
         install_file(sim_text("%s/%s", folder, json_string_value(name)));
 }
 
-/* Its schema takes anything, but a spec.source that changes. */
+/* Installs a CRD that accepts anything except a change of spec.source. */
 static void install_foreign_kind(int kind)
 {
     const struct sim_kind *info = sim_kind_info(kind);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/core/invariants.c - what holds for every controller: enum sim_allowance. */
+/* sim/core/invariants.c - the checks that apply to every controller; see enum sim_allowance. */
 #include <string.h>
 
 #include "sim/core/core.h"
@@ -7,12 +7,12 @@
 #define HOT_REQUESTS 100
 #define HOT_MS       (10 * SIM_SECOND)
 #define IDLE_MS      (10 * SIM_MINUTE)
-#define IDLE_REPEATS 2 /* a schedule may come round while it is idle */
+#define IDLE_REPEATS 2 /* A schedule may become due while the controller is idle. */
 #define VOLUMES_NS   "decant-volumes"
 
-static json_t *recent;  /* by what a request is about: [since, how many] */
-static json_t *repeats; /* the same while it is idle: how many; else NULL */
-static json_t *made;    /* by the controller, in VOLUMES_NS */
+static json_t *recent;  /* Maps the target of a request to [start time, count]. */
+static json_t *repeats; /* Maps the target of a request to its count while idle, or is NULL. */
+static json_t *made;    /* The objects that the controller has created in VOLUMES_NS. */
 
 void sim_invariants_begin(void)
 {
@@ -83,7 +83,10 @@ void sim_check_request(const struct sim_request *r, const struct sim_reply *repl
         sim_violate(SIM_BLIND_DELETE, "%s names no UID", key);
     if (!reply)
         return;
-    /* A UID in a patch is a guard, and a finalizer may come too late for what a cache has not seen go. */
+    /*
+     * Two rejections are expected: a patch whose UID precondition fails, and a finalizer for an
+     * object whose deletion the cache has not seen yet.
+     */
     const json_t *cause = json_array_get(dc_json_at(reply->body, "details.causes"), 0);
     if ((reply->status == 400 && !r->subresource) ||
         (reply->status == 422 && cause && !r->dry_run &&

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/core/objects.c - short ways to read and write objects, over sim_send(), sim_get() and sim_next(). */
+/* sim/core/objects.c - convenience functions on top of sim_send(), sim_get() and sim_next(). */
 #include <string.h>
 
 #include "sim/core/core.h"

@@ -27,7 +27,7 @@ json_t *sim_merge_patch(json_t *target, const json_t *patch)
     return target;
 }
 
-/* In place. RFC 6901, section 4. */
+/* Unescapes in place; see RFC 6901, section 4. */
 static char *unescape(char *token)
 {
     char *to = token;
@@ -38,7 +38,7 @@ static char *unescape(char *token)
     return token;
 }
 
-/* SIZE_MAX: it is no index. */
+/* Returns SIZE_MAX if the token is not an index. */
 static size_t read_index(const json_t *array, const char *token)
 {
     if (strcmp(token, "-") == 0)

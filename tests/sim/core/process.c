@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/core/process.c - virtual time, chance, and the controller's process in them.
+ * sim/core/process.c - the virtual clock, the random numbers, and the controller's process.
  *
- * The real loop runs one turn at a time. Where it would sleep, it says for how long, and time goes on to that
- * moment or to the next of the simulation's own timers.
+ * The real event loop runs one iteration at a time. When it would sleep, the clock jumps to the
+ * end of that sleep or to the simulation's next timer, whichever comes first.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -21,10 +21,11 @@
 #include "sim/core/core.h"
 
 #define START_WALL_MS INT64_C(1767571200000)
-#define START_MS      SIM_HOUR /* of the monotonic clock: 0 means "never" to some */
-#define TURNS_PER_MS  200 /* work takes time, so that who spins until a moment gets there */
-#define BUSY_MAX_MS   1000
-#define ARGS_MAX      64
+/* The start of the monotonic clock. Some code treats 0 as "never". */
+#define START_MS     SIM_HOUR
+#define TURNS_PER_MS 200 /* Iterations take time, so that a busy wait terminates. */
+#define BUSY_MAX_MS  1000
+#define ARGS_MAX     64
 
 struct timer {
     struct timer *next;
@@ -35,8 +36,8 @@ struct timer {
 
 static struct {
     uint64_t now, last_id, chance;
-    uint64_t
-        reads; /* of the monotonic clock; each takes a nanosecond, so that no two are equal */
+    /* Each read of the monotonic clock takes a nanosecond, so that no two are equal. */
+    uint64_t reads;
     int64_t wall_shift;
     struct timer *timers; /* earliest first */
 } world;
@@ -49,7 +50,7 @@ static struct process {
     struct dc_runtime *runtime;
     struct dc_controllers *controllers;
     uint64_t wakes_at;
-    unsigned turns; /* since time has passed by itself */
+    unsigned turns; /* Loop iterations since the clock last advanced. */
     bool asleep, frozen, posted, ended;
     bool crashes;
     uint64_t down_ms;
@@ -58,7 +59,7 @@ static struct process {
 static const char *const *process_args;
 static uint64_t restart_timer;
 
-/* --- Time and chance --- */
+/* --- Time and random numbers --- */
 
 void sim_time_begin(uint64_t seed)
 {
@@ -210,7 +211,7 @@ static void crash(void)
     restart_timer = sim_after(down_ms, restart, NULL);
 }
 
-/* With an error, as a pod does, it is started again. */
+/* A controller that exits with an error is restarted, like a pod. */
 static void end_process(void)
 {
     struct dc_err err = {0};
@@ -241,7 +242,7 @@ static void fire_timer(void)
     struct timer timer = *world.timers;
 
     sim_cancel(timer.id);
-    process.asleep = false; /* it may get something to do */
+    process.asleep = false; /* It may get new work. */
     timer.fire(timer.arg);
 }
 
@@ -267,7 +268,7 @@ bool sim_advance(uint64_t limit)
     return true;
 }
 
-/* --- What the process finds in place of the system --- */
+/* --- Replacements for system functions --- */
 
 SIM_WRAP(int, epoll_wait, int fd, struct epoll_event *events, int max, int timeout_ms)
 {
@@ -275,7 +276,10 @@ SIM_WRAP(int, epoll_wait, int fd, struct epoll_event *events, int max, int timeo
         process.posted = false;
         return __real_epoll_wait(fd, events, max, 0);
     }
-    /* For the rest of this turn no timer becomes due, for none would be waited for that it arms. */
+    /*
+     * Freeze the clock for the rest of this iteration. If a timer fired, the timers that it
+     * sets would be missing from this timeout.
+     */
     process.frozen = process.asleep = timeout_ms != 0;
     process.wakes_at = timeout_ms < 0 ? UINT64_MAX : world.now + (uint64_t)timeout_ms;
     return 0;
@@ -327,7 +331,7 @@ SIM_WRAP(void, arc4random_buf, void *to, size_t len)
     (void)__wrap_getrandom(to, len, 0);
 }
 
-/* These two give memory back to the system, which would take a fifth of a run. */
+/* These two return memory to the system, which would take a fifth of a run's time. */
 SIM_WRAP(void, dc_rpc_release_startup_memory, void)
 {
 }
@@ -338,14 +342,17 @@ SIM_WRAP(int, malloc_trim, size_t pad)
     return 0;
 }
 
-/* The lock on the instance's name: simulations run side by side. */
+/* Skips the lock on the instance name, because simulations run in parallel. */
 SIM_WRAP(int, bind, int fd, const struct sockaddr *address, socklen_t len)
 {
     (void)fd, (void)address, (void)len;
     return 0;
 }
 
-/* A week would be 300,000 renewals, and as many bookmarks. Both have tests of their own in tests/unit/kube. */
+/*
+ * Makes Lease renewals and watch bookmarks rare: a simulated week would have 300,000 of each.
+ * tests/unit/kube tests both.
+ */
 SIM_WRAP(int, dc_kube_lease_new, struct dc_kube *kube, const struct dc_kube_lease_spec *spec,
          struct dc_kube_lease **ret, struct dc_err *err)
 {
@@ -367,8 +374,8 @@ SIM_WRAP(int, dc_kube_watch_start, struct dc_kube *kube, const struct dc_kube_wa
 }
 
 /*
- * The controller checks its certificates each minute, and OpenSSL takes a millisecond to read one: that would be nine
- * tenths of a run. So the last ones are kept by their texts.
+ * A cache of parsed certificates. The controller checks them every minute, and OpenSSL needs a
+ * millisecond for each, which would be nine tenths of a run's time.
  */
 static struct parsed_pem {
     char *text;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/core/rights.c - who may do what: by the roles and bindings in the store, and by the admission policies of deploy/.
- * After plugin/pkg/auth/authorizer/rbac of Kubernetes, and k8s.io/apiserver, pkg/admission/plugin/policy/validating.
+ * sim/core/rights.c - authorization, by the roles and bindings in the store and the admission
+ * policies of deploy/. Based on plugin/pkg/auth/authorizer/rbac in Kubernetes, and
+ * pkg/admission/plugin/policy/validating in k8s.io/apiserver.
  */
 #include <string.h>
 
@@ -13,7 +14,7 @@ struct question {
     const char *user;
     const json_t *groups;
     const char *verb, *group, *ns, *name;
-    const char *resource; /* with "/subresource" */
+    const char *resource; /* Includes "/subresource". */
 };
 
 const char *sim_verb_name(enum dc_kube_verb verb)
@@ -109,7 +110,7 @@ bool sim_may(const struct sim_request *request, const char *verb)
                          request->name,
                          name_resource(kind->plural, request->subresource)};
 
-    if (named) { /* a list of one name is judged by that name */
+    if (named) { /* A LIST for one name is authorized for that name. */
         named += strlen("metadata.name=");
         q.name = sim_text("%.*s", (int)strcspn(named, ","), named);
     }
@@ -137,7 +138,7 @@ struct sim_reply sim_review_access(const json_t *review)
 
 /* --- Admission policies --- */
 
-static json_t *policies; /* and their bindings, which select only parameters */
+static json_t *policies; /* Includes their bindings, which only select parameters. */
 
 void sim_add_policy(const json_t *object)
 {

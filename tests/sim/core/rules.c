@@ -47,7 +47,7 @@ static void set_default(json_t *object, const char *path, json_t *value)
         sim_put(object, path, value);
 }
 
-/* As Go's omitempty. */
+/* Like Go's omitempty. */
 static void drop_empty(json_t *object, const char *path)
 {
     const json_t *value = dc_json_at(object, path);
@@ -74,7 +74,7 @@ static void drop_nulls(json_t *value)
     }
 }
 
-/* A quantity comes back with the largest suffix of its family that leaves a whole number. */
+/* Rewrites a quantity in canonical form, with the largest suffix that leaves a whole number. */
 static void rewrite_quantity(json_t *object, const char *path)
 {
     const json_t *value = dc_json_at(object, path);
@@ -231,7 +231,7 @@ void sim_set_defaults(int kind, json_t *object, const json_t *old)
 
 /* --- Metadata --- */
 
-/* Of these characters, with one of ends first and last. */
+/* Whether the text consists of `all`, and starts and ends with a character of `ends`. */
 static bool is_word(const char *text, size_t len, const char *ends, const char *all)
 {
     return len > 0 && strspn(text, all) >= len && strchr(ends, text[0]) &&
@@ -318,7 +318,7 @@ static const char *check_metadata(int kind, const json_t *object, const json_t *
 
 /* --- Kinds --- */
 
-/* paths: NULL ends them. */
+/* `paths` ends with NULL. */
 static const char *check_unchanged(const json_t *object, const json_t *old,
                                    const char *const *paths)
 {

@@ -32,7 +32,7 @@ static bool is_type_or_metadata(const char *key)
            strcmp(key, "metadata") == 0;
 }
 
-/* What is wrong further in gets its path on the way out. */
+/* Prepends the key to the path of a nested error. */
 static const char *prefix(const char *key, const char *inner)
 {
     return inner ? sim_text(".%s%s", key, inner) : NULL;
@@ -199,7 +199,7 @@ static const char *check_value(const json_t *schema, const json_t *value, const 
 {
     const json_t *choices = json_object_get(schema, "enum");
 
-    if (!schema || json_equal(value, old)) /* what stays as it was is not looked at */
+    if (!schema || json_equal(value, old)) /* Unchanged values are not validated. */
         return NULL;
     if (!has_type(schema, value))
         return ": has the wrong type";

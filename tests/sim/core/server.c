@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/core/server.c - the verbs of the API server, in the order of checks that the real one has: k8s.io/apiserver,
- * pkg/registry/generic/registry/store.go and pkg/registry/rest. server_rules.c holds both to the same answers.
+ * sim/core/server.c - the verbs of the API server, with checks in the same order as
+ * pkg/registry/generic/registry/store.go and pkg/registry/rest in k8s.io/apiserver.
+ * server_rules.c checks that both servers respond alike.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -12,17 +13,18 @@
 
 #define GRACE      "metadata.deletionGracePeriodSeconds"
 #define VERSION    "metadata.resourceVersion"
-#define PREFIX_MAX 58               /* of generateName, so that the name has 63 */
+#define PREFIX_MAX 58               /* For generateName, so that the name has 63 characters. */
 #define OBJECT_MAX (3 * 512 * 1024) /* etcd's limit */
 
-static json_t *unread_pages; /* lists as they were at their first page; a token is an index */
+/* Lists as of their first page. A continue token is an index into this array. */
+static json_t *unread_pages;
 
 void sim_server_begin(void)
 {
     unread_pages = sim_keep(json_array());
 }
 
-/* --- Answers --- */
+/* --- Responses --- */
 
 static struct sim_reply answer(int status, const json_t *body)
 {
@@ -110,7 +112,7 @@ static json_t *select_objects(const struct sim_request *r)
         "metadata", "resourceVersion", sim_text("%" PRIu64, sim_version()), "items", items));
 }
 
-/* The items of a list of a built-in kind do not say their kind. */
+/* List items of built-in kinds omit their kind. */
 static json_t *as_item(const struct sim_request *r, json_t *object)
 {
     if (r->metadata_only || sim_is_custom(r->kind))
@@ -177,7 +179,7 @@ static void generate_name(json_t *object)
     sim_put(object, "metadata.name", json_sprintf("%.*s%s", PREFIX_MAX, prefix, suffix));
 }
 
-/* Whether the body is about what the path names. It gets what it leaves out. */
+/* Whether the body matches the request's path. Fills in what the body omits. */
 static bool fits_path(const struct sim_request *r, json_t *object)
 {
     const struct sim_kind *info = sim_kind_info(r->kind);
@@ -214,7 +216,10 @@ static struct sim_reply refuse_terminating(const struct sim_request *r, const js
     return reply;
 }
 
-/* A policy with parameters refuses because of another object; one without says what the controller must never do. */
+/*
+ * A policy with parameters denies requests because of another object, which is expected. One
+ * without parameters describes what the controller must never do.
+ */
 static struct sim_reply refuse_by_policy(const struct sim_request *r, const json_t *denial)
 {
     const json_t *policy = json_object_get(denial, "policy");
@@ -306,8 +311,9 @@ static bool differs_beside_metadata(json_t *object, const json_t *old)
 }
 
 /*
- * What of the wanted object this request may change. Of a write to the status of a custom resource nothing else
- * counts, not even a UID that differs: apiextensions-apiserver, pkg/registry/customresource/status_strategy.go.
+ * Limits the new object to the fields that this request may change. A write to a custom
+ * resource's status ignores all other fields, even a different UID; see
+ * pkg/registry/customresource/status_strategy.go in apiextensions-apiserver.
  */
 static json_t *limit_change(const struct sim_request *r, json_t *wanted, const json_t *old)
 {
@@ -370,7 +376,7 @@ static struct sim_reply update_object(const struct sim_request *r, json_t *wante
     return answer(200, object);
 }
 
-/* NULL: a JSON Patch does not apply. */
+/* Returns NULL if a JSON Patch does not apply. */
 static json_t *apply_body(const struct sim_request *r, const json_t *old)
 {
     sim_require(r->verb != DC_KUBE_APPLY, "server-side apply is not simulated");
@@ -464,7 +470,7 @@ static struct sim_reply make_token(const struct sim_request *r)
 
 /* --- Deleting --- */
 
-/* A policy that is named replaces the finalizer of another. */
+/* An explicit propagation policy replaces the finalizer of another one. */
 static void set_policy(json_t *object, const char *policy)
 {
     const json_t *old = dc_json_at(object, "metadata.finalizers");
@@ -486,7 +492,7 @@ static void set_policy(json_t *object, const char *policy)
     sim_put(object, "metadata.finalizers", json_array_size(all) > 0 ? json_incref(all) : NULL);
 }
 
-/* Only a pod that may be running gets time. pkg/registry/core/pod/strategy.go */
+/* Only a pod that may be running gets a grace period; see pkg/registry/core/pod/strategy.go. */
 static int64_t choose_grace(const struct sim_request *r, const json_t *old)
 {
     if (r->kind != DC_KUBE_POD || !dc_json_str(old, "spec.nodeName") ||

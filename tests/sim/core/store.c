@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/core/store.c - what etcd is to the real server: the objects in the order of their keys, every change of this
- * run by its resourceVersion, and selectors.
+ * sim/core/store.c - the equivalent of etcd: objects sorted by key, this run's changes by
+ * resourceVersion, and selectors.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 #include "sim/etcd.h"
 
 struct item {
-    const char *ns, *name; /* of the object; ns "" where it has none */
+    const char *ns, *name; /* `ns` is "" for cluster-scoped objects. */
     const json_t *object;
 };
 
@@ -44,7 +44,7 @@ static int compare_key(const struct item *item, const char *ns, const char *name
     return order != 0 ? order : strcmp(item->name, name);
 }
 
-/* The first that is not before this key. */
+/* Returns the index of the first object that does not sort before this key. */
 static size_t find_place(const struct shelf *shelf, const char *ns, const char *name)
 {
     size_t low = 0, high = shelf->n;
@@ -204,7 +204,7 @@ int sim_kind_of_crd(const json_t *crd)
 
 /* --- Selectors: apimachinery, pkg/labels/selector.go and pkg/fields/selector.go --- */
 
-/* values: "a,b" */
+/* `values` is a comma-separated list. */
 static bool is_among(const char *value, char *values)
 {
     for (char *one = strsep(&values, ",)"); value && values; one = strsep(&values, ",)"))

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/core/values.c - texts and JSON that live as long as a run, YAML with anchors, and the table of kinds. */
+/*
+ * sim/core/values.c - strings and JSON that live until the run ends, YAML with anchors, and the
+ * table of kinds.
+ */
 #include <stdlib.h>
 #include <string.h>
 #include <yaml.h>
@@ -7,7 +10,8 @@
 #include "base/text/buf.h"
 #include "sim/core/core.h"
 
-static json_t *for_good, *of_run; /* arrays */
+/* Arrays of the values that last for all runs, and for this run. */
+static json_t *for_good, *of_run;
 
 json_t *sim_keep(json_t *value)
 {

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/core/wire.c - the network between the controller and the server, in place of net/http.h.
+ * sim/core/wire.c - the network between the controller and the API server. It replaces
+ * net/http.h.
  *
- *     a request: sent -> (latency) -> arrives, and meets its fault -> (latency) -> answered
- *     a watch:   sent -> (latency) -> open -> each change of its kind is told after its lag
+ *     request: sent -> (latency) -> arrives, and may get a fault -> (latency) -> response
+ *     watch:   sent -> (latency) -> open -> each change of its kind arrives after a delay
  *
- * A write that is cancelled on its way may still arrive. Watches stay open and send no
- * bookmarks, so that idle time is free.
+ * A cancelled write may still arrive. Watches stay open and send no bookmarks, so that idle
+ * time costs nothing.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -20,13 +21,13 @@
 struct dc_http_req {
     struct dc_http_req *next;
     struct sim_request request;
-    struct sim_reply reply; /* status 0: the connection fails */
+    struct sim_reply reply; /* Status 0 means that the connection fails. */
     struct dc_http_events events;
-    dc_kube_exec_done_fn *exec_done; /* in place of events, but for their arg */
+    dc_kube_exec_done_fn *exec_done; /* For an exec, replaces `events`, except for its `arg`. */
     uint64_t timer, deadline;
     bool arrived, cancelled, late;
     bool watch, open;
-    uint64_t version; /* a watch has told all up to this */
+    uint64_t version; /* A watch has delivered all changes up to this version. */
 };
 
 static struct dc_http_req *under_way;
@@ -70,7 +71,7 @@ size_t sim_requests(enum dc_kube_verb verb, int kind)
     return sent[verb][kind];
 }
 
-/* --- Answers --- */
+/* --- Responses --- */
 
 static void send_json(struct dc_http_req *req, const json_t *value)
 {
@@ -78,7 +79,7 @@ static void send_json(struct dc_http_req *req, const json_t *value)
                                                    : json_dumps(value, JSON_COMPACT);
     size_t len = strlen(text);
 
-    text[len] = '\n'; /* a body needs no NUL */
+    text[len] = '\n'; /* The body needs no NUL. */
     sim_require(req->events.body(req->events.arg, text, len + 1) == DC_HTTP_TAKEN,
                 "the client does not take an answer");
 }
@@ -146,7 +147,7 @@ static void tell_change(struct dc_http_req *req, const struct sim_change *change
 
     if (!was && !is)
         return;
-    if (!is) { /* as it last was, with the version of its going */
+    if (!is) { /* Send the last state, with the version of the deletion. */
         json_t *last = sim_keep(json_copy((json_t *)change->before));
 
         sim_put(last, "metadata", json_copy(json_object_get(last, "metadata")));
@@ -235,7 +236,7 @@ static bool is_permitted(const struct dc_http_req *req)
 {
     const struct sim_request *r = &req->request;
 
-    if (req->exec_done) /* over a WebSocket it takes both */
+    if (req->exec_done) /* An exec over a WebSocket needs both verbs. */
         return sim_may(r, "get") && sim_may(r, "create");
     return sim_may(r, req->watch ? "watch" : sim_verb_name(r->verb));
 }
@@ -360,7 +361,7 @@ static void cancel_req(struct dc_http_req *req)
 
 /* --- From HTTP --- */
 
-/* In place. */
+/* Unescapes in place. */
 static char *unescape(char *text)
 {
     char *to = text;
@@ -380,7 +381,7 @@ static void read_path(char *path, struct sim_request *r)
 {
     const char *group = strcmp(strsep(&path, "/"), "api") == 0 ? "" : strsep(&path, "/");
 
-    (void)strsep(&path, "/"); /* the version */
+    (void)strsep(&path, "/"); /* Skip the API version. */
     const char *plural = strsep(&path, "/");
     r->name = unescape(strsep(&path, "/"));
     if (path && strcmp(plural, "namespaces") == 0) {

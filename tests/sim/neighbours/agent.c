@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/neighbours/agent.c - plays agents and worker pods in place of gRPC's client. The rules are those that
- * proto/decant.proto gives for the service Fills.
+ * sim/neighbours/agent.c - replaces the gRPC client, and simulates agents and worker pods. It
+ * follows the rules of the service Fills in proto/decant.proto.
  */
 #include "sim/neighbours/agent.h"
 
@@ -29,15 +29,15 @@
 #define KIND(name)  DECANT__V1ALPHA1__SOURCE__KIND_##name
 
 struct fill {
-    const char *pod; /* UID of its agent or worker */
+    const char *pod; /* The UID of its agent or worker. */
     const char *id;
     int64_t generation;
-    int64_t cancelled; /* no generation up to this one may begin */
+    int64_t cancelled; /* Generations up to this one must not start. */
     bool block;
     enum { RUNS, SUCCEEDED, FAILED, FORGOTTEN } state;
-    const char *handle;   /* of the volume that it writes; NULL: none (yet) */
-    const char *content;  /* that it writes; NULL: nobody has sent it yet   */
-    const char *expected; /* StartFillRequest.content_sum; NULL: no sum is asked for */
+    const char *handle;   /* The volume that it writes, or NULL. */
+    const char *content;  /* The content that it writes, or NULL if that has not arrived yet. */
+    const char *expected; /* StartFillRequest.content_sum, or NULL. */
     const char *upload;   /* "namespace/name"                               */
     struct sim_source *source;
     struct dc_err err;
@@ -61,13 +61,13 @@ struct dc_rpc_async {
 static struct {
     struct fill fills[MOST];
     size_t n_fills;
-    json_t *uploads; /* "namespace/name" -> what is sent */
+    json_t *uploads; /* Maps "namespace/name" to the uploaded content. */
     struct dc_rpc_async *calls;
     bool (*serve)(struct sim_call *call);
     void (*watch)(const struct sim_call *call);
-    json_t *probes; /* node -> how many have begun there */
+    json_t *probes; /* Maps each node to the number of probes started there. */
     bool released, allows_used_volumes;
-    unsigned bundled; /* pods so far */
+    unsigned bundled; /* The number of bundled pods so far. */
     uint64_t changes;
 } world;
 
@@ -173,7 +173,7 @@ static Decant__V1alpha1__FillStatus *make_status(const struct fill *f)
         s.labels = (char *)(uintptr_t)f->source->labels;
     if (f->state == SUCCEEDED && f->source && f->source->digest)
         s.digest = (char *)(uintptr_t)f->source->digest;
-    if (f->state == SUCCEEDED && f->expected) /* a word is its own sum */
+    if (f->state == SUCCEEDED && f->expected) /* A simulated content is its own checksum. */
         s.content_sum = (char *)(uintptr_t)f->content;
     if (f->upload && f->state == RUNS) {
         upload.offset = f->content ? 1 : 0;
@@ -295,7 +295,7 @@ static void take_volume(struct fill *f, const char *handle, bool is_clone)
     f->handle = sim_text("%s", handle);
 }
 
-/* What the fill of this id serves on another node; NULL: none does. */
+/* Returns the content that the fill with this ID serves on another node, or NULL. */
 static const char *find_served(const char *id)
 {
     each_fill(f) if (f->state == RUNS && is_same(f->id, id) && !f->handle &&
@@ -351,7 +351,10 @@ static void run_fill(struct fill *f, const json_t *pod,
         begin_writing(f, content);
 }
 
-/* The latest, also if it is forgotten: its generation still fences. */
+/*
+ * Returns the latest fill, even a forgotten one, because its generation still fences older
+ * ones.
+ */
 static struct fill *find_fill(const json_t *pod, const char *id)
 {
     struct fill *found = NULL;
@@ -492,7 +495,7 @@ static bool has_agent_certificate(const json_t *pod)
            sim_get(DC_KUBE_SECRET, sim_namespace(pod), "decant-node-tls");
 }
 
-/* The pod that answers at the client's address, and has a certificate of the name that it expects. */
+/* Returns the pod at the client's address, if its certificate has the expected name. */
 static const json_t *find_server(const struct dc_rpc_client *client)
 {
     bool agent = is_same(client->name, "decant-node");
@@ -537,7 +540,7 @@ unsigned sim_probes_on(const char *node)
     return (unsigned)json_integer_value(json_object_get(world.probes, node));
 }
 
-/* How long the source lets the call wait. */
+/* Returns how long the source delays the response. */
 static uint64_t begin_probe(const struct dc_rpc_async *call)
 {
     const char *node = dc_json_str(find_server(call->client), "spec.nodeName");

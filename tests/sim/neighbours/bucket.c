@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/neighbours/bucket.c - plays the agent's pushes and downloads by proto/decant.proto.
- * What a volume holds is one word, and an object has that word.
+ * sim/neighbours/bucket.c - simulates the agent's backups and downloads, as specified in
+ * proto/decant.proto. An object contains the single word that is its volume's content.
  */
 #include "sim/neighbours/bucket.h"
 
@@ -28,24 +28,24 @@
 struct sim_bucket sim_bucket_is;
 
 struct job {
-    const char *id; /* NULL: the place is free */
+    const char *id; /* NULL if this slot is free. */
     const char *pod, *node, *ns;
     int64_t generation;
     Decant__V1alpha1__ExportPhase phase;
     struct dc_err err;
-    const char *handle, *content; /* when it was attached */
-    const char *token;            /* NULL: it is pushed to url */
+    const char *handle, *content; /* As of the time when the volume was attached. */
+    const char *token;            /* NULL for a push to `url`. */
     const char *url, *base, *key;
     bool chain;
-    int64_t until_s;     /* of the lock; 0: none */
-    const char *version; /* NULL: not known */
+    int64_t until_s;     /* The end of the lock, or 0. */
+    const char *version; /* NULL if unknown. */
     uint64_t timer, advanced_bytes;
 };
 
 static struct {
     struct job jobs[MOST];
     size_t reused;
-    json_t *versions; /* of downloads, by id and version: the content */
+    json_t *versions; /* Maps the ID and version of each download to its content. */
     json_t *pushed;   /* the URL of each push that has begun */
 } world;
 
@@ -101,7 +101,7 @@ void sim_restart_exports(const char *node)
             fail_job(&world.jobs[i], DC_RESTARTED, "the agent was restarted");
 }
 
-/* needs: of an index, which takes them; else NULL. */
+/* `needs` lists the dependencies of an index, or is NULL. Takes ownership of it. */
 static json_t *store_volume(const struct job *j, const char *url, json_t *needs)
 {
     struct memory_bucket *bucket = get_bucket(j->until_s);
@@ -117,7 +117,7 @@ static json_t *store_volume(const struct job *j, const char *url, json_t *needs)
                                           j->ns, "key", j->key, "needs", needs));
 }
 
-/* Without a base that can be read, the volume is stored as a whole. */
+/* Stores a full backup if the base is unreadable. */
 static void store_chain(const struct job *j)
 {
     const char *folder = folder_of(j->url), *name = j->url + strlen(folder) + 1;
@@ -224,7 +224,7 @@ static struct job *find_job(const json_t *pod, const char *id)
     return NULL;
 }
 
-/* An agent forgets what has ended long ago. */
+/* Returns a free slot. Like a real agent, this forgets old finished jobs. */
 static struct job *find_place(void)
 {
     for (size_t i = 0; i < MOST; i++)
@@ -233,7 +233,7 @@ static struct job *find_place(void)
     sim_fail("more than %u exports are attached", MOST);
 }
 
-/* Without the options for the agent, which have to suit the registry. */
+/* Returns the image without the agent's options, and checks that those suit the registry. */
 static const char *image_of(const Decant__V1alpha1__RegistrySource *to)
 {
     const char *url = sim_text("%.*s", (int)strcspn(to->image, "?"), to->image);
@@ -287,7 +287,7 @@ static void begin_job(struct job *j, const struct sim_call *call,
     j->token = sim_text("%s", req->serve->token_digest);
 }
 
-/* as_fill: in the message of StartFill and CancelFill. */
+/* With `as_fill`, responds with the message of StartFill and CancelFill. */
 static void answer_status(struct sim_call *call, const struct job *j, bool as_fill)
 {
     Decant__V1alpha1__ExportStatus s = DECANT__V1ALPHA1__EXPORT_STATUS__INIT;
@@ -391,7 +391,7 @@ static bool serve_list(struct sim_call *call)
     return true;
 }
 
-/* Marks and manifests are texts, which are no disk images. */
+/* Markers and manifests are text, and not disk images. */
 static bool serve_probe(struct sim_call *call)
 {
     const Decant__V1alpha1__ProbeSourceRequest *req = (const void *)call->request;
@@ -423,7 +423,7 @@ static bool serve_call(struct sim_call *call)
     static const struct {
         const char *method;
         bool (*serve)(struct sim_call *call);
-        bool is_new; /* version 0.1 lacks it */
+        bool is_new; /* Whether version 0.1 lacks the method. */
     } methods[] = {
         {"StartExport", serve_start_export, true}, {"StartFill", serve_start_fill, false},
         {"CancelFill", serve_cancel, false},       {"ListFills", serve_list, false},
@@ -461,6 +461,6 @@ static void begin_run(void)
     sim_serve_calls(serve_call);
 }
 
-/* After sim_agent. */
+/* List this after sim_agent. */
 const struct sim_neighbour sim_bucket = {
     .name = "bucket", .changed = note_change, .begin = begin_run};

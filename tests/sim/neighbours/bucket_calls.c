@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/neighbours/bucket_calls.c - the calls about marks, manifests and folders. The agent's own
- * code answers them, on the store in memory; this file only watches it.
+ * sim/neighbours/bucket_calls.c - the calls about markers, manifests and prefixes. The agent's
+ * real code serves them from the store in memory, and this file checks what it does.
  */
 #include <string.h>
 
@@ -12,10 +12,10 @@
 #include "sim/neighbours/bucket.h"
 #include "sim/neighbours/bucket_objects.h"
 
-/* Of the call that runs. */
+/* The state of the current call. */
 static struct removal {
-    const char *folder;     /* that is being deleted; NULL: none is */
-    const char *ns;         /* of the export that asks; NULL: that is gone */
+    const char *folder;     /* The prefix that is being deleted, or NULL. */
+    const char *ns;         /* The namespace of the requesting export, or NULL if it is gone. */
     bool keeps_last_copies; /* The user has not allowed their deletion. */
 } removal;
 
@@ -89,7 +89,7 @@ void close_watched_store(struct dc_store *store)
     end_removal();
 }
 
-/* The reply, which is the caller's to free; NULL: the call has failed. */
+/* Returns the reply, which the caller frees, or NULL if the call has failed. */
 static void *run_agent(struct sim_call *call)
 {
     const Decant__V1alpha1__HttpSource *object = dc_objects_source(call->request)->http;

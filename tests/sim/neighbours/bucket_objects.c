@@ -138,7 +138,7 @@ void sim_bucket_erase(const char *prefix)
     }
 }
 
-/* A marker stands before the versions of its name, so the loop does not meet it. */
+/* A delete marker sorts before the versions of its object, so the loop does not visit it. */
 void sim_bucket_hide(const char *prefix)
 {
     assert_true(bucket.has_versions);
@@ -289,7 +289,7 @@ const char *sim_bucket_recover(const char *folder, const char *claim)
     if (!sim_bucket_key(dc_json_text_or_empty(import, "spec.s3.url")) !=
         !dc_json_str(import, "spec.decryption.secretRef"))
         return NULL;
-    /* Without `exact`, the import concludes from the bytes what they are. */
+    /* Without `exact`, the import would guess the format from the bytes. */
     return content && dc_json_text_is(import, "spec.checksum", digest_of(content)) &&
                    dc_json_text_is(import, "spec.exact.compression", "zstd")
                ? content

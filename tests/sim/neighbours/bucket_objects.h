@@ -17,26 +17,25 @@ static inline bool is_same(const char *a, const char *b)
 /* Empties the bucket. */
 void begin_objects(void);
 
-/* It gets versions when a lock is first asked for, so scenarios meet both kinds of buckets. */
+/* Versioning is enabled at the first lock, so that scenarios cover both kinds of buckets. */
 struct memory_bucket *get_bucket(int64_t until_s);
 
 /*
- * The notes of an object: {content, writer, key, serial, needs: {URL: serial}}. NULL: it is
- * gone.
+ * Returns {content, writer, key, serial, needs: {URL: serial}}, or NULL if the object is gone.
  */
 json_t *find_object(const char *url);
 
 const char *digest_of(const char *content);
-/* As the user has written it: driver/remote/bucket/object_url.h. */
+/* Returns the URL as the user wrote it; see driver/remote/bucket/object_url.h. */
 const char *url_of(const Decant__V1alpha1__HttpSource *object);
-/* NULL: it is stored in the clear. */
+/* Returns NULL if the object is not encrypted. */
 const char *key_of(const Decant__V1alpha1__HttpSource *object);
 const char *folder_of(const char *url);
 json_t *get_object(const char *folder, const char *name);
-/* Adds these notes, which it takes, to an object that was just written. */
+/* Attaches these notes to an object that was just written, and takes ownership of them. */
 json_t *describe_object(const char *url, json_t *notes);
 
-/* A real index of the objects in needs. It has 1 MiB together with the last of them. */
+/* Stores a real index of the objects in `needs`. With the last of them, it takes 1 MiB. */
 void put_index(const char *url, json_t *needs, const char *key);
 void lock_object(const char *url, int64_t until_s);
 /* Version 0.1 does not know the field. */
@@ -44,7 +43,10 @@ int64_t lock_of(const Decant__V1alpha1__HttpSource *to);
 bool lacks_locks(int64_t until_s, struct dc_err *err);
 /* The ID of a version is its serial. */
 const char *version_of(const json_t *object);
-/* The agent of neighbours/agent.c reads what the bucket has now. checksum NULL: it only looks. */
+/*
+ * Lets the agent in neighbours/agent.c read the bucket's current object. `checksum` is NULL for
+ * a probe.
+ */
 void offer_source(const Decant__V1alpha1__Source *from, const char *checksum);
 
 /* Call when the manifests are stored. `folder` ends with a slash. */
@@ -54,7 +56,7 @@ void check_history_survives(const char *url);
 
 /* --- bucket_calls.c --- */
 
-/* The store in memory, with all that sim_bucket_is asks of it. */
+/* Opens the store in memory, with the behaviour that sim_bucket_is specifies. */
 struct dc_store *open_watched_store(const struct dc_source_spec *spec, int64_t until_s);
 void close_watched_store(struct dc_store *store);
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/neighbours/collector.c - who deletes in every cluster: the garbage collector, the namespace controller and the
- * finalizer of CRDs. After Kubernetes 1.36, pkg/controller/garbagecollector and pkg/controller/namespace/deletion,
- * and apiextensions-apiserver, pkg/controller/finalizer.
+ * sim/neighbours/collector.c - the garbage collector, the namespace controller and the CRD
+ * finalizer, which run in every scenario. Based on pkg/controller/garbagecollector and
+ * pkg/controller/namespace/deletion in Kubernetes 1.36, and pkg/controller/finalizer in
+ * apiextensions-apiserver.
  */
 #include <string.h>
 
@@ -12,14 +13,14 @@
 #define FOREGROUND "foregroundDeletion"
 #define CLEANUP    "customresourcecleanup.apiextensions.k8s.io"
 
-static bool needed; /* a change has given the collector something to look at */
+static bool needed; /* A change may have left garbage. */
 
 static bool is_finalized_by(const json_t *object, const char *finalizer)
 {
     return dc_json_is_deleting(object) && sim_has_finalizer(object, finalizer);
 }
 
-/* An owner with namespaces is looked for in its dependent's, and nowhere else. */
+/* A namespaced owner is looked up only in its dependent's namespace. */
 static const json_t *find_owner(const json_t *dependent, const json_t *reference, int kind)
 {
     const json_t *owner =
@@ -80,7 +81,7 @@ static void collect_dependent(const json_t *object)
     else if (awaited && find_dependent(object, false))
         sim_delete_with(object, DC_KUBE_FOREGROUND);
     else
-        sim_delete_by(object, NULL); /* its own finalizers say how */
+        sim_delete_by(object, NULL); /* Its finalizers determine the propagation policy. */
 }
 
 static void finalize_owner(const json_t *object)
@@ -91,7 +92,7 @@ static void finalize_owner(const json_t *object)
         sim_set_finalizer(object, FOREGROUND, false);
 }
 
-/* Whether none is left. */
+/* Returns true if none is left. */
 static bool delete_all(int kind, const char *ns, const json_t *options)
 {
     sim_each (o, kind, ns)
@@ -100,7 +101,7 @@ static bool delete_all(int kind, const char *ns, const json_t *options)
     return !sim_next(kind, ns, NULL);
 }
 
-/* Pods go before all else. */
+/* Pods are deleted first. */
 static void empty_namespace(const json_t *ns)
 {
     const json_t *background = sim_yaml("{propagationPolicy: Background}");

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/neighbours/group_snapshots.c - VolumeGroupSnapshots, without their contents. After external-snapshotter 8.7,
- * pkg/common-controller/groupsnapshot_controller_helper.go.
+ * sim/neighbours/group_snapshots.c - VolumeGroupSnapshots, without their contents. Based on
+ * pkg/common-controller/groupsnapshot_controller_helper.go in external-snapshotter 8.7.
  *
- *     finalizer -> the claims with the label are cut -> a VolumeSnapshot of each, without a class -> the group is ready
- *
- * Its VolumeSnapshots become ready as others do, which may be after the group.
+ * It adds a finalizer, snapshots the labelled PVCs, creates a VolumeSnapshot without a class
+ * for each, and marks the group as ready. The VolumeSnapshots may become ready after the group.
  */
 #include "sim/core/core.h"
 #include "sim/neighbours/neighbours.h"
@@ -13,7 +12,7 @@
 #define BOUND    "groupsnapshot.storage.kubernetes.io/volumegroupsnapshot-bound-protection"
 #define IN_GROUP "snapshot.storage.kubernetes.io/volumesnapshot-in-group-protection"
 
-/* Also its handle in the storage. */
+/* The name also serves as the snapshot's handle. */
 static const char *name_member(const json_t *group, const json_t *claim)
 {
     return sim_text("snapshot-%s-%s", sim_uid(group), sim_name(claim));

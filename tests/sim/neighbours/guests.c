@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/neighbours/guests.c - answers to exec, freeze and unfreeze, and what they do to a volume. */
+/*
+ * sim/neighbours/guests.c - serves exec, freeze and unfreeze requests, and applies them to
+ * volumes.
+ */
 #include "sim/neighbours/guests.h"
 
 #include <stdlib.h>
@@ -73,7 +76,10 @@ static void thaw_by_timer(void *arg)
     set_frozen(arg, false);
 }
 
-/* virt-launcher stops its timer when it is asked to thaw, also if that fails. Neither call minds being repeated. */
+/*
+ * virt-launcher stops its timer on any request to thaw, even a failed one. Both calls are
+ * idempotent.
+ */
 static struct sim_reply call_guest_agent(struct sim_guest *g, bool is_freeze,
                                          const json_t *body)
 {

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/neighbours/guests.h - what runs in a pod or a virtual machine, as far as it can be frozen.
+ * sim/neighbours/guests.h - simulates freezing and thawing the application in a pod or VM.
  *
- * In a pod, the commands "freeze" and "thaw" behave as fsfreeze(8): each fails where there is nothing to do, and goes on when
- * its caller has gone. A machine is frozen through KubeVirt's subresources, and thawed by KubeVirt after unfreezeTimeout.
+ * In a pod, the commands "freeze" and "thaw" behave like fsfreeze(8): they fail if there is
+ * nothing to do, and continue if their caller disconnects. A VM is frozen through KubeVirt's
+ * subresources, and KubeVirt thaws it after unfreezeTimeout.
  */
 #pragma once
 #include "sim/sim.h"
 
-/* What the claim of a guest holds. */
+/* The contents of a guest's PVC. */
 #define SIM_SETTLED "settled"
 #define SIM_WRITING "writing"
 
@@ -16,19 +17,19 @@
 struct sim_guest {
     const char *name;
     const json_t *claim;
-    uint64_t freeze_ms; /* how long a freeze takes; it is frozen at the end */
+    uint64_t freeze_ms; /* The duration of a freeze, which takes effect at its end. */
     bool cannot_freeze;
-    bool thaws_blindly; /* a thaw also works where nothing is frozen, as a database's does */
-    uint64_t jammed_until_ms; /* a thaw fails until then */
+    bool thaws_blindly; /* A thaw also succeeds if nothing is frozen, as with a database. */
+    uint64_t jammed_until_ms; /* Thaws fail until this time. */
 
     bool frozen;
-    unsigned freezing, freezes; /* commands that run; that have worked */
+    unsigned freezing, freezes; /* The numbers of running and of successful freezes. */
     uint64_t frozen_at_ms, longest_ms;
-    uint64_t timer; /* KubeVirt's */
+    uint64_t timer; /* KubeVirt's unfreeze timer. */
 };
 
 extern const struct sim_neighbour sim_guests;
-/* For the pod or the instance of that name. It lives until the run ends. */
+/* Adds a guest for the pod or VMI with this name. It lasts until the run ends. */
 struct sim_guest *sim_add_guest(const char *name, const json_t *claim);
-/* NULL: there are no more. */
+/* Returns NULL after the last guest. */
 struct sim_guest *sim_guest_at(size_t i);

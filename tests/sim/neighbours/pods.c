@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/neighbours/pods.c - who makes, places and runs pods. After Kubernetes 1.36, pkg/controller/{deployment,replicaset,
- * statefulset} and the scheduler's plugins nodeaffinity and volumebinding. A changed template starts no rollout.
+ * sim/neighbours/pods.c - creates, schedules and runs pods. Based on
+ * pkg/controller/{deployment,replicaset,statefulset} and the scheduler plugins nodeaffinity and
+ * volumebinding in Kubernetes 1.36. A changed template does not start a rollout.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -120,7 +121,7 @@ static const char *name_claim(const json_t *template, const char *pod)
     return sim_text("%s-%s", sim_name(template), pod);
 }
 
-/* Whether the pod can have it. */
+/* Returns whether the pod can use the PVC. */
 static bool provide_claim(const json_t *set, const json_t *template, const char *name)
 {
     const json_t *old = sim_get(DC_KUBE_PVC, sim_namespace(set), name);
@@ -164,7 +165,10 @@ static bool deletes_claims(const json_t *set, const char *when)
                            "Delete");
 }
 
-/* The policy is carried out by the garbage collector. A claim that another controls is left to that one. */
+/*
+ * The garbage collector enforces the retention policy. A PVC with another controller is
+ * skipped.
+ */
 static void set_claim_owner(const json_t *claim, const json_t *set, const json_t *pod,
                             bool scaled_away)
 {
@@ -201,7 +205,10 @@ static bool is_scaled_away(const json_t *set, const json_t *pod)
     return place < 0 || place >= dc_json_int(set, "spec.replicas");
 }
 
-/* In order, each when the one before is ready; and the highest goes first. */
+/*
+ * Creates pods in order, each when the previous one is ready. Deletes the highest ordinal
+ * first.
+ */
 static void scale_stateful_set(const json_t *set, const json_t *highest_surplus)
 {
     bool ordered = dc_json_text_is(set, "spec.podManagementPolicy", "OrderedReady");
@@ -262,7 +269,7 @@ const struct sim_neighbour sim_workloads = {.name = "workloads", .act = sync_wor
 
 /* --- The scheduler --- */
 
-/* NULL: that volume is no claim, or there is none. */
+/* Returns NULL if the volume does not exist or is not a PVC. */
 static const char *get_claim_name(const json_t *pod, size_t volume)
 {
     return dc_json_str(json_array_get(dc_json_at(pod, "spec.volumes"), volume),

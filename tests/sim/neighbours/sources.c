@@ -43,7 +43,7 @@ const char *sim_get_source_url(const Decant__V1alpha1__Source *source)
         return source->http->url[0] ? source->http->url : source->http->encrypted_url;
     if (source->kind_case != KIND(REGISTRY))
         return "blank";
-    const char *image = source->registry->image; /* with options behind its name */
+    const char *image = source->registry->image; /* Options follow the image's name. */
     return sim_text("%.*s", (int)strcspn(image, "?"), image);
 }
 
@@ -52,7 +52,10 @@ struct sim_source *sim_find_source(const Decant__V1alpha1__Source *source)
     return sim_source(sim_get_source_url(source));
 }
 
-/* With the words of driver/engine/source/http/response.c, by which the status of a released agent's error is known. */
+/*
+ * Uses the messages of driver/engine/source/http/response.c, from which the controller parses
+ * the HTTP status in errors of released agents.
+ */
 int sim_request_source(const struct sim_source *source, struct dc_err *err)
 {
     int status = source->http_status;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/neighbours/virt_controller.c - KubeVirt's controller of virtual machines, as far as disks go. Each rule names its place
- * in KubeVirt 1.9: vm.go is in pkg/virt-controller/watch/vm, dv.go and pvc.go are in pkg/storage/types.
+ * sim/neighbours/virt_controller.c - the disk handling of KubeVirt's VM controller. Comments
+ * refer to KubeVirt 1.9: vm.go is in pkg/virt-controller/watch/vm, and dv.go and pvc.go are in
+ * pkg/storage/types.
  */
 #include <string.h>
 
@@ -10,7 +11,10 @@
 #define ACCOUNT   "kubevirt-controller"
 #define FINALIZER "kubevirt.io/virtualMachineControllerFinalize"
 
-/* Of its role, what it needs here (pkg/virt-operator/resource/generate/rbac/controller.go). */
+/*
+ * Installs the required part of its role
+ * (pkg/virt-operator/resource/generate/rbac/controller.go).
+ */
 static void install_role(void)
 {
     sim_create("{kind: ClusterRole, metadata: {name: " ACCOUNT "}, rules: ["
@@ -28,7 +32,10 @@ static const char *make_owner(const json_t *owner)
                     dc_json_str(owner, "kind"), sim_name(owner), sim_uid(owner));
 }
 
-/* Admission policies hold for it. A refusal, such as of a kind that is being deleted, is tried again after the next change. */
+/*
+ * Admission policies apply. A rejected request, for example while the CRD is being deleted, is
+ * retried after the next change.
+ */
 static void try_create(int kind, const json_t *object)
 {
     (void)sim_send(&(struct sim_request){.user = "system:serviceaccount:kubevirt:" ACCOUNT,
@@ -40,7 +47,7 @@ static void try_create(int kind, const json_t *object)
 
 /* --- DataVolumes --- */
 
-/* The claim or snapshot in a DataVolume's source. NULL: it is no clone. */
+/* Returns the PVC or snapshot in a DataVolume's source, or NULL if it is not a clone. */
 static json_t *find_cloned(const json_t *source)
 {
     json_t *claim = json_object_get(source, "pvc");
@@ -49,8 +56,9 @@ static json_t *find_cloned(const json_t *source)
 }
 
 /*
- * KubeVirt itself reads the DataSource, whether it is ready or not, and of one that names another the status. No DataVolume
- * of a machine has a sourceRef, or a source without a namespace (dv.go, GetResolvedCloneSource). False: it leads nowhere.
+ * KubeVirt resolves the DataSource itself, even if it is not ready, and uses the status of one
+ * that references another. So a VM's DataVolume never has a sourceRef, or a source without a
+ * namespace (dv.go, GetResolvedCloneSource). Returns false if it cannot be resolved.
  */
 static bool resolve_source(json_t *dv)
 {
@@ -96,8 +104,9 @@ static bool may_create(const json_t *machine, const json_t *cloned, const char *
 }
 
 /*
- * It asks about the machine's ServiceAccount, also if the claim is there (vm.go, authorizeDataVolume). The rights are those of
- * CDI 1.66 (pkg/apis/core/v1beta1/authorize.go, AuthorizeSA, and authorize_utils.go).
+ * Checks the VM's ServiceAccount, even if the PVC exists (vm.go, authorizeDataVolume). The
+ * permissions are those of CDI 1.66 (pkg/apis/core/v1beta1/authorize.go, AuthorizeSA, and
+ * authorize_utils.go).
  */
 static bool may_clone(const json_t *machine, const json_t *dv)
 {
@@ -135,14 +144,17 @@ static void create_datavolume(const json_t *machine, const json_t *template)
         try_create(DC_KUBE_DATAVOLUME, dv);
 }
 
-/* It is filled, or waits for its pod. */
+/* Whether the DataVolume is populated or waits for its first consumer. */
 static bool is_usable(const json_t *dv)
 {
     return dc_json_text_is(dv, "status.phase", "Succeeded") ||
            dc_json_text_is(dv, "status.phase", "PendingPopulation");
 }
 
-/* Whether the machine may start (vm.go, handleDataVolumes). It adopts those without an owner (ClaimMatchedDataVolumes). */
+/*
+ * Returns whether the VM may start (vm.go, handleDataVolumes). Adopts DataVolumes without an
+ * owner (ClaimMatchedDataVolumes).
+ */
 static bool sync_datavolumes(const json_t *machine)
 {
     const json_t *template;
@@ -251,7 +263,10 @@ static bool sync_revision(const json_t *vm, const char *matcher)
 
 /* --- Instances --- */
 
-/* The claim is there, and so is a usable DataVolume if one owns it (pvc.go, VolumeReadyToAttachToNode). */
+/*
+ * Whether the PVC exists, and any DataVolume that owns it is usable (pvc.go,
+ * VolumeReadyToAttachToNode).
+ */
 static bool can_attach(const char *ns, const char *name)
 {
     const json_t *claim = sim_get(DC_KUBE_PVC, ns, name), *owner;
@@ -423,7 +438,7 @@ static void sync_machine(const json_t *vm, const json_t *instance)
         sim_patch_status(vm, "{created: %s}", instance ? "true" : "null");
 }
 
-/* --- What people are shown --- */
+/* --- Status --- */
 
 /* dv.go, HasDataVolumeErrors. */
 static bool has_error(const json_t *dv)
@@ -437,7 +452,7 @@ static bool has_error(const json_t *dv)
              dc_json_text_is(running, "reason", "ImagePullFailed")));
 }
 
-/* Those of vm.go, setPrintableStatus, that DataVolumes decide, in its order. */
+/* The states of setPrintableStatus in vm.go that depend on DataVolumes, in the same order. */
 static const char *choose_status(const json_t *machine)
 {
     const char *ns = sim_namespace(machine);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/neighbours/volume_snapshots.c - VolumeSnapshots and their contents. After external-snapshotter 8.7,
- * pkg/common-controller/snapshot_controller.go and pkg/sidecar-controller/snapshot_controller.go.
+ * sim/neighbours/volume_snapshots.c - VolumeSnapshots and their contents. Based on
+ * snapshot_controller.go in pkg/common-controller and pkg/sidecar-controller of
+ * external-snapshotter 8.7.
  *
- *     a class -> its claim is protected -> a content -> cut -> ready -> the claim is let go
+ * It chooses a class, protects the PVC, creates a content, takes the snapshot, marks it as
+ * ready, and releases the PVC.
  */
 #include <inttypes.h>
 #include <stdlib.h>

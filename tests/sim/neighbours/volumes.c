@@ -38,7 +38,7 @@ const json_t *sim_create_filled_claim(const char *ns, const char *name, const ch
 
 /* --- Protection --- */
 
-/* A pod that has ended counts too, as long as it is there. */
+/* A finished pod counts until it is deleted. */
 static bool is_used(const json_t *claim)
 {
     sim_each (pod, DC_KUBE_POD, sim_namespace(claim))
@@ -109,7 +109,10 @@ static bool is_free_for(const json_t *volume, const json_t *claim)
            dc_json_text_is(volume, CLASS, dc_json_text_or_empty(claim, CLASS));
 }
 
-/* One that is reserved for it, else the smallest that is available: whatever its dataSourceRef says. */
+/*
+ * Returns a PV that is reserved for the PVC, or else the smallest Available one. Like
+ * Kubernetes, this ignores dataSourceRef.
+ */
 static const json_t *find_volume(const json_t *claim)
 {
     const json_t *best = NULL;
@@ -136,7 +139,7 @@ static const char *refer_to_claim(const json_t *claim)
         dc_json_str(claim, "metadata.resourceVersion"));
 }
 
-/* The next of four writes. */
+/* Binding takes four writes. This performs the next one. */
 static void bind_claim(const json_t *volume, const json_t *claim)
 {
     if (!dc_json_text_is(volume, "spec.claimRef.uid", sim_uid(claim)))
@@ -215,7 +218,7 @@ static void sync_volume(const json_t *volume)
         set_phase(volume, "Bound");
     else if (!dc_json_str(claim, "spec.volumeName"))
         return;
-    else if (is_deleted_on_release(volume)) /* its claim has got another */
+    else if (is_deleted_on_release(volume)) /* Its PVC is bound to another PV. */
         set_phase(volume, "Released");
     else if (dc_json_annotation(volume, BY_CONTROLLER))
         sim_patch(volume, "{metadata: {annotations: {" BY_CONTROLLER
@@ -310,7 +313,10 @@ static const char *read_claim(const json_t *claim, const json_t *source)
     return sim_content(volume);
 }
 
-/* What its volume is to hold. NULL: none can be made, or the claim is a populator's. */
+/*
+ * Returns the content of the new volume, or NULL if it cannot be created or a populator handles
+ * the PVC.
+ */
 static const char *read_source(const json_t *claim)
 {
     const json_t *ref = dc_json_at(claim, "spec.dataSourceRef");
@@ -323,7 +329,7 @@ static const char *read_source(const json_t *claim)
     return ref ? NULL : "";
 }
 
-/* What the driver makes of a claim's request. */
+/* Rounds the requested size as the driver does. */
 static const char *round_size(const json_t *claim)
 {
     uint64_t step = dc_json_quantity(get_class(claim), "parameters.sizeStep");
@@ -341,7 +347,10 @@ static uint64_t round_bytes(const json_t *claim)
     return bytes;
 }
 
-/* When the provisioner next takes its finalizer off snapshots that no claim waits for: snapshot_finalizer_controller.go. 0: never. */
+/*
+ * When the provisioner next removes its finalizer from snapshots that no PVC waits for, or 0
+ * for never; see snapshot_finalizer_controller.go.
+ */
 static uint64_t sweep_ms;
 
 static void plan_sweep(void)
@@ -372,7 +381,10 @@ static const json_t *find_source(const json_t *claim)
     return sim_get(kind, sim_namespace(claim), dc_json_str(ref, "name"));
 }
 
-/* With INVALID_ARGUMENT, after which the provisioner does not ask again for minutes: so there is one Event. */
+/*
+ * Refuses with INVALID_ARGUMENT. The provisioner does not retry that for minutes, so there is
+ * only one Event.
+ */
 static bool refuse_source(const json_t *claim)
 {
     const json_t *object = find_source(claim), *class = get_class(claim);
