@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Processor time by account. An account is a control group of version 2 without controllers: it limits nothing, and
-# counts daemons and containers too, which the times of a shell's children lack. Where none can be made, times are "-".
+# Measures CPU time in "accounts", which are cgroups (v2) without controllers. Unlike the times of a shell's
+# children, they include daemons and containers. Where no cgroup can be created, times are printed as "-".
 
-# cpu_begin NAME: the accounts of this script will be below the group that it is in.
+# cpu_begin NAME: creates the parent of this script's accounts, below its current cgroup.
 cpu_begin()
 {
     local mount
@@ -12,7 +12,7 @@ cpu_begin()
     { [[ $mount ]] && mkdir "$CPU_ACCOUNTS"; } 2>/dev/null || CPU_ACCOUNTS=''
 }
 
-# cpu_charge ACCOUNT: pays from here on for this shell and all that it starts.
+# cpu_charge ACCOUNT: moves this shell, and thus all that it starts, into the account.
 cpu_charge()
 {
     [[ $CPU_ACCOUNTS ]] || return 0
@@ -20,14 +20,15 @@ cpu_charge()
     echo "$BASHPID" >"$CPU_ACCOUNTS/$1/cgroup.procs"
 }
 
-# cpu_seconds [ACCOUNT [LESS]]: what it has paid so far, user and system, less so many seconds; without one, all of them.
+# cpu_seconds [ACCOUNT [LESS]]: prints the account's user and system time, minus LESS seconds. Without an
+# account, prints the total.
 cpu_seconds()
 {
     [[ $CPU_ACCOUNTS && -d $CPU_ACCOUNTS/${1:-} ]] || { echo - && return; }
     awk -v less="${2:-0}" '$1 == "usage_usec" {printf "%.1f\n", $2 / 1e6 - less}' "$CPU_ACCOUNTS/${1:-}/cpu.stat"
 }
 
-# cpu_end: remove the accounts. What still runs, such as a cluster that is kept, goes back to where the script began.
+# cpu_end: removes the accounts. Remaining processes, such as a kept cluster, move back to the script's cgroup.
 cpu_end()
 {
     local pid

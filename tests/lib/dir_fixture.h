@@ -4,6 +4,6 @@
 
 #define FIXTURE_DIR 64
 
-/* A new directory below /tmp. */
+/* Creates a new directory in /tmp. */
 void fixture_dir(char ret[FIXTURE_DIR]);
 void fixture_remove(const char *dir);

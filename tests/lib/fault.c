@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* tests/lib/fault.c - see fault.h. Faults hit only the thread that asked for them. */
+/*
+ * tests/lib/fault.c - see fault.h. Only allocations of the thread that armed the fault can
+ * fail.
+ */
 #include "lib/fault.h"
 
 #include <errno.h>

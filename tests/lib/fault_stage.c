@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* lib/fault_stage.c - fails, stalls and crumbles on request, for tests. */
+/* lib/fault_stage.c - a stage that fails, stalls or fragments its data on request. */
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "filter/filter.h"
@@ -25,7 +25,7 @@ static enum dc_pull fault_pull(struct dc_stage *st, struct dc_span *span, struct
     }
     enum dc_pull got = dc_stage_pull(st->up, &less, err);
     if (less.keep)
-        *span = less; /* another buffer, or none */
+        *span = less; /* The upstream stage has swapped or kept the buffer. */
     if (got != DC_PULL_SPAN)
         return got;
     f->passed += less.len;
@@ -57,7 +57,7 @@ int dc_filter_fault_open(struct dc_stage *up, const struct dc_filter_faults *fau
 
     if (!f)
         return dc_fail(err, DC_NO_MEMORY, 0, "fault filter");
-    /* What is borrowed for a fragment goes no further. */
+    /* When fragmenting, the upstream stage is not allowed to keep buffers. */
     f->st = (struct dc_stage){
         .ops = &fault_ops, .up = up, .keeps = faults->fragment > 0 ? 0 : up->keeps};
     f->faults = *faults;

@@ -80,8 +80,8 @@ static void fill_block(struct t_flat *f, uint64_t guest, size_t len, char seed)
 
 /* Where the blocks are in the file. */
 struct layout {
-    size_t head, block, bitmap; /* bytes; a bitmap stands before each block */
-    size_t there;               /* blocks that the file has                 */
+    size_t head, block, bitmap; /* In bytes. A bitmap precedes each block. */
+    size_t there;               /* The number of blocks in the file. */
 };
 
 static bool has_table(const struct t_flat *f)

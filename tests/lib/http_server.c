@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* tests/lib/http_server.c - see http_server.h. A thread accepts, a thread a connection answers. */
+/*
+ * tests/lib/http_server.c - see http_server.h. One thread accepts, and each connection has its
+ * own.
+ */
 #include "lib/http_server.h"
 
 #include <arpa/inet.h>
@@ -19,11 +22,11 @@ enum { MAX_CONNECTIONS = 256, MAX_REQUESTS = 256, HEAD_MAX = 32768 };
 struct t_server {
     const struct t_reply *script;
     size_t n;
-    int listener, stop[2]; /* the pipe's reading end becomes readable at the stop */
+    int listener, stop[2]; /* `stop` is a pipe that becomes readable when the server stops. */
     pthread_t acceptor;
     char url[512];
 
-    pthread_mutex_t lock; /* all below */
+    pthread_mutex_t lock; /* Protects all members below. */
     pthread_t thread[MAX_CONNECTIONS];
     size_t n_threads, n_requests;
     uint64_t sent;
@@ -36,7 +39,7 @@ struct connection {
     int fd;
 };
 
-/* Wait until fd is ready or the server stops; false: it stops. */
+/* Waits until fd is ready. Returns false if the server stops first. */
 static bool wait_for(struct t_server *s, int fd, short events)
 {
     struct pollfd p[2] = {{.fd = s->stop[0], .events = POLLIN}, {.fd = fd, .events = events}};
@@ -44,7 +47,7 @@ static bool wait_for(struct t_server *s, int fd, short events)
     return poll(p, 2, -1) > 0 && !p[0].revents;
 }
 
-/* How much of `want` may be sent now; 0: the server stops first, or is away. */
+/* Returns how many of `want` bytes may be sent, or 0 if the server has stopped or is down. */
 static size_t wait_for_go(struct t_server *s, size_t want)
 {
     size_t hold = s->script[0].hold_after;
@@ -90,7 +93,7 @@ static bool send_all(struct connection *c, const char *data, size_t len, size_t 
     return send_paced(c, data, len, fragment, 0);
 }
 
-/* Read one request's head; false: the peer has gone. */
+/* Reads the headers of one request. Returns false if the client has disconnected. */
 static bool read_head(struct connection *c, char head[HEAD_MAX])
 {
     size_t len = 0;
@@ -115,7 +118,7 @@ static const struct t_reply *next_reply(struct t_server *s, const char *head)
     return &s->script[i < s->n ? i : s->n - 1];
 }
 
-/* The value of a header of the request, cut at its line end; NULL: none. */
+/* Returns the value of a request header, or NULL. */
 static const char *header_of(const char *head, const char *name, char value[256])
 {
     const char *at = strcasestr(head, name);
@@ -192,7 +195,7 @@ static bool send_chunked(struct connection *c, const struct t_reply *r, const ch
                          size_t len)
 {
     while (len > 0) {
-        size_t want = len < 5000 ? len : 5000; /* odd on purpose */
+        size_t want = len < 5000 ? len : 5000; /* Deliberately not a power of two. */
         char line[32];
         int n = snprintf(line, sizeof line, "%zx\r\n", want);
 
@@ -205,7 +208,7 @@ static bool send_chunked(struct connection *c, const struct t_reply *r, const ch
     return r->cut || send_all(c, "0\r\n\r\n", 5, 0);
 }
 
-/* Answer one request; false: the connection ends here. */
+/* Responds to one request. Returns false if the connection has to be closed. */
 static bool answer(struct connection *c, const struct t_reply *r, const char *head)
 {
     struct part p = part_of(r, head);
@@ -224,7 +227,7 @@ static bool answer(struct connection *c, const struct t_reply *r, const char *he
     bool sent = r->chunked ? send_chunked(c, r, data, len)
                            : send_paced(c, data, len, r->fragment, r->pace_ms);
     if (r->stall)
-        (void)wait_for(c->s, -1, 0); /* until the stop */
+        (void)wait_for(c->s, -1, 0); /* Wait until the server stops. */
     return sent && !r->cut && !r->stall && !r->no_length && r->more_length == 0;
 }
 

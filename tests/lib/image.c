@@ -42,11 +42,11 @@ static int loop_set(int fd, int backing, size_t bytes, unsigned block)
     struct loop_config config = {.fd = (unsigned)backing, .block_size = block};
 
     config.info.lo_sizelimit = bytes;
-    config.info.lo_flags = LO_FLAGS_AUTOCLEAR; /* gone with the last one who has it open */
+    config.info.lo_flags = LO_FLAGS_AUTOCLEAR; /* Detach on the last close. */
     return ioctl(fd, LOOP_CONFIGURE, &config);
 }
 
-/* Somebody else may take the free number first: then there is another one. */
+/* Retries if another process takes the free device number first. */
 static int loop_attach(struct t_device *d, int backing, unsigned block)
 {
     for (int tries = 0; tries < 50; tries++) {
@@ -81,11 +81,11 @@ bool t_device_open(struct t_device *d, size_t bytes, unsigned block)
     if (ftruncate(backing, (off_t)bytes) == 0)
         d->fd = loop_attach(d, backing, block);
     close(backing);
-    unlink(file); /* the device keeps it */
+    unlink(file); /* The device keeps the file open. */
     if (d->fd < 0)
         return false;
     int off = 0;
-    if (ioctl(d->fd, BLKROSET, &off) != 0) /* the number's last user may have left it so */
+    if (ioctl(d->fd, BLKROSET, &off) != 0) /* The previous user may have left it read-only. */
         die("make the device writable");
     t_device_dirty(d);
     return true;
@@ -169,7 +169,7 @@ bool t_same(const char *path, const char *image, size_t len, size_t bytes)
 
     if (fd < 0)
         die(path);
-    /* What was written behind the page cache is read from the device, not from the cache. */
+    /* Drop the page cache, which direct writes have bypassed. */
     posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
     for (size_t at = 0; at < bytes;) {
         ssize_t n = pread(fd, part, sizeof part, (off_t)at);
@@ -178,7 +178,7 @@ bool t_same(const char *path, const char *image, size_t len, size_t bytes)
             break;
         }
         bool alike = at + (size_t)n <= len && memcmp(part, image + at, (size_t)n) == 0;
-        ssize_t i = alike ? n : 0; /* a byte at a time takes long in sanitizers' builds */
+        ssize_t i = alike ? n : 0; /* Comparing byte by byte is slow with sanitizers. */
         for (at += (size_t)i; i < n; i++, at++) {
             if (part[i] == (at < len ? image[at] : 0))
                 continue;

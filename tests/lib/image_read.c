@@ -25,7 +25,7 @@ struct reader {
     struct dc_source *src;
     struct t_image_result *r;
     struct dc_image_head h;
-    uint8_t *seen; /* a byte for each sector of 512 that came */
+    uint8_t *seen; /* One byte for each 512-byte sector that was received. */
     bool woken;
     char *idle[BUFFERS_MAX];
     unsigned n_idle;
@@ -64,7 +64,7 @@ static void came(struct reader *rd, const struct dc_span *s)
     rd->r->data += s->kind == DC_SPAN_DATA ? s->len : 0;
 }
 
-/* Pull until END; buffers that are still kept then are the puller's again. */
+/* Pulls until END, which returns all buffers that the stage has kept. */
 static int drain_stage(struct reader *rd, struct dc_stage *top, struct dc_err *err)
 {
     unsigned n = rd->options.keep ? top->keeps + 1 : 1;
@@ -75,7 +75,7 @@ static int drain_stage(struct reader *rd, struct dc_stage *top, struct dc_err *e
     for (rd->n_idle = 0; rd->n_idle < n; rd->n_idle++)
         all[rd->n_idle] = rd->idle[rd->n_idle] = malloc(rd->options.cap);
     do {
-        assert_true(rd->n_idle > 0); /* else it has kept more than it said */
+        assert_true(rd->n_idle > 0); /* Otherwise it keeps more buffers than it declared. */
         struct dc_span s = {
             .buf = rd->idle[--rd->n_idle], .cap = rd->options.cap, .keep = rd->options.keep};
 
@@ -90,7 +90,7 @@ static int drain_stage(struct reader *rd, struct dc_stage *top, struct dc_err *e
         if (got == DC_PULL_WAIT && (s.buf || rd->options.patient || rd->n_idle == 0))
             wait_woken(rd);
     } while (got == DC_PULL_SPAN || got == DC_PULL_WAIT);
-    if (got == DC_PULL_END) { /* it stays at that */
+    if (got == DC_PULL_END) { /* END has to be repeated. */
         struct dc_span s = {.buf = all[0], .cap = rd->options.cap};
         assert_int_equal(dc_stage_pull(top, &s, err), DC_PULL_END);
     }
@@ -226,7 +226,7 @@ int t_image_read(const void *file, size_t len, const struct t_image_ways *option
     *ret = (struct t_image_result){0};
     if (t_image_head(file, len, options->stream ? UINT64_MAX : len, &rd.h, err) != 0)
         return -1;
-    assert_true(rd.h.virtual_bytes < 1ull << 32); /* else the test needs another way */
+    assert_true(rd.h.virtual_bytes < 1ull << 32); /* Larger images do not fit in memory. */
     ret->len = rd.h.virtual_bytes;
     ret->bytes = malloc(ret->len + 1);
     memset(ret->bytes, HOLE, ret->len + 1);

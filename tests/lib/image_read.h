@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* tests/lib/image_read.h - an image with tables in memory, read as a fill reads it. */
+/* tests/lib/image_read.h - reads an image with block tables from memory, as the engine does. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -9,36 +9,38 @@
 #include "format/image_map.h"
 
 struct t_image_ways {
-    size_t fragment; /* of the source in memory: see source/source.h */
+    /* The most bytes that the source returns for each pull; see lib/stages.h. */
+    size_t fragment;
     unsigned wait_every, keeps;
-    bool keep;      /* the puller lets its buffers be kept                          */
-    bool patient;   /* it waits to be woken even when a buffer was kept             */
-    bool whole;     /* one pass over the file                                       */
-    size_t cap;     /* bytes of its buffers; 0: 64 KiB                              */
-    uint32_t block; /* 0: 512                                                      */
-    size_t memory;  /* for a map; 0: 8 MiB                                         */
-    uint64_t gap;   /* that costs as much as a seek                                */
+    bool keep;      /* Allow the stage to keep buffers. */
+    bool patient;   /* Wait for the wake-up even if the stage has kept the buffer. */
+    bool whole;     /* Read the file in a single pass. */
+    size_t cap;     /* The buffer size. 0 means 64 KiB. */
+    uint32_t block; /* 0 means 512. */
+    size_t memory;  /* The memory limit of the block map. 0 means 8 MiB. */
+    uint64_t gap;   /* The number of bytes that cost as much to read as a seek. */
     unsigned threads;
-    bool stream;    /* from begin to end, with a spill file in spill_dir         */
-    uint64_t spill; /* bytes of it at most; 0: as many as it takes               */
-    bool (*durable)(void *arg, uint64_t off, uint64_t *ret_len); /* NULL: nothing is */
+    bool stream;    /* Read sequentially, with a spill file in spill_dir. */
+    uint64_t spill; /* The size limit of the spill file, or 0 for none. */
+    /* NULL means that nothing is durable. */
+    bool (*durable)(void *arg, uint64_t off, uint64_t *ret_len);
 };
 
 struct t_image_result {
-    char *bytes; /* the volume, from malloc; 0xdd where nothing came */
+    char *bytes; /* The volume, to be freed. Unwritten bytes are 0xdd. */
     size_t len;
-    uint64_t came;   /* bytes that came */
-    uint64_t pulled; /* bytes of the file that were read, tables included */
-    unsigned maps;   /* windows of the guest */
-    uint64_t data;   /* bytes that came as DATA */
+    uint64_t came;   /* The number of bytes received. */
+    uint64_t pulled; /* The bytes read from the file, including tables. */
+    unsigned maps;   /* The number of guest windows that were mapped. */
+    uint64_t data;   /* The bytes received as DATA. */
 };
 
-/* What the first bytes say, by their magic. file_bytes: UINT64_MAX: not known. */
+/* Parses the image's header. file_bytes is UINT64_MAX if the size is unknown. */
 int t_image_head(const void *file, size_t len, uint64_t file_bytes, struct dc_image_head *ret,
                  struct dc_err *err);
 /*
- * 0, or -1 with *err as the fill would have it. What breaks the contract of stages (overlaps,
- * crooked spans, a lost wake-up) fails the test at once.
+ * Returns 0, or -1 with the error that the engine would report. A violation of the stage
+ * contract, such as an overlap, a misaligned span or a lost wake-up, fails the test.
  */
 int t_image_read(const void *file, size_t len, const struct t_image_ways *options,
                  struct t_image_result *ret, struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* lib/memory_source.c - bytes from memory, in pieces and with pauses, for tests. */
+/* lib/memory_source.c - a source that returns bytes from memory, in pieces and with pauses. */
 #include <assert.h>
 #include <string.h>
 
@@ -17,7 +17,7 @@ struct source_memory {
     struct dc_loop_timer timer;
     uint64_t pos, end;
     unsigned pulls, n_kept;
-    struct dc_span kept[SOURCE_MEMORY_KEEPS]; /* the oldest first */
+    struct dc_span kept[SOURCE_MEMORY_KEEPS]; /* Oldest first. */
 };
 
 static void memory_wake(struct dc_loop_timer *t)
@@ -34,7 +34,7 @@ static enum dc_pull memory_wait(struct source_memory *s)
     return DC_PULL_WAIT;
 }
 
-/* The oldest buffer comes back, the borrowed one takes its place; false: it is only kept. */
+/* Swaps the caller's buffer for the oldest kept one. Returns false if it only keeps it. */
 static bool memory_swap(struct source_memory *s, struct dc_span *span)
 {
     const struct dc_span borrowed = *span;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * lib/memory_store.c - versions in one sorted list. Its pages are short, so that all lists
- * turn.
+ * lib/memory_store.c - keeps all versions in one sorted list. Pages are short, so that every
+ * listing needs several.
  */
 #include "lib/memory_store.h"
 
@@ -47,7 +47,7 @@ void memory_bucket_done(struct memory_bucket *b)
         drop_version(&b->uploads);
 }
 
-/* The place of that version, or of the latest one for "". It holds NULL if there is none. */
+/* Returns the link to that version, or to the latest for "". It points to NULL if none. */
 static struct memory_version **find_place(struct memory_version **at, const char *path,
                                           const char *version)
 {
@@ -196,7 +196,7 @@ static int add_entry(struct dc_store_call *c, struct dc_object object, const cha
     return 0;
 }
 
-/* Moves the cursor past the version, or past all of the folder below that it is in. */
+/* Moves the cursor past the version, or past the whole subdirectory that contains it. */
 static int list_version(struct dc_store_call *c, const struct memory_version *v, size_t folder,
                         struct dc_err *err)
 {
@@ -233,7 +233,7 @@ static int list_page(struct dc_store_call *c, const char *prefix, struct dc_err 
     return 0;
 }
 
-/* --- Uploads. The notes have the bytes of each part, by its number. --- */
+/* --- Uploads. `notes` maps each part number to its bytes. --- */
 
 static int list_uploads(struct dc_store_call *c, const char *path, struct dc_err *err)
 {

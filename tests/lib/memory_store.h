@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * lib/memory_store.h - a store in memory, which tests/unit/store holds to the same contract as
- * the real ones. The url is the path of an object, and access.arg the struct memory_bucket.
+ * lib/memory_store.h - an object store in memory. tests/unit/store runs the same tests on it as
+ * on the real ones. The URL is an object's path, and access.arg the struct memory_bucket.
  */
 #pragma once
 #include <jansson.h>
@@ -14,20 +14,20 @@
 
 struct memory_version {
     struct memory_version *next;
-    struct dc_object object; /* its name is the whole path */
-    struct dc_buf data;      /* zeros follow, up to the object's size */
+    struct dc_object object; /* Its name is the whole path. */
+    struct dc_buf data;      /* Padded with zeros to the object's size. */
     struct dc_object_lock lock;
     bool has_legal_hold;
-    json_t *notes; /* an object, for the test */
+    json_t *notes; /* A JSON object for the test's own use. */
 };
 
-/* Begins as zeros, but for what stands first. */
+/* Zero-initialise it, and set only the first members. */
 struct memory_bucket {
     bool has_versions, has_locks;
-    /* NULL, or sees each call first; -1 is its failure. */
+    /* Optional. Called before each operation, which fails if this returns -1. */
     int (*admit)(const struct dc_store_call *c, const char *path, struct dc_err *err);
 
-    struct memory_version *versions; /* by path, and of one path the latest first */
+    struct memory_version *versions; /* Sorted by path, and then newest first. */
     struct memory_version *uploads;
     unsigned serial;
 };
@@ -36,11 +36,11 @@ extern const struct dc_store_type memory_store;
 
 void memory_bucket_done(struct memory_bucket *b);
 
-/* version "": the current one. NULL: there is none with data. */
+/* The version "" means the current one. Returns NULL if there is none with data. */
 struct memory_version *memory_bucket_find(const struct memory_bucket *b, const char *path,
                                           const char *version);
 
-/* Past locks and admit(), as an administrator could. */
+/* These bypass locks and admit(), as an administrator could. */
 struct memory_version *memory_bucket_put(struct memory_bucket *b, const char *path,
                                          const void *data, size_t len);
-void memory_bucket_erase(struct memory_bucket *b, const char *path); /* all its versions */
+void memory_bucket_erase(struct memory_bucket *b, const char *path); /* Erases all versions. */

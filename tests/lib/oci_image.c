@@ -33,7 +33,7 @@ static void layer_make(const char *names, const void *disk, size_t len, t_pack *
         size_t n = is_disk ? len : strlen(other);
 
         t_tar_add(&tar, &(struct t_tar_entry){.name = name, .size = n});
-        /* Over the content that has been made up, before the padding. */
+        /* Overwrite the generated content, which precedes the padding. */
         memcpy(tar.data + tar.len - (n + T_TAR_BLOCK - 1) / T_TAR_BLOCK * T_TAR_BLOCK,
                is_disk ? disk : other, n);
     }

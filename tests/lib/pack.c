@@ -13,9 +13,9 @@
 #include <zstd.h>
 #include <cmocka.h>
 
-enum { ROOM = 64 * 1024 }; /* more than any of them adds to what cannot be compressed */
+enum { ROOM = 64 * 1024 }; /* More than any format adds to incompressible data. */
 
-/* Room for packed bytes of len; the caller adds to p->len what it used. */
+/* Reserves space for compressing len bytes. The caller adds what it used to p->len. */
 static uint8_t *room(struct t_packed *p, size_t len, size_t *ret_size)
 {
     *ret_size = len + len / 8 + ROOM;
@@ -76,7 +76,8 @@ void t_pack_zstd_window(struct t_packed *p, const void *data, size_t len, int lo
     ZSTD_CCtx_setParameter(z, ZSTD_c_checksumFlag, 1);
     if (log > 0)
         ZSTD_CCtx_setParameter(z, ZSTD_c_windowLog, log);
-    assert_int_equal(ZSTD_compressStream2(z, &out, &in, ZSTD_e_flush), 0); /* size unknown */
+    /* Leaves the size unknown. */
+    assert_int_equal(ZSTD_compressStream2(z, &out, &in, ZSTD_e_flush), 0);
     assert_int_equal(ZSTD_compressStream2(z, &out, &in, ZSTD_e_end), 0);
     p->len += out.pos;
     ZSTD_freeCCtx(z);

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What deploy/demo and tests/run share: one line a step, packages, the build.
+# Shared by deploy/demo and tests/run: progress output, package installation and the build.
 
 REPO=$(dirname "$(dirname "$(dirname "$(realpath "${BASH_SOURCE[0]}")")")")
 STEP_LOG=${TMPDIR:-/tmp}/decant-step.$$.log
@@ -89,7 +89,8 @@ stop_jobs()
     done
 }
 
-# skip_python_wrapper: where python3 is a script that chooses an interpreter (pyenv), each start takes five times as long.
+# skip_python_wrapper: puts the real python3 on PATH. Through a wrapper such as pyenv's, it takes five times as
+# long to start.
 skip_python_wrapper()
 {
     local real

@@ -18,7 +18,7 @@ enum { GUARD = 32, POISON = 0xee, PATIENCE_MS = 60000 };
 struct t_pool {
     size_t cap;
     unsigned n, n_free, n_kept;
-    char **free, **kept; /* kept: the oldest first */
+    char **free, **kept; /* `kept` is sorted oldest first. */
 };
 
 static void hear(void *arg)
@@ -79,7 +79,7 @@ static void is_poison(const char *p, size_t len)
     assert_true((unsigned char)p[0] == POISON && memcmp(p, p + 1, len - 1) == 0);
 }
 
-/* Nothing was written behind a buffer that is ours again, or at all into those that are. */
+/* Checks that free buffers are untouched, and that nothing was written past `back`. */
 static void pool_check(const struct t_pool *p, const char *back)
 {
     for (unsigned i = 0; i < p->n_free; i++) {
@@ -96,7 +96,7 @@ static void pool_keep(struct t_pool *p, unsigned keeps)
     assert_true(p->n_kept <= keeps);
 }
 
-/* The answer's buffer is the lent one, or the oldest kept one, and the lent one is kept. */
+/* The stage returns either the buffer that it was given, or the oldest one that it kept. */
 static void pool_swap(struct t_pool *p, const struct dc_span *span, unsigned keeps)
 {
     char *borrowed = p->free[p->n_free - 1], *oldest = p->n_kept > 0 ? p->kept[0] : NULL;

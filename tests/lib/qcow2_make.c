@@ -7,7 +7,7 @@
 
 #include <zlib.h>
 
-enum { VOLUME_MAX = 64 << 20 }; /* larger ones are only looked at */
+enum { VOLUME_MAX = 64 << 20 }; /* The content of larger volumes is not recorded. */
 
 static void grow(struct t_qcow2 *q, uint64_t len)
 {
@@ -105,7 +105,7 @@ static void pattern(uint8_t *to, size_t len, unsigned seed)
         to[i] = (uint8_t)(seed * 31 + i / 64 + (i % 64 == 0 ? i / 4096 : 0));
 }
 
-/* The volume ends with its size, whatever the cluster holds. */
+/* Records the expected content, truncated to the size of the volume. */
 static void note(struct t_qcow2 *q, uint64_t guest, const uint8_t *from, size_t len)
 {
     if (guest < q->size)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc_certs.c - certificates of any age and name, for the tests of proto/. */
+/* rpc_certs.c - creates certificates with any validity and name, for the gRPC tests. */
 #include "lib/rpc_certs.h"
 
 #include <assert.h>
@@ -38,7 +38,7 @@ static void extend(X509 *cert, X509 *issuer, int nid, const char *value)
     X509_EXTENSION_free(ext);
 }
 
-/* A certificate for key without extensions, not signed yet. */
+/* Returns an unsigned certificate for the key, without extensions. */
 static X509 *blank(const char *cn, EVP_PKEY *key, long from_s, long until_s)
 {
     X509 *x = X509_new();

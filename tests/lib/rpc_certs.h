@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc_certs.h - certificates of any age and name, for the tests of proto/. */
+/* rpc_certs.h - creates certificates with any validity and name, for the gRPC tests. */
 #pragma once
 
-struct authority; /* a self-signed certificate and its key */
+struct authority; /* A CA: a self-signed certificate and its key. */
 
-/* Never fails: a test without certificates is none. */
+/* Aborts the test on failure. */
 struct authority *authority_new(const char *name);
 void authority_free(struct authority *a);
 
-/* What is on a certificate; times are seconds from now. */
+/* The contents of a certificate. Times are in seconds from now. */
 struct cert {
     const char *cn;
-    const char *dns; /* subjectAltName; NULL: none */
+    const char *dns; /* The subjectAltName, or NULL. */
     long from_s, until_s;
-    const char *usage; /* "serverAuth", "clientAuth"; NULL: any */
+    const char *usage; /* "serverAuth", "clientAuth", or NULL for any. */
 };
 
 /*
- * Write dir/tls.crt and dir/tls.key, signed by signer, and dir/ca.crt with the certificates of
- * the trusted ones, NULL at the end. Each file appears at once, as a rotation should do it.
+ * Writes tls.crt and tls.key, signed by `signer`, and ca.crt with the CAs in the
+ * NULL-terminated array `trusted`. Each file is replaced atomically, as in a rotation.
  */
 void cert_write(const char *dir, const struct cert *cert, const struct authority *signer,
                 const struct authority *const trusted[]);

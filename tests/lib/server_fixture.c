@@ -20,7 +20,7 @@
 
 extern char **environ;
 
-/* The logs of all servers of the test, as files that have no name. */
+/* The logs of the test's servers, in unnamed files. */
 static struct {
     pid_t pid;
     int log;
@@ -35,7 +35,7 @@ static bool has_ended(pid_t pid)
            info.si_pid == pid;
 }
 
-/* 0: not yet said. */
+/* Returns the port that the server has logged, or 0 if it has not yet. */
 static int port_said(int log)
 {
     char text[8192];
@@ -44,7 +44,7 @@ static int port_said(int log)
     text[n > 0 ? n : 0] = '\0';
     const char *serving = strstr(text, "msg=serving");
     const char *port = serving ? strstr(serving, " port=") : NULL;
-    /* The whole line, as a part of it may have a part of the number. */
+    /* Wait for the whole line, because the number may be incomplete. */
     return port && strchr(port, '\n') ? (int)strtol(port + strlen(" port="), NULL, 10) : 0;
 }
 

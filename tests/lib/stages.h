@@ -1,31 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-/* lib/stages.h - stages that deliver in pieces, pause and fail as a test says. */
+/* lib/stages.h - pipeline stages that fragment data, pause and fail on request. */
 #pragma once
 #include "source/source.h"
 
-/* --- fault: what tests need to go wrong. --- */
+/* --- A filter that injects faults --- */
 
 struct dc_filter_faults {
-    uint64_t fail_at;      /* bytes: the pull that would pass this one fails; 0: none */
-    enum dc_err_kind kind; /* with this                                               */
-    unsigned wait_every;   /* every so-many-th pull answers WAIT; 0: none             */
-    size_t fragment;       /* bytes a pull at most; 0: no limit                       */
+    uint64_t fail_at;      /* Unless 0, the pull that reaches this byte fails. */
+    enum dc_err_kind kind; /* The error of that failure. */
+    unsigned wait_every;   /* Unless 0, every nth pull returns WAIT. */
+    size_t fragment;       /* The most bytes for each pull, or 0 for no limit. */
 };
-/* Wakes nobody after its WAIT: the test pulls again. */
+/* The filter does not call the waker after WAIT, so the test has to pull again. */
 int dc_filter_fault_open(struct dc_stage *up, const struct dc_filter_faults *faults,
                          struct dc_stage **ret, struct dc_err *err);
 
-/* --- memory: a source --- */
-
-/* --- Memory, for tests: len bytes at data (borrowed) in pieces. --- */
+/* --- A source that returns `len` borrowed bytes at `data` in pieces --- */
 #define SOURCE_MEMORY_KEEPS 8
 struct dc_source_memory {
     const void *data;
     size_t len;
-    size_t fragment;     /* bytes a pull at most; 0: as many as fit        */
-    unsigned wait_every; /* every so-many-th pull answers WAIT; 0: none do */
-    unsigned keeps;      /* borrowed buffers that it keeps before one comes back */
+    size_t fragment;     /* The most bytes for each pull, or 0 for no limit. */
+    unsigned wait_every; /* Unless 0, every nth pull returns WAIT. */
+    unsigned keeps;      /* How many buffers the source keeps before it returns one. */
 };
-/* loop may be NULL: nobody is woken then, the test just pulls again. */
+/* If `loop` is NULL, the waker is not called, so the test has to pull again. */
 int dc_source_memory_open(struct dc_loop *loop, const struct dc_source_memory *m,
                           struct dc_waker waker, struct dc_source **ret, struct dc_err *err);

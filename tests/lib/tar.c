@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Where the fields stand, and how long they are. */
+/* The offsets and lengths of the header fields. */
 enum {
     AT_NAME = 0,
     AT_MODE = 100,
@@ -30,7 +30,8 @@ enum {
 void t_tar_bytes(struct t_tar *t, const void *bytes, size_t len)
 {
     if (t->len + len >= t->room) {
-        t->room = 2 * (t->len + len) + 1; /* a sanitizer copies all of it each time */
+        /* Double it, because realloc() always copies under sanitizers. */
+        t->room = 2 * (t->len + len) + 1;
         t->data = realloc(t->data, t->room);
         assert(t->data);
     }
@@ -54,7 +55,7 @@ static void text_set(char *at, const char *text)
     memcpy(at, text ? text : "", n);
 }
 
-/* Octal digits, or GNU's binary form when they are too many. */
+/* Writes octal digits, or GNU's binary form if they do not fit. */
 static void number_set(char *at, size_t len, uint64_t n)
 {
     if (n < UINT64_C(1) << 3 * (len - 1)) {

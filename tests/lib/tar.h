@@ -11,27 +11,27 @@
 
 enum { T_TAR_BLOCK = 512 };
 
-/* Grows; free(data) in the end. */
+/* A growing archive. The caller frees `data`. */
 struct t_tar {
     char *data;
-    size_t len, room; /* room: bytes at data */
+    size_t len, room; /* `room` is the allocated size. */
 };
 
 struct t_tar_entry {
     const char *name; /* at most 100 bytes                          */
     char type;        /* 0: a regular file                          */
     const char *link; /* at most 100 bytes; NULL: ""                */
-    const char *text; /* the content; NULL: size bytes of 'x'       */
-    uint64_t size;    /* of the content, where text is NULL         */
-    unsigned mode;    /* 0: 0644                                    */
+    const char *text; /* The content. If NULL, it is `size` times 'x'. */
+    uint64_t size;    /* Used only if `text` is NULL. */
+    unsigned mode;    /* 0 means 0644. */
     uint64_t uid, gid;
     uint64_t mtime; /* seconds                                    */
     unsigned major, minor;
-    bool v7; /* without the magic of ustar                 */
+    bool v7; /* Omit the ustar magic. */
 };
 
 void t_tar_add(struct t_tar *t, const struct t_tar_entry *e);
-/* The record for the entry that is added next: one at most. */
+/* Adds a pax record for the next entry, which can have only one. */
 void t_tar_pax(struct t_tar *t, const char *key, const void *value, size_t len);
 void t_tar_bytes(struct t_tar *t, const void *bytes, size_t len);
 /* Two blocks of zeros. */

@@ -3,8 +3,8 @@
 #pragma once
 #include <stddef.h>
 
-/* Run a command without a shell: words at blanks. Its exit code; 127: there is no such program. */
+/* Runs a command without a shell, split at spaces. Returns its exit code, or 127 if missing. */
 int t_run(const char *line);
-/* Assert that it works. The latter's result is for free(). */
+/* These fail the test on an error. Free the result of t_read_file(). */
 void t_write_file(const char *path, const void *data, size_t len);
 char *t_read_file(const char *path, size_t *ret_len);

@@ -36,7 +36,7 @@ void t_vmdk_put(struct t_vmdk *v, uint64_t at, uint64_t n, unsigned bytes)
         v->file[at + i] = (uint8_t)(n >> 8 * i);
 }
 
-/* So many bytes at the end, in whole sectors. */
+/* Appends this many bytes, rounded up to whole sectors, and returns their offset. */
 static uint64_t alloc(struct t_vmdk *v, uint64_t bytes)
 {
     uint64_t at = (v->len + SECTOR - 1) / SECTOR * SECTOR;
@@ -92,7 +92,7 @@ static uint64_t put_packed(struct t_vmdk *v, const uint8_t *plain, uint64_t len,
     return at;
 }
 
-/* Grain i, as the volume and the file have it; where it is. */
+/* Writes grain i to the expected volume and to the file, and returns its location. */
 static uint64_t put_grain(struct t_vmdk *v, const struct shape *s, uint64_t i)
 {
     uint64_t guest = i * s->grain,
@@ -106,7 +106,7 @@ static uint64_t put_grain(struct t_vmdk *v, const struct shape *s, uint64_t i)
     if (s->options->layout == T_VMDK_SPARSE) {
         at = alloc(v, s->grain);
         memcpy(v->file + at, plain, len);
-    } else { /* VirtualBox packs a whole grain, others what the disk has of it */
+    } else { /* VirtualBox compresses a whole grain, even past the end of the disk. */
         at = put_packed(v, plain, s->options->layout == T_VMDK_FOOTER ? s->grain : len, guest);
     }
     free(plain);
@@ -115,7 +115,7 @@ static uint64_t put_grain(struct t_vmdk *v, const struct shape *s, uint64_t i)
     return at;
 }
 
-/* The grains of table t, and what it says of them; false: nothing. */
+/* Writes the grains of table t, and fills in its entries. Returns false if it is empty. */
 static bool put_grains(struct t_vmdk *v, const struct shape *s, uint64_t t, uint64_t entries[])
 {
     uint64_t first = t * s->entries, left = s->n - first;
@@ -142,7 +142,7 @@ static void put_table(struct t_vmdk *v, const struct shape *s, uint64_t at,
 
 static void put_tables_first(struct t_vmdk *v, const struct shape *s, uint64_t entries[])
 {
-    uint64_t room = (4 * s->entries + SECTOR - 1) / SECTOR * SECTOR; /* of a table */
+    uint64_t room = (4 * s->entries + SECTOR - 1) / SECTOR * SECTOR; /* The size of a table. */
 
     v->dir = alloc(v, 4 * s->tables);
     v->tables = alloc(v, room * s->tables);
@@ -160,7 +160,7 @@ static void put_tables_first(struct t_vmdk *v, const struct shape *s, uint64_t e
     put_header(v, 0, s, false);
 }
 
-/* A table follows its grains; one that says nothing is left out. */
+/* Each table follows its grains. Empty tables are omitted. */
 static void put_tables_behind(struct t_vmdk *v, const struct shape *s, uint64_t entries[])
 {
     uint64_t *at = calloc(s->tables + 1, sizeof *at);

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# What is left of a cluster when its programs are killed: mounts, loop devices, a web server.
+# Removes what a cluster leaves behind when its programs are killed: mounts, loop devices and a web server.
 
-# That of deploy/demo, which serves its images from the cluster's directory.
+# Stops the web server of deploy/demo, which serves images from the cluster's directory.
 stop_images()
 {
     local pid
@@ -30,9 +30,8 @@ unmount_all()
     done < <(mounts_below)
 }
 
-# Loop devices on the machines of nodes. In the mounts there a file has another path, so that
-# these do not name DIR: their backing files are known by device and inode. kubelet puts a second
-# loop device on top of that of a Block volume which a pod uses.
+# Lists the loop devices of the nodes' mount namespaces. Their backing files have other paths there, so they are
+# matched by device and inode. kubelet stacks a second loop device on each Block volume that a pod uses.
 loops_on_machines()
 {
     local all files devices
@@ -45,7 +44,7 @@ loops_on_machines()
     echo "$devices"
 }
 
-# matching FILES: of the loop devices that the caller has in all, those on these.
+# matching FILES: prints the loop devices in the caller's $all that these files back.
 matching() { [[ -z $1 ]] || grep -F -e "$1" <<<"$all" | sed 's/.* //' || true; }
 
 # Loop devices whose backing file is, or was, below DIR.
@@ -60,8 +59,8 @@ loops_below()
     done
 }
 
-# Those on top of others come first, and some only end when these have. A device that ends may at once become another
-# cluster's, so the list is checked again while all are held open.
+# Detaches the cluster's loop devices, and succeeds if there were none. Stacked devices go first. Another
+# cluster can reuse a detached device at once, so the list is read again while all devices are held open.
 no_loops()
 (
     local device left held='' fd

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Words that every script of the test cluster uses. Sourced, never run.
+# Helper functions for all scripts of the test cluster. Source this file.
 
 CLUSTER_SRC=$(cd "${BASH_SOURCE[0]%/*}/.." && pwd)
 REPO=$(cd "$CLUSTER_SRC/../.." && pwd)
@@ -17,7 +17,7 @@ die()
     exit 1
 }
 
-# need TOOL PACKAGE...: stop unless TOOL can be run; name the Debian package that has it.
+# need TOOL PACKAGE...: exits unless TOOL is installed, and prints the Debian package that contains it.
 need()
 {
     while (($# >= 2)); do
@@ -29,7 +29,7 @@ need()
 # Milliseconds since some fixed moment.
 now_ms() { echo $((${EPOCHREALTIME/[.,]/} / 1000)); }
 
-# since MS: the time that has passed since now_ms said MS, in seconds with one decimal.
+# since MS: prints the time since now_ms returned MS, in seconds with one decimal.
 since()
 {
     local ms=$(($(now_ms) - $1))

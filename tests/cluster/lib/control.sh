@@ -4,10 +4,12 @@
 
 readonly SERVICE_RANGE=10.96.0.0/16 ETCD_SOCKET=etcd.sock:0
 
-# control_program NAME: one of the control plane, of another version of Kubernetes if DECANT_CONTROL_PLANE names a directory.
+# control_program NAME: prints the path of a control plane program. DECANT_CONTROL_PLANE selects a directory
+# with another version of Kubernetes.
 control_program() { echo "${DECANT_CONTROL_PLANE:-$PROGRAMS}/$1"; }
 
-# known_to PROGRAM NAME...: those that its --help has. Another version ends at a gate or a controller that it does not know.
+# known_to PROGRAM NAME...: prints the names that occur in the program's --help. Kubernetes exits on an unknown
+# feature gate or controller, and these differ between versions.
 known_to()
 {
     local help name
@@ -21,27 +23,28 @@ known_to()
     done
 }
 
-# kubectl as the administrator. Its cache goes with the cluster, not to the user's home.
+# Runs kubectl as the administrator, with its cache in the cluster's directory.
 kube()
 {
     PATH=$PROGRAMS:$PATH KUBECONFIG=$DIR/kubeconfig KUBECACHEDIR=$DIR/kubectl-cache "$RESIDENT/kubectl-client" "$@"
 }
 
-# ask PATH: the API server's answer in compact JSON, where it is asked again and again: kubectl takes ten times as long.
+# ask PATH: prints the API server's response as compact JSON. Use it for polling, because kubectl takes ten
+# times as long.
 ask()
 {
     curl -sSf -A tests --max-time 10 --cacert "$DIR/pki/ca.crt" --cert "$DIR/pki/admin.crt" --key "$DIR/pki/admin.key" \
         "https://$(api_address):$(port kube-apiserver)$1"
 }
 
-# What is killed has written to the kernel's cache, which stays: no test stops the machine itself. The API server takes the
-# unix socket, which only we can reach and which costs etcd half of what TLS does; its name has to look like HOST:PORT.
+# etcd runs without fsync, because tests kill processes but never the machine. The API server connects through a
+# private unix socket, which costs etcd half as much as TLS. The socket's name has to look like HOST:PORT.
 define_etcd()
 {
     local client peer pki=$DIR/pki
     client=https://127.0.0.1:$(port etcd)
     peer=https://127.0.0.1:$(port etcd-peer)
-    # shellcheck disable=SC2016 # of that shell, which removes the socket that a killed etcd has left
+    # shellcheck disable=SC2016 # expanded by the inner shell, which removes the socket of a killed etcd
     define etcd ETCD_UNSUPPORTED_ARCH="$(uname -m | sed s/aarch64/arm64/)" \
         sh -c 'rm -f "$0" && exec "$@"' "$ETCD_SOCKET" etcd \
         --name=test --data-dir="$DIR/etcd" --unsafe-no-fsync --logger=zap --log-level=warn \
@@ -54,9 +57,9 @@ define_etcd()
         --peer-cert-file="$pki/etcd.crt" --peer-key-file="$pki/etcd.key"
 }
 
-# endpoint-reconciler-type: EndpointSlices refuse loopback addresses, and where there is no
-# network but that, nobody goes through the `kubernetes` Service. The gates and the poll period: statistics, for which
-# an idle API server asks etcd all the time. Priority and fairness: it has no tenants to protect from each other.
+# The endpoint reconciler is off on loopback, because EndpointSlices reject such addresses and nothing uses the
+# `kubernetes` Service there. The feature gates and the poll period disable statistics that keep etcd busy.
+# Priority and fairness is off, because there are no tenants to isolate.
 define_apiserver()
 {
     local pki=$DIR/pki address gate more=(--endpoint-reconciler-type=none)
@@ -64,7 +67,7 @@ define_apiserver()
     if has_machines; then
         more=(--kubelet-certificate-authority="$pki/ca.crt" --kubelet-client-certificate="$pki/admin.crt"
             --kubelet-client-key="$pki/admin.key" --kubelet-preferred-address-types=InternalIP
-            --enable-aggregator-routing=true) # to pods: there is no kube-proxy beside the API server
+            --enable-aggregator-routing=true) # the API server has no kube-proxy, so it connects to pods directly
     fi
     for gate in $(known_to kube-apiserver SizeBasedListCostEstimate DetectCacheInconsistency); do
         more+=("--feature-gates=$gate=false")
@@ -89,13 +92,13 @@ define_apiserver()
         --audit-log-path="$DIR/log/audit.log" --profiling=false
 }
 
-# They act on nothing that Decant or a test reads. The first one alone has the API server write down all its types again
-# after each change of a CRD.
+# Controllers that neither Decant nor a test depends on. The first makes the API server regenerate all its
+# schemas after each change of a CRD.
 readonly UNUSED_CONTROLLERS=(validatingadmissionpolicy-status certificatesigningrequest-{signing,approving,cleaner}
     endpointslice-mirroring legacy-serviceaccount-token-cleaner resourceclaim device-taint-eviction ttl)
 
-# No node lifecycle controller where there is no kubelet to send heartbeats.
-# QPS: the default (20 calls a second) would be all that a test with many claims measures.
+# Without kubelets there are no heartbeats, so the node lifecycle controller is off. The default of 20 requests
+# a second would be the bottleneck of every test with many PVCs.
 define_controller_manager()
 {
     local pki=$DIR/pki name controllers='*,-node-lifecycle-controller'
@@ -143,12 +146,12 @@ start_control_plane()
     launch kube-scheduler
 }
 
-# apply FILE...: the manifests of deploy/, as an installer would.
+# apply FILE...: applies manifests of deploy/, as an installer would.
 apply()
 {
     local file files=()
     for file in "$@"; do
-        # A kustomization is for kustomize; what it lists is here as well.
+        # Skip kustomizations. The files that they list are among the arguments.
         [[ ! -f $file || $file == */kustomization.yaml ]] || files+=(-f "$file")
     done
     ((${#files[@]})) || return 0
@@ -158,11 +161,11 @@ apply()
     }
 }
 
-# Of deploy/csi only what is no workload: there is no kubelet, `up` runs the programs itself.
+# Skips the workloads of deploy/csi: there is no kubelet, so `up` starts those programs itself.
 apply_manifests()
 {
     local namespace
-    # Of deploy/optional the kind that is another project's: clones from other namespaces need it.
+    # Clones from other namespaces need the ReferenceGrant CRD.
     apply "$REPO"/deploy/crds/*.yaml "$PROGRAMS"/crd/*.yaml "$REPO"/deploy/optional/referencegrant-crd.yaml
     within 30 kube wait --for=condition=Established crd --all --timeout="${START_SECONDS}s" >>"$DIR/log/apply.log" 2>&1 ||
         [[ ! -d $REPO/deploy/crds ]] || die "a CRD of deploy/crds is not established; see $DIR/log/apply.log"

@@ -4,7 +4,7 @@
 
 readonly DECANT_PROGRAMS=(decant-csi decant-node decant-controller decant-gateway)
 
-# check_programs BIN: stop before anything is started if one is missing.
+# check_programs BIN: exits if a program is missing. Called before anything is started.
 check_programs()
 {
     local program
@@ -14,9 +14,9 @@ check_programs()
     done
 }
 
-# One provisioner on each node, as beside any driver of local volumes. Its waits before it
-# takes a claim are meant for hundreds of nodes that want the same one. It tries once to take its finalizer off a
-# snapshot that it has restored; after a conflict or a failed restore that is left to the sweep, by default every 5 minutes.
+# Each node runs a provisioner, as with any driver of local volumes. Its delays before it takes a PVC are meant
+# for hundreds of nodes, so they are shortened. It tries only once to remove its finalizer from a restored
+# snapshot, and leaves the rest to a sweep that runs every 5 minutes by default.
 define_provisioner()
 {
     define "csi-provisioner.$1" NODE_NAME="$1" "$PROGRAMS/csi-provisioner" \
@@ -37,7 +37,7 @@ define_attacher()
         --retry-interval-start=100ms --retry-interval-max=2s --default-fstype=ext4
 }
 
-# Of snapshots each node's own takes those that are said to be managed there (a label).
+# Each node's snapshotter handles the snapshots that are labelled as managed by that node.
 define_snapshotter()
 {
     define "csi-snapshotter.$1" NODE_NAME="$1" "$PROGRAMS/csi-snapshotter" \
@@ -47,7 +47,7 @@ define_snapshotter()
         --retry-interval-start=100ms --retry-interval-max=2s
 }
 
-# The cluster's own part of snapshots: with the administrator's rights, as it is none of ours.
+# The snapshot controller is not part of Decant, so it runs with the administrator's permissions.
 define_snapshot_controller()
 {
     define snapshot-controller "$PROGRAMS/snapshot-controller" \
@@ -71,7 +71,7 @@ define_node_programs()
         --allow-address 127.0.0.0/8 # the images of the cases are served on this machine
 }
 
-# What kubelet does for pods: bring the Secret that the controller has made.
+# Copies the controller's certificate Secret into a directory, as kubelet does for a pod.
 take_certificates() # node|gateway|upload
 {
     local secret name
@@ -95,7 +95,7 @@ define_controller()
         --upload-url "https://127.0.0.1:$(port decant-gateway)"
 }
 
-# What people see, signed by nobody they know: DIR/gateway/tls.crt is what to trust.
+# Creates the gateway's self-signed public certificate. Clients have to trust DIR/gateway/tls.crt.
 make_gateway_cert()
 {
     mkdir -p "$DIR/gateway"
@@ -118,7 +118,7 @@ define_gateway()
         --kubeconfig "$DIR/decant-gateway.kubeconfig"
 }
 
-# start_further_sidecars NODE...: for attachments and snapshots.
+# start_further_sidecars NODE...: starts the programs for attachments and snapshots.
 start_further_sidecars()
 {
     local node

@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# containerd and kubelet on the machine of a node, and the images that it has.
+# Runs containerd and kubelet in the namespaces of a node, and loads its images.
 
-readonly PAUSE=registry.decant.dev/test-tools:1 # also what pods of the cases run
+readonly PAUSE=registry.decant.dev/test-tools:1 # the pods of the cases run this image too
 
-# restrict_oom_score_adj: whoever may not lower it, as in most containers, could make no sandbox.
-# stats_collect_period: nobody reads those statistics, for which each container's shim is asked once a second.
+# restrict_oom_score_adj: without it, no sandbox can be created where lowering the score is forbidden, as in
+# most containers. stats_collect_period: by default each shim is polled once a second, for statistics that no
+# test reads.
 containerd_config() # NODE
 {
     cat <<EOF
@@ -35,7 +36,7 @@ version = 3
 EOF
 }
 
-# Pods of one node are on one bridge; between nodes the machines have routes.
+# The pods of a node share a bridge. Traffic between nodes is routed.
 network_config() # NODE
 {
     jq -n --arg range "$(pod_range "$1")" --arg gateway "$(pod_gateway "$1")" '{
@@ -46,8 +47,8 @@ network_config() # NODE
             {type: "portmap", capabilities: {portMappings: true}}]}'
 }
 
-# cgroupsPerQOS: the control groups are this node's, but what it may use of the machine is not its own to divide.
-# The allowlist: what is loaded stays usable, also after a case has had the same image pulled under another name.
+# cgroupsPerQOS is off, because the node shares this machine's resources with others. The allowlist keeps
+# preloaded images usable after a case has pulled the same image under another name.
 kubelet_config() # NODE
 {
     cat <<EOF
@@ -96,7 +97,7 @@ define_kubelet()
     containerd_config "$node" >"$home/containerd.toml"
     network_config "$node" >"$home/cni/10-pods.conflist"
     kubelet_config "$node" >"$home/kubelet.yaml"
-    # PATH: containerd looks there for its shim, and for runc.
+    # containerd looks for its shim and for runc on PATH.
     define "containerd.$node" PATH="$CONTAINERD:$PATH" "${words[@]}" \
         "$CONTAINERD/containerd" --config "$home/containerd.toml"
     define "kubelet.$node" "${words[@]}" "$PROGRAMS/kubelet" \
@@ -109,7 +110,7 @@ node_is_ready() { [[ $(ask "/api/v1/nodes/$1") == *'"type":"Ready","status":"Tru
 
 containerd_answers() { on_machine "$1" "$CONTAINERD/ctr" version; }
 
-# load NODE ARCHIVE...: images from OCI archives, as kubelet finds them.
+# load NODE ARCHIVE...: imports OCI archives into the containerd namespace that kubelet uses.
 load()
 {
     local node=$1 archive
@@ -120,7 +121,7 @@ load()
     done
 }
 
-# make_images BIN: DIR/images has what the manifests of deploy/ name, under the names there.
+# make_images BIN: builds the images that the manifests of deploy/ reference, into DIR/images.
 make_images()
 {
     local bin=$1 image sidecar

@@ -1,19 +1,19 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# A machine for a real node: namespaces of its own for mounts, network, host name and control
-# groups, so that kubelet finds /var/lib/kubelet and /run as on a machine of its own, several live
-# side by side, and with the last process all of it is gone.
+# A "machine" is the set of mount, network, UTS and cgroup namespaces of one node with a kubelet. It gives
+# kubelet its own /var/lib/kubelet and /run, lets several nodes run side by side, and disappears with its last
+# process.
 #
-# Addresses are of 198.18.0.0/15, which RFC 2544 sets aside for tests. A cluster has a /24 of it:
-# .1 is this machine (the API server), .2 to .4 its nodes, .64 to .255 their pods, 62 a node.
+# Addresses come from 198.18.0.0/15, which RFC 2544 reserves for tests. Each cluster gets a /24: .1 is the host
+# and its API server, .2 to .4 are the nodes, and .64 to .255 are the pods, 62 for each node.
 
 # shellcheck disable=SC2034 # read by ../cluster
-readonly NODES_MAX=3 # with a quarter of the /24 each
+readonly NODES_MAX=3 # each gets a quarter of the /24
 
-# What makes nodes of this cluster real ones.
+# Whether the nodes of this cluster run kubelets.
 has_machines() { [[ -f $DIR/machines ]]; }
 
-# The three numbers that all addresses of this cluster begin with.
+# Prints the first three octets of this cluster's addresses.
 subnet()
 {
     local i=$((($(<"$DIR/ports") - PORT_FIRST) / PORT_BLOCK))
@@ -40,17 +40,17 @@ pod_gateway() { echo "$(subnet).$(($(number_of "$1") * 64 + 1))"; }
 
 machine_pid() { pid_of "machine.$1"; }
 
-# Whether this machine has control groups of version 2 alone.
+# Whether the host has only cgroup v2.
 is_unified() { [[ -e /sys/fs/cgroup/cgroup.controllers ]]; }
 
-# on_machine NODE COMMAND...: there, as if logged in. The pid is the caller's, so that it can be
-# recorded and signalled as any other.
+# enter_words NODE: prints the command prefix that enters the node's namespaces, one word a line. The command
+# keeps its PID, so it can be recorded and signalled like any other.
 enter_words()
 {
     local pid
     pid=$(machine_pid "$1") || die "the machine of $1 does not run"
-    # With the mount option nsdelegate, runc can move no process that is outside the node's group.
-    # shellcheck disable=SC2016 # of that shell
+    # With the mount option nsdelegate, runc cannot move a process that is outside the node's cgroup.
+    # shellcheck disable=SC2016 # expanded by the inner shell
     ! is_unified || printf '%s\n' sh -c 'echo $$ >"$0" && exec "$@"' "$(<"$DIR/$1/groups")/init/cgroup.procs"
     printf '%s\n' nsenter "--mount=/proc/$pid/ns/mnt" "--net=/proc/$pid/ns/net" \
         "--uts=/proc/$pid/ns/uts" "--ipc=/proc/$pid/ns/ipc" "--cgroup=/proc/$pid/ns/cgroup" --
@@ -95,7 +95,7 @@ load_modules()
     fi
 }
 
-# lacks_control_groups: if so, it prints which.
+# lacks_control_groups: succeeds if a required cgroup controller is unusable, and prints which.
 lacks_control_groups()
 {
     local name
@@ -114,7 +114,7 @@ lacks_control_groups()
     return 1
 }
 
-# Why this machine cannot run containers; nothing if it can.
+# Prints why this host cannot run containers, or nothing if it can.
 no_machines_why()
 {
     local tool
@@ -135,8 +135,9 @@ no_machines_why()
         >/dev/null 2>&1 || echo "the kernel has no veth, no bridge or no address translation"
 }
 
-# The control groups of a node: one in each hierarchy, below the one that we are in. In version 2 a
-# group with processes hands on no controller, so the node's is at the top, and its own are in init.
+# Creates a node's cgroups, one in each hierarchy, below the current one. In cgroup v2, a cgroup with processes
+# cannot delegate controllers. So there the node's cgroup is at the top, and its processes are in the child
+# "init".
 make_control_groups() # NODE
 {
     local mount group own file name
@@ -159,13 +160,13 @@ make_control_groups() # NODE
                 cat "${group%/*}/cpuset.$file" >"$group/cpuset.$file"
             done
         fi
-        # Else all its programs and pods together would get the share of a busy machine that one daemon gets.
+        # Otherwise all programs and pods of the node together would get the CPU share of a single daemon.
         [[ ! -e $group/cpu.shares ]] || echo 4096 >"$group/cpu.shares"
         echo "$group"
     done >"$DIR/$1/groups"
 }
 
-# define_machine NODE: a process that holds the namespaces, and joins the control groups first.
+# define_machine NODE: defines the process that joins the node's cgroups and then holds its namespaces.
 define_machine()
 {
     local node=$1 home=$DIR/$1
@@ -178,7 +179,7 @@ define_machine()
 
 machine_is_ready() { [[ -f $DIR/$1/ready ]]; }
 
-# The cable between a machine and the cluster's bridge, and its ways to the pods of others.
+# Connects a node to the cluster's bridge, and adds routes to the pods of the other nodes.
 connect() # NODE
 {
     local node=$1 pid other link
@@ -196,11 +197,11 @@ connect() # NODE
             on_machine "$node" ip route add "$(pod_range "$other")" via "$(node_address "$other")"
         fi
     done <"$DIR/nodes"
-    # The second: also what goes from pod to pod of one node is filtered.
+    # bridge-nf-call-iptables also filters the traffic between pods of one node.
     on_machine "$node" sysctl -q -w net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=1
 }
 
-make_bridge() # LAST-NUMBER-OF-ITS-ADDRESS
+make_bridge() # LAST-OCTET
 {
     ip link add "$(bridge)" type bridge
     ip address add "$(subnet).$1/26" dev "$(bridge)"
@@ -221,7 +222,7 @@ make_machines()
     done
 }
 
-# The control groups of all nodes.
+# Prints the cgroups of all nodes.
 groups() { cat "$DIR"/*/groups 2>/dev/null || true; }
 
 # All processes of the nodes, and of the containers there, whoever started them.
@@ -244,13 +245,13 @@ kill_machines()
     none_on_machines
 }
 
-# remove_group GROUP: with those that containers have left below it.
+# remove_group GROUP: removes a cgroup, and those that containers have left below it.
 remove_group()
 {
     [[ ! -d $1 ]] || find "$1" -depth -type d -exec rmdir {} + 2>/dev/null || [[ ! -d $1 ]]
 }
 
-# What no process holds: control groups, and our end of the network.
+# Kills the nodes' processes, and removes what outlives them: the cgroups and the bridge.
 remove_machines()
 {
     local group

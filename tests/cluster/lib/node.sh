@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# What a kubelet would write: the Node, its CSINode, and the agent's Pod.
+# Creates the objects that a kubelet would: the Node, its CSINode, and the agent's Pod.
 
 readonly DRIVER=csi.decant.dev
-readonly TOPOLOGY_KEY=topology.csi.decant.dev/node # as decant-csi answers in NodeGetInfo
+readonly TOPOLOGY_KEY=topology.csi.decant.dev/node # as decant-csi reports it in NodeGetInfo
 
 csi_socket() { echo "$DIR/$1/kubelet/plugins/$DRIVER/csi.sock"; }
 
-# The kernel's limit for the path of a unix socket, without the closing zero.
+# The kernel limits the path of a unix socket to 107 bytes.
 check_socket_length()
 {
     local path
@@ -46,7 +46,7 @@ node_status='{"status": {
   "addresses":   [{"type": "InternalIP", "address": "127.0.0.1"}],
   "conditions":  [{"type": "Ready", "status": "True", "reason": "TestCluster"}]}}'
 
-# make_nodes NODE...: Ready, and without the taint that admission puts on a new Node.
+# make_nodes NODE...: creates Ready Nodes, without the taint that admission adds to a new Node.
 make_nodes()
 {
     local node
@@ -96,7 +96,7 @@ agent_status()
 EOF
 }
 
-# make_agent_pods NODE...: one Pod each, said to run at 127.0.0.1 with its own port.
+# make_agent_pods NODE...: creates a Pod for each agent, with the address 127.0.0.1 and its own port.
 make_agent_pods()
 {
     local node

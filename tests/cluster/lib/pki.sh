@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Certificates and kubeconfigs of the control plane: DIR/pki, made anew for each cluster.
+# Certificates and kubeconfigs of the control plane. Each cluster creates its own, in DIR/pki.
 
 # openssl_config CA SUBJECT EXTENSION...: CA is "true" or "false".
 openssl_config()
@@ -13,7 +13,7 @@ openssl_config()
     printf '%s\n' "$@"
 }
 
-# certify NAME ISSUER SUBJECT EXTENSION...: NAME.key and NAME.crt; ISSUER "" makes an authority.
+# certify NAME ISSUER SUBJECT EXTENSION...: creates NAME.key and NAME.crt. An empty ISSUER creates a CA.
 certify()
 {
     local name=$1 issuer=$2 subject=$3 by=() ca=true
@@ -40,11 +40,11 @@ make_pki()
     certify kube-controller-manager ca "CN=system:kube-controller-manager" $client
     certify kube-scheduler ca "CN=system:kube-scheduler" $client
 
-    # With this the API server shows aggregated APIs who it is.
+    # The API server authenticates to aggregated APIs with this certificate.
     certify front-proxy-ca "" "CN=decant-test-front-proxy-ca" keyUsage=critical,keyCertSign,cRLSign
     certify front-proxy front-proxy-ca "CN=front-proxy-client" $client
 
-    # An authority of its own: whoever it certifies may do anything to etcd.
+    # etcd has its own CA, because it gives full access to every certificate of that CA.
     certify etcd-ca "" "CN=decant-test-etcd-ca" keyUsage=critical,keyCertSign,cRLSign
     certify etcd etcd-ca "CN=etcd" extendedKeyUsage=serverAuth,clientAuth \
         "subjectAltName=$local_names"
@@ -55,7 +55,7 @@ make_pki()
     openssl pkey -in "$DIR/pki/sa.key" -pubout -out "$DIR/pki/sa.pub"
 }
 
-# kubeconfig FILE USER-LINE...: the lines say who, as in the `user` of a kubeconfig.
+# kubeconfig FILE USER-LINE...: writes a kubeconfig, with these lines in its `user` section.
 kubeconfig()
 {
     local file=$1
@@ -79,14 +79,14 @@ EOF
     } >"$file"
 }
 
-# certificate_kubeconfig FILE NAME: the identity of the certificate NAME.
+# certificate_kubeconfig FILE NAME: writes a kubeconfig with the client certificate NAME.
 certificate_kubeconfig()
 {
     kubeconfig "$1" "client-certificate: $DIR/pki/$2.crt" "client-key: $DIR/pki/$2.key"
 }
 
-# token_kubeconfig FILE ACCOUNT: the identity of a ServiceAccount in decant-system, and thus
-# exactly the rights that deploy/ gives it.
+# token_kubeconfig FILE ACCOUNT: writes a kubeconfig for a ServiceAccount in decant-system, which has exactly
+# the permissions that deploy/ gives it.
 token_kubeconfig()
 {
     local token

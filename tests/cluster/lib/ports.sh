@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# A block of TCP ports for each cluster, so that any number of them run side by side.
+# Reserves a block of TCP ports for each cluster, so that several can run side by side.
 #
-# A block is taken by making a symbolic link named after its first port, which only one
-# caller can do; it points to the cluster's directory and is stale when that is gone.
+# A reservation is a symbolic link, which only one caller can create. It is named after the first port, points
+# to the cluster's directory, and is stale once that directory is gone.
 
 readonly PORT_LINKS=${TMPDIR:-/tmp}/decant-ports-$UID
 readonly PORT_FIRST=20000 PORT_BLOCK=32 PORT_BLOCKS=390 # ends below the ephemeral ports
@@ -18,7 +18,7 @@ port()
         etcd-peer) echo $((base + 1)) ;;
         kube-apiserver) echo $((base + 2)) ;;
         decant-gateway) echo $((base + 3)) ;;
-        upload-api) echo $((base + 4)) ;; # decant-gateway's second
+        upload-api) echo $((base + 4)) ;; # decant-gateway's second port
         decant-node.*)
             while read -r node; do
                 if [[ $node == "${1#*.}" ]]; then
@@ -39,7 +39,7 @@ block_is_quiet()
     ! tcp_listens "${ports[@]}"
 }
 
-# Whether the link is left from a cluster that is gone: then remove it.
+# Succeeds if no existing cluster owns the link, and then removes it.
 stale()
 {
     local dir

@@ -1,17 +1,18 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Processes by name: how each is started (DIR/run/NAME.sh), what runs (DIR/run/NAME.pid)
-# and what it printed (DIR/log/NAME.log). No supervisor: what dies stays dead, so that a
-# test can kill a process and look at the world before it starts it again.
+# Manages processes by name. DIR/run/NAME.sh starts one, DIR/run/NAME.pid identifies it, and DIR/log/NAME.log
+# has its output. Nothing restarts a process, so a test can kill one and inspect the cluster before starting it
+# again.
 
-# What every process we start has in its environment; its children inherit it.
+# An environment variable that marks every process of the cluster, and their children.
 readonly MARK=DECANT_CLUSTER_PROCESS
-# What is not ready by then hangs, also where five clusters start at once on two processors.
+# The start timeout. It is long enough for five clusters that start at once on two processors.
 readonly START_SECONDS=${START_SECONDS:-180}
 
-# define NAME [VARIABLE=VALUE...] PROGRAM ARGUMENT...: say how NAME is started. GOGC: most are in Go, and collecting
-# garbage less often takes a tenth of their processor time for some memory. Go's runtime also wakes up for
-# hundreds of timers a second, some of 20 microseconds: if these may be 2 ms late, there are half as many context switches.
+# define NAME [VARIABLE=VALUE...] PROGRAM ARGUMENT...: writes the script that starts NAME.
+#
+# Most programs are written in Go. GOGC=500 saves a tenth of their CPU time at the cost of some memory. A timer
+# slack of 2 ms halves their context switches, because Go's runtime sets hundreds of short timers a second.
 define()
 {
     local name=$1
@@ -42,7 +43,7 @@ start_ticks()
 {
     local stat fields
     { read -r stat <"/proc/$1/stat"; } 2>/dev/null || return 0
-    # The command's name, in parentheses, may hold anything: count from its end.
+    # The command name in parentheses may contain anything, so count the fields from its end.
     read -ra fields <<<"${stat##*) }"
     # The first thread of a process that was killed may have ended while others still hold its port.
     if [[ ${fields[0]} != [ZX] ]] || ((fields[17] > 1)); then
@@ -50,7 +51,7 @@ start_ticks()
     fi
 }
 
-# The pid of NAME, if what we started still runs: a pid alone may be somebody else's by now.
+# Prints the PID of NAME if it still runs. The start time is compared too, because PIDs are reused.
 pid_of()
 {
     local pid ticks boot
@@ -63,7 +64,7 @@ pid_of()
 alive() { pid_of "$1" >/dev/null; }
 dead() { ! alive "$1"; }
 
-# Files that the caller has open (a lock, a pipe somebody waits on) are none of a daemon's business.
+# A daemon must not inherit the caller's files, such as a lock or a pipe that another process waits on.
 close_inherited()
 {
     local path fd
@@ -94,17 +95,17 @@ tcp_listens()
     grep -qE "^ *[0-9]+: [0-9A-F]+:(${ports%|}) [0-9A-F:]+ 0A " /proc/net/tcp /proc/net/tcp6 2>/dev/null
 }
 
-# Whether a process listens on the unix socket PATH; the file alone may be a dead one's.
+# Whether a process listens on the unix socket PATH. The file may be left over from a dead process.
 unix_listens() { awk -v path="$1" '$8 == path && $4 == "00010000" {f = 1} END {exit !f}' /proc/net/unix; }
 
-# Whether the shell that starts NAME has become its program, whose command line cases read.
+# Whether NAME's start script has executed its program. Cases read the program's command line.
 is_program()
 {
     local pid
     pid=$(pid_of "$1") && grep -qzxF "$MARK=$DIR" "/proc/$pid/environ"
 }
 
-# Whether NAME does what others need it for. For most, being there is all one can ask.
+# Whether NAME is ready for use. For most processes, it is only possible to check that they run.
 ready()
 {
     local name=$1
@@ -126,14 +127,14 @@ ready()
 
 ready_or_dead() { ready "$1" || dead "$1"; }
 
-# The end of NAME's log, for a person who wants to know why.
+# Prints the end of NAME's log.
 explain()
 {
     say "the end of $DIR/log/$1.log:"
     tail -n 12 "$DIR/log/$1.log" >&2 || true
 }
 
-# await NAME: until it is ready; stop with the reason if it dies or takes too long.
+# await NAME: waits until it is ready. If it dies or takes too long, prints its log and exits.
 await()
 {
     local name=$1
@@ -147,7 +148,7 @@ await()
     fi
 }
 
-# stop_process NAME SIGNAL: and wait until it is gone. What ignores TERM for 10 s is killed.
+# stop_process NAME SIGNAL: sends the signal and waits for the process to exit. Kills it after 10 s.
 stop_process()
 {
     local name=$1 signal=$2 pid
@@ -161,8 +162,7 @@ stop_process()
     rm -f "$DIR/run/$name.pid"
 }
 
-# The pids of every process that carries our mark: those recorded, and any child of theirs
-# that outlived its parent. Read from the process itself, so never a stranger's.
+# Prints the PIDs of all processes with this cluster's marker in their environment, including orphaned children.
 marked_pids()
 {
     local path pid
@@ -175,7 +175,7 @@ marked_pids()
 
 none_marked() { [[ -z $(marked_pids) ]]; }
 
-# ask_to_end NAME...: and wait for each.
+# ask_to_end NAME...: sends TERM to the processes, and waits for each.
 ask_to_end()
 {
     local name pid
@@ -187,8 +187,8 @@ ask_to_end()
     done
 }
 
-# Stop everything: ours first and politely, so that it lets go of devices and mounts, for which the agents need the CSI drivers;
-# the control plane by force, for its data goes as well.
+# Stops all processes. Decant's go first and get TERM, so that they release devices and mounts; the agents need
+# the CSI drivers for that. The control plane is killed, because its data is deleted anyway.
 stop_all()
 {
     local pid ours drivers

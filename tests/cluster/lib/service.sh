@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Services on nodes that run pods: their addresses by kube-proxy on each, their names by CoreDNS,
-# which is one for all nodes and listens beside the API server. And who may connect to whom.
+# Networking for nodes that run pods: kube-proxy and NetworkPolicy enforcement on each node, and a single
+# CoreDNS at the API server's address.
 
 readonly CLUSTER_DOMAIN=cluster.local
 
@@ -19,7 +19,7 @@ $CLUSTER_DOMAIN in-addr.arpa {
 EOF
 }
 
-# conntrack: those settings are the whole machine's, which the node shares with others here.
+# Leave the conntrack settings alone, because they apply to the whole host.
 proxy_config() # NODE
 {
     cat <<EOF
@@ -37,7 +37,7 @@ iptables: {minSyncPeriod: 100ms, localhostNodePorts: false}
 EOF
 }
 
-# proxies NODE: the first Service has its rule there.
+# proxies NODE: whether kube-proxy has installed the rule for the `kubernetes` Service.
 proxies() { [[ $(on_machine "$1" iptables -w -t nat -S KUBE-SERVICES 2>/dev/null) == *default/kubernetes* ]]; }
 
 start_proxy() # NODE
@@ -49,7 +49,7 @@ start_proxy() # NODE
     launch "kube-proxy.$1"
 }
 
-# start_services NODE...: the machines, and what makes Services work there.
+# start_services NODE...: starts the nodes' namespaces, CoreDNS and kube-proxy.
 start_services()
 {
     local node
@@ -66,8 +66,8 @@ start_services()
 
 enforces() { on_machine "$1" iptables -w -S KUBE-NWPLCY-DEFAULT; }
 
-# enforce_policies NODE...: NetworkPolicies, on nodes that the API server knows by now. After kube-proxy,
-# which waits half a minute when its first rules and those of others come at the same moment.
+# enforce_policies NODE...: starts NetworkPolicy enforcement on registered nodes. It waits for kube-proxy, which
+# stalls for half a minute if another program writes rules at the same moment as its first ones.
 enforce_policies()
 {
     local node words=()

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# What a case stands on: a namespace of its own, manifests, waiting, and looking at volumes.
-# A case is a script that ends with 0 when all it expects came true. Its environment is made by
-# ../run: KUBECONFIG, PATH, CLUSTER_DIR, HTTP, HTTPS, IMAGES, IMAGES_CA.
+# The base library of the cluster cases: a namespace for each case, manifests, waiting, and inspecting volumes.
+# A case is a script that exits with 0 if it passes. ../run sets KUBECONFIG, PATH, CLUSTER_DIR, HTTP, HTTPS,
+# IMAGES and IMAGES_CA.
 set -Eeuo pipefail
 exec {CASE_OUTPUT}>&1
 
@@ -18,14 +18,14 @@ jq() { gojq "$@"; }
 
 cluster() { "$REPO/tests/cluster/cluster" "$1" --dir "$CLUSTER_DIR" "${@:2}"; }
 
-# For cases with two of them.
+# Switches to another cluster, for cases that use two.
 use_cluster() # DIR
 {
     CLUSTER_DIR=$1
     eval "$(cluster env)"
 }
 
-# line_of_case: where the case itself is, whatever function of lib/ it has called.
+# line_of_case: prints the current line of the case script, even inside a function of lib/.
 line_of_case()
 {
     local frame
@@ -35,8 +35,8 @@ line_of_case()
     echo "${BASH_LINENO[frame - 1]}"
 }
 
-# On failure: the place, and what a person would look at next. In a subshell only the place: its
-# output may be read by what called it, which fails in its turn or minds not.
+# Reports a failure with its location, logs and objects. A subshell reports only the location, because its
+# caller may capture the output, and then either fails too or ignores the failure.
 case_failed()
 {
     local status=$? line
@@ -46,9 +46,9 @@ case_failed()
         exit $((status == 0 ? 1 : status))
     fi
     trap - ERR
-    exec >&"$CASE_OUTPUT" 2>&1 # what has failed may be in a function whose output is thrown away
+    exec >&"$CASE_OUTPUT" 2>&1 # the failure may be inside a function whose output is discarded
     echo "$CASE: failed at line $line: $(sed -n "${line}{s/^ *//;p}" "$0")"
-    # What tells most comes last: tests/run shows the end.
+    # The most useful output comes last, because tests/run shows only the end.
     logs_of_ours || true
     kubectl get pv 2>&1 || true
     kubectl get pvc -n decant-volumes -o wide 2>&1 || true
@@ -67,7 +67,7 @@ case_begin()
     eventually kubectl get serviceaccount default -n "$NS" # pods are refused without it
 }
 
-# Delete what the case made, and see that nothing of it stays anywhere.
+# Deletes what the case created, and checks that nothing is left.
 case_end()
 {
     kubectl delete pvc --all -n "$NS" --wait=true --timeout=100s >/dev/null
@@ -75,7 +75,7 @@ case_end()
     kubectl delete namespace "$NS" --wait=false >/dev/null
 }
 
-# restart_sidecars: they end with the driver that they talk to, some only when they call it next.
+# restart_sidecars: sidecars exit when their driver stops, some only at their next call.
 restart_sidecars()
 {
     local name
@@ -91,9 +91,9 @@ die()
     false
 }
 
-# eventually [SECONDS] COMMAND...: try until it succeeds, ten times a second at first and less often the longer it takes.
-# It fails after a minute, or after so many seconds if that is later: a case tells right from wrong, and perf/ tells fast
-# from slow. For a promise about time there is promptly.
+# eventually [SECONDS] COMMAND...: retries until the command succeeds, at first ten times a second. It fails
+# after a minute or after SECONDS, whichever is later, because cases test correctness and perf/ tests speed. To
+# test a time limit, use promptly.
 eventually()
 {
     local begun waited pause limit=60000
@@ -116,7 +116,7 @@ eventually()
 # await_next_second: Kubernetes timestamps have whole seconds. Whatever is created after this call is newer than all before it.
 await_next_second() { sleep 1; }
 
-# busy_ms: for how long the threads of the cluster's processes have run or waited for a processor, all added up.
+# busy_ms: prints the total time that the threads of the cluster's processes have run or waited for a processor.
 busy_ms()
 {
     local file pid threads=()
@@ -126,9 +126,9 @@ busy_ms()
     { cat "${threads[@]}" 2>/dev/null || true; } | awk '{ns += $1 + $2} END {printf "%.0f\n", ns / 1e6}'
 }
 
-# promptly COMMAND...: it succeeds within the 2 s in which a claim is told what it waits for. They are counted so that a
-# busy machine cannot use them up: only time counts in which the cluster's processes neither ran nor waited for a
-# processor, and of a stall of the whole machine one step. What is left is what timers, back-off and polling take.
+# promptly COMMAND...: the command has to succeed within 2 s, the time in which Decant reports why a PVC waits.
+# So that load cannot fail the case, only time counts in which the cluster's processes neither ran nor waited
+# for a processor, and a stall of the whole machine counts as one step. That leaves timers, backoff and polling.
 promptly()
 {
     local idle=0 begun=$SECONDS before now step
@@ -151,15 +151,15 @@ promptly()
 
 apply() { kubectl apply -f - >/dev/null; }
 
-# install_cdi_api: deploy/cdi, which the default installation lacks. Kinds that the last case has deleted would take the new
-# objects with them, and a policy holds only a second after it is created.
+# install_cdi_api: applies deploy/cdi, which the default installation lacks. It waits for the previous case's
+# CRDs to be deleted, which would delete new objects too, and for the policies to take effect.
 install_cdi_api()
 {
     eventually 100 no_kind_going
     kubectl apply -k "$REPO/deploy/cdi" >/dev/null
     eventually kubectl wait --for=condition=Established crd/{datavolumes,datasources,dataimportcrons,storageprofiles,cdiconfigs,cdis,volume{import,upload,clone}sources}.cdi.kubevirt.io \
         --timeout=60s >/dev/null
-    # The last of the policies, which only warns.
+    # Wait for the last policy, which only warns.
     eventually is_denied 'has no effect' '{kind: DataVolume, spec: {source: {blank: {}}, storage: {resources: {requests: {storage: 1Mi}}}},
         metadata: {name: probe, annotations: {cdi.kubevirt.io/storage.deleteAfterCompletion: "true"}}'
     eventually is_denied 'insufficient permissions' '{kind: DataImportCron, metadata: {name: probe}, spec: {schedule: "",
@@ -168,7 +168,7 @@ install_cdi_api()
 no_kind_going() { [[ -z $(kubectl get -k "$REPO/deploy/cdi" --ignore-not-found -o 'jsonpath={..deletionTimestamp}') ]]; }
 is_denied() { [[ $(kubectl create -n default --dry-run=server -f - <<<"$2, apiVersion: cdi.kubevirt.io/v1beta1}" 2>&1) == *"$1"* ]]; }
 
-# import_yaml NAME URL [EXTRA-YAML-LINE...]: extra lines stand below spec (two spaces deep).
+# import_yaml NAME URL [EXTRA-YAML-LINE...]: extra lines go below spec, indented by two spaces.
 import_yaml()
 {
     local name=$1 url=$2
@@ -212,13 +212,14 @@ field() { kubectl get "$1" -n "$NS" -o "jsonpath={$2}"; }
 # shellcheck disable=SC2053 # it is a pattern
 field_is() { [[ $(field "$1" "$2") == $3 ]]; }
 
-# is_let_go CLAIM: Decant's finalizer is off, which is the last write for a claim: its Population says Succeeded before.
+# is_let_go PVC: Decant has removed its finalizer. That is its last write, after the Population reports
+# Succeeded.
 is_let_go() { [[ $(field "pvc/$1" .metadata.finalizers) == '["kubernetes.io/pvc-protection"]' ]]; }
 
-# await_permission USER VERB RESOURCE [OPTION...]: the API server hears of a binding a moment after it has stored it.
+# await_permission USER VERB RESOURCE [OPTION...]: a new RoleBinding takes effect only after a moment.
 await_permission() { eventually kubectl auth can-i "$2" "$3" --as="$1" -n "$NS" "${@:4}"; }
 
-# create_quota NAMESPACE NAME RESOURCE NUMBER: a quota counts from when its controller has written its status.
+# create_quota NAMESPACE NAME RESOURCE NUMBER: waits for the quota's status, because it has no effect before.
 create_quota()
 {
     kubectl create quota "$2" -n "$1" --hard="$3=$4" >/dev/null
@@ -232,10 +233,10 @@ bound() # NAME: a controller may still have to create it
         --timeout=100s >/dev/null
 }
 
-# admin ARGUMENT...: kubectl as the cluster's administrator, whatever a case has made of `kubectl` and KUBECONFIG.
+# admin ARGUMENT...: runs kubectl as the administrator, even if the case has redefined `kubectl` or KUBECONFIG.
 admin() { KUBECONFIG=$CLUSTER_DIR/kubeconfig "$RESIDENT/kubectl-client" "$@"; }
 
-# events_of CLAIM REASON JSONPATH: a line for each such event.
+# events_of PVC REASON JSONPATH: prints a line for each event with this reason.
 events_of()
 {
     admin get events -n "$NS" -o "jsonpath={range .items[*]}$3{'\\n'}{end}" \
@@ -249,37 +250,36 @@ has_event() # CLAIM REASON [TEXT]
     [[ $messages && $messages == *"${3:-}"* ]]
 }
 
-population_is() # CLAIM PHASE [TEXT-IN-STATUS]: the text as in compact JSON, or as it is in the message
+population_is() # PVC PHASE [TEXT]: TEXT occurs in the status as compact JSON, or in its message
 {
     local status
     status=$(admin get "populations.$GROUP/$1" -n "$NS" -o 'jsonpath={.status.phase} {.status} {.status.message}') || return
     [[ $status == "$2 "*"${3:-}"* ]]
 }
 
-# told CLAIM REASON TEXT PHASE: within 2 s, by an Event on the claim and by its Population.
+# told PVC REASON TEXT PHASE: within 2 s, both an event on the PVC and its Population report this.
 told() { promptly is_told_so "$@"; }
 is_told_so() { has_event "$1" "$2" "$3" && population_is "$1" "$4" "\"reason\":\"$2\""; }
 
 volume_of() { field "pvc/$1" .spec.volumeName; }
 
-# backing_file CLAIM: the file behind the claim's volume on the node's disk. The volume of an earlier claim of that name may
-# still be there.
+# backing_file PVC: prints the file on the node's disk that backs the PVC. The volume of an earlier PVC with
+# that name may still exist.
 backing_file()
 {
     local uid handle
     uid=$(field "pvc/$1" .metadata.uid) || return
     handle=$(kubectl get pv -o "jsonpath={.items[?(@.spec.claimRef.uid=='$uid')].spec.csi.volumeHandle}")
     [[ $handle ]] || return 1
-    # Not by find, which fails when the driver deletes another folder meanwhile.
+    # find would fail if the driver deleted another directory at the same time.
     compgen -G "$CLUSTER_DIR/*/csi-data/volumes/$handle/image"
 }
 
-# found_nowhere GREP-ARGUMENT...: no file matches, in folders neither; else prints those that do.
-# The names decide, as grep's status hides a match when another file vanishes during the search.
+# found_nowhere GREP-ARGUMENT...: searches recursively, and fails if a file matches, printing its name. It
+# checks the output, because grep's exit status hides a match when another file vanishes during the search.
 found_nowhere() { ! { grep -rl "$@" || true; } | grep .; }
 
-# zero_from FILE OFFSET: all that is in FILE from OFFSET on reads as zeros; in a large file holes
-# are skipped.
+# zero_from FILE OFFSET: the file contains only zeros from OFFSET on. Holes of large files are skipped.
 zero_from()
 {
     local left=$(($(stat -c %s "$1") - $2))
@@ -317,14 +317,14 @@ holds_image()
 
 sha256() { sha256sum "$1" | sed 's/^\([0-9a-f]*\).*/sha256:\1/'; }
 
-# digest_told CLAIM FILE: the Population names the digest of the bytes as served, which an Import
-# with a checksum asks for.
+# digest_told PVC FILE: the Population reports the file's digest. It does so only if the Import has a checksum.
 digest_told() { [[ $(field "population/$1" .status.digest) == $(sha256 "$2") ]]; }
 
-# audit_log [TEXT]: its records, or those that contain the text. A line that a killed API server has cut short is none.
+# audit_log [TEXT]: prints the audit records, or those that contain the text. Skips lines that a killed API
+# server has truncated.
 audit_log() { { grep -aF "${1:-}" "$CLUSTER_DIR/log/audit.log" || true; } | jq -cR 'fromjson? | objects'; }
 
-# writes_of_ours CLAIM: how often the controller asked to write the claim.
+# writes_of_ours PVC: prints the number of the controller's write requests for the PVC.
 writes_of_ours()
 {
     audit_log "\"$NS\"" | jq -rs --arg ns "$NS" --arg name "$1" '[.[] | select(
@@ -334,7 +334,7 @@ writes_of_ours()
         .objectRef.namespace == $ns and .objectRef.name == $name)] | length'
 }
 
-# Nothing of a finished or deleted claim may stay: on the API, on the node's disk, mounted.
+# Checks that a populated or deleted PVC leaves no objects, files or mounts behind.
 none_hidden() { [[ $(admin get pvc -n decant-volumes -o 'jsonpath={.items}') == '[]' ]]; }
 none_attached() { [[ -z $(find "$CLUSTER_DIR"/*/kubelet/plugins/kubernetes.io -mindepth 2 -name 'prime-*' 2>/dev/null) ]]; }
 journals() { find "$CLUSTER_DIR"/*/state -type f ! -name lock ! -name fills.log ! -name handovers.log 2>/dev/null; }

@@ -1,12 +1,12 @@
 # shellcheck shell=bash
-# Clones, snapshots, and what is handed over between namespaces.
+# Helpers for clones, snapshots, and transfers between namespaces.
 
-# The snapshot controller begins after it has looked half a minute for the kinds of group snapshots,
-# which are not there. Clusters with nodes that run pods have none.
+# The snapshot controller starts only after half a minute of looking for the CRDs of group snapshots. Clusters
+# with kubelets do not run it.
 snapshots_begun() { grep -q 'Starting snapshot controller' "$CLUSTER_DIR/log/snapshot-controller.log"; }
 [[ ! -e $CLUSTER_DIR/log/snapshot-controller.log ]] || eventually 225 snapshots_begun
 
-# clone_of NAME KIND SOURCE [EXTRA-YAML-LINE...]: extra lines stand below spec (two spaces deep).
+# clone_of NAME KIND SOURCE [EXTRA-YAML-LINE...]: extra lines go below spec, indented by two spaces.
 clone_of()
 {
     local name=$1 kind=$2 source=$3
@@ -27,7 +27,7 @@ YAML
 clone_claim_yaml() { claim_yaml "$@" | sed 's/kind: Import/kind: Clone/'; }
 clone_claim() { clone_claim_yaml "$@" | apply; }
 
-# snapshot NAME CLAIM [CLASS]: of the reference driver; waits until it is ready.
+# snapshot NAME PVC [CLASS]: takes a VolumeSnapshot with the reference driver, and waits until it is ready.
 snapshot()
 {
     apply <<YAML
@@ -42,7 +42,7 @@ YAML
         --timeout=100s >/dev/null
 }
 
-# made_by CLAIM STRATEGY REASON: as its Population tells when it is filled.
+# made_by PVC STRATEGY REASON: the Population of the populated PVC reports this strategy and reason.
 made_by()
 {
     [[ $(field "population/$1" .status.strategy) == "$2" ]] &&
@@ -55,7 +55,7 @@ handover_objects()
     kubectl get volumesnapshotcontents -l "$GROUP/managed-by=decant-controller" -o name
 }
 no_handover() { [[ -z $(handover_objects) ]]; }
-# Those in the namespaces of other cases do not count. It prints what is left.
+# Fails if VolumeSnapshotContents are left, and prints them. Ignores those of other cases' namespaces.
 no_content()
 {
     kubectl get volumesnapshotcontents -o json | jq -ce --arg ns "$NS" '[.items[] |
@@ -64,14 +64,14 @@ no_content()
 }
 handed_over() { [[ -n $(handover_objects) ]]; }
 
-# How many snapshots of claims were handed over so far.
+# Prints how many snapshots of PVCs have been transferred between namespaces so far.
 snapshots_taken()
 {
     audit_log volumesnapshots | jq -s '[.[] | select(.verb == "create" and .objectRef.resource == "volumesnapshots" and
         .objectRef.namespace == "decant-volumes" and .responseStatus.code == 201)] | length'
 }
 
-# pod_using NAME CLAIM [NODE]: a pod that has the claim mounted, as far as the API tells.
+# pod_using NAME PVC [NODE]: creates a Pod object that appears to have the PVC mounted.
 pod_using()
 {
     apply <<YAML
@@ -86,8 +86,8 @@ spec:
 YAML
 }
 
-# What the administrator of a driver with credentials, as Ceph's, sets up: a Secret that the driver's sidecars
-# may read, and the classes decant-keys that name it, the one for snapshots as the default.
+# Configures a driver that needs credentials, like Ceph's: a Secret that the sidecars can read, and a
+# StorageClass and a default VolumeSnapshotClass, both named decant-keys, that reference it.
 driver_has_keys()
 {
     local class=csi.storage.k8s.io
@@ -126,7 +126,7 @@ parameters:
   $class/provisioner-secret-namespace: decant-system
 YAML
 }
-# The Secret goes last: what is left of a case that failed can be deleted only with it.
+# Delete the Secret last, because deleting the leftovers of a failed case requires it.
 drop_key_classes() { kubectl delete volumesnapshotclass/decant-keys storageclass/decant-keys >/dev/null; }
 drop_keys() { kubectl delete -n decant-system "rolebinding/$NS" "role/$NS" "secret/$NS" >/dev/null; }
 

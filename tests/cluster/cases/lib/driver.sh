@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# CSI drivers that nobody has listed, on nodes that run pods: decant-csi under other names and with
-# other capabilities, as DaemonSets of their own.
+# CSI drivers that are not enabled for direct mode, on nodes that run pods. Each is a DaemonSet of decant-csi
+# with another name and other capabilities.
 
-# foreign_driver NAME ATTACH OPTION...: its manifests. ATTACH: whether volumes have to be attached;
-# then it is on node-1 alone, with csi-attacher, as it keeps volumes of its node and there can be
-# only one that attaches. Its classes are called after the first part of NAME.
+# foreign_driver NAME ATTACH OPTION...: prints the driver's manifests. If ATTACH is true, volumes need
+# VolumeAttachments. The driver then runs only on node-1, because its volumes are local and there can be only
+# one csi-attacher. Its StorageClasses are named after the first part of NAME.
 foreign_driver()
 {
     local name=$1 attach=$2 words='' class=${1%%.*} edit option
@@ -47,7 +47,7 @@ with_attacher()
     sed "s|^      volumes:\$|        - {name: csi-attacher, image: '$ATTACHER', args: [--csi-address=unix:///csi/csi.sock, --retry-interval-start=100ms],\n           volumeMounts: [{name: socket, mountPath: /csi}]}\n&|"
 }
 
-# attacher_image NODE...: as none is published under that name here.
+# attacher_image NODE...: builds an image of csi-attacher and loads it, because the tests cannot pull one.
 attacher_image()
 {
     "$REPO/tests/cluster/lib/image" "$ATTACHER" "$CLUSTER_DIR/images/csi-attacher.tar" csi-attacher \
@@ -55,13 +55,13 @@ attacher_image()
     cluster load "$CLUSTER_DIR/images/csi-attacher.tar"
 }
 
-# drivers_are N NAME: registered with so many kubelets.
+# drivers_are N NAME: the driver is registered with N kubelets.
 drivers_are()
 {
     [[ $(kubectl get csinodes -o 'jsonpath={range .items[*].spec.drivers[*]}{.name}{"\n"}{end}' | grep -cxF "$2") == "$1" ]]
 }
 
-# Two such drivers, with the classes "foreign" and "attached".
+# The arguments for two drivers, with the StorageClasses "foreign" and "attached".
 readonly PLAIN=(foreign.decant.dev false --no-stage --delay=100) ATTACHED=(attached.decant.dev true --attach-required --no-block)
 
 start_foreign_drivers()
@@ -82,7 +82,7 @@ remove_foreign_drivers()
     { foreign_driver "${PLAIN[@]}" && echo --- && foreign_driver "${ATTACHED[@]}"; } | kubectl delete -f - >/dev/null
 }
 
-# immediate: claims that are to be filled before a pod needs them.
+# immediate: annotates the PVCs on standard input, so that they are populated without waiting for a pod.
 immediate() { sed "s|^metadata: {|&annotations: {$GROUP/immediate: 'true'}, |"; }
 
 no_worker() { [[ -z $(kubectl get pods -n decant-volumes -l 'app.kubernetes.io/name!=decant-guard' -o name) ]]; }

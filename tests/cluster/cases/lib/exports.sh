@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
 # VolumeExports, and requests for their files.
-# shellcheck disable=SC2154 # $token and $work: of the case
+# shellcheck disable=SC2154 # the case sets $token and $work
 
-export_of() # NAME CLAIM [EXTRA-YAML-LINE...]: extra lines stand below spec (two spaces deep).
+export_of() # NAME PVC [EXTRA-YAML-LINE...]: extra lines go below spec, indented by two spaces
 {
     local name=$1 claim=$2
     shift 2
@@ -44,20 +44,20 @@ answers() # CODE URL CURL-ARGUMENT...
 }
 digest_known() { [[ $(field "volumeexport/$1" '.status.links.external.volumes[0].formats[0].digest') == sha256:* ]]; }
 
-# give_login: for the S3 server of s3.sh, in $NS.
+# give_login: creates the credentials for the S3 server of s3.sh in $NS.
 give_login()
 {
     kubectl create secret generic bucket-login -n "$NS" --from-literal=accessKeyId=decant --from-literal=secretKey=let-me-in >/dev/null
     kubectl create configmap bucket-ca -n "$NS" --from-file=ca.crt="$IMAGES_CA" >/dev/null
 }
 
-# backups COMMAND KEY ARGUMENT...: decant backups, as somebody who has the login of $BUCKET, or of "images".
+# backups COMMAND KEY ARGUMENT...: runs decant backups with the credentials for $BUCKET, by default "images".
 backups()
 {
     "$REPO/build/bin/decant" backups "$1" "https://$S3_ADDRESS/${BUCKET:-images}/$2" --user decant:let-me-in --ca-file "$IMAGES_CA" "${@:3}"
 }
 
-# to_bucket KEY: for export_of; in the bucket "images".
+# to_bucket KEY: prints a destination in the bucket "images", as a line for export_of.
 to_bucket() { echo "  destination: {s3: {url: 'https://$S3_ADDRESS/images/$1', secretRef: bucket-login, certConfigMap: bucket-ca}}"; }
 
 allow_exports()

@@ -1,12 +1,12 @@
 # shellcheck shell=bash
-# A second CSI driver on node-1 that stands for those of others: decant-csi under another name, with
-# other capabilities. Its processes are copies of the cluster's own, with other arguments.
+# A second CSI driver on node-1 that imitates a third-party driver: decant-csi with another name and other
+# capabilities. Its processes are copies of the cluster's, with other arguments.
 
 FOREIGN=attach.decant.dev
 FOREIGN_PIDS=()
 
-# copy_process NAME LOG ARGUMENT...: the cluster's process NAME with these arguments instead of, or
-# beside, its own: of the same option the later one counts.
+# copy_process NAME LOG ARGUMENT...: starts a copy of the cluster's process NAME with additional arguments,
+# which override its own.
 copy_process()
 {
     local name=$1 log=$2 pid command
@@ -17,8 +17,8 @@ copy_process()
     FOREIGN_PIDS+=($!)
 }
 
-# foreign_begin OPTION...: the driver with these options of decant-csi, its sidecars, its class
-# "foreign", and a controller that may call it.
+# foreign_begin OPTION...: starts the driver with these options of decant-csi, its sidecars, and a controller
+# with direct mode enabled for it. Creates the StorageClass "foreign".
 foreign_begin()
 {
     local data=$CLUSTER_DIR/foreign/csi-data pid
@@ -37,7 +37,7 @@ foreign_begin()
     foreign_controller
 }
 
-# The controller, with leave to call the driver. Its process is FOREIGN_CONTROLLER_PID.
+# Starts a controller with direct mode enabled for the driver, and sets FOREIGN_CONTROLLER_PID.
 foreign_controller()
 {
     "${FOREIGN_CONTROLLER[@]}" --direct-driver "$FOREIGN" \
@@ -62,7 +62,7 @@ provisioner: $FOREIGN
 volumeBindingMode: Immediate
 ---
 EOF
-    # kubelet's part: the driver is on this node, under this name, with this topology.
+    # Register the driver and its topology in the CSINode, as kubelet would.
     kubectl get csinode node-1 -o json | jq --arg name "$FOREIGN" '
         .spec.drivers |= (map(select(.name != $name)) + [{name: $name, nodeID: "node-1",
             topologyKeys: ["topology.\($name)/node"]}]) | del(.metadata.managedFields)'

@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# A server on this machine that does as Google Cloud Storage does.
+# A local server that imitates Google Cloud Storage.
 
-# start_google DIR DISK: `http://127.0.0.1:PORT/images/disk.img` in GOOGLE_URL is an object with this disk, for the key of a
-# service account in DIR/google/credentials.json.
+# start_google DIR DISK: serves the disk at GOOGLE_URL, which is `http://127.0.0.1:PORT/images/disk.img`. The
+# service account key is in DIR/google/credentials.json.
 start_google()
 {
     local at=$1/google

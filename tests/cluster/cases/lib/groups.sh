@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# VolumeGroupSnapshots. A group is of no single node, and csi-snapshotter takes it only without --node-deployment.
+# Helpers for VolumeGroupSnapshots. A group belongs to no single node, so it needs a csi-snapshotter without
+# --node-deployment.
 
 GROUPS_PID=''
 
@@ -16,7 +17,7 @@ groups_begin()
     GROUPS_PID=$!
 }
 
-# The groups of a case that has failed go first: nothing could delete them afterwards.
+# Delete the groups of a failed case first, because nothing could delete them afterwards.
 groups_end()
 {
     kill -CONT "$GROUPS_PID"
@@ -28,7 +29,7 @@ groups_end()
     cluster start csi-snapshotter.node-1 >/dev/null
 }
 
-# Also of their VolumeSnapshots nothing is left, which only that csi-snapshotter deletes.
+# Also checks that the groups' VolumeSnapshots are gone, which only that csi-snapshotter can delete.
 no_group()
 {
     [[ -z $(kubectl get volumegroupsnapshots -n "$NS" -o name) ]] &&

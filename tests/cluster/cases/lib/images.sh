@@ -1,21 +1,22 @@
 # shellcheck shell=bash
-# An image server: real nginx on loopback, real disk images.
+# An image server: nginx on loopback, with real disk images.
 #
-#   $HTTP/NAME, $HTTPS/NAME    as fast as it can
-#   $HTTP/held/NAME            from hold_images to release_images next to nothing after the first MiB,
-#                              so that something can happen in mid-fill, however slow this machine is
-#   $HTTP/slow/NAME            4 MiB/s a connection
+#   $HTTP/NAME, $HTTPS/NAME    full speed
+#   $HTTP/held/NAME            between hold_images and release_images, almost stalls after the first MiB,
+#                              so that a case can act during an import on a machine of any speed
+#   $HTTP/slow/NAME            4 MiB/s for each connection
 #   $HTTP/auth/NAME            user "decant", password "let-me-in"
 #   $HTTP/signed/NAME          404 without the query parameter sig=a%2Bb, as for an Azure SAS token
 #   $HTTP/norange/NAME         Range is ignored
 #   $HTTP/demo/NAME            96 MiB/s, slow enough to watch
 #   $HTTP/broken               503
-# $IMAGES is the served folder, $IMAGES_CA the certificate that https presents.
+#
+# $IMAGES is the served directory, and $IMAGES_CA the certificate of the HTTPS server.
 # shellcheck source-path=SCRIPTDIR source=../../../lib/cache.sh
 source "${BASH_SOURCE[0]%/*}/../../../lib/cache.sh"
 
-# free_port: a TCP port that nobody uses. It is below those that the kernel gives to connections, which would
-# take it while a server is started anew, and below those of clusters (../../lib/ports.sh).
+# free_port: prints an unused TCP port. It is below the clusters' ports (../../lib/ports.sh) and below the
+# ephemeral ports, so no outgoing connection can take it while a server restarts.
 free_port()
 {
     python3 -c 'import random, socket
@@ -30,8 +31,8 @@ while True:
 print(port)'
 }
 
-# ext4_image FILE MIB [FOLDER]: a disk image with a real file system that holds the folder. Without one, a quarter of it
-# (4 MiB at most) is text that no other image has: the folders of a machine may have any size.
+# ext4_image FILE MIB [DIRECTORY]: creates an ext4 image that contains the directory. By default, a quarter of
+# the image (at most 4 MiB) is text that no other image contains.
 ext4_image()
 {
     local staged
@@ -47,9 +48,9 @@ ext4_image()
     rm -rf "$staged"
 }
 
-# map_parts: for nginx, whose limits begin anew with each request, so that a download in parts would
-# escape them. A fill keeps its stream if its range test is refused, which requests a single byte.
-# $is_part also matches the parts that version 0.3.0 requests in the first GiB.
+# map_parts: prints nginx directives that detect parallel range requests, which would escape nginx's limits
+# because those apply to each request. An import keeps its single stream if its one-byte test request is
+# refused. $is_part also matches the ranges that version 0.3.0 requests in the first GiB.
 map_parts()
 {
     # shellcheck disable=SC2016 # nginx's variables
@@ -109,7 +110,7 @@ EOF
     export HTTP=http://${IMAGES_ADDRESS:-127.0.0.1}:$http HTTPS=https://localhost:$https
 }
 
-# The server anew, with what is in held.conf. Connections are cut: what is fetched is resumed.
+# Restarts the server with the settings in held.conf. That breaks all connections, so downloads have to resume.
 restart_images()
 {
     stop_images
@@ -117,7 +118,7 @@ restart_images()
     nginx -c "$IMAGES_DIR/nginx.conf" -e "$IMAGES_DIR/error.log"
 }
 
-# hold_images [AFTER] [RATE]: bytes of a connection at full speed, and bytes a second from there on.
+# hold_images [AFTER] [RATE]: each connection gets AFTER bytes at full speed, and then RATE bytes a second.
 hold_images()
 {
     echo "limit_rate_after ${1:-1m}; limit_rate ${2:-16k}; $NO_PARTS" >"$IMAGES_DIR/held.conf"
@@ -130,7 +131,7 @@ release_images()
     restart_images
 }
 
-# served NAME: bytes of held/NAME that the server has sent, by all connections that have ended.
+# served NAME: prints how many bytes of held/NAME the server has sent, over all finished connections.
 served()
 {
     awk -v path="/held/$1" '$7 == path { sum += $10 } END { printf "%.0f\n", sum }' \

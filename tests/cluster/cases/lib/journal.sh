@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# File systems as a node's crash leaves them.
+# Creates file systems in the state that a node crash leaves.
 
-# crash_in IMAGE: its ext4 gets the file "synced", with the text "durable", of which only the journal knows.
+# crash_in IMAGE: adds the file "synced", with the text "durable", to an ext4 image, but only to its journal.
 crash_in() { eventually try_crash_in "$1"; }
 
-# A copy of the mounted image. Fails if the kernel has just written the directory to its place.
+# Copies the image while it is mounted. Fails if the kernel has already written the directory in place.
 try_crash_in()
 {
     local work status=1
@@ -23,7 +23,7 @@ try_crash_in()
     return $status
 }
 
-# exports_synced CLAIM: an export has that file.
+# exports_synced PVC: an export of the PVC contains the file "synced".
 exports_synced()
 {
     local said tar=$CLUSTER_DIR/log/$1.tar

@@ -4,7 +4,8 @@
 # shellcheck source-path=SCRIPTDIR source=editor.sh
 source "$REPO/tests/cluster/cases/lib/editor.sh"
 
-# printed_blocks PAGE LANGUAGE HEADINGS: the fenced blocks in this language, of the sections whose heading matches.
+# printed_blocks PAGE LANGUAGE HEADINGS: prints the fenced blocks in this language from the sections whose
+# heading matches.
 printed_blocks()
 {
     awk -v fence="\`\`\`$2" -v wanted="^## ($3)" '
@@ -14,7 +15,7 @@ printed_blocks()
         END { exit !found }' "$REPO/deploy/docs/$1" || die "$1 has no $2 below a heading $3" >&2
 }
 
-# printed_command PAGE BEGINNING: the first indented line that begins so.
+# printed_command PAGE PREFIX: prints the first indented line that starts with PREFIX.
 printed_command() { grep -m 1 "^    $2" "$REPO/deploy/docs/$1" || die "$1 has no command $2" >&2; }
 
 # Replaces kubectl in tutorials. Only the steps that prepare a namespace or install something run as the administrator.
@@ -31,9 +32,9 @@ run_tutorial_kubectl()
     esac
 }
 
-# follow PAGE HEADINGS: the shell blocks of these sections, until one command fails. They get what `deploy/demo --keep`
-# gives a reader, with $NS as the current namespace, and run in $FOLLOW_IN or the top folder. Tutorials get
-# only the edit role, except for the one that installs Decant.
+# follow PAGE HEADINGS: runs the shell blocks of these sections until a command fails. They get the environment
+# of `deploy/demo --keep`, with $NS as the current namespace, and run in $FOLLOW_IN or the top of the
+# repository. Tutorials get only the edit role, except for the one that installs Decant.
 follow()
 {
     local commands binding="" status=0 config=$CLUSTER_DIR/$NS.kubeconfig

@@ -1,12 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Cases on nodes that run pods: everything of Decant is there through deploy/, as shipped, and volumes
-# are looked at by pods. ../run brings the cluster up, with the images that deploy/ names.
+# Helpers for cases on nodes that run pods. Decant is installed from deploy/, as shipped, and pods read the
+# volumes. ../run starts the cluster and loads the images.
 # shellcheck source-path=SCRIPTDIR source=case.sh
 source "$(dirname "${BASH_SOURCE[0]}")/case.sh"
 readonly OVERLAY=$REPO/deploy/overlays/demo TOOLS=registry.decant.dev/test-tools:1
 
-# What case.sh shows of a case that has failed: here the pods have it.
+# Overrides the function in case.sh, because here the logs are those of pods.
 logs_of_ours()
 {
     local name
@@ -19,7 +19,7 @@ logs_of_ours()
     done
 }
 
-# Rolled out: what is there is of the manifests as they are, and ready.
+# Whether all of Decant's pods are up to date and ready.
 rolled_out()
 {
     local what
@@ -38,13 +38,13 @@ install_decant()
 is_installed() { kubectl get -n decant-system daemonset/decant-node >/dev/null 2>&1; }
 has_no_reference_volumes() { kubectl get pv -o json | jq -e 'all(.items[]; .spec.csi.driver != "csi.decant.dev")'; }
 
-# node_begin_empty: a case that installs Decant itself begins with nothing of it, whatever the last one has left.
+# node_begin_empty: removes any earlier installation, for a case that installs Decant itself.
 node_begin_empty()
 {
     local node
     trap case_failed ERR
     if is_installed || kubectl get -n decant-system deployment/decant-controller >/dev/null 2>&1; then
-        eventually 200 has_no_reference_volumes # Those of a failed case are still being deleted.
+        eventually 200 has_no_reference_volumes # the volumes of a failed case may still be there
         (cd "$CLUSTER_DIR" && "$REPO/deploy/uninstall" --with-csi --yes) >"$CLUSTER_DIR/log/uninstall.log" 2>&1 ||
             die "uninstall failed: $(<"$CLUSTER_DIR/log/uninstall.log")"
     fi
@@ -55,7 +55,7 @@ node_begin_empty()
     done <"$CLUSTER_DIR/nodes"
 }
 
-# node_begin: any other begins with Decant installed, and a namespace.
+# node_begin: begins a case with Decant installed and a new namespace.
 node_begin()
 {
     trap case_failed ERR
@@ -89,8 +89,8 @@ kill_controller_pods()
     kubectl delete pods -n decant-system -l app.kubernetes.io/name=decant-controller --force --grace-period=0
 }
 
-# reader NAME CLAIM COMMAND [NODE]: a pod as a user has them; a Block claim is /dev/volume there, a
-# Filesystem claim is at /volume. $DISK is where the image is.
+# reader NAME PVC COMMAND [NODE]: creates an ordinary pod. It has a Block PVC at /dev/volume, or a Filesystem
+# PVC at /volume. $DISK is the path of the image.
 reader()
 {
     local name=$1 claim=$2 how disk=/volume/disk.img
@@ -120,7 +120,7 @@ spec:
 EOF
 }
 
-# said_by NAME: what the pod printed, once it has ended well.
+# said_by NAME: waits for the pod to succeed, and prints its log.
 said_by()
 {
     kubectl wait -n "$NS" "pod/$1" --for=jsonpath='{.status.phase}'=Succeeded --timeout=100s >/dev/null
@@ -128,10 +128,10 @@ said_by()
     kubectl delete pod -n "$NS" "$1" --wait=false >/dev/null
 }
 
-# A pod sees the image's bytes at the start of the claim's volume, or of disk.img in it.
+# Checks in a pod that the PVC's volume, or disk.img in it, starts with the file's bytes.
 pod_reads_image() { ON_NODE=${3:-} pods_read_image "$2" "$1"; } # CLAIM FILE [NODE]
 
-# pods_read_image FILE CLAIM...: the same for each claim, by pods beside each other.
+# pods_read_image FILE PVC...: like pod_reads_image for several PVCs, with pods that run in parallel.
 pods_read_image()
 {
     local name expected said
@@ -146,7 +146,7 @@ pods_read_image()
     done
 }
 
-# Of each fill under way, the bytes that its journal on the node tells of.
+# Prints, for each running import, the bytes that its journal on the node records as durable.
 durable()
 {
     python3 - "$CLUSTER_DIR"/*/lib/decant/*.progress <<'END'
@@ -157,12 +157,12 @@ for journal in filter(os.path.exists, sys.argv[1:]):
 END
 }
 
-durable_at_least() # HOW-MANY BYTES
+durable_at_least() # COUNT BYTES
 {
     [[ $(durable | awk -v bytes="$2" '$1 >= bytes' | wc -l) == "$1" ]]
 }
 
-# What case.sh asks of the disk and the mounts of nodes, on these.
+# These override the checks of the nodes' disks and mounts in case.sh.
 backing_file() { die "on real nodes volumes are read by pods"; }
 none_attached() { [[ -z $(find "$CLUSTER_DIR"/*/lib/kubelet/plugins/kubernetes.io -mindepth 2 -name 'prime-*' 2>/dev/null) ]]; }
 no_journal() { [[ -z $(find "$CLUSTER_DIR"/*/lib/decant -type f ! -name lock ! -name fills.log ! -name handovers.log 2>/dev/null) ]]; }

@@ -1,8 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# A container registry on this machine, from which nodes pull, as from one of a cluster's owner.
+# A local container registry that the nodes can pull from.
 
-# start_registry DIR: sets REGISTRY, to which deploy/image/build can push, and tells the nodes that it has no https.
+# start_registry DIR: sets REGISTRY, to which deploy/image/build can push, and configures the nodes to use plain
+# HTTP for it.
 start_registry()
 {
     local dir=$1 node certs
@@ -20,8 +21,8 @@ start_registry()
     done <"$CLUSTER_DIR/nodes"
 }
 
-# let_nodes_log_in HOST: their containerd has a login for this registry, as its owner gives it one. Registry host
-# configuration of containerd, docs/hosts.md.
+# let_nodes_log_in HOST: gives the nodes' containerd credentials for this registry. See docs/hosts.md in
+# containerd.
 let_nodes_log_in()
 {
     local node certs
@@ -39,7 +40,8 @@ EOF
     done <"$CLUSTER_DIR/nodes"
 }
 
-# push_disk DIR DISK [NAME]: the tag of REGISTRY_IMAGE is an image with this disk, which `DIR/layout` has under NAME.
+# push_disk DIR DISK [NAME]: pushes an image with this disk as REGISTRY_IMAGE, and keeps it as NAME in
+# `DIR/layout`.
 push_disk()
 {
     local image=$1/layout:${3:-1}
@@ -50,14 +52,14 @@ push_disk()
     push_image "$@"
 }
 
-# push_image DIR - NAME: the same with one that DIR/layout has.
+# push_image DIR - NAME: pushes the image NAME from DIR/layout as REGISTRY_IMAGE.
 push_image()
 {
     SSL_CERT_FILE=$IMAGES_CA skopeo copy -q --dest-creds decant:let-me-in "oci:$1/layout:${3:-1}" "docker://$REGISTRY_IMAGE"
 }
 
-# start_disk_registry DIR DISK: `HOST:PORT/disk:1` in REGISTRY_IMAGE is a container image with this disk,
-# for the user "decant" with the password "let-me-in", by https with the certificate $IMAGES_CA.
+# start_disk_registry DIR DISK: serves a container image with this disk as REGISTRY_IMAGE, which is
+# `HOST:PORT/disk:1`. The user is "decant", the password "let-me-in", and the certificate $IMAGES_CA.
 start_disk_registry()
 {
     local host

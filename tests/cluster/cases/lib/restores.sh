@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Snapshots and restores of the StatefulSet db, and what its volumes hold.
+# Helpers to snapshot and restore the StatefulSet db, and to check its volumes.
 
 write() { printf %s "$2" | dd of="$(backing_file "$1")" conv=notrunc status=none; } # CLAIM TEXT
 holds() { [[ $(head -c ${#2} "$(backing_file "$1")") == "$2" ]]; }                 # CLAIM TEXT
@@ -11,13 +11,13 @@ says() # KIND/NAME PHASE REASON [TEXT]
         .phase == $phase and (.conditions[0] | .reason == $reason and (.message | contains($text)))' >/dev/null
 }
 
-take_snapshot() # of db, as monday
+take_snapshot() # creates the WorkloadSnapshot monday of db
 {
     printf '{apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadSnapshot, metadata: {name: monday, namespace: %s}, spec: {source: {kind: StatefulSet, name: db}}}' "$NS" | apply
     kubectl wait -n "$NS" wsnap/monday --for=condition=Ready --timeout=100s >/dev/null
 }
 
-restore() # NAME TARGET [SPEC]: from monday
+restore() # NAME TARGET [SPEC]: restores the snapshot monday
 {
     printf '{apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadRestore, metadata: {name: %s, namespace: %s}, spec: {snapshotName: monday, target: {%s}%s}}' \
         "$1" "$NS" "$2" "${3:+, $3}" | apply
@@ -25,7 +25,7 @@ restore() # NAME TARGET [SPEC]: from monday
 
 complete() { kubectl wait -n "$NS" "wrest/$1" --for=condition=Complete --timeout=200s >/dev/null; }
 
-allow_restores() # as the user AS, if that is set
+allow_restores() # runs as the user $AS, if that is set
 {
     kubectl create rolebinding decant-restores -n "$NS" --clusterrole=decant-restores \
         --serviceaccount=decant-system:decant-controller ${AS:+"--as=$AS"} >/dev/null

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # An S3 server on this machine.
 
-# serve_buckets DIR [OPTION...]: an S3 server at https://$S3_ADDRESS, for the access key "decant" with the secret key "let-me-in", with
-# the certificate $IMAGES_CA. A folder in DIR/buckets is a bucket.
+# serve_buckets DIR [OPTION...]: starts an S3 server at https://$S3_ADDRESS. The access key is "decant", the
+# secret key "let-me-in", and the certificate $IMAGES_CA. Each directory in DIR/buckets is a bucket.
 serve_buckets()
 {
     local program
@@ -14,7 +14,7 @@ serve_buckets()
     S3_PID=$!
 }
 
-# start_s3 DIR DISK: `https://HOST:PORT/images/disk.img` in S3_URL is an object with this disk.
+# start_s3 DIR DISK: serves the disk at S3_URL, which is `https://HOST:PORT/images/disk.img`.
 start_s3()
 {
     mkdir -p "$1/buckets/images"

@@ -6,8 +6,8 @@ SECOND=node-2
 SECOND_PIDS=()
 SECOND_AGENT=''
 
-# second_process NAME LOG ARGUMENT...: the cluster's process NAME.node-1 with these arguments instead
-# of its own; its id is SECOND_PID.
+# second_process NAME LOG ARGUMENT...: starts a copy of the process NAME.node-1 with these arguments, and sets
+# SECOND_PID.
 second_process()
 {
     local name=$1 log=$2 pid command
@@ -19,7 +19,7 @@ second_process()
     SECOND_PIDS+=("$SECOND_PID")
 }
 
-# second_agent: start it, again if need be. Its id is SECOND_AGENT.
+# second_agent: starts or restarts the second node's agent, and sets SECOND_AGENT to its PID.
 second_agent()
 {
     second_process decant-node "decant-node.$SECOND" --node-name "$SECOND" \
@@ -53,7 +53,7 @@ second_begin()
     kubectl patch pod "decant-node-$SECOND" -n decant-system --subresource=status -p "$status" >/dev/null
 }
 
-# What kubelet would write.
+# The objects that kubelet would create.
 second_objects()
 {
     kubectl get node/node-1 csinode/node-1 -o json | jq --arg node "$SECOND" '.items[] |

@@ -1,10 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Make the controllers of a cluster stand still at random, as on a busy machine, so that a case which depends on their speed
-# fails often instead of seldom. Control groups freeze them, because cases send STOP and CONT themselves.
+# Freezes a cluster's controllers at random, as on a busy machine, so that a case which depends on their speed
+# fails more often. It uses the cgroup freezer, because cases send STOP and CONT themselves.
 
-# stall_processes DIR GROUP: for two hours at most, or until TERM. Each stands still a third of the time, for about a second
-# at once, in a control group of its own below GROUP. The driver does not: a sidecar ends that cannot connect within a second.
+# stall_processes DIR GROUP: runs until TERM, or for two hours. Each process gets its own cgroup below GROUP,
+# and is frozen a third of the time, for about a second at once. The CSI driver is exempt, because a sidecar
+# exits if it cannot connect within a second.
 stall_processes()
 {
     local dir=$1 groups=$2 file group pid frozen tick

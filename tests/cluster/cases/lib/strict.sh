@@ -1,8 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Storage classes of the reference driver with the limits of other drivers, and csi-resizer.
+# StorageClasses that give the reference driver the limits of other drivers, and csi-resizer.
 
-# strict_class NAME EXPANDS [PARAMETERS]: whole GiB; restores at the snapshot's size, in its pool; no read-only mount at once.
+# strict_class NAME EXPANDS [PARAMETERS]: sizes are whole GiB, restores have the snapshot's size and stay in its
+# pool, and a volume cannot be mounted read-only at first.
 strict_class()
 {
     apply <<YAML
@@ -13,7 +14,8 @@ YAML
 }
 drop_strict_classes() { kubectl delete storageclass -l "case=$NS" >/dev/null; }
 
-# If it sees a claim bound before it sees the volume's new claimRef, it looks again only at its next resync: by default in 10 minutes.
+# If the resizer sees a bound PVC before the PV's new claimRef, it retries only at its next resync, by default
+# after 10 minutes.
 start_resizer()
 {
     csi-resizer --kubeconfig="$KUBECONFIG" --resync-period=10s \

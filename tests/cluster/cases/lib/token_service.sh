@@ -8,7 +8,7 @@
 readonly ISSUER=kubernetes.default.svc ACCOUNT=000000000000
 TOKEN_PIDS=()
 
-# run_nginx DIR NAME SERVER: in place of this process.
+# run_nginx DIR NAME SERVER: replaces this process with nginx.
 run_nginx()
 {
     cat >"$1/$2.conf" <<END
@@ -32,7 +32,7 @@ start_token_service()
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj "/CN=$ISSUER" -addext "subjectAltName=DNS:$ISSUER" \
         -keyout "$dir/issuer.key" -out "$dir/issuer.crt" 2>/dev/null
     echo "192.0.2.1 $ISSUER" >"$dir/hosts" # RFC 5737
-    # It has no use for copies of the mounts of volumes, which would keep their devices busy.
+    # Drop the inherited mounts of volumes, which would keep their devices busy.
     # shellcheck disable=SC2016 # the inner shell's variables
     ROOT_ACCESS_KEY=decant ROOT_SECRET_KEY=let-me-in unshare --net --mount --propagation slave sh -ec \
         'ip link set lo up; ip address add 192.0.2.1/32 dev lo; mount --bind "$1/hosts" /etc/hosts
@@ -63,7 +63,7 @@ ask_iam() # ACTION FIELD=VALUE...
         "https://$TOKEN_ADDRESS/" 2>&1) || die "$1: $said"
 }
 
-# create_role NAME SERVICE-ACCOUNT ACTIONS BUCKET: for that account of $NS.
+# create_role NAME SERVICE-ACCOUNT ACTIONS BUCKET: creates an IAM role for that ServiceAccount in $NS.
 create_role()
 {
     local provider=arn:aws:iam::$ACCOUNT:oidc-provider/$ISSUER

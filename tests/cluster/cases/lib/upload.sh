@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Uploads: objects, tokens, and curl as a person uses it.
+# Helpers for Uploads, their tokens, and uploading with curl.
 
 upload() # NAME [EXTRA-YAML-LINE...], below spec
 {
@@ -37,7 +37,7 @@ send()
         "$(url_of "$name")"
 }
 
-# send_slowly UPLOAD FILE GATE: until the file GATE is there, 3 MiB a second, and not the last piece.
+# send_slowly UPLOAD FILE GATE: sends 3 MiB a second and holds back the last piece, until the file GATE exists.
 send_slowly()
 {
     send "$1" -T - -H "Content-Length: $(stat -c %s "$2")" -H 'Transfer-Encoding:' < <(trickle "$2" "$3")
@@ -48,7 +48,7 @@ trickle() # FILE GATE
     local mib last=$((($(stat -c %s "$1") - 1) >> 20))
     for ((mib = 0; mib <= last; mib++)); do
         ((mib < last)) || eventually 100 test -e "$2"
-        dd if="$1" bs=1M skip=$mib count=1 status=none || return 0 # nobody reads any more
+        dd if="$1" bs=1M skip=$mib count=1 status=none || return 0 # the reader has exited
         [[ -e $2 ]] || sleep 0.33
     done
 }
@@ -63,7 +63,7 @@ send_is()
         die "expected $code with '$text', got: $said"
 }
 
-# What the fill wants next, as HEAD says.
+# Prints the offset at which the upload resumes, from a HEAD request.
 offset_of()
 {
     send "$1" -I | tr -d '\r' | sed -n 's/^[Uu]pload-[Oo]ffset: //p'

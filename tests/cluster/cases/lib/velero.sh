@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Velero beside the cluster, with our plugin, its own for S3, and a double of KubeVirt's; and claims to back up.
+# Runs Velero beside the cluster with Decant's plugin, the S3 plugin and a stand-in for KubeVirt's. Also creates
+# PVCs to back up.
 # shellcheck source-path=SCRIPTDIR source=s3.sh
 source "$REPO/tests/cluster/cases/lib/s3.sh"
 
-# shellcheck disable=SC2154 # $work: of the case
-# serve_backups: the bucket "backups" at $S3_ADDRESS, until stop_s3. Its login is in $work/login.
+# shellcheck disable=SC2154 # the case sets $work
+# serve_backups: serves the bucket "backups" at $S3_ADDRESS until stop_s3. The credentials are in $work/login.
 serve_backups()
 {
     mkdir -p "$work/buckets/backups"
@@ -13,10 +14,11 @@ serve_backups()
     serve_buckets "$work"
 }
 
-# backup_is_stored NAME: the bucket has its objects.
+# backup_is_stored NAME: the backup's archive is in the bucket.
 backup_is_stored() { [[ -s $work/buckets/backups/backups/$1/$1.tar.gz ]]; }
 
-# install_velero DIR: its kinds and what it needs, until remove_velero. Its plugins and log are in DIR.
+# install_velero DIR: installs Velero's CRDs and other objects until remove_velero. Its plugins and log are in
+# DIR.
 install_velero()
 {
     local dir=$1 bin
@@ -41,7 +43,7 @@ metadata: {name: velero}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}
 subjects: [{kind: ServiceAccount, name: velero, namespace: velero}]
 ---
-# Velero looks there for what its pods are like.
+# Velero derives the spec of its pods from this Deployment.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: velero, namespace: velero}
@@ -61,16 +63,16 @@ spec:
   objectStorage: {bucket: backups, caCert: $(base64 -w 0 "$IMAGES_CA")}
   config: {region: us-east-1, s3ForcePathStyle: "true", s3Url: "https://$S3_ADDRESS"}
 YAML
-    # As in a pod.
+    # Provide the ServiceAccount files that a pod would have.
     kubectl create token velero -n velero --duration=2h >"$dir/account/token"
     cp "$CLUSTER_DIR/pki/ca.crt" "$dir/account/"
 }
 
-# start_velero DIR [FEATURE]: that install_velero has prepared.
+# start_velero DIR [FEATURE]: starts the Velero that install_velero has prepared.
 start_velero()
 {
     local dir=$1 server lock
-    # One at a time on this machine: it listens on port 8080, which no option changes. It holds the lock until it ends.
+    # Velero always listens on port 8080, so only one can run on this machine. It holds the lock until it exits.
     exec {lock}>"${TMPDIR:-/tmp}/decant-velero.lock"
     flock --timeout 900 "$lock"
     server=$(sed -nE 's,.*server: https://,,p' "$CLUSTER_DIR/kubeconfig")
@@ -87,7 +89,7 @@ start_velero()
         die "$(tail -n 5 "$VELERO_LOG" | cut -c1-600)"
 }
 
-# It ends its plugins, but in the middle of a restore it does not end by itself.
+# Velero stops its plugins, but does not exit by itself during a restore.
 stop_velero()
 {
     local plugins
@@ -99,10 +101,10 @@ stop_velero()
     VELERO_PID=''
 }
 
-# Its kinds and rights, too, which other cases on the cluster do not expect.
+# Also removes Velero's CRDs and RBAC objects, which other cases do not expect.
 remove_velero()
 {
-    # It removes its finalizers itself.
+    # Delete the restores first, because only Velero removes their finalizers.
     kubectl delete restores.velero.io --all -n velero --timeout=60s >/dev/null
     stop_velero
     kubectl delete namespace/velero clusterrolebinding/velero --timeout=100s --ignore-not-found >/dev/null
@@ -110,13 +112,13 @@ remove_velero()
     kubectl delete volumesnapshotcontents -l velero.io/restore-name --wait=false >/dev/null
 }
 
-# velero_starts KIND NAME SPEC: a Backup or Restore.
+# velero_starts KIND NAME SPEC: creates a Backup or Restore.
 velero_starts()
 {
     printf '{apiVersion: velero.io/v1, kind: %s, metadata: {name: %s, namespace: velero}, spec: {%s}}\n' "$@" | apply
 }
 
-# velero_ends KIND NAME [PHASE]: it comes to its end, Completed if no other is named.
+# velero_ends KIND NAME [PHASE]: waits until it finishes in PHASE, by default Completed.
 velero_ends()
 {
     kubectl wait -n velero "$1/$2" --for=jsonpath='{.status.phase}'="${3:-Completed}" --timeout=300s >/dev/null || {
@@ -132,7 +134,7 @@ velero_does()
     velero_ends "$1" "$2"
 }
 
-# The kinds are not part of the default installation, which the other cases expect.
+# The other cases expect the default installation, which lacks these CRDs.
 remove_datavolumes()
 {
     kubectl delete -k "$REPO/deploy/cdi" --timeout=100s >/dev/null 2>&1
@@ -140,7 +142,7 @@ remove_datavolumes()
     cluster start decant-controller >/dev/null
 }
 
-# fill_claims PATH: the claim "disk" and the DataVolume "machine", from this path of the image server.
+# fill_claims PATH: populates the PVC "disk" and the DataVolume "machine" from this path of the image server.
 fill_claims()
 {
     kubectl create secret generic login -n "$NS" --from-literal=accessKeyId=decant --from-literal=secretKey=let-me-in >/dev/null
@@ -162,7 +164,7 @@ claims_filled()
     kubectl wait -n "$NS" dv/machine --for=jsonpath='{.status.phase}'=Succeeded --timeout=200s >/dev/null
 }
 
-# What pods write later is in a backup, and not in the source.
+# Changes the volumes as a pod would, so that a backup differs from the import's source.
 change_claims()
 {
     local claim

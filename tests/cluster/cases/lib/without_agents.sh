@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs another case on the installation of deploy/overlays/worker: no agent and no listed driver. kubelet.py runs the
-# worker pods. Afterwards the cluster is as it was.
+# Runs another case on the installation of deploy/overlays/worker, which has no agents and no direct mode.
+# kubelet.py runs the worker pods. The cluster is reset afterwards.
 # shellcheck source-path=SCRIPTDIR source=case.sh
 source "$(dirname "${BASH_SOURCE[0]}")/case.sh"
 # shellcheck source-path=SCRIPTDIR source=worker.sh

@@ -1,18 +1,19 @@
 # shellcheck shell=bash
-# A second CSI driver on node-1 that nobody has listed: decant-csi under another name and with other
-# capabilities. Its volumes are filled by worker pods, which kubelet.py runs; the cluster's own
-# controller stays as it is.
+# A second CSI driver on node-1 that is not enabled for direct mode: decant-csi with another name and other
+# capabilities. Worker pods populate its volumes, and kubelet.py runs them. The cluster's controller is
+# unchanged.
 # shellcheck source-path=SCRIPTDIR source=foreign.sh
 source "$REPO/tests/cluster/cases/lib/foreign.sh"
 
 WORKER_HOME=$CLUSTER_DIR/worker
 WORKER_DRIVER=${WORKER_DRIVER:-worker.decant.dev}
-# Where it listens, and whether volumes have to be attached.
+# The driver's socket, and whether its volumes need VolumeAttachments.
 WORKER_SOCKET=${WORKER_SOCKET:-$CLUSTER_DIR/node-1/kubelet/plugins/$WORKER_DRIVER/csi.sock}
 WORKER_ATTACH=${WORKER_ATTACH:-true}
 
-# shellcheck disable=SC2119 # the template as it is
-# worker_begin OPTION...: the driver with these options of decant-csi, and its class "unlisted".
+# shellcheck disable=SC2119 # use the template unchanged
+# worker_begin OPTION...: starts the driver with these options of decant-csi, and creates the StorageClass
+# "unlisted".
 worker_begin()
 {
     local socket=$WORKER_SOCKET
@@ -38,8 +39,8 @@ worker_kubelet()
     FOREIGN_PIDS+=($!)
 }
 
-# worker_template [SED-SCRIPT]: that of deploy/worker; the images of the cases are on this machine.
-# shellcheck disable=SC2120 # cases give it one
+# worker_template [SED-SCRIPT]: applies the PodTemplate of deploy/worker, with access to the local image server.
+# shellcheck disable=SC2120 # cases pass an argument
 worker_template()
 {
     sed 's|^\( *\)- --state-dir=.*|&\n\1- --allow-address=127.0.0.0/8|'"${1:+;$1}" \
@@ -92,7 +93,7 @@ worker_end()
     trap - EXIT
 }
 
-worker_pod() # CLAIM: the name that its pod has
+worker_pod() # PVC: prints the name of its worker pod
 {
     echo "prime-$(field "pvc/$1" .metadata.uid)"
 }
@@ -102,7 +103,7 @@ worker_field() # CLAIM PATH
 }
 no_worker() { [[ -z $(kubectl get pods -n decant-volumes -l 'app.kubernetes.io/name!=decant-guard' -o name) ]]; }
 worker_runs() { [[ $(worker_field "$1" .status.phase) == Running ]]; }
-worker_pid() # CLAIM: of decant-node
+worker_pid() # PVC: prints the PID of its worker's decant-node
 {
     pgrep -f -- "--fill=$(kubectl get pvc "$(worker_pod "$1")" -n decant-volumes -o 'jsonpath={.metadata.uid}')"
 }
