@@ -229,16 +229,16 @@ static void add_extra_words(struct dc_buf *ret, char sign, const char *text, con
     }
 }
 
-static bool check_result(const struct scene_row *row, const char *result)
+static bool check_result(const struct scene_case *row, const char *result)
 {
     if (strcmp(result, row->expected) == 0)
         return true;
-    print_error("with      %s\n got      %s\n expected %s\n", row->changes, result,
-                row->expected);
+    print_error("%s\n with     %s\n got      %s\n expected %s\n", row->name, row->changes,
+                result, row->expected);
     return false;
 }
 
-void scene_check(const char *base, const struct scene_row *rows, size_t n, scene_fn *run)
+void scene_check(const char *base, const struct scene_case *rows, size_t n, scene_fn *run)
 {
     bool passed = true;
 
@@ -250,7 +250,7 @@ void scene_check(const char *base, const struct scene_row *rows, size_t n, scene
     assert_true(passed);
 }
 
-void scene_check_differences(const char *base, const struct scene_row *rows, size_t n,
+void scene_check_differences(const char *base, const struct scene_case *rows, size_t n,
                              scene_fn *run)
 {
     dc_autofree char *first = run_row(base, rows[0].changes, run, NO_FAULT);

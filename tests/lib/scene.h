@@ -34,22 +34,19 @@ struct scene {
     bool lacked_memory; /* The code under test has reported a failed allocation. */
 };
 
-struct scene_row {
-    const char *changes, *expected;
+/* One row of a table. `name` describes the situation, and is printed if the row fails. */
+struct scene_case {
+    const char *name, *changes, *expected;
 };
 
 /* Calls the code under test, and describes its result with scene_add() and its relatives. */
 typedef void scene_fn(struct scene *s);
 
 /* Fails unless `run` gives the expected result for `base` plus each row's changes. */
-void scene_check(const char *base, const struct scene_row *rows, size_t n, scene_fn *run);
+void scene_check(const char *base, const struct scene_case *rows, size_t n, scene_fn *run);
 /* Like scene_check(), but later rows list the words that differ from the first: "-a +b". */
-void scene_check_differences(const char *base, const struct scene_row *rows, size_t n,
+void scene_check_differences(const char *base, const struct scene_case *rows, size_t n,
                              scene_fn *run);
-
-struct scene_case {
-    const char *name, *changes, *expected;
-};
 
 struct scene_table {
     const char *name;

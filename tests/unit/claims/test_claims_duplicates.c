@@ -35,13 +35,17 @@ static void create_and_remove(struct scene *s)
 
 static void known_drivers_forbid_duplicates_with_any_class(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "created deleted"},
-        {MAYASTOR, "refused kept"},
-        {MAYASTOR "pv.spec.storageClassName=null", "refused kept"},
-        {"pv.spec.csi.driver=csi.vsphere.vmware.com class=null", "refused kept"},
-        {"pv.spec={'vsphereVolume':{'volumePath':'a.vmdk'}}", "refused kept"},
-        {"pv.spec={'gcePersistentDisk':{'pdName':'a'}}", "created deleted"},
+    static const struct scene_case rows[] = {
+        {"an unknown driver", "", "created deleted"},
+        {"Mayastor", MAYASTOR, "refused kept"},
+        {"Mayastor without a StorageClass", MAYASTOR "pv.spec.storageClassName=null",
+         "refused kept"},
+        {"vSphere with a deleted StorageClass",
+         "pv.spec.csi.driver=csi.vsphere.vmware.com class=null", "refused kept"},
+        {"an in-tree vSphere volume", "pv.spec={'vsphereVolume':{'volumePath':'a.vmdk'}}",
+         "refused kept"},
+        {"another in-tree volume", "pv.spec={'gcePersistentDisk':{'pdName':'a'}}",
+         "created deleted"},
     };
 
     (void)state;
@@ -50,10 +54,10 @@ static void known_drivers_forbid_duplicates_with_any_class(void **state)
 
 static void the_class_of_the_original_overrides_the_driver(void **state)
 {
-    static const struct scene_row rows[] = {
-        {DECLARED("false"), "refused kept"},
-        {MAYASTOR DECLARED("true"), "created deleted"},
-        {MAYASTOR DECLARED("perhaps"), "refused kept"},
+    static const struct scene_case rows[] = {
+        {"the class forbids duplicates", DECLARED("false"), "refused kept"},
+        {"the class allows them on Mayastor", MAYASTOR DECLARED("true"), "created deleted"},
+        {"an invalid annotation on Mayastor", MAYASTOR DECLARED("perhaps"), "refused kept"},
     };
 
     (void)state;

@@ -71,15 +71,18 @@ static void describe_list(struct scene *s)
 
 static void damage_makes_its_whole_chain_suspect(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"damaged=b", "a? b@5 b:damaged"},
-        {"damaged=b l.0.changesSince=z", "a? b@5 b:damaged"},
-        {"damaged=d", "c? d@5 d:damaged e? new-chain"},
-        {"damaged=a l.0.damage=x", "a@5 a:damaged"},
-        {"restored=a l.0.damage=x l.0.suspect=true l.1.suspect=true", "a@5 a:restored b?"},
-        {"undecided=a l.0.damage=x l.0.suspect=true", "a@5 a:damaged a?"},
-        {"undecided=a l.0.drillTime" AT(7), "a@8"},
-        {"restored=z", "failure"},
+    static const struct scene_case rows[] = {
+        {"the last backup of the old chain is damaged", "damaged=b", "a? b@5 b:damaged"},
+        {"the chain's base is missing", "damaged=b l.0.changesSince=z", "a? b@5 b:damaged"},
+        {"the middle of the current chain is damaged", "damaged=d",
+         "c? d@5 d:damaged e? new-chain"},
+        {"damage that was known already", "damaged=a l.0.damage=x", "a@5 a:damaged"},
+        {"a restore clears only that backup",
+         "restored=a l.0.damage=x l.0.suspect=true l.1.suspect=true", "a@5 a:restored b?"},
+        {"an undecided drill clears nothing", "undecided=a l.0.damage=x l.0.suspect=true",
+         "a@5 a:damaged a?"},
+        {"the drill time never goes backwards", "undecided=a l.0.drillTime" AT(7), "a@8"},
+        {"an unknown backup", "restored=z", "failure"},
     };
 
     (void)state;
@@ -88,17 +91,19 @@ static void damage_makes_its_whole_chain_suspect(void **state)
 
 static void a_new_backup_is_no_better_than_its_base(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", ""},
-        {"l=[]", ""},
-        {"l=[{'name':'a','suspect':true}]", "a? new-chain"},
-        {"l.2.access=Archived", "new-chain"},
-        {"l.3.suspect=true", "d? e? new-chain"},
-        {"l.3.suspect=true l.4.changesSince=null", "d?"},
-        {"l.3.suspect=true l.4.restoreTime" AT(1), "d? e:restored new-chain"},
-        {"l.3.damage=x", "d:damaged new-chain"},
-        {"l.3.drillTime" AT(1), "d@1"},
-        {"l.3.damage=x l.3.drillTime" AT(1), "d@1 d:damaged e? new-chain"},
+    static const struct scene_case rows[] = {
+        {"healthy chains", "", ""},
+        {"no backups", "l=[]", ""},
+        {"a single suspect backup", "l=[{'name':'a','suspect':true}]", "a? new-chain"},
+        {"the base is archived", "l.2.access=Archived", "new-chain"},
+        {"the parent is suspect", "l.3.suspect=true", "d? e? new-chain"},
+        {"a full backup inherits nothing", "l.3.suspect=true l.4.changesSince=null", "d?"},
+        {"a restored backup inherits nothing", "l.3.suspect=true l.4.restoreTime" AT(1),
+         "d? e:restored new-chain"},
+        {"damage that no drill has found", "l.3.damage=x", "d:damaged new-chain"},
+        {"a drill without damage", "l.3.drillTime" AT(1), "d@1"},
+        {"damage that a drill has found", "l.3.damage=x l.3.drillTime" AT(1),
+         "d@1 d:damaged e? new-chain"},
     };
 
     (void)state;
@@ -114,17 +119,17 @@ static void choose_backup(struct scene *s)
 
 static void suspect_backups_are_tested_first(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "a"},
-        {"l.3.suspect=true", "d"},
-        {"l.4.suspect=true", "a"},
-        {"l.0.completionTime" AT(1), "b"},
-        {"l.0.drillTime" AT(1), "b"},
-        {"l.3.suspect=true l.3.drillTime" AT(4), "d"},
-        {"l.3.suspect=true l.3.drillTime" AT(5), "a"},
-        {"l.0.outdated=x", "b"},
-        {"l.0.access=Archived", "b"},
-        {"l.0.damage=x " ACKNOWLEDGED "['a']", "b"},
+    static const struct scene_case rows[] = {
+        {"the oldest by default", "", "a"},
+        {"a suspect one first", "l.3.suspect=true", "d"},
+        {"but not the latest", "l.4.suspect=true", "a"},
+        {"one with a later completion time waits", "l.0.completionTime" AT(1), "b"},
+        {"one with an earlier drill waits", "l.0.drillTime" AT(1), "b"},
+        {"a suspect one from an earlier drill", "l.3.suspect=true l.3.drillTime" AT(4), "d"},
+        {"a suspect one from this drill", "l.3.suspect=true l.3.drillTime" AT(5), "a"},
+        {"an outdated one is skipped", "l.0.outdated=x", "b"},
+        {"an archived one is skipped", "l.0.access=Archived", "b"},
+        {"acknowledged damage is skipped", "l.0.damage=x " ACKNOWLEDGED "['a']", "b"},
     };
 
     (void)state;
@@ -138,17 +143,17 @@ static void judge_item(struct scene *s)
 
 static void only_listed_damage_is_acknowledged(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"b=a", "yes"},
-        {"b=z", ""},
-        {"b=null", ""},
-        {"b.name=a", ""},
-        {"b.name=a b.damage=x", "yes"},
-        {"b.name=z b.damage=x", ""},
-        {"b.name=a b.access=Archived", "yes"},
-        {"b.key=a b.access=Archived", ""},
-        {"b.key=a b.access=KeyMissing", "yes"},
-        {"b.key=z b.access=KeyMissing", ""},
+    static const struct scene_case rows[] = {
+        {"a listed name", "b=a", "yes"},
+        {"another name", "b=z", ""},
+        {"no name", "b=null", ""},
+        {"a listed backup without a problem", "b.name=a", ""},
+        {"a listed damaged backup", "b.name=a b.damage=x", "yes"},
+        {"another damaged backup", "b.name=z b.damage=x", ""},
+        {"a listed archived backup", "b.name=a b.access=Archived", "yes"},
+        {"a listed key of an archived backup", "b.key=a b.access=Archived", ""},
+        {"a listed missing key", "b.key=a b.access=KeyMissing", "yes"},
+        {"another missing key", "b.key=z b.access=KeyMissing", ""},
     };
 
     (void)state;

@@ -41,21 +41,21 @@ static void describe_result(struct scene *s)
 
 static void only_a_pvc_populated_from_the_backup_is_a_success(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "restored"},
-        {"pvc=null", "absent"},
-        {"pvc=null i=null", "absent"},
-        {"pv=null", "running"},
-        {"pv.metadata=null", "failed Kubernetes h"},
-        {"i=null", TAMPERED},
-        {"i.metadata.ownerReferences=null", TAMPERED},
-        {"i.metadata.generation=2", TAMPERED},
-        {"i.spec.s3.url=other", TAMPERED},
-        {"i.spec.checksum=other", TAMPERED},
-        {"pvc.metadata.ownerReferences=null", TAMPERED},
-        {"pvc.spec.dataSourceRef.apiGroup=other", TAMPERED},
-        {"pvc.spec.dataSourceRef.kind=Clone", TAMPERED},
-        {"pvc.spec.dataSourceRef.name=other", TAMPERED},
+    static const struct scene_case rows[] = {
+        {"a populated PVC", "", "restored"},
+        {"no PVC", "pvc=null", "absent"},
+        {"no PVC and no Import", "pvc=null i=null", "absent"},
+        {"the PV is not cached yet", "pv=null", "running"},
+        {"an unpopulated PV", "pv.metadata=null", "failed Kubernetes h"},
+        {"the Import was deleted", "i=null", TAMPERED},
+        {"the Import has no owner", "i.metadata.ownerReferences=null", TAMPERED},
+        {"the Import was edited", "i.metadata.generation=2", TAMPERED},
+        {"the Import has another URL", "i.spec.s3.url=other", TAMPERED},
+        {"the Import has another checksum", "i.spec.checksum=other", TAMPERED},
+        {"the PVC has no owner", "pvc.metadata.ownerReferences=null", TAMPERED},
+        {"its source has another group", "pvc.spec.dataSourceRef.apiGroup=other", TAMPERED},
+        {"its source has another kind", "pvc.spec.dataSourceRef.kind=Clone", TAMPERED},
+        {"its source has another name", "pvc.spec.dataSourceRef.name=other", TAMPERED},
     };
 
     (void)state;
@@ -64,22 +64,26 @@ static void only_a_pvc_populated_from_the_backup_is_a_success(void **state)
 
 static void only_an_error_in_the_backup_is_damage(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "running state"},
-        {"p.status=null", "running"},
-        {"p.status.lastProgressTime=1970-01-01T00:01:00Z", "running state at 60"},
-        {"p.status.phase=Failed", "failed state"},
-        {"p.status.phase=Failed pvc.metadata.uid=later", "running"},
-        {"p.status.lastError=state", "hindered state"},
-        {FAILS "SourceCorrupt", "damaged error"},
-        {FAILS "SourceNotFound", "damaged error"},
-        {FAILS "InvalidSource", "damaged error"},
-        {FAILS "Unsupported", "damaged error"},
-        {FAILS "Unsupported i.spec.exact=null", "hindered state"},
-        {FAILS "Timeout", "hindered state"},
-        {FAILS "AccessDenied", "hindered state"},
-        {FAILS "AccessDenied i.spec.decryption={}", "damaged error"},
-        {FAILS "AccessDenied i.spec.decryption={} p.status.error.httpStatus=403",
+    static const struct scene_case rows[] = {
+        {"the Population is running", "", "running state"},
+        {"it has no status", "p.status=null", "running"},
+        {"it reports progress", "p.status.lastProgressTime=1970-01-01T00:01:00Z",
+         "running state at 60"},
+        {"it has failed", "p.status.phase=Failed", "failed state"},
+        {"it belongs to an earlier PVC", "p.status.phase=Failed pvc.metadata.uid=later",
+         "running"},
+        {"it reports an error", "p.status.lastError=state", "hindered state"},
+        {"corrupt data", FAILS "SourceCorrupt", "damaged error"},
+        {"a missing object", FAILS "SourceNotFound", "damaged error"},
+        {"an invalid source", FAILS "InvalidSource", "damaged error"},
+        {"an unsupported exact backup", FAILS "Unsupported", "damaged error"},
+        {"an unsupported backup of an earlier release", FAILS "Unsupported i.spec.exact=null",
+         "hindered state"},
+        {"a timeout", FAILS "Timeout", "hindered state"},
+        {"denied access", FAILS "AccessDenied", "hindered state"},
+        {"decryption fails", FAILS "AccessDenied i.spec.decryption={}", "damaged error"},
+        {"the store denies an encrypted backup",
+         FAILS "AccessDenied i.spec.decryption={} p.status.error.httpStatus=403",
          "hindered state"},
     };
 
@@ -100,17 +104,18 @@ static void describe_leftovers(struct scene *s)
 
 static void cleanup_deletes_no_foreign_data(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "delete wait"},
-        {"pvc=null", "delete wait"},
-        {"current=" NAME, ""},
-        {"i.metadata.name=mine pvc.metadata.name=mine", ""},
-        {"i" DELETING, "wait"},
-        {"i=null pvc.metadata.ownerReferences=null", ""},
-        {"pvc.status=null pvc.spec=null", "delete wait"},
-        {"pv=null", "wait"},
-        {"pv.metadata=null", "wait report"},
-        {"pv.metadata=null pvc.metadata.ownerReferences=null", "delete wait"},
+    static const struct scene_case rows[] = {
+        {"leftovers of an earlier drill", "", "delete wait"},
+        {"only its Import is left", "pvc=null", "delete wait"},
+        {"the current drill", "current=" NAME, ""},
+        {"a user's objects", "i.metadata.name=mine pvc.metadata.name=mine", ""},
+        {"the Import is being deleted", "i" DELETING, "wait"},
+        {"an unowned PVC", "i=null pvc.metadata.ownerReferences=null", ""},
+        {"an unbound PVC", "pvc.status=null pvc.spec=null", "delete wait"},
+        {"the PV is not cached yet", "pv=null", "wait"},
+        {"the PVC has an unrelated PV", "pv.metadata=null", "wait report"},
+        {"an unowned PVC has an unrelated PV",
+         "pv.metadata=null pvc.metadata.ownerReferences=null", "delete wait"},
     };
 
     (void)state;

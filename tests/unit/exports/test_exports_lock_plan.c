@@ -41,21 +41,22 @@ static void advance(struct scene *s)
 
 static void a_base_is_locked_before_its_dependants(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "a until 7"},
-        {"now=5", "a until 9"},
-        {"e.spec=null", ""},
-        {"list.0.changesSince=gone", "a until 7"},
-        {"list.0.outdated=locked", "c until 7"},
-        {"asked=a", "c until 7"},
-        {"asked=b", "c until 7"},
-        {"asked=c", "a until 7"},
-        {LOCKED(0), "b until 7"},
-        {LOCKED(0) LOCKED(1) LOCKED(2), "healthy"},
-        {"done=a", "b until 7 a=7"},
-        {"done=a list.0.lockedUntil=" AT(08), "b until 7 a=8"},
-        {"done=a out_of_memory=true", "failure a=0"},
-        {"done=a out_of_memory=true " LOCKED(0), "b until 7 a=7"},
+    static const struct scene_case rows[] = {
+        {"the base comes first", "", "a until 7"},
+        {"a later deadline", "now=5", "a until 9"},
+        {"no object lock", "e.spec=null", ""},
+        {"a backup whose base is gone", "list.0.changesSince=gone", "a until 7"},
+        {"an outdated base", "list.0.outdated=locked", "c until 7"},
+        {"after an attempt at the base", "asked=a", "c until 7"},
+        {"after an attempt at its dependant", "asked=b", "c until 7"},
+        {"after an attempt at the last backup", "asked=c", "a until 7"},
+        {"the base is locked", LOCKED(0), "b until 7"},
+        {"all are locked", LOCKED(0) LOCKED(1) LOCKED(2), "healthy"},
+        {"a renewal is recorded", "done=a", "b until 7 a=7"},
+        {"a later lock is not shortened", "done=a list.0.lockedUntil=" AT(08), "b until 7 a=8"},
+        {"out of memory while recording", "done=a out_of_memory=true", "failure a=0"},
+        {"out of memory with nothing to record", "done=a out_of_memory=true " LOCKED(0),
+         "b until 7 a=7"},
     };
 
     (void)state;

@@ -21,15 +21,18 @@ static void describe_export(struct scene *s)
 
 static void only_an_export_of_a_schedule_has_retention(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"db=null", "follows expects 100"},
-        {"e.spec.destination=null", "100"},
-        {NEW, "follows 100"},
-        {NEW "db.spec=null", "100"},
-        {NEW "db=null e.spec.fullEvery=2", "expects 100"},
-        {NEW "db=null e.spec.snapshotsToKeep=2", "expects 1100"},
-        {NEW "e.status.sourceUID=u e.spec.fullEvery=2", "100"},
-        {NEW "e.spec.destination.s3.objectLock.duration=1h", "follows 1100"},
+    static const struct scene_case rows[] = {
+        {"a scheduled export whose schedule is gone", "db=null", "follows expects 100"},
+        {"no destination", "e.spec.destination=null", "100"},
+        {"a new export of a schedule", NEW, "follows 100"},
+        {"a new export of a single snapshot", NEW "db.spec=null", "100"},
+        {"fullEvery expects a schedule", NEW "db=null e.spec.fullEvery=2", "expects 100"},
+        {"snapshotsToKeep expects a schedule", NEW "db=null e.spec.snapshotsToKeep=2",
+         "expects 1100"},
+        {"an export that has already begun", NEW "e.status.sourceUID=u e.spec.fullEvery=2",
+         "100"},
+        {"object lock raises the list's limit",
+         NEW "e.spec.destination.s3.objectLock.duration=1h", "follows 1100"},
     };
 
     (void)state;
@@ -66,24 +69,29 @@ static void describe_base(struct scene *s)
 
 static void only_a_short_and_trusted_chain_is_continued(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", DAY(4)},
-        {"e.status.snapshots=[] e.spec.destination.changesSince=x", "full"},
-        {"e.status.snapshots=[{'name':'a'}] e.spec.fullEvery=2", "a"},
-        {"e.spec.snapshotsToKeep=99", DAY(4)},
-        {"e.spec.fullEvery=1", "full"},
-        {"e.spec.fullEvery=2", "full"},
-        {"e.spec.fullEvery=3 e.spec.snapshotsToKeep=1", DAY(4)},
-        {"e.spec.fullEvery=3 e.status.snapshots.0.changesSince=gone", "full"},
-        {"e.spec.snapshotsToKeep=1", "full"},
-        {"e.spec.snapshotsToKeep=1 e.spec.retention.daily=3", DAY(4)},
-        {"e.status.snapshots.0.damage=x", "full"},
-        {"e.spec.retention.monthly=1", DAY(4)},
-        {"e.spec.retention.monthly=1 e.status.snapshots=[{'name':'" DAY(4) "'}]", DAY(4)},
-        {"e.spec.retention.weekly=1", "full"},
-        {BUSY_DAY, "full"},
-        {BUSY_DAY "e.status.snapshots.0.name=" DAY(3), DAY(4)},
-        {"e.spec.retention.weekly=1 e.status.timeZone=Atlantis", DAY(4)},
+    static const struct scene_case rows[] = {
+        {"a short chain", "", DAY(4)},
+        {"no backup yet", "e.status.snapshots=[] e.spec.destination.changesSince=x", "full"},
+        {"a full backup alone", "e.status.snapshots=[{'name':'a'}] e.spec.fullEvery=2", "a"},
+        {"many backups are kept", "e.spec.snapshotsToKeep=99", DAY(4)},
+        {"every backup is full", "e.spec.fullEvery=1", "full"},
+        {"the chain has reached fullEvery", "e.spec.fullEvery=2", "full"},
+        {"fullEvery overrides snapshotsToKeep", "e.spec.fullEvery=3 e.spec.snapshotsToKeep=1",
+         DAY(4)},
+        {"the chain's base is gone",
+         "e.spec.fullEvery=3 e.status.snapshots.0.changesSince=gone", "full"},
+        {"only one backup is kept", "e.spec.snapshotsToKeep=1", "full"},
+        {"daily retention allows a chain", "e.spec.snapshotsToKeep=1 e.spec.retention.daily=3",
+         DAY(4)},
+        {"the base is damaged", "e.status.snapshots.0.damage=x", "full"},
+        {"within one month", "e.spec.retention.monthly=1", DAY(4)},
+        {"within one month, after a full backup",
+         "e.spec.retention.monthly=1 e.status.snapshots=[{'name':'" DAY(4) "'}]", DAY(4)},
+        {"a new week begins", "e.spec.retention.weekly=1", "full"},
+        {"a long chain from one day", BUSY_DAY, "full"},
+        {"a long chain from two days", BUSY_DAY "e.status.snapshots.0.name=" DAY(3), DAY(4)},
+        {"an unknown time zone", "e.spec.retention.weekly=1 e.status.timeZone=Atlantis",
+         DAY(4)},
     };
 
     (void)state;
@@ -125,27 +133,34 @@ static void describe_child(struct scene *s)
 
 static void only_the_exports_own_child_adds_a_backup(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "present of:e"},
-        {"e.spec.destination.changesSince=x", "present of:e"},
-        {"c" DELETING, "of:e"},
-        {STORED, "present of:e listed:1"},
-        {STORED "c.status.contents=[{},{'name':'v','leftOut':'socket'}]",
+    static const struct scene_case rows[] = {
+        {"a running child", "", "present of:e"},
+        {"the export has its own changesSince", "e.spec.destination.changesSince=x",
+         "present of:e"},
+        {"a deleted child", "c" DELETING, "of:e"},
+        {"a stored backup", STORED, "present of:e listed:1"},
+        {"a stored backup with omitted files",
+         STORED "c.status.contents=[{},{'name':'v','leftOut':'socket'}]",
          "present of:e listed:1v: socket"},
-        {STORED "c" DELETING, "present of:e listed:1"},
-        {STORED LISTED, "present of:e listed:0"},
-        {STORED LISTED "c" DELETING, "of:e listed:0"},
-        {STORED "e.status.phase=Pending", "of:c"},
-        {STORED "c.spec.source.name=short", "of:c"},
-        {"c.spec.source.name=short e.status.storing.name=short c.metadata.name=e-short "
+        {"a deleted child that is not listed yet", STORED "c" DELETING,
+         "present of:e listed:1"},
+        {"a backup that is listed already", STORED LISTED, "present of:e listed:0"},
+        {"a deleted child that is listed", STORED LISTED "c" DELETING, "of:e listed:0"},
+        {"the export follows no schedule", STORED "e.status.phase=Pending", "of:c"},
+        {"a child of another snapshot", STORED "c.spec.source.name=short", "of:c"},
+        {"a snapshot without a date in its name",
+         "c.spec.source.name=short e.status.storing.name=short c.metadata.name=e-short "
          "c.spec.destination.s3.url=s3://b/short",
          "present of:e"},
-        {"c.spec.destination.changesSince=x", "of:c"},
-        {"c.spec.destination.changesSince=" DAY(4), "present of:e"},
-        {"c.spec.destination.changesSince=x e.status.snapshots=[{'name':'x'}]",
+        {"a child with an unknown base", "c.spec.destination.changesSince=x", "of:c"},
+        {"a child based on an earlier snapshot", "c.spec.destination.changesSince=" DAY(4),
+         "present of:e"},
+        {"a child based on a listed backup",
+         "c.spec.destination.changesSince=x e.status.snapshots=[{'name':'x'}]",
          "present of:e listed:0"},
-        {OWNED, "of:c"},
-        {OWNED "e.status.backupDeadline=null", "present of:e"},
+        {"an owner reference alone", OWNED, "of:c"},
+        {"an owner reference from an earlier release", OWNED "e.status.backupDeadline=null",
+         "present of:e"},
     };
 
     (void)state;
@@ -183,15 +198,18 @@ static void describe_deadline(struct scene *s)
 
 static void the_deadline_allows_for_the_slowest_recent_backup(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "30"},
-        {TIME(0, start, 08) TIME(1, start, 19), "34"},
-        {TIME(0, start, 08) TIME(1, start, 19) "e.spec.fullEvery=1", "32"},
-        {TIME(0, start, 01), "42"},
+    static const struct scene_case rows[] = {
+        {"no durations are known", "", "30"},
+        {"the slowest backup took two hours", TIME(0, start, 08) TIME(1, start, 19), "34"},
+        {"only the latest backup counts",
+         TIME(0, start, 08) TIME(1, start, 19) "e.spec.fullEvery=1", "32"},
+        {"a very slow backup", TIME(0, start, 01), "42"},
         /* The data is from the day before its upload ended. */
-        {TIME(1, capture, 19) "e.status.snapshots.1.completionTime=1970-01-02T20:00:00Z", "30"},
+        {"the capture time counts",
+         TIME(1, capture, 19) "e.status.snapshots.1.completionTime=1970-01-02T20:00:00Z", "30"},
         /* Without a complete backup in the list, the last recorded one counts. */
-        {"e.status.snapshots=[] e.status.lastBackupTime=1970-01-02T10:00:00Z", "54"},
+        {"no backup is listed",
+         "e.status.snapshots=[] e.status.lastBackupTime=1970-01-02T10:00:00Z", "54"},
     };
 
     (void)state;
@@ -210,10 +228,10 @@ static void compare_snapshot(struct scene *s)
 
 static void a_snapshot_without_a_number_is_stored_once(void **state)
 {
-    static const struct scene_row rows[] = {
-        {CREATED(20), ""},
-        {CREATED(21), "newer"},
-        {CREATED(21) "e.status.snapshots.0.name=a", ""},
+    static const struct scene_case rows[] = {
+        {"created when the last backup completed", CREATED(20), ""},
+        {"created afterwards", CREATED(21), "newer"},
+        {"listed already", CREATED(21) "e.status.snapshots.0.name=a", ""},
     };
 
     (void)state;

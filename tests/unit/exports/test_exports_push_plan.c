@@ -71,19 +71,22 @@ static void plan_push(struct scene *s)
 
 static void an_upload_needs_an_unused_pvc_and_a_reserved_prefix(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "running Pushing"},
-        {"verifies=true", "running Verifying"},
-        {"node=null", "pending Starting start"},
-        {"node=null locked=true", "pending Starting unlock"},
-        {"pod=p", "pending SourceInUse stop"},
-        {"anonymous=true", "pending Starting credentials unknown"},
-        {"anonymous=true " BACKOFF, "pending Timeout"},
-        {"unreserved=true node=null", "running Pushing reserve"},
-        {"unreserved=true anonymous=true", "pending Starting credentials unknown"},
-        {"unreserved=true failure=Timeout", "pending Timeout reserve"},
-        {"unreserved=true " BACKOFF, "pending Timeout"},
-        {"unreserved=true " BACKOFF "failure=FolderTaken", "pending FolderTaken stop"},
+    static const struct scene_case rows[] = {
+        {"uploading", "", "running Pushing"},
+        {"verifying", "verifies=true", "running Verifying"},
+        {"no node yet", "node=null", "pending Starting start"},
+        {"a lock is left over", "node=null locked=true", "pending Starting unlock"},
+        {"a pod uses the PVC", "pod=p", "pending SourceInUse stop"},
+        {"no credentials yet", "anonymous=true", "pending Starting credentials unknown"},
+        {"reading the credentials has failed", "anonymous=true " BACKOFF, "pending Timeout"},
+        {"the prefix is not reserved", "unreserved=true node=null", "running Pushing reserve"},
+        {"credentials come before the prefix", "unreserved=true anonymous=true",
+         "pending Starting credentials unknown"},
+        {"a failed reservation is due again", "unreserved=true failure=Timeout",
+         "pending Timeout reserve"},
+        {"a failed reservation backs off", "unreserved=true " BACKOFF, "pending Timeout"},
+        {"the prefix is taken", "unreserved=true " BACKOFF "failure=FolderTaken",
+         "pending FolderTaken stop"},
     };
 
     (void)state;
@@ -92,22 +95,27 @@ static void an_upload_needs_an_unused_pvc_and_a_reserved_prefix(void **state)
 
 static void success_needs_an_undisturbed_upload_and_the_manifests(void **state)
 {
-    static const struct scene_row rows[] = {
-        {UPLOADED, "SUCCEEDED Pushed"},
-        {UPLOADED "e.status.push.completionTime=1970-01-01T00:00:05Z",
+    static const struct scene_case rows[] = {
+        {"uploaded and released", UPLOADED, "SUCCEEDED Pushed"},
+        {"the recorded time is kept",
+         UPLOADED "e.status.push.completionTime=1970-01-01T00:00:05Z",
          "SUCCEEDED Pushed earlier"},
-        {UPLOADED "written=true", "pending Starting start"},
-        {UPLOADED "done=0", "pending Starting start"},
-        {"done=1", "running Pushing"},
-        {ALL_UPLOADED, "running Pushing manifests"},
-        {ALL_UPLOADED "all=false", "running Pushing"},
-        {ALL_UPLOADED "second=true", "running Pushing"},
-        {ALL_UPLOADED "unreserved=true", "running Pushing reserve"},
-        {ALL_UPLOADED BACKOFF, "pending Timeout"},
-        {"workload=true all=true e.status.push.completionTime=1970-01-01T00:00:01Z",
+        {"the volume was written to", UPLOADED "written=true", "pending Starting start"},
+        {"stopped before the end", UPLOADED "done=0", "pending Starting start"},
+        {"uploaded but not released", "done=1", "running Pushing"},
+        {"the manifests are due", ALL_UPLOADED, "running Pushing manifests"},
+        {"other volumes are missing", ALL_UPLOADED "all=false", "running Pushing"},
+        {"only the first volume stores the manifests", ALL_UPLOADED "second=true",
+         "running Pushing"},
+        {"the reservation comes first", ALL_UPLOADED "unreserved=true",
+         "running Pushing reserve"},
+        {"storing the manifests backs off", ALL_UPLOADED BACKOFF, "pending Timeout"},
+        {"a stored volume is still attached",
+         "workload=true all=true e.status.push.completionTime=1970-01-01T00:00:01Z",
          "running Pushing stop"},
-        {ALL_UPLOADED "manifests=true", "SUCCEEDED Pushed"},
-        {ALL_UPLOADED "manifests=true missing=logs", "SUCCEEDED Pushed partial"},
+        {"the manifests are stored", ALL_UPLOADED "manifests=true", "SUCCEEDED Pushed"},
+        {"a volume is missing from the snapshot", ALL_UPLOADED "manifests=true missing=logs",
+         "SUCCEEDED Pushed partial"},
     };
 
     (void)state;
@@ -116,12 +124,12 @@ static void success_needs_an_undisturbed_upload_and_the_manifests(void **state)
 
 static void a_temporary_pvc_is_deleted_after_its_last_reader(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"copy=true", "SUCCEEDED Pushed delete-copy"},
-        {"copy=true node=a", "SUCCEEDED Pushed"},
-        {"copy=true worker=true", "SUCCEEDED Pushed"},
-        {"copy=true workload=true", "running Pushing"},
-        {"copy=true expired=true", "SUCCEEDED Pushed delete-export"},
+    static const struct scene_case rows[] = {
+        {"no reader is left", "copy=true", "SUCCEEDED Pushed delete-copy"},
+        {"an agent still has it", "copy=true node=a", "SUCCEEDED Pushed"},
+        {"a worker remains", "copy=true worker=true", "SUCCEEDED Pushed"},
+        {"the workload is not complete", "copy=true workload=true", "running Pushing"},
+        {"the export has expired", "copy=true expired=true", "SUCCEEDED Pushed delete-export"},
     };
 
     (void)state;
@@ -153,17 +161,18 @@ static void observe_copy(struct scene *s)
 
 static void only_a_pvc_that_the_export_populated_is_its_own(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "bound has_own_copy"},
-        {"e.spec.source={'kind':'PersistentVolumeClaim','name':'export-e'}", "bound"},
-        {"c.metadata.ownerReferences=null", "bound"},
-        {"c.metadata.labels=null", "bound"},
-        {"c.spec.dataSourceRef.kind=Import", "bound refused"},
-        {"c.spec.dataSourceRef.name=other", "bound refused"},
-        {"pv.metadata=null", "bound refused"},
-        {"pv.spec.claimRef.uid=other", ""},
-        {"c.status=null", ""},
-        {"c" DELETING, ""},
+    static const struct scene_case rows[] = {
+        {"its own copy", "", "bound has_own_copy"},
+        {"a user's PVC with that name",
+         "e.spec.source={'kind':'PersistentVolumeClaim','name':'export-e'}", "bound"},
+        {"no owner", "c.metadata.ownerReferences=null", "bound"},
+        {"no label", "c.metadata.labels=null", "bound"},
+        {"another kind of source", "c.spec.dataSourceRef.kind=Import", "bound refused"},
+        {"another source", "c.spec.dataSourceRef.name=other", "bound refused"},
+        {"an unpopulated PV", "pv.metadata=null", "bound refused"},
+        {"the PV is bound to another PVC", "pv.spec.claimRef.uid=other", ""},
+        {"an unbound PVC", "c.status=null", ""},
+        {"a deleted PVC", "c" DELETING, ""},
     };
 
     (void)state;

@@ -128,24 +128,27 @@ static void plan(struct scene *s)
 
 static void only_an_unused_bound_pvc_is_read(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"missing=true unbound=true", "a/1 stop SourceNotFound"},
-        {"unbound=true", "a/1 stop SourceNotBound"},
-        {"unsupported=!", "a/1 stop Unsupported explained"},
-        {"pod=p", "a/1 stop SourceInUse"},
-        {"snapshot=s", "a/1 READABLE wake=105"},
-        {COPY, "/1 Copying wake=700"},
-        {COPY BACKOFF "obstacle=O", "/1 Copying wake=700"},
-        {COPY "missing=true", "/1 copy Copying wake=700"},
-        {COPY "missing=true obstacle=O", "/1 O"},
-        {COPY BACKOFF "missing=true", "/1 F wake=101"},
-        {COPY "failed=true", "/1 CopyFailed wake=700"},
-        {COPY "late=true", "/1 CopyStalled wake=700"},
-        {COPY "trouble=!", "/1 Copying explained wake=700"},
-        {"broken=true node=null", "/1 Unsupported"},
-        {"broken=true ours=true unready=true", "a/1 Copying"},
-        {"broken=true ours=true node=null w.remains=true", "/1 Copying"},
-        {"broken=true ours=true node=null", "/1 delete-copy Copying"},
+    static const struct scene_case rows[] = {
+        {"a missing PVC", "missing=true unbound=true", "a/1 stop SourceNotFound"},
+        {"an unbound PVC", "unbound=true", "a/1 stop SourceNotBound"},
+        {"an unsupported PVC", "unsupported=!", "a/1 stop Unsupported explained"},
+        {"a pod uses it", "pod=p", "a/1 stop SourceInUse"},
+        {"a bound copy of a snapshot", "snapshot=s", "a/1 READABLE wake=105"},
+        {"the copy is being populated", COPY, "/1 Copying wake=700"},
+        {"old problems do not affect an existing copy", COPY BACKOFF "obstacle=O",
+         "/1 Copying wake=700"},
+        {"the copy is missing", COPY "missing=true", "/1 copy Copying wake=700"},
+        {"the copy cannot be created", COPY "missing=true obstacle=O", "/1 O"},
+        {"creating the copy backs off", COPY BACKOFF "missing=true", "/1 F wake=101"},
+        {"the copy has failed", COPY "failed=true", "/1 CopyFailed wake=700"},
+        {"the copy is late", COPY "late=true", "/1 CopyStalled wake=700"},
+        {"the copy reports a problem", COPY "trouble=!", "/1 Copying explained wake=700"},
+        {"a user's broken view", "broken=true node=null", "/1 Unsupported"},
+        {"an agent still has the broken view", "broken=true ours=true unready=true",
+         "a/1 Copying"},
+        {"a worker still has the broken view", "broken=true ours=true node=null w.remains=true",
+         "/1 Copying"},
+        {"an unused broken view", "broken=true ours=true node=null", "/1 delete-copy Copying"},
     };
 
     (void)state;
@@ -154,22 +157,23 @@ static void only_an_unused_bound_pvc_is_read(void **state)
 
 static void a_volume_is_readable_only_after_its_agent_confirms(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "a/1 READABLE wake=105"},
-        {"asked=100", "a/1 READABLE wake=110"},
-        {"asked=90", "a/1 READABLE start wake=100"},
-        {"asked=101", "a/1 READABLE start wake=111"},
-        {"asked=100 attaching=true", "a/1 wake=101"},
-        {"asked=100 restarted=true", "a/1 start unknown wake=101"},
-        {"stopped=true", "/1"},
-        {"gone=true", "/1"},
-        {"unready=true", "a/1 AgentLost"},
-        {"written=true", "a/1 stop"},
-        {"silence=!", "a/1 start AgentUnreachable explained"},
-        {"node=null", "/1 NoAgent"},
-        {"node=null choice=b retry=101", "b/2 start"},
-        {BACKOFF "node=null choice=b", "/1 F wake=101"},
-        {BACKOFF "node=null choice=b retry=100", "b/2 start"},
+    static const struct scene_case rows[] = {
+        {"confirmed recently", "", "a/1 READABLE wake=105"},
+        {"confirmed just now", "asked=100", "a/1 READABLE wake=110"},
+        {"the next check is due", "asked=90", "a/1 READABLE start wake=100"},
+        {"the clock has gone back", "asked=101", "a/1 READABLE start wake=111"},
+        {"still attaching", "asked=100 attaching=true", "a/1 wake=101"},
+        {"the controller has restarted", "asked=100 restarted=true",
+         "a/1 start unknown wake=101"},
+        {"the agent has stopped it", "stopped=true", "/1"},
+        {"the node is gone", "gone=true", "/1"},
+        {"the agent is not ready", "unready=true", "a/1 AgentLost"},
+        {"the volume was written to", "written=true", "a/1 stop"},
+        {"the agent is unreachable", "silence=!", "a/1 start AgentUnreachable explained"},
+        {"no agent is available", "node=null", "/1 NoAgent"},
+        {"a node is chosen", "node=null choice=b retry=101", "b/2 start"},
+        {"a failure backs off", BACKOFF "node=null choice=b", "/1 F wake=101"},
+        {"the backoff has ended", BACKOFF "node=null choice=b retry=100", "b/2 start"},
     };
 
     (void)state;
@@ -178,25 +182,25 @@ static void a_volume_is_readable_only_after_its_agent_confirms(void **state)
 
 static void workers_belong_to_one_generation(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "w/1 READABLE wake=105"},
-        {"w.stale=true", "/1"},
-        {"w.stale=true w.remains=true", "/1 remove-worker"},
-        {"written=true", "/1"},
-        {"stopped=true", "/1"},
-        {"restarted=true w.waits=true", "/1"},
-        {"restarted=true", "w/1 start unknown wake=96"},
-        {"w.none=true", "a/1 create-worker"},
-        {"w.none=true w.cloning=true", "a/1 create-worker Starting"},
-        {BACKOFF "w.none=true", "a/1 F wake=101"},
-        {"w.deleting=true", "a/1 Starting"},
-        {BACKOFF "w.deleting=true", "a/1 F wake=101"},
-        {"node=null", "/1 replace-pod"},
-        {"w.outdated=true", "a/1 replace-pod"},
-        {BACKOFF "w.ended=true", "a/1 replace-pod F wake=101"},
-        {"w.waits=true", "a/1"},
-        {"w.waits=true w.reason=R", "a/1 R"},
-        {"node=null w.generation=2 stopped=true", "w/2 start"},
+    static const struct scene_case rows[] = {
+        {"a running worker", "", "w/1 READABLE wake=105"},
+        {"a stale worker that is gone", "w.stale=true", "/1"},
+        {"a stale worker that remains", "w.stale=true w.remains=true", "/1 remove-worker"},
+        {"the volume was written to", "written=true", "/1"},
+        {"the worker has stopped it", "stopped=true", "/1"},
+        {"a restart while the pod waits", "restarted=true w.waits=true", "/1"},
+        {"a restart while the pod runs", "restarted=true", "w/1 start unknown wake=96"},
+        {"no pod yet", "w.none=true", "a/1 create-worker"},
+        {"the clone is not ready", "w.none=true w.cloning=true", "a/1 create-worker Starting"},
+        {"creating the pod backs off", BACKOFF "w.none=true", "a/1 F wake=101"},
+        {"the pod is terminating", "w.deleting=true", "a/1 Starting"},
+        {"a terminating pod after a failure", BACKOFF "w.deleting=true", "a/1 F wake=101"},
+        {"a pod that the status does not list", "node=null", "/1 replace-pod"},
+        {"an outdated pod", "w.outdated=true", "a/1 replace-pod"},
+        {"the pod has exited", BACKOFF "w.ended=true", "a/1 replace-pod F wake=101"},
+        {"the pod is starting", "w.waits=true", "a/1"},
+        {"the pod cannot start", "w.waits=true w.reason=R", "a/1 R"},
+        {"a pod of the next generation", "node=null w.generation=2 stopped=true", "w/2 start"},
     };
 
     (void)state;
@@ -205,13 +209,13 @@ static void workers_belong_to_one_generation(void **state)
 
 static void exports_are_released_before_they_are_deleted(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "a/1 stop wake=100"},
-        {"stopped=true", "/1 delete-export wake=100"},
-        {"gone=true", "/1 delete-export wake=100"},
-        {"unready=true", "a/1 delete-export wake=100"},
-        {"node=null expires=101", "/1 wake=101"},
-        {"worker=true w.remains=true", "/1 remove-worker wake=100"},
+    static const struct scene_case rows[] = {
+        {"an agent has the volume", "", "a/1 stop wake=100"},
+        {"the agent has released it", "stopped=true", "/1 delete-export wake=100"},
+        {"the node is gone", "gone=true", "/1 delete-export wake=100"},
+        {"the agent is not ready", "unready=true", "a/1 delete-export wake=100"},
+        {"not expired yet", "node=null expires=101", "/1 wake=101"},
+        {"a worker remains", "worker=true w.remains=true", "/1 remove-worker wake=100"},
     };
 
     (void)state;
@@ -220,19 +224,25 @@ static void exports_are_released_before_they_are_deleted(void **state)
 
 static void agents_read_attached_volumes_only_under_a_lock(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"lock=none node=null choice=b", "b/2 lock Starting wake=130"},
-        {"lock=busy restarted=true", "a/1 Starting queued wake=130"},
-        {"lock=attaching restarted=true", "a/1 Starting wake=130"},
-        {"lock=attaching restarted=true error=no!", "a/1 AttachFailed explained wake=130"},
-        {"lock=attached restarted=true", "a/1 start unknown wake=96"},
-        {"lock=attaching attaching=true", "a/1 stop Starting wake=130"},
-        {"lock=misplaced restarted=true", "a/1 stop Starting wake=130"},
-        {"lock=attaching pod=db", "a/1 stop SourceInUse"},
-        {"lock=attached stopped=true", "/1"},
-        {"lock=misplaced node=null choice=b", "/1 unlock"},
-        {"lock=misplaced worker=true w.waits=true w.generation=1", "a/1 unlock"},
-        {"lock=releasing node=null choice=b", "b/2 Starting wake=130"},
+    static const struct scene_case rows[] = {
+        {"no lock yet", "lock=none node=null choice=b", "b/2 lock Starting wake=130"},
+        {"another export has the lock", "lock=busy restarted=true",
+         "a/1 Starting queued wake=130"},
+        {"attaching", "lock=attaching restarted=true", "a/1 Starting wake=130"},
+        {"attaching fails", "lock=attaching restarted=true error=no!",
+         "a/1 AttachFailed explained wake=130"},
+        {"attached", "lock=attached restarted=true", "a/1 start unknown wake=96"},
+        {"the agent has started without a lock", "lock=attaching attaching=true",
+         "a/1 stop Starting wake=130"},
+        {"the lock is on another node", "lock=misplaced restarted=true",
+         "a/1 stop Starting wake=130"},
+        {"a pod has come first", "lock=attaching pod=db", "a/1 stop SourceInUse"},
+        {"the agent has stopped", "lock=attached stopped=true", "/1"},
+        {"a misplaced lock is released", "lock=misplaced node=null choice=b", "/1 unlock"},
+        {"a worker needs no lock", "lock=misplaced worker=true w.waits=true w.generation=1",
+         "a/1 unlock"},
+        {"an old lock is being released", "lock=releasing node=null choice=b",
+         "b/2 Starting wake=130"},
     };
 
     (void)state;

@@ -33,23 +33,27 @@ static void judge_claim(struct scene *s)
 
 static void only_a_populated_copy_is_ours(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "exists bound has_own_copy"},
-        {"pvc=null", ""},
-        {"pvc" DELETING, ""},
-        {"pvc.status.phase=Pending", "exists"},
-        {"pv.spec.claimRef.uid=other", "exists"},
-        {"e.spec.source.kind=PersistentVolumeClaim", "exists bound"},
-        {"pvc.spec.dataSourceRef.kind=Import", "exists bound"},
-        {"pvc.spec.dataSourceRef.name=other", "exists bound"},
-        {"pv.metadata.annotations=null", "exists bound"},
-        {"pvc.metadata.ownerReferences=null", "exists bound"},
-        {"pvc.metadata.labels=null", "exists bound"},
-        {READ_ONLY, "exists bound has_own_copy is_broken_view"},
-        {READ_ONLY "pvc.metadata.labels=null", "exists bound"},
-        {READ_ONLY "pv@" DC_ANNOTATION_VIEW_OF "=''", "exists bound has_own_copy"},
-        {"pv@" DC_ANNOTATION_VIEW_OF "=source", "exists bound has_own_copy is_broken_view"},
-        {"pv@" DC_ANNOTATION_VIEW_OF "=source source.kind=PersistentVolume",
+    static const struct scene_case rows[] = {
+        {"its own copy", "", "exists bound has_own_copy"},
+        {"no PVC", "pvc=null", ""},
+        {"a deleted PVC", "pvc" DELETING, ""},
+        {"an unbound PVC", "pvc.status.phase=Pending", "exists"},
+        {"the PV is bound to another PVC", "pv.spec.claimRef.uid=other", "exists"},
+        {"an export of a PVC", "e.spec.source.kind=PersistentVolumeClaim", "exists bound"},
+        {"another kind of source", "pvc.spec.dataSourceRef.kind=Import", "exists bound"},
+        {"another source", "pvc.spec.dataSourceRef.name=other", "exists bound"},
+        {"an unpopulated PV", "pv.metadata.annotations=null", "exists bound"},
+        {"no owner", "pvc.metadata.ownerReferences=null", "exists bound"},
+        {"no label", "pvc.metadata.labels=null", "exists bound"},
+        {"a read-only copy of unknown origin", READ_ONLY,
+         "exists bound has_own_copy is_broken_view"},
+        {"a user's read-only PVC", READ_ONLY "pvc.metadata.labels=null", "exists bound"},
+        {"a read-only copy that is no view", READ_ONLY "pv@" DC_ANNOTATION_VIEW_OF "=''",
+         "exists bound has_own_copy"},
+        {"a view whose source is gone", "pv@" DC_ANNOTATION_VIEW_OF "=source",
+         "exists bound has_own_copy is_broken_view"},
+        {"a view whose source exists",
+         "pv@" DC_ANNOTATION_VIEW_OF "=source source.kind=PersistentVolume",
          "exists bound has_own_copy"},
     };
 
@@ -86,28 +90,30 @@ static void judge_worker(struct scene *s)
 
 static void workers_never_serve_old_data(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", ""},
-        {"now=311", "stale"},
-        {"second=null", ""},
-        {"second=null pvc.spec.volumeName=decant-placeholder-pv", ""},
-        {"second=null pvc.spec.volumeName=decant-placeholder-replaced", "stale"},
-        {"second" DELETING, "stale"},
-        {"second.status.phase=Released", "stale"},
-        {"second.metadata.annotations=null", "stale"},
-        {"pv.metadata.name=replaced", "stale"},
-        {"pvc=null", "stale"},
-        {"pvc=null pod=null", ""},
-        {"pvc=null pod=null node=a", "stale"},
-        {"pvc" DELETING, "stale"},
-        {"pvc.status.phase=Lost", "stale"},
-        {"written=true", ""},
-        {CLONE("2"), ""},
-        {CLONE("2") "written=true", "stale"},
-        {CLONE("3") "written=true", ""},
-        {CLONE("2") "restarted=true", "stale"},
-        {CLONE("2") RUNNING "restarted=true", ""},
-        {CLONE("2") ON_LOST_NODE, "stale"},
+    static const struct scene_case rows[] = {
+        {"a current worker", "", ""},
+        {"its certificate is getting old", "now=311", "stale"},
+        {"the duplicate PV is not created yet", "second=null", ""},
+        {"the PVC awaits this volume", "second=null pvc.spec.volumeName=decant-placeholder-pv",
+         ""},
+        {"the PVC awaits another volume",
+         "second=null pvc.spec.volumeName=decant-placeholder-replaced", "stale"},
+        {"the duplicate is being deleted", "second" DELETING, "stale"},
+        {"the duplicate is Released", "second.status.phase=Released", "stale"},
+        {"the duplicate has no origin", "second.metadata.annotations=null", "stale"},
+        {"the source has another PV", "pv.metadata.name=replaced", "stale"},
+        {"a pod without its PVC", "pvc=null", "stale"},
+        {"no worker yet", "pvc=null pod=null", ""},
+        {"the recorded worker is gone", "pvc=null pod=null node=a", "stale"},
+        {"its PVC is being deleted", "pvc" DELETING, "stale"},
+        {"its PVC is Lost", "pvc.status.phase=Lost", "stale"},
+        {"a duplicate shows later writes", "written=true", ""},
+        {"a current clone", CLONE("2"), ""},
+        {"a clone from before a write", CLONE("2") "written=true", "stale"},
+        {"a clone from after the write", CLONE("3") "written=true", ""},
+        {"a clone after a restart", CLONE("2") "restarted=true", "stale"},
+        {"a clone whose pod still runs", CLONE("2") RUNNING "restarted=true", ""},
+        {"a clone on a lost node", CLONE("2") ON_LOST_NODE, "stale"},
     };
 
     (void)state;
@@ -127,12 +133,12 @@ static void find_owner(struct scene *s)
 
 static void labels_count_only_in_our_namespace(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "e"},
-        {"x.metadata.namespace=decant-volumes", "e"},
-        {"x.metadata.namespace=shop", ""},
-        {"x.spec.claimRef.namespace=decant-volumes", "e"},
-        {"x.spec.claimRef.namespace=other-installation", ""},
+    static const struct scene_case rows[] = {
+        {"a cluster-scoped object", "", "e"},
+        {"in the volumes namespace", "x.metadata.namespace=decant-volumes", "e"},
+        {"in a user's namespace", "x.metadata.namespace=shop", ""},
+        {"a PV of the volumes namespace", "x.spec.claimRef.namespace=decant-volumes", "e"},
+        {"a PV of another installation", "x.spec.claimRef.namespace=other-installation", ""},
     };
 
     (void)state;
@@ -149,12 +155,13 @@ static void list_wanted_jobs(struct scene *s)
 
 static void only_jobs_that_the_status_lists_are_wanted(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "e e.1"},
-        {"e.status.servers.0.node=b", "e.1"},
-        {"e.status.servers.1.worker=pod", "e"},
-        {"e.status.servers=[{},{},{},{},{},{},{},{},{},{},{'node':'a'}]", "e.10"},
-        {"e" DELETING, ""},
+    static const struct scene_case rows[] = {
+        {"two volumes on this node", "", "e e.1"},
+        {"the first is on another node", "e.status.servers.0.node=b", "e.1"},
+        {"a worker has the second", "e.status.servers.1.worker=pod", "e"},
+        {"an index with two digits",
+         "e.status.servers=[{},{},{},{},{},{},{},{},{},{},{'node':'a'}]", "e.10"},
+        {"a deleted export", "e" DELETING, ""},
     };
 
     (void)state;

@@ -21,17 +21,19 @@ static void classify_child(struct scene *s)
 
 static void a_child_is_done_only_if_its_backup_exists(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "fails"},
-        {"c=null", "none"},
-        {"c.status=null", "works"},
-        {"c.status.phase=Succeeded", "done"},
-        {"gone=true", "orphaned"},
-        {REASON "Starting", "works"},
-        {REASON "Copying", "works"},
-        {REASON "FolderTaken e.status.snapshots=[{'name':'a'}]", "refused"},
-        {REASON "FolderTaken e.status.snapshots=[{'name':'b'}]", "done"},
-        {"e.status.snapshots=[{'name':'b'}]", "fails"},
+    static const struct scene_case rows[] = {
+        {"pending without a reason", "", "fails"},
+        {"no child", "c=null", "none"},
+        {"no status yet", "c.status=null", "works"},
+        {"succeeded", "c.status.phase=Succeeded", "done"},
+        {"its snapshot is gone", "gone=true", "orphaned"},
+        {"starting", REASON "Starting", "works"},
+        {"copying", REASON "Copying", "works"},
+        {"the prefix has an unrelated backup",
+         REASON "FolderTaken e.status.snapshots=[{'name':'a'}]", "refused"},
+        {"the prefix has this backup", REASON "FolderTaken e.status.snapshots=[{'name':'b'}]",
+         "done"},
+        {"a listed name alone proves nothing", "e.status.snapshots=[{'name':'b'}]", "fails"},
     };
 
     (void)state;
@@ -49,12 +51,12 @@ static void judge_owner(struct scene *s)
 
 static void the_url_is_taken_only_from_an_export_that_is_gone(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "replace"},
-        {"uid=''", ""},
-        {"u.kind=VolumeExport", ""},
-        {"u.kind=VolumeExport u" DELETING, "replace"},
-        {"e.status.replacedOwner=u", ""},
+    static const struct scene_case rows[] = {
+        {"the owner is gone", "", "replace"},
+        {"no owner is known", "uid=''", ""},
+        {"the owner exists", "u.kind=VolumeExport", ""},
+        {"the owner is being deleted", "u.kind=VolumeExport u" DELETING, "replace"},
+        {"this owner was replaced before", "e.status.replacedOwner=u", ""},
     };
 
     (void)state;
@@ -117,23 +119,31 @@ static void plan_schedule(struct scene *s)
 
 static void backups_are_pruned_only_at_an_idle_url_of_our_own(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "rest OnSchedule good prune"},
-        {"recovering=true", "rest OnSchedule good"},
-        {"storing=b", "rest OnSchedule good"},
-        {"storing=b next=b awaits_sync=true", "rest OnSchedule good storing=b"},
-        {"url=unknown", "credentials OnSchedule good"},
-        {"url=unknown has_credentials=true", "reserve OnSchedule good"},
-        {"url=stale", "rest OnSchedule good prune"},
-        {"url=stale next=b", "credentials OnSchedule good prune"},
-        {"next=b", "store OnSchedule good prune storing=b"},
-        {"next=b awaits_sync=true", "rest OnSchedule good prune"},
-        {"url=unknown last=''", "credentials OnSchedule"},
-        {"url=unknown is_dormant=true", "credentials OnSchedule good"},
-        {"url=unknown is_dormant=true last=''", "rest OnSchedule"},
-        {"url=unknown is_dormant=true last='' next=b", "credentials OnSchedule"},
-        {"child=unknown next=b", "rest Waiting wake=-1"},
-        {CHILD "unknown next=c now_s=90000", "rest Waiting storing=b wake=-1"},
+    static const struct scene_case rows[] = {
+        {"idle", "", "rest OnSchedule good prune"},
+        {"a restore is reading", "recovering=true", "rest OnSchedule good"},
+        {"a backup has just ended", "storing=b", "rest OnSchedule good"},
+        {"a backup awaits the sync", "storing=b next=b awaits_sync=true",
+         "rest OnSchedule good storing=b"},
+        {"the URL is not checked yet", "url=unknown", "credentials OnSchedule good"},
+        {"the URL can be reserved", "url=unknown has_credentials=true",
+         "reserve OnSchedule good"},
+        {"an old reservation", "url=stale", "rest OnSchedule good prune"},
+        {"an old reservation before a backup", "url=stale next=b",
+         "credentials OnSchedule good prune"},
+        {"a new snapshot", "next=b", "store OnSchedule good prune storing=b"},
+        {"a new snapshot awaits the sync", "next=b awaits_sync=true",
+         "rest OnSchedule good prune"},
+        {"no backup yet", "url=unknown last=''", "credentials OnSchedule"},
+        {"suspended with a backup", "url=unknown is_dormant=true",
+         "credentials OnSchedule good"},
+        {"suspended without a backup", "url=unknown is_dormant=true last=''",
+         "rest OnSchedule"},
+        {"suspended with a snapshot to store", "url=unknown is_dormant=true last='' next=b",
+         "credentials OnSchedule"},
+        {"the child is unknown", "child=unknown next=b", "rest Waiting wake=-1"},
+        {"an unknown child is never abandoned", CHILD "unknown next=c now_s=90000",
+         "rest Waiting storing=b wake=-1"},
     };
 
     (void)state;
@@ -142,20 +152,27 @@ static void backups_are_pruned_only_at_an_idle_url_of_our_own(void **state)
 
 static void an_upload_is_abandoned_only_if_stuck_and_superseded(void **state)
 {
-    static const struct scene_row rows[] = {
-        {CHILD "works says='b is being'", "rest OnSchedule good storing=b wake=86401"},
-        {CHILD "works progress_s=50000", "rest OnSchedule good storing=b"},
-        {CHILD "works next=c now_s=86401", "end OnSchedule good storing=b"},
-        {CHILD "fails next=c now_s=3600", "rest Waiting storing=b wake=3601"},
-        {CHILD "fails next=c now_s=3601", "end Waiting storing=b"},
-        {CHILD "fails began_s=1000 progress_s=9000", "rest Waiting storing=b wake=17001"},
-        {CHILD "fails began_s=-90000", "rest Waiting storing=b wake=86401"},
-        {CHILD "fails now_s=3601", "rest Waiting storing=b"},
-        {CHILD "fails next='' now_s=3601", "rest Waiting storing=b"},
-        {CHILD "refused next=c", "end FolderTaken storing=b wake=86401"},
-        {CHILD "orphaned next=c", "end Waiting storing=b wake=86401"},
-        {CHILD "done", "end OnSchedule good storing=b wake=86401"},
-        {"", "rest OnSchedule good prune"},
+    static const struct scene_case rows[] = {
+        {"a running upload", CHILD "works says='b is being'",
+         "rest OnSchedule good storing=b wake=86401"},
+        {"recent progress", CHILD "works progress_s=50000", "rest OnSchedule good storing=b"},
+        {"no progress for a day", CHILD "works next=c now_s=86401",
+         "end OnSchedule good storing=b"},
+        {"failing for an hour", CHILD "fails next=c now_s=3600",
+         "rest Waiting storing=b wake=3601"},
+        {"failing for over an hour", CHILD "fails next=c now_s=3601", "end Waiting storing=b"},
+        {"earlier progress extends the patience", CHILD "fails began_s=1000 progress_s=9000",
+         "rest Waiting storing=b wake=17001"},
+        {"the extension is at most a day", CHILD "fails began_s=-90000",
+         "rest Waiting storing=b wake=86401"},
+        {"failing without a later snapshot", CHILD "fails now_s=3601",
+         "rest Waiting storing=b"},
+        {"failing without any snapshot", CHILD "fails next='' now_s=3601",
+         "rest Waiting storing=b"},
+        {"the prefix is taken", CHILD "refused next=c", "end FolderTaken storing=b wake=86401"},
+        {"the snapshot is gone", CHILD "orphaned next=c", "end Waiting storing=b wake=86401"},
+        {"the upload is done", CHILD "done", "end OnSchedule good storing=b wake=86401"},
+        {"no upload", "", "rest OnSchedule good prune"},
     };
 
     (void)state;
@@ -164,25 +181,30 @@ static void an_upload_is_abandoned_only_if_stuck_and_superseded(void **state)
 
 static void a_schedule_is_ready_only_with_a_recent_complete_backup(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"has_backup=false", "rest OnSchedule prune"},
-        {"missing=d", "rest Incomplete prune"},
-        {"missing=d problem=P", "rest P prune"},
-        {"now_s=7200", "rest OnSchedule good prune"},
-        {"now_s=7201 says='02:00:00Z, and the schedule'", "rest Overdue prune wake=-1"},
-        {CHILD "works now_s=7201 says='still being'", "rest Overdue storing=b wake=86401"},
-        {CHILD "works child_waits=true message=m says='b is waiting: m'",
-         "rest OnSchedule good storing=b"},
-        {CHILD "works child_waits=true message=m now_s=7201 says='b is waiting: m'",
+    static const struct scene_case rows[] = {
+        {"no complete backup", "has_backup=false", "rest OnSchedule prune"},
+        {"a volume is missing", "missing=d", "rest Incomplete prune"},
+        {"a problem outranks a missing volume", "missing=d problem=P", "rest P prune"},
+        {"at the deadline", "now_s=7200", "rest OnSchedule good prune"},
+        {"after the deadline", "now_s=7201 says='02:00:00Z, and the schedule'",
+         "rest Overdue prune wake=-1"},
+        {"overdue during an upload", CHILD "works now_s=7201 says='still being'",
          "rest Overdue storing=b wake=86401"},
-        {"locked=''", "rest OnSchedule good prune"},
-        {"locked=a", "rest OnSchedule good prune locked"},
-        {"long_name=true", "rest OnSchedule good prune"},
-        {"locked=a problem=P", "rest P prune"},
-        {"failure=F retry_s=5", "rest OnSchedule good prune"},
-        {"failure=F next=b", "store F prune storing=b"},
-        {"failure=F next=b retry_s=5", "rest F prune storing=b wake=5"},
-        {"failure=F next=b retry_s=9000", "rest F prune storing=b"},
+        {"the upload waits", CHILD "works child_waits=true message=m says='b is waiting: m'",
+         "rest OnSchedule good storing=b"},
+        {"overdue while the upload waits",
+         CHILD "works child_waits=true message=m now_s=7201 says='b is waiting: m'",
+         "rest Overdue storing=b wake=86401"},
+        {"no locked backup", "locked=''", "rest OnSchedule good prune"},
+        {"a deletion waits for a lock", "locked=a", "rest OnSchedule good prune locked"},
+        {"a very long name", "long_name=true", "rest OnSchedule good prune"},
+        {"a problem outranks a lock", "locked=a problem=P", "rest P prune"},
+        {"an old failure with nothing to store", "failure=F retry_s=5",
+         "rest OnSchedule good prune"},
+        {"a retry is due", "failure=F next=b", "store F prune storing=b"},
+        {"a retry backs off", "failure=F next=b retry_s=5", "rest F prune storing=b wake=5"},
+        {"the deadline precedes the retry", "failure=F next=b retry_s=9000",
+         "rest F prune storing=b"},
     };
 
     (void)state;

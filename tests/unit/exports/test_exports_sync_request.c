@@ -86,40 +86,47 @@ static void describe_request(struct scene *s)
 
 static void the_request_has_every_reason_to_keep_a_backup(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "e VolumeExport n/e db a 0:0"},
-        {"deletes=true", "+deletes"},
-        {"writing=b", "+writing=b"},
-        {"writing=b refused=true", ""},
-        {"drill.running.backup=a", "+in_use=a"},
-        {"e.status.lost=['z']", "+lost=z"},
-        {BACKUP "storedBytes=5", "+stored_bytes=5"},
-        {BACKUP "changesSince=z", "+continues"},
-        {BACKUP "lockedUntil=1970-01-01T00:00:05Z", "+locked_until=5"},
-        {BACKUP "drillTime=1970-01-01T00:00:05Z", "+drill_time=5"},
-        {BACKUP "restoreTime=1970-01-01T00:00:05Z", "+restore_time=5"},
-        {BACKUP "damage=x", "+damage"},
-        {BACKUP "suspect=true", "+suspect"},
-        {BACKUP "hold=Held", "+release"},
-        {BACKUP "hold=Held e.spec.holds=['a']", "+holds=a"},
-        {BACKUP "hold=Foreign", ""},
-        {"e.spec.lastCopyTTLSeconds=60", "+last_copy_ttl=60"},
-        {"e.spec.snapshotsToKeep=2", "+last=2"},
-        {"e.spec.retention={'daily':3,'yearly':4}", "+daily=3 +yearly=4"},
-        {"e.spec.volumesToForget=['v']", "+volumes_to_forget=v"},
-        {"e.spec.drill.acknowledgedDamage=['k']", "+keys_to_forget=k"},
-        {"zone=Nowhere e.spec.snapshotsToKeep=2", "+last=2"},
-        {"zone=Nowhere e.spec.snapshotsToKeep=2 e.spec.retention.daily=1", "-0:0"},
-        {"zone=America/New_York now=9788400", "-0:0 +0:-5 +9961200:-4 +25682400:-5"},
-        {"zone=America/New_York now=90000000000",
+    static const struct scene_case rows[] = {
+        {"the default request", "", "e VolumeExport n/e db a 0:0"},
+        {"deletion is allowed", "deletes=true", "+deletes"},
+        {"a backup is being written", "writing=b", "+writing=b"},
+        {"that backup was refused", "writing=b refused=true", ""},
+        {"a drill is running", "drill.running.backup=a", "+in_use=a"},
+        {"a lost backup", "e.status.lost=['z']", "+lost=z"},
+        {"the stored size", BACKUP "storedBytes=5", "+stored_bytes=5"},
+        {"an incremental backup", BACKUP "changesSince=z", "+continues"},
+        {"a locked backup", BACKUP "lockedUntil=1970-01-01T00:00:05Z", "+locked_until=5"},
+        {"a drill time", BACKUP "drillTime=1970-01-01T00:00:05Z", "+drill_time=5"},
+        {"a restore time", BACKUP "restoreTime=1970-01-01T00:00:05Z", "+restore_time=5"},
+        {"damage", BACKUP "damage=x", "+damage"},
+        {"suspicion", BACKUP "suspect=true", "+suspect"},
+        {"a hold that was removed", BACKUP "hold=Held", "+release"},
+        {"a hold", BACKUP "hold=Held e.spec.holds=['a']", "+holds=a"},
+        {"a foreign hold", BACKUP "hold=Foreign", ""},
+        {"the TTL of last copies", "e.spec.lastCopyTTLSeconds=60", "+last_copy_ttl=60"},
+        {"snapshotsToKeep", "e.spec.snapshotsToKeep=2", "+last=2"},
+        {"retention periods", "e.spec.retention={'daily':3,'yearly':4}", "+daily=3 +yearly=4"},
+        {"volumes to forget", "e.spec.volumesToForget=['v']", "+volumes_to_forget=v"},
+        {"acknowledged damage", "e.spec.drill.acknowledgedDamage=['k']", "+keys_to_forget=k"},
+        {"an unknown zone without periods", "zone=Nowhere e.spec.snapshotsToKeep=2", "+last=2"},
+        {"an unknown zone with periods",
+         "zone=Nowhere e.spec.snapshotsToKeep=2 e.spec.retention.daily=1", "-0:0"},
+        {"a zone with DST", "zone=America/New_York now=9788400",
+         "-0:0 +0:-5 +9961200:-4 +25682400:-5"},
+        {"a zone far in the future", "zone=America/New_York now=90000000000",
          "-0:0 +0:-5 +9961200:-4 +25682400:-5 +41410800:-4"},
-        {ADOPTS, "+has_only_adopted +adopt_from=u +pending"},
-        {ADOPTS BACKUP "startTime=t", "+adopt_from=u +pending"},
-        {ADOPTS "owns=false", "+has_only_adopted +pending"},
-        {ADOPTS "u.kind=VolumeExport", "+owner_exists +has_only_adopted +pending"},
-        {ADOPTS "u.kind=VolumeExport u" DELETING, "+has_only_adopted +adopt_from=u +pending"},
-        {ADOPTS "u.kind=VolumeExport e.status.adoptedFrom=['u']", "+has_only_adopted"},
-        {"e.spec.adoptFrom=['e']", "+has_only_adopted +adopt_from=e +pending"},
+        {"an adoption", ADOPTS, "+has_only_adopted +adopt_from=u +pending"},
+        {"an adoption beside an own backup", ADOPTS BACKUP "startTime=t",
+         "+adopt_from=u +pending"},
+        {"the URL is not reserved yet", ADOPTS "owns=false", "+has_only_adopted +pending"},
+        {"the previous owner exists", ADOPTS "u.kind=VolumeExport",
+         "+owner_exists +has_only_adopted +pending"},
+        {"the previous owner is being deleted", ADOPTS "u.kind=VolumeExport u" DELETING,
+         "+has_only_adopted +adopt_from=u +pending"},
+        {"adopted already", ADOPTS "u.kind=VolumeExport e.status.adoptedFrom=['u']",
+         "+has_only_adopted"},
+        {"adopting from itself", "e.spec.adoptFrom=['e']",
+         "+has_only_adopted +adopt_from=e +pending"},
     };
 
     (void)state;
@@ -155,9 +162,9 @@ static void fail_each_allocation(struct scene *s)
 
 static void an_incomplete_request_is_reported(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"e.spec.holds=['a']", ""},
-        {"e.status=null", ""},
+    static const struct scene_case rows[] = {
+        {"with a hold", "e.spec.holds=['a']", ""},
+        {"without a status", "e.status=null", ""},
     };
 
     (void)state;

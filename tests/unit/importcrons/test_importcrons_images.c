@@ -71,37 +71,46 @@ static void list_images(struct scene *s)
 
 static void an_import_is_complete_only_with_its_data(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "complete"},
-        {"dv" DELETING "dv" USED "t", "complete deleting used=t"},
-        {"dv#" DC_DS_LABEL_CRON "=other", ""},
-        {"dv.metadata.labels=null", "absent"},
-        {"dv=null", "absent"},
-        {UNPOPULATED, "waiting may_have_data"},
-        {PENDING, "waiting"},
-        {PENDING "pvc=null", "waiting"},
-        {PENDING "pvc.status.phase=Bound", "waiting may_have_data"},
-        {PENDING CREATOR "before-the-backup", "waiting may_have_data"},
-        {PENDING "pvc.metadata.annotations=null", "waiting may_have_data"},
-        {PENDING "dv@" DC_ANNOTATION_CDI_PRE_POPULATED "=x", "waiting may_have_data"},
-        {PENDING "dv.status.phase=ImportInProgress", "running"},
-        {PENDING "dv" LATER "dv.status.phase=Failed", "failed"},
-        {PENDING "dv" LATER "dv@" DC_ANNOTATION_CHECKSUM "=x dv.status.phase=Failed",
+    static const struct scene_case rows[] = {
+        {"a succeeded DataVolume", "", "complete"},
+        {"a deleted DataVolume", "dv" DELETING "dv" USED "t", "complete deleting used=t"},
+        {"another cron's label", "dv#" DC_DS_LABEL_CRON "=other", ""},
+        {"no label", "dv.metadata.labels=null", "absent"},
+        {"no DataVolume", "dv=null", "absent"},
+        {"an unpopulated PVC", UNPOPULATED, "waiting may_have_data"},
+        {"a pending import", PENDING, "waiting"},
+        {"no PVC yet", PENDING "pvc=null", "waiting"},
+        {"a bound PVC", PENDING "pvc.status.phase=Bound", "waiting may_have_data"},
+        {"a PVC from a backup", PENDING CREATOR "before-the-backup", "waiting may_have_data"},
+        {"a PVC of unknown origin", PENDING "pvc.metadata.annotations=null",
+         "waiting may_have_data"},
+        {"a pre-populated DataVolume", PENDING "dv@" DC_ANNOTATION_CDI_PRE_POPULATED "=x",
+         "waiting may_have_data"},
+        {"a running import", PENDING "dv.status.phase=ImportInProgress", "running"},
+        {"a failed import", PENDING "dv" LATER "dv.status.phase=Failed", "failed"},
+        {"a failed import with a checksum",
+         PENDING "dv" LATER "dv@" DC_ANNOTATION_CHECKSUM "=x dv.status.phase=Failed",
          "failed rejected"},
-        {PENDING "dv" LATER "dv@" DC_ANNOTATION_CHECKSUM "=x " REASON "Error", "failed (why)"},
-        {PENDING REASON "ImagePullFailed", "failed (why)"},
-        {PENDING REASON "CloneWithoutSource", "waiting"},
-        {PENDING REASON "CloneWithoutSource dv" ORIGIN "gone", "waiting origin_deleted"},
-        {PENDING REASON "CloneWithoutSource dv" ORIGIN "pvc", "waiting"},
-        {PENDING REASON "CloneWithoutSource dv" ORIGIN "o o.kind=VolumeSnapshot", "waiting"},
-        {PENDING "dv" ORIGIN "gone", "waiting"},
-        {PENDING "i.kind=Import i.metadata.ownerReferences=[{'uid':'dv'}] "
+        {"an error with a checksum",
+         PENDING "dv" LATER "dv@" DC_ANNOTATION_CHECKSUM "=x " REASON "Error", "failed (why)"},
+        {"the image cannot be pulled", PENDING REASON "ImagePullFailed", "failed (why)"},
+        {"a clone without a source", PENDING REASON "CloneWithoutSource", "waiting"},
+        {"its origin was deleted", PENDING REASON "CloneWithoutSource dv" ORIGIN "gone",
+         "waiting origin_deleted"},
+        {"its origin is an existing PVC", PENDING REASON "CloneWithoutSource dv" ORIGIN "pvc",
+         "waiting"},
+        {"its origin is an existing snapshot",
+         PENDING REASON "CloneWithoutSource dv" ORIGIN "o o.kind=VolumeSnapshot", "waiting"},
+        {"a deleted origin without an error", PENDING "dv" ORIGIN "gone", "waiting"},
+        {"the version is unavailable",
+         PENDING "i.kind=Import i.metadata.ownerReferences=[{'uid':'dv'}] "
                  "i.status.conditions=[{'reason':'" DC_VERSION_UNAVAILABLE "'}]",
          "waiting source_changed"},
-        {LONE "pvc" USED "t", "complete used=t"},
-        {LONE UNPOPULATED, "failed may_have_data (the PVC)"},
-        {LONE "pvc.status=null", "waiting may_have_data"},
-        {LONE "pvc.status=null pvc.spec=null", "waiting may_have_data"},
+        {"a PVC alone", LONE "pvc" USED "t", "complete used=t"},
+        {"an unpopulated PVC alone", LONE UNPOPULATED, "failed may_have_data (the PVC)"},
+        {"an unbound PVC alone", LONE "pvc.status=null", "waiting may_have_data"},
+        {"a PVC alone without a volume", LONE "pvc.status=null pvc.spec=null",
+         "waiting may_have_data"},
     };
 
     (void)state;
@@ -110,23 +119,31 @@ static void an_import_is_complete_only_with_its_data(void **state)
 
 static void a_snapshot_replaces_only_the_pvc_that_it_was_taken_of(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"vs" USED "t", "complete snapshot has_claim used=t"},
-        {"class=null", "complete snapshot has_claim needs_claim"},
-        {"pv=null", "complete snapshot has_claim needs_claim"},
-        {"dv=null vs.spec=null pv=null", "complete snapshot"},
-        {"dv" DELETING, "complete snapshot"},
-        {"dv" LATER, "complete snapshot"},
-        {"dv" LATER "dv" ORIGIN "other", "complete snapshot"},
-        {"dv" LATER "dv" ORIGIN "vs class=null", "complete snapshot has_claim"},
-        {"vs.spec.source.persistentVolumeClaimName=other", "complete snapshot"},
-        {"vs.spec=null", "complete snapshot has_claim"},
-        {"vs.status={'error':{'message':'why'}}", "complete has_snapshot (why)"},
-        {PENDING "vs.status={'error':{'message':'why'}}", "waiting has_snapshot"},
-        {"dv=null vs.status=null", "running snapshot may_have_data"},
-        {"dv=null vs.status={'error':{}}", "running snapshot"},
-        {"dv=null vs.status={'error':{},'creationTime':'t'}", "running snapshot may_have_data"},
-        {"dv=null vs.status={'error':{}} vs.spec.source.volumeSnapshotContentName=c",
+    static const struct scene_case rows[] = {
+        {"a ready snapshot of the PVC", "vs" USED "t", "complete snapshot has_claim used=t"},
+        {"no StorageClass", "class=null", "complete snapshot has_claim needs_claim"},
+        {"no PV", "pv=null", "complete snapshot has_claim needs_claim"},
+        {"a snapshot alone", "dv=null vs.spec=null pv=null", "complete snapshot"},
+        {"the DataVolume is being deleted", "dv" DELETING, "complete snapshot"},
+        {"a later DataVolume", "dv" LATER, "complete snapshot"},
+        {"a later DataVolume from elsewhere", "dv" LATER "dv" ORIGIN "other",
+         "complete snapshot"},
+        {"a later DataVolume from the snapshot", "dv" LATER "dv" ORIGIN "vs class=null",
+         "complete snapshot has_claim"},
+        {"a snapshot of another PVC", "vs.spec.source.persistentVolumeClaimName=other",
+         "complete snapshot"},
+        {"a snapshot without a source", "vs.spec=null", "complete snapshot has_claim"},
+        {"a failed snapshot", "vs.status={'error':{'message':'why'}}",
+         "complete has_snapshot (why)"},
+        {"a failed snapshot during an import", PENDING "vs.status={'error':{'message':'why'}}",
+         "waiting has_snapshot"},
+        {"a pending snapshot alone", "dv=null vs.status=null",
+         "running snapshot may_have_data"},
+        {"a failed snapshot alone", "dv=null vs.status={'error':{}}", "running snapshot"},
+        {"a failed snapshot that was taken",
+         "dv=null vs.status={'error':{},'creationTime':'t'}", "running snapshot may_have_data"},
+        {"a failed snapshot of existing content",
+         "dv=null vs.status={'error':{}} vs.spec.source.volumeSnapshotContentName=c",
          "running snapshot may_have_data"},
     };
 
@@ -146,15 +163,16 @@ static void prefer_claim(struct scene *s)
 
 static void a_pvc_replaces_only_a_snapshot_with_the_same_data(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"vs" USED "t", "complete has_snapshot used=t"},
-        {"pvc" LATER "pvc" ORIGIN "vs", "complete has_snapshot"},
-        {"pvc" LATER, ""},
-        {"pvc=null", ""},
-        {"vs.spec=null", ""},
-        {PENDING, ""},
-        {"dv" DELETING, ""},
-        {"dv=null", "no DataVolume"},
+    static const struct scene_case rows[] = {
+        {"the snapshot's own PVC", "vs" USED "t", "complete has_snapshot used=t"},
+        {"a PVC cloned from the snapshot", "pvc" LATER "pvc" ORIGIN "vs",
+         "complete has_snapshot"},
+        {"a later PVC", "pvc" LATER, ""},
+        {"no PVC", "pvc=null", ""},
+        {"a snapshot without a source", "vs.spec=null", ""},
+        {"a pending import", PENDING, ""},
+        {"the DataVolume is being deleted", "dv" DELETING, ""},
+        {"no DataVolume", "dv=null", "no DataVolume"},
     };
 
     (void)state;
@@ -163,21 +181,29 @@ static void a_pvc_replaces_only_a_snapshot_with_the_same_data(void **state)
 
 static void an_image_is_needed_while_others_reference_it(void **state)
 {
-    static const struct scene_row rows[] = {
-        {READS("DataSource", "pvc"), "complete needed"},
-        {READS("DataSource", "pvc") "u.metadata.name=os", "complete"},
-        {READS("DataSource", "pvc") "u.metadata={'name':'os','namespace':'m'}",
+    static const struct scene_case rows[] = {
+        {"another DataSource", READS("DataSource", "pvc"), "complete needed"},
+        {"the managed DataSource", READS("DataSource", "pvc") "u.metadata.name=os", "complete"},
+        {"its namesake in another namespace",
+         READS("DataSource", "pvc") "u.metadata={'name':'os','namespace':'m'}",
          "complete needed"},
-        {READS("DataVolume", "pvc"), "complete needed"},
-        {READS("DataVolume", "pvc") "u.status.phase=Succeeded", "complete"},
-        {READS("DataVolume", "pvc") SNAPSHOT, "complete snapshot has_claim needed"},
-        {READS("DataVolume", "pvc") SNAPSHOT "dv=null", "complete snapshot"},
-        {READS("DataSource", "dataSource") SNAPSHOT "dv=null", "complete snapshot"},
-        {READS("DataVolume", "snapshot"), "complete"},
-        {READS("DataVolume", "snapshot") SNAPSHOT "dv=null", "complete snapshot needed"},
-        {READS("DataVolume", "snapshot") SNAPSHOT "vs.status=null",
+        {"a DataVolume clones it", READS("DataVolume", "pvc"), "complete needed"},
+        {"that clone has succeeded", READS("DataVolume", "pvc") "u.status.phase=Succeeded",
+         "complete"},
+        {"a clone of the PVC beside a snapshot", READS("DataVolume", "pvc") SNAPSHOT,
+         "complete snapshot has_claim needed"},
+        {"a clone of a PVC that is gone", READS("DataVolume", "pvc") SNAPSHOT "dv=null",
+         "complete snapshot"},
+        {"a reference to a DataSource", READS("DataSource", "dataSource") SNAPSHOT "dv=null",
+         "complete snapshot"},
+        {"a clone of a snapshot that is missing", READS("DataVolume", "snapshot"), "complete"},
+        {"a clone of the snapshot", READS("DataVolume", "snapshot") SNAPSHOT "dv=null",
+         "complete snapshot needed"},
+        {"a clone of a pending snapshot",
+         READS("DataVolume", "snapshot") SNAPSHOT "vs.status=null",
          "complete has_snapshot needed"},
-        {"u.kind=PersistentVolumeClaim "
+        {"a PVC clones it",
+         "u.kind=PersistentVolumeClaim "
          "u.spec.dataSourceRef={'kind':'PersistentVolumeClaim','name':'" NAME "'}",
          "complete needed"},
     };
@@ -200,14 +226,15 @@ static void choose_name(struct scene *s)
 
 static void an_image_in_another_storage_class_gets_another_name(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", NAME},
-        {"default=class", NAME},
-        {"default=fast", FAST},
-        {"default=fast pvc=null", NAME},
-        {"default=fast " SNAPSHOT "vs@" DC_IC_ANNOTATION_CLASS "=fast", NAME},
-        {"default=fast dv=null", NAME},
-        {"default=fast dv.metadata.name=" FAST, FAST},
+    static const struct scene_case rows[] = {
+        {"no default class", "", NAME},
+        {"the image's own class", "default=class", NAME},
+        {"another default class", "default=fast", FAST},
+        {"the PVC is gone", "default=fast pvc=null", NAME},
+        {"a snapshot from that class",
+         "default=fast " SNAPSHOT "vs@" DC_IC_ANNOTATION_CLASS "=fast", NAME},
+        {"no DataVolume", "default=fast dv=null", NAME},
+        {"the suffixed name exists already", "default=fast dv.metadata.name=" FAST, FAST},
     };
 
     (void)state;
@@ -236,24 +263,28 @@ static void check_ownership(struct scene *s)
 
 static void the_label_does_not_make_a_copy_an_image(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "own"},
-        {"dv.metadata.labels=null", ""},
-        {"dv#" DC_DS_LABEL_CRON "=other", ""},
-        {"dv.metadata.namespace=m", ""},
-        {NAMED "os-0123456789a", ""},
-        {NAMED "os-productiondb", ""},
-        {DIGEST NAMED FAST, "own"},
-        {DIGEST NAMED FAST " in=slow", ""},
-        {NAMED FAST, ""},
-        {DIGEST NAMED FAST "0", ""},
-        {DIGEST NAMED "os-aaaaaaaaaaaa-123456", ""},
-        {HANDED_OVER "as=snapshot dv.spec.source.persistentVolumeClaimName=osdisk", "own"},
-        {HANDED_OVER "as=snapshot dv.spec.source.persistentVolumeClaimName=my-disk", "own"},
-        {HANDED_OVER "as=snapshot dv@" DC_DV_ANNOTATION_SOURCE_SIZE "=1Gi", ""},
-        {HANDED_OVER "as=pvc", "own"},
-        {HANDED_OVER "as=pvc dv.spec.dataSourceRef={}", ""},
-        {HANDED_OVER "as=pvc dv@" DC_DV_ANNOTATION_CREATED_FOR "=x", ""},
+    static const struct scene_case rows[] = {
+        {"a regular image", "", "own"},
+        {"no label", "dv.metadata.labels=null", ""},
+        {"another cron's label", "dv#" DC_DS_LABEL_CRON "=other", ""},
+        {"another namespace", "dv.metadata.namespace=m", ""},
+        {"a short digest", NAMED "os-0123456789a", ""},
+        {"a suffix that is no digest", NAMED "os-productiondb", ""},
+        {"a name with a class suffix", DIGEST NAMED FAST, "own"},
+        {"the suffix of another class", DIGEST NAMED FAST " in=slow", ""},
+        {"a class suffix without a digest", NAMED FAST, ""},
+        {"a suffix that is too long", DIGEST NAMED FAST "0", ""},
+        {"the name of another digest", DIGEST NAMED "os-aaaaaaaaaaaa-123456", ""},
+        {"a snapshot that was handed over",
+         HANDED_OVER "as=snapshot dv.spec.source.persistentVolumeClaimName=osdisk", "own"},
+        {"the same with a dash in its source's name",
+         HANDED_OVER "as=snapshot dv.spec.source.persistentVolumeClaimName=my-disk", "own"},
+        {"a snapshot with a source size",
+         HANDED_OVER "as=snapshot dv@" DC_DV_ANNOTATION_SOURCE_SIZE "=1Gi", ""},
+        {"a PVC that was handed over", HANDED_OVER "as=pvc", "own"},
+        {"a PVC with a data source", HANDED_OVER "as=pvc dv.spec.dataSourceRef={}", ""},
+        {"a PVC created for a DataVolume",
+         HANDED_OVER "as=pvc dv@" DC_DV_ANNOTATION_CREATED_FOR "=x", ""},
     };
 
     (void)state;
@@ -273,8 +304,8 @@ static void list_too_many(struct scene *s)
 
 static void the_list_of_images_is_bounded(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", ""},
+    static const struct scene_case rows[] = {
+        {"too many images", "", ""},
     };
 
     (void)state;
@@ -302,16 +333,16 @@ static void plan_removal(struct scene *s)
 
 static void the_datavolume_of_an_unrelated_owner_is_kept(void **state)
 {
-    static const struct scene_row rows[] = {
-        {REJECTED, "delete"},
-        {REJECTED OF_OTHER, "delete"},
-        {REJECTED OF_OTHER OTHER_MANAGES "os", "delete"},
-        {REJECTED OF_OTHER OTHER_MANAGES "db", ""},
-        {REJECTED OF_VM, ""},
-        {SNAPSHOT, "delete"},
-        {SNAPSHOT OF_OTHER, "delete"},
-        {SNAPSHOT OF_OTHER OTHER_MANAGES "db", ""},
-        {SNAPSHOT OF_VM, ""},
+    static const struct scene_case rows[] = {
+        {"a rejected import", REJECTED, "delete"},
+        {"the label of a deleted cron", REJECTED OF_OTHER, "delete"},
+        {"another cron of the same DataSource", REJECTED OF_OTHER OTHER_MANAGES "os", "delete"},
+        {"a cron of another DataSource", REJECTED OF_OTHER OTHER_MANAGES "db", ""},
+        {"a VM owns it", REJECTED OF_VM, ""},
+        {"a DataVolume replaced by a snapshot", SNAPSHOT, "delete"},
+        {"that with the label of a deleted cron", SNAPSHOT OF_OTHER, "delete"},
+        {"that with a cron of another DataSource", SNAPSHOT OF_OTHER OTHER_MANAGES "db", ""},
+        {"that with a VM as its owner", SNAPSHOT OF_VM, ""},
     };
 
     (void)state;

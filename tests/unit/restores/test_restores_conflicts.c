@@ -22,29 +22,36 @@ static void describe_rival(struct scene *s)
 
 static void the_restore_that_is_furthest_along_has_precedence(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "s"},
-        {"s.spec.target.name=other", ""},
-        {"s.spec.target.kind=Deployment", ""},
-        {"s.spec.target.kind=PersistentVolumeClaim r.spec.target.kind=PersistentVolumeClaim",
+    static const struct scene_case rows[] = {
+        {"the same target", "", "s"},
+        {"another name", "s.spec.target.name=other", ""},
+        {"another kind", "s.spec.target.kind=Deployment", ""},
+        {"both restore only PVCs",
+         "s.spec.target.kind=PersistentVolumeClaim r.spec.target.kind=PersistentVolumeClaim",
          ""},
-        {"s.spec=null s.status.volumes.0.claimName=data", "s"},
-        {"s.status.phase=Failed", ""},
-        {"s.status.phase=Failed s.status.stopped=true r.status.startTime=later", "s"},
-        {"s.status.replacing=true", "s is_first"},
-        {"r.status.startTime=later", "s is_first"},
-        {"r.status.startTime=later " REPLACING, "s"},
-        {"r.metadata.creationTimestamp=later", "s is_first"},
-        {"s.metadata.name=a", "a is_first"},
-        {SNAPSHOT, ""},
-        {SNAPSHOT "s.status.copy.phase=Checking s.metadata.name=a", "a"},
-        {SNAPSHOT "s.status.stopped=true", "s"},
-        {SNAPSHOT "s.status.stopped=true s.status.copy.workloads.0.name=other", ""},
-        {"r.spec.target=null r.status.copy.workloads=[{'kind':'StatefulSet','name':'db'}]",
+        {"a shared PVC", "s.spec=null s.status.volumes.0.claimName=data", "s"},
+        {"the rival has failed", "s.status.phase=Failed", ""},
+        {"it has failed but holds the stop",
+         "s.status.phase=Failed s.status.stopped=true r.status.startTime=later", "s"},
+        {"it is replacing", "s.status.replacing=true", "s is_first"},
+        {"it started earlier", "r.status.startTime=later", "s is_first"},
+        {"it started earlier, but this one is replacing", "r.status.startTime=later " REPLACING,
          "s"},
-        {"r.spec.target=null r.status.copy.workloads=[{'name':'other'}] s.spec=null", ""},
-        {THIRD, "s"},
-        {THIRD "t.status.replacing=true", "t is_first"},
+        {"it was created earlier", "r.metadata.creationTimestamp=later", "s is_first"},
+        {"its name sorts first", "s.metadata.name=a", "a is_first"},
+        {"a snapshot that holds no lock", SNAPSHOT, ""},
+        {"a snapshot that is checking",
+         SNAPSHOT "s.status.copy.phase=Checking s.metadata.name=a", "a"},
+        {"a snapshot that holds the stop", SNAPSHOT "s.status.stopped=true", "s"},
+        {"a snapshot of another workload",
+         SNAPSHOT "s.status.stopped=true s.status.copy.workloads.0.name=other", ""},
+        {"this one stops the rival's target",
+         "r.spec.target=null r.status.copy.workloads=[{'kind':'StatefulSet','name':'db'}]",
+         "s"},
+        {"this one stops another workload",
+         "r.spec.target=null r.status.copy.workloads=[{'name':'other'}] s.spec=null", ""},
+        {"a third restore", THIRD, "s"},
+        {"the third is replacing", THIRD "t.status.replacing=true", "t is_first"},
     };
 
     (void)state;
@@ -67,22 +74,25 @@ static void describe_pod(struct scene *s)
 
 static void any_pod_that_holds_an_old_pvc_blocks_the_restore(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "blocks stays"},
-        {"db=null", "blocks stays"},
-        {"pod.status.phase=Succeeded", "blocks stays"},
-        {"pod.spec.nodeName=null", "blocks stays"},
-        {"pod.spec.nodeName=null pod.status.phase=Succeeded", ""},
-        {MOUNTS "copy", "blocks stays"},
-        {MOUNTS "other", ""},
-        {REBOUND, ""},
-        {"pod.metadata.ownerReferences=[{'uid':'db'}]", "blocks"},
-        {DEPLOYMENT, "blocks"},
-        {DEPLOYMENT "pod.metadata.labels=null", "blocks stays"},
-        {DEPLOYMENT "pod.status.phase=Succeeded", "blocks stays"},
-        {DEPLOYMENT "pod.status.phase=Failed", "blocks stays"},
-        {"db.kind=VirtualMachine", "blocks stays"},
-        {"db.kind=VirtualMachine pod@kubevirt.io/domain=db", "blocks"},
+    static const struct scene_case rows[] = {
+        {"an unrelated pod", "", "blocks stays"},
+        {"no target exists", "db=null", "blocks stays"},
+        {"a finished pod", "pod.status.phase=Succeeded", "blocks stays"},
+        {"an unscheduled pod", "pod.spec.nodeName=null", "blocks stays"},
+        {"a finished pod without a node", "pod.spec.nodeName=null pod.status.phase=Succeeded",
+         ""},
+        {"it mounts the copy", MOUNTS "copy", "blocks stays"},
+        {"it mounts another PVC", MOUNTS "other", ""},
+        {"the PVC is replaced already", REBOUND, ""},
+        {"the StatefulSet's pod", "pod.metadata.ownerReferences=[{'uid':'db'}]", "blocks"},
+        {"the Deployment's pod", DEPLOYMENT, "blocks"},
+        {"a pod without the template hash", DEPLOYMENT "pod.metadata.labels=null",
+         "blocks stays"},
+        {"the Deployment's succeeded pod", DEPLOYMENT "pod.status.phase=Succeeded",
+         "blocks stays"},
+        {"the Deployment's failed pod", DEPLOYMENT "pod.status.phase=Failed", "blocks stays"},
+        {"an unrelated pod beside a VM", "db.kind=VirtualMachine", "blocks stays"},
+        {"the VM's pod", "db.kind=VirtualMachine pod@kubevirt.io/domain=db", "blocks"},
     };
 
     (void)state;
@@ -111,10 +121,12 @@ static void store_response(struct scene *s)
 
 static void an_incomplete_read_does_not_mean_that_objects_are_absent(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "list get"},      {"metadata.continue=next", "get"},
-        {"items=null", "get"}, {"code=403", ""},
-        {"code=500", ""},
+    static const struct scene_case rows[] = {
+        {"a complete response", "", "list get"},
+        {"a further page", "metadata.continue=next", "get"},
+        {"no items", "items=null", "get"},
+        {"a denied request", "code=403", ""},
+        {"a server error", "code=500", ""},
     };
 
     (void)state;

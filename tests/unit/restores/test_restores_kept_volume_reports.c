@@ -57,19 +57,23 @@ static void describe_report(struct scene *s)
 
 static void a_namespace_lists_only_its_own_kept_pvs(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "1/1 1024 a::Replaced:1024"},
-        {PUBLISHED KEPT("b", "2Ki"), "2/2 3072 a::Replaced:1024 b::Replaced:2048"},
-        {KEPT_FOR "n/data a.spec.claimRef.namespace=decant-volumes",
+    static const struct scene_case rows[] = {
+        {"one kept PV", "", "1/1 1024 a::Replaced:1024"},
+        {"two kept PVs", PUBLISHED KEPT("b", "2Ki"),
+         "2/2 3072 a::Replaced:1024 b::Replaced:2048"},
+        {"kept for a PVC of this namespace",
+         KEPT_FOR "n/data a.spec.claimRef.namespace=decant-volumes",
          "1/1 1024 a:n/data:Replaced:1024"},
-        {"a.status.phase=Available a@" DC_ANNOTATION_KEPT "=Duplicate", "1/1 0 a::Duplicate:0"},
-        {KEPT_FOR "nn/data", ""},
-        {"a.spec.claimRef.namespace=m", ""},
-        {"a.status.phase=Bound", ""},
-        {"a@" DC_ANNOTATION_KEPT "=null", ""},
-        {PUBLISHED "a=null", "removes"},
-        {"n" DELETING, ""},
-        {"n.metadata.name=decant-volumes a.spec.claimRef.namespace=decant-volumes", ""},
+        {"a duplicate takes no space",
+         "a.status.phase=Available a@" DC_ANNOTATION_KEPT "=Duplicate", "1/1 0 a::Duplicate:0"},
+        {"kept for another namespace", KEPT_FOR "nn/data", ""},
+        {"released by another namespace", "a.spec.claimRef.namespace=m", ""},
+        {"a Bound PV", "a.status.phase=Bound", ""},
+        {"a PV without the annotation", "a@" DC_ANNOTATION_KEPT "=null", ""},
+        {"the last PV is gone", PUBLISHED "a=null", "removes"},
+        {"the namespace is terminating", "n" DELETING, ""},
+        {"the volumes namespace",
+         "n.metadata.name=decant-volumes a.spec.claimRef.namespace=decant-volumes", ""},
     };
 
     (void)state;
@@ -91,8 +95,8 @@ static void describe_long_report(struct scene *s)
 
 static void a_long_list_is_cut_but_counted(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "200/300 307200 a::Replaced:1024 b001::Replaced:1024"}};
+    static const struct scene_case rows[] = {
+        {"300 kept PVs", "", "200/300 307200 a::Replaced:1024 b001::Replaced:1024"}};
 
     (void)state;
     scene_check(BASE, rows, DC_LEN(rows), describe_long_report);

@@ -41,18 +41,21 @@ static void describe_dangers(struct scene *s)
 
 static void deleting_a_pv_can_destroy_snapshots_and_data(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "snapshots data Delete"},
-        {"old.spec.csi=null", "data Delete"},
-        {INDEPENDENT, "data Delete"},
-        {INDEPENDENT BY_DRIVER, "data Delete"},
-        {"old.metadata=null", "data Delete"},
-        {"old.spec." POLICY "Retain", "data Retain"},
-        {KEPT, "data Delete"},
-        {KEPT "old.spec.claimRef.uid=other", "data Retain"},
-        {LINKED, "Delete"},
-        {LINKED "old.spec.claimRef.uid=other", "data Retain"},
-        {LINKED "old@" DC_PREFIX "reclaim-policy=null", "Retain"},
+    static const struct scene_case rows[] = {
+        {"a CSI volume", "", "snapshots data Delete"},
+        {"no CSI driver", "old.spec.csi=null", "data Delete"},
+        {"the class declares independent snapshots", INDEPENDENT, "data Delete"},
+        {"the driver declares them", INDEPENDENT BY_DRIVER, "data Delete"},
+        {"no annotations", "old.metadata=null", "data Delete"},
+        {"the policy Retain", "old.spec." POLICY "Retain", "data Retain"},
+        {"kept for its snapshots", KEPT, "data Delete"},
+        {"kept, but bound to another PVC since", KEPT "old.spec.claimRef.uid=other",
+         "data Retain"},
+        {"linked to an undo snapshot", LINKED, "Delete"},
+        {"linked, but bound to another PVC since", LINKED "old.spec.claimRef.uid=other",
+         "data Retain"},
+        {"linked without a recorded policy", LINKED "old@" DC_PREFIX "reclaim-policy=null",
+         "Retain"},
     };
 
     (void)state;
@@ -76,19 +79,22 @@ static void keep_volume(struct scene *s)
 
 static void a_kept_pv_is_retained_and_records_why(void **state)
 {
-    static const struct scene_row rows[] = {
-        {CSI, "patch:old ?uid ?uid ?resourceVersion kept-because=HasSnapshots kept-for=n/data "
-              "replaced-claim-uid=data reclaim-policy=Delete " POLICY "Retain OldVolumeKept"},
-        {UNDO_READY, PATCH
+    static const struct scene_case rows[] = {
+        {"it may have snapshots", CSI,
+         "patch:old ?uid ?uid ?resourceVersion kept-because=HasSnapshots kept-for=n/data "
+         "replaced-claim-uid=data reclaim-policy=Delete " POLICY "Retain OldVolumeKept"},
+        {"an undo snapshot needs it", UNDO_READY,
+         PATCH
          "kept-because=Replaced kept-for=n/data replaced-claim-uid=data undo-snapshot-uid=undo "
          "reclaim-policy=Delete lineage=line=old " POLICY "Retain OldVolumeKept"},
-        {UNDO "old.metadata=null",
+        {"its origin is unknown", UNDO "old.metadata=null",
          PATCH "annotations= kept-because=MaybeUsed kept-for=n/data replaced-claim-uid=data "
                "reclaim-policy=Delete " POLICY "Retain OldVolumeKept warns"},
-        {"old.spec." POLICY "Retain",
+        {"the user retains it", "old.spec." POLICY "Retain",
          PATCH "kept-because=Retained kept-for=n/data replaced-claim-uid=data "
                "reclaim-policy=Retain " POLICY "Retain OldVolumeKept warns"},
-        {MOVE UNDO_READY REBOUND, "patch:new ?uid ?uid ?resourceVersion " POLICY "Delete"},
+        {"the new PV of a move", MOVE UNDO_READY REBOUND,
+         "patch:new ?uid ?uid ?resourceVersion " POLICY "Delete"},
     };
 
     (void)state;
@@ -120,26 +126,32 @@ static void reconcile_volume(struct scene *s)
 
 static void a_pv_is_freed_only_after_a_complete_list_without_its_snapshots(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "list:VolumeSnapshotContent"},
-        {"page.items=[" CONTENT("other") "]", FREES},
-        {"page.items=[" CONTENT("other") "," CONTENT("h") "]", "wake=60000"},
-        {"page.metadata.continue=next", "list:VolumeSnapshotContent continue=next"},
-        {"page.code=500", "wake=60000"},
-        {"c=" CONTENT("h") " c.kind=VolumeSnapshotContent", ""},
-        {BY_NAME RECREATED, PATCH "kept-because=SharedStorage"},
-        {"lacks_crd=true", ""},
-        {INDEPENDENT, FREES},
-        {INDEPENDENT "class@" DC_ANNOTATION_EXACT_RESTORES "=read-only",
+    static const struct scene_case rows[] = {
+        {"the cache has no content", "", "list:VolumeSnapshotContent"},
+        {"only other volumes have contents", "page.items=[" CONTENT("other") "]", FREES},
+        {"the list has a content of it", "page.items=[" CONTENT("other") "," CONTENT("h") "]",
+         "wake=60000"},
+        {"the list has another page", "page.metadata.continue=next",
+         "list:VolumeSnapshotContent continue=next"},
+        {"the list fails", "page.code=500", "wake=60000"},
+        {"the cache has a content of it", "c=" CONTENT("h") " c.kind=VolumeSnapshotContent",
+         ""},
+        {"a recreated PVC shares its directory", BY_NAME RECREATED,
+         PATCH "kept-because=SharedStorage"},
+        {"the CRD is missing", "lacks_crd=true", ""},
+        {"snapshots are independent", INDEPENDENT, FREES},
+        {"only read-only restores are exact",
+         INDEPENDENT "class@" DC_ANNOTATION_EXACT_RESTORES "=read-only",
          "list:VolumeSnapshotContent"},
-        {INDEPENDENT "v.kind=PersistentVolume v.metadata.namespace=null v@" DC_PREFIX
+        {"a view of it exists",
+         INDEPENDENT "v.kind=PersistentVolume v.metadata.namespace=null v@" DC_PREFIX
                      "view-of=old",
          ""},
-        {"old.status.phase=Bound", ""},
-        {"old.spec." POLICY "Delete", ""},
-        {"old" DELETING, ""},
-        {"old@" DC_ANNOTATION_KEPT "=MaybeUsed", ""},
-        {"old.spec.claimRef.uid=other", ""},
+        {"it is Bound", "old.status.phase=Bound", ""},
+        {"its policy is Delete", "old.spec." POLICY "Delete", ""},
+        {"it is being deleted", "old" DELETING, ""},
+        {"it is kept for another reason", "old@" DC_ANNOTATION_KEPT "=MaybeUsed", ""},
+        {"another PVC has had it", "old.spec.claimRef.uid=other", ""},
     };
 
     (void)state;
@@ -182,23 +194,30 @@ static void reconcile_undo(struct scene *s)
 
 static void deleting_an_undo_snapshot_frees_only_what_it_has_replaced(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", PATCH "-replaced-claim-uid " UNLINKS "Delete"},
-        {EXPORT CSI "lacks_crd=true", PATCH "-replaced-claim-uid " UNLINKS "Delete"},
-        {"old@" DC_PREFIX "reclaim-policy=Retain", STAYS("Retained")},
-        {BY_NAME RECREATED, STAYS("SharedStorage")},
-        {RECREATED "old.spec.claimRef.name=reader", STAYS("SharedStorage")},
-        {CSI INDEPENDENT RECREATED, STAYS("HasSnapshots")},
-        {CSI BY_NAME RECREATED "twin@" DC_ANNOTATION_POPULATED_FROM "=n/copy",
+    static const struct scene_case rows[] = {
+        {"a replaced PV", "", PATCH "-replaced-claim-uid " UNLINKS "Delete"},
+        {"an export and a missing CRD do not hold it", EXPORT CSI "lacks_crd=true",
+         PATCH "-replaced-claim-uid " UNLINKS "Delete"},
+        {"its own policy is Retain", "old@" DC_PREFIX "reclaim-policy=Retain",
+         STAYS("Retained")},
+        {"a recreated PVC shares its directory", BY_NAME RECREATED, STAYS("SharedStorage")},
+        {"the same after it was read", RECREATED "old.spec.claimRef.name=reader",
+         STAYS("SharedStorage")},
+        {"a CSI volume whose PVC was recreated", CSI INDEPENDENT RECREATED,
          STAYS("HasSnapshots")},
-        {CSI, STAYS("HasSnapshots")},
-        {INDEPENDENT "class.parameters.subDir=all", STAYS("SharedStorage")},
-        {"old.spec.claimRef.uid=copy", STAYS("MaybeUsed")},
-        {NEW_PV, STAYS("MaybeUsed")},
-        {"old@" DC_WR_ANNOTATION_UNDO "=other", "release"},
-        {"r.status.phase=InProgress", ""},
-        {UNDOING, ""},
-        {"undo.metadata.finalizers=null", ""},
+        {"a CSI volume whose successor was populated",
+         CSI BY_NAME RECREATED "twin@" DC_ANNOTATION_POPULATED_FROM "=n/copy",
+         STAYS("HasSnapshots")},
+        {"a CSI volume", CSI, STAYS("HasSnapshots")},
+        {"a fixed shared directory", INDEPENDENT "class.parameters.subDir=all",
+         STAYS("SharedStorage")},
+        {"another PVC has had it", "old.spec.claimRef.uid=copy", STAYS("MaybeUsed")},
+        {"it is not marked as replaced", NEW_PV, STAYS("MaybeUsed")},
+        {"it belongs to another undo snapshot", "old@" DC_WR_ANNOTATION_UNDO "=other",
+         "release"},
+        {"the restore is still running", "r.status.phase=InProgress", ""},
+        {"an undo is running", UNDOING, ""},
+        {"the finalizer is gone", "undo.metadata.finalizers=null", ""},
     };
 
     (void)state;
@@ -211,28 +230,31 @@ static void deleting_an_undo_snapshot_frees_only_what_it_has_replaced(void **sta
 
 static void an_undo_snapshot_ends_when_its_pvs_are_gone(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "finished"},
-        {"old=null", "delete:undo"},
-        {"old=null undo.metadata.finalizers=null", "protect"},
-        {"old.spec.claimRef.uid=other", "delete:undo"},
-        {"old.metadata=null", "finished"},
-        {"undo.status.volumes.0.claimUID=earlier", "finished"},
-        {"undo.status.volumes.0.volumeName=null", "finished"},
-        {"undo.status=null", "finished"},
-        {"undo@" DC_ANNOTATION_ETCD_RESTORED "=x", ""},
-        {"undo.spec.undo.restoreName=r r.status.phase=Failed", ""},
-        {WORKLOAD_READY "'False'", ""},
-        {WORKLOAD_READY "'True'", "finished"},
-        {"old=null undo.spec.hold=true", ""},
-        {"old=null undo.spec=null", ""},
-        {"old=null " UNDOING, ""},
-        {UNDOING "u.spec.snapshotName=other", "finished"},
-        {"undo.metadata.generation=2 undo.status.observedGeneration=0", "finished"},
-        {"undo.status.phase=Succeeded undo.metadata.generation=2 "
+    static const struct scene_case rows[] = {
+        {"its PV exists", "", "finished"},
+        {"its PV is gone", "old=null", "delete:undo"},
+        {"the finalizer comes first", "old=null undo.metadata.finalizers=null", "protect"},
+        {"another PVC has had its PV", "old.spec.claimRef.uid=other", "delete:undo"},
+        {"the PV has no annotations", "old.metadata=null", "finished"},
+        {"the record has an earlier PVC", "undo.status.volumes.0.claimUID=earlier", "finished"},
+        {"the record has no PV", "undo.status.volumes.0.volumeName=null", "finished"},
+        {"no status", "undo.status=null", "finished"},
+        {"etcd was restored", "undo@" DC_ANNOTATION_ETCD_RESTORED "=x", ""},
+        {"its restore has failed", "undo.spec.undo.restoreName=r r.status.phase=Failed", ""},
+        {"the workload is not ready", WORKLOAD_READY "'False'", ""},
+        {"the workload is ready", WORKLOAD_READY "'True'", "finished"},
+        {"it is on hold", "old=null undo.spec.hold=true", ""},
+        {"it is no undo snapshot", "old=null undo.spec=null", ""},
+        {"an undo uses it", "old=null " UNDOING, ""},
+        {"a restore of another snapshot", UNDOING "u.spec.snapshotName=other", "finished"},
+        {"a new generation before it has succeeded",
+         "undo.metadata.generation=2 undo.status.observedGeneration=0", "finished"},
+        {"a new generation",
+         "undo.status.phase=Succeeded undo.metadata.generation=2 "
          "undo.status.observedGeneration=0",
          "finished status"},
-        {"undo.status.phase=Succeeded undo.metadata.generation=2 "
+        {"an observed generation",
+         "undo.status.phase=Succeeded undo.metadata.generation=2 "
          "undo.status.observedGeneration=2",
          "finished"},
     };
@@ -243,24 +265,27 @@ static void an_undo_snapshot_ends_when_its_pvs_are_gone(void **state)
 
 static void an_old_pv_has_a_pvc_only_while_it_is_read(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", CREATES},
-        {"e=null " UNDOING "u.status.volumes=[{'sourceClaimName':'reader'}]", CREATES},
-        {UNDOING, ""},
-        {UNDOING READER, ""},
-        {"old.status.phase=Bound", ""},
-        {"old" DELETING, ""},
-        {"old@" DC_WR_ANNOTATION_UNDO "=other", ""},
-        {"e.spec.source.kind=VolumeSnapshot", "finished"},
-        {"e.spec.source.name=other", "finished"},
-        {"e.status.phase=Succeeded", "finished"},
-        {"e.status.phase=Failed", "finished"},
-        {"e.status.phase=Terminated", "finished"},
-        {READER, PATCH "claimRef= replaced-claim-uid=reader"},
-        {READER "old.spec.claimRef.uid=reader old@" DC_WR_ANNOTATION_REPLACED "=reader", ""},
-        {READER "reader" DELETING, ""},
-        {READER "reader.metadata=null", ""},
-        {READER "e=null", "delete:reader even-if-changed finished"},
+    static const struct scene_case rows[] = {
+        {"an export needs it", "", CREATES},
+        {"a restore copies it",
+         "e=null " UNDOING "u.status.volumes=[{'sourceClaimName':'reader'}]", CREATES},
+        {"an undo is running", UNDOING, ""},
+        {"an undo is running beside the reader", UNDOING READER, ""},
+        {"the PV is Bound", "old.status.phase=Bound", ""},
+        {"the PV is being deleted", "old" DELETING, ""},
+        {"it belongs to another undo snapshot", "old@" DC_WR_ANNOTATION_UNDO "=other", ""},
+        {"an export of another kind", "e.spec.source.kind=VolumeSnapshot", "finished"},
+        {"an export of another snapshot", "e.spec.source.name=other", "finished"},
+        {"the export has succeeded", "e.status.phase=Succeeded", "finished"},
+        {"the export has failed", "e.status.phase=Failed", "finished"},
+        {"the export has ended", "e.status.phase=Terminated", "finished"},
+        {"the reader is not bound yet", READER, PATCH "claimRef= replaced-claim-uid=reader"},
+        {"the reader is bound",
+         READER "old.spec.claimRef.uid=reader old@" DC_WR_ANNOTATION_REPLACED "=reader", ""},
+        {"the reader is being deleted", READER "reader" DELETING, ""},
+        {"an unrelated PVC has its name", READER "reader.metadata=null", ""},
+        {"nothing reads it any more", READER "e=null",
+         "delete:reader even-if-changed finished"},
     };
 
     (void)state;
@@ -279,18 +304,18 @@ static void reconcile_abandoned(struct scene *s)
 
 static void the_retained_pv_of_a_failed_restore_is_recorded(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", RECORDS},
-        {"r.metadata={'uid':'" UID "'}", RECORDS},
-        {"r.metadata.uid='" UID "'", ""},
-        {"new.status.phase=Bound", ""},
-        {"new.spec." POLICY "Delete", ""},
-        {"new.metadata=null", ""},
-        {"new@" DC_ANNOTATION_KEPT "=x", ""},
-        {HAD_PVC("restore-" UID "-"),
+    static const struct scene_case rows[] = {
+        {"its restore is gone", "", RECORDS},
+        {"a cluster-scoped object has that UID", "r.metadata={'uid':'" UID "'}", RECORDS},
+        {"its restore exists", "r.metadata.uid='" UID "'", ""},
+        {"it is Bound", "new.status.phase=Bound", ""},
+        {"its policy is Delete", "new.spec." POLICY "Delete", ""},
+        {"it was not populated", "new.metadata=null", ""},
+        {"it is recorded already", "new@" DC_ANNOTATION_KEPT "=x", ""},
+        {"a name without an index", HAD_PVC("restore-" UID "-"),
          "patch:new ?uid ?uid kept-because=MaybeShared kept-for=n/restore-" UID "-"},
-        {HAD_PVC("restore-" UID), ""},
-        {HAD_PVC("unknown-" UID "-0"), ""},
+        {"a name without a suffix", HAD_PVC("restore-" UID), ""},
+        {"a name with another prefix", HAD_PVC("unknown-" UID "-0"), ""},
     };
 
     (void)state;

@@ -159,54 +159,74 @@ static void describe_start(struct scene *s)
 
 static void a_move_is_checked_before_anything_stops(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "data a 1Gi"},
-        {"data@" DC_PREFIX "content=v1 oom=true", "data a 1Gi content"},
-        {"db=null r.spec.target={'kind':'Unknown'}", "ClaimNotFound"},
-        {"data@" DC_ANNOTATION_ACCEPT_VOLUME "=old oom=true", "data a 1Gi accepts=old"},
-        {REPLICAS "show.replica=true", "d-db-0 a 1Gi first d-db-1 b later"},
-        {"unfenced=true", "CannotMove"},
-        {"hidden=true r.spec.move.nodeName=typo", "data 1Gi"},
-        {"r.spec.move.accessModes=['RWX'] r.spec.move.size='5Mi' show.moved=true oom=true",
+    static const struct scene_case rows[] = {
+        {"a plain move", "", "data a 1Gi"},
+        {"the content record is kept", "data@" DC_PREFIX "content=v1 oom=true",
+         "data a 1Gi content"},
+        {"an unknown kind of target", "db=null r.spec.target={'kind':'Unknown'}",
+         "ClaimNotFound"},
+        {"an accepted volume is kept", "data@" DC_ANNOTATION_ACCEPT_VOLUME "=old oom=true",
+         "data a 1Gi accepts=old"},
+        {"two replicas", REPLICAS "show.replica=true", "d-db-0 a 1Gi first d-db-1 b later"},
+        {"the fence policy is missing", "unfenced=true", "CannotMove"},
+        {"nodes cannot be listed", "hidden=true r.spec.move.nodeName=typo", "data 1Gi"},
+        {"a new size and access mode",
+         "r.spec.move.accessModes=['RWX'] r.spec.move.size='5Mi' show.moved=true oom=true",
          "data a 5Mi RWX moved=spec.resources.requests.storage,spec.accessModes"},
-        {"data.spec.accessModes=['RWO'] show.moved=true " MOVED "=spec.storageClassName",
+        {"an earlier move's record is kept",
+         "data.spec.accessModes=['RWO'] show.moved=true " MOVED "=spec.storageClassName",
          "data a 1Gi RWO moved=spec.storageClassName"},
-        {"data.spec.resources.requests={} r.spec.move.size='5Mi' oom=true", "data a 5Mi"},
-        {"data.spec.volumeMode=Block r.spec.move.size='2Gi'", "data a 2Gi"},
-        {"data.spec.selector=s data.spec.volumeAttributesClassName=gold", "data a 1Gi s gold"},
-        {"data.spec.selector=s data.spec.volumeAttributesClassName=gold " OTHER_CLASS,
+        {"a size for a PVC without a request",
+         "data.spec.resources.requests={} r.spec.move.size='5Mi' oom=true", "data a 5Mi"},
+        {"a Block volume at its capacity", "data.spec.volumeMode=Block r.spec.move.size='2Gi'",
+         "data a 2Gi"},
+        {"the selector and attributes class are kept",
+         "data.spec.selector=s data.spec.volumeAttributesClassName=gold", "data a 1Gi s gold"},
+        {"another StorageClass drops them",
+         "data.spec.selector=s data.spec.volumeAttributesClassName=gold " OTHER_CLASS,
          "data 1Gi"},
-        {TEMPLATE "volumes=[] says='StatefulSet db must have'", "ClaimNotFound"},
-        {"names=256 says='does not use'", "ClaimNotFound"},
-        {"names=257 says='between'", "ClaimNotFound"},
-        {"db=null r.spec.claimNames=['data']", "TargetNotFound"},
-        {"db=null r.spec.target={'kind':'PersistentVolumeClaim','name':'data'}", "data a 1Gi"},
-        {POD "pod.spec.volumes=[]", "data a 1Gi"},
-        {OWN_POD "pod.spec.nodeName=null", "data a 1Gi"},
-        {OWN_POD
+        {"the workload has no PVC", TEMPLATE "volumes=[] says='StatefulSet db must have'",
+         "ClaimNotFound"},
+        {"the most PVC names", "names=256 says='does not use'", "ClaimNotFound"},
+        {"too many PVC names", "names=257 says='between'", "ClaimNotFound"},
+        {"PVC names with a missing target", "db=null r.spec.claimNames=['data']",
+         "TargetNotFound"},
+        {"a single PVC", "db=null r.spec.target={'kind':'PersistentVolumeClaim','name':'data'}",
+         "data a 1Gi"},
+        {"a pod that uses no PVC", POD "pod.spec.volumes=[]", "data a 1Gi"},
+        {"an unscheduled pod of the workload", OWN_POD "pod.spec.nodeName=null", "data a 1Gi"},
+        {"the pod's node is out of service",
+         OWN_POD
          "b.spec.taints=[{'key':'node.kubernetes.io/unreachable'},{'key':'node.kubernetes.io/"
          "out-of-service','effect':'NoExecute'}]",
          "data a 1Gi from=b"},
-        {OWN_POD BOTH "pod.spec.volumes.1.persistentVolumeClaim.claimName=copy",
+        {"two PVCs of one pod",
+         OWN_POD BOTH "pod.spec.volumes.1.persistentVolumeClaim.claimName=copy",
          "data b 1Gi copy b from=b"},
-        {"db.spec.replicas=1", "data a 1Gi"},
-        {"db.kind=VirtualMachine r.spec.target.kind=VirtualMachine", "data a 1Gi"},
-        {"r.spec.move.size='5Mi'", "data a 5Mi"},
-        {"data.spec.volumeMode=Block oom=true", "data a 1Gi 2Gi"},
-        {"data.spec.volumeMode=Block r.spec.move.size='1Gi'", "CannotMove"},
-        {"r.spec.storageClassName=typo", "CannotMove"},
-        {"data.status.phase=Pending", "CannotMove"},
-        {"data.metadata.ownerReferences=[{'kind':'Pod'}]", "CannotMove"},
-        {"data.metadata.ownerReferences=[{'kind':'Cluster'}]", "data a 1Gi"},
-        {"db=null", "TargetNotFound"},
-        {"data=null", "ClaimNotFound"},
-        {"data" DELETING, "ClaimNotFound"},
-        {"r.spec.claimNames=['copy']", "ClaimNotFound"},
-        {POD, "SourceInUse"},
-        {OWN_POD "b" DOWN, "NodeNotReady"},
-        {ON("old", "b") "b" DOWN, "NodeNotReady"},
-        {"db.spec.replicas=1 r.spec.targetReadinessPolicy=null", "TargetRuns"},
-        {"db.kind=VirtualMachine r.spec.target.kind=VirtualMachine db.spec.runStrategy=Always",
+        {"a running workload that may be stopped", "db.spec.replicas=1", "data a 1Gi"},
+        {"a stopped VM", "db.kind=VirtualMachine r.spec.target.kind=VirtualMachine",
+         "data a 1Gi"},
+        {"a smaller file system", "r.spec.move.size='5Mi'", "data a 5Mi"},
+        {"a Block volume keeps its capacity", "data.spec.volumeMode=Block oom=true",
+         "data a 1Gi 2Gi"},
+        {"a Block volume cannot shrink", "data.spec.volumeMode=Block r.spec.move.size='1Gi'",
+         "CannotMove"},
+        {"an unknown StorageClass", "r.spec.storageClassName=typo", "CannotMove"},
+        {"an unbound PVC", "data.status.phase=Pending", "CannotMove"},
+        {"an ephemeral volume", "data.metadata.ownerReferences=[{'kind':'Pod'}]", "CannotMove"},
+        {"an operator owns the PVC", "data.metadata.ownerReferences=[{'kind':'Cluster'}]",
+         "data a 1Gi"},
+        {"a missing target", "db=null", "TargetNotFound"},
+        {"a missing PVC", "data=null", "ClaimNotFound"},
+        {"a deleted PVC", "data" DELETING, "ClaimNotFound"},
+        {"a PVC of another workload", "r.spec.claimNames=['copy']", "ClaimNotFound"},
+        {"an unrelated pod", POD, "SourceInUse"},
+        {"the pod's node is down", OWN_POD "b" DOWN, "NodeNotReady"},
+        {"the volume's node is down", ON("old", "b") "b" DOWN, "NodeNotReady"},
+        {"a running workload that may not be stopped",
+         "db.spec.replicas=1 r.spec.targetReadinessPolicy=null", "TargetRuns"},
+        {"a running VM",
+         "db.kind=VirtualMachine r.spec.target.kind=VirtualMachine db.spec.runStrategy=Always",
          "TargetRuns"},
     };
 
@@ -216,18 +236,21 @@ static void a_move_is_checked_before_anything_stops(void **state)
 
 static void a_move_of_pvcs_stops_their_workloads(void **state)
 {
-    static const struct scene_row rows[] = {
-        {OWN_POD "oom=true", "data b 1Gi from=b stops=db"},
-        {OWN_POD "db.kind=Deployment pod#pod-template-hash=h oom=true "
+    static const struct scene_case rows[] = {
+        {"a StatefulSet", OWN_POD "oom=true", "data b 1Gi from=b stops=db"},
+        {"a Deployment",
+         OWN_POD "db.kind=Deployment pod#pod-template-hash=h oom=true "
                  "pod.metadata.ownerReferences=[{'kind':'ReplicaSet','name':'db-h'}]",
          "data b 1Gi from=b stops=db"},
-        {POD "oom=true", "SourceInUse"},
-        {TEMPLATE "volumes=[]", "data a 1Gi"},
-        {POD
+        {"a bare pod", POD "oom=true", "SourceInUse"},
+        {"no workload uses it", TEMPLATE "volumes=[]", "data a 1Gi"},
+        {"a Job's pod",
+         POD
          "pod.spec.nodeName=a pod.metadata.ownerReferences=[{'kind':'Job','controller':true}]",
          "data a 1Gi from=a stops=db"},
-        {"r.spec.stopWorkloads=null", "data a 1Gi"},
-        {OWN_POD "db=null r.spec.stopWorkloads=null", "SourceInUse"},
+        {"an unused PVC without stopWorkloads", "r.spec.stopWorkloads=null", "data a 1Gi"},
+        {"a used PVC without stopWorkloads", OWN_POD "db=null r.spec.stopWorkloads=null",
+         "SourceInUse"},
     };
 
     (void)state;
@@ -238,57 +261,80 @@ static void a_move_of_pvcs_stops_their_workloads(void **state)
 
 static void a_move_goes_where_the_pod_can_run(void **state)
 {
-    static const struct scene_row rows[] = {
-        {OWN_POD, "data b 1Gi from=b"},
-        {ON("old", "b"), "data b 1Gi"},
-        {OWN_POD "b.spec.unschedulable=true", "data a 1Gi from=b"},
-        {OWN_POD "r.spec.move.nodeName=a", "data a 1Gi from=b"},
-        {"r.spec.move.nodeName=typo", "Unschedulable"},
-        {"class.volumeBindingMode=Immediate", "data 1Gi"},
-        {"class.volumeBindingMode=Immediate r.spec.move.nodeName=a", "CannotMove"},
-        {TEMPLATE "nodeSelector.disk=ssd", "Unschedulable"},
-        {TEMPLATE "nodeSelector.disk=ssd b#disk=ssd", "data b 1Gi"},
-        {OTHER_CLASS "o.provisioner=" DC_FRONT_PROVISIONER
+    static const struct scene_case rows[] = {
+        {"the pod's node", OWN_POD, "data b 1Gi from=b"},
+        {"the volume's node", ON("old", "b"), "data b 1Gi"},
+        {"the pod's node is cordoned", OWN_POD "b.spec.unschedulable=true",
+         "data a 1Gi from=b"},
+        {"a requested node", OWN_POD "r.spec.move.nodeName=a", "data a 1Gi from=b"},
+        {"an unknown node", "r.spec.move.nodeName=typo", "Unschedulable"},
+        {"an Immediate class", "class.volumeBindingMode=Immediate", "data 1Gi"},
+        {"a node with an Immediate class",
+         "class.volumeBindingMode=Immediate r.spec.move.nodeName=a", "CannotMove"},
+        {"no node matches the selector", TEMPLATE "nodeSelector.disk=ssd", "Unschedulable"},
+        {"one node matches the selector", TEMPLATE "nodeSelector.disk=ssd b#disk=ssd",
+         "data b 1Gi"},
+        {"a front class",
+         OTHER_CLASS "o.provisioner=" DC_FRONT_PROVISIONER
                      " o.parameters.storageClassName=class",
          "data a 1Gi"},
-        {CSI_NODE, "data b 1Gi"},
-        {CSI_NODE "class.provisioner=other", "data a 1Gi"},
-        {"class.allowedTopologies=[{'matchLabelExpressions':[{'key':'zone','values':['z']}]}] "
+        {"the driver is on one node", CSI_NODE, "data b 1Gi"},
+        {"the driver is registered nowhere", CSI_NODE "class.provisioner=other", "data a 1Gi"},
+        {"allowed topologies",
+         "class.allowedTopologies=[{'matchLabelExpressions':[{'key':'zone','values':['z']}]}] "
          "b#zone=z",
          "data b 1Gi"},
-        {TEMPLATE "nodeName=b", "data b 1Gi"},
-        {TEMPLATE "nodeName=c says='such as node b'", "Unschedulable"},
-        {OWN_POD "pod.spec.volumes=[]", "data a 1Gi"},
-        {OWN_POD ON("old", "a"), "data b 1Gi from=b"},
-        {BOTH ON("old", "b") ON("new", "a"), "data b 1Gi copy b"},
-        {LOGS OWN_POD ON("old", "a") "pod.spec.volumes.0.persistentVolumeClaim.claimName=copy",
+        {"the template sets a node", TEMPLATE "nodeName=b", "data b 1Gi"},
+        {"the template sets an unknown node", TEMPLATE "nodeName=c says='such as node b'",
+         "Unschedulable"},
+        {"a pod without the PVC does not count", OWN_POD "pod.spec.volumes=[]", "data a 1Gi"},
+        {"the pod outranks the volume", OWN_POD ON("old", "a"), "data b 1Gi from=b"},
+        {"two PVCs go to the first one's node", BOTH ON("old", "b") ON("new", "a"),
+         "data b 1Gi copy b"},
+        {"the pod of another PVC of the workload",
+         LOGS OWN_POD ON("old", "a") "pod.spec.volumes.0.persistentVolumeClaim.claimName=copy",
          "data b 1Gi"},
-        {LOGS ON("new", "b") "db.kind=Deployment r.spec.target.kind=Deployment", "data b 1Gi"},
-        {ONLY_PVCS "a.spec.unschedulable=true", "data b 1Gi"},
-        {ONLY_PVCS "a.spec.unschedulable=true r.spec.move.nodeName=a", "data a 1Gi"},
-        {ONLY_PVCS "a" DOWN "r.spec.move.nodeName=a", "Unschedulable"},
-        {BOTH ONLY_PVCS "r.spec.claimNames=['data','copy']", "data a 1Gi copy b"},
-        {SHARED ON("new", "b") "r.spec.claimNames=['d-db-0']", "d-db-0 b 1Gi"},
-        {SHARED ON("old", "b") "r.spec.claimNames=['all']", "all b"},
-        {REPLICAS ON("new", "b") "r.spec.claimNames=['d-db-0']", "d-db-0 a 1Gi"},
-        {REPLICAS ON("new", "a"), "d-db-0 a 1Gi d-db-1 a"},
-        {REPLICAS "db.spec.volumeClaimTemplates.1.metadata.name=e copy.metadata.name=e-db-0",
+        {"a Deployment's other volume",
+         LOGS ON("new", "b") "db.kind=Deployment r.spec.target.kind=Deployment", "data b 1Gi"},
+        {"a cordoned node is avoided", ONLY_PVCS "a.spec.unschedulable=true", "data b 1Gi"},
+        {"a cordoned node on request",
+         ONLY_PVCS "a.spec.unschedulable=true r.spec.move.nodeName=a", "data a 1Gi"},
+        {"a requested node is down", ONLY_PVCS "a" DOWN "r.spec.move.nodeName=a",
+         "Unschedulable"},
+        {"unrelated PVCs are spread", BOTH ONLY_PVCS "r.spec.claimNames=['data','copy']",
+         "data a 1Gi copy b"},
+        {"a replica follows a shared volume",
+         SHARED ON("new", "b") "r.spec.claimNames=['d-db-0']", "d-db-0 b 1Gi"},
+        {"a shared volume stays on its node", SHARED ON("old", "b") "r.spec.claimNames=['all']",
+         "all b"},
+        {"another replica's volume does not count",
+         REPLICAS ON("new", "b") "r.spec.claimNames=['d-db-0']", "d-db-0 a 1Gi"},
+        {"replicas may share a node", REPLICAS ON("new", "a"), "d-db-0 a 1Gi d-db-1 a"},
+        {"the PVCs of one replica stay together",
+         REPLICAS "db.spec.volumeClaimTemplates.1.metadata.name=e copy.metadata.name=e-db-0",
          "d-db-0 a 1Gi e-db-0 a"},
-        {REPLICAS APART "db.spec.template#app=db", "d-db-0 a 1Gi d-db-1 b"},
-        {REPLICAS APART "db.spec.template#app=db b#place=a", "Unschedulable"},
-        {LOGS ON("new",
+        {"anti-affinity spreads replicas", REPLICAS APART "db.spec.template#app=db",
+         "d-db-0 a 1Gi d-db-1 b"},
+        {"too few topology domains", REPLICAS APART "db.spec.template#app=db b#place=a",
+         "Unschedulable"},
+        {"a VM's other disk",
+         LOGS ON("new",
                  "b") "db.kind=VirtualMachine r.spec.target.kind=VirtualMachine " TEMPLATE
                       "volumes=[{'dataVolume':{'name':'data'}},{'dataVolume':{'name':'copy'}}]",
          "data b 1Gi"},
-        {EXPRESSION "key=app", "Unschedulable"},
-        {EXPRESSION "key=other", "d-db-0 b 1Gi d-db-1 b"},
-        {EXPRESSION "operator=NotIn", "d-db-0 b 1Gi d-db-1 b"},
-        {EXPRESSION "values=['web']", "d-db-0 b 1Gi d-db-1 b"},
-        {LOGS ON("new", "b"), "data b 1Gi"},
-        {LOGS ON("new", "b") "r.spec.move.nodeName=a", "Unschedulable"},
-        {REPLICAS, "d-db-0 a 1Gi d-db-1 b"},
-        {REPLICAS APART "r.spec.move.nodeName=b", "d-db-0 b 1Gi d-db-1 b"},
-        {REPLICAS APART "db.spec.template#app=db r.spec.move.nodeName=b", "Unschedulable"},
+        {"a matching expression", EXPRESSION "key=app", "Unschedulable"},
+        {"an expression with another key", EXPRESSION "key=other", "d-db-0 b 1Gi d-db-1 b"},
+        {"an expression with NotIn", EXPRESSION "operator=NotIn", "d-db-0 b 1Gi d-db-1 b"},
+        {"an expression with other values", EXPRESSION "values=['web']",
+         "d-db-0 b 1Gi d-db-1 b"},
+        {"a volume that stays decides", LOGS ON("new", "b"), "data b 1Gi"},
+        {"a volume that stays contradicts the request",
+         LOGS ON("new", "b") "r.spec.move.nodeName=a", "Unschedulable"},
+        {"replicas are spread by default", REPLICAS, "d-db-0 a 1Gi d-db-1 b"},
+        {"anti-affinity to other pods", REPLICAS APART "r.spec.move.nodeName=b",
+         "d-db-0 b 1Gi d-db-1 b"},
+        {"anti-affinity contradicts the request",
+         REPLICAS APART "db.spec.template#app=db r.spec.move.nodeName=b", "Unschedulable"},
     };
 
     (void)state;
@@ -297,27 +343,35 @@ static void a_move_goes_where_the_pod_can_run(void **state)
 
 static void an_undo_reuses_only_its_own_pvs(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "old Delete"},
-        {MOVED
+    static const struct scene_case rows[] = {
+        {"the old PV is reused", "", "old Delete"},
+        {"a moved Block volume",
+         MOVED
          "=x data.spec.volumeMode=Block undo.status.volumes.0.claim.spec.volumeMode=Block",
          "old Delete"},
-        {"undo.status.volumes.0.restoreSize='3Gi' new.spec.csi.driver=nfs.csi.k8s.io " MOVED
+        {"a moved volume on NFS",
+         "undo.status.volumes.0.restoreSize='3Gi' new.spec.csi.driver=nfs.csi.k8s.io " MOVED
          "=x",
          "old Delete"},
-        {"undo.spec.hold=true new.spec.csi.driver=nfs.csi.k8s.io", "reader"},
-        {"undo.spec.hold=true data.metadata.uid=data", "old Delete"},
-        {"r.spec.target.name=other data.metadata.uid=data", "data"},
-        {"old=null data.metadata.uid=data", "SnapshotNotReady"},
-        {"old=null", "SnapshotNotReady"},
-        {"old.spec.claimRef.uid=later", "SnapshotNotReady"},
-        {"old@" DC_WR_ANNOTATION_UNDO "=other", "SnapshotNotReady"},
-        {"old.metadata=null data.metadata.uid=data", "old Retain"},
-        {"undo.status.volumes.0.volumeName=null", "new Retain"},
-        {"undo.spec.hold=true", "reader"},
-        {"r.spec.storageClassName=class", "reader"},
-        {"r.spec.target.name=other", "reader"},
-        {"reader.kind=PersistentVolumeClaim", "reader"},
+        {"a held snapshot on NFS is copied",
+         "undo.spec.hold=true new.spec.csi.driver=nfs.csi.k8s.io", "reader"},
+        {"a held snapshot whose PVC was not replaced",
+         "undo.spec.hold=true data.metadata.uid=data", "old Delete"},
+        {"a copy of a PVC that was not replaced",
+         "r.spec.target.name=other data.metadata.uid=data", "data"},
+        {"the unreplaced PVC's PV is gone", "old=null data.metadata.uid=data",
+         "SnapshotNotReady"},
+        {"the old PV is gone", "old=null", "SnapshotNotReady"},
+        {"another PVC has had it", "old.spec.claimRef.uid=later", "SnapshotNotReady"},
+        {"it belongs to another undo snapshot", "old@" DC_WR_ANNOTATION_UNDO "=other",
+         "SnapshotNotReady"},
+        {"an unreplaced PV without annotations", "old.metadata=null data.metadata.uid=data",
+         "old Retain"},
+        {"no PV was recorded", "undo.status.volumes.0.volumeName=null", "new Retain"},
+        {"a held snapshot is copied", "undo.spec.hold=true", "reader"},
+        {"another StorageClass needs a copy", "r.spec.storageClassName=class", "reader"},
+        {"another name needs a copy", "r.spec.target.name=other", "reader"},
+        {"a reader exists already", "reader.kind=PersistentVolumeClaim", "reader"},
     };
 
     (void)state;
@@ -330,15 +384,18 @@ static void an_undo_reuses_only_its_own_pvs(void **state)
 
 static void a_moved_pvc_keeps_its_spec(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"oom=true", "vs 1Gi 3Gi class"},
-        {"data.metadata=null", "vs 1Gi 3Gi class"},
-        {"data.spec.volumeMode=Block", "vs 3Gi earlier"},
-        {"r.spec.target.name=other", "vs 3Gi earlier"},
-        {"r.spec.storageClassName=o oom=true", "vs 1Gi 3Gi o"},
-        {"undo.status.volumes.0.restoreSize='4Gi'", "vs 1Gi 4Gi class"},
-        {"undo.status.volumes.0.restoreSize='3072Mi'", "vs 1Gi 3072Mi class"},
-        {"undo.status.volumes.0.claim@" DC_WR_ANNOTATION_MOVED "=y show.moved=true",
+    static const struct scene_case rows[] = {
+        {"a moved PVC", "oom=true", "vs 1Gi 3Gi class"},
+        {"a PVC without the annotation", "data.metadata=null", "vs 1Gi 3Gi class"},
+        {"another volume mode", "data.spec.volumeMode=Block", "vs 3Gi earlier"},
+        {"a copy under another name", "r.spec.target.name=other", "vs 3Gi earlier"},
+        {"an explicit StorageClass", "r.spec.storageClassName=o oom=true", "vs 1Gi 3Gi o"},
+        {"a larger restore size", "undo.status.volumes.0.restoreSize='4Gi'",
+         "vs 1Gi 4Gi class"},
+        {"the same size in other units", "undo.status.volumes.0.restoreSize='3072Mi'",
+         "vs 1Gi 3072Mi class"},
+        {"the current record wins",
+         "undo.status.volumes.0.claim@" DC_WR_ANNOTATION_MOVED "=y show.moved=true",
          "vs 1Gi 3Gi class moved=x"},
     };
 
@@ -372,16 +429,18 @@ static void describe_warning(struct scene *s)
 
 static void a_restore_reports_what_it_reverts_of_a_move(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "PVC data gets a volume of 3Gi"},
-        {"data.status.capacity.storage='3Gi'", ""},
-        {"new=null", ""},
-        {"data.spec.storageClassName=later", "PVC data gets its earlier spe"},
-        {"data.spec.accessModes=['RWX']", "PVC data gets its earlier spe"},
-        {"data.metadata=null", ""},
-        {"r.status.warning=first", "first"},
-        {"r.spec.storageClassName=c", ""},
-        {MOVE, ""},
+    static const struct scene_case rows[] = {
+        {"a larger volume", "", "PVC data gets a volume of 3Gi"},
+        {"the same capacity", "data.status.capacity.storage='3Gi'", ""},
+        {"no new PV yet", "new=null", ""},
+        {"another StorageClass", "data.spec.storageClassName=later",
+         "PVC data gets its earlier spe"},
+        {"other access modes", "data.spec.accessModes=['RWX']",
+         "PVC data gets its earlier spe"},
+        {"it was never moved", "data.metadata=null", ""},
+        {"an earlier warning stays", "r.status.warning=first", "first"},
+        {"an explicit StorageClass", "r.spec.storageClassName=c", ""},
+        {"a move itself", MOVE, ""},
     };
 
     (void)state;
@@ -409,10 +468,10 @@ static void describe_preparation(struct scene *s)
 
 static void a_move_does_not_begin_with_an_incomplete_status(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "begins"},
-        {"unrecordable=true", ""},
-        {"r.spec.target.name=null", ""},
+    static const struct scene_case rows[] = {
+        {"a complete status", "", "begins"},
+        {"the node cannot be recorded", "unrecordable=true", ""},
+        {"the target has no name", "r.spec.target.name=null", ""},
     };
 
     (void)state;
@@ -433,7 +492,8 @@ static void describe_source_nodes(struct scene *s)
 
 static void a_move_follows_its_pod_to_another_node(void **state)
 {
-    static const struct scene_row rows[] = {{"", "1"}, {OWN_POD, "2"}};
+    static const struct scene_case rows[] = {{"no pod", "", "1"},
+                                             {"a pod on another node", OWN_POD, "2"}};
 
     (void)state;
     scene_check(RESTORE MOVE "r.status.sourceNodes=['a'] ", rows, DC_LEN(rows),
@@ -450,12 +510,12 @@ static void describe_reach(struct scene *s)
 
 static void the_pod_must_reach_the_new_volume(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "yes"},
-        {"b" DOWN, ""},
-        {VOLUME "nodeName=a", ""},
-        {VOLUME "nodeName=b", "yes"},
-        {VOLUME "nodeName=gone new.spec=null", "yes"},
+    static const struct scene_case rows[] = {
+        {"any ready node", "", "yes"},
+        {"its node is down", "b" DOWN, ""},
+        {"another node was chosen", VOLUME "nodeName=a", ""},
+        {"its node was chosen", VOLUME "nodeName=b", "yes"},
+        {"a volume without affinity", VOLUME "nodeName=gone new.spec=null", "yes"},
     };
 
     (void)state;
@@ -470,10 +530,10 @@ static void describe_owner(struct scene *s)
 
 static void an_inactive_state_pvc_is_deleted_with_its_vm(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", ""},
-        {"data.metadata.name=persistent-state-for-db-abcde", "adopt"},
-        {"data.metadata.name=persistent-state-for-web-abcde", ""},
+    static const struct scene_case rows[] = {
+        {"an ordinary PVC", "", ""},
+        {"this VM's state", "data.metadata.name=persistent-state-for-db-abcde", "adopt"},
+        {"another VM's state", "data.metadata.name=persistent-state-for-web-abcde", ""},
     };
 
     (void)state;

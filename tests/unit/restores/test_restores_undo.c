@@ -29,26 +29,26 @@ static void describe_undo(struct scene *s)
 
 static void a_snapshot_is_wanted_whenever_something_changes(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "wanted required exists ready r-undo-r"},
-        {OPTIONAL, "-required"},
-        {OPTIONAL MOVE, ""},
-        {"r.spec.undo.policy=Never", "-wanted -required"},
-        {"r.spec.undo.policy=null", "-wanted -required"},
-        {"r.status.stopped=null", "-wanted"},
-        {"db=null", ""},
-        {"data=null", ""},
-        {"db=null data" DELETING, ""},
-        {"db=null data=null", "-wanted"},
-        {"db=null data.spec=null", "-wanted"},
-        {"db=null data.metadata.uid=other", "-wanted"},
-        {"undo=null", "-exists -ready"},
-        {"undo#" DC_WR_LABEL_UID "=other", "-exists -ready"},
-        {"undo.status.readyToUse=false", "-ready"},
-        {EMPTY, "-ready"},
-        {"undo" DELETING, "+deleting"},
-        {UNDO_READY, "+record"},
-        {UNDO_READY OF_0_4_0, "-ready +outdated"},
+    static const struct scene_case rows[] = {
+        {"the default policy", "", "wanted required exists ready r-undo-r"},
+        {"IfPossible", OPTIONAL, "-required"},
+        {"a move requires it anyway", OPTIONAL MOVE, ""},
+        {"Never", "r.spec.undo.policy=Never", "-wanted -required"},
+        {"a restore of an earlier release", "r.spec.undo.policy=null", "-wanted -required"},
+        {"the target is not stopped yet", "r.status.stopped=null", "-wanted"},
+        {"only a PVC exists", "db=null", ""},
+        {"only the workload exists", "data=null", ""},
+        {"only a deleted PVC exists", "db=null data" DELETING, ""},
+        {"nothing exists", "db=null data=null", "-wanted"},
+        {"only an unbound PVC exists", "db=null data.spec=null", "-wanted"},
+        {"only an unrelated PVC exists", "db=null data.metadata.uid=other", "-wanted"},
+        {"no snapshot yet", "undo=null", "-exists -ready"},
+        {"another restore's snapshot", "undo#" DC_WR_LABEL_UID "=other", "-exists -ready"},
+        {"the snapshot is not ready", "undo.status.readyToUse=false", "-ready"},
+        {"the snapshot has no volumes", EMPTY, "-ready"},
+        {"the snapshot is being deleted", "undo" DELETING, "+deleting"},
+        {"the status records it as ready", UNDO_READY, "+record"},
+        {"a snapshot of release 0.4.0", UNDO_READY OF_0_4_0, "-ready +outdated"},
     };
 
     (void)state;
@@ -65,15 +65,18 @@ static void describe_problem(struct scene *s)
 
 static void an_unusable_snapshot_is_reported(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", ""},
-        {"undo=null", ""},
-        {OF_0_4_0 "undo" DELETING, ""},
-        {"undo" DELETING, "the undo snapshot was deleted"},
-        {"undo.spec=null", "the WorkloadSnapshot CRD is outdated"},
-        {"undo.metadata=null", "an unrelated WorkloadSnapshot named r-undo-r exists"},
-        {"memory.refusal=why", "the undo snapshot was refused: why"},
-        {"r.status.undo={'phase':'Skipped','message':'why'}", "why"},
+    static const struct scene_case rows[] = {
+        {"a usable snapshot", "", ""},
+        {"no snapshot yet", "undo=null", ""},
+        {"an outdated snapshot is being deleted", OF_0_4_0 "undo" DELETING, ""},
+        {"it is being deleted", "undo" DELETING, "the undo snapshot was deleted"},
+        {"the CRD has dropped its spec", "undo.spec=null",
+         "the WorkloadSnapshot CRD is outdated"},
+        {"an unrelated snapshot", "undo.metadata=null",
+         "an unrelated WorkloadSnapshot named r-undo-r exists"},
+        {"its creation was refused", "memory.refusal=why",
+         "the undo snapshot was refused: why"},
+        {"it was skipped", "r.status.undo={'phase':'Skipped','message':'why'}", "why"},
     };
 
     (void)state;
@@ -105,21 +108,24 @@ static void describe_plan(struct scene *s)
 
 static void the_replacement_waits_for_the_snapshot(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "replaces Ready"},
-        {"memory.untried=true", "Taking"},
-        {"undo=null r.status.undo=null", "Taking now create:WorkloadSnapshot"},
-        {EMPTY, "Taking patch:undo ?uid status="},
-        {"undo" DELETING, "fails Taking"},
-        {OPTIONAL "undo" DELETING, "Skipped (somebody ha)"},
-        {OF_0_4_0, "Taking" DROPS},
-        {"r.status.undo.phase=Skipped", "Skipped" DROPS},
-        {"r.status.undo.phase=Skipped undo=null", "replaces Skipped"},
-        {"r.spec.undo.policy=Never undo=null r.status.undo=null", "replaces"},
-        {"db=null data=null undo.status=null", "replaces"},
+    static const struct scene_case rows[] = {
+        {"it is ready", "", "replaces Ready"},
+        {"the dry run is pending", "memory.untried=true", "Taking"},
+        {"it does not exist", "undo=null r.status.undo=null",
+         "Taking now create:WorkloadSnapshot"},
+        {"its status is not written yet", EMPTY, "Taking patch:undo ?uid status="},
+        {"a required one is deleted", "undo" DELETING, "fails Taking"},
+        {"an optional one is deleted", OPTIONAL "undo" DELETING, "Skipped (somebody ha)"},
+        {"it is from release 0.4.0", OF_0_4_0, "Taking" DROPS},
+        {"a skipped one is left over", "r.status.undo.phase=Skipped", "Skipped" DROPS},
+        {"it was skipped", "r.status.undo.phase=Skipped undo=null", "replaces Skipped"},
+        {"the policy Never", "r.spec.undo.policy=Never undo=null r.status.undo=null",
+         "replaces"},
+        {"nothing exists to be replaced", "db=null data=null undo.status=null", "replaces"},
         /* Once PVCs have been replaced, the snapshot may be the only copy of their data. */
-        {"r.status.phase=Failed", "fails Taking" DROPS},
-        {"r.status.phase=Failed r.status.undo.phase=Ready " REPLACING, "fails replaces Ready"},
+        {"a failure before the replacement", "r.status.phase=Failed", "fails Taking" DROPS},
+        {"a failure during the replacement",
+         "r.status.phase=Failed r.status.undo.phase=Ready " REPLACING, "fails replaces Ready"},
     };
 
     (void)state;
@@ -152,14 +158,16 @@ static void describe_source(struct scene *s)
 
 static void the_snapshot_includes_every_changed_pvc(void **state)
 {
-    static const struct scene_row rows[] = {
-        {OTHER_PVC, "StatefulSet ttl=9 data:old definition"},
-        {"db=null", "PersistentVolumeClaim data ttl=9 data:old"},
-        {"data.spec=null", "StatefulSet ttl=9 definition"},
-        {VM_STATE, "StatefulSet ttl=9 data:old b: definition"},
-        {VM_STATE "b.spec=null", "StatefulSet ttl=9 data:old definition"},
-        {MOVE, "StatefulSet ttl=0 data:old definition"},
-        {"r.status.notPreserved=owners", "StatefulSet ttl=0 data:old definition"},
+    static const struct scene_case rows[] = {
+        {"an unrelated PVC is left out", OTHER_PVC, "StatefulSet ttl=9 data:old definition"},
+        {"no workload", "db=null", "PersistentVolumeClaim data ttl=9 data:old"},
+        {"an unbound PVC", "data.spec=null", "StatefulSet ttl=9 definition"},
+        {"a VM's state", VM_STATE, "StatefulSet ttl=9 data:old b: definition"},
+        {"an unbound state PVC", VM_STATE "b.spec=null",
+         "StatefulSet ttl=9 data:old definition"},
+        {"a move never expires", MOVE, "StatefulSet ttl=0 data:old definition"},
+        {"a lossy restore never expires", "r.status.notPreserved=owners",
+         "StatefulSet ttl=0 data:old definition"},
     };
 
     (void)state;
@@ -190,8 +198,9 @@ static void a_failed_allocation_omits_no_pvc(void **state)
     (void)state;
     json_set_alloc_funcs(malloc, free);
     scene_check(RESTORE UNDO,
-                (struct scene_row[]){{"db=null", ""},
-                                     {"db.apiVersion=v1 db.spec.instancetype.name=small", ""}},
+                (struct scene_case[]){{"only a PVC", "db=null", ""},
+                                      {"a workload with an instance type",
+                                       "db.apiVersion=v1 db.spec.instancetype.name=small", ""}},
                 2, build_without_memory);
 }
 

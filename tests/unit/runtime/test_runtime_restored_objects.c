@@ -59,32 +59,36 @@ static void run_guard(struct scene *s)
 
 static void a_recreated_restore_does_not_run_again(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "o/o"},
-        {"o" DELETING, "runs unguarded"},
-        {OWN, "runs unguarded"},
-        {OWN VELERO, "runs unguarded"},
-        {RESTORED, "Failed Complete=False warns"},
-        {VELERO "o" IDENTITY "p/old", "o/o"},
-        {"o" IDENTITY "other/old", "o/o"},
-        {VELERO, "o/unknown"},
-        {APPLIED("old"), "o/unknown"},
-        {APPLIED("o"), "o/o"},
-        {APPLIED(""), "o/o"},
-        {VELERO "o.status.phase=Failed", "runs o/o"},
-        {VELERO STARTED("t2"), "runs o/o"},
-        {VELERO STARTED("t1"), "o/unknown"},
-        {STARTED("t1"), "runs o/o"},
-        {RESTORED STARTED("t3"), "runs unguarded"},
-        {RESTORED STARTED("t1") "o.status.replacing=true",
+    static const struct scene_case rows[] = {
+        {"a new object", "", "o/o"},
+        {"a deleted object", "o" DELETING, "runs unguarded"},
+        {"its own identity", OWN, "runs unguarded"},
+        {"its own identity with Velero's label", OWN VELERO, "runs unguarded"},
+        {"an earlier UID", RESTORED, "Failed Complete=False warns"},
+        {"Velero's copy of another name", VELERO "o" IDENTITY "p/old", "o/o"},
+        {"a copy of another name", "o" IDENTITY "other/old", "o/o"},
+        {"Velero's label without an identity", VELERO, "o/unknown"},
+        {"applied from an earlier object", APPLIED("old"), "o/unknown"},
+        {"applied from itself", APPLIED("o"), "o/o"},
+        {"applied without a UID", APPLIED(""), "o/o"},
+        {"finished before the upgrade", VELERO "o.status.phase=Failed", "runs o/o"},
+        {"started after its creation", VELERO STARTED("t2"), "runs o/o"},
+        {"started before its creation", VELERO STARTED("t1"), "o/unknown"},
+        {"the same without Velero's label", STARTED("t1"), "runs o/o"},
+        {"a recreated one that an earlier release began", RESTORED STARTED("t3"),
+         "runs unguarded"},
+        {"saved while replacing", RESTORED STARTED("t1") "o.status.replacing=true",
          "Failed Complete=False halfway warns"},
-        {RESTORED "o.status={'phase':'Failed','stopped':true}",
+        {"saved while stopped", RESTORED "o.status={'phase':'Failed','stopped':true}",
          "Failed Complete=False halfway warns"},
-        {RESTORED STARTED("t1") "o.status.fenced=true", "Failed Complete=False warns"},
-        {RESTORED "o.status={'phase':'Failed','fenced':true}", "Failed Complete=False warns"},
-        {RESTORED "o.status.phase=Succeeded", ""},
-        {OWN ENDED "o.metadata.finalizers=['a']", ""},
-        {RESTORED ENDED
+        {"saved while fenced", RESTORED STARTED("t1") "o.status.fenced=true",
+         "Failed Complete=False warns"},
+        {"saved failed and fenced", RESTORED "o.status={'phase':'Failed','fenced':true}",
+         "Failed Complete=False warns"},
+        {"saved after its success", RESTORED "o.status.phase=Succeeded", ""},
+        {"an unrelated finalizer", OWN ENDED "o.metadata.finalizers=['a']", ""},
+        {"Decant's finalizers",
+         RESTORED ENDED
          "o.metadata.finalizers=['protection.decant.dev/a','protection.decant.dev/b']",
          "removes /metadata/finalizers/0"},
     };
@@ -95,11 +99,13 @@ static void a_recreated_restore_does_not_run_again(void **state)
 
 static void only_schedules_and_complete_snapshots_continue(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "Failed Ready=False warns"},
-        {"o.spec.schedule=x", "runs"},
-        {"o.status.phase=Succeeded o.metadata.finalizers=['protection.decant.dev/a']", "runs"},
-        {"o.kind=VirtualMachineExport o.status.links={}", "Terminated Ready=False warns"},
+    static const struct scene_case rows[] = {
+        {"an unfinished snapshot", "", "Failed Ready=False warns"},
+        {"a schedule", "o.spec.schedule=x", "runs"},
+        {"a complete snapshot",
+         "o.status.phase=Succeeded o.metadata.finalizers=['protection.decant.dev/a']", "runs"},
+        {"a VirtualMachineExport", "o.kind=VirtualMachineExport o.status.links={}",
+         "Terminated Ready=False warns"},
     };
 
     (void)state;
@@ -108,16 +114,18 @@ static void only_schedules_and_complete_snapshots_continue(void **state)
 
 static void an_export_continues_only_with_its_schedule(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "suspends warns"},
-        {"db.spec.suspend=true", "runs"},
-        {"db" IDENTITY "db/db", "runs"},
-        {"db=null", "runs"},
-        {"o.status.phase=Scheduled", "runs"},
-        {"db.spec=null", "Terminated Ready=False warns"},
-        {"o.spec.destination=null", "Terminated Ready=False warns"},
-        {"o.spec.source.kind=VolumeSnapshot", "Terminated Ready=False warns"},
-        {"o.status.sourceUID=x", "Terminated Ready=False warns"},
+    static const struct scene_case rows[] = {
+        {"its schedule was recreated too", "", "suspends warns"},
+        {"the schedule is suspended", "db.spec.suspend=true", "runs"},
+        {"the schedule is the original", "db" IDENTITY "db/db", "runs"},
+        {"the schedule is missing", "db=null", "runs"},
+        {"it is following the schedule", "o.status.phase=Scheduled", "runs"},
+        {"its source is no schedule", "db.spec=null", "Terminated Ready=False warns"},
+        {"it has no destination", "o.spec.destination=null", "Terminated Ready=False warns"},
+        {"it exports a VolumeSnapshot", "o.spec.source.kind=VolumeSnapshot",
+         "Terminated Ready=False warns"},
+        {"it has begun a single export", "o.status.sourceUID=x",
+         "Terminated Ready=False warns"},
     };
 
     (void)state;

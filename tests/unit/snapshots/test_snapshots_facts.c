@@ -37,17 +37,21 @@ static void reconcile_snapshot(struct scene *s)
 
 static void a_snapshot_trusts_and_deletes_only_its_own_volume_snapshots(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "Succeeded"},
-        {"v1.status.readyToUse=false", "InProgress"},
-        {"v1" DELETING, "InProgress"},
-        {"v1#" DC_WS_LABEL_UID "=other", "InProgress"},
-        {"v1.spec.source.persistentVolumeClaimName=other", "InProgress"},
-        {FAILED, "delete:v1 even-if-changed Failed"},
-        {FAILED "v1#" DC_WS_LABEL_UID "=other", "finished Failed"},
-        {FAILED "s1.status.volumes.0.creationTime=t v1.metadata=null", "finished Failed"},
-        {FAILED "s1.status.volumes.0.creationTime=earlier", "finished Failed"},
-        {FAILED "v1#" DC_WS_LABEL_NAME "=other", "failure Failed"},
+    static const struct scene_case rows[] = {
+        {"its ready VolumeSnapshot", "", "Succeeded"},
+        {"not ready", "v1.status.readyToUse=false", "InProgress"},
+        {"being deleted", "v1" DELETING, "InProgress"},
+        {"another snapshot's label", "v1#" DC_WS_LABEL_UID "=other", "InProgress"},
+        {"of another PVC", "v1.spec.source.persistentVolumeClaimName=other", "InProgress"},
+        {"a failure deletes its own", FAILED, "delete:v1 even-if-changed Failed"},
+        {"but not another snapshot's", FAILED "v1#" DC_WS_LABEL_UID "=other",
+         "finished Failed"},
+        {"nor one without metadata",
+         FAILED "s1.status.volumes.0.creationTime=t v1.metadata=null", "finished Failed"},
+        {"nor one with another time", FAILED "s1.status.volumes.0.creationTime=earlier",
+         "finished Failed"},
+        {"a contradictory name label", FAILED "v1#" DC_WS_LABEL_NAME "=other",
+         "failure Failed"},
     };
 
     (void)state;
@@ -69,22 +73,24 @@ static void reconcile_schedule(struct scene *s)
 
 static void a_schedule_deletes_only_its_own_snapshots(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "delete:s1"},
-        {"s1.status.schedule.number=4", "delete:s2"},
-        {"db.spec.snapshotsToKeep=null", ""},
-        {"db.spec.retention.daily=1 db.spec.timeZone=Nowhere", ""},
-        {"s1.metadata.labels=null", ""},
-        {"s1.metadata.namespace=m", ""},
-        {"s1.spec.schedule=@daily", ""},
-        {"s1.spec.source.name=other", ""},
-        {"s1.status.schedule.uid=other", ""},
-        {UNMARKED, "delete:db-20260103-000000"},
-        {UNMARKED "db.status=null", ""},
-        {UNMARKED "db.status.adoptedUntil=2026-01-02T12:00:00Z", ""},
-        {UNMARKED "s1.metadata.creationTimestamp=2026-01-01T00:00:00Z", ""},
-        {UNMARKED "s1.metadata.name=db-20260101-000000", ""},
-        {UNMARKED "s1.metadata.name=mine-20260103-000000", ""},
+    static const struct scene_case rows[] = {
+        {"the oldest is deleted", "", "delete:s1"},
+        {"the sequence number decides", "s1.status.schedule.number=4", "delete:s2"},
+        {"no retention", "db.spec.snapshotsToKeep=null", ""},
+        {"an unknown time zone", "db.spec.retention.daily=1 db.spec.timeZone=Nowhere", ""},
+        {"no label", "s1.metadata.labels=null", ""},
+        {"another namespace", "s1.metadata.namespace=m", ""},
+        {"itself a schedule", "s1.spec.schedule=@daily", ""},
+        {"another source", "s1.spec.source.name=other", ""},
+        {"another schedule's UID", "s1.status.schedule.uid=other", ""},
+        {"a snapshot of an earlier release", UNMARKED, "delete:db-20260103-000000"},
+        {"the schedule has no status", UNMARKED "db.status=null", ""},
+        {"created after the adoption ended",
+         UNMARKED "db.status.adoptedUntil=2026-01-02T12:00:00Z", ""},
+        {"created before the schedule",
+         UNMARKED "s1.metadata.creationTimestamp=2026-01-01T00:00:00Z", ""},
+        {"named before the schedule", UNMARKED "s1.metadata.name=db-20260101-000000", ""},
+        {"another name prefix", UNMARKED "s1.metadata.name=mine-20260103-000000", ""},
     };
 
     (void)state;

@@ -45,18 +45,18 @@ static void plan_group(struct scene *s)
 
 static void a_group_is_created_only_for_labelled_pvcs(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "create-group"},
-        {"tried=false", "create"},
-        {"used=false", "create"},
-        {"labelled=false", "label"},
-        {"has_finalizer=false", "add-finalizer"},
-        {"action=rest labelled=false refusal=x", "rest"},
-        {"action=rest freezes=true", "rest freezes"},
-        {"action=rest freezes=true labelled=false", "label"},
-        {"action=thaw freezes=true labelled=false", "thaw freezes"},
-        {"refusal=x", "rest fallback x"},
-        {"refusal=x action=add-finalizer", "rest fallback x"},
+    static const struct scene_case rows[] = {
+        {"ready to create", "", "create-group"},
+        {"no group is tried", "tried=false", "create"},
+        {"the group was abandoned", "used=false", "create"},
+        {"the PVCs are not labelled", "labelled=false", "label"},
+        {"the finalizer comes first", "has_finalizer=false", "add-finalizer"},
+        {"a refusal while idle", "action=rest labelled=false refusal=x", "rest"},
+        {"the freeze may begin", "action=rest freezes=true", "rest freezes"},
+        {"labels come before the freeze", "action=rest freezes=true labelled=false", "label"},
+        {"a thaw is not delayed", "action=thaw freezes=true labelled=false", "thaw freezes"},
+        {"a refusal falls back", "refusal=x", "rest fallback x"},
+        {"a refusal before the finalizer", "refusal=x action=add-finalizer", "rest fallback x"},
     };
 
     (void)state;
@@ -65,22 +65,22 @@ static void a_group_is_created_only_for_labelled_pvcs(void **state)
 
 static void a_group_is_abandoned_only_before_it_is_taken(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "rest wait=30"},
-        {"wait_s=1", "rest wait=1"},
-        {"wait_s=60", "rest wait=30"},
-        {"has_hooks=true", "rest wait=5"},
-        {"age_s=29 error=x", "rest wait=1"},
-        {"age_s=30", "rest fallback csi-snapshotter"},
-        {"error=x error_s=4", "rest wait=1"},
-        {"error=x error_s=5", "rest fallback x"},
-        {"age_s=30 deleting=true", "rest"},
-        {"age_s=30 freezes=true", "rest freezes"},
-        {"age_s=30 action=freeze", "freeze"},
-        {"age_s=30 cut=true", "unlabel"},
-        {"cut=true frozen=true", "rest"},
-        {"cut=true has_finalizer=false", "rest"},
-        {"cut=true action=thaw", "thaw"},
+    static const struct scene_case rows[] = {
+        {"waiting for the group", "", "rest wait=30"},
+        {"an earlier timer", "wait_s=1", "rest wait=1"},
+        {"a later timer", "wait_s=60", "rest wait=30"},
+        {"hooks shorten the wait", "has_hooks=true", "rest wait=5"},
+        {"just before the limit", "age_s=29 error=x", "rest wait=1"},
+        {"no response in time", "age_s=30", "rest fallback csi-snapshotter"},
+        {"a recent error", "error=x error_s=4", "rest wait=1"},
+        {"a lasting error", "error=x error_s=5", "rest fallback x"},
+        {"the group is being deleted", "age_s=30 deleting=true", "rest"},
+        {"the freeze is beginning", "age_s=30 freezes=true", "rest freezes"},
+        {"the freeze is running", "age_s=30 action=freeze", "freeze"},
+        {"it was taken", "age_s=30 cut=true", "unlabel"},
+        {"taken while frozen", "cut=true frozen=true", "rest"},
+        {"taken without a finalizer", "cut=true has_finalizer=false", "rest"},
+        {"taken before the thaw", "cut=true action=thaw", "thaw"},
     };
 
     (void)state;
@@ -89,20 +89,21 @@ static void a_group_is_abandoned_only_before_it_is_taken(void **state)
 
 static void only_a_failed_or_abandoned_group_is_deleted(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"phase=Failed action=delete", "delete-group"},
-        {"phase=Failed action=delete used=false", "delete"},
-        {"used=false", "delete-group"},
-        {"used=false action=create", "delete-group"},
-        {"used=false freezes=true", "rest freezes"},
-        {"used=false deleting=true", "unlabel"},
-        {READY, "name wait=60"},
-        {READY "age_s=59 refusal=x", "name wait=1"},
-        {READY "age_s=60 wait_s=7", "name wait=7"},
-        {READY "age_s=60 refusal=x", "delete-group Failed VolumeSnapshotMissing x"},
-        {READY "age_s=60 refusal=x named=true", "rest"},
-        {READY "age_s=60 refusal=x phase=Succeeded", "rest"},
-        {READY "used=false exists=false", "rest"},
+    static const struct scene_case rows[] = {
+        {"the snapshot has failed", "phase=Failed action=delete", "delete-group"},
+        {"it has failed without the group", "phase=Failed action=delete used=false", "delete"},
+        {"an abandoned group", "used=false", "delete-group"},
+        {"it goes before single snapshots", "used=false action=create", "delete-group"},
+        {"but not before the freeze", "used=false freezes=true", "rest freezes"},
+        {"it is being deleted", "used=false deleting=true", "unlabel"},
+        {"its members are not named yet", READY, "name wait=60"},
+        {"just before the deadline", READY "age_s=59 refusal=x", "name wait=1"},
+        {"after the deadline without a refusal", READY "age_s=60 wait_s=7", "name wait=7"},
+        {"after the deadline with a refusal", READY "age_s=60 refusal=x",
+         "delete-group Failed VolumeSnapshotMissing x"},
+        {"its members are named", READY "age_s=60 refusal=x named=true", "rest"},
+        {"the snapshot has succeeded", READY "age_s=60 refusal=x phase=Succeeded", "rest"},
+        {"an abandoned group is gone", READY "used=false exists=false", "rest"},
     };
 
     (void)state;
@@ -139,21 +140,23 @@ static void judge_part(struct scene *s)
 
 static void a_name_or_an_owner_alone_does_not_make_a_group_member(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "own member=v"},
-        {"v.status.restoreSize=1Gi", "own member=v size"},
-        {"v.status.readyToUse=false", "own"},
-        {"v.spec.volumeSnapshotClassName=c", "own"},
-        {"v.metadata.ownerReferences.0.uid=other", "own"},
-        {"no_memory=true", "own"},
-        {"v.metadata.labels=null", "member=v"},
-        {"v#" DC_WS_LABEL_UID "=other", "member=v"},
-        {"v#" DC_WS_LABEL_UID "=other volumes.0.creationTime=t", "own member=v"},
-        {"volumes.0.creationTime=earlier", "member=v"},
-        {"v.spec.source.persistentVolumeClaimName=b", ""},
-        {"v.spec.source={'selector':{}}", "own"},
-        {"v.spec.source={}", ""},
-        {"v.spec.source={} volumes.0.creationTime=earlier", "own"},
+    static const struct scene_case rows[] = {
+        {"a member", "", "own member=v"},
+        {"with a restore size", "v.status.restoreSize=1Gi", "own member=v size"},
+        {"not ready", "v.status.readyToUse=false", "own"},
+        {"it has a class", "v.spec.volumeSnapshotClassName=c", "own"},
+        {"another owner", "v.metadata.ownerReferences.0.uid=other", "own"},
+        {"out of memory", "no_memory=true", "own"},
+        {"no labels", "v.metadata.labels=null", "member=v"},
+        {"another snapshot's label", "v#" DC_WS_LABEL_UID "=other", "member=v"},
+        {"the recorded time outranks the label",
+         "v#" DC_WS_LABEL_UID "=other volumes.0.creationTime=t", "own member=v"},
+        {"another recorded time", "volumes.0.creationTime=earlier", "member=v"},
+        {"another PVC", "v.spec.source.persistentVolumeClaimName=b", ""},
+        {"a selector as its source", "v.spec.source={'selector':{}}", "own"},
+        {"no source", "v.spec.source={}", ""},
+        {"no source, with a recorded time", "v.spec.source={} volumes.0.creationTime=earlier",
+         "own"},
     };
 
     (void)state;

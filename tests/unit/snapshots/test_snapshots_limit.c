@@ -66,29 +66,32 @@ static void make_room(struct scene *s)
 
 static void an_eviction_needs_evidence_of_the_limit(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", ""},
-        {"starting=s4", ""},
-        {LIMIT "'3'", "waits record:s4,s1 wake=300000"},
-        {LIMIT "'1'", "waits record:s4,s1 wake=300000"},
-        {LIMIT "'4'", ""},
-        {DRIVER_LIMIT "'3'", "waits record:s4,s1 wake=300000"},
-        {DRIVER_LIMIT "'3' " LIMIT "'4'", ""},
-        {LIMIT "'0'", ""},
-        {LIMIT "'3' c3.status=null", ""},
-        {LIMIT "'3' waited=300000", ""},
-        {LIMIT "'3' s1=null s2=null s3=null", ""},
-        {LIMIT "'3' s2=null s3.status.volumes=null", "SnapshotLimitReached wake=300000"},
-        {LIMIT "'3' " REJECTED "v4=null starting=null", ""},
-        {"starting=s4 confirmed=true", "waits record:s4,s1 wake=300000"},
-        {"starting=s4 confirmed=true c3=null", ""},
-        {"starting=s4 confirmed=true " CONTENT(4), ""},
-        {"starting=s4 confirmed=true pv.spec.csi.driver=unlimited", ""},
-        {REJECTED, "waits record:s4,s1 confirms"},
-        {REJECTED "c3=null", "waits record:s4,s1"},
-        {REJECTED "s4.status.phase=Failed", ""},
-        {REJECTED "v4.status.error.message=timeout", ""},
-        {REJECTED "v4.status.creationTime=t", ""},
+    static const struct scene_case rows[] = {
+        {"nothing is starting", "", ""},
+        {"the default limit is not confirmed", "starting=s4", ""},
+        {"the class's limit is reached", LIMIT "'3'", "waits record:s4,s1 wake=300000"},
+        {"it is exceeded", LIMIT "'1'", "waits record:s4,s1 wake=300000"},
+        {"it is not reached", LIMIT "'4'", ""},
+        {"the driver's limit is reached", DRIVER_LIMIT "'3'", "waits record:s4,s1 wake=300000"},
+        {"the class overrides the driver", DRIVER_LIMIT "'3' " LIMIT "'4'", ""},
+        {"no limit", LIMIT "'0'", ""},
+        {"a content was never taken", LIMIT "'3' c3.status=null", ""},
+        {"the wait has ended", LIMIT "'3' waited=300000", ""},
+        {"the schedule has no snapshots", LIMIT "'3' s1=null s2=null s3=null", ""},
+        {"only the last copy is left", LIMIT "'3' s2=null s3.status.volumes=null",
+         "SnapshotLimitReached wake=300000"},
+        {"nothing is waiting", LIMIT "'3' " REJECTED "v4=null starting=null", ""},
+        {"the default limit is confirmed", "starting=s4 confirmed=true",
+         "waits record:s4,s1 wake=300000"},
+        {"below the default limit", "starting=s4 confirmed=true c3=null", ""},
+        {"above the default limit", "starting=s4 confirmed=true " CONTENT(4), ""},
+        {"a driver without a default",
+         "starting=s4 confirmed=true pv.spec.csi.driver=unlimited", ""},
+        {"a rejection confirms the default", REJECTED, "waits record:s4,s1 confirms"},
+        {"a rejection below the default", REJECTED "c3=null", "waits record:s4,s1"},
+        {"the rejected snapshot has failed", REJECTED "s4.status.phase=Failed", ""},
+        {"another error", REJECTED "v4.status.error.message=timeout", ""},
+        {"an error after it was taken", REJECTED "v4.status.creationTime=t", ""},
     };
 
     (void)state;
@@ -99,21 +102,25 @@ static void an_eviction_needs_evidence_of_the_limit(void **state)
 
 static void only_a_dispensable_snapshot_that_makes_room_is_evicted(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"s1.spec.hold=true", "waits record:s4,s2"},
-        {"s2.status.excludedVolumes=[{}] s3.status.excludedVolumes=[{}]", "waits record:s4,s2"},
-        {"s1.status.phase=Failed", "waits record:s4,s2"},
-        {"s1.status.volumes.1.claimName=logs", "waits record:s4,s2"},
-        {"c1.spec.deletionPolicy=Retain", "waits record:s4,s2"},
-        {"c1.spec.source.volumeHandle=previous", "waits record:s4,s2"},
-        {"s1=null s2=null", "SnapshotLimitReached"},
+    static const struct scene_case rows[] = {
+        {"the oldest is held", "s1.spec.hold=true", "waits record:s4,s2"},
+        {"the oldest is the last complete one",
+         "s2.status.excludedVolumes=[{}] s3.status.excludedVolumes=[{}]", "waits record:s4,s2"},
+        {"the oldest has failed", "s1.status.phase=Failed", "waits record:s4,s2"},
+        {"the oldest is a last copy", "s1.status.volumes.1.claimName=logs",
+         "waits record:s4,s2"},
+        {"its content is retained", "c1.spec.deletionPolicy=Retain", "waits record:s4,s2"},
+        {"it is of a previous volume", "c1.spec.source.volumeHandle=previous",
+         "waits record:s4,s2"},
+        {"none is dispensable", "s1=null s2=null", "SnapshotLimitReached"},
         /* A deletion in progress will make room. */
-        {"c1" DELETING, AWAITS_DELETION},
-        {"c3.status=null c3" DELETING, "waits record:s4,s1"},
-        {OWNED, "waits record:s4,s1"},
-        {OWNED "v1" DELETING, AWAITS_DELETION},
-        {OWNED "s1=null", AWAITS_DELETION},
-        {"c3.spec.volumeSnapshotRef.namespace=decant-volumes", AWAITS_DELETION},
+        {"a content is being deleted", "c1" DELETING, AWAITS_DELETION},
+        {"that content was never taken", "c3.status=null c3" DELETING, "waits record:s4,s1"},
+        {"an owned VolumeSnapshot", OWNED, "waits record:s4,s1"},
+        {"it is being deleted", OWNED "v1" DELETING, AWAITS_DELETION},
+        {"its owner is gone", OWNED "s1=null", AWAITS_DELETION},
+        {"a temporary snapshot has a slot",
+         "c3.spec.volumeSnapshotRef.namespace=decant-volumes", AWAITS_DELETION},
     };
 
     (void)state;
@@ -122,16 +129,23 @@ static void only_a_dispensable_snapshot_that_makes_room_is_evicted(void **state)
 
 static void an_eviction_is_not_repeated_until_it_has_helped(void **state)
 {
-    static const struct scene_row rows[] = {
-        {RECORD "{'neededBy':'s4','snapshotName':'s1'}", "waits delete:s1 SnapshotEvicted"},
-        {RECORD "{'neededBy':'s4','snapshotName':'s1'} s1=null", "waits"},
-        {RECORD "{'neededBy':'s4','snapshotName':'s1'} c2" DELETING, "waits"},
-        {EARLIER, "SnapshotLimitReached"},
-        {EARLIER "db.status.lastEviction.snapshotName=null", "waits record:s4,s1"},
-        {EARLIER "s1.metadata.name=t-20260101-000000", "waits record:s4,t-20260101-000000"},
-        {EARLIER "s4.metadata.name=t-20260102-000000", "SnapshotLimitReached"},
-        {EARLIER "c3.metadata.creationTimestamp=2026-01-01T00:00:00Z", "waits record:s4,s1"},
-        {EARLIER "c3.metadata.creationTimestamp=2026-01-01T00:00:00Z c3.status=null",
+    static const struct scene_case rows[] = {
+        {"the recorded eviction is carried out", RECORD "{'neededBy':'s4','snapshotName':'s1'}",
+         "waits delete:s1 SnapshotEvicted"},
+        {"it is done", RECORD "{'neededBy':'s4','snapshotName':'s1'} s1=null", "waits"},
+        {"another deletion is under way",
+         RECORD "{'neededBy':'s4','snapshotName':'s1'} c2" DELETING, "waits"},
+        {"an earlier eviction has not helped", EARLIER, "SnapshotLimitReached"},
+        {"the earlier record evicted nothing",
+         EARLIER "db.status.lastEviction.snapshotName=null", "waits record:s4,s1"},
+        {"the snapshot that needed it exists", EARLIER "s1.metadata.name=t-20260101-000000",
+         "waits record:s4,t-20260101-000000"},
+        {"a later snapshot is rejected too", EARLIER "s4.metadata.name=t-20260102-000000",
+         "SnapshotLimitReached"},
+        {"another content took the slot",
+         EARLIER "c3.metadata.creationTimestamp=2026-01-01T00:00:00Z", "waits record:s4,s1"},
+        {"that content was never taken",
+         EARLIER "c3.metadata.creationTimestamp=2026-01-01T00:00:00Z c3.status=null",
          "SnapshotLimitReached"},
     };
 
@@ -149,20 +163,24 @@ static void an_eviction_is_not_repeated_until_it_has_helped(void **state)
 
 static void a_last_copy_gives_up_its_other_volumes(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "waits record:s4,s1"},
-        {"s1.spec.hold=true", "waits record:s4,s2"},
-        {"s1.status.volumeGroupSnapshot.used=true", "waits record:s4,s2"},
-        {"s2.status.excludedVolumes=[{}] s3.status.excludedVolumes=[{}]", "waits record:s4,s2"},
-        {CHOSEN "s1.status.volumes.1.volumeSnapshotName=w",
+    static const struct scene_case rows[] = {
+        {"a last copy is chosen", "", "waits record:s4,s1"},
+        {"it is held", "s1.spec.hold=true", "waits record:s4,s2"},
+        {"it is a group", "s1.status.volumeGroupSnapshot.used=true", "waits record:s4,s2"},
+        {"it is the last complete one",
+         "s2.status.excludedVolumes=[{}] s3.status.excludedVolumes=[{}]", "waits record:s4,s2"},
+        {"one volume is dropped", CHOSEN "s1.status.volumes.1.volumeSnapshotName=w",
          "waits patch:s1 SnapshotEvicted +a -data"},
-        {CHOSEN "s1.status.volumes.2.claimName=b",
+        {"two volumes stay", CHOSEN "s1.status.volumes.2.claimName=b",
          "waits patch:s1 SnapshotEvicted +a +b -data"},
-        {DROPPED, "waits delete:workloadsnapshot-s1-data even-if-changed"},
-        {DROPPED "db.status=null", "waits delete:workloadsnapshot-s1-data even-if-changed"},
-        {DROPPED "v" DELETING, "waits"},
-        {DROPPED "v.metadata.labels=null", "waits"},
-        {DROPPED "s1.status.excludedVolumes.0.reason=NoCSIDriver", "waits"},
+        {"the dropped VolumeSnapshot is deleted", DROPPED,
+         "waits delete:workloadsnapshot-s1-data even-if-changed"},
+        {"also without the record", DROPPED "db.status=null",
+         "waits delete:workloadsnapshot-s1-data even-if-changed"},
+        {"it is being deleted", DROPPED "v" DELETING, "waits"},
+        {"an unrelated VolumeSnapshot", DROPPED "v.metadata.labels=null", "waits"},
+        {"a volume excluded for another reason",
+         DROPPED "s1.status.excludedVolumes.0.reason=NoCSIDriver", "waits"},
     };
 
     (void)state;
@@ -198,26 +216,28 @@ static void search_without_memory(struct scene *s)
 
 static void no_group_is_taken_that_could_block_the_schedule(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "s3"},
-        {"first.volumes.1.claimName=a", ""},
-        {"first.volumes.1.claimName=other", "s3"},
-        {"first.volumeGroupSnapshot.used=false", ""},
-        {"new.metadata=null", ""},
-        {"s3.spec.source.name=other", ""},
-        {"s3.status.volumeGroupSnapshot.used=false", ""},
-        {"c3.spec.source.volumeHandle=previous", ""},
-        {LIMIT "'0'", ""},
-        {LIMIT "'1'", "s3"},
-        {LIMIT "'4'", ""},
-        {LIMIT "'4' " SECOND_GROUP "new" DELETING, "s1"},
-        {EXPORT, "s3"},
-        {EXPORT "e.status.snapshots=[{'name':'s3','schedule':{'uid':'db'}}]", ""},
+    static const struct scene_case rows[] = {
+        {"a group is a last copy", "", "s3"},
+        {"the new snapshot has that PVC", "first.volumes.1.claimName=a", ""},
+        {"it has another PVC", "first.volumes.1.claimName=other", "s3"},
+        {"it uses no group", "first.volumeGroupSnapshot.used=false", ""},
+        {"it has no schedule", "new.metadata=null", ""},
+        {"a group of another source", "s3.spec.source.name=other", ""},
+        {"the last copy is no group", "s3.status.volumeGroupSnapshot.used=false", ""},
+        {"it is of a previous volume", "c3.spec.source.volumeHandle=previous", ""},
+        {"no limit", LIMIT "'0'", ""},
+        {"a limit of one", LIMIT "'1'", "s3"},
+        {"a limit with a free slot", LIMIT "'4'", ""},
+        {"two groups use it up", LIMIT "'4' " SECOND_GROUP "new" DELETING, "s1"},
+        {"an export lacks the group", EXPORT, "s3"},
+        {"an export has stored it",
+         EXPORT "e.status.snapshots=[{'name':'s3','schedule':{'uid':'db'}}]", ""},
     };
 
     (void)state;
     scene_check(FULL GROUPS, rows, DC_LEN(rows), find_blocking_group);
-    scene_check(FULL GROUPS, &(struct scene_row){"", ""}, 1, search_without_memory);
+    scene_check(FULL GROUPS, &(struct scene_case){"out of memory", "", ""}, 1,
+                search_without_memory);
 }
 
 int main(void)

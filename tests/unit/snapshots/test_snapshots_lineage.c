@@ -25,21 +25,27 @@ static void read_lineage(struct scene *s)
 
 static void the_annotation_of_a_pvc_needs_evidence_on_its_pv(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "line=pv"},
-        {"pv=null", "none"},
-        {"pv" LINEAGE "line=a new" LINEAGE "line=b", "line=a"},
-        {"pv" LINEAGE "from=b", "from=b line=pv"},
-        {"new" LINEAGE "line=a", "line=pv"},
-        {"new" LINEAGE "line=a " POPULATED "n/seed", "line=pv"},
-        {"new" LINEAGE "line=a " POPULATED "n/restore-1-0", "line=a"},
-        {"new" LINEAGE "line=a " POPULATED "n/restore-1-0 new" BY_BINDER, "line=pv"},
-        {"new" LINEAGE "line=a " POPULATED LONGEST_NAMESPACE
+    static const struct scene_case rows[] = {
+        {"a new history", "", "line=pv"},
+        {"no PV", "pv=null", "none"},
+        {"the PV's annotation wins", "pv" LINEAGE "line=a new" LINEAGE "line=b", "line=a"},
+        {"the PV has no line yet", "pv" LINEAGE "from=b", "from=b line=pv"},
+        {"the PVC's annotation alone", "new" LINEAGE "line=a", "line=pv"},
+        {"the PV was populated for another PVC", "new" LINEAGE "line=a " POPULATED "n/seed",
+         "line=pv"},
+        {"the PV comes from a restore", "new" LINEAGE "line=a " POPULATED "n/restore-1-0",
+         "line=a"},
+        {"the binder chose that PV",
+         "new" LINEAGE "line=a " POPULATED "n/restore-1-0 new" BY_BINDER, "line=pv"},
+        {"the longest namespace",
+         "new" LINEAGE "line=a " POPULATED LONGEST_NAMESPACE
          "/seed new.metadata.namespace=" LONGEST_NAMESPACE,
          "line=pv"},
-        {"new" LINEAGE "after=a@1", "line=pv"},
-        {"new" LINEAGE "after=a@1 " POPULATED "n/data", "line=pv after=a@1"},
-        {"new" LINEAGE "after=a@1 " POPULATED "n/data pv" BY_BINDER, "line=pv"},
+        {"a predecessor without evidence", "new" LINEAGE "after=a@1", "line=pv"},
+        {"a predecessor with a populated PV", "new" LINEAGE "after=a@1 " POPULATED "n/data",
+         "line=pv after=a@1"},
+        {"the binder chose the populated PV",
+         "new" LINEAGE "after=a@1 " POPULATED "n/data pv" BY_BINDER, "line=pv"},
     };
 
     (void)state;
@@ -62,16 +68,18 @@ static void replace_volume(struct scene *s)
 
 static void a_restore_records_the_histories_that_it_replaces(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "line=a replaced=pv"},
-        {"pv=null new=null", "line=a"},
-        {"item.claim=null", "none"},
-        {"item.claim" LINEAGE "'line=a alias=pv'", "line=a alias=pv"},
-        {"pv" LINEAGE "'line=z alias=a'", "line=a"},
-        {"pv" LINEAGE "'line=a replaced=b'", "line=a replaced=b"},
-        {"pv" LINEAGE "'line=b replaced=a,c' item.claim" LINEAGE "'line=a replaced=b,d'",
+    static const struct scene_case rows[] = {
+        {"another history is replaced", "", "line=a replaced=pv"},
+        {"nothing is replaced", "pv=null new=null", "line=a"},
+        {"no PVC was recorded", "item.claim=null", "none"},
+        {"the PV is an alias", "item.claim" LINEAGE "'line=a alias=pv'", "line=a alias=pv"},
+        {"the PV continues this history", "pv" LINEAGE "'line=z alias=a'", "line=a"},
+        {"the same history has replaced another", "pv" LINEAGE "'line=a replaced=b'",
+         "line=a replaced=b"},
+        {"the lists are merged",
+         "pv" LINEAGE "'line=b replaced=a,c' item.claim" LINEAGE "'line=a replaced=b,d'",
          "line=a replaced=b,c,d"},
-        {"pv" LINEAGE "'line=" UID(0) " replaced=" SEVEN "," UID(8) "'",
+        {"the list is bounded", "pv" LINEAGE "'line=" UID(0) " replaced=" SEVEN "," UID(8) "'",
          "line=a replaced=" UID(0) "," SEVEN},
     };
 
@@ -99,20 +107,21 @@ static void watch_state(struct scene *s)
 
 static void a_state_is_handed_over_only_if_both_pvcs_existed_together(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", CONTINUED},
-        {"old" DELETED(6), CONTINUED},
-        {"old" DELETED(5), ""},
-        {"old" CREATED(5), ""},
-        {"old=null", ""},
-        {"a=null", ""},
-        {"old#" DC_LABEL_VM_STATE "=other", ""},
-        {"a" LINEAGE "'line=z alias=a was=first'", "line=z alias=pv was=first"},
-        {"pv.spec.claimRef.uid=other", ""},
-        {"pv" LINEAGE "line=b", ""},
-        {POPULATED "n/backup", ""},
-        {"new.spec.dataSourceRef={}", ""},
-        {"new" DELETING, ""},
+    static const struct scene_case rows[] = {
+        {"both exist", "", CONTINUED},
+        {"the old one was deleted later", "old" DELETED(6), CONTINUED},
+        {"it was deleted at the same time", "old" DELETED(5), ""},
+        {"both have the same age", "old" CREATED(5), ""},
+        {"no old PVC", "old=null", ""},
+        {"no old PV", "a=null", ""},
+        {"another VM's state", "old#" DC_LABEL_VM_STATE "=other", ""},
+        {"the old PV has a history", "a" LINEAGE "'line=z alias=a was=first'",
+         "line=z alias=pv was=first"},
+        {"the new PV is bound elsewhere", "pv.spec.claimRef.uid=other", ""},
+        {"the new PV has a history", "pv" LINEAGE "line=b", ""},
+        {"the new PV was populated", POPULATED "n/backup", ""},
+        {"the new PVC has a data source", "new.spec.dataSourceRef={}", ""},
+        {"the new PVC is being deleted", "new" DELETING, ""},
     };
 
     (void)state;
@@ -169,31 +178,40 @@ static void take_snapshot(struct scene *s)
 
 static void a_restored_volume_continues_the_history_of_its_role(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "line=pv"},
-        {RESTORED, CONTINUED},
-        {RESTORED "v" CREATED(5), CONTINUED},
-        {RESTORED "s.status.volumes.0.claim" LINEAGE "'line=a replaced=b'",
+    static const struct scene_case rows[] = {
+        {"no evidence", "", "line=pv"},
+        {"restored from a snapshot of the old volume", RESTORED, CONTINUED},
+        {"that snapshot is as old as the PVC", RESTORED "v" CREATED(5), CONTINUED},
+        {"the earlier replacements are kept",
+         RESTORED "s.status.volumes.0.claim" LINEAGE "'line=a replaced=b'",
          CONTINUED " replaced=b"},
-        {RESTORED "pv" LINEAGE "replaced=b", CONTINUED " replaced=b"},
-        {RESTORED "v" CREATED(6), "line=pv"},
-        {RESTORED "cv.spec.source.volumeHandle=other", "line=pv"},
-        {RESTORED "new.spec.dataSource.kind=PersistentVolumeClaim", "line=pv"},
-        {RESTORED "new.spec.dataSourceRef={} new" BY_BINDER "pv" BY_BINDER, "line=pv"},
-        {RESTORED "s.spec.source.name=other", "line=pv"},
-        {RESTORED "s.status.volumes.0.claim=null", "line=pv"},
-        {RESTORED NO_DISK, "line=pv"},
-        {RESTORED "vm.spec.template." DISK("old"), "line=pv"},
-        {RESTORED NO_DISK "s.status.volumes.0.claimName=new", "line=a alias=pv was=new"},
-        {RESTORED EARLIER("t", "b"), CONTINUED},
-        {RESTORED EARLIER("t", "pv"), "line=pv"},
-        {FROM_SNAPSHOT, "line=pv"},
-        {FROM_SNAPSHOT BY_KUBEVIRT "vm", CONTINUED},
-        {FROM_SNAPSHOT BY_KUBEVIRT "other", "line=pv"},
-        {FROM_SNAPSHOT BY_KUBEVIRT "vm vm.metadata.uid=recreated", "line=pv"},
-        {BY_KUBEVIRT "vm", "line=pv"},
+        {"the PV's replacements are kept", RESTORED "pv" LINEAGE "replaced=b",
+         CONTINUED " replaced=b"},
+        {"that snapshot is newer than the PVC", RESTORED "v" CREATED(6), "line=pv"},
+        {"it is of another volume", RESTORED "cv.spec.source.volumeHandle=other", "line=pv"},
+        {"a clone of a PVC", RESTORED "new.spec.dataSource.kind=PersistentVolumeClaim",
+         "line=pv"},
+        {"the binder chose the PV",
+         RESTORED "new.spec.dataSourceRef={} new" BY_BINDER "pv" BY_BINDER, "line=pv"},
+        {"an earlier snapshot of another source", RESTORED "s.spec.source.name=other",
+         "line=pv"},
+        {"the earlier snapshot has no PVC record", RESTORED "s.status.volumes.0.claim=null",
+         "line=pv"},
+        {"the VM has no such disk", RESTORED NO_DISK, "line=pv"},
+        {"the VM still uses the old PVC", RESTORED "vm.spec.template." DISK("old"), "line=pv"},
+        {"the same PVC name needs no disk", RESTORED NO_DISK "s.status.volumes.0.claimName=new",
+         "line=a alias=pv was=new"},
+        {"a second earlier snapshot", RESTORED EARLIER("t", "b"), CONTINUED},
+        {"an earlier snapshot has this PV already", RESTORED EARLIER("t", "pv"), "line=pv"},
+        {"an unknown VolumeSnapshot", FROM_SNAPSHOT, "line=pv"},
+        {"restored by KubeVirt", FROM_SNAPSHOT BY_KUBEVIRT "vm", CONTINUED},
+        {"restored from another VM", FROM_SNAPSHOT BY_KUBEVIRT "other", "line=pv"},
+        {"the VM was recreated", FROM_SNAPSHOT BY_KUBEVIRT "vm vm.metadata.uid=recreated",
+         "line=pv"},
+        {"KubeVirt's label alone", BY_KUBEVIRT "vm", "line=pv"},
         /* An earlier snapshot has seen the evidence. */
-        {"s.status.volumes.0.claim" LINEAGE "'line=a alias=pv'", CONTINUED},
+        {"an earlier snapshot recorded the alias",
+         "s.status.volumes.0.claim" LINEAGE "'line=a alias=pv'", CONTINUED},
     };
 
     (void)state;
@@ -202,27 +220,33 @@ static void a_restored_volume_continues_the_history_of_its_role(void **state)
 
 static void a_migrated_volume_continues_the_history_of_its_role(void **state)
 {
-    static const struct scene_row rows[] = {
-        {MIGRATED, CONTINUED},
-        {MIGRATED "s.status.volumes.0.claimName=new", "line=pv"},
-        {MIGRATED EARLIER("t", "b"), "line=b alias=pv was=old"},
-        {MIGRATED EARLIER("t", "b") "t" CREATED(2), CONTINUED},
-        {MIGRATED EARLIER("t", "b") "t.status=null", CONTINUED},
-        {MIGRATED CONDITION("VolumesChange"), "refused"},
-        {MIGRATED CONDITION("ManualRecoveryRequired"), "refused"},
-        {CONDITION("VolumesChange"), "line=pv"},
-        {"vmi.status" MIGRATED_VOLUMES, "refused"},
-        {RUNNING, CONTINUED},
-        {RUNNING "vmi.status=null", "line=pv"},
-        {RUNNING "vmi" CREATED(3), "line=pv"},
-        {RUNNING "new" CREATED(3), CONTINUED},
-        {RUNNING "new" CREATED(2), "line=pv"},
-        {RUNNING "vmi." DISK("old"), "line=pv"},
-        {RUNNING "vmi.spec.volumes.1.dataVolume.hotpluggable=true", "line=pv"},
-        {RUNNING "vmi.spec.volumes.1.persistentVolumeClaim.hotpluggable=true", "line=pv"},
-        {RUNNING "vmi.spec.volumes.1.memoryDump={}", "line=pv"},
-        {RUNNING NO_DISK "new" STATE "s.status.volumes.0.claim" STATE, CONTINUED},
-        {RUNNING NO_DISK "new" STATE, "line=pv"},
+    static const struct scene_case rows[] = {
+        {"a finished volume migration", MIGRATED, CONTINUED},
+        {"the earlier snapshot has another PVC", MIGRATED "s.status.volumes.0.claimName=new",
+         "line=pv"},
+        {"the latest earlier snapshot counts", MIGRATED EARLIER("t", "b"),
+         "line=b alias=pv was=old"},
+        {"an older snapshot does not", MIGRATED EARLIER("t", "b") "t" CREATED(2), CONTINUED},
+        {"nor one without a status", MIGRATED EARLIER("t", "b") "t.status=null", CONTINUED},
+        {"a migration in progress", MIGRATED CONDITION("VolumesChange"), "refused"},
+        {"a migration that needs recovery", MIGRATED CONDITION("ManualRecoveryRequired"),
+         "refused"},
+        {"the condition without migrated volumes", CONDITION("VolumesChange"), "line=pv"},
+        {"the VMI is migrating it", "vmi.status" MIGRATED_VOLUMES, "refused"},
+        {"the VM has run since before the snapshot", RUNNING, CONTINUED},
+        {"it has never migrated", RUNNING "vmi.status=null", "line=pv"},
+        {"it started with the snapshot", RUNNING "vmi" CREATED(3), "line=pv"},
+        {"the PVC is as old as the snapshot", RUNNING "new" CREATED(3), CONTINUED},
+        {"the PVC is older", RUNNING "new" CREATED(2), "line=pv"},
+        {"the VMI uses the old PVC", RUNNING "vmi." DISK("old"), "line=pv"},
+        {"a hotplugged DataVolume", RUNNING "vmi.spec.volumes.1.dataVolume.hotpluggable=true",
+         "line=pv"},
+        {"a hotplugged PVC",
+         RUNNING "vmi.spec.volumes.1.persistentVolumeClaim.hotpluggable=true", "line=pv"},
+        {"a memory dump", RUNNING "vmi.spec.volumes.1.memoryDump={}", "line=pv"},
+        {"the VM's state", RUNNING NO_DISK "new" STATE "s.status.volumes.0.claim" STATE,
+         CONTINUED},
+        {"the earlier PVC was no state", RUNNING NO_DISK "new" STATE, "line=pv"},
     };
 
     (void)state;
@@ -231,13 +255,14 @@ static void a_migrated_volume_continues_the_history_of_its_role(void **state)
 
 static void a_recreated_pv_continues_the_history_of_its_pvc(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "line=a alias=pv was=new"},
-        {"s.status.volumes.0.claim" LINEAGE "'line=z alias=a'", "line=z alias=pv was=new"},
-        {"new" CREATED(3), "line=a alias=pv was=new"},
-        {"new" CREATED(4), "line=pv"},
-        {"pv.spec.csi.volumeHandle=other", "line=pv"},
-        {"pv.spec.csi=null cof-s=null", "line=pv"},
+    static const struct scene_case rows[] = {
+        {"the same handle", "", "line=a alias=pv was=new"},
+        {"an earlier alias is replaced", "s.status.volumes.0.claim" LINEAGE "'line=z alias=a'",
+         "line=z alias=pv was=new"},
+        {"the PVC is as old as the snapshot", "new" CREATED(3), "line=a alias=pv was=new"},
+        {"the PVC is newer", "new" CREATED(4), "line=pv"},
+        {"another handle", "pv.spec.csi.volumeHandle=other", "line=pv"},
+        {"no handles", "pv.spec.csi=null cof-s=null", "line=pv"},
     };
 
     (void)state;
@@ -284,14 +309,15 @@ static void list_volumes(struct scene *s)
 
 static void a_replaced_pvc_that_is_terminating_stops_no_snapshot(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "new old"},
-        {"old" DELETING, "new"},
-        {LEGACY, "new"},
-        {LEGACY "new=null", "persistent-state-for-vm"},
-        {LEGACY "new=null old" DELETING, "NoVolumes"},
-        {BY_SELECTOR "old" DELETING, "ClaimNotReady"},
-        {BY_SELECTOR "pod.status.phase=Succeeded old" DELETING, "new"},
+    static const struct scene_case rows[] = {
+        {"both state PVCs", "", "new old"},
+        {"the old one is terminating", "old" DELETING, "new"},
+        {"a legacy state PVC beside a labelled one", LEGACY, "new"},
+        {"a legacy state PVC alone", LEGACY "new=null", "persistent-state-for-vm"},
+        {"it is terminating", LEGACY "new=null old" DELETING, "NoVolumes"},
+        {"a running pod uses the terminating PVC", BY_SELECTOR "old" DELETING, "ClaimNotReady"},
+        {"a finished pod uses it", BY_SELECTOR "pod.status.phase=Succeeded old" DELETING,
+         "new"},
     };
 
     (void)state;

@@ -27,28 +27,33 @@ static void judge_snapshot(struct scene *s)
 
 static void a_label_alone_does_not_make_a_member(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "member complete"},
-        {"db.spec.schedule=null", "-member"},
-        {"a.metadata.labels=null", "-member"},
-        {"a#" DC_LABEL_SCHEDULE "=other", "-member"},
-        {"a.metadata.namespace=m", "-member"},
-        {"a.spec.schedule=@daily", "-member"},
-        {"a.spec.source.name=other", "-member"},
-        {"a.status.schedule.uid=other", "-member"},
-        {UNMARKED, ""},
-        {UNMARKED "db.status=null", "-member"},
-        {UNMARKED "a.metadata.name=mine-19700101-000003", "-member"},
-        {UNMARKED "db" CREATED(2) "a" CREATED(2), ""},
-        {UNMARKED "db" CREATED(2) "a" CREATED(1), "-member"},
-        {UNMARKED "db" CREATED(3) "a" CREATED(3), "-member"},
-        {UNMARKED "db.status.adoptedUntil=1970-01-01T00:00:04Z a" CREATED(4), ""},
-        {UNMARKED "db.status.adoptedUntil=1970-01-01T00:00:04Z a" CREATED(5), "-member"},
-        {"a.status.phase=Failed", "-complete"},
-        {"a.status.readyToUse=false", "-complete"},
-        {"a" DELETING, "-complete"},
-        {"a.status.excludedVolumes=[{'reason':'NotAClaim'},{'reason':'EphemeralVolume'}]", ""},
-        {"a.status.excludedVolumes=[{'reason':'NotAClaim'},{'reason':'Other'}]", "-complete"},
+    static const struct scene_case rows[] = {
+        {"a complete member", "", "member complete"},
+        {"the owner is no schedule", "db.spec.schedule=null", "-member"},
+        {"no label", "a.metadata.labels=null", "-member"},
+        {"another schedule's label", "a#" DC_LABEL_SCHEDULE "=other", "-member"},
+        {"another namespace", "a.metadata.namespace=m", "-member"},
+        {"itself a schedule", "a.spec.schedule=@daily", "-member"},
+        {"another source", "a.spec.source.name=other", "-member"},
+        {"another schedule's UID", "a.status.schedule.uid=other", "-member"},
+        {"a snapshot of an earlier release", UNMARKED, ""},
+        {"the schedule has no status", UNMARKED "db.status=null", "-member"},
+        {"another name prefix", UNMARKED "a.metadata.name=mine-19700101-000003", "-member"},
+        {"created together with the schedule", UNMARKED "db" CREATED(2) "a" CREATED(2), ""},
+        {"created before the schedule", UNMARKED "db" CREATED(2) "a" CREATED(1), "-member"},
+        {"named no later than the schedule", UNMARKED "db" CREATED(3) "a" CREATED(3),
+         "-member"},
+        {"created when the adoption ended",
+         UNMARKED "db.status.adoptedUntil=1970-01-01T00:00:04Z a" CREATED(4), ""},
+        {"created after the adoption",
+         UNMARKED "db.status.adoptedUntil=1970-01-01T00:00:04Z a" CREATED(5), "-member"},
+        {"failed", "a.status.phase=Failed", "-complete"},
+        {"not ready", "a.status.readyToUse=false", "-complete"},
+        {"being deleted", "a" DELETING, "-complete"},
+        {"harmless exclusions",
+         "a.status.excludedVolumes=[{'reason':'NotAClaim'},{'reason':'EphemeralVolume'}]", ""},
+        {"a missing volume",
+         "a.status.excludedVolumes=[{'reason':'NotAClaim'},{'reason':'Other'}]", "-complete"},
     };
 
     (void)state;
@@ -68,14 +73,15 @@ static void list_members(struct scene *s)
 
 static void sequence_numbers_count_more_than_clocks(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "a b"},
-        {"a" CREATED(2) "b" CREATED(1), "b a reversed"},
-        {"a" CREATED(2) "b" CREATED(1) "b.status.schedule.number=3", "a b"},
-        {"a.status.schedule.number=3", "b a reversed"},
-        {"a.status.schedule.uid=other", "b"},
-        {"a" DELETING, "b"},
-        {"db.metadata.name=other", ""},
+    static const struct scene_case rows[] = {
+        {"equal numbers and times", "", "a b"},
+        {"equal numbers use the time", "a" CREATED(2) "b" CREATED(1), "b a reversed"},
+        {"the number outranks the time",
+         "a" CREATED(2) "b" CREATED(1) "b.status.schedule.number=3", "a b"},
+        {"a higher number", "a.status.schedule.number=3", "b a reversed"},
+        {"another schedule's snapshot", "a.status.schedule.uid=other", "b"},
+        {"a deleted snapshot", "a" DELETING, "b"},
+        {"no members", "db.metadata.name=other", ""},
     };
 
     (void)state;
@@ -97,14 +103,16 @@ static void describe_adoption(struct scene *s)
 
 static void adoption_ends_with_the_last_unmarked_member(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "2"},
-        {"a.status.schedule.uid=other", "2"},
-        {UNMARKED, "4"},
-        {UNMARKED "requested=true", "4 record"},
-        {UNMARKED "a.spec.source.name=other", "2"},
-        {UNMARKED "db.status.adoptedUntil=1970-01-01T00:00:03Z", "3 record"},
-        {UNMARKED "db.status.adoptedUntil=1970-01-01T00:00:05Z", "5"},
+    static const struct scene_case rows[] = {
+        {"only marked members", "", "2"},
+        {"another schedule's snapshot", "a.status.schedule.uid=other", "2"},
+        {"an unmarked member", UNMARKED, "4"},
+        {"a requested unmarked member", UNMARKED "requested=true", "4 record"},
+        {"an unmarked snapshot of another source", UNMARKED "a.spec.source.name=other", "2"},
+        {"the adoption ended before it", UNMARKED "db.status.adoptedUntil=1970-01-01T00:00:03Z",
+         "3 record"},
+        {"the adoption ended after it", UNMARKED "db.status.adoptedUntil=1970-01-01T00:00:05Z",
+         "5"},
     };
 
     (void)state;
@@ -123,21 +131,23 @@ static void judge_request(struct scene *s)
 
 static void a_requested_snapshot_is_awaited_until_it_is_stored(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "awaited"},
-        {"a.metadata.labels=null", ""},
-        {"a.status.schedule.request=null", ""},
-        {"e.spec.destination=null", ""},
-        {"e" DELETING, ""},
-        {"e.spec.source.kind=VolumeSnapshot", ""},
-        {"e.spec.source.name=other", ""},
-        {"a" CREATED(1) "e" CREATED(2), ""},
-        {"e.status.givenUp={'uid':'db','number':1}", "awaited"},
-        {"e.status.givenUp={'uid':'db','number':2}", ""},
-        {"e.status.givenUp={'uid':'other','number':2}", "awaited"},
-        {"e.status.snapshots=[{'name':'a'}]", ""},
-        {"e.status.snapshots.0.schedule={'uid':'db','number':1}", "awaited"},
-        {"e.status.snapshots.0.schedule={'uid':'db','number':3}", ""},
+    static const struct scene_case rows[] = {
+        {"requested and not stored", "", "awaited"},
+        {"no label", "a.metadata.labels=null", ""},
+        {"not requested", "a.status.schedule.request=null", ""},
+        {"the export has no destination", "e.spec.destination=null", ""},
+        {"the export is being deleted", "e" DELETING, ""},
+        {"an export of another kind", "e.spec.source.kind=VolumeSnapshot", ""},
+        {"an export of another schedule", "e.spec.source.name=other", ""},
+        {"the export is newer", "a" CREATED(1) "e" CREATED(2), ""},
+        {"an earlier one was given up", "e.status.givenUp={'uid':'db','number':1}", "awaited"},
+        {"it was given up", "e.status.givenUp={'uid':'db','number':2}", ""},
+        {"another schedule's was given up", "e.status.givenUp={'uid':'other','number':2}",
+         "awaited"},
+        {"it is stored", "e.status.snapshots=[{'name':'a'}]", ""},
+        {"an earlier one is stored", "e.status.snapshots.0.schedule={'uid':'db','number':1}",
+         "awaited"},
+        {"a later one is stored", "e.status.snapshots.0.schedule={'uid':'db','number':3}", ""},
     };
 
     (void)state;

@@ -47,28 +47,28 @@ static void apply_retention(struct scene *s)
 
 static void retention_deletes_the_oldest_dispensable_snapshot(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "delete:s1"},
-        {"keep=2", "delete:s1"},
-        {"keep=3", ""},
-        {"keep=0", ""},
-        {"out_of_memory=true", ""},
-        {"s1.spec.hold=true", "delete:s2"},
-        {"s1.status.phase=InProgress", "delete:s2"},
-        {"s1.status.schedule.uid=other", "delete:s2"},
-        {"s1" DELETING, "delete:s2"},
-        {"tried=1", "delete:s2"},
-        {"tried=3", "delete:s1"},
-        {"keep=2 s3" PARTIAL, ""},
-        {"keep=2 s2" PARTIAL, ""},
-        {"s3" FAILED, "delete:s1"},
-        {"keep=2 s3" UNREADY, ""},
-        {"keep=2 s3" FAILED, ""},
-        {"keep=2 s3" DELETING, ""},
-        {"keep=2 s2" FAILED, "delete:s2"},
-        {"s2" FAILED "s3.status.phase=InProgress", ""},
-        {"s2" FAILED "s3" FAILED, "delete:s2"},
-        {"s2" PARTIAL "s3" PARTIAL, "delete:s2"},
+    static const struct scene_case rows[] = {
+        {"one is kept", "", "delete:s1"},
+        {"two are kept", "keep=2", "delete:s1"},
+        {"all are kept", "keep=3", ""},
+        {"no limit", "keep=0", ""},
+        {"out of memory", "out_of_memory=true", ""},
+        {"the oldest is held", "s1.spec.hold=true", "delete:s2"},
+        {"the oldest is in progress", "s1.status.phase=InProgress", "delete:s2"},
+        {"the oldest is another schedule's", "s1.status.schedule.uid=other", "delete:s2"},
+        {"the oldest is being deleted", "s1" DELETING, "delete:s2"},
+        {"deleting the oldest was rejected", "tried=1", "delete:s2"},
+        {"all deletions were rejected", "tried=3", "delete:s1"},
+        {"a partial latest does not count", "keep=2 s3" PARTIAL, ""},
+        {"a partial one in between", "keep=2 s2" PARTIAL, ""},
+        {"the latest has failed", "s3" FAILED, "delete:s1"},
+        {"an unready one does not count", "keep=2 s3" UNREADY, ""},
+        {"a failed one does not count", "keep=2 s3" FAILED, ""},
+        {"a deleted one does not count", "keep=2 s3" DELETING, ""},
+        {"a superseded failure", "keep=2 s2" FAILED, "delete:s2"},
+        {"a failure that is not superseded yet", "s2" FAILED "s3.status.phase=InProgress", ""},
+        {"two failures", "s2" FAILED "s3" FAILED, "delete:s2"},
+        {"two partial snapshots", "s2" PARTIAL "s3" PARTIAL, "delete:s2"},
     };
 
     (void)state;
@@ -77,27 +77,31 @@ static void retention_deletes_the_oldest_dispensable_snapshot(void **state)
 
 static void the_last_copy_of_a_pvc_is_kept(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"s1.status.volumes.1.claimName=logs", "delete:s2 spare:s1"},
-        {"s3.status.volumes=[]", "delete:s1 spare:s2"},
-        {"s3.status.volumes=[] s2" UNREADY, "spare:s1"},
-        {"s3.status.volumes=[] s2" UNREADY "s1" UNREADY, "delete:s1 spare:s2"},
-        {"s3.status.volumes=[] s2" FAILED, "delete:s2 spare:s1"},
-        {RECREATED, "spare:s1"},
-        {RECREATED "s2" LINEAGE "line=a", "delete:s1"},
-        {RECREATED "s2" LINEAGE "'line=b after=a@9'", "delete:s1"},
-        {RECREATED "s1" LINEAGE "null", "delete:s1"},
-        {RECREATED "s2" LINEAGE "null", "delete:s1"},
-        {RECREATED "s1" LINEAGE "'line=a alias=b'", "delete:s1"},
-        {RENAMED "'line=a was=data'", "delete:s1"},
-        {RENAMED "'line=b was=data'", "spare:s1"},
-        {RENAMED "line=a", "spare:s1"},
-        {RENAMED "line=a s1" LINEAGE "'line=a was=new'", "delete:s1"},
+    static const struct scene_case rows[] = {
+        {"only the oldest has a PVC", "s1.status.volumes.1.claimName=logs",
+         "delete:s2 spare:s1"},
+        {"the latest lacks the PVC", "s3.status.volumes=[]", "delete:s1 spare:s2"},
+        {"the later copy is not ready", "s3.status.volumes=[] s2" UNREADY, "spare:s1"},
+        {"no copy is ready", "s3.status.volumes=[] s2" UNREADY "s1" UNREADY,
+         "delete:s1 spare:s2"},
+        {"the later copy has failed", "s3.status.volumes=[] s2" FAILED, "delete:s2 spare:s1"},
+        {"the PVC was recreated", RECREATED, "spare:s1"},
+        {"the same history", RECREATED "s2" LINEAGE "line=a", "delete:s1"},
+        {"a history that continues it", RECREATED "s2" LINEAGE "'line=b after=a@9'",
+         "delete:s1"},
+        {"the old one has no lineage", RECREATED "s1" LINEAGE "null", "delete:s1"},
+        {"the new one has no lineage", RECREATED "s2" LINEAGE "null", "delete:s1"},
+        {"an alias", RECREATED "s1" LINEAGE "'line=a alias=b'", "delete:s1"},
+        {"a renamed PVC", RENAMED "'line=a was=data'", "delete:s1"},
+        {"a renamed PVC with another history", RENAMED "'line=b was=data'", "spare:s1"},
+        {"the same history under an unrelated name", RENAMED "line=a", "spare:s1"},
+        {"the old one records the other name", RENAMED "line=a s1" LINEAGE "'line=a was=new'",
+         "delete:s1"},
         /* The PVC of an ephemeral volume is meant to be discarded with its pod. */
-        {OF_POD CLAIMS("db-v"), "delete:s1"},
-        {OF_POD CLAIMS("ab-v"), "spare:s1"},
-        {OF_POD CLAIMS("db.v"), "spare:s1"},
-        {OF_POD CLAIMS("db-w"), "spare:s1"},
+        {"an ephemeral volume", OF_POD CLAIMS("db-v"), "delete:s1"},
+        {"another pod's name", OF_POD CLAIMS("ab-v"), "spare:s1"},
+        {"another separator", OF_POD CLAIMS("db.v"), "spare:s1"},
+        {"another volume's name", OF_POD CLAIMS("db-w"), "spare:s1"},
     };
 
     (void)state;
@@ -106,25 +110,31 @@ static void the_last_copy_of_a_pvc_is_kept(void **state)
 
 static void a_snapshot_that_is_being_read_is_kept(void **state)
 {
-    static const struct scene_row rows[] = {
-        {RESTORE, "delete:s2"},
-        {RESTORE "s1" FAILED, "delete:s1"},
-        {RESTORE "r.status.phase=Succeeded", "delete:s1"},
-        {RESTORE "r.status.phase=Failed", "delete:s1"},
-        {RESTORE "r.metadata.namespace=m", "delete:s1"},
-        {RESTORE "r.spec=null r.status.undo.snapshotName=s1", "delete:s2"},
-        {EXPORT, "delete:s2"},
-        {EXPORT "e.status.phase=Terminated", "delete:s1"},
-        {EXPORT "e.spec.source.kind=PersistentVolumeClaim", "delete:s1"},
-        {EXPORT "e.spec.source.kind=VolumeSnapshot", "delete:s1"},
-        {EXPORT "e.spec.source={'kind':'VolumeSnapshot','name':'v1'}", "delete:s2"},
-        {EXPORT "e.spec.source.name=db e.spec.destination={} s1.status.schedule.request=a",
+    static const struct scene_case rows[] = {
+        {"a restore reads it", RESTORE, "delete:s2"},
+        {"a failed snapshot is not read", RESTORE "s1" FAILED, "delete:s1"},
+        {"the restore has succeeded", RESTORE "r.status.phase=Succeeded", "delete:s1"},
+        {"the restore has failed", RESTORE "r.status.phase=Failed", "delete:s1"},
+        {"a restore in another namespace", RESTORE "r.metadata.namespace=m", "delete:s1"},
+        {"a restore's undo snapshot", RESTORE "r.spec=null r.status.undo.snapshotName=s1",
          "delete:s2"},
-        {CLONE, "delete:s2"},
-        {CLONE
+        {"an export reads it", EXPORT, "delete:s2"},
+        {"the export has ended", EXPORT "e.status.phase=Terminated", "delete:s1"},
+        {"an export of a PVC with its name", EXPORT "e.spec.source.kind=PersistentVolumeClaim",
+         "delete:s1"},
+        {"an export of a VolumeSnapshot with its name",
+         EXPORT "e.spec.source.kind=VolumeSnapshot", "delete:s1"},
+        {"an export of its VolumeSnapshot",
+         EXPORT "e.spec.source={'kind':'VolumeSnapshot','name':'v1'}", "delete:s2"},
+        {"a requested backup awaits it",
+         EXPORT "e.spec.source.name=db e.spec.destination={} s1.status.schedule.request=a",
+         "delete:s2"},
+        {"a PVC clones its VolumeSnapshot", CLONE, "delete:s2"},
+        {"a PVC clones its copy",
+         CLONE
          "c.spec.dataSourceRef.kind=PersistentVolumeClaim s1.status.volumes.0.copyName=v1",
          "delete:s2"},
-        {CLONE "c.metadata.namespace=m", "delete:s1"},
+        {"a PVC in another namespace", CLONE "c.metadata.namespace=m", "delete:s1"},
     };
 
     (void)state;
@@ -143,23 +153,24 @@ static void apply_ttl(struct scene *s)
 
 static void the_ttl_spares_held_read_and_last_snapshots(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "delete:s1"},
-        {"s1.spec.ttlSeconds=3601", "wake=1000"},
-        {"s1.spec.ttlSeconds=null", "finished"},
-        {"s1" DELETING, "finished"},
-        {"s1.spec.hold=true", ""},
-        {"s3=null", "delete:s1"},
-        {"s3=null s2=null", ""},
-        {"s3=null s2" PARTIAL, ""},
-        {"s3=null s2.status.schedule.uid=other", ""},
-        {"s1.status.schedule.number=4", ""},
-        {"s3=null s1.status.schedule=null", "delete:s1"},
-        {"s3=null s1.status.schedule=null s2.spec.source.name=other", ""},
-        {"s1.status.schedule=null s1.spec.source=null", ""},
-        {UNSCHEDULED, "delete:s1"},
-        {UNSCHEDULED "s1.spec.hold=true", ""},
-        {UNSCHEDULED RESTORE, ""},
+    static const struct scene_case rows[] = {
+        {"expired", "", "delete:s1"},
+        {"just before it expires", "s1.spec.ttlSeconds=3601", "wake=1000"},
+        {"no TTL", "s1.spec.ttlSeconds=null", "finished"},
+        {"being deleted", "s1" DELETING, "finished"},
+        {"held", "s1.spec.hold=true", ""},
+        {"one later snapshot exists", "s3=null", "delete:s1"},
+        {"the only snapshot", "s3=null s2=null", ""},
+        {"the later one is partial", "s3=null s2" PARTIAL, ""},
+        {"the later one is another schedule's", "s3=null s2.status.schedule.uid=other", ""},
+        {"it is the latest", "s1.status.schedule.number=4", ""},
+        {"a snapshot of an earlier release", "s3=null s1.status.schedule=null", "delete:s1"},
+        {"its successor has another source",
+         "s3=null s1.status.schedule=null s2.spec.source.name=other", ""},
+        {"it has no source", "s1.status.schedule=null s1.spec.source=null", ""},
+        {"no schedule", UNSCHEDULED, "delete:s1"},
+        {"no schedule, but held", UNSCHEDULED "s1.spec.hold=true", ""},
+        {"no schedule, but being read", UNSCHEDULED RESTORE, ""},
     };
 
     (void)state;
@@ -189,8 +200,8 @@ static void expire_without_memory(struct scene *s)
 
 static void a_failed_allocation_deletes_nothing(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", ""},
+    static const struct scene_case rows[] = {
+        {"every allocation", "", ""},
     };
 
     (void)state;
@@ -210,10 +221,11 @@ static void describe_times(struct scene *s)
 
 static void a_snapshot_is_never_older_than_its_start(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "0 until 40"},
-        {"s1.status.creationTime=1970-01-01T00:00:15Z", "15 until 40"},
-        {"s1.status.creationTime=1970-01-01T00:00:05Z", "10 until 40"},
+    static const struct scene_case rows[] = {
+        {"not taken yet", "", "0 until 40"},
+        {"taken after its start", "s1.status.creationTime=1970-01-01T00:00:15Z", "15 until 40"},
+        {"the driver's clock is behind", "s1.status.creationTime=1970-01-01T00:00:05Z",
+         "10 until 40"},
     };
 
     (void)state;
@@ -222,10 +234,11 @@ static void a_snapshot_is_never_older_than_its_start(void **state)
 
 static void only_a_scheduled_run_that_stopped_nothing_counts_as_refused(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", "0 until 40 refused at 20"},
-        {"s1.status.copy.stopTime=1970-01-01T00:00:15Z", "0 until 40"},
-        {"s1.status.schedule.request=x", "0 until 40"},
+    static const struct scene_case rows[] = {
+        {"refused before the stop", "", "0 until 40 refused at 20"},
+        {"the workload was stopped", "s1.status.copy.stopTime=1970-01-01T00:00:15Z",
+         "0 until 40"},
+        {"a requested run", "s1.status.schedule.request=x", "0 until 40"},
     };
 
     (void)state;
@@ -247,22 +260,22 @@ static void only_a_scheduled_run_that_stopped_nothing_counts_as_refused(void **s
 
 static void a_last_copy_is_released_by_its_backup_or_its_ttl(void **state)
 {
-    static const struct scene_row rows[] = {
-        {STORED, "delete:s1"},
-        {STORED "another.kind=VolumeExport", "delete:s1"},
-        {OTHER_EXPORT("a") STORED OTHER_EXPORT("z"), "delete:s1"},
-        {STORED "s1.spec.hold=true", ""},
-        {STORED "e.status.conditions.0.status='False'", "spare:s1"},
-        {BACKUP "name=s2", "spare:s1"},
-        {BACKUP "schedule.uid=other", "spare:s1"},
-        {BACKUP "lastCopyOf=['logs']", "spare:s1"},
-        {BACKUP "damage=x", "spare:s1"},
-        {BACKUP "suspect=true", "spare:s1"},
-        {BACKUP "access=KeyMissing", "spare:s1"},
-        {BACKUP "outdated=locked", "spare:s1"},
-        {TTL "1", "delete:s1"},
-        {TTL "2", "spare:s1"},
-        {TTL "1 s1" PARTIAL "s2" PARTIAL, "spare:s1"},
+    static const struct scene_case rows[] = {
+        {"a backup is the last copy", STORED, "delete:s1"},
+        {"an unrelated export", STORED "another.kind=VolumeExport", "delete:s1"},
+        {"other exports lack it", OTHER_EXPORT("a") STORED OTHER_EXPORT("z"), "delete:s1"},
+        {"held", STORED "s1.spec.hold=true", ""},
+        {"the bucket is not intact", STORED "e.status.conditions.0.status='False'", "spare:s1"},
+        {"another backup", BACKUP "name=s2", "spare:s1"},
+        {"another schedule's backup", BACKUP "schedule.uid=other", "spare:s1"},
+        {"the last copy of another PVC", BACKUP "lastCopyOf=['logs']", "spare:s1"},
+        {"a damaged backup", BACKUP "damage=x", "spare:s1"},
+        {"a suspect backup", BACKUP "suspect=true", "spare:s1"},
+        {"its key is missing", BACKUP "access=KeyMissing", "spare:s1"},
+        {"an outdated backup", BACKUP "outdated=locked", "spare:s1"},
+        {"the TTL has passed", TTL "1", "delete:s1"},
+        {"the TTL has not passed", TTL "2", "spare:s1"},
+        {"only partial snapshots", TTL "1 s1" PARTIAL "s2" PARTIAL, "spare:s1"},
     };
 
     (void)state;
@@ -281,11 +294,12 @@ static void describe_copies(struct scene *s)
 
 static void a_backup_can_replace_the_copies_of_a_snapshot(void **state)
 {
-    static const struct scene_row rows[] = {
-        {"", ""},
-        {"s1.status.copy.phase=Stored", "ready whole"},
-        {"s1.status.copy.phase=Stored s1.status.excludedVolumes=[{'name':'logs'}]", "ready"},
-        {RESTORE, "needed"},
+    static const struct scene_case rows[] = {
+        {"not ready", "", ""},
+        {"stored", "s1.status.copy.phase=Stored", "ready whole"},
+        {"stored but partial",
+         "s1.status.copy.phase=Stored s1.status.excludedVolumes=[{'name':'logs'}]", "ready"},
+        {"a restore reads it", RESTORE, "needed"},
     };
 
     (void)state;
