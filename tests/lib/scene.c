@@ -133,7 +133,10 @@ void scene_add(struct scene *s, bool condition, const char *fmt, ...)
     assert_true(dc_buf_addf(&s->result, "%s%s", s->result.len > 0 ? " " : "", word));
 }
 
-/* Describes a JSON Patch by the end of each path: "?tested", "-removed" or "key=value". */
+/*
+ * Describes a JSON Patch by the last key of each path: "checks:KEY", "removes:KEY", "KEY=TEXT",
+ * or "sets:KEY" for a value that is not a string.
+ */
 static void add_patch(struct scene *s, const json_t *patch)
 {
     const json_t *operation;
@@ -145,11 +148,13 @@ static void add_patch(struct scene *s, const json_t *patch)
         if (strstr(key, "~1"))
             key = strstr(key, "~1") + 2;
         if (dc_json_text_is(operation, "op", "test"))
-            scene_add(s, true, "?%s", key);
+            scene_add(s, true, "checks:%s", key);
         else if (dc_json_text_is(operation, "op", "remove"))
-            scene_add(s, true, "-%s", key);
+            scene_add(s, true, "removes:%s", key);
+        else if (dc_json_str(operation, "value"))
+            scene_add(s, true, "%s=%s", key, dc_json_str(operation, "value"));
         else
-            scene_add(s, true, "%s=%s", key, dc_json_text_or_empty(operation, "value"));
+            scene_add(s, true, "sets:%s", key);
     }
 }
 

@@ -12,9 +12,12 @@
 #define SHARE             " driver.spec.attachRequired=false"
 #define BY_NAME           " class.parameters.subDir=${pvc.metadata.name}"
 #define POLICY(value)     "reclaim-policy=Retain persistentVolumeReclaimPolicy=" value
-#define DELETED           "patch:pv ?uid ?uid ?resourceVersion " POLICY("Delete") " forgotten MaybeShared"
-#define KEPT(owner) \
-    "patch:pv ?uid ?uid kept-because=MaybeUsed " owner POLICY("Retain") " MaybeShared"
+#define DELETED                                                      \
+    "patch:pv checks:uid checks:uid checks:resourceVersion " POLICY( \
+        "Delete") " forgotten MaybeShared"
+#define KEPT(owner)                                                        \
+    "patch:pv checks:uid checks:uid kept-because=MaybeUsed " owner POLICY( \
+        "Retain") " MaybeShared"
 
 static struct scene *current;
 static bool is_forgotten;

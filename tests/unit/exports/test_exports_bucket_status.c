@@ -161,7 +161,7 @@ static void describe_conditions(struct scene *s)
     set_conditions(s, export, status);
     dc_autofree char *text = dc_json_text(json_object_get(s->out.status, "conditions"));
     json_array_foreach (json_object_get(s->out.status, "conditions"), i, condition)
-        scene_add(s, dc_json_text_is(condition, "status", "False"), "!%s",
+        scene_add(s, dc_json_text_is(condition, "status", "False"), "False/%s",
                   dc_json_str(condition, "reason"));
     scene_add(s, !strstr(text, get_text(s, "says")), "%s", text);
     scene_add_outcome(s);
@@ -178,30 +178,30 @@ static void backups_are_intact_and_held_only_if_the_bucket_shows_it(void **state
 {
     static const struct scene_case rows[] = {
         {"healthy", "says=Intact", ""},
-        {"not read yet", "answered=null says='read yet'", "!NotRead"},
+        {"not read yet", "answered=null says='read yet'", "False/NotRead"},
         {"a restart keeps the earlier condition",
          "answered=null e.status.conditions=[{'type':'Intact','status':'True'}]", ""},
-        {"the first call fails", "error=x says='read: x'", "!NotRead"},
+        {"the first call fails", "error=x says='read: x'", "False/NotRead"},
         {"a later call fails", "error=x due=1", ""},
-        {"a later read fails", "error=x due=1 read_failed=true", "!NotRead"},
+        {"a later read fails", "error=x due=1 read_failed=true", "False/NotRead"},
         {"damage outranks a read error", BACKUP "damage=torn error=x says=torn",
-         "!Damaged Damaged"},
+         "False/Damaged Damaged"},
         {"an outdated backup is damaged", BACKUP "damage=x " BACKUP "outdated=x", ""},
         {"acknowledged damage", BACKUP "damage=x e.spec.drill.acknowledgedDamage=['b']", ""},
         {"a missing key", BACKUP "access=KeyMissing says='backup b '",
-         "!KeyMissing KeyMissing"},
+         "False/KeyMissing KeyMissing"},
         {"a denied read", BACKUP "access=Refused says='backup b;'",
-         "!BackupUnreadable BackupUnreadable"},
+         "False/BackupUnreadable BackupUnreadable"},
         {"an archived backup", BACKUP "access=Archived", ""},
         {"two lost backups", "e.status.lost=['y','z'] says='backup z '",
-         "!BackupLost BackupLost"},
-        {"one lost backup", "e.status.lost=['z']", "!BackupLost BackupLost"},
-        {"a hold is pending", HOLDS "says='backup b,'", "!Marking"},
+         "False/BackupLost BackupLost"},
+        {"one lost backup", "e.status.lost=['z']", "False/BackupLost BackupLost"},
+        {"a hold is pending", HOLDS "says='backup b,'", "False/Marking"},
         {"a hold is marked", HOLDS BACKUP "hold=Marked", "Held"},
         {"a held backup is incomplete", HOLDS BACKUP "hold=Incomplete says='backup b '",
-         "!BackupIncomplete BackupIncomplete"},
+         "False/BackupIncomplete BackupIncomplete"},
         {"a hold for an unknown backup", "e.spec.holds=['typo','b'] says=typo",
-         "!BackupNotFound BackupNotFound"},
+         "False/BackupNotFound BackupNotFound"},
         {"foreign holds", BACKUP "hold=Foreign e.status.snapshots.0.hold=Foreign",
          "HeldInBucket"},
     };
@@ -215,15 +215,15 @@ static void backups_are_intact_and_held_only_if_the_bucket_shows_it(void **state
     "i.spec.backup={'schedule':'db','url':'s3://b/db'} "
 #define WAS_SPLIT \
     "e.status.conditions=[{'type':'Unambiguous','reason':'HistorySplit','message':'x'}] "
-#define URL_DIFFERS "!ImportURLDiffers ImportURLDiffers"
+#define URL_DIFFERS "False/ImportURLDiffers ImportURLDiffers"
 
 static void an_export_reports_that_a_lost_pvc_would_not_get_its_backup(void **state)
 {
     static const struct scene_case rows[] = {
         {"unambiguous", "says=Unambiguous", ""},
-        {"a split history", "ambiguity=% says=%", "!HistorySplit HistorySplit"},
+        {"a split history", "ambiguity=% says=%", "False/HistorySplit HistorySplit"},
         {"a split before the first backup", "ambiguity=x e.status.lastBackupTime=null", ""},
-        {"a split stays until the next check", WAS_SPLIT, "!HistorySplit"},
+        {"a split stays until the next check", WAS_SPLIT, "False/HistorySplit"},
         {"a split is resolved", WAS_SPLIT "ambiguity=''", ""},
         {"the Import's URL ends with a slash", "i.spec.backup.url=s3://b/db/", ""},
         {"the Import's URL is longer", "i.spec.backup.url=s3://b/db/old says='Import i'",
@@ -231,9 +231,9 @@ static void an_export_reports_that_a_lost_pvc_would_not_get_its_backup(void **st
         {"the Import's URL is shorter", "i.spec.backup.url=s3://b/d", URL_DIFFERS},
         {"the Import uses another bucket", "i.spec.backup.url=s3://c/db", URL_DIFFERS},
         {"the Import pins a name", "i.spec.backup.name=a says=backup.name",
-         "!ImportPinned ImportPinned"},
+         "False/ImportPinned ImportPinned"},
         {"the Import pins a time", "i.spec.backup.asOf=t says=backup.asOf",
-         "!ImportPinned ImportPinned"},
+         "False/ImportPinned ImportPinned"},
         {"a restore's own Import may pin a name",
          "i.spec.backup.name=a i.metadata.ownerReferences=[{'kind':'WorkloadRestore'}]", ""},
     };

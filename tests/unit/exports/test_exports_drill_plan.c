@@ -64,14 +64,14 @@ static void describe_drill(struct scene *s, const struct dc_ex_drill *d)
     size_t i;
 
     scene_add(s, proven, "%s/%s", dc_json_str(proven, "status"), dc_json_str(proven, "reason"));
-    scene_add(s, running, "%s#%d.%d.%d", dc_json_str(running, "backup"),
+    scene_add(s, running, "backup=%s id=%d older=%d volume=%d", dc_json_str(running, "backup"),
               (int)dc_json_int(status, "drill.id"), (int)dc_json_int(running, "older"),
               (int)dc_json_int(running, "volume"));
     scene_add(s, dc_json_at(status, "drill.request"), "request=%s",
               dc_json_str(status, "drill.request"));
     scene_add(s, json_object_get(running, "progressTime"), "progress=%d",
               (int)dc_time_s(running, "progressTime"));
-    scene_add(s, failure, "retry%d=%d", (int)dc_json_int(failure, "count"),
+    scene_add(s, failure, "failures=%d retry=%d", (int)dc_json_int(failure, "count"),
               (int)dc_time_s(failure, "retryTime"));
     scene_add(s, dc_json_at(status, "drill.completionTime"), "complete");
     json_array_foreach (d->list, i, entry)
@@ -131,10 +131,11 @@ static void a_drill_starts_when_it_is_due(void **state)
 {
     static const struct scene_case rows[] = {
         {"the first drill", "timer=true says='into PVC drill-'",
-         "False/Restoring b#3600.0.0 load wake=601000"},
+         "False/Restoring backup=b id=3600 older=0 volume=0 load wake=601000"},
         {"suspicion spreads without drills",
          "e.spec.drill=null list.0.suspect=true list.1.changesSince=a", "b:suspect"},
-        {"IDs increase despite the clock", DRILL "id=5000", "False/Restoring b#5001.0.0 load"},
+        {"IDs increase despite the clock", DRILL "id=5000",
+         "False/Restoring backup=b id=5001 older=0 volume=0 load"},
         {"drills are disabled", "e.spec.drill=null timer=true", ""},
         {"leftovers of disabled drills", "e.spec.drill=null left.import={}", "delete"},
         {"an invalid schedule", "e.spec.drill.schedule=never says=spec.drill",
@@ -143,11 +144,12 @@ static void a_drill_starts_when_it_is_due(void **state)
          "False/NotRestored wake=11401000"},
         {"the next drill is not due", STARTED PROVEN "timer=true says=" AT(01),
          "True/Restored wake=3600000"},
-        {"the next drill is due", STARTED PROVEN "now=7200", "True/Restoring b#7200.0.0 load"},
+        {"the next drill is due", STARTED PROVEN "now=7200",
+         "True/Restoring backup=b id=7200 older=0 volume=0 load"},
         {"a retry is not due", STARTED PROVEN FAILED "says=denied",
-         "False/DrillFailed retry2=5400"},
+         "False/DrillFailed failures=2 retry=5400"},
         {"a retry is due", STARTED FAILED "now=5400",
-         "False/DrillFailed b#5400.0.0 retry2=5400 load"},
+         "False/DrillFailed backup=b id=5400 older=0 volume=0 failures=2 retry=5400 load"},
         {"just before it is overdue", STARTED "now=15000 list=[] timer=true",
          "False/NotRestored wake=1000"},
         {"overdue without a backup", STARTED "now=15001 list=[] says='no backup'",
@@ -155,9 +157,9 @@ static void a_drill_starts_when_it_is_due(void **state)
         {"overdue because of leftovers", STARTED "now=15001 list=[] left.why=stuck says=stuck",
          "False/DrillOverdue DrillOverdue"},
         {"overdue after failures", STARTED FAILED "now=15001 list=[] says=denied",
-         "False/DrillOverdue retry2=5400 DrillOverdue"},
+         "False/DrillOverdue failures=2 retry=5400 DrillOverdue"},
         {"overdue, and starting now", STARTED "now=15001 says=running",
-         "False/DrillOverdue b#15001.0.0 load DrillOverdue"},
+         "False/DrillOverdue backup=b id=15001 older=0 volume=0 load DrillOverdue"},
         {"a later completion moves the deadline",
          STARTED "now=15001 list=[] " DRILL "completionTime=" AT(03),
          "False/NotRestored complete"},
@@ -175,28 +177,30 @@ static void a_request_starts_one_drill(void **state)
 {
     static const struct scene_case rows[] = {
         {"no request", MANUAL, "False/NotRestored"},
-        {"a request", MANUAL REQUESTED, "False/Restoring b#3600.0.0 request=new load"},
+        {"a request", MANUAL REQUESTED,
+         "False/Restoring backup=b id=3600 older=0 volume=0 request=new load"},
         {"a request without a backup", MANUAL REQUESTED "list=[]", "False/NotRestored"},
         {"a request that was served long ago",
          MANUAL REQUESTED STARTED PROVEN DRILL "request=new now=999999",
          "True/Restored request=new"},
         {"a request between scheduled drills", REQUESTED STARTED PROVEN,
-         "True/Restoring b#3600.0.0 request=new load"},
+         "True/Restoring backup=b id=3600 older=0 volume=0 request=new load"},
         {"a new request", REQUESTED STARTED PROVEN DRILL "request=old",
-         "True/Restoring b#3600.0.0 request=new load"},
+         "True/Restoring backup=b id=3600 older=0 volume=0 request=new load"},
         {"a request that was served", REQUESTED STARTED PROVEN DRILL "request=new",
          "True/Restored request=new"},
         /* A drill that is already running may have begun before the latest backup. */
-        {"a request during a drill", REQUESTED RUNNING, "False/Restoring b#7.0.0"},
+        {"a request during a drill", REQUESTED RUNNING,
+         "False/Restoring backup=b id=7 older=0 volume=0"},
     };
 
     (void)state;
     scene_check(EXPORT, rows, DC_LEN(rows), advance);
 }
 
-#define CONTINUES "False/Restoring b#7.0.0"
-#define UNDECIDED "False/DrillFailed retry1=7200 b:tried DrillFailed"
-#define TIMED_OUT "False/DrillFailed retry1=7801 b:tried DrillFailed"
+#define CONTINUES "False/Restoring backup=b id=7 older=0 volume=0"
+#define UNDECIDED "False/DrillFailed failures=1 retry=7200 b:tried DrillFailed"
+#define TIMED_OUT "False/DrillFailed failures=1 retry=7801 b:tried DrillFailed"
 #define DAMAGED   "False/Damaged complete b:damaged BackupDamaged"
 
 static void only_a_restore_of_every_volume_is_a_success(void **state)
@@ -207,11 +211,11 @@ static void only_a_restore_of_every_volume_is_a_success(void **state)
         {"the last volume is restored", FAILED "volume=filled",
          "True/Restored complete b:restored BackupRestored"},
         {"another volume follows", "volume=filled memory.volumes=[{},{}]",
-         "False/Restoring b#7.0.1"},
+         "False/Restoring backup=b id=7 older=0 volume=1"},
         {"the memory is of another drill", "volume=filled memory.id=6", CONTINUES " load"},
         {"the memory is of another backup", "volume=filled memory.backup=a", CONTINUES " load"},
         {"an older backup follows", "volume=filled e.spec.drill.olderBackups=1",
-         "True/Restoring a#3600.1.0 b:restored load BackupRestored"},
+         "True/Restoring backup=a id=3600 older=1 volume=0 b:restored load BackupRestored"},
         {"an older backup is restored", "volume=filled " DRILL "running.older=1",
          "False/NotRestored complete b:restored BackupRestored"},
         {"the backup was deleted meanwhile",
@@ -222,7 +226,7 @@ static void only_a_restore_of_every_volume_is_a_success(void **state)
         {"the manifests cannot be used", "memory.obstacle=x", UNDECIDED},
         {"a volume fails", "volume=failed says='volume data: failed'", UNDECIDED},
         {"a third failure", "volume=failed " FAILED,
-         "False/DrillFailed retry3=18000 b:tried DrillFailed"},
+         "False/DrillFailed failures=3 retry=18000 b:tried DrillFailed"},
         {"at the timeout", "now=4200", CONTINUES},
         {"after the timeout", "now=4201 says='raise it'", TIMED_OUT},
         {"after the timeout, while restoring",
@@ -242,7 +246,7 @@ static void only_a_restore_of_every_volume_is_a_success(void **state)
 }
 
 #define LIMITED "e.spec.drill.timeoutSeconds=21600 "
-#define STALLED "False/DrillFailed retry1=28801 b:tried DrillFailed"
+#define STALLED "False/DrillFailed failures=1 retry=28801 b:tried DrillFailed"
 
 static void only_a_users_timeout_ends_a_drill_that_makes_progress(void **state)
 {
@@ -262,7 +266,7 @@ static void only_a_users_timeout_ends_a_drill_that_makes_progress(void **state)
          CONTINUES " progress=7200"},
         {"a finished volume counts as progress",
          "now=25201 volume=filled memory.volumes=[{},{}]",
-         "False/Restoring b#7.0.1 progress=25201"},
+         "False/Restoring backup=b id=7 older=0 volume=1 progress=25201"},
         {"at the user's timeout", LIMITED "now=25200 progress=25000", CONTINUES},
         {"after the user's timeout, despite progress",
          LIMITED "now=25201 says='remove it' " DRILL "running.progressTime=" AT(02), STALLED},
@@ -281,19 +285,19 @@ static void a_drill_waits_for_backups_and_leftovers(void **state)
         {"a running drill continues beside a copy", CHILD("Copying"), CONTINUES},
         {"an old failure while it runs", "memory.failure=denied", CONTINUES},
         {"creating the PVC is denied", "volume=absent memory.failure=denied says=denied",
-         "False/DrillWaiting b#7.0.0 create DrillWaiting"},
+         "False/DrillWaiting backup=b id=7 older=0 volume=0 create DrillWaiting"},
         {"a hindered drill yields to a copy", "volume=hindered " CHILD("Copying"),
-         "False/Restoring b#8.0.0 load"},
+         "False/Restoring backup=b id=8 older=0 volume=0 load"},
         {"unless it has made progress", "volume=hindered progress=1 " CHILD("Copying"),
-         "False/DrillWaiting b#7.0.0 DrillWaiting"},
+         "False/DrillWaiting backup=b id=7 older=0 volume=0 DrillWaiting"},
         {"it yields to a stalled copy", CHILD("CopyStalled"),
-         "False/DrillWaiting b#8.0.0 load DrillWaiting"},
+         "False/DrillWaiting backup=b id=8 older=0 volume=0 load DrillWaiting"},
         {"it yields to a failed copy", "volume=hindered " CHILD("CopyFailed"),
-         "False/DrillWaiting b#8.0.0 load DrillWaiting"},
+         "False/DrillWaiting backup=b id=8 older=0 volume=0 load DrillWaiting"},
         {"waiting keeps an earlier success", "volume=hindered " PROVEN WAS_WAITING,
-         "True/DrillWaiting b#7.0.0"},
+         "True/DrillWaiting backup=b id=7 older=0 volume=0"},
         {"waiting keeps an earlier failure", "volume=hindered " PROVEN WAS_WAITING FAILED,
-         "False/DrillWaiting b#7.0.0 retry2=5400"},
+         "False/DrillWaiting backup=b id=7 older=0 volume=0 failures=2 retry=5400"},
     };
 
     (void)state;

@@ -60,11 +60,11 @@ static void describe_list(struct scene *s)
     json_array_foreach (list, i, entry) {
         const char *name = dc_json_str(entry, "name");
 
-        scene_add(s, dc_json_at(entry, "drillTime"), "%s@%d", name,
+        scene_add(s, dc_json_at(entry, "drillTime"), "%s:drilled=%d", name,
                   (int)dc_time_s(entry, "drillTime"));
         scene_add(s, dc_json_at(entry, "restoreTime"), "%s:restored", name);
         scene_add(s, dc_json_at(entry, "damage"), "%s:damaged", name);
-        scene_add(s, dc_json_bool(entry, "suspect"), "%s?", name);
+        scene_add(s, dc_json_bool(entry, "suspect"), "%s:suspect", name);
     }
     scene_add(s, !dc_ex_can_continue_chain(list), "new-chain");
 }
@@ -72,16 +72,20 @@ static void describe_list(struct scene *s)
 static void damage_makes_its_whole_chain_suspect(void **state)
 {
     static const struct scene_case rows[] = {
-        {"the last backup of the old chain is damaged", "damaged=b", "a? b@5 b:damaged"},
-        {"the chain's base is missing", "damaged=b l.0.changesSince=z", "a? b@5 b:damaged"},
+        {"the last backup of the old chain is damaged", "damaged=b",
+         "a:suspect b:drilled=5 b:damaged"},
+        {"the chain's base is missing", "damaged=b l.0.changesSince=z",
+         "a:suspect b:drilled=5 b:damaged"},
         {"the middle of the current chain is damaged", "damaged=d",
-         "c? d@5 d:damaged e? new-chain"},
-        {"damage that was known already", "damaged=a l.0.damage=x", "a@5 a:damaged"},
+         "c:suspect d:drilled=5 d:damaged e:suspect new-chain"},
+        {"damage that was known already", "damaged=a l.0.damage=x", "a:drilled=5 a:damaged"},
         {"a restore clears only that backup",
-         "restored=a l.0.damage=x l.0.suspect=true l.1.suspect=true", "a@5 a:restored b?"},
+         "restored=a l.0.damage=x l.0.suspect=true l.1.suspect=true",
+         "a:drilled=5 a:restored b:suspect"},
         {"an undecided drill clears nothing", "undecided=a l.0.damage=x l.0.suspect=true",
-         "a@5 a:damaged a?"},
-        {"the drill time never goes backwards", "undecided=a l.0.drillTime" AT(7), "a@8"},
+         "a:drilled=5 a:damaged a:suspect"},
+        {"the drill time never goes backwards", "undecided=a l.0.drillTime" AT(7),
+         "a:drilled=8"},
         {"an unknown backup", "restored=z", "failure"},
     };
 
@@ -94,16 +98,17 @@ static void a_new_backup_is_no_better_than_its_base(void **state)
     static const struct scene_case rows[] = {
         {"healthy chains", "", ""},
         {"no backups", "l=[]", ""},
-        {"a single suspect backup", "l=[{'name':'a','suspect':true}]", "a? new-chain"},
+        {"a single suspect backup", "l=[{'name':'a','suspect':true}]", "a:suspect new-chain"},
         {"the base is archived", "l.2.access=Archived", "new-chain"},
-        {"the parent is suspect", "l.3.suspect=true", "d? e? new-chain"},
-        {"a full backup inherits nothing", "l.3.suspect=true l.4.changesSince=null", "d?"},
+        {"the parent is suspect", "l.3.suspect=true", "d:suspect e:suspect new-chain"},
+        {"a full backup inherits nothing", "l.3.suspect=true l.4.changesSince=null",
+         "d:suspect"},
         {"a restored backup inherits nothing", "l.3.suspect=true l.4.restoreTime" AT(1),
-         "d? e:restored new-chain"},
+         "d:suspect e:restored new-chain"},
         {"damage that no drill has found", "l.3.damage=x", "d:damaged new-chain"},
-        {"a drill without damage", "l.3.drillTime" AT(1), "d@1"},
+        {"a drill without damage", "l.3.drillTime" AT(1), "d:drilled=1"},
         {"damage that a drill has found", "l.3.damage=x l.3.drillTime" AT(1),
-         "d@1 d:damaged e? new-chain"},
+         "d:drilled=1 d:damaged e:suspect new-chain"},
     };
 
     (void)state;

@@ -23,8 +23,10 @@
     "pvc.status=null " OWNED("p", "PersistentVolumeClaim", "pvc") "p.kind=Population " \
     "p.status.conditions=[{'type':'Populated','message':'state'}] "
 // clang-format on
-#define FAILS    "p.status.error.message=error p.status.error.reason="
-#define TAMPERED "failed somebody has"
+#define FAILS "p.status.error.message=error p.status.error.reason="
+#define TAMPERED                                                                          \
+    "failed (the Import or the PVC " NAME " was changed, replaced or deleted during the " \
+    "drill)"
 
 static void describe_result(struct scene *s)
 {
@@ -35,7 +37,7 @@ static void describe_result(struct scene *s)
     dc_ex_drill_observe_volume(s->view, scene_get(s, "e"), NAME,
                                dc_json_at(s->objects, "volume"), &result);
     scene_add(s, true, "%s", states[result.state]);
-    scene_add(s, result.why[0], "%.12s", result.why);
+    scene_add(s, result.why[0], "(%s)", result.why);
     scene_add(s, result.progress_s != 0, "at %d", (int)result.progress_s);
 }
 
@@ -46,7 +48,8 @@ static void only_a_pvc_populated_from_the_backup_is_a_success(void **state)
         {"no PVC", "pvc=null", "absent"},
         {"no PVC and no Import", "pvc=null i=null", "absent"},
         {"the PV is not cached yet", "pv=null", "running"},
-        {"an unpopulated PV", "pv.metadata=null", "failed Kubernetes h"},
+        {"an unpopulated PV", "pv.metadata=null",
+         "failed (Kubernetes has bound PVC " NAME " to an existing PV instead of a new one)"},
         {"the Import was deleted", "i=null", TAMPERED},
         {"the Import has no owner", "i.metadata.ownerReferences=null", TAMPERED},
         {"the Import was edited", "i.metadata.generation=2", TAMPERED},
@@ -65,26 +68,26 @@ static void only_a_pvc_populated_from_the_backup_is_a_success(void **state)
 static void only_an_error_in_the_backup_is_damage(void **state)
 {
     static const struct scene_case rows[] = {
-        {"the Population is running", "", "running state"},
+        {"the Population is running", "", "running (state)"},
         {"it has no status", "p.status=null", "running"},
         {"it reports progress", "p.status.lastProgressTime=1970-01-01T00:01:00Z",
-         "running state at 60"},
-        {"it has failed", "p.status.phase=Failed", "failed state"},
+         "running (state) at 60"},
+        {"it has failed", "p.status.phase=Failed", "failed (state)"},
         {"it belongs to an earlier PVC", "p.status.phase=Failed pvc.metadata.uid=later",
          "running"},
-        {"it reports an error", "p.status.lastError=state", "hindered state"},
-        {"corrupt data", FAILS "SourceCorrupt", "damaged error"},
-        {"a missing object", FAILS "SourceNotFound", "damaged error"},
-        {"an invalid source", FAILS "InvalidSource", "damaged error"},
-        {"an unsupported exact backup", FAILS "Unsupported", "damaged error"},
+        {"it reports an error", "p.status.lastError=state", "hindered (state)"},
+        {"corrupt data", FAILS "SourceCorrupt", "damaged (error)"},
+        {"a missing object", FAILS "SourceNotFound", "damaged (error)"},
+        {"an invalid source", FAILS "InvalidSource", "damaged (error)"},
+        {"an unsupported exact backup", FAILS "Unsupported", "damaged (error)"},
         {"an unsupported backup of an earlier release", FAILS "Unsupported i.spec.exact=null",
-         "hindered state"},
-        {"a timeout", FAILS "Timeout", "hindered state"},
-        {"denied access", FAILS "AccessDenied", "hindered state"},
-        {"decryption fails", FAILS "AccessDenied i.spec.decryption={}", "damaged error"},
+         "hindered (state)"},
+        {"a timeout", FAILS "Timeout", "hindered (state)"},
+        {"denied access", FAILS "AccessDenied", "hindered (state)"},
+        {"decryption fails", FAILS "AccessDenied i.spec.decryption={}", "damaged (error)"},
         {"the store denies an encrypted backup",
          FAILS "AccessDenied i.spec.decryption={} p.status.error.httpStatus=403",
-         "hindered state"},
+         "hindered (state)"},
     };
 
     (void)state;

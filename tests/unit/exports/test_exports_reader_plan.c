@@ -88,7 +88,7 @@ static struct dc_ex_observed observe(const struct scene *s)
                                               .message = ""}};
 }
 
-/* The result is NODE/GENERATION, followed by whatever differs from an initial plan. */
+/* The result is the node, followed by whatever differs from an initial plan. */
 static void plan(struct scene *s)
 {
     static const char *const actions[] = {[DC_EX_COPY] = "copy",
@@ -111,7 +111,8 @@ static void plan(struct scene *s)
     else if (!dc_ex_waits_for_claim(&o, &p))
         readable = dc_ex_plan_attach(&o, 10, &p);
     dc_ex_plan_read_lock(&o, &p);
-    scene_add(s, true, "%s/%d", p.node, (int)p.generation);
+    scene_add(s, true, "node=%s", p.node[0] ? p.node : "none");
+    scene_add(s, p.generation != 1, "generation=%d", (int)p.generation);
     scene_add(s, readable, "READABLE");
     scene_add(s, p.action != DC_EX_NO_ACTION, "%s", actions[p.action]);
     scene_add(s, strcmp(p.message, "the volume is being attached") != 0, "%s", p.reason);
@@ -129,26 +130,28 @@ static void plan(struct scene *s)
 static void only_an_unused_bound_pvc_is_read(void **state)
 {
     static const struct scene_case rows[] = {
-        {"a missing PVC", "missing=true unbound=true", "a/1 stop SourceNotFound"},
-        {"an unbound PVC", "unbound=true", "a/1 stop SourceNotBound"},
-        {"an unsupported PVC", "unsupported=!", "a/1 stop Unsupported explained"},
-        {"a pod uses it", "pod=p", "a/1 stop SourceInUse"},
-        {"a bound copy of a snapshot", "snapshot=s", "a/1 READABLE wake=105"},
-        {"the copy is being populated", COPY, "/1 Copying wake=700"},
+        {"a missing PVC", "missing=true unbound=true", "node=a stop SourceNotFound"},
+        {"an unbound PVC", "unbound=true", "node=a stop SourceNotBound"},
+        {"an unsupported PVC", "unsupported=!", "node=a stop Unsupported explained"},
+        {"a pod uses it", "pod=p", "node=a stop SourceInUse"},
+        {"a bound copy of a snapshot", "snapshot=s", "node=a READABLE wake=105"},
+        {"the copy is being populated", COPY, "node=none Copying wake=700"},
         {"old problems do not affect an existing copy", COPY BACKOFF "obstacle=O",
-         "/1 Copying wake=700"},
-        {"the copy is missing", COPY "missing=true", "/1 copy Copying wake=700"},
-        {"the copy cannot be created", COPY "missing=true obstacle=O", "/1 O"},
-        {"creating the copy backs off", COPY BACKOFF "missing=true", "/1 F wake=101"},
-        {"the copy has failed", COPY "failed=true", "/1 CopyFailed wake=700"},
-        {"the copy is late", COPY "late=true", "/1 CopyStalled wake=700"},
-        {"the copy reports a problem", COPY "trouble=!", "/1 Copying explained wake=700"},
-        {"a user's broken view", "broken=true node=null", "/1 Unsupported"},
+         "node=none Copying wake=700"},
+        {"the copy is missing", COPY "missing=true", "node=none copy Copying wake=700"},
+        {"the copy cannot be created", COPY "missing=true obstacle=O", "node=none O"},
+        {"creating the copy backs off", COPY BACKOFF "missing=true", "node=none F wake=101"},
+        {"the copy has failed", COPY "failed=true", "node=none CopyFailed wake=700"},
+        {"the copy is late", COPY "late=true", "node=none CopyStalled wake=700"},
+        {"the copy reports a problem", COPY "trouble=!",
+         "node=none Copying explained wake=700"},
+        {"a user's broken view", "broken=true node=null", "node=none Unsupported"},
         {"an agent still has the broken view", "broken=true ours=true unready=true",
-         "a/1 Copying"},
+         "node=a Copying"},
         {"a worker still has the broken view", "broken=true ours=true node=null w.remains=true",
-         "/1 Copying"},
-        {"an unused broken view", "broken=true ours=true node=null", "/1 delete-copy Copying"},
+         "node=none Copying"},
+        {"an unused broken view", "broken=true ours=true node=null",
+         "node=none delete-copy Copying"},
     };
 
     (void)state;
@@ -158,22 +161,23 @@ static void only_an_unused_bound_pvc_is_read(void **state)
 static void a_volume_is_readable_only_after_its_agent_confirms(void **state)
 {
     static const struct scene_case rows[] = {
-        {"confirmed recently", "", "a/1 READABLE wake=105"},
-        {"confirmed just now", "asked=100", "a/1 READABLE wake=110"},
-        {"the next check is due", "asked=90", "a/1 READABLE start wake=100"},
-        {"the clock has gone back", "asked=101", "a/1 READABLE start wake=111"},
-        {"still attaching", "asked=100 attaching=true", "a/1 wake=101"},
+        {"confirmed recently", "", "node=a READABLE wake=105"},
+        {"confirmed just now", "asked=100", "node=a READABLE wake=110"},
+        {"the next check is due", "asked=90", "node=a READABLE start wake=100"},
+        {"the clock has gone back", "asked=101", "node=a READABLE start wake=111"},
+        {"still attaching", "asked=100 attaching=true", "node=a wake=101"},
         {"the controller has restarted", "asked=100 restarted=true",
-         "a/1 start unknown wake=101"},
-        {"the agent has stopped it", "stopped=true", "/1"},
-        {"the node is gone", "gone=true", "/1"},
-        {"the agent is not ready", "unready=true", "a/1 AgentLost"},
-        {"the volume was written to", "written=true", "a/1 stop"},
-        {"the agent is unreachable", "silence=!", "a/1 start AgentUnreachable explained"},
-        {"no agent is available", "node=null", "/1 NoAgent"},
-        {"a node is chosen", "node=null choice=b retry=101", "b/2 start"},
-        {"a failure backs off", BACKOFF "node=null choice=b", "/1 F wake=101"},
-        {"the backoff has ended", BACKOFF "node=null choice=b retry=100", "b/2 start"},
+         "node=a start unknown wake=101"},
+        {"the agent has stopped it", "stopped=true", "node=none"},
+        {"the node is gone", "gone=true", "node=none"},
+        {"the agent is not ready", "unready=true", "node=a AgentLost"},
+        {"the volume was written to", "written=true", "node=a stop"},
+        {"the agent is unreachable", "silence=!", "node=a start AgentUnreachable explained"},
+        {"no agent is available", "node=null", "node=none NoAgent"},
+        {"a node is chosen", "node=null choice=b retry=101", "node=b generation=2 start"},
+        {"a failure backs off", BACKOFF "node=null choice=b", "node=none F wake=101"},
+        {"the backoff has ended", BACKOFF "node=null choice=b retry=100",
+         "node=b generation=2 start"},
     };
 
     (void)state;
@@ -183,24 +187,27 @@ static void a_volume_is_readable_only_after_its_agent_confirms(void **state)
 static void workers_belong_to_one_generation(void **state)
 {
     static const struct scene_case rows[] = {
-        {"a running worker", "", "w/1 READABLE wake=105"},
-        {"a stale worker that is gone", "w.stale=true", "/1"},
-        {"a stale worker that remains", "w.stale=true w.remains=true", "/1 remove-worker"},
-        {"the volume was written to", "written=true", "/1"},
-        {"the worker has stopped it", "stopped=true", "/1"},
-        {"a restart while the pod waits", "restarted=true w.waits=true", "/1"},
-        {"a restart while the pod runs", "restarted=true", "w/1 start unknown wake=96"},
-        {"no pod yet", "w.none=true", "a/1 create-worker"},
-        {"the clone is not ready", "w.none=true w.cloning=true", "a/1 create-worker Starting"},
-        {"creating the pod backs off", BACKOFF "w.none=true", "a/1 F wake=101"},
-        {"the pod is terminating", "w.deleting=true", "a/1 Starting"},
-        {"a terminating pod after a failure", BACKOFF "w.deleting=true", "a/1 F wake=101"},
-        {"a pod that the status does not list", "node=null", "/1 replace-pod"},
-        {"an outdated pod", "w.outdated=true", "a/1 replace-pod"},
-        {"the pod has exited", BACKOFF "w.ended=true", "a/1 replace-pod F wake=101"},
-        {"the pod is starting", "w.waits=true", "a/1"},
-        {"the pod cannot start", "w.waits=true w.reason=R", "a/1 R"},
-        {"a pod of the next generation", "node=null w.generation=2 stopped=true", "w/2 start"},
+        {"a running worker", "", "node=w READABLE wake=105"},
+        {"a stale worker that is gone", "w.stale=true", "node=none"},
+        {"a stale worker that remains", "w.stale=true w.remains=true",
+         "node=none remove-worker"},
+        {"the volume was written to", "written=true", "node=none"},
+        {"the worker has stopped it", "stopped=true", "node=none"},
+        {"a restart while the pod waits", "restarted=true w.waits=true", "node=none"},
+        {"a restart while the pod runs", "restarted=true", "node=w start unknown wake=96"},
+        {"no pod yet", "w.none=true", "node=a create-worker"},
+        {"the clone is not ready", "w.none=true w.cloning=true",
+         "node=a create-worker Starting"},
+        {"creating the pod backs off", BACKOFF "w.none=true", "node=a F wake=101"},
+        {"the pod is terminating", "w.deleting=true", "node=a Starting"},
+        {"a terminating pod after a failure", BACKOFF "w.deleting=true", "node=a F wake=101"},
+        {"a pod that the status does not list", "node=null", "node=none replace-pod"},
+        {"an outdated pod", "w.outdated=true", "node=a replace-pod"},
+        {"the pod has exited", BACKOFF "w.ended=true", "node=a replace-pod F wake=101"},
+        {"the pod is starting", "w.waits=true", "node=a"},
+        {"the pod cannot start", "w.waits=true w.reason=R", "node=a R"},
+        {"a pod of the next generation", "node=null w.generation=2 stopped=true",
+         "node=w generation=2 start"},
     };
 
     (void)state;
@@ -210,12 +217,12 @@ static void workers_belong_to_one_generation(void **state)
 static void exports_are_released_before_they_are_deleted(void **state)
 {
     static const struct scene_case rows[] = {
-        {"an agent has the volume", "", "a/1 stop wake=100"},
-        {"the agent has released it", "stopped=true", "/1 delete-export wake=100"},
-        {"the node is gone", "gone=true", "/1 delete-export wake=100"},
-        {"the agent is not ready", "unready=true", "a/1 delete-export wake=100"},
-        {"not expired yet", "node=null expires=101", "/1 wake=101"},
-        {"a worker remains", "worker=true w.remains=true", "/1 remove-worker wake=100"},
+        {"an agent has the volume", "", "node=a stop wake=100"},
+        {"the agent has released it", "stopped=true", "node=none delete-export wake=100"},
+        {"the node is gone", "gone=true", "node=none delete-export wake=100"},
+        {"the agent is not ready", "unready=true", "node=a delete-export wake=100"},
+        {"not expired yet", "node=null expires=101", "node=none wake=101"},
+        {"a worker remains", "worker=true w.remains=true", "node=none remove-worker wake=100"},
     };
 
     (void)state;
@@ -225,24 +232,26 @@ static void exports_are_released_before_they_are_deleted(void **state)
 static void agents_read_attached_volumes_only_under_a_lock(void **state)
 {
     static const struct scene_case rows[] = {
-        {"no lock yet", "lock=none node=null choice=b", "b/2 lock Starting wake=130"},
+        {"no lock yet", "lock=none node=null choice=b",
+         "node=b generation=2 lock Starting wake=130"},
         {"another export has the lock", "lock=busy restarted=true",
-         "a/1 Starting queued wake=130"},
-        {"attaching", "lock=attaching restarted=true", "a/1 Starting wake=130"},
+         "node=a Starting queued wake=130"},
+        {"attaching", "lock=attaching restarted=true", "node=a Starting wake=130"},
         {"attaching fails", "lock=attaching restarted=true error=no!",
-         "a/1 AttachFailed explained wake=130"},
-        {"attached", "lock=attached restarted=true", "a/1 start unknown wake=96"},
+         "node=a AttachFailed explained wake=130"},
+        {"attached", "lock=attached restarted=true", "node=a start unknown wake=96"},
         {"the agent has started without a lock", "lock=attaching attaching=true",
-         "a/1 stop Starting wake=130"},
+         "node=a stop Starting wake=130"},
         {"the lock is on another node", "lock=misplaced restarted=true",
-         "a/1 stop Starting wake=130"},
-        {"a pod has come first", "lock=attaching pod=db", "a/1 stop SourceInUse"},
-        {"the agent has stopped", "lock=attached stopped=true", "/1"},
-        {"a misplaced lock is released", "lock=misplaced node=null choice=b", "/1 unlock"},
+         "node=a stop Starting wake=130"},
+        {"a pod has come first", "lock=attaching pod=db", "node=a stop SourceInUse"},
+        {"the agent has stopped", "lock=attached stopped=true", "node=none"},
+        {"a misplaced lock is released", "lock=misplaced node=null choice=b",
+         "node=none unlock"},
         {"a worker needs no lock", "lock=misplaced worker=true w.waits=true w.generation=1",
-         "a/1 unlock"},
+         "node=a unlock"},
         {"an old lock is being released", "lock=releasing node=null choice=b",
-         "b/2 Starting wake=130"},
+         "node=b generation=2 Starting wake=130"},
     };
 
     (void)state;

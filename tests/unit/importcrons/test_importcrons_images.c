@@ -56,7 +56,7 @@ static void describe_image(struct scene *s, const struct dc_ic_image *image)
     scene_add(s, image->obstacle == DC_IC_ORIGIN_DELETED, "origin_deleted");
     scene_add(s, image->obstacle == DC_IC_SOURCE_CHANGED, "source_changed");
     scene_add(s, image->used[0], "used=%s", image->used);
-    scene_add(s, image->problem[0], "(%.7s)", image->problem);
+    scene_add(s, image->problem[0], "(%s)", image->problem);
 }
 
 static void list_images(struct scene *s)
@@ -107,7 +107,9 @@ static void an_import_is_complete_only_with_its_data(void **state)
                  "i.status.conditions=[{'reason':'" DC_VERSION_UNAVAILABLE "'}]",
          "waiting source_changed"},
         {"a PVC alone", LONE "pvc" USED "t", "complete used=t"},
-        {"an unpopulated PVC alone", LONE UNPOPULATED, "failed may_have_data (the PVC)"},
+        {"an unpopulated PVC alone", LONE UNPOPULATED,
+         "failed may_have_data (the PVC is bound to a volume that was not populated from its "
+         "source)"},
         {"an unbound PVC alone", LONE "pvc.status=null", "waiting may_have_data"},
         {"a PVC alone without a volume", LONE "pvc.status=null pvc.spec=null",
          "waiting may_have_data"},

@@ -19,15 +19,15 @@
     "=HasSnapshots "                                                              \
     "old@" DC_PREFIX "replaced-claim-uid=data old@" DC_PREFIX "reclaim-policy=Delete "
 #define CONTENT(handle) "{'spec':{'driver':'d','source':{'volumeHandle':'" handle "'}}}"
-#define FREES                                                   \
-    "patch:old ?uid ?uid ?resourceVersion -replaced-claim-uid " \
-    "-reclaim-policy -kept-because " POLICY "Delete"
+#define FREES                                                                            \
+    "patch:old checks:uid checks:uid checks:resourceVersion removes:replaced-claim-uid " \
+    "removes:reclaim-policy removes:kept-because " POLICY "Delete"
 #define BY_NAME \
     INDEPENDENT "class.parameters.subDir=${pvc.metadata.namespace}/${pvc.metadata.name} "
 #define RECREATED                 \
     "old@" DC_ANNOTATION_KEPT_FOR \
     "=n/data twin.kind=PersistentVolume twin.spec.claimRef={'namespace':'n','name':'data'} "
-#define PATCH "patch:old ?uid ?uid ?resourceVersion "
+#define PATCH "patch:old checks:uid checks:uid checks:resourceVersion "
 
 static void describe_dangers(struct scene *s)
 {
@@ -81,20 +81,22 @@ static void a_kept_pv_is_retained_and_records_why(void **state)
 {
     static const struct scene_case rows[] = {
         {"it may have snapshots", CSI,
-         "patch:old ?uid ?uid ?resourceVersion kept-because=HasSnapshots kept-for=n/data "
+         "patch:old checks:uid checks:uid checks:resourceVersion kept-because=HasSnapshots "
+         "kept-for=n/data "
          "replaced-claim-uid=data reclaim-policy=Delete " POLICY "Retain OldVolumeKept"},
         {"an undo snapshot needs it", UNDO_READY,
          PATCH
          "kept-because=Replaced kept-for=n/data replaced-claim-uid=data undo-snapshot-uid=undo "
          "reclaim-policy=Delete lineage=line=old " POLICY "Retain OldVolumeKept"},
         {"its origin is unknown", UNDO "old.metadata=null",
-         PATCH "annotations= kept-because=MaybeUsed kept-for=n/data replaced-claim-uid=data "
-               "reclaim-policy=Delete " POLICY "Retain OldVolumeKept warns"},
+         PATCH
+         "sets:annotations kept-because=MaybeUsed kept-for=n/data replaced-claim-uid=data "
+         "reclaim-policy=Delete " POLICY "Retain OldVolumeKept warns"},
         {"the user retains it", "old.spec." POLICY "Retain",
          PATCH "kept-because=Retained kept-for=n/data replaced-claim-uid=data "
                "reclaim-policy=Retain " POLICY "Retain OldVolumeKept warns"},
         {"the new PV of a move", MOVE UNDO_READY REBOUND,
-         "patch:new ?uid ?uid ?resourceVersion " POLICY "Delete"},
+         "patch:new checks:uid checks:uid checks:resourceVersion " POLICY "Delete"},
     };
 
     (void)state;
@@ -183,8 +185,8 @@ static void reconcile_undo(struct scene *s)
     RESTORE UNDO LINKED                                                                  \
         "r.metadata=null r.status={'phase':'Succeeded','undo':{'snapshotName':'undo'}} " \
         "old.status.phase=Released "
-#define STAYS(reason) PATCH "-undo-snapshot-uid kept-because=" reason
-#define UNLINKS       "-undo-snapshot-uid -reclaim-policy " POLICY
+#define STAYS(reason) PATCH "removes:undo-snapshot-uid kept-because=" reason
+#define UNLINKS       "removes:undo-snapshot-uid removes:reclaim-policy " POLICY
 #define NEW_PV        "old@" DC_WR_ANNOTATION_REPLACED "=null "
 #define EXPORT        "e.kind=VolumeExport e.spec.source={'kind':'WorkloadSnapshot','name':'undo'} "
 #define READER \
@@ -195,9 +197,9 @@ static void reconcile_undo(struct scene *s)
 static void deleting_an_undo_snapshot_frees_only_what_it_has_replaced(void **state)
 {
     static const struct scene_case rows[] = {
-        {"a replaced PV", "", PATCH "-replaced-claim-uid " UNLINKS "Delete"},
+        {"a replaced PV", "", PATCH "removes:replaced-claim-uid " UNLINKS "Delete"},
         {"an export and a missing CRD do not hold it", EXPORT CSI "lacks_crd=true",
-         PATCH "-replaced-claim-uid " UNLINKS "Delete"},
+         PATCH "removes:replaced-claim-uid " UNLINKS "Delete"},
         {"its own policy is Retain", "old@" DC_PREFIX "reclaim-policy=Retain",
          STAYS("Retained")},
         {"a recreated PVC shares its directory", BY_NAME RECREATED, STAYS("SharedStorage")},
@@ -279,7 +281,8 @@ static void an_old_pv_has_a_pvc_only_while_it_is_read(void **state)
         {"the export has succeeded", "e.status.phase=Succeeded", "finished"},
         {"the export has failed", "e.status.phase=Failed", "finished"},
         {"the export has ended", "e.status.phase=Terminated", "finished"},
-        {"the reader is not bound yet", READER, PATCH "claimRef= replaced-claim-uid=reader"},
+        {"the reader is not bound yet", READER,
+         PATCH "sets:claimRef replaced-claim-uid=reader"},
         {"the reader is bound",
          READER "old.spec.claimRef.uid=reader old@" DC_WR_ANNOTATION_REPLACED "=reader", ""},
         {"the reader is being deleted", READER "reader" DELETING, ""},
@@ -300,7 +303,8 @@ static void reconcile_abandoned(struct scene *s)
 #define UID "01234567-0123-0123-0123-0123456789ab"
 #define HAD_PVC(name) \
     "new.spec.claimRef.name=" name " new@" DC_ANNOTATION_POPULATED_FROM "=n/" name " "
-#define RECORDS "patch:new ?uid ?uid kept-because=MaybeShared kept-for=n/restore-" UID "-0"
+#define RECORDS \
+    "patch:new checks:uid checks:uid kept-because=MaybeShared kept-for=n/restore-" UID "-0"
 
 static void the_retained_pv_of_a_failed_restore_is_recorded(void **state)
 {
@@ -313,7 +317,8 @@ static void the_retained_pv_of_a_failed_restore_is_recorded(void **state)
         {"it was not populated", "new.metadata=null", ""},
         {"it is recorded already", "new@" DC_ANNOTATION_KEPT "=x", ""},
         {"a name without an index", HAD_PVC("restore-" UID "-"),
-         "patch:new ?uid ?uid kept-because=MaybeShared kept-for=n/restore-" UID "-"},
+         "patch:new checks:uid checks:uid kept-because=MaybeShared kept-for=n/restore-" UID
+         "-"},
         {"a name without a suffix", HAD_PVC("restore-" UID), ""},
         {"a name with another prefix", HAD_PVC("unknown-" UID "-0"), ""},
     };

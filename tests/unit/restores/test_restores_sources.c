@@ -421,22 +421,25 @@ static void describe_warning(struct scene *s)
 
     assert_true(dc_wr_warn_of_reverted_move(status, scene_get(s, "r"), get_first_volume(s),
                                             scene_get(s, "data"), scene_get(s, "new")));
-    scene_add(s, true, "%.29s", dc_json_text_or_empty(status, "warning"));
+    scene_add(s, true, "%s", dc_json_text_or_empty(status, "warning"));
 }
 
 #define SPEC \
     "{'storageClassName':'c','accessModes':[],'resources':{'requests':{'storage':'1Gi'}}} "
 
+#define EARLIER_SPEC \
+    "PVC data gets its earlier spec back (1Gi of StorageClass c), so update your manifests"
+
 static void a_restore_reports_what_it_reverts_of_a_move(void **state)
 {
     static const struct scene_case rows[] = {
-        {"a larger volume", "", "PVC data gets a volume of 3Gi"},
+        {"a larger volume", "",
+         "PVC data gets a volume of 3Gi, because the data is from before it shrank. Move it "
+         "afterwards to shrink it again"},
         {"the same capacity", "data.status.capacity.storage='3Gi'", ""},
         {"no new PV yet", "new=null", ""},
-        {"another StorageClass", "data.spec.storageClassName=later",
-         "PVC data gets its earlier spe"},
-        {"other access modes", "data.spec.accessModes=['RWX']",
-         "PVC data gets its earlier spe"},
+        {"another StorageClass", "data.spec.storageClassName=later", EARLIER_SPEC},
+        {"other access modes", "data.spec.accessModes=['RWX']", EARLIER_SPEC},
         {"it was never moved", "data.metadata=null", ""},
         {"an earlier warning stays", "r.status.warning=first", "first"},
         {"an explicit StorageClass", "r.spec.storageClassName=c", ""},

@@ -96,8 +96,8 @@ static void describe_plan(struct scene *s)
     scene_add(s, plan.phase == DC_WR_FAILED, "fails");
     scene_add(s, dc_json_bool(status, "replacing"), "replaces");
     scene_add(s, dc_json_at(status, "undo"), "%s", dc_json_text_or_empty(status, "undo.phase"));
-    scene_add(s, dc_json_text_is(status, "undo.startTime", "now"), "now");
-    scene_add(s, dc_json_at(status, "undo.message"), "(%.11s)",
+    scene_add(s, dc_json_text_is(status, "undo.startTime", "now"), "since now");
+    scene_add(s, dc_json_at(status, "undo.message"), "(%s)",
               dc_json_text_or_empty(status, "undo.message"));
     if (plan.action == DC_WR_TAKE_UNDO || plan.action == DC_WR_DROP_UNDO)
         (void)dc_wr_add_requests(&s->out, &seen, &plan);
@@ -112,10 +112,11 @@ static void the_replacement_waits_for_the_snapshot(void **state)
         {"it is ready", "", "replaces Ready"},
         {"the dry run is pending", "memory.untried=true", "Taking"},
         {"it does not exist", "undo=null r.status.undo=null",
-         "Taking now create:WorkloadSnapshot"},
-        {"its status is not written yet", EMPTY, "Taking patch:undo ?uid status="},
+         "Taking since now create:WorkloadSnapshot"},
+        {"its status is not written yet", EMPTY, "Taking patch:undo checks:uid sets:status"},
         {"a required one is deleted", "undo" DELETING, "fails Taking"},
-        {"an optional one is deleted", OPTIONAL "undo" DELETING, "Skipped (somebody ha)"},
+        {"an optional one is deleted", OPTIONAL "undo" DELETING,
+         "Skipped (the undo snapshot was deleted)"},
         {"it is from release 0.4.0", OF_0_4_0, "Taking" DROPS},
         {"a skipped one is left over", "r.status.undo.phase=Skipped", "Skipped" DROPS},
         {"it was skipped", "r.status.undo.phase=Skipped undo=null", "replaces Skipped"},

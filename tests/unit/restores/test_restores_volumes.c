@@ -160,7 +160,7 @@ static void describe_problem(struct scene *s)
     if (v.copy.problem[0])
         scene_add(s, true, "fails: %s", v.copy.problem);
     else
-        scene_add(s, v.copy.wait[0], "%.11s", v.copy.wait);
+        scene_add(s, v.copy.wait[0], "%s", v.copy.wait);
 }
 
 #define STUCK       PENDING "memory.stuck=true p.status.failingSince=x "
@@ -194,7 +194,7 @@ static void a_copy_must_come_from_the_snapshot(void **state)
         {"a backup's structured error",
          BACKUP REASON "NoUsableBackup p.status.error.message=full", "fails: full"},
         {"an earlier PVC's Population", PENDING "p.status.phase=Failed copy.metadata.uid=later",
-         "waiting for"},
+         "waiting for its temporary PVC restore-*"},
         {"populating", PENDING "p.status.phase=Filling", ""},
         {"populating with an error", PENDING "p.status.phase=Filling p.status.lastError=why",
          "why"},
@@ -407,30 +407,32 @@ static void requests_cover_only_what_the_restore_has_recorded(void **state)
 {
     static const struct scene_case rows[] = {
         {"retaining the new PV", "new.spec." POLICY "Delete",
-         "patch:new ?uid " POLICY "Retain"},
+         "patch:new checks:uid " POLICY "Retain"},
         {"deleting the copy", REPLACING, "delete:copy"},
         {"an unrelated copy despite a wrong plan",
          REPLACING "copy.metadata=null misjudged=true", "failure"},
-        {"reserving the PV", REPLACING "copy=null", "patch:new ?uid ?claimRef claimRef="},
+        {"reserving the PV", REPLACING "copy=null",
+         "patch:new checks:uid checks:claimRef sets:claimRef"},
         {"deleting the old PVC", REPLACING RESERVED, "delete:data"},
         {"an unrelated PVC despite a wrong plan",
          REPLACING RESERVED "data.metadata.uid=other misjudged=true", "failure"},
         {"a pod blocks the deletion", REPLACING RESERVED POD, ""},
         {"resetting the policy", REPLACING REBOUND,
-         "patch:new ?uid ?uid ?resourceVersion " POLICY "Delete"},
-        {"a rollback", FAILED, "patch:new ?uid ?resourceVersion " POLICY "Delete"},
+         "patch:new checks:uid checks:uid checks:resourceVersion " POLICY "Delete"},
+        {"a rollback", FAILED, "patch:new checks:uid checks:resourceVersion " POLICY "Delete"},
         {"a rollback of a reserved PV", FAILED RESERVED,
-         "patch:new ?uid ?resourceVersion " POLICY "Delete claimRef="},
+         "patch:new checks:uid checks:resourceVersion " POLICY "Delete sets:claimRef"},
         {"a rollback with the policy Retain", FAILED VOLUME "reclaimPolicy=Retain",
-         "patch:new ?uid ?resourceVersion kept-because=MaybeShared"},
+         "patch:new checks:uid checks:resourceVersion kept-because=MaybeShared"},
         {"the same for a reserved PV", FAILED RESERVED VOLUME "reclaimPolicy=Retain",
-         "patch:new ?uid ?resourceVersion kept-because=MaybeShared claimRef="},
+         "patch:new checks:uid checks:resourceVersion kept-because=MaybeShared sets:claimRef"},
         {"a rollback after an etcd restore", FAILED "r@" DC_ANNOTATION_ETCD_RESTORED "=x",
-         "patch:new ?uid ?uid kept-because=MaybeUsed"},
+         "patch:new checks:uid checks:uid kept-because=MaybeUsed"},
         {"the same for an unrecorded PV",
          FAILED UNRECORDED "r@" DC_ANNOTATION_ETCD_RESTORED "=x new.spec." POLICY
                            "Delete new@" DC_ANNOTATION_PROVISIONED_BY "=driver",
-         "patch:new ?uid ?uid kept-because=MaybeUsed reclaim-policy=Delete " POLICY "Retain"},
+         "patch:new checks:uid checks:uid kept-because=MaybeUsed reclaim-policy=Delete " POLICY
+         "Retain"},
         {"a kept PV's copy", FAILED "new@" DC_ANNOTATION_KEPT "=x", "delete:copy"},
         {"an unrelated copy in a rollback", FAILED "new=null copy.metadata=null", ""},
     };

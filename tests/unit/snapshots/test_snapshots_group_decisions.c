@@ -33,7 +33,7 @@ static void plan_group(struct scene *s)
     scene_add(s, true, "%s", actions[p.action]);
     scene_add(s, p.mark != DC_WS_MARK_NOTHING, "freezes");
     scene_add(s, p.wait_s != 0, "wait=%d", (int)p.wait_s);
-    scene_add(s, p.reason, "%s %s %.1s", dc_ws_phase_name(p.phase), p.reason, p.message);
+    scene_add(s, p.reason, "%s %s (%s)", dc_ws_phase_name(p.phase), p.reason, p.message);
     if (p.group_reason)
         scene_add(s, true, "fallback%s", strrchr(p.group_text, ' '));
 }
@@ -100,7 +100,7 @@ static void only_a_failed_or_abandoned_group_is_deleted(void **state)
         {"just before the deadline", READY "age_s=59 refusal=x", "name wait=1"},
         {"after the deadline without a refusal", READY "age_s=60 wait_s=7", "name wait=7"},
         {"after the deadline with a refusal", READY "age_s=60 refusal=x",
-         "delete-group Failed VolumeSnapshotMissing x"},
+         "delete-group Failed VolumeSnapshotMissing (x; create the snapshot again)"},
         {"its members are named", READY "age_s=60 refusal=x named=true", "rest"},
         {"the snapshot has succeeded", READY "age_s=60 refusal=x phase=Succeeded", "rest"},
         {"an abandoned group is gone", READY "used=false exists=false", "rest"},

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_velero_verdict.c - where a restored PVC's data comes from, and which objects are skipped. */
+#include <string.h>
+
 #include "lib/scene.h"
 
 #include "runtime/names.h"
@@ -11,16 +13,17 @@
     "item.kind=PersistentVolumeClaim item.spec.volumeName=pv "    \
     "f.kind=ConfigMap f.served=true f.restore.spec.backupName=b " \
     "f.files=[{'spec':{'tags':{'backup':'other'}}}] "
-#define OWNER(kind) "c.metadata.ownerReferences=[{'kind':'" kind "','name':'c'}] "
-#define DATAVOLUME  OWNER("DataVolume")
-#define SNAPSHOT    "item.spec.dataSource.kind=VolumeSnapshot "
-#define MOVED       "item.spec.selector={'matchLabels':{'velero.io/dynamic-pv-restore':'x'}} "
-#define FILES       "f.files.0.spec.tags.backup=b "
-#define SAVED       "c@velero.io/volume-snapshot-name=s "
-#define PV          "pv.kind=PersistentVolume "
-#define RESERVED    PV "pv.spec.claimRef={'namespace':'n','name':'c'} "
-#define RETAINED    RESERVED "pv.spec.claimRef.uid=c pv.spec.persistentVolumeReclaimPolicy=Retain "
-#define MAPPED      "f.restore.spec.namespaceMapping.n=copy "
+#define OWNER(kind)  "c.metadata.ownerReferences=[{'kind':'" kind "','name':'c'}] "
+#define DATAVOLUME   OWNER("DataVolume")
+#define SNAPSHOT     "item.spec.dataSource.kind=VolumeSnapshot "
+#define MOVED        "item.spec.selector={'matchLabels':{'velero.io/dynamic-pv-restore':'x'}} "
+#define FILES        "f.files.0.spec.tags.backup=b "
+#define SAVED        "c@velero.io/volume-snapshot-name=s "
+#define PV           "pv.kind=PersistentVolume "
+#define RESERVED     PV "pv.spec.claimRef={'namespace':'n','name':'c'} "
+#define RETAINED     RESERVED "pv.spec.claimRef.uid=c pv.spec.persistentVolumeReclaimPolicy=Retain "
+#define NOT_RESTORED "fail (the backup has a CSI snapshot of it, which Velero is not restoring)"
+#define MAPPED       "f.restore.spec.namespaceMapping.n=copy "
 
 static void describe_plan(struct scene *s, struct dc_velero_plan plan)
 {
@@ -28,7 +31,9 @@ static void describe_plan(struct scene *s, struct dc_velero_plan plan)
                                         "keep", "snapshot", "empty", "no-source"};
 
     scene_add(s, true, "%s", names[plan.verdict]);
-    scene_add(s, plan.verdict == DC_VELERO_FAIL, "(%.14s)", plan.why);
+    /* Only the first sentence, which gives the cause. */
+    if (plan.verdict == DC_VELERO_FAIL)
+        scene_add(s, true, "(%.*s)", (int)strcspn(plan.why, "."), plan.why);
 }
 
 static void plan_claim(struct scene *s)
@@ -67,19 +72,17 @@ static void a_pvc_gets_its_data_or_fails(void **state)
         {"a file backup", FILES, "empty"},
         {"a DataVolume's file backup", FILES DATAVOLUME, "no-source"},
         {"a failed file backup", FILES "f.files.0.status.phase=Failed",
-         "fail (the backup of )"},
-        {"a snapshot that is not restored", SAVED, "fail (the backup has)"},
-        {"the same beside a PV", SAVED PV "f.restore.spec.restorePVs=true",
-         "fail (the backup has)"},
-        {"uploaded data that is not restored", "c@velero.io/data-upload-name=u",
-         "fail (the backup has)"},
+         "fail (the backup of its files has failed)"},
+        {"a snapshot that is not restored", SAVED, NOT_RESTORED},
+        {"the same beside a PV", SAVED PV "f.restore.spec.restorePVs=true", NOT_RESTORED},
+        {"uploaded data that is not restored", "c@velero.io/data-upload-name=u", NOT_RESTORED},
         {"restorePVs is false", SAVED "f.restore.spec.restorePVs=false", "fill"},
         {"a bound PVC exists", SAVED "f.existing.spec.volumeName=pv", "keep"},
         {"an unbound PVC exists", SAVED "f.existing={}", "skip"},
-        {"the existing PVC is being deleted", SAVED "f.existing" DELETING,
-         "fail (the backup has)"},
-        {"file backups cannot be listed", "f.files=null", "fail (cannot find ou)"},
-        {"PVs cannot be listed", "f.denied=true", "fail (cannot find ou)"},
+        {"the existing PVC is being deleted", SAVED "f.existing" DELETING, NOT_RESTORED},
+        {"file backups cannot be listed", "f.files=null",
+         "fail (cannot find out where its data is)"},
+        {"PVs cannot be listed", "f.denied=true", "fail (cannot find out where its data is)"},
         {"an export's copy", SNAPSHOT OWNER("VolumeExport"), "skip"},
         {"an export's copy with the data mover", MOVED OWNER("VolumeExport"), "keep"},
     };
