@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/cache/test_cache_plan.c - what the plan of the cache finds among many claims, and with how much work. */
+/* unit/cache/test_cache_plan.c - the cache's plan for many PVCs, and how much work it takes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

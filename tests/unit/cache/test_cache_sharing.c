@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/cache/test_cache_sharing.c - which Imports may have one cache with those of other namespaces. */
+/* unit/cache/test_cache_sharing.c - which Imports may share a cache with other namespaces. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -46,8 +46,8 @@ static void credentials_that_can_only_list_get_no_cached_files(void **state)
                                              "folders", "s3", source, field, "x")),
                          rows[i].shared);
     }
-    assert_true(is_shared(
-        json_pack("{s{ss}}", "s3", "secretRef", "x"))); /* a disk is read by each claim */
+    /* Each PVC reads a disk itself. */
+    assert_true(is_shared(json_pack("{s{ss}}", "s3", "secretRef", "x")));
 }
 
 int main(void)

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-/* One of each, as they are while the hidden claim is Bound and its fill is recorded. */
+/* One object of each kind, while the temporary PVC is Bound and its fill is recorded. */
 const char observed_claim[] =
     "{'metadata':{'namespace':'ns','name':'disk','uid':'u-1','resourceVersion':'10','"
     "finalizers':"

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/observe_fixture.h - one object of each kind, as they are while the hidden claim is Bound and filled. */
+/*
+ * unit/claims/observe_fixture.h - one object of each kind, while the temporary PVC is Bound and
+ * being populated.
+ */
 #pragma once
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +19,7 @@
 #include "observe/placement.h"
 #include "shared/agent_client/pod_lookup.h"
 
-#define OBSERVED_HIDDEN_UID "p-1" /* UID */
+#define OBSERVED_HIDDEN_UID "p-1"
 
 extern const char observed_claim[];
 extern const char observed_hidden[];
@@ -30,30 +33,30 @@ extern const char observed_pod[];
 
 #define OBSERVED_ENTRIES 512
 
-/* Our namespaces are "sys" and "hidden". Its clock stands at 1 s. */
+/* Decant's namespaces are "sys" and "hidden". The clock is fixed at 1 s. */
 struct observe_world {
     struct dc_view *view;
     struct dc_observer observer;
     struct dc_entry entries[OBSERVED_ENTRIES];
-    struct dc_entry *e; /* the one that is observed; at first that of the claim "u-1" */
+    struct dc_entry *e; /* The observed entry. Initially that of the PVC "u-1". */
 };
 
-/* JSON with ' for " */
+/* Parses JSON with single quotes. */
 json_t *observe_parse(const char *text);
-/* They replace the object of that name. */
+/* These replace any object with the same name. */
 void observe_put(struct observe_world *w, enum dc_kube_kind kind, const char *text);
 void observe_set(struct observe_world *w, enum dc_kube_kind kind, const json_t *object);
-/* Merges JSON, with ' for ", into an existing object. */
+/* Merges JSON with single quotes into an existing object. */
 void observe_merge(struct observe_world *w, enum dc_kube_kind kind, const char *ns,
                    const char *name, const char *text);
 void observe_drop(struct observe_world *w, enum dc_kube_kind kind, const json_t *object);
-/* An Event that says why the object with this UID waits. */
+/* Adds an Event that explains why the object with this UID is waiting. */
 void observe_problem(struct observe_world *w, const char *uid, const char *message);
 
-/* Of cmocka: *state is a struct observe_world without objects. */
+/* cmocka's setup function. *state becomes an empty struct observe_world. */
 int observe_setup(void **state);
 int observe_teardown(void **state);
-void observed_fill(struct observe_world *w); /* with all of the objects above */
+void observed_fill(struct observe_world *w); /* Adds all of the objects above. */
 void observe_select(struct observe_world *w, const char *uid);
 void observe_entry(struct observe_world *w, struct dc_observation *s);
 

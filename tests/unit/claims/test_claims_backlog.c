@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_backlog.c - bound claims are tidied up after the others are bound, and not too late. */
+/*
+ * unit/claims/test_claims_backlog.c - the cleanup of bound PVCs is deferred until others are
+ * bound, but only for a limited time.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -36,7 +39,7 @@ static void a_few_pvcs_do_not_defer_any_cleanup(void **state)
     assert_int_equal(dc_backlog_wait_ms(&backlog, NOW_MS), UINT64_MAX);
 }
 
-/* They wait for a source, a person or a driver. */
+/* They wait for a source, a user or a driver. */
 static void pvcs_that_wait_for_the_cluster_do_not_defer_cleanup(void **state)
 {
     const struct dc_report stuck = {.phase = DC_PHASE_Provisioning, .event = DC_EVENT_WARNING};

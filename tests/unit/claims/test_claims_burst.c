@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_claims_burst.c - of many claims at once each waits for the others, and not for ever. */
+/*
+ * test_claims_burst.c - PVCs that are created together wait for each other, but only for a
+ * limited time.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -27,7 +30,7 @@ static void occasional_pvcs_are_not_a_burst(void **state)
     assert_false(dc_burst_must_wait(&burst, NOW_MS, MOST_MS, &since));
     note_claims(&burst, 3, NOW_MS);
     assert_false(dc_burst_must_wait(&burst, NOW_MS, MOST_MS, &since));
-    /* One now and then makes no row. */
+    /* Occasional PVCs do not count as a burst. */
     for (unsigned i = 1; i <= 20; i++)
         dc_burst_add_arrival(&burst, NOW_MS + i * DC_BURST_PAUSE_MS);
     assert_false(dc_burst_must_wait(&burst, NOW_MS + 20 * DC_BURST_PAUSE_MS, MOST_MS, &since));
@@ -46,7 +49,6 @@ static void pvcs_wait_until_a_burst_pauses(void **state)
     assert_false(dc_burst_must_wait(&burst, NOW_MS + DC_BURST_PAUSE_MS, MOST_MS, &since));
 }
 
-/* Also where there is no end of them. */
 static void an_endless_burst_delays_a_pvc_for_a_limited_time(void **state)
 {
     struct dc_burst burst = {0};

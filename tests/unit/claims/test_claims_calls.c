@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_calls.c - what is asked of every agent is not asked of all at once. */
+/* unit/claims/test_claims_calls.c - calls to all agents are spread over time. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,7 +28,7 @@ static void calls_to_many_agents_are_spread_over_time(void **state)
     assert_int_equal(at_once, 32);
     assert_in_range(out.wake_ms, 240000, 250000);
 
-    /* Woken early, the last keeps its place. */
+    /* If the last call is woken early, it keeps its turn. */
     view.now_ms += out.wake_ms - 1;
     assert_false(dc_agents_acquire_call_slot(agents, &view, &turns_ms[4999], &out));
     assert_int_equal(out.wake_ms, 1);

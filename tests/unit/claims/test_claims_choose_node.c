@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_choose_node.c - which of three nodes is chosen, and for what. */
+/* unit/claims/test_claims_choose_node.c - which of three nodes is chosen for a volume. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,14 +18,14 @@
 
 struct row {
     const char *what;
-    const char *class, *volume; /* as JSON; NULL: none */
+    const char *class, *volume; /* JSON, or NULL. */
     const char *after;
-    const char *without;  /* nodes that do not have the driver */
-    const char *cordoned; /* nodes that are */
-    const char *full;     /* nodes that have all the volumes they can */
+    const char *without;  /* The nodes without the driver. */
+    const char *cordoned; /* The cordoned nodes. */
+    const char *full;     /* The nodes at their volume limit. */
     bool attaches;
     bool stranded;
-    const char *node; /* what is to come out */
+    const char *node; /* The expected node. */
 };
 
 #define TERM(key, values) "{\"key\":\"" key "\",\"values\":[" values "]}"
@@ -104,8 +104,8 @@ static void fill_up(const struct row *r, struct dc_view *view)
                            has(r->cordoned, n)));
         view_put(view, DC_KUBE_CSINODE, csinode(r, n));
         view_put(view, DC_KUBE_POD, agent(n));
-        view_put(view, DC_KUBE_VOLUMEATTACHMENT,
-                 attachment(n, "other", 0)); /* of others, which do not count */
+        /* Other drivers' attachments do not count. */
+        view_put(view, DC_KUBE_VOLUMEATTACHMENT, attachment(n, "other", 0));
         view_put(view, DC_KUBE_VOLUMEATTACHMENT, attachment(n, "csi", 1));
         if (has(r->full, n))
             view_put(view, DC_KUBE_VOLUMEATTACHMENT, attachment(n, "csi", 2));
@@ -145,7 +145,7 @@ static void each_requirement_selects_the_expected_node(void **state)
         choose(&rows[i]);
 }
 
-/* Each claim has its own order of nodes, and keeps it. */
+/* Each PVC has its own stable order of nodes. */
 static void pvcs_are_spread_evenly_and_keep_their_node(void **state)
 {
     struct dc_view *view = view_begin();

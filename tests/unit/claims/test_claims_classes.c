@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/claims/test_claims_classes.c - what is read from a class, and what claims and pods get.
+ * unit/claims/test_claims_classes.c - what is read from a StorageClass, and what temporary PVCs
+ * and pods get from it.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -106,7 +107,7 @@ static void ceph_parameters_decide_about_clones_and_zeroed_volumes(void **state)
         view, put_volume("'" DC_ANNOTATION_BOUND_BY_CONTROLLER "':'yes'", ""), NULL));
 }
 
-/* What an administrator or the class asks for, and nothing by which a claim is known. */
+/* An administrator or the StorageClass requests them. Keys that identify a PVC are refused. */
 static void only_requested_labels_and_annotations_are_copied_to_temporary_pvcs(void **state)
 {
     /* NOLINTBEGIN(bugprone-suspicious-missing-comma): names that are made of two literals */

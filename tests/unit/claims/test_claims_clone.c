@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_clone.c - grants, and the objects by which a snapshot is shared. */
+/*
+ * unit/claims/test_claims_clone.c - ReferenceGrants, and the objects that share a snapshot
+ * between namespaces.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +22,7 @@
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/volumes/clone_source_pvc.h"
 
-/* JSON with ' for " */
+/* Parses JSON with single quotes. */
 static json_t *parse(const char *text)
 {
     char *copy = strdup(text);
@@ -39,7 +42,7 @@ static json_t *parse(const char *text)
 #define TO_CLAIM   "'group':'','kind':'PersistentVolumeClaim'"
 #define TO_SNAP    "'group':'snapshot.storage.k8s.io','kind':'VolumeSnapshot'"
 
-/* Namespace `mine` wants golden of `theirs`. */
+/* The namespace `mine` clones the PVC golden from `theirs`. */
 static void a_reference_grant_must_match_both_namespaces_and_the_source(void **state)
 {
     static const struct {
@@ -113,7 +116,7 @@ static void make(bool snapshot, json_t **ret_snapshot, json_t **ret_content)
         0);
 }
 
-/* Ours is made by the driver for us, and goes with the snapshot. */
+/* The driver creates this content for Decant alone. */
 static void a_temporary_snapshot_of_a_pvc_is_deleted_with_its_content(void **state)
 {
     json_t *snapshot = NULL, *content = NULL;
@@ -139,7 +142,6 @@ static void a_temporary_snapshot_of_a_pvc_is_deleted_with_its_content(void **sta
     json_decref(content);
 }
 
-/* The user's snapshot stays whatever happens to our objects. */
 static void a_temporary_copy_of_a_users_snapshot_retains_its_data(void **state)
 {
     json_t *snapshot = NULL, *content = NULL;
@@ -158,7 +160,7 @@ static void a_temporary_copy_of_a_users_snapshot_retains_its_data(void **state)
     json_decref(content);
 }
 
-/* One for another source of the same Clone has another name. */
+/* So a Clone whose source is replaced gets a new snapshot. */
 static void the_snapshot_name_depends_on_the_source_uid(void **state)
 {
     const char *uid = "3b1e7c52-0a9d-4c55-9a35-0f4d7e6f1a2b";
@@ -184,8 +186,8 @@ static void a_shared_snapshot_lists_the_pvcs_that_use_it(void **state)
     make(false, &snapshot, &content);
     assert_true(dc_shared_snapshot_is_ours(snapshot, "hidden", &name));
     assert_string_equal(name, "clone-u-1");
-    assert_false(
-        dc_shared_snapshot_is_ours(snapshot, "other", &name)); /* a user's with our label */
+    /* A user's snapshot with Decant's label. */
+    assert_false(dc_shared_snapshot_is_ours(snapshot, "other", &name));
     assert_false(dc_shared_snapshot_is_ours(content, "other", &name));
     assert_true(dc_shared_snapshot_is_ours(content, "hidden", &name));
     assert_string_equal(name, "clone-u-1");
@@ -198,7 +200,7 @@ static void a_shared_snapshot_lists_the_pvcs_that_use_it(void **state)
     json_decref(content);
 }
 
-/* What is copied from is a claim like any other, but for its label and its source. */
+/* It differs from an ordinary PVC only in its label and its source. */
 static void the_pvc_that_a_copy_reads_is_recognised_as_ours(void **state)
 {
     struct dc_copy_source_spec spec = {"hidden", "u-1",    "clone-u-1", "o-1", "slow",
@@ -229,12 +231,12 @@ static void the_pvc_that_a_copy_reads_is_recognised_as_ours(void **state)
     assert_string_equal(dc_json_str(claim, "spec.volumeMode"), "Filesystem");
     assert_null(dc_json_annotation(claim, DC_ANNOTATION_SELECTED_NODE));
     (void)json_object_del(dc_json_at(claim, "metadata.labels"), DC_LABEL_MANAGED_BY);
-    assert_false(dc_copy_source_is_ours(claim, "hidden", &uid)); /* a user's name for it */
+    /* A user's PVC with the same name. */
+    assert_false(dc_copy_source_is_ours(claim, "hidden", &uid));
     assert_false(dc_copy_source_is_ours(NULL, "hidden", &uid));
     json_decref(claim);
 }
 
-/* A second PersistentVolume of the same volume, by which nobody can delete that. */
 static void a_duplicate_pv_cannot_delete_the_original_volume(void **state)
 {
     dc_autojson json_t *origin =
@@ -280,7 +282,7 @@ static void a_duplicate_pv_cannot_delete_the_original_volume(void **state)
     assert_string_equal(json_string_value(json_array_get(modes, 1)), "ReadOnlyMany");
 }
 
-/* Names of Secrets that depend on the claim or snapshot, which are hidden ones here. */
+/* Such names would be expanded with the temporary PVC or snapshot instead of the user's. */
 static void secret_names_that_depend_on_the_pvc_are_detected(void **state)
 {
     static const struct {
@@ -314,8 +316,8 @@ static void secret_names_that_depend_on_the_pvc_are_detected(void **state)
     }
 }
 
-/* Of a pod only what it uses is kept, and only one that is on a node and has not ended counts. */
-/* As the controller keeps it; a new reference. */
+/* The cache keeps only a pod's volumes, and only scheduled, unfinished pods count as users. */
+/* Returns a new reference to the pod as the controller caches it. */
 static json_t *cache_pod(const char *text)
 {
     struct dc_view *view = view_begin();
@@ -384,7 +386,7 @@ static void a_pod_counts_as_a_writer_unless_its_pvc_is_read_only(void **state)
     }
 }
 
-/* The cache does not have their names. */
+/* The cache does not store the names of that many PVCs. */
 static void pods_with_very_many_pvcs_are_handled(void **state)
 {
     struct dc_view *view = view_begin();

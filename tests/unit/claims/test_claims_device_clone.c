@@ -80,7 +80,7 @@ static void test_steps(void **state)
         "'2'},'spec':{'volumeName':'c'},'status':{'phase':'Bound'}}");
     assert_string_equal(dc_device_clone_choose(&f->spec, name), "device-t-1");
 
-    /* A volume that no provisioner has made for it has other data. */
+    /* A PV that was not provisioned for the clone has other data. */
     observe_put(f->w, DC_KUBE_PV,
                 "{'metadata':{'name':'c','uid':'c','resourceVersion':'2'},'spec'"
                 ":{'claimRef':{'uid':'d-1'}}}");

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_direct_mode.c - which drivers agents call, and for how long they do not. */
+/*
+ * unit/claims/test_claims_direct_mode.c - which drivers agents call directly, and how long a
+ * rejection is remembered.
+ */
 #include "observe/observation.h"
 
 #include "observe_fixture.h"
@@ -11,7 +14,7 @@
 static const struct dc_agent_settings listed = {
     .direct_drivers = {.item = {"csi.example"}, .n = 1}};
 
-/* A listed driver needs nothing; a known one an agent, where the volume is to be. */
+/* A known driver also needs an agent on the volume's node. */
 static void direct_mode_needs_a_listed_driver_or_a_known_one_with_an_agent(void **state)
 {
     struct observe_world *w = *state;
@@ -49,7 +52,7 @@ static void a_driver_that_rejected_the_agent_loses_direct_mode_for_a_while(void 
     assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, class, ""));
 }
 
-/* The same class has one place; when all are taken, the oldest one's is. */
+/* Each StorageClass takes one slot. When all are in use, the oldest is reused. */
 static void the_oldest_rejection_is_forgotten_when_the_list_is_full(void **state)
 {
     struct dc_refusals r = {0};

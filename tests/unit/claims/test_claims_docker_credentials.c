@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_docker_credentials.c - which login of imagePullSecrets an image gets. */
+/*
+ * unit/claims/test_claims_docker_credentials.c - which credentials of imagePullSecrets are used
+ * for an image.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,7 +23,7 @@ static void a_pull_secret_yields_the_credentials_of_the_matching_registry(void *
 {
     static const struct {
         const char *auths, *image;
-        const char *user; /* NULL: refused */
+        const char *user; /* NULL if the Secret is refused. */
         const char *says;
     } rows[] = {
         {"'r.example':" LOGIN("a"), "r.example/x", "a", NULL},

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/observe/entry.c: what a claim under way costs, and texts when there is no memory. */
+/*
+ * claims/observe/entry.c: the memory of a PVC's entry, and its strings when allocations fail.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +18,7 @@
 #include "lib/fault.h"
 #include "observe/entry.h"
 
-/* Thousands of claims that wait for their volumes, as after a night without a provisioner. */
+/* Thousands of PVCs may be waiting, as after a night without a provisioner. */
 static void an_entry_for_a_waiting_pvc_stays_small(void **state)
 {
     enum { MANY = 2000, MOST = 2048 };
@@ -60,7 +62,7 @@ static void setting_a_text_never_leaves_the_old_value(void **state)
     assert_true(dc_text_set(&text, many));
     assert_int_equal(strlen(text), DC_TEXT_SIZE - 1);
 
-    /* Not an older one that would be taken for this. */
+    /* An older value must not be mistaken for this one. */
     t_fault_arm(0);
     assert_false(dc_text_set(&text, "two"));
     assert_true(t_fault_disarm());
@@ -79,7 +81,6 @@ static bool live(struct dc_entry *e, const json_t *source)
     return !e->probe.message;
 }
 
-/* Whatever there was no memory for is there when it is asked for again. */
 static void a_value_lost_to_a_failed_allocation_is_set_on_the_next_attempt(void **state)
 {
     bool more = true;
@@ -97,31 +98,31 @@ static void a_value_lost_to_a_failed_allocation_is_set_on_the_next_attempt(void 
     }
 }
 
-/* How long a fill waits for its next try: the longer the more tries in a row bring nothing. */
+/* The count determines the backoff before the next attempt. */
 static void consecutive_attempts_without_progress_are_counted(void **state)
 {
     struct dc_fill_findings f = {0};
 
     (void)state;
     assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 1), 0);
-    assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 2),
-                     0); /* another controller's: at once */
-    assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 5), 3); /* pods that never ran */
+    /* Another controller's attempt is retried at once. */
+    assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 2), 0);
+    assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 5), 3); /* These pods never ran. */
     dc_fill_reset_for_retry(&f, "p", 1);
     for (int64_t g = 1; g < 6; g++) {
         assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", g), g - 1);
         assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", g + 3), g + 1);
         dc_fill_reset_for_retry(&f, "p", g + 1);
     }
-    f.durable_bytes = 5; /* further than all before */
+    f.durable_bytes = 5; /* Further than any earlier attempt. */
     assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 6), 0);
     dc_fill_reset_for_retry(&f, "p", 7);
     assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 7), 1);
-    f.durable_bytes = 5; /* as far as the last one */
+    f.durable_bytes = 5; /* No further than the last attempt. */
     assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 7), 1);
     dc_fill_reset_for_retry(&f, "p", 8);
     assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 8), 2);
-    dc_fill_reset_for_retry(&f, "q", 1); /* of another volume */
+    dc_fill_reset_for_retry(&f, "q", 1); /* Another volume. */
     assert_int_equal(dc_fill_count_fruitless_tries(&f, "q", 1), 0);
     dc_fill_forget(&f);
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/apply/fill_status.c: an agent's stream and its answer to StartFill, which overtake each other. */
+/*
+ * claims/apply/fill_status.c: an agent's status stream and its response to StartFill, which can
+ * arrive in any order.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,7 +23,7 @@ void __wrap_dc_wake(struct dc_work *work, const struct dc_reconciler *r, const c
 struct dc_runtime *__wrap_dc_work_runtime(const struct dc_work *work);
 
 static struct dc_runtime runtime;
-static struct dc_agent_events stream; /* of the call that was made last */
+static struct dc_agent_events stream; /* The callbacks of the latest call. */
 
 int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
                           const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
@@ -30,7 +33,7 @@ int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *p
     (void)agents, (void)pod, (void)req, (void)timeout_ms, (void)err;
     assert_string_equal(method, "WatchFills");
     stream = *events;
-    *ret = (struct dc_agent_call *)&stream; /* nobody looks into it */
+    *ret = (struct dc_agent_call *)&stream; /* Never dereferenced. */
     return 0;
 }
 
@@ -45,7 +48,7 @@ struct dc_runtime *__wrap_dc_work_runtime(const struct dc_work *work)
     return &runtime;
 }
 
-/* What the agent answers to StartFill. */
+/* Delivers the agent's response to StartFill. */
 static void answer(struct dc_claims *c, struct dc_entry *e)
 {
     Decant__V1alpha1__FillStatus status = DECANT__V1ALPHA1__FILL_STATUS__INIT;
@@ -56,7 +59,7 @@ static void answer(struct dc_claims *c, struct dc_entry *e)
     dc_fill_on_status(c, e, &status);
 }
 
-/* The stream's first message, from before the agent knew the fill. */
+/* Delivers the stream's first message, from before the agent knew the fill. */
 static void begin_stream(void)
 {
     Decant__V1alpha1__FillsUpdate update = DECANT__V1ALPHA1__FILLS_UPDATE__INIT;
@@ -82,7 +85,8 @@ static void responses_and_stream_updates_can_arrive_in_any_order(void **state)
         {{WATCH, STREAM, ANSWER, DONE}, DC_FILL_RUNNING},
         {{WATCH, ANSWER, STREAM, DONE}, DC_FILL_RUNNING},
         {{WATCH, ANSWER, DONE, STREAM}, DC_FILL_RUNNING},
-        {{ANSWER, WATCH, STREAM, DONE}, DC_FILL_FAILED}, /* it has run before, and is unknown */
+        /* It ran earlier, and the agent has forgotten it. */
+        {{ANSWER, WATCH, STREAM, DONE}, DC_FILL_FAILED},
     };
     const struct dc_agent_pod pod = {.address = "192.0.2.1", .port = 8443};
     const struct dc_err ok = {0};
@@ -114,7 +118,7 @@ static void responses_and_stream_updates_can_arrive_in_any_order(void **state)
     }
 }
 
-/* Where an upload begins over, the next try must not go on from what was there before. */
+/* The next attempt must not resume from the earlier data. */
 static void a_restarted_upload_discards_its_checkpoint(void **state)
 {
     static char kept[] = "decant-journal 1 ...";
@@ -140,7 +144,7 @@ static void a_restarted_upload_discards_its_checkpoint(void **state)
     dc_fill_on_status(&c, &e, &status);
     assert_null(e.fill.checkpoint);
     assert_false(e.fill.unsaved);
-    assert_true(e.fill.starts_over); /* until there is another try */
+    assert_true(e.fill.starts_over); /* Until the next attempt. */
     dc_fill_reset_for_retry(&e.fill, FILL, 2);
     assert_false(e.fill.starts_over);
     dc_fill_forget(&e.fill);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/claims/test_claims_grants.c - a DataVolume of namespace `team` clones `golden` of namespace `images` without a
- * ReferenceGrant: only if it is certain that the API server has asked for the right to do so.
+ * unit/claims/test_claims_grants.c - a DataVolume in the namespace `team` clones `golden` from
+ * `images` without a ReferenceGrant. That is allowed only if the API server has certainly
+ * checked the user's permission.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,7 +21,7 @@
 
 enum object { DATAVOLUME, POLICY, BINDING, OBJECTS };
 
-/* JSON with ' for " */
+/* Parses JSON with single quotes. */
 static json_t *parse(const char *text)
 {
     char *copy = strdup(text);
@@ -36,7 +37,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-/* A document of the manifest that people install, counted from 0, as the API server has it. */
+/* Returns a document of the shipped manifest, counted from 0, as the API server stores it. */
 static json_t *read_installed(unsigned document)
 {
     size_t len;
@@ -76,7 +77,7 @@ static const char datavolume[] =
     "'generation':1,'creationTimestamp':'2026-01-01T00:01:00Z','labels':{'a':'b'}},"
     "'spec':{'storage':{},'source':" OF("pvc") "},'status':{'phase':'Pending'}}";
 
-/* One thing is different; value NULL: it is missing. */
+/* Changes one field. A NULL value removes it. */
 struct change {
     enum object of;
     const char *in, *key, *value;
@@ -93,7 +94,7 @@ static void make_change(json_t *object, const struct change *c)
         assert_int_equal(json_object_del(in, c->key), 0);
 }
 
-/* What is missing: "" if nothing is, "-" if it is not a matter of the DataVolume. */
+/* Returns what is missing: "" for nothing, or "-" if the Clone is not the DataVolume's. */
 static const char *ask(const struct change *changes, size_t n,
                        const struct dc_clone_access *wish)
 {
@@ -208,7 +209,7 @@ static void a_tampered_datavolume_or_policy_permits_no_clone(void **state)
     }
 }
 
-/* What users write as they like: the Clone, its owner, its source. */
+/* Users can write any Clone, owner reference and source. */
 static void a_users_own_clone_gets_no_datavolume_permission(void **state)
 {
     static const struct dc_clone_access rows[] = {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/claims/test_claims_made_from.c - whose data hidden objects have, as the plan sees it: noted, or traced
- * where an older release made them; and which snapshot is for the claim when its Clone names another source.
+ * unit/claims/test_claims_made_from.c - which source the data of temporary objects comes from.
+ * It is recorded, or traced for objects of older releases. Also tests which snapshot a PVC uses
+ * when its Clone changes its source.
  */
 #include "observe_fixture.h"
 
@@ -11,7 +12,10 @@
 #define GROUP "populator.cdi.kubevirt.io/"
 #define OURS  "'labels':{'" GROUP "managed-by':'decant-controller'}"
 
-/* The claim asks for the Clone `copy` of claim `golden` in namespace theirs; its volume is `theirs-1`. */
+/*
+ * The PVC uses the Clone `copy` of the PVC `golden` in the namespace theirs, whose PV is
+ * `theirs-1`.
+ */
 static const char user[] =
     "{'metadata':{'namespace':'ns','name':'disk','uid':'u-1','resourceVersion':'10'},'spec':{"
     "'volumeMode':'Block','storageClassName':'fast','resources':{'requests':{'storage':'1Gi'}},"
@@ -54,7 +58,10 @@ static void grant(struct observe_world *w, const char *name, const char *since)
     observe_put(w, DC_KUBE_REFERENCEGRANT, text);
 }
 
-/* Our snapshot, for the claim and u-2, of the claim with that UID; its content has no handle yet. */
+/*
+ * Adds Decant's snapshot of the PVC with the UID `origin`, shared with the PVC u-2. Its content
+ * has no handle yet.
+ */
 static void snapshot(struct observe_world *w, const char *name, const char *origin, bool taken)
 {
     char text[640];
@@ -73,7 +80,7 @@ static void snapshot(struct observe_world *w, const char *name, const char *orig
     observe_put(w, DC_KUBE_SNAPSHOTCONTENT, text);
 }
 
-/* The hidden claim with this in its note of the source and in its spec. */
+/* Adds the temporary PVC, with `how` in its source annotation and `spec` in its spec. */
 static void hidden(struct observe_world *w, const char *how, const char *spec)
 {
     char text[1024];
@@ -109,7 +116,7 @@ static void the_source_uid_comes_from_the_annotation(void **state)
     assert_origin(*state, "g-1");
 }
 
-/* Made by the driver from a snapshot; without that nothing is known. */
+/* The driver restored the volume from a snapshot. Without that, the source is unknown. */
 static void the_source_uid_is_traced_through_the_snapshot(void **state)
 {
     hidden(*state, NOTE("way", "csi"), "'dataSource':{'name':'clone-u-1'}");
@@ -137,7 +144,7 @@ static void the_source_uid_is_traced_through_a_duplicate_pv(void **state)
     assert_origin(w, "g-2");
 }
 
-/* Copied from a volume that was made from a snapshot of the claim before this one. */
+/* The volume is copied from a restored snapshot of an earlier PVC. */
 static void the_source_uid_is_traced_through_a_restored_volume(void **state)
 {
     struct observe_world *w = *state;
@@ -154,7 +161,7 @@ static void the_source_uid_is_traced_through_a_restored_volume(void **state)
     assert_origin(w, "g-1");
 }
 
-/* Only a grant from before the hidden claim can have been for what the hidden claim has, when that is gone. */
+/* A newer grant cannot have covered the data that the temporary PVC already has. */
 static void only_a_grant_older_than_the_temporary_pvc_covers_a_deleted_source(void **state)
 {
     struct dc_observation s = {0};
@@ -173,7 +180,7 @@ static void only_a_grant_older_than_the_temporary_pvc_covers_a_deleted_source(vo
     assert_string_equal(dc_json_str(s.grant, "metadata.name"), "early");
 }
 
-/* The snapshot is of the claim that was called golden before. */
+/* The snapshot is of an earlier PVC named golden. */
 static void a_snapshot_of_an_earlier_pvc_with_the_same_name_is_not_used(void **state)
 {
     struct dc_observation s = {0};
@@ -186,7 +193,7 @@ static void a_snapshot_of_an_earlier_pvc_with_the_same_name_is_not_used(void **s
     assert_true(s.observed.shared_snapshot.exists && s.observed.shared_snapshot.is_outdated &&
                 !s.observed.shared_snapshot.shared);
 
-    /* While the driver takes it, it cannot be deleted: the claim goes on with its own. */
+    /* It cannot be deleted while the driver is taking it, so the PVC continues with its own. */
     snapshot(w, "slow", "g-1", false);
     (void)snprintf(w->e->snapshot.name, sizeof w->e->snapshot.name, "slow");
     observe_entry(w, &s);
@@ -199,7 +206,7 @@ static void a_snapshot_of_an_earlier_pvc_with_the_same_name_is_not_used(void **s
     assert_true(s.observed.shared_snapshot.exists && !s.observed.shared_snapshot.is_outdated);
 }
 
-/* Others need a snapshot as long as their Clone names what it is of, and may. */
+/* Other PVCs need it while their Clone references its source and has permission. */
 static void a_snapshot_is_kept_while_other_clones_need_it(void **state)
 {
     static const struct {
@@ -235,7 +242,7 @@ static void a_snapshot_is_kept_while_other_clones_need_it(void **state)
     }
 }
 
-/* Another claim's turn makes one for the claim as well: its second half is left to that, too. */
+/* Another PVC's reconcile creates the shared snapshot, and also its content. */
 static void a_snapshot_that_another_pvc_is_creating_is_awaited(void **state)
 {
     struct observe_world *w = *state;
@@ -260,7 +267,6 @@ static void a_snapshot_that_another_pvc_is_creating_is_awaited(void **state)
     }
 }
 
-/* Which VolumeSnapshotClass, and why none. */
 static void the_volume_snapshot_class_is_chosen_or_its_absence_explained(void **state)
 {
     static const char defaults[] =
@@ -269,7 +275,7 @@ static void the_volume_snapshot_class_is_chosen_or_its_absence_explained(void **
         const char *name, *notes, *parameters, *chosen, *classless;
     } rows[] = {
         {"b", "", "{}", "b", ""},
-        {"a", "", "{}", "a", ""}, /* the first by name, as it makes no difference */
+        {"a", "", "{}", "a", ""}, /* The first by name, since they are equivalent. */
         {"c", "", "{'pool':'x'}", "", "several VolumeSnapshotClasses"},
         {"d", defaults, "{'pool':'y'}", "d", ""},
         {"e", defaults, "{'pool':'z'}", "", "several VolumeSnapshotClasses"},

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_claims_metrics.c - what the controller counts, and that all of it is there from the start. */
+/* test_claims_metrics.c - the controller's metrics, which all exist from the start. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -33,7 +33,7 @@ static void end(struct dc_claims_metrics *m)
     dc_runtime_metrics_free(shared);
 }
 
-/* The page has this line. */
+/* Asserts that the page contains this line. */
 static void expect(const char *line)
 {
     dc_autobuf struct dc_buf page = DC_BUF(1 << 20);
@@ -53,7 +53,7 @@ static void actions_are_counted_by_kind_and_result(void **state)
     dc_claims_metrics_action(m, DC_ACT_START_FILL, true);
     dc_claims_metrics_action(m, DC_ACT_START_FILL, true);
     dc_claims_metrics_action(m, DC_ACT_REBIND, false);
-    dc_claims_metrics_action(m, DC_ACT_REST, true); /* is none */
+    dc_claims_metrics_action(m, DC_ACT_REST, true); /* Not counted as an action. */
     expect("decant_controller_actions_total{action=\"start_fill\",result=\"done\"} 2");
     expect("decant_controller_actions_total{action=\"rebind\",result=\"failed\"} 1");
     expect("decant_controller_actions_total{action=\"rebind\",result=\"done\"} 0");
@@ -97,8 +97,8 @@ static void the_time_until_a_pvc_is_bound_is_recorded(void **state)
         json_pack("{s{ss}}", "metadata", "creationTimestamp", "2999-01-01T00:00:00Z");
     dc_autojson json_t *without = json_object();
     dc_claims_metrics_claim(m, claim, 0);
-    dc_claims_metrics_claim(m, claim, 39000); /* it was tidied up late */
-    dc_claims_metrics_claim(m, later, 0);     /* a clock that is wrong: at once */
+    dc_claims_metrics_claim(m, claim, 39000); /* Its cleanup was late. */
+    dc_claims_metrics_claim(m, later, 0);     /* A wrong clock gives zero. */
     dc_claims_metrics_claim(m, without, 0);
     expect("decant_controller_claim_seconds_bucket{le=\"30\"} 2");
     expect("decant_controller_claim_seconds_bucket{le=\"60\"} 3");
@@ -131,7 +131,7 @@ static void gauges_show_the_current_pvcs_and_agents(void **state)
     end(m);
 }
 
-/* Counting without metrics is allowed; making them fails cleanly at each allocation. */
+/* Counting is also allowed without metrics. */
 static void creating_the_metrics_fails_cleanly_without_memory(void **state)
 {
     (void)state;
@@ -162,7 +162,7 @@ static void creating_the_metrics_fails_cleanly_without_memory(void **state)
     }
 }
 
-/* For the parser of metrics_page.py: one of each family, also of those that come later. */
+/* Prints a sample of every family for metrics_page.py, including those that appear later. */
 static int print_page(void)
 {
     const struct dc_kube_ref claim = {DC_KUBE_PVC, "n", "c", NULL};

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_new_volume.c - hidden claims and the volumes that Kubernetes could bind to them. */
+/*
+ * unit/claims/test_claims_new_volume.c - temporary PVCs, and the existing PVs that Kubernetes
+ * could bind them to.
+ */
 #include <stdlib.h>
 
 #include "base/text/json.h"
@@ -12,7 +15,7 @@
 
 #define FAST "{'metadata':{'name':'now','uid':'c-2'},'volumeBindingMode':'Immediate'}"
 
-/* %s: of spec; %s: phase */
+/* `spec` is JSON with members of the spec. */
 static void put_volume(struct observe_world *w, const char *name, const char *spec,
                        const char *phase)
 {
@@ -25,7 +28,7 @@ static void put_volume(struct observe_world *w, const char *name, const char *sp
     observe_put(w, DC_KUBE_PV, text);
 }
 
-/* The operations of the one patch in *out. */
+/* Returns the operations of the only patch in *out. */
 static const json_t *patch_of(const struct dc_outcome *out)
 {
     assert_int_equal(out->n_requests, 1);
@@ -48,7 +51,7 @@ static void a_pvc_that_could_bind_an_existing_pv_is_detected(void **state)
     assert_true(dc_could_bind_existing_pv(w->view, "now"));
 }
 
-/* Who makes the volume is named at once; only where another one could be taken does the hidden claim look bound as well. */
+/* The temporary PVC also pretends to be bound, but only if an existing PV could match it. */
 static void the_temporary_pvc_specifies_its_provisioner_from_the_start(void **state)
 {
     static const struct {
@@ -98,7 +101,7 @@ static void the_storage_class_decides_whether_a_new_pv_is_retained(void **state)
     assert_true(dc_new_volume_is_retained(w->view, "kept"));
 }
 
-/* The hidden claim with the marks: it is Lost to Kubernetes, and to us waits for its own volume. */
+/* Kubernetes considers such a PVC Lost. */
 static void an_annotated_temporary_pvc_waits_for_its_own_new_pv(void **state)
 {
     struct dc_observation before = {0}, after = {0}, bound = {0};
@@ -131,7 +134,7 @@ static void an_annotated_temporary_pvc_waits_for_its_own_new_pv(void **state)
                         "/spec/volumeName");
     assert_string_equal(dc_json_text_or_empty(json_array_get(ops, 3), "value"), "v");
 
-    /* Kubernetes has yet to find that it is not Lost. */
+    /* Kubernetes has not noticed yet that the PVC is not Lost. */
     json_object_set_new(json_object_get(p, "spec"), "volumeName", json_string("v"));
     json_object_del(dc_json_at(p, "metadata.annotations"), DC_ANNOTATION_BIND_COMPLETED);
     observe_set(w, DC_KUBE_PVC, p);
@@ -139,7 +142,7 @@ static void an_annotated_temporary_pvc_waits_for_its_own_new_pv(void **state)
     assert_false(bound.observed.temporary_pvc.awaits_volume_name);
     assert_int_equal(bound.observed.temporary_pvc.phase, DC_TEMPORARY_PVC_PENDING);
 
-    /* It writes the binding, and then the phase. */
+    /* Kubernetes writes the binding, and then the phase. */
     json_object_set_new(notes, DC_ANNOTATION_BIND_COMPLETED, json_string("yes"));
     observe_set(w, DC_KUBE_PVC, p);
     observe_entry(w, &bound);
@@ -149,7 +152,6 @@ static void an_annotated_temporary_pvc_waits_for_its_own_new_pv(void **state)
     assert_int_equal(bound.observed.temporary_pvc.phase, DC_TEMPORARY_PVC_LOST);
 }
 
-/* For who sends an upload a volume is made, and for nobody before. */
 static void provisioning_is_deferred_until_an_upload_begins(void **state)
 {
     struct dc_observation before = {0}, after = {0};
@@ -191,7 +193,7 @@ static void provisioning_is_deferred_until_an_upload_begins(void **state)
 
 static void a_pv_that_was_not_provisioned_for_the_pvc_is_detected(void **state)
 {
-    /* Of the volume, as provisioners make it, and with one thing changed. */
+    /* A PV as provisioners create it, with one field changed in each row. */
     static const struct {
         const char *notes, *made, *uid;
         bool foreign;
@@ -202,7 +204,7 @@ static void a_pv_that_was_not_provisioned_for_the_pvc_is_detected(void **state)
         {"'pv.kubernetes.io/provisioned-by':'x','pv.kubernetes.io/bound-by-controller':'yes'",
          "2026-01-01T00:00:05Z", "p-1", true},
         {"'a':'b'", "2026-01-01T00:00:05Z", "p-1", true},
-        {"'a':'b'", "2026-01-01T00:00:05Z", "u-1", false}, /* not the claim's: no question */
+        {"'a':'b'", "2026-01-01T00:00:05Z", "u-1", false}, /* It is not bound to this PVC. */
     };
     dc_autojson json_t *claim =
         observe_parse("{'metadata':{'uid':'p-1','creationTimestamp':'2026-01-01T00:00:00Z'}}");
@@ -223,7 +225,6 @@ static void a_pv_that_was_not_provisioned_for_the_pvc_is_detected(void **state)
     assert_false(dc_volume_is_foreign(NULL, claim) || dc_volume_is_foreign(NULL, NULL));
 }
 
-/* Given back, and free only when the hidden claim is gone. */
 static void a_wrongly_bound_pv_stays_reserved_until_the_temporary_pvc_is_gone(void **state)
 {
     struct dc_observation s = {0}, held = {0}, unheld = {0}, over = {0};
@@ -241,7 +242,7 @@ static void a_wrongly_bound_pv_stays_reserved_until_the_temporary_pvc_is_gone(vo
     const json_t *ops = patch_of(&out);
     json_t *ref = json_object_get(json_array_get(ops, 2), "value");
     assert_string_equal(dc_json_text_or_empty(ref, "name"), "returned-u-1");
-    assert_null(json_object_get(ref, "uid")); /* nothing is reclaimed for a claim to come */
+    assert_null(json_object_get(ref, "uid")); /* Without a UID, the PV is not reclaimed. */
 
     json_object_set(json_object_get(v, "spec"), "claimRef", ref);
     observe_set(w, DC_KUBE_PV, v);
@@ -267,7 +268,7 @@ static void a_wrongly_bound_pv_stays_reserved_until_the_temporary_pvc_is_gone(vo
     assert_string_equal(over.observed.returned.volume, "");
 }
 
-/* Nobody uses the volume that a copy is read from before it is there. */
+/* The volume that a copy reads has no consumer that could select a node. */
 static void the_node_for_a_copy_source_is_chosen_in_advance(void **state)
 {
     struct observe_world *w = *state;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_observe.c - objects of the cluster as the plan sees them. */
+/* unit/claims/test_claims_observe.c - how the cluster's objects are presented to the plan. */
 #include "observe_fixture.h"
 
 static void test_all(void **state)
@@ -32,7 +32,10 @@ static void test_all(void **state)
     assert_string_equal(o->agents.suitable_node, "node-1");
     assert_true(o->agents.on_selected && o->agents.on_fill_node && !o->agents.fill_node_gone);
     assert_string_equal(o->direct_drivers, "other, csi.example");
-    /* The hidden claim's note of the source counts, not the source as it is now: that one names a Secret. */
+    /*
+     * The source recorded on the temporary PVC counts, and not the current one. The recorded
+     * one references a Secret.
+     */
     assert_int_equal(o->secrets.state, DC_SECRETS_UNREAD);
 }
 
@@ -48,7 +51,6 @@ static void test_nothing(void **state)
     assert_int_equal(s.observed.secrets.state, DC_SECRETS_READY);
 }
 
-/* The claim is gone, by whatever force: the hidden claim still says whose it was. */
 static void test_orphan(void **state)
 {
     struct dc_observation s = {0};
@@ -85,7 +87,7 @@ static void delete_claim(struct observe_world *w, const char *text)
     observe_set(w, DC_KUBE_PVC, claim);
 }
 
-/* A claim that goes is somebody's while a pod on a node names it: kubelet may have it mounted. */
+/* kubelet may still have the volume mounted. */
 static void test_used(void **state)
 {
     static const struct {
@@ -133,17 +135,16 @@ static void test_attached(void **state)
                 "{'metadata':{'name':'va','uid':'va-1','resourceVersion':'1'},'spec':"
                 "{'source':{'persistentVolumeName':'v'}}}");
     observe_entry(w, &s);
-    assert_false(s.observed.volume.attached); /* who cares, before it is filled */
+    assert_false(s.observed.volume.attached); /* Irrelevant until the volume is populated. */
     dc_autojson json_t *filled = observe_parse(observed_hidden);
     json_object_set_new(dc_json_at(filled, "metadata.annotations"),
                         "populator.cdi.kubevirt.io/populated", json_string("none"));
     observe_set(w, DC_KUBE_PVC, filled);
     observe_entry(w, &s);
     assert_true(s.observed.volume.attached);
-    assert_false(s.observed.attachment.exists); /* it is not ours */
+    assert_false(s.observed.attachment.exists); /* It is not Decant's attachment. */
 }
 
-/* Ours is found by its labels. */
 static void test_attachment(void **state)
 {
     static const char ours[] =
@@ -174,7 +175,6 @@ static void test_attachment(void **state)
     assert_false(t->exists);
 }
 
-/* What the provisioner says counts for the hidden claim that it was said of. */
 static void test_problem(void **state)
 {
     dc_autojson json_t *hidden = observe_parse(observed_hidden);
@@ -192,7 +192,6 @@ static void test_problem(void **state)
     assert_string_equal(s.observed.temporary_pvc.problem, "no room");
 }
 
-/* A fill counts for its hidden claim and its generation only. */
 static void test_fill_state(void **state)
 {
     struct dc_observation s = {0};
@@ -214,7 +213,6 @@ static void test_fill_state(void **state)
     assert_int_equal(s.observed.fill.state, DC_FILL_UNKNOWN);
 }
 
-/* Another generation of the source makes what was found out about it void. */
 static void test_basis(void **state)
 {
     struct dc_observation s = {0};
@@ -302,7 +300,6 @@ static void only_a_ready_agent_pod_yields_an_address(void **state)
     }
 }
 
-/* A volume that was kept proves only the source that it was filled from. */
 static void test_kept_volume(void **state)
 {
     static const char *const sources[] = {"ns/image", "ns/another"};

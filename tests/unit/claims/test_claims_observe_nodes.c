@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_observe_nodes.c - the nodes and their agents as the plan sees them. */
+/*
+ * unit/claims/test_claims_observe_nodes.c - how nodes and their agents are presented to the
+ * plan.
+ */
 #include "observe_fixture.h"
 
 static void test_nodes(void **state)
@@ -41,12 +44,13 @@ static void test_nodes(void **state)
     assert_true(s.observed.agents.fill_node_down && !s.observed.agents.fill_node_gone);
     observe_put(w, DC_KUBE_NODE, out);
     observe_entry(w, &s);
-    assert_string_equal(s.observed.agents.suitable_node, "node-0"); /* there is no other */
+    /* It is the only one left. */
+    assert_string_equal(s.observed.agents.suitable_node, "node-0");
     assert_string_equal(s.observed.agents.any_node, "node-0");
     assert_true(s.observed.agents.fill_node_gone && s.observed.agents.selected_node_gone);
 }
 
-/* The claim does not wait for a consumer: a node is chosen for it, until there is a hidden claim. */
+/* The choice is needed only until the temporary PVC exists. */
 static void test_new_node(void **state)
 {
     static const struct {
@@ -77,7 +81,7 @@ static void test_new_node(void **state)
     }
 }
 
-/* Where the driver's limit is reached no agent is missing: a volume has to be detached. */
+/* A volume has to be detached first. */
 static void test_full_node(void **state)
 {
     static const char attaches[] =
@@ -106,7 +110,6 @@ static void test_full_node(void **state)
     assert_string_equal(s.observed.agents.full_node, "node-1");
 }
 
-/* An upload needs no place for its volume before somebody sends it. */
 static void test_upload(void **state)
 {
     static const char attaches[] =
@@ -146,7 +149,7 @@ static void test_upload(void **state)
                 s.observed.attachment.awaits_upload);
 }
 
-/* An agent waits for an upload where its volume can be made; the volume may come elsewhere. */
+/* The volume may still be provisioned elsewhere. */
 static void test_upload_node(void **state)
 {
     static const char immediate[] = "{'metadata':{'name':'fast','uid':'c-1','resourceVersion':'"

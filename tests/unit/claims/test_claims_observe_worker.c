@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_observe_worker.c - what the pod that fills a volume tells, and one that exports for it. */
+/*
+ * unit/claims/test_claims_observe_worker.c - how worker pods, and the pods that serve their
+ * source, are presented to the plan.
+ */
 #include "base/num.h"
 #include "observe/workers_and_agents.h"
 #include "observe_fixture.h"
@@ -112,7 +115,7 @@ static void test_seen(void **state)
     }
 }
 
-/* Of two pods: both run, or it does not; one that is deleted takes the other with it. */
+/* A pair counts as running only if both pods run, and as deleted if either is. */
 #define RUNS                                                                                   \
     "'status':{'phase':'Running','podIP':'10.0.0.7','containerStatuses':[{'state':{'running':" \
     "{}}}]}}"
@@ -142,7 +145,7 @@ static const struct {
     {"both go", META(GOING) RUNS, META(GOING) RUNS, DC_WORKER_WAITS, "", false, true},
 };
 
-/* NULL: not there any more. */
+/* A NULL text removes the pod. */
 static void set_pod(struct observe_world *w, const char *text, const char *name, size_t version)
 {
     dc_autojson json_t *object = observe_parse(text ? text : META("") RUNS);
@@ -193,7 +196,7 @@ static void test_none(void **state)
     assert_int_equal(s.observed.worker.ended_ms, 77);
 }
 
-/* What kubelet says of mounts is in Events alone; of this pod only. */
+/* kubelet reports mount errors only in Events. */
 static void test_problem(void **state)
 {
     struct observe_world *w = *state;
@@ -210,7 +213,7 @@ static void test_problem(void **state)
     assert_string_equal(s.observed.worker.message, "MountVolume failed");
 }
 
-/* Counted from the first look on, with its grace. */
+/* The grace period is counted from when the deletion was first seen. */
 static void test_going(void **state)
 {
     struct observe_world *w = *state;
@@ -228,7 +231,6 @@ static void test_going(void **state)
     assert_int_equal(s.observed.worker.overdue_ms, 5);
 }
 
-/* One that was made from another template and does not run is of no use. */
 static void test_outdated(void **state)
 {
     struct observe_world *w = *state;

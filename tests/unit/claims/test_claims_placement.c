@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_placement.c - where volumes and fills go that no scheduler places. */
+/*
+ * unit/claims/test_claims_placement.c - which nodes volumes and fills get when no scheduler
+ * chooses.
+ */
 #include <stdlib.h>
 
 #include "observe_fixture.h"
@@ -50,7 +53,7 @@ static int setup(void **state)
     return 0;
 }
 
-/* The UID of a claim is its name. */
+/* A PVC's UID is its name. */
 static void put_claim(struct observe_world *w, const char *name, const char *kind,
                       const char *metadata, const char *spec)
 {
@@ -113,7 +116,7 @@ static void test_taints(void **state)
     }
 }
 
-/* A cordon passes, so it is the smaller evil. */
+/* A cordon is temporary, so it is preferred to a taint. */
 static void test_only_tainted(void **state)
 {
     struct observe_world *w = *state;
@@ -128,17 +131,17 @@ static void test_only_tainted(void **state)
     assert_true(observe(w, "data-db-2").new_unusable);
 }
 
-/* Nothing of one is in the cluster when the next one is placed. */
+/* The cluster shows nothing of one PVC yet when the next is placed. */
 static void test_at_once(void **state)
 {
     struct observe_world *w = *state;
 
     assert_string_equal(place(w, "data-db-2"), "a1");
     assert_string_equal(place(w, "other"), "b1");
-    assert_string_equal(place(w, "data-db-0"), "b1"); /* the other zone */
+    assert_string_equal(place(w, "data-db-0"), "b1"); /* The other zone. */
     assert_string_equal(place(w, "data-db-3"), "a2");
     assert_string_equal(place(w, "data-db-1"), "a3");
-    assert_string_equal(place(w, "data-db-2"), "a1"); /* it stays */
+    assert_string_equal(place(w, "data-db-2"), "a1"); /* The choice is stable. */
 }
 
 static void test_any_names(void **state)
@@ -190,7 +193,7 @@ static void test_annotations(void **state)
     assert_string_equal(place_noted(w, "lone", DC_ANNOTATION_NEAR_CLAIM, "missing"), "a2");
 }
 
-/* One is bound, one is being filled, and the scheduler has placed one. */
+/* One PVC is bound, one is being populated, and the scheduler has placed one. */
 static void test_restart(void **state)
 {
     struct observe_world *w = *state;
@@ -220,7 +223,7 @@ static void test_zonal_volume(void **state)
     assert_string_equal(place(w, "data-db-1"), "b1");
 }
 
-/* Also the node of a sibling has its turn. */
+/* Even a sibling's node is tried eventually. */
 static void test_rejections(void **state)
 {
     static const char *const nodes[] = {"b1", "a2", "a3", "a1", "b1"};
@@ -242,7 +245,7 @@ static void test_waits(void **state)
     assert_int_equal(observe(w, "data-db-0").new_wait_ms, 0);
     assert_string_equal(place(w, "data-db-1"), "b1");
     assert_true(observe(w, "data-db-1").new_wait_ms > 0);
-    w->e->placing_ms -= 60000; /* the clock of the fixture stands still */
+    w->e->placing_ms -= 60000; /* The fixture's clock does not advance. */
     assert_string_equal(observe(w, "data-db-1").new_node, "a2");
     assert_int_equal(observe(w, "data-db-1").new_wait_ms, 0);
 
@@ -278,11 +281,13 @@ static void test_clones(void **state)
     assert_string_equal(place_clone(w, "data-db-2", ",'strategy':'csi'").new_node, "a2");
     put_node(w, "a2", CONTROL_PLANE);
     assert_true(place_clone(w, "three", "").new_elsewhere);
-    put_agent(w, "a2", false); /* nobody could read it for a copy */
+    put_agent(w, "a2", false); /* No agent could read it for a copy. */
     assert_false(place_clone(w, "four", "").new_elsewhere);
 }
 
-/* A hidden claim that is bound to a volume which every node reaches. */
+/*
+ * Adds a temporary PVC whose volume is accessible on every node, and returns the fill's node.
+ */
 static const char *place_fill(struct observe_world *w, unsigned n, const char *url,
                               const char *notes)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_status.c - a Population's status. */
+/* unit/claims/test_claims_population.c - a Population's status. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -96,7 +96,7 @@ static void the_progress_time_advances_only_with_new_data(void **state)
         {100, false},
         {101, false},
         {110, false},
-        /* Getting further forgives that. */
+        /* Progress beyond that point resets the count. */
         {111, true},
         {0, false},
         {1, true},
@@ -115,7 +115,6 @@ static void the_progress_time_advances_only_with_new_data(void **state)
     }
 }
 
-/* All written is not all verified. */
 static void progress_stays_below_100_percent_until_the_data_is_verified(void **state)
 {
     const struct dc_fill_findings fill = {.total_bytes = 10, .durable_bytes = 12};
@@ -125,7 +124,7 @@ static void progress_stays_below_100_percent_until_the_data_is_verified(void **s
     assert_string_equal(dc_json_str(s, "progress"), "99.99%");
 }
 
-/* What a compressed image holds is not known: the percentage is that of the download. */
+/* The size of a compressed image is unknown. */
 static void progress_follows_the_download_if_the_size_is_unknown(void **state)
 {
     const struct dc_fill_findings fill = {
@@ -138,7 +137,7 @@ static void progress_follows_the_download_if_the_size_is_unknown(void **state)
     assert_true(json_is_null(json_object_get(s, "bytesTotal")));
 }
 
-/* A controller that knows nothing of the fill leaves what another one wrote. */
+/* A controller that knows nothing about the fill keeps what another one wrote. */
 static void a_succeeded_population_keeps_its_digest_and_progress(void **state)
 {
     const struct dc_fill_findings nothing = {0};
@@ -153,7 +152,6 @@ static void a_succeeded_population_keeps_its_digest_and_progress(void **state)
     assert_string_equal(dc_json_str(condition, "status"), "True");
 }
 
-/* How a Clone is made, and why; of anything else there is nothing to tell. */
 static void only_a_clone_reports_a_strategy(void **state)
 {
     const struct dc_report report = {
@@ -180,7 +178,7 @@ static void only_a_clone_reports_a_strategy(void **state)
     assert_true(json_is_null(json_object_get(imported, "strategyReason")));
 }
 
-/* Of a later error, the driver is not the cause. */
+/* The driver is not the cause of a later error. */
 static void the_rejecting_driver_is_reported_only_for_its_own_error(void **state)
 {
     char message[] = "no answer", driver[] = "csi.example";
@@ -203,7 +201,7 @@ static void the_rejecting_driver_is_reported_only_for_its_own_error(void **state
     assert_true(json_is_null(json_object_get(json_object_get(later, "error"), "refusedBy")));
 }
 
-/* Its claim gets a new one when it is restored. */
+/* A restored PVC gets a new Population. */
 static void a_population_is_excluded_from_velero_backups(void **state)
 {
     dc_autojson json_t *population = dc_population_make("n", "disk", "u-1");

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/sources/probe.c: which Imports are probed and in which order, and what their status says then. */
+/*
+ * claims/sources/probe.c: which Imports are probed, in which order, and their resulting status.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,7 +23,7 @@ static json_t *import_of(int generation)
                      "namespace", "n", "uid", "u-1", "generation", generation);
 }
 
-/* The Import as it is after that status is written; NULL: it says so already. A new reference. */
+/* Returns a new reference to the Import with the new status, or NULL if nothing changes. */
 static json_t *with_status(const json_t *import, const struct dc_probe_findings *probe,
                            const char *now)
 {
@@ -68,7 +70,7 @@ static void the_status_reports_format_and_required_sizes(void **state)
                      3);
 }
 
-/* ext4 has an inode for each 16 KiB, and a folder takes one as a file does. */
+/* ext4 has one inode for each 16 KiB, and a directory needs one like a file. */
 static void directories_count_towards_the_required_size(void **state)
 {
     const struct dc_probe_findings probe = {.state = DC_PROBE_OK,
@@ -83,7 +85,7 @@ static void directories_count_towards_the_required_size(void **state)
     assert_true(dc_json_int(after, "status.requiredSize.filesystem") >= INT64_C(76500) * 16384);
 }
 
-/* Of an image in a registry; an ETag is none. */
+/* An ETag is not a digest. */
 static void only_a_registry_image_reports_a_digest(void **state)
 {
     const struct {
@@ -106,7 +108,7 @@ static void only_a_registry_image_reports_a_digest(void **state)
         assert_string_equal(dc_json_text_or_empty(after, "status.validator"),
                             rows[i].validator);
     }
-    /* What a store says of an object, which has an ETag as well. */
+    /* An object store reports an ETag too. */
     struct dc_probe_findings object = {
         .state = DC_PROBE_OK, .format = "raw", .validator = rows[1].validator};
     dc_autojson json_t *import = import_of(1);
@@ -115,7 +117,7 @@ static void only_a_registry_image_reports_a_digest(void **state)
     assert_string_equal(dc_json_text_or_empty(after, "status.digest"), rows[0].validator);
 }
 
-/* A thousand claims of one Import write it once. */
+/* A thousand PVCs of one Import cause one write. */
 static void an_unchanged_status_is_not_written_again(void **state)
 {
     struct dc_probe_findings probe = {
@@ -146,7 +148,7 @@ static void a_compressed_image_reports_its_format_but_no_size(void **state)
     assert_non_null(strstr(condition(after, "message"), "gzip"));
 }
 
-/* What was found stays while the server is away, and goes when the source is refused, or another. */
+/* A changed source clears the results too. */
 static void earlier_results_survive_an_outage_but_not_a_permanent_error(void **state)
 {
     const struct dc_probe_findings good = {
@@ -167,7 +169,7 @@ static void earlier_results_survive_an_outage_but_not_a_permanent_error(void **s
     assert_string_equal(condition(away, "lastTransitionTime"), "2026-02-01T11:00:00Z");
     merge(import, away);
     assert_string_equal(dc_json_str(import, "status.format"), "raw");
-    /* It goes on, which is written only when it is for another reason. */
+    /* A continuing error is written only if its reason changes. */
     bad.message = (char[]){"cannot connect after 12 ms"};
     dc_autojson json_t *slow = with_status(import, &bad, NOW);
     merge(import, slow);
@@ -189,7 +191,7 @@ static void earlier_results_survive_an_outage_but_not_a_permanent_error(void **s
     assert_null(dc_json_at(edited, "status.format"));
 }
 
-/* What another controller has found out is not asked again; what could not be reached is. */
+/* A new controller repeats only the probes that could not reach their source. */
 static void a_stored_result_is_reused_unless_it_was_a_temporary_error(void **state)
 {
 #define PROBED(generation, status, reason)                                      \
@@ -220,7 +222,6 @@ static void a_stored_result_is_reused_unless_it_was_a_temporary_error(void **sta
     }
 }
 
-/* Sources that do not answer keep no other namespace from probing its own. */
 static void slow_sources_do_not_block_probes_of_other_namespaces(void **state)
 {
     enum { GREEDY = 200, OTHERS = 3, HALF = DC_PROBES_MAX / 2 };
@@ -240,7 +241,7 @@ static void slow_sources_do_not_block_probes_of_other_namespaces(void **state)
     }
     assert_null(dc_probes_next(&probes));
 
-    /* Each that ends makes room for the next in line, and one that waits may go as well. */
+    /* Each finished probe admits the next in line. A waiting probe can be cancelled too. */
     dc_probes_release_slot(&probes, &greedy[HALF + 1]);
     for (size_t i = 0; i < HALF; i++)
         dc_probes_release_slot(&probes, &greedy[i]);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_source.c - Import specs: what is refused, what is read, what is handed on. */
+/*
+ * unit/claims/test_claims_source.c - how Import specs are validated, read and passed to agents.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -43,7 +45,7 @@ static void check_rows(const struct check_row *rows, size_t n)
         if (err.kind != rows[i].kind || !strstr(err.msg, rows[i].says) ||
             (rc == 0) != (err.kind == DC_OK))
             fail_msg("%s: %s %s", text, dc_err_name(err.kind), err.msg);
-        assert_null(strstr(err.msg, "pw")); /* a password is not repeated */
+        assert_null(strstr(err.msg, "pw")); /* The message must not contain the password. */
     }
 }
 
@@ -211,7 +213,6 @@ static void the_content_type_reaches_the_agent_request(void **state)
 
 #define INSECURE(hosts) "{\"spec\":{\"insecureRegistries\":[" hosts "]}}"
 
-/* Only who runs the cluster lets a registry be read without TLS. */
 static void only_an_administrator_can_allow_a_registry_without_tls(void **state)
 {
     static const struct {
@@ -352,7 +353,7 @@ static void alternative_key_names_in_secrets_are_accepted(void **state)
     }
 }
 
-/* A file of a web server, with another url. */
+/* It is sent as an HTTP source with a rewritten URL. */
 static void an_s3_source_gets_its_credentials_and_ca(void **state)
 {
     dc_autojson json_t *spec =
@@ -520,13 +521,13 @@ static void secrets_and_config_maps_are_decoded_or_rejected(void **state)
     }
 }
 
-/* A Secret holds 1 MiB at most, and kubelet would pass on all of it. */
+/* A Secret can have 1 MiB, and kubelet would pass on all of it. */
 static void oversized_secret_values_are_rejected(void **state)
 {
     static const struct {
         enum dc_credential_ref_kind need;
         size_t bytes;
-        const char *says; /* NULL: taken */
+        const char *says; /* NULL if the value is accepted. */
     } rows[] = {
         {DC_NEEDS_STAGE, 512 << 10, NULL},
         {DC_NEEDS_STAGE, 1 << 20, "key secretKey: it has 1.00 MiB; limit: 512.0 KiB"},
@@ -592,7 +593,6 @@ static void an_http_source_is_converted_to_an_agent_request(void **state)
     assert_int_equal(c.n_headers, 0);
 }
 
-/* No source gets the Secret of another. */
 static void each_entry_of_spec_folders_gets_only_its_own_secret(void **state)
 {
     dc_autojson json_t *spec = parse(
@@ -637,7 +637,7 @@ static void an_nbd_source_gets_its_ca(void **state)
     assert_string_equal(m.http.ca_bundle, "PEM");
 }
 
-/* A system's own bundle has 220 KiB, and a company adds some of its own. */
+/* A system's bundle has 220 KiB, and a company adds its own CAs. */
 static void a_ca_bundle_may_have_up_to_512_kib(void **state)
 {
     static const struct {

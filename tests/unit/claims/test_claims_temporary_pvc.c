@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_temporary_pvc.c - the hidden claim as it is sent, and the patches with their tests. */
+/*
+ * unit/claims/test_claims_temporary_pvc.c - the manifest of the temporary PVC, and the patches
+ * with their preconditions.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -84,7 +87,7 @@ static void the_temporary_pvc_has_no_data_source_and_no_user_labels(void **state
         DC_TEMPORARY_PVC_FINALIZER);
     assert_string_equal(dc_json_str(p, "spec.volumeAttributesClassName"), "gold");
     assert_string_equal(dc_json_str(p, "spec.resources.requests.storage"), "1Gi");
-    assert_null(dc_json_at(p, "spec.dataSourceRef")); /* or it would wait for itself */
+    assert_null(dc_json_at(p, "spec.dataSourceRef")); /* Otherwise it would wait for itself. */
     assert_null(dc_json_label(p, "app"));
 }
 
@@ -118,7 +121,7 @@ static json_t *with_modes(const char *one, const char *other)
     return claim;
 }
 
-/* A volume that is only to be read has to be written once; all other modes stay as they are. */
+/* A read-only volume has to be written once. All other access modes are unchanged. */
 static void a_read_only_pvc_is_populated_through_a_writable_one(void **state)
 {
     static const struct {
@@ -173,7 +176,7 @@ static void the_source_annotation_is_read_back_or_rejected(void **state)
     assert_int_equal(dc_temporary_pvc_source(bad, &used, &err), -1);
 }
 
-/* The operation on path; NULL: there is none. */
+/* Returns the operation on this path, or NULL. */
 static const json_t *op(const json_t *patch, const char *name, const char *path)
 {
     const json_t *item;
@@ -235,7 +238,7 @@ static void the_rebind_patch_is_guarded_and_sets_the_users_access_modes(void **s
         dc_json_str(op(fourth, "replace", "/spec/persistentVolumeReclaimPolicy"), "value"),
         "Delete");
 
-    /* The volume is given with the modes that claim asked for, not with the one it was filled by. */
+    /* The PV gets the access modes of the user's PVC, and not those used to populate it. */
     dc_autojson json_t *reader = with_modes("ReadOnlyMany", NULL);
     dc_autojson json_t *third = NULL;
     assert_int_equal(dc_volume_rebind(volume, hidden, reader, unused, &third, &err), 0);
@@ -286,7 +289,7 @@ static void attempts_and_their_results_are_recorded_with_guarded_patches(void **
             false, &local, &err),
         0);
     assert_string_equal(dc_json_str(op(local, "add", NOTE("from")), "value"), "");
-    /* What has begun over must not go on from what was there before. */
+    /* A fill that starts over must not resume from the earlier checkpoint. */
     dc_autojson json_t *over = NULL, *kept = NULL;
     assert_int_equal(
         dc_temporary_pvc_record_fill(
@@ -316,7 +319,7 @@ static void attempts_and_their_results_are_recorded_with_guarded_patches(void **
     assert_int_equal(dc_temporary_pvc_release(p, false, &release, &err), 0);
     assert_string_equal(dc_json_str(op(release, "test", NOTE("generation")), "value"), "1");
     assert_non_null(op(release, "remove", "/metadata/finalizers/0"));
-    /* Before the first attempt there is nothing but the version to hold on to. */
+    /* Before the first attempt, the only precondition is the resourceVersion. */
     json_object_update_new(json_object_get(unfilled, "metadata"),
                            json_pack("{ss ss}", "uid", "p-1", "resourceVersion", "5"));
     assert_int_equal(dc_temporary_pvc_release(unfilled, false, &early, &err), 0);
@@ -327,7 +330,10 @@ static void attempts_and_their_results_are_recorded_with_guarded_patches(void **
     assert_string_equal(dc_json_str(note, "message"), "so \"it\" is");
 }
 
-/* What the API server makes of metadata.finalizers; false: a test failed. */
+/*
+ * Applies the patch to metadata.finalizers as the API server would. Returns false if a test
+ * fails.
+ */
 static bool apply_to_finalizers(const json_t *patch, json_t *finalizers)
 {
     static const char path[] = "/metadata/finalizers";
@@ -348,7 +354,7 @@ static bool apply_to_finalizers(const json_t *patch, json_t *finalizers)
     return true;
 }
 
-/* Kubernetes' finalizer goes with ours, wherever they stand; anybody else's stays. */
+/* Their positions in the list do not matter. */
 static void releasing_removes_our_finalizer_and_pvc_protection_only(void **state)
 {
     static const char *const rows[][3] = {
@@ -393,7 +399,7 @@ static void a_long_pvc_name_is_truncated_for_display(void **state)
     assert_string_equal(text + 250, "cc...");
 }
 
-/* The manifest that kubectl notes still has what the API server has dropped. */
+/* kubectl's last-applied manifest still has the field that the API server dropped. */
 static void a_dropped_data_source_is_found_in_the_last_applied_manifest(void **state)
 {
 #define NAMED(group) "{\"spec\":{\"dataSource\":{\"apiGroup\":\"" group "\"}}}"
@@ -430,7 +436,7 @@ static void a_dropped_data_source_is_found_in_the_last_applied_manifest(void **s
     }
 }
 
-/* What was created without kubectl apply has no manifest, but who set which field. */
+/* Without kubectl apply there is no such manifest, but managedFields lists the field. */
 static void a_dropped_data_source_is_found_in_managed_fields(void **state)
 {
     static const struct {
@@ -490,7 +496,7 @@ static void long_names_are_shortened_to_valid_label_values(void **state)
     assert_int_equal(strlen(label), 63);
     name[99] = 'b';
     assert_string_not_equal(dc_label_value(name, other), label);
-    memset(name + 40, '.', 20); /* a value may not have a dot before its last part */
+    memset(name + 40, '.', 20); /* A label value must not have a dot before its last part. */
     dc_label_value(name, label);
     assert_null(strstr(label, ".-"));
 }

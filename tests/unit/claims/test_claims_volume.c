@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A PersistentVolume for an agent, and our VolumeAttachment of it. */
+/* How a PV is described to an agent, and Decant's VolumeAttachment for it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -57,7 +57,7 @@ static void a_csi_pv_is_converted_to_an_agent_request(void **state)
     dc_volume_message_done(&m);
 }
 
-/* Whatever a driver may ask of a CO beside the volume itself; it survives packing. */
+/* These are all the fields that a CSI driver can require. They survive serialisation. */
 static void the_request_carries_publish_context_secrets_and_pod_info(void **state)
 {
     dc_autojson json_t *volume = parse(volume_text);
@@ -104,8 +104,8 @@ static void the_request_carries_publish_context_secrets_and_pod_info(void **stat
 
     json_object_set_new(json_object_get(driver, "spec"), "podInfoOnMount", json_false());
     assert_int_equal(dc_volume_message(&objects, &m, &err), 0);
-    assert_int_equal(m.volume.n_pod_info,
-                     0); /* strict drivers choke on what they did not ask for */
+    /* Strict drivers reject fields that they did not ask for. */
+    assert_int_equal(m.volume.n_pod_info, 0);
     dc_volume_message_done(&m);
     dc_credentials_done(&c);
     assert_null(c.stage);

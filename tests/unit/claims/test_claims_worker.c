@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_worker.c - the pod that fills a volume, as it is made. */
+/* unit/claims/test_claims_worker.c - the manifest of a worker pod. */
 #include "shared/worker_pod/worker_pod.h"
 
 #include <openssl/pem.h>
@@ -88,7 +88,7 @@ static void a_worker_pod_is_built_from_the_template(void **state)
     assert_string_equal(
         dc_json_str(json_array_get(dc_json_at(pod, "metadata.ownerReferences"), 0), "uid"),
         "p-1");
-    assert_true(dc_json_bool(/* else no drain evicts it */
+    assert_true(dc_json_bool(/* Otherwise a drain would not evict it. */
                              json_array_get(dc_json_at(pod, "metadata.ownerReferences"), 0),
                              "controller"));
     assert_string_equal(dc_json_str(pod, "spec.priorityClassName"), "decant");
@@ -108,9 +108,9 @@ static void a_worker_pod_is_built_from_the_template(void **state)
     assert_null(dc_json_at(container(pod), "volumeDevices"));
 }
 
-/* Who it runs as: "restricted" but where the volume cannot be written so. */
+/* The pod meets the level "restricted", unless it could not write the volume then. */
 static const struct {
-    const char *name, *context; /* context: of the template's pod */
+    const char *name, *context; /* `context` is the template's pod security context. */
     bool block, archive, root, caps;
 } runs[] = {
     {"files", NULL, false, false, false, false},
@@ -153,7 +153,7 @@ static void a_worker_pod_runs_as_root_only_if_necessary(void **state)
     }
 }
 
-/* kubelet gives all files of a writable volume to the pod's fsGroup: a source is never both. */
+/* kubelet would change the group of all files in a writable volume to the fsGroup. */
 static void a_writable_source_never_gets_an_fs_group(void **state)
 {
     static const struct {
@@ -193,7 +193,10 @@ static void a_writable_source_never_gets_an_fs_group(void **state)
     }
 }
 
-/* Without a volume of the template's for its state it writes into the container: no emptyDir is in a drain's way. */
+/*
+ * Without a state volume in the template, the worker writes into its container, because an
+ * emptyDir would block a drain.
+ */
 static const struct {
     const char *args, *mounts;
     bool read_only;
@@ -229,7 +232,7 @@ static void the_root_file_system_is_read_only_if_there_is_a_state_volume(void **
     }
 }
 
-/* A copy: both volumes, and the rights to read whatever files there are. */
+/* It also gets permission to read any file. */
 static void a_copy_pod_mounts_both_volumes(void **state)
 {
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
@@ -263,7 +266,6 @@ static void a_copy_pod_mounts_both_volumes(void **state)
     }
 }
 
-/* What is copied is elsewhere: two pods, of which each has one volume. */
 static void a_copy_between_nodes_gets_one_pod_for_each_volume(void **state)
 {
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
@@ -294,7 +296,6 @@ static void a_copy_between_nodes_gets_one_pod_for_each_volume(void **state)
     }
 }
 
-/* One pod for several claims: a volume for each, by its hidden claim, and whom it is for. */
 static void a_shared_pod_has_one_volume_and_owner_for_each_pvc(void **state)
 {
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
@@ -333,7 +334,9 @@ static void a_shared_pod_has_one_volume_and_owner_for_each_pvc(void **state)
 #define PULLED \
     "r.example/disk@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
-/* What the node's container runtime pulls: mounted by kubelet, or a container beside the worker. */
+/*
+ * An image that the node pulls is mounted by kubelet, or runs as a container beside the worker.
+ */
 static json_t *make_with_image(bool mounts)
 {
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
@@ -403,7 +406,7 @@ static void a_pulled_image_gets_access_to_neither_key_nor_pvc(void **state)
     assert_string_equal(dc_json_str(install, "image"), "r/decant-node:1");
     assert_string_equal(dc_json_str(image, "image"), PULLED);
     assert_string_equal(dc_json_str(image, "restartPolicy"), "Always");
-    /* Neither the key nor the claim. */
+    /* The image's container mounts neither the key nor the PVC. */
     assert_int_equal(json_array_size(json_object_get(image, "volumeMounts")), 1);
 }
 
@@ -417,7 +420,7 @@ static void put_node(struct dc_view *nodes, const char *name, const char *kubele
     view_put(nodes, DC_KUBE_NODE, json_incref(node));
 }
 
-/* Every node must be able to, and the template must not forbid it. */
+/* The template can also forbid them. */
 static void image_volumes_are_used_only_if_every_node_supports_them(void **state)
 {
     static const struct {
@@ -466,7 +469,7 @@ static void a_template_without_a_container_is_rejected(void **state)
     assert_null(pod);
 }
 
-/* For this hidden claim alone, trusted by who trusts the authority. */
+/* It is signed by Decant's CA. */
 static void the_workers_certificate_is_valid_only_for_its_temporary_pvc(void **state)
 {
     dc_autojson json_t *p = observe_parse(hidden);
@@ -497,7 +500,7 @@ static void the_workers_certificate_is_valid_only_for_its_temporary_pvc(void **s
     assert_true(dc_ca_has_signed(ca.ca.now.crt, crt));
     assert_string_equal(json_string_value(json_object_get(data, "ca.crt")), ca.ca.now.crt);
     assert_string_equal(dc_json_str(secret, "metadata.name"), "worker-p-1-2");
-    assert_true(dc_json_bool(secret, "immutable")); /* else kubelet watches it */
+    assert_true(dc_json_bool(secret, "immutable")); /* Otherwise kubelet would watch it. */
     assert_string_equal(
         dc_json_str(json_array_get(dc_json_at(secret, "metadata.ownerReferences"), 0), "uid"),
         "p-1");
@@ -516,7 +519,7 @@ static bool is_for(const char *crt, const char *host)
     return yes;
 }
 
-/* Its host, as the gateway makes it of the Upload's name: in DNS, and in its certificate. */
+/* The gateway derives the host name from the Upload's name. */
 static void an_upload_pod_has_the_uploads_host_name_and_a_certificate_for_it(void **state)
 {
     static const char host[] = "decant-upload-";

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_datasources_observe.c - the objects that a DataSource leads to, and what counts as there. */
+/*
+ * test_datasources_observe.c - the objects that a DataSource references, and when they count as
+ * present.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -27,7 +30,7 @@
 #define BOUND    STATUS("disk", "\"phase\":\"Bound\"")
 #define DELETED  ",\"deletionTimestamp\":\"2026-01-01T00:00:00Z\""
 
-/* NULL: there is none. */
+/* Does nothing if the object is NULL. */
 static void put_object(struct dc_view *v, enum dc_kube_kind kind, const char *object)
 {
     if (object)

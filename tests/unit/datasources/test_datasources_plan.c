@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_datasources_plan.c - what a DataSource leads to, and its reason: those that clients of CDI compare. */
+/*
+ * test_datasources_plan.c - what a DataSource resolves to, and the reasons that CDI's clients
+ * compare.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -27,8 +30,8 @@
 static const struct {
     struct dc_ds_observed o;
     const char *reason;
-    const char *origin;  /* its name; "": none */
-    const char *message; /* a part of it       */
+    const char *origin;  /* The origin's name, or "". */
+    const char *message; /* A substring of the message. */
 } rows[] = {
     {{.referenced = {0}}, "NoSource", "", "expected pvc, snapshot or dataSource"},
     {{.referenced = CLAIM}, "NotFound", "disk", "PVC n/disk does not exist"},
@@ -37,7 +40,9 @@ static const struct {
      "Pending",
      "disk",
      "no volume yet"},
-    /* A claim that is being filled: the phase of its DataVolume, which may be there before it. */
+    /*
+     * A PVC that is being populated shows the phase of its DataVolume, which may exist first.
+     */
     {{.referenced = CLAIM, .origin = {true, false, "ImportInProgress", false}},
      "ImportInProgress",
      "disk",
@@ -46,7 +51,7 @@ static const struct {
      "Failed",
      "disk",
      "phase Failed"},
-    /* The DataVolume may be behind its claim, in both directions. */
+    /* The DataVolume's phase may lag behind its PVC in either direction. */
     {{.referenced = CLAIM, .origin = {true, true, "ImportInProgress", false}},
      "Ready",
      "disk",
@@ -61,7 +66,7 @@ static const struct {
      "snap",
      ""},
     {{.referenced = SNAPSHOT, .origin = {true, true, "", false}}, "Ready", "snap", ""},
-    /* One hop, in the same namespace. */
+    /* A DataSource may reference one other, in the same namespace. */
     {{.referenced = POINTER}, "NotFound", "", "DataSource n/other does not exist"},
     {{.referenced = POINTER,
       .next_exists = true,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_runtime_claim_data.c - whether a claim has its data, by what it and its volume show. */
+/* test_runtime_claim_data.c - whether a PVC has its data, judging by the PVC and its PV. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_datavolumes_choose_class.c - which class a claim gets, and what its StorageProfile and CDIConfig make of it. */
+/*
+ * test_datavolumes_choose_class.c - which StorageClass a PVC gets, and what its StorageProfile
+ * and the CDIConfig add.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,7 +31,10 @@ static json_t *parse(const char *text)
     return j;
 }
 
-/* class_name is written into the claim; the class is the one that it gets from Kubernetes without. */
+/*
+ * `class_name` is written into the PVC. The class is the one that Kubernetes would otherwise
+ * choose.
+ */
 static void the_storage_class_is_explicit_or_a_default(void **state)
 {
     static const struct {
@@ -60,12 +66,12 @@ static void the_storage_class_is_explicit_or_a_default(void **state)
     view_end(v);
 }
 
-/* Of a class of Ceph, which prefers Block and ReadWriteMany. */
+/* The StorageClass is Ceph's, which prefers Block and ReadWriteMany. */
 static void the_pvc_gets_its_modes_from_the_storage_profile(void **state)
 {
     static const struct {
         const char *storage, *content;
-        struct dc_dv_defaults of; /* what is cloned */
+        struct dc_dv_defaults of; /* The source of a clone. */
         const char *mode, *access, *size;
     } rows[] = {
         {"", "", {.bytes = 0}, "Block", "ReadWriteMany", "\"90Mi\""},
@@ -132,7 +138,6 @@ static void the_pvc_gets_its_modes_from_the_storage_profile(void **state)
     view_end(v);
 }
 
-/* A claim is at least as large as the smallest volume of the driver. */
 static void the_pvc_is_at_least_as_large_as_the_drivers_minimum(void **state)
 {
     dc_autojson json_t *dv =

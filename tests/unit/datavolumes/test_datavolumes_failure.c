@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_datavolumes_failure.c - when a source is tried again, and the texts of which clients of CDI compare parts. */
+/*
+ * test_datavolumes_failure.c - when a source is retried, and the messages that CDI's clients
+ * match.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,7 +15,7 @@
 
 #define RETRIED "; fix the source. Decant retries automatically"
 
-/* An Import can be corrected, a DataVolume cannot; and it creates a deleted claim again. */
+/* Unlike an Import, a DataVolume cannot be edited, and it recreates a deleted PVC. */
 static void errors_give_advice_that_applies_to_a_datavolume(void **state)
 {
     static const struct {
@@ -54,7 +57,7 @@ static void errors_give_advice_that_applies_to_a_datavolume(void **state)
     }
 }
 
-/* KubeVirt shows a virtual machine by them. */
+/* KubeVirt derives a VM's status from them. */
 static void errors_are_mapped_to_the_reasons_that_kubevirt_knows(void **state)
 {
     static const struct {
@@ -81,7 +84,7 @@ static void errors_are_mapped_to_the_reasons_that_kubevirt_knows(void **state)
     }
 }
 
-/* Those of kubelet, so that a corrected source is found within minutes, and a wrong one costs little. */
+/* A corrected source is noticed within minutes, and a wrong one costs little. */
 static void retry_delays_grow_like_those_of_the_kubelet(void **state)
 {
     static const struct {
@@ -103,7 +106,7 @@ static void retry_delays_grow_like_those_of_the_kubelet(void **state)
     }
 }
 
-/* More than three restarts are what clients take for a failure, and each may cost a download. */
+/* Clients treat more than three restarts as a failure, and each may cost a download. */
 static void a_size_error_is_retried_four_times(void **state)
 {
     struct dc_dv_observed o = {.member = "http",

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_datavolumes_objects.c - the source, the claim and the status that a DataVolume leads to. */
+/*
+ * test_datavolumes_objects.c - the source, the PVC and the status that are built for a
+ * DataVolume.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -92,7 +95,6 @@ static void each_source_becomes_an_import_clone_or_upload(void **state)
     }
 }
 
-/* Class, mode, access modes, size. */
 static void the_pvc_gets_class_modes_and_size(void **state)
 {
     static const struct {
@@ -159,7 +161,6 @@ static void the_pvc_gets_class_modes_and_size(void **state)
     }
 }
 
-/* The overhead of the file system is not the guest's. */
 static void the_disk_size_excludes_the_file_system_overhead(void **state)
 {
 #define OF(size) "\"resources\":{\"requests\":{\"storage\":\"" size "\"}}"
@@ -191,7 +192,7 @@ static void the_disk_size_excludes_the_file_system_overhead(void **state)
     }
 }
 
-/* Each of them is named; what has its effect is not. */
+/* Settings that have an effect are not listed. */
 static void settings_without_effect_are_listed(void **state)
 {
 #define NOTE(key, value) "\"metadata\":{\"annotations\":{\"" key "\":\"" value "\"}},"
@@ -227,7 +228,6 @@ static void settings_without_effect_are_listed(void **state)
     }
 }
 
-/* What virtctl and the controller of its uploads look for. */
 static void an_upload_pvc_has_the_metadata_that_virtctl_expects(void **state)
 {
     const struct dc_dv_defaults defaults = {.storage.class_name = ""};
@@ -239,7 +239,7 @@ static void an_upload_pvc_has_the_metadata_that_virtctl_expects(void **state)
     assert_string_equal(dc_json_annotation(made, DC_ANNOTATION_CDI_TARGET), "");
 }
 
-/* The class says which file system it is. */
+/* The StorageClass specifies the file system. */
 static void the_size_of_the_pvc_allows_for_xfs(void **state)
 {
     dc_autojson json_t *xfs = parse("{\"parameters\":{\"csi.storage.k8s.io/fstype\":\"xfs\"}}");
@@ -254,7 +254,7 @@ static void the_size_of_the_pvc_allows_for_xfs(void **state)
                         "612Mi");
 }
 
-/* spec.pvc is taken as it is; labels and annotations go with it, but for those that are not for a claim. */
+/* Labels and annotations are copied too, except for those that do not apply to a PVC. */
 static void spec_pvc_is_used_unchanged(void **state)
 {
     const struct dc_dv_defaults defaults = {.storage.class_name = "virt"};
@@ -283,7 +283,7 @@ static void spec_pvc_is_used_unchanged(void **state)
                 "\"cdi.kubevirt.io/storage.preallocation\":\"true\"}");
 }
 
-/* What fills the claim is the user's own: of a kind like ours Kubernetes reads only dataSourceRef. */
+/* For custom kinds, Kubernetes reads only dataSourceRef. */
 static void a_users_data_source_is_passed_as_data_source_ref(void **state)
 {
 #define GIVEN(group, kind) "{\"apiGroup\":\"" group "\",\"kind\":\"" kind "\",\"name\":\"s\"}"
@@ -315,7 +315,7 @@ static void a_users_data_source_is_passed_as_data_source_ref(void **state)
     }
 }
 
-/* Files in a volume may fill it one day; a disk in a file system does from the start. */
+/* A volume of files may fill up later, but a file system with a disk is full from the start. */
 static void full_file_systems_are_marked(void **state)
 {
     static const struct {
@@ -338,7 +338,7 @@ static void full_file_systems_are_marked(void **state)
     }
 }
 
-/* The times of a condition: when its status changed, and when anything of it did. */
+/* One time records the last change of the status, and the other that of any field. */
 static void condition_times_change_only_with_the_condition(void **state)
 {
     const struct dc_dv_observed o = {.name = "d"};
@@ -362,7 +362,7 @@ static void condition_times_change_only_with_the_condition(void **state)
     assert_string_equal(dc_json_text_or_empty(running, "lastTransitionTime"), "t3");
 }
 
-/* A person's own wish is none of ours. */
+/* A user's own retry annotation is not counted. */
 static void retries_are_kept_on_the_claim(void **state)
 {
     static const char *const others[] = {
@@ -384,7 +384,7 @@ static void a_datavolume_gets_the_annotations_that_cdi_clients_read(void **state
 {
     static const struct {
         const char *dv, *claim, *clone_type,
-            *notes; /* annotations; notes NULL: none are missing */
+            *notes; /* Annotations. `notes` is NULL if none are missing. */
         const char *spec;
     } all[] = {
         {"{}", "{}", "", NULL, NULL},
@@ -428,7 +428,7 @@ static void instance_type_labels_are_copied_for_kubevirt(void **state)
     "{\"metadata\":{\"labels\":{\"a\":\"b\",\"instancetype.kubevirt.io/" \
     "default-preference\":\"" value "\"}}}"
     static const struct {
-        const char *dv, *claim, *origin, *preference; /* NULL: none is copied */
+        const char *dv, *claim, *origin, *preference; /* NULL if no label is copied. */
     } all[] = {
         {"{}", "{}", "{}", NULL},
         {"{}", LABELS("claim"), LABELS("origin"), "claim"},
@@ -450,7 +450,6 @@ static void instance_type_labels_are_copied_for_kubevirt(void **state)
     }
 }
 
-/* Only an "orphan" that Decant has set is taken off again. */
 static void only_an_orphan_finalizer_that_decant_set_is_removed(void **state)
 {
 #define HELD "\"" DC_DATAVOLUME_FINALIZER "\""

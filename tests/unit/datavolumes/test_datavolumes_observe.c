@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_datavolumes_observe.c - whose a claim is, how large a new one is to be, and what was reported before. */
+/*
+ * test_datavolumes_observe.c - who owns a PVC, the size of a new one, and what was reported
+ * earlier.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -35,7 +38,7 @@ struct world {
     struct dc_dv_observation seen;
 };
 
-/* NULL: there is none. */
+/* Does nothing if the text is NULL. */
 static void put_object(struct world *w, enum dc_kube_kind kind, const char *text)
 {
     if (text)
@@ -67,8 +70,8 @@ static void the_owner_of_an_existing_pvc_is_determined(void **state)
     } rows[] = {
         {plain, NULL, DC_DV_NO_CLAIM},
         {plain, CLAIM("c", OWNER("u-1")), DC_DV_OWN},
-        {plain, CLAIM("c", OWNER("u-2")),
-         DC_DV_FOREIGN}, /* of an earlier DataVolume of that name */
+        /* It belongs to an earlier DataVolume with that name. */
+        {plain, CLAIM("c", OWNER("u-2")), DC_DV_FOREIGN},
         {adopts, CLAIM("c", OWNER("u-2")), DC_DV_FOREIGN},
         {plain, CLAIM("c", ""), DC_DV_FOREIGN},
         {adopts, CLAIM("c", ""), DC_DV_ADOPTABLE},
@@ -113,7 +116,7 @@ static void the_image_size_comes_from_the_imports_status(void **state)
     }
 }
 
-/* Some drivers do not tell the size of a snapshot. */
+/* Some drivers do not report the size of a snapshot. */
 static void a_snapshot_without_a_size_uses_that_of_its_pvc(void **state)
 {
 #define SNAPSHOT(noted, status)                                                               \
@@ -142,7 +145,7 @@ static void a_snapshot_without_a_size_uses_that_of_its_pvc(void **state)
         {SNAPSHOT("", "\"restoreSize\":\"620\""), DC_DV_SIZE_KNOWN, 2048,
          TAKEN_OF("2026-01-01T00:00:00Z")},
         {SNAPSHOT(NOTED, "\"restoreSize\":\"620\""), DC_DV_SIZE_KNOWN, 1024, NULL},
-        /* Another claim of that name. */
+        /* A later PVC with the same name. */
         {SNAPSHOT("", READY), DC_DV_SIZE_UNREPORTED, 0, TAKEN_OF("2026-01-03T00:00:00Z")},
         {SNAPSHOT("", READY), DC_DV_SIZE_UNREPORTED, 0, NULL},
     };
@@ -168,7 +171,7 @@ static void a_snapshot_without_a_size_uses_that_of_its_pvc(void **state)
     }
 }
 
-/* Why there is no size yet: a server may come back, a missing file does not. */
+/* A server may come back, but a missing file does not. */
 static void only_a_permanent_probe_error_fails_the_datavolume(void **state)
 {
     static const struct {
@@ -193,7 +196,7 @@ static void only_a_permanent_probe_error_fails_the_datavolume(void **state)
     }
 }
 
-/* By status.error, whatever the words; and by the condition where version 0.1 wrote none. */
+/* Version 0.1 wrote no status.error, so its errors are classified by the condition. */
 static void an_error_is_classified_by_its_fields_not_its_text(void **state)
 {
 #define FAILED(reason, message, more)                                                        \
@@ -205,7 +208,8 @@ static void an_error_is_classified_by_its_fields_not_its_text(void **state)
     ",\"error\":{\"reason\":\"" reason "\",\"message\":\"why\"," more "}"
 #define OLD_CHECKSUM "the checksum of the source is md5:0, expected md5:1"
     static const struct {
-        const char *population, *reason, *message; /* of Running; the message begins so */
+        /* The reason of the condition Running, and the start of its message. */
+        const char *population, *reason, *message;
         enum dc_dv_action action;
     } rows[] = {
         {FAILED("SourceNotFound", "why; advice",
@@ -253,7 +257,7 @@ static void an_error_is_classified_by_its_fields_not_its_text(void **state)
     }
 }
 
-/* A new controller goes on from the phase that is there; a new claim begins anew. */
+/* A new controller continues from the stored phase, but a new PVC starts over. */
 static void the_stored_phase_counts_only_for_the_same_pvc(void **state)
 {
     struct world w;
@@ -280,7 +284,6 @@ static void the_stored_phase_counts_only_for_the_same_pvc(void **state)
     "{\"metadata\":{\"name\":\"datavolume-u-1\",\"namespace\":\"n\",\"uid\":\"c-1\"}," \
     "\"spec\":{\"source\":{\"kind\":\"PersistentVolumeClaim\"," source "}}}"
 
-/* What sourceRef leads to, and where to: not to a namespace for which nobody was asked. */
 static void source_ref_is_resolved_only_within_permitted_namespaces(void **state)
 {
     static const char here[] = DV("", REFERENCE("")), there[] = DV("", REFERENCE(IN("g")));
@@ -298,7 +301,7 @@ static void source_ref_is_resolved_only_within_permitted_namespaces(void **state
          8192},
         {here, DATASOURCE("n", "\"name\":\"a\"" IN("g")), NULL, DC_DV_REFERENCE_FORBIDDEN, "",
          0},
-        /* The Clone has what was found, whatever becomes of the DataSource. */
+        /* The Clone keeps the resolved source, whatever happens to the DataSource. */
         {there, NULL, CLONE("\"name\":\"a\"" IN("g")), DC_DV_REFERENCE_KNOWN, "g/a", 4096},
         {there, DATASOURCE("g", "\"name\":\"a\""), CLONE("\"name\":\"a\"" IN("g")),
          DC_DV_REFERENCE_KNOWN, "g/a", 4096},

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_datavolumes_plan.c - what is done and said of a DataVolume: a row for each rule that clients rely on. */
+/*
+ * test_datavolumes_plan.c - the actions and the status of a DataVolume, with a row for each
+ * rule that clients rely on.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +17,7 @@
 
 #define WAITS "waiting for a pod"
 #define OWN   .claim.owner = DC_DV_OWN
-/* A Population: its texts are never NULL. */
+/* A Population's strings are never NULL. */
 #define POPULATION(phase_, reason_, message_, error_) \
     .population = {.phase = DC_PHASE_##phase_,        \
                    .reason = (reason_),               \
@@ -28,12 +31,12 @@ struct row {
     struct dc_dv_observed o;
     enum dc_dv_action action;
     const char *phase, *progress;
-    const char *conditions; /* reasons of Bound, Running, Ready; + where it is True */
-    const char *event;      /* "!" before a warning, "+" before CDI's reasons for it */
+    const char *conditions; /* The reasons of Bound, Running and Ready, with + if it is True. */
+    const char *event;      /* "!" marks a warning, and "+" precedes CDI's reasons for it. */
 };
 
 static const struct row rows[] = {
-    /* A claim of the same name, after its source. */
+    /* The source is created first, and then a PVC with the same name. */
     {"creates the source first",
      {.source = DC_DV_IMPORT},
      DC_DV_CREATE_SOURCE,
@@ -243,7 +246,7 @@ static const struct row rows[] = {
      "+Bound,Completed,+",
      "ImportSucceeded"},
 
-    /* What goes wrong. */
+    /* Errors. */
     {"a failure that passes is an Error while the phase stays",
      {OWN, POPULATION(Filling, "SourceUnreachable", "no route", "no route")},
      DC_DV_REST,
@@ -375,7 +378,7 @@ static const struct row rows[] = {
      "ErrClaimNotValid,,",
      "!ErrClaimNotValid"},
 
-    /* Claims of others. */
+    /* Unrelated PVCs. */
     {"somebody's claim is left alone",
      {.claim = {.owner = DC_DV_FOREIGN, .bound = true}},
      DC_DV_REST,

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* report_fixture.h - give an export the status that the controller makes of these volumes. Plans need no reason and no node. */
+/*
+ * report_fixture.h - gives an export the status that the controller builds for these volumes.
+ * Their plans need no reason and no node.
+ */
 #pragma once
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,7 +17,7 @@
 
 #define REPORT_NOW "2026-01-31T12:00:00Z"
 
-/* One of serving and pushing is NULL. Answers the status, which export keeps. */
+/* Either `serving` or `pushing` is NULL. Returns the status, which the export owns. */
 static inline json_t *report_status(json_t *export, struct dc_ex_export x,
                                     const struct dc_ex_serving *serving,
                                     const struct dc_ex_pushing *pushing)
@@ -48,7 +51,7 @@ static inline json_t *report_serve(json_t *export, const json_t *snapshot,
         &serving, NULL);
 }
 
-/* Answers status.push. */
+/* Returns status.push. */
 static inline json_t *report_push(json_t *export, const json_t *snapshot,
                                   struct dc_ex_volume *volumes, unsigned n, int64_t complete_s)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_exports_backup_list.c - the backups of a schedule: whose they are, which is next, and when one is overdue. */
+/*
+ * test_exports_backup_list.c - a schedule's backups: who owns them, which is next, and when one
+ * is overdue.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,7 +21,7 @@
 #define SNAPSHOT "db-20260131-020000"
 enum { HOUR = 3600, DAY = 24 * HOUR };
 
-/* With ' for ". */
+/* Parses JSON with single quotes. */
 static json_t *parse(const char *text)
 {
     dc_autofree char *copy = strdup(text);
@@ -64,7 +67,7 @@ static void an_owner_reference_alone_does_not_make_a_child_export(void **state)
     dc_autojson json_t *unasked = dc_ex_build_child_export(export, "db-20990101-000000");
 
     (void)state;
-    set(older, "status", "backupDeadline", "null"); /* of the release without status.storing */
+    set(older, "status", "backupDeadline", "null"); /* From a release without status.storing. */
     set(older, "status", "storing", "null");
     for (size_t i = 0; i < DC_LEN(forged); i++) {
         dc_autojson json_t *other = json_deep_copy(child);
@@ -169,7 +172,7 @@ static void a_partial_backup_lists_its_missing_volumes(void **state)
     (void)state;
     (void)report_push(export, snapshot, &volume, 1, 0);
     const json_t *push =
-        report_push(export, NULL, &volume, 1, 0); /* another controller goes on */
+        report_push(export, NULL, &volume, 1, 0); /* A new controller continues. */
     assert_true(json_equal(dc_json_at(push, "missingVolumes"), expected));
 }
 

@@ -129,7 +129,7 @@ static void an_export_waits_with_a_reason_until_it_can_start(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "NoGateway", "", 0, false);
 }
 
-/* The claim is made first, and is then like any other. */
+/* The temporary PVC is then exported like any other. */
 static void a_snapshot_is_first_restored_into_a_temporary_pvc(void **state)
 {
     struct world o = fresh();
@@ -155,7 +155,6 @@ static void a_snapshot_is_first_restored_into_a_temporary_pvc(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_TERMINATED, "Expired", "", 0, false);
 }
 
-/* The agent stores it elsewhere: no token, no gateway, and an end. */
 static void a_push_needs_no_token_and_ends_when_stored(void **state)
 {
     struct world o = fresh();
@@ -186,7 +185,6 @@ static void a_push_needs_no_token_and_ends_when_stored(void **state)
     CHECK(o, DC_EX_DELETE, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
 }
 
-/* The volumes of a workload end together, with the manifests. */
 static void the_volumes_of_a_workload_finish_together_with_the_manifests(void **state)
 {
     struct world o = served();
@@ -202,7 +200,7 @@ static void the_volumes_of_a_workload_finish_together_with_the_manifests(void **
     o.volume.node = "";
     o.pushing.all_stored = true;
     CHECK(o, DC_EX_STORE_MANIFESTS, DC_EX_RUNNING, "Pushing", "", 3, false);
-    o.pushing.has_credentials = false; /* another controller goes on */
+    o.pushing.has_credentials = false; /* A new controller continues. */
     CHECK(o, DC_EX_READ_CREDENTIALS, DC_EX_RUNNING, "Pushing", "", 3, true);
     o.volume.failure = "AccessDenied";
     o.volume.failure_text = "it may not write";
@@ -215,7 +213,6 @@ static void the_volumes_of_a_workload_finish_together_with_the_manifests(void **
     CHECK(o, DC_EX_DELETE, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
 }
 
-/* Nothing is written before the folder is the export's own. */
 static void nothing_is_written_before_the_prefix_is_reserved(void **state)
 {
     struct world o = served();
@@ -257,7 +254,7 @@ static void a_running_export_continues_after_a_controller_restart(void **state)
     CHECK(o, DC_EX_READ_TOKEN, DC_EX_READY, "Ready", "node-1", 3, false);
     o.volume.served = DC_EX_STARTING;
     CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-1", 3, false);
-    /* A controller that has just begun does not take back what the status says. */
+    /* A controller that has just started keeps the existing status. */
     o.volume.served = DC_EX_UNKNOWN;
     CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-1", 3, true);
     o.volume.agent_ready = false;
@@ -266,7 +263,6 @@ static void a_running_export_continues_after_a_controller_restart(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 3, false);
 }
 
-/* The agent lets go first, and only then the node is forgotten. */
 static void the_agent_releases_the_volume_before_its_node_is_forgotten(void **state)
 {
     struct world o = served();
@@ -317,7 +313,7 @@ static void a_worker_pod_is_started_for_a_driver_without_direct_mode(void **stat
     CHECK(o, DC_EX_REPLACE_POD, DC_EX_PENDING, "Starting", "", 0, false);
     o = by_worker(fresh(), DC_WORKER_RUNS, 1);
     CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-3", 1, false);
-    o.volume.generation = 1; /* it has served what somebody may have written since */
+    o.volume.generation = 1; /* A pod may have written to the volume since it was served. */
     CHECK(o, DC_EX_REPLACE_POD, DC_EX_PENDING, "Starting", "", 1, false);
     o.volume.worker.deleting = true;
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 1, false);
@@ -335,7 +331,7 @@ static void a_worker_pod_is_replaced_if_the_pvc_may_have_changed(void **state)
     CHECK(o, DC_EX_REPLACE_POD, DC_EX_PENDING, "Starting", "node-1", 3, false);
     o = by_worker(served(), DC_WORKER_NONE, 0);
     CHECK(o, DC_EX_CREATE_WORKER, DC_EX_PENDING, "Starting", "node-1", 3, false);
-    o.volume.served = DC_EX_UNKNOWN; /* nobody has watched who used the claim */
+    o.volume.served = DC_EX_UNKNOWN; /* No controller was watching the PVC's users. */
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 3, false);
 }
 

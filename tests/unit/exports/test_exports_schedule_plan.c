@@ -60,16 +60,16 @@ static void the_newest_snapshot_is_stored_next(void **state)
 
     (void)state;
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
-    o.next = "db-5"; /* db-4 was complete while db-3 was being stored */
+    o.next = "db-5"; /* db-4 became complete while db-3 was being stored. */
     CHECK(o, DC_EX_SCHEDULE_STORE, true, "OnSchedule");
     assert_string_equal(storing(&o), "db-5");
-    o.storing = "db-4"; /* whose child is gone */
+    o.storing = "db-4"; /* Its child export is gone. */
     assert_string_equal(storing(&o), "db-5");
     o.next = "";
     assert_string_equal(storing(&o), "");
 }
 
-/* At the start, and before each snapshot. */
+/* It is also reserved at the start. */
 static void the_url_is_reserved_before_each_backup(void **state)
 {
     struct dc_ex_scheduled o = calm();
@@ -91,7 +91,7 @@ static void the_url_is_reserved_before_each_backup(void **state)
     assert_string_equal(storing(&o), "");
 }
 
-/* The VolumeExport of one snapshot. */
+/* The child is the VolumeExport of one snapshot. */
 static void the_child_export_is_followed_until_it_ends(void **state)
 {
     struct dc_ex_scheduled o = calm();
@@ -103,7 +103,7 @@ static void the_child_export_is_followed_until_it_ends(void **state)
     o.child = DC_EX_CHILD_FAILS;
     o.message = "the store denies access";
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "Waiting");
-    o.child = DC_EX_CHILD_ORPHANED; /* with nothing in its place */
+    o.child = DC_EX_CHILD_ORPHANED; /* No later snapshot exists. */
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "Waiting");
     o.child = DC_EX_CHILD_REFUSED;
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "FolderTaken");
@@ -116,7 +116,6 @@ static void the_child_export_is_followed_until_it_ends(void **state)
     CHECK(o, DC_EX_SCHEDULE_END, true, "OnSchedule");
 }
 
-/* One that gets nowhere makes way for a later one. */
 static void a_stuck_backup_is_abandoned_for_a_later_snapshot(void **state)
 {
     struct dc_ex_scheduled o = calm();
@@ -152,7 +151,7 @@ static void is_ready_after_a_recent_backup(void **state)
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "Incomplete");
     o.problem = "SourceNotReady";
     o.problem_text = "the latest snapshot failed";
-    o.next = "db-4"; /* which is stored all the same */
+    o.next = "db-4"; /* It is stored anyway. */
     CHECK(o, DC_EX_SCHEDULE_STORE, false, "SourceNotReady");
     o = calm();
     o.last = "";
@@ -190,7 +189,7 @@ static void a_failed_child_export_is_not_wanted_any_more(void **state)
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "CopyFailed");
     o.now_s = o.retry_s;
     CHECK(o, DC_EX_SCHEDULE_STORE, false, "CopyFailed");
-    o.next = ""; /* what has failed is not wanted any more */
+    o.next = ""; /* The failed snapshot is not wanted any more. */
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
 }
 

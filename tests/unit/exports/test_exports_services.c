@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_exports_services.c - which Services a backup stores, and which it names as left out. */
+/* test_exports_services.c - which Services a backup stores, and which it reports as omitted. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

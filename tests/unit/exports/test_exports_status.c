@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_exports_status.c - the links that people and their tools read, and how long an export lives. */
+/* test_exports_status.c - the links in an export's status, and its lifetime. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,7 +18,7 @@ static const char export_text[] =
     "\"conditions\":"
     "[{\"type\":\"Ready\",\"status\":\"True\",\"lastTransitionTime\":\"before\"}]}}";
 
-/* As the API server has one that is bound. */
+/* A bound PVC, as the API server returns it. */
 static const char claim_text[] =
     "{\"metadata\":{\"name\":\"disk\",\"uid\":\"u-2\"},\"spec\":{\"accessModes\":["
     "\"ReadWriteOnce\"],\"resources\":{\"requests\":{\"storage\":\"1Gi\"}},"
@@ -82,7 +82,7 @@ static void a_ready_export_has_internal_and_external_links(void **state)
     json_decref(status);
 }
 
-/* A Service's name is no address for the world, wherever a port or path follows. */
+/* A Service's name is not reachable from outside, whether or not a port or path follows. */
 static void a_service_address_gives_no_external_link(void **state)
 {
     static const char *const urls[] = {"https://decant-gateway.decant-system.svc",
@@ -98,7 +98,7 @@ static void a_service_address_gives_no_external_link(void **state)
     }
 }
 
-/* Nobody is sent to an agent that serves nothing. */
+/* Clients must not be sent to an agent that serves nothing. */
 static void a_pending_export_has_no_links(void **state)
 {
     json_t *status = make_status(DC_EX_PENDING, "https://exports.example.org");
@@ -128,7 +128,6 @@ static void the_ttl_duration_is_parsed(void **state)
     }
 }
 
-/* As the claim that the snapshot was taken of, and as large as either needs. */
 static void the_temporary_pvc_matches_the_original_and_fits_the_snapshot(void **state)
 {
     static const struct {
@@ -166,7 +165,7 @@ static void the_temporary_pvc_matches_the_original_and_fits_the_snapshot(void **
     json_decref(export);
 }
 
-/* With a destination: how far it is, and once all is there the checksum, whatever a later controller knows. */
+/* The checksum stays in the status, even if a later controller does not know it. */
 static void a_push_reports_its_progress_and_keeps_its_checksum(void **state)
 {
     json_t *export = json_loads("{\"spec\":{\"destination\":{}}}", 0, NULL);

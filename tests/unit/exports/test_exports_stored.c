@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_exports_stored.c - a workload in a bucket: where its volumes are, how far they are, and what imports them elsewhere. */
+/*
+ * test_exports_stored.c - a workload in a bucket: the URLs and progress of its volumes, and the
+ * manifests that import them.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -49,7 +52,7 @@ static void object_urls_are_built_below_the_destination(void **state)
     }
 }
 
-/* Of two volumes one is there, as files, and the other is on its way. */
+/* One of two volumes is stored as files, and the other is being uploaded. */
 static void the_progress_of_several_volumes_is_combined(void **state)
 {
     dc_autojson json_t *export = parse(EXPORT("\"push\":{}"));
@@ -74,7 +77,7 @@ static void the_progress_of_several_volumes_is_combined(void **state)
     assert_string_equal(dc_json_str(first, "completionTime"), "1970-01-01T01:00:00Z");
     assert_null(dc_json_at(json_array_get(json_object_get(push, "volumes"), 1), "url"));
 
-    /* Another controller finds all of it there. */
+    /* A new controller recovers all of this from the status. */
     assert_false(dc_ex_is_all_stored(export));
     struct dc_ex_memory empty = {0};
     all[0].memory = &empty;
@@ -89,7 +92,7 @@ static void the_progress_of_several_volumes_is_combined(void **state)
                         "https://s3.example.org/backups/db/manifests.yaml");
 }
 
-/* The disk is larger than its claim had asked for. No credentials are in it, only the name of their Secret. */
+/* The disk is also larger than its PVC had requested. */
 static void manifests_reference_secrets_but_contain_no_credentials(void **state)
 {
     dc_autojson json_t *export = parse(EXPORT(
@@ -115,7 +118,7 @@ static void manifests_reference_secrets_but_contain_no_credentials(void **state)
                         "1Ki");
 }
 
-/* Only the words before the checksum may change unnoticed, and that changes no volume. */
+/* Only the text before the checksum may change unnoticed, and that affects no volume. */
 static void a_flipped_bit_in_the_manifests_changes_no_volume_unnoticed(void **state)
 {
     dc_autojson json_t *export = parse(EXPORT(
@@ -192,7 +195,7 @@ static void a_schedule_creates_a_child_export_and_lists_its_backup(void **state)
     assert_string_equal(dc_json_str(json_array_get(list, 1), "changesSince"), "a-2");
 }
 
-/* pattern: a letter for each stored snapshot, which is its name; small ones have only their changes. */
+/* `pattern` has a letter for each backup, which is its name. Lower case means incremental. */
 static json_t *with_chains(const char *pattern, int keep, int full_every)
 {
     json_t *export = parse(EXPORT("\"snapshots\":[]"));

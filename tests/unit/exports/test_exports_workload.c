@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_exports_workload.c - an export of several volumes: which there are, whose turn it is, and what another cluster gets. */
+/*
+ * test_exports_workload.c - an export of several volumes: which are included, in which order,
+ * and what another cluster gets.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +34,7 @@ static json_t *load_export(void)
                 "\"spec\":{\"source\":{\"kind\":\"WorkloadSnapshot\",\"name\":\"monday\"}}}");
 }
 
-/* Volumes data-0 and data-1, and this workload. */
+/* Returns a snapshot of this workload, with the volumes data-0 and data-1. */
 static json_t *load_snapshot(const char *workload)
 {
     json_t *snapshot =
@@ -127,7 +130,7 @@ static void the_volumes_in_the_status_take_precedence_over_the_snapshot(void **s
     observe(w);
     assert_int_equal(w->x.volumes[1].memory->generation, 7);
 
-    /* Once the status has them, that counts. */
+    /* Once the status lists the volumes, that list counts. */
     name_volumes(w, 1);
     observe(w);
     assert_int_equal(w->x.n, 1);
@@ -148,7 +151,7 @@ static void put_copy(struct world *w, unsigned i, const char *clone, const char 
         notes, i);
 }
 
-/* Each has its own claim, however few of them the caches keep at a time. */
+/* This holds even if the caches keep only a few parsed PVCs at a time. */
 static void each_of_many_volumes_gets_its_own_pvc(void **state)
 {
     struct world *w = *state;
@@ -163,7 +166,7 @@ static void each_of_many_volumes_gets_its_own_pvc(void **state)
     }
 }
 
-/* Bound is not enough: Kubernetes may have chosen the volume, or somebody else made the claim. */
+/* Kubernetes may have chosen an existing PV, or a user may have created the PVC. */
 static void a_bound_copy_counts_only_if_decant_populated_it(void **state)
 {
     static const char *const rows[][2] = {
@@ -209,7 +212,6 @@ static void the_volumes_of_an_export_are_processed_in_turn(void **state)
 
 /* --- The status --- */
 
-/* The volumes and definitions stay, whatever becomes of the snapshot. */
 static void the_status_keeps_its_volumes_when_the_snapshot_is_gone(void **state)
 {
     json_t *export = load_export(), *snapshot = load_snapshot(NULL);
@@ -291,7 +293,7 @@ static void workload_manifests_use_the_restored_pvcs(void **state)
          "{\"kind\":\"VirtualMachine\",\"spec\":{\"instancetype\":{\"name\":\"i\"},"
          "\"template\":{\"spec\":{\"volumes\":[{\"name\":\"root\",\"persistentVolumeClaim\":{"
          "\"claimName\":\"data-0\"}},{\"name\":\"c\",\"cloudInitNoCloud\":{}}]}}}}"},
-        /* One that was not in the snapshot is filled as before. */
+        /* A volume that is not in the snapshot is populated from its original source. */
         {"{\"kind\":\"VirtualMachine\",\"spec\":{\"dataVolumeTemplates\":[{\"metadata\":{"
          "\"name\":\"other\"}}],\"template\":{\"spec\":{\"volumes\":[{\"dataVolume\":{\"name\":"
          "\"other\"}}]}}}}",

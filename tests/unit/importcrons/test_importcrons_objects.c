@@ -105,7 +105,7 @@ static void a_poll_is_an_import_labelled_with_its_cron(void **state)
 static void the_digest_is_derived_from_the_poll_result(void **state)
 {
     static const struct {
-        const char *status, *digest; /* its beginning */
+        const char *status, *digest; /* A prefix of the digest. */
     } rows[] = {
         {"{\"digest\":\"" DIGEST "\",\"validator\":\"x\"}", DIGEST},
         {"{\"validator\":\"\\\"5f-1\\\"\"}", "sha256:b"},
@@ -144,7 +144,7 @@ static void the_status_records_only_completed_imports(void **state)
     dc_autojson json_t *complete = dc_ic_build_status(&o, &plan, cron, NOW);
     assert_string_equal(dc_json_str(complete, "lastImportedPVC.name"), "os-1");
     assert_string_equal(dc_json_str(complete, "lastImportTimestamp"), NOW);
-    /* Later nothing has changed, and the next import is none until it is complete. */
+    /* Later nothing changes, and the next import does not count until it is complete. */
     (void)json_object_set(cron, "status", complete);
     dc_autojson json_t *later = dc_ic_build_status(&o, &plan, cron, "2027-01-01T00:00:00Z");
     assert_true(json_equal(later, complete));
@@ -180,7 +180,7 @@ static void patches_record_the_digest_and_switch_the_datasource(void **state)
     assert_true(json_is_null(dc_json_at(to_snapshot, "spec.source.pvc")));
 }
 
-/* Labels of a container image are on the claim, and go on to the snapshot. */
+/* The PVC has the labels of the container image. */
 static void an_image_snapshot_gets_the_labels_of_its_pvc(void **state)
 {
     dc_autojson json_t *cron = make_cron("{}", "{}");

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_importcrons_observe.c - a DataImportCron with what belongs to it, from the caches. */
+/*
+ * test_importcrons_observe.c - how a DataImportCron and its objects are read from the caches.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -49,7 +51,7 @@ static void observe_cron(struct world *w, struct dc_ic_observation *ret)
 static void the_poll_state_comes_from_the_imports_status(void **state)
 {
     static const struct {
-        const char *import; /* its status; NULL: there is none */
+        const char *import; /* The Import's status, or NULL if there is no Import. */
         enum dc_ic_poll state;
         const char *problem;
     } rows[] = {
@@ -90,7 +92,7 @@ static void the_poll_state_comes_from_the_imports_status(void **state)
 #define PLAIN  "\"url\":\"docker://h/a:1\""
 #define SECRET PLAIN ",\"secretRef\":\"s\""
 
-/* Polls of other crons, which began 1970-01-12T13:46:40Z or later. */
+/* The polls of other DataImportCrons began at 1970-01-12T13:46:40Z or later. */
 static void a_recent_poll_of_the_same_source_is_shared(void **state)
 {
     static const struct {
@@ -204,7 +206,7 @@ static void a_pvc_without_a_datavolume_counts_as_an_image(void **state)
     view_end(w.view);
 }
 
-/* One that is ready stands for the DataVolume of its name, and outlives it. */
+/* The snapshot also outlives the DataVolume. */
 static void a_ready_snapshot_replaces_the_datavolume_of_its_name(void **state)
 {
     struct dc_ic_observation s;
@@ -239,7 +241,7 @@ static void a_ready_snapshot_replaces_the_datavolume_of_its_name(void **state)
     view_end(w.view);
 }
 
-/* It is imported again, beside the other one; when the class changes back, that is used once more. */
+/* The image is imported again. If the class changes back, the first one is reused. */
 static void a_new_default_class_gets_its_own_image(void **state)
 {
 #define CLASS(name, version, is)                                                               \
@@ -328,7 +330,7 @@ static void an_image_is_needed_while_a_clone_or_pvc_reads_it(void **state)
 #define OLD       "os-ba9876543210"
 #define NAMES_OLD "\"spec\":{\"source\":{\"pvc\":{\"name\":\"" OLD "\"}}}"
 
-/* An outdated DataVolume without a status, and one more object. */
+/* Each row has an outdated DataVolume without a status, and one more object. */
 static void an_outdated_image_that_others_reference_is_needed(void **state)
 {
     static const struct {
@@ -342,7 +344,8 @@ static void an_outdated_image_that_others_reference_is_needed(void **state)
         {"{" META("vm", "") "," NAMES_OLD ",\"status\":{\"phase\":\"Succeeded\"}}",
          DC_KUBE_DATAVOLUME, false},
         {"{" META(OLD, "") ",\"status\":{\"phase\":\"Bound\"}}", DC_KUBE_PVC, true},
-        {"{" META("copy", LABEL("cron") WANTS) "}", DC_KUBE_PVC, false}, /* which is no image */
+        /* A copy is not an image. */
+        {"{" META("copy", LABEL("cron") WANTS) "}", DC_KUBE_PVC, false},
     };
 
     (void)state;
@@ -386,7 +389,7 @@ static void the_cron_that_manages_a_datasource_is_determined(void **state)
         {NULL, NULL, DC_IC_NO_DATASOURCE},
         {"{" META("os", "") "}", NULL, DC_IC_UNMANAGED},
         {"{" META("os", LABEL("cron")) "}", NULL, DC_IC_OWN},
-        {"{" META("os", LABEL("other")) "}", NULL, DC_IC_OWN}, /* which is gone */
+        {"{" META("os", LABEL("other")) "}", NULL, DC_IC_OWN}, /* That cron is gone. */
         {"{" META("os", LABEL("other")) "}", CRON("other", "", REGISTRY, ""), DC_IC_OTHER_CRON},
     };
 

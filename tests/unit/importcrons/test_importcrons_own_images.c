@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_importcrons_own_images.c - what has the label of a cron: its image, or somebody's copy of one. */
+/*
+ * test_importcrons_own_images.c - whether an object with a DataImportCron's label is its image
+ * or a copy of one.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -52,10 +55,11 @@ static void images_of_the_cron_are_told_apart_from_copies(void **state)
         {IMAGE, NOTED, "", DC_KUBE_DATAVOLUME, true},
         {IMAGE, OWNER("DataImportCron"), "", DC_KUBE_DATAVOLUME, true},
         {"os-01234567-9ab", "", "", DC_KUBE_DATAVOLUME,
-         true}, /* of CDI, which follows a claim */
+         true}, /* CDI's name for an image of a PVC. */
         {IMAGE, OWNER("VirtualMachine"), "", DC_KUBE_DATAVOLUME, false},
         {"mine", "", "", DC_KUBE_DATAVOLUME, false},
-        {"old-0123456789ab", NOTED, "", DC_KUBE_DATAVOLUME, false}, /* of another DataSource */
+        /* Another DataSource's image. */
+        {"old-0123456789ab", NOTED, "", DC_KUBE_DATAVOLUME, false},
         {"old-0123456789ab", NAMED("old-0123456789ab"), "", DC_KUBE_DATAVOLUME, true},
         {"keep-" IMAGE, NAMED(IMAGE), "", DC_KUBE_DATAVOLUME, false},
         {"handed-over", "", FROM("a"), DC_KUBE_DATAVOLUME, true},

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_importcrons_plan.c - what happens next to a DataImportCron, and what it says. */
+/* test_importcrons_plan.c - the next action for a DataImportCron, and its status. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,7 +12,7 @@
 #include "importcrons/plan.h"
 
 #define HOUR 3600
-#define NOON (1000 * 24 * HOUR + 12 * HOUR) /* of some day */
+#define NOON (1000 * 24 * HOUR + 12 * HOUR) /* Noon on an arbitrary day. */
 
 #define IMAGE(name_, used_, step_, deleting_, needed_)                    \
     {                                                                     \
@@ -34,7 +34,7 @@ static const char *const actions[] = {
     [DC_IC_REMOVE_CLAIM] = "remove claim",
 };
 
-/* Up to date: polled at noon by "0 * * * *", and the image of it in use. */
+/* An up-to-date cron: "0 * * * *" polled at noon, and that version is in use. */
 static struct dc_ic_observed make_settled(void)
 {
     struct dc_ic_observed o = {
@@ -136,7 +136,7 @@ static void a_poll_is_started_recorded_and_ended(void **state)
          "write digest"}, /* and the next time */
         {DC_IC_POLL_FOUND, "sha256:new", NOON + 2 * HOUR, NOON + HOUR, "end poll"},
         {DC_IC_POLL_FOUND, "sha256:new", NOON + 30, NOON + HOUR, "write digest"},
-        /* Somebody has asked for another one meanwhile. */
+        /* A user has requested another poll meanwhile. */
         {DC_IC_POLL_FOUND, "sha256:new", NOON + HOUR + 5, NOON + HOUR + 6, "end poll"},
         {DC_IC_POLL_ENDING, "", 0, NOON + HOUR, "rest"},
     };
@@ -158,7 +158,7 @@ static void a_poll_is_started_recorded_and_ended(void **state)
     }
 }
 
-/* Of another cron, which ends it. It counts when its digest is noted: until then it may go. */
+/* The poll belongs to another cron, which may delete it at any time. */
 static void a_shared_poll_counts_once_its_digest_is_recorded(void **state)
 {
     static const struct {
@@ -209,7 +209,7 @@ static void a_single_failed_poll_is_not_reported(void **state)
     expect(&o, "rest", "UpToDate");
     o.now_s = o.poll.begun_s = NOON + 2 * HOUR;
     expect(&o, "rest", "PollFailed");
-    /* Before anything is known there is nothing to be up to date with. */
+    /* Before the first digest is known, the cron cannot be up to date. */
     o.digest = "";
     o.has_image = false;
     expect(&o, "rest", "NoDigest");
@@ -217,7 +217,10 @@ static void a_single_failed_poll_is_not_reported(void **state)
     assert_string_equal(p.up_to_date.message, "no answer");
 }
 
-/* Nobody answers, so there is no problem to tell; or the next time of the schedule is far away. */
+/*
+ * Either no agent responds, so there is no error to report, or the next scheduled poll is far
+ * away.
+ */
 static void an_overdue_poll_is_reported_as_failed(void **state)
 {
     struct dc_ic_observed o = make_settled();
@@ -274,7 +277,8 @@ static void a_new_digest_is_imported_and_then_published(void **state)
     expect(&o, "move datasource", "UpToDate");
     o.datasource.image = "os-new";
     expect(&o, "rest", "UpToDate");
-    o.image.deleting = true; /* by hand: it is imported once more when it is gone */
+    /* A user has deleted it, so it is imported again when it is gone. */
+    o.image.deleting = true;
     expect(&o, "rest", "ImportProgressing");
 }
 
@@ -412,7 +416,10 @@ static void the_oldest_unneeded_image_is_removed(void **state)
     }
 }
 
-/* Whatever there is of three images: the one in use, the next one, and those that are being cloned stay. */
+/*
+ * For all combinations of three images, the current one, the next one and those being cloned
+ * stay.
+ */
 static void an_image_that_is_in_use_is_never_removed(void **state)
 {
     static const char *const names[] = {"a", "b", "c", ""};
@@ -452,7 +459,7 @@ static void an_image_that_is_in_use_is_never_removed(void **state)
     assert_true(removals > 1000);
 }
 
-/* The DataSource names nothing, and the new import fails. */
+/* The DataSource references nothing, and the new import fails. */
 static void the_last_good_image_stays(void **state)
 {
     struct dc_ic_image images[] = {IMAGE("os-new", "2026-09", DC_IC_FAILED, false, false),
@@ -471,7 +478,7 @@ static void the_last_good_image_stays(void **state)
     expect(&o, "rest", "ImportProgressing");
 }
 
-/* The tag has moved back: the older image is used again, and not the next to go. */
+/* It is also not the next image to be deleted. */
 static void an_older_image_is_reused_when_the_tag_moves_back(void **state)
 {
     struct dc_ic_image images[] = {IMAGE("os-new", "2026-09", DC_IC_COMPLETE, false, false),
@@ -491,7 +498,7 @@ static void an_older_image_is_reused_when_the_tag_moves_back(void **state)
     expect(&o, "remove image", "UpToDate");
 }
 
-/* From a claim to a snapshot, step by step; the claim stays as long as anybody reads it. */
+/* The PVC stays as long as anything reads it. */
 static void an_image_moves_from_pvc_to_snapshot_step_by_step(void **state)
 {
     struct dc_ic_image images[] = {IMAGE("os-new", "2026-09", DC_IC_COMPLETE, false, false),
@@ -524,7 +531,7 @@ static void an_image_moves_from_pvc_to_snapshot_step_by_step(void **state)
     expect(&o, "rest", "UpToDate");
     o.keep = 1;
     expect(&o, "remove image", "UpToDate");
-    /* Where snapshots are not wanted any more, those that are there are used on. */
+    /* Existing snapshots are still used after the profile stops asking for them. */
     o.keep = 3;
     o.wants_snapshots = false;
     expect(&o, "rest", "UpToDate");

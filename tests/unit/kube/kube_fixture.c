@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/kube/kube_fixture.c - a Kubernetes client on a loop, before a server that plays a script. */
+/*
+ * unit/kube/kube_fixture.c - a Kubernetes client on an event loop, connected to a scripted
+ * server.
+ */
 #include "unit/kube/kube_fixture.h"
 
 #include <setjmp.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/kube/kube_fixture.h - a Kubernetes client on a loop, before a server that plays a script. */
+/*
+ * unit/kube/kube_fixture.h - a Kubernetes client on an event loop, connected to a scripted
+ * server.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,5 +22,5 @@ struct kube_fixture {
 /* The script is borrowed until kube_end(). */
 void kube_begin(struct kube_fixture *fx, const struct t_reply *script, size_t n);
 void kube_end(struct kube_fixture *fx);
-/* Run the loop; whether *n reaches want within ms. */
+/* Runs the loop, and returns whether *n reaches `want` within `ms`. */
 bool kube_reaches(struct kube_fixture *fx, const unsigned *n, unsigned want, uint64_t ms);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Base64 as Secrets and kubeconfigs have it. */
+/* Base64 as in Secrets and kubeconfigs. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

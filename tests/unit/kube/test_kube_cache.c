@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The cache: what it holds and what it tells, event by event and list by list. */
+/* The cache's contents and notifications after each event and list. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +19,7 @@
 
 static char told[1024]; /* "+n/a.1 ~n/a.1>2 -n/a.2 " */
 
-static bool twice; /* the list that is told shows a name twice */
+static bool twice; /* The next list contains a name twice. */
 
 static void changed(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
 {
@@ -61,7 +61,7 @@ static int set_up(void **state)
     return dc_kube_cache_new(DC_KUBE_PVC, trim, &events, &cache, &err);
 }
 
-/* Nobody is told, nothing is taken out. */
+/* Creates a cache without notifications, which keeps all fields. */
 static int set_up_quiet(void **state)
 {
     const struct dc_kube_cache_events nobody = {0};
@@ -118,16 +118,16 @@ static void watch_events_add_update_and_remove_objects(void **state)
     assert_string_equal(dc_json_str(kept, "apiVersion"), "v1");
 
     put("a", "u1", "1");
-    is_told(""); /* a watch may repeat itself */
+    is_told(""); /* A watch may repeat an event. */
     put("a", "u1", "2");
     is_told("~n/a.1>2 ");
     put("a", "u1", "1");
-    is_told(""); /* known from a list of a newer state */
+    is_told(""); /* A newer list has already shown this. */
     assert_string_equal(dc_json_str(kept, "metadata.resourceVersion"), "1"); /* a snapshot */
     put("a", "u2", "3");
     is_told("-n/a.2 +n/a.3 ");
     assert_null(dc_kube_cache_by_uid(cache, "u1"));
-    drop("a", "u1"); /* late: another one lives there now */
+    drop("a", "u1"); /* A late event: the name belongs to a new object. */
     drop("zz", "u9");
     is_told("");
     drop("a", "u2");
@@ -206,11 +206,11 @@ static void published_pages_of_an_unfinished_list_are_visible(void **state)
     page(json_pack("[o, o]", object("a", "u1", "1"), object("b", "u2", "2")));
     dc_kube_cache_list_publish(cache);
     is_told("+n/a.1 +n/b.2 ");
-    dc_kube_cache_list_begin(cache); /* it has failed */
+    dc_kube_cache_list_begin(cache); /* The previous list has failed. */
     page(json_pack("[o, o]", object("b", "u3", "3"), object("c", "u4", "9")));
     dc_kube_cache_list_publish(cache);
     is_told("-n/b.2 +n/b.3 +n/c.9 ");
-    change("c", "u4", "8", false); /* the page was of a newer state */
+    change("c", "u4", "8", false); /* The page was newer than this event. */
     change("c", "u4", "9", false);
     dc_kube_cache_list_commit(cache);
     is_told("-n/a.1 ");
@@ -269,7 +269,7 @@ static void objects_without_name_or_uid_are_rejected(void **state)
     is_told("");
 }
 
-/* Trees come and go; what they say stays, and so does what was taken a reference of. */
+/* Parsed trees are evicted, but their contents and any references to them stay valid. */
 static void packed_objects_are_parsed_again_unchanged(void **state)
 {
     char name[16], uid[16];
@@ -306,7 +306,7 @@ static void packed_objects_are_parsed_again_unchanged(void **state)
     }
 }
 
-/* A volume as csi-provisioner makes it. */
+/* A PV as csi-provisioner creates it. */
 #define VOLUME                                                                           \
     "{\"metadata\":{\"name\":\"pvc-7c9d0a9e-3f6c-4b1e-9a55-%012d\",\"uid\":\"%d\","      \
     "\"resourceVersion\":\"814253\",\"creationTimestamp\":\"2026-01-01T00:00:00Z\","     \
@@ -321,7 +321,7 @@ static void packed_objects_are_parsed_again_unchanged(void **state)
     "\"persistentVolumeReclaimPolicy\":\"Delete\",\"storageClassName\":\"fast\","        \
     "\"volumeMode\":\"Filesystem\"},\"status\":{\"phase\":\"Bound\"}}"
 
-/* Many, of which nothing is asked. */
+/* None of the objects is read. */
 static void a_packed_object_needs_little_memory(void **state)
 {
     enum { MANY = 2000, MOST = 1536 };
@@ -340,7 +340,6 @@ static void a_packed_object_needs_little_memory(void **state)
     assert_in_range(each, 0, MOST);
 }
 
-/* A server that shows one name twice in a list. */
 static void a_name_listed_twice_is_stored_once(void **state)
 {
     (void)state;
@@ -364,7 +363,9 @@ static void put_version(const char *uid, const char *version, bool deleted)
                      0);
 }
 
-/* Answers have told of a deletion and of a successor; then the watch comes with all that was before. */
+/*
+ * Responses have shown a deletion and a new object. Then the watch delivers the earlier events.
+ */
 static void a_late_watch_does_not_bring_back_deleted_objects(void **state)
 {
     (void)state;

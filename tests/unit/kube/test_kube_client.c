@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Requests over a scripted server: what is tried again, and what is told when. */
+/* Requests to a scripted server: retries, and when callbacks run. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -52,7 +52,7 @@ static struct got ask(const struct dc_kube_request *request)
     struct dc_err err = {0};
 
     assert_int_equal(dc_kube_start(fx.kube, request, done, &g, NULL, &err), 0);
-    assert_int_equal(g.n, 0); /* never from inside */
+    assert_int_equal(g.n, 0); /* The callback never runs synchronously. */
     assert_true(kube_reaches(&fx, &g.n, 1, 60000));
     return g;
 }
@@ -146,7 +146,7 @@ static void a_request_is_retried_when_the_server_asks_for_it(void **state)
 struct told {
     unsigned n;
     int status[4];
-    bool same; /* verb, resource and place of the request */
+    bool same; /* The verb, resource and location match the request. */
 };
 
 static void on_told(void *arg, const struct dc_kube_exchange *x)
@@ -159,7 +159,7 @@ static void on_told(void *arg, const struct dc_kube_exchange *x)
               strcmp(x->ref->name, "c") == 0 && x->duration_ns > 0;
 }
 
-/* Each try, and the one that got no answer. */
+/* That includes an attempt without a response. */
 static void every_attempt_is_reported_to_the_observer(void **state)
 {
     static const struct t_reply script[] = {{.status = 429},
@@ -192,7 +192,7 @@ static void retries_end_at_the_deadline(void **state)
     (void)state;
 
     kube_begin(&fx, script, DC_LEN(script));
-    request.timeout_ms = 2000; /* enough for one answer on a busy machine */
+    request.timeout_ms = 2000; /* Enough for one response on a busy machine. */
     uint64_t begun = dc_clock_ns();
     struct got g = ask(&request);
     assert_true(dc_clock_ns() - begun < 20 * DC_NS_PER_S);
@@ -231,7 +231,8 @@ static void an_invalid_response_has_an_unknown_result(void **state)
         assert_int_equal(g.err.kind, rows[i].kind);
         if (!strstr(g.err.msg, rows[i].text))
             fail_msg("row %zu: got \"%s\"", i, g.err.msg);
-        assert_int_equal(t_server_requests(fx.server), 1); /* a write may have been done */
+        /* A write may have succeeded, so it is not repeated. */
+        assert_int_equal(t_server_requests(fx.server), 1);
         kube_end(&fx);
     }
 }
@@ -280,7 +281,7 @@ static void a_rotated_token_is_used(void **state)
     assert_non_null(strstr(t_server_request(fx.server, 0), "Authorization: Bearer first\r\n"));
     assert_non_null(strstr(t_server_request(fx.server, 1), "Authorization: Bearer second\r\n"));
 
-    g = ask(&get); /* refused for good: one more try, not more */
+    g = ask(&get); /* A permanent rejection is retried only once. */
     assert_int_equal(g.answer, DC_KUBE_DENIED);
     assert_int_equal(t_server_requests(fx.server), 4);
     assert_int_equal(unlink(path), 0);
@@ -321,11 +322,11 @@ static void a_cancelled_request_gets_no_callback(void **state)
     dc_kube_cancel(NULL);
     dc_kube_stats(fx.kube, &stats);
     assert_int_equal(stats.running, 1);
-    kube_end(&fx); /* with one still under way */
+    kube_end(&fx); /* One request is still in flight. */
     assert_int_equal(g.n + waiting.n, 0);
 }
 
-/* Whether so many requests come to the server, and for a while no more. */
+/* Whether the server gets exactly this many requests, and then none for a while. */
 static bool come(size_t want)
 {
     const unsigned none = 0;
@@ -354,13 +355,13 @@ static void requests_beyond_the_limit_wait_for_a_free_slot(void **state)
     assert_true(come(40));
     assert_int_equal(dc_kube_start(fx.kube, &lease, done, &g, NULL, &err), 0);
     assert_true(come(41));
-    dc_kube_cancel(calls[120]); /* it waits: nothing is free by that */
+    dc_kube_cancel(calls[120]); /* A queued request frees no slot. */
     dc_kube_cancel(calls[149]); /* the last one                     */
     dc_kube_cancel(calls[7]);
     dc_kube_cancel(calls[8]);
     dc_kube_cancel(calls[9]);
     assert_true(come(43)); /* one of the three was beside the forty */
-    kube_end(&fx);         /* with some still waiting */
+    kube_end(&fx);         /* Some requests are still queued. */
     assert_int_equal(g.n, 0);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Kubeconfigs good and bad, and the files of a pod. */
+/* Valid and invalid kubeconfigs, and a pod's ServiceAccount files. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -181,11 +181,12 @@ static void an_explicit_file_precedes_the_environment_and_the_pod(void **state)
     setenv("KUBECONFIG", "/nonexistent::config", 1);
     assert_int_equal(dc_kube_config_load(NULL, NULL, &d, &err), 0);
     assert_string_equal(d.server, "https://b");
-    setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1", 1); /* in a pod, too */
+    setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1", 1); /* Even inside a pod. */
     assert_int_equal(dc_kube_config_load(NULL, "a", &named, &err), 0);
     assert_string_equal(named.server, "https://a:6443");
     unsetenv("KUBECONFIG");
-    assert_int_equal(dc_kube_config_load(NULL, "a", &e, &err), -1); /* never the pod's own */
+    /* A context never selects the pod's account. */
+    assert_int_equal(dc_kube_config_load(NULL, "a", &e, &err), -1);
     assert_int_equal(err.kind, DC_NOT_FOUND);
     dc_err_clear(&err);
     unsetenv("KUBERNETES_SERVICE_HOST");
@@ -193,7 +194,7 @@ static void an_explicit_file_precedes_the_environment_and_the_pod(void **state)
     assert_int_equal(dc_kube_config_load(NULL, NULL, &e, &err), -1);
     assert_non_null(strstr(err.msg, "KUBECONFIG=/nonexistent"));
     dc_err_clear(&err);
-    /* None at all: then the account of the pod, of which half is missing here. */
+    /* Without a kubeconfig, the pod's account is used, which is incomplete here. */
     unsetenv("KUBERNETES_SERVICE_PORT");
     setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1", 1);
     put("config", "");
@@ -204,7 +205,7 @@ static void an_explicit_file_precedes_the_environment_and_the_pod(void **state)
     unsetenv("KUBECONFIG");
 }
 
-/* Of each name the first counts, with paths beside its own file, and the first current-context. */
+/* Paths are relative to their own file, and the first current-context counts. */
 static void the_first_definition_wins_when_kubeconfigs_are_merged(void **state)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0}, other = {0};
@@ -233,7 +234,7 @@ static void the_first_definition_wins_when_kubeconfigs_are_merged(void **state)
     (void)rmdir("more");
 }
 
-/* An exec plugin that asks for its cluster gets the CA itself, wherever the kubeconfig has it. */
+/* It gets the data even if the kubeconfig references a file. */
 static void an_exec_plugin_gets_the_ca_data(void **state)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0}, none = {0};
@@ -256,7 +257,7 @@ static void an_exec_plugin_gets_the_ca_data(void **state)
     assert_non_null(strstr(err.msg, "none.crt"));
 }
 
-/* A person's own file goes before the account of the pod that they are in. */
+/* A user's kubeconfig takes precedence over the pod's account. */
 static void a_pod_also_considers_the_kubeconfig_in_its_home(void **state)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/credential_plugin.c: credentials from a program, and each way in which it may not bring them. */
+/*
+ * kube/credential_plugin.c: credentials from an exec plugin, and each way in which that can
+ * fail.
+ */
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -19,7 +22,7 @@
 #define V1     "client.authentication.k8s.io/v1"
 #define ANSWER "{\"apiVersion\":\"" V1 "\",\"kind\":\"ExecCredential\",\"status\":{"
 
-/* What a kubeconfig would have: `sh -c SCRIPT`. */
+/* Returns a kubeconfig's exec section for `sh -c SCRIPT`. */
 static json_t *shell(const char *script)
 {
     return json_pack("{ss ss s[ss]}", "apiVersion", V1, "command", "sh", "args", "-c", script);
@@ -62,7 +65,7 @@ static void a_plugin_can_return_a_client_certificate(void **state)
     assert_string_equal(c.key_pem, "K");
 }
 
-/* What it is told: its environment, ours, and of the cluster only what is meant for it. */
+/* The plugin also inherits this process's environment. */
 static void a_plugin_gets_its_environment_and_no_secrets_of_the_cluster(void **state)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
@@ -86,7 +89,7 @@ static void a_plugin_gets_its_environment_and_no_secrets_of_the_cluster(void **s
     assert_non_null(strstr(c.token, "|ours|theirs"));
 }
 
-/* A command with a path stands beside the kubeconfig; signals are as in a shell. */
+/* The plugin's signal dispositions are those of a shell. */
 static void a_relative_command_is_found_beside_the_kubeconfig(void **state)
 {
     char dir[] = "/tmp/dc-exec-XXXXXX", path[64];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/kube/test_kube_credential_refresh.c - credentials that are over, or that the server refuses, are brought anew. */
+/* unit/kube/test_kube_credential_refresh.c - expired or rejected credentials are refreshed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +17,7 @@
 #include "unit/kube/kube_fixture.h"
 
 #define V1 "client.authentication.k8s.io/v1"
-/* Its token says how often it was run. */
+/* The token shows how often the plugin has run. */
 #define SCRIPT                                                                                 \
     "echo >>runs; printf '{\"apiVersion\":\"" V1 "\",\"kind\":\"ExecCredential\",\"status\":{" \
     "\"token\":\"run-%d\",\"expirationTimestamp\":\"%s\"}}' $(wc -l <runs) "
@@ -36,7 +36,7 @@ static void on_reply(void *arg, const struct dc_kube_reply *reply)
     (*(unsigned *)arg)++;
 }
 
-/* Two requests; which tokens came is in `tokens`. */
+/* Sends two requests, and stores their tokens in `tokens`. */
 static void ask_twice(const char *until, const struct t_reply *script, size_t n,
                       const char *const *tokens, size_t n_tokens)
 {
@@ -93,7 +93,7 @@ static void rejected_credentials_run_the_plugin_again(void **state)
     ask_twice("2999-01-01T00:00:00Z", script, DC_LEN(script), tokens, DC_LEN(tokens));
 }
 
-/* Standard input is none of the program's unless it may ask; and nobody is here to be asked. */
+/* There is no terminal in this test. */
 static void a_plugin_gets_standard_input_only_if_it_is_interactive(void **state)
 {
     static const struct {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Events: made once, counted up, bounded. The server's reader leaves a body before the next head. */
+/*
+ * Events are created once, then counted, and their number is bounded. The scripted server
+ * records each request's body in front of the next request's headers.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -65,7 +68,7 @@ static void run_for(uint64_t ms)
     (void)kube_reaches(&fx, &never, 1, ms);
 }
 
-/* Until the server has had so many requests and all are answered, or ten minutes are over. */
+/* Runs until the server has responded to this many requests, or for ten minutes. */
 static void run_until(size_t requests)
 {
     struct dc_kube_stats stats = {.running = 1};
@@ -94,7 +97,8 @@ static void a_repeated_event_increases_the_count(void **state)
         assert_int_equal(tell(events, "same"), 0);
     run_until(2);
     run_for(60);
-    assert_int_equal(t_server_requests(fx.server), 2); /* one made, one update for three more */
+    /* One create, and one update for three repeats. */
+    assert_int_equal(t_server_requests(fx.server), 2);
     assert_true(asked(0, "POST /api/v1/namespaces/n/events?fieldManager=test"));
     assert_true(asked(1, "PATCH /api/v1/namespaces/n/events/c."));
     assert_true(asked(1, "\"reportingComponent\":\"decant-controller\"")); /* the first body */
@@ -111,7 +115,7 @@ static void a_repeated_event_increases_the_count(void **state)
     kube_end(&fx);
 }
 
-/* A server that is down is told of with how long it was waited for. */
+/* For example, an error about a server that is down includes the time waited. */
 static void messages_that_differ_only_in_numbers_share_an_event(void **state)
 {
     static const struct t_reply script[] = {{.status = 201, BODY("{}")}, {BODY("{}")}};
@@ -182,7 +186,7 @@ static void the_number_of_remembered_events_is_limited(void **state)
     }
     assert_int_equal(t_server_requests(fx.server), 5);
     assert_true(asked(2, "POST "));
-    assert_true(asked(3, "POST "));  /* "a" had made room for "c" */
+    assert_true(asked(3, "POST "));  /* "a" was evicted for "c". */
     assert_true(asked(4, "PATCH ")); /* "c" was still known */
     dc_kube_events_free(events);
     kube_end(&fx);
@@ -217,7 +221,8 @@ static void long_names_and_messages_are_truncated_and_sanitised(void **state)
     kube_begin(&fx, script, 1);
     struct dc_kube_events *events = recorder(0);
     memset(message, 'm', sizeof message);
-    memcpy(message + DC_KUBE_EVENT_MESSAGE - 4, "\xc3\xa9", 2); /* a letter across the cut */
+    /* A multi-byte character at the limit. */
+    memcpy(message + DC_KUBE_EVENT_MESSAGE - 4, "\xc3\xa9", 2);
     message[sizeof message - 1] = '\0';
     memset(name, 'n', sizeof name);
     memcpy(name + 195, "-.-.-", 5);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_kube_json_compression.c - a text with codes for its keys and common values is shorter, and comes back as it was. */
+/*
+ * test_kube_json_compression.c - replacing keys and common values with codes shortens JSON
+ * text, and is reversible.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +17,7 @@
 
 static const struct dc_kube_own_values own = {{"disk", "7c9d0a9e", ""}};
 
-/* The shortened text. */
+/* Returns the compressed text. */
 static char *round_trip(struct dc_kube_text_codes *c, const char *text)
 {
     char *coded = strdup(text);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Values are found in JSON text, whatever its strings hold. */
+/* Finding values in JSON text, whatever its strings contain. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

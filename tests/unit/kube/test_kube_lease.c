@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* One leader: taken, renewed, waited for, lost in time, given back. */
+/* Leader election: acquiring, renewing, awaiting, losing and releasing the Lease. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -72,7 +72,7 @@ static void on_next(void *arg, const struct dc_kube_reply *reply)
     (*answered)++;
 }
 
-/* Requests have a third of it. A busy machine holds this process up for a while. */
+/* Requests time out after a third of this. It allows for stalls on a busy machine. */
 #define DURATION_MS 3000
 
 static struct dc_kube_lease *begin_as(const struct t_reply *script, size_t n, bool takes_over)
@@ -114,7 +114,7 @@ static bool asked(size_t i, const char *what)
     return head && strstr(head, what);
 }
 
-/* The server's reader leaves a body before the next head of its connection. */
+/* The scripted server records a request's body in front of the next request's headers. */
 static bool sent(size_t i, const char *what)
 {
     return asked(i + 1, what);
@@ -137,7 +137,7 @@ static void a_missing_lease_is_created_and_renewed(void **state)
     assert_true(kube_reaches(&fx, &acquired, 1, 60000));
     assert_true(dc_kube_lease_held(lease));
     assert_int_equal(transitions, 0);
-    run_for(DURATION_MS + 500); /* longer than it lasts without renewals */
+    run_for(DURATION_MS + 500); /* Longer than the Lease lasts without renewals. */
     assert_true(dc_kube_lease_held(lease));
     assert_int_equal(acquired, 1);
     assert_int_equal(lost, 0);
@@ -145,7 +145,8 @@ static void a_missing_lease_is_created_and_renewed(void **state)
     assert_true(asked(1, "POST /apis/coordination.k8s.io/v1/namespaces/n/leases?"));
     assert_true(asked(2, "PUT "));
     assert_true(sent(2, "\"resourceVersion\":\"1\""));
-    assert_true(sent(2, "\"acquireTime\":\"2026-01-01T00:00:00.000000Z\"")); /* since then */
+    /* The acquire time is unchanged. */
+    assert_true(sent(2, "\"acquireTime\":\"2026-01-01T00:00:00.000000Z\""));
     end(lease);
 }
 
@@ -161,7 +162,7 @@ static void our_own_lease_is_reclaimed_after_a_restart(void **state)
     end(lease);
 }
 
-/* Its holder is gone: not before the time of the lease has passed here. */
+/* The Lease's duration is measured on the local clock. */
 static void an_abandoned_lease_is_taken_after_it_expires(void **state)
 {
     static const struct t_reply other = {LEASE("7", "other", "1", "3")};
@@ -205,7 +206,7 @@ static void a_lease_that_is_being_renewed_is_not_taken(void **state)
     end(lease);
 }
 
-/* At once; but it works only when the other one must have stopped. */
+/* The Lease itself is taken at once. */
 static void a_forced_takeover_waits_until_the_holder_must_have_stopped(void **state)
 {
     static const struct t_reply script[] = {{LEASE("1", "other", "1", "0")},
@@ -216,7 +217,7 @@ static void a_forced_takeover_waits_until_the_holder_must_have_stopped(void **st
     assert_true(kube_reaches(&fx, &acquired, 1, 60000));
     assert_true(asked(1, "PUT "));
     assert_false(dc_kube_lease_held(lease));
-    run_for(1200); /* the other one has a second */
+    run_for(1200); /* The previous holder gets one second. */
     assert_true(dc_kube_lease_held(lease));
     assert_int_equal(lost, 0);
     end(lease);
@@ -230,12 +231,12 @@ static void a_released_lease_is_acquired_without_waiting(void **state)
     struct dc_kube_lease *lease = begin(script, DC_LEN(script));
 
     (void)state;
-    assert_true(kube_reaches(&fx, &follows, 1, 60000)); /* somebody else was faster */
+    assert_true(kube_reaches(&fx, &follows, 1, 60000)); /* Another controller was faster. */
     assert_int_equal(acquired, 0);
     end(lease);
 }
 
-/* It may not be read, then not written: told once each time, whatever can be done in between. */
+/* First reading is denied and then writing, with successful requests in between. */
 static void missing_permissions_are_reported_once_each(void **state)
 {
     static const struct t_reply denied = {.status = 403, BODY("{}")};
@@ -258,7 +259,7 @@ static void missing_permissions_are_reported_once_each(void **state)
     end(lease);
 }
 
-/* A server that cannot be asked for a moment is no news; one that cannot for long is, once. */
+/* It is reported once. */
 static void only_a_long_outage_is_reported(void **state)
 {
     static const struct t_reply script[] = {{.status = 500, BODY("{}")}};
@@ -281,7 +282,10 @@ static void an_unrenewed_lease_is_given_up_before_others_can_take_it(void **stat
     uint64_t took = UINT64_MAX;
 
     (void)state;
-    /* Before anybody else may take it. A busy machine may hold this process up, but not each time. */
+    /*
+     * The loss must be noticed before another controller may take the Lease. A busy machine may
+     * delay one attempt, but not all.
+     */
     for (int i = 0; i < 10 && took >= DURATION_MS * DC_NS_PER_MS; i++) {
         struct dc_kube_lease *lease = begin(script, DC_LEN(script));
         uint64_t began = dc_clock_ns();
@@ -310,7 +314,7 @@ static void a_lease_taken_by_another_holder_is_reported_as_lost(void **state)
     end(lease);
 }
 
-/* A renewal whose answer was lost: the object is another one, and still ours. */
+/* A renewal's response was lost, so the Lease has changed but is still ours. */
 static void a_conflict_with_our_own_renewal_keeps_the_lease(void **state)
 {
     static const struct t_reply script[] = {{.status = 404, BODY("{}")},
@@ -351,7 +355,10 @@ static void releasing_the_lease_clears_its_holder(void **state)
     end(lease);
 }
 
-/* A renewal was under way, and the server has stored it. Or another one has the lease by then, and keeps it. */
+/*
+ * The server has stored a renewal that was in flight. If another controller holds the Lease by
+ * then, it keeps it.
+ */
 static void a_release_is_retried_after_a_conflict_if_the_lease_is_still_ours(void **state)
 {
     const struct t_reply found[] = {{LEASE("2", "me", "1", "0")},

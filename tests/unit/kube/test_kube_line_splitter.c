@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Lines, whatever pieces they come in. */
+/* Splitting lines, however the input is fragmented. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The objects of a list are read one by one, however its bytes are cut. */
+/* The objects of a list are parsed one by one, however the input is fragmented. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -24,7 +24,7 @@ static int read_object(const void *arg, struct dc_json_span object, json_t **ret
     return 0;
 }
 
-/* The list, NULL after a failure. No object may have more than 32 bytes. */
+/* Returns the list, or NULL on failure. Objects are limited to 32 bytes. */
 static json_t *read_list(const char *text, size_t fragment)
 {
     struct dc_kube_items items = {.reader.read = read_object, .item = DC_BUF(32)};

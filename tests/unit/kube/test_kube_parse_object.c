@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Objects lose who has written which of their fields, and nothing else. */
+/* Parsing removes managedFields from an object, and nothing else. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +14,7 @@
 static void managed_fields_are_stripped_while_parsing(void **state)
 {
     static const struct {
-        const char *text, *expected; /* NULL: no JSON */
+        const char *text, *expected; /* NULL if the text is not JSON. */
     } rows[] = {
         {"{}", "{}"},
         {"{\"a\":[1,[2]],\"b\":\"x\"}", "{\"a\":[1,[2]],\"b\":\"x\"}"},
@@ -30,7 +30,7 @@ static void managed_fields_are_stripped_while_parsing(void **state)
          "{\"managedFields\":[\"f:dataSource\",\"f:dataSourceRef\"]}"},
         {"{\"managedFields\":[{\"f:spec\":{\"f:dataSourceRef\":{}}}],\"b\":1}",
          "{\"managedFields\":[\"f:dataSourceRef\"],\"b\":1}"},
-        /* In a text it is a part of the text. */
+        /* Inside a string, the key is ordinary text. */
         {"{\"a\":\"{\\\"managedFields\\\":[1]}\"}", "{\"a\":\"{\\\"managedFields\\\":[1]}\"}"},
         {"{\"managedFields\":null}", "{\"managedFields\":null}"},
         {"{\"managedFields\":[{\"a\":1}", NULL},

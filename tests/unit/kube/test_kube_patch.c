@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* JSON Patches as they go over the wire. */
+/* The JSON Patches that are sent to the API server. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -51,10 +51,11 @@ static void a_missing_value_invalidates_the_whole_patch(void **state)
     struct dc_err err = {0};
     (void)state;
 
-    dc_kube_patch_test(&p, json_string("\xff"), "spec"); /* no UTF-8: NULL */
+    dc_kube_patch_test(&p, json_string("\xff"), "spec"); /* Invalid UTF-8 gives NULL. */
     dc_kube_patch_add(&p, json_string("x"), "spec");
     assert_int_equal(dc_kube_patch_check(&p, &err), -1);
-    assert_int_equal(json_array_size(p.ops), 0); /* never a patch that lost its test */
+    /* A patch must never be sent without its test. */
+    assert_int_equal(json_array_size(p.ops), 0);
 }
 
 static void a_status_patch_replaces_the_whole_status(void **state)
@@ -108,7 +109,7 @@ static void removing_several_finalizers_adjusts_their_indexes(void **state)
             "{\"op\":\"remove\",\"path\":\"/metadata/finalizers/1\"}]");
     assert_false(dc_kube_patch_finalizer_remove(&q, object, "x"));
     is_patch(&q, "[]");
-    /* Each index holds for the list as the removals before it have left it. */
+    /* Each index refers to the list after the preceding removals. */
     assert_true(dc_kube_patch_finalizer_remove(&both, object, "a", "x", "c"));
     is_patch(
         &both,

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_kube_pod_exec.c - commands in containers: what the frames of the server mean, however they are cut. */
+/*
+ * test_kube_pod_exec.c - running commands in containers: parsing the server's frames, however
+ * they are fragmented.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +20,7 @@
     .status = 101, .no_length = true, .ignore_range = true,    \
     .headers = "Connection: Upgrade\r\nUpgrade: websocket\r\n" \
                "Sec-WebSocket-Protocol: v5.channel.k8s.io\r\n"
-/* A binary frame of so many bytes, in octal as C has them, with its channel. */
+/* A binary frame with its length in octal, its channel and its text. */
 #define FRAME(octal_len, channel, text) "\202" octal_len channel text
 
 struct got {
@@ -75,11 +78,12 @@ static void a_successful_command_returns_its_output(void **state)
                            "GET /api/v1/namespaces/n/pods/p/exec?stdout=true&stderr=true"
                            "&container=db&command=sh&command=-c&command=a%20b%26c "));
     assert_non_null(strstr(request, "Upgrade: websocket\r\n"));
-    assert_non_null(strstr(request, "Accept: */*\r\n")); /* else: 406 */
+    /* Otherwise the server responds with 406. */
+    assert_non_null(strstr(request, "Accept: */*\r\n"));
     assert_non_null(strstr(request, "Sec-WebSocket-Key: "));
 }
 
-/* With a length in two bytes. */
+/* This frame has a two-byte length. */
 static void a_failed_command_returns_its_exit_code(void **state)
 {
     static const char frames[] =
@@ -144,7 +148,7 @@ static void a_connection_or_protocol_error_is_not_an_exit_code(void **state)
     }
 }
 
-/* Much output is cut, and does not hold up the end. */
+/* Long output is truncated, and does not delay the result. */
 static void only_the_beginning_of_the_output_is_kept(void **state)
 {
     static char frames[64 * 120 + 64];

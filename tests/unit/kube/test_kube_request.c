@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What each verb becomes: method, path, query, body. */
+/* The HTTP method, path, query and body of each verb. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -124,7 +124,7 @@ static void inconsistent_requests_are_rejected(void **state)
     const struct dc_kube_request bad[] = {
         {.verb = DC_KUBE_GET, .ref = all},
         {.verb = DC_KUBE_LIST, .ref = one},
-        {.verb = DC_KUBE_DELETE, .ref = all}, /* never a whole collection */
+        {.verb = DC_KUBE_DELETE, .ref = all}, /* A whole collection is never deleted. */
         {.verb = DC_KUBE_CREATE, .ref = all},
         {.verb = DC_KUBE_CREATE, .ref = {.kind = DC_KUBE_PVC}, .body = object},
         {.verb = DC_KUBE_CREATE, .ref = one, .body = object},

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Paths of resources, and names that try to leave them. */
+/* The paths of resources, and names that try to escape from them. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

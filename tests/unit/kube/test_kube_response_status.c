@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What answers of the API server mean. The bodies are as kube-apiserver v1.36 sends them. */
+/* Interpreting the API server's responses. The bodies are those of kube-apiserver v1.36. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

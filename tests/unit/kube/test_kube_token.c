@@ -34,7 +34,7 @@ static int remove_dir(void **state)
     return rmdir(dir);
 }
 
-/* As kubelet does it: a new file is moved over the old one. */
+/* Renames a new file over the old one, as kubelet does. */
 static void put(const char *text)
 {
     FILE *f = fopen(other, "w");
@@ -51,7 +51,7 @@ static void a_changed_token_file_is_read_again(void **state)
     (void)state;
 
     assert_int_equal(dc_kube_token_init(&t, path, "fixed", &err), 0);
-    assert_int_equal(dc_kube_token_refresh(&t, &err), -1); /* no file, and never had one */
+    assert_int_equal(dc_kube_token_refresh(&t, &err), -1); /* The file has never existed. */
     assert_int_equal(err.kind, DC_UNAVAILABLE);
     dc_err_clear(&err);
 
@@ -61,11 +61,11 @@ static void a_changed_token_file_is_read_again(void **state)
     put("first\n");
     assert_int_equal(dc_kube_token_refresh(&t, &err), 0);
     assert_string_equal(t.text, "first");
-    put("other"); /* as long as the first, and as soon */
+    put("other"); /* The same length and time as the first token. */
     assert_int_equal(dc_kube_token_refresh(&t, &err), 0);
     assert_string_equal(t.text, "other");
 
-    put(""); /* half-written: the old one stays */
+    put(""); /* A half-written file keeps the old token. */
     assert_int_equal(dc_kube_token_refresh(&t, &err), 0);
     assert_string_equal(t.text, "other");
     assert_int_equal(unlink(path), 0);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The way to the API server: under another name, and through a proxy, which the scripted server plays. */
+/*
+ * Connecting to the API server under another name, and through a proxy, which the scripted
+ * server imitates.
+ */
 #include <linux/filter.h>
 #include <netinet/in.h>
 #include <setjmp.h>
@@ -65,7 +68,7 @@ static void count_answer(void *arg, const struct dc_kube_reply *reply)
     ++*(unsigned *)arg;
 }
 
-/* Takes config. */
+/* Takes ownership of `config`. */
 static void assert_asks(struct dc_kube_config config, const char *first_line)
 {
     const struct dc_kube_request request = {.verb = DC_KUBE_GET,

@@ -28,7 +28,8 @@ static struct kube_fixture fx;
         BODY("{\"metadata\":{\"resourceVersion\":\"" version "\",\"continue\":\"" page \
              "\"},\"items\":[" items "]}")                                             \
     }
-#define CHECK(version)      LIST(version, "more", ITEM("a", "ua", "1")) /* before a watch goes on */
+/* The list that is checked before a watch resumes. */
+#define CHECK(version)      LIST(version, "more", ITEM("a", "ua", "1"))
 #define EVENT(type, object) "{\"type\":\"" type "\",\"object\":" object "}\n"
 #define BOOKMARK(version) \
     EVENT("BOOKMARK", "{\"metadata\":{\"resourceVersion\":\"" version "\"}}")
@@ -38,7 +39,7 @@ static struct kube_fixture fx;
         BODY(" "), .stall = true, .stall_after = 0 \
     }
 
-static uint64_t later_ns; /* what the clock shows beside the time that has passed */
+static uint64_t later_ns; /* An offset for the clock. */
 
 uint64_t __real_dc_clock_ns(void);
 uint64_t __wrap_dc_clock_ns(void);
@@ -48,7 +49,7 @@ uint64_t __wrap_dc_clock_ns(void)
     return __real_dc_clock_ns() + later_ns;
 }
 
-/* Where a list and a watch are under way at once, each has its script. Each page then takes 20 s. */
+/* A concurrent watch has its own scripted server. Each page of the list then takes 20 s. */
 static struct t_server *watch_server;
 
 int __real_dc_http_start(struct dc_http *http, const struct dc_http_spec *spec,
@@ -73,7 +74,7 @@ int __wrap_dc_http_start(struct dc_http *http, const struct dc_http_spec *spec,
 
 struct seen {
     struct dc_kube_watch *watch;
-    uint64_t outage_ns; /* passes with the first trouble */
+    uint64_t outage_ns; /* The clock advances by this at the first error. */
     unsigned synced, troubles, changes, gone_back;
     char told[256]; /* "+a1 ~a2 -a2 " */
     char trouble[512];
@@ -191,7 +192,7 @@ static void lists_watches_resumes(size_t fragment, bool chunked)
     assert_true(asked(2, "watch=true&allowWatchBookmarks=true&timeoutSeconds="));
     assert_true(asked(2, "&resourceVersion=10 HTTP"));
     assert_true(asked(3, "?limit=1 HTTP"));
-    assert_true(asked(4, "&resourceVersion=20 HTTP")); /* the bookmark's */
+    assert_true(asked(4, "&resourceVersion=20 HTTP")); /* The bookmark's version. */
     assert_true(asked(5, "?limit=2 HTTP"));
     assert_true(asked(6, "&resourceVersion=30 HTTP"));
     dc_kube_watch_stats(s.watch, &stats);
@@ -247,7 +248,7 @@ static void lists_again_when_events_are_lost(void **state)
 
 #define NO_ITEMS(kind) BODY("{\"kind\":\"" kind "\",\"metadata\":{\"resourceVersion\":\"7\"}}")
 
-/* Only its kind tells an empty list without items from another answer. */
+/* Only its kind distinguishes such a list from another response. */
 static void a_list_without_items_is_accepted(void **state)
 {
     static const struct t_reply script[] = {
@@ -286,7 +287,7 @@ static void a_failed_list_is_retried(void **state)
     EVENT("MODIFIED", ITEM("b", "ub", "12")) \
     EVENT("MODIFIED", ITEM("b", "ub", "15")) EVENT("MODIFIED", ITEM("a", "ua", "18"))
 
-/* A page expires while the list is read: the rest is newer, and the watch brings what lies between. */
+/* The remaining pages are newer, and the watch delivers the changes in between. */
 static void an_expired_list_continues_with_the_servers_token(void **state)
 {
     static const struct t_reply script[] = {
@@ -310,7 +311,7 @@ static void an_expired_list_continues_with_the_servers_token(void **state)
     stop(&s);
 }
 
-/* Without a way on: again from the first page, and never all at once. */
+/* The new list is paginated too. */
 static void an_expired_list_without_a_token_starts_over(void **state)
 {
     static const struct t_reply script[] = {
@@ -330,7 +331,7 @@ static void an_expired_list_without_a_token_starts_over(void **state)
     assert_true(asked(2, "?limit=4 HTTP"));
     assert_true(asked(4, "?limit=4&continue=rest HTTP"));
     assert_true(asked(5, "?limit=8 HTTP"));
-    assert_true(asked(6, "?limit=4 HTTP")); /* after an answer that was cut */
+    assert_true(asked(6, "?limit=4 HTTP")); /* After a truncated response. */
     assert_string_equal(s.told, "+b2 ");
     assert_int_equal(s.troubles, 3);
     stop(&s);
@@ -363,14 +364,14 @@ static void a_watch_runs_during_a_long_list(void **state)
     struct seen s;
 
     (void)state;
-    pages[0].hold_after =
-        pages[0].len + pages[1].len; /* the first head is shorter than a page */
+    /* The first response's headers are shorter than a page. */
+    pages[0].hold_after = pages[0].len + pages[1].len;
     watch_server = t_server_start(events, DC_LEN(events));
     start_with(&s, pages, DC_LEN(pages),
                &(struct dc_kube_watch_spec){.kind = DC_KUBE_PVC, .packed = 4});
     until_events(&s, 2);
     assert_non_null(strstr(t_server_request(watch_server, 0), "&resourceVersion=10 HTTP"));
-    assert_string_equal(s.told, "+a1 "); /* of a packed kind, page by page */
+    assert_string_equal(s.told, "+a1 "); /* A packed kind is delivered page by page. */
     assert_int_equal(s.synced, 0);
     t_server_go(fx.server);
     assert_true(kube_reaches(&fx, &s.synced, 1, 60000));
@@ -431,7 +432,7 @@ static void only_what_the_reader_returns_is_cached(void **state)
     stop(&s);
 }
 
-/* etcd was restored from a backup: a watch from 10 would be silent until there is an 11. */
+/* After a restore of etcd, a watch from version 10 would be silent until version 11 exists. */
 static void a_restored_etcd_causes_a_new_list(void **state)
 {
     static const struct t_reply script[] = {
@@ -451,7 +452,8 @@ static void a_restored_etcd_causes_a_new_list(void **state)
     assert_true(asked(6, "&resourceVersion=19 HTTP"));
     assert_int_equal(s.gone_back, 1);
     assert_non_null(strstr(s.trouble, "gone back from resourceVersion 20 to 19"));
-    assert_string_equal(s.told, "+a1 +b2 -b2 ~a1 "); /* the same number, another history */
+    /* The same version number with another history. */
+    assert_string_equal(s.told, "+a1 +b2 -b2 ~a1 ");
     stop(&s);
 }
 
@@ -471,7 +473,7 @@ static void a_silent_connection_is_replaced(void **state)
     until_requests(6);
     assert_true(asked(3, "&resourceVersion=15 HTTP"));
     assert_true(asked(5, "&resourceVersion=15 HTTP"));
-    assert_int_equal(s.troubles, 1); /* nothing to tell is ordinary */
+    assert_int_equal(s.troubles, 1); /* A silent watch is not an error. */
     assert_non_null(strstr(s.trouble, "no response for"));
     stop(&s);
 }

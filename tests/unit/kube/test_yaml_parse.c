@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What YAML becomes as JSON, and what is refused. */
+/* Converting YAML to JSON, and what is rejected. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -51,7 +51,7 @@ static void yaml_values_are_converted_to_json(void **state)
     }
 }
 
-/* What is written is read as the same; and texts that YAML 1.1 takes for something else have quotes. */
+/* Strings that YAML 1.1 would read as another type are quoted. */
 static void written_yaml_parses_back_to_the_same_value(void **state)
 {
     static const struct {
@@ -115,7 +115,7 @@ static void unsupported_yaml_is_rejected_with_its_line(void **state)
     }
 }
 
-/* n times open, n times close: nested n deep. */
+/* Parses brackets nested n levels deep. */
 static int nested(int n, struct dc_err *err)
 {
     char text[256];

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/plan/plan_copies.c - a Clone that is copied, in the world of plan_world.h: the source's owner uses it
- * now and then, and what is read meanwhile is of no use.
+ * unit/plan/plan_copies.c - adds a copied Clone to the model of plan_world.h. The source's
+ * owner uses it now and then, which invalidates whatever is read meanwhile.
  *
- * A pod reads the source by a hidden claim of a second PersistentVolume. Kubernetes keeps that volume
- * while the claim is there, and the claim while the pod is.
+ * A pod reads the source through a temporary PVC for a duplicate PV. Kubernetes keeps that PV
+ * while the PVC exists, and the PVC while the pod exists.
  */
 #include "plan_copies.h"
 
@@ -45,7 +45,7 @@ void copies_see(const struct world *w, const struct objects *s, struct dc_observ
                                     .problem = ""};
 }
 
-/* The volume first; one that is still going is in the way. */
+/* Creates the PV first. One that is still terminating blocks that. */
 void copies_create(struct world *w, struct mind *m)
 {
     struct copy_source_state *t = &w->api.t;
@@ -67,7 +67,7 @@ void copies_drop(struct world *w, struct mind *m)
     m->observed.t = *t;
 }
 
-/* --- What happens by itself --- */
+/* --- The cluster's actions --- */
 
 bool copies_bind(struct world *w)
 {
@@ -100,9 +100,9 @@ bool copies_is_left(struct world *w)
     return true;
 }
 
-/* --- What people do --- */
+/* --- Users' actions --- */
 
-/* Whoever copies it finds out at the end, if nobody has told before. */
+/* The copier detects this at the end, unless the controller notices earlier. */
 bool copies_is_used(struct world *w)
 {
     if (w->left.uses == 0 || w->api.used)

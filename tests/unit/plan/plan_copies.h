@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/plan_copies.h - the part of plan_world.h about what is copied, where something is. */
+/* unit/plan/plan_copies.h - the part of plan_world.h that models the source of a copy. */
 #pragma once
 #include "plan_world.h"
 

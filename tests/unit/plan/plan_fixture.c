@@ -9,7 +9,7 @@
 static const struct dc_obs_worker no_worker = {
     .state = DC_WORKER_NONE, .name = "", .node = "", .reason = "", .message = ""};
 
-/* The claim with everything that it needs, and no hidden claim. */
+/* The PVC has everything that it needs, and no temporary PVC yet. */
 void at_resolve(struct dc_observed *o)
 {
     *o = (struct dc_observed){
@@ -92,7 +92,7 @@ void at_resolve(struct dc_observed *o)
     };
 }
 
-/* The same with a class that waits for a pod, which has been given node-1. */
+/* Like at_resolve(), with WaitForFirstConsumer and a pod scheduled to node-1. */
 void at_consumer(struct dc_observed *o)
 {
     at_resolve(o);
@@ -111,7 +111,7 @@ void at_pending(struct dc_observed *o)
     o->temporary_pvc.source_generation = 1;
 }
 
-/* The hidden claim of a class that waits: made for node-1. */
+/* The temporary PVC of a WaitForFirstConsumer class, created for node-1. */
 void at_pending_node(struct dc_observed *o)
 {
     at_consumer(o);
@@ -125,7 +125,7 @@ void at_pending_node(struct dc_observed *o)
     o->agents.on_fill_node = true;
 }
 
-/* The hidden claim of an upload that nobody sends: an agent waits, and there is no volume. */
+/* The temporary PVC of an upload that has not begun. An agent waits, and there is no volume. */
 void at_deferred(struct dc_observed *o)
 {
     at_pending(o);
@@ -160,7 +160,7 @@ void at_fill(struct dc_observed *o)
     o->agents.on_fill_node = true;
 }
 
-/* The same where a pod fills, which runs. */
+/* Like at_fill(), with a running worker pod. */
 void at_worker(struct dc_observed *o)
 {
     at_bound(o);
@@ -194,7 +194,7 @@ void at_worked(struct dc_observed *o)
     o->temporary_pvc.populated = "sha256:ab";
 }
 
-/* The claim's class is of a driver that nobody listed. */
+/* The PVC's driver is not enabled for direct mode. */
 void at_unlisted(struct dc_observed *o)
 {
     at_resolve(o);
@@ -202,7 +202,7 @@ void at_unlisted(struct dc_observed *o)
     o->worker.has_template = true;
 }
 
-/* The same with a driver that attaches, and the volume is. */
+/* The driver requires attachments, and the volume is attached. */
 void at_attached(struct dc_observed *o)
 {
     at_fill(o);
@@ -264,7 +264,7 @@ static void check_row(const struct plan_case *c, const struct dc_action *a)
         fail_msg("%s: %s, %s, %s (%s); expected %s, %s, %s", c->name, dc_action_name(a->kind),
                  dc_phase_name(a->report.phase), a->report.reason, a->report.message,
                  dc_action_name(c->action), dc_phase_name(c->phase), c->reason);
-    /* Whoever is told a phase is told a reason and, but for the obvious, in words. */
+    /* Every reported phase has a reason and, unless it is obvious, a message. */
     assert_true((a->report.phase == DC_PHASE_NONE) == (a->report.reason[0] == '\0'));
     assert_true(a->report.event == DC_EVENT_NONE || a->report.message[0] != '\0');
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/plan_nature.c - what the rest of the world of plan_world.h does, and what goes wrong. */
+/*
+ * unit/plan/plan_nature.c - the cluster's actions and the faults in the model of plan_world.h.
+ */
 #include "plan_copies.h"
 #include "plan_uploads.h"
 #include "plan_world.h"
@@ -36,7 +38,7 @@ static bool attacher(struct world *w)
     return true;
 }
 
-/* A pod's volume is kubelet's to attach. */
+/* kubelet attaches a pod's volume. */
 static bool is_reachable(const struct world *w, uint8_t node)
 {
     const struct volume_state *v = &w->api.v;
@@ -53,7 +55,7 @@ static bool fill_on(struct world *w, uint8_t node)
     struct volume_state *v = &w->api.v;
     bool volume = v->exists && v->epoch == f->epoch && is_reachable(w, node);
 
-    /* A copy lasts longer than the news that its source is in use. */
+    /* The controller learns that the source is in use before the copy can finish. */
     if (f->state != DC_FILL_RUNNING || f->use != DC_USE_WRITES ||
         (w->api.used && !w->mind[0].observed.used))
         return false;
@@ -101,7 +103,7 @@ static bool lose_hidden(struct world *w)
     return true;
 }
 
-/* Reclaim policy Delete: a volume whose claim is gone goes too. */
+/* With the reclaim policy Delete, a volume is deleted after its PVC. */
 static bool reclaim(struct world *w)
 {
     struct volume_state *v = &w->api.v;
@@ -122,7 +124,7 @@ static bool agent_returns(struct world *w)
     return true;
 }
 
-/* The stream of a fill: it ends with its node, or when the agent has another attempt. */
+/* A fill's status stream ends with its node, or when the agent starts another attempt. */
 bool world_see_fill(struct world *w)
 {
     struct view_state *fill = &w->mind[0].fill;
@@ -210,7 +212,7 @@ static bool source_changes(struct world *w)
     return end_fill(w, &w->left.changes, CHANGED);
 }
 
-/* It takes volumes off and remembers which fills it has seen. */
+/* A restarted agent unmounts its volumes, but remembers which fills it has seen. */
 static bool agent_restarts(struct world *w)
 {
     struct agent_state *f = &w->agent[w->api.gone];
@@ -253,7 +255,7 @@ static bool volume_is_deleted(struct world *w)
     return true;
 }
 
-/* The machine stands still, and then somebody says so: only the second can be seen. */
+/* The node stops, and is later declared lost. The controller sees only the declaration. */
 static bool node_is_lost(struct world *w)
 {
     if (w->left.nodes == 0)
@@ -264,7 +266,7 @@ static bool node_is_lost(struct world *w)
     return true;
 }
 
-/* The network is cut between it and us. */
+/* The network between the agent and the controller fails. */
 static bool agent_leaves(struct world *w)
 {
     if (w->left.absences == 0 || w->api.gone)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/plan/plan_works.c - the pod of the world of plan_world.h, where one fills: what a controller sees
- * of it and does to it, and what kubelet, Kubernetes and people do.
+ * unit/plan/plan_works.c - the worker pod in the model of plan_world.h: what a controller sees
+ * and does, and what kubelet, Kubernetes and users do.
  *
- * There is at most one, by its name. While it is there its claim is, by Kubernetes' own finalizer.
- * It goes only after its container has ended; a pod that is taken away by force is the word of
- * somebody that nothing writes any more.
+ * There is at most one pod. Kubernetes' finalizer keeps its PVC while it exists. The pod
+ * disappears only after its container has exited. A forced deletion is an administrator's
+ * promise that it has stopped writing.
  */
 #include "plan_world.h"
 
@@ -46,7 +46,7 @@ void works_create(struct world *w, struct mind *m, const struct dc_action *a)
     m->observed.w = w->api.w;
 }
 
-/* Holds only for the pod that was seen. */
+/* Applies only to the pod that the controller has seen. */
 void works_delete(struct world *w, struct mind *m)
 {
     if (w->api.w.exists && w->api.w.epoch == m->observed.w.epoch &&
@@ -64,7 +64,7 @@ static void remove_pod(struct world *w)
 
 /* --- What happens by itself --- */
 
-/* kubelet mounts the claim only while the volume is its own. */
+/* kubelet mounts the PVC only while it is bound to the volume. */
 bool works_start(struct world *w)
 {
     struct pod_state *pod = &w->api.w;
@@ -76,7 +76,7 @@ bool works_start(struct world *w)
     if (!pod->exists || pod->deleting || pod->state != DC_WORKER_WAITS || !mounts)
         return false;
     pod->state = DC_WORKER_RUNS;
-    w->agent[0] = (struct agent_state){0}; /* its journal is the pod's own */
+    w->agent[0] = (struct agent_state){0}; /* The journal is lost with the pod. */
     return true;
 }
 
@@ -88,7 +88,7 @@ bool works_end(struct world *w)
     return true;
 }
 
-/* Its owner is gone. */
+/* Collects a pod whose owner is gone. */
 bool works_collect(struct world *w)
 {
     struct pod_state *pod = &w->api.w;

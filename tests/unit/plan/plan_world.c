@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/plan_world.c - the controllers of plan_world.h: what they see, and what their writes do. */
+/*
+ * unit/plan/plan_world.c - the controllers in the model of plan_world.h: what they see, and the
+ * effects of their writes.
+ */
 #include "plan_world.h"
 
 #include "plan_copies.h"
 #include "plan_uploads.h"
 
-#define PAUSED 6 /* generation from which on a pause is longer than any cache is behind */
+#define PAUSED 6 /* From this generation on, a backoff outlasts any cache's delay. */
 
 static const char *const nodes[] = {"", "node-1", "node-2"};
 
@@ -97,7 +100,7 @@ static void see(const struct world *w, const struct mind *m, struct dc_observed 
     }
     if (w->uploads)
         uploads_see(w, m, o);
-    /* The pauses grow: none of the later ones is over before the caches have caught up. */
+    /* Backoffs grow, so a later one never ends before the caches have caught up. */
     if (s->p.generation >= PAUSED && memcmp(s, &w->api, sizeof *s) != 0)
         o->fill.at_ms = AT_MS;
 }
@@ -117,7 +120,7 @@ void world_settle(struct world *w)
         *p = (struct hidden_state){.epoch = epoch};
 }
 
-/* Holds only while UID and finalizers are as they were seen. */
+/* Applies only if the UID and finalizers are still as the controller saw them. */
 static void write_claim(struct world *w, struct mind *m, uint8_t finalizer)
 {
     struct claim_state *u = &w->api.u;
@@ -136,7 +139,7 @@ static bool same_hidden(const struct world *w, const struct mind *m)
     return w->api.p.exists && w->api.p.epoch == m->observed.p.epoch;
 }
 
-/* The writes on the hidden claim that hold only for the generation that was seen. */
+/* Some writes to the temporary PVC apply only to the generation that the controller saw. */
 static bool same_attempt(const struct world *w, const struct mind *m)
 {
     return same_hidden(w, m) && w->api.p.generation == m->observed.p.generation;
@@ -202,17 +205,17 @@ static struct agent_state *agent_of(struct world *w, const struct mind *m)
     return node == 1 && (w->api.gone || w->api.away) ? NULL : &w->agent[node - 1];
 }
 
-/* I2: an agent takes up no lower generation than it has seen, and none that is over. */
+/* I2: an agent starts no generation that is lower than one it has seen, or that has ended. */
 static void start_fill(struct world *w, struct mind *m, const struct dc_action *a)
 {
     uint8_t epoch = m->observed.p.epoch, generation = (uint8_t)a->generation;
-    bool waits = w->works && a->without_volume; /* an agent, in place of a pod */
+    bool waits = w->works && a->without_volume; /* An agent waits instead of a pod. */
     struct agent_state *f = waits ? &w->agent[1] : agent_of(w, m);
 
     m->fill = (struct view_state){.epoch = epoch, .generation = generation, .waits = waits};
     if (!f)
         return; /* no answer */
-    /* Nothing is asked of an agent that is not on the hidden claim already. */
+    /* The controller calls only an agent that is recorded on the temporary PVC. */
     if (same_hidden(w, m) && a->generation > w->api.p.generation)
         w->wrong = UNRECORDED;
     m->fill.state = DC_FILL_FAILED;
@@ -256,7 +259,7 @@ static void cancel_fill(struct world *w, struct mind *m, const struct dc_action 
         .epoch = epoch, .generation = generation, .state = DC_FILL_CANCELLED};
 }
 
-/* The agent need not hear it. */
+/* The call may not reach the agent. */
 static void release_fill(struct world *w, struct mind *m)
 {
     uint8_t epoch = m->observed.p.epoch;
@@ -303,7 +306,10 @@ static void detach(struct world *w, struct mind *m)
     m->observed.a = w->api.a;
 }
 
-/* A live look at the claim, the source and our attachment; the patch itself, for the volume that was seen, is the next step. */
+/*
+ * Reads the PVC, the source and the attachment without the cache. The patch of the PV is the
+ * next step.
+ */
 static void look_and_rebind(struct world *w, struct mind *m)
 {
     const struct claim_state *u = &w->api.u;
@@ -327,7 +333,10 @@ static void rebind(struct world *w, struct mind *m)
     m->observed.v = *v;
 }
 
-/* I3: a hidden claim that volume names goes only with what nobody waits for, and never under a writer. */
+/*
+ * I3: a temporary PVC that a PV references is deleted only if nothing waits for its data, and
+ * never while it has a writer.
+ */
 static void check_end_of_hidden(struct world *w)
 {
     const struct volume_state *v = &w->api.v;
@@ -337,11 +346,14 @@ static void check_end_of_hidden(struct world *w)
     if (w->api.p.populated && w->api.u.exists && w->api.u.uid == 1 && !w->api.u.deleting &&
         !w->api.p.deleting && w->api.p.source == w->api.source)
         w->wrong = FILLED_DISCARDED;
-    if (!w->works) /* else it stays until the pod is gone */
+    if (!w->works) /* Otherwise it stays until the pod is gone. */
         check_writer(w, v->epoch);
 }
 
-/* Holds only for the hidden claim that was seen, unchanged. What refuses agents is left to pods from then on. */
+/*
+ * Applies only if the temporary PVC is unchanged. After a driver rejects agents, worker pods
+ * take over.
+ */
 static void delete_hidden(struct world *w, struct mind *m, const struct dc_action *a)
 {
     w->refused = w->refused || a->needs_worker_pod;
@@ -444,7 +456,7 @@ bool world_act(struct world *w)
     return act(w, &w->mind[0]);
 }
 
-/* It was done, and the answer never came. */
+/* The write succeeds, but its response is lost. */
 bool world_act_deaf(struct world *w)
 {
     struct mind before = w->mind[0];
@@ -474,7 +486,7 @@ bool world_crash(struct world *w)
     return true;
 }
 
-/* The lease has passed on. Whoever had it has not noticed. */
+/* Another controller takes the Lease, and the previous leader has not noticed. */
 bool world_new_leader(struct world *w)
 {
     if (w->left.leaders == 0)

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/plan/plan_world.h - one claim in a small model of a cluster.
+ * unit/plan/plan_world.h - a small model of a cluster with one PVC.
  *
- * The model has what is there (api), two minds, and an agent on each of two nodes. A mind is a
- * controller: what its watches and the answers to its own writes have brought (seen), and its
- * memory of the fill (view). The first leads; the second led before, sees nothing new, and has some
- * requests still under way. A new one lists everything again, so it is not behind its beginning. A
- * step is one action of the plan, one thing that the cluster does, one fault, or one cache that
- * catches up.
+ * The model has the API server's objects (`api`), two controllers (struct mind), and an agent
+ * on each of two nodes. A controller has its caches (`seen`) and its memory of the fill
+ * (`view`). The first is the leader. The second is a former leader, which sees nothing new but
+ * still has requests in flight. A new controller lists everything, so its caches start out
+ * current.
+ *
+ * A step is one action of the plan, one action of the cluster, one fault, or one cache update.
  */
 #pragma once
 #include "plan_fixture.h"
 
-#define WORLD_PRIMES 4 /* as many may be made one after the other, and one more */
+#define WORLD_PRIMES 4 /* The most temporary PVCs that can be created in a row, plus one. */
 
 enum owner { NOBODY, HIDDEN, USER };
 enum why { NO_WHY, TRANSIENT, RESTARTED, CHANGED, FINAL, REFUSED };
@@ -32,21 +33,23 @@ struct claim_state {
 };
 struct hidden_state {
     uint8_t exists, epoch, deleting, finalizer, phase, node, generation, source;
-    /* from: an agent waits until somebody sends; deferred: no volume is made before that */
+    /*
+     * `from`: an agent waits for an upload. `deferred`: no volume is provisioned before that.
+     */
     uint8_t populated, failed, sends, from, deferred;
 };
 struct volume_state {
     uint8_t exists, epoch, owner, complete;
-    uint8_t node; /* from which alone it can be reached; 0: from any */
+    uint8_t node; /* The only node that can reach it, or 0 for any. */
 };
 struct attachment_state {
     uint8_t exists, node, deleting, attached;
 };
-/* The pod that fills, where one does. Its agent is the first of the two. */
+/* The worker pod, if there is one. It uses the first of the two agents. */
 struct pod_state {
     uint8_t exists, epoch, generation, deleting, state; /* state: enum dc_worker_state */
 };
-/* The second name of what a pod copies: 0: not there, 1: there, 2: going. */
+/* The duplicate PV of a copy's source: 0 is absent, 1 present, 2 terminating. */
 struct copy_source_state {
     uint8_t claim, volume, bound;
 };
@@ -57,61 +60,70 @@ struct objects {
     struct attachment_state a;
     struct pod_state w;
     struct copy_source_state t;
-    uint8_t used;   /* what is copied, by somebody else */
-    uint8_t source; /* generation */
-    uint8_t gone;   /* node-1 */
-    uint8_t away;   /* its agent: not to be reached, but alive */
+    uint8_t used;   /* Another pod uses the copy's source. */
+    uint8_t source; /* The source's generation. */
+    uint8_t gone;   /* node-1 is gone. */
+    uint8_t away;   /* Its agent is unreachable, but alive. */
 };
 struct view_state {
     uint8_t epoch, generation, state, why, use; /* use: enum dc_volume_use */
-    uint8_t waits, over;                        /* an agent, in place of a pod; it has let go */
+    uint8_t waits, over; /* An agent waits instead of a pod; it has released the upload. */
 };
 struct mind {
     struct objects observed;
     struct view_state fill;
-    uint8_t rebinds; /* has looked, and sends the patch next */
+    uint8_t rebinds; /* It has checked the objects, and sends the patch next. */
 };
-/* What it does for the latest the volume, and what it must never begin again. */
+/* The agent's current fill, and the generations that it must never start again. */
 struct agent_state {
     uint8_t epoch, state, why, use;
-    uint8_t torn; /* what it copies was in use meanwhile */
+    uint8_t torn; /* The source was in use during the copy. */
     uint8_t started[WORLD_PRIMES], ended[WORLD_PRIMES]; /* highest generations */
 };
 
 /* How many faults of each kind may still happen. */
 struct faults {
-    uint8_t failures, finals, changes;    /* of a fill */
-    uint8_t restarts, refusals;           /* of an agent; of an agent by the driver */
-    uint8_t primes, volumes, attachments; /* deleted by somebody */
-    uint8_t absences, nodes;              /* of an agent that goes on writing; lost */
-    uint8_t deaf;                         /* writes that are done, without answer */
-    uint8_t edits;                        /* of the source */
-    uint8_t recreations;                  /* of the claim, under its name */
-    uint8_t leaders;                      /* that lose their lease and do not know */
-    uint8_t requests;                     /* that such a one still has under way */
-    uint8_t pods, evictions, forced;      /* of the pod; forced: without its end */
-    uint8_t uses, pauses; /* of what is copied, by somebody else; of who sends an upload */
+    uint8_t failures, finals, changes; /* of a fill */
+    uint8_t restarts, refusals;        /* Restarts of an agent, and rejections by the driver. */
+    uint8_t primes, volumes, attachments; /* Deletions by a user. */
+    uint8_t absences, nodes; /* Unreachable agents that keep writing, and lost nodes. */
+    uint8_t deaf;            /* Writes that succeed without a response. */
+    uint8_t edits;           /* Edits of the source. */
+    uint8_t recreations;     /* Recreations of the PVC with the same name. */
+    uint8_t leaders;         /* Leaders that lose their Lease without noticing. */
+    uint8_t requests;        /* Requests that such a leader still has in flight. */
+    /* Faults of the worker pod. `forced` deletes it while it runs. */
+    uint8_t pods, evictions, forced;
+    uint8_t uses, pauses; /* Uses of a copy's source, and pauses of an upload. */
 };
 
-/* Bytes only: compared and hashed as such. */
+/* Contains only bytes, so that it can be compared and hashed as memory. */
 struct world {
     struct objects api;
     struct mind mind[2];
     struct agent_state agent[2];
     struct faults left;
-    uint8_t wrong;          /* enum wrong: what a write has broken */
-    uint8_t writes;         /* of the claim */
-    uint8_t late;           /* an old leader has marked the claim, or attached the volume */
-    uint8_t attaches;       /* the driver does */
-    uint8_t local;          /* a volume can be reached from one node alone */
-    uint8_t works, refused; /* a pod fills; ... the next hidden claim, as agents could not */
-    /* Another volume is copied; the volume is for an upload, and made where the agent that waits cannot reach it. */
+    uint8_t wrong;    /* An enum wrong: the invariant that a write has broken. */
+    uint8_t writes;   /* Writes to the user's PVC. */
+    uint8_t late;     /* A former leader has marked the PVC or attached the volume. */
+    uint8_t attaches; /* The driver requires attachments. */
+    uint8_t local;    /* Each volume is accessible on only one node. */
+    /*
+     * A worker pod populates this temporary PVC, or will populate the next one because agents
+     * were rejected.
+     */
+    uint8_t works, refused;
+    /*
+     * The source is another volume, or an upload. With `strays`, the waiting agent cannot reach
+     * the upload's volume.
+     */
     uint8_t copies, uploads, strays;
 };
 
 struct world_step {
     const char *name;
-    bool (*run)(struct world *w); /* false: it cannot happen now, and *w is untouched */
+    /* Returns false, leaving *w unchanged, if the step is impossible now. */
+    bool (*run)(struct world *w);
 };
 
 /* The controllers' steps: catching up and acting. */
@@ -132,12 +144,12 @@ bool world_act_late(struct world *w);
 bool world_crash(struct world *w);
 bool world_new_leader(struct world *w);
 
-/* plan_works.c: the pod, where one fills. */
+/* plan_works.c: the worker pod */
 void works_see(const struct objects *s, struct dc_observed *o);
 void works_create(struct world *w, struct mind *m, const struct dc_action *a);
 void works_delete(struct world *w, struct mind *m);
 bool works_runs(const struct world *w,
-                uint8_t epoch); /* and can be called for this hidden claim */
+                uint8_t epoch); /* The pod runs, and serves this temporary PVC. */
 bool works_start(struct world *w);
 bool works_end(struct world *w);
 bool works_collect(struct world *w);
@@ -145,7 +157,9 @@ bool works_is_deleted(struct world *w);
 bool works_is_evicted(struct world *w);
 bool works_is_forced(struct world *w);
 
-void world_settle(struct world *w); /* objects go for which nothing holds any more */
-/* All steps; the first world_fair are what happens by itself, in the order of a good run. */
+void world_settle(struct world *w); /* Removes deleted objects that have no finalizers left. */
+/*
+ * All steps. The first `world_fair` happen by themselves, in the order of a run without faults.
+ */
 extern const struct world_step world_steps[];
 extern const size_t world_step_count, world_fair;

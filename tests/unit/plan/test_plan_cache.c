@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_cache.c - claims of an Import with a cache, the cache's own claims, and when it is given up. */
+/*
+ * unit/plan/test_plan_cache.c - PVCs of an Import with a cache, the cache's own PVCs, and when
+ * caching is abandoned.
+ */
 #include "plan_fixture.h"
 
 #define TROUBLE_MS 120000u

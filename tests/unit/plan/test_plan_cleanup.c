@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_cleanup.c - a claim that is deleted, at every station of its way. */
+/* unit/plan/test_plan_cleanup.c - deleting a PVC at each stage of its population. */
 #include "plan_fixture.h"
 
 #define NOT_EMPTY                      \

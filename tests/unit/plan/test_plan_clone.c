@@ -2,7 +2,7 @@
 /* unit/plan/test_plan_clone.c - Clones: permission, the strategy, the snapshot, and what they wait for. */
 #include "plan_fixture.h"
 
-/* The claim names a Clone of a claim of 64 MiB of the same driver, which takes snapshots. */
+/* The PVC clones a PVC of 64 MiB with the same driver, which supports snapshots. */
 static void at_clone(struct dc_observed *o)
 {
     at_resolve(o);
@@ -55,7 +55,10 @@ static void at_cloned(struct dc_observed *o)
     o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
 }
 
-/* Another volumeMode: the driver cannot. The claim is large enough for a file system's own. */
+/*
+ * The volumeMode differs, so the driver cannot clone. The PVC has space for the file system's
+ * overhead.
+ */
 static void at_copy(struct dc_observed *o)
 {
     at_clone(o);
@@ -86,7 +89,7 @@ static void at_copying(struct dc_observed *o)
     o->fill.state = DC_FILL_RUNNING;
 }
 
-/* What is copied is on another node. */
+/* The source is on another node. */
 static void at_exported(struct dc_observed *o)
 {
     at_copying(o);
@@ -94,7 +97,7 @@ static void at_exported(struct dc_observed *o)
     o->export.agent = true;
 }
 
-/* By a pod, as the claim's driver is not listed; nobody uses the source. */
+/* A pod copies, because the PVC's driver has no direct mode. The source is unused. */
 static void at_pod_copy(struct dc_observed *o)
 {
     at_copy(o);
@@ -102,7 +105,7 @@ static void at_pod_copy(struct dc_observed *o)
     o->worker.has_template = true;
 }
 
-/* The source has a second name for the pod. */
+/* The source has a duplicate PV for the pod. */
 static void at_second_volume(struct dc_observed *o)
 {
     at_pod_copy(o);
@@ -120,7 +123,7 @@ static void at_by_volume(struct dc_observed *o)
     o->origin.requested_strategy = DC_STRATEGY_CSI;
 }
 
-/* ... and the pod copies. */
+/* The pod is copying from the duplicate PV. */
 static void at_twinned(struct dc_observed *o)
 {
     at_working(o);
@@ -148,7 +151,7 @@ static void at_provisioned_first(struct dc_observed *o)
     o->fill.state = DC_FILL_UNKNOWN;
 }
 
-/* A snapshot of another driver, from which a volume can be made there. */
+/* The source is a snapshot of another driver, which can restore it. */
 static void at_copy_source(struct dc_observed *o)
 {
     at_snapshot(o);
@@ -157,7 +160,7 @@ static void at_copy_source(struct dc_observed *o)
     o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
 }
 
-/* The claim is bound and let go, and a request of a former leader comes through. */
+/* The PVC is bound and released, and then a former leader's request arrives. */
 static void at_over(struct dc_observed *o)
 {
     at_done(o);
@@ -736,7 +739,6 @@ static void a_clone_reports_its_strategy_and_the_reason(void **state)
     assert_string_equal(a.why, "spec.strategy requests it");
 }
 
-/* Who may not know gets the same answer whether the source is there or not. */
 static void a_denied_clone_does_not_reveal_whether_its_source_exists(void **state)
 {
     struct dc_observed o;

@@ -11,7 +11,9 @@
 #define SAME_SIZE  (o->origin.bytes = 64 * DC_MIB)
 #define REFUSED(x) (o->origin.refused = DC_REFUSED_##x)
 
-/* The claim of 64 MiB names a claim of 32 MiB in its own class, and our snapshot is ready. */
+/*
+ * The PVC of 64 MiB clones a PVC of 32 MiB in the same class, and Decant's snapshot is ready.
+ */
 static void add_clone(struct dc_observed *o)
 {
     o->claim.source_kind = "Clone";
@@ -40,7 +42,7 @@ static void at_ready(struct dc_observed *o)
     add_clone(o);
 }
 
-/* The source has asked for 64 MiB, too, and got 128. */
+/* The source also requested 64 MiB, but got 128. */
 static void at_rounded(struct dc_observed *o)
 {
     at_ready(o);
@@ -90,7 +92,7 @@ static void at_expanding(struct dc_observed *o)
     o->temporary_pvc.request_bytes = 64 * DC_MIB;
 }
 
-/* The claim is bound, and nothing is left but our snapshot, which others hold. */
+/* The PVC is bound. Only Decant's snapshot remains, which other PVCs still need. */
 static void at_lingering(struct dc_observed *o)
 {
     at_done(o);

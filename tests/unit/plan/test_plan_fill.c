@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_fill.c - which agent fills, how often, and what ends a fill for good. */
+/*
+ * unit/plan/test_plan_fill.c - which agent populates a volume, retries, and permanent failures.
+ */
 #include "base/num.h"
 #include "decant/err.h"
 #include "decant/progress.h"
@@ -280,7 +282,7 @@ static void transfer_decisions_match_the_golden_file(void **state)
     plan_table("fill", cases, DC_LEN(cases));
 }
 
-/* I2: another try keeps its node and has a higher number. */
+/* I2. */
 static void a_retry_keeps_its_node_and_gets_a_higher_generation(void **state)
 {
     struct dc_observed o;
@@ -317,12 +319,12 @@ static void a_retry_waits_for_the_rest_of_its_backoff(void **state)
     o.fill.at_ms = AT_MS - dc_plan_backoff_ms(1, 128); /* to the millisecond */
     dc_plan_next(&o, &a);
     assert_int_equal(a.kind, DC_ACT_RECORD_FILL);
-    o.fill.at_ms = AT_MS + 5; /* a clock of another moment */
+    o.fill.at_ms = AT_MS + 5; /* The clock has gone backwards. */
     dc_plan_next(&o, &a);
     assert_int_equal(a.wait_ms, dc_plan_backoff_ms(1, 128));
 }
 
-/* Pauses grow with tries that bring nothing new, and no longer than to a minute or so. */
+/* It is capped at about a minute. */
 static void the_backoff_grows_with_attempts_that_make_no_progress(void **state)
 {
     struct dc_observed o;
@@ -342,10 +344,11 @@ static void the_backoff_grows_with_attempts_that_make_no_progress(void **state)
     }
 }
 
-/* What ends a fill or a look at a source, and what is tried for ever. */
+/* Which errors end a fill or a probe, and which are retried forever. */
 static const struct {
     enum dc_err_kind kind;
-    const char *correct; /* a person has to, and the message names it; NULL: it passes */
+    /* What the user has to correct, as in the message, or NULL for a temporary error. */
+    const char *correct;
 } decisions[] = {
     {DC_BAD_INPUT, "Once this is fixed, run: kubectl decant retry "},
     {DC_NOT_FOUND, "Once this is fixed, run: kubectl decant retry "},
@@ -391,7 +394,7 @@ static void each_error_kind_has_its_retry_decision(void **state)
 
     (void)state;
 #define X(name, grpc, retry, reason) +1
-    assert_int_equal(DC_LEN(decisions), 0 DC_ERR_KINDS(X)); /* each has its row */
+    assert_int_equal(DC_LEN(decisions), 0 DC_ERR_KINDS(X)); /* Every kind of error has a row. */
 #undef X
     for (size_t i = 0; i < DC_LEN(decisions); i++) {
         enum dc_err_kind kind = decisions[i].kind;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_import.c - what is done for an Import that no claim names. */
+/* unit/plan/test_plan_import.c - what happens to an Import that no PVC references. */
 #include "plan_fixture.h"
 
 #define CASES(X)                                                                           \
@@ -54,7 +54,10 @@ static void an_import_is_probed_again_after_a_temporary_error(void **state)
         if (a.kind != rows[i].action ||
             strcmp(a.report.reason ? a.report.reason : "", rows[i].reason) != 0)
             fail_msg("%s: %s, %s", rows[i].name, dc_action_name(a.kind), a.report.reason);
-        /* What can be mended without a change of the Import comes back by itself, or with an agent. */
+        /*
+         * An error that can be fixed without editing the Import is retried, by a timer or when
+         * an agent appears.
+         */
         if (a.kind == DC_ACT_REST && !o.source.refusal[0] && o.agents.any_node[0])
             assert_int_not_equal(a.wait_ms, 0);
     }

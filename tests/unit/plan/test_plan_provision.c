@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_provision.c - a hidden claim that is not filled: waiting, lost, taken, failed. */
+/*
+ * unit/plan/test_plan_provision.c - a temporary PVC before it is populated: waiting, lost,
+ * taken or failed.
+ */
 #include "plan_fixture.h"
 
 #define CASES(X)                                                                               \
@@ -172,7 +175,6 @@ static void provisioning_decisions_match_the_golden_file(void **state)
     plan_table("provision", cases, DC_LEN(cases));
 }
 
-/* Only what went wrong counts towards giving up. */
 static void only_failures_count_as_discarded_volumes(void **state)
 {
     struct dc_observed o;

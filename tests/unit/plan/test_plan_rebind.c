@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_rebind.c - from a filled hidden claim to a bound claim, and tidying up. */
+/*
+ * unit/plan/test_plan_rebind.c - from a populated temporary PVC to a bound PVC, and the
+ * cleanup.
+ */
 #include "plan_fixture.h"
 
 #define CASES(X)                                                                               \

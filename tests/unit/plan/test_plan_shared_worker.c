@@ -17,7 +17,7 @@ static void a_shared_pod_waits_briefly_for_more_pvcs(void **state)
 {
     static const struct {
         const char *name;
-        uint64_t first, last; /* so long ago */
+        uint64_t first, last; /* Milliseconds ago. */
         unsigned n;
         uint64_t more, wait;
     } rows[] = {
@@ -46,7 +46,7 @@ static void a_shared_pod_is_kept_while_other_pvcs_use_it(void **state)
 {
     static const struct {
         const char *name;
-        uint64_t done, last; /* so long ago */
+        uint64_t done, last; /* Milliseconds ago. */
         unsigned busy;
         bool runs;
         uint64_t keep;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_validate.c - what is refused, waited for and done before there is a hidden claim. */
+/*
+ * unit/plan/test_plan_validate.c - what is refused, awaited and done before the temporary PVC
+ * exists.
+ */
 #include "plan_fixture.h"
 
 /* The probe has chosen a backup that just fits. */
@@ -219,7 +222,7 @@ static void validation_decisions_match_the_golden_file(void **state)
     plan_table("validate", cases, DC_LEN(cases));
 }
 
-/* The hidden claim is made for a node only where the class waits for one; the look is from there too. */
+/* The probe then runs on that node too. */
 static void a_node_is_chosen_only_if_the_class_waits_for_one(void **state)
 {
     struct dc_observed o;
@@ -241,7 +244,7 @@ static void a_node_is_chosen_only_if_the_class_waits_for_one(void **state)
     o.agents.new_node = "node-2";
     o.claim.immediate = true;
     dc_plan_next(&o, &a);
-    assert_string_equal(a.node, "node-1"); /* somebody has chosen */
+    assert_string_equal(a.node, "node-1"); /* The scheduler has chosen this one. */
     o.claim.selected_node = "";
     dc_plan_next(&o, &a);
     assert_string_equal(a.node, "node-2");

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_worker.c - volumes that pods of ours fill: before there is one, with it, and after. */
+/*
+ * unit/plan/test_plan_worker.c - volumes that worker pods populate: before the pod exists,
+ * while it runs, and afterwards.
+ */
 #include "plan_fixture.h"
 
 #define NO_POD(o) ((o)->worker.state = DC_WORKER_NONE)
-/* node: of the agent that waits */
+/* `on` is the node of the waiting agent. */
 #define UPLOAD(o, on)                                            \
     ((o)->claim.source_kind = "Upload", (o)->export.node = (on), \
      (o)->export.agent = (on)[0] != '\0')

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/plan/test_plan_world.c - every order of events of one claim, with stale caches, faults, and a
- * crash of the controller after every step.
+ * unit/plan/test_plan_world.c - explores every order of events for one PVC, with stale caches,
+ * faults, and a controller crash after every step.
  *
- * All states of the model that can be reached are visited once; in each the invariants hold, and
- * from each the way on without further faults leads to a good end. A state that is wrong is told
- * with the way to it. Arguments: words that are in the names of the worlds to look at.
+ * Each reachable state of the model is visited once. The invariants must hold in it, and it
+ * must lead to a good end without further faults. A violation is printed with the steps that
+ * lead to it. Arguments select models by words in their names.
  */
 #include "plan_uploads.h"
 
@@ -21,7 +21,7 @@
 
 struct states {
     struct world *world;
-    uint32_t *from; /* index of the state before, and the step from there */
+    uint32_t *from; /* The index of the previous state, and the step taken from it. */
     uint8_t *step;
     bool *good;
     uint32_t *table; /* index + 1; 0: free */
@@ -52,7 +52,7 @@ static void print_state(const struct world *w)
                   w->mind[0].fill.state);
 }
 
-/* The way to state i, in words; the first state has no way. */
+/* Prints the steps that lead to state i. */
 static void print_path(const struct states *all, size_t i)
 {
     size_t steps[256], n = 0;
@@ -65,7 +65,7 @@ static void print_path(const struct states *all, size_t i)
     }
 }
 
-/* What is broken in this state; NULL: nothing. */
+/* Returns the invariant that this state violates, or NULL. */
 static const char *broken(const struct world *w)
 {
     const struct volume_state *v = &w->api.v;
@@ -95,11 +95,14 @@ static const char *broken(const struct world *w)
         return "I4: its pod is there when given away";
     if (w->api.u.bound && (!v->exists || v->owner != USER))
         return "bound to nothing";
-    if (w->writes > (w->late ? 4 : 2)) /* what came late is taken off again */
+    if (w->writes > (w->late ? 4 : 2)) /* A former leader's late write is undone. */
         return "I12: a third write of the claim";
     if (w->api.u.exists && w->api.u.uid != 1 && (w->api.u.finalizer || w->api.u.bound))
         return "another claim of the same name was touched";
-    /* Nothing of ours without a mark on the claim, so that claim cannot go before it. */
+    /*
+     * Temporary objects require the finalizer on the PVC, so that it cannot disappear before
+     * them.
+     */
     if (w->api.p.exists && w->api.u.exists && w->api.u.uid == 1 && !w->api.u.bound &&
         !w->api.u.finalizer)
         return "I5: a hidden claim without our mark on the claim";
@@ -139,7 +142,7 @@ static void explore(struct states *all, const struct world *first)
 
 /* --- From each of them to an end --- */
 
-/* Nothing moves any more: is it an end that one may be left with? */
+/* Whether a state in which nothing can happen is an acceptable end. */
 static bool good_end(const struct world *w)
 {
     const struct objects *a = &w->api;
@@ -147,7 +150,7 @@ static bool good_end(const struct world *w)
 
     if (a->a.exists || a->w.exists || a->t.claim || a->t.volume)
         return false;
-    if (a->p.exists) /* given up, and told */
+    if (a->p.exists) /* The failure is permanent, and was reported. */
         return a->p.failed && user && !a->u.deleting && !a->u.bound;
     if (!user)
         return !a->v.exists;
@@ -164,7 +167,7 @@ static bool go_on(struct world *w)
     return false;
 }
 
-/* I13: from every state the way without further faults comes to a good end. */
+/* I13: every state leads to a good end without further faults. */
 static void all_end_well(struct states *all)
 {
     for (size_t i = 0; i < all->n; i++) {
@@ -280,7 +283,7 @@ static const struct {
      {.copies = 1, .works = 1, .left = {.leaders = 1, .requests = 1}}},
 };
 
-static const char *only; /* what the command line asks for */
+static const char *only; /* The selection from the command line. */
 
 static void every_order_of_events_keeps_the_invariants(void **state)
 {

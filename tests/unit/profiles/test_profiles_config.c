@@ -74,8 +74,7 @@ static void one_of_several_cdi_objects_takes_precedence(void **state)
     static const char *const in_order[] = {
         CDI("old", "2026-01-01T00:00:00Z", "", ""),
         CDI("a", "2026-01-02T00:00:00Z", "", "\"config\":{}"),
-        CDI("b", "2026-01-02T00:00:00Z", OURS,
-            "\"config\":{}"), /* somebody has written to it */
+        CDI("b", "2026-01-02T00:00:00Z", OURS, "\"config\":{}"), /* A user has edited it. */
         CDI("cdi", "2025-01-01T00:00:00Z", OURS, ""),
     };
 
@@ -114,7 +113,7 @@ static const char *find_ignored(const json_t *status)
         "message");
 }
 
-/* One setting in each row, and the beginning of what is said about it. */
+/* Each row has one setting, and the start of its message. */
 static void each_setting_without_effect_is_reported(void **state)
 {
     static const struct {

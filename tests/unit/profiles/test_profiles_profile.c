@@ -53,7 +53,7 @@ static void the_profile_status_reports_a_feasible_clone_strategy(void **state)
          "[" SET("ReadWriteMany", "Block") "]", "copy", "pvc", "RecognizedProvisioner"},
         {CLASS("no.such.driver", MODES("RWX")), SPEC(""), "", "[" OWN "]", "copy", "pvc",
          "UnrecognizedProvisioner"},
-        /* Without a snapshot class it cannot be done; what people ask for stands. */
+        /* Snapshots need a VolumeSnapshotClass, but an explicit request is kept. */
         {CLASS("vpc.file.csi.ibm.io", ""), SPEC(""), "",
          "[" OWN "," SET("ReadWriteOnce", "Filesystem") "]", "copy", "pvc",
          "RecognizedProvisioner"},
@@ -82,7 +82,7 @@ static void the_profile_status_reports_a_feasible_clone_strategy(void **state)
         assert_string_equal(dc_json_text_or_empty(status, "snapshotClass"),
                             rows[i].snapshot_class);
         assert_string_equal(dc_json_text_or_empty(condition, "reason"), rows[i].reason);
-        /* Written once more it is the same, later too. */
+        /* Building it again, even later, gives the same status. */
         (void)json_object_set(profile, "status", status);
         dc_autojson json_t *again =
             dc_profile_status_make(class, NULL, profile, NULL, rows[i].snapshot_class, "later");
@@ -90,7 +90,7 @@ static void the_profile_status_reports_a_feasible_clone_strategy(void **state)
     }
 }
 
-/* Wanted modes, and which of the sets of Ceph fits. */
+/* The property sets are those of Ceph. */
 static void the_property_set_that_fits_the_requested_modes_is_chosen(void **state)
 {
     static const struct {

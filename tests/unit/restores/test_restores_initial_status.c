@@ -49,7 +49,7 @@ static json_t *parse(const char *text)
 
 struct row {
     const char *target, *more, *snapshot, *workload, *claims, *pods, *other;
-    const char *expected; /* names of claims, or the reason */
+    const char *expected; /* The names of the PVCs, or the reason of a refusal. */
 };
 
 static json_t *begin(const struct row *r, struct dc_ws_refusal *refusal)
@@ -130,7 +130,7 @@ static void each_target_gets_its_pvc_names_or_a_refusal(void **state)
     }
 }
 
-/* Under another name, on another class, and not running. */
+/* It gets another name and StorageClass, and does not run. */
 static void the_workload_definition_is_adapted_to_its_target(void **state)
 {
     static const struct row row = {
@@ -150,7 +150,7 @@ static void the_workload_definition_is_adapted_to_its_target(void **state)
                         "copy-logs");
 }
 
-/* Each beside its original, or beside another claim of its pod; the claims of one pod together. */
+/* Each volume goes to the node of its original, or of another PVC of its pod. */
 static void new_volumes_are_placed_near_the_pvcs_of_their_pod(void **state)
 {
     static const struct row row = {
@@ -182,7 +182,7 @@ static void new_volumes_are_placed_near_the_pvcs_of_their_pod(void **state)
     }
 }
 
-/* Nobody is to prune it, fill it, or take it for the state of the machine that it was copied from. */
+/* Nothing may prune it, populate it, or mistake it for the original VM's state. */
 static void a_copy_keeps_no_metadata_that_other_controllers_act_on(void **state)
 {
     static const struct row row = {
@@ -224,7 +224,7 @@ static void a_copy_keeps_no_metadata_that_other_controllers_act_on(void **state)
     "\"firmware\":{\"uuid\":\"1\"}},\"volumes\":[{\"name\":\"r\",\"dataVolume\":{\"name\":"   \
     "\"root\"}},{\"name\":\"d\",\"memoryDump\":{\"claimName\":\"dump\"}}]}}}}}}"
 
-/* With all names of the copy, off, and with nothing that only one machine can have. */
+/* The copy is stopped, references its own PVCs, and has no identity of the original. */
 static void a_vm_can_be_restored_under_another_name(void **state)
 {
     static const struct row row = {

@@ -55,7 +55,7 @@ static void each_state_of_the_objects_leads_to_the_next_step(void **state)
         {NOTED, GOES, CLAIM("a", "Bound", "x") "," CLAIM("copy", "Bound", "pv"),
          PV("Retain", "copy"), DC_WR_DELETE_COPY},
         {NOTED, GOES, CLAIM("a", "Bound", "x"), PV("Retain", "copy"), DC_WR_RESERVE},
-        /* One without a volume would be bound to the reserved one, and then be deleted. */
+        /* An unbound PVC would be bound to the reserved PV, and then be deleted. */
         {NOTED, GOES, CLAIM("a", "Pending", "") "," CLAIM("copy", "Bound", "pv"),
          PV("Retain", "copy"), DC_WR_DELETE_OLD},
         {NOTED, GOES, CLAIM("copy", "Bound", "pv"), PV("Retain", "copy"), DC_WR_DELETE_COPY},
@@ -96,7 +96,10 @@ static void the_temporary_pvc_final_pvc_and_clone_are_built(void **state)
     dc_autojson json_t *clone = dc_wr_build_source(restore, volume, NULL);
 
     (void)state;
-    /* A copy goes with the restore; a restored claim must not, or deleting the restore would delete the data. */
+    /*
+     * A copy is owned by the restore. A restored PVC must not be, or deleting the restore would
+     * delete the data.
+     */
     assert_int_equal(json_array_size(dc_json_at(copy, "metadata.ownerReferences")), 1);
     assert_null(dc_json_at(claim, "metadata.ownerReferences"));
     assert_string_equal(dc_json_text_or_empty(copy, "spec.resources.requests.storage"), "2Gi");

@@ -17,11 +17,11 @@
 enum { VOLUMES = 2, STEPS = 80 };
 
 struct volume {
-    bool old, old_deleting; /* the claim that was there before */
+    bool old, old_deleting; /* The PVC that is replaced. */
     bool copy, copy_deleting, copy_bound;
-    bool pv, kept, reserved; /* of the copy */
-    bool noted;              /* in the status */
-    bool claim, claim_bound; /* the new one   */
+    bool pv, kept, reserved; /* The copy's PV. */
+    bool noted;              /* The PV is recorded in the status. */
+    bool claim, claim_bound; /* The restored PVC. */
 };
 
 struct world {
@@ -34,7 +34,7 @@ struct world {
     bool stopped, lifted;  /* in the status */
     bool deletes_claims;   /* whenScaled: Delete */
     bool abandoned;        /* the namespace is being deleted */
-    bool refuses_template; /* the API server */
+    bool refuses_template; /* The API server rejects the pod template. */
     bool restarts;         /* an operator scales it up again */
     struct dc_wr_memory memory;
 };
@@ -108,7 +108,7 @@ static void observe(const struct world *w, struct dc_wr_volume volumes[VOLUMES],
 
 /* --- What the plan does --- */
 
-/* False: it says so already. */
+/* Returns false if the status is unchanged. */
 static bool write_status(struct world *w, const struct dc_wr_plan *p)
 {
     bool changed =
@@ -139,7 +139,7 @@ static void step_volume(struct world *w, struct volume *v, enum dc_wr_step step)
     else if (step == DC_WR_DELETE_OLD) {
         assert_int_equal(w->replicas, 0);
         for (size_t i = 0; i < VOLUMES;
-             i++) /* there is no way back, and so all have to be there */
+             i++) /* The replacement cannot be undone, so all copies must exist. */
             assert_true(w->volumes[i].pv && w->volumes[i].kept);
         v->old_deleting = true;
     } else if (step == DC_WR_DELETE_COPY)
@@ -163,7 +163,8 @@ static void act_on_workload(struct world *w, const struct dc_wr_plan *p)
                         : p->action == DC_WR_DRY_RUN ? DC_WR_PASSED
                                                      : DC_WR_UNTRIED;
     if (p->action == DC_WR_STOP) {
-        assert_true(w->stopped); /* or a controller that dies now would not start it again */
+        /* Otherwise a controller that dies now would not restart the workload. */
+        assert_true(w->stopped);
         w->replicas = 0;
         w->deletes_claims = false;
         w->memory.stops++;
@@ -213,7 +214,7 @@ static void run_cluster(struct world *w)
         if (v->old_deleting && w->replicas == 0)
             v->old = v->old_deleting = false;
         if (v->copy_deleting) {
-            v->pv = v->pv && v->kept; /* else it goes with its claim */
+            v->pv = v->pv && v->kept; /* Otherwise it is deleted with its PVC. */
             v->copy = v->copy_deleting = v->copy_bound = false;
         } else if (v->copy && !v->copy_bound && !(w->copy_fails && i == 1)) {
             v->copy_bound = v->pv = true;
@@ -228,7 +229,7 @@ static void run_cluster(struct world *w)
     w->gone = w->deleted && !w->held;
 }
 
-/* In the step `cut` only `most` requests come to the cluster. */
+/* In the step `cut`, only `most` requests reach the cluster. */
 static void run_world(struct world *w, int steps, int cut, size_t most)
 {
     for (int step = 0; step < steps && !w->gone; step++) {
@@ -276,7 +277,7 @@ static void a_restore_succeeds_after_a_crash_at_any_step(void **state)
         }
 }
 
-/* Somebody deletes the restore: before anything was replaced all is as before, and else it is finished. */
+/* A restore rolls back if it has not replaced anything yet, and finishes otherwise. */
 static void a_deleted_restore_rolls_back_or_finishes_at_any_step(void **state)
 {
     bool both[2] = {false};
@@ -290,7 +291,7 @@ static void a_deleted_restore_rolls_back_or_finishes_at_any_step(void **state)
         w.deleted = true;
         run_world(&w, STEPS, -1, 0);
         assert_true(w.gone && w.deletes_claims);
-        if (steps > 0) /* else it had not even begun, and there was nothing to hold it */
+        if (steps > 0) /* Otherwise the restore had not begun, and had no finalizer. */
             expect_end(&w, w.replacing);
         both[w.replacing] = true;
     }
@@ -313,7 +314,8 @@ static void a_definition_that_is_refused_changes_nothing(void **state)
     bool both[2] = {false};
 
     (void)state;
-    for (int steps = 0; steps < 30; steps++) { /* when the API server begins to refuse it */
+    /* The step at which the API server begins to reject the template. */
+    for (int steps = 0; steps < 30; steps++) {
         struct world w = make_world();
 
         run_world(&w, steps, -1, 0);
@@ -323,8 +325,8 @@ static void a_definition_that_is_refused_changes_nothing(void **state)
         run_world(&w, STEPS, -1, 0);
         if (in_time)
             assert_true(w.phase == DC_WR_FAILED && !w.replacing);
-        w.deleted =
-            true; /* later, whoever deletes it gets the workload back without the definition */
+        /* Deleting the restore later restarts the workload with its old definition. */
+        w.deleted = true;
         run_world(&w, STEPS, -1, 0);
         assert_true(w.gone);
         expect_end(&w, w.replacing);
@@ -355,7 +357,7 @@ static void deleting_the_namespace_at_any_step_leaves_no_volume(void **state)
         w.abandoned = true;
         run_world(&w, STEPS, -1, 0);
         assert_false(w.held);
-        for (size_t i = 0; i < VOLUMES; i++) { /* each volume goes with a claim, or has gone */
+        for (size_t i = 0; i < VOLUMES; i++) { /* Each volume has a PVC, or is gone. */
             const struct volume *v = &w.volumes[i];
 
             assert_false(v->kept);

@@ -17,7 +17,10 @@
 #include "lib/view_fixture.h"
 #include "restores/restores.h"
 
-/* With ' for ". Lists are objects by name here, so that a merge patch can change one of them. */
+/*
+ * JSON with single quotes. Lists are written as objects keyed by name, so that a merge patch
+ * can change one item.
+ */
 static const char copied[] =
     "{'restore':{'metadata':{'name':'r','namespace':'n','uid':'u','finalizers':['protection."
     "decant.dev/restore']},"
@@ -115,7 +118,7 @@ static void make_list(json_t *objects, const char *member)
     assert_true(dc_json_put(objects, member, list));
 }
 
-/* What the last look has led to. */
+/* The results of the last reconcile. */
 static struct {
     json_t *status, *bodies;
     char requests[1024]; /* "VERB KIND/NAME" of each, with "try " before a dry run */
@@ -266,7 +269,7 @@ static void only_a_workload_that_the_restore_stopped_is_started(void **state)
     (void)state;
     LOOK(DC_WR_UNTRIED, STATUS("'phase':'Failed'"), "{'workload':{'spec':{'replicas':0}}}");
     EXPECT("Failed", "", "patch PersistentVolume/new");
-    /* An earlier release does not say whether it has. */
+    /* The status of an earlier release does not record this. */
     LOOK(DC_WR_UNTRIED, STATUS("'phase':'Failed','stopped':null"),
          "{'workload':{'spec':{'replicas':0}}}");
     EXPECT("Failed", "", "patch StatefulSet/db/scale");
@@ -356,7 +359,7 @@ static void one_restore_at_a_time(void **state)
     /* The later one may not have seen this one. */
     LOOK(DC_WR_PASSED, RIVAL("'startTime':'3'"));
     EXPECT("InProgress", "Copying", "");
-    /* Two of an earlier release, both beyond the way back. */
+    /* Both restores are from an earlier release, and past their point of no return. */
     LOOK(DC_WR_UNTRIED, stopped, reserved, RIVAL("'startTime':'1','replacing':true"));
     EXPECT("InProgress", "Replacing", "");
     LOOK(DC_WR_UNTRIED, stopped, reserved, RIVAL("'startTime':'3','replacing':true"));
@@ -377,7 +380,7 @@ static void objects_that_others_create_during_a_restore_are_kept(void **state)
     EXPECT("Failed", "TargetExists", "");
     LOOK(DC_WR_UNTRIED, stopped, reserved, bound, workload);
     EXPECT("Failed", "TargetExists", "");
-    /* Started again at the last moment. */
+    /* The workload is started again at the last moment. */
     LOOK(DC_WR_UNTRIED, reserved, OWN_POD);
     EXPECT("InProgress", "Stopping", "patch StatefulSet/db/scale");
 }
@@ -440,7 +443,7 @@ static void a_vm_gets_the_objects_that_it_needs_to_start(void **state)
     LOOK(DC_WR_UNTRIED, reserved, bound, machine, with_state, STATE_OF("later"));
     EXPECT("InProgress", "Definition", "patch PersistentVolumeClaim/later");
     assert_true(has_body("metadata.labels", "{'persistent-state-for':null}"));
-    /* Where the snapshot has no state, that of the machine is all there is. */
+    /* If the snapshot has no VM state, the VM keeps its own. */
     LOOK(DC_WR_UNTRIED, reserved, bound, machine, STATE_OF("later"));
     EXPECT("InProgress", "Definition", "create DataVolume/data-db-0");
     LOOK(DC_WR_UNTRIED, reserved, bound, machine, data_volume);

@@ -12,7 +12,7 @@
 
 #define TYPE "instancetype.kubevirt.io/v1beta1"
 
-/* revision: by which KubeVirt runs it; NULL: it has none yet. */
+/* `revision` is the VM's current instance type revision, or NULL. */
 static json_t *make_machine(const char *revision)
 {
     return json_pack("{s{ss ss} s{s{ss}} s{s{s{ss*}}}}", "metadata", "name", "vm1", "uid", "m",
@@ -20,7 +20,7 @@ static json_t *make_machine(const char *revision)
                      "controllerRevisionRef", "name", revision);
 }
 
-/* api_version: of what the ControllerRevision "first" holds. */
+/* `api_version` is that of the object in the ControllerRevision "first". */
 static json_t *take_snapshot(const json_t *machine, const char *api_version)
 {
     dc_autojson json_t *found =
@@ -86,7 +86,9 @@ static void revisions_that_the_vm_already_uses_are_kept(void **state)
     assert_int_equal(dc_wr_revisions_state(restore, NULL, machine), DC_WR_REVISIONS_DONE);
 }
 
-/* There is none, or it is somebody else's: the restored machine must not name it. */
+/*
+ * The revision is missing or belongs to another VM, so the restored VM must not reference it.
+ */
 static void a_missing_revision_is_reported_in_the_snapshot(void **state)
 {
     static const char *const rows[][2] = {{"", TYPE}, {"gone", TYPE}, {"first", "apps/v1"}};

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/runtime/ca_fixture.h - what OpenSSL says of a certificate. */
+/* unit/runtime/ca_fixture.h - verifies certificates with OpenSSL. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
 enum ca_role { CA_SERVER, CA_CLIENT };
 
-/* Whether crt holds against the authorities of bundle, at a time, for a role: `openssl verify`. */
+/* Whether `openssl verify` accepts `crt` for this role and time, with the CAs in `bundle`. */
 bool ca_openssl_verifies(const char *bundle, const char *crt, enum ca_role role, int64_t at_s);
-/* The same by the library, hundreds of times a second. */
+/* The same check through the library, which is much faster. */
 bool ca_verified(const char *bundle, const char *crt, enum ca_role role, int64_t at_s);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Authorities and what they sign, as openssl(1) sees it. */
+/* CAs and their certificates, checked with openssl(1). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -36,7 +36,6 @@ static struct dc_key_pair leaf(const struct dc_key_pair *ca, const char *name, b
     return p;
 }
 
-/* For one role and no other, within its time, by its authority alone. */
 static void a_certificate_verifies_only_for_its_role_lifetime_and_ca(void **state)
 {
     struct dc_key_pair ca = authority(100 * DAY), other = authority(100 * DAY);
@@ -71,7 +70,6 @@ static void a_certificate_verifies_only_for_its_role_lifetime_and_ca(void **stat
         dc_key_pair_done(&controller);
 }
 
-/* What is signed by a certificate that is no authority is worth nothing. */
 static void a_leaf_certificate_cannot_sign_others(void **state)
 {
     const struct dc_leaf_spec spec = {"decant-node", true, DAY, NULL};
@@ -100,7 +98,7 @@ static void a_certificate_is_inspected_and_never_outlives_its_ca(void **state)
     assert_true(dc_cert_inspect(node.crt, node.key, &f));
     assert_true(!f.is_ca && f.server && !f.client);
     assert_string_equal(f.name, "decant-node");
-    assert_int_equal(f.until_s, NOW + 100 * DAY); /* not longer than the authority */
+    assert_int_equal(f.until_s, NOW + 100 * DAY); /* Capped at the CA's lifetime. */
     assert_true(dc_cert_inspect(short_one.crt, NULL, &f));
     assert_true(f.client && !f.server);
     assert_int_equal(f.from_s, NOW - 6);
@@ -114,7 +112,7 @@ static void a_certificate_is_inspected_and_never_outlives_its_ca(void **state)
     dc_key_pair_done(&ca), dc_key_pair_done(&node), dc_key_pair_done(&short_one);
 }
 
-/* Two of one name in one bundle would be mistaken for each other. */
+/* Two CAs with one name would be confused in a bundle. */
 static void two_cas_get_different_names(void **state)
 {
     struct dc_key_pair a = authority(DAY), b = authority(DAY);
@@ -127,7 +125,7 @@ static void two_cas_get_different_names(void **state)
     dc_key_pair_done(&a), dc_key_pair_done(&b);
 }
 
-/* An encrypted key must not be asked about on a terminal. */
+/* An encrypted key must not cause a passphrase prompt. */
 #define ENCRYPTED                                                      \
     "-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n"         \
     "DEK-Info: AES-128-CBC,00000000000000000000000000000000\n\nAAAA\n" \

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the cache has of a pod depends on its namespace, and never on what else a user puts into it. */
+/*
+ * What the cache keeps of a pod depends on its namespace, and not on what else a user puts into
+ * it.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -52,7 +55,7 @@ static json_t *read_pod(const char *ns, const char *labels, int claims, int digi
     return pod;
 }
 
-/* Takes pod. */
+/* Takes ownership of `pod`. */
 static void assert_pod(json_t *pod, const char *want)
 {
     dc_autofree char *text = strdup(want);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * Rotation, played through time: whoever is behind by less than the settling time trusts and is
- * trusted, whatever was interrupted in between.
+ * Simulates certificate rotation over time. Peers that lag by less than the settling time
+ * always trust each other, whatever step was interrupted.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -39,7 +39,7 @@ static void must_do(struct dc_rotation *r, enum dc_rotation_step step, int64_t n
         fail_msg("%s: %s", dc_rotation_name(step), err.msg);
 }
 
-/* All that is to be done at this moment. *ret_steps: which, as bits. */
+/* Performs all steps that are due, and returns them in *ret_steps as a bit mask. */
 static void run(struct dc_rotation *r, int64_t now_s, unsigned *ret_steps)
 {
     enum dc_rotation_step step;
@@ -111,7 +111,7 @@ static void remember(struct version *v, size_t *n, const struct dc_rotation *r, 
     }
 }
 
-/* The versions that somebody may use at now_s: the newest, and those replaced not long ago. */
+/* Returns the oldest version that a peer may still use at now_s. */
 static size_t oldest_used(const struct version *v, size_t n, int64_t now_s)
 {
     int64_t since = now_s - (int64_t)dc_rotation_settle_s(&lives) + 1;
@@ -134,7 +134,7 @@ static void trusts(const struct version *v, size_t controller, size_t agent, int
                  (long)(now_s - START), agent, controller);
 }
 
-/* The newest with each that may be in use; those among each other were looked at before. */
+/* Compares the newest version with each one in use. The older pairs were checked earlier. */
 static void all_trust_all(const struct version *v, size_t n, int64_t now_s)
 {
     for (size_t i = oldest_used(v, n, now_s); i < n; i++) {
@@ -153,8 +153,8 @@ static void forget(struct version *v, size_t n)
 }
 
 /*
- * One step a look, with the end of a controller after each: only what is in the Secrets counts.
- * The next look comes a while later, be that little or much.
+ * Each check performs one step and then restarts the controller, so only the Secrets carry
+ * state. The intervals between checks are random.
  */
 static void through_the_years(uint32_t seed)
 {
@@ -190,7 +190,7 @@ static void through_the_years(uint32_t seed)
     dc_rotation_done(&r);
 }
 
-/* With EVERY_WAY in the environment by more ways: each takes seconds under a sanitizer. */
+/* EVERY_WAY in the environment adds more seeds. Each takes seconds under a sanitizer. */
 static void peers_trust_each_other_throughout_a_ca_rotation(void **state)
 {
     uint32_t seeds = getenv("EVERY_WAY") ? 4 : 1;
@@ -321,7 +321,7 @@ static void each_state_of_the_secrets_leads_to_the_next_step(void **state)
     }
 }
 
-/* A lost key: what the old authority has signed is trusted until all have something new. */
+/* Its certificates are trusted until all peers have new ones. */
 static void a_ca_whose_key_is_lost_stays_trusted_until_it_is_replaced(void **state)
 {
     struct dc_rotation r = {0};
@@ -340,7 +340,7 @@ static void a_ca_whose_key_is_lost_stays_trusted_until_it_is_replaced(void **sta
     dc_rotation_done(&r);
 }
 
-/* Nobody was there for longer than the authority lives. */
+/* No controller ran for longer than the CA's lifetime. */
 static void an_expired_ca_is_replaced_with_all_certificates(void **state)
 {
     struct dc_rotation r = {0};
@@ -355,7 +355,6 @@ static void an_expired_ca_is_replaced_with_all_certificates(void **state)
     dc_rotation_done(&r);
 }
 
-/* Somebody else's authority that ends soon: no certificate is made again and again. */
 static void an_expiring_external_ca_causes_no_renewal_loop(void **state)
 {
     struct dc_rotation r = {0};
@@ -374,7 +373,6 @@ static void an_expiring_external_ca_causes_no_renewal_loop(void **state)
     dc_rotation_done(&r);
 }
 
-/* Shorter lives are asked for than there were before. */
 static void shorter_lifetimes_take_effect_immediately(void **state)
 {
     static const struct dc_lifetimes short_lives = {DAY, 10 * DAY};
@@ -399,7 +397,7 @@ static void shorter_lifetimes_take_effect_immediately(void **state)
     dc_rotation_done(&r);
 }
 
-/* Another URL of the gateway: only its certificate for people is made anew, and once. */
+/* It is renewed once. */
 static void a_new_gateway_url_renews_only_the_public_certificate(void **state)
 {
     struct dc_rotation r = {.public_names = "DNS:a.example,IP:10.0.0.1"};
@@ -428,7 +426,7 @@ static void lifetime_options_are_parsed_or_rejected(void **state)
         {"90d", NULL, 90 * DAY, 900 * DAY},
         {"12s", "48s", 12, 48},
         {"2m", "1h", 120, 3600},
-        {"36500d", NULL, 0, 0}, /* the authority would have to live longer still */
+        {"36500d", NULL, 0, 0}, /* The CA would have to live even longer. */
         {"9000d", NULL, 9000LL * DAY, 36500LL * DAY},
         {"11s", NULL, 0, 0},
         {"1h", "3h", 0, 0},

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The three Secrets: read, written with preconditions, left alone; trouble is survived. */
+/*
+ * The three certificate Secrets: reading them, writing them with preconditions, leaving them
+ * alone, and errors.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -67,7 +70,8 @@ static void begin(struct begun *b, const struct t_reply *script, size_t n)
     };
     assert_int_equal(dc_certs_new(&spec, &b->certs, &err), 0);
     assert_false(dc_certs_settled(b->certs));
-    assert_int_equal(t_server_requests(b->kube.server), 0); /* not before it leads */
+    /* No request before it is the leader. */
+    assert_int_equal(t_server_requests(b->kube.server), 0);
     dc_certs_start_rotation(b->certs);
 }
 
@@ -78,7 +82,7 @@ static void end(struct begun *b)
     kube_end(&b->kube);
 }
 
-/* The server keeps a body before the next head of its connection. */
+/* The scripted server records a request's body in front of the next request's headers. */
 static bool asked(struct begun *b, size_t i, const char *what)
 {
     const char *head = t_server_request(b->kube.server, i);
@@ -96,7 +100,7 @@ static bool has_identity(struct begun *b)
     return have;
 }
 
-/* Nothing is there: the authority, then the certificates; then they are used. */
+/* The CA is created first. */
 static void missing_secrets_are_created_and_then_used(void **state)
 {
     static const struct t_reply script[] = {
@@ -125,7 +129,6 @@ static void missing_secrets_are_created_and_then_used(void **state)
     end(&b);
 }
 
-/* Another one was there first: what is there is looked at again, from the start. */
 static void a_conflict_makes_the_controller_read_the_secrets_again(void **state)
 {
     static const struct t_reply script[] = {MISSING,
@@ -163,7 +166,6 @@ static void a_conflict_makes_the_controller_read_the_secrets_again(void **state)
     end(&b);
 }
 
-/* It may not: told, and others need not wait for it any longer. */
 static void missing_permissions_are_reported_and_block_nothing(void **state)
 {
     static const struct t_reply cannot_read[] = {DENIED};
@@ -187,7 +189,7 @@ static void missing_permissions_are_reported_and_block_nothing(void **state)
     }
 }
 
-/* Ours, but spoilt: replaced on condition that nobody else has changed it; notes of others stay. */
+/* The write has a precondition. */
 static void our_damaged_secret_is_replaced_and_keeps_its_annotations(void **state)
 {
     static const struct t_reply script[] = {
@@ -240,7 +242,7 @@ static char *secret_text(const struct dc_key_pair *ca, const struct dc_key_pair 
     return text;
 }
 
-/* Both were brought by somebody: used, and nothing is written, not even an authority. */
+/* Not even a CA is written. */
 static void certificates_from_an_administrator_are_used_unchanged(void **state)
 {
     const int64_t now_s = dc_clock_wall_ms() / 1000;
@@ -269,7 +271,7 @@ static void certificates_from_an_administrator_are_used_unchanged(void **state)
     dc_key_pair_done(&ca), dc_key_pair_done(&leaf);
 }
 
-/* Brought, but half: told, not written over. */
+/* The problem is reported. */
 static void an_incomplete_secret_from_an_administrator_is_not_overwritten(void **state)
 {
     static const struct t_reply half = {
@@ -285,7 +287,6 @@ static void an_incomplete_secret_from_an_administrator_is_not_overwritten(void *
     end(&b);
 }
 
-/* Ended while it asks. */
 static void stopping_during_a_request_is_safe(void **state)
 {
     static const struct t_reply script[] = {{.stall = true, BODY("{}")}};

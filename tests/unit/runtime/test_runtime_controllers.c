@@ -38,7 +38,10 @@
         .status = 403, BODY("{\"message\":\"no\"}") \
     }
 
-/* A look at kinds that are not there waits for seconds: held until the test has seen why. */
+/*
+ * A check for missing CRDs waits for seconds, so its timer is held until the test has seen the
+ * reason.
+ */
 static struct dc_loop_timer *held;
 
 void __wrap_dc_loop_timer_arm(struct dc_loop *loop, struct dc_loop_timer *t, uint64_t delay_ms);
@@ -166,7 +169,7 @@ static void a_controller_runs_only_if_its_crds_belong_to_decant(void **state)
     }
 }
 
-/* It starts once they have come; the other one runs meanwhile. */
+/* The other controller runs meanwhile. */
 static void a_controller_starts_when_its_crds_are_installed_later(void **state)
 {
     static const char foreign[] =
@@ -201,7 +204,7 @@ static void a_controller_starts_when_its_crds_are_installed_later(void **state)
     }
 }
 
-/* Its rights come with its kinds: without them it is off, and the others are ready without it. */
+/* Its roles are installed with its CRDs. Without them, it stays off. */
 static void a_missing_optional_controller_does_not_affect_readiness(void **state)
 {
     static const struct t_reply script[] = {DENIED, OURS, OURS, LISTED};
@@ -222,7 +225,7 @@ static void a_missing_optional_controller_does_not_affect_readiness(void **state
     end(&r);
 }
 
-/* What an earlier installation has left. */
+/* An earlier installation has left the CRDs. */
 static void a_controller_stays_off_if_its_crds_have_no_roles(void **state)
 {
     static const struct t_reply script[] = {OURS, OURS, DENIED, OURS, OURS, LISTED};
@@ -269,7 +272,7 @@ static void a_controller_can_be_disabled_by_name(void **state)
     assert_int_equal(r.counts[0].started + r.counts[1].started, 0);
 }
 
-/* Only who has something to release, and the kinds may be deleted already. */
+/* The CRDs may be deleted already. */
 static void release_mode_starts_only_controllers_with_something_to_release(void **state)
 {
     static const struct t_reply script[] = {MISSING};

@@ -17,7 +17,7 @@
 #define IN_PROGRESS "Reconciling"
 #define FAILED      "Stalled"
 
-/* With one condition, which is false. */
+/* Returns an object with one condition, which is False. */
 static json_t *make_object(const char *type, const char *reason, const char *phase)
 {
     return json_pack("{s{si} s{ss* s[{ss ss ss ss si}]}}", "metadata", "generation", 2,
@@ -30,7 +30,7 @@ static json_t *get_condition(const json_t *object, size_t i)
     return json_array_get(dc_json_at(object, "status.conditions"), i);
 }
 
-/* Answers whether that takes a write. */
+/* Returns whether that needs a write. */
 static bool store_health(enum dc_kube_kind kind, json_t *object, bool is_failing,
                          const char *now)
 {
@@ -46,7 +46,7 @@ static bool store_health(enum dc_kube_kind kind, json_t *object, bool is_failing
 static const struct {
     enum dc_kube_kind kind;
     const char *type, *reason, *phase, *health;
-    const char *if_failing; /* NULL: the same */
+    const char *if_failing; /* NULL if it is the same. */
 } states[] = {
     {DC_KUBE_IMPORT, "Probed", "NoAgent", NULL, IN_PROGRESS, NULL},
     {DC_KUBE_IMPORT, "Probed", "SourceUnreachable", NULL, FAILED, NULL},
@@ -138,7 +138,7 @@ static void marks_a_failure_of_an_earlier_release_once(void **state)
     assert_string_equal(dc_json_str(get_condition(restore, 1), "reason"), "CopyFailed");
     assert_string_equal(dc_json_str(get_condition(restore, 1), "message"), "why");
 
-    /* Its CRD may be as old. */
+    /* The installed CRD may be from an earlier release too. */
     assert_int_equal(json_object_del(json_object_get(restore, "status"), "observedGeneration"),
                      0);
     assert_false(dc_health_is_stale(DC_KUBE_WORKLOADRESTORE, restore));

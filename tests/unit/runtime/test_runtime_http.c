@@ -25,16 +25,16 @@
 #include "unit/kube/kube_fixture.h"
 
 #define PAGE_BYTES (256u << 10)
-#define WATCHES    21 /* kinds that the controller of claims reads */
+#define WATCHES    21 /* The number of kinds that the PVC controller watches. */
 
-/* A server that has nothing: the watches try again for ever. */
+/* A server without any resources, so the watches retry forever. */
 static const struct t_reply nothing[] = {{.status = 404, BODY("{}")}};
 
 struct running {
     struct kube_fixture fx;
     struct dc_runtime_config config;
     struct dc_runtime *runtime;
-    struct dc_controller claims; /* asks for no kinds, as the server has none */
+    struct dc_controller claims; /* Requires no CRDs, because the server has none. */
     struct dc_controller_entry entries[2];
     struct dc_controllers *controllers;
     struct dc_claims_settings settings;
@@ -81,7 +81,7 @@ static void end(struct running *r)
         BODY("{\"metadata\":{\"resourceVersion\":\"" version "\"},\"items\":[]}\n") \
     }
 
-/* etcd is restored from a backup: the controller ends, and begins again without what it knew. */
+/* The restarted controller then has no outdated state. */
 static void a_restore_of_etcd_ends_the_process(void **state)
 {
     struct t_reply script[3 * WATCHES];
@@ -102,7 +102,7 @@ static void a_restore_of_etcd_ends_the_process(void **state)
     end(&r);
 }
 
-/* A visitor in a thread of its own. */
+/* An HTTP client in its own thread. */
 struct visit {
     int port, status;
     const char *path;
@@ -144,7 +144,7 @@ static void set_out(struct running *r, const char *path)
     assert_int_equal(pthread_create(&visit.thread, NULL, visit_run, &visit), 0);
 }
 
-/* The answer, with the loop running meanwhile or not. */
+/* Returns the response's status. `turn` says whether the event loop runs meanwhile. */
 static int get(struct running *r, const char *path, bool turning)
 {
     uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
@@ -215,7 +215,7 @@ static void metrics_are_current_when_they_are_scraped(void **state)
     end(&r);
 }
 
-/* A loop that hangs: nobody waits for it, and after a second it is said. */
+/* The request does not wait for the loop, and fails after a second. */
 static void healthz_fails_while_the_event_loop_hangs(void **state)
 {
     struct running r;
@@ -234,17 +234,19 @@ static void healthz_fails_while_the_event_loop_hangs(void **state)
     page_says("has not responded");
     assert_int_equal(get(&r, "/metrics", false), 500);
     turn(&r);
-    assert_int_equal(get(&r, "/healthz", true), 200); /* it has come back */
+    assert_int_equal(get(&r, "/healthz", true), 200); /* The loop runs again. */
     end(&r);
 }
 
-/* The end does not wait for a visitor whose question nobody will answer. */
 static void a_pending_request_does_not_delay_shutdown(void **state)
 {
     uint64_t took = UINT64_MAX;
 
     (void)state;
-    /* A visitor is answered after a second at the latest: a busy machine may take as long, but not each time. */
+    /*
+     * Any request gets a response within a second. A busy machine may take that long once, but
+     * not each time.
+     */
     for (int i = 0; i < 10 && took >= 800 * DC_NS_PER_MS; i++) {
         struct running r;
 

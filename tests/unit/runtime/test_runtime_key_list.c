@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * runtime/containers/key_list.c: each is found by its key, and only as long as it is in the
- * list.
- */
+/* runtime/containers/key_list.c: an item is found by its key only while it is in the list. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -36,7 +33,7 @@ static void every_added_key_is_found(void **state)
         dc_key_list_remove(&list, &items[i]);
 }
 
-/* The first, the last and one between, in this order. */
+/* Removes the first, the last, and then one in between. */
 static void a_removed_key_is_not_found_at_any_position(void **state)
 {
     static const size_t removed[] = {4, 0, 2, 1, 3};

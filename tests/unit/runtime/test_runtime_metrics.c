@@ -21,7 +21,7 @@ static struct dc_runtime_metrics *begin(void)
     return m;
 }
 
-/* The page has this line. */
+/* Asserts that the page contains this line. */
 static void expect(struct dc_runtime_metrics *m, const char *line)
 {
     dc_autobuf struct dc_buf page = DC_BUF(1 << 20);
@@ -84,7 +84,7 @@ static void the_first_start_of_a_watch_is_not_a_restart(void **state)
     dc_runtime_metrics_free(m);
 }
 
-/* Watches of one kind are one row, which is connected when all are. */
+/* The series counts as connected only if all its watches are. */
 static void watches_of_one_kind_share_one_series(void **state)
 {
     const struct dc_kube_watch_stats open = {.lists = 2, .watches = 3, .connected = true},

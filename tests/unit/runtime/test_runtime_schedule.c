@@ -39,7 +39,9 @@ static void the_next_time_of_each_schedule_is_computed(void **state)
         {"0 0 * * sun", "2026-01-31T12:00:00Z", "2026-02-01T00:00:00Z"},
         {"0 0 ? Mar ?", "2026-01-31T12:00:00Z", "2026-03-01T00:00:00Z"},
         {"0 0 31 * *", "2026-01-31T12:00:00Z", "2026-03-31T00:00:00Z"},
-        /* Both restricted: either will do. A step does restrict. */
+        /*
+         * If both day fields are restricted, either may match. A step counts as a restriction.
+         */
         {"0 0 13 * FRI", "2026-01-31T12:00:00Z", "2026-02-06T00:00:00Z"},
         {"0 0 1 * FRI", "2026-01-31T12:00:00Z", "2026-02-01T00:00:00Z"},
         {"0 0 */2 * MON", "2026-02-01T12:00:00Z", "2026-02-02T00:00:00Z"},
@@ -123,7 +125,7 @@ static void invalid_schedules_are_rejected_with_their_reason(void **state)
 static void an_invalid_schedule_is_never_due(void **state)
 {
     static const struct {
-        const char *schedule, *why; /* "": it is no error */
+        const char *schedule, *why; /* "" if the schedule is valid. */
     } rows[] = {
         {"0 0 30 2 *", "spec.schedule: \"0 0 30 2 *\" specifies a date that does not exist"},
         {"* * *", "spec.schedule: "},

@@ -17,14 +17,14 @@
 enum { VOLUMES = 2, STEPS = 60 };
 
 struct world {
-    /* In the cluster. */
+    /* The state in the cluster. */
     enum dc_ws_phase phase;
     bool hooked, held, deleted, gone;
-    bool machine;       /* frozen by its guest agent */
-    const char *text;   /* of what went wrong        */
-    const char *holder; /* another snapshot */
+    bool machine;       /* A VM, which its guest agent freezes. */
+    const char *text;   /* The error message. */
+    const char *holder; /* Another snapshot that holds the freeze. */
     unsigned others;
-    int frozen_id; /* of status.frozenSince; 0: none */
+    int frozen_id; /* Identifies status.frozenSince, or is 0. */
     int64_t frozen_at_s;
     bool thawed, pods_frozen;
     struct dc_ws_volume volumes[VOLUMES];
@@ -32,14 +32,14 @@ struct world {
     bool driver_away;
     char indication[32]; /* the latest */
     bool post_indicated;
-    /* In the controller. */
+    /* The state in the controller. */
     int marked_id, ran_for;
     enum dc_ws_hook_result pre, post;
     bool expired, pending;
     const char *ignored_text;
-    /* What will happen. */
+    /* The outcomes that the test has chosen. */
     enum dc_ws_hook_result pre_result, post_result;
-    bool thaws_itself; /* the guest */
+    bool thaws_itself; /* The guest thaws by itself. */
     int64_t now_s;
     int next_id, pre_runs, post_runs;
 };
@@ -97,7 +97,7 @@ static void observe(struct world *w, struct dc_ws_observed *o)
     };
 }
 
-/* False: it says so already. */
+/* Returns false if the status is unchanged. */
 static bool write_status(struct world *w, const struct dc_ws_plan *p)
 {
     if (p->mark == DC_WS_MARK_NOTHING && p->phase == w->phase && !p->indication)
@@ -122,9 +122,10 @@ static bool write_status(struct world *w, const struct dc_ws_plan *p)
 static void run_hooks(struct world *w, bool freeze)
 {
     if (freeze) {
-        assert_true(w->held); /* else somebody could delete what knows of it */
+        /* Without the finalizer, the record of the freeze could be deleted. */
+        assert_true(w->held);
         assert_true(w->frozen_id > 0);
-        assert_false(w->pods_frozen); /* twice is an error to fsfreeze */
+        assert_false(w->pods_frozen); /* fsfreeze fails on a frozen file system. */
         w->pre = w->pre_result;
         w->pods_frozen = w->pre_result != DC_WS_HOOK_DENIED;
         w->pre_runs++;
@@ -182,7 +183,10 @@ static void drive(struct world *w)
         }
 }
 
-/* The controller dies in that step, before or after what it does has come to the cluster; -1: never. */
+/*
+ * The controller dies in step `dies` (-1 for never), before or after its write reaches the
+ * cluster.
+ */
 static void run_world(struct world *w, int dies, bool after)
 {
     for (int step = 0; step < STEPS && !w->gone; step++) {
@@ -250,7 +254,7 @@ static void each_hook_failure_has_its_phase_and_indication(void **state)
         bool driver_away;
         enum dc_ws_phase phase;
         const char *indication;
-        const char *text; /* of a virtual machine; NULL: of pods */
+        const char *text; /* For a VM, or NULL for pods. */
     } rows[] = {
         {DC_WS_HOOK_FAILED, DC_WS_HOOK_SUCCEEDED, false, DC_WS_FAILED, "", NULL},
         {DC_WS_HOOK_LOST, DC_WS_HOOK_SUCCEEDED, false, DC_WS_FAILED, "", NULL},
@@ -287,7 +291,10 @@ static void each_hook_failure_has_its_phase_and_indication(void **state)
     }
 }
 
-/* A node that is away: the snapshot ends and says so, and stays until the pod is thawed, even if it is deleted. */
+/*
+ * The pod's node is down. The snapshot fails, but stays until the pod is thawed, even if it is
+ * deleted.
+ */
 static void a_snapshot_is_kept_until_an_unreachable_pod_is_thawed(void **state)
 {
     (void)state;
@@ -308,7 +315,7 @@ static void a_snapshot_is_kept_until_an_unreachable_pod_is_thawed(void **state)
     }
 }
 
-/* The pods are thawed at the limit; the volumes wait for the hook, until the deadline. */
+/* The pods are thawed at the limit, and the volumes wait for the hook until the deadline. */
 static void a_slow_pre_hook_is_still_followed_by_a_thaw(void **state)
 {
     (void)state;
@@ -327,7 +334,7 @@ static void a_slow_pre_hook_is_still_followed_by_a_thaw(void **state)
     }
 }
 
-/* A deleted snapshot that waits for a hook to end does not keep others from the pods. */
+/* While it waits for its hook to end, it does not block other snapshots of the pods. */
 static void a_deletion_during_a_pre_hook_still_thaws(void **state)
 {
     struct world w = make_world();
@@ -351,7 +358,6 @@ static void a_tolerated_hook_failure_is_reported(void **state)
     assert_string_equal(w.indication, "PreHookFailed");
 }
 
-/* Two of them at once: one waits, and is frozen itself afterwards. */
 static void two_snapshots_of_one_workload_freeze_it_in_turn(void **state)
 {
     struct world w = make_world();
@@ -367,7 +373,7 @@ static void two_snapshots_of_one_workload_freeze_it_in_turn(void **state)
     assert_true(w.taken_frozen[0] && w.taken_frozen[1]);
 }
 
-/* Many at once: few are frozen, and none waits until it is too late. */
+/* None waits so long that it misses its deadline. */
 static void only_a_few_workloads_are_frozen_at_a_time(void **state)
 {
     struct world w = make_world();

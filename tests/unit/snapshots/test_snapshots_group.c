@@ -30,7 +30,7 @@ static void a_group_snapshot_is_chosen_or_its_absence_explained(void **state)
 {
     static const struct {
         const char *volumes, *classes, *reason,
-            *text; /* reason "": there is a group, of the class text */
+            *text; /* If `reason` is "", there is a group of the class `text`. */
     } rows[] = {
         {"[{\"claimName\":\"a\"}]", "[" CLASS("x", "d", "") "]", "OneVolume", "only one"},
         {TWO, NULL, "NoVolumeGroupSnapshots", "groupsnapshot.storage.k8s.io/v1"},
@@ -66,7 +66,7 @@ static void a_group_snapshot_is_chosen_or_its_absence_explained(void **state)
     }
 }
 
-/* It takes those claims that have the label which the patch puts on them, and takes off again. */
+/* A patch adds the label to the PVCs, and another removes it. */
 static void a_group_selects_its_pvcs_by_label(void **state)
 {
     dc_autojson json_t *snapshot =

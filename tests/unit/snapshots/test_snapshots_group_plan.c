@@ -17,18 +17,18 @@
 enum { VOLUMES = 2, STEPS = 90 };
 
 struct world {
-    /* In the cluster. */
+    /* The state in the cluster. */
     enum dc_ws_phase phase;
     bool hooked, held, frozen, thawed, pods_frozen, deleted, gone;
     bool used, labels, named;
     bool exists, cut, taken_frozen;       /* the group           */
     struct dc_ws_volume volumes[VOLUMES]; /* the VolumeSnapshots */
     char reason[32];
-    /* In the controller. */
+    /* The state in the controller. */
     bool own, labelled, cleaned;
     enum dc_ws_hook_result pre, post;
     const char *refusal;
-    /* What will happen. */
+    /* The outcomes that the test has chosen. */
     bool is_refused, is_away, loses_a_member;
     const char *error;
     int64_t now_s, frozen_at_s, created_at_s;
@@ -90,7 +90,7 @@ static void observe(const struct world *w, struct dc_ws_volume volumes[VOLUMES],
     };
 }
 
-/* False: it says so already. */
+/* Returns false if the status is unchanged. */
 static bool write_status(struct world *w, const struct dc_ws_plan *p)
 {
     if (p->mark == DC_WS_MARK_NOTHING && p->phase == w->phase && !p->group_reason)
@@ -127,7 +127,8 @@ static void act(struct world *w, enum dc_ws_action action)
     case DC_WS_ADD_FINALIZER:
     case DC_WS_REMOVE_FINALIZER:
         w->held = action == DC_WS_ADD_FINALIZER;
-        assert_false(!w->held && (w->labels || w->pods_frozen)); /* nobody would know of it */
+        /* Otherwise nothing would record the labels or the freeze. */
+        assert_false(!w->held && (w->labels || w->pods_frozen));
         break;
     case DC_WS_FREEZE:
         assert_false(w->pods_frozen);
@@ -145,7 +146,7 @@ static void act(struct world *w, enum dc_ws_action action)
             w->volumes[i].exists = action == DC_WS_CREATE;
         break;
     case DC_WS_GROUP_LABEL:
-        assert_true(w->held && !w->pods_frozen); /* that would take longer */
+        assert_true(w->held && !w->pods_frozen); /* Labelling must not prolong the freeze. */
         w->labels = w->labelled = true;
         break;
     case DC_WS_GROUP_CREATE:
@@ -186,7 +187,10 @@ static void drive(struct world *w)
         }
 }
 
-/* The controller dies in that step, before or after what it does has come to the cluster; -1: never. */
+/*
+ * The controller dies in step `dies` (-1 for never), before or after its write reaches the
+ * cluster.
+ */
 static void run_world(struct world *w, int dies, bool after)
 {
     for (int step = 0; step < STEPS && !w->gone; step++) {
@@ -251,7 +255,7 @@ static void a_deletion_at_any_step_leaves_no_label_and_nothing_frozen(void **sta
     }
 }
 
-/* The workload is frozen once, and for as long as VolumeSnapshots need as well. */
+/* The workload is frozen only once, until the VolumeSnapshots are taken. */
 static void a_failed_group_falls_back_to_volume_snapshots(void **state)
 {
     static const struct {
@@ -279,7 +283,7 @@ static void a_failed_group_falls_back_to_volume_snapshots(void **state)
     }
 }
 
-/* One that goes away by itself, however late it comes. */
+/* The error clears by itself, however late it occurs. */
 static void a_brief_error_does_not_abandon_the_group(void **state)
 {
     struct dc_ws_volume volumes[VOLUMES];
@@ -301,7 +305,7 @@ static void a_brief_error_does_not_abandon_the_group(void **state)
     assert_string_equal(p.group_reason, "GroupSnapshotFailed");
 }
 
-/* Somebody took the label off one of the claims before the group was made. */
+/* The label was removed from one PVC before the group was created. */
 static void a_missing_member_snapshot_is_not_awaited_forever(void **state)
 {
     struct world w = make_world(false);
@@ -313,7 +317,7 @@ static void a_missing_member_snapshot_is_not_awaited_forever(void **state)
     assert_false(w.exists || w.labels || w.held);
 }
 
-/* After it has succeeded, and when it fails. */
+/* This is tested after a success, and during a failure. */
 static void a_deleted_group_snapshot_is_noticed(void **state)
 {
     struct dc_ws_volume volumes[VOLUMES];

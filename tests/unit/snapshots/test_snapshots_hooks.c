@@ -41,7 +41,7 @@ static void hook_annotations_are_parsed_as_velero_does(void **state)
                      "side") "," NOTE("on-error", "Continue") "," NOTE("timeout", "1m30s")) "]",
          "[{\"podName\":\"p\",\"containerName\":\"side\",\"command\":[\"fsfreeze\",\"-f\"],"
          "\"onError\":\"Continue\",\"timeoutSeconds\":90}]"},
-        /* What is no list of words is one word, as it is to Velero. */
+        /* As in Velero, a value that is not a list of strings is a single argument. */
         {"[" POD("p", "Running", NOTE("command", "[1]")) "]",
          "[{\"podName\":\"p\",\"containerName\":\"main\",\"command\":[\"[1]\"],\"onError\":"
          "\"Fail\",\"timeoutSeconds\":30}]"},

@@ -37,7 +37,9 @@ static json_t *parse(const char *text)
     return j;
 }
 
-/* Of the claims in `named`, on volumes of the driver d, but b on one without a driver. */
+/*
+ * Snapshots the PVCs in `named`. Their volumes use the driver d, except that b has no driver.
+ */
 static json_t *begin(const char *named, const char *claims, const char *classes,
                      const char *pods, struct dc_ws_refusal *refusal)
 {
@@ -103,7 +105,10 @@ static void a_source_with_too_many_volumes_is_refused(void **state)
     assert_string_equal(refusal.reason, "TooManyVolumes");
 }
 
-/* The default class among several; one volume that cannot be taken; a pod that runs. */
+/*
+ * Covers the default class among several, a volume that cannot be snapshotted, and a running
+ * pod.
+ */
 static void the_initial_status_records_volumes_exclusions_and_indications(void **state)
 {
     struct dc_ws_refusal refusal;
@@ -140,7 +145,6 @@ static void the_initial_status_records_volumes_exclusions_and_indications(void *
     assert_non_null(dc_json_find(indications, "indication", "PartialSnapshot"));
 }
 
-/* What is said of a virtual machine, and whether its guest agent is asked to freeze it. */
 static void a_vm_is_frozen_only_with_a_guest_agent(void **state)
 {
 #define INSTANCE(conditions) "{\"status\":{\"conditions\":[" conditions "]}}"
@@ -166,7 +170,7 @@ static void a_vm_is_frozen_only_with_a_guest_agent(void **state)
         "\"DataVolume\",\"name\":\"a\"}]},\"spec\":{},\"status\":{\"phase\":\"Bound\"}}]");
     dc_autojson json_t *notes = parse("{\"cdi.kubevirt.io/storage.contentType\":\"kubevirt\","
                                       "\"cdi.kubevirt.io/storage.populatedFor\":\"a\"}");
-    /* It runs in a pod with commands that do the same, for those who know nothing of machines. */
+    /* The VM's pod has equivalent hooks, for backup tools that do not know VMs. */
     dc_autojson json_t *pods = parse(
         "[{\"metadata\":{\"name\":\"virt-launcher\",\"annotations\":{\"kubevirt.io/domain\":"
         "\"vm1\",\"pre.hook.backup.velero.io/"

@@ -73,14 +73,14 @@ static void the_status_follows_the_volumes(void **state)
 
     (void)state;
     assert_true(json_equal(status, expected));
-    /* What it was is left as it was, and is the same again the next time. */
+    /* The input is unchanged, and a second call gives the same result. */
     assert_string_equal(dc_json_text_or_empty(snapshot, "status.creationTime"), "");
     (void)json_object_set(snapshot, "status", status);
     dc_autojson json_t *again = dc_ws_build_status(snapshot, volumes, &plan);
     assert_true(json_equal(again, status));
 }
 
-/* When one was cut is still known when it is gone. */
+/* The time of a snapshot is still known after its VolumeSnapshot is gone. */
 static void a_volume_that_is_gone_cannot_be_read(void **state)
 {
     dc_autojson json_t *snapshot =
@@ -98,7 +98,7 @@ static void a_volume_that_is_gone_cannot_be_read(void **state)
     assert_string_equal(dc_json_text_or_empty(status, "creationTime"), CUT);
 }
 
-/* The name stays, by which it is deleted. */
+/* Its name is kept, so that it can be deleted. */
 static void the_status_records_an_abandoned_group(void **state)
 {
     dc_autojson json_t *status = parse("{\"volumeGroupSnapshot\":{\"used\":true,\"name\":\"g\","

@@ -36,7 +36,7 @@ static int end_view(void **state)
     return 0;
 }
 
-/* Object stays valid. Called again after a change, it makes the view show that. */
+/* Adds the object to the view, or updates it. The object stays valid. */
 static json_t *put_object(enum dc_kube_kind kind, json_t *object)
 {
     view_put(view, kind, json_deep_copy(object));
@@ -49,7 +49,10 @@ static json_t *add_object(enum dc_kube_kind kind, json_t *object)
     return put_object(kind, object);
 }
 
-/* A whole snapshot with the label of the schedule db. number 0: its status names no schedule. */
+/*
+ * Adds a complete snapshot with the label of the schedule db. With the number 0, its status has
+ * no schedule.
+ */
 static json_t *add_snapshot(const char *name, const char *created, const char *claim,
                             const char *of, int number)
 {
@@ -70,7 +73,10 @@ static void add_reader(enum dc_kube_kind kind, const char *ns, json_t *spec, con
                                "namespace", ns, "spec", spec, "status", "phase", phase));
 }
 
-/* Created on day 2, for the claim a. Returns until when it has adopted. */
+/*
+ * The schedule is created on day 2, for the PVC a. Returns the time until which it has adopted
+ * snapshots.
+ */
 static int64_t check_members(const char *phase, const char *adopted_until, const char *expected)
 {
     dc_autojson json_t *schedule = json_pack(

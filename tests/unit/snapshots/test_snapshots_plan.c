@@ -94,7 +94,6 @@ static void each_state_gets_the_expected_action_and_phase(void **state)
     }
 }
 
-/* What waits for a driver is looked at again when its time is over. */
 static void a_waiting_snapshot_is_checked_again_at_its_deadline(void **state)
 {
     struct dc_ws_volume volume;

@@ -20,19 +20,20 @@ enum { PODS = 2, LIMIT_S = 10, TIMEOUT_S = 30, COMMANDS = 16, TIMERS = 4 };
 #define EPOCH_S INT64_C(1767225600)
 
 struct pod {
-    int pre_s;                        /* how long its pre hook takes                    */
-    int freezes_s;                    /* ... and when in it the pod is frozen           */
-    int cut_off_s;                    /* ... and its connection breaks; 0: it does not  */
-    int broken_until_s, away_until_s; /* post hooks fail; get no answer  */
+    int pre_s;     /* The duration of its pre hook. */
+    int freezes_s; /* When the pre hook freezes the pod. */
+    int cut_off_s; /* When the pre hook's connection breaks, or 0. */
+    /* Until these times, post hooks fail or get no response. */
+    int broken_until_s, away_until_s;
     bool frozen;
     int frozen_s, longest_s, thaws;
 };
 
 struct dc_kube_exec {
-    struct pod *pod; /* NULL: free */
+    struct pod *pod; /* NULL if this slot is free. */
     bool is_pre;
     int began_s, timeout_s;
-    dc_kube_exec_done_fn *done; /* NULL: nobody listens */
+    dc_kube_exec_done_fn *done; /* NULL if the caller has gone. */
     void *arg;
 };
 
@@ -42,7 +43,7 @@ static struct {
     struct dc_kube_exec commands[COMMANDS];
     struct dc_loop_timer *timers[TIMERS];
     struct dc_ws_runner runner;
-    dc_kube_done_fn *on_answer; /* of the request for a machine */
+    dc_kube_done_fn *on_answer; /* For a request to a VM. */
     void *answer_arg;
 } w;
 

@@ -14,13 +14,14 @@
 #include "snapshots/controller.h"
 #include "snapshots/schedule_plan.h"
 
-#define HOUR    3600
-#define NOON    (1000 * 24 * HOUR + 12 * HOUR) /* of some day */
-#define OVERDUE (NOON + 2 * HOUR + 300) /* of an hourly schedule that last succeeded then */
+#define HOUR 3600
+#define NOON (1000 * 24 * HOUR + 12 * HOUR) /* Noon on an arbitrary day. */
+/* When an hourly schedule that last succeeded at NOON is overdue. */
+#define OVERDUE (NOON + 2 * HOUR + 300)
 
 enum { TAKEN_MAX = 6 };
 
-/* Of snapshots that have the claims a and b, or only a. */
+/* The volumes of snapshots with the PVCs a and b, or only a. */
 static json_t *both, *only_a;
 
 /*
@@ -79,13 +80,13 @@ static void a_schedule_takes_due_snapshots_and_deletes_old_ones(void **state)
         const char *schedule, *taken;
         int64_t last_s, now_s;
         size_t keep;
-        const char *action; /* "take", "rest", or the name of a victim */
-        int64_t time_s;     /* due, or when to wake                    */
+        const char *action; /* "take", "rest", or the snapshot to delete. */
+        int64_t time_s;     /* The due time, or the time to wake. */
         const char *reason;
     } rows[] = {
         {"0 * * * *", "", NOON, NOON + 60, 0, "rest", NOON + HOUR, "OnSchedule"},
         {"0 * * * *", "g1", NOON, NOON + HOUR, 0, "take", NOON + HOUR, "OnSchedule"},
-        /* Of several that were missed, one is taken. */
+        /* After several missed runs, one snapshot is taken. */
         {"0 * * * *", "g1", NOON, NOON + 5 * HOUR + 7, 0, "take", NOON + 5 * HOUR + 7,
          "Overdue"},
         {"0 * * * *", "g1 r2", NOON, NOON + HOUR, 0, "rest", OVERDUE, "OnSchedule"},
@@ -109,14 +110,14 @@ static void a_schedule_takes_due_snapshots_and_deletes_old_ones(void **state)
         {"0 * * * *", "r1", NOON, OVERDUE, 0, "rest", DC_SCHEDULE_NEVER, "Overdue"},
         {"0 * * * *", "g1 l2 l3", NOON, NOON + HOUR, 0, "take", NOON + HOUR, "OnSchedule"},
         {"0 * * * *", "l1 l2 l3", NOON, NOON + 300, 0, "rest", NOON + HOUR, "Stalled"},
-        /* What is not whole pushes out nothing that is, and does not pile up. */
+        /* Partial snapshots neither displace complete ones nor accumulate. */
         {"0 * * * *", "g1 p2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "Incomplete"},
         {"0 * * * *", "g1 d2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "Incomplete"},
         {"0 * * * *", "g1 g2 p3 p4", NOON, NOON + 60, 2, "rest", NOON + HOUR, "Incomplete"},
         {"0 * * * *", "g1 p2 p3", NOON, NOON + 60, 1, "2", 0, "Incomplete"},
         {"0 * * * *", "p1 d2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "Incomplete"},
         {"0 * * * *", "p1 g2", NOON, NOON + 60, 1, "1", 0, "OnSchedule"},
-        /* The last copy of a claim stays, and what is being read. */
+        /* The last copy of a PVC stays, and so does a snapshot that is being read. */
         {"0 * * * *", "g1 s2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "OnSchedule"},
         {"0 * * * *", "g1 s2 s3", NOON, NOON + 60, 1, "2", 0, "OnSchedule"},
         {"0 * * * *", "u1 g2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "OnSchedule"},

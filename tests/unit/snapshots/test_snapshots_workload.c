@@ -26,7 +26,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-/* "a,b|x:Reason": the claims, and what is excluded. */
+/* Formats the PVCs and the excluded volumes as "a,b|x:Reason". */
 static void describe(const struct dc_ws_volumes *v, struct dc_buf *ret)
 {
     const json_t *item;
@@ -61,7 +61,7 @@ static void the_pvcs_of_each_workload_kind_are_found(void **state)
          "{\"spec\":{\"template\":{\"spec\":{\"volumes\":[" VOLUME(
              "a") ",{\"name\":\"e\",\"ephemeral\":{}}]}}}}",
          "[]", "a|e:EphemeralVolume"},
-        /* Of replicas that are wanted, and of those that were. */
+        /* The PVCs of current replicas, and of scaled-down ones. */
         {"{\"kind\":\"StatefulSet\",\"name\":\"db\"}", SET("\"replicas\":2"),
          "[{\"metadata\":{\"name\":\"data-db-4\"}},{\"metadata\":{\"name\":\"data-db-x\"}},"
          "{\"metadata\":{\"name\":\"data-db-0-1\"}},{\"metadata\":{\"name\":\"data-db-\"}}]",
@@ -71,7 +71,7 @@ static void the_pvcs_of_each_workload_kind_are_found(void **state)
              "[" VOLUME("a") "]}}"),
          "[]", "data-db-5,a"},
         {"{\"kind\":\"StatefulSet\",\"name\":\"db\"}", SET("\"replicas\":0"), "[]", ""},
-        /* Disks of any kind, and what KubeVirt keeps of a TPM. */
+        /* Disks of any kind, and KubeVirt's TPM state. */
         {"{\"kind\":\"VirtualMachine\",\"name\":\"vm1\"}",
          "{\"metadata\":{\"name\":\"vm1\"},\"spec\":{\"template\":{\"spec\":{\"volumes\":["
          "{\"name\":\"r\",\"dataVolume\":{\"name\":\"root\"}}," VOLUME(

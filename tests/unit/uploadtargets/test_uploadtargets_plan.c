@@ -44,7 +44,10 @@ static json_t *parse(const char *text)
 
 enum action { REST, CREATE_SOURCE, ANNOTATE };
 
-/* What is done for the claim, and the body of that request. source: the members of what it names, or NULL. */
+/*
+ * Returns the action for the PVC, and its request's body. `source` has the members of the
+ * referenced object, or is NULL.
+ */
 static enum action reconcile(json_t *claim, const char *source, enum dc_claim_data data,
                              json_t **ret)
 {
@@ -111,7 +114,7 @@ static void each_pvc_gets_the_expected_action(void **state)
         {"{" META("," NOTES("true", "Running")) "," REF "," BOUND "}", READY, ANNOTATE, "false",
          "Succeeded"},
         {"{" META("," NOTES("false", "Succeeded")) "," REF "," BOUND "}", NULL, REST, "", ""},
-        /* Not filled by us, whatever its label says. */
+        /* Decant did not populate it, despite its label. */
         {"{" META("") "," BOUND "}", NULL, REST, "", ""},
         {"{" META(",\"deletionTimestamp\":\"now\"") "," REF "}", NULL, REST, "", ""},
     };
@@ -177,7 +180,7 @@ static void an_upload_is_created_and_owned_by_its_pvc(void **state)
         json_array_get(dc_json_at(upload, "metadata.ownerReferences"), 0), "uid", "u1"));
 }
 
-/* What CDI's documents call the keys, after "cdi.kubevirt.io/storage.". */
+/* The keys are those in CDI's documentation, after "cdi.kubevirt.io/storage.". */
 static void cdi_import_annotations_become_an_import(void **state)
 {
     static const struct {
@@ -265,7 +268,8 @@ static void the_gateway_ca_is_patched_into_api_service_and_webhook(void **state)
 {
     static const struct {
         enum dc_kube_kind caller;
-        const char *object, *path; /* of the last operation; NULL: no patch */
+        /* `path` is that of the last operation, or NULL without a patch. */
+        const char *object, *path;
     } rows[] = {
         {DC_KUBE_APISERVICE, "{\"spec\":{}}", "/spec/caBundle"},
         {DC_KUBE_APISERVICE, "{\"spec\":{\"caBundle\":\"b2xk\"}}", "/spec/caBundle"},
@@ -290,7 +294,7 @@ static void the_gateway_ca_is_patched_into_api_service_and_webhook(void **state)
         view_put(v, rows[i].caller,
                  dc_object_new(rows[i].caller, NULL, name, parse(rows[i].object)));
         dc_ca_bundles.reconcile(v, NULL, NULL, &out);
-        assert_int_equal(out.n_requests, 0); /* somebody brings the certificate */
+        assert_int_equal(out.n_requests, 0); /* An administrator supplies the certificate. */
         dc_caches_set_gateway_ca(v->caches, "ca");
         dc_ca_bundles.reconcile(v, NULL, NULL, &out);
         view_end(v);

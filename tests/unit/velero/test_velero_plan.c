@@ -32,7 +32,7 @@
 #define HAD_DATA           "'" DC_ANNOTATION_HAD_DATA "':'true'"
 #define FROM(origin)       "'" DC_ANNOTATION_RECOVER_FROM "':'" origin "'"
 
-/* JSON with ' for ". */
+/* Parses JSON with single quotes. */
 static json_t *parse(const char *text)
 {
     dc_autofree char *copy = strdup(text);
@@ -223,7 +223,7 @@ static void a_restored_datavolume_adopts_a_pvc_that_has_its_data(void **state)
     }
 }
 
-/* It keeps what it has, and is not passed off as the disk of its DataVolume. */
+/* It keeps its metadata, and is not presented as the disk of its DataVolume. */
 static void an_unpopulated_pvc_is_annotated_in_the_backup(void **state)
 {
     dc_autojson json_t *stored = parse(CLAIM(OF_DV, PASSING, "Bound"));

@@ -42,7 +42,7 @@
 /* --- An API server --- */
 
 struct api {
-    char dir[64]; /* as a pod has it: token, ca.crt; and the server's key */
+    char dir[64]; /* A pod's token and ca.crt, and the server's key. */
     char port[8];
     int listener;
     SSL_CTX *tls;
@@ -50,7 +50,7 @@ struct api {
     pthread_mutex_t lock;        /* guards all below           */
     const char *files, *volumes; /* the items of these lists   */
     const char *claims;
-    char requests[4096]; /* the heads of all            */
+    char requests[4096]; /* The headers of all requests. */
 };
 
 static void answer(struct api *api, SSL *ssl)
@@ -151,11 +151,11 @@ struct host {
     struct api api;
     pid_t pid;
     int out, log;
-    char dir[64]; /* where it makes its socket */
+    char dir[64]; /* The directory of the plugin's socket. */
     struct dc_rpc_client *client;
 };
 
-/* The line by which a plugin says where it listens: 1|2|unix|PATH|grpc| */
+/* Reads the handshake line with the plugin's address: 1|2|unix|PATH|grpc| */
 static void read_handshake(struct host *h)
 {
     static const char before[] = "1|2|unix|", behind[] = "|grpc|\n";
@@ -228,7 +228,9 @@ static ProtobufCMessage *call(struct host *h, const ProtobufCServiceDescriptor *
     return ret;
 }
 
-/* As go-plugin does it: a call, and the process ends by itself, with nothing left. */
+/*
+ * Shuts the plugin down with a call, as go-plugin does. It must exit and leave nothing behind.
+ */
 static int end_plugin(void **state)
 {
     struct host *h = *state;
@@ -276,7 +278,10 @@ static ProtobufCBinaryData bytes_of(const char *text)
     return (ProtobufCBinaryData){strlen(text), (uint8_t *)(uintptr_t)text};
 }
 
-/* The object goes back as it has come, with its source; what has no data yet is told in the log, as go-plugin reads it. */
+/*
+ * The object is returned unchanged, with its source. The warning is logged in go-plugin's
+ * format.
+ */
 static void a_backup_returns_the_object_and_warns_about_missing_data(void **state)
 {
     static const char claim[] = CLAIM(SOURCE, "Pending");
@@ -313,7 +318,7 @@ static void a_backup_returns_the_object_and_warns_about_missing_data(void **stat
     assert_non_null(strstr(dc_json_text_or_empty(said, "@message"), "backed up without data"));
 }
 
-/* Of a Bound claim, Velero has removed the source by then: it is read from the cluster, and noted. */
+/* Velero has removed the source by then, so the plugin reads it from the cluster. */
 static void a_backup_records_the_source_of_a_bound_pvc(void **state)
 {
     static const char claim[] = "{\"apiVersion\":\"v1\",\"kind\":\"PersistentVolumeClaim\","
@@ -326,7 +331,8 @@ static void a_backup_records_the_source_of_a_bound_pvc(void **state)
 
     pthread_mutex_lock(&h->api.lock);
     h->api.claims = CLAIM(SOURCE, "Bound");
-    h->api.volumes = "{\"spec\":{\"claimRef\":{\"uid\":\"u-1\"}}}"; /* nobody has filled it */
+    /* The PV was not populated. */
+    h->api.volumes = "{\"spec\":{\"claimRef\":{\"uid\":\"u-1\"}}}";
     pthread_mutex_unlock(&h->api.lock);
     req.item = bytes_of(claim);
     Generated__ExecuteResponse *r = (Generated__ExecuteResponse *)call(
@@ -403,7 +409,6 @@ static void a_restore_adapts_pvcs_and_datavolumes(void **state)
     pthread_mutex_unlock(&h->api.lock);
 }
 
-/* What is no object is an error of that call, and not the end of the plugin. */
 static void an_invalid_object_fails_only_its_own_call(void **state)
 {
     Generated__ExecuteRequest req = GENERATED__EXECUTE_REQUEST__INIT;
@@ -435,7 +440,7 @@ int main(void)
                                         end_plugin),
     };
 
-    (void)signal(SIGPIPE, SIG_IGN); /* of a client that has read enough */
+    (void)signal(SIGPIPE, SIG_IGN); /* A client may disconnect early. */
     dc_rpc_init();
     int rc = cmocka_run_group_tests(tests, NULL, NULL);
     dc_rpc_exit();
