@@ -250,10 +250,10 @@ void replaces_nothing_without_the_whole_backup(void)
     create_live_claims();
     create_import("ifNone: Empty", "");
     sim_allow_faults(false);
-    restore_backup(before, "importName: latest", "the backup has no PVC logs");
+    restore_backup(before, "importName: latest", "the backup does not contain PVC logs");
     store_in(&s, (struct snapshot){0});
     restore_backup(store_in(&s, (struct snapshot){.dropped_logs = true}), "importName: latest",
-                   "the backup has no PVC logs");
+                   "the backup does not contain PVC logs");
     assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "data")), "live-data");
     assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "logs")), "live-logs");
 }
