@@ -120,7 +120,7 @@ static void plan(struct scene *s)
     scene_add(s, strstr(p.message, "another export"), "queued");
     SCENE_FLAG(s, p, unknown);
     scene_add(s, p.wake_s != DC_EX_NEVER, "wake=%d", (int)p.wake_s);
-    assert_int_equal(strstr(p.message, "waiting for the data") != NULL,
+    assert_int_equal(strstr(p.message, "is waiting for the data") != NULL,
                      o.copy_trouble[0] != '\0');
     assert_int_equal(p.phase, DC_EX_PENDING);
     dc_ex_plan_report(&p, DC_EX_READY, "Ready", "ready");

@@ -49,7 +49,8 @@ static void run_guard(struct scene *s)
     scene_add(s, status, "%s %s=%s", dc_json_text_or_empty(status, "phase"),
               dc_json_text_or_empty(condition, "type"),
               dc_json_text_or_empty(condition, "status"));
-    scene_add(s, strstr(dc_json_text_or_empty(condition, "message"), "halfway"), "halfway");
+    scene_add(s, strstr(dc_json_text_or_empty(condition, "message"), "saved while in progress"),
+              "interrupted");
     scene_add(s, identity, "%s", identity ? identity : "");
     scene_add(s, dc_json_bool(body, "spec.suspend"), "suspends");
     scene_add(s, json_is_array(body), "removes %s",
@@ -78,9 +79,9 @@ static void a_recreated_restore_does_not_run_again(void **state)
         {"a recreated one that an earlier release began", RESTORED STARTED("t3"),
          "runs unguarded"},
         {"saved while replacing", RESTORED STARTED("t1") "o.status.replacing=true",
-         "Failed Complete=False halfway warns"},
+         "Failed Complete=False interrupted warns"},
         {"saved while stopped", RESTORED "o.status={'phase':'Failed','stopped':true}",
-         "Failed Complete=False halfway warns"},
+         "Failed Complete=False interrupted warns"},
         {"saved while fenced", RESTORED STARTED("t1") "o.status.fenced=true",
          "Failed Complete=False warns"},
         {"saved failed and fenced", RESTORED "o.status={'phase':'Failed','fenced':true}",

@@ -161,7 +161,7 @@ static void every_freeze_ends_with_a_thaw(void **state)
         {"a pod's late snapshot", "post=ok cut_s=61", "create mark=thawed"},
         {"a VM's snapshot at the limit", "post=ok cut_s=60 is_vm=true", "create mark=thawed"},
         {"a VM's late snapshot", "post=ok cut_s=61 is_vm=true",
-         "create mark=thawed QuiesceTimeout 'guest'"},
+         "create mark=thawed QuiesceTimeout 'file systems' 'guest'"},
         {"a late snapshot after a restart", RESTARTED "exists=true post=ok cut_s=61",
          "mark=thawed QuiesceTimeout"},
     };
