@@ -83,7 +83,7 @@ void follows_a_schedule_for_weeks(void);
 void gives_up_a_push(void);
 void two_schedules_compete(void);
 void adopts_earlier_backups(void);
-void reports_metrics(void);
+void reports_a_schedules_backups_in_metrics(void);
 void ignores_objects_with_forged_names_and_labels(void);
 void continues_a_schedule_of_an_earlier_release(void);
 void waits_for_its_crd(void);

@@ -243,7 +243,7 @@ void adopts_earlier_backups(void)
               sim_bucket_count(folder_of(second)) == 0);
 }
 
-void reports_metrics(void)
+void reports_a_schedules_backups_in_metrics(void)
 {
     const json_t *schedule = create_schedule("shop", "db", "@hourly"),
                  *export = follow(schedule, "snapshotsToKeep: 1");

@@ -23,7 +23,7 @@ static const char *owned_by(const json_t *owner)
     return sim_text("ownerReferences: [%s]", sim_owner_reference(owner));
 }
 
-static void check_background(const struct rule_place *at)
+static void background_deletion_collects_dependents(const struct rule_place *at)
 {
     const json_t *owner = create_map(at->ns, "owner", ""),
                  *second = create_map(at->ns, "second", "");
@@ -45,7 +45,7 @@ static void check_background(const struct rule_place *at)
     sim_await(!sim_latest(late));
 }
 
-static void check_owner_elsewhere(const struct rule_place *at)
+static void an_owner_in_another_namespace_does_not_count(const struct rule_place *at)
 {
     const json_t *owner = create_map(at->ns, "owner", "");
     const json_t *child = create_map("default", at->ns, owned_by(owner));
@@ -67,7 +67,7 @@ static void await_collector(const struct rule_place *at)
     sim_await(!sim_latest(stray));
 }
 
-static void check_foreground(const struct rule_place *at)
+static void foreground_deletion_waits_for_dependents(const struct rule_place *at)
 {
     const json_t *owner = create_map(at->ns, "owner", "");
     const json_t *child =
@@ -82,7 +82,7 @@ static void check_foreground(const struct rule_place *at)
     sim_await(!sim_latest(owner));
 }
 
-static void check_orphan(const struct rule_place *at)
+static void orphaning_keeps_dependents(const struct rule_place *at)
 {
     const json_t *owner = create_map(at->ns, "owner", ""),
                  *child = create_map(at->ns, "child", owned_by(owner));
@@ -101,7 +101,7 @@ static void check_orphan(const struct rule_place *at)
     assert_non_null(sim_latest(kept));
 }
 
-static void check_namespace(const struct rule_place *at)
+static void deleting_a_namespace_deletes_its_objects(const struct rule_place *at)
 {
     const json_t *held = create_map(at->ns, "held", "finalizers: [a/a]"),
                  *plain = create_map(at->ns, "plain", "");
@@ -140,7 +140,7 @@ static const json_t *await_volume(const json_t *claim)
     return sim_get(DC_KUBE_PV, NULL, dc_json_str(sim_latest(claim), "spec.volumeName"));
 }
 
-static void check_provisioning(const struct rule_place *at)
+static void volumes_are_provisioned_cloned_and_deleted(const struct rule_place *at)
 {
     const json_t *claim = create_claim(at, "a", at->fast_class, ""),
                  *volume = await_volume(claim);
@@ -160,7 +160,7 @@ static void check_provisioning(const struct rule_place *at)
     sim_await(!sim_latest(volume));
 }
 
-static void check_rebinding(const struct rule_place *at)
+static void a_pv_can_be_rebound_to_another_pvc(const struct rule_place *at)
 {
     const json_t *waiting =
         create_claim(at, "a", at->fast_class,
@@ -177,7 +177,7 @@ static void check_rebinding(const struct rule_place *at)
     assert_true(is_in_phase(volume, "Bound"));
 }
 
-static void check_static_volume(const struct rule_place *at)
+static void an_available_pv_is_bound_despite_a_data_source(const struct rule_place *at)
 {
     const json_t *volume = sim_create("{kind: PersistentVolume, metadata: {name: %s}, spec: "
                                       "{storageClassName: %s, volumeMode: Block, accessModes: "
@@ -203,7 +203,7 @@ static void check_static_volume(const struct rule_place *at)
     sim_await(is_in_phase(claim, "Lost"));
 }
 
-static void check_first_consumer(const struct rule_place *at)
+static void provisioning_waits_for_the_first_consumer(const struct rule_place *at)
 {
     const json_t *claim = create_claim(at, "a", at->late_class, "");
     const json_t *pod =
@@ -249,7 +249,7 @@ static const json_t *get_content(const json_t *snapshot)
                    dc_json_str(snapshot, "status.boundVolumeSnapshotContentName"));
 }
 
-static void check_snapshots(const struct rule_place *at)
+static void snapshots_are_taken_restored_and_deleted(const struct rule_place *at)
 {
     const json_t *volume = await_volume(create_claim(at, "a", at->fast_class, ""));
     const json_t *snapshot = take_snapshot(at, "s"), *content = get_content(snapshot);
@@ -280,7 +280,7 @@ static void check_snapshots(const struct rule_place *at)
 
 /* --- Workloads --- */
 
-static void check_stateful_set(const struct rule_place *at)
+static void a_statefulset_manages_its_pods_and_pvcs(const struct rule_place *at)
 {
     const json_t *set = sim_create(
         "{kind: StatefulSet, metadata: {namespace: %s, name: s}, spec: {replicas: 2, "
@@ -307,7 +307,7 @@ static void check_stateful_set(const struct rule_place *at)
     sim_await(!sim_latest(claim));
 }
 
-static void check_deployment(const struct rule_place *at)
+static void a_deployment_manages_its_pods(const struct rule_place *at)
 {
     const json_t *deployment = sim_create(
         "{kind: Deployment, metadata: {namespace: %s, name: d}, spec: {replicas: 2, selector: "
@@ -326,17 +326,17 @@ static void check_deployment(const struct rule_place *at)
 }
 
 const struct rule neighbour_rules[] = {
-    {"background", check_background},
-    {"owner_elsewhere", check_owner_elsewhere},
-    {"foreground", check_foreground},
-    {"orphan", check_orphan},
-    {"namespace", check_namespace},
-    {"provisioning", check_provisioning},
-    {"rebinding", check_rebinding},
-    {"static_volume", check_static_volume},
-    {"first_consumer", check_first_consumer},
-    {"snapshots", check_snapshots},
-    {"stateful_set", check_stateful_set},
-    {"deployment", check_deployment},
+    RULE(background_deletion_collects_dependents),
+    RULE(an_owner_in_another_namespace_does_not_count),
+    RULE(foreground_deletion_waits_for_dependents),
+    RULE(orphaning_keeps_dependents),
+    RULE(deleting_a_namespace_deletes_its_objects),
+    RULE(volumes_are_provisioned_cloned_and_deleted),
+    RULE(a_pv_can_be_rebound_to_another_pvc),
+    RULE(an_available_pv_is_bound_despite_a_data_source),
+    RULE(provisioning_waits_for_the_first_consumer),
+    RULE(snapshots_are_taken_restored_and_deleted),
+    RULE(a_statefulset_manages_its_pods_and_pvcs),
+    RULE(a_deployment_manages_its_pods),
     {0},
 };

@@ -18,6 +18,9 @@ struct rule {
     const char *name; /* NULL ends a table */
     void (*check)(const struct rule_place *at);
 };
+// clang-format off
+#define RULE(function) {#function, function}
+// clang-format on
 
 extern const struct rule server_rules[], neighbour_rules[];
 

@@ -71,7 +71,7 @@ static json_t *change_field(const json_t *object, const char *path, const char *
     return copy;
 }
 
-static void check_creating(const struct rule_place *at)
+static void creating_validates_and_completes_an_object(const struct rule_place *at)
 {
     const json_t *map = create_map(at, "name: a, labels: {}, finalizers: [], uid: " OTHER_UID);
     struct sim_reply again = try_create(write_map(at, "name: a"));
@@ -98,7 +98,7 @@ static void check_creating(const struct rule_place *at)
     assert_null(sim_get(DC_KUBE_CONFIGMAP, at->ns, "dry"));
 }
 
-static void check_metadata(const struct rule_place *at)
+static void invalid_metadata_is_rejected(const struct rule_place *at)
 {
     const char *const wrong[] = {
         "name: Capital",
@@ -124,7 +124,7 @@ static void check_metadata(const struct rule_place *at)
     create_map(at, sim_text("name: a%0252d, labels: {example.org/k: a%062d, empty: ''}", 0, 0));
 }
 
-static void check_versions(const struct rule_place *at)
+static void a_stale_resource_version_causes_a_conflict(const struct rule_place *at)
 {
     const json_t *old = create_map(at, "name: a"), *map = sim_patch(old, "{data: {a: c}}");
 
@@ -143,7 +143,7 @@ static void check_versions(const struct rule_place *at)
                      404);
 }
 
-static void check_json_patch(const struct rule_place *at)
+static void a_json_patch_applies_only_if_its_tests_pass(const struct rule_place *at)
 {
     const json_t *map =
         create_map(at, "name: a, annotations: {a/b: c}, finalizers: [a/a, a/b]");
@@ -174,7 +174,7 @@ static void check_json_patch(const struct rule_place *at)
         dc_json_at(sim_patch(map, "{metadata: {finalizers: []}}"), "metadata.finalizers"));
 }
 
-static void check_status(const struct rule_place *at)
+static void the_status_is_written_only_through_its_subresource(const struct rule_place *at)
 {
     const json_t *p = create_population(at);
 
@@ -194,7 +194,7 @@ static void check_status(const struct rule_place *at)
     assert_int_equal(MERGE_STATUS(create_map(at, "name: a"), "{status: {}}"), 404);
 }
 
-static void check_schemas(const struct rule_place *at)
+static void custom_resources_follow_their_schema(const struct rule_place *at)
 {
     const json_t *import = sim_create("{kind: Import, metadata: {namespace: %s, name: i}, "
                                       "spec: {unknown: a, blank: {}}}",
@@ -225,7 +225,7 @@ static void check_schemas(const struct rule_place *at)
     sim_set_finalizer(grant, "a/a", false);
 }
 
-static void check_cel(const struct rule_place *at)
+static void cel_rules_validate_an_import(const struct rule_place *at)
 {
     static const struct {
         const char *spec;
@@ -262,7 +262,7 @@ static void check_cel(const struct rule_place *at)
     }
 }
 
-static void check_deleting(const struct rule_place *at)
+static void deletion_respects_preconditions_and_finalizers(const struct rule_place *at)
 {
     const json_t *map = create_map(at, "name: a, finalizers: [a/a, orphan]");
 
@@ -305,7 +305,7 @@ static const char *list_names(const struct rule_place *at, const char *labels,
     return names;
 }
 
-static void check_lists(const struct rule_place *at)
+static void lists_support_selectors_and_pages(const struct rule_place *at)
 {
     const json_t *c = sim_create(
         "{kind: Secret, metadata: {namespace: %s, name: c}, stringData: {k: v}}", at->ns);
@@ -356,7 +356,7 @@ static size_t count_cached(const struct dc_kube_watch *watch)
     return dc_kube_cache_count(dc_kube_watch_cache(watch));
 }
 
-static void check_watches(const struct rule_place *at)
+static void a_watch_follows_its_label_selector(const struct rule_place *at)
 {
     const struct dc_kube_watch_spec spec = {
         .kind = DC_KUBE_PVC, .ns = at->ns, .label_selector = "k=v"};
@@ -380,7 +380,7 @@ static void check_watches(const struct rule_place *at)
     dc_kube_watch_stop(watch);
 }
 
-static void check_claims(const struct rule_place *at)
+static void pvcs_get_defaults_and_are_mostly_immutable(const struct rule_place *at)
 {
     const json_t *claim =
         create_claim(at, "a", "dataSourceRef: {apiGroup: example.org, kind: Thing, name: t}");
@@ -408,7 +408,7 @@ static void check_claims(const struct rule_place *at)
     assert_null(dc_json_at(claim, "spec.dataSourceRef"));
 }
 
-static void check_volumes(const struct rule_place *at)
+static void pvs_get_defaults_and_keep_their_source(const struct rule_place *at)
 {
     const json_t *volume = sim_create(
         "{kind: PersistentVolume, metadata: {name: %s}, spec: {storageClassName: %s, "
@@ -426,7 +426,7 @@ static void check_volumes(const struct rule_place *at)
     sim_await(!sim_latest(volume));
 }
 
-static void check_scale(const struct rule_place *at)
+static void the_scale_subresource_changes_the_replicas(const struct rule_place *at)
 {
     const json_t *set =
         sim_create("{kind: StatefulSet, metadata: {namespace: %s, name: s}, "
@@ -461,7 +461,7 @@ static bool is_allowed(const char *ns, const char *attributes)
                         "status.allowed");
 }
 
-static void check_rights(const struct rule_place *at)
+static void a_role_grants_only_what_it_lists(const struct rule_place *at)
 {
     sim_create("{kind: Role, metadata: {namespace: %s, name: r}, rules: ["
                "{apiGroups: [''], resources: [secrets], resourceNames: [a], verbs: [get]}, "
@@ -494,7 +494,7 @@ static int create_as(const char *user, const char *text)
         .status;
 }
 
-static void check_policies(const struct rule_place *at)
+static void admission_policies_restrict_the_controller_and_users(const struct rule_place *at)
 {
     const char *export = sim_text(
         "{apiVersion: " DC_PROTECTION_GROUP "/v1alpha1, kind: VolumeExport, metadata: "
@@ -526,12 +526,20 @@ static void check_policies(const struct rule_place *at)
 }
 
 const struct rule server_rules[] = {
-    {"creating", check_creating}, {"metadata", check_metadata},
-    {"versions", check_versions}, {"json_patch", check_json_patch},
-    {"status", check_status},     {"schemas", check_schemas},
-    {"deleting", check_deleting}, {"lists", check_lists},
-    {"watches", check_watches},   {"claims", check_claims},
-    {"volumes", check_volumes},   {"scale", check_scale},
-    {"rights", check_rights},     {"cel", check_cel},
-    {"policies", check_policies}, {0},
+    RULE(creating_validates_and_completes_an_object),
+    RULE(invalid_metadata_is_rejected),
+    RULE(a_stale_resource_version_causes_a_conflict),
+    RULE(a_json_patch_applies_only_if_its_tests_pass),
+    RULE(the_status_is_written_only_through_its_subresource),
+    RULE(custom_resources_follow_their_schema),
+    RULE(deletion_respects_preconditions_and_finalizers),
+    RULE(lists_support_selectors_and_pages),
+    RULE(a_watch_follows_its_label_selector),
+    RULE(pvcs_get_defaults_and_are_mostly_immutable),
+    RULE(pvs_get_defaults_and_keep_their_source),
+    RULE(the_scale_subresource_changes_the_replicas),
+    RULE(a_role_grants_only_what_it_lists),
+    RULE(cel_rules_validate_an_import),
+    RULE(admission_policies_restrict_the_controller_and_users),
+    {0},
 };

@@ -759,7 +759,7 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(adopts_earlier_backups, .max_runs = 6),
     WITH_AGENTS(two_schedules_compete, .max_runs = 4),
     WITH_AGENTS(stays_with_its_bundle, .max_runs = 4),
-    WITH_AGENTS(reports_metrics, .max_runs = 1),
+    WITH_AGENTS(reports_a_schedules_backups_in_metrics, .max_runs = 1),
     WITH_AGENTS(ignores_objects_with_forged_names_and_labels, .max_runs = 1),
     WITH_AGENTS(continues_a_schedule_of_an_earlier_release, .max_runs = 3),
     WITH_AGENTS(waits_for_its_crd, .serve = prune_status, .max_runs = 1),

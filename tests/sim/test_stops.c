@@ -484,7 +484,7 @@ static void job_at_the_last_moment(void)
     expect_success();
 }
 
-static void finalizer(void)
+static void finalizer_on_the_pvc(void)
 {
     sim_set_finalizer(get_claim(), FINALIZER, true);
     start();
@@ -706,7 +706,7 @@ static const struct {
     DISTURBANCE(running_jobs, ALL),
     DISTURBANCE(endless_job, SNAPSHOT | MOVE),
     DISTURBANCE(job_at_the_last_moment, ALL),
-    DISTURBANCE(finalizer, SWAPS),
+    DISTURBANCE(finalizer_on_the_pvc, SWAPS),
     DISTURBANCE(slow_driver, COPIES | RESTORE),
     DISTURBANCE(other_backups_on_the_node, SNAPSHOT | MOVE),
     DISTURBANCE(operator_and_job, ALL),

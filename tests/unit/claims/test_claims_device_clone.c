@@ -49,7 +49,7 @@ static int teardown(void **state)
     return observe_teardown(state);
 }
 
-static void test_steps(void **state)
+static void a_device_clone_is_created_and_awaited_step_by_step(void **state)
 {
     struct fixture *f = *state;
     char name[DC_DEVICE_CLONE_NAME_SIZE];
@@ -87,7 +87,7 @@ static void test_steps(void **state)
     assert_string_equal(dc_device_clone_choose(&f->spec, name), "source-u-1");
 }
 
-static void test_not_needed(void **state)
+static void only_a_block_volume_needs_a_device_clone(void **state)
 {
     struct fixture *f = *state;
     json_t *csi = dc_json_at(f->volume, "spec.csi");
@@ -101,7 +101,7 @@ static void test_not_needed(void **state)
     assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_NONE);
 }
 
-static void test_refused(void **state)
+static void a_device_clone_that_cannot_be_provisioned_is_given_up(void **state)
 {
     struct fixture *f = *state;
 
@@ -120,11 +120,14 @@ static void test_refused(void **state)
     assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_REFUSED);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(test_##name, setup, teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(steps), TEST(not_needed), TEST(refused)};
+    const struct CMUnitTest tests[] = {
+        TEST(a_device_clone_is_created_and_awaited_step_by_step),
+        TEST(only_a_block_volume_needs_a_device_clone),
+        TEST(a_device_clone_that_cannot_be_provisioned_is_given_up)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,7 @@
 /* unit/claims/test_claims_observe.c - how the cluster's objects are presented to the plan. */
 #include "observe_fixture.h"
 
-static void test_all(void **state)
+static void all_objects_of_a_running_import_are_observed(void **state)
 {
     struct dc_observation s = {0};
     const struct dc_observed *o = &s.observed;
@@ -39,7 +39,7 @@ static void test_all(void **state)
     assert_int_equal(o->secrets.state, DC_SECRETS_UNREAD);
 }
 
-static void test_nothing(void **state)
+static void an_empty_cluster_gives_an_empty_observation(void **state)
 {
     struct dc_observation s = {0};
 
@@ -51,7 +51,7 @@ static void test_nothing(void **state)
     assert_int_equal(s.observed.secrets.state, DC_SECRETS_READY);
 }
 
-static void test_orphan(void **state)
+static void a_temporary_pvc_identifies_its_deleted_pvc(void **state)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -65,7 +65,7 @@ static void test_orphan(void **state)
     assert_true(s.observed.agents.fill_node_gone);
 }
 
-static void test_foreign_hidden_claim(void **state)
+static void a_pvc_with_only_the_temporary_name_is_not_ours(void **state)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -88,7 +88,7 @@ static void delete_claim(struct observe_world *w, const char *text)
 }
 
 /* kubelet may still have the volume mounted. */
-static void test_used(void **state)
+static void a_deleted_pvc_is_in_use_while_a_scheduled_pod_references_it(void **state)
 {
     static const struct {
         const char *ns, *node, *phase;
@@ -125,7 +125,7 @@ static void test_used(void **state)
     }
 }
 
-static void test_attached(void **state)
+static void other_attachments_count_once_the_volume_is_populated(void **state)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -145,7 +145,7 @@ static void test_attached(void **state)
     assert_false(s.observed.attachment.exists); /* It is not Decant's attachment. */
 }
 
-static void test_attachment(void **state)
+static void our_attachment_is_found_by_its_labels(void **state)
 {
     static const char ours[] =
         "{'metadata':{'name':'decant-1','uid':'va-2','resourceVersion':'7','labels':{"
@@ -175,7 +175,7 @@ static void test_attachment(void **state)
     assert_false(t->exists);
 }
 
-static void test_problem(void **state)
+static void a_provisioning_error_counts_only_for_its_own_temporary_pvc(void **state)
 {
     dc_autojson json_t *hidden = observe_parse(observed_hidden);
     struct observe_world *w = *state;
@@ -192,7 +192,7 @@ static void test_problem(void **state)
     assert_string_equal(s.observed.temporary_pvc.problem, "no room");
 }
 
-static void test_fill_state(void **state)
+static void a_fill_counts_only_for_its_temporary_pvc_and_generation(void **state)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -213,7 +213,7 @@ static void test_fill_state(void **state)
     assert_int_equal(s.observed.fill.state, DC_FILL_UNKNOWN);
 }
 
-static void test_basis(void **state)
+static void a_new_generation_of_the_source_discards_its_probe(void **state)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -300,7 +300,7 @@ static void only_a_ready_agent_pod_yields_an_address(void **state)
     }
 }
 
-static void test_kept_volume(void **state)
+static void a_kept_volume_counts_as_populated_only_from_its_own_source(void **state)
 {
     static const char *const sources[] = {"ns/image", "ns/another"};
     struct observe_world *w = *state;
@@ -318,22 +318,22 @@ static void test_kept_volume(void **state)
     }
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(test_##name, observe_setup, observe_teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, observe_setup, observe_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(kept_volume),
-        TEST(all),
-        TEST(nothing),
-        TEST(orphan),
-        TEST(foreign_hidden_claim),
-        TEST(used),
-        TEST(attached),
-        TEST(attachment),
-        TEST(problem),
-        TEST(fill_state),
-        TEST(basis),
+        TEST(a_kept_volume_counts_as_populated_only_from_its_own_source),
+        TEST(all_objects_of_a_running_import_are_observed),
+        TEST(an_empty_cluster_gives_an_empty_observation),
+        TEST(a_temporary_pvc_identifies_its_deleted_pvc),
+        TEST(a_pvc_with_only_the_temporary_name_is_not_ours),
+        TEST(a_deleted_pvc_is_in_use_while_a_scheduled_pod_references_it),
+        TEST(other_attachments_count_once_the_volume_is_populated),
+        TEST(our_attachment_is_found_by_its_labels),
+        TEST(a_provisioning_error_counts_only_for_its_own_temporary_pvc),
+        TEST(a_fill_counts_only_for_its_temporary_pvc_and_generation),
+        TEST(a_new_generation_of_the_source_discards_its_probe),
         cmocka_unit_test(the_node_affinity_of_a_pv_is_evaluated),
         cmocka_unit_test(only_a_ready_agent_pod_yields_an_address),
     };

@@ -5,7 +5,7 @@
  */
 #include "observe_fixture.h"
 
-static void test_nodes(void **state)
+static void a_cordoned_node_is_chosen_only_as_a_last_resort(void **state)
 {
     static const char other[] =
         "{'metadata':{'name':'node-0','uid':'n-0','resourceVersion':'1',"
@@ -51,7 +51,7 @@ static void test_nodes(void **state)
 }
 
 /* The choice is needed only until the temporary PVC exists. */
-static void test_new_node(void **state)
+static void a_node_is_chosen_for_a_pvc_that_does_not_wait_for_a_consumer(void **state)
 {
     static const struct {
         const char *note, *value;
@@ -82,7 +82,7 @@ static void test_new_node(void **state)
 }
 
 /* A volume has to be detached first. */
-static void test_full_node(void **state)
+static void a_node_at_its_volume_limit_is_not_reported_as_lacking_an_agent(void **state)
 {
     static const char attaches[] =
         "{'metadata':{'name':'csi.example','uid':'d-1','resourceVersion':'2'},'spec':{}}";
@@ -110,7 +110,7 @@ static void test_full_node(void **state)
     assert_string_equal(s.observed.agents.full_node, "node-1");
 }
 
-static void test_upload(void **state)
+static void an_upload_needs_no_attachment_slot_until_it_begins(void **state)
 {
     static const char attaches[] =
         "{'metadata':{'name':'csi.example','uid':'d-1','resourceVersion':'2'},'spec':{}}";
@@ -150,7 +150,7 @@ static void test_upload(void **state)
 }
 
 /* The volume may still be provisioned elsewhere. */
-static void test_upload_node(void **state)
+static void an_upload_waits_on_a_node_where_its_volume_can_be_provisioned(void **state)
 {
     static const char immediate[] = "{'metadata':{'name':'fast','uid':'c-1','resourceVersion':'"
                                     "2'},'provisioner':'csi.example',"
@@ -183,12 +183,16 @@ static void test_upload_node(void **state)
     assert_true(s.observed.agents.unreachable_from_upload_node);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(test_##name, observe_setup, observe_teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, observe_setup, observe_teardown)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(nodes), TEST(new_node), TEST(full_node),
-                                       TEST(upload), TEST(upload_node)};
+    const struct CMUnitTest tests[] = {
+        TEST(a_cordoned_node_is_chosen_only_as_a_last_resort),
+        TEST(a_node_is_chosen_for_a_pvc_that_does_not_wait_for_a_consumer),
+        TEST(a_node_at_its_volume_limit_is_not_reported_as_lacking_an_agent),
+        TEST(an_upload_needs_no_attachment_slot_until_it_begins),
+        TEST(an_upload_waits_on_a_node_where_its_volume_can_be_provisioned)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

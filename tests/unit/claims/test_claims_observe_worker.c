@@ -90,7 +90,7 @@ static const struct {
      DC_WORKER_ENDED, "WorkerCrashed", "its container ended with code 0 (Completed)", true},
 };
 
-static void test_seen(void **state)
+static void the_status_of_a_pod_determines_the_state_of_the_worker(void **state)
 {
     struct observe_world *w = *state;
 
@@ -160,7 +160,7 @@ static void set_pod(struct observe_world *w, const char *text, const char *name,
         observe_drop(w, DC_KUBE_POD, object);
 }
 
-static void test_pair(void **state)
+static void two_pods_are_observed_as_one_worker(void **state)
 {
     struct observe_world *w = *state;
 
@@ -182,7 +182,7 @@ static void test_pair(void **state)
     }
 }
 
-static void test_none(void **state)
+static void without_a_pod_the_template_and_the_last_exit_are_observed(void **state)
 {
     struct observe_world *w = *state;
     struct dc_observation s = {0};
@@ -197,7 +197,7 @@ static void test_none(void **state)
 }
 
 /* kubelet reports mount errors only in Events. */
-static void test_problem(void **state)
+static void only_the_pods_own_events_explain_why_it_has_not_started(void **state)
 {
     struct observe_world *w = *state;
     struct dc_observation s = {0};
@@ -214,7 +214,7 @@ static void test_problem(void **state)
 }
 
 /* The grace period is counted from when the deletion was first seen. */
-static void test_going(void **state)
+static void a_terminating_pod_is_overdue_after_its_grace_period(void **state)
 {
     struct observe_world *w = *state;
     struct dc_observation s = {0};
@@ -231,7 +231,7 @@ static void test_going(void **state)
     assert_int_equal(s.observed.worker.overdue_ms, 5);
 }
 
-static void test_outdated(void **state)
+static void a_waiting_pod_from_an_earlier_template_is_outdated(void **state)
 {
     struct observe_world *w = *state;
     struct dc_observation s = {0};
@@ -265,8 +265,12 @@ static void test_outdated(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        SEEN(test_seen),    SEEN(test_pair),  SEEN(test_none),
-        SEEN(test_problem), SEEN(test_going), SEEN(test_outdated),
+        SEEN(the_status_of_a_pod_determines_the_state_of_the_worker),
+        SEEN(two_pods_are_observed_as_one_worker),
+        SEEN(without_a_pod_the_template_and_the_last_exit_are_observed),
+        SEEN(only_the_pods_own_events_explain_why_it_has_not_started),
+        SEEN(a_terminating_pod_is_overdue_after_its_grace_period),
+        SEEN(a_waiting_pod_from_an_earlier_template_is_outdated),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -94,7 +94,7 @@ static const char *place(struct observe_world *w, const char *name)
     return observe(w, name).new_node;
 }
 
-static void test_taints(void **state)
+static void tainted_and_cordoned_nodes_are_avoided(void **state)
 {
     static const struct {
         const char *spec, *node;
@@ -117,7 +117,7 @@ static void test_taints(void **state)
 }
 
 /* A cordon is temporary, so it is preferred to a taint. */
-static void test_only_tainted(void **state)
+static void a_cordoned_node_is_preferred_to_a_tainted_one(void **state)
 {
     struct observe_world *w = *state;
 
@@ -132,7 +132,7 @@ static void test_only_tainted(void **state)
 }
 
 /* The cluster shows nothing of one PVC yet when the next is placed. */
-static void test_at_once(void **state)
+static void replicas_created_together_are_spread_over_zones_and_nodes(void **state)
 {
     struct observe_world *w = *state;
 
@@ -144,7 +144,7 @@ static void test_at_once(void **state)
     assert_string_equal(place(w, "data-db-2"), "a1"); /* The choice is stable. */
 }
 
-static void test_any_names(void **state)
+static void unrelated_pvcs_are_spread_over_zones_and_nodes(void **state)
 {
     struct observe_world *w = *state;
 
@@ -154,7 +154,7 @@ static void test_any_names(void **state)
     assert_string_equal(place(w, "black"), "a3");
 }
 
-static void test_claims_of_one_pod(void **state)
+static void the_pvcs_of_one_pod_share_a_node(void **state)
 {
     static const char machine[] = ",'labels':{'kubevirt.io/created-by':'m-1'}";
     struct observe_world *w = *state;
@@ -179,7 +179,7 @@ static const char *place_noted(struct observe_world *w, const char *name, const 
     return observe(w, name).new_node;
 }
 
-static void test_annotations(void **state)
+static void annotations_keep_pvcs_together_or_apart(void **state)
 {
     struct observe_world *w = *state;
 
@@ -194,7 +194,7 @@ static void test_annotations(void **state)
 }
 
 /* One PVC is bound, one is being populated, and the scheduler has placed one. */
-static void test_restart(void **state)
+static void a_new_controller_finds_the_existing_placements(void **state)
 {
     struct observe_world *w = *state;
 
@@ -214,7 +214,7 @@ static void test_restart(void **state)
     assert_string_equal(place(w, "data-db-4"), "a2");
 }
 
-static void test_zonal_volume(void **state)
+static void a_zonal_volume_sends_its_sibling_to_another_zone(void **state)
 {
     struct observe_world *w = *state;
 
@@ -224,7 +224,7 @@ static void test_zonal_volume(void **state)
 }
 
 /* Even a sibling's node is tried eventually. */
-static void test_rejections(void **state)
+static void every_node_is_tried_after_rejections(void **state)
 {
     static const char *const nodes[] = {"b1", "a2", "a3", "a1", "b1"};
     struct observe_world *w = *state;
@@ -236,7 +236,7 @@ static void test_rejections(void **state)
     }
 }
 
-static void test_waits(void **state)
+static void a_replica_waits_briefly_for_the_agent_of_the_best_node(void **state)
 {
     struct observe_world *w = *state;
 
@@ -269,7 +269,7 @@ static struct dc_obs_agents place_clone(struct observe_world *w, const char *nam
     return observe(w, name);
 }
 
-static void test_clones(void **state)
+static void a_clone_prefers_the_node_of_its_source(void **state)
 {
     struct observe_world *w = *state;
 
@@ -305,7 +305,7 @@ static const char *place_fill(struct observe_world *w, unsigned n, const char *u
     return observe(w, name).suitable_node;
 }
 
-static void test_fills_take_turns(void **state)
+static void fills_are_spread_over_the_nodes(void **state)
 {
     static const char *const nodes[] = {"a2", "a3", "b1", "a2"};
     struct observe_world *w = *state;
@@ -321,7 +321,7 @@ static void test_fills_take_turns(void **state)
     assert_string_equal(place_fill(w, 9, "x", ""), "b1"); /* a3 is busy */
 }
 
-static void test_fills_share_downloads(void **state)
+static void fills_of_one_source_share_nodes_up_to_a_limit(void **state)
 {
     struct observe_world *w = *state;
 
@@ -332,23 +332,24 @@ static void test_fills_share_downloads(void **state)
     assert_string_equal(place_fill(w, 201, "x", ""), "c1");
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(test_##name, setup, observe_teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, observe_teardown)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(taints),
-                                       TEST(only_tainted),
-                                       TEST(at_once),
-                                       TEST(any_names),
-                                       TEST(claims_of_one_pod),
-                                       TEST(restart),
-                                       TEST(zonal_volume),
-                                       TEST(rejections),
-                                       TEST(waits),
-                                       TEST(annotations),
-                                       TEST(clones),
-                                       TEST(fills_take_turns),
-                                       TEST(fills_share_downloads)};
+    const struct CMUnitTest tests[] = {
+        TEST(tainted_and_cordoned_nodes_are_avoided),
+        TEST(a_cordoned_node_is_preferred_to_a_tainted_one),
+        TEST(replicas_created_together_are_spread_over_zones_and_nodes),
+        TEST(unrelated_pvcs_are_spread_over_zones_and_nodes),
+        TEST(the_pvcs_of_one_pod_share_a_node),
+        TEST(a_new_controller_finds_the_existing_placements),
+        TEST(a_zonal_volume_sends_its_sibling_to_another_zone),
+        TEST(every_node_is_tried_after_rejections),
+        TEST(a_replica_waits_briefly_for_the_agent_of_the_best_node),
+        TEST(annotations_keep_pvcs_together_or_apart),
+        TEST(a_clone_prefers_the_node_of_its_source),
+        TEST(fills_are_spread_over_the_nodes),
+        TEST(fills_of_one_source_share_nodes_up_to_a_limit)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

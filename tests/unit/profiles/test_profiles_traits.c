@@ -155,7 +155,7 @@ static void csi_driver_overrides_the_table_except_for_block_metadata(void **stat
                      DC_EXACT);
 }
 
-static void parameters_count(void **state)
+static void class_parameters_change_a_drivers_traits(void **state)
 {
     (void)state;
     assert_int_equal(with_parameter(AZURE, "maxShares", "1").block_modes, DC_RWO);
@@ -331,7 +331,7 @@ int main(void)
         cmocka_unit_test(csi_driver_declares_traits_of_its_classes_and_pvs),
         cmocka_unit_test(storage_class_overrides_csi_driver),
         cmocka_unit_test(csi_driver_overrides_the_table_except_for_block_metadata),
-        cmocka_unit_test(parameters_count),
+        cmocka_unit_test(class_parameters_change_a_drivers_traits),
         cmocka_unit_test(invalid_annotations_are_ignored),
         cmocka_unit_test(valid_annotations_override),
         cmocka_unit_test(unknown_storage_gets_safe_values),
