@@ -37,7 +37,7 @@ void t_fault_pause(bool pause)
     paused = pause;
 }
 
-static bool fails(void)
+static bool should_fail_allocation(void)
 {
     if (paused || left < 0 || left-- > 0)
         return false;
@@ -48,17 +48,17 @@ static bool fails(void)
 
 void *__wrap_malloc(size_t size)
 {
-    return fails() ? NULL : __real_malloc(size);
+    return should_fail_allocation() ? NULL : __real_malloc(size);
 }
 
 void *__wrap_calloc(size_t n, size_t size)
 {
-    return fails() ? NULL : __real_calloc(n, size);
+    return should_fail_allocation() ? NULL : __real_calloc(n, size);
 }
 
 char *__wrap_strdup(const char *s)
 {
-    return fails() ? NULL : __real_strdup(s);
+    return should_fail_allocation() ? NULL : __real_strdup(s);
 }
 
 /* Not every program wraps this function, so it cannot call __real_reallocarray(). */
@@ -66,5 +66,7 @@ void *__wrap_reallocarray(void *old, size_t n, size_t size)
 {
     size_t bytes;
 
-    return fails() || __builtin_mul_overflow(n, size, &bytes) ? NULL : realloc(old, bytes);
+    return should_fail_allocation() || __builtin_mul_overflow(n, size, &bytes)
+               ? NULL
+               : realloc(old, bytes);
 }

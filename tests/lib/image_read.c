@@ -45,7 +45,7 @@ static void wait_woken(struct reader *rd)
     assert_true(rd->woken);
 }
 
-static void came(struct reader *rd, const struct dc_span *s)
+static void record_span(struct reader *rd, const struct dc_span *s)
 {
     uint64_t end = s->off + s->len;
 
@@ -82,7 +82,7 @@ static int drain_stage(struct reader *rd, struct dc_stage *top, struct dc_err *e
         rd->woken = false;
         got = dc_stage_pull(top, &s, err);
         if (got == DC_PULL_SPAN)
-            came(rd, &s);
+            record_span(rd, &s);
         if (s.buf) {
             assert_int_equal(s.cap, rd->options.cap);
             rd->idle[rd->n_idle++] = s.buf;
@@ -114,8 +114,8 @@ static int read_map(struct reader *rd, const struct dc_image_map *map, struct dc
     return drain_stage(rd, top, err);
 }
 
-static int load(struct reader *rd, struct dc_image_map *before, uint64_t file_bytes,
-                struct dc_image_map **ret, struct dc_err *err)
+static int load_block_map(struct reader *rd, struct dc_image_map *before, uint64_t file_bytes,
+                          struct dc_image_map **ret, struct dc_err *err)
 {
     const struct dc_image_load_options options = {.file_bytes = file_bytes,
                                                   .gap_bytes = rd->options.gap,
@@ -144,7 +144,7 @@ static bool is_durable(void *arg, const struct dc_image_run *run, uint64_t at,
     return rd->options.durable(NULL, run->guest + at, ret_len);
 }
 
-static int windows(struct reader *rd, uint64_t file_bytes, struct dc_err *err)
+static int read_by_windows(struct reader *rd, uint64_t file_bytes, struct dc_err *err)
 {
     struct dc_image_map *map = NULL;
     struct dc_image_total t;
@@ -152,7 +152,7 @@ static int windows(struct reader *rd, uint64_t file_bytes, struct dc_err *err)
     int rc = 0;
 
     do {
-        if (load(rd, map, file_bytes, &map, err) != 0)
+        if (load_block_map(rd, map, file_bytes, &map, err) != 0)
             return -1;
         dc_image_map_total(map, &t);
         assert_true(t.zeros + t.data > 0 || map->first);
@@ -168,7 +168,7 @@ static int windows(struct reader *rd, uint64_t file_bytes, struct dc_err *err)
     return rc;
 }
 
-static int stream(struct reader *rd, struct dc_err *err)
+static int read_sequentially(struct reader *rd, struct dc_err *err)
 {
     const char *tmp = getenv("TMPDIR");
     const struct dc_image_stream_options options = {
@@ -234,7 +234,7 @@ int t_image_read(const void *file, size_t len, const struct t_image_ways *option
     assert_int_equal(dc_loop_new(&rd.loop, err), 0);
     assert_int_equal(
         dc_source_memory_open(rd.loop, &m, (struct dc_waker){wake, &rd}, &rd.src, err), 0);
-    int rc = rd.options.stream ? stream(&rd, err) : windows(&rd, len, err);
+    int rc = rd.options.stream ? read_sequentially(&rd, err) : read_by_windows(&rd, len, err);
     ret->pulled = rd.src->pulled;
     dc_stage_close(&rd.src->st);
     dc_loop_free(rd.loop);

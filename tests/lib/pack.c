@@ -16,7 +16,7 @@
 enum { ROOM = 64 * 1024 }; /* More than any format adds to incompressible data. */
 
 /* Reserves space for compressing len bytes. The caller adds what it used to p->len. */
-static uint8_t *room(struct t_packed *p, size_t len, size_t *ret_size)
+static uint8_t *reserve_output(struct t_packed *p, size_t len, size_t *ret_size)
 {
     *ret_size = len + len / 8 + ROOM;
     p->data = realloc(p->data, p->len + *ret_size);
@@ -28,7 +28,7 @@ void t_pack_add(struct t_packed *p, const void *bytes, size_t len)
 {
     size_t size = 0;
 
-    memcpy(room(p, len, &size), bytes, len);
+    memcpy(reserve_output(p, len, &size), bytes, len);
     p->len += len;
 }
 
@@ -37,7 +37,7 @@ static void gzip(struct t_packed *p, const void *data, size_t len, gz_header *he
     z_stream z = {0};
     size_t size = 0;
 
-    z.next_out = room(p, len, &size);
+    z.next_out = reserve_output(p, len, &size);
     z.avail_out = (uInt)size;
     z.next_in = (Bytef *)(uintptr_t)data;
     z.avail_in = (uInt)len;
@@ -69,7 +69,7 @@ void t_pack_zstd_window(struct t_packed *p, const void *data, size_t len, int lo
 {
     ZSTD_CCtx *z = ZSTD_createCCtx();
     size_t size = 0;
-    uint8_t *to = room(p, len, &size);
+    uint8_t *to = reserve_output(p, len, &size);
     ZSTD_inBuffer in = {.src = data, .size = len};
     ZSTD_outBuffer out = {.dst = to, .size = size};
 
@@ -92,7 +92,7 @@ static void xz_run(struct t_packed *p, lzma_stream *z, const void *data, size_t 
 {
     size_t size = 0;
 
-    z->next_out = room(p, len, &size);
+    z->next_out = reserve_output(p, len, &size);
     z->avail_out = size;
     z->next_in = data;
     z->avail_in = len;
@@ -134,7 +134,7 @@ void t_pack_xz_dictionary(struct t_packed *p, const void *data, size_t len, int 
 void t_pack_bzip2(struct t_packed *p, const void *data, size_t len)
 {
     size_t size = 0;
-    char *to = (char *)room(p, len, &size);
+    char *to = (char *)reserve_output(p, len, &size);
     unsigned made = (unsigned)size;
 
     assert_int_equal(
@@ -148,7 +148,7 @@ void t_pack_block_deflate(struct t_packed *p, const void *data, size_t len)
     z_stream z = {0};
     size_t size = 0;
 
-    z.next_out = room(p, len, &size);
+    z.next_out = reserve_output(p, len, &size);
     z.avail_out = (uInt)size;
     z.next_in = (Bytef *)(uintptr_t)data;
     z.avail_in = (uInt)len;
@@ -161,7 +161,7 @@ void t_pack_block_deflate(struct t_packed *p, const void *data, size_t len)
 void t_pack_block_zlib(struct t_packed *p, const void *data, size_t len)
 {
     size_t size = 0;
-    uint8_t *to = room(p, len, &size);
+    uint8_t *to = reserve_output(p, len, &size);
     uLongf made = size;
 
     assert_int_equal(compress(to, &made, data, len), Z_OK);
@@ -171,7 +171,7 @@ void t_pack_block_zlib(struct t_packed *p, const void *data, size_t len)
 void t_pack_block_zstd(struct t_packed *p, const void *data, size_t len)
 {
     size_t size = 0;
-    uint8_t *to = room(p, len, &size);
+    uint8_t *to = reserve_output(p, len, &size);
     size_t made = ZSTD_compress(to, size, data, len, 3);
 
     assert_false(ZSTD_isError(made));

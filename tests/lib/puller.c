@@ -21,7 +21,7 @@ struct t_pool {
     char **free, **kept; /* `kept` is sorted oldest first. */
 };
 
-static void hear(void *arg)
+static void record_wakeup(void *arg)
 {
     ((struct t_ears *)arg)->woken = true;
 }
@@ -41,7 +41,7 @@ void t_ears_close(struct t_ears *e)
 
 struct dc_waker t_ears_waker(struct t_ears *e)
 {
-    return (struct dc_waker){hear, e};
+    return (struct dc_waker){record_wakeup, e};
 }
 
 static void ears_wait(struct t_ears *e)
@@ -111,7 +111,7 @@ static void pool_swap(struct t_pool *p, const struct dc_span *span, unsigned kee
     assert_true(p->n_kept <= keeps);
 }
 
-static void take(struct t_pulled *ret, const struct dc_span *span)
+static void append_span(struct t_pulled *ret, const struct dc_span *span)
 {
     if (ret->spans++ == 0)
         ret->off = span->off;
@@ -155,7 +155,7 @@ void t_pull(struct dc_stage *top, const struct t_puller *how, struct t_pulled *r
         }
         ret->moved += span.buf != borrowed;
         pool_swap(p, &span, top->keeps);
-        take(ret, &span);
+        append_span(ret, &span);
         pool_check(p, span.buf);
         memset(span.buf, POISON, p->cap);
         if (how->stop > 0 && ret->spans == how->stop)

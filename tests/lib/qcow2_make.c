@@ -99,14 +99,14 @@ uint64_t t_qcow2_entry(struct t_qcow2 *q, uint64_t cluster)
     return table + (guest % covers(q) >> q->bits) * q->entry;
 }
 
-static void pattern(uint8_t *to, size_t len, unsigned seed)
+static void write_pattern(uint8_t *to, size_t len, unsigned seed)
 {
     for (size_t i = 0; i < len; i++)
         to[i] = (uint8_t)(seed * 31 + i / 64 + (i % 64 == 0 ? i / 4096 : 0));
 }
 
 /* Records the expected content, truncated to the size of the volume. */
-static void note(struct t_qcow2 *q, uint64_t guest, const uint8_t *from, size_t len)
+static void record_content(struct t_qcow2 *q, uint64_t guest, const uint8_t *from, size_t len)
 {
     if (guest < q->size)
         memcpy(q->volume + guest, from, len < q->size - guest ? len : q->size - guest);
@@ -118,11 +118,11 @@ void t_qcow2_data(struct t_qcow2 *q, uint64_t cluster, uint64_t host, unsigned s
     uint64_t entry = t_qcow2_entry(q, cluster);
 
     grow(q, host + len);
-    pattern(q->file + host, len, seed);
+    write_pattern(q->file + host, len, seed);
     t_qcow2_put64(q, entry, host | T_QCOW2_COPIED);
     if (q->entry == 16)
         t_qcow2_put64(q, entry + 8, UINT32_MAX);
-    note(q, cluster << q->bits, q->file + host, len);
+    record_content(q, cluster << q->bits, q->file + host, len);
 }
 
 void t_qcow2_sub(struct t_qcow2 *q, uint64_t cluster, uint64_t host, unsigned seed,
@@ -148,7 +148,7 @@ uint64_t t_qcow2_packed(struct t_qcow2 *q, uint64_t cluster, uint64_t host, unsi
     z_stream z = {.next_in = plain, .avail_in = (uInt)len, .next_out = out};
 
     z.avail_out = (uInt)(len * 2 + 64);
-    pattern(plain, len, seed);
+    write_pattern(plain, len, seed);
     if (deflateInit2(&z, 9, Z_DEFLATED, -12, 9, Z_DEFAULT_STRATEGY) != Z_OK ||
         deflate(&z, Z_FINISH) != Z_STREAM_END)
         abort();
@@ -158,7 +158,7 @@ uint64_t t_qcow2_packed(struct t_qcow2 *q, uint64_t cluster, uint64_t host, unsi
     memcpy(q->file + host, out, bytes);
     t_qcow2_put64(q, t_qcow2_entry(q, cluster),
                   T_QCOW2_PACKED | sectors << (62 - (q->bits - 8)) | host);
-    note(q, cluster << q->bits, plain, len);
+    record_content(q, cluster << q->bits, plain, len);
     deflateEnd(&z);
     free(plain);
     free(out);

@@ -61,7 +61,7 @@ loops_below()
 
 # Detaches the cluster's loop devices, and succeeds if there were none. Stacked devices go first. Another
 # cluster can reuse a detached device at once, so the list is read again while all devices are held open.
-no_loops()
+try_detach_loops()
 (
     local device left held='' fd
     left=$(loops_below)
@@ -78,4 +78,4 @@ no_loops()
     return 1
 )
 
-detach_loops() { within 30 no_loops || die "these loop devices are still in use: $(loops_below | tr '\n' ' ')"; }
+detach_loops() { within 30 try_detach_loops || die "these loop devices are still in use: $(loops_below | tr '\n' ' ')"; }

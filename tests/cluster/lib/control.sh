@@ -8,9 +8,9 @@ readonly SERVICE_RANGE=10.96.0.0/16 ETCD_SOCKET=etcd.sock:0
 # with another version of Kubernetes.
 control_program() { echo "${DECANT_CONTROL_PLANE:-$PROGRAMS}/$1"; }
 
-# known_to PROGRAM NAME...: prints the names that occur in the program's --help. Kubernetes exits on an unknown
+# filter_known_names PROGRAM NAME...: prints the names that occur in the program's --help. Kubernetes exits on an unknown
 # feature gate or controller, and these differ between versions.
-known_to()
+filter_known_names()
 {
     local help name
     if [[ -z ${DECANT_CONTROL_PLANE:-} ]]; then
@@ -69,7 +69,7 @@ define_apiserver()
             --kubelet-client-key="$pki/admin.key" --kubelet-preferred-address-types=InternalIP
             --enable-aggregator-routing=true) # the API server has no kube-proxy, so it connects to pods directly
     fi
-    for gate in $(known_to kube-apiserver SizeBasedListCostEstimate DetectCacheInconsistency); do
+    for gate in $(filter_known_names kube-apiserver SizeBasedListCostEstimate DetectCacheInconsistency); do
         more+=("--feature-gates=$gate=false")
     done
     define kube-apiserver "$(control_program kube-apiserver)" \
@@ -103,7 +103,7 @@ define_controller_manager()
 {
     local pki=$DIR/pki name controllers='*,-node-lifecycle-controller'
     ! has_machines || controllers='*'
-    for name in $(known_to kube-controller-manager "${UNUSED_CONTROLLERS[@]/%/-controller}"); do
+    for name in $(filter_known_names kube-controller-manager "${UNUSED_CONTROLLERS[@]/%/-controller}"); do
         controllers+=,-$name
     done
     define kube-controller-manager "$(control_program kube-controller-manager)" \

@@ -72,7 +72,7 @@ define_node_programs()
 }
 
 # Copies the controller's certificate Secret into a directory, as kubelet does for a pod.
-take_certificates() # node|gateway|upload
+copy_certificates() # node|gateway|upload
 {
     local secret name
     alive decant-controller || await decant-controller
@@ -118,8 +118,8 @@ define_gateway()
         --kubeconfig "$DIR/decant-gateway.kubeconfig"
 }
 
-# start_further_sidecars NODE...: starts the programs for attachments and snapshots.
-start_further_sidecars()
+# start_attach_and_snapshot_sidecars NODE...: starts the programs for attachments and snapshots.
+start_attach_and_snapshot_sidecars()
 {
     local node
     for node in "$@"; do
@@ -151,7 +151,7 @@ start_decant()
     done
     make_agent_pods "$@"
     for name in node gateway upload; do
-        within "$START_SECONDS" take_certificates "$name" || die "the controller has made no certificates for $name"
+        within "$START_SECONDS" copy_certificates "$name" || die "the controller has made no certificates for $name"
     done
     for node in "$@"; do
         await "decant-csi.$node"
@@ -160,7 +160,7 @@ start_decant()
     done
     define_gateway "$bin" "$@"
     launch decant-gateway
-    [[ $BASIC ]] || start_further_sidecars "$@"
+    [[ $BASIC ]] || start_attach_and_snapshot_sidecars "$@"
     for name in $(process_names); do
         await "$name"
     done

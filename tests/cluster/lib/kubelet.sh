@@ -89,7 +89,7 @@ EOF
 define_kubelet()
 {
     local node=$1 home=$DIR/$1 words=()
-    mapfile -t words < <(enter_words "$node")
+    mapfile -t words < <(print_nsenter_command "$node")
     certify "kubelet.$node" ca "CN=$node" extendedKeyUsage=serverAuth \
         "subjectAltName=DNS:$node,IP:$(node_address "$node")"
     certify "node.$node" ca "O=system:nodes,CN=system:node:$node" extendedKeyUsage=clientAuth

@@ -32,26 +32,26 @@ api_address()
     fi
 }
 
-# number_of NODE: 1 for the first.
-number_of() { awk -v node="$1" '$0 == node {print NR}' "$DIR/nodes"; }
-node_address() { echo "$(subnet).$(($(number_of "$1") + 1))"; }
-pod_range() { echo "$(subnet).$(($(number_of "$1") * 64))/26"; }
-pod_gateway() { echo "$(subnet).$(($(number_of "$1") * 64 + 1))"; }
+# node_number NODE: 1 for the first.
+node_number() { awk -v node="$1" '$0 == node {print NR}' "$DIR/nodes"; }
+node_address() { echo "$(subnet).$(($(node_number "$1") + 1))"; }
+pod_range() { echo "$(subnet).$(($(node_number "$1") * 64))/26"; }
+pod_gateway() { echo "$(subnet).$(($(node_number "$1") * 64 + 1))"; }
 
 machine_pid() { pid_of "machine.$1"; }
 
 # Whether the host has only cgroup v2.
-is_unified() { [[ -e /sys/fs/cgroup/cgroup.controllers ]]; }
+has_only_cgroup_v2() { [[ -e /sys/fs/cgroup/cgroup.controllers ]]; }
 
-# enter_words NODE: prints the command prefix that enters the node's namespaces, one word a line. The command
+# print_nsenter_command NODE: prints the command prefix that enters the node's namespaces, one word a line. The command
 # keeps its PID, so it can be recorded and signalled like any other.
-enter_words()
+print_nsenter_command()
 {
     local pid
     pid=$(machine_pid "$1") || die "the machine of $1 does not run"
     # With the mount option nsdelegate, runc cannot move a process that is outside the node's cgroup.
     # shellcheck disable=SC2016 # expanded by the inner shell
-    ! is_unified || printf '%s\n' sh -c 'echo $$ >"$0" && exec "$@"' "$(<"$DIR/$1/groups")/init/cgroup.procs"
+    ! has_only_cgroup_v2 || printf '%s\n' sh -c 'echo $$ >"$0" && exec "$@"' "$(<"$DIR/$1/groups")/init/cgroup.procs"
     printf '%s\n' nsenter "--mount=/proc/$pid/ns/mnt" "--net=/proc/$pid/ns/net" \
         "--uts=/proc/$pid/ns/uts" "--ipc=/proc/$pid/ns/ipc" "--cgroup=/proc/$pid/ns/cgroup" --
 }
@@ -59,7 +59,7 @@ enter_words()
 on_machine()
 {
     local words
-    mapfile -t words < <(enter_words "$1")
+    mapfile -t words < <(print_nsenter_command "$1")
     shift
     "${words[@]}" "$@"
 }
@@ -95,11 +95,11 @@ load_modules()
     fi
 }
 
-# lacks_control_groups: succeeds if a required cgroup controller is unusable, and prints which.
-lacks_control_groups()
+# lacks_cgroups: succeeds if a required cgroup controller is unusable, and prints which.
+lacks_cgroups()
 {
     local name
-    if is_unified; then
+    if has_only_cgroup_v2; then
         if enable_controllers 2>/dev/null; then
             restore_controllers
             return 1
@@ -125,7 +125,7 @@ no_machines_why()
     done
     [[ -x /usr/lib/cni/bridge ]] ||
         { echo "/usr/lib/cni/bridge is missing: apt-get install containernetworking-plugins" && return; }
-    ! lacks_control_groups || return 0
+    ! lacks_cgroups || return 0
     load_modules 2>/dev/null
     grep -qw overlay /proc/filesystems || { echo "the kernel has no overlayfs" && return; }
     unshare --mount --net --uts --ipc --cgroup true 2>/dev/null ||
@@ -138,10 +138,10 @@ no_machines_why()
 # Creates a node's cgroups, one in each hierarchy, below the current one. In cgroup v2, a cgroup with processes
 # cannot delegate controllers. So there the node's cgroup is at the top, and its processes are in the child
 # "init".
-make_control_groups() # NODE
+make_cgroups() # NODE
 {
     local mount group own file name
-    if is_unified; then
+    if has_only_cgroup_v2; then
         group=/sys/fs/cgroup/decant-$(<"$DIR/ports")-$1
         mkdir -p "$group/init"
         enable_controllers
@@ -171,7 +171,7 @@ define_machine()
 {
     local node=$1 home=$DIR/$1
     mkdir -p "$home"/{etc,lib/kubelet,lib/cni,log,cni}
-    make_control_groups "$node"
+    make_cgroups "$node"
     : >"$home/etc/resolv.conf"
     printf '127.0.0.1 localhost\n%s %s\n' "$(node_address "$node")" "$node" >"$home/etc/hosts"
     define "machine.$node" bash "$CLUSTER_SRC/lib/machine-start" "$home" "$node"
@@ -184,7 +184,7 @@ connect() # NODE
 {
     local node=$1 pid other link
     pid=$(machine_pid "$node")
-    link=$(bridge)-$(number_of "$node")
+    link=$(bridge)-$(node_number "$node")
     ip link add "$link" type veth peer name eth0 netns "$pid"
     ip link set "$link" master "$(bridge)" up
     on_machine "$node" ip address add "$(node_address "$node")/26" dev eth0
@@ -234,7 +234,7 @@ machine_pids()
     done
 }
 
-none_on_machines() { [[ -z $(machine_pids) ]]; }
+nodes_have_no_processes() { [[ -z $(machine_pids) ]]; }
 
 kill_machines()
 {
@@ -242,7 +242,7 @@ kill_machines()
     for pid in $(machine_pids); do
         kill -s KILL "$pid" 2>/dev/null || true
     done
-    none_on_machines
+    nodes_have_no_processes
 }
 
 # remove_group GROUP: removes a cgroup, and those that containers have left below it.

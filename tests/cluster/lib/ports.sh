@@ -32,7 +32,7 @@ port()
     esac
 }
 
-block_is_quiet()
+port_block_is_free()
 {
     local ports
     mapfile -t ports < <(seq "$1" $(($1 + PORT_BLOCK - 1)))
@@ -48,7 +48,7 @@ stale()
     rm -f "$1"
 }
 
-take_ports()
+reserve_ports()
 {
     local base try
     for ((try = 0; try < 200; try++)); do
@@ -56,7 +56,7 @@ take_ports()
         mkdir -p "$PORT_LINKS"
         stale "$PORT_LINKS/$base" || continue
         ln -s "$DIR" "$PORT_LINKS/$base" 2>/dev/null || continue
-        if block_is_quiet "$base"; then
+        if port_block_is_free "$base"; then
             echo "$base" >"$DIR/ports"
             return
         fi
@@ -65,7 +65,7 @@ take_ports()
     die "found no free block of $PORT_BLOCK ports from $PORT_FIRST on; see $PORT_LINKS"
 }
 
-give_back_ports()
+release_ports()
 {
     local link
     for link in "$PORT_LINKS"/*; do

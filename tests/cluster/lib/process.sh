@@ -175,8 +175,8 @@ marked_pids()
 
 none_marked() { [[ -z $(marked_pids) ]]; }
 
-# ask_to_end NAME...: sends TERM to the processes, and waits for each.
-ask_to_end()
+# terminate_processes NAME...: sends TERM to the processes, and waits for each.
+terminate_processes()
 {
     local name pid
     for name; do
@@ -194,8 +194,8 @@ stop_all()
     local pid ours drivers
     mapfile -t ours < <(process_names | grep '^decant-' | grep -v '^decant-csi')
     mapfile -t drivers < <(process_names | grep '^decant-csi')
-    ask_to_end "${ours[@]}"
-    ask_to_end "${drivers[@]}"
+    terminate_processes "${ours[@]}"
+    terminate_processes "${drivers[@]}"
     for pid in $(marked_pids); do
         kill -s KILL "$pid" 2>/dev/null || true
     done

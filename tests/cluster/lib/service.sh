@@ -43,7 +43,7 @@ proxies() { [[ $(on_machine "$1" iptables -w -t nat -S KUBE-SERVICES 2>/dev/null
 start_proxy() # NODE
 {
     local words
-    mapfile -t words < <(enter_words "$1")
+    mapfile -t words < <(print_nsenter_command "$1")
     proxy_config "$1" >"$DIR/$1/kube-proxy.yaml"
     define "kube-proxy.$1" "${words[@]}" "$PROGRAMS/kube-proxy" --config="$DIR/$1/kube-proxy.yaml"
     launch "kube-proxy.$1"
@@ -73,7 +73,7 @@ enforce_policies()
     local node words=()
     for node in "$@"; do
         await "kube-proxy.$node"
-        mapfile -t words < <(enter_words "$node")
+        mapfile -t words < <(print_nsenter_command "$node")
         define "network-policies.$node" "${words[@]}" "$POLICIES/network-policies" \
             --kubeconfig="$DIR/kubeconfig" --hostname-override="$node" --service-cluster-ip-range="$SERVICE_RANGE"
         launch "network-policies.$node"

@@ -29,14 +29,14 @@ struct reader {
 
 static const json_t *read_expression(struct reader *r);
 
-static json_t *hold(struct reader *r, json_t *value)
+static json_t *hold_value(struct reader *r, json_t *value)
 {
     if (value)
         json_array_append_new(r->made, value);
     return value;
 }
 
-static bool take(struct reader *r, const char *token)
+static bool accept_token(struct reader *r, const char *token)
 {
     size_t len = strlen(token);
 
@@ -53,9 +53,9 @@ static _Noreturn void give_up(const struct reader *r)
     sim_fail("this CEL is not simulated, before \"%.20s\": %s", r->at, r->whole);
 }
 
-static void expect(struct reader *r, const char *token)
+static void expect_token(struct reader *r, const char *token)
 {
-    if (!take(r, token))
+    if (!accept_token(r, token))
         give_up(r);
 }
 
@@ -63,7 +63,7 @@ static void read_name(struct reader *r, char ret[NAME_SIZE])
 {
     size_t len = 0;
 
-    take(r, "");
+    accept_token(r, "");
     while ((isalnum((unsigned char)*r->at) || *r->at == '_') && len < NAME_SIZE - 1)
         ret[len++] = *r->at++;
     ret[len] = '\0';
@@ -119,7 +119,7 @@ bool sim_matches_pattern(const char *pattern, const char *text)
 
 /* --- Functions --- */
 
-static bool is(const char *name, const char *wanted)
+static bool is_named(const char *name, const char *wanted)
 {
     return strcmp(name, wanted) == 0;
 }
@@ -174,28 +174,28 @@ static bool call_on_text(const char *name, const char *text, const char *argumen
 {
     uint64_t n;
 
-    if (is(name, "matches") && argument)
+    if (is_named(name, "matches") && argument)
         *ret = json_boolean(sim_matches_pattern(argument, text));
-    else if (is(name, "find") && argument)
+    else if (is_named(name, "find") && argument)
         *ret = find_match(argument, text);
-    else if (is(name, "startsWith") && argument)
+    else if (is_named(name, "startsWith") && argument)
         *ret = json_boolean(strncmp(text, argument, strlen(argument)) == 0);
-    else if (is(name, "trim"))
+    else if (is_named(name, "trim"))
         *ret = trim_text(text);
-    else if (is(name, "lowerAscii"))
+    else if (is_named(name, "lowerAscii"))
         *ret = lower_text(text);
-    else if (is(name, "isURL"))
+    else if (is_named(name, "isURL"))
         *ret = json_boolean(sim_matches_pattern(
             "^([A-Za-z][A-Za-z0-9+.-]*:(//[^/?# ]*([/?#].*)?|[^/].*|/[^/].*)|/.*)$", text));
-    else if (is(name, "url") || is(name, "string"))
+    else if (is_named(name, "url") || is_named(name, "string"))
         *ret = json_string(text);
-    else if (is(name, "getScheme"))
+    else if (is_named(name, "getScheme"))
         *ret = lower_text(sim_text("%.*s", (int)strcspn(text, ":/"), text));
-    else if (is(name, "getHostname"))
+    else if (is_named(name, "getHostname"))
         *ret = find_host(text);
-    else if (is(name, "isQuantity"))
+    else if (is_named(name, "isQuantity"))
         *ret = json_boolean(dc_parse_quantity(text, &n));
-    else if (is(name, "quantity"))
+    else if (is_named(name, "quantity"))
         *ret = dc_parse_quantity(text, &n) ? json_integer((json_int_t)n) : NULL;
     else
         return false;
@@ -207,22 +207,22 @@ static json_t *call_on_authorizer(const char *name, const json_t *spec, const js
 {
     json_t *first = json_array_get(arguments, 0);
 
-    if (is(name, "allowed"))
+    if (is_named(name, "allowed"))
         return json_incref(
             dc_json_at(sim_review_access(sim_keep(json_pack("{sO}", "spec", spec))).body,
                        "status.allowed"));
-    if (is(name, "serviceAccount"))
+    if (is_named(name, "serviceAccount"))
         return json_pack("{ss s[s]}", "user",
                          sim_text("system:serviceaccount:%s:%s", json_string_value(first),
                                   json_string_value(json_array_get(arguments, 1))),
                          "groups", "system:authenticated");
     json_t *more = json_deep_copy(spec);
-    sim_put(more, sim_text("resourceAttributes.%s", is(name, "check") ? "verb" : name),
+    sim_put(more, sim_text("resourceAttributes.%s", is_named(name, "check") ? "verb" : name),
             json_incref(first));
     return more;
 }
 
-static size_t measure(const json_t *value)
+static size_t get_size(const json_t *value)
 {
     return json_string_length(value) + json_array_size(value) + json_object_size(value);
 }
@@ -239,35 +239,35 @@ static const json_t *call_function(struct reader *r, const char *name, const jso
     const json_t *first = json_array_get(arguments, 0);
     json_t *value = NULL;
 
-    if (is(name, "orValue"))
+    if (is_named(name, "orValue"))
         return target ? target : first;
     if (!target || !arguments || r->skipping)
         return NULL;
-    if (is(name, "size"))
-        value = json_integer((json_int_t)measure(target));
-    else if (is(name, "compareTo"))
+    if (is_named(name, "size"))
+        value = json_integer((json_int_t)get_size(target));
+    else if (is_named(name, "compareTo"))
         value = json_integer(compare_numbers(target, first));
-    else if (is(name, "isGreaterThan"))
+    else if (is_named(name, "isGreaterThan"))
         value = json_boolean(compare_numbers(target, first) > 0);
-    else if (is(name, "string") && json_is_integer(target))
+    else if (is_named(name, "string") && json_is_integer(target))
         value = json_string(sim_dump(target));
     else if (json_object_get(target, "groups"))
         value = call_on_authorizer(name, target, arguments);
     else if (!json_is_string(target) ||
              !call_on_text(name, json_string_value(target), json_string_value(first), &value))
         give_up(r);
-    return hold(r, value);
+    return hold_value(r, value);
 }
 
 /* Parses up to the closing bracket. Returns NULL if an element is an error. */
 static const json_t *read_list(struct reader *r, const char *end)
 {
-    json_t *list = hold(r, json_array());
+    json_t *list = hold_value(r, json_array());
     bool whole = true;
 
-    for (bool first = true; !take(r, end); first = false) {
+    for (bool first = true; !accept_token(r, end); first = false) {
         if (!first)
-            expect(r, ",");
+            expect_token(r, ",");
         whole &= json_array_append(list, (json_t *)read_expression(r)) == 0;
     }
     return whole ? list : NULL;
@@ -290,12 +290,12 @@ static const json_t *read_unless(struct reader *r, bool skip,
  */
 static const json_t *read_macro(struct reader *r, const char *macro, const json_t *list)
 {
-    json_t *passed = hold(r, json_array()), *item;
+    json_t *passed = hold_value(r, json_array()), *item;
     size_t i, errors = 0;
     char name[NAME_SIZE];
 
     read_name(r, name);
-    expect(r, ",");
+    expect_token(r, ",");
     const char *predicate = r->at;
     json_array_foreach (list, i, item) {
         json_object_set(r->variables, name, item);
@@ -307,14 +307,14 @@ static const json_t *read_macro(struct reader *r, const char *macro, const json_
         r->at = predicate;
     }
     read_unless(r, true, read_expression);
-    expect(r, ")");
-    if (is(macro, "exists") && json_array_size(passed) > 0)
+    expect_token(r, ")");
+    if (is_named(macro, "exists") && json_array_size(passed) > 0)
         return json_true();
-    if (is(macro, "all") && json_array_size(passed) + errors < json_array_size(list))
+    if (is_named(macro, "all") && json_array_size(passed) + errors < json_array_size(list))
         return json_false();
     if (!list || errors > 0)
         return NULL;
-    return is(macro, "filter") ? passed : json_boolean(is(macro, "all"));
+    return is_named(macro, "filter") ? passed : json_boolean(is_named(macro, "all"));
 }
 
 /* --- Expressions, from the tightest binding --- */
@@ -326,30 +326,30 @@ static const json_t *read_text(struct reader *r, bool raw)
     if (!end || (!raw && memchr(begin, '\\', (size_t)(end - begin))))
         give_up(r);
     r->at = end + 1;
-    return r->skipping ? NULL : hold(r, json_stringn(begin, (size_t)(end - begin)));
+    return r->skipping ? NULL : hold_value(r, json_stringn(begin, (size_t)(end - begin)));
 }
 
 static const json_t *read_primary(struct reader *r)
 {
     char name[NAME_SIZE];
 
-    if (take(r, "["))
+    if (accept_token(r, "["))
         return read_list(r, "]");
-    if (take(r, "("))
+    if (accept_token(r, "("))
         return json_array_get(read_list(r, ")"), 0);
     if (r->at[0] == '\'' || r->at[0] == '"')
         return read_text(r, false);
     read_name(r, name);
-    if (is(name, "r") && (r->at[0] == '\'' || r->at[0] == '"'))
+    if (is_named(name, "r") && (r->at[0] == '\'' || r->at[0] == '"'))
         return read_text(r, true);
-    if (isdigit((unsigned char)name[0]) || is(name, "true") || is(name, "false") ||
-        is(name, "null"))
-        return hold(r, json_loads(name, JSON_DECODE_ANY, NULL));
-    if (!take(r, "("))
+    if (isdigit((unsigned char)name[0]) || is_named(name, "true") || is_named(name, "false") ||
+        is_named(name, "null"))
+        return hold_value(r, json_loads(name, JSON_DECODE_ANY, NULL));
+    if (!accept_token(r, "("))
         return json_object_get(r->variables, name);
     const json_t *argument = read_expression(r);
-    expect(r, ")");
-    if (is(name, "has"))
+    expect_token(r, ")");
+    if (is_named(name, "has"))
         return json_is_object(r->parent) ? json_boolean(argument) : NULL;
     return call_function(r, name, argument, r->made);
 }
@@ -360,19 +360,20 @@ static const json_t *read_member(struct reader *r)
     char name[NAME_SIZE];
 
     for (;;) {
-        if (take(r, "[?") || take(r, "[")) {
+        if (accept_token(r, "[?") || accept_token(r, "[")) {
             const char *key = json_string_value(json_array_get(read_list(r, "]"), 0));
 
             value = key ? json_object_get(value, key) : NULL;
             continue;
         }
-        if (!take(r, ".?") && !take(r, "."))
+        if (!accept_token(r, ".?") && !accept_token(r, "."))
             return value;
         read_name(r, name);
         r->parent = value;
-        if (!take(r, "("))
-            value = json_object_get(value, is(name, "__namespace__") ? "namespace" : name);
-        else if (is(name, "filter") || is(name, "exists") || is(name, "all"))
+        if (!accept_token(r, "("))
+            value =
+                json_object_get(value, is_named(name, "__namespace__") ? "namespace" : name);
+        else if (is_named(name, "filter") || is_named(name, "exists") || is_named(name, "all"))
             value = read_macro(r, name, value);
         else
             value = call_function(r, name, value, read_list(r, ")"));
@@ -381,7 +382,7 @@ static const json_t *read_member(struct reader *r)
 
 static const json_t *read_unary(struct reader *r)
 {
-    if (!take(r, "!"))
+    if (!accept_token(r, "!"))
         return read_member(r);
     const json_t *value = read_unary(r);
     return json_is_boolean(value) ? json_boolean(json_is_false(value)) : NULL;
@@ -391,12 +392,13 @@ static const json_t *read_sum(struct reader *r)
 {
     const json_t *a = read_unary(r);
 
-    while (take(r, "+")) {
+    while (accept_token(r, "+")) {
         const json_t *b = read_unary(r);
 
         if (a && !json_is_string(a))
             give_up(r);
-        a = a && b ? hold(r, json_sprintf("%s%s", json_string_value(a), json_string_value(b)))
+        a = a && b ? hold_value(
+                         r, json_sprintf("%s%s", json_string_value(a), json_string_value(b)))
                    : NULL;
     }
     return a;
@@ -416,7 +418,7 @@ static const json_t *read_relation(struct reader *r)
     const json_t *a = read_sum(r);
     size_t i = 0;
 
-    while (i < DC_LEN(operators) && !take(r, operators[i]))
+    while (i < DC_LEN(operators) && !accept_token(r, operators[i]))
         i++;
     if (i == DC_LEN(operators))
         return a;
@@ -434,7 +436,7 @@ static const json_t *read_chain(struct reader *r, const char *operator, const js
 {
     const json_t *a = read(r);
 
-    while (take(r, operator)) {
+    while (accept_token(r, operator)) {
         const json_t *b = read_unless(r, a == deciding, read);
 
         if (a != deciding && (a || b == deciding))
@@ -452,10 +454,10 @@ static const json_t *read_expression(struct reader *r)
 {
     const json_t *condition = read_chain(r, "||", json_true(), read_and);
 
-    if (!take(r, "?"))
+    if (!accept_token(r, "?"))
         return condition;
     const json_t *yes = read_unless(r, !json_is_true(condition), read_expression);
-    expect(r, ":");
+    expect_token(r, ":");
     const json_t *no = read_unless(r, !json_is_false(condition), read_expression);
     return !condition ? NULL : json_is_true(condition) ? yes : no;
 }
@@ -467,7 +469,7 @@ json_t *sim_evaluate(const char *expression, json_t *variables)
         .whole = expression, .at = expression, .variables = variables, .made = made};
     const json_t *value = read_expression(&r);
 
-    take(&r, "");
+    accept_token(&r, "");
     if (r.at[0])
         give_up(&r);
     return json_is_boolean(value) ? (json_t *)value : sim_keep(json_incref((json_t *)value));

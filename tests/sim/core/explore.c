@@ -253,7 +253,7 @@ static void call_as(const struct sim_neighbour *neighbour, void (*function)(void
     sim_run.actor = before;
 }
 
-static void act(void *arg)
+static void run_neighbour(void *arg)
 {
     struct actor *actor = arg;
 
@@ -267,7 +267,7 @@ static void wake_actor(struct actor *actor)
     if (actor->due || !actor->neighbour->act)
         return;
     actor->due = true;
-    sim_after(draw_delay(10), act, actor);
+    sim_after(draw_delay(10), run_neighbour, actor);
 }
 
 static struct actor *find_actor(const struct sim_neighbour *neighbour)
@@ -286,7 +286,7 @@ void sim_pause(const struct sim_neighbour *neighbour, bool paused)
 
 void sim_wake(const struct sim_neighbour *neighbour, uint64_t ms)
 {
-    sim_after(ms, act, find_actor(neighbour));
+    sim_after(ms, run_neighbour, find_actor(neighbour));
 }
 
 void sim_tell_change(const struct sim_change *change)

@@ -95,8 +95,8 @@ const json_t *sim_create_file(const char *path)
     return create_all(sim_documents_in(path));
 }
 
-static struct sim_request address(enum dc_kube_verb verb, const json_t *object,
-                                  const json_t *body)
+static struct sim_request build_request_for(enum dc_kube_verb verb, const json_t *object,
+                                            const json_t *body)
 {
     return (struct sim_request){.verb = verb,
                                 .kind = sim_kind(object),
@@ -108,7 +108,8 @@ static struct sim_request address(enum dc_kube_verb verb, const json_t *object,
 const json_t *sim_patch(const json_t *object, const char *format, ...)
 {
     SIM_FORMAT(text, format);
-    struct sim_request request = address(DC_KUBE_MERGE_PATCH, object, sim_yaml("%s", text));
+    struct sim_request request =
+        build_request_for(DC_KUBE_MERGE_PATCH, object, sim_yaml("%s", text));
 
     return send_or_fail(&request);
 }
@@ -120,7 +121,7 @@ const json_t *sim_patch_status(const json_t *object, const char *format, ...)
 
     if (!json_object_get(patch, "status"))
         patch = sim_keep(json_pack("{sO}", "status", patch));
-    struct sim_request request = address(DC_KUBE_MERGE_PATCH, object, patch);
+    struct sim_request request = build_request_for(DC_KUBE_MERGE_PATCH, object, patch);
     request.subresource = "status";
     return send_or_fail(&request);
 }
@@ -139,14 +140,14 @@ void sim_set_finalizer(const json_t *object, const char *finalizer, bool present
     if (present)
         json_array_append_new(all, json_string(finalizer));
     struct sim_request request =
-        address(DC_KUBE_MERGE_PATCH, object,
-                sim_keep(json_pack("{s{so}}", "metadata", "finalizers", all)));
+        build_request_for(DC_KUBE_MERGE_PATCH, object,
+                          sim_keep(json_pack("{s{so}}", "metadata", "finalizers", all)));
     send_or_fail(&request);
 }
 
 void sim_delete_by(const json_t *object, const json_t *options)
 {
-    struct sim_request request = address(DC_KUBE_DELETE, object, options);
+    struct sim_request request = build_request_for(DC_KUBE_DELETE, object, options);
 
     if (sim_latest(object))
         send_or_fail(&request);

@@ -28,7 +28,7 @@ const char *sim_verb_name(enum dc_kube_verb verb)
     return names[verb];
 }
 
-static bool covers(const json_t *rule, const char *key, const char *value)
+static bool rule_covers(const json_t *rule, const char *key, const char *value)
 {
     const json_t *list = json_object_get(rule, key);
 
@@ -43,8 +43,9 @@ static bool role_allows(const json_t *role, const struct question *q)
     json_array_foreach (json_object_get(role, "rules"), i, rule) {
         const json_t *names = json_object_get(rule, "resourceNames");
 
-        if (covers(rule, "resources", q->resource) && covers(rule, "verbs", q->verb) &&
-            covers(rule, "apiGroups", q->group) && (!names || sim_contains(names, q->name)))
+        if (rule_covers(rule, "resources", q->resource) &&
+            rule_covers(rule, "verbs", q->verb) && rule_covers(rule, "apiGroups", q->group) &&
+            (!names || sim_contains(names, q->name)))
             return true;
     }
     return false;
@@ -156,8 +157,9 @@ static bool is_in_force(const json_t *policy, const struct sim_request *r,
     size_t i;
 
     json_array_foreach (dc_json_at(policy, "spec.matchConstraints.resourceRules"), i, rule)
-        if (covers(rule, "resources", name_resource(kind->plural, r->subresource)) &&
-            covers(rule, "apiGroups", kind->group) && covers(rule, "operations", operation))
+        if (rule_covers(rule, "resources", name_resource(kind->plural, r->subresource)) &&
+            rule_covers(rule, "apiGroups", kind->group) &&
+            rule_covers(rule, "operations", operation))
             return sim_contains(dc_json_at(binding, "spec.validationActions"), "Deny");
     return false;
 }

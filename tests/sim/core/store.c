@@ -97,7 +97,7 @@ const struct sim_record *sim_record(uint64_t version)
                : NULL;
 }
 
-static void shelve(struct shelf *shelf, const json_t *before, const json_t *after)
+static void update_shelf(struct shelf *shelf, const json_t *before, const json_t *after)
 {
     const json_t *object = after ? after : before;
     const struct item item = {dc_json_text_or_empty(object, "metadata.namespace"),
@@ -122,7 +122,7 @@ void sim_commit(int kind, const json_t *before, json_t *after)
     history[history_n++] = (struct sim_record){change, sim_now()};
     if (after)
         sim_put(after, "metadata.resourceVersion", json_sprintf("%" PRIu64, sim_version()));
-    shelve(&shelves[kind], before, after);
+    update_shelf(&shelves[kind], before, after);
     if (defined >= 0) {
         custom[defined] = true;
         shelves[defined].crd = after;

@@ -316,7 +316,7 @@ static void answer_write(struct dc_http_req *req)
     reply_later(req, fault == SIM_NO_FAULT ? reply : (struct sim_reply){0});
 }
 
-static void arrive(void *arg)
+static void deliver_request(void *arg)
 {
     struct dc_http_req *req = arg;
     const struct sim_request *r = &req->request;
@@ -346,7 +346,7 @@ static struct dc_http_req *start_req(const struct dc_http_req *wanted, uint32_t 
     *req = *wanted;
     req->request.user = SIM_CONTROLLER;
     req->deadline = timeout_ms ? sim_now() + timeout_ms : 0;
-    req->timer = sim_after(sim_latency(), arrive, req);
+    req->timer = sim_after(sim_latency(), deliver_request, req);
     req->next = under_way;
     under_way = req;
     return req;

@@ -49,7 +49,7 @@ static struct {
     json_t *pushed;   /* the URL of each push that has begun */
 } world;
 
-static char *borrow(const char *text)
+static char *cast_away_const(const char *text)
 {
     return (char *)(uintptr_t)text;
 }
@@ -294,7 +294,7 @@ static void answer_status(struct sim_call *call, const struct job *j, bool as_fi
     Decant__V1alpha1__VolumeContent content = DECANT__V1ALPHA1__VOLUME_CONTENT__INIT;
     struct dc_legacy_status_view released;
 
-    s.export_id = borrow(j->id);
+    s.export_id = cast_away_const(j->id);
     s.generation = j->generation;
     s.phase = j->phase;
     s.size = j->phase == PHASE(ATTACHING) ? 0 : DC_MIB;
@@ -304,9 +304,9 @@ static void answer_status(struct sim_call *call, const struct job *j, bool as_fi
         s.stored_bytes = 0;
     s.error = j->phase == PHASE(FAILED) ? dc_fill_error_new(&j->err) : NULL;
     if (j->phase == PHASE(SERVING) || j->phase == PHASE(SUCCEEDED)) {
-        s.digest = borrow(digest_of(j->content));
-        s.version = borrow(j->version ? j->version : "");
-        s.token_digest = borrow(j->token ? j->token : "");
+        s.digest = cast_away_const(digest_of(j->content));
+        s.version = cast_away_const(j->version ? j->version : "");
+        s.token_digest = cast_away_const(j->token ? j->token : "");
         s.content = sim_bucket_is.released ? NULL : &content;
     }
     if (j->phase == PHASE(PUSHING) && sim_bucket_is.describing_push)
@@ -384,7 +384,7 @@ static bool serve_list(struct sim_call *call)
 
         reply.n_fills++;
         decant__v1alpha1__fill_status__init(s);
-        s->fill_id = borrow(j->id);
+        s->fill_id = cast_away_const(j->id);
         s->generation = j->generation;
     }
     sim_answer(call, &reply.base);

@@ -126,7 +126,7 @@ static void visit_all(void (*visit)(const json_t *object))
             visit(o);
 }
 
-static void act(void)
+static void collect_all(void)
 {
     if (!needed)
         return;
@@ -147,10 +147,10 @@ static void note_change(const struct sim_change *change)
               !sim_equal(change->before, change->after, OWNERS);
 }
 
-static void begin(void)
+static void begin_run(void)
 {
     needed = false;
 }
 
 const struct sim_neighbour sim_collector = {
-    .name = "collector", .act = act, .changed = note_change, .begin = begin};
+    .name = "collector", .act = collect_all, .changed = note_change, .begin = begin_run};

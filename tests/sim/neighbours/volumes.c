@@ -49,7 +49,7 @@ static bool is_used(const json_t *claim)
     return false;
 }
 
-static void protect(void)
+static void update_protection_finalizers(void)
 {
     sim_each (claim, DC_KUBE_PVC, NULL)
         if (!dc_json_is_deleting(claim) || !is_used(claim))
@@ -61,7 +61,8 @@ static void protect(void)
                               !dc_json_is_deleting(volume));
 }
 
-const struct sim_neighbour sim_protection = {.name = "protection", .act = protect};
+const struct sim_neighbour sim_protection = {.name = "protection",
+                                             .act = update_protection_finalizers};
 
 /* --- The binder --- */
 

@@ -49,7 +49,7 @@ case_failed()
     exec >&"$CASE_OUTPUT" 2>&1 # the failure may be inside a function whose output is discarded
     echo "$CASE: failed at line $line: $(sed -n "${line}{s/^ *//;p}" "$0")"
     # The most useful output comes last, because tests/run shows only the end.
-    logs_of_ours || true
+    print_decant_logs || true
     kubectl get pv 2>&1 || true
     kubectl get pvc -n decant-volumes -o wide 2>&1 || true
     kubectl get pvc,imports,clones,populations -n "$NS" -o wide 2>&1 || true
@@ -58,7 +58,7 @@ case_failed()
     exit $((status == 0 ? 1 : status))
 }
 
-logs_of_ours() { tail -n 15 "$CLUSTER_DIR"/log/decant-*.log 2>/dev/null; }
+print_decant_logs() { tail -n 15 "$CLUSTER_DIR"/log/decant-*.log 2>/dev/null; }
 
 case_begin()
 {
@@ -155,7 +155,7 @@ apply() { kubectl apply -f - >/dev/null; }
 # CRDs to be deleted, which would delete new objects too, and for the policies to take effect.
 install_cdi_api()
 {
-    eventually 100 no_kind_going
+    eventually 100 no_crd_terminating
     kubectl apply -k "$REPO/deploy/cdi" >/dev/null
     eventually kubectl wait --for=condition=Established crd/{datavolumes,datasources,dataimportcrons,storageprofiles,cdiconfigs,cdis,volume{import,upload,clone}sources}.cdi.kubevirt.io \
         --timeout=60s >/dev/null
@@ -165,7 +165,7 @@ install_cdi_api()
     eventually is_denied 'insufficient permissions' '{kind: DataImportCron, metadata: {name: probe}, spec: {schedule: "",
         managedDataSource: probe, template: {spec: {source: {pvc: {name: disk, namespace: kube-system}}, storage: {}}}}'
 }
-no_kind_going() { [[ -z $(kubectl get -k "$REPO/deploy/cdi" --ignore-not-found -o 'jsonpath={..deletionTimestamp}') ]]; }
+no_crd_terminating() { [[ -z $(kubectl get -k "$REPO/deploy/cdi" --ignore-not-found -o 'jsonpath={..deletionTimestamp}') ]]; }
 is_denied() { [[ $(kubectl create -n default --dry-run=server -f - <<<"$2, apiVersion: cdi.kubevirt.io/v1beta1}" 2>&1) == *"$1"* ]]; }
 
 # import_yaml NAME URL [EXTRA-YAML-LINE...]: extra lines go below spec, indented by two spaces.
@@ -212,9 +212,9 @@ field() { kubectl get "$1" -n "$NS" -o "jsonpath={$2}"; }
 # shellcheck disable=SC2053 # it is a pattern
 field_is() { [[ $(field "$1" "$2") == $3 ]]; }
 
-# is_let_go PVC: Decant has removed its finalizer. That is its last write, after the Population reports
+# has_no_decant_finalizer PVC: Decant has removed its finalizer. That is its last write, after the Population reports
 # Succeeded.
-is_let_go() { [[ $(field "pvc/$1" .metadata.finalizers) == '["kubernetes.io/pvc-protection"]' ]]; }
+has_no_decant_finalizer() { [[ $(field "pvc/$1" .metadata.finalizers) == '["kubernetes.io/pvc-protection"]' ]]; }
 
 # await_permission USER VERB RESOURCE [OPTION...]: a new RoleBinding takes effect only after a moment.
 await_permission() { eventually kubectl auth can-i "$2" "$3" --as="$1" -n "$NS" "${@:4}"; }
@@ -258,8 +258,8 @@ population_is() # PVC PHASE [TEXT]: TEXT occurs in the status as compact JSON, o
 }
 
 # told PVC REASON TEXT PHASE: within 2 s, both an event on the PVC and its Population report this.
-told() { promptly is_told_so "$@"; }
-is_told_so() { has_event "$1" "$2" "$3" && population_is "$1" "$4" "\"reason\":\"$2\""; }
+told() { promptly has_event_and_status "$@"; }
+has_event_and_status() { has_event "$1" "$2" "$3" && population_is "$1" "$4" "\"reason\":\"$2\""; }
 
 volume_of() { field "pvc/$1" .spec.volumeName; }
 
@@ -317,15 +317,15 @@ holds_image()
 
 sha256() { sha256sum "$1" | sed 's/^\([0-9a-f]*\).*/sha256:\1/'; }
 
-# digest_told PVC FILE: the Population reports the file's digest. It does so only if the Import has a checksum.
-digest_told() { [[ $(field "population/$1" .status.digest) == $(sha256 "$2") ]]; }
+# reports_digest PVC FILE: the Population reports the file's digest. It does so only if the Import has a checksum.
+reports_digest() { [[ $(field "population/$1" .status.digest) == $(sha256 "$2") ]]; }
 
 # audit_log [TEXT]: prints the audit records, or those that contain the text. Skips lines that a killed API
 # server has truncated.
 audit_log() { { grep -aF "${1:-}" "$CLUSTER_DIR/log/audit.log" || true; } | jq -cR 'fromjson? | objects'; }
 
-# writes_of_ours PVC: prints the number of the controller's write requests for the PVC.
-writes_of_ours()
+# count_controller_writes PVC: prints the number of the controller's write requests for the PVC.
+count_controller_writes()
 {
     audit_log "\"$NS\"" | jq -rs --arg ns "$NS" --arg name "$1" '[.[] | select(
         .user.username == "system:serviceaccount:decant-system:decant-controller" and
@@ -335,7 +335,7 @@ writes_of_ours()
 }
 
 # Checks that a populated or deleted PVC leaves no objects, files or mounts behind.
-none_hidden() { [[ $(admin get pvc -n decant-volumes -o 'jsonpath={.items}') == '[]' ]]; }
+no_temporary_pvc() { [[ $(admin get pvc -n decant-volumes -o 'jsonpath={.items}') == '[]' ]]; }
 none_attached() { [[ -z $(find "$CLUSTER_DIR"/*/kubelet/plugins/kubernetes.io -mindepth 2 -name 'prime-*' 2>/dev/null) ]]; }
 journals() { find "$CLUSTER_DIR"/*/state -type f ! -name lock ! -name fills.log ! -name handovers.log 2>/dev/null; }
 no_journal() { [[ -z $(journals) ]]; }
@@ -349,7 +349,7 @@ nothing_mounted() { ! grep -q " $CLUSTER_DIR/[^ ]*/kubelet/plugins/kubernetes.io
 
 nothing_left()
 {
-    eventually 100 none_hidden
+    eventually 100 no_temporary_pvc
     eventually 100 no_volume
     eventually nothing_mounted
     eventually no_journal || { journals | xargs -rd '\n' head -vc 500 >&2 && return 1; }

@@ -3,8 +3,8 @@
 
 # The snapshot controller starts only after half a minute of looking for the CRDs of group snapshots. Clusters
 # with kubelets do not run it.
-snapshots_begun() { grep -q 'Starting snapshot controller' "$CLUSTER_DIR/log/snapshot-controller.log"; }
-[[ ! -e $CLUSTER_DIR/log/snapshot-controller.log ]] || eventually 225 snapshots_begun
+snapshot_controller_has_started() { grep -q 'Starting snapshot controller' "$CLUSTER_DIR/log/snapshot-controller.log"; }
+[[ ! -e $CLUSTER_DIR/log/snapshot-controller.log ]] || eventually 225 snapshot_controller_has_started
 
 # clone_of NAME KIND SOURCE [EXTRA-YAML-LINE...]: extra lines go below spec, indented by two spaces.
 clone_of()
@@ -42,8 +42,8 @@ YAML
         --timeout=100s >/dev/null
 }
 
-# made_by PVC STRATEGY REASON: the Population of the populated PVC reports this strategy and reason.
-made_by()
+# reports_strategy PVC STRATEGY REASON: the Population of the populated PVC reports this strategy and reason.
+reports_strategy()
 {
     [[ $(field "population/$1" .status.strategy) == "$2" ]] &&
         [[ $(field "population/$1" .status.strategyReason) == "$3" ]]
@@ -88,7 +88,7 @@ YAML
 
 # Configures a driver that needs credentials, like Ceph's: a Secret that the sidecars can read, and a
 # StorageClass and a default VolumeSnapshotClass, both named decant-keys, that reference it.
-driver_has_keys()
+require_driver_credentials()
 {
     local class=csi.storage.k8s.io
     apply <<YAML

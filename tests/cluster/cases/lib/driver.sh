@@ -55,8 +55,8 @@ attacher_image()
     cluster load "$CLUSTER_DIR/images/csi-attacher.tar"
 }
 
-# drivers_are N NAME: the driver is registered with N kubelets.
-drivers_are()
+# driver_is_registered N NAME: the driver is registered with N kubelets.
+driver_is_registered()
 {
     [[ $(kubectl get csinodes -o 'jsonpath={range .items[*].spec.drivers[*]}{.name}{"\n"}{end}' | grep -cxF "$2") == "$1" ]]
 }
@@ -73,8 +73,8 @@ start_foreign_drivers()
     for name in foreign attached; do
         kubectl -n decant-system rollout status daemonset/$name-csi --timeout=100s >/dev/null
     done
-    eventually 100 drivers_are 2 "${PLAIN[0]}"
-    eventually 100 drivers_are 1 "${ATTACHED[0]}"
+    eventually 100 driver_is_registered 2 "${PLAIN[0]}"
+    eventually 100 driver_is_registered 1 "${ATTACHED[0]}"
 }
 
 remove_foreign_drivers()

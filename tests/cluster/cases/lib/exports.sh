@@ -44,8 +44,8 @@ answers() # CODE URL CURL-ARGUMENT...
 }
 digest_known() { [[ $(field "volumeexport/$1" '.status.links.external.volumes[0].formats[0].digest') == sha256:* ]]; }
 
-# give_login: creates the credentials for the S3 server of s3.sh in $NS.
-give_login()
+# create_bucket_credentials: creates the credentials for the S3 server of s3.sh in $NS.
+create_bucket_credentials()
 {
     kubectl create secret generic bucket-login -n "$NS" --from-literal=accessKeyId=decant --from-literal=secretKey=let-me-in >/dev/null
     kubectl create configmap bucket-ca -n "$NS" --from-file=ca.crt="$IMAGES_CA" >/dev/null

@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Creates file systems in the state that a node crash leaves.
 
-# crash_in IMAGE: adds the file "synced", with the text "durable", to an ext4 image, but only to its journal.
-crash_in() { eventually try_crash_in "$1"; }
+# add_journal_only_file IMAGE: adds the file "synced", with the text "durable", to an ext4 image, but only to its journal.
+add_journal_only_file() { eventually try_add_journal_only_file "$1"; }
 
 # Copies the image while it is mounted. Fails if the kernel has already written the directory in place.
-try_crash_in()
+try_add_journal_only_file()
 {
     local work status=1
     work=$(mktemp -d)

@@ -7,7 +7,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/case.sh"
 readonly OVERLAY=$REPO/deploy/overlays/demo TOOLS=registry.decant.dev/test-tools:1
 
 # Overrides the function in case.sh, because here the logs are those of pods.
-logs_of_ours()
+print_decant_logs()
 {
     local name
     kubectl get nodes 2>&1 || true
@@ -120,8 +120,8 @@ spec:
 EOF
 }
 
-# said_by NAME: waits for the pod to succeed, and prints its log.
-said_by()
+# pod_output NAME: waits for the pod to succeed, and prints its log.
+pod_output()
 {
     kubectl wait -n "$NS" "pod/$1" --for=jsonpath='{.status.phase}'=Succeeded --timeout=100s >/dev/null
     kubectl logs -n "$NS" "$1"
@@ -141,7 +141,7 @@ pods_read_image()
     done
     expected=$(sha256 "$1")
     for name in "${@:2}"; do
-        said=$(said_by "read-$name")
+        said=$(pod_output "read-$name")
         [[ sha256:${said%% *} == "$expected" ]] || die "a pod reads from $name: $said, not $expected"
     done
 }

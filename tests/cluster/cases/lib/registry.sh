@@ -21,9 +21,9 @@ start_registry()
     done <"$CLUSTER_DIR/nodes"
 }
 
-# let_nodes_log_in HOST: gives the nodes' containerd credentials for this registry. See docs/hosts.md in
+# give_nodes_credentials HOST: gives the nodes' containerd credentials for this registry. See docs/hosts.md in
 # containerd.
-let_nodes_log_in()
+give_nodes_credentials()
 {
     local node certs
     while read -r node; do
