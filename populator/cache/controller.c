@@ -58,7 +58,7 @@ static struct dc_opt *add_options(struct dc_opt *o, void *settings)
     return o;
 }
 
-enum family { BYTES, LIMIT, VOLUMES, HITS, DELETIONS, FAMILIES };
+enum cache_metric { BYTES, LIMIT, VOLUMES, HITS, DELETIONS, FAMILIES };
 
 static const struct dc_metric metrics[FAMILIES] = {
     [BYTES] = {.name = "decant_controller_cache_bytes",

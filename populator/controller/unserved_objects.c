@@ -32,12 +32,12 @@ static const enum dc_kube_kind user_kinds[] = {
     DC_KUBE_IMPORTCRON,       DC_KUBE_IMPORTSOURCE,    DC_KUBE_UPLOADSOURCE,
     DC_KUBE_CLONESOURCE};
 
-struct context {
+struct unserved_context {
     struct dc_runtime *runtime;
     const struct dc_unserved_settings *settings;
 };
 
-struct state {
+struct unserved_state {
     /* The kind of each request that was sent last. */
     enum dc_kube_kind kinds[DC_LEN(user_kinds)];
     /* For each request, the objects that are still to be reported. */
@@ -46,7 +46,8 @@ struct state {
     uint64_t reported_since_ms;
 };
 
-static void read_crds(const struct context *c, struct state *s, struct dc_outcome *out)
+static void read_crds(const struct unserved_context *c, struct unserved_state *s,
+                      struct dc_outcome *out)
 {
     char name[DC_CRD_NAME_SIZE];
 
@@ -65,7 +66,8 @@ static void read_crds(const struct context *c, struct state *s, struct dc_outcom
 }
 
 /* Skips the kinds whose CRDs belong to CDI or KubeVirt, which serve them. */
-static void list_objects(const struct dc_view *v, struct state *s, struct dc_outcome *out)
+static void list_objects(const struct dc_view *v, struct unserved_state *s,
+                         struct dc_outcome *out)
 {
     bool is_answered = true;
 
@@ -88,7 +90,8 @@ static void list_objects(const struct dc_view *v, struct state *s, struct dc_out
         dc_wake_in(out, is_answered ? IDLE_POLL_MS : POLL_MS);
 }
 
-static void keep_objects(const struct dc_view *v, struct state *s, struct dc_outcome *out)
+static void keep_objects(const struct dc_view *v, struct unserved_state *s,
+                         struct dc_outcome *out)
 {
     bool is_denied = true;
 
@@ -119,7 +122,8 @@ static void reconcile_unserved(struct dc_view *v, const json_t *none, void *stat
 }
 
 /* Returns false if the Event cannot be sent yet. */
-static bool report_object(const struct context *c, enum dc_kube_kind kind, const json_t *item)
+static bool report_object(const struct unserved_context *c, enum dc_kube_kind kind,
+                          const json_t *item)
 {
     const struct dc_kube_resource *resource = dc_kube_resource(kind);
     dc_autojson json_t *object =
@@ -142,7 +146,7 @@ static bool report_object(const struct context *c, enum dc_kube_kind kind, const
 
 static void report_objects(void *context, const json_t *none, void *state)
 {
-    struct state *s = state;
+    struct unserved_state *s = state;
 
     (void)none;
     for (size_t k = 0; k < DC_LEN(user_kinds); k++) {
@@ -159,7 +163,7 @@ static void report_objects(void *context, const json_t *none, void *state)
 
 static void clear_state(void *context, void *state)
 {
-    struct state *s = state;
+    struct unserved_state *s = state;
 
     (void)context;
     for (size_t k = 0; k < DC_LEN(user_kinds); k++)
@@ -171,12 +175,13 @@ static int open_context(void *context, struct dc_work *work, const void *setting
                         struct dc_err *err)
 {
     (void)err;
-    *(struct context *)context = (struct context){dc_work_runtime(work), settings};
+    *(struct unserved_context *)context =
+        (struct unserved_context){dc_work_runtime(work), settings};
     return 0;
 }
 
 static const struct dc_reconciler unserved = {.single = true,
-                                              .state_size = sizeof(struct state),
+                                              .state_size = sizeof(struct unserved_state),
                                               .clear = clear_state,
                                               .reconcile = reconcile_unserved,
                                               .act = report_objects};
@@ -186,6 +191,6 @@ const struct dc_controller dc_unserved_controller = {
     .name = "unserved",
     .reconcilers = reconcilers,
     .n_reconcilers = DC_LEN(reconcilers),
-    .context_size = sizeof(struct context),
+    .context_size = sizeof(struct unserved_context),
     .open = open_context,
 };

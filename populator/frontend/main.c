@@ -19,14 +19,14 @@
 
 enum { EXIT_FAILED = 1, EXIT_USAGE = 2 };
 
-struct settings {
+struct gateway_settings {
     struct dc_gw_config gw;
     const char *log_level;
 };
 
 #define OPTIONS 16
 
-static struct dc_opt *add_connection_options(struct dc_opt *o, struct settings *s)
+static struct dc_opt *add_connection_options(struct dc_opt *o, struct gateway_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "listen",
@@ -79,7 +79,7 @@ static struct dc_opt *add_connection_options(struct dc_opt *o, struct settings *
     return o;
 }
 
-static struct dc_opt *add_service_options(struct dc_opt *o, struct settings *s)
+static struct dc_opt *add_service_options(struct dc_opt *o, struct gateway_settings *s)
 {
     *o++ = (struct dc_opt){.name = "http",
                            .kind = DC_OPT_STRING,
@@ -125,7 +125,7 @@ static struct dc_opt *add_service_options(struct dc_opt *o, struct settings *s)
     return o;
 }
 
-static enum dc_opts_result parse_options(struct settings *s, int argc, char **argv)
+static enum dc_opts_result parse_options(struct gateway_settings *s, int argc, char **argv)
 {
     struct dc_opt opts[OPTIONS] = {0}; /* A zeroed entry ends the table. */
     const struct dc_program program = {
@@ -148,7 +148,7 @@ static void wait_for_shutdown(struct dc_gw_server *server, const sigset_t *signa
     }
 }
 
-static int run_gateway(const struct settings *s, const sigset_t *signals)
+static int run_gateway(const struct gateway_settings *s, const sigset_t *signals)
 {
     struct dc_err err = {0};
     struct dc_gw_server *server = NULL;
@@ -170,8 +170,8 @@ static int run_gateway(const struct settings *s, const sigset_t *signals)
 
 int main(int argc, char **argv)
 {
-    struct settings s = {.gw = {.listen = "0.0.0.0:8443", .requests = 100},
-                         .log_level = "info"};
+    struct gateway_settings s = {.gw = {.listen = "0.0.0.0:8443", .requests = 100},
+                                 .log_level = "info"};
     sigset_t signals;
 
     switch (parse_options(&s, argc, argv)) {

@@ -21,7 +21,7 @@
 #define INTERMEDIATE "ECDHE+AESGCM:ECDHE+CHACHA20"
 
 /* The cipher lists use OpenSSL's syntax. An empty list selects its default. */
-struct limits {
+struct tls_limits {
     bool only_tls13;
     char tls12[CIPHERS_MAX], tls13[CIPHERS_MAX];
 };
@@ -29,7 +29,7 @@ struct limits {
 struct dc_gw_tls_profile {
     json_t *spec;          /* The profile that `limits` was derived from, or NULL. */
     pthread_mutex_t mutex; /* Protects `limits`. */
-    struct limits limits;
+    struct tls_limits limits;
 };
 
 int dc_gw_tls_profile_new(struct dc_gw_tls_profile **ret, struct dc_err *err)
@@ -58,7 +58,7 @@ void dc_gw_tls_profile_free(struct dc_gw_tls_profile *p)
 static int on_client_hello(SSL *ssl, int *alert, void *arg)
 {
     struct dc_gw_tls_profile *p = arg;
-    const struct limits *l = &p->limits;
+    const struct tls_limits *l = &p->limits;
 
     pthread_mutex_lock(&p->mutex);
     bool is_set = (!l->only_tls13 || SSL_set_min_proto_version(ssl, TLS1_3_VERSION) == 1) &&
@@ -97,7 +97,7 @@ static const SSL_CIPHER *find_cipher(const SSL_CTX *ctx, const char *name)
     return NULL;
 }
 
-static void add_cipher(struct limits *l, const SSL_CIPHER *cipher)
+static void add_cipher(struct tls_limits *l, const SSL_CIPHER *cipher)
 {
     /* TLS 1.3 cipher suites specify no key exchange. */
     char *list = SSL_CIPHER_get_kx_nid(cipher) == NID_kx_any ? l->tls13 : l->tls12;
@@ -115,7 +115,7 @@ static void warn_of_old_versions(void)
            "support");
 }
 
-static int read_custom(const json_t *custom, struct limits *ret, struct dc_err *err)
+static int read_custom(const json_t *custom, struct tls_limits *ret, struct dc_err *err)
 {
     const char *version = dc_json_text_or_empty(custom, "minTLSVersion");
     SSL_CTX *ctx = SSL_CTX_new(TLS_server_method());
@@ -144,7 +144,7 @@ static int read_custom(const json_t *custom, struct limits *ret, struct dc_err *
     return 0;
 }
 
-static int read_limits(const json_t *spec, struct limits *ret, struct dc_err *err)
+static int read_limits(const json_t *spec, struct tls_limits *ret, struct dc_err *err)
 {
     const char *type = dc_json_text_or_empty(spec, "type");
     const json_t *custom = json_object_get(spec, "custom");
@@ -168,7 +168,7 @@ static int read_limits(const json_t *spec, struct limits *ret, struct dc_err *er
 
 int dc_gw_tls_profile_set(struct dc_gw_tls_profile *p, const json_t *spec, struct dc_err *err)
 {
-    struct limits limits = {0};
+    struct tls_limits limits = {0};
 
     if (spec ? json_equal(spec, p->spec) : !p->spec)
         return 0;

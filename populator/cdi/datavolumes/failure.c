@@ -21,12 +21,12 @@
 #define TOO_SMALL_RETRIES 4
 
 /* At which step CDI's importer would have failed. */
-enum stage { NO_STAGE, CONNECT, PULL, PROCESS, FIT };
+enum failure_stage { NO_STAGE, CONNECT, PULL, PROCESS, FIT };
 
 /* Errors of an import's source, by their reasons in DC_ERR_KINDS and claims/plan. */
-static const struct problem {
+static const struct known_failure {
     const char *reason;
-    enum stage stage;
+    enum failure_stage stage;
     bool transient; /* The error is transient, and the PVC controller retries it itself. */
 } problems[] = {
     {"SourceNotFound", CONNECT, false},   {"AccessDenied", CONNECT, false},
@@ -40,7 +40,7 @@ static const struct problem {
  * Return the entry for the Population's reason, or NULL if it is not listed or this is not an
  * import.
  */
-static const struct problem *find_problem(const struct dc_dv_observed *o)
+static const struct known_failure *find_problem(const struct dc_dv_observed *o)
 {
     for (size_t i = 0; o->source == DC_DV_IMPORT && i < DC_LEN(problems); i++)
         if (strcmp(o->population.reason, problems[i].reason) == 0)
@@ -52,7 +52,7 @@ static const struct problem *find_problem(const struct dc_dv_observed *o)
 
 bool dc_dv_cannot_read(const struct dc_dv_observed *o)
 {
-    const struct problem *problem = find_problem(o);
+    const struct known_failure *problem = find_problem(o);
 
     return problem && !o->population.checksum_differs &&
            !(problem->transient && o->population.phase == DC_PHASE_Failed);
@@ -82,9 +82,9 @@ bool dc_dv_is_small_clone(const struct dc_dv_observed *o)
     return o->source == DC_DV_CLONE && strcmp(o->population.reason, "ClaimTooSmall") == 0;
 }
 
-static enum stage find_stage(const struct dc_dv_observed *o)
+static enum failure_stage find_stage(const struct dc_dv_observed *o)
 {
-    const struct problem *problem = find_problem(o);
+    const struct known_failure *problem = find_problem(o);
 
     if (strcmp(o->population.reason, "WorkerImageNotPulled") == 0)
         return PULL;

@@ -61,7 +61,7 @@ static void release_datavolume(struct dc_view *v, const json_t *dv, void *state,
 
 /* --- For --release-claims, which exits when no DataVolume has our finalizer --- */
 
-struct context {
+struct pvc_protection_context {
     struct dc_runtime *runtime;
 };
 
@@ -74,7 +74,7 @@ static void count_finalizers(struct dc_view *v, const json_t *none, void *state,
                              struct dc_outcome *out)
 {
     static const struct dc_index held = {DC_KUBE_DATAVOLUME, add_finalizer_key};
-    const struct context *c = v->context;
+    const struct pvc_protection_context *c = v->context;
 
     (void)none, (void)state;
     c->runtime->unreleased = v->config->release && dc_view_count(v, &held, NULL, "held") > 0;
@@ -84,7 +84,7 @@ static void count_finalizers(struct dc_view *v, const json_t *none, void *state,
 static int open_context(void *context, struct dc_work *work, const void *settings,
                         struct dc_err *err)
 {
-    struct context *c = context;
+    struct pvc_protection_context *c = context;
 
     (void)settings, (void)err;
     c->runtime = dc_work_runtime(work);
@@ -116,6 +116,6 @@ const struct dc_controller dc_kept_claims_controller = {
     .releases = true,
     .reconcilers = reconcilers,
     .n_reconcilers = DC_LEN(reconcilers),
-    .context_size = sizeof(struct context),
+    .context_size = sizeof(struct pvc_protection_context),
     .open = open_context,
 };

@@ -22,13 +22,13 @@
 /* The view->step for a permission check. All other steps are values of enum dc_ic_action. */
 #define CHECK_PERMISSIONS (-1)
 
-struct context {
+struct cron_context {
     struct dc_family *outdated;
     json_t *polls;      /* Recently started polls, as {"cron": UID, "ms"}, keyed by source. */
     uint64_t polled_ms; /* When the latest poll started. */
 };
 
-struct state {
+struct cron_state {
     struct dc_ic_memory memory;
     char image[254];  /* The image that the last request concerned. */
     char warning[64]; /* The reason of the last warning event, or "" once it is resolved. */
@@ -76,7 +76,7 @@ static char *get_error_buffer(int action, struct dc_ic_memory *m)
     return NULL;
 }
 
-static void handle_response(const struct dc_view *v, struct state *state,
+static void handle_response(const struct dc_view *v, struct cron_state *state,
                             struct dc_outcome *out)
 {
     const struct dc_answer *a = &v->answers[0];
@@ -123,7 +123,7 @@ static enum access_review_result read_access_review(const struct dc_view *v, con
 static void start_poll(const struct dc_view *v, const struct dc_ic_observation *s,
                        struct dc_ic_memory *memory, struct dc_outcome *out)
 {
-    struct context *c = v->context;
+    struct cron_context *c = v->context;
 
     if (v->now_ms - c->polled_ms >= POLL_SEEN_MS)
         (void)json_object_clear(c->polls);
@@ -195,7 +195,7 @@ static void delete_image(struct dc_view *v, const json_t *cron, enum dc_kube_kin
 }
 
 static void add_action(struct dc_view *v, const struct dc_ic_observation *s,
-                       const struct dc_ic_plan *plan, struct state *state,
+                       const struct dc_ic_plan *plan, struct cron_state *state,
                        struct dc_outcome *out)
 {
     static const struct dc_ic_image nothing = {.name = ""};
@@ -258,7 +258,7 @@ static void add_action(struct dc_view *v, const struct dc_ic_observation *s,
 /* --- The reconciler --- */
 
 /* Emits a warning event only when its reason changes. */
-static void add_warning(const struct dc_ic_plan *plan, struct state *state,
+static void add_warning(const struct dc_ic_plan *plan, struct cron_state *state,
                         struct dc_outcome *out)
 {
     const char *reason = plan->warning ? plan->warning : "";
@@ -271,8 +271,8 @@ static void add_warning(const struct dc_ic_plan *plan, struct state *state,
 static void reconcile_cron(struct dc_view *v, const json_t *cron, void *memory,
                            struct dc_outcome *out)
 {
-    const struct context *c = v->context;
-    struct state *state = memory;
+    const struct cron_context *c = v->context;
+    struct cron_state *state = memory;
     struct dc_ic_observation s;
     struct dc_ic_plan plan;
 
@@ -305,7 +305,7 @@ static void reconcile_cron(struct dc_view *v, const json_t *cron, void *memory,
 
 static void clear_state(void *context, void *memory)
 {
-    const struct state *state = memory;
+    const struct cron_state *state = memory;
 
     (void)context;
     if (state->outdated)
@@ -328,7 +328,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
         .labels = {"ns", "cron_name", "pending"},
         .series_max = 1024,
     };
-    struct context *c = context;
+    struct cron_context *c = context;
 
     (void)settings;
     c->polls = json_object();
@@ -339,7 +339,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
 
 static void close_context(void *context)
 {
-    const struct context *c = context;
+    const struct cron_context *c = context;
 
     json_decref(c->polls);
 }
@@ -347,7 +347,7 @@ static void close_context(void *context)
 static const struct dc_reconciler crons = {
     .kind = DC_KUBE_IMPORTCRON,
     .log_key = "dataimportcron",
-    .state_size = sizeof(struct state),
+    .state_size = sizeof(struct cron_state),
     .clear = clear_state,
     .reconcile = reconcile_cron,
 };
@@ -375,7 +375,7 @@ const struct dc_controller dc_importcrons_controller = {
     .n_reconcilers = DC_LEN(reconcilers),
     .watches = watches,
     .n_watches = DC_LEN(watches),
-    .context_size = sizeof(struct context),
+    .context_size = sizeof(struct cron_context),
     .open = open_context,
     .close = close_context,
 };

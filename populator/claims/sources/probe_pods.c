@@ -41,11 +41,11 @@
 
 enum { STEP_NONE, STEP_CREATE_POD, STEP_READ_CA, STEP_CREATE_SECRET, STEP_CALL };
 
-enum stage { LACKS_CERTIFICATE, STARTING, READY };
+enum probe_pod_stage { LACKS_CERTIFICATE, STARTING, READY };
 
 struct probe_pod {
     char uid[DC_UID_SIZE]; /* The pod that `stage` and `stage_ms` describe. */
-    enum stage stage;
+    enum probe_pod_stage stage;
     uint64_t stage_ms; /* When the stage began. */
     uint64_t used_ms;  /* When an entry last needed the pod, or 0. */
     uint64_t retry_ms; /* When the next pod may be created, or the next call be sent. */
@@ -123,7 +123,8 @@ static void report_problem(const struct dc_view *view, struct probe_pod *p, cons
     dc_wake_topic(c->work, view->key);
 }
 
-static void set_stage(const struct dc_view *view, struct probe_pod *p, enum stage stage)
+static void set_stage(const struct dc_view *view, struct probe_pod *p,
+                      enum probe_pod_stage stage)
 {
     const struct dc_claims *c = view->context;
 

@@ -25,7 +25,7 @@
 #define TURN_MS           50u    /* The interval between the reports of two deleted PVCs. */
 #define NAME_SIZE         (DC_UID_SIZE + 8)
 
-enum step { STEP_NONE, STEP_PATCH_SECRET, STEP_CREATE_SECRET };
+enum upload_step { STEP_NONE, STEP_PATCH_SECRET, STEP_CREATE_SECRET };
 
 /*
  * Failed writes of the Secret before an error is reported. The runtime does not count these,
@@ -45,7 +45,7 @@ struct dc_upload_target {
 };
 
 /* The in-memory state of one Upload. */
-struct upload {
+struct upload_state {
     bool ready;             /* A writer is waiting for data, or receiving it. */
     bool failed;            /* The PVC's fill has failed. */
     char *reason, *message; /* NULL until a PVC has reported. */
@@ -72,7 +72,8 @@ struct upload {
 
 /* --- The desired status --- */
 
-static void set_condition(struct upload *u, bool ready, const char *reason, const char *message)
+static void set_condition(struct upload_state *u, bool ready, const char *reason,
+                          const char *message)
 {
     u->ready = ready;
     (void)dc_text_set(&u->reason, reason[0] ? reason : "Waiting");
@@ -80,7 +81,7 @@ static void set_condition(struct upload *u, bool ready, const char *reason, cons
 }
 
 /* Updates the target. The address of an agent that is temporarily not ready is kept. */
-static void set_target(struct upload *u, const struct dc_upload_target *p)
+static void set_target(struct upload_state *u, const struct dc_upload_target *p)
 {
     bool there = strcmp(p->node, u->target.node) == 0 && p->pod == u->target.pod;
 
@@ -100,7 +101,8 @@ static uint64_t estimate_burst_end_ms(const struct dc_claims *c)
            DC_MAX((uint64_t)DELETION_DELAY_MS, c->uploads.gone_ms - c->uploads.begun_ms);
 }
 
-static void close_upload(struct dc_claims *c, struct upload *u, bool filled, uint64_t now_ms)
+static void close_upload(struct dc_claims *c, struct upload_state *u, bool filled,
+                         uint64_t now_ms)
 {
     if (filled) {
         set_condition(u, false, "Filled",
@@ -124,7 +126,7 @@ static void close_upload(struct dc_claims *c, struct upload *u, bool filled, uin
 
 void dc_upload_end(struct dc_claims *c, struct dc_entry *e, bool filled, uint64_t now_ms)
 {
-    struct upload *u =
+    struct upload_state *u =
         e->upload_uid[0] ? dc_wake_or_add(c->work, &dc_upload_reconciler, e->upload_uid) : NULL;
 
     e->upload_uid[0] = '\0';
@@ -185,7 +187,7 @@ void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry
     if (!s->source || !dc_source_is_upload(s) || report->phase == DC_PHASE_NONE ||
         o->source.refusal[0])
         return;
-    struct upload *u = dc_wake_or_add(c->work, &dc_upload_reconciler, dc_uid(s->source));
+    struct upload_state *u = dc_wake_or_add(c->work, &dc_upload_reconciler, dc_uid(s->source));
     if (!u)
         return;
     (void)snprintf(e->upload_uid, sizeof e->upload_uid, "%s", dc_uid(s->source));
@@ -218,7 +220,8 @@ void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry
  * Closes an Upload that an earlier controller published, unless an unbound PVC still references
  * it.
  */
-static void close_orphaned_upload(struct dc_view *view, const json_t *upload, struct upload *u)
+static void close_orphaned_upload(struct dc_view *view, const json_t *upload,
+                                  struct upload_state *u)
 {
     const json_t *claims = dc_claims_of_source(view, DC_KUBE_UPLOAD, dc_namespace(upload),
                                                dc_name(upload)),
@@ -260,8 +263,8 @@ static json_t *make_secret(const json_t *upload, const char *name, json_t *data)
 }
 
 /* Creates a token, signed with the controller's TLS key, which the agents trust. */
-static int make_token(const struct dc_view *view, const json_t *upload, const struct upload *u,
-                      char **ret, struct dc_err *err)
+static int make_token(const struct dc_view *view, const json_t *upload,
+                      const struct upload_state *u, char **ret, struct dc_err *err)
 {
     const struct dc_claims *c = view->context;
     int64_t expires = view->wall_ms / 1000 + (int64_t)c->settings->token_s;
@@ -300,7 +303,7 @@ static uint64_t hash_certificates(struct dc_view *view)
     return dc_hash_text(crt) ^ dc_hash_text(ca ? ca : "");
 }
 
-static bool is_token_due(struct dc_view *view, const struct upload *u)
+static bool is_token_due(struct dc_view *view, const struct upload_state *u)
 {
     if (!u->ready)
         return u->token.fill_id[0];
@@ -309,7 +312,7 @@ static bool is_token_due(struct dc_view *view, const struct upload *u)
 }
 
 /* Writes a new token to the Secret, or clears the token if the Upload is not ready. */
-static void write_secret(struct dc_view *view, const json_t *upload, struct upload *u,
+static void write_secret(struct dc_view *view, const json_t *upload, struct upload_state *u,
                          struct dc_outcome *out)
 {
     const struct dc_claims *c = view->context;
@@ -351,7 +354,7 @@ static void report_refusal(const struct dc_view *view, const json_t *upload,
 }
 
 static void handle_secret_response(const struct dc_view *view, const json_t *upload,
-                                   struct upload *u, struct dc_outcome *out)
+                                   struct upload_state *u, struct dc_outcome *out)
 {
     const struct dc_answer *a = &view->answers[0];
     const struct dc_field fields[] = {
@@ -377,7 +380,7 @@ static void handle_secret_response(const struct dc_view *view, const json_t *upl
 /* --- The reconciler --- */
 
 static void write_status(const struct dc_view *view, const json_t *upload,
-                         const struct upload *u, struct dc_outcome *out)
+                         const struct upload_state *u, struct dc_outcome *out)
 {
     char name[NAME_SIZE];
 
@@ -397,7 +400,8 @@ static void write_status(const struct dc_view *view, const json_t *upload,
  * Schedules the report of a deleted PVC. To spare the API server, reports wait for a burst of
  * deletions to end, and are then spaced out.
  */
-static void schedule_deletion_report(struct dc_claims *c, struct upload *u, uint64_t now_ms)
+static void schedule_deletion_report(struct dc_claims *c, struct upload_state *u,
+                                     uint64_t now_ms)
 {
     u->due_ms = DC_MIN(estimate_burst_end_ms(c), u->latest_ms);
     if (now_ms < u->due_ms)
@@ -413,7 +417,7 @@ static void schedule_deletion_report(struct dc_claims *c, struct upload *u, uint
 static void reconcile_upload(struct dc_view *view, const json_t *upload, void *state,
                              struct dc_outcome *out)
 {
-    struct upload *u = state;
+    struct upload_state *u = state;
 
     out->finished = true;
     out->forget = !upload;
@@ -453,7 +457,7 @@ static bool has_token(const struct dc_runtime_config *config, const json_t *uplo
 
 static void clear_upload(void *context, void *state)
 {
-    struct upload *u = state;
+    struct upload_state *u = state;
 
     (void)context;
     free(u->reason);
@@ -464,7 +468,7 @@ const struct dc_reconciler dc_upload_reconciler = {
     .kind = DC_KUBE_UPLOAD,
     .selects = has_token,
     .outlives = true,
-    .state_size = sizeof(struct upload),
+    .state_size = sizeof(struct upload_state),
     .clear = clear_upload,
     .reconcile = reconcile_upload,
 };

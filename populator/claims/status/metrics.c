@@ -11,7 +11,7 @@
 #include "decant/cleanup.h"
 #include "web/metrics.h"
 
-enum family {
+enum claims_metric {
     CLAIMS,
     CLAIM_SECONDS,
     ACTIONS,

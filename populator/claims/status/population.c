@@ -34,7 +34,7 @@
 /* The minimum interval between progress updates, across all Populations. */
 #define TURN_MS 100u
 
-enum step { STEP_NONE, STEP_CREATE, STEP_PATCH, STEP_DELETE };
+enum population_step { STEP_NONE, STEP_CREATE, STEP_PATCH, STEP_DELETE };
 
 /* The reporting state of one PVC. Its strings are owned, and may be NULL. */
 struct dc_population {

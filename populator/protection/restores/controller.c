@@ -49,13 +49,13 @@
 /* How long a move waits for other pods and finalizers before it has stopped anything. */
 #define MOVE_WAIT_MS 1800000
 
-enum step { WOKEN, READ_NAMESPACE, READ_REFERENCED, READ_TARGET, ACTED };
+enum restore_step { WOKEN, READ_NAMESPACE, READ_REFERENCED, READ_TARGET, ACTED };
 
-struct context {
+struct restore_context {
     struct dc_family *finished;
 };
 
-struct state {
+struct restore_state {
     /* The results of the first round of reads, kept during the second. */
     struct dc_wr_related related;
     struct dc_wr_memory memory;
@@ -182,7 +182,7 @@ static uint64_t hash_caches(struct dc_view *v, const json_t *restore)
     return hash;
 }
 
-static void begin_read(const json_t *restore, uint64_t cached, struct state *s,
+static void begin_read(const json_t *restore, uint64_t cached, struct restore_state *s,
                        struct dc_outcome *out)
 {
     s->cached = cached;
@@ -192,8 +192,8 @@ static void begin_read(const json_t *restore, uint64_t cached, struct state *s,
     dc_wr_read_namespace(out, restore);
 }
 
-static void watch_target(const struct dc_view *v, const json_t *restore, struct state *s,
-                         struct dc_outcome *out)
+static void watch_target(const struct dc_view *v, const json_t *restore,
+                         struct restore_state *s, struct dc_outcome *out)
 {
     enum dc_kube_kind kind;
 
@@ -215,7 +215,7 @@ static void watch_target(const struct dc_view *v, const json_t *restore, struct 
 static void set_status(const struct dc_view *v, const json_t *restore, json_t *status,
                        struct dc_outcome *out)
 {
-    const struct context *c = v->context;
+    const struct restore_context *c = v->context;
     const json_t *before = json_object_get(restore, "status");
     const json_t *was = dc_json_find(json_object_get(before, "conditions"), "type", "Complete");
     const json_t *is = dc_json_find(json_object_get(status, "conditions"), "type", "Complete");
@@ -253,7 +253,7 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
 
 /* Reports that a restore has not begun, because it does not know the backup's contents. */
 static void await_listing(const struct dc_view *v, const json_t *restore, const char *error,
-                          struct state *s, struct dc_outcome *out)
+                          struct restore_state *s, struct dc_outcome *out)
 {
     dc_autojson json_t *status = json_deep_copy(json_object_get(restore, "status"));
     char message[DC_WS_TEXT_SIZE];
@@ -273,7 +273,8 @@ static void await_listing(const struct dc_view *v, const json_t *restore, const 
 
 /* Creates the listing, or sets the refusal if the API server has rejected it for good. */
 static void create_listing(const json_t *restore, const struct dc_wr_findings *f,
-                           struct state *s, struct dc_ws_refusal *r, struct dc_outcome *out)
+                           struct restore_state *s, struct dc_ws_refusal *r,
+                           struct dc_outcome *out)
 {
     const struct dc_wr_memory *m = &s->memory;
 
@@ -289,7 +290,7 @@ static void create_listing(const json_t *restore, const struct dc_wr_findings *f
 }
 
 static void begin_restore(struct dc_view *v, const json_t *restore,
-                          const struct dc_wr_related *related, struct state *s,
+                          const struct dc_wr_related *related, struct restore_state *s,
                           struct dc_outcome *out)
 {
     const bool is_move = dc_json_at(restore, "spec.move") != NULL;
@@ -333,7 +334,7 @@ static void begin_restore(struct dc_view *v, const json_t *restore,
 }
 
 static void begin_wait(const struct dc_view *v, const struct dc_wr_observation *seen,
-                       const struct dc_wr_plan *plan, struct state *s)
+                       const struct dc_wr_plan *plan, struct restore_state *s)
 {
     /* The results of earlier requests, including a dry run, are stale after a wait. */
     s->memory.verdict = DC_WR_UNTRIED;
@@ -349,7 +350,7 @@ static void begin_wait(const struct dc_view *v, const struct dc_wr_observation *
  * began; the locking described in workloads/lock.h depends on this.
  */
 static void continue_restore(struct dc_view *v, const json_t *restore,
-                             const struct dc_wr_related *related, struct state *s,
+                             const struct dc_wr_related *related, struct restore_state *s,
                              struct dc_outcome *out)
 {
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
@@ -424,8 +425,8 @@ static void move_related(struct dc_wr_related *to, struct dc_wr_related *from)
  * Handles the responses to a round of reads. Returns true if `out` is complete, or false if the
  * restore should wait or be read again.
  */
-static bool handle_read_responses(struct dc_view *v, const json_t *restore, struct state *s,
-                                  struct dc_outcome *out)
+static bool handle_read_responses(struct dc_view *v, const json_t *restore,
+                                  struct restore_state *s, struct dc_outcome *out)
 {
     DC_AUTO(dc_wr_related_done) struct dc_wr_related related = {0};
     const json_t *listed;
@@ -482,7 +483,8 @@ static bool has_lost_race(const struct dc_answer *reply)
  * Returns true if the response counts as success. A `surplus` dry-run request may exceed the
  * quota. workloads/stop_checks.c computes whether the real request will.
  */
-static bool is_accepted(const struct state *s, const struct dc_answer *reply, bool surplus)
+static bool is_accepted(const struct restore_state *s, const struct dc_answer *reply,
+                        bool surplus)
 {
     /* Not our text: the API server's quota plugin has no reason of its own. */
     if (reply->answer == DC_KUBE_DENIED)
@@ -519,7 +521,7 @@ static void record_rejection(struct dc_view *v, struct dc_wr_memory *m,
     }
 }
 
-static void record_success(const struct dc_view *v, struct state *s)
+static void record_success(const struct dc_view *v, struct restore_state *s)
 {
     if (s->action == DC_WR_DRY_RUN) {
         s->memory.verdict = DC_WR_PASSED;
@@ -545,7 +547,7 @@ static void record_undo_response(const struct dc_answer *reply, struct dc_wr_mem
  * Records the responses to an action. Returns true if the restore must wait before it retries.
  * Only a rejected dry run needs this; the runtime has already backed off after other failures.
  */
-static bool record_responses(struct dc_view *v, struct state *s, struct dc_outcome *out)
+static bool record_responses(struct dc_view *v, struct restore_state *s, struct dc_outcome *out)
 {
     const struct dc_answer *failed = NULL;
     bool done = true;
@@ -586,8 +588,8 @@ static bool is_restore_active(const struct dc_runtime_config *config, const json
 }
 
 /* A restore is stuck for as long as its listing or one of its temporary PVCs is. */
-static void watch_stuck_copies(struct dc_view *v, const json_t *restore, struct state *s,
-                               struct dc_outcome *out)
+static void watch_stuck_copies(struct dc_view *v, const json_t *restore,
+                               struct restore_state *s, struct dc_outcome *out)
 {
     bool is_stuck = dc_wr_get_listing_error(get_cached_listing(v, restore)) &&
                     dc_is_overdue(out, v, "backup", DC_STUCK_MS);
@@ -610,8 +612,8 @@ static void watch_stuck_copies(struct dc_view *v, const json_t *restore, struct 
     s->memory.has_stuck_copy = is_stuck;
 }
 
-static void watch_stuck_pod(const struct dc_view *v, const json_t *restore, struct state *s,
-                            struct dc_outcome *out)
+static void watch_stuck_pod(const struct dc_view *v, const json_t *restore,
+                            struct restore_state *s, struct dc_outcome *out)
 {
     const bool is_down = dc_json_bool(restore, "status.stopped") || dc_stop_is_held(restore);
     const bool is_stuck =
@@ -629,7 +631,7 @@ static void reconcile_restore(struct dc_view *v, const json_t *restore, void *st
                               struct dc_outcome *out)
 {
     const uint64_t cached = hash_caches(v, restore);
-    struct state *s = state;
+    struct restore_state *s = state;
 
     watch_stuck_copies(v, restore, s, out);
     watch_stuck_pod(v, restore, s, out);
@@ -656,7 +658,7 @@ static void reconcile_restore(struct dc_view *v, const json_t *restore, void *st
 static void clear_state(void *context, void *state)
 {
     (void)context;
-    dc_wr_related_done(&((struct state *)state)->related);
+    dc_wr_related_done(&((struct restore_state *)state)->related);
 }
 
 static int open_context(void *context, struct dc_work *work, const void *settings,
@@ -668,7 +670,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
         .kind = DC_METRIC_COUNTER,
         .labels = {"result"},
     };
-    struct context *c = context;
+    struct restore_context *c = context;
 
     (void)settings;
     if (dc_metrics_add(dc_work_runtime(work)->metrics->all, &finished, &c->finished, err) != 0)
@@ -684,7 +686,7 @@ static const struct dc_reconciler restores = {
     .finalizer = DC_WR_FINALIZER,
     .log_key = "restore",
     .failure_event = "RequestFailed",
-    .state_size = sizeof(struct state),
+    .state_size = sizeof(struct restore_state),
     .clear = clear_state,
     .reconcile = reconcile_restore,
 };
@@ -743,6 +745,6 @@ const struct dc_controller dc_restores_controller = {
     .n_reconcilers = DC_LEN(reconcilers),
     .watches = watches,
     .n_watches = DC_LEN(watches),
-    .context_size = sizeof(struct context),
+    .context_size = sizeof(struct restore_context),
     .open = open_context,
 };

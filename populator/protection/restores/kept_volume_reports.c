@@ -20,18 +20,18 @@
 #define RECORDS_MAX    200
 #define NAMESPACES_MAX 20000
 
-struct context {
+struct kept_report_context {
     struct dc_work *work;
     struct dc_family *counts, *sizes;
 };
 
-struct state {
+struct kept_report_state {
     char ns[64];
     uint64_t count, bytes;
 };
 
 /* Returns the annotation's value, which the caller frees, or NULL if out of memory. */
-static char *format_report(const json_t *records, const struct state *s)
+static char *format_report(const json_t *records, const struct kept_report_state *s)
 {
     dc_autojson json_t *report = json_pack("{sI sI s[]}", "count", (json_int_t)s->count,
                                            "bytes", (json_int_t)s->bytes, "volumes");
@@ -48,7 +48,7 @@ static void reconcile_namespace(struct dc_view *view, const json_t *ns, void *st
 {
     const json_t *records = dc_list_kept_volumes(view, dc_name(ns));
     const char *published = dc_json_annotation(ns, DC_ANNOTATION_KEPT_VOLUMES);
-    struct state *s = state;
+    struct kept_report_state *s = state;
 
     (void)snprintf(s->ns, sizeof s->ns, "%s", dc_name(ns));
     s->count = json_array_size(records);
@@ -70,7 +70,7 @@ static void reconcile_namespace(struct dc_view *view, const json_t *ns, void *st
 static const struct dc_reconciler namespaces = {
     .kind = DC_KUBE_NAMESPACE,
     .log_key = "namespace",
-    .state_size = sizeof(struct state),
+    .state_size = sizeof(struct kept_report_state),
     .reconcile = reconcile_namespace,
 };
 
@@ -92,7 +92,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
         .series_max = NAMESPACES_MAX,
     };
     struct dc_metrics *all = dc_work_runtime(work)->metrics->all;
-    struct context *c = context;
+    struct kept_report_context *c = context;
 
     (void)settings;
     c->work = work;
@@ -103,11 +103,12 @@ static int open_context(void *context, struct dc_work *work, const void *setting
 
 static void measure_namespaces(void *context)
 {
-    const struct context *c = context;
+    const struct kept_report_context *c = context;
 
     dc_family_clear(c->counts);
     dc_family_clear(c->sizes);
-    for (const struct state *s = NULL; (s = dc_work_next(c->work, &namespaces, s));) {
+    for (const struct kept_report_state *s = NULL;
+         (s = dc_work_next(c->work, &namespaces, s));) {
         if (s->count == 0)
             continue;
         dc_series_set(dc_series_of(c->counts, s->ns), s->count);
@@ -129,7 +130,7 @@ const struct dc_controller dc_kept_volumes_controller = {
     .n_reconcilers = DC_LEN(reconcilers),
     .watches = watches,
     .n_watches = DC_LEN(watches),
-    .context_size = sizeof(struct context),
+    .context_size = sizeof(struct kept_report_context),
     .open = open_context,
     .measure = measure_namespaces,
 };

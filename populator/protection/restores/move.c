@@ -12,7 +12,7 @@
 #include "workloads/run_state.h"
 #include "workloads/stop_checks.h"
 
-struct move {
+struct move_preparation {
     json_t *status, *volumes;
     const json_t *restore;
     const struct dc_wr_findings *f;
@@ -37,7 +37,7 @@ static const char *get_class_name(const json_t *volume)
 }
 
 /* Returns the StorageClass that provisions the new volume, or NULL. */
-static const json_t *find_class(const struct move *m, const json_t *volume)
+static const json_t *find_class(const struct move_preparation *m, const json_t *volume)
 {
     const json_t *class = find_named(m->f->classes, get_class_name(volume));
     const char *real = dc_get_real_class_name(class);
@@ -83,7 +83,7 @@ bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
     return dc_wr_refuse(r, verdict.reason, "%s", verdict.message);
 }
 
-static bool check_old_claim(const struct move *m, const json_t *claim)
+static bool check_old_claim(const struct move_preparation *m, const json_t *claim)
 {
     const json_t *pv = dc_wr_find_volume_of(m->f, dc_name(claim)), *node;
     bool is_reachable = !m->f->nodes;
@@ -109,7 +109,7 @@ static bool check_old_claim(const struct move *m, const json_t *claim)
 /* --- The new PVC --- */
 
 /* A Block volume needs the old capacity, which the driver may have rounded up. */
-static bool set_size(const struct move *m, json_t *volume, const json_t *old)
+static bool set_size(const struct move_preparation *m, json_t *volume, const json_t *old)
 {
     const json_t *spec = dc_json_at(volume, "claim.spec");
     const bool is_block = dc_json_text_is(spec, "volumeMode", "Block");
@@ -156,7 +156,7 @@ static bool record_moved_fields(json_t *claim, const json_t *old)
                        DC_WR_ANNOTATION_MOVED, list);
 }
 
-static bool prepare_volume(const struct move *m, json_t *volume)
+static bool prepare_volume(const struct move_preparation *m, json_t *volume)
 {
     const json_t *old = find_named(m->f->claims, get_claim_name(volume));
     const json_t *class = find_class(m, volume);
@@ -208,7 +208,8 @@ bool dc_wr_can_reach_volume(const json_t *restore, const json_t *volume, const j
 }
 
 /* A provisioner that no node lists is not a CSI driver, and needs none. */
-static bool lacks_driver(const struct move *m, const json_t *class, const json_t *node)
+static bool lacks_driver(const struct move_preparation *m, const json_t *class,
+                         const json_t *node)
 {
     const json_t *each;
     bool is_csi = false;
@@ -228,7 +229,7 @@ static bool lacks_driver(const struct move *m, const json_t *class, const json_t
 /*
  * A StatefulSet's pods have the PVCs with their ordinal, and share those in the pod template.
  */
-static bool belong_to_same_pod(const struct move *m, const char *a, const char *b)
+static bool belong_to_same_pod(const struct move_preparation *m, const char *a, const char *b)
 {
     const json_t *shared = dc_json_at(m->f->workload, "spec.template.spec.volumes");
     const char *dash = strrchr(a, '-'), *ordinal = dash ? dash : a;
@@ -241,7 +242,7 @@ static bool belong_to_same_pod(const struct move *m, const char *a, const char *
            dc_ends_with(b, ordinal);
 }
 
-static bool has_pod_on(const struct move *m, const char *claim, const json_t *node)
+static bool has_pod_on(const struct move_preparation *m, const char *claim, const json_t *node)
 {
     const json_t *pod;
     size_t i;
@@ -254,8 +255,8 @@ static bool has_pod_on(const struct move *m, const char *claim, const json_t *no
 }
 
 /* Counts the PVCs of the same pod, or of the other replicas, that will be used on the node. */
-static unsigned count_pvcs_on_node(const struct move *m, const char *claim, const json_t *node,
-                                   bool of_same_pod)
+static unsigned count_pvcs_on_node(const struct move_preparation *m, const char *claim,
+                                   const json_t *node, bool of_same_pod)
 {
     const json_t *name;
     unsigned n = 0;
@@ -272,7 +273,8 @@ static unsigned count_pvcs_on_node(const struct move *m, const char *claim, cons
     return n;
 }
 
-static bool violates_anti_affinity(const struct move *m, const char *claim, const json_t *node)
+static bool violates_anti_affinity(const struct move_preparation *m, const char *claim,
+                                   const json_t *node)
 {
     const json_t *template = dc_json_at(m->f->workload, "spec.template"), *other;
     size_t i;
@@ -286,7 +288,8 @@ static bool violates_anti_affinity(const struct move *m, const char *claim, cons
 }
 
 /* Returns why the pod of this volume cannot run on the node after the move, or NULL. */
-static const char *find_obstacle(const struct move *m, const json_t *volume, const json_t *node)
+static const char *find_obstacle(const struct move_preparation *m, const json_t *volume,
+                                 const json_t *node)
 {
     const json_t *class = find_class(m, volume), *name;
     const char *claim = get_claim_name(volume);
@@ -320,7 +323,8 @@ static unsigned add_preference(unsigned rank, bool is_met)
 /*
  * Keeps a pod's volumes together, leaves the pod where it is, and otherwise spreads replicas.
  */
-static unsigned rank_node(const struct move *m, const char *claim, const json_t *node)
+static unsigned rank_node(const struct move_preparation *m, const char *claim,
+                          const json_t *node)
 {
     const json_t *pod_spec = dc_json_at(m->f->workload, "spec.template.spec");
     unsigned rank = has_pod_on(m, claim, node);
@@ -331,7 +335,7 @@ static unsigned rank_node(const struct move *m, const char *claim, const json_t 
     return add_preference(rank, count_pvcs_on_node(m, claim, node, false) == 0);
 }
 
-static bool choose_node(const struct move *m, json_t *volume)
+static bool choose_node(const struct move_preparation *m, json_t *volume)
 {
     const char *claim = get_claim_name(volume);
     const char *wanted = dc_json_str(m->restore, "spec.move.nodeName");
@@ -359,7 +363,8 @@ bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_w
                         struct dc_ws_refusal *r)
 {
     dc_autojson json_t *used = dc_wr_list_target_claims(restore, f->workload, f->claims);
-    const struct move m = {status, json_object_get(status, "volumes"), restore, f, used, r};
+    const struct move_preparation m = {
+        status, json_object_get(status, "volumes"), restore, f, used, r};
     json_t *volume;
     size_t i;
 

@@ -13,7 +13,7 @@
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_WORKLOADRESTORE};
 
-struct context {
+struct uninstall_context {
     struct dc_runtime *runtime;
     struct dc_err obstacle;
 };
@@ -46,7 +46,7 @@ static int check_operations(struct dc_view *v, struct dc_err *err)
 static void release_undo_snapshots(struct dc_view *v, const json_t *none, void *state,
                                    struct dc_outcome *out)
 {
-    struct context *c = v->context;
+    struct uninstall_context *c = v->context;
     size_t i;
 
     (void)none, (void)state;
@@ -68,7 +68,7 @@ static void release_undo_snapshots(struct dc_view *v, const json_t *none, void *
 
 static void exit_on_obstacle(void *context, const json_t *none, void *state)
 {
-    const struct context *c = context;
+    const struct uninstall_context *c = context;
 
     (void)none, (void)state;
     if (c->obstacle.kind != DC_OK)
@@ -78,7 +78,7 @@ static void exit_on_obstacle(void *context, const json_t *none, void *state)
 static int open_context(void *context, struct dc_work *work, const void *settings,
                         struct dc_err *err)
 {
-    struct context *c = context;
+    struct uninstall_context *c = context;
 
     (void)settings, (void)err;
     c->runtime = dc_work_runtime(work);
@@ -104,6 +104,6 @@ const struct dc_controller dc_uninstall_controller = {
     .n_reconcilers = DC_LEN(reconcilers),
     .watches = watches,
     .n_watches = DC_LEN(watches),
-    .context_size = sizeof(struct context),
+    .context_size = sizeof(struct uninstall_context),
     .open = open_context,
 };

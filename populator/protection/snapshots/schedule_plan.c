@@ -25,7 +25,7 @@
 #define RETRY_WINDOW_S 3600
 
 /* A summary of the schedule's snapshots. Pointers are NULL if no snapshot matches. */
-struct snapshot_summary {
+struct schedule_summary {
     /* The latest finished snapshot and the latest complete one. */
     const struct dc_ws_member *ended, *whole;
     /* The oldest snapshot that is late in becoming ready. */
@@ -38,9 +38,9 @@ struct snapshot_summary {
     int64_t busy_until_s;
 };
 
-static struct snapshot_summary summarize_snapshots(const struct dc_ws_scheduled *o)
+static struct schedule_summary summarize_snapshots(const struct dc_ws_scheduled *o)
 {
-    struct snapshot_summary s = {0};
+    struct schedule_summary s = {0};
 
     for (size_t i = 0; i < o->n_taken; i++) {
         const struct dc_ws_member *t = &o->taken[i];
@@ -88,7 +88,7 @@ __attribute__((format(printf, 4, 5))) static void set_health(struct dc_ws_schedu
     va_end(args);
 }
 
-static void describe_health(const struct dc_ws_scheduled *o, const struct snapshot_summary *s,
+static void describe_health(const struct dc_ws_scheduled *o, const struct schedule_summary *s,
                             struct dc_ws_schedule_plan *p)
 {
     if (o->problem[0])
@@ -158,7 +158,7 @@ static void describe_failed_deletion(const struct dc_ws_scheduled *o,
 }
 
 static int64_t find_retry_time(const struct dc_ws_scheduled *o,
-                               const struct snapshot_summary *s)
+                               const struct schedule_summary *s)
 {
     if (!s->ended || s->ended->refused_s < o->last_s || s->ended != &o->taken[o->n_taken - 1])
         return DC_SCHEDULE_NEVER;
@@ -168,7 +168,7 @@ static int64_t find_retry_time(const struct dc_ws_scheduled *o,
 }
 
 /* Starts a snapshot that is due or requested. One snapshot serves both purposes. */
-static void plan_time(const struct dc_ws_scheduled *o, const struct snapshot_summary *s,
+static void plan_time(const struct dc_ws_scheduled *o, const struct schedule_summary *s,
                       struct dc_ws_schedule_plan *p)
 {
     const int64_t next_s = is_ever_due(o) && !o->suspended
@@ -192,7 +192,7 @@ void dc_ws_plan_schedule(const struct dc_ws_scheduled *o, struct dc_ws_schedule_
     const struct dc_ws_member *spared;
     const struct dc_ws_member *victim =
         dc_ws_find_snapshot_to_delete(o->taken, o->n_taken, &o->keep, &spared);
-    const struct snapshot_summary s = summarize_snapshots(o);
+    const struct schedule_summary s = summarize_snapshots(o);
 
     *ret = (struct dc_ws_schedule_plan){.wake_s = DC_SCHEDULE_NEVER,
                                         .success_s = s.whole ? s.whole->time_s : 0};

@@ -18,16 +18,16 @@ __attribute__((format(printf, 3, 4))) static void set_condition_message(struct d
 }
 
 /* A summary of all VolumeSnapshots. */
-struct snapshot_summary {
+struct volume_summary {
     size_t cut, ready, missing, present;
     const char *lost; /* A VolumeSnapshot that was taken and then deleted, or "". */
     bool is_copy_lost;
     const char *error; /* The error of an unready VolumeSnapshot or of the last request. */
 };
 
-static struct snapshot_summary summarize_snapshots(const struct dc_ws_observed *o)
+static struct volume_summary summarize_snapshots(const struct dc_ws_observed *o)
 {
-    struct snapshot_summary s = {.lost = "", .error = o->refusal};
+    struct volume_summary s = {.lost = "", .error = o->refusal};
 
     for (size_t i = 0; i < o->n_volumes; i++) {
         const struct dc_ws_volume *v = &o->volumes[i];
@@ -47,15 +47,14 @@ static struct snapshot_summary summarize_snapshots(const struct dc_ws_observed *
     return s;
 }
 
-static const char *get_kind_name(const struct dc_ws_observed *o,
-                                 const struct snapshot_summary *s)
+static const char *get_kind_name(const struct dc_ws_observed *o, const struct volume_summary *s)
 {
     if (s->is_copy_lost)
         return "PVC";
     return o->group.used ? "VolumeGroupSnapshot" : "VolumeSnapshot";
 }
 
-static void plan_failed(const struct dc_ws_observed *o, const struct snapshot_summary *s,
+static void plan_failed(const struct dc_ws_observed *o, const struct volume_summary *s,
                         struct dc_ws_plan *p)
 {
     p->phase = DC_WS_FAILED;
@@ -76,7 +75,7 @@ static void plan_new(const struct dc_ws_observed *o, struct dc_ws_plan *p)
                           (long long)o->deadline_s, o->refusal);
 }
 
-static void plan_progress(const struct dc_ws_observed *o, const struct snapshot_summary *s,
+static void plan_progress(const struct dc_ws_observed *o, const struct volume_summary *s,
                           struct dc_ws_plan *p)
 {
     p->cut = s->cut == o->n_volumes;
@@ -116,7 +115,7 @@ static void plan_progress(const struct dc_ws_observed *o, const struct snapshot_
 }
 
 /* Readiness can still change: a VolumeSnapshot may be deleted, or restored by a backup tool. */
-static void plan_succeeded(const struct dc_ws_observed *o, const struct snapshot_summary *s,
+static void plan_succeeded(const struct dc_ws_observed *o, const struct volume_summary *s,
                            struct dc_ws_plan *p)
 {
     p->cut = true;
@@ -133,7 +132,7 @@ static void plan_succeeded(const struct dc_ws_observed *o, const struct snapshot
 
 void dc_ws_plan_volumes(const struct dc_ws_observed *o, struct dc_ws_plan *ret)
 {
-    const struct snapshot_summary s = summarize_snapshots(o);
+    const struct volume_summary s = summarize_snapshots(o);
 
     *ret = (struct dc_ws_plan){.phase = o->phase, .reason = ""};
     switch (o->phase) {

@@ -16,7 +16,7 @@
 
 enum { STEP_CREATE = 1 };
 
-struct state {
+struct vmexport_state {
     /* The error from the last attempt to create the VolumeExport, or "". */
     char refusal[512];
 };
@@ -82,7 +82,7 @@ static void report_refusal(const struct dc_view *v, const json_t *vmexport, cons
 static void reconcile_vmexport(struct dc_view *v, const json_t *vmexport, void *state,
                                struct dc_outcome *out)
 {
-    struct state *s = state;
+    struct vmexport_state *s = state;
     char name[sizeof "vmexport-" + DC_UID_SIZE];
 
     if (dc_json_is_deleting(vmexport))
@@ -116,7 +116,7 @@ static void reconcile_vmexport(struct dc_view *v, const json_t *vmexport, void *
 static const struct dc_reconciler reconciler = {
     .kind = DC_KUBE_VMEXPORT,
     .log_key = "vmexport",
-    .state_size = sizeof(struct state),
+    .state_size = sizeof(struct vmexport_state),
     .reconcile = reconcile_vmexport,
 };
 

@@ -40,7 +40,7 @@ struct readiness_state {
     uint64_t next_read_ms;
 };
 
-struct problem {
+struct readiness_problem {
     const char *reason; /* NULL if there is no problem. */
     const char *kind, *name, *detail;
 };
@@ -50,7 +50,7 @@ struct findings {
     /* How many pods should be Ready, and how many of those are not. */
     int64_t wanted, missing;
     int64_t restarts;
-    struct problem problem;
+    struct readiness_problem problem;
 };
 
 static void index_if_not_ready(const json_t *operation, struct dc_keys *ret)
@@ -84,7 +84,8 @@ static const char *find_container_problem(const json_t *container)
     return dc_strings_contain(reasons, DC_LEN(reasons), reason) ? reason : NULL;
 }
 
-static void observe_containers(const json_t *containers, struct findings *f, struct problem *p)
+static void observe_containers(const json_t *containers, struct findings *f,
+                               struct readiness_problem *p)
 {
     const json_t *container;
     size_t i;
@@ -96,12 +97,13 @@ static void observe_containers(const json_t *containers, struct findings *f, str
     }
 }
 
-static struct problem observe_pod(const json_t *pod, struct findings *f)
+static struct readiness_problem observe_pod(const json_t *pod, struct findings *f)
 {
     const json_t *unschedulable =
         dc_json_find(dc_json_at(pod, "status.conditions"), "reason", "Unschedulable");
-    struct problem p = {dc_json_str(unschedulable, "reason"), "pod", dc_name(pod),
-                        unschedulable ? dc_json_text_or_empty(unschedulable, "message")
+    struct readiness_problem p = {dc_json_str(unschedulable, "reason"), "pod", dc_name(pod),
+                                  unschedulable
+                                      ? dc_json_text_or_empty(unschedulable, "message")
                                       : "check its events and logs"};
 
     observe_containers(dc_json_at(pod, "status.initContainerStatuses"), f, &p);
@@ -115,7 +117,7 @@ static struct problem observe_pod(const json_t *pod, struct findings *f)
 static void observe_workload(const struct dc_stop *stop, const json_t *workload, int64_t wanted,
                              struct findings *f)
 {
-    struct problem problem = {0};
+    struct readiness_problem problem = {0};
     int64_t healthy = 0;
     const json_t *pod;
     size_t i;
@@ -123,7 +125,7 @@ static void observe_workload(const struct dc_stop *stop, const json_t *workload,
     json_array_foreach (stop->pods, i, pod) {
         if (!dc_ws_pod_is_replica(pod, workload))
             continue;
-        const struct problem own = observe_pod(pod, f);
+        const struct readiness_problem own = observe_pod(pod, f);
 
         if (own.reason)
             problem = own;
@@ -131,8 +133,8 @@ static void observe_workload(const struct dc_stop *stop, const json_t *workload,
             healthy++;
     }
     if (!problem.reason && healthy == 0 && f->now_s >= f->since_s + FAILING_S)
-        problem = (struct problem){"NoPods", dc_json_text_or_empty(workload, "kind"),
-                                   dc_name(workload), "check its events"};
+        problem = (struct readiness_problem){"NoPods", dc_json_text_or_empty(workload, "kind"),
+                                             dc_name(workload), "check its events"};
     if (problem.reason && healthy < wanted)
         f->problem = problem;
     f->wanted += wanted;
@@ -179,7 +181,7 @@ static const char *describe_volume_state(const json_t *operation, char buffer[TE
 }
 
 static void report_problem(const struct dc_view *v, const json_t *operation,
-                           const struct problem *p, struct dc_outcome *out)
+                           const struct readiness_problem *p, struct dc_outcome *out)
 {
     char data[TEXT_SIZE], message[MESSAGE_SIZE];
 

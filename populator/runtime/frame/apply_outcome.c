@@ -32,7 +32,7 @@ static const struct dc_backoff after_failure = {.base_ms = 50, .cap_ms = 30000};
 /* Backoff after a conflict. The first delay exceeds the lag of any healthy watch. */
 static const struct dc_backoff after_conflict = {.base_ms = 1000, .cap_ms = 30000};
 
-enum stage { ADD_FINALIZER, WRITE_STATUS, SEND_REQUESTS, REMOVE_FINALIZER, ENDED };
+enum apply_stage { ADD_FINALIZER, WRITE_STATUS, SEND_REQUESTS, REMOVE_FINALIZER, ENDED };
 
 struct call {
     struct dc_turn *turn;
@@ -45,7 +45,7 @@ struct dc_turn {
     struct dc_entry_head *entry;
     struct dc_outcome out;
     json_t *object; /* The reconciled object, as returned by the last write. */
-    enum stage stage;
+    enum apply_stage stage;
     struct dc_kube_request own; /* The runtime's own request for the finalizer or the status. */
     struct call own_call, *calls;
     struct dc_answer *answers; /* NULL if the requests were not sent. */

@@ -19,7 +19,7 @@
 enum health { CURRENT, IN_PROGRESS, FAILED };
 
 /* A health rule. The first match decides; without one, the object is healthy. */
-struct rule {
+struct health_rule {
     enum health health;
     /* Type of a condition that is present but not True. NULL ends the list. */
     const char *unmet;
@@ -34,13 +34,13 @@ struct rule {
     "NoAgent", "AgentLost", "AgentRestarted", "Busy", "Cancelled", "ResourceExhausted", \
         "Unavailable"
 
-static const struct rule imports[] = {
+static const struct health_rule imports[] = {
     {IN_PROGRESS, .unmet = "Probed", REASONS("SecretNotFound", AGENT_WAITS)},
     {FAILED, .unmet = "Probed"},
     {0},
 };
 
-static const struct rule uploads[] = {
+static const struct health_rule uploads[] = {
     {CURRENT, .unmet = "Ready", REASONS("Filled", "NoClaim")},
     {FAILED, .unmet = "Ready", REASONS("NoGateway", "TokenRefused")},
     {FAILED, .unmet = "Ready", .if_failing = true},
@@ -48,13 +48,13 @@ static const struct rule uploads[] = {
     {0},
 };
 
-static const struct rule populations[] = {
+static const struct health_rule populations[] = {
     {FAILED, .unmet = "Populated", .phase = "Failed"},
     {IN_PROGRESS, .unmet = "Populated"},
     {0},
 };
 
-static const struct rule snapshots[] = {
+static const struct health_rule snapshots[] = {
     {FAILED, .unmet = DC_WORKLOAD_READY, .if_false = true},
     {CURRENT, .unmet = "Scheduled", REASONS("Suspended")},
     {FAILED, .unmet = "Scheduled"},
@@ -64,7 +64,7 @@ static const struct rule snapshots[] = {
     {0},
 };
 
-static const struct rule restores[] = {
+static const struct health_rule restores[] = {
     {FAILED, .unmet = DC_WORKLOAD_READY, .if_false = true},
     {FAILED, .unmet = "Complete", .phase = "Failed"},
     {FAILED, .unmet = "Complete", REASONS("Copying"), .if_failing = true},
@@ -75,7 +75,7 @@ static const struct rule restores[] = {
     {0},
 };
 
-static const struct rule exports[] = {
+static const struct health_rule exports[] = {
     {FAILED, .unmet = "Intact",
      REASONS("KeyMissing", "BackupLost", "Damaged", "BackupUnreadable")},
     {FAILED, .unmet = "Proven",
@@ -100,7 +100,7 @@ static const struct rule exports[] = {
  * DataVolumes and DataSources get no Reconciling condition. kstatus derives that from Ready,
  * and CDI's clients see no extra condition unless something fails.
  */
-static const struct rule datavolumes[] = {
+static const struct health_rule datavolumes[] = {
     {FAILED, .unmet = "Running", REASONS("Error", "ImagePullFailed", "ChecksumError")},
     {FAILED, .unmet = "Bound",
      REASONS("ErrExceededQuota", "ErrClaimNotValid", "ErrResourceExists",
@@ -109,13 +109,13 @@ static const struct rule datavolumes[] = {
     {0},
 };
 
-static const struct rule datasources[] = {
+static const struct health_rule datasources[] = {
     {FAILED, .unmet = "Ready",
      REASONS("Failed", "CrossNamespaceReference", "SelfReference", "MaxReferenceDepthReached")},
     {0},
 };
 
-static const struct rule crons[] = {
+static const struct health_rule crons[] = {
     {FAILED, .unmet = "Progressing", REASONS("ImportFailed")},
     {FAILED, .unmet = "UpToDate", REASONS("NoDigest", "Outdated"), .if_failing = true},
     {IN_PROGRESS, .unmet = "UpToDate", REASONS("NoDigest", "Outdated", "ImportProgressing")},
@@ -123,10 +123,10 @@ static const struct rule crons[] = {
     {0},
 };
 
-static const struct rule cdis[] = {{FAILED, .unmet = "Available"}, {0}};
-static const struct rule none[] = {{0}};
+static const struct health_rule cdis[] = {{FAILED, .unmet = "Available"}, {0}};
+static const struct health_rule none[] = {{0}};
 
-static const struct rule *const rules[DC_KUBE_KINDS] = {
+static const struct health_rule *const rules[DC_KUBE_KINDS] = {
     [DC_KUBE_IMPORT] = imports,
     [DC_KUBE_UPLOAD] = uploads,
     [DC_KUBE_POPULATION] = populations,
@@ -143,7 +143,7 @@ static const struct rule *const rules[DC_KUBE_KINDS] = {
 
 /* --- Applying the rules --- */
 
-struct verdict {
+struct health_verdict {
     enum health health;
     const char *reason, *message;
 };
@@ -160,7 +160,8 @@ static bool has_reason(const json_t *condition, const char *const *reasons)
     return *reasons != NULL;
 }
 
-static struct verdict apply_rules(const struct rule *r, const json_t *status, bool is_failing)
+static struct health_verdict apply_rules(const struct health_rule *r, const json_t *status,
+                                         bool is_failing)
 {
     for (; r->unmet; r++) {
         const json_t *condition = find_condition(status, r->unmet);
@@ -170,14 +171,15 @@ static struct verdict apply_rules(const struct rule *r, const json_t *status, bo
             (!r->phase || dc_json_text_is(status, "phase", r->phase)) &&
             (!r->if_false || dc_json_text_is(condition, "status", "False")) &&
             (!r->if_failing || is_failing))
-            return (struct verdict){r->health, dc_json_text_or_empty(condition, "reason"),
-                                    dc_json_text_or_empty(condition, "message")};
+            return (struct health_verdict){r->health,
+                                           dc_json_text_or_empty(condition, "reason"),
+                                           dc_json_text_or_empty(condition, "message")};
     }
-    return (struct verdict){.health = CURRENT};
+    return (struct health_verdict){.health = CURRENT};
 }
 
-static struct verdict evaluate_health(enum dc_kube_kind kind, const json_t *object,
-                                      const json_t *status, bool is_failing)
+static struct health_verdict evaluate_health(enum dc_kube_kind kind, const json_t *object,
+                                             const json_t *status, bool is_failing)
 {
     /*
      * The cache controller may write an Import's status before the source is probed. Blank and
@@ -186,10 +188,12 @@ static struct verdict evaluate_health(enum dc_kube_kind kind, const json_t *obje
     if (kind == DC_KUBE_IMPORT && dc_json_int(find_condition(status, "Probed"), GENERATION) !=
                                       dc_json_int(object, "metadata.generation"))
         return dc_json_at(object, "spec.blank") || dc_json_at(object, "spec.backup")
-                   ? (struct verdict){.health = CURRENT}
-                   : (struct verdict){IN_PROGRESS, "Probing", "the source is being read"};
+                   ? (struct health_verdict){.health = CURRENT}
+                   : (struct health_verdict){IN_PROGRESS, "Probing",
+                                             "the source is being read"};
     if (kind == DC_KUBE_VMEXPORT && !find_condition(status, "Ready"))
-        return (struct verdict){IN_PROGRESS, "Starting", "its VolumeExport has no status yet"};
+        return (struct health_verdict){IN_PROGRESS, "Starting",
+                                       "its VolumeExport has no status yet"};
     return apply_rules(rules[kind], status, is_failing);
 }
 
@@ -230,7 +234,7 @@ json_t *dc_health_add(enum dc_kube_kind kind, const json_t *object, const json_t
      */
     json_t *generation =
         kind == DC_KUBE_DATAVOLUME ? NULL : dc_json_at(object, "metadata.generation");
-    const struct verdict verdict = evaluate_health(kind, object, status, is_failing);
+    const struct health_verdict verdict = evaluate_health(kind, object, status, is_failing);
 
     if (!whole || (generation && json_object_set(whole, GENERATION, generation) != 0))
         return NULL;

@@ -96,10 +96,10 @@ static bool was_ended_by_guard(const json_t *object)
     return dc_json_find(dc_json_at(object, "status.conditions"), "reason", REASON) != NULL;
 }
 
-enum verdict { END, SUSPEND_SCHEDULE, RUN };
+enum restored_verdict { END, SUSPEND_SCHEDULE, RUN };
 
-static enum verdict judge_object(struct dc_view *v, enum dc_kube_kind kind,
-                                 const json_t *object)
+static enum restored_verdict judge_object(struct dc_view *v, enum dc_kube_kind kind,
+                                          const json_t *object)
 {
     if (was_ended_by_guard(object))
         return END;
@@ -200,7 +200,7 @@ static void suspend_schedule(const json_t *schedule, struct dc_outcome *out)
 static void guard_object(struct dc_view *v, enum dc_kube_kind kind, const json_t *object,
                          struct dc_outcome *out)
 {
-    const enum verdict verdict = judge_object(v, kind, object);
+    const enum restored_verdict verdict = judge_object(v, kind, object);
 
     if (needs_annotation(object))
         record_original(kind, object, out);

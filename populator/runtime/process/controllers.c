@@ -18,7 +18,7 @@
 /* Polling interval for a CRD whose changes the watch reports anyway. */
 #define ANNOUNCED_MS 3600000
 
-enum state {
+enum controller_state {
     CHECKING,  /* The controller's CRDs are being checked. */
     MISSING,   /* A CRD is not installed. */
     FOREIGN,   /* A CRD belongs to another project. */
@@ -31,7 +31,7 @@ struct controller_slot {
     const struct dc_controller *controller;
     const void *settings;
     struct dc_work *work; /* Set before `state` becomes RUNNING, for other threads. */
-    _Atomic int state;    /* An enum state. */
+    _Atomic int state;    /* An enum controller_state. */
     /* Index of the kind that is being checked, or that blocks the start. */
     _Atomic size_t kind;
     struct dc_kube_call *call;
@@ -63,7 +63,7 @@ static void start_or_fail(struct controller_slot *s)
 
 /* --- Checking CRDs and roles --- */
 
-static void keep_controller_off(struct controller_slot *s, enum state state)
+static void keep_controller_off(struct controller_slot *s, enum controller_state state)
 {
     static const char *const why[] = {
         [MISSING] = "a controller is disabled, because its CRD is not installed",

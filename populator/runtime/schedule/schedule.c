@@ -22,7 +22,7 @@
 
 /* --- Parsing --- */
 
-struct field {
+struct cron_field {
     const char *name;
     unsigned first, last;
     const char *const *names; /* Names of the values from `first` upwards, or NULL. */
@@ -33,7 +33,7 @@ static const char *const months[] = {"jan", "feb", "mar", "apr", "may", "jun",
                                      "jul", "aug", "sep", "oct", "nov", "dec"};
 static const char *const weekdays[] = {"sun", "mon", "tue", "wed", "thu", "fri", "sat"};
 
-static const struct field fields[] = {
+static const struct cron_field fields[] = {
     {"minute", 0, 59, NULL, 0},
     {"hour", 0, 23, NULL, 0},
     {"day of month", 1, 31, NULL, 0},
@@ -41,7 +41,7 @@ static const struct field fields[] = {
     {"day of week", 0, 7, weekdays, DC_LEN(weekdays)},
 };
 
-static int parse_number(const struct field *f, const char *text, unsigned *ret,
+static int parse_number(const struct cron_field *f, const char *text, unsigned *ret,
                         struct dc_err *err)
 {
     uint64_t n;
@@ -63,7 +63,7 @@ static int parse_number(const struct field *f, const char *text, unsigned *ret,
  * Parse "*", "5" or "1-5", optionally with a step such as "/2". "5/2" runs from 5 to the
  * maximum.
  */
-static int parse_range(const struct field *f, char *text, uint64_t *bits, bool *any,
+static int parse_range(const struct cron_field *f, char *text, uint64_t *bits, bool *any,
                        struct dc_err *err)
 {
     unsigned from = f->first, to = f->last;
@@ -96,7 +96,7 @@ static int parse_range(const struct field *f, char *text, uint64_t *bits, bool *
     return 0;
 }
 
-static int parse_field(const struct field *f, char *text, uint64_t *bits, bool *any,
+static int parse_field(const struct cron_field *f, char *text, uint64_t *bits, bool *any,
                        struct dc_err *err)
 {
     char *rest = text, *range;

@@ -74,7 +74,7 @@ static const struct {
 
 enum test { NO_TEST, IS, BEGINS, CONTAINS, IS_SET, IS_NOT_SET };
 
-struct condition {
+struct parameter_condition {
     const char *parameter;
     enum test test;
     const char *value;
@@ -92,7 +92,7 @@ struct condition {
 /* The first row that matches the provisioner and all of its conditions applies. */
 static const struct refinement {
     const char *provisioner, *suffix;
-    struct condition all[2];
+    struct parameter_condition all[2];
 } refinements[] = {
     {"kubevirt.io.hostpath-provisioner", "/overlay", {{"overlayCSI", IS_SET, ""}}},
     {"kubernetes.io/portworx-volume", "/nfs", PX_NFS},
@@ -137,7 +137,7 @@ static const struct refinement {
     {"vpc.file.csi.ibm.io", "/dp2", {{"profile", IS, "dp2"}}},
 };
 
-static bool is_met(const json_t *parameters, const struct condition *c)
+static bool is_met(const json_t *parameters, const struct parameter_condition *c)
 {
     const char *value =
         c->parameter ? json_string_value(json_object_get(parameters, c->parameter)) : NULL;

@@ -67,30 +67,31 @@ enum unit { CLAIMS, BYTES };
 static const char *const unit_names[] = {
     [CLAIMS] = "persistentvolumeclaims", [BYTES] = "requests.storage"};
 
-struct resource {
+struct quota_resource {
     const char *class; /* NULL means all StorageClasses. */
     enum unit unit;
 };
 
 struct limit {
     const json_t *quota;
-    struct resource resource;
+    struct quota_resource resource;
     const char *text; /* The limit as the quota specifies it. */
     uint64_t left;
 };
 
-struct limits {
+struct quota_limits {
     struct limit *all;
     size_t n;
 };
 
-static void free_limits(struct limits *limits)
+static void free_limits(struct quota_limits *limits)
 {
     free(limits->all);
 }
 
 /* `list` is the path of a list of resources in the quota, such as "spec.hard". */
-static const char *get_amount_text(const json_t *quota, const char *list, struct resource r)
+static const char *get_amount_text(const json_t *quota, const char *list,
+                                   struct quota_resource r)
 {
     char key[DC_CLASS_NAME_SIZE + 64];
 
@@ -104,7 +105,8 @@ static const char *get_amount_text(const json_t *quota, const char *list, struct
  * of memory.
  */
 static bool find_limits(struct dc_view *v, const json_t *claim,
-                        const struct resource *resources, size_t n, struct limits *ret)
+                        const struct quota_resource *resources, size_t n,
+                        struct quota_limits *ret)
 {
     const json_t *quotas = dc_view_in_namespace(v, DC_KUBE_RESOURCEQUOTA, dc_namespace(claim));
     const json_t *quota;
@@ -163,14 +165,14 @@ static bool counts_for_class(struct dc_view *v, const json_t *claim, const char 
 static uint64_t get_usage(struct dc_view *v, const struct limit *limit, const json_t *claim,
                           uint64_t bytes)
 {
-    const struct resource r = limit->resource;
+    const struct quota_resource r = limit->resource;
 
     if (!is_in_scope(limit->quota, claim) || (r.class && !counts_for_class(v, claim, r.class)))
         return 0;
     return r.unit == CLAIMS ? 1 : bytes;
 }
 
-static void charge_claim(struct dc_view *v, struct limits *limits, const json_t *claim)
+static void charge_claim(struct dc_view *v, struct quota_limits *limits, const json_t *claim)
 {
     const uint64_t bytes = find_size(v, claim);
 
@@ -182,7 +184,8 @@ static void charge_claim(struct dc_view *v, struct limits *limits, const json_t 
 }
 
 /* Returns a limit that the PVC would exceed with a PV of this size, or NULL. */
-static const struct limit *find_exceeded_limit(struct dc_view *v, const struct limits *limits,
+static const struct limit *find_exceeded_limit(struct dc_view *v,
+                                               const struct quota_limits *limits,
                                                const json_t *claim, uint64_t bytes)
 {
     for (const struct limit *l = limits->all; l < limits->all + limits->n; l++)
@@ -195,10 +198,11 @@ static const struct limit *find_exceeded_limit(struct dc_view *v, const struct l
 
 static bool fits_quotas(struct dc_view *v, const json_t *claim, uint64_t bytes)
 {
-    const struct resource resources[] = {{NULL, BYTES},
-                                         {dc_json_str(claim, "spec.storageClassName"), BYTES},
-                                         {dc_claim_class_name(v, claim), BYTES}};
-    DC_AUTO(free_limits) struct limits limits = {0};
+    const struct quota_resource resources[] = {
+        {NULL, BYTES},
+        {dc_json_str(claim, "spec.storageClassName"), BYTES},
+        {dc_claim_class_name(v, claim), BYTES}};
+    DC_AUTO(free_limits) struct quota_limits limits = {0};
     size_t i;
 
     if (!find_limits(v, claim, resources, DC_LEN(resources), &limits))
@@ -241,7 +245,7 @@ bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes
 
 /* --- PVCs that do not exist yet --- */
 
-static uint64_t sum_usage(const json_t *quota, struct resource r, const json_t *claims)
+static uint64_t sum_usage(const json_t *quota, struct quota_resource r, const json_t *claims)
 {
     const json_t *claim;
     uint64_t sum = 0;
@@ -254,7 +258,7 @@ static uint64_t sum_usage(const json_t *quota, struct resource r, const json_t *
     return sum;
 }
 
-static int check_quota_resource(const json_t *quota, struct resource r,
+static int check_quota_resource(const json_t *quota, struct quota_resource r,
                                 const struct dc_claim_changes *changes, struct dc_err *err)
 {
     const char *hard = get_amount_text(quota, "spec.hard", r),
@@ -287,8 +291,10 @@ static int check_remaining_quotas(const json_t *quotas, const char *class,
     size_t i;
 
     json_array_foreach (quotas, i, quota)
-        if (check_quota_resource(quota, (struct resource){class, CLAIMS}, changes, err) != 0 ||
-            check_quota_resource(quota, (struct resource){class, BYTES}, changes, err) != 0)
+        if (check_quota_resource(quota, (struct quota_resource){class, CLAIMS}, changes, err) !=
+                0 ||
+            check_quota_resource(quota, (struct quota_resource){class, BYTES}, changes, err) !=
+                0)
             return -1;
     return 0;
 }
@@ -334,7 +340,7 @@ static int compare_age(const void *left, const void *right)
  * memory.
  */
 static bool charge_earlier_claims(struct dc_view *v, const json_t *claim, const char *class,
-                                  struct limits *limits)
+                                  struct quota_limits *limits)
 {
     const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, dc_namespace(claim)), *other;
     const json_t **older = calloc(json_array_size(claims) + 1, sizeof(const json_t *));
@@ -362,8 +368,8 @@ int dc_check_front_quota(struct dc_view *v, const json_t *claim, struct dc_err *
 {
     const char *class = dc_get_real_class_name(dc_view_get(
         v, DC_KUBE_STORAGECLASS, NULL, dc_json_str(claim, "spec.storageClassName")));
-    const struct resource resources[] = {{class, CLAIMS}, {class, BYTES}};
-    DC_AUTO(free_limits) struct limits limits = {0};
+    const struct quota_resource resources[] = {{class, CLAIMS}, {class, BYTES}};
+    DC_AUTO(free_limits) struct quota_limits limits = {0};
 
     /* In the volumes namespace, Kubernetes applies the quota to the temporary PVC. */
     if (!class || strcmp(dc_namespace(claim), v->config->volumes_ns) == 0)

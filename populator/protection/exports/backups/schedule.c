@@ -41,7 +41,7 @@
 
 #define TEXT_SIZE 640
 
-struct state {
+struct scheduled_export_state {
     struct dc_ex_bucket bucket;
     struct dc_ex_failure failure;
     struct dc_ex_sync sync;
@@ -124,7 +124,8 @@ static const json_t *find_next_snapshot(struct dc_view *v, const json_t *schedul
     return next;
 }
 
-static void record_child_progress(struct state *s, const json_t *child, int64_t now_s)
+static void record_child_progress(struct scheduled_export_state *s, const json_t *child,
+                                  int64_t now_s)
 {
     const int64_t progress =
         dc_json_int(child, "status.push.storedBytes") +
@@ -169,7 +170,8 @@ static bool lacks_bucket_or_secret(const json_t *child)
 }
 
 static void observe_backup_list(const json_t *export, const json_t *list, const json_t *newest,
-                                const struct state *s, struct dc_ex_scheduled *o)
+                                const struct scheduled_export_state *s,
+                                struct dc_ex_scheduled *o)
 {
     const json_t *last = json_array_get(list, json_array_size(list) - 1);
     const char *missing =
@@ -213,8 +215,8 @@ static bool needs_sync(const json_t *export)
  * schedule's.
  */
 static void observe_bucket(struct dc_view *v, const json_t *export, const json_t *status,
-                           const struct state *s, char text[DC_EX_SCHEDULE_TEXT],
-                           struct dc_ex_scheduled *o)
+                           const struct scheduled_export_state *s,
+                           char text[DC_EX_SCHEDULE_TEXT], struct dc_ex_scheduled *o)
 {
     const json_t *last = dc_json_find(json_object_get(status, "snapshots"), "name", o->last);
     const char *living = dc_ex_find_living_owner(v, export), *lost = "";
@@ -296,7 +298,7 @@ static const char *find_time_zone(const json_t *export, const json_t *schedule)
  * since.
  */
 static json_t *begin_status(const json_t *export, const json_t *schedule, const json_t *child,
-                            const struct state *s)
+                            const struct scheduled_export_state *s)
 {
     dc_autojson json_t *list = dc_ex_build_backup_list(export, &s->sync);
 
@@ -357,8 +359,8 @@ static const char *format_marker_name(const json_t *export, char ret[TEXT_SIZE])
     return ret;
 }
 
-static void reserve_url(struct dc_view *v, const json_t *export, struct state *s,
-                        struct dc_outcome *out)
+static void reserve_url(struct dc_view *v, const json_t *export,
+                        struct scheduled_export_state *s, struct dc_outcome *out)
 {
     Decant__V1alpha1__ReserveFolderRequest request =
         DECANT__V1ALPHA1__RESERVE_FOLDER_REQUEST__INIT;
@@ -369,8 +371,8 @@ static void reserve_url(struct dc_view *v, const json_t *export, struct state *s
                          &request, &s->failure, out);
 }
 
-static void refuse_url(const struct dc_view *v, const json_t *export, struct state *s,
-                       const char *owner_name)
+static void refuse_url(const struct dc_view *v, const json_t *export,
+                       struct scheduled_export_state *s, const char *owner_name)
 {
     char mark[TEXT_SIZE], text[TEXT_SIZE];
 
@@ -405,7 +407,7 @@ static void explain_destination_error(const json_t *export, struct dc_ex_failure
 }
 
 static void handle_reservation_response(struct dc_view *v, const json_t *export,
-                                        struct state *s)
+                                        struct scheduled_export_state *s)
 {
     bool unknown = false; /* With only old agents, continue without a marker. */
     const Decant__V1alpha1__ReserveFolderResponse *is = (const void *)dc_ex_get_agent_reply(
@@ -454,8 +456,8 @@ static json_t *build_dry_run_object(const struct dc_view *v, const json_t *expor
     return dc_assemble_object(DC_KUBE_CLONE, metadata, spec);
 }
 
-static void check_role(const struct dc_view *v, const json_t *export, const struct state *s,
-                       struct dc_outcome *out)
+static void check_role(const struct dc_view *v, const json_t *export,
+                       const struct scheduled_export_state *s, struct dc_outcome *out)
 {
     const struct dc_kube_request request = {
         .verb = DC_KUBE_CREATE,
@@ -478,7 +480,7 @@ static void check_role(const struct dc_view *v, const json_t *export, const stru
  * Only a missing permission is reported. Other rejections may be specific to the dry-run
  * object.
  */
-static void handle_permission_response(struct dc_view *v, struct state *s)
+static void handle_permission_response(struct dc_view *v, struct scheduled_export_state *s)
 {
     if (v->answers->answer == DC_KUBE_DENIED &&
         dc_kube_status_is_rbac_denial(v->answers->body)) {
@@ -491,8 +493,8 @@ static void handle_permission_response(struct dc_view *v, struct state *s)
 
 /* --- The reconciler --- */
 
-static void handle_response(struct dc_view *v, const json_t *export, struct state *s,
-                            struct dc_outcome *out)
+static void handle_response(struct dc_view *v, const json_t *export,
+                            struct scheduled_export_state *s, struct dc_outcome *out)
 {
     if (dc_ex_sync_handle_response(v, export, &s->sync, &s->bucket, out) ||
         dc_ex_drill_handle_response(v, export, &s->drill, &s->bucket) ||
@@ -511,8 +513,8 @@ static void handle_response(struct dc_view *v, const json_t *export, struct stat
 }
 
 static void apply_action(struct dc_view *v, const json_t *export, const json_t *child,
-                         struct state *s, const struct dc_ex_schedule_plan *plan,
-                         struct dc_outcome *out)
+                         struct scheduled_export_state *s,
+                         const struct dc_ex_schedule_plan *plan, struct dc_outcome *out)
 {
     switch (plan->action) {
     case DC_EX_SCHEDULE_CREDENTIALS:
@@ -540,8 +542,8 @@ static void apply_action(struct dc_view *v, const json_t *export, const json_t *
     }
 }
 
-static void follow_schedule(struct dc_view *v, const json_t *export, struct state *s,
-                            struct dc_outcome *out)
+static void follow_schedule(struct dc_view *v, const json_t *export,
+                            struct scheduled_export_state *s, struct dc_outcome *out)
 {
     const json_t *child = dc_ex_find_child(v, export);
     char problem[DC_EX_SCHEDULE_TEXT] = "", mark[TEXT_SIZE];
@@ -623,7 +625,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
 static void reconcile_schedule(struct dc_view *v, const json_t *export, void *state,
                                struct dc_outcome *out)
 {
-    struct state *s = state;
+    struct scheduled_export_state *s = state;
 
     if (!dc_ex_follows_schedule(v, export))
         return;
@@ -646,16 +648,16 @@ static bool may_follow_schedule(const struct dc_runtime_config *config, const js
 static void clear_state(void *context, void *state)
 {
     (void)context;
-    dc_credentials_done(&((struct state *)state)->bucket.credentials);
-    dc_ex_sync_done(&((struct state *)state)->sync);
-    dc_ex_drill_memory_done(&((struct state *)state)->drill);
+    dc_credentials_done(&((struct scheduled_export_state *)state)->bucket.credentials);
+    dc_ex_sync_done(&((struct scheduled_export_state *)state)->sync);
+    dc_ex_drill_memory_done(&((struct scheduled_export_state *)state)->drill);
 }
 
 const struct dc_reconciler dc_ex_schedule_reconciler = {
     .kind = DC_KUBE_VOLUMEEXPORT,
     .selects = may_follow_schedule,
     .log_key = "export",
-    .state_size = sizeof(struct state),
+    .state_size = sizeof(struct scheduled_export_state),
     .clear = clear_state,
     .reconcile = reconcile_schedule,
 };

@@ -26,7 +26,7 @@
 #define TOKEN_S     30
 #define TOKEN_BYTES 20
 
-struct state {
+struct download_state {
     struct dc_ex_memories volumes; /* Must be the first member. */
     enum dc_ex_token token;
     char digest[DC_DIGEST_TEXT]; /* The token's digest, valid with DC_EX_TOKEN_READY. */
@@ -229,7 +229,7 @@ static json_t *make_secret(const json_t *export, const char *name)
     return made;
 }
 
-static void handle_token_response(const struct dc_view *v, struct state *s)
+static void handle_token_response(const struct dc_view *v, struct download_state *s)
 {
     const enum dc_kube_answer answer = v->answers->answer;
 
@@ -247,7 +247,8 @@ static void handle_token_response(const struct dc_view *v, struct state *s)
 /*
  * virtctl creates the Secret right after the export, so a new export polls for it more often.
  */
-static int64_t get_next_token_read_time(const struct state *s, int64_t created_s, int64_t now_s)
+static int64_t get_next_token_read_time(const struct download_state *s, int64_t created_s,
+                                        int64_t now_s)
 {
     const int64_t wait_s =
         s->token == DC_EX_TOKEN_READY ? TOKEN_S : DC_MAX((s->read_s - created_s) / 2, 1);
@@ -258,7 +259,7 @@ static int64_t get_next_token_read_time(const struct state *s, int64_t created_s
 /* --- The agent --- */
 
 static void start_serving(const struct dc_ex_export *x, struct dc_ex_volume *volume,
-                          struct state *s, struct dc_outcome *out)
+                          struct download_state *s, struct dc_outcome *out)
 {
     Decant__V1alpha1__StartExportRequest request = DECANT__V1ALPHA1__START_EXPORT_REQUEST__INIT;
     Decant__V1alpha1__ServeExport serve = DECANT__V1ALPHA1__SERVE_EXPORT__INIT;
@@ -273,7 +274,7 @@ static void start_serving(const struct dc_ex_export *x, struct dc_ex_volume *vol
 }
 
 static void handle_serve_response(const struct dc_view *v, const json_t *export,
-                                  struct state *s, struct dc_outcome *out)
+                                  struct download_state *s, struct dc_outcome *out)
 {
     struct dc_ex_memory *m = &s->volumes.all[s->volumes.turn];
     /*
@@ -301,7 +302,8 @@ static void handle_serve_response(const struct dc_view *v, const json_t *export,
 /* --- The reconciler --- */
 
 static struct dc_ex_serving observe_serving(const struct dc_view *v, const json_t *export,
-                                            const struct state *s, char id[DC_EX_ID_SIZE])
+                                            const struct download_state *s,
+                                            char id[DC_EX_ID_SIZE])
 {
     const struct dc_ex_context *c = v->context;
     const struct dc_certs *certs = dc_work_runtime(c->work)->certs;
@@ -324,7 +326,7 @@ static void reconcile_download(struct dc_view *v, const json_t *export, void *st
                                struct dc_outcome *out)
 {
     DC_AUTO(dc_ex_export_done) struct dc_ex_export x = {0};
-    struct state *s = state;
+    struct download_state *s = state;
     char id[DC_EX_ID_SIZE];
 
     if (v->step == DC_EX_STEP_READ_TOKEN || v->step == DC_EX_STEP_MAKE_TOKEN)
@@ -367,14 +369,14 @@ static bool is_download(const struct dc_runtime_config *config, const json_t *ex
 static void clear_state(void *context, void *state)
 {
     (void)context;
-    free(((struct state *)state)->volumes.all);
+    free(((struct download_state *)state)->volumes.all);
 }
 
 const struct dc_reconciler dc_ex_serve_reconciler = {
     .kind = DC_KUBE_VOLUMEEXPORT,
     .selects = is_download,
     .log_key = "export",
-    .state_size = sizeof(struct state),
+    .state_size = sizeof(struct download_state),
     .clear = clear_state,
     .reconcile = reconcile_download,
 };

@@ -26,7 +26,7 @@
  */
 enum prefix_reservation { DIRECTORY_UNKNOWN, DIRECTORY_FOR_VOLUMES, DIRECTORY_FOR_MANIFESTS };
 
-struct state {
+struct push_state {
     struct dc_ex_memories volumes; /* Must be the first member. */
     struct dc_ex_bucket bucket;
     /* How far ownership of the prefix is confirmed. Failures reset it. */
@@ -239,7 +239,7 @@ void dc_ex_push_request(const json_t *destination, bool chain,
 }
 
 static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *volume,
-                           const struct state *s, struct dc_outcome *out)
+                           const struct push_state *s, struct dc_outcome *out)
 {
     const struct dc_ex_context *c = x->view->context;
     const struct dc_server_settings plain = {
@@ -329,8 +329,8 @@ static bool lacks_lock_or_encryption(const struct dc_view *v,
     return true;
 }
 
-static void handle_push_response(const struct dc_view *v, const json_t *export, struct state *s,
-                                 struct dc_outcome *out)
+static void handle_push_response(const struct dc_view *v, const json_t *export,
+                                 struct push_state *s, struct dc_outcome *out)
 {
     Decant__V1alpha1__ExportStatus status;
     struct dc_ex_memory *m = &s->volumes.all[s->volumes.turn];
@@ -377,7 +377,7 @@ static json_t *list_lineages(const json_t *definitions)
  * Waits until the status lists the volumes, because the owner marker is written once and must
  * list all their objects.
  */
-static void reserve_prefix(struct dc_view *v, const json_t *export, struct state *s,
+static void reserve_prefix(struct dc_view *v, const json_t *export, struct push_state *s,
                            struct dc_ex_failure *failure, struct dc_outcome *out)
 {
     Decant__V1alpha1__ReserveFolderRequest request =
@@ -410,7 +410,7 @@ static void reserve_prefix(struct dc_view *v, const json_t *export, struct state
     dc_ex_reserve_prefix(v, export, &s->bucket, owner, DC_BACKUP_OWNER, &request, failure, out);
 }
 
-static void record_prefix_reserved(const json_t *export, struct state *s)
+static void record_prefix_reserved(const json_t *export, struct push_state *s)
 {
     s->directory =
         dc_ex_is_all_stored(export) ? DIRECTORY_FOR_MANIFESTS : DIRECTORY_FOR_VOLUMES;
@@ -448,7 +448,7 @@ static void report_prefix_taken(const struct dc_view *v, const json_t *export,
 }
 
 static void handle_reservation_response(struct dc_view *v, const json_t *export,
-                                        struct state *s, struct dc_ex_failure *failure)
+                                        struct push_state *s, struct dc_ex_failure *failure)
 {
     bool unknown = false;
     const Decant__V1alpha1__ReserveFolderResponse *is = (const void *)dc_ex_get_agent_reply(
@@ -472,7 +472,7 @@ static void handle_reservation_response(struct dc_view *v, const json_t *export,
         report_prefix_taken(v, export, is->owner_name, is->obstacle, failure);
 }
 
-static void handle_probe_response(struct dc_view *v, const json_t *export, struct state *s,
+static void handle_probe_response(struct dc_view *v, const json_t *export, struct push_state *s,
                                   struct dc_ex_failure *failure)
 {
     const char *obstacle =
@@ -486,7 +486,7 @@ static void handle_probe_response(struct dc_view *v, const json_t *export, struc
 
 /* --- The manifests --- */
 
-static void store_manifests(struct dc_view *v, const json_t *export, struct state *s,
+static void store_manifests(struct dc_view *v, const json_t *export, struct push_state *s,
                             struct dc_ex_failure *failure, struct dc_outcome *out)
 {
     Decant__V1alpha1__StoreObjectRequest request = DECANT__V1ALPHA1__STORE_OBJECT_REQUEST__INIT;
@@ -516,7 +516,7 @@ static void store_manifests(struct dc_view *v, const json_t *export, struct stat
     explicit_bzero(text, request.data.len);
 }
 
-static void complete_backup(const struct dc_view *v, struct state *s,
+static void complete_backup(const struct dc_view *v, struct push_state *s,
                             struct dc_ex_failure *failure)
 {
     dc_ex_forget_failure(failure);
@@ -524,8 +524,8 @@ static void complete_backup(const struct dc_view *v, struct state *s,
     s->complete_s = dc_ex_now(v);
 }
 
-static void handle_existing_manifests(struct dc_view *v, const json_t *export, struct state *s,
-                                      struct dc_ex_failure *failure)
+static void handle_existing_manifests(struct dc_view *v, const json_t *export,
+                                      struct push_state *s, struct dc_ex_failure *failure)
 {
     const ProtobufCMessage *reply = dc_ex_get_agent_reply(v, &s->bucket, NULL, failure);
     DC_AUTO(dc_ex_wipe_and_free_text) struct dc_buf text = {0};
@@ -544,7 +544,7 @@ static void handle_existing_manifests(struct dc_view *v, const json_t *export, s
         report_prefix_taken(v, export, "", DC_BACKUP_MANIFESTS, failure);
 }
 
-static void handle_manifests_response(struct dc_view *v, struct state *s,
+static void handle_manifests_response(struct dc_view *v, struct push_state *s,
                                       struct dc_ex_failure *failure)
 {
     const struct dc_agent_answer *answer = dc_agent_answer(v);
@@ -566,7 +566,7 @@ static void handle_manifests_response(struct dc_view *v, struct state *s,
 
 /* --- The reconciler --- */
 
-static void handle_response(struct dc_view *v, const json_t *export, struct state *s,
+static void handle_response(struct dc_view *v, const json_t *export, struct push_state *s,
                             struct dc_outcome *out)
 {
     struct dc_ex_failure *failure = &s->volumes.all[s->volumes.turn].failure;
@@ -587,7 +587,8 @@ static void handle_response(struct dc_view *v, const json_t *export, struct stat
         handle_manifests_response(v, s, failure);
 }
 
-static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x, const struct state *s)
+static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x,
+                                            const struct push_state *s)
 {
     const json_t *export = x->object;
     struct dc_ex_pushing p = {.has_credentials = s->bucket.has_credentials,
@@ -613,7 +614,7 @@ static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x, const 
 }
 
 static void apply_action(const struct dc_ex_export *x, struct dc_ex_volume *volume,
-                         struct state *s, struct dc_outcome *out)
+                         struct push_state *s, struct dc_outcome *out)
 {
     const enum dc_ex_action action = volume->plan.action;
     struct dc_ex_failure *failure = &volume->memory->failure;
@@ -636,7 +637,7 @@ static void reconcile_push(struct dc_view *v, const json_t *export, void *state,
                            struct dc_outcome *out)
 {
     DC_AUTO(dc_ex_export_done) struct dc_ex_export x = {0};
-    struct state *s = state;
+    struct push_state *s = state;
 
     if (dc_ex_follows_schedule(v, export))
         return;
@@ -669,7 +670,7 @@ static bool is_push(const struct dc_runtime_config *config, const json_t *export
 
 static void clear_state(void *context, void *state)
 {
-    struct state *s = state;
+    struct push_state *s = state;
 
     (void)context;
     free(s->volumes.all);
@@ -681,7 +682,7 @@ const struct dc_reconciler dc_ex_push_reconciler = {
     .kind = DC_KUBE_VOLUMEEXPORT,
     .selects = is_push,
     .log_key = "export",
-    .state_size = sizeof(struct state),
+    .state_size = sizeof(struct push_state),
     .clear = clear_state,
     .reconcile = reconcile_push,
 };

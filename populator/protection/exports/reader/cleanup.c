@@ -37,7 +37,7 @@ struct unwanted_job {
     bool is_export_deleted;
 };
 
-struct state {
+struct cleanup_state {
     bool has_listed_jobs;
     struct unwanted_job *unwanted; /* In the order in which they are stopped. */
     unsigned tries;                /* Failed attempts of the current call. */
@@ -60,7 +60,7 @@ static struct unwanted_job *free_job(struct unwanted_job *job)
 
 static void clear_state(void *context, void *state)
 {
-    struct state *s = state;
+    struct cleanup_state *s = state;
 
     (void)context;
     while (s->unwanted)
@@ -68,7 +68,8 @@ static void clear_state(void *context, void *state)
 }
 
 /* Returns true if the last call failed and will be retried after a delay. */
-static bool retry_failed_call(const struct dc_view *v, struct state *s, struct dc_outcome *out)
+static bool retry_failed_call(const struct dc_view *v, struct cleanup_state *s,
+                              struct dc_outcome *out)
 {
     const struct dc_agent_answer *answer = dc_agent_answer(v);
 
@@ -89,7 +90,7 @@ static bool retry_failed_call(const struct dc_view *v, struct state *s, struct d
  * Stops the next unwanted job, or returns false if there is none. Unready agents are skipped;
  * the orphan search covers them when they return.
  */
-static bool stop_next_job(struct dc_view *v, struct state *s, struct dc_outcome *out)
+static bool stop_next_job(struct dc_view *v, struct cleanup_state *s, struct dc_outcome *out)
 {
     struct dc_agent_pod agent;
 
@@ -105,7 +106,7 @@ static bool stop_next_job(struct dc_view *v, struct state *s, struct dc_outcome 
 }
 
 /* Queues a job to stop. If out of memory, the next orphan search finds it again. */
-static void queue_job_to_stop(struct state *s, const char *bundle, const char *node,
+static void queue_job_to_stop(struct cleanup_state *s, const char *bundle, const char *node,
                               const char *id, int64_t generation, bool is_deleted)
 {
     struct unwanted_job *job = malloc(sizeof *job), **last = &s->unwanted;
@@ -176,7 +177,8 @@ static bool delete_workers(struct dc_view *v, struct dc_outcome *out)
  * Releases a read lock once its agent has confirmed the stop, or its node is gone. Returns
  * false if the export has no lock left.
  */
-static bool release_next_lock(struct dc_view *v, struct state *s, struct dc_outcome *out)
+static bool release_next_lock(struct dc_view *v, struct cleanup_state *s,
+                              struct dc_outcome *out)
 {
     static const struct dc_index by_holder = {DC_KUBE_PV, add_lock_holder};
     const json_t *volume = json_array_get(dc_view_find(v, &by_holder, NULL, v->key), 0);
@@ -207,7 +209,7 @@ static bool release_next_lock(struct dc_view *v, struct state *s, struct dc_outc
     return true;
 }
 
-static void list_servers(const json_t *export, struct state *s)
+static void list_servers(const json_t *export, struct cleanup_state *s)
 {
     const json_t *server;
     char id[DC_EX_ID_SIZE];
@@ -224,7 +226,7 @@ static void list_servers(const json_t *export, struct state *s)
 static void reconcile_leftovers(struct dc_view *v, const json_t *export, void *state,
                                 struct dc_outcome *out)
 {
-    struct state *s = state;
+    struct cleanup_state *s = state;
 
     if (export && !dc_json_is_deleting(export)) {
         out->finished = true;
@@ -243,14 +245,15 @@ const struct dc_reconciler dc_ex_leftover_reconciler = {
     .owned = workers,
     .n_owned = DC_LEN(workers),
     .log_key = "export",
-    .state_size = sizeof(struct state),
+    .state_size = sizeof(struct cleanup_state),
     .clear = clear_state,
     .reconcile = reconcile_leftovers,
 };
 
 /* --- Orphans --- */
 
-static void list_orphans(struct dc_view *v, const struct dc_agent_pod *agent, struct state *s)
+static void list_orphans(struct dc_view *v, const struct dc_agent_pod *agent,
+                         struct cleanup_state *s)
 {
     const Decant__V1alpha1__ListFillsResponse *list = dc_get_listed_jobs(v);
     const char *node = agent->node;
@@ -277,7 +280,7 @@ static void reconcile_orphans(struct dc_view *v, const json_t *pod, void *state,
                               struct dc_outcome *out)
 {
     const struct dc_ex_context *c = v->context;
-    struct state *s = state;
+    struct cleanup_state *s = state;
     struct dc_agent_pod agent;
 
     if (!dc_agent_pod_ready(pod, &agent) || !dc_is_agent(v, pod) ||
@@ -297,7 +300,7 @@ const struct dc_reconciler dc_ex_orphan_reconciler = {
     .kind = DC_KUBE_POD,
     .selects = dc_may_be_ready_agent,
     .log_key = "pod",
-    .state_size = sizeof(struct state),
+    .state_size = sizeof(struct cleanup_state),
     .clear = clear_state,
     .reconcile = reconcile_orphans,
 };
