@@ -8,7 +8,7 @@ void gives_up_a_push_that_keeps_restarting(void);
 void copies_a_snapshot_for_days(void);
 void keeps_finished_volumes(void);
 
-/* These need the controllers of claims and restores. */
+/* These need the controllers of PVCs and restores. */
 void drills_for_weeks(void);
 void ends_a_drill_at_the_users_timeout(void);
 void restores_for_days(void);

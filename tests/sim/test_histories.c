@@ -25,7 +25,7 @@ static struct world {
     const json_t *workload, *schedule, *export;
     unsigned requests;
     const char *latest; /* The name of the latest complete snapshot. */
-    json_t *ended;      /* The last copy of each ended history: {snapshot, claim, content}. */
+    json_t *ended;      /* The last copy of each ended history: {snapshot, PVC, content}. */
 } world;
 
 /* --- Workloads --- */

@@ -278,7 +278,7 @@ static void workload_manifests_use_the_restored_pvcs(void **state)
          "\"protection.decant.dev/original\":\"{\\\"data\\\":\\\"fast\\\"}\"}},"
          "\"spec\":{\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"},\"spec\":{"
          "\"volumeMode\":\"Block\"}}]}}"},
-        /* The claim of volume "0" in pod "data" is data-0. */
+        /* The PVC of volume "0" in pod "data" is data-0. */
         {"{\"kind\":\"Pod\",\"metadata\":{\"name\":\"data\"},\"spec\":{\"nodeName\":\"n\","
          "\"volumes\":[{\"name\":\"0\",\"ephemeral\":{}},{\"name\":\"7\",\"ephemeral\":{}},"
          "{\"name\":\"c\",\"configMap\":{}}]}}",

@@ -187,7 +187,7 @@ void at_working(struct dc_observed *o)
     o->fill.durable_bytes = 16 * DC_MIB;
 }
 
-/* The hidden claim carries the completion marker, and the pod is still there. */
+/* The temporary PVC carries the completion marker, and the pod is still there. */
 void at_worked(struct dc_observed *o)
 {
     at_worker(o);
@@ -235,7 +235,7 @@ void at_succeeded(struct dc_observed *o)
     o->fill.digest = "sha256:ab";
 }
 
-/* The hidden claim carries the completion marker. */
+/* The temporary PVC carries the completion marker. */
 void at_populated(struct dc_observed *o)
 {
     at_fill(o);
@@ -249,7 +249,7 @@ void at_rebound(struct dc_observed *o)
     o->volume.populated = true;
 }
 
-/* The claim is bound to the volume; the hidden claim is still there. */
+/* The PVC is bound to the volume; the temporary PVC is still there. */
 void at_done(struct dc_observed *o)
 {
     at_rebound(o);

@@ -114,7 +114,7 @@ void world_settle(struct world *w)
 
     if (w->api.u.exists && w->api.u.deleting && !w->api.u.finalizer)
         w->api.u = (struct claim_state){0};
-    /* Kubernetes keeps a claim that a pod uses. */
+    /* Kubernetes keeps a PVC that a pod uses. */
     bool used = w->api.w.exists && w->api.w.epoch == epoch;
     if (p->exists && p->deleting && !p->finalizer && !used)
         *p = (struct hidden_state){.epoch = epoch};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_shared_worker.c - how long claims that share a worker pod wait for each other. */
+/* unit/plan/test_plan_shared_worker.c - how long PVCs that share a worker pod wait for each other. */
 #include "plan/shared_worker.h"
 
 #include <setjmp.h>

@@ -23,7 +23,7 @@
      (o)->temporary_pvc.route.supply = DC_SUPPLY_DEFERRED)
 
 #define CASES(X)                                                                               \
-    /* No hidden claim yet. */                                                                 \
+    /* No temporary PVC yet. */                                                                \
     X(unlisted, unlisted, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", )                \
     X(unlisted_probe, unlisted, PROBE, Resolving, "Probing", o->probe.state = DC_PROBE_NONE)   \
     X(unlisted_no_agent, unlisted, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",         \
@@ -65,7 +65,7 @@
       o->probe.reason = "Unsupported")                                                         \
     X(pulled_corrupt, unlisted, REST, Failed, "SourceCorrupt", UNSEEN(o);                      \
       o->probe.reason = "SourceCorrupt")                                                       \
-    /* The hidden claim is Bound, and there is no pod. */                                      \
+    /* The temporary PVC is Bound, and there is no pod. */                                     \
     X(no_generation, worker, RECORD_FILL, NONE, "", o->temporary_pvc.generation = 0)           \
     X(no_pod, worker, CREATE_WORKER, Filling, "WorkerStarting", NO_POD(o))                     \
     X(no_pod_attaching, worker, CREATE_WORKER, Filling, "WorkerStarting", NO_POD(o);           \
@@ -331,7 +331,7 @@ static void worker_pod_decisions_match_the_golden_file(void **state)
     plan_table("worker", cases, DC_LEN(cases));
 }
 
-/* What the hidden claim is made for is on the hidden claim from the start. */
+/* What the temporary PVC is made for is on the temporary PVC from the start. */
 static void the_writer_is_recorded_when_the_temporary_pvc_is_created(void **state)
 {
     struct dc_observed o;

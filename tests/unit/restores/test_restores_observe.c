@@ -64,7 +64,7 @@ static void each_state_of_the_objects_leads_to_the_next_step(void **state)
         {NOTED, GOES, CLAIM("a", "Pending", "pv"), PV("Retain", "a"), DC_WR_WAIT_FOR_CLAIM},
         {NOTED, GOES, CLAIM("a", "Bound", "pv"), PV("Retain", "a"), DC_WR_RESET_POLICY},
         {NOTED, GOES, CLAIM("a", "Bound", "pv"), PV("Delete", "a"), DC_WR_DONE},
-        /* In the status of an earlier release, every claim with another volume is the old one. */
+        /* In the status of an earlier release, every PVC with another volume is the old one. */
         {NOTED, GOES, CLAIM("a", "Bound", "y"), PV("Retain", "a"), DC_WR_DELETE_OLD},
     };
 

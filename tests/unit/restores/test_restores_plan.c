@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * test_restores_plan.c - restores in a small world: wherever one is interrupted, cut in half or given up, the workload ends
- * with all of its old volumes or all of the restored ones, and no data is ever without a claim or a volume that is kept.
+ * with all of its old volumes or all of the restored ones, and no data is ever without a PVC or a volume that is kept.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -28,7 +28,7 @@ static char *swap_quotes(char *text)
     return text;
 }
 
-/* With the claims c0, c1 and so on, whose numbers have `digits` digits. */
+/* With the PVCs c0, c1 and so on, whose numbers have `digits` digits. */
 static json_t *read_pod(const char *ns, const char *labels, int claims, int digits)
 {
     static const struct dc_runtime_config config = {.ns = "system", .volumes_ns = "volumes"};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * test_snapshots_group_plan.c - a VolumeGroupSnapshot in a small world: whenever a controller dies, or the snapshot is
- * deleted, the claims have lost their label in the end; and where there is no group, there are VolumeSnapshots.
+ * deleted, the PVCs have lost their label in the end; and where there is no group, there are VolumeSnapshots.
  */
 #include <setjmp.h>
 #include <stdarg.h>

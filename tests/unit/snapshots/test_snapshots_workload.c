@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_snapshots_workload.c - which claims a workload keeps its data in. */
+/* test_snapshots_workload.c - which PVCs a workload keeps its data in. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_uploadtargets_plan.c - what clients of CDI see on a claim, from its creation to its end; what it is filled from; whom
+/* test_uploadtargets_plan.c - what clients of CDI see on a PVC, from its creation to its end; what it is filled from; whom
  * the API server trusts. */
 #include <setjmp.h>
 #include <stdarg.h>

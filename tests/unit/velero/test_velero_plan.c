@@ -109,7 +109,7 @@ static void the_related_objects_of_each_kind_are_listed(void **state)
         assert_related(cases[i].object, cases[i].want);
 }
 
-/* Velero removes the source of a Bound claim before a plugin sees it. */
+/* Velero removes the source of a Bound PVC before a plugin sees it. */
 static void the_source_that_velero_strips_from_a_bound_pvc_is_saved(void **state)
 {
 #define MANAGED_BY(field)                                                                    \

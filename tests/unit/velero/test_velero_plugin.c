@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * test_velero_plugin.c - the program as Velero starts it, by a small host that speaks go-plugin's protocol; and an API
- * server that is asked for a claim's data.
+ * server that is asked for a PVC's data.
  */
 #include <arpa/inet.h>
 #include <fcntl.h>

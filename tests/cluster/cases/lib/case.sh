@@ -243,7 +243,7 @@ events_of()
         --field-selector "involvedObject.kind=PersistentVolumeClaim,involvedObject.name=$1,reason=$2"
 }
 
-has_event() # CLAIM REASON [TEXT]
+has_event() # PVC REASON [TEXT]
 {
     local messages
     messages=$(events_of "$1" "$2" '{.message}') || return
@@ -305,7 +305,7 @@ while at < end:
 EOF
 }
 
-# holds_image CLAIM FILE: the volume starts with the file's bytes and is zero after them.
+# holds_image PVC FILE: the volume starts with the file's bytes and is zero after them.
 holds_image()
 {
     local volume size

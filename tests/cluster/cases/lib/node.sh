@@ -129,7 +129,7 @@ pod_output()
 }
 
 # Checks in a pod that the PVC's volume, or disk.img in it, starts with the file's bytes.
-pod_reads_image() { ON_NODE=${3:-} pods_read_image "$2" "$1"; } # CLAIM FILE [NODE]
+pod_reads_image() { ON_NODE=${3:-} pods_read_image "$2" "$1"; } # PVC FILE [NODE]
 
 # pods_read_image FILE PVC...: like pod_reads_image for several PVCs, with pods that run in parallel.
 pods_read_image()

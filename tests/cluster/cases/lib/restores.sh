@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Helpers to snapshot and restore the StatefulSet db, and to check its volumes.
 
-write() { printf %s "$2" | dd of="$(backing_file "$1")" conv=notrunc status=none; } # CLAIM TEXT
+write() { printf %s "$2" | dd of="$(backing_file "$1")" conv=notrunc status=none; } # PVC TEXT
 holds() { [[ $(head -c ${#2} "$(backing_file "$1")") == "$2" ]]; }                 # CLAIM TEXT
 
 says() # KIND/NAME PHASE REASON [TEXT]

@@ -25,4 +25,4 @@ start_resizer()
 }
 stop_resizer() { kill "$resizer"; }
 
-volume_has() { [[ $(kubectl get pv "$(volume_of "$1")" -o jsonpath='{.spec.capacity.storage}') == "$2" ]]; } # CLAIM SIZE
+volume_has() { [[ $(kubectl get pv "$(volume_of "$1")" -o jsonpath='{.spec.capacity.storage}') == "$2" ]]; } # PVC SIZE

@@ -97,7 +97,7 @@ worker_pod() # PVC: prints the name of its worker pod
 {
     echo "prime-$(field "pvc/$1" .metadata.uid)"
 }
-worker_field() # CLAIM PATH
+worker_field() # PVC PATH
 {
     kubectl get pod "$(worker_pod "$1")" -n decant-volumes -o "jsonpath={$2}"
 }
