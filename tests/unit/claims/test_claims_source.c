@@ -530,9 +530,9 @@ static void oversized_secret_values_are_rejected(void **state)
         const char *says; /* NULL if the value is accepted. */
     } rows[] = {
         {DC_NEEDS_STAGE, 512 << 10, NULL},
-        {DC_NEEDS_STAGE, 1 << 20, "key secretKey: it has 1.00 MiB; limit: 512.0 KiB"},
+        {DC_NEEDS_STAGE, 1 << 20, "key secretKey: its size is 1.00 MiB; limit: 512.0 KiB"},
         {DC_NEEDS_CREDENTIALS, 64 << 10, NULL},
-        {DC_NEEDS_CREDENTIALS, 1 << 20, "key secretKey: it has 1.00 MiB; limit: 64.0 KiB"},
+        {DC_NEEDS_CREDENTIALS, 1 << 20, "key secretKey: its size is 1.00 MiB; limit: 64.0 KiB"},
     };
 
     (void)state;

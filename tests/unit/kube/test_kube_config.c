@@ -123,7 +123,7 @@ static void invalid_kubeconfigs_are_rejected_with_their_reason(void **state)
         {ONE(SERVER, "token: 123"), NULL, DC_BAD_INPUT, "\"token\" must be a string"},
         {ONE(SERVER, "client-certificate: c"), NULL, DC_BAD_INPUT, "specified together"},
         {ONE(SERVER ", certificate-authority-data: '?'", ""), NULL, DC_BAD_INPUT,
-         "certificate-authority-data: not base64"},
+         "certificate-authority-data: invalid base64"},
     };
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {

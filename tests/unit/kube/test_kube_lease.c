@@ -46,7 +46,7 @@ static void on_lost(void *arg, const struct dc_err *err)
 {
     (void)arg;
     assert_int_equal(err->kind, DC_UNAVAILABLE);
-    assert_non_null(strstr(err->msg, "n/l is lost"));
+    assert_non_null(strstr(err->msg, "lost the Lease n/l"));
     lost++;
 }
 

@@ -94,7 +94,7 @@ static void unsupported_yaml_is_rejected_with_its_line(void **state)
         {"a: 1\n---\nb: 2", "line 2: a second document"},
         {"[a]: 1", "line 1: a key must be a plain string"},
         {"? {a: 1}\n: 2", "line 1: a key must be a plain string"},
-        {"a: 9223372036854775808", "line 1: number above 64 bits"},
+        {"a: 9223372036854775808", "line 1: the number does not fit in 64 bits"},
         {"a: 1e999", "line 1: number out of range"},
         {"a: \"x\\0y\"", "line 1: NUL"},
         {"\"a\\0b\": 1", "line 1: NUL"},

@@ -333,7 +333,7 @@ static void an_old_pvc_is_not_deleted_while_it_is_used(void **state)
          "B: waiting for Kubernetes to delete the temporary PVC"},
         {"o", "replacing", "Replacing polls",
          "A: waiting for Kubernetes to delete the old PVC"},
-        {"f", "replacing", "ClaimExists polls", "delete it"},
+        {"f", "replacing", "ClaimExists polls", "let the restore continue"},
         {"f", "replacing runs", "Stopping stop stopped", "stopped"},
     };
 
@@ -355,7 +355,7 @@ static void success_needs_every_volume_and_the_workload(void **state)
         {"al", "replacing", "Replacing polls", "events"},
         {"dl", "replacing", "VolumeLost FAILS", "workload"},
         {"d", "replacing going", "TargetDeleting polls", "finalizers"},
-        {"d", "replacing foreign", "TargetExists FAILS", "as it is"},
+        {"d", "replacing foreign", "TargetExists FAILS", "left unchanged"},
         {"d", "replacing old-state", "Definition unlabel", "workload"},
         {"d", "replacing no-revision", "Definition revisions", "workload"},
         {"d", "replacing no-dv", "Definition dv", "workload"},
