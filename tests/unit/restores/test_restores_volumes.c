@@ -209,6 +209,15 @@ static void a_copy_must_come_from_the_snapshot(void **state)
          "fails: it is not in that backup; select the other PVCs with claimNames (--pvc)"},
         {"no usable backup", BACKUP REASON "NoUsableBackup", "fails: why"},
         {"the Import is missing", BACKUP REASON "SourceObjectNotFound", "why"},
+    };
+
+    (void)state;
+    scene_check(RESTORE POPULATION, rows, DC_LEN(rows), describe_problem);
+}
+
+static void a_stuck_or_disturbed_copy_fails_the_restore(void **state)
+{
+    static const struct scene_case rows[] = {
         {"a backup's copy is stuck before provisioning", BACKUP STUCK NO_SNAPSHOT, "why"},
         {"it is stuck in provisioning", BACKUP STUCK NO_SNAPSHOT "p.status.phase=Provisioning",
          "fails: why"},
@@ -476,6 +485,7 @@ int main(void)
         cmocka_unit_test(only_the_recorded_pvc_counts_as_the_old_one),
         cmocka_unit_test(a_new_pv_is_disposable_only_if_no_user_can_have_had_it),
         cmocka_unit_test(a_copy_must_come_from_the_snapshot),
+        cmocka_unit_test(a_stuck_or_disturbed_copy_fails_the_restore),
         cmocka_unit_test(nothing_is_deleted_before_the_replacement_begins),
         cmocka_unit_test(an_old_pvc_is_deleted_only_when_all_data_is_safe),
         cmocka_unit_test(a_rollback_deletes_only_disposable_pvs),
