@@ -191,14 +191,11 @@ bool cli_has_passed_first_checks(const json_t *operation)
            !dc_json_text_is(operation, "status.copy.phase", "Checking");
 }
 
-/* Returns why the operation waits for a person, or "". A failed copy is retried anyway. */
+/* Returns why the operation waits for a person, or "". */
 static const char *find_problem(const json_t *operation)
 {
-    const json_t *stalled = cli_get_condition(operation, "Stalled");
-
-    return dc_json_text_is(stalled, "status", "True") &&
-                   !dc_json_text_is(stalled, "reason", "Copying")
-               ? dc_json_text_or_empty(stalled, "message")
+    return dc_json_has_condition(operation, "Stalled")
+               ? dc_json_text_or_empty(cli_get_condition(operation, "Stalled"), "message")
                : "";
 }
 
