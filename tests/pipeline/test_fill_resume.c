@@ -110,7 +110,7 @@ static void a_changed_source_is_never_mixed(void **state)
     assert_true(t_same(p->path, p->image, BYTES, BYTES));
     liar[1].status = 206; /* the plain GET gets a partial response too */
     t_place_fill(p, liar, 2, DC_REMOTE, &t);
-    assert_non_null(strstr(t.err.msg, "a different range"));
+    assert_non_null(strstr(t.err.msg, "without a valid Content-Range"));
     assert_non_null(strstr(t.err.msg, "gave up after 7 tries"));
 }
 
