@@ -9,7 +9,7 @@ kind()
         'create cluster --name decant') return ;;
         'get kubeconfig --name decant --internal') command kubectl config view --raw --flatten && return ;;
     esac
-    [[ ${*:1:4} == 'load docker-image --name decant' ]]
+    [[ ${*:1:4} == 'load docker-image --name decant' ]] || return
     ctr=$("$REPO/tests/cluster/build" containerd)/ctr
     version=$(sed -n 's/^appVersion: //p' "$REPO/deploy/helm/decant/Chart.yaml")
     for name in "${@:5}"; do
