@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * tests/lib/fake_affinity.c - with LD_PRELOAD, makes a program believe that it may run on
+ * perf/threads/fake_affinity.c - with LD_PRELOAD, makes a program believe that it may run on
  * $PROCESSORS processors. A CPU quota of its cgroup still applies.
  */
 #include <sched.h>
