@@ -6,6 +6,7 @@ decant_test(unit retrying_call SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_serv
 decant_test(unit http_err LINK decant_net)
 decant_test(unit http_head LINK decant_net)
 decant_test(unit http_limits SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c LINK decant_net)
+decant_test(unit receive_threads SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c LINK decant_net)
 decant_test(unit loop LINK decant_net)
 decant_test(unit proxy LINK decant_net)
 decant_test(unit rate LINK decant_net)
