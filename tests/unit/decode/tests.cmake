@@ -10,3 +10,4 @@ decant_test(unit decode_kept
     LINK stages_of_tests decant_decode decant_format decant_filter)
 decant_test(unit deflate64 SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/pack.c LINK stages_of_tests decant_decode)
 decant_test(unit bzip2_parallel LINK stages_of_tests decant_decode)
+decant_test(unit zstd_parallel LINK stages_of_tests decant_decode)
