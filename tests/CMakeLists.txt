@@ -50,6 +50,24 @@ function(decant_test layer name)
         ENVIRONMENT_MODIFICATION PATH=path_list_append:/usr/sbin)
 endfunction()
 
+# fake_processors(TARGET): $PROCESSORS sets the number of processors for which the program starts threads.
+function(fake_processors target)
+    tests_share(objects ${PROJECT_SOURCE_DIR}/tests/lib/processors.c)
+    target_sources(${target} PRIVATE ${objects})
+    target_link_options(${target} PRIVATE LINKER:--wrap=dc_count_processors)
+endfunction()
+
+# repeat_with_processors(LAYER NAME COUNT...): repeats a decant_test() as on nodes of these sizes.
+function(repeat_with_processors layer name)
+    fake_processors(test_${name})
+    foreach(n IN LISTS ARGN)
+        add_test(NAME ${layer}/${name}_${n}_threads COMMAND test_${name})
+        set_tests_properties(${layer}/${name}_${n}_threads PROPERTIES LABELS ${layer} TIMEOUT 900
+            SKIP_RETURN_CODE 77 ENVIRONMENT PROCESSORS=${n}
+            ENVIRONMENT_MODIFICATION PATH=path_list_append:/usr/sbin)
+    endforeach()
+endfunction()
+
 # The layer debian13 repeats the tests with this label on the libraries of the released images.
 add_custom_target(debian13)
 function(label_directory_for_debian13)
@@ -78,7 +96,7 @@ add_subdirectory(cluster/velero_kubevirt)
 # Tests start these programs thousands of times. As shared libraries, gcc's two sanitizers each
 # have 6 MB of variables, which the leak check reads at every exit; linked statically they share them.
 if(DECANT_SANITIZE MATCHES address AND CMAKE_C_COMPILER_ID STREQUAL GNU)
-    foreach(program IN ITEMS decant decant-confined roundtrip_agent)
+    foreach(program IN ITEMS decant decant_any_size decant-confined roundtrip_agent)
         target_link_options(${program} PRIVATE -static-libasan -static-libubsan -rdynamic)
     endforeach()
 endif()

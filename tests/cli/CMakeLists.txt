@@ -11,6 +11,20 @@ foreach(script advice archives buckets confinement extents failures files-hub fi
     set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900 COST 60)
 endforeach()
 set_tests_properties(pipeline/cli-advice pipeline/cli-journal pipeline/cli-move-warnings pipeline/cli-nbd pipeline/cli-restarts pipeline/cli-space-checks pipeline/cli-support-bundle PROPERTIES SKIP_RETURN_CODE 77)
+
+# The same program as on a large node, where threads receive, decompress and write.
+add_executable(decant_any_size ${PROJECT_SOURCE_DIR}/populator/cli/main.c)
+target_link_libraries(decant_any_size PRIVATE decant_cli wipe_on_free sandboxed_child)
+fake_processors(decant_any_size)
+set_target_properties(decant_any_size PROPERTIES OUTPUT_NAME decant
+    RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/any_size)
+foreach(script files-hub journal odd-servers restore-chain)
+    add_test(NAME pipeline/cli-${script}_16_threads CONFIGURATIONS prepared
+        COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:decant_any_size>)
+    set_tests_properties(pipeline/cli-${script}_16_threads PROPERTIES LABELS pipeline TIMEOUT 900 COST 60
+        SKIP_RETURN_CODE 77 ENVIRONMENT PROCESSORS=16)
+endforeach()
+
 foreach(script agent-child agent-sidecar)
     add_test(NAME pipeline/cli-${script} CONFIGURATIONS prepared COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:decant-node>)
     set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900

@@ -68,14 +68,11 @@ set_tests_properties(pipeline/embed PROPERTIES LABELS pipeline TIMEOUT 900
 add_executable(share_bench EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/perf/share/bench.c)
 target_link_libraries(share_bench PRIVATE decant_fill)
 set_target_properties(share_bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-# Tests decompression with 1 and 16 processors, however many this machine has.
+# The smallest node and a large one, whatever this machine has.
 foreach(name qcow2 fill_checksum fill_packed)
-    target_sources(test_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/processors.c)
-    target_link_options(test_${name} PRIVATE LINKER:--wrap=dc_count_processors)
-    foreach(n 1 16)
-        add_test(NAME pipeline/${name}_${n}_threads COMMAND test_${name})
-        set_tests_properties(pipeline/${name}_${n}_threads PROPERTIES LABELS pipeline TIMEOUT 900
-            SKIP_RETURN_CODE 77 ENVIRONMENT PROCESSORS=${n}
-            ENVIRONMENT_MODIFICATION PATH=path_list_append:/usr/sbin)
-    endforeach()
+    repeat_with_processors(pipeline ${name} 1 16)
+endforeach()
+# With fewer than four processors, the event loop receives all data.
+foreach(name fill_again fill_device fill_http fill_mirrors fill_resume fill_tls fill_torture)
+    repeat_with_processors(pipeline ${name} 16)
 endforeach()

@@ -16,13 +16,14 @@
 #include "files/page_cache_eviction.h"
 
 static unsigned advised;
+static off_t advised_end;
 
 int __wrap_posix_fadvise(int fd, off_t from, off_t len, int advice);
 
 int __wrap_posix_fadvise(int fd, off_t from, off_t len, int advice)
 {
-    (void)from;
-    (void)len;
+    assert_int_equal(from, 0); /* Pages that were dirty at an earlier call are tried again. */
+    advised_end = len;
     assert_true(fcntl(fd, F_GETFD) >= 0);
     advised += advice == POSIX_FADV_DONTNEED;
     return 0;
@@ -32,12 +33,12 @@ static void files_are_dropped_at_a_distance(void **state)
 {
     static const struct {
         uint64_t bytes;
-        unsigned files, dropped;
-    } rows[] = {{4096, 100, 0},
-                {256 * DC_KIB, 100, 100 - (PAGE_DROP_FILES - 1)},
-                {DC_MIB, 15, 0},
-                {8 * DC_MIB, 10, 8},
-                {DC_GIB, 3, 2}};
+        unsigned files, written_back, dropped;
+    } rows[] = {{4096, 100, 0, 0},
+                {256 * DC_KIB, 100, 100, 100 - (PAGE_DROP_FILES - 1)},
+                {DC_MIB, 7, 7, 0},
+                {8 * DC_MIB, 10, 10, 8},
+                {DC_GIB, 3, 3, 2}};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -49,7 +50,7 @@ static void files_are_dropped_at_a_distance(void **state)
         advised = 0;
         for (unsigned k = 0; k < rows[i].files; k++)
             page_drop_add(&d, ends[1], rows[i].bytes);
-        assert_int_equal(advised, rows[i].dropped);
+        assert_int_equal(advised, rows[i].written_back + rows[i].dropped);
         page_drop_done(&d);
         assert_int_equal(close(ends[1]), 0);
         assert_int_equal(read(ends[0], &byte, 1), 0); /* no copy of the other end is left */
@@ -65,10 +66,10 @@ static void a_large_file_is_dropped_as_it_grows(void **state)
     advised = 0;
     for (uint64_t used = 0; used <= 256 * DC_MIB; used += DC_MIB) {
         page_drop_behind(STDERR_FILENO, used, &dropped);
-        assert_true(used - dropped < 64 * DC_MIB);
-        assert_true(dropped == 0 || used - dropped >= 32 * DC_MIB);
+        assert_true(used - dropped < 8 * DC_MIB);
+        assert_true(dropped == 0 || (uint64_t)advised_end == dropped);
     }
-    assert_int_equal(advised, 7);
+    assert_int_equal(advised, 32);
 }
 
 int main(void)

@@ -24,6 +24,7 @@ struct network {
 
 struct download {
     struct connection_tuner width;
+    unsigned limit; /* 0 means MOST. */
     unsigned widest;
     uint64_t parallel_ms;
 };
@@ -42,7 +43,7 @@ static void take_sample(struct download *d, const struct network *n, unsigned on
                                              .blocked_ms = n->is_blocked ? SAMPLE_MS : 0,
                                              .parts = 1};
 
-    connection_tuner_update(&d->width, &sample, connections, MOST);
+    connection_tuner_update(&d->width, &sample, connections, d->limit > 0 ? d->limit : MOST);
     d->widest = DC_MAX(d->widest, d->width.connections);
     d->parallel_ms += connections > 1 ? SAMPLE_MS : 0;
 }
@@ -80,6 +81,24 @@ static void connection_count_settles_where_more_gain_nothing(void **state)
             fail_msg("row %zu: %u connections, and %u at most", i, d.width.connections,
                      d.widest);
     }
+}
+
+static void with_threads_more_connections_follow_a_fast_one(void **state)
+{
+    struct download d = {.width = {.connections = 1, .has_threads = true}};
+
+    (void)state;
+    assert_in_range(run_for(&d, (struct network){900 * MB, 9000 * MB, 1, false}, 5), 10, 16);
+}
+
+static void a_higher_limit_is_used_at_once(void **state)
+{
+    struct download d = {.width.connections = 1, .limit = 8};
+
+    (void)state;
+    assert_int_equal(run_for(&d, throttled, 60), 8);
+    d.limit = MOST;
+    assert_int_equal(run_for(&d, throttled, 2), MOST);
 }
 
 static void connections_are_closed_when_the_gain_ends(void **state)
@@ -228,6 +247,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(requests_are_limited_only_where_that_costs_little),
         cmocka_unit_test(connection_count_settles_where_more_gain_nothing),
+        cmocka_unit_test(with_threads_more_connections_follow_a_fast_one),
+        cmocka_unit_test(a_higher_limit_is_used_at_once),
         cmocka_unit_test(connections_are_closed_when_the_gain_ends),
         cmocka_unit_test(fewer_connections_are_tried),
         cmocka_unit_test(trials_without_a_gain_become_rare),
