@@ -35,6 +35,8 @@
 #include "net/http.h"
 
 #define CHECKPOINT_NS DC_NS_PER_S
+/* With less unflushed data than this, a slow checkpoint does not pause the download. */
+#define UNSAVED_TOLERATED_BYTES (48 * DC_MIB)
 
 enum files_state {
     FILES_LIST,
@@ -57,6 +59,7 @@ struct staging_task {
     struct dc_loop_work completion;
     uint64_t covers; /* Bytes from this run that are durable once the task succeeds. */
     struct dc_err err;
+    uint64_t started_ns;
 };
 
 /*
@@ -131,7 +134,8 @@ static void start_task(struct dc_files_fill *f,
     f->task = (struct staging_task){.run = run,
                                     .thread = {.run = run_task, .arg = f},
                                     .completion.run = on_task_done,
-                                    .covers = f->saved.written};
+                                    .covers = f->saved.written,
+                                    .started_ns = dc_clock_ns()};
     int rc = dc_threads_start(&f->task.thread, 1);
     if (rc == 0)
         return;
@@ -206,6 +210,13 @@ static bool is_checkpoint_due(const struct dc_files_fill *f)
 
     return (now.written > f->saved.written || now.files > f->saved.files) &&
            dc_clock_ns() - f->saved_ns >= CHECKPOINT_NS;
+}
+
+/* The storage is slower than the network. Reading on would pile up dirty pages. */
+static bool is_checkpoint_overdue(const struct dc_files_fill *f)
+{
+    return f->task.run && dc_clock_ns() - f->task.started_ns >= CHECKPOINT_NS &&
+           get_counts(f).written >= f->durable + UNSAVED_TOLERATED_BYTES;
 }
 
 /* --- State handlers. Each returns the next state, or its own state to wait or fail. --- */
@@ -302,6 +313,8 @@ static enum files_state await_preparation(struct dc_files_fill *f, struct dc_err
  */
 static bool step_download(struct dc_files_fill *f, struct dc_err *err)
 {
+    if (is_checkpoint_overdue(f))
+        return false;
     const enum dc_pull got = download_step(f->download, count_connections(f->spec), err);
 
     if (got == DC_PULL_WAIT && !f->task.run && is_checkpoint_due(f))

@@ -167,25 +167,36 @@ static bool has_entry(const struct run *r, const char *name)
     return access(path, F_OK) == 0;
 }
 
-static void a_kill_costs_64_mib_at_most(void **state)
+static void a_stalled_checkpoint_pauses_the_download(void **state)
 {
-    static const char list[] = LIST(OBJECT("large", 83886080, "t-2"));
-    dc_autofree char *zeros = calloc(80, DC_MIB);
-    const struct t_reply script[] = {
-        {REPLY(list)}, {.status = 501}, {.body = zeros, .len = 80 * DC_MIB, .etag = "\"t-2\""}};
+    static const char list[] = LIST(OBJECT("large", 209715200, "t-2"));
+    dc_autofree char *zeros = calloc(200, DC_MIB);
+    /* At most 20 MiB/s, so the checkpoint is overdue before 48 MiB are written. */
+    const struct t_reply script[] = {{REPLY(list)},
+                                     {.status = 501},
+                                     {.body = zeros,
+                                      .len = 200 * DC_MIB,
+                                      .etag = "\"t-2\"",
+                                      .fragment = DC_MIB,
+                                      .pace_ms = 50}};
     struct run *r = *state;
 
+    r->connections = 1;
     r->server = t_server_start(script, DC_LEN(script));
     hold_flushes(true);
     start_fill(r);
     while (r->fill && r->progress.written < 48 * DC_MIB)
         step_loop(r);
-    for (uint64_t until = dc_clock_ms() + 500; dc_clock_ms() < until;)
-        step_loop(r); /* a fill without a limit goes on meanwhile */
-    assert_int_equal(r->progress.durable, 0);
-    assert_in_range(r->progress.pulled, 48 * DC_MIB, 53 * DC_MIB);
-    dc_fill_cancel(r->fill);
+    for (uint64_t until = dc_clock_ms() + 1500; dc_clock_ms() < until;)
+        step_loop(r); /* An import that does not pause would continue meanwhile. */
+    const struct dc_fill_progress paused = r->progress;
     hold_flushes(false);
+    assert_int_equal(paused.durable, 0);
+    assert_in_range(paused.pulled, 48 * DC_MIB, 58 * DC_MIB);
+    while (r->fill && r->progress.written < 64 * DC_MIB)
+        step_loop(r);
+    assert_non_null(r->fill);
+    dc_fill_cancel(r->fill);
     while (r->fill)
         step_loop(r);
     assert_true(r->progress.resumable);
@@ -591,7 +602,8 @@ static void folders_end_with_a_slash(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_kill_costs_64_mib_at_most, begin_test, end_test),
+        cmocka_unit_test_setup_teardown(a_stalled_checkpoint_pauses_the_download, begin_test,
+                                        end_test),
         cmocka_unit_test_setup_teardown(moves_go_on_after_a_crash, begin_test, end_test),
         cmocka_unit_test_setup_teardown(a_failed_flush_is_not_repeated, begin_test, end_test),
         cmocka_unit_test_setup_teardown(full_storage_is_worth_another_try, begin_test,
