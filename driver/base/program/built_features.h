@@ -18,7 +18,9 @@
 /* Returns false only for a feature that this build leaves out. */
 bool dc_is_feature_built(const char *feature);
 
-/* Returns the features that are left out, such as "protection, cdi", or NULL in a full build. */
+/*
+ * Returns the features that are left out, such as "protection, cdi", or NULL in a full build.
+ */
 const char *dc_list_missing_features(void);
 
 /*

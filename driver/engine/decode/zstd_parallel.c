@@ -46,7 +46,9 @@ struct job {
 struct zstd_parallel {
     struct dc_work_pool pool;
     ZSTD_DCtx *contexts[MAX_THREADS];
-    /* Running totals of jobs, used modulo `n_jobs` as indexes. Job `started` is being filled. */
+    /*
+     * Running totals of jobs, used modulo `n_jobs` as indexes. Job `started` is being filled.
+     */
     uint64_t started, delivered;
     /* The start of an incomplete frame, which follows a job's whole ones. */
     const uint8_t *partial;

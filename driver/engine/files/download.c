@@ -492,7 +492,10 @@ static int start_file(struct open_file *f, struct dc_err *err)
     return step_file(f, err);
 }
 
-/* Returns the file with the most bytes left that has no share of the spare connections, or NULL. */
+/*
+ * Returns the file with the most bytes left that has no share of the spare connections, or
+ * NULL.
+ */
 static struct open_file *find_largest_unshared_file(struct download *d)
 {
     struct open_file *best = NULL;

@@ -3,8 +3,8 @@
  * files/page_cache_eviction.h - evicts written data from the page cache. Not thread-safe.
  *
  * Otherwise a fill pushes other programs' data out of memory, and a VM has to get every new
- * page from its host. Dirty pages cannot be dropped, but the attempt starts their writeback, which
- * also keeps the disk busy between checkpoints. Each page is therefore tried again later.
+ * page from its host. Dirty pages cannot be dropped, but the attempt starts their writeback,
+ * which also keeps the disk busy between checkpoints. Each page is therefore tried again later.
  */
 #pragma once
 #include <stdint.h>

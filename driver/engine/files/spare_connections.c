@@ -4,7 +4,9 @@
 
 #include "base/num.h"
 
-/* With fewer spare connections for each file, the shares would hardly be faster than streams. */
+/*
+ * With fewer spare connections for each file, the shares would hardly be faster than streams.
+ */
 enum { MIN_SHARE_CONNECTIONS = 3 };
 
 void spare_connections_init(struct spare_connections *c, struct dc_parallel_ranges *ranges)

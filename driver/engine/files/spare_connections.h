@@ -2,9 +2,10 @@
 /*
  * files/spare_connections.h - divides the connections that no file needs among the large files.
  *
- * A file with a share downloads in parallel ranges (source/http/parallel_ranges.h). Several files
- * have one at once, because each is hashed and written by only one thread. A share remembers how
- * many connections were useful, so that the next file need not measure that again.
+ * A file with a share downloads in parallel ranges (source/http/parallel_ranges.h). Several
+ * files have one at once, because each is hashed and written by only one thread. A share
+ * remembers how many connections were useful, so that the next file need not measure that
+ * again.
  */
 #pragma once
 #include "source/http/parallel_ranges.h"

@@ -7,8 +7,8 @@
 struct dc_codec_io;
 
 /*
- * Opens a source that decrypts a whole encrypted volume. It owns `stored`, and closes it even if
- * this fails.
+ * Opens a source that decrypts a whole encrypted volume. It owns `stored`, and closes it even
+ * if this fails.
  */
 int source_decrypt_whole(struct dc_loop *loop, struct dc_source *stored, const char *key,
                          const struct dc_source_options *options, struct dc_waker waker,

@@ -29,9 +29,9 @@ struct dc_memory_account;
  */
 unsigned dc_http_count_threads(uint64_t memory_bytes, uint64_t *ret_bytes);
 /*
- * Lets up to this many threads receive and decrypt large responses, one each. The callbacks still
- * run on the loop. If a thread or its memory is not available, the loop does its work. Call this
- * before the first request. `account` may be NULL.
+ * Lets up to this many threads receive and decrypt large responses, one each. The callbacks
+ * still run on the loop. If a thread or its memory is not available, the loop does its work.
+ * Call this before the first request. `account` may be NULL.
  */
 void dc_http_allow_threads(struct dc_http *http, unsigned threads,
                            struct dc_memory_account *account);
@@ -167,8 +167,9 @@ struct dc_http_events {
     enum dc_http_take (*body)(void *arg, const void *data, size_t len);
     /*
      * Optional. Returns the memory in which the body belongs, `ahead` bytes after the data that
-     * body() has taken, and may reduce *len. Returns NULL if there is none. A receive thread may
-     * write there until the request ends or is cancelled, and body() then gets that pointer.
+     * body() has taken, and may reduce *len. Returns NULL if there is none. A receive thread
+     * may write there until the request ends or is cancelled, and body() then gets that
+     * pointer.
      */
     void *(*place)(void *arg, size_t ahead, size_t *len);
     /*

@@ -13,8 +13,8 @@ enum { SEGMENTS = 8 };
 
 enum {
     /*
-     * Waking the loop costs as much as copying 50 KiB, so it is told of new data only after this
-     * many segments, or this long after the last time.
+     * Waking the loop costs as much as copying 50 KiB, so it is told of new data only after
+     * this many segments, or this long after the last time.
      */
     BATCH_SEGMENTS = SEGMENTS / 2,
     BATCH_MS = 5,

@@ -3,9 +3,9 @@
  * source/http/connection_tuner.h - chooses the number of connections for a parallel download.
  * No I/O.
  *
- * More connections help only if the server, the latency or a thread limits each one. In that case each
- * new connection is about as fast as the single stream was. If they get slower instead, the
- * link is saturated, and any gain comes at the expense of its other users.
+ * More connections help only if the server, the latency or a thread limits each one. In that
+ * case each new connection is about as fast as the single stream was. If they get slower
+ * instead, the link is saturated, and any gain comes at the expense of its other users.
  *
  * The count therefore grows while the rate per connection holds, and shrinks when that rate
  * falls. Half as many connections are tried periodically, because the single stream may have

@@ -168,8 +168,8 @@ static enum dc_http_take on_part_body(void *arg, const void *data, size_t len)
 }
 
 /*
- * Lets a thread receive into the window. Not while the stream runs, because that can overtake the
- * part, and the window then reuses the pages.
+ * Lets a thread receive into the window. Not while the stream runs, because that can overtake
+ * the part, and the window then reuses the pages.
  */
 static void *find_part_place(void *arg, size_t ahead, size_t *len)
 {

@@ -24,8 +24,8 @@ bool reorder_window_init(struct reorder_window *w, uint64_t start, uint64_t byte
 void reorder_window_done(struct reorder_window *w);
 
 /*
- * Returns the memory for file offset `off`, which must lie within the window, and reduces `*len` to
- * the length that is contiguous.
+ * Returns the memory for file offset `off`, which must lie within the window, and reduces
+ * `*len` to the length that is contiguous.
  */
 char *reorder_window_find_place(struct reorder_window *w, uint64_t off, size_t *len);
 /* Stores data at file offset `off`, unless it was received into its place. */
