@@ -132,9 +132,6 @@ int dc_fail_first_at(struct dc_err *err, const char *at, enum dc_err_kind kind, 
     va_start(ap, fmt);
     set_error(err, at, kind, sys, fmt, ap);
     va_end(ap);
-    /* After a failed allocation, callers only name the object that they needed. */
-    if (kind == DC_NO_MEMORY && sys == 0 && !strstr(err->msg, "memory"))
-        msg_add(err, ": out of memory");
     return -1;
 }
 

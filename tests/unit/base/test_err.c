@@ -27,21 +27,6 @@ static void context_is_prepended_to_the_message(void **state)
     assert_int_equal(err.kind, DC_OK);
 }
 
-static void failed_allocation_reports_out_of_memory_once(void **state)
-{
-    struct dc_err err = {0};
-
-    (void)state;
-    (void)dc_fail(&err, DC_NO_MEMORY, 0, "write buffers");
-    assert_string_equal(err.msg, "write buffers: out of memory");
-    dc_err_clear(&err);
-    (void)dc_fail(&err, DC_NO_MEMORY, 0, "the image needs 2 GiB of memory");
-    assert_string_equal(err.msg, "the image needs 2 GiB of memory");
-    dc_err_clear(&err);
-    (void)dc_fail(&err, DC_NO_MEMORY, EMFILE, "create an eventfd");
-    assert_string_equal(err.msg, "create an eventfd: Too many open files");
-}
-
 static void long_texts_are_cut_between_characters(void **state)
 {
     char name[600];
@@ -166,7 +151,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(context_is_prepended_to_the_message),
-        cmocka_unit_test(failed_allocation_reports_out_of_memory_once),
         cmocka_unit_test(long_texts_are_cut_between_characters),
         cmocka_unit_test(each_kind_has_a_unique_reason_and_a_grpc_code),
         cmocka_unit_test(fields_outlast_any_text),

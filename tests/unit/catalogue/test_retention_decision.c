@@ -277,7 +277,7 @@ static void a_failed_allocation_is_reported(void **state)
     (void)state;
     t_fault_arm(0);
     assert_int_equal(dc_catalogue_apply_retention(&(struct dc_prune_policy){0}, &c, &err), -1);
-    assert_string_equal(err.msg, "list of backups: out of memory");
+    assert_string_equal(err.msg, "list of backups");
     t_fault_arm(1);
     assert_int_equal(
         dc_catalogue_apply_retention(&(struct dc_prune_policy){0}, &c, &(struct dc_err){0}),
