@@ -129,7 +129,9 @@ static int assign_multi(struct dc_http_req *req, struct dc_err *err)
     const uint64_t origin = dc_hash_text(req->url.origin);
     struct http_multi *m = take_multi(http, origin);
 
-    if (!m && !(m = http_multi_new(http->loop, on_multi_event)))
+    if (!m)
+        m = http_multi_new(http->loop, on_multi_event);
+    if (!m)
         return dc_fail(err, DC_NO_MEMORY, 0, "http client");
     m->http = http;
     m->origin = origin;

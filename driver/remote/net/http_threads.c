@@ -108,13 +108,16 @@ static struct receive_thread *find_idle_thread(struct http_threads *t)
         if (receive_thread_is_idle(t->all[i]))
             return t->all[i];
     }
-    if (t->n < t->limit &&
-        dc_memory_grow(&t->memory, (t->n + 1) * RECEIVE_THREAD_BYTES, &(struct dc_err){0}) ==
-            0 &&
-        (t->all[t->n] = receive_thread_new(&t->wakeup)))
-        return t->all[t->n++];
-    t->limit = t->n;
-    return NULL;
+    const bool may_start =
+        t->n < t->limit &&
+        dc_memory_grow(&t->memory, (t->n + 1) * RECEIVE_THREAD_BYTES, &(struct dc_err){0}) == 0;
+    struct receive_thread *thread = may_start ? receive_thread_new(&t->wakeup) : NULL;
+
+    if (thread)
+        t->all[t->n++] = thread;
+    else
+        t->limit = t->n;
+    return thread;
 }
 
 /* A body of unknown length is expected to be at least twice as long as it is so far. */
