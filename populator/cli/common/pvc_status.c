@@ -213,7 +213,7 @@ static bool is_routine_step(const struct cli_claim *c)
 int cli_check_provisioning(const struct cli_session *s, const struct cli_claim *c,
                            struct dc_err *err)
 {
-    /* Messages of sig-storage-lib-external-provisioner and two releases of local-path. */
+    /* Not our text: sig-storage-lib-external-provisioner and two releases of local-path. */
     static const struct {
         const char *message, *lacks, *option;
     } refusals[] = {

@@ -15,6 +15,7 @@
 #include "cli/common/backup_names.h"
 #include "cli/protect/operation.h"
 #include "cli/protect/schedule.h"
+#include "cli/protect/schedule_options.h"
 #include "kube/object.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "shared/volumes/push_waits.h"

@@ -12,7 +12,6 @@
 #include "cli/common/backup_names.h"
 #include "cli/common/manifests.h"
 #include "cli/common/preflight.h"
-#include "cli/protect/schedule.h"
 #include "cli/protect/schedule_options.h"
 #include "cli/protect/snapshot_spec.h"
 #include "kube/object.h"

@@ -589,13 +589,6 @@ static int set_up_objects(struct schedule *c, json_t *spec, struct dc_err *err)
                : 0;
 }
 
-const char *cli_get_schedule_name(const struct cli_settings *s)
-{
-    const char *slash = strchr(s->object, '/');
-
-    return s->name ? s->name : slash ? slash + 1 : s->object;
-}
-
 int cli_set_up_schedule(struct cli_session *session, const struct cli_settings *s,
                         enum copy_exit *ret_code, struct dc_err *err)
 {

@@ -12,5 +12,3 @@
  */
 int cli_set_up_schedule(struct cli_session *session, const struct cli_settings *s,
                         enum copy_exit *ret_code, struct dc_err *err);
-/* Return the name for the scheduled WorkloadSnapshot and its VolumeExport. */
-const char *cli_get_schedule_name(const struct cli_settings *s);

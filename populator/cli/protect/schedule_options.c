@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/schedule_options.c - --cron and --include, for new and existing schedules. */
+/* cli/protect/schedule_options.c - the name, --cron and --include of a schedule. */
 #include "cli/protect/schedule_options.h"
 
 #include <string.h>
@@ -8,6 +8,13 @@
 #include "base/err.h"
 #include "base/num.h"
 #include "runtime/schedule/schedule.h"
+
+const char *cli_get_schedule_name(const struct cli_settings *s)
+{
+    const char *slash = strchr(s->object, '/');
+
+    return s->name ? s->name : slash ? slash + 1 : s->object;
+}
 
 int cli_check_cron(const struct cli_settings *s, struct dc_err *err)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/schedule_options.h - --cron and --include, for new and existing schedules. */
+/* cli/protect/schedule_options.h - the name, --cron and --include of a schedule. */
 #pragma once
 #include "cli/common/cluster_session.h"
 
@@ -8,6 +8,8 @@ struct cli_schedule_traits {
     bool has_only_claims; /* Its source is one or more PVCs, rather than a workload. */
 };
 
+/* Returns the name for the scheduled WorkloadSnapshot and its VolumeExport. */
+const char *cli_get_schedule_name(const struct cli_settings *s);
 int cli_check_cron(const struct cli_settings *s, struct dc_err *err);
 /* Checks that --include and --exclude are valid for such a schedule. */
 int cli_check_related_kinds(const struct cli_settings *s, const struct cli_schedule_traits *t,
