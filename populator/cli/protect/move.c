@@ -131,17 +131,24 @@ static bool is_refused_as_running(const struct dc_ws_refusal *refusal)
 
 /*
  * Runs the controller's checks, and returns the status with which the move would begin, or NULL
- * if any check fails. An unknown node or a missing --stop does not end the checks.
+ * if any check fails. An unknown node or StorageClass, or a missing --stop, does not end the
+ * checks.
  */
 static json_t *plan_move(struct cli_session *s, const json_t *move,
                          const struct dc_wr_findings *f, struct dc_err *err)
 {
+    const char *class = s->settings->storage_class;
     struct dc_wr_findings checked = *f;
     struct dc_ws_refusal refusal = {0};
     struct dc_err found = {0};
 
     if (require_node(s, f->nodes, err) != 0)
         checked.nodes = NULL;
+    if (class && f->classes && !dc_json_find(f->classes, "metadata.name", class)) {
+        checked.classes = NULL;
+        (void)cli_require_class(s, class, &found);
+        (void)cli_collect_failure(s, &found, err);
+    }
     dc_autojson json_t *status = dc_wr_build_initial_status(move, &checked, "", &refusal);
 
     if (!s->settings->stop && is_refused_as_running(&refusal)) {
