@@ -29,7 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_export(manifest.export);
     if (dc_gw_range_parse(text, total, &first, &end) == DC_GW_PART)
         assert(first < end && end <= total);
-    if (range_parse(text, &range))
+    if (parse_range(text, &range))
         assert(range.len > 0 && range.first < range.total &&
                range.len <= range.total - range.first);
     assert(!dc_gw_etag_listed(text, "tag") || strstr(text, "\"tag\"") || strchr(text, '*'));
