@@ -322,18 +322,6 @@ static int set_access_acl_by_name(int dir, const char *name, struct archive_entr
     return 0;
 }
 
-/*
- * glibc needs /proc to implement AT_SYMLINK_NOFOLLOW. A sandbox without /proc has its own root
- * directory, which no symlink can escape.
- */
-static int set_mode_by_name(int dir, const char *name, mode_t mode)
-{
-    struct stat st;
-    const bool is_shut_in = dc_broker() && stat("/proc/self/fd", &st) != 0;
-
-    return fchmodat(dir, name, mode, is_shut_in ? 0 : AT_SYMLINK_NOFOLLOW);
-}
-
 int meta_apply_by_name(int dir, const char *name, struct archive_entry *e,
                        const struct dc_archive_options *options, struct meta_skipped *left,
                        struct dc_err *err)
@@ -343,7 +331,7 @@ int meta_apply_by_name(int dir, const char *name, struct archive_entry *e,
     if (read_meta(e, options->owners, &m, err) != 0 ||
         set_owner(dir, name, &m, options, left, err) != 0)
         return -1;
-    if (archive_entry_filetype(e) != AE_IFLNK && set_mode_by_name(dir, name, m.mode) != 0)
+    if (archive_entry_filetype(e) != AE_IFLNK && tree_set_mode(dir, name, m.mode) != 0)
         return dc_fail(err, tree_target_error_kind(errno), errno, "set its permissions");
     if (set_access_acl_by_name(dir, name, e, options, err) != 0)
         return -1;

@@ -19,6 +19,7 @@
 #include "base/num.h"
 #include "base/system/file_system.h"
 #include "base/system/files.h"
+#include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
 
 /* File systems that do not track blocks or inodes report a total of 0. */
@@ -372,6 +373,18 @@ int tree_make_file(struct tree *t, const char *path, int *ret_fd, struct dc_err 
     return 0;
 }
 
+/*
+ * glibc needs /proc to implement AT_SYMLINK_NOFOLLOW. A sandbox without /proc has its own root
+ * directory, which no symlink can escape.
+ */
+int tree_set_mode(int dir, const char *name, mode_t mode)
+{
+    struct stat st;
+    const bool lacks_proc = dc_broker() && stat("/proc/self/fd", &st) != 0;
+
+    return fchmodat(dir, name, mode, lacks_proc ? 0 : AT_SYMLINK_NOFOLLOW);
+}
+
 int tree_reopen_file(struct tree *t, const char *path, int *ret_fd, struct dc_err *err)
 {
     const char *name = NULL;
@@ -382,7 +395,7 @@ int tree_reopen_file(struct tree *t, const char *path, int *ret_fd, struct dc_er
         return -1;
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode))
         return dc_fail(err, DC_DEVICE, 0, "the file of the interrupted restore is missing");
-    if ((st.st_mode & 07777) != 0600 && fchmodat(dir, name, 0600, AT_SYMLINK_NOFOLLOW) != 0)
+    if ((st.st_mode & 07777) != 0600 && tree_set_mode(dir, name, 0600) != 0)
         return dc_fail(err, tree_target_error_kind(errno), errno, "make the file writable");
     int fd = openat(dir, name, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)

@@ -71,6 +71,8 @@ int tree_make_node(struct tree *t, const char *path, mode_t type, dev_t dev,
                    struct dc_err *err);
 /* Opens an existing regular file for writing, and sets its mode to 0600. */
 int tree_reopen_file(struct tree *t, const char *path, int *ret_fd, struct dc_err *err);
+/* Like fchmodat(2), for an entry that is not a symlink. Also works in the sandbox. */
+int tree_set_mode(int dir, const char *name, mode_t mode);
 /* Creates a hard link to `to`, which is also relative to the root. */
 int tree_make_link(struct tree *t, const char *path, const char *to, struct dc_err *err);
 /* Creates a directory, keeping an existing one. "" is the root. */
