@@ -62,8 +62,32 @@ static bool is_valid_on_driver(const json_t *class, const char *key)
            !describe_expected_value(class, key);
 }
 
-json_t *cli_select_driver_annotations(json_t *annotations, const json_t *csi_driver)
+/* Returns a new object, or NULL if out of memory. */
+static json_t *merge_traits(const json_t *class, const json_t *advice, const json_t *csi_driver)
 {
+    dc_autojson json_t *annotations = json_object();
+    const char *key;
+    json_t *value;
+    size_t i;
+
+    /* Where both declare a trait, the StorageClass is an exception to the driver's rule. */
+    json_object_foreach (dc_json_at(class, "metadata.annotations"), key, value)
+        if (!dc_json_annotation(csi_driver, key) &&
+            json_object_set(annotations, key, value) != 0)
+            return NULL;
+    json_array_foreach (advice, i, value)
+        if (dc_json_bool(value, "measured") &&
+            json_object_set(annotations, dc_json_str(value, "annotation"),
+                            json_object_get(value, "value")) != 0)
+            return NULL;
+    return dc_steal(annotations);
+}
+
+json_t *cli_select_driver_annotations(const json_t *tested_class, const json_t *advice,
+                                      const json_t *csi_driver)
+{
+    dc_autojson json_t *annotations =
+        csi_driver ? merge_traits(tested_class, advice, csi_driver) : json_object();
     dc_autojson json_t *class = json_pack("{s{sO}}", "metadata", "annotations", annotations);
     dc_autojson json_t *selected = json_object();
     const char *key;

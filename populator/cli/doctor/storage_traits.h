@@ -10,11 +10,13 @@
 json_t *cli_describe_traits(const json_t *class, const json_t *csi_drivers);
 
 /*
- * Returns the annotations that would give all StorageClasses of a driver the traits that
- * `annotations` declares for one of them, as a new object. It omits invalid values, and those
- * that the CSIDriver already has. Returns NULL if out of memory.
+ * Returns the annotations that would give all StorageClasses of a driver the traits of the
+ * tested one, as a new object: those measured in `advice`, and those that only the StorageClass
+ * declares. It omits invalid values, and those that the CSIDriver already has. Returns NULL if
+ * out of memory.
  */
-json_t *cli_select_driver_annotations(json_t *annotations, const json_t *csi_driver);
+json_t *cli_select_driver_annotations(const json_t *tested_class, const json_t *advice,
+                                      const json_t *csi_driver);
 
 /*
  * Reports the annotations of runtime/storage/traits.h that the controller ignores as invalid.

@@ -5,6 +5,7 @@
 #include "cli/common/storage_warnings.h"
 #include "cli/doctor/check.h"
 #include "cli/doctor/class_test/conclusions.h"
+#include "cli/doctor/storage_traits.h"
 #include "lib/scene.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/views.h"
@@ -149,6 +150,30 @@ static const struct scene_case views_of_earlier_versions_are_reported[] = {
     {"a PV whose loss is recorded", LOSSY "pv@" DC_ANNOTATION_NOT_PRESERVED "=links", ""},
 };
 
+static json_t *make_annotated(const char *key, const char *value)
+{
+    return json_pack("{s{s{ss}}}", "metadata", "annotations", key, value);
+}
+
+static void only_a_measurement_replaces_a_trait_of_the_driver(void **state)
+{
+    const char *key = DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME;
+    dc_autojson json_t *class = make_annotated(key, "false"),
+                       *driver = make_annotated(key, "true");
+    dc_autojson json_t *silent_driver = json_object();
+    dc_autojson json_t *advice =
+        json_pack("[{ss ss sb}]", "annotation", key, "value", "false", "measured", true);
+    dc_autojson json_t *declared = cli_select_driver_annotations(class, NULL, silent_driver);
+    dc_autojson json_t *overridden = cli_select_driver_annotations(class, NULL, driver);
+    dc_autojson json_t *measured = cli_select_driver_annotations(class, advice, driver);
+
+    (void)state;
+    assert_string_equal(json_string_value(json_object_get(declared, key)), "false");
+    assert_non_null(overridden);
+    assert_int_equal(json_object_size(overridden), 0);
+    assert_string_equal(json_string_value(json_object_get(measured, key)), "false");
+}
+
 int main(void)
 {
     static const struct scene_table tables[] = {
@@ -166,6 +191,7 @@ int main(void)
     };
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(exactness_needs_an_exact_copy),
+        cmocka_unit_test(only_a_measurement_replaces_a_trait_of_the_driver),
     };
 
     return scene_run_tables(tables, DC_LEN(tables)) | cmocka_run_group_tests(tests, NULL, NULL);

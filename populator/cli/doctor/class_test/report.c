@@ -98,25 +98,10 @@ int class_test_record(struct class_test *p, struct dc_err *err)
     return 0;
 }
 
-/*
- * Returns the StorageClass's declared and measured traits that its CSIDriver lacks, as a new
- * object of annotations. Returns NULL if out of memory.
- */
 static json_t *list_driver_annotations(const struct class_test *p)
 {
-    const json_t *csi_driver = dc_find_csi_driver(p->class, p->csi_drivers), *item;
-    json_t *declared = dc_json_at(p->class, "metadata.annotations");
-    dc_autojson json_t *annotations = declared ? json_copy(declared) : json_object();
-    size_t i;
-
-    if (!csi_driver)
-        return json_object();
-    json_array_foreach (p->advice, i, item)
-        if (dc_json_bool(item, "measured") &&
-            json_object_set(annotations, dc_json_str(item, "annotation"),
-                            json_object_get(item, "value")) != 0)
-            return NULL;
-    return cli_select_driver_annotations(annotations, csi_driver);
+    return cli_select_driver_annotations(p->class, p->advice,
+                                         dc_find_csi_driver(p->class, p->csi_drivers));
 }
 
 /* Users publish these reports, so omit the values of the StorageClass's parameters. */
