@@ -359,8 +359,12 @@ static enum cli_progress report_start(struct request *r, struct dc_err *err)
         return progress;
     if (!r->settings->no_wait && !r->has_begun)
         cli_warn_if_no_controller(&r->session);
-    (void)cli_print_result(r->settings->output, r->snapshot[0] ? r->snapshot : NULL,
-                           "a backup is requested", err);
+    (void)cli_print_result(
+        r->settings->output, r->snapshot[0] ? r->snapshot : NULL,
+        r->snapshot[0] && !r->export[0]
+            ? "a snapshot is requested; no VolumeExport stores it in a bucket"
+            : "a backup is requested",
+        err);
     explain_how_to_wait(r);
     return CLI_WAITS;
 }
