@@ -520,6 +520,18 @@ static void report_failure(struct schedule *c, size_t i, const json_t *condition
         (void)dc_fail(err, DC_PRECONDITION, 0, "nothing was set up");
 }
 
+/* Returns the condition that needs the user's attention, or NULL. */
+static const json_t *find_blocking_condition(const struct schedule *c, const json_t *object)
+{
+    const json_t *stalled = cli_get_condition(object, "Stalled"),
+                 *busy = cli_get_condition(object, "Reconciling");
+
+    if (dc_json_text_is(busy, "reason", "NoAgent") && dc_clock_ns() - c->began_ns > NO_AGENT_NS)
+        return busy;
+    /* The Secrets were checked earlier, so SecretNotFound means that one is unusable. */
+    return !stalled && dc_json_text_is(busy, "reason", "SecretNotFound") ? busy : stalled;
+}
+
 static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct schedule *c = arg;
@@ -533,17 +545,8 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
             continue;
         if (cli_get(c->session, c->manifests[i].kind, c->name, &object, err) != DC_KUBE_DONE)
             return CLI_FAILED;
-        const json_t *stalled = cli_get_condition(object, "Stalled"),
+        const json_t *stalled = find_blocking_condition(c, object),
                      *busy = cli_get_condition(object, "Reconciling");
-        /*
-         * The Secrets were checked earlier, so SecretNotFound means that one of them is
-         * unusable.
-         */
-        if (!stalled && dc_json_text_is(busy, "reason", "SecretNotFound"))
-            stalled = busy;
-        if (dc_json_text_is(busy, "reason", "NoAgent") &&
-            dc_clock_ns() - c->began_ns > NO_AGENT_NS)
-            stalled = busy;
         if (stalled) {
             report_failure(c, i, stalled, err);
             return CLI_FAILED;
