@@ -143,6 +143,35 @@ static const struct scene_case a_stop_needs_the_list_of_all_workloads[] = {
      "data stops=db workload.spec.replicas=0"},
 };
 
+static void describe_consistency(struct scene *s)
+{
+    begin_snapshot(s);
+    add_each(s, "", json_object_get(s->out.status, "sourceIndications"), "indication");
+    scene_add(s, true, "%s",
+              dc_json_text_or_empty(s->out.status, "volumeGroupSnapshot.reason"));
+}
+
+// clang-format off
+#define SECOND_VOLUME \
+    "logs.kind=PersistentVolumeClaim logs.spec.volumeName=pv2 logs.status.phase=Bound " \
+    "pv2.kind=PersistentVolume pv2.spec={'csi':{'driver':'d'},'claimRef':{'name':'logs'}} " \
+    "s.spec.source={'kind':'PersistentVolumeClaim','selector':{}} "
+// clang-format on
+
+static const struct scene_case the_status_reflects_pods_instances_and_group_classes[] = {
+    {"no pod uses the PVC", OF_PVC, "data UntestedStorage OneVolume"},
+    {"a pod uses the PVC", OF_PVC POD("p") "p.status.phase=Running",
+     "data UntestedStorage Online OneVolume"},
+    {"a VM is off", OF_VM, "data UntestedStorage Stopped OneVolume"},
+    {"a VM runs", OF_VM "vmi.kind=VirtualMachineInstance vmi.metadata.name=db",
+     "data UntestedStorage NoGuestAgent OneVolume"},
+    {"there is no group class", SECOND_VOLUME,
+     "data logs UntestedStorage NoGroupSnapshotClass"},
+    {"group snapshots are not installed",
+     SECOND_VOLUME "read.volumegroupsnapshotclasses=missing",
+     "data logs UntestedStorage NoVolumeGroupSnapshots"},
+};
+
 static void record_workloads(struct scene *s)
 {
     dc_autojson json_t *deployments = scene_list(s, DC_KUBE_DEPLOYMENT),
@@ -264,6 +293,8 @@ int main(void)
         SCENE_TABLE(the_record_shows_how_to_start_each_workload, WORKLOAD("db", "Deployment"),
                     record_workloads),
         SCENE_TABLE(a_snapshot_begins_only_with_every_response, SOURCE, begin_snapshot),
+        SCENE_TABLE(the_status_reflects_pods_instances_and_group_classes, SOURCE,
+                    describe_consistency),
         SCENE_TABLE(a_stop_needs_the_list_of_all_workloads, SOURCE OF_PVC STOP, begin_snapshot),
     };
 
