@@ -133,12 +133,33 @@ static void an_incomplete_read_does_not_mean_that_objects_are_absent(void **stat
     scene_check(NO_ITEMS, rows, DC_LEN(rows), store_response);
 }
 
+static void related_objects_are_all_released(void **state)
+{
+    dc_autojson json_t *object = json_object();
+    struct dc_wr_related related = {.restores = json_incref(object),
+                                    .claims = json_incref(object),
+                                    .volumes = json_incref(object),
+                                    .revisions = json_incref(object),
+                                    .undo_snapshots = json_incref(object),
+                                    .claim_metadata = json_incref(object),
+                                    .workloads = json_incref(object),
+                                    .missing_references = json_incref(object),
+                                    .pending_volumes = json_incref(object)};
+
+    (void)state;
+    dc_wr_related_done(&related);
+    assert_int_equal(object->refcount, 1);
+    assert_null(related.restores);
+    assert_null(related.pending_volumes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_restore_that_is_furthest_along_has_precedence),
         cmocka_unit_test(any_pod_that_holds_an_old_pvc_blocks_the_restore),
         cmocka_unit_test(an_incomplete_read_does_not_mean_that_objects_are_absent),
+        cmocka_unit_test(related_objects_are_all_released),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
