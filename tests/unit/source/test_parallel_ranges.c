@@ -79,6 +79,12 @@ static void end(struct scene *s)
     assert_null(s->ahead.active_source);
 }
 
+static void run_loop(struct scene *s, unsigned ms)
+{
+    for (const uint64_t until_ms = dc_clock_ms() + ms; dc_clock_ms() < until_ms;)
+        assert_int_equal(dc_loop_step(s->t.loop, 10, &s->t.err), 0);
+}
+
 /* Requests for the rest of the file, which only a stream makes. */
 static unsigned count_later_streams(const struct scene *s)
 {
@@ -179,6 +185,44 @@ static void the_stream_outlasts_bad_ranges(void **state)
         pull_whole(&s);
         assert_int_equal(count_later_streams(&s), 0);
         assert_int_equal(s.t.src->retries, 0);
+        end(&s);
+    }
+}
+
+/* Both responses have the same ETag, so only a comparison with the stream reveals it. */
+static void ranges_with_other_bytes_never_replace_the_stream(void **state)
+{
+#define PACED WHOLE, .fragment = PART / 2, .pace_ms = 20
+    static const struct {
+        const char *name;
+        struct t_reply stream, first_part;
+        unsigned consumer_pause_ms;
+    } rows[] = {
+        {"the stream rests where its lead ends", {PACED}, {OTHER, .etag = V1}, 0},
+        {"the stream overtakes the first part", {PACED}, {OTHER, .etag = V1, .stall = true}, 0},
+        {"the stream waits for the consumer", {WHOLE}, {OTHER, .etag = V1}, 100},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct t_reply script[] = {
+            rows[i].stream, rows[i].first_part, {OTHER, .etag = V1}};
+        struct scene s;
+
+        begin(&s, script, DC_LEN(script));
+        s.t.options.buffer_bytes = 0; /* the rest of the file must not fit */
+        s.ahead.tuner.connections = 1;
+        t_pull_open(&s.t);
+        assert_int_equal(t_pull_one(&s.t), DC_PULL_SPAN);
+        run_loop(&s, rows[i].consumer_pause_ms);
+        s.ahead.tuner.connections = WIDTH;
+        s.ahead.tuner.stream_rate = BYTES;
+        s.ahead.tuner.check_ms = 1000;
+        run_loop(&s, rows[i].consumer_pause_ms);
+        t_pull_all(&s.t, DC_OK);
+        if (memcmp(s.t.out, body, BYTES) != 0)
+            fail_msg("%s: the download has other bytes", rows[i].name);
+        assert_true(t_server_requests(s.server) > 1);
         end(&s);
     }
 }
@@ -368,7 +412,7 @@ static void no_part_precedes_the_range_test(void **state)
     end(&s);
 }
 
-/* The server holds a limited request halfway, and the first part begins at that request's end. */
+/* The server holds a limited request halfway, and the first part begins near its end. */
 static struct source_http *start_parts_after_a_limited_request(struct scene *s)
 {
     static const struct t_reply script[] = {{WHOLE, .part_max = PART, .hold_after = PART / 2},
@@ -427,6 +471,7 @@ int main(void)
         cmocka_unit_test(a_bad_part_is_asked_again),
         cmocka_unit_test(too_many_requests_are_obeyed),
         cmocka_unit_test(the_stream_outlasts_bad_ranges),
+        cmocka_unit_test(ranges_with_other_bytes_never_replace_the_stream),
         cmocka_unit_test(a_new_version_is_not_mixed_in),
         cmocka_unit_test(an_expired_login_keeps_the_width),
         cmocka_unit_test(parts_take_only_memory_that_is_free),

@@ -88,6 +88,7 @@ struct source_parts {
     uint64_t part_ms;     /* Duration of the slowest recent part, or 0 if none has completed. */
     uint64_t completed;
     struct overlap overlap; /* The start of the first part. */
+    size_t min_overlap;     /* Bytes to compare with the stream before parts replace it. */
     /* How long the parts' combined rate has been below half the single-stream rate. */
     uint64_t starved_ms;
     struct dc_err slow_down; /* The 429 or 503 error that is delaying new parts, if any. */
@@ -302,31 +303,19 @@ static uint64_t get_memory_limit(const struct source_parts *p)
     return DC_MIN(get_window_share(a), p->memory.bytes + unused);
 }
 
-/*
- * Starts downloading in parallel, if possible. The first part begins far enough ahead that the
- * stream keeps running while the parts are measured.
- */
+/* Starts downloading in parallel, if possible. */
 static void open_window(struct source_parts *p)
 {
     struct dc_parallel_ranges *a = p->shared;
     const struct source_http *s = p->owner;
-    const uint64_t lead =
-        a->tuner.stream_rate * (a->tuner.latency_ms + 2 * a->tuner.check_ms) / 1000;
 
     if (a->tuner.connections == 1 || !can_have_parts(s) || dc_clock_ms() < a->not_before_ms ||
         !reorder_window_init(&p->window, s->got, a->window_bytes))
         return;
     a->active_source = s;
     p->was_refused_memory = false;
-    p->next_offset =
-        s->got +
-        (s->response.skip > 0
-             ? 0
-             : DC_MIN(lead,
-                      DC_MIN(get_memory_limit(p), source_http_range_end(s) - s->got) / 4));
-    if (s->max_request_bytes > 0)
-        p->next_offset = DC_MIN(p->next_offset, s->response.end);
-    p->owner->stream_overlap = p->overlap = (struct overlap){.at = p->next_offset};
+    p->owner->stream_overlap = p->overlap = (struct overlap){0};
+    p->next_offset = s->got;
     p->part_ms = p->completed = p->starved_ms = 0;
     wake_parts(p);
 }
@@ -453,6 +442,34 @@ static unsigned count_receiving(const struct source_parts *p)
     return p->shared->running + (p->owner->state == HTTP_RECEIVING);
 }
 
+/*
+ * Returns how many more bytes the stream should deliver, so that it keeps running while the
+ * parts are measured.
+ */
+static uint64_t choose_lead(const struct source_parts *p)
+{
+    const struct connection_tuner *tuner = &p->shared->tuner;
+    const struct source_http *s = p->owner;
+    const bool is_catching_up = s->response.skip > 0 && s->got == s->response.from;
+    const uint64_t most = DC_MIN(get_memory_limit(p), source_http_range_end(s) - s->got) / 4;
+    const uint64_t lead =
+        DC_MIN(tuner->stream_rate * (tuner->latency_ms + 2 * tuner->check_ms) / 1000, most);
+
+    if (is_catching_up)
+        return 0;
+    return s->max_request_bytes > 0 ? DC_MIN(lead, s->response.end - s->got) : lead;
+}
+
+/* The first part repeats the last bytes of the stream's lead, so that both can be compared. */
+static void place_first_part(struct source_parts *p)
+{
+    const uint64_t lead = choose_lead(p);
+
+    p->min_overlap = (size_t)DC_MIN(lead, (uint64_t)sizeof p->overlap.data);
+    p->next_offset = p->owner->got + lead - p->min_overlap;
+    p->owner->stream_overlap = p->overlap = (struct overlap){.at = p->next_offset};
+}
+
 static void request_parts(struct source_parts *p)
 {
     const struct source_http *s = p->owner;
@@ -460,6 +477,8 @@ static void request_parts(struct source_parts *p)
 
     if (a->tuner.connections == 1 || dc_clock_ms() < a->not_before_ms)
         return;
+    if (s->state == HTTP_RECEIVING && TAILQ_EMPTY(&p->queue))
+        place_first_part(p);
     p->next_offset = DC_MAX(p->next_offset, s->got);
     while (p->next_offset < source_http_range_end(s) &&
            count_receiving(p) < a->tuner.connections &&
@@ -481,12 +500,15 @@ static void request_parts(struct source_parts *p)
 
 /*
  * Moves buffered data to the receive buffer. Pauses the main stream once it reaches data that a
- * part has already received.
+ * part has already received, and has been compared with the first part.
  */
 static void deliver_window(struct source_parts *p)
 {
     struct source_http *s = p->owner;
 
+    if (s->state == HTTP_RECEIVING &&
+        DC_MIN(s->stream_overlap.len, p->overlap.len) < p->min_overlap)
+        return;
     for (struct part *part = TAILQ_FIRST(&p->queue); part; part = free_part(p, part)) {
         if (s->state == HTTP_RECEIVING && part->from <= s->got && s->got < part->got)
             source_http_pause_stream(s);
