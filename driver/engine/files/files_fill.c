@@ -34,7 +34,6 @@
 #include "net/connection_tuner.h"
 #include "net/http.h"
 
-#define CHECKPOINT_NS DC_NS_PER_S
 /* With less unflushed data than this, a slow checkpoint does not pause the download. */
 #define UNSAVED_TOLERATED_BYTES (48 * DC_MIB)
 

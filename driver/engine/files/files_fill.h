@@ -18,9 +18,13 @@
  *   files_probe.c, files_fill.c: the entry points for fill/
  */
 #pragma once
+#include "base/time/clock.h"
 #include "decant/fill.h"
 #include "decant/loop.h"
 #include "decant/stage.h"
+
+/* The checkpoint interval of files and disks, which bounds the work lost in a crash. */
+#define CHECKPOINT_NS DC_NS_PER_S
 
 struct dc_files_fill;
 struct dc_source_options;

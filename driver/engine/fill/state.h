@@ -85,9 +85,6 @@ struct verification {
 
 struct dc_fill;
 
-/* Checkpoint interval, which bounds the work lost in a crash. */
-#define CHECKPOINT_NS (1 * DC_NS_PER_S)
-
 struct saved_digest {
     uint64_t at; /* Source bytes hashed. */
     size_t len;  /* Size of `state`, or 0 if nothing is saved. */
