@@ -152,6 +152,8 @@ json_t *cli_describe_traits(const json_t *class, const json_t *csi_drivers)
     const struct trait traits[] = {
         {"outlives-nodes", lifetimes[t.lifetime], t.lifetime != DC_LIFETIME_UNKNOWN,
          t.sources.lifetime, DC_ANNOTATION_OUTLIVES_NODES},
+        {"detach-stops-writes", format_bool(t.detach_stops_writes), t.detach_stops_writes, NULL,
+         DC_ANNOTATION_DETACH_STOPS_WRITES},
         {"new-space", spaces[t.new_space], t.new_space != DC_SPACE_UNKNOWN, t.sources.new_space,
          DC_ANNOTATION_ZEROED},
         {"block-access-modes", modes[t.block_modes], t.block_modes != 0, t.sources.modes,

@@ -389,10 +389,25 @@ static void traits_are_validated_and_attributed(void **state)
     expect_trait(class, "snapshots-cross-zones", "false", "default");
 }
 
+static void report_shows_whether_a_detach_stops_writes(void **state)
+{
+    dc_autojson json_t *known = json_pack("{ss}", "provisioner", "ebs.csi.aws.com");
+    dc_autojson json_t *unknown = json_pack("{ss}", "provisioner", "csi.example.org");
+    dc_autojson json_t *declared =
+        json_pack("{ss s{s{ss}}}", "provisioner", "csi.example.org", "metadata", "annotations",
+                  DC_ANNOTATION_DETACH_STOPS_WRITES, "true");
+
+    (void)state;
+    expect_trait(known, "detach-stops-writes", "true", "ebs");
+    expect_trait(unknown, "detach-stops-writes", "false", "default");
+    expect_trait(declared, "detach-stops-writes", "true", DC_ANNOTATION_DETACH_STOPS_WRITES);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(traits_are_validated_and_attributed),
+        cmocka_unit_test(report_shows_whether_a_detach_stops_writes),
         cmocka_unit_test(classes_and_node_plugins_are_checked),
         cmocka_unit_test(known_drivers_are_direct),
         cmocka_unit_test(misspelt_annotations_are_reported),
