@@ -150,6 +150,18 @@ static void check_class_annotations(const json_t *class, struct cli_findings *f)
     }
 }
 
+static void check_driver_annotations(const json_t *driver, struct cli_findings *f)
+{
+    const char *value = dc_json_annotation(driver, DC_ANNOTATION_PRIVATE);
+
+    cli_check_trait_annotations("CSIDriver", driver, f);
+    /* private-storage: "false" has no meaning on a CSIDriver. */
+    if (value && !dc_annotation_equals(driver, DC_ANNOTATION_PRIVATE, "true"))
+        cli_add_finding(f, CLI_NOTE, "drivers", "correct or remove the annotation",
+                        "CSIDriver %s: " DC_ANNOTATION_PRIVATE " is \"%.40s\"; expected true",
+                        dc_name(driver), value);
+}
+
 /*
  * Suggest turning off unnecessary zeroing, unless an administrator has already set the
  * annotation to either value.
@@ -246,7 +258,7 @@ void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f)
         !cli_check_response(&s->list[CLI_DRIVERS], "drivers", "CSIDriver objects", "", f))
         return;
     json_array_foreach (s->list[CLI_DRIVERS].body, i, driver)
-        cli_check_trait_annotations("CSIDriver", driver, f);
+        check_driver_annotations(driver, f);
     json_array_foreach (s->list[CLI_CLASSES].body, i, class) {
         if (!check_class(s, class, f))
             continue;

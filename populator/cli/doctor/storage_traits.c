@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "base/text/text_list.h"
 #include "kube/object.h"
 #include "runtime/storage/private_storage.h"
@@ -40,8 +41,38 @@ static const char *describe_expected_value(const json_t *object, const char *key
     return dc_annotation_equals(object, key, "read-only") ? NULL : "true, false or read-only";
 }
 
+static bool is_known_annotation(const char *key, bool is_on_driver)
+{
+    static const char *const driver_keys[] = {DC_ANNOTATION_PRIVATE, DC_ANNOTATION_BUNDLE};
+    static const char *const class_keys[] = {DC_ANNOTATION_PRIVATE, DC_ANNOTATION_FILL_MODE,
+                                             DC_ANNOTATION_PER_TENANT,
+                                             DC_ANNOTATION_ZERO_BEYOND_IMAGE};
+
+    if (dc_strings_contain(trait_keys, DC_LEN(trait_keys), key))
+        return true;
+    return is_on_driver ? dc_strings_contain(driver_keys, DC_LEN(driver_keys), key)
+                        : dc_strings_contain(class_keys, DC_LEN(class_keys), key);
+}
+
+static void check_annotation_names(const char *kind, const json_t *object,
+                                   struct cli_findings *f)
+{
+    const bool is_driver = strcmp(kind, "CSIDriver") == 0;
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (dc_json_at(object, "metadata.annotations"), key, value)
+        if (dc_starts_with(key, DC_PREFIX) && !is_known_annotation(key, is_driver))
+            cli_add_finding(f, CLI_NOTE, "drivers",
+                            "correct or remove the annotation; see "
+                            "deploy/docs/reference/storage.md#storageclass-annotations",
+                            "%s %s: %s is not a known %s annotation, so Decant ignores it",
+                            kind, dc_name(object), key, kind);
+}
+
 void cli_check_trait_annotations(const char *kind, const json_t *object, struct cli_findings *f)
 {
+    check_annotation_names(kind, object, f);
     for (size_t i = 0; i < DC_LEN(trait_keys); i++) {
         const char *value = dc_json_annotation(object, trait_keys[i]);
         const char *expected = describe_expected_value(object, trait_keys[i]);

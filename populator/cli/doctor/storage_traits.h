@@ -19,8 +19,8 @@ json_t *cli_select_driver_annotations(const json_t *tested_class, const json_t *
                                       const json_t *csi_driver);
 
 /*
- * Reports the annotations of runtime/storage/traits.h that the controller ignores as invalid.
- * `kind` is "StorageClass" or "CSIDriver".
+ * Reports annotations that the controller ignores: traits with an invalid value, and unknown
+ * names with Decant's prefix. `kind` is "StorageClass" or "CSIDriver".
  */
 void cli_check_trait_annotations(const char *kind, const json_t *object,
                                  struct cli_findings *f);

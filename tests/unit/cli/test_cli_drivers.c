@@ -15,6 +15,7 @@
 #include "cli/doctor/check.h"
 #include "cli/doctor/storage_traits.h"
 #include "kube/yaml_parse.h"
+#include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
 
 static json_t *parse_json(const char *text)
@@ -188,6 +189,56 @@ static void misspelt_annotations_are_reported(void **state)
     cli_findings_done(f);
     for (size_t k = 0; k < CLI_LISTS; k++)
         cli_api_call_done(&s.list[k]);
+}
+
+static void ignored_annotations_with_our_prefix_are_reported(void **state)
+{
+    static const struct {
+        const char *name;
+        bool is_on_driver;
+        const char *key, *value;
+        /* NULL if the annotation is not reported. */
+        const char *finding;
+    } rows[] = {
+        {"a misspelt trait of a StorageClass", false, DC_PREFIX "outlives-node", "true",
+         "StorageClass x: " DC_PREFIX "outlives-node is not a known StorageClass annotation"},
+        {"a misspelt trait of a CSIDriver", true, DC_PREFIX "max-snapshot", "3",
+         "CSIDriver x: " DC_PREFIX "max-snapshot is not a known CSIDriver annotation"},
+        {"a StorageClass setting on a CSIDriver", true, DC_ANNOTATION_FILL_MODE, "direct",
+         "fill-mode is not a known CSIDriver annotation"},
+        {"a bundle on a StorageClass", false, DC_ANNOTATION_BUNDLE, "a/b",
+         "bundle is not a known StorageClass annotation"},
+        {"an invalid trait value of a CSIDriver", true, DC_ANNOTATION_SLOW_RESTORES, "yes",
+         "slow-restores is \"yes\"; expected true or false"},
+        {"an invalid private-storage of a CSIDriver", true, DC_ANNOTATION_PRIVATE, "yes",
+         "private-storage is \"yes\"; expected true"},
+        {"only a StorageClass can declare shared storage", true, DC_ANNOTATION_PRIVATE, "false",
+         "private-storage is \"false\"; expected true"},
+        {"a private CSIDriver", true, DC_ANNOTATION_PRIVATE, "True", NULL},
+        {"a CSIDriver with a bundle", true, DC_ANNOTATION_BUNDLE, "a/b", NULL},
+        {"a valid trait", true, DC_ANNOTATION_OUTLIVES_NODES, "true", NULL},
+        {"a valid setting", false, DC_ANNOTATION_PER_TENANT, "tags", NULL},
+        {"another prefix", false, "example.org/outlives-node", "true", NULL},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct cli_observation s = {.ns = "decant-system"};
+        dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
+        dc_autofree char *list =
+            dc_asprintf("[{\"metadata\":{\"name\":\"x\",\"annotations\":{\"%s\":\"%s\"}}}]",
+                        rows[i].key, rows[i].value);
+
+        set_list(&s, CLI_CLASSES, rows[i].is_on_driver ? "[]" : list);
+        set_list(&s, CLI_DRIVERS, rows[i].is_on_driver ? list : "[]");
+        cli_check_drivers(&s, f);
+        if (rows[i].finding ? !has_finding(f, CLI_NOTE, rows[i].finding)
+                            : has_finding(f, CLI_NOTE, rows[i].key))
+            fail_msg("%s", rows[i].name);
+        cli_findings_done(f);
+        for (size_t k = 0; k < CLI_LISTS; k++)
+            cli_api_call_done(&s.list[k]);
+    }
 }
 
 static void skipping_zeros_is_recommended_unless_the_class_is_annotated(void **state)
@@ -411,6 +462,7 @@ int main(void)
         cmocka_unit_test(classes_and_node_plugins_are_checked),
         cmocka_unit_test(known_drivers_are_direct),
         cmocka_unit_test(misspelt_annotations_are_reported),
+        cmocka_unit_test(ignored_annotations_with_our_prefix_are_reported),
         cmocka_unit_test(skipping_zeros_is_recommended_unless_the_class_is_annotated),
         cmocka_unit_test(block_volumes_without_root_need_a_runtime_option),
         cmocka_unit_test(a_helm_installation_gets_no_kustomize_advice),
