@@ -135,7 +135,7 @@ int dc_parameters_parse(size_t n, const void *entries, struct dc_parameters *ret
     return 0;
 }
 
-const char *dc_parameters_find_harmful(const struct dc_parameters *p)
+struct dc_parameter_list dc_parameters_list_harmful(const struct dc_parameters *p)
 {
     const struct {
         const char *name;
@@ -148,11 +148,16 @@ const char *dc_parameters_find_harmful(const struct dc_parameters *p)
         {"snapshotLifetime", p->owns_snapshots},
         {"restoreMs", p->delay_ms[DC_DELAY_RESTORE] > 0},
     };
+    struct dc_parameter_list list = {0};
 
-    for (size_t i = 0; i < DC_LEN(harmful); i++)
+    for (size_t i = 0; i < DC_LEN(harmful); i++) {
+        const size_t used = strlen(list.names);
+
         if (harmful[i].is_set)
-            return harmful[i].name;
-    return NULL;
+            (void)snprintf(list.names + used, sizeof list.names - used, "%s%s",
+                           used > 0 ? "," : "", harmful[i].name);
+    }
+    return list;
 }
 
 Csi__V1__CapacityRange dc_parameters_round(const struct dc_parameters *p,

@@ -112,11 +112,13 @@ struct dc_parameters {
 int dc_parameters_parse(size_t n, const void *entries, struct dc_parameters *ret,
                         struct dc_err *err);
 
-/*
- * Returns the name of a parameter whose value can damage or expose a volume's data, or NULL if
- * there is none.
- */
-const char *dc_parameters_find_harmful(const struct dc_parameters *p);
+struct dc_parameter_list {
+    /* Separated by commas. Empty if there are none. */
+    char names[128];
+};
+
+/* Lists the parameters whose values can damage or expose a volume's data. */
+struct dc_parameter_list dc_parameters_list_harmful(const struct dc_parameters *p);
 
 /*
  * Returns `range` with required_bytes rounded up to sizeStep. Invalid sizes are left for later

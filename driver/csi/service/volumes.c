@@ -16,11 +16,13 @@ static int check_parameters(const Csi__V1__CreateVolumeRequest *req, struct dc_p
 {
     if (dc_parameters_parse(req->n_parameters, req->parameters, ret, err) != 0)
         return -1;
-    if (dc_parameters_find_harmful(ret))
+    const struct dc_parameter_list harmful = dc_parameters_list_harmful(ret);
+
+    if (harmful.names[0])
         dc_log(DC_LOG_WARN, "csi",
-               "the StorageClass has a test parameter that can damage or expose data; remove "
-               "it unless you are testing",
-               {"name", req->name}, {"parameter", dc_parameters_find_harmful(ret)});
+               "the StorageClass has test parameters that can damage or expose data; remove "
+               "them unless you are testing",
+               {"name", req->name}, {"parameter", harmful.names});
     if (req->n_mutable_parameters > 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "mutable_parameters: the driver has no MODIFY_VOLUME");

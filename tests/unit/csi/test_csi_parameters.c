@@ -40,16 +40,32 @@ static void only_values_that_endanger_data_are_harmful(void **state)
         struct dc_parameters parameters;
 
         assert_int_equal(dc_parameters_parse(1, entries, &parameters, &(struct dc_err){0}), 0);
-        const char *name = dc_parameters_find_harmful(&parameters);
-
-        assert_string_equal(name ? name : "", rows[i].is_harmful ? rows[i].key : "");
+        assert_string_equal(dc_parameters_list_harmful(&parameters).names,
+                            rows[i].is_harmful ? rows[i].key : "");
     }
+}
+
+static void all_harmful_parameters_are_listed(void **state)
+{
+    const struct dc_parameters parameters = {.restores = DC_RESTORES_LOSSY,
+                                             .creates_views = true,
+                                             .old_data = true,
+                                             .directory = "shared",
+                                             .owns_snapshots = true,
+                                             .delay_ms[DC_DELAY_RESTORE] = 1};
+
+    (void)state;
+    assert_string_equal(
+        dc_parameters_list_harmful(&parameters).names,
+        "restores,readOnlyRestores,oldData,directory,snapshotLifetime,restoreMs");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_values_that_endanger_data_are_harmful)};
+        cmocka_unit_test(only_values_that_endanger_data_are_harmful),
+        cmocka_unit_test(all_harmful_parameters_are_listed),
+    };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
