@@ -52,14 +52,17 @@ static void slow_servers_get_several_connections(void **state)
 {
     enum { LEN = 64 * 1024 * 1024 + 5, SMALL = 15 * 1024 * 1024 + 5 };
     static const struct {
+        const char *name;
         size_t len;
         unsigned pace_ms, connections;
         const char *checksum;
         bool several;
-    } rows[] = {{LEN, 4, 0, NULL, true},
-                {LEN, 4, 1, NULL, false},
-                {LEN, 4, 0, "md5", true},
-                {SMALL, 8, 0, NULL, false}};
+    } rows[] = {
+        {"a large image", LEN, 4, 0, NULL, true},
+        {"one connection is requested", LEN, 4, 1, NULL, false},
+        {"a large image with a checksum", LEN, 4, 0, "md5", true},
+        {"a small image", SMALL, 8, 0, NULL, false},
+    };
     const struct t_place *p = *state;
     char *image = t_image_new(LEN, true);
 
@@ -74,6 +77,7 @@ static void slow_servers_get_several_connections(void **state)
         struct dc_fill_spec spec = file_spec(p, t_server_url(s, "/disk.img"));
         struct t_fill t;
 
+        print_message("%s\n", rows[i].name);
         spec.connections = rows[i].connections;
         spec.checksum = rows[i].checksum;
         t_fill_run(&t, &spec, DC_OK);

@@ -142,13 +142,16 @@ static void probe_detects_a_truncated_file(void **state)
 {
     static const struct t_flat_ways layout = {.format = T_VDI, .blocks = "ab.cdefgh"};
     static const struct {
+        const char *name;
         size_t missing;
         bool ignore_range;
         enum dc_err_kind want;
-    } rows[] = {{0, false, DC_OK},
-                {1, false, DC_CORRUPT},
-                {20000, false, DC_CORRUPT},
-                {1, true, DC_OK}};
+    } rows[] = {
+        {"a complete file", 0, false, DC_OK},
+        {"one byte is missing", 1, false, DC_CORRUPT},
+        {"20000 bytes are missing", 20000, false, DC_CORRUPT},
+        {"truncated, on a server without ranges", 1, true, DC_OK},
+    };
     struct t_flat f;
 
     (void)state;
@@ -162,9 +165,10 @@ static void probe_detects_a_truncated_file(void **state)
         struct t_server *s = t_server_start(script, DC_LEN(script));
         struct look l = probe(t_server_url(s, "/x"), false);
 
+        print_message("%s\n", rows[i].name);
         assert_true(l.done);
         if (l.err.kind != rows[i].want)
-            fail_msg("row %zu: %s", i, l.err.msg);
+            fail_msg("%s: %s", rows[i].name, l.err.msg);
         assert_int_equal(l.info.virtual_bytes, f.size);
         assert_true(l.err.kind == DC_OK || strstr(l.err.msg, "fetch the image again"));
         t_server_stop(s);
@@ -179,20 +183,21 @@ static void probe_reports_only_reliable_versions(void **state)
 {
     static const char image[4096];
     static const struct {
+        const char *name;
         const char *etag, *modified;
         bool redirected;
         const char *version;
     } rows[] = {
-        {"\"1\"", NULL, false, "\"1\" 4096"},
-        {"\"1\"", EARLIER, false, "\"1\" 4096"},
-        {NULL, EARLIER, false, EARLIER " 4096"},
-        {"W/\"1\"", EARLIER, false, EARLIER " 4096"},
-        {"\"1\"", EARLIER, true, EARLIER " 4096"},
-        {"\"1\"", NULL, true, ""},
-        {"W/\"1\"", NULL, false, ""},
-        {NULL, NOW, false, ""},
-        {NULL, "Thu, 01 Jan 1970 00:00:01 GMT", false, ""},
-        {NULL, NULL, false, ""},
+        {"a strong ETag", "\"1\"", NULL, false, "\"1\" 4096"},
+        {"a strong ETag and a date", "\"1\"", EARLIER, false, "\"1\" 4096"},
+        {"only a date", NULL, EARLIER, false, EARLIER " 4096"},
+        {"a weak ETag and a date", "W/\"1\"", EARLIER, false, EARLIER " 4096"},
+        {"a redirect, with an ETag and a date", "\"1\"", EARLIER, true, EARLIER " 4096"},
+        {"a redirect, with only an ETag", "\"1\"", NULL, true, ""},
+        {"only a weak ETag", "W/\"1\"", NULL, false, ""},
+        {"modified in the current second", NULL, NOW, false, ""},
+        {"a placeholder date", NULL, "Thu, 01 Jan 1970 00:00:01 GMT", false, ""},
+        {"no validator", NULL, NULL, false, ""},
     };
 
     (void)state;
@@ -207,6 +212,7 @@ static void probe_reports_only_reliable_versions(void **state)
             rows[i].redirected ? t_server_start(replies, 2) : t_server_start(replies + 1, 1);
         const struct look l = probe(t_server_url(s, "/x"), false);
 
+        print_message("%s\n", rows[i].name);
         assert_int_equal(l.err.kind, DC_OK);
         const char *variant_end = strchr(l.version, '\n');
         assert_string_equal(variant_end ? variant_end + 1 : l.version, rows[i].version);
@@ -238,15 +244,16 @@ static struct look probe_dated(const char *location, const char *etag)
 static void any_sign_is_another_version(void **state)
 {
     static const struct {
+        const char *name;
         const char *location[2], *etag[2];
         bool same;
     } rows[] = {
-        {{NULL, NULL}, {"W/\"1\"", "W/\"1\""}, true},
-        {{NULL, NULL}, {"W/\"1\"", "W/\"2\""}, false},
-        {{"/v1", "/v1"}, {"\"1\"", "\"2\""}, false},
-        {{"/v1", "/v2"}, {"\"1\"", "\"1\""}, false},
-        {{"/v1", "/v2"}, {NULL, NULL}, false},
-        {{"/v1?signed=a", "/v1?signed=b"}, {"\"1\"", "\"1\""}, true},
+        {"the same weak ETag", {NULL, NULL}, {"W/\"1\"", "W/\"1\""}, true},
+        {"another weak ETag", {NULL, NULL}, {"W/\"1\"", "W/\"2\""}, false},
+        {"the same location with another ETag", {"/v1", "/v1"}, {"\"1\"", "\"2\""}, false},
+        {"another location with the same ETag", {"/v1", "/v2"}, {"\"1\"", "\"1\""}, false},
+        {"another location without an ETag", {"/v1", "/v2"}, {NULL, NULL}, false},
+        {"only the query differs", {"/v1?signed=a", "/v1?signed=b"}, {"\"1\"", "\"1\""}, true},
     };
 
     (void)state;
@@ -254,6 +261,7 @@ static void any_sign_is_another_version(void **state)
         const struct look one = probe_dated(rows[i].location[0], rows[i].etag[0]),
                           other = probe_dated(rows[i].location[1], rows[i].etag[1]);
 
+        print_message("%s\n", rows[i].name);
         assert_int_equal(strcmp(one.version, other.version) == 0, rows[i].same);
     }
 }

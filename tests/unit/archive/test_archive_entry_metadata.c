@@ -278,13 +278,19 @@ static void extended_attributes_are_restored(void **state)
 static void unsupported_attributes_are_skipped_unless_the_disk_is_full(void **state)
 {
     static const struct {
+        const char *name;
         int sys;
         bool full;
         enum dc_err_kind want;
     } rows[] = {
-        {EOPNOTSUPP, false, DC_OK}, {E2BIG, false, DC_OK},       {ERANGE, false, DC_OK},
-        {ENOSPC, false, DC_OK},     {EDQUOT, false, DC_OK},      {ENOSPC, true, DC_NO_SPACE},
-        {EIO, false, DC_DEVICE},    {EDQUOT, true, DC_NO_SPACE},
+        {"attributes are not supported", EOPNOTSUPP, false, DC_OK},
+        {"the value is too large", E2BIG, false, DC_OK},
+        {"out of range", ERANGE, false, DC_OK},
+        {"no space for the attribute only", ENOSPC, false, DC_OK},
+        {"over quota for the attribute only", EDQUOT, false, DC_OK},
+        {"the disk is full", ENOSPC, true, DC_NO_SPACE},
+        {"an I/O error", EIO, false, DC_DEVICE},
+        {"the quota is used up", EDQUOT, true, DC_NO_SPACE},
     };
     struct archive_run r;
     struct t_tar t = {0};
@@ -297,6 +303,7 @@ static void unsupported_attributes_are_skipped_unless_the_disk_is_full(void **st
     t_tar_add(&t, &(struct t_tar_entry){.name = "d", .type = '5', .mode = 0700});
     t_tar_end(&t);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
+        print_message("%s\n", rows[i].name);
         no_xattr = rows[i].sys;
         disk_full = rows[i].full;
         archive_run(&r, t.data, t.len);

@@ -74,18 +74,19 @@ static void node_info_is_validated(void **state)
 {
     char longest[DC_CSI_NODE_ID_MAX + 2];
     const struct {
+        const char *name;
         const char *id;
         int64_t max;
         bool ok;
         const char *want;
         int64_t want_max;
     } cases[] = {
-        {"node-a", 16, true, "node-a", 16},
-        {"node-a", 0, true, "node-a", 0},
-        {"node-a", -1, true, "node-a", 0},
-        {NULL, 16, true, "", 0}, /* the driver need not implement the call */
-        {"", 16, false, NULL, 0},
-        {longest, 16, false, NULL, 0},
+        {"a volume limit", "node-a", 16, true, "node-a", 16},
+        {"no volume limit", "node-a", 0, true, "node-a", 0},
+        {"a negative volume limit", "node-a", -1, true, "node-a", 0},
+        {"the driver does not implement the call", NULL, 16, true, "", 0},
+        {"an empty node ID", "", 16, false, NULL, 0},
+        {"a node ID that is too long", longest, 16, false, NULL, 0},
     };
 
     (void)state;
@@ -95,6 +96,7 @@ static void node_info_is_validated(void **state)
         struct bench b = {.plugin = {.node_id = cases[i].id, .volumes_max = cases[i].max}};
         struct dc_csi_info info;
 
+        print_message("%s\n", cases[i].name);
         bench_open(&b);
         assert_int_equal(dc_csi_node_info(b.node, &info, &b.err) == 0, cases[i].ok);
         if (cases[i].ok) {

@@ -89,22 +89,28 @@ static void detach_undoes_each_recorded_step(void **state)
 static void failed_attach_undoes_what_may_have_happened(void **state)
 {
     static const struct {
+        const char *name;
         bool in_stage;
         enum dc_err_kind answer, told;
         const char *calls;
     } cases[] = {
-        {true, DC_TIMEOUT, DC_TIMEOUT, "st"}, /* uncertain, so it may be staged */
-        {true, DC_INTERNAL, DC_DEVICE, "s"},  /* final, so nothing is staged */
-        {true, DC_BAD_INPUT, DC_UNSUPPORTED, "s"},     {true, DC_NOT_FOUND, DC_DEVICE, "s"},
-        {true, DC_PRECONDITION, DC_PRECONDITION, "s"}, {false, DC_TIMEOUT, DC_TIMEOUT, "sput"},
-        {false, DC_INTERNAL, DC_DEVICE, "spt"},        {false, DC_EXISTS, DC_DEVICE, "spt"},
-        {false, DC_DENIED, DC_DENIED, "spt"},
+        {"staging times out, so the volume may be staged", true, DC_TIMEOUT, DC_TIMEOUT, "st"},
+        {"staging fails finally, so nothing is staged", true, DC_INTERNAL, DC_DEVICE, "s"},
+        {"staging rejects the request", true, DC_BAD_INPUT, DC_UNSUPPORTED, "s"},
+        {"staging does not find the volume", true, DC_NOT_FOUND, DC_DEVICE, "s"},
+        {"a precondition of staging fails", true, DC_PRECONDITION, DC_PRECONDITION, "s"},
+        {"publishing times out, so the volume may be published", false, DC_TIMEOUT, DC_TIMEOUT,
+         "sput"},
+        {"publishing fails finally", false, DC_INTERNAL, DC_DEVICE, "spt"},
+        {"the volume is already published differently", false, DC_EXISTS, DC_DEVICE, "spt"},
+        {"publishing is denied", false, DC_DENIED, DC_DENIED, "spt"},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct bench b = {.plugin.stages = true};
 
+        print_message("%s\n", cases[i].name);
         bench_open(&b);
         if (cases[i].in_stage) {
             b.plugin.stage.kind = cases[i].answer;

@@ -116,17 +116,20 @@ static void a_month_begins_in_its_zone(void **state)
 static void a_busy_day_ends_its_chain(void **state)
 {
     static const struct {
+        const char *name;
         const char *series;
         bool wants_full;
-    } rows[] = {{"", true},
-                {"Fiiiiiii ", true},
-                {"Fiiiiiii", false},
-                {"iiiiiii ", false},
-                {"FFiiiiii ", false},
-                {"FiiiiiiF ", false},
-                {"F iiiiiii ", false},
-                {"F iiiiiiii ", true},
-                {"Fiiiiii i ", false}};
+    } rows[] = {
+        {"no backups", "", true},
+        {"a day with a chain of eight has ended", "Fiiiiiii ", true},
+        {"the busy day has not ended", "Fiiiiiii", false},
+        {"a day with seven backups", "iiiiiii ", false},
+        {"the second of eight backups is full", "FFiiiiii ", false},
+        {"the last of eight backups is full", "FiiiiiiF ", false},
+        {"seven backups on the last day", "F iiiiiii ", false},
+        {"eight incremental backups on the last day", "F iiiiiiii ", true},
+        {"a chain of eight spans two days", "Fiiiiii i ", false},
+    };
     const struct dc_retention rules = {.periods = {[DC_DAILY] = 1}};
 
     (void)state;
@@ -140,7 +143,7 @@ static void a_busy_day_ends_its_chain(void **state)
             if (*c != ' ')
                 series[n++] = (struct dc_retained){.time_s = time_s, .base = *c == 'i'};
         if (dc_retention_needs_full_backup(&rules, series, n, time_s) != rows[r].wants_full)
-            fail_msg("'%s'", rows[r].series);
+            fail_msg("%s: '%s'", rows[r].name, rows[r].series);
     }
 }
 

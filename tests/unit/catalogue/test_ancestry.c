@@ -48,37 +48,40 @@ static struct dc_catalogue make_catalogue(const char *const *backups)
 static void being_later_does_not_continue_a_backup(void **state)
 {
     static const struct {
+        const char *name;
         const char *earlier, *later;
         bool continues;
     } rows[] = {
-        {"line=a", "line=a foreign", true},
-        {"line=a", "line=a logs", false},
-        {"line=a", "line=a logs was=data", true},
-        {"line=a was=logs", "line=a logs", true},
-        {"line=a", "line=b logs was=data", false},
-        {"line=a alias=b", "line=b", true},
-        {"line=a", "line=b alias=a", true},
-        {"line=a", "line=b", false},
-        {"line=a", "line=b after=a@86400", true},
-        {"line=a", "line=b after=c@1,a@86400", true},
-        {"line=a", "line=b after=a@86399", false},
-        {"line=a", "line=b after=ab@86400", false},
+        {"the same line with another owner", "line=a", "line=a foreign", true},
+        {"the later backup lacks the volume", "line=a", "line=a logs", false},
+        {"the later backup renames the volume", "line=a", "line=a logs was=data", true},
+        {"the volume gets its first name back", "line=a was=logs", "line=a logs", true},
+        {"a renamed volume of another line", "line=a", "line=b logs was=data", false},
+        {"the earlier backup has the later line as an alias", "line=a alias=b", "line=b", true},
+        {"the later backup has the earlier line as an alias", "line=a", "line=b alias=a", true},
+        {"unrelated lines", "line=a", "line=b", false},
+        {"a line that branched off at the earlier backup", "line=a", "line=b after=a@86400",
+         true},
+        {"the second of two ancestors", "line=a", "line=b after=c@1,a@86400", true},
+        {"a line that branched off a second too early", "line=a", "line=b after=a@86399",
+         false},
+        {"an ancestor with a longer name", "line=a", "line=b after=ab@86400", false},
         /* Backups of earlier releases have no lineage. */
-        {"", "", true},
-        {"", "line=b", true},
-        {"line=a", "", true},
-        {"", "line=b start=empty", false},
-        {"unowned", "start=empty", false},
-        {"", "foreign", false},
-        {"unowned", "foreign", true},
-        {"ours", "foreign ours", true},
-        {"ours", "foreign", false},
-        {"", "foreign ours", false},
-        {"", "foreign from=" DAY(2), true},
-        {"ahead", "from=" DAY(2), true},
-        {"ahead", "from=" DAY(9), true},
-        {"ahead", "from=" DAY(8), false},
-        {"web", "from=" DAY(9), false},
+        {"neither has a lineage", "", "", true},
+        {"only the later has a lineage", "", "line=b", true},
+        {"only the earlier has a lineage", "line=a", "", true},
+        {"the later line began empty", "", "line=b start=empty", false},
+        {"an unowned backup, then an empty volume", "unowned", "start=empty", false},
+        {"another owner", "", "foreign", false},
+        {"an unowned backup, then another owner", "unowned", "foreign", true},
+        {"two owners that both count as ours", "ours", "foreign ours", true},
+        {"ours, then another owner's", "ours", "foreign", false},
+        {"another owner's, then ours", "", "foreign ours", false},
+        {"another owner restored the earlier backup", "", "foreign from=" DAY(2), true},
+        {"restored from a backup whose clock was ahead", "ahead", "from=" DAY(2), true},
+        {"restored from a backup as recent as that clock", "ahead", "from=" DAY(9), true},
+        {"restored from a backup older than that clock", "ahead", "from=" DAY(8), false},
+        {"restored from another schedule", "web", "from=" DAY(9), false},
     };
 
     (void)state;
@@ -89,7 +92,7 @@ static void being_later_does_not_continue_a_backup(void **state)
 
         if (dc_backup_descends_from(&c, &c.backups[1], &c.backups[0], "data") !=
             rows[i].continues)
-            fail_msg("'%s', then '%s'", rows[i].earlier, rows[i].later);
+            fail_msg("%s: '%s', then '%s'", rows[i].name, rows[i].earlier, rows[i].later);
     }
     assert_false(dc_backup_is_up_to(&(struct dc_catalogue){0},
                                     &(struct dc_backup){.name = "undated"}, ""));
@@ -100,31 +103,47 @@ static void being_later_does_not_continue_a_backup(void **state)
 static void unrelated_lines_are_offered_as_candidates(void **state)
 {
     static const struct {
+        const char *name;
         const char *backups[4], *candidates;
     } rows[] = {
-        {{""}, DAY(2) " (origin not recorded)"},
-        {{"line=a", "line=a"}, DAY(3) CREATED(2)},
-        {{"line=a", "line=b", "line=b"}, DAY(4) CREATED(3) ", " DAY(2) CREATED(2)},
-        {{"line=a", "line=b start=empty"},
+        {"one backup without a lineage", {""}, DAY(2) " (origin not recorded)"},
+        {"one line", {"line=a", "line=a"}, DAY(3) CREATED(2)},
+        {"two unrelated lines",
+         {"line=a", "line=b", "line=b"},
+         DAY(4) CREATED(3) ", " DAY(2) CREATED(2)},
+        {"the second line began empty",
+         {"line=a", "line=b start=empty"},
          DAY(3) " (began empty before 1970-01-03T00:00:00Z), " DAY(2) CREATED(2)},
-        {{"start=empty line=a", "start=empty"},
+        {"an empty start without a line",
+         {"start=empty line=a", "start=empty"},
          DAY(3) " (origin not recorded), " DAY(2) " (began empty before 1970-01-02T00:00:00Z)"},
-        {{"line=a", "line=b", "line=c from=" DAY(2) " latest=" DAY(3)},
+        {"a restore chose between the lines",
+         {"line=a", "line=b", "line=c from=" DAY(2) " latest=" DAY(3)},
          DAY(4) " (continues " DAY(2) ")"},
-        {{"line=a", "line=b", "line=c latest=" DAY(2)},
+        {"a restore did not see the second line",
+         {"line=a", "line=b", "line=c latest=" DAY(2)},
          DAY(4) CREATED(4) ", " DAY(3) CREATED(3)},
-        {{"line=a", "line=b after=a@86400", "line=a replaced=c,b"}, DAY(4) CREATED(2)},
-        {{"line=c alias=b", "line=a replaced=b,d"}, DAY(3) CREATED(3)},
-        {{"line=b", "line=a replaced=,bc"}, DAY(3) CREATED(3) ", " DAY(2) CREATED(2)},
-        {{"line=a replaced=b", "line=b"}, DAY(3) CREATED(3) ", " DAY(2) CREATED(2)},
-        {{"line=a", "line=a unfinished"}, DAY(2) CREATED(2)},
-        {{"line=a unfinished", "line=a"}, DAY(3) CREATED(3)},
-        {{"line=a logs", "line=b"}, DAY(3) CREATED(3)},
-        {{"line=a deleted", "line=b"}, DAY(3) CREATED(3)},
-        {{"unowned start=empty", "unfinished foreign", "start=empty"},
+        {"the first line replaced the second",
+         {"line=a", "line=b after=a@86400", "line=a replaced=c,b"},
+         DAY(4) CREATED(2)},
+        {"an alias was replaced", {"line=c alias=b", "line=a replaced=b,d"}, DAY(3) CREATED(3)},
+        {"only a line with a longer name was replaced",
+         {"line=b", "line=a replaced=,bc"},
+         DAY(3) CREATED(3) ", " DAY(2) CREATED(2)},
+        {"a line appears after it was replaced",
+         {"line=a replaced=b", "line=b"},
+         DAY(3) CREATED(3) ", " DAY(2) CREATED(2)},
+        {"the latest backup is unfinished", {"line=a", "line=a unfinished"}, DAY(2) CREATED(2)},
+        {"the first backup is unfinished", {"line=a unfinished", "line=a"}, DAY(3) CREATED(3)},
+        {"a backup of another volume", {"line=a logs", "line=b"}, DAY(3) CREATED(3)},
+        {"a deleted backup", {"line=a deleted", "line=b"}, DAY(3) CREATED(3)},
+        {"empty starts with and without an owner",
+         {"unowned start=empty", "unfinished foreign", "start=empty"},
          DAY(4) " (origin not recorded; owner a), " DAY(2) " (origin not recorded)"},
-        {{"unowned", ""}, DAY(3) " (origin not recorded)"},
-        {{"line=a web", "line=b"}, DAY(3) CREATED(3)},
+        {"an unowned backup, then an owned one",
+         {"unowned", ""},
+         DAY(3) " (origin not recorded)"},
+        {"a backup of another schedule", {"line=a web", "line=b"}, DAY(3) CREATED(3)},
     };
 
     (void)state;
@@ -133,6 +152,7 @@ static void unrelated_lines_are_offered_as_candidates(void **state)
         char text[DC_CANDIDATES_SIZE] = "stale";
         const bool is_split = dc_history_has_diverged(&c, &c.backups[c.n - 1], "data", text);
 
+        print_message("%s\n", rows[i].name);
         assert_string_equal(text, rows[i].candidates);
         assert_int_equal(is_split, strchr(text, ',') != NULL);
     }
@@ -168,15 +188,18 @@ static void a_long_list_of_candidates_is_truncated(void **state)
 static void an_export_learns_that_a_restore_would_need_a_choice(void **state)
 {
     static const struct {
+        const char *name;
         const char *backups[4], *text;
     } rows[] = {
-        {{"line=a", "line=b"}, ""},
-        {{"line=a foreign", "line=a ours"}, ""},
-        {{"line=a ours", "line=a"}, ""},
-        {{"line=a ours", "line=b ours"}, "the backups of"},
-        {{"line=a ours", "line=a foreign"}, "another owner "},
-        {{"line=a ours", "foreign unfinished"}, ""},
-        {{"line=a ours", "foreign web"}, ""},
+        {"none of the backups is ours", {"line=a", "line=b"}, ""},
+        {"ours continues another owner's backup", {"line=a foreign", "line=a ours"}, ""},
+        {"the same owner continues ours", {"line=a ours", "line=a"}, ""},
+        {"we have two lines", {"line=a ours", "line=b ours"}, "the backups of"},
+        {"another owner continues our line",
+         {"line=a ours", "line=a foreign"},
+         "another owner "},
+        {"another owner's backup is unfinished", {"line=a ours", "foreign unfinished"}, ""},
+        {"another owner's backup has another schedule", {"line=a ours", "foreign web"}, ""},
     };
 
     (void)state;
@@ -184,6 +207,7 @@ static void an_export_learns_that_a_restore_would_need_a_choice(void **state)
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].backups);
         char text[DC_AMBIGUITY_SIZE] = "stale";
 
+        print_message("%s\n", rows[i].name);
         dc_history_describe_ambiguity(&c, text);
         text[strlen("the backups of")] = '\0';
         assert_string_equal(text, rows[i].text);

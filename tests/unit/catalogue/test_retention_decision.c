@@ -110,29 +110,58 @@ static void check_row(const struct dc_prune_policy *k, const char *stored, const
 static void owners_and_prune_agree(void **state)
 {
     static const struct {
+        const char *name;
         size_t last;
         const char *stored, *kept;
     } rows[] = {
-        {1, "", ""},           {1, "A", "A"},         {1, "Abcde", "Abcde"},
-        {0, "ABC", "ABC"},     {1, "AbC", "C"},       {2, "AbC", "AbC"},
-        {2, "AbCd", "Cd"},     {3, "AbCd", "AbCd"},   {2, "ACd", "Cd"},
-        {1, "bcD", "D"},       {1, "AB-", "AB"},      {1, "AB-C", "C"},
-        {1, "AB-C-", "AC"},    {1, "AbC.d.", "AbCd"}, {1, "AbC.d.E.", "AbE"},
-        {3, "AB!c!D", "ABcD"}, {1, "AB!c!D", "D"},    {1, "ABC?", "BC"},
-        {1, "AB~c?", "ABc"},   {1, "AB?C.", "ABC"},   {1, "Ab*cD", "AbD"},
-        {1, "Ab@C", "AbC"},    {1, "Ab@_C", "AbC"},   {1, "AB@", "AB"},
-        {1, "A#b#C", "AbC"},   {1, "AB#", "AB"},      {1, "Ab%CD", "AbD"},
-        {1, "A^B", "B"},       {1, "AB^", "AB"},      {2, "A^B^C", "BC"},
-        {1, "AB0", "AB"},      {1, "AB@C.", "ABC"},   {1, "ABC@", "BC"},
-        {1, "A:B", "AB"},      {2, "ABC-", "ABC"},    {1, "AB^C-", "ABC"},
-        {1, "AB^C~", "ABC"},   {1, "A-B-", "B"},      {2, "ABC@", "ABC"},
-        {2, "ABC~D", "BCD"},
+        {"no backups", 1, "", ""},
+        {"one backup", 1, "A", "A"},
+        {"the last backup needs its chain", 1, "Abcde", "Abcde"},
+        {"no rules", 0, "ABC", "ABC"},
+        {"a full backup replaces the older chain", 1, "AbC", "C"},
+        {"the last two are in two chains", 2, "AbC", "AbC"},
+        {"the last two are one chain", 2, "AbCd", "Cd"},
+        {"the third last needs its base", 3, "AbCd", "AbCd"},
+        {"a full backup before the kept chain", 2, "ACd", "Cd"},
+        {"a chain without its full backup", 1, "bcD", "D"},
+        {"the last backup is partial", 1, "AB-", "AB"},
+        {"a complete backup replaces a partial one", 1, "AB-C", "C"},
+        {"two partial backups after a complete one", 1, "AB-C-", "AC"},
+        {"an older chain has the last copy of a volume", 1, "AbC.d.", "AbCd"},
+        {"only the last backup with each volume stays", 1, "AbC.d.E.", "AbE"},
+        {"damaged backups do not count", 3, "AB!c!D", "ABcD"},
+        {"damaged backups before a good one", 1, "AB!c!D", "D"},
+        {"the last backup failed its drill", 1, "ABC?", "BC"},
+        {"no backup of the last chain is trusted", 1, "AB~c?", "ABc"},
+        {"the latest copy of a volume failed its drill", 1, "AB?C.", "ABC"},
+        {"a held backup keeps its base", 1, "Ab*cD", "AbD"},
+        {"another owner's backup keeps its base", 1, "Ab@C", "AbC"},
+        {"another owner's unfinished backup keeps its base", 1, "Ab@_C", "AbC"},
+        {"another owner's backup is not the last", 1, "AB@", "AB"},
+        {"old backups need another key", 1, "A#b#C", "AbC"},
+        {"the last backup needs another key", 1, "AB#", "AB"},
+        {"an unreadable backup keeps its base", 1, "Ab%CD", "AbD"},
+        {"an old backup is archived", 1, "A^B", "B"},
+        {"the last backup is archived", 1, "AB^", "AB"},
+        {"two of three backups are archived", 2, "A^B^C", "BC"},
+        {"the last backup began empty", 1, "AB0", "AB"},
+        {"another owner's copy of a volume does not count", 1, "AB@C.", "ABC"},
+        {"our last backup precedes another owner's", 1, "ABC@", "BC"},
+        {"a backup that was not read", 1, "A:B", "AB"},
+        {"a partial backup is not one of the last two", 2, "ABC-", "ABC"},
+        {"an archived backup, then a partial one", 1, "AB^C-", "ABC"},
+        {"an archived backup, then a suspect one", 1, "AB^C~", "ABC"},
+        {"only partial backups", 1, "A-B-", "B"},
+        {"another owner's backup is not one of the last two", 2, "ABC@", "ABC"},
+        {"a suspect backup is not one of the last two", 2, "ABC~D", "BCD"},
     };
 
     (void)state;
-    for (size_t i = 0; i < 2 * DC_LEN(rows); i++)
+    for (size_t i = 0; i < 2 * DC_LEN(rows); i++) {
+        print_message("%s\n", rows[i / 2].name);
         check_row(&(struct dc_prune_policy){.rules.last = rows[i / 2].last, .is_owner = i % 2},
                   rows[i / 2].stored, rows[i / 2].kept);
+    }
 }
 
 static void people_can_let_more_go(void **state)
@@ -156,20 +185,23 @@ static void a_selected_backup_is_deleted_unless_it_is_protected(void **state)
 {
     static const char *const both[] = {"data", "logs"};
     static const struct {
+        const char *name;
         const char *stored, *kept;
     } rows[] = {
-        {"ABC", "AC"},   /* nothing protects it */
-        {"ABc", "ABc"},  /* a later one builds on it */
-        {"AB*C", "ABC"}, /* it is held */
-        {"AB", "AB"},    /* it is the last copy */
-        {"ABC!", "ABC"}, /* it is the last good copy */
-        {"AB#C", "ABC"}, /* its key is missing */
-        {"AB_C", "ABC"}, /* it may be being written */
+        {"nothing protects it", "ABC", "AC"},
+        {"a later one builds on it", "ABc", "ABc"},
+        {"it is held", "AB*C", "ABC"},
+        {"it is the last copy", "AB", "AB"},
+        {"it is the last good copy", "ABC!", "ABC"},
+        {"its key is missing", "AB#C", "ABC"},
+        {"it may be being written", "AB_C", "ABC"},
     };
 
     (void)state;
-    for (size_t i = 0; i < DC_LEN(rows); i++)
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        print_message("%s\n", rows[i].name);
         check_row(&(struct dc_prune_policy){.selected = "B"}, rows[i].stored, rows[i].kept);
+    }
     check_row(&(struct dc_prune_policy){.selected = "B", .volumes_to_forget = {both, 2}}, "AB",
               "A");
 }
@@ -189,14 +221,18 @@ static void only_the_owner_knows_what_is_written_or_read(void **state)
 static void an_unfinished_backup_is_pruned_after_a_silent_day(void **state)
 {
     static const struct {
+        const char *name;
         const char *stored;
         int64_t written_s, next_s, now_s;
         bool is_kept;
     } rows[] = {
-        {"A_B", 1, 2, DAY + 2, false}, {"A_B", 1, 2, DAY + 1, true},
-        {"A_B", 0, 2, DAY + 2, true},  {"A_B", 1, 1, DAY + 2, true},
-        {"A_B_", 1, 2, DAY + 2, true}, {"A_B$", 1, 2, DAY + 2, true},
-        {"BA_", 1, 2, DAY + 2, true},
+        {"silent for a day", "A_B", 1, 2, DAY + 2, false},
+        {"silent for a second less", "A_B", 1, 2, DAY + 1, true},
+        {"the time of its last write is unknown", "A_B", 0, 2, DAY + 2, true},
+        {"the next backup was stored at the same time", "A_B", 1, 1, DAY + 2, true},
+        {"the next backup is unfinished too", "A_B_", 1, 2, DAY + 2, true},
+        {"the next backup has an owner marker", "A_B$", 1, 2, DAY + 2, true},
+        {"there is no later backup", "BA_", 1, 2, DAY + 2, true},
     };
 
     (void)state;
@@ -204,6 +240,7 @@ static void an_unfinished_backup_is_pruned_after_a_silent_day(void **state)
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
         struct dc_err err = {0};
 
+        print_message("%s\n", rows[i].name);
         dc_catalogue_find(&c, "A")->stored_s = rows[i].written_s;
         dc_catalogue_find(&c, "B")->stored_s = rows[i].next_s;
         assert_int_equal(dc_catalogue_apply_retention(
@@ -216,15 +253,28 @@ static void an_unfinished_backup_is_pruned_after_a_silent_day(void **state)
 static void a_base_is_needed_until_its_dependants_are_gone(void **state)
 {
     static const struct {
+        const char *name;
         const char *stored;
         bool by_prune, by_owner;
     } rows[] = {
-        {"Z", false, false},    {"Z>", false, false},   {"ZB", false, false},
-        {"Zb", true, true},     {"Zb/", false, false},  {"Zb|", false, true},
-        {"Zb|@", false, false}, {"ZBc|", false, false}, {"ZB/c|", false, true},
-        {"ZB_c|", false, true}, {"ZB+c|", false, true}, {"Z_b|", false, false},
-        {"ZB_", false, false},  {"ZB_&", true, true},   {"ZBC_&", false, false},
-        {"A>Z", true, true},    {"A>/Z", false, false}, {"AZ", false, false},
+        {"no other backup", "Z", false, false},
+        {"it lists itself as a base", "Z>", false, false},
+        {"a full backup follows", "ZB", false, false},
+        {"an incremental backup follows", "Zb", true, true},
+        {"the incremental backup is deleted", "Zb/", false, false},
+        {"the incremental backup shares no blocks", "Zb|", false, true},
+        {"another owner's incremental backup shares no blocks", "Zb|@", false, false},
+        {"a full backup is in between", "ZBc|", false, false},
+        {"a deleted backup is in between", "ZB/c|", false, true},
+        {"an unfinished backup is in between", "ZB_c|", false, true},
+        {"another schedule's backup is in between", "ZB+c|", false, true},
+        {"it is unfinished itself", "Z_b|", false, false},
+        {"an unfinished backup records no base", "ZB_", false, false},
+        {"an unfinished backup has no record", "ZB_&", true, true},
+        {"an unfinished backup without a record follows later", "ZBC_&", false, false},
+        {"an earlier backup needs it", "A>Z", true, true},
+        {"a deleted earlier backup needed it", "A>/Z", false, false},
+        {"an earlier backup does not need it", "AZ", false, false},
     };
 
     (void)state;
@@ -235,23 +285,24 @@ static void a_base_is_needed_until_its_dependants_are_gone(void **state)
         if (dc_backup_has_dependents(&(struct dc_prune_policy){0}, &c, z) != rows[i].by_prune ||
             dc_backup_has_dependents(&(struct dc_prune_policy){.is_owner = true}, &c, z) !=
                 rows[i].by_owner)
-            fail_msg("%s", rows[i].stored);
+            fail_msg("%s: %s", rows[i].name, rows[i].stored);
     }
 }
 
 static void the_first_backup_reports_why_it_is_kept(void **state)
 {
     static const struct {
+        const char *name;
         const char *stored, *reason;
         unsigned periods;
         size_t last_copies;
     } rows[] = {
-        {"A", "last", DC_KEPT_DAILY | DC_KEPT_YEARLY, 2},
-        {"Ab", "daily", DC_KEPT_DAILY | DC_KEPT_YEARLY, 0},
-        {"AB.C.", "yearly", DC_KEPT_YEARLY, 1},
-        {"A@B", "no owner's mark", 0, 0},
-        {"A@$B", "another owner", 0, 2},
-        {"A_", "may be being written", 0, 0},
+        {"the only backup", "A", "last", DC_KEPT_DAILY | DC_KEPT_YEARLY, 2},
+        {"the base of the last backup", "Ab", "daily", DC_KEPT_DAILY | DC_KEPT_YEARLY, 0},
+        {"the last copy of one volume", "AB.C.", "yearly", DC_KEPT_YEARLY, 1},
+        {"another owner's, without a marker", "A@B", "no owner's mark", 0, 0},
+        {"another owner's, with a marker", "A@$B", "another owner", 0, 2},
+        {"an unfinished backup", "A_", "may be being written", 0, 0},
     };
     const struct dc_prune_policy k = {.rules.periods = {[DC_DAILY] = 2, [DC_YEARLY] = 1}};
 
@@ -261,6 +312,7 @@ static void the_first_backup_reports_why_it_is_kept(void **state)
         dc_autojson json_t *last_copies = dc_backup_list_last_copies(&c, c.backups);
         struct dc_err err = {0};
 
+        print_message("%s\n", rows[i].name);
         assert_int_equal(dc_catalogue_apply_retention(&k, &c, &err), 0);
         assert_string_equal(c.backups->keep_reason, rows[i].reason);
         assert_int_equal(c.backups->periods, rows[i].periods);

@@ -26,30 +26,33 @@ static Csi__V1__CapacityRange range_of(int64_t required, int64_t limit)
 static void size_is_chosen_within_the_range(void **state)
 {
     static const struct {
+        const char *name;
         int64_t required, limit;
         uint64_t min;
         enum dc_err_kind kind;
         int64_t size, capacity;
     } cases[] = {
-        {GI, 0, 0, DC_OK, GI, GI},
-        {GI + 1, 0, 0, DC_OK, GI + MI, GI + MI},
-        {1, 0, 0, DC_OK, MI, MI},
-        {0, 2 * GI, 0, DC_OK, GI, GI}, /* the default, below the limit   */
-        {0, 5 * MI, 0, DC_OK, 5 * MI, 5 * MI},
-        {GI, GI, 0, DC_OK, GI, GI},
-        {GI + 4096, GI + 4096, 0, DC_OK, GI + 4096, GI + 4096},
-        {GI + 512, GI + 1024, 0, DC_OK, GI + 512, GI + 512},
+        {"a whole number of MiB", GI, 0, 0, DC_OK, GI, GI},
+        {"rounded up to a MiB", GI + 1, 0, 0, DC_OK, GI + MI, GI + MI},
+        {"one byte", 1, 0, 0, DC_OK, MI, MI},
+        {"the default is below the limit", 0, 2 * GI, 0, DC_OK, GI, GI},
+        {"the default is above the limit", 0, 5 * MI, 0, DC_OK, 5 * MI, 5 * MI},
+        {"the request equals the limit", GI, GI, 0, DC_OK, GI, GI},
+        {"the limit prevents rounding to a MiB", GI + 4096, GI + 4096, 0, DC_OK, GI + 4096,
+         GI + 4096},
+        {"rounded to a sector below the limit", GI + 512, GI + 1024, 0, DC_OK, GI + 512,
+         GI + 512},
         /* The reported capacity is not rounded to a sector. */
-        {GI + 1, GI + 1, 0, DC_OK, GI + 512, GI + 1},
-        {MI, 0, 300 * MI, DC_OK, 300 * MI, 300 * MI},
-        {MI, 10 * MI, 300 * MI, DC_NO_SPACE, 0, 0},
-        {BIG, 0, 0, DC_OK, BIG, BIG},
-        {BIG + 1, 0, 0, DC_NO_SPACE, 0, 0},
-        {INT64_MAX, INT64_MAX, 0, DC_NO_SPACE, 0, 0},
-        {2 * GI, GI, 0, DC_NO_SPACE, 0, 0},
-        {0, 0, 0, DC_BAD_INPUT, 0, 0},
-        {-1, 0, 0, DC_BAD_INPUT, 0, 0},
-        {GI, -1, 0, DC_BAD_INPUT, 0, 0},
+        {"an exact size that is no whole sector", GI + 1, GI + 1, 0, DC_OK, GI + 512, GI + 1},
+        {"raised to the minimum", MI, 0, 300 * MI, DC_OK, 300 * MI, 300 * MI},
+        {"the minimum exceeds the limit", MI, 10 * MI, 300 * MI, DC_NO_SPACE, 0, 0},
+        {"the largest size", BIG, 0, 0, DC_OK, BIG, BIG},
+        {"beyond the largest size", BIG + 1, 0, 0, DC_NO_SPACE, 0, 0},
+        {"the largest integer", INT64_MAX, INT64_MAX, 0, DC_NO_SPACE, 0, 0},
+        {"the request exceeds the limit", 2 * GI, GI, 0, DC_NO_SPACE, 0, 0},
+        {"neither a request nor a limit", 0, 0, 0, DC_BAD_INPUT, 0, 0},
+        {"a negative request", -1, 0, 0, DC_BAD_INPUT, 0, 0},
+        {"a negative limit", GI, -1, 0, DC_BAD_INPUT, 0, 0},
     };
 
     (void)state;
@@ -58,6 +61,7 @@ static void size_is_chosen_within_the_range(void **state)
         struct dc_capacity got = {0};
         struct dc_err err = {0};
 
+        print_message("%s\n", cases[i].name);
         (void)dc_capacity_choose(&r, cases[i].min, &got, &err);
         assert_int_equal(err.kind, cases[i].kind);
         assert_int_equal(got.size, cases[i].size);
@@ -79,23 +83,26 @@ static void missing_range_gives_the_default_size(void **state)
 static void expansion_rounds_up_and_never_shrinks(void **state)
 {
     static const struct {
+        const char *name;
         int64_t required, limit;
         enum dc_err_kind kind;
         uint64_t size, capacity;
     } cases[] = {
-        {2 * MI, 0, DC_OK, 2 * MI, 2 * MI},
-        {2 * MI + 1, 0, DC_OK, 2 * MI + 512, 2 * MI + 1}, /* the reported capacity is exact */
-        {2 * MI + 1, 2 * MI + 1, DC_OK, 2 * MI + 512, 2 * MI + 1},
-        {MI, 0, DC_OK, MI + 512, MI + 7}, /* is large enough */
-        {MI + 7, MI + 7, DC_OK, MI + 512, MI + 7},
-        {0, 2 * MI, DC_OK, MI + 512, MI + 7},
-        {0, MI, DC_NO_SPACE, 0, 0}, /* cannot shrink */
-        {MI, MI + 6, DC_NO_SPACE, 0, 0},
-        {2 * MI, MI, DC_NO_SPACE, 0, 0},
-        {BIG, 0, DC_OK, BIG, BIG},
-        {BIG + 1, 0, DC_NO_SPACE, 0, 0},
-        {0, 0, DC_BAD_INPUT, 0, 0},
-        {-1, 0, DC_BAD_INPUT, 0, 0},
+        {"a whole number of sectors", 2 * MI, 0, DC_OK, 2 * MI, 2 * MI},
+        {"the size is rounded up, but the capacity is exact", 2 * MI + 1, 0, DC_OK,
+         2 * MI + 512, 2 * MI + 1},
+        {"the limit equals an odd request", 2 * MI + 1, 2 * MI + 1, DC_OK, 2 * MI + 512,
+         2 * MI + 1},
+        {"already large enough", MI, 0, DC_OK, MI + 512, MI + 7},
+        {"exactly the current capacity", MI + 7, MI + 7, DC_OK, MI + 512, MI + 7},
+        {"only a limit", 0, 2 * MI, DC_OK, MI + 512, MI + 7},
+        {"a limit that would shrink the volume", 0, MI, DC_NO_SPACE, 0, 0},
+        {"a limit one byte below the capacity", MI, MI + 6, DC_NO_SPACE, 0, 0},
+        {"the request exceeds the limit", 2 * MI, MI, DC_NO_SPACE, 0, 0},
+        {"the largest size", BIG, 0, DC_OK, BIG, BIG},
+        {"beyond the largest size", BIG + 1, 0, DC_NO_SPACE, 0, 0},
+        {"neither a request nor a limit", 0, 0, DC_BAD_INPUT, 0, 0},
+        {"a negative request", -1, 0, DC_BAD_INPUT, 0, 0},
     };
     const struct dc_capacity have = {MI + 512, MI + 7};
     struct dc_capacity got;
@@ -109,6 +116,7 @@ static void expansion_rounds_up_and_never_shrinks(void **state)
         struct dc_err err = {0};
         int rc = dc_capacity_grow(&range, have, &got, &err);
 
+        print_message("%s\n", cases[i].name);
         assert_int_equal(err.kind, cases[i].kind);
         assert_int_equal(rc, cases[i].kind == DC_OK ? 0 : -1);
         if (rc != 0)

@@ -18,28 +18,35 @@
 static void version_compatibility_follows_the_rules(void **state)
 {
     static const struct {
+        const char *name;
         unsigned built_for, at_hand;
         bool fits;
     } rows[] = {
-        {DC_VERSION_OF(0, 1, 0), DC_VERSION_OF(0, 1, 0), true},
-        {DC_VERSION_OF(0, 1, 0), DC_VERSION_OF(0, 1, 7), true},
-        {DC_VERSION_OF(0, 1, 7), DC_VERSION_OF(0, 1, 0), true},
-        {DC_VERSION_OF(0, 1, 999), DC_VERSION_OF(0, 2, 0), true},
-        {DC_VERSION_OF(0, 2, 0), DC_VERSION_OF(0, 1, 999), false},
-        {DC_VERSION_OF(0, 999, 0), DC_VERSION_OF(1, 0, 0), true},
-        {DC_VERSION_OF(1, 0, 0), DC_VERSION_OF(0, 999, 0), false},
-        {DC_VERSION_OF(1, 2, 3), DC_VERSION_OF(1, 2, 0), true},
-        {DC_VERSION_OF(1, 2, 3), DC_VERSION_OF(1, 3, 0), true},
-        {DC_VERSION_OF(1, 3, 0), DC_VERSION_OF(1, 2, 999), false},
-        {DC_VERSION_OF(1, 0, 0), DC_VERSION_OF(2, 0, 0), true},
-        {DC_VERSION_OF(2, 0, 0), DC_VERSION_OF(1, 9, 0), false},
-        {0, DC_VERSION_OF(0, 1, 0), false},
+        {"the same version", DC_VERSION_OF(0, 1, 0), DC_VERSION_OF(0, 1, 0), true},
+        {"a later patch release", DC_VERSION_OF(0, 1, 0), DC_VERSION_OF(0, 1, 7), true},
+        {"an earlier patch release", DC_VERSION_OF(0, 1, 7), DC_VERSION_OF(0, 1, 0), true},
+        {"a later minor release of 0.x", DC_VERSION_OF(0, 1, 999), DC_VERSION_OF(0, 2, 0),
+         true},
+        {"an earlier minor release of 0.x", DC_VERSION_OF(0, 2, 0), DC_VERSION_OF(0, 1, 999),
+         false},
+        {"1.0 for a program built for 0.x", DC_VERSION_OF(0, 999, 0), DC_VERSION_OF(1, 0, 0),
+         true},
+        {"0.x for a program built for 1.0", DC_VERSION_OF(1, 0, 0), DC_VERSION_OF(0, 999, 0),
+         false},
+        {"an earlier patch release of 1.x", DC_VERSION_OF(1, 2, 3), DC_VERSION_OF(1, 2, 0),
+         true},
+        {"a later minor release of 1.x", DC_VERSION_OF(1, 2, 3), DC_VERSION_OF(1, 3, 0), true},
+        {"an earlier minor release of 1.x", DC_VERSION_OF(1, 3, 0), DC_VERSION_OF(1, 2, 999),
+         false},
+        {"a later major release", DC_VERSION_OF(1, 0, 0), DC_VERSION_OF(2, 0, 0), true},
+        {"an earlier major release", DC_VERSION_OF(2, 0, 0), DC_VERSION_OF(1, 9, 0), false},
+        {"the program gives no version", 0, DC_VERSION_OF(0, 1, 0), false},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         if (dc_version_is_compatible(rows[i].built_for, rows[i].at_hand) != rows[i].fits)
-            fail_msg("row %zu", i);
+            fail_msg("%s", rows[i].name);
     }
 }
 

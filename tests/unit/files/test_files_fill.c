@@ -410,15 +410,23 @@ static void a_store_without_checksums_is_asked_once(void **state)
                          file = {REPLY("abc"), .etag = "\"" MD5_OF_ABC "\""};
     const struct t_reply wrong = {REPLY("abx"), .etag = file.etag};
     const struct {
+        const char *name;
         enum dc_err_kind ends;
         size_t requests;
         struct t_reply script[5];
     } rows[] = {
-        {DC_OK, 5, {list, {.status = 400}, file, file, list}},
-        {DC_OK, 5, {list, {.status = 501}, file, file, list}},
-        {DC_CORRUPT, 4, {list, {.status = 400}, file, wrong}},
+        {"the checksum request gets a 400",
+         DC_OK,
+         5,
+         {list, {.status = 400}, file, file, list}},
+        {"the checksum request gets a 501",
+         DC_OK,
+         5,
+         {list, {.status = 501}, file, file, list}},
+        {"the ETag still detects damage", DC_CORRUPT, 4, {list, {.status = 400}, file, wrong}},
         /* A plain GET follows the range, also with and without the request for a checksum. */
-        {DC_BAD_INPUT,
+        {"every request gets a 400",
+         DC_BAD_INPUT,
          5,
          {list, {.status = 400}, {.status = 400}, {.status = 400}, {.status = 400}}},
     };
@@ -426,6 +434,7 @@ static void a_store_without_checksums_is_asked_once(void **state)
 
     r->connections = 1;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
+        print_message("%s\n", rows[i].name);
         r->server = t_server_start(rows[i].script, DC_LEN(rows[i].script));
         assert_int_equal(run_fill(r), rows[i].ends);
         assert_int_equal(t_server_requests(r->server), rows[i].requests);
@@ -450,22 +459,40 @@ static void a_checksum_is_not_given_up_lightly(void **state)
                                   .headers = CRC_OF_ABC "x-amz-checksum-type: FULL_OBJECT\r\n"};
     const struct t_reply composite = {IN_PARTS, .headers = CRC_OF_PARTS};
     const struct {
+        const char *name;
         enum dc_err_kind ends;
         struct t_reply script[6];
     } rows[] = {
-        {DC_CORRUPT, {list, {.status = 503}, whole, file}},
-        {DC_CHANGED, {list, {.etag = "\"u-2\""}}},
-        {DC_CORRUPT, {list, composite, {.more_length = 2}, file, {.more_length = 1}}},
-        {DC_DENIED, {list, composite, {.more_length = 2}, file, {.status = 403}}},
-        {DC_CORRUPT, {list, {.status = 400}, file, whole}}, /* the credentials have expired */
-        {DC_OK, {list, {.status = 403}, file, {.status = 403}, list}},
-        {DC_OK, {list, {IN_PARTS, .headers = CRC_OF_ABC}, file, list}},
-        {DC_OK, {list, {IN_PARTS, .headers = "x-amz-checksum-other: AAAA-2\r\n"}, file, list}},
-        {DC_OK, {list, composite, {.more_length = 3}, {.more_length = 3}, file, list}},
+        {"the checksum request is retried after a 503",
+         DC_CORRUPT,
+         {list, {.status = 503}, whole, file}},
+        {"the object has changed", DC_CHANGED, {list, {.etag = "\"u-2\""}}},
+        {"the checksum of the parts differs",
+         DC_CORRUPT,
+         {list, composite, {.more_length = 2}, file, {.more_length = 1}}},
+        {"the request for a part is denied",
+         DC_DENIED,
+         {list, composite, {.more_length = 2}, file, {.status = 403}}},
+        {"a 400 because the credentials have expired",
+         DC_CORRUPT,
+         {list, {.status = 400}, file, whole}},
+        {"the checksum request is always denied",
+         DC_OK,
+         {list, {.status = 403}, file, {.status = 403}, list}},
+        {"a checksum of unknown type",
+         DC_OK,
+         {list, {IN_PARTS, .headers = CRC_OF_ABC}, file, list}},
+        {"an unknown algorithm",
+         DC_OK,
+         {list, {IN_PARTS, .headers = "x-amz-checksum-other: AAAA-2\r\n"}, file, list}},
+        {"the parts do not add up to the object",
+         DC_OK,
+         {list, composite, {.more_length = 3}, {.more_length = 3}, file, list}},
     };
     struct run *r = *state;
 
     for (size_t i = 0; i < DC_LEN(rows); i++) {
+        print_message("%s\n", rows[i].name);
         r->server = t_server_start(rows[i].script, DC_LEN(rows[i].script));
         assert_int_equal(run_fill(r), rows[i].ends);
         assert_int_equal(has_entry(r, "a"), rows[i].ends == DC_OK);

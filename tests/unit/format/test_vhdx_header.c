@@ -115,15 +115,16 @@ static void invalid_headers_are_refused(void **state)
 static void one_of_two_header_copies_may_be_damaged(void **state)
 {
     static const struct {
+        const char *name;
         uint64_t damage[2];
         int want;
     } rows[] = {
-        {{T_VHDX_HEADER_1 + 4000, 0}, 0},
-        {{T_VHDX_HEADER_2 + 4000, 0}, 0},
-        {{T_VHDX_HEADER_1 + 4000, T_VHDX_HEADER_2 + 4000}, -1},
-        {{T_VHDX_REGIONS + 60000, 0}, 0},
-        {{T_VHDX_REGIONS + 0x10000 + 60000, 0}, 0},
-        {{T_VHDX_REGIONS + 60000, T_VHDX_REGIONS + 0x10000 + 60000}, -1},
+        {"the first header", {T_VHDX_HEADER_1 + 4000, 0}, 0},
+        {"the second header", {T_VHDX_HEADER_2 + 4000, 0}, 0},
+        {"both headers", {T_VHDX_HEADER_1 + 4000, T_VHDX_HEADER_2 + 4000}, -1},
+        {"the first region table", {T_VHDX_REGIONS + 60000, 0}, 0},
+        {"the second region table", {T_VHDX_REGIONS + 0x10000 + 60000, 0}, 0},
+        {"both region tables", {T_VHDX_REGIONS + 60000, T_VHDX_REGIONS + 0x10000 + 60000}, -1},
     };
     const struct t_vhdx_ways options = {.blocks = "a"};
 
@@ -133,6 +134,7 @@ static void one_of_two_header_copies_may_be_damaged(void **state)
         struct dc_vhdx x;
         struct dc_err err;
 
+        print_message("%s\n", rows[i].name);
         t_vhdx_new(&v, &options);
         for (int k = 0; k < 2; k++)
             v.file[rows[i].damage[k] ? rows[i].damage[k] : 5000] ^= 1;

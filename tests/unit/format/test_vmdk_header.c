@@ -200,17 +200,17 @@ static void table_entries_are_located_or_refused(void **state)
 {
     const struct t_vmdk_ways options = {.grains = "abc", .less = 1024};
     static const struct {
+        const char *name;
         uint64_t guest;
         uint32_t sector;
         int want;
         uint64_t off;
     } rows[] = {
-        {0, 0, 0, 0},
-        {0, 1, 0, 0}, /* unallocated, and zeros */
-        /* After the header, and past the end of the file. */
-        {0, 2, 0, 1024},
-        {0, 0xffffffff, -1, 0},
-        {131072, 0, 0, 0},
+        {"an unallocated grain", 0, 0, 0, 0},
+        {"a grain of zeros", 0, 1, 0, 0},
+        {"directly after the header", 0, 2, 0, 1024},
+        {"past the end of the file", 0, 0xffffffff, -1, 0},
+        {"the last grain is unallocated", 131072, 0, 0, 0},
     };
     struct dc_vmdk_header h;
     struct t_vmdk v;
@@ -221,6 +221,7 @@ static void table_entries_are_located_or_refused(void **state)
     t_vmdk_new(&v, &options);
     assert_int_equal(check(v.file, v.len, &h, &err), 0);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
+        print_message("%s\n", rows[i].name);
         err = (struct dc_err){0};
         uint8_t e[4] = {(uint8_t)rows[i].sector, (uint8_t)(rows[i].sector >> 8),
                         (uint8_t)(rows[i].sector >> 16), (uint8_t)(rows[i].sector >> 24)};
@@ -248,24 +249,25 @@ static void stream_markers_are_parsed_or_refused(void **state)
     const struct dc_vmdk_header h = {
         .virtual_bytes = 1 << 20, .grain_bytes = 65536, .table_entries = 512};
     static const struct {
+        const char *name;
         uint8_t bytes[DC_VMDK_MARKER_BYTES];
         int want;
         enum dc_vmdk_marker_kind kind;
         uint64_t guest, len;
     } rows[] = {
-        {{0}, 0, DC_VMDK_MARK_END, 0, 0},
-        {{4, [12] = 1}, 0, DC_VMDK_MARK_TABLE, 0, 2048},
-        {{1, [12] = 2}, 0, DC_VMDK_MARK_DIR, 0, 512},
-        {{1, [12] = 3}, 0, DC_VMDK_MARK_FOOTER, 0, 512},
-        {{1, [12] = 4}, 0, DC_VMDK_MARK_PROGRESS, 0, 0},
-        {{1, [12] = 5}, -1, 0, 0, 0},
-        {{[12] = 1}, 0, DC_VMDK_MARK_TABLE, 0, 2048},
-        {{[12] = 2}, 0, DC_VMDK_MARK_DIR, 0, 512},
-        {{[6] = 1, [12] = 1}, -1, 0, 0, 0},
-        {{128, [8] = 9, [12] = 0x78}, 0, DC_VMDK_MARK_GRAIN, 65536, 9},
-        {{127, [8] = 9}, -1, 0, 0, 0},
-        {{0, 8, [8] = 9}, -1, 0, 0, 0},
-        {{0, [10] = 2}, -1, 0, 0, 0},
+        {"the end of the stream", {0}, 0, DC_VMDK_MARK_END, 0, 0},
+        {"a grain table", {4, [12] = 1}, 0, DC_VMDK_MARK_TABLE, 0, 2048},
+        {"a grain directory", {1, [12] = 2}, 0, DC_VMDK_MARK_DIR, 0, 512},
+        {"a footer", {1, [12] = 3}, 0, DC_VMDK_MARK_FOOTER, 0, 512},
+        {"a progress marker", {1, [12] = 4}, 0, DC_VMDK_MARK_PROGRESS, 0, 0},
+        {"an unknown type", {1, [12] = 5}, -1, 0, 0, 0},
+        {"a grain table without a size", {[12] = 1}, 0, DC_VMDK_MARK_TABLE, 0, 2048},
+        {"a grain directory without a size", {[12] = 2}, 0, DC_VMDK_MARK_DIR, 0, 512},
+        {"a grain table that is too large", {[6] = 1, [12] = 1}, -1, 0, 0, 0},
+        {"a compressed grain", {128, [8] = 9, [12] = 0x78}, 0, DC_VMDK_MARK_GRAIN, 65536, 9},
+        {"a grain at an unaligned offset", {127, [8] = 9}, -1, 0, 0, 0},
+        {"a grain beyond the disk", {0, 8, [8] = 9}, -1, 0, 0, 0},
+        {"a compressed grain that is too large", {0, [10] = 2}, -1, 0, 0, 0},
     };
 
     (void)state;
@@ -273,6 +275,7 @@ static void stream_markers_are_parsed_or_refused(void **state)
         struct dc_vmdk_marker m = {0};
         struct dc_err err = {0};
 
+        print_message("%s\n", rows[i].name);
         assert_int_equal(dc_vmdk_marker(&h, rows[i].bytes, 0, &m, &err), rows[i].want);
         assert_int_equal(m.kind, rows[i].kind);
         assert_int_equal(m.guest, rows[i].guest);

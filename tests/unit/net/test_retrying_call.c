@@ -118,19 +118,36 @@ static int keep_bytes(struct dc_call_range *r, const void *data, size_t len, str
 static void a_range_resumes_and_each_byte_comes_once(void **state)
 {
     static const struct {
+        const char *name;
         struct t_reply second;
         uint64_t end, reaches;
         enum dc_err_kind kind;
     } rows[] = {
-        {{FILE_AS("a")}, 90000, 90000, DC_OK},
-        {{FILE_AS("a")}, UINT64_MAX, SIZE, DC_OK},
-        {{FILE_AS("a")}, SIZE + 1, SIZE, DC_OK},
-        {{FILE_AS("a"), .ignore_range = true}, 90000, 90000, DC_OK},
-        {{FILE_AS("a"), .part_max = 30000}, UINT64_MAX, SIZE, DC_OK},
-        {{FILE_AS("a"), .part_max = 10}, UINT64_MAX, 20030, DC_REMOTE},
-        {{FILE_AS("a"), .wrong_range = 1}, 90000, 20000, DC_UNSUPPORTED},
-        {{FILE_AS("b")}, 90000, 20000, DC_CHANGED},
-        {{.status = 416}, UINT64_MAX, 20000, DC_OK},
+        {"a closed range", {FILE_AS("a")}, 90000, 90000, DC_OK},
+        {"an open range", {FILE_AS("a")}, UINT64_MAX, SIZE, DC_OK},
+        {"a range beyond the end", {FILE_AS("a")}, SIZE + 1, SIZE, DC_OK},
+        {"the server ignores the range",
+         {FILE_AS("a"), .ignore_range = true},
+         90000,
+         90000,
+         DC_OK},
+        {"the server sends large parts",
+         {FILE_AS("a"), .part_max = 30000},
+         UINT64_MAX,
+         SIZE,
+         DC_OK},
+        {"the server sends tiny parts",
+         {FILE_AS("a"), .part_max = 10},
+         UINT64_MAX,
+         20030,
+         DC_REMOTE},
+        {"the server sends another range",
+         {FILE_AS("a"), .wrong_range = 1},
+         90000,
+         20000,
+         DC_UNSUPPORTED},
+        {"the file has changed", {FILE_AS("b")}, 90000, 20000, DC_CHANGED},
+        {"the range cannot be satisfied", {.status = 416}, UINT64_MAX, 20000, DC_OK},
     };
 
     (void)state;
@@ -141,6 +158,7 @@ static void a_range_resumes_and_each_byte_comes_once(void **state)
                                          rows[i].second};
         struct dc_call_range range = {.at = 1000, .end = rows[i].end, .take = keep_bytes};
 
+        print_message("%s\n", rows[i].name);
         memset(got, 0, sizeof got);
         assert_int_equal(run_call(script, DC_LEN(script), &range).err.kind, rows[i].kind);
         assert_int_equal(range.at, rows[i].reaches);

@@ -26,19 +26,22 @@ static struct fill_request *ask_added_space(struct local *l, bool block,
 static void only_certain_space_is_overwritten(void **state)
 {
     static const struct {
+        const char *name;
         uint64_t source, reported;
         size_t data; /* The device has zeros from here on. */
         bool is_certain, succeeds;
     } rows[] = {
-        {SOURCE, DEVICE, DEVICE, true, true},
-        {SOURCE, DEVICE, DEVICE, false, false},
-        {SOURCE, DEVICE, SOURCE, false, true},
+        {"old data in space that was certainly added", SOURCE, DEVICE, DEVICE, true, true},
+        {"old data in space that may be the source's", SOURCE, DEVICE, DEVICE, false, false},
+        {"uncertain space that contains only zeros", SOURCE, DEVICE, SOURCE, false, true},
         /* The driver may have rounded the source up, or has rounded the clone up. */
-        {SOURCE - DC_MIB, DEVICE, SOURCE, true, false},
-        {SOURCE, DEVICE - DC_MIB, SOURCE + 512, true, false},
-        {SOURCE, DEVICE + DC_MIB, SOURCE, true, false},
-        {SOURCE + 1, DEVICE, SOURCE, true, false},
-        {0, DEVICE, DEVICE, true, false},
+        {"the driver may have rounded the source up", SOURCE - DC_MIB, DEVICE, SOURCE, true,
+         false},
+        {"the device is larger than reported", SOURCE, DEVICE - DC_MIB, SOURCE + 512, true,
+         false},
+        {"the device is smaller than reported", SOURCE, DEVICE + DC_MIB, SOURCE, true, false},
+        {"the source size is no whole sector", SOURCE + 1, DEVICE, SOURCE, true, false},
+        {"the source size is unknown", 0, DEVICE, DEVICE, true, false},
     };
     dc_autofree char *content = malloc(DEVICE);
     struct t_device device;
@@ -54,6 +57,7 @@ static void only_certain_space_is_overwritten(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         Decant__V1alpha1__AddedSpace space = DECANT__V1ALPHA1__ADDED_SPACE__INIT;
 
+        print_message("%s\n", rows[i].name);
         memset(content, 0, DEVICE);
         memset(content, 'd', rows[i].data);
         assert_int_equal(pwrite(device.fd, content, DEVICE, 0), DEVICE);

@@ -120,6 +120,7 @@ int __wrap_fstatvfs(int fd, struct statvfs *ret)
 }
 
 struct copy_case {
+    const char *name;
     unsigned gib_taken;
     uint64_t capacity;
     bool shrinks;
@@ -173,16 +174,26 @@ static void copy_tree(const struct copy_case *c, bool is_remote)
 static void exact_copy_checks_space_and_links(void **state)
 {
     static const struct copy_case cases[] = {
-        {.capacity = 400000, .shrinks = true},
-        {.capacity = 200000, .shrinks = true, .reason = "VolumeTooSmall"},
-        {.capacity = 200000},
-        {.capacity = CAPACITY, .gib_taken = 42},
-        {.capacity = CAPACITY, .gib_taken = 43, .reason = "VolumeTooSmall"},
-        {.capacity = CAPACITY, .has_outside_link = true, .reason = "Unsupported"},
+        {.name = "the files fit into a smaller volume", .capacity = 400000, .shrinks = true},
+        {.name = "the files do not fit into a smaller volume",
+         .capacity = 200000,
+         .shrinks = true,
+         .reason = "VolumeTooSmall"},
+        {.name = "the capacity is ignored unless the volume shrinks", .capacity = 200000},
+        {.name = "just enough free space is left", .capacity = CAPACITY, .gib_taken = 42},
+        {.name = "too little free space is left",
+         .capacity = CAPACITY,
+         .gib_taken = 43,
+         .reason = "VolumeTooSmall"},
+        {.name = "a hard link to a file outside the tree",
+         .capacity = CAPACITY,
+         .has_outside_link = true,
+         .reason = "Unsupported"},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
+        print_message("%s\n", cases[i].name);
         copy_tree(&cases[i], false);
         copy_tree(&cases[i], true);
     }

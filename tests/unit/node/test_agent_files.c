@@ -366,13 +366,19 @@ static void gated_model_has_a_version_only_with_access(void **state)
         "[" HUB_FILE("README") ",{\"type\":\"file\",\"size\":4,\"oid\":\"" COMMIT
                                "\",\"path\":\"weights\"}," HUB_FILE("z") "]";
     static const struct {
+        const char *name;
         bool asks, in_folder, denies, lacks_ranges, denies_ranges;
-    } rows[] = {{.denies = true},
-                {.asks = true, .denies = true},
-                {.asks = true, .in_folder = true, .denies = true},
-                {.asks = true},
-                {.asks = true, .lacks_ranges = true},
-                {.asks = true, .denies_ranges = true}};
+    } rows[] = {
+        {.name = "no version is requested", .denies = true},
+        {.name = "access is denied", .asks = true, .denies = true},
+        {.name = "access is denied to a model in a directory",
+         .asks = true,
+         .in_folder = true,
+         .denies = true},
+        {.name = "access is granted", .asks = true},
+        {.name = "the hub ignores ranges", .asks = true, .lacks_ranges = true},
+        {.name = "the hub denies only range requests", .asks = true, .denies_ranges = true},
+    };
     static char name[] = "model";
     struct local l;
 
@@ -388,6 +394,7 @@ static void gated_model_has_a_version_only_with_access(void **state)
         struct dc_err err = {0};
         struct hub_fill h;
 
+        print_message("%s\n", rows[i].name);
         ask_for_hub(&h, ask(&l, "x", 1, false));
         h.script[0] = (struct t_reply){.body = tree, .len = sizeof tree - 1};
         h.script[1] = (struct t_reply){.status = rows[i].denies ? 403 : 0,

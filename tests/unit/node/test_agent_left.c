@@ -154,10 +154,16 @@ static void only_a_matching_journal_is_trusted(void **state)
 static void block_fill_resumes_only_on_the_same_volume(void **state)
 {
     static const struct {
+        const char *name;
         const char *left_by; /* the handle's last character */
         size_t handle_len;
         bool resumes;
-    } cases[] = {{"x", 5, true}, {"y", 5, false}, {"x", 255, true}, {"y", 255, false}};
+    } cases[] = {
+        {"the same handle", "x", 5, true},
+        {"another handle", "y", 5, false},
+        {"the same long handle", "x", 255, true},
+        {"another long handle", "y", 255, false},
+    };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
@@ -166,6 +172,7 @@ static void block_fill_resumes_only_on_the_same_volume(void **state)
         struct dc_err err = {0};
         struct resume_fixture w;
 
+        print_message("%s\n", cases[i].name);
         if (!t_device_open(&device, 8 << 20, 512))
             skip_without("a loop device");
         resume_setup(&w, image, IMAGE_BYTES);
@@ -199,19 +206,21 @@ static void block_fill_resumes_only_on_the_same_volume(void **state)
 static void progress_is_kept_only_if_a_retry_can_resume(void **state)
 {
     static const struct {
+        const char *name;
         int status;
         const char *etag, *reason;
         bool no_driver, stays;
     } cases[] = {
-        {404, ETAG, "SourceNotFound", false, false},
-        {0, "\"2\"", "SourceChanged", false, false},
-        {0, ETAG, "Unavailable", true, true},
+        {"the source is gone", 404, ETAG, "SourceNotFound", false, false},
+        {"the source has changed", 0, "\"2\"", "SourceChanged", false, false},
+        {"the CSI driver is down", 0, ETAG, "Unavailable", true, true},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct resume_fixture w;
 
+        print_message("%s\n", cases[i].name);
         resume_setup(&w, image, IMAGE_BYTES);
         w.reply[0].status = w.reply[1].status = cases[i].status;
         w.reply[0].etag = w.reply[1].etag = cases[i].etag;

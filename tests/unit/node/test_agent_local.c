@@ -322,15 +322,20 @@ static void prepare_disk_to_copy(const char *source, uid_t owner, mode_t mode)
 static void disk_is_as_open_as_its_volume(void **state)
 {
     static const struct {
+        const char *name;
         enum { IMPORTED, COPIED, RESTORED } origin;
         uid_t owner;
         mode_t original, volume, expected;
     } rows[] = {
-        {IMPORTED, 107, 0, 0777, 0666},    {IMPORTED, 107, 0, 01777, 0664},
-        {IMPORTED, 107, 0, 0775, 0660},    {IMPORTED, 107, 0, 0773, 0660},
-        {COPIED, 107, 0660, 0777, 0666},   {COPIED, 107, 0660, 0755, 0660},
-        {COPIED, 107, 0600, 0777, 0600},   {COPIED, 1000, 0660, 0777, 0660},
-        {RESTORED, 107, 0660, 0777, 0660},
+        {"a volume that everyone can write", IMPORTED, 107, 0, 0777, 0666},
+        {"a volume with the sticky bit", IMPORTED, 107, 0, 01777, 0664},
+        {"a volume that others can only read", IMPORTED, 107, 0, 0775, 0660},
+        {"a volume that others cannot read", IMPORTED, 107, 0, 0773, 0660},
+        {"a copy on a volume that everyone can write", COPIED, 107, 0660, 0777, 0666},
+        {"a copy on a volume that only its owner can write", COPIED, 107, 0660, 0755, 0660},
+        {"a copy of a private file", COPIED, 107, 0600, 0777, 0600},
+        {"a copy of another user's file", COPIED, 1000, 0660, 0777, 0660},
+        {"a restore keeps the recorded mode", RESTORED, 107, 0660, 0777, 0660},
     };
     Decant__V1alpha1__FileStat recorded = DECANT__V1ALPHA1__FILE_STAT__INIT;
     Decant__V1alpha1__DiskFile file = DECANT__V1ALPHA1__DISK_FILE__INIT;
@@ -348,6 +353,7 @@ static void disk_is_as_open_as_its_volume(void **state)
     exact.compression = (char[]){"none"};
     exact.format = (char[]){"raw"};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        print_message("%s\n", rows[i].name);
         up(&l, image, IMAGE_BYTES);
         assert_int_equal(chmod(l.volume, rows[i].volume), 0);
         ask(&l, "fill-1", 1, false);
@@ -598,12 +604,16 @@ static void probe_checks_the_source_against_the_content_type(void **state)
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     struct t_tar tar = some_tar();
     static const struct {
+        const char *name;
         bool tar, as_archive, blank;
         const char *format, *refusal;
     } cases[] = {
-        {true, true, false, "tar", NULL},           {true, false, false, "tar", "Unsupported"},
-        {false, true, false, "raw", "Unsupported"}, {false, false, false, "raw", NULL},
-        {false, false, true, "blank", NULL},        {false, true, true, "", "InvalidSource"},
+        {"a tar file as an archive", true, true, false, "tar", NULL},
+        {"a tar file as a disk", true, false, false, "tar", "Unsupported"},
+        {"a raw image as an archive", false, true, false, "raw", "Unsupported"},
+        {"a raw image as a disk", false, false, false, "raw", NULL},
+        {"a blank disk", false, false, true, "blank", NULL},
+        {"a blank archive", false, true, true, "", "InvalidSource"},
     };
 
     (void)state;
@@ -612,6 +622,7 @@ static void probe_checks_the_source_against_the_content_type(void **state)
         struct dc_err err = {0};
         struct local l;
 
+        print_message("%s\n", cases[i].name);
         up(&l, cases[i].tar ? tar.data : image, cases[i].tar ? tar.len : IMAGE_BYTES);
         agent_start(&l.f);
         ask(&l, "x", 1, false);

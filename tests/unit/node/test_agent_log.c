@@ -72,16 +72,22 @@ static unsigned check_lines(const char *fill)
 static void every_log_line_of_a_fill_identifies_it(void **state)
 {
     static const struct {
+        const char *name;
         struct t_reply reply;
         int fail_stage, fail_unstage;
         const char *reason;
         unsigned least; /* lines */
     } cases[] = {
-        {.least = 8},
-        {.fail_unstage = 1, .least = 9},
-        {.fail_stage = 1, .reason = "Unsupported", .least = 2},
-        {.reply = {.status = 404}, .reason = "SourceNotFound", .least = 3},
-        {.reply = {.cut = true, .cut_after = 1 << 20}, .least = 8},
+        {.name = "success", .least = 8},
+        {.name = "unstaging fails once", .fail_unstage = 1, .least = 9},
+        {.name = "staging fails", .fail_stage = 1, .reason = "Unsupported", .least = 2},
+        {.name = "the source is missing",
+         .reply = {.status = 404},
+         .reason = "SourceNotFound",
+         .least = 3},
+        {.name = "the download is interrupted",
+         .reply = {.cut = true, .cut_after = 1 << 20},
+         .least = 8},
     };
 
     (void)state;
@@ -91,6 +97,7 @@ static void every_log_line_of_a_fill_identifies_it(void **state)
         struct fill_request r;
         FILE *log;
 
+        print_message("%s\n", cases[i].name);
         replies[0].body = image;
         replies[0].len = IMAGE_BYTES;
         replies[0].etag = replies[1].etag = "\"1\"";

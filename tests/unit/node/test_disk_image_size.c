@@ -41,27 +41,32 @@ static void image_size_follows_the_available_space(void **state)
 static void required_pvc_size_follows_the_image_size(void **state)
 {
     static const struct {
+        const char *name;
         uint64_t image;
         bool block;
         uint64_t capacity, max, needed;
     } cases[] = {
-        {1, true, 0, 0, DC_MIB},
-        {DC_GIB, true, DC_MIB, DC_MIB, DC_GIB},
-        {DC_GIB + 1, true, 0, 0, DC_GIB + DC_MIB},
-        {94 * DC_MIB, false, 0, 0, 112 * DC_MIB},
-        {94 * DC_MIB + 1, false, 0, 0, 113 * DC_MIB},
-        {94 * DC_MIB, false, 50 * DC_MIB, 40 * DC_MIB, 118 * DC_MIB}, /* a small ext4 */
-        {94 * DC_MIB, false, 50 * DC_MIB, 49 * DC_MIB, 112 * DC_MIB},
-        {UINT64_MAX, false, 0, 0, UINT64_MAX},
-        {UINT64_MAX, true, 0, 0, UINT64_MAX},
-        {0, false, 0, 0, 0},
+        {"one byte on a Block volume", 1, true, 0, 0, DC_MIB},
+        {"a whole GiB on a Block volume", DC_GIB, true, DC_MIB, DC_MIB, DC_GIB},
+        {"a Block volume is rounded up to a MiB", DC_GIB + 1, true, 0, 0, DC_GIB + DC_MIB},
+        {"a file system adds its overhead", 94 * DC_MIB, false, 0, 0, 112 * DC_MIB},
+        {"a file system is rounded up to a MiB", 94 * DC_MIB + 1, false, 0, 0, 113 * DC_MIB},
+        {"a small ext4 has more overhead", 94 * DC_MIB, false, 50 * DC_MIB, 40 * DC_MIB,
+         118 * DC_MIB},
+        {"a file system with little overhead", 94 * DC_MIB, false, 50 * DC_MIB, 49 * DC_MIB,
+         112 * DC_MIB},
+        {"the size saturates on a file system", UINT64_MAX, false, 0, 0, UINT64_MAX},
+        {"the size saturates on a Block volume", UINT64_MAX, true, 0, 0, UINT64_MAX},
+        {"an empty image", 0, false, 0, 0, 0},
     };
 
     (void)state;
-    for (size_t i = 0; i < DC_LEN(cases); i++)
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        print_message("%s\n", cases[i].name);
         assert_true(dc_image_get_required_pvc_size(cases[i].image, cases[i].block,
                                                    cases[i].capacity,
                                                    cases[i].max) == cases[i].needed);
+    }
 }
 
 int main(void)

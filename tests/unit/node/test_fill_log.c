@@ -132,16 +132,26 @@ static void order_does_not_matter(void **state)
 static void fill_is_open_until_cancelled_or_closed(void **state)
 {
     static const struct {
+        const char *name;
         int64_t seen, cancelled, closed;
         bool open;
-    } cases[] = {{0, 0, 0, false}, {1, 0, 0, true},  {1, 1, 0, false}, {1, 0, 1, false},
-                 {2, 1, 1, true},  {2, 3, 0, false}, {0, 1, 0, false}, {2, 0, 1, true}};
+    } cases[] = {
+        {"never seen", 0, 0, 0, false},
+        {"seen", 1, 0, 0, true},
+        {"cancelled", 1, 1, 0, false},
+        {"closed", 1, 0, 1, false},
+        {"seen again after it was cancelled and closed", 2, 1, 1, true},
+        {"cancelled after it was last seen", 2, 3, 0, false},
+        {"cancelled without being seen", 0, 1, 0, false},
+        {"seen again after it was closed", 2, 0, 1, true},
+    };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         const struct dc_fill_log_entry e = {
             .seen = cases[i].seen, .cancelled = cases[i].cancelled, .closed = cases[i].closed};
 
+        print_message("%s\n", cases[i].name);
         assert_int_equal(dc_fill_log_is_open(&e), cases[i].open);
     }
 }

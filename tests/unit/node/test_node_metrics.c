@@ -61,20 +61,21 @@ static void expect_bytes(struct counted *c, const char *kind, unsigned long long
 static void progress_adds_to_the_byte_counters(void **state)
 {
     static const struct {
+        const char *name;
         uint64_t pulled, durable, zero, resumed;
         uint32_t retries;
         uint64_t want_pulled, want_durable, want_zero, want_resumed, want_retries;
     } steps[] = {
-        {0, 0, 0, 0, 0, 0, 0, 0, 0, 0},
-        {10, 0, 2, 0, 1, 10, 0, 2, 0, 1},
-        {10, 0, 2, 0, 1, 10, 0, 2, 0, 1}, /* the same again */
-        {50, 40, 8, 0, 3, 50, 40, 8, 0, 3},
-        {5, 0, 0, 0, 0, 55, 40, 8, 0, 3}, /* it starts over */
-        {6, 4, 0, 0, 1, 56, 44, 8, 0, 4},
-        {0, 0, 0, 0, 0, 56, 44, 8, 0, 4},
-        {0, 0, 0, 30, 0, 56, 44, 8, 30, 4}, /* goes on; the target is not open yet */
-        {1, 30, 0, 30, 0, 57, 44, 8, 30, 4},
-        {9, 38, 3, 30, 0, 65, 52, 11, 30, 4},
+        {"nothing yet", 0, 0, 0, 0, 0, 0, 0, 0, 0, 0},
+        {"the first bytes and a retry", 10, 0, 2, 0, 1, 10, 0, 2, 0, 1},
+        {"the same progress again", 10, 0, 2, 0, 1, 10, 0, 2, 0, 1},
+        {"more progress", 50, 40, 8, 0, 3, 50, 40, 8, 0, 3},
+        {"the fill starts over", 5, 0, 0, 0, 0, 55, 40, 8, 0, 3},
+        {"progress after starting over", 6, 4, 0, 0, 1, 56, 44, 8, 0, 4},
+        {"the fill is reset", 0, 0, 0, 0, 0, 56, 44, 8, 0, 4},
+        {"it resumes, but the target is not open yet", 0, 0, 0, 30, 0, 56, 44, 8, 30, 4},
+        {"resumed bytes do not count as durable", 1, 30, 0, 30, 0, 57, 44, 8, 30, 4},
+        {"progress after resuming", 9, 38, 3, 30, 0, 65, 52, 11, 30, 4},
     };
     struct counted c = begin();
     struct dc_fill_progress before = {0};
@@ -88,6 +89,7 @@ static void progress_adds_to_the_byte_counters(void **state)
                                        .retries = steps[i].retries};
         char line[64];
 
+        print_message("%s\n", steps[i].name);
         dc_node_metrics_progress(c.m, &before, &now);
         before = now;
         expect_bytes(&c, "pulled", steps[i].want_pulled);

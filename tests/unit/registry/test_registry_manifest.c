@@ -39,26 +39,34 @@ static json_t *parse(const char *text)
 static void index_entry_is_chosen_by_platform(void **state)
 {
     static const struct {
+        const char *name;
         const char *manifests, *platform;
         char want; /* first digit of the digest; 0: refused */
         const char *text;
     } rows[] = {
-        {SIGNATURE "," ARM "," AMD, "linux/amd64", '1', NULL},
-        {AMD "," ARM "," ARM64, "linux/arm64", '3', NULL},
-        {AMD "," ARM, "linux/arm", '2', NULL},
-        {AMD "," ARM, "linux/arm/v7", '2', NULL},
-        {AMD "," ARM "," SIGNATURE, "linux/arm64", 0, "for: linux/amd64, linux/arm/v7; choose"},
-        {ARM, "linux/arm/v6", 0, "linux/arm/v7"},
-        {UNNAMED, "linux/amd64", '5', NULL},
-        {UNNAMED "," SIGNATURE, "linux/amd64", '5', NULL},
-        {UNNAMED "," ARM, "linux/amd64", 0, "unnamed, linux/arm/v7"},
-        {X86, "linux/amd64", '6', NULL},
-        {AMD "," ARM64, "linux/aarch64", '3', NULL},
-        {AMD "," AMD "," AMD_V3 "," AMD_ZSTD, "linux/amd64", '1', NULL},
-        {AMD "," ARM "," X86, "linux/amd64", '1', "several"},
-        {UNNAMED "," FOR("6", ""), "linux/amd64", '5', "several"},
-        {"", "linux/amd64", 0, "for: none"},
-        {"{\"digest\":\"md5:1\",\"platform\":{\"architecture\":\"amd64\"}}", "linux/amd64", 0,
+        {"a signature and another platform come first", SIGNATURE "," ARM "," AMD,
+         "linux/amd64", '1', NULL},
+        {"arm64 is not arm", AMD "," ARM "," ARM64, "linux/arm64", '3', NULL},
+        {"any variant", AMD "," ARM, "linux/arm", '2', NULL},
+        {"the requested variant", AMD "," ARM, "linux/arm/v7", '2', NULL},
+        {"the platform is missing", AMD "," ARM "," SIGNATURE, "linux/arm64", 0,
+         "for: linux/amd64, linux/arm/v7; choose"},
+        {"another variant", ARM, "linux/arm/v6", 0, "linux/arm/v7"},
+        {"the only entry has no platform", UNNAMED, "linux/amd64", '5', NULL},
+        {"an entry without a platform, and a signature", UNNAMED "," SIGNATURE, "linux/amd64",
+         '5', NULL},
+        {"an entry without a platform, and another platform", UNNAMED "," ARM, "linux/amd64", 0,
+         "unnamed, linux/arm/v7"},
+        {"x86_64 means amd64", X86, "linux/amd64", '6', NULL},
+        {"aarch64 means arm64", AMD "," ARM64, "linux/aarch64", '3', NULL},
+        {"duplicates, a variant and a zstd copy", AMD "," AMD "," AMD_V3 "," AMD_ZSTD,
+         "linux/amd64", '1', NULL},
+        {"two entries match", AMD "," ARM "," X86, "linux/amd64", '1', "several"},
+        {"two entries have no platform", UNNAMED "," FOR("6", ""), "linux/amd64", '5',
+         "several"},
+        {"an empty index", "", "linux/amd64", 0, "for: none"},
+        {"an unsupported digest",
+         "{\"digest\":\"md5:1\",\"platform\":{\"architecture\":\"amd64\"}}", "linux/amd64", 0,
          "md5:1"},
     };
 
@@ -68,17 +76,18 @@ static void index_entry_is_chosen_by_platform(void **state)
         struct dc_oci_choices got = {0};
         struct dc_err err = {0};
 
+        print_message("%s\n", rows[i].name);
         (void)snprintf(text, sizeof text, "{\"manifests\":[%s]}", rows[i].manifests);
         json_t *index = parse(text);
         int rc = dc_oci_choose_by_platform(index, rows[i].platform, &got, &err);
         json_decref(index);
         if (rc != (rows[i].want ? 0 : -1))
-            fail_msg("row %zu: %s", i, err.msg);
+            fail_msg("%s: %s", rows[i].name, err.msg);
         assert_int_equal(got.n, !rows[i].want ? 0 : rows[i].text ? 2 : 1);
         if (rows[i].want)
             assert_int_equal(got.item[0].digest[strlen("sha256:")], rows[i].want);
         else if (!strstr(err.msg, rows[i].text))
-            fail_msg("row %zu: %s", i, err.msg);
+            fail_msg("%s: %s", rows[i].name, err.msg);
     }
 }
 

@@ -249,18 +249,39 @@ static void responses_of_other_servers_are_interpreted(void **state)
                                "\x12\x01"
                                "d";
     const struct {
+        const char *name;
         struct script script;
         enum dc_err_kind kind;
         const char *text, *reason;
     } cases[] = {
-        {{"", 0, 0, NULL, 0}, DC_OK, "", ""},
-        {{"\x0a\x01\xff", 3, 0, NULL, 0}, DC_BAD_INPUT, "name is not UTF-8", ""},
-        {{"\x0a\x02x\0", 4, 0, NULL, 0}, DC_BAD_INPUT, "name is not UTF-8", ""},
-        {{"\x0a\x20x", 3, 0, NULL, 0}, DC_BAD_INPUT, "not well-formed", ""},
-        {{large, sizeof large, 0, NULL, 0}, DC_EXHAUSTED, "larger than max", ""},
-        {{"", 0, 9, info, sizeof info - 1}, DC_FENCED, "foreign", "LATE"},
-        {{"", 0, 9, "\x1a\xff", 2}, DC_FENCED, "foreign", ""}, /* invalid details are ignored */
-        {{"", 0, 77, NULL, 0}, DC_INTERNAL, "foreign", ""},
+        {"an empty response", {"", 0, 0, NULL, 0}, DC_OK, "", ""},
+        {"a string that is not UTF-8",
+         {"\x0a\x01\xff", 3, 0, NULL, 0},
+         DC_BAD_INPUT,
+         "name is not UTF-8",
+         ""},
+        {"a string with a NUL byte",
+         {"\x0a\x02x\0", 4, 0, NULL, 0},
+         DC_BAD_INPUT,
+         "name is not UTF-8",
+         ""},
+        {"a truncated message",
+         {"\x0a\x20x", 3, 0, NULL, 0},
+         DC_BAD_INPUT,
+         "not well-formed",
+         ""},
+        {"a message that is too large",
+         {large, sizeof large, 0, NULL, 0},
+         DC_EXHAUSTED,
+         "larger than max",
+         ""},
+        {"an error with details",
+         {"", 0, 9, info, sizeof info - 1},
+         DC_FENCED,
+         "foreign",
+         "LATE"},
+        {"invalid details are ignored", {"", 0, 9, "\x1a\xff", 2}, DC_FENCED, "foreign", ""},
+        {"an unknown status code", {"", 0, 77, NULL, 0}, DC_INTERNAL, "foreign", ""},
     };
 
     (void)state;
@@ -272,13 +293,15 @@ static void responses_of_other_servers_are_interpreted(void **state)
         struct dc_err err = {0};
         ProtobufCMessage *reply = NULL;
 
+        print_message("%s\n", cases[i].name);
         foreign_start(&x, &cases[i].script);
         assert_int_equal(dc_rpc_client_new(x.endpoint, NULL, &client, &err), 0);
         (void)dc_rpc_call_status(client, &csi__v1__identity__descriptor, "GetPluginInfo",
                                  &req.base, 5000, &reply, &status, &err);
         if (err.kind != cases[i].kind || !strstr(err.msg, cases[i].text) ||
             strcmp(status.reason, cases[i].reason) != 0)
-            fail_msg("case %zu: %s %s (%s)", i, dc_err_name(err.kind), err.msg, status.reason);
+            fail_msg("%s: %s %s (%s)", cases[i].name, dc_err_name(err.kind), err.msg,
+                     status.reason);
         if (reply)
             protobuf_c_message_free_unpacked(reply, NULL);
         dc_rpc_client_free(client);

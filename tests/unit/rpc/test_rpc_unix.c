@@ -40,13 +40,14 @@ static void live_socket_is_kept(void **state)
 static void only_a_stale_socket_is_replaced(void **state)
 {
     static const struct {
+        const char *name;
         bool bound, listening, file;
         enum dc_err_kind want;
     } cases[] = {
-        {.bound = true, .want = DC_OK}, /* a leftover of a server that was killed */
+        {.name = "the socket of a server that was killed", .bound = true, .want = DC_OK},
         /* A server that does not use the lock file. */
-        {.bound = true, .listening = true, .want = DC_BUSY},
-        {.file = true, .want = DC_EXISTS},
+        {.name = "a running server", .bound = true, .listening = true, .want = DC_BUSY},
+        {.name = "a regular file", .file = true, .want = DC_EXISTS},
     };
 
     (void)state;
@@ -57,6 +58,7 @@ static void only_a_stale_socket_is_replaced(void **state)
         struct dc_err err = {0};
         int fd = socket(AF_UNIX, SOCK_STREAM, 0);
 
+        print_message("%s\n", cases[i].name);
         assert_non_null(mkdtemp(f.dir));
         snprintf(addr.sun_path, sizeof addr.sun_path, "%s/s.sock", f.dir);
         snprintf(f.endpoint, sizeof f.endpoint, "unix://%s", addr.sun_path);
@@ -149,14 +151,19 @@ static void other_users_are_refused(void **state)
 {
     static const uid_t guests[] = {GUEST};
     const struct {
+        const char *name;
         unsigned guests;
         mode_t mode; /* a mode to set on the socket, or 0 to leave it */
         uid_t uid;
         enum met want;
     } cases[] = {
-        {0, 0, 0, MET_SERVER},     {0, 0, STRANGER, NO_WAY},  {0, 0666, STRANGER, CUT_OFF},
-        {0, 0666, GUEST, CUT_OFF}, {1, 0, STRANGER, CUT_OFF}, {1, 0, GUEST, MET_SERVER},
-        {1, 0, 0, MET_SERVER},
+        {"the server's own user", 0, 0, 0, MET_SERVER},
+        {"the mode keeps another user out", 0, 0, STRANGER, NO_WAY},
+        {"another user, although the mode is open", 0, 0666, STRANGER, CUT_OFF},
+        {"a guest who is not listed", 0, 0666, GUEST, CUT_OFF},
+        {"another user, while guests are allowed", 1, 0, STRANGER, CUT_OFF},
+        {"a listed guest", 1, 0, GUEST, MET_SERVER},
+        {"the server's own user, while guests are allowed", 1, 0, 0, MET_SERVER},
     };
 
     (void)state;
@@ -169,6 +176,7 @@ static void other_users_are_refused(void **state)
         struct dc_err err = {0};
         char path[sizeof f.dir + 8];
 
+        print_message("%s\n", cases[i].name);
         assert_int_equal(fixture_with(&f, &config, &err), 0);
         snprintf(path, sizeof path, "%s/s.sock", f.dir);
         assert_int_equal(chmod(f.dir, 0755), 0); /* mkdtemp made it root's alone */

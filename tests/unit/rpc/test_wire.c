@@ -49,28 +49,33 @@ static void only_utf8_without_nul_is_text(void **state)
 static void wire_fields_are_parsed_or_refused(void **state)
 {
     static const struct {
+        const char *name;
         const uint8_t *bytes;
         size_t len;
         enum dc_wire_next next;
         uint32_t number;
         uint64_t value;
     } cases[] = {
-        {BYTES(""), DC_WIRE_END, 0, 0},
-        {BYTES("\x08\x96\x01"), DC_WIRE_FIELD, 1, 150},
-        {BYTES("\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"), DC_WIRE_FIELD, 1, UINT64_MAX},
-        {BYTES("\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02"), DC_WIRE_BAD, 0, 0},
-        {BYTES("\x08\x80"), DC_WIRE_BAD, 0, 0},
-        {BYTES("\x0d\x01\x02\x03\x04"), DC_WIRE_FIELD, 1, 0x04030201},
-        {BYTES("\x0d\x01\x02\x03"), DC_WIRE_BAD, 0, 0},
-        {BYTES("\x09\x01\0\0\0\0\0\0\x80"), DC_WIRE_FIELD, 1, 0x8000000000000001},
-        {BYTES("\x00\x01"), DC_WIRE_BAD, 0, 0},                     /* number 0     */
-        {BYTES("\x0b"), DC_WIRE_BAD, 0, 0},                         /* group        */
-        {BYTES("\x0f\x00"), DC_WIRE_BAD, 0, 0},                     /* no such type */
-        {BYTES("\x88\x80\x80\x80\x80\x00\x01"), DC_WIRE_BAD, 0, 0}, /* key too long */
-        {BYTES("\xf8\xff\xff\xff\x0f\x01"), DC_WIRE_FIELD, 536870911, 1},
-        {BYTES("\x0a\x05xxxx"), DC_WIRE_BAD, 0, 0},                     /* cut          */
-        {BYTES("\x0a\xff\xff\xff\xff\x0fxxxx"), DC_WIRE_BAD, 0, 0},     /* 4 GiB        */
-        {BYTES("\x0a\x84\x80\x80\x80\x80\x00xxxx"), DC_WIRE_BAD, 0, 0}, /* length of 6 bytes */
+        {"no bytes", BYTES(""), DC_WIRE_END, 0, 0},
+        {"a varint", BYTES("\x08\x96\x01"), DC_WIRE_FIELD, 1, 150},
+        {"the largest varint", BYTES("\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"),
+         DC_WIRE_FIELD, 1, UINT64_MAX},
+        {"a varint that overflows", BYTES("\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02"),
+         DC_WIRE_BAD, 0, 0},
+        {"a truncated varint", BYTES("\x08\x80"), DC_WIRE_BAD, 0, 0},
+        {"a fixed32", BYTES("\x0d\x01\x02\x03\x04"), DC_WIRE_FIELD, 1, 0x04030201},
+        {"a truncated fixed32", BYTES("\x0d\x01\x02\x03"), DC_WIRE_BAD, 0, 0},
+        {"a fixed64", BYTES("\x09\x01\0\0\0\0\0\0\x80"), DC_WIRE_FIELD, 1, 0x8000000000000001},
+        {"field number 0", BYTES("\x00\x01"), DC_WIRE_BAD, 0, 0},
+        {"a group", BYTES("\x0b"), DC_WIRE_BAD, 0, 0},
+        {"an unknown wire type", BYTES("\x0f\x00"), DC_WIRE_BAD, 0, 0},
+        {"a key that is too long", BYTES("\x88\x80\x80\x80\x80\x00\x01"), DC_WIRE_BAD, 0, 0},
+        {"the largest field number", BYTES("\xf8\xff\xff\xff\x0f\x01"), DC_WIRE_FIELD,
+         536870911, 1},
+        {"truncated bytes", BYTES("\x0a\x05xxxx"), DC_WIRE_BAD, 0, 0},
+        {"a length of 4 GiB", BYTES("\x0a\xff\xff\xff\xff\x0fxxxx"), DC_WIRE_BAD, 0, 0},
+        {"a length that takes 6 bytes", BYTES("\x0a\x84\x80\x80\x80\x80\x00xxxx"), DC_WIRE_BAD,
+         0, 0},
     };
 
     (void)state;
@@ -78,6 +83,7 @@ static void wire_fields_are_parsed_or_refused(void **state)
         struct dc_wire w = {cases[i].bytes, cases[i].bytes + cases[i].len};
         struct dc_wire_field f = {0};
 
+        print_message("%s\n", cases[i].name);
         assert_int_equal(dc_wire_next(&w, &f), cases[i].next);
         assert_int_equal(f.number, cases[i].number);
         assert_true(f.value == cases[i].value);

@@ -16,33 +16,34 @@
 static void completion_decides_the_next_step(void **state)
 {
     static const struct {
+        const char *name;
         enum io_request_op how;
         int res;
         enum io_request_next want;
         uint64_t done;
         enum dc_err_kind kind;
     } rows[] = {
-        {IO_WRITE, 4096, IO_DONE, 4096, DC_OK},
-        {IO_WRITE, 512, IO_RESUBMIT, 512, DC_OK}, /* short: go on */
+        {"a complete write", IO_WRITE, 4096, IO_DONE, 4096, DC_OK},
+        {"a short write", IO_WRITE, 512, IO_RESUBMIT, 512, DC_OK},
         /* As much as fitted; the next write reports why. */
-        {IO_WRITE, 100, IO_RESUBMIT, 100, DC_OK},
-        {IO_WRITE, 0, IO_FAILED, 0, DC_DEVICE},
-        {IO_WRITE, -EIO, IO_FAILED, 0, DC_DEVICE},
-        {IO_WRITE, -EOPNOTSUPP, IO_FAILED, 0, DC_DEVICE},
-        {IO_WRITE, -ENOSPC, IO_FAILED, 0, DC_NO_SPACE},
-        {IO_WRITE, -EDQUOT, IO_FAILED, 0, DC_NO_SPACE},
-        {IO_PUNCH, -ENOSPC, IO_FAILED, 0, DC_NO_SPACE},
-        {IO_WRITE, -EAGAIN, IO_RESUBMIT, 0, DC_OK},
-        {IO_WRITE, -EINTR, IO_RESUBMIT, 0, DC_OK},
-        {IO_PUNCH, 0, IO_DONE, 4096, DC_OK},
-        {IO_PUNCH, -EOPNOTSUPP, IO_DEGRADE, 0, DC_OK},
-        {IO_PUNCH, -EINVAL, IO_DEGRADE, 0, DC_OK},
-        {IO_PUNCH, -EIO, IO_FAILED, 0, DC_DEVICE},
-        {IO_ZERO_RANGE, 0, IO_DONE, 4096, DC_OK},
-        {IO_ZERO_RANGE, -EOPNOTSUPP, IO_DEGRADE, 0, DC_OK},
-        {IO_ZERO_RANGE, -EINTR, IO_RESUBMIT, 0, DC_OK},
-        {IO_WRITE_ZEROS, 4096, IO_DONE, 4096, DC_OK},
-        {IO_WRITE_ZEROS, -EOPNOTSUPP, IO_FAILED, 0, DC_DEVICE},
+        {"a short write that is no whole sector", IO_WRITE, 100, IO_RESUBMIT, 100, DC_OK},
+        {"a write of nothing", IO_WRITE, 0, IO_FAILED, 0, DC_DEVICE},
+        {"an I/O error", IO_WRITE, -EIO, IO_FAILED, 0, DC_DEVICE},
+        {"an unsupported write", IO_WRITE, -EOPNOTSUPP, IO_FAILED, 0, DC_DEVICE},
+        {"a full disk", IO_WRITE, -ENOSPC, IO_FAILED, 0, DC_NO_SPACE},
+        {"an exceeded quota", IO_WRITE, -EDQUOT, IO_FAILED, 0, DC_NO_SPACE},
+        {"no space to punch a hole", IO_PUNCH, -ENOSPC, IO_FAILED, 0, DC_NO_SPACE},
+        {"a write that would block", IO_WRITE, -EAGAIN, IO_RESUBMIT, 0, DC_OK},
+        {"an interrupted write", IO_WRITE, -EINTR, IO_RESUBMIT, 0, DC_OK},
+        {"a punched hole", IO_PUNCH, 0, IO_DONE, 4096, DC_OK},
+        {"holes are not supported", IO_PUNCH, -EOPNOTSUPP, IO_DEGRADE, 0, DC_OK},
+        {"the hole is rejected as invalid", IO_PUNCH, -EINVAL, IO_DEGRADE, 0, DC_OK},
+        {"an I/O error while punching a hole", IO_PUNCH, -EIO, IO_FAILED, 0, DC_DEVICE},
+        {"a zeroed range", IO_ZERO_RANGE, 0, IO_DONE, 4096, DC_OK},
+        {"zeroing a range is not supported", IO_ZERO_RANGE, -EOPNOTSUPP, IO_DEGRADE, 0, DC_OK},
+        {"interrupted zeroing", IO_ZERO_RANGE, -EINTR, IO_RESUBMIT, 0, DC_OK},
+        {"written zeros", IO_WRITE_ZEROS, 4096, IO_DONE, 4096, DC_OK},
+        {"writing zeros has no fallback", IO_WRITE_ZEROS, -EOPNOTSUPP, IO_FAILED, 0, DC_DEVICE},
     };
 
     (void)state;
@@ -50,6 +51,7 @@ static void completion_decides_the_next_step(void **state)
         struct io_request s = {.op = rows[i].how, .off = 8192, .len = 4096};
         struct dc_err err = {0};
 
+        print_message("%s\n", rows[i].name);
         assert_int_equal(io_request_advance(&s, rows[i].res, 4096, &err), rows[i].want);
         assert_int_equal(s.done, rows[i].done);
         assert_int_equal(err.kind, rows[i].kind);

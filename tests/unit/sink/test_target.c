@@ -277,19 +277,20 @@ static void preallocated_space_stays_allocated(void **state)
 static void failed_preallocation_is_handled(void **state)
 {
     static const struct {
+        const char *name;
         int sys, times;
         uint64_t bytes;
         enum dc_err_kind want;
         bool done;
     } rows[] = {
-        {ENOSPC, 1, SLOT, DC_NO_SPACE, false},
-        {EDQUOT, 1, SLOT, DC_NO_SPACE, false},
-        {0, 0, UINT64_MAX, DC_NO_SPACE, false},
-        {EOPNOTSUPP, 1, SLOT, DC_OK, false},
-        {ENOSYS, 1, SLOT, DC_OK, false},
-        {EIO, 1, SLOT, DC_DEVICE, false},
-        {EINTR, 3, SLOT, DC_OK, true},
-        {EINTR, INT32_MAX, SLOT, DC_DEVICE, false}, /* for ever */
+        {"a full disk", ENOSPC, 1, SLOT, DC_NO_SPACE, false},
+        {"an exceeded quota", EDQUOT, 1, SLOT, DC_NO_SPACE, false},
+        {"a size that no file can have", 0, 0, UINT64_MAX, DC_NO_SPACE, false},
+        {"the file system does not support it", EOPNOTSUPP, 1, SLOT, DC_OK, false},
+        {"the kernel does not support it", ENOSYS, 1, SLOT, DC_OK, false},
+        {"an I/O error", EIO, 1, SLOT, DC_DEVICE, false},
+        {"interrupted three times", EINTR, 3, SLOT, DC_OK, true},
+        {"interrupted forever", EINTR, INT32_MAX, SLOT, DC_DEVICE, false},
     };
     struct place p;
 
@@ -299,6 +300,7 @@ static void failed_preallocation_is_handled(void **state)
         struct dc_err err = {0};
         bool done = true;
 
+        print_message("%s\n", rows[i].name);
         kernel.allocate = rows[i].sys;
         kernel.allocations = rows[i].times;
         (void)dc_target_preallocate(&p.target, rows[i].bytes, &done, &err);

@@ -210,16 +210,25 @@ static void zeros_become_holes_where_possible(void **state)
 static void failure_identifies_the_source_or_the_target(void **state)
 {
     static const struct {
+        const char *name;
         int read, write, sys;
         enum dc_err_kind want;
         bool from;
     } cases[] = {
-        {.read = 1, .sys = EIO, .want = DC_DEVICE, .from = true},
-        {.read = 2, .sys = EIO, .want = DC_DEVICE, .from = true},
-        {.read = 1, .sys = EINTR, .want = DC_OK},
-        {.write = 1, .sys = EIO, .want = DC_DEVICE},
-        {.write = 2, .sys = ENOSPC, .want = DC_NO_SPACE},
-        {.write = 1, .sys = EINTR, .want = DC_OK},
+        {.name = "the first read fails",
+         .read = 1,
+         .sys = EIO,
+         .want = DC_DEVICE,
+         .from = true},
+        {.name = "the second read fails",
+         .read = 2,
+         .sys = EIO,
+         .want = DC_DEVICE,
+         .from = true},
+        {.name = "a read is interrupted", .read = 1, .sys = EINTR, .want = DC_OK},
+        {.name = "the first write fails", .write = 1, .sys = EIO, .want = DC_DEVICE},
+        {.name = "the target fills up", .write = 2, .sys = ENOSPC, .want = DC_NO_SPACE},
+        {.name = "a write is interrupted", .write = 1, .sys = EINTR, .want = DC_OK},
     };
     const struct dc_target_copy_range all = {0, BYTES};
 
@@ -227,6 +236,7 @@ static void failure_identifies_the_source_or_the_target(void **state)
     for (unsigned i = 0; i < DC_LEN(cases); i++) {
         struct scene s;
 
+        print_message("%s\n", cases[i].name);
         scene_open(&s, BYTES);
         kernel.fail_read = cases[i].read;
         kernel.fail_write = cases[i].write;

@@ -149,23 +149,27 @@ static void a_range_that_saves_more_gets_more_time(void **state)
 static void a_wrong_checksum_is_final_with_a_strong_etag(void **state)
 {
     static const struct {
+        const char *name;
         const char *validators;
         enum dc_range_outcome outcome;
         enum dc_err_kind kind;
         bool checksum_differs, may_be_mixed;
     } rows[] = {
-        {"\"1\" date", DC_RANGES_JOINED, DC_CORRUPT, true, false},
-        {"W/\"1\" date", DC_RANGES_JOINED, DC_CORRUPT, true, true},
-        {"date", DC_RANGES_UNUSED, DC_CORRUPT, true, false},
-        {"\"1\"", DC_RANGES_JOINED, DC_CORRUPT, false, true},
-        {"\"1\"", DC_RANGES_JOINED, DC_CHANGED, false, true},
-        {"date", DC_RANGES_JOINED, DC_DEVICE, false, false},
+        {"joined ranges with a strong ETag", "\"1\" date", DC_RANGES_JOINED, DC_CORRUPT, true,
+         false},
+        {"joined ranges with a weak ETag", "W/\"1\" date", DC_RANGES_JOINED, DC_CORRUPT, true,
+         true},
+        {"a single response", "date", DC_RANGES_UNUSED, DC_CORRUPT, true, false},
+        {"corrupt data without a checksum", "\"1\"", DC_RANGES_JOINED, DC_CORRUPT, false, true},
+        {"the source has changed", "\"1\"", DC_RANGES_JOINED, DC_CHANGED, false, true},
+        {"an error of the target", "date", DC_RANGES_JOINED, DC_DEVICE, false, false},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
 
+        print_message("%s\n", rows[i].name);
         (void)dc_fail(&err, rows[i].kind, 0, "failed");
         if (rows[i].checksum_differs)
             (void)dc_err_set_checksum_differs(&err);

@@ -17,20 +17,23 @@ enum { OLD = 100, START = 5000, END = 6000 };
 static void only_stored_files_with_a_date_are_checked(void **state)
 {
     static const struct {
+        const char *name;
         bool expected;
         struct http_file_status before;
     } rows[] = {
-        {true, {BEFORE(OLD), .has_strong_date = true}},
-        {true, {BEFORE(START), .has_nginx_etag = true}},
-        {true, {BEFORE(1), .accepts_ranges = true}},
-        {true, {BEFORE(START), .follows_change = true}},
-        {false, {BEFORE(START)}},
-        {false, {BEFORE(0), .accepts_ranges = true}},
+        {"a strong date", true, {BEFORE(OLD), .has_strong_date = true}},
+        {"an ETag from nginx", true, {BEFORE(START), .has_nginx_etag = true}},
+        {"a server that accepts ranges", true, {BEFORE(1), .accepts_ranges = true}},
+        {"the file has changed before", true, {BEFORE(START), .follows_change = true}},
+        {"no sign of a stored file", false, {BEFORE(START)}},
+        {"no date", false, {BEFORE(0), .accepts_ranges = true}},
     };
 
     (void)state;
-    for (size_t i = 0; i < DC_LEN(rows); i++)
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        print_message("%s\n", rows[i].name);
         assert_int_equal(http_can_detect_overwrite(&rows[i].before), rows[i].expected);
+    }
 }
 
 static const struct {

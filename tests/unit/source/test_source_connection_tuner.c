@@ -61,16 +61,17 @@ static const struct network full_link = {1000 * MB, 12 * MB, 30, false};
 static void connection_count_settles_where_more_gain_nothing(void **state)
 {
     const struct {
+        const char *name;
         struct network network;
         unsigned settled, widest;
     } rows[] = {
-        {throttled, 32, 32},
-        {full_link, 1, 4},
-        {{5 * MB, 30 * MB, 30, false}, 7, 8},
-        {{90 * MB, 118 * MB, 30, false}, 2, 4},
-        {{5 * MB, 1000 * MB, 30, true}, 1, 1},
-        {{900 * MB, 9000 * MB, 1, false}, 1, 1},
-        {{2000, 1000 * MB, 30, false}, 1, 1},
+        {"each connection is throttled", throttled, 32, 32},
+        {"one connection fills the link", full_link, 1, 4},
+        {"the link fits six connections", {5 * MB, 30 * MB, 30, false}, 7, 8},
+        {"the link fits little more than one connection", {90 * MB, 118 * MB, 30, false}, 2, 4},
+        {"the target is the bottleneck", {5 * MB, 1000 * MB, 30, true}, 1, 1},
+        {"one connection is already fast", {900 * MB, 9000 * MB, 1, false}, 1, 1},
+        {"a very slow server", {2000, 1000 * MB, 30, false}, 1, 1},
     };
 
     (void)state;
@@ -78,7 +79,7 @@ static void connection_count_settles_where_more_gain_nothing(void **state)
         struct download d = {.width.connections = 1};
 
         if (run_for(&d, rows[i].network, 5) != rows[i].settled || d.widest != rows[i].widest)
-            fail_msg("row %zu: %u connections, and %u at most", i, d.width.connections,
+            fail_msg("%s: %u connections, and %u at most", rows[i].name, d.width.connections,
                      d.widest);
     }
 }
@@ -219,26 +220,42 @@ static void refusals_reduce_the_connection_count(void **state)
 static void requests_are_limited_only_where_that_costs_little(void **state)
 {
     static const struct {
+        const char *name;
         bool expected;
         struct connection_tuner tuner;
     } rows[] = {
-        {true, {.latency_ms = 2, .check = {.ms = 20, .bytes = 100000}}},
-        {true, {.latency_ms = 2, .check_ms = 40, .stream_rate = 20 * DC_MIB}},
-        {true, {.latency_ms = 100, .check = {.ms = 200, .bytes = 100000}}},
-        {false, {.latency_ms = 100, .check = {.ms = 20, .bytes = 10000}}},
-        {false, {.latency_ms = 20, .check_ms = 40, .stream_rate = 90 * DC_MIB}},
-        {false, {.latency_ms = 1, .check = {.ms = 20, .bytes = 10 * DC_MIB}}},
-        {false, {.latency_ms = 2, .check = {.ms = 20, .blocked_ms = 20}}},
-        {false, {.latency_ms = 2, .check_ms = 40}},
+        {"a near server with a moderate rate",
+         true,
+         {.latency_ms = 2, .check = {.ms = 20, .bytes = 100000}}},
+        {"a near server with a measured moderate rate",
+         true,
+         {.latency_ms = 2, .check_ms = 40, .stream_rate = 20 * DC_MIB}},
+        {"a distant server with a reliable sample",
+         true,
+         {.latency_ms = 100, .check = {.ms = 200, .bytes = 100000}}},
+        {"a distant server with a short sample",
+         false,
+         {.latency_ms = 100, .check = {.ms = 20, .bytes = 10000}}},
+        {"the round trips would cost too much",
+         false,
+         {.latency_ms = 20, .check_ms = 40, .stream_rate = 90 * DC_MIB}},
+        {"one connection is already fast",
+         false,
+         {.latency_ms = 1, .check = {.ms = 20, .bytes = 10 * DC_MIB}}},
+        {"the target is the bottleneck",
+         false,
+         {.latency_ms = 2, .check = {.ms = 20, .blocked_ms = 20}}},
+        {"the measured rate is zero", false, {.latency_ms = 2, .check_ms = 40}},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct connection_tuner tuner = rows[i].tuner;
 
+        print_message("%s\n", rows[i].name);
         tuner.connections = 1;
         if (connection_tuner_allows_limit(&tuner, 8 * DC_MIB) != rows[i].expected)
-            fail_msg("row %zu", i);
+            fail_msg("%s", rows[i].name);
     }
 }
 

@@ -156,16 +156,19 @@ static void probe_reports_the_whole_object_checksum(void **state)
 {
 #define SUM "x-amz-checksum-sha256: 47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
     static const struct {
+        const char *name;
         struct t_reply replies[3];
         const char *digest;
         size_t requests;
     } rows[] = {
-        {{{WHOLE, .headers = SUM "\r\n"}, {WHOLE}},
+        {"a checksum of the whole object",
+         {{WHOLE, .headers = SUM "\r\n"}, {WHOLE}},
          "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
          2},
-        {{{WHOLE, .headers = SUM "-3\r\n"}, {WHOLE}}, "", 2},
-        {{{.status = 403}, {WHOLE}}, "", 2},
-        {{{.status = 301, .headers = "x-amz-bucket-region: eu-west-1\r\n"},
+        {"a checksum of the parts", {{WHOLE, .headers = SUM "-3\r\n"}, {WHOLE}}, "", 2},
+        {"the HEAD request is denied", {{.status = 403}, {WHOLE}}, "", 2},
+        {"the bucket is in another region",
+         {{.status = 301, .headers = "x-amz-bucket-region: eu-west-1\r\n"},
           {WHOLE, .headers = SUM "\r\n"},
           {WHOLE}},
          "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
@@ -177,6 +180,7 @@ static void probe_reports_the_whole_object_checksum(void **state)
         struct t_server *s = t_server_start(rows[i].replies, rows[i].requests);
         struct t_pull t;
 
+        print_message("%s\n", rows[i].name);
         begin(&t, s);
         t.options.head_bytes = 1000;
         t_pull_open(&t);

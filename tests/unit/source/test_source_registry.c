@@ -393,15 +393,17 @@ static void interrupted_layer_resumes_or_fails(void **state)
     const struct t_reply lost = {
         .body = i.layer[0].data, .len = BYTES - 100000, .etag = "\"1\""};
     const struct {
+        const char *name;
         struct t_reply first, next;
         enum dc_err_kind want;
     } rows[] = {
-        {cut, denied, DC_REMOTE},
-        {denied, denied, DC_DENIED},
-        {{.status = 429, .headers = "Retry-After: 0\r\n", .body = "", .len = 0},
+        {"cut off, and the rest is denied", cut, denied, DC_REMOTE},
+        {"always denied", denied, denied, DC_DENIED},
+        {"throttled once",
+         {.status = 429, .headers = "Retry-After: 0\r\n", .body = "", .len = 0},
          {T_OCI_LAYER(i, 0)},
          DC_OK},
-        {lost, lost, DC_CORRUPT},
+        {"the layer is too short", lost, lost, DC_CORRUPT},
     };
     for (size_t n = 0; n < DC_LEN(rows); n++) {
         const struct t_reply script[] = {
@@ -409,6 +411,7 @@ static void interrupted_layer_resumes_or_fails(void **state)
         struct t_server *s = t_server_start(script, DC_LEN(script));
         struct t_pull t;
 
+        print_message("%s\n", rows[n].name);
         begin(&t, s, url);
         t_pull_open(&t);
         t_pull_all(&t, rows[n].want);
@@ -534,21 +537,43 @@ static void a_401_for_a_layer_is_answered(void **state)
     const struct t_reply manifest = {T_OCI_MANIFEST(i)}, config = {T_OCI_CONFIG(i)};
     const struct t_reply layer = {T_OCI_LAYER(i, 0)}, bare = {.status = 401, .body = ""};
     const struct {
+        const char *name;
         struct t_reply script[5];
         enum dc_err_kind want;
         size_t tokens;
         const char *last_sent;
     } rows[] = {
-        {{challenge, manifest, config, challenge, layer}, DC_OK, 2, "Bearer t2"},
-        {{challenge, manifest, config, bare, layer}, DC_OK, 2, "Bearer t2"},
-        {{manifest, config, challenge, layer}, DC_OK, 1, "Bearer t1"},
-        {{manifest, config, basic_challenge, layer}, DC_OK, 0, "Basic bWU6c2VjcmV0"},
-        {{manifest, config, challenge, challenge, challenge}, DC_DENIED, 3, "Bearer t3"},
+        {"the token expires before the layer",
+         {challenge, manifest, config, challenge, layer},
+         DC_OK,
+         2,
+         "Bearer t2"},
+        {"the token expires, and the 401 has no challenge",
+         {challenge, manifest, config, bare, layer},
+         DC_OK,
+         2,
+         "Bearer t2"},
+        {"only the layer needs a token",
+         {manifest, config, challenge, layer},
+         DC_OK,
+         1,
+         "Bearer t1"},
+        {"only the layer needs a password",
+         {manifest, config, basic_challenge, layer},
+         DC_OK,
+         0,
+         "Basic bWU6c2VjcmV0"},
+        {"every token is rejected",
+         {manifest, config, challenge, challenge, challenge},
+         DC_DENIED,
+         3,
+         "Bearer t3"},
     };
     for (size_t n = 0; n < DC_LEN(rows); n++) {
         struct t_server *service = start_token_service(header, &challenge);
         struct t_server *s = t_server_start(rows[n].script, DC_LEN(rows[n].script));
 
+        print_message("%s\n", rows[n].name);
         pull_as_user(s, rows[n].want);
         assert_int_equal(t_server_requests(service), rows[n].tokens);
         asked(s, t_server_requests(s) - 1, rows[n].last_sent, true);

@@ -16,23 +16,31 @@
 static void every_known_validator_counts(void **state)
 {
     static const struct {
+        const char *name;
         struct dc_version known, seen;
         enum dc_version_match match;
     } rows[] = {
-        {{"\"1\"", MONDAY, 9}, {"\"1\"", MONDAY, 9}, DC_VERSION_SAME},
-        {{"\"1\"", MONDAY, 9}, {"\"2\"", MONDAY, 9}, DC_VERSION_DOUBTFUL},
-        {{"\"1\"", MONDAY, 9}, {"\"1\"", TUESDAY, 9}, DC_VERSION_DOUBTFUL},
-        {{"\"1\"", MONDAY, 9}, {"", MONDAY, 9}, DC_VERSION_DOUBTFUL},
-        {{"W/\"1\"", MONDAY, 9}, {"W/\"2\"", MONDAY, 9}, DC_VERSION_DOUBTFUL},
-        {{"\"1\"", MONDAY, 9}, {"\"1\"", MONDAY, 8}, DC_VERSION_RESIZED},
-        {{"", MONDAY, 0}, {"\"1\"", MONDAY, 9}, DC_VERSION_SAME},
-        {{"\"a b\"", "", 9}, {"\"a b\"", MONDAY, 0}, DC_VERSION_SAME},
+        {"nothing differs", {"\"1\"", MONDAY, 9}, {"\"1\"", MONDAY, 9}, DC_VERSION_SAME},
+        {"another ETag", {"\"1\"", MONDAY, 9}, {"\"2\"", MONDAY, 9}, DC_VERSION_DOUBTFUL},
+        {"another date", {"\"1\"", MONDAY, 9}, {"\"1\"", TUESDAY, 9}, DC_VERSION_DOUBTFUL},
+        {"the ETag is gone", {"\"1\"", MONDAY, 9}, {"", MONDAY, 9}, DC_VERSION_DOUBTFUL},
+        {"another weak ETag",
+         {"W/\"1\"", MONDAY, 9},
+         {"W/\"2\"", MONDAY, 9},
+         DC_VERSION_DOUBTFUL},
+        {"another size", {"\"1\"", MONDAY, 9}, {"\"1\"", MONDAY, 8}, DC_VERSION_RESIZED},
+        {"only the date was known", {"", MONDAY, 0}, {"\"1\"", MONDAY, 9}, DC_VERSION_SAME},
+        {"an ETag with a space, and no size",
+         {"\"a b\"", "", 9},
+         {"\"a b\"", MONDAY, 0},
+         DC_VERSION_SAME},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[DC_VERSION_TEXT];
 
+        print_message("%s\n", rows[i].name);
         dc_version_print(&rows[i].known, text);
         const struct dc_version known = dc_version_parse(text, rows[i].known.bytes);
         assert_string_equal(known.etag, rows[i].known.etag);
