@@ -56,19 +56,27 @@ static const json_t *put_class(const char *provisioner, const char *notes,
 static void per_namespace_storage_classes_are_recognised(void **state)
 {
     static const struct {
+        const char *name;
         const char *notes, *parameters;
         bool per_tenant, has_keys, mixes;
     } rows[] = {
-        {"", "'subDir':'${pvc.metadata.name}'", false, false, false},
-        {"", "'subDir':'${pvc.metadata.namespace}'", true, false, false},
-        {"", "'pathPattern':'{{ .PVC.Namespace }}/{{ .PVC.Name }}'", true, false, false},
-        {"", "'tagSpecification_1':'team={{ .PVCNamespace }}'", true, false, false},
-        {"", "'encryptionKMSID':'vault'", true, true, false},
-        {"", "'subDir':'all','secret-namespace':'${pvc.namespace}'", true, true, true},
-        {"'" DC_ANNOTATION_PER_TENANT "':'True'", "", true, true, false},
-        {"'" DC_ANNOTATION_PER_TENANT "':'tags'", "", true, false, false},
-        {"'" DC_ANNOTATION_PER_TENANT "':'false'", "'subDir':'${pvc.metadata.namespace}'",
-         false, false, true},
+        {"a directory for each PVC", "", "'subDir':'${pvc.metadata.name}'", false, false,
+         false},
+        {"a directory for each namespace", "", "'subDir':'${pvc.metadata.namespace}'", true,
+         false, false},
+        {"a path pattern with the namespace", "",
+         "'pathPattern':'{{ .PVC.Namespace }}/{{ .PVC.Name }}'", true, false, false},
+        {"a tag with the namespace", "", "'tagSpecification_1':'team={{ .PVCNamespace }}'",
+         true, false, false},
+        {"a key management service", "", "'encryptionKMSID':'vault'", true, true, false},
+        {"Secrets for each namespace, but one directory", "",
+         "'subDir':'all','secret-namespace':'${pvc.namespace}'", true, true, true},
+        {"declared by the annotation", "'" DC_ANNOTATION_PER_TENANT "':'True'", "", true, true,
+         false},
+        {"the annotation declares only tags", "'" DC_ANNOTATION_PER_TENANT "':'tags'", "", true,
+         false, false},
+        {"the annotation overrides the parameters", "'" DC_ANNOTATION_PER_TENANT "':'false'",
+         "'subDir':'${pvc.metadata.namespace}'", false, false, true},
     };
 
     (void)state;
@@ -78,7 +86,7 @@ static void per_namespace_storage_classes_are_recognised(void **state)
         if (dc_class_is_per_tenant(class) != rows[i].per_tenant ||
             dc_class_has_tenant_keys(class) != rows[i].has_keys ||
             dc_class_mixes_namespaces(class) != rows[i].mixes)
-            fail_msg("%s %s", rows[i].notes, rows[i].parameters);
+            fail_msg("%s: %s %s", rows[i].name, rows[i].notes, rows[i].parameters);
     }
 }
 

@@ -46,27 +46,37 @@ static json_t *parse(const char *text)
 static void a_reference_grant_must_match_both_namespaces_and_the_source(void **state)
 {
     static const struct {
+        const char *name;
         const char *from, *to, *ns;
         bool snapshot, granted;
     } rows[] = {
-        {CLAIMS("mine"), "{" TO_CLAIM "}", "theirs", false, true},
-        {CLAIMS("mine"), "{" TO_CLAIM ",'name':'golden'}", "theirs", false, true},
-        {CLAIMS("mine"), "{" TO_CLAIM ",'name':'gold'}", "theirs", false, false},
-        {CLAIMS("mine"), "{" TO_CLAIM "}", "third", false, false},
-        {CLAIMS("yours"), "{" TO_CLAIM "}", "theirs", false, false},
-        {CLAIMS("yours") "," CLAIMS("mine"), "{" TO_SNAP "},{" TO_CLAIM "}", "theirs", false,
-         true},
-        {CLAIMS("mine"), "{" TO_SNAP "}", "theirs", false, false},
-        {CLAIMS("mine"), "{" TO_SNAP "}", "theirs", true, true},
-        {CLAIMS("mine"), "{" TO_CLAIM "}", "theirs", true, false},
-        {"{'group':'populator.cdi.kubevirt.io','kind':'Clone','namespace':'mine'}",
-         "{" TO_CLAIM "}", "theirs", false, true},
-        {"{'group':'','kind':'Pod','namespace':'mine'}", "{" TO_CLAIM "}", "theirs", false,
+        {"all PVCs are granted", CLAIMS("mine"), "{" TO_CLAIM "}", "theirs", false, true},
+        {"the PVC is granted by name", CLAIMS("mine"), "{" TO_CLAIM ",'name':'golden'}",
+         "theirs", false, true},
+        {"another PVC is granted", CLAIMS("mine"), "{" TO_CLAIM ",'name':'gold'}", "theirs",
+         false, false},
+        {"the grant is in a third namespace", CLAIMS("mine"), "{" TO_CLAIM "}", "third", false,
          false},
-        {"{'group':'apps','kind':'PersistentVolumeClaim','namespace':'mine'}", "{" TO_CLAIM "}",
+        {"another namespace is granted", CLAIMS("yours"), "{" TO_CLAIM "}", "theirs", false,
+         false},
+        {"the second entry of each list matches", CLAIMS("yours") "," CLAIMS("mine"),
+         "{" TO_SNAP "},{" TO_CLAIM "}", "theirs", false, true},
+        {"a grant of snapshots for a PVC", CLAIMS("mine"), "{" TO_SNAP "}", "theirs", false,
+         false},
+        {"a grant of snapshots for a snapshot", CLAIMS("mine"), "{" TO_SNAP "}", "theirs", true,
+         true},
+        {"a grant of PVCs for a snapshot", CLAIMS("mine"), "{" TO_CLAIM "}", "theirs", true,
+         false},
+        {"granted to Clones",
+         "{'group':'populator.cdi.kubevirt.io','kind':'Clone','namespace':'mine'}",
+         "{" TO_CLAIM "}", "theirs", false, true},
+        {"granted to pods", "{'group':'','kind':'Pod','namespace':'mine'}", "{" TO_CLAIM "}",
          "theirs", false, false},
-        {"", "{" TO_CLAIM "}", "theirs", false, false},
-        {CLAIMS("mine"), "", "theirs", false, false},
+        {"granted to another API group",
+         "{'group':'apps','kind':'PersistentVolumeClaim','namespace':'mine'}", "{" TO_CLAIM "}",
+         "theirs", false, false},
+        {"granted to nobody", "", "{" TO_CLAIM "}", "theirs", false, false},
+        {"nothing is granted", CLAIMS("mine"), "", "theirs", false, false},
     };
 
     (void)state;
@@ -82,7 +92,7 @@ static void a_reference_grant_must_match_both_namespaces_and_the_source(void **s
                        rows[i].ns, rows[i].from, rows[i].to);
         view_put(view, DC_KUBE_REFERENCEGRANT, parse(text));
         if ((dc_find_clone_permission(view, &wish, NULL) != NULL) != rows[i].granted)
-            fail_msg("row %zu", i);
+            fail_msg("%s", rows[i].name);
         view_end(view);
     }
 }
@@ -361,21 +371,27 @@ static void a_cached_pod_keeps_only_its_pvcs_and_state(void **state)
 static void a_pod_counts_as_a_writer_unless_its_pvc_is_read_only(void **state)
 {
     static const struct {
+        const char *name;
         const char *volume, *container;
         bool writes;
     } rows[] = {
-        {"", "'volumeMounts':[{'name':'d'}]", true},
-        {"", "'volumeDevices':[{'name':'d'}]", true},
-        {"", "'volumeMounts':[{'name':'other','readOnly':true}]", true},
-        {"", "'volumeMounts':[{'name':'d','readOnly':true},{'name':'d'}]", true},
-        {"", "'volumeMounts':[{'name':'d','readOnly':true},{'name':'other'}]", false},
-        {",'readOnly':true", "'volumeDevices':[{'name':'d'}]", false},
+        {"a mount", "", "'volumeMounts':[{'name':'d'}]", true},
+        {"a device", "", "'volumeDevices':[{'name':'d'}]", true},
+        {"only another volume is read-only", "",
+         "'volumeMounts':[{'name':'other','readOnly':true}]", true},
+        {"one of two mounts is writable", "",
+         "'volumeMounts':[{'name':'d','readOnly':true},{'name':'d'}]", true},
+        {"only another volume is writable", "",
+         "'volumeMounts':[{'name':'d','readOnly':true},{'name':'other'}]", false},
+        {"the volume is read-only", ",'readOnly':true", "'volumeDevices':[{'name':'d'}]",
+         false},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[640];
 
+        print_message("%s\n", rows[i].name);
         (void)snprintf(text, sizeof text,
                        "{'metadata':{'name':'web','namespace':'ns'},'spec':{'containers':[{%s}]"
                        ",'volumes':[{'name':'d',"

@@ -79,14 +79,21 @@ enum { WATCH, ANSWER, DONE, STREAM, STEPS };
 static void responses_and_stream_updates_can_arrive_in_any_order(void **state)
 {
     static const struct {
+        const char *name;
         int steps[STEPS];
         enum dc_obs_fill_state ends;
     } rows[] = {
-        {{WATCH, STREAM, ANSWER, DONE}, DC_FILL_RUNNING},
-        {{WATCH, ANSWER, STREAM, DONE}, DC_FILL_RUNNING},
-        {{WATCH, ANSWER, DONE, STREAM}, DC_FILL_RUNNING},
+        {"the stream begins before the response",
+         {WATCH, STREAM, ANSWER, DONE},
+         DC_FILL_RUNNING},
+        {"the stream begins between the response and the end of the call",
+         {WATCH, ANSWER, STREAM, DONE},
+         DC_FILL_RUNNING},
+        {"the stream begins after the call has ended",
+         {WATCH, ANSWER, DONE, STREAM},
+         DC_FILL_RUNNING},
         /* It ran earlier, and the agent has forgotten it. */
-        {{ANSWER, WATCH, STREAM, DONE}, DC_FILL_FAILED},
+        {"the response precedes the watch", {ANSWER, WATCH, STREAM, DONE}, DC_FILL_FAILED},
     };
     const struct dc_agent_pod pod = {.address = "192.0.2.1", .port = 8443};
     const struct dc_err ok = {0};
@@ -97,6 +104,7 @@ static void responses_and_stream_updates_can_arrive_in_any_order(void **state)
         struct dc_entry e = {.uid = "u-1"};
         struct dc_err err = {0};
 
+        print_message("%s\n", rows[i].name);
         assert_int_equal(dc_loop_new(&runtime.loop, &err), 0);
         dc_fill_begin(&e, FILL, 1);
         for (size_t k = 0; k < STEPS; k++) {
@@ -110,7 +118,7 @@ static void responses_and_stream_updates_can_arrive_in_any_order(void **state)
                 begin_stream();
         }
         if (e.fill.state != rows[i].ends)
-            fail_msg("row %zu: %s", i, dc_text(e.fill.message));
+            fail_msg("%s: %s", rows[i].name, dc_text(e.fill.message));
         dc_fill_stream_leave(&e);
         stream.done(stream.arg, &ok);
         dc_fill_forget(&e.fill);

@@ -55,13 +55,14 @@ static void a_pvc_that_could_bind_an_existing_pv_is_detected(void **state)
 static void the_temporary_pvc_specifies_its_provisioner_from_the_start(void **state)
 {
     static const struct {
+        const char *name;
         const char *provisioner;
         bool at_risk, defers, named, looks_bound;
     } rows[] = {
-        {NULL, false, false, false, false},
-        {"csi.example", false, false, true, false},
-        {"csi.example", true, false, true, true},
-        {"csi.example", false, true, false, true},
+        {"no provisioner", NULL, false, false, false, false},
+        {"a provisioner", "csi.example", false, false, true, false},
+        {"an existing PV could match", "csi.example", true, false, true, true},
+        {"provisioning is deferred", "csi.example", false, true, false, true},
     };
     dc_autojson json_t *claim =
         observe_parse("{'metadata':{'uid':'u-1'},'spec':{'accessModes':['ReadWriteOnce']}}");
@@ -81,6 +82,7 @@ static void the_temporary_pvc_specifies_its_provisioner_from_the_start(void **st
         dc_autojson json_t *p = NULL;
         struct dc_err err = {0};
 
+        print_message("%s\n", rows[i].name);
         assert_int_equal(dc_temporary_pvc_make(&spec, &p, &err), 0);
         assert_int_equal(dc_json_annotation(p, DC_ANNOTATION_PROVISIONER) != NULL,
                          rows[i].named);
@@ -195,16 +197,21 @@ static void a_pv_that_was_not_provisioned_for_the_pvc_is_detected(void **state)
 {
     /* A PV as provisioners create it, with one field changed in each row. */
     static const struct {
+        const char *name;
         const char *notes, *made, *uid;
         bool foreign;
     } rows[] = {
-        {"'pv.kubernetes.io/provisioned-by':'x'", "2026-01-01T00:00:05Z", "p-1", false},
-        {"'pv.kubernetes.io/provisioned-by':'x'", "2025-12-31T23:59:58Z", "p-1", false},
-        {"'pv.kubernetes.io/provisioned-by':'x'", "2025-12-31T23:58:00Z", "p-1", true},
-        {"'pv.kubernetes.io/provisioned-by':'x','pv.kubernetes.io/bound-by-controller':'yes'",
+        {"provisioned after the PVC was created", "'pv.kubernetes.io/provisioned-by':'x'",
+         "2026-01-01T00:00:05Z", "p-1", false},
+        {"two seconds older than the PVC", "'pv.kubernetes.io/provisioned-by':'x'",
+         "2025-12-31T23:59:58Z", "p-1", false},
+        {"two minutes older than the PVC", "'pv.kubernetes.io/provisioned-by':'x'",
+         "2025-12-31T23:58:00Z", "p-1", true},
+        {"bound by the PV controller",
+         "'pv.kubernetes.io/provisioned-by':'x','pv.kubernetes.io/bound-by-controller':'yes'",
          "2026-01-01T00:00:05Z", "p-1", true},
-        {"'a':'b'", "2026-01-01T00:00:05Z", "p-1", true},
-        {"'a':'b'", "2026-01-01T00:00:05Z", "u-1", false}, /* It is not bound to this PVC. */
+        {"not provisioned", "'a':'b'", "2026-01-01T00:00:05Z", "p-1", true},
+        {"not bound to this PVC", "'a':'b'", "2026-01-01T00:00:05Z", "u-1", false},
     };
     dc_autojson json_t *claim =
         observe_parse("{'metadata':{'uid':'p-1','creationTimestamp':'2026-01-01T00:00:00Z'}}");
@@ -220,7 +227,7 @@ static void a_pv_that_was_not_provisioned_for_the_pvc_is_detected(void **state)
         dc_autojson json_t *volume = observe_parse(text);
 
         if (dc_volume_is_foreign(volume, claim) != rows[i].foreign)
-            fail_msg("row %zu", i);
+            fail_msg("%s", rows[i].name);
     }
     assert_false(dc_volume_is_foreign(NULL, claim) || dc_volume_is_foreign(NULL, NULL));
 }

@@ -91,13 +91,18 @@ static void delete_claim(struct observe_world *w, const char *text)
 static void a_deleted_pvc_is_in_use_while_a_scheduled_pod_references_it(void **state)
 {
     static const struct {
+        const char *name;
         const char *ns, *node, *phase;
         bool deleting, claim, hidden;
-    } rows[] = {{"hidden", "node-1", "Running", false, false, false},
-                {"hidden", "node-1", "Running", true, false, true},
-                {"hidden", "node-1", "Succeeded", true, false, true},
-                {"hidden", "", "Pending", true, false, false},
-                {"ns", "node-1", "Running", true, true, false}};
+    } rows[] = {
+        {"the PVCs are not being deleted", "hidden", "node-1", "Running", false, false, false},
+        {"a running pod uses the temporary PVC", "hidden", "node-1", "Running", true, false,
+         true},
+        {"a completed pod uses the temporary PVC", "hidden", "node-1", "Succeeded", true, false,
+         true},
+        {"the pod is not scheduled", "hidden", "", "Pending", true, false, false},
+        {"a running pod uses the user's PVC", "ns", "node-1", "Running", true, true, false},
+    };
     struct observe_world *w = *state;
 
     observed_fill(w);
@@ -105,6 +110,7 @@ static void a_deleted_pvc_is_in_use_while_a_scheduled_pod_references_it(void **s
         struct dc_observation s = {0};
         char pod[512];
 
+        print_message("%s\n", rows[i].name);
         view_drop(w->view, DC_KUBE_POD, "hidden", "debug");
 
         (void)snprintf(pod, sizeof pod,

@@ -54,14 +54,15 @@ static void a_cordoned_node_is_chosen_only_as_a_last_resort(void **state)
 static void a_node_is_chosen_for_a_pvc_that_does_not_wait_for_a_consumer(void **state)
 {
     static const struct {
+        const char *name;
         const char *note, *value;
         bool hidden, chosen;
     } rows[] = {
-        {DC_ANNOTATION_IMMEDIATE, "true", false, true},
-        {DC_ANNOTATION_CDI_IMMEDIATE, "", false, true},
-        {DC_ANNOTATION_IMMEDIATE, "false", false, false},
-        {DC_ANNOTATION_RETRY, "true", false, false},
-        {DC_ANNOTATION_IMMEDIATE, "true", true, false},
+        {"Decant's annotation", DC_ANNOTATION_IMMEDIATE, "true", false, true},
+        {"CDI's annotation", DC_ANNOTATION_CDI_IMMEDIATE, "", false, true},
+        {"the annotation is false", DC_ANNOTATION_IMMEDIATE, "false", false, false},
+        {"another annotation", DC_ANNOTATION_RETRY, "true", false, false},
+        {"the temporary PVC exists", DC_ANNOTATION_IMMEDIATE, "true", true, false},
     };
     struct observe_world *w = *state;
 
@@ -70,6 +71,7 @@ static void a_node_is_chosen_for_a_pvc_that_does_not_wait_for_a_consumer(void **
         struct dc_observation s = {0};
         dc_autojson json_t *claim = observe_parse(observed_claim);
 
+        print_message("%s\n", rows[i].name);
         json_object_set_new(json_object_get(claim, "metadata"), "annotations",
                             json_pack("{s:s}", rows[i].note, rows[i].value));
         observe_set(w, DC_KUBE_PVC, claim);

@@ -198,16 +198,17 @@ static void a_stored_result_is_reused_unless_it_was_a_temporary_error(void **sta
     "'status':{'conditions':[{'type':'Probed','observedGeneration':" generation \
     ",'status':'" status "','reason':'" reason "'}]}"
     static const struct {
+        const char *name;
         const char *rest;
         bool probed;
     } rows[] = {
-        {"'spec':{'blank':{}}", false},
-        {PROBED("5", "True", "Probed"), false},
-        {PROBED("4", "True", "Probed"), true},
-        {PROBED("5", "False", "SourceNotFound"), false},
-        {PROBED("5", "False", "SourceUnreachable"), true},
-        {PROBED("5", "False", "SecretNotFound"), true},
-        {PROBED("5", "False", "NoAgent"), true},
+        {"a blank source", "'spec':{'blank':{}}", false},
+        {"the result is current", PROBED("5", "True", "Probed"), false},
+        {"the result is for an earlier generation", PROBED("4", "True", "Probed"), true},
+        {"the source is missing", PROBED("5", "False", "SourceNotFound"), false},
+        {"the source was unreachable", PROBED("5", "False", "SourceUnreachable"), true},
+        {"the Secret was missing", PROBED("5", "False", "SecretNotFound"), true},
+        {"there was no agent", PROBED("5", "False", "NoAgent"), true},
     };
     char text[512];
 
@@ -218,7 +219,7 @@ static void a_stored_result_is_reused_unless_it_was_a_temporary_error(void **sta
         dc_autojson json_t *import = observe_parse(text);
 
         if (dc_import_needs_probe(import) != rows[i].probed)
-            fail_msg("row %zu", i);
+            fail_msg("%s", rows[i].name);
     }
 }
 
@@ -257,14 +258,18 @@ static void the_pinned_version_of_the_source_is_checked(void **state)
 {
     static char date[] = "Mon, 01 Jan 2024 00:00:00 GMT", by_etag[] = "\"v 1\" 4096";
     static const struct {
+        const char *name;
         const char *kind;
         char *cached_as;
         unsigned restarts;
         const char *chosen;
     } rows[] = {
-        {"http", NULL, 0, date},         {"http", NULL, 1, ""},
-        {"http", by_etag, 0, "\"v 1\""}, {"http", by_etag, 1, "\"v 1\""},
-        {"http", date, 1, date},         {"registry", NULL, 1, date},
+        {"the probe's validator", "http", NULL, 0, date},
+        {"no validator after a restart", "http", NULL, 1, ""},
+        {"the cached ETag", "http", by_etag, 0, "\"v 1\""},
+        {"the cached ETag after a restart", "http", by_etag, 1, "\"v 1\""},
+        {"the cached date after a restart", "http", date, 1, date},
+        {"a registry after a restart", "registry", NULL, 1, date},
     };
 
     (void)state;
@@ -274,6 +279,7 @@ static void the_pinned_version_of_the_source_is_checked(void **state)
         dc_autojson json_t *spec = json_pack("{s{}}", rows[i].kind);
         char etag[DC_PROBE_ETAG_SIZE];
 
+        print_message("%s\n", rows[i].name);
         assert_string_equal(dc_probe_choose_validator(&probe, spec, rows[i].restarts, etag),
                             rows[i].chosen);
     }

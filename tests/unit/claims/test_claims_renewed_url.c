@@ -13,17 +13,19 @@
 static void a_transfer_continues_only_if_just_the_url_signature_changed(void **state)
 {
     static const struct {
+        const char *name;
         const char *url, *uid, *validator, *checksum;
         bool is_cached, continues;
     } rows[] = {
-        {"http://h/a?id=1&sig=2", "u", "v", NULL, false, true},
-        {"http://h/a?id=1&sig=1", "u", "v", NULL, false, false},
-        {"http://h/a?id=2&sig=2", "u", "v", NULL, false, false},
-        {"http://h/b?id=1&sig=2", "u", "v", NULL, false, false},
-        {"http://h/a?id=1&sig=2", "recreated", "v", NULL, false, false},
-        {"http://h/a?id=1&sig=2", "u", "", NULL, false, false},
-        {"http://h/a?id=1&sig=2", "u", "v", "md5:1", false, false},
-        {"http://h/a?id=1&sig=2", "u", "v", NULL, true, false},
+        {"a new signature", "http://h/a?id=1&sig=2", "u", "v", NULL, false, true},
+        {"the same URL", "http://h/a?id=1&sig=1", "u", "v", NULL, false, false},
+        {"another query parameter", "http://h/a?id=2&sig=2", "u", "v", NULL, false, false},
+        {"another path", "http://h/b?id=1&sig=2", "u", "v", NULL, false, false},
+        {"the Import was recreated", "http://h/a?id=1&sig=2", "recreated", "v", NULL, false,
+         false},
+        {"no validator", "http://h/a?id=1&sig=2", "u", "", NULL, false, false},
+        {"a checksum was added", "http://h/a?id=1&sig=2", "u", "v", "md5:1", false, false},
+        {"a cached source", "http://h/a?id=1&sig=2", "u", "v", NULL, true, false},
     };
 
     (void)state;
@@ -37,6 +39,7 @@ static void a_transfer_continues_only_if_just_the_url_signature_changed(void **s
             "spec", "http", "url", rows[i].url, "checksum", rows[i].checksum, "cache", cache);
         dc_autojson json_t *renewed = dc_renew_recorded_source(recorded, import);
 
+        print_message("%s\n", rows[i].name);
         assert_null(dc_renew_recorded_source(recorded, NULL));
         assert_null(dc_renew_recorded_source(NULL, import));
         assert_int_equal(renewed != NULL, rows[i].continues);

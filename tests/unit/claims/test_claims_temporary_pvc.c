@@ -406,26 +406,34 @@ static void a_dropped_data_source_is_found_in_the_last_applied_manifest(void **s
 #define ABROAD(group, ns) \
     "{\"spec\":{\"dataSourceRef\":{\"apiGroup\":\"" group "\",\"namespace\":\"" ns "\"}}}"
     static const struct {
+        const char *name;
         const char *ref, *manifest;
         enum dc_dropped dropped;
     } rows[] = {
-        {NULL, NULL, DC_DROPPED_NOTHING},
-        {NULL, NAMED("populator.cdi.kubevirt.io"), DC_DROPPED_SOURCE},
-        {NULL, ABROAD("populator.cdi.kubevirt.io", "other"), DC_DROPPED_NAMESPACE},
-        {NULL, ABROAD("populator.cdi.kubevirt.io", ""), DC_DROPPED_NOTHING},
-        {NULL, ABROAD("snapshot.storage.k8s.io", "other"), DC_DROPPED_NOTHING},
-        {"image", ABROAD("populator.cdi.kubevirt.io", "other"), DC_DROPPED_NOTHING},
-        {NULL, NAMED("snapshot.storage.k8s.io"), DC_DROPPED_NOTHING},
-        {NULL, "{\"metadata\":{\"annotations\":{\"" DC_ANNOTATION_RETRY "\":\"1\"}}}",
+        {"no manifest", NULL, NULL, DC_DROPPED_NOTHING},
+        {"dataSource was dropped", NULL, NAMED("populator.cdi.kubevirt.io"), DC_DROPPED_SOURCE},
+        {"a reference to another namespace was dropped", NULL,
+         ABROAD("populator.cdi.kubevirt.io", "other"), DC_DROPPED_NAMESPACE},
+        {"an empty namespace", NULL, ABROAD("populator.cdi.kubevirt.io", ""),
          DC_DROPPED_NOTHING},
-        {NULL, "{\"populator.cdi.kubevirt.io", DC_DROPPED_NOTHING},
-        {"image", NAMED("populator.cdi.kubevirt.io"), DC_DROPPED_NOTHING},
+        {"a snapshot in another namespace", NULL, ABROAD("snapshot.storage.k8s.io", "other"),
+         DC_DROPPED_NOTHING},
+        {"the reference to another namespace was kept", "image",
+         ABROAD("populator.cdi.kubevirt.io", "other"), DC_DROPPED_NOTHING},
+        {"a snapshot", NULL, NAMED("snapshot.storage.k8s.io"), DC_DROPPED_NOTHING},
+        {"only an annotation has Decant's group", NULL,
+         "{\"metadata\":{\"annotations\":{\"" DC_ANNOTATION_RETRY "\":\"1\"}}}",
+         DC_DROPPED_NOTHING},
+        {"invalid JSON", NULL, "{\"populator.cdi.kubevirt.io", DC_DROPPED_NOTHING},
+        {"the source was kept", "image", NAMED("populator.cdi.kubevirt.io"),
+         DC_DROPPED_NOTHING},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *claim = json_pack("{s{s{}}s{}}", "metadata", "annotations", "spec");
 
+        print_message("%s\n", rows[i].name);
         if (rows[i].ref)
             json_object_set_new(json_object_get(claim, "spec"), "dataSourceRef",
                                 json_pack("{ss}", "name", rows[i].ref));
@@ -440,16 +448,22 @@ static void a_dropped_data_source_is_found_in_the_last_applied_manifest(void **s
 static void a_dropped_data_source_is_found_in_managed_fields(void **state)
 {
     static const struct {
+        const char *name;
         const char *spec, *fields, *manifest;
         enum dc_dropped dropped;
     } rows[] = {
-        {"{}", "[\"f:dataSourceRef\"]", NULL, DC_DROPPED_NAMESPACE},
-        {"{}", "[\"f:dataSource\",\"f:dataSourceRef\"]", NULL, DC_DROPPED_NAMESPACE},
-        {"{}", "[\"f:dataSource\"]", NULL, DC_DROPPED_SOURCE},
-        {"{}", "[]", NULL, DC_DROPPED_NOTHING},
-        {"{}", "[{\"manager\":\"helm\"}]", NULL, DC_DROPPED_NOTHING},
-        {"{\"dataSourceRef\":{}}", "[\"f:dataSourceRef\"]", NULL, DC_DROPPED_NOTHING},
-        {"{}", "[\"f:dataSource\"]", NAMED("snapshot.storage.k8s.io"), DC_DROPPED_NOTHING},
+        {"dataSourceRef was dropped", "{}", "[\"f:dataSourceRef\"]", NULL,
+         DC_DROPPED_NAMESPACE},
+        {"both fields were dropped", "{}", "[\"f:dataSource\",\"f:dataSourceRef\"]", NULL,
+         DC_DROPPED_NAMESPACE},
+        {"dataSource was dropped", "{}", "[\"f:dataSource\"]", NULL, DC_DROPPED_SOURCE},
+        {"no managers", "{}", "[]", NULL, DC_DROPPED_NOTHING},
+        {"a manager without these fields", "{}", "[{\"manager\":\"helm\"}]", NULL,
+         DC_DROPPED_NOTHING},
+        {"dataSourceRef was kept", "{\"dataSourceRef\":{}}", "[\"f:dataSourceRef\"]", NULL,
+         DC_DROPPED_NOTHING},
+        {"the manifest shows another group", "{}", "[\"f:dataSource\"]",
+         NAMED("snapshot.storage.k8s.io"), DC_DROPPED_NOTHING},
     };
 
     (void)state;
@@ -458,6 +472,7 @@ static void a_dropped_data_source_is_found_in_managed_fields(void **state)
             json_pack("{s{s{}so}so}", "metadata", "annotations", "managedFields",
                       parse(rows[i].fields), "spec", parse(rows[i].spec));
 
+        print_message("%s\n", rows[i].name);
         if (rows[i].manifest)
             json_object_set_new(dc_json_at(claim, "metadata.annotations"),
                                 DC_ANNOTATION_MANIFEST, json_string(rows[i].manifest));

@@ -157,10 +157,14 @@ static void a_worker_pod_runs_as_root_only_if_necessary(void **state)
 static void a_writable_source_never_gets_an_fs_group(void **state)
 {
     static const struct {
+        const char *name;
         bool replays, non_root, exports, writable;
     } rows[] = {
-        {false, false, false, false}, {true, false, false, true}, {true, true, false, false},
-        {true, true, true, true},     {false, true, true, false},
+        {"a read-only source", false, false, false, false},
+        {"the journal is replayed", true, false, false, true},
+        {"a non-root worker does not replay the journal", true, true, false, false},
+        {"a non-root worker serves the source and replays", true, true, true, true},
+        {"a non-root worker serves a read-only source", false, true, true, false},
     };
 
     (void)state;
@@ -175,6 +179,7 @@ static void a_writable_source_never_gets_an_fs_group(void **state)
         dc_autojson json_t *pod = NULL;
         struct dc_err err = {0};
 
+        print_message("%s\n", rows[i].name);
         if (rows[i].non_root)
             json_object_set_new(dc_json_at(t, "template.spec"), "securityContext",
                                 observe_parse("{'runAsNonRoot':true}"));

@@ -21,15 +21,17 @@ static json_t *make_class(const char *zeroes)
 static void zeroing_is_skipped_only_if_no_old_data_can_remain(void **state)
 {
     static const struct {
+        const char *name;
         const char *zeroes, *source, *existing;
         bool first, retry;
     } rows[] = {
-        {NULL, "{\"validator\":\"1\"}", NULL, false, false},
-        {"false", "{\"validator\":\"1\"}", NULL, true, true},
-        {"false", "{\"validator\":\"1\"}", "yes", false, false},
-        {"false", "{}", NULL, true, false},
-        {"false", "{\"spec\":{\"blank\":{}}}", NULL, true, true},
-        {"false", "{\"spec\":{\"preallocation\":true}}", NULL, false, false},
+        {"the StorageClass is not exempt", NULL, "{\"validator\":\"1\"}", NULL, false, false},
+        {"an exempt StorageClass and a pinned source", "false", "{\"validator\":\"1\"}", NULL,
+         true, true},
+        {"the PV existed before", "false", "{\"validator\":\"1\"}", "yes", false, false},
+        {"the source has no validator", "false", "{}", NULL, true, false},
+        {"a blank source", "false", "{\"spec\":{\"blank\":{}}}", NULL, true, true},
+        {"preallocation", "false", "{\"spec\":{\"preallocation\":true}}", NULL, false, false},
     };
 
     (void)state;
@@ -48,6 +50,7 @@ static void zeroing_is_skipped_only_if_no_old_data_can_remain(void **state)
         struct dc_entry e = {.unwritten = "u"};
         const struct dc_action_run run = {.entry = &e, .s = &s};
 
+        print_message("%s\n", rows[i].name);
         assert_int_equal(dc_choose_zeroing(&run).tail_is_exempt, rows[i].first);
         e.unwritten[0] = '\0';
         assert_int_equal(dc_choose_zeroing(&run).tail_is_exempt, rows[i].retry);

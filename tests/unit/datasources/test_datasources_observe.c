@@ -40,25 +40,34 @@ static void put_object(struct dc_view *v, enum dc_kube_kind kind, const char *ob
 static void the_referenced_objects_decide_the_ready_reason(void **state)
 {
     static const struct {
+        const char *name;
         const char *source, *other, *claim, *snapshot, *dv;
         const char *reason, *origin; /* namespace/name */
     } rows[] = {
-        {"", NULL, NULL, NULL, NULL, "NoSource", "/"},
-        {PVC, NULL, NULL, NULL, NULL, "NotFound", "n/disk"},
-        {PVC, NULL, BOUND, NULL, NULL, "Ready", "n/disk"},
-        {PVC, NULL, OBJECT("disk", ""), NULL, NULL, "Pending", "n/disk"},
-        {PVC, NULL, OBJECT("disk", DELETED), NULL, NULL, "NotFound", "n/disk"},
-        {PVC, NULL, NULL, NULL, OBJECT("disk", ""), "Pending", "n/disk"},
-        {PVC, NULL, NULL, NULL, STATUS("disk", "\"phase\":\"ImportInProgress\""),
-         "ImportInProgress", "n/disk"},
-        {PVC, NULL, NULL, NULL, OBJECT("disk", DELETED), "NotFound", "n/disk"},
-        {"\"pvc\":{\"namespace\":\"m\",\"name\":\"disk\"}", NULL, BOUND, NULL, NULL, "NotFound",
-         "m/disk"},
-        {SNAPSHOT, NULL, NULL, OBJECT("snap", ""), NULL, "SnapshotNotReady", "n/snap"},
-        {SNAPSHOT, NULL, NULL, STATUS("snap", "\"readyToUse\":true"), NULL, "Ready", "n/snap"},
-        {POINTER, NULL, BOUND, NULL, NULL, "NotFound", "/"},
-        {POINTER, SOURCE("other", PVC), BOUND, NULL, NULL, "Ready", "n/disk"},
-        {POINTER, SOURCE("other", POINTER), BOUND, NULL, NULL, "MaxReferenceDepthReached", "/"},
+        {"no source", "", NULL, NULL, NULL, NULL, "NoSource", "/"},
+        {"the PVC is missing", PVC, NULL, NULL, NULL, NULL, "NotFound", "n/disk"},
+        {"a bound PVC", PVC, NULL, BOUND, NULL, NULL, "Ready", "n/disk"},
+        {"an unbound PVC", PVC, NULL, OBJECT("disk", ""), NULL, NULL, "Pending", "n/disk"},
+        {"the PVC is being deleted", PVC, NULL, OBJECT("disk", DELETED), NULL, NULL, "NotFound",
+         "n/disk"},
+        {"a DataVolume without a PVC", PVC, NULL, NULL, NULL, OBJECT("disk", ""), "Pending",
+         "n/disk"},
+        {"the DataVolume is importing", PVC, NULL, NULL, NULL,
+         STATUS("disk", "\"phase\":\"ImportInProgress\""), "ImportInProgress", "n/disk"},
+        {"the DataVolume is being deleted", PVC, NULL, NULL, NULL, OBJECT("disk", DELETED),
+         "NotFound", "n/disk"},
+        {"the PVC is in another namespace", "\"pvc\":{\"namespace\":\"m\",\"name\":\"disk\"}",
+         NULL, BOUND, NULL, NULL, "NotFound", "m/disk"},
+        {"the snapshot is not ready", SNAPSHOT, NULL, NULL, OBJECT("snap", ""), NULL,
+         "SnapshotNotReady", "n/snap"},
+        {"a ready snapshot", SNAPSHOT, NULL, NULL, STATUS("snap", "\"readyToUse\":true"), NULL,
+         "Ready", "n/snap"},
+        {"the referenced DataSource is missing", POINTER, NULL, BOUND, NULL, NULL, "NotFound",
+         "/"},
+        {"a reference to another DataSource", POINTER, SOURCE("other", PVC), BOUND, NULL, NULL,
+         "Ready", "n/disk"},
+        {"a reference to a reference", POINTER, SOURCE("other", POINTER), BOUND, NULL, NULL,
+         "MaxReferenceDepthReached", "/"},
     };
 
     (void)state;
@@ -80,7 +89,7 @@ static void the_referenced_objects_decide_the_ready_reason(void **state)
         dc_ds_plan_next(&s.observed, &p);
         (void)snprintf(origin, sizeof origin, "%s/%s", p.origin.ns, p.origin.name);
         if (strcmp(p.reason, rows[i].reason) != 0 || strcmp(origin, rows[i].origin) != 0)
-            fail_msg("row %zu: %s, %s", i, p.reason, origin);
+            fail_msg("%s: %s, %s", rows[i].name, p.reason, origin);
         view_end(v);
     }
 }

@@ -66,48 +66,55 @@ static void the_storage_class_is_explicit_or_a_default(void **state)
     view_end(v);
 }
 
+static const struct {
+    const char *name;
+    const char *storage, *content;
+    struct dc_dv_defaults of; /* The source of a clone. */
+    const char *mode, *access, *size;
+} modes[] = {
+    {"no modes", "", "", {.bytes = 0}, "Block", "ReadWriteMany", "\"90Mi\""},
+    {"FromStorageProfile",
+     "\"volumeMode\":\"FromStorageProfile\",",
+     "",
+     {.bytes = 0},
+     "Block",
+     "ReadWriteMany",
+     "\"90Mi\""},
+    {"Filesystem mode",
+     "\"volumeMode\":\"Filesystem\",",
+     "",
+     {.bytes = 0},
+     "Filesystem",
+     "ReadWriteOnce",
+     "\"113Mi\""},
+    {"a supported access mode",
+     "\"accessModes\":[\"ReadWriteOnce\"],",
+     "",
+     {.bytes = 0},
+     "Block",
+     "ReadWriteOnce",
+     "\"90Mi\""},
+    {"an access mode that the profile lacks",
+     "\"accessModes\":[\"ReadWriteOncePod\"],",
+     "",
+     {.bytes = 0},
+     "Block",
+     "ReadWriteOncePod",
+     "\"90Mi\""},
+    {"an archive", "", "archive", {.bytes = 0}, "Filesystem", "ReadWriteOnce", "\"113Mi\""},
+    {"a clone of files", "", "", {.files = true}, "Filesystem", "ReadWriteOnce", "\"113Mi\""},
+    {"FromStorageProfile overrides the source's mode",
+     "\"volumeMode\":\"FromStorageProfile\",",
+     "",
+     {.files = true},
+     "Block",
+     "ReadWriteMany",
+     "\"90Mi\""},
+};
+
 /* The StorageClass is Ceph's, which prefers Block and ReadWriteMany. */
 static void the_pvc_gets_its_modes_from_the_storage_profile(void **state)
 {
-    static const struct {
-        const char *storage, *content;
-        struct dc_dv_defaults of; /* The source of a clone. */
-        const char *mode, *access, *size;
-    } rows[] = {
-        {"", "", {.bytes = 0}, "Block", "ReadWriteMany", "\"90Mi\""},
-        {"\"volumeMode\":\"FromStorageProfile\",",
-         "",
-         {.bytes = 0},
-         "Block",
-         "ReadWriteMany",
-         "\"90Mi\""},
-        {"\"volumeMode\":\"Filesystem\",",
-         "",
-         {.bytes = 0},
-         "Filesystem",
-         "ReadWriteOnce",
-         "\"113Mi\""},
-        {"\"accessModes\":[\"ReadWriteOnce\"],",
-         "",
-         {.bytes = 0},
-         "Block",
-         "ReadWriteOnce",
-         "\"90Mi\""},
-        {"\"accessModes\":[\"ReadWriteOncePod\"],",
-         "",
-         {.bytes = 0},
-         "Block",
-         "ReadWriteOncePod",
-         "\"90Mi\""},
-        {"", "archive", {.bytes = 0}, "Filesystem", "ReadWriteOnce", "\"113Mi\""},
-        {"", "", {.files = true}, "Filesystem", "ReadWriteOnce", "\"113Mi\""},
-        {"\"volumeMode\":\"FromStorageProfile\",",
-         "",
-         {.files = true},
-         "Block",
-         "ReadWriteMany",
-         "\"90Mi\""},
-    };
     struct dc_view *v = view_begin();
 
     (void)state;
@@ -116,23 +123,24 @@ static void the_pvc_gets_its_modes_from_the_storage_profile(void **state)
     view_put(v, DC_KUBE_CDICONFIG,
              parse("{\"metadata\":{\"name\":\"config\",\"uid\":\"c\"},\"status\":{"
                    "\"filesystemOverhead\":{\"storageClass\":{\"ceph\":\"0.25\"}}}}"));
-    for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct dc_dv_defaults d = rows[i].of;
+    for (size_t i = 0; i < DC_LEN(modes); i++) {
+        struct dc_dv_defaults d = modes[i].of;
         char text[512];
 
+        print_message("%s\n", modes[i].name);
         (void)snprintf(text, sizeof text,
                        "{\"metadata\":{\"name\":\"d\",\"namespace\":\"n\",\"uid\":\"u\"},"
                        "\"spec\":{\"contentType\":\"%s\",\"source\":{\"blank\":{}},"
                        "\"storage\":{%s\"resources\":{\"requests\":{\"storage\":\"90Mi\"}}}}}",
-                       rows[i].content, rows[i].storage);
+                       modes[i].content, modes[i].storage);
         dc_autojson json_t *dv = parse(text);
-        dc_autojson json_t *size = json_loads(rows[i].size, JSON_DECODE_ANY, NULL);
+        dc_autojson json_t *size = json_loads(modes[i].size, JSON_DECODE_ANY, NULL);
         d.storage = dc_dv_choose_storage(v, dv);
         dc_autojson json_t *made = dc_dv_claim_make(dv, &d);
         const json_t *spec = json_object_get(made, "spec");
         const json_t *access = json_array_get(json_object_get(spec, "accessModes"), 0);
-        assert_string_equal(dc_json_text_or_empty(spec, "volumeMode"), rows[i].mode);
-        assert_string_equal(json_string_value(access), rows[i].access);
+        assert_string_equal(dc_json_text_or_empty(spec, "volumeMode"), modes[i].mode);
+        assert_string_equal(json_string_value(access), modes[i].access);
         assert_true(json_equal(dc_json_at(spec, "resources.requests.storage"), size));
     }
     view_end(v);

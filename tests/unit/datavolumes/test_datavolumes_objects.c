@@ -98,42 +98,50 @@ static void each_source_becomes_an_import_clone_or_upload(void **state)
 static void the_pvc_gets_class_modes_and_size(void **state)
 {
     static const struct {
+        const char *name;
         const char *storage;
         struct dc_dv_defaults defaults;
         const char *class_name, *mode, *size;
     } rows[] = {
-        {"{\"resources\":{\"requests\":{\"storage\":\"94Mi\"}}}",
+        {"the default overhead",
+         "{\"resources\":{\"requests\":{\"storage\":\"94Mi\"}}}",
          {.storage.class_name = ""},
          "",
          "Filesystem",
          "\"112Mi\""},
-        {"{\"resources\":{\"requests\":{\"storage\":98566144}}}",
+        {"a size in bytes, and the default StorageClass",
+         "{\"resources\":{\"requests\":{\"storage\":98566144}}}",
          {.storage.class_name = "virt"},
          "virt",
          "Filesystem",
          "\"112Mi\""},
-        {"{\"resources\":{\"requests\":{\"storage\":\"100Mi\"}}}",
+        {"a configured overhead",
+         "{\"resources\":{\"requests\":{\"storage\":\"100Mi\"}}}",
          {.storage.class_name = "", .storage.overhead = 500},
          "",
          "Filesystem",
          "\"150Mi\""},
-        {"{\"volumeMode\":\"Block\",\"storageClassName\":\"c\",\"resources\":{\"requests\":{"
+        {"Block mode has no overhead",
+         "{\"volumeMode\":\"Block\",\"storageClassName\":\"c\",\"resources\":{\"requests\":{"
          "\"storage\":\"94Mi\"}}}",
          {.storage.class_name = "virt"},
          "c",
          "Block",
          "\"94Mi\""},
-        {"{}",
+        {"the size and mode of the source",
+         "{}",
          {.storage.class_name = "", .bytes = 94 * DC_MIB, .block = true},
          "",
          "Block",
          "98566144"},
-        {"{\"volumeMode\":\"Filesystem\"}",
+        {"Filesystem mode for a Block source",
+         "{\"volumeMode\":\"Filesystem\"}",
          {.storage.class_name = "", .bytes = 94 * DC_MIB, .block = true},
          "",
          "Filesystem",
          "117440512"},
-        {"{\"volumeMode\":\"FromStorageProfile\"}",
+        {"FromStorageProfile without a profile",
+         "{\"volumeMode\":\"FromStorageProfile\"}",
          {.storage.class_name = "", .bytes = DC_MIB},
          "",
          "Filesystem",
@@ -144,6 +152,7 @@ static void the_pvc_gets_class_modes_and_size(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *dv = make_dv("{\"source\":{\"pvc\":{\"name\":\"a\"}}}");
 
+        print_message("%s\n", rows[i].name);
         (void)json_object_set_new(json_object_get(dv, "spec"), "storage",
                                   parse(rows[i].storage));
         dc_autojson json_t *made = dc_dv_claim_make(dv, &rows[i].defaults);
@@ -165,18 +174,40 @@ static void the_disk_size_excludes_the_file_system_overhead(void **state)
 {
 #define OF(size) "\"resources\":{\"requests\":{\"storage\":\"" size "\"}}"
     static const struct {
+        const char *name;
         const char *spec;
         struct dc_dv_defaults defaults;
         const char *disk;
     } rows[] = {
-        {"{\"storage\":{" OF("2Gi") "}}", {.storage.overhead = 500}, "2048Mi"},
-        {"{\"storage\":{" OF("500M") "}}", {.storage.overhead = 60}, "476Mi"},
-        {"{\"storage\":{\"volumeMode\":\"Block\"," OF("2Gi") "}}", {.bytes = 0}, ""},
-        {"{\"contentType\":\"archive\",\"storage\":{" OF("2Gi") "}}", {.bytes = 0}, ""},
-        {"{\"storage\":{}}", {.image = true, .bytes = DC_MIB + 1}, "2Mi"},
-        {"{\"storage\":{}}", {.files = true, .bytes = DC_GIB}, ""},
-        {"{\"pvc\":{" OF("3Gi") "}}", {.storage.overhead = 500}, "2048Mi"},
-        {"{\"pvc\":{" OF("3Gi") "}}", {.storage.overhead = 60}, ""},
+        {"the requested size",
+         "{\"storage\":{" OF("2Gi") "}}",
+         {.storage.overhead = 500},
+         "2048Mi"},
+        {"rounded down to a MiB",
+         "{\"storage\":{" OF("500M") "}}",
+         {.storage.overhead = 60},
+         "476Mi"},
+        {"a Block volume",
+         "{\"storage\":{\"volumeMode\":\"Block\"," OF("2Gi") "}}",
+         {.bytes = 0},
+         ""},
+        {"an archive",
+         "{\"contentType\":\"archive\",\"storage\":{" OF("2Gi") "}}",
+         {.bytes = 0},
+         ""},
+        {"the size of the image, rounded up",
+         "{\"storage\":{}}",
+         {.image = true, .bytes = DC_MIB + 1},
+         "2Mi"},
+        {"a clone of files", "{\"storage\":{}}", {.files = true, .bytes = DC_GIB}, ""},
+        {"spec.pvc includes a configured overhead",
+         "{\"pvc\":{" OF("3Gi") "}}",
+         {.storage.overhead = 500},
+         "2048Mi"},
+        {"spec.pvc with the default overhead",
+         "{\"pvc\":{" OF("3Gi") "}}",
+         {.storage.overhead = 60},
+         ""},
     };
 
     (void)state;
@@ -184,6 +215,7 @@ static void the_disk_size_excludes_the_file_system_overhead(void **state)
         struct dc_dv_defaults defaults = rows[i].defaults;
         dc_autojson json_t *dv = make_dv(rows[i].spec);
 
+        print_message("%s\n", rows[i].name);
         defaults.storage.class_name = "";
         dc_autojson json_t *made = dc_dv_claim_make(dv, &defaults);
         const char *disk = dc_json_annotation(made, DC_ANNOTATION_DISK_SIZE);
@@ -383,26 +415,32 @@ static void retries_are_kept_on_the_claim(void **state)
 static void a_datavolume_gets_the_annotations_that_cdi_clients_read(void **state)
 {
     static const struct {
+        const char *name;
         const char *dv, *claim, *clone_type,
             *notes; /* Annotations. `notes` is NULL if none are missing. */
         const char *spec;
     } all[] = {
-        {"{}", "{}", "", NULL, NULL},
-        {"{}", "{}", "snapshot", "{\"cdi.kubevirt.io/cloneType\":\"snapshot\"}", NULL},
-        {"{}", "{}", "copy", "{\"cdi.kubevirt.io/cloneType\":\"copy\"}", NULL},
-        {"{\"cdi.kubevirt.io/cloneType\":\"copy\"}", "{}", "copy", NULL, NULL},
-        {"{\"cdi.kubevirt.io/cloneType\":\"copy\"}", "{}", "copy", NULL,
-         "{\"source\":{\"pvc\":{\"namespace\":\"own\"}}}"},
-        {"{\"cdi.kubevirt.io/cloneType\":\"copy\"}", "{}", "copy",
-         "{\"cdi.kubevirt.io/storage.extended.clone.token\":\"\"}",
+        {"not a clone", "{}", "{}", "", NULL, NULL},
+        {"a clone through a snapshot", "{}", "{}", "snapshot",
+         "{\"cdi.kubevirt.io/cloneType\":\"snapshot\"}", NULL},
+        {"a copy", "{}", "{}", "copy", "{\"cdi.kubevirt.io/cloneType\":\"copy\"}", NULL},
+        {"the clone type is already set", "{\"cdi.kubevirt.io/cloneType\":\"copy\"}", "{}",
+         "copy", NULL, NULL},
+        {"a source in the same namespace", "{\"cdi.kubevirt.io/cloneType\":\"copy\"}", "{}",
+         "copy", NULL, "{\"source\":{\"pvc\":{\"namespace\":\"own\"}}}"},
+        {"a source in another namespace", "{\"cdi.kubevirt.io/cloneType\":\"copy\"}", "{}",
+         "copy", "{\"cdi.kubevirt.io/storage.extended.clone.token\":\"\"}",
          "{\"source\":{\"snapshot\":{\"namespace\":\"other\"}}}"},
-        {"{\"cdi.kubevirt.io/cloneType\":\"copy\","
+        {"the token is already set",
+         "{\"cdi.kubevirt.io/cloneType\":\"copy\","
          "\"cdi.kubevirt.io/storage.extended.clone.token\":\"t\"}",
          "{}", "copy", NULL, "{\"sourceRef\":{\"namespace\":\"other\"}}"},
-        {"{}", "{\"cdi.kubevirt.io/storage.populatedFor\":\"d\"}", "",
+        {"the PVC was populated for it", "{}",
+         "{\"cdi.kubevirt.io/storage.populatedFor\":\"d\"}", "",
          "{\"cdi.kubevirt.io/storage.prePopulated\":\"d\"}", NULL},
-        {"{}", "{\"cdi.kubevirt.io/storage.populatedFor\":\"other\"}", "", NULL, NULL},
-        {"{\"cdi.kubevirt.io/storage.prePopulated\":\"\"}",
+        {"the PVC was populated for another DataVolume", "{}",
+         "{\"cdi.kubevirt.io/storage.populatedFor\":\"other\"}", "", NULL, NULL},
+        {"prePopulated is already set", "{\"cdi.kubevirt.io/storage.prePopulated\":\"\"}",
          "{\"cdi.kubevirt.io/storage.populatedFor\":\"d\"}", "", NULL, NULL},
     };
 
@@ -415,6 +453,7 @@ static void a_datavolume_gets_the_annotations_that_cdi_clients_read(void **state
             json_pack("{s{so}}", "metadata", "annotations", parse(all[i].claim));
         dc_autojson json_t *notes = dc_dv_annotations_make(dv, claim, all[i].clone_type);
 
+        print_message("%s\n", all[i].name);
         if (all[i].notes)
             expect_json("notes", notes, all[i].notes);
         else
@@ -454,22 +493,28 @@ static void only_an_orphan_finalizer_that_decant_set_is_removed(void **state)
 {
 #define HELD "\"" DC_DATAVOLUME_FINALIZER "\""
     static const struct {
+        const char *name;
         const char *metadata, *finalizers;
         bool leaves, noted; /* noted: the patch sets or removes the annotation */
     } rows[] = {
-        {"", "[" HELD "]", false, false},
-        {"\"finalizers\":[\"orphan\"]", "[\"orphan\"," HELD "]", false, false},
-        {"\"finalizers\":[\"a/b\",\"orphan\"],\"annotations\":{\"" DC_DV_ANNOTATION_ORPHAN
+        {"no finalizers", "", "[" HELD "]", false, false},
+        {"the user's orphan finalizer stays", "\"finalizers\":[\"orphan\"]",
+         "[\"orphan\"," HELD "]", false, false},
+        {"Decant's orphan finalizer is removed",
+         "\"finalizers\":[\"a/b\",\"orphan\"],\"annotations\":{\"" DC_DV_ANNOTATION_ORPHAN
          "\":\"true\"}",
          "[\"a/b\"," HELD "]", false, true},
-        {"\"finalizers\":[" HELD ",\"a/b\"]", "[\"a/b\",\"orphan\"]", true, true},
-        {"\"finalizers\":[\"orphan\"," HELD "]", "[\"orphan\"]", true, false},
+        {"an orphan finalizer is added and recorded", "\"finalizers\":[" HELD ",\"a/b\"]",
+         "[\"a/b\",\"orphan\"]", true, true},
+        {"an existing orphan finalizer is not recorded", "\"finalizers\":[\"orphan\"," HELD "]",
+         "[\"orphan\"]", true, false},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[256];
 
+        print_message("%s\n", rows[i].name);
         (void)snprintf(text, sizeof text, "{\"metadata\":{%s}}", rows[i].metadata);
         dc_autojson json_t *dv = json_loads(text, 0, NULL);
         dc_autojson json_t *patch =

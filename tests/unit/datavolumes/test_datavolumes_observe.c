@@ -65,20 +65,26 @@ static void the_owner_of_an_existing_pvc_is_determined(void **state)
     static const char plain[] = DV("", BLANK);
     static const char adopts[] = DV("\"cdi.kubevirt.io/allowClaimAdoption\":\"true\"", BLANK);
     static const struct {
+        const char *name;
         const char *dv, *claim;
         enum dc_dv_owner owner;
     } rows[] = {
-        {plain, NULL, DC_DV_NO_CLAIM},
-        {plain, CLAIM("c", OWNER("u-1")), DC_DV_OWN},
+        {"no PVC", plain, NULL, DC_DV_NO_CLAIM},
+        {"its own PVC", plain, CLAIM("c", OWNER("u-1")), DC_DV_OWN},
         /* It belongs to an earlier DataVolume with that name. */
-        {plain, CLAIM("c", OWNER("u-2")), DC_DV_FOREIGN},
-        {adopts, CLAIM("c", OWNER("u-2")), DC_DV_FOREIGN},
-        {plain, CLAIM("c", ""), DC_DV_FOREIGN},
-        {adopts, CLAIM("c", ""), DC_DV_ADOPTABLE},
-        {adopts, CLAIM("c", NOTE("createdForDataVolume", "u-1")), DC_DV_FOREIGN},
-        {adopts, CLAIM("c", NOTE("createdForDataVolume", "u-0")), DC_DV_ADOPTABLE},
-        {plain, CLAIM("c", NOTE("storage.populatedFor", "d")), DC_DV_ADOPTABLE},
-        {plain, CLAIM("c", NOTE("storage.populatedFor", "e")), DC_DV_FOREIGN},
+        {"another owner", plain, CLAIM("c", OWNER("u-2")), DC_DV_FOREIGN},
+        {"another owner, although adoption is allowed", adopts, CLAIM("c", OWNER("u-2")),
+         DC_DV_FOREIGN},
+        {"no owner", plain, CLAIM("c", ""), DC_DV_FOREIGN},
+        {"no owner, and adoption is allowed", adopts, CLAIM("c", ""), DC_DV_ADOPTABLE},
+        {"created for this DataVolume, but without an owner", adopts,
+         CLAIM("c", NOTE("createdForDataVolume", "u-1")), DC_DV_FOREIGN},
+        {"created for an earlier DataVolume", adopts,
+         CLAIM("c", NOTE("createdForDataVolume", "u-0")), DC_DV_ADOPTABLE},
+        {"populated for this name", plain, CLAIM("c", NOTE("storage.populatedFor", "d")),
+         DC_DV_ADOPTABLE},
+        {"populated for another name", plain, CLAIM("c", NOTE("storage.populatedFor", "e")),
+         DC_DV_FOREIGN},
     };
 
     (void)state;
@@ -87,7 +93,7 @@ static void the_owner_of_an_existing_pvc_is_determined(void **state)
 
         begin_world(&w, rows[i].dv, rows[i].claim, NULL);
         if (w.seen.observed.claim.owner != rows[i].owner)
-            fail_msg("row %zu: %d", i, (int)w.seen.observed.claim.owner);
+            fail_msg("%s: %d", rows[i].name, (int)w.seen.observed.claim.owner);
         view_end(w.view);
     }
 }
@@ -129,25 +135,33 @@ static void a_snapshot_without_a_size_uses_that_of_its_pvc(void **state)
 #define READY "\"readyToUse\":true"
 #define NOTED "\"" DC_DV_ANNOTATION_SOURCE_SIZE "\":\"1Ki\""
     static const struct {
+        const char *name;
         const char *snapshot;
         enum dc_dv_size size;
         uint64_t bytes;
         const char *claim;
     } rows[] = {
-        {SNAPSHOT("", "\"restoreSize\":\"4Ki\""), DC_DV_SIZE_KNOWN, 4096, NULL},
-        {SNAPSHOT("", "\"restoreSize\":\"0\""), DC_DV_SIZE_OF_ORIGIN, 0, NULL},
-        {SNAPSHOT("", ""), DC_DV_SIZE_OF_ORIGIN, 0, NULL},
-        {SNAPSHOT(NOTED, "\"restoreSize\":\"4Ki\""), DC_DV_SIZE_KNOWN, 4096, NULL},
-        {SNAPSHOT(NOTED, "\"restoreSize\":\"0\""), DC_DV_SIZE_KNOWN, 1024, NULL},
-        {SNAPSHOT(NOTED, ""), DC_DV_SIZE_KNOWN, 1024, NULL},
-        {SNAPSHOT("", READY), DC_DV_SIZE_KNOWN, 2048, TAKEN_OF("2026-01-01T00:00:00Z")},
-        {SNAPSHOT(NOTED, READY), DC_DV_SIZE_KNOWN, 1024, TAKEN_OF("2026-01-01T00:00:00Z")},
-        {SNAPSHOT("", "\"restoreSize\":\"620\""), DC_DV_SIZE_KNOWN, 2048,
+        {"a restore size", SNAPSHOT("", "\"restoreSize\":\"4Ki\""), DC_DV_SIZE_KNOWN, 4096,
+         NULL},
+        {"a restore size of 0", SNAPSHOT("", "\"restoreSize\":\"0\""), DC_DV_SIZE_OF_ORIGIN, 0,
+         NULL},
+        {"no restore size", SNAPSHOT("", ""), DC_DV_SIZE_OF_ORIGIN, 0, NULL},
+        {"the restore size exceeds the annotation", SNAPSHOT(NOTED, "\"restoreSize\":\"4Ki\""),
+         DC_DV_SIZE_KNOWN, 4096, NULL},
+        {"an annotation and a restore size of 0", SNAPSHOT(NOTED, "\"restoreSize\":\"0\""),
+         DC_DV_SIZE_KNOWN, 1024, NULL},
+        {"only an annotation", SNAPSHOT(NOTED, ""), DC_DV_SIZE_KNOWN, 1024, NULL},
+        {"the size of the source PVC", SNAPSHOT("", READY), DC_DV_SIZE_KNOWN, 2048,
          TAKEN_OF("2026-01-01T00:00:00Z")},
-        {SNAPSHOT(NOTED, "\"restoreSize\":\"620\""), DC_DV_SIZE_KNOWN, 1024, NULL},
-        /* A later PVC with the same name. */
-        {SNAPSHOT("", READY), DC_DV_SIZE_UNREPORTED, 0, TAKEN_OF("2026-01-03T00:00:00Z")},
-        {SNAPSHOT("", READY), DC_DV_SIZE_UNREPORTED, 0, NULL},
+        {"the annotation overrides the source PVC", SNAPSHOT(NOTED, READY), DC_DV_SIZE_KNOWN,
+         1024, TAKEN_OF("2026-01-01T00:00:00Z")},
+        {"the source PVC exceeds the restore size", SNAPSHOT("", "\"restoreSize\":\"620\""),
+         DC_DV_SIZE_KNOWN, 2048, TAKEN_OF("2026-01-01T00:00:00Z")},
+        {"the annotation exceeds the restore size", SNAPSHOT(NOTED, "\"restoreSize\":\"620\""),
+         DC_DV_SIZE_KNOWN, 1024, NULL},
+        {"the PVC is newer than the snapshot", SNAPSHOT("", READY), DC_DV_SIZE_UNREPORTED, 0,
+         TAKEN_OF("2026-01-03T00:00:00Z")},
+        {"the source PVC is gone", SNAPSHOT("", READY), DC_DV_SIZE_UNREPORTED, 0, NULL},
     };
 
     (void)state;
@@ -155,13 +169,14 @@ static void a_snapshot_without_a_size_uses_that_of_its_pvc(void **state)
         struct world w;
         struct dc_dv_plan plan;
 
+        print_message("%s\n", rows[i].name);
         begin_world(&w, DV("", "\"source\":{\"snapshot\":{\"name\":\"s\"}},\"storage\":{}"),
                     NULL, NULL);
         put_object(&w, DC_KUBE_SNAPSHOT, rows[i].snapshot);
         put_object(&w, DC_KUBE_PVC, rows[i].claim);
         observe_world(&w);
         if (w.seen.observed.size != rows[i].size || w.seen.defaults.bytes != rows[i].bytes)
-            fail_msg("row %zu: %d, %llu", i, w.seen.observed.size,
+            fail_msg("%s: %d, %llu", rows[i].name, w.seen.observed.size,
                      (unsigned long long)w.seen.defaults.bytes);
         dc_dv_plan_next(&w.seen.observed, &plan);
         assert_int_equal(plan.step == DC_DV_FAILED, rows[i].size == DC_DV_SIZE_UNREPORTED);
@@ -208,34 +223,41 @@ static void an_error_is_classified_by_its_fields_not_its_text(void **state)
     ",\"error\":{\"reason\":\"" reason "\",\"message\":\"why\"," more "}"
 #define OLD_CHECKSUM "the checksum of the source is md5:0, expected md5:1"
     static const struct {
+        const char *name;
         /* The reason of the condition Running, and the start of its message. */
         const char *population, *reason, *message;
         enum dc_dv_action action;
     } rows[] = {
-        {FAILED("SourceNotFound", "why; advice",
+        {"an HTTP status",
+         FAILED("SourceNotFound", "why; advice",
                 ERROR("SourceNotFound", "\"remedy\":\"CorrectSource\",\"httpStatus\":410")),
          "Error",
          "Unable to connect to http data source: expected status code 200, got 410. Status: "
          "410 Gone: why; fix the source",
          DC_DV_PAUSE},
-        {FAILED(
+        {"a checksum that differs",
+         FAILED(
              "SourceCorrupt", "why; advice",
              ERROR("SourceCorrupt", "\"remedy\":\"CorrectContent\",\"checksumDiffers\":true")),
          "ChecksumError",
          "Unable to process data: checksum validation failed: checksum mismatch: why; create "
          "the DataVolume again",
          DC_DV_REST},
-        {FAILED("SourceCorrupt", OLD_CHECKSUM,
+        {"only the text mentions a checksum",
+         FAILED("SourceCorrupt", OLD_CHECKSUM,
                 ERROR("SourceCorrupt", "\"remedy\":\"CorrectContent\"")),
          "Error", "Unable to process data: why; fix the source", DC_DV_PAUSE},
-        {FAILED("SourceNotFound", "h/a answers 404 (not found); check the url", ""), "Error",
+        {"an HTTP status from version 0.1",
+         FAILED("SourceNotFound", "h/a answers 404 (not found); check the url", ""), "Error",
          "Unable to connect to http data source: expected status code 200, got 404. Status: "
          "404 Not Found: h/a answers 404",
          DC_DV_PAUSE},
-        {FAILED("SourceCorrupt", OLD_CHECKSUM, ""), "ChecksumError",
+        {"a checksum error from version 0.1", FAILED("SourceCorrupt", OLD_CHECKSUM, ""),
+         "ChecksumError",
          "Unable to process data: checksum validation failed: checksum mismatch: " OLD_CHECKSUM,
          DC_DV_REST},
-        {FAILED("ClaimTooSmall", "why", ""), "Error",
+        {"a PVC that is too small, from version 0.1", FAILED("ClaimTooSmall", "why", ""),
+         "Error",
          "DataVolume too small to contain image: why; create the DataVolume again with a "
          "larger size",
          DC_DV_PAUSE},
@@ -246,6 +268,7 @@ static void an_error_is_classified_by_its_fields_not_its_text(void **state)
         struct dc_dv_plan plan;
         struct world w;
 
+        print_message("%s\n", rows[i].name);
         begin_world(&w, DV("", HTTP), CLAIM("c", OWNER("u-1")), NULL);
         put_object(&w, DC_KUBE_POPULATION, rows[i].population);
         observe_world(&w);
@@ -288,25 +311,30 @@ static void source_ref_is_resolved_only_within_permitted_namespaces(void **state
 {
     static const char here[] = DV("", REFERENCE("")), there[] = DV("", REFERENCE(IN("g")));
     static const struct {
+        const char *name;
         const char *dv, *datasource, *clone;
         enum dc_dv_reference reference;
         const char *origin;
         uint64_t bytes;
     } rows[] = {
-        {here, NULL, NULL, DC_DV_REFERENCE_WAITS, "", 0},
-        {there, DATASOURCE("n", "\"name\":\"a\""), NULL, DC_DV_REFERENCE_WAITS, "", 0},
-        {there, DATASOURCE("g", "\"name\":\"none\""), NULL, DC_DV_REFERENCE_WAITS, "", 0},
-        {there, DATASOURCE("g", "\"name\":\"a\""), NULL, DC_DV_REFERENCE_KNOWN, "g/a", 4096},
-        {there, DATASOURCE("g", "\"name\":\"b\"" IN("n")), NULL, DC_DV_REFERENCE_KNOWN, "n/b",
-         8192},
-        {here, DATASOURCE("n", "\"name\":\"a\"" IN("g")), NULL, DC_DV_REFERENCE_FORBIDDEN, "",
-         0},
-        /* The Clone keeps the resolved source, whatever happens to the DataSource. */
-        {there, NULL, CLONE("\"name\":\"a\"" IN("g")), DC_DV_REFERENCE_KNOWN, "g/a", 4096},
-        {there, DATASOURCE("g", "\"name\":\"a\""), CLONE("\"name\":\"a\"" IN("g")),
+        {"no DataSource", here, NULL, NULL, DC_DV_REFERENCE_WAITS, "", 0},
+        {"the DataSource is in the wrong namespace", there, DATASOURCE("n", "\"name\":\"a\""),
+         NULL, DC_DV_REFERENCE_WAITS, "", 0},
+        {"the DataSource's PVC is missing", there, DATASOURCE("g", "\"name\":\"none\""), NULL,
+         DC_DV_REFERENCE_WAITS, "", 0},
+        {"a PVC in the DataSource's namespace", there, DATASOURCE("g", "\"name\":\"a\""), NULL,
          DC_DV_REFERENCE_KNOWN, "g/a", 4096},
-        {there, DATASOURCE("g", "\"name\":\"a\""), CLONE("\"name\":\"b\""),
-         DC_DV_REFERENCE_CHANGED, "n/b", 8192},
+        {"a PVC in the DataVolume's namespace", there,
+         DATASOURCE("g", "\"name\":\"b\"" IN("n")), NULL, DC_DV_REFERENCE_KNOWN, "n/b", 8192},
+        {"a PVC in a namespace that is not referenced", here,
+         DATASOURCE("n", "\"name\":\"a\"" IN("g")), NULL, DC_DV_REFERENCE_FORBIDDEN, "", 0},
+        /* The Clone keeps the resolved source, whatever happens to the DataSource. */
+        {"the DataSource is gone", there, NULL, CLONE("\"name\":\"a\"" IN("g")),
+         DC_DV_REFERENCE_KNOWN, "g/a", 4096},
+        {"the DataSource is unchanged", there, DATASOURCE("g", "\"name\":\"a\""),
+         CLONE("\"name\":\"a\"" IN("g")), DC_DV_REFERENCE_KNOWN, "g/a", 4096},
+        {"the DataSource has changed", there, DATASOURCE("g", "\"name\":\"a\""),
+         CLONE("\"name\":\"b\""), DC_DV_REFERENCE_CHANGED, "n/b", 8192},
     };
 
     (void)state;
@@ -324,8 +352,8 @@ static void source_ref_is_resolved_only_within_permitted_namespaces(void **state
                            w.seen.origin.name);
         if (w.seen.observed.reference.state != rows[i].reference ||
             strcmp(origin, rows[i].origin) != 0 || w.seen.defaults.bytes != rows[i].bytes)
-            fail_msg("row %zu: %d, %s, %s", i, (int)w.seen.observed.reference.state, origin,
-                     w.seen.why);
+            fail_msg("%s: %d, %s, %s", rows[i].name, (int)w.seen.observed.reference.state,
+                     origin, w.seen.why);
         view_end(w.view);
     }
 }

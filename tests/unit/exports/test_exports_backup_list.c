@@ -98,31 +98,40 @@ static void a_plain_export_is_no_child_of_an_encrypted_one(void **state)
 static void backups_are_not_ordered_by_name(void **state)
 {
     static const struct {
-        const char *last, *name, *status;
+        const char *name;
+        const char *last, *snapshot, *status;
         bool later;
     } rows[] = {
-        {"[]", "'db-1'", "{}", true},
-        {"[{'name':'db-1'}]", "'db-1'", "{'schedule':{'uid':'s','number':2}}", false},
-        {"[{'name':'db-9','schedule':{'uid':'s','number':1}}]", "'db-1'",
-         "{'schedule':{'uid':'s','number':2}}", true},
-        {"[{'name':'db-1','schedule':{'uid':'s','number':3}}]", "'db-9'",
+        {"no backups", "[]", "'db-1'", "{}", true},
+        {"the snapshot is already stored", "[{'name':'db-1'}]", "'db-1'",
          "{'schedule':{'uid':'s','number':2}}", false},
-        {"[{'name':'db-9','schedule':{'uid':'former','number':3}}]", "'db-1'",
+        {"a higher number with an earlier name",
+         "[{'name':'db-9','schedule':{'uid':'s','number':1}}]", "'db-1'",
+         "{'schedule':{'uid':'s','number':2}}", true},
+        {"a lower number with a later name",
+         "[{'name':'db-1','schedule':{'uid':'s','number':3}}]", "'db-9'",
+         "{'schedule':{'uid':'s','number':2}}", false},
+        {"the backup is from a former schedule",
+         "[{'name':'db-9','schedule':{'uid':'former','number':3}}]", "'db-1'",
          "{'schedule':{'uid':'s','number':1}}", true},
-        {"[{'name':'db-words','completionTime':'1970-01-01T00:00:00Z'}]", "'db-1'", "{}", true},
-        {"[{'name':'db-2','completionTime':'1970-01-03T00:00:00Z'}]", "'db-1'", "{}", false},
-        {"[{'name':'db-2','completionTime':'1970-01-03T00:00:00Z'}]", "'db-3'", "{}", true},
+        {"no numbers, and the backup is older",
+         "[{'name':'db-words','completionTime':'1970-01-01T00:00:00Z'}]", "'db-1'", "{}", true},
+        {"no numbers, a newer backup and an earlier name",
+         "[{'name':'db-2','completionTime':'1970-01-03T00:00:00Z'}]", "'db-1'", "{}", false},
+        {"no numbers, a newer backup and a later name",
+         "[{'name':'db-2','completionTime':'1970-01-03T00:00:00Z'}]", "'db-3'", "{}", true},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *list = parse(rows[i].last);
         dc_autojson json_t *snapshot = json_pack(
-            "{s{so ss} so}", "metadata", "name", parse(rows[i].name), "creationTimestamp",
+            "{s{so ss} so}", "metadata", "name", parse(rows[i].snapshot), "creationTimestamp",
             "1970-01-02T00:00:00Z", "status", parse(rows[i].status));
 
+        print_message("%s\n", rows[i].name);
         if (dc_ex_is_newer_than_backups(list, snapshot) != rows[i].later)
-            fail_msg("row %zu", i);
+            fail_msg("%s", rows[i].name);
         assert_false(dc_ex_is_newer_than_backups(list, NULL));
     }
 }
@@ -183,18 +192,20 @@ static void the_backup_deadline_follows_the_schedule(void **state)
     /* 1970-01-02 was a Friday. */
 #define FRIDAY "[{'startTime':'1970-01-02T02:00:00Z','completionTime':'1970-01-02T02:30:00Z'}]"
     static const struct {
+        const char *name;
         const char *cron, *list;
         int64_t deadline_s;
     } rows[] = {
-        {"0 2 * * *", "[]", DAY + 2 * HOUR + 6 * HOUR},
-        {"0 2 * * *", FRIDAY, 2 * DAY + 2 * HOUR + 6 * HOUR + HOUR},
-        {"0 2 * * MON-FRI", FRIDAY, 4 * DAY + 2 * HOUR + 6 * HOUR + HOUR},
-        {"@hourly", FRIDAY, DAY + 3 * HOUR + HOUR + HOUR},
-        {"@every 20s", "[]", 12 * HOUR + 20 + 120},
-        {"@monthly", "[]", 31 * DAY + 6 * HOUR},
-        {"0 0 31 2 *", FRIDAY, 2 * DAY}, /* it stays */
-        {"nonsense", FRIDAY, 2 * DAY},
-        {"", FRIDAY, 2 * DAY},
+        {"daily, before the first backup", "0 2 * * *", "[]", DAY + 2 * HOUR + 6 * HOUR},
+        {"daily, after a backup", "0 2 * * *", FRIDAY, 2 * DAY + 2 * HOUR + 6 * HOUR + HOUR},
+        {"the weekend is skipped", "0 2 * * MON-FRI", FRIDAY,
+         4 * DAY + 2 * HOUR + 6 * HOUR + HOUR},
+        {"hourly", "@hourly", FRIDAY, DAY + 3 * HOUR + HOUR + HOUR},
+        {"a very short interval", "@every 20s", "[]", 12 * HOUR + 20 + 120},
+        {"monthly, before the first backup", "@monthly", "[]", 31 * DAY + 6 * HOUR},
+        {"a date that never comes keeps the deadline", "0 0 31 2 *", FRIDAY, 2 * DAY},
+        {"an invalid schedule keeps the deadline", "nonsense", FRIDAY, 2 * DAY},
+        {"no schedule keeps the deadline", "", FRIDAY, 2 * DAY},
     };
     dc_autojson json_t *export = make_export();
 
@@ -203,6 +214,7 @@ static void the_backup_deadline_follows_the_schedule(void **state)
         dc_autojson json_t *list = parse(rows[i].list);
         dc_autojson json_t *schedule = json_pack("{s{ss}}", "spec", "schedule", rows[i].cron);
 
+        print_message("%s\n", rows[i].name);
         assert_int_equal(dc_ex_deadline(export, list, schedule), rows[i].deadline_s);
     }
     /* Its schedule has never existed. */

@@ -216,24 +216,25 @@ static json_t *with_chains(const char *pattern, int keep, int full_every)
 static void incremental_chains_restart_with_a_full_backup(void **state)
 {
     static const struct {
+        const char *name;
         const char *stored;
         int keep, full_every; /* 0: not set */
         const char *base;
     } rows[] = {
-        {"", 0, 0, ""},
-        {"A", 0, 0, "A"},
-        {"A", 1, 0, ""},
-        {"A", 2, 0, "A"},
-        {"Ab", 2, 0, ""},
-        {"AbC", 2, 0, "C"},
-        {"AbCd", 2, 0, ""},
-        {"ACd", 2, 0, ""},
-        {"Ab", 2, 3, "b"},
-        {"AB", 5, 1, ""},
-        {"Abcde", 0, 3, ""},
-        {"bcD", 0, 0, "D"},
-        {"Abcdefghijklmnopqrstuvwxyzabc", 1000, 0, "c"},
-        {"Abcdefghijklmnopqrstuvwxyzabcd", 1000, 0, ""},
+        {"the first backup", "", 0, 0, ""},
+        {"the second backup", "A", 0, 0, "A"},
+        {"only one backup is kept", "A", 1, 0, ""},
+        {"the chain is shorter than the retention", "A", 2, 0, "A"},
+        {"the chain is as long as the retention", "Ab", 2, 0, ""},
+        {"a new chain has begun", "AbC", 2, 0, "C"},
+        {"the new chain is complete", "AbCd", 2, 0, ""},
+        {"a complete chain after a full backup", "ACd", 2, 0, ""},
+        {"fullEvery overrides the retention", "Ab", 2, 3, "b"},
+        {"every backup is full", "AB", 5, 1, ""},
+        {"the chain is longer than fullEvery", "Abcde", 0, 3, ""},
+        {"a full backup after an incomplete chain", "bcD", 0, 0, "D"},
+        {"a chain of 29", "Abcdefghijklmnopqrstuvwxyzabc", 1000, 0, "c"},
+        {"a chain of 30", "Abcdefghijklmnopqrstuvwxyzabcd", 1000, 0, ""},
     };
 
     (void)state;
@@ -244,6 +245,7 @@ static void incremental_chains_restart_with_a_full_backup(void **state)
         dc_autojson json_t *disk = json_pack("{ss}", "name", "disk");
         dc_autojson json_t *from = dc_ex_volume_destination(child, disk);
 
+        print_message("%s\n", rows[i].name);
         assert_string_equal(dc_json_text_or_empty(child, "spec.destination.changesSince"),
                             rows[i].base);
         assert_string_equal(strrchr(dc_json_str(from, "s3.url"), '/'),

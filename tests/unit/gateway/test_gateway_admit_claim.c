@@ -54,33 +54,43 @@ static char *answer_to(const char *operation, const char *metadata, const char *
 static void upload_pvcs_get_an_upload_as_their_source(void **state)
 {
     static const struct {
+        const char *name;
         const char *operation, *metadata, *spec, *answer;
     } rows[] = {
-        {"CREATE", "{\"name\":\"disk\",\"labels\":{\"a\":\"b\"}," NOTES "}", "{}",
+        {"a PVC with labels", "CREATE",
+         "{\"name\":\"disk\",\"labels\":{\"a\":\"b\"}," NOTES "}", "{}",
          "[" SOURCE "," LABEL "]"},
-        {"CREATE", "{\"name\":\"disk\"," NOTES "}", "{}", "[" SOURCE "," LABELS "," LABEL "]"},
-        {"CREATE", "{\"name\":\"disk\"}", "{}", ""},
-        {"CREATE", "{\"generateName\":\"disk\"," NOTES "}", "{}", ""},
-        {"CREATE", "{\"name\":\"disk\"," NOTES "}", "{\"dataSourceRef\":{}}", ""},
-        {"CREATE", "{\"name\":\"disk\"," NOTES "}", "{\"dataSource\":{}}", ""},
-        {"CREATE", "{\"name\":\"disk\"," NOTES "}", "{\"volumeName\":\"pv1\"}", ""},
-        {"CREATE", "{\"name\":\"disk\",\"labels\":{}," NOTES "}",
-         "{\"dataSourceRef\":{" OURS "}}", "[" LABEL "]"},
+        {"a PVC without labels", "CREATE", "{\"name\":\"disk\"," NOTES "}", "{}",
+         "[" SOURCE "," LABELS "," LABEL "]"},
+        {"no annotation", "CREATE", "{\"name\":\"disk\"}", "{}", ""},
+        {"a generated name", "CREATE", "{\"generateName\":\"disk\"," NOTES "}", "{}", ""},
+        {"another dataSourceRef", "CREATE", "{\"name\":\"disk\"," NOTES "}",
+         "{\"dataSourceRef\":{}}", ""},
+        {"a dataSource", "CREATE", "{\"name\":\"disk\"," NOTES "}", "{\"dataSource\":{}}", ""},
+        {"a volume name", "CREATE", "{\"name\":\"disk\"," NOTES "}", "{\"volumeName\":\"pv1\"}",
+         ""},
+        {"it already references its Upload", "CREATE",
+         "{\"name\":\"disk\",\"labels\":{}," NOTES "}", "{\"dataSourceRef\":{" OURS "}}",
+         "[" LABEL "]"},
         /* --no-create */
-        {"UPDATE", "{\"name\":\"disk\",\"labels\":{}," NOTES "}",
-         "{\"dataSourceRef\":{" OURS "}}", "[" LABEL "]"},
-        {"UPDATE", "{\"name\":\"disk\"," NOTES "}", "{\"volumeName\":\"pv1\"}",
+        {"virtctl --no-create annotates it", "UPDATE",
+         "{\"name\":\"disk\",\"labels\":{}," NOTES "}", "{\"dataSourceRef\":{" OURS "}}",
+         "[" LABEL "]"},
+        {"an existing PVC is annotated", "UPDATE", "{\"name\":\"disk\"," NOTES "}",
+         "{\"volumeName\":\"pv1\"}",
          "PVC disk does not accept uploads, because it was not created for "
          "one. Delete it, and let virtctl create it"},
-        {"UPDATE", "{\"name\":\"disk\"}", "{}", ""},
+        {"an update without the annotation", "UPDATE", "{\"name\":\"disk\"}", "{}", ""},
         /* Restored from a backup, or copied from another cluster. */
-        {"CREATE", "{\"name\":\"disk\"," FILLED("upload.target\":\"") "}", "{}", ""},
+        {"a PVC that was already populated", "CREATE",
+         "{\"name\":\"disk\"," FILLED("upload.target\":\"") "}", "{}", ""},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char *answer = answer_to(rows[i].operation, rows[i].metadata, rows[i].spec);
 
+        print_message("%s\n", rows[i].name);
         assert_string_equal(answer, rows[i].answer);
         free(answer);
     }

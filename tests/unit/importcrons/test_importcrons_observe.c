@@ -51,18 +51,22 @@ static void observe_cron(struct world *w, struct dc_ic_observation *ret)
 static void the_poll_state_comes_from_the_imports_status(void **state)
 {
     static const struct {
+        const char *name;
         const char *import; /* The Import's status, or NULL if there is no Import. */
         enum dc_ic_poll state;
         const char *problem;
     } rows[] = {
-        {NULL, DC_IC_POLL_NONE, ""},
-        {"{}", DC_IC_POLL_RUNNING, ""},
-        {"{\"conditions\":[{\"type\":\"Probed\",\"status\":\"False\",\"message\":\"404\"}]}",
+        {"no Import", NULL, DC_IC_POLL_NONE, ""},
+        {"not probed yet", "{}", DC_IC_POLL_RUNNING, ""},
+        {"the probe failed",
+         "{\"conditions\":[{\"type\":\"Probed\",\"status\":\"False\",\"message\":\"404\"}]}",
          DC_IC_POLL_RUNNING, "404"},
-        {"{\"conditions\":[{\"type\":\"Probed\",\"status\":\"True\"}],\"digest\":\"" DIGEST
+        {"a digest",
+         "{\"conditions\":[{\"type\":\"Probed\",\"status\":\"True\"}],\"digest\":\"" DIGEST
          "\"}",
          DC_IC_POLL_FOUND, ""},
-        {"{\"conditions\":[{\"type\":\"Probed\",\"status\":\"True\"}]}", DC_IC_POLL_RUNNING,
+        {"a source without a version",
+         "{\"conditions\":[{\"type\":\"Probed\",\"status\":\"True\"}]}", DC_IC_POLL_RUNNING,
          "neither an ETag nor a date"},
     };
 
@@ -72,6 +76,7 @@ static void the_poll_state_comes_from_the_imports_status(void **state)
         struct world w;
         char text[512];
 
+        print_message("%s\n", rows[i].name);
         begin_world(&w);
         put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", "", REGISTRY, ""));
         if (rows[i].import) {
@@ -84,7 +89,7 @@ static void the_poll_state_comes_from_the_imports_status(void **state)
         assert_int_equal(s.observed.poll.state, rows[i].state);
         if (rows[i].problem[0] ? !strstr(s.observed.poll.problem, rows[i].problem)
                                : s.observed.poll.problem[0])
-            fail_msg("row %zu: %s", i, s.observed.poll.problem);
+            fail_msg("%s: %s", rows[i].name, s.observed.poll.problem);
         view_end(w.view);
     }
 }
@@ -96,19 +101,25 @@ static void the_poll_state_comes_from_the_imports_status(void **state)
 static void a_recent_poll_of_the_same_source_is_shared(void **state)
 {
     static const struct {
+        const char *name;
         const char *read; /* by this cron */
         const char *ns, *spec, *status, *begun;
         bool shared;
         enum dc_ic_poll state;
     } rows[] = {
-        {PLAIN, "n", PLAIN, "", "13:46:40", true, DC_IC_POLL_RUNNING},
-        {PLAIN, "m", PLAIN, "", "13:46:40", true, DC_IC_POLL_RUNNING},
-        {PLAIN, "n", "\"url\":\"docker://h/a:2\"", "", "13:46:40", false, DC_IC_POLL_NONE},
-        {SECRET, "n", SECRET, "", "13:46:40", true, DC_IC_POLL_RUNNING},
-        {SECRET, "m", SECRET, "", "13:46:40", false, DC_IC_POLL_NONE}, /* another Secret */
-        {PLAIN, "n", PLAIN, "", "12:59:59", false, DC_IC_POLL_NONE},   /* before it was due */
-        {PLAIN, "m", PLAIN, "\"observedGeneration\":2,", "13:46:40", true, DC_IC_POLL_FOUND},
-        {PLAIN, "m", PLAIN, "\"observedGeneration\":1,", "13:46:40", true, DC_IC_POLL_RUNNING},
+        {"the same namespace", PLAIN, "n", PLAIN, "", "13:46:40", true, DC_IC_POLL_RUNNING},
+        {"another namespace", PLAIN, "m", PLAIN, "", "13:46:40", true, DC_IC_POLL_RUNNING},
+        {"another URL", PLAIN, "n", "\"url\":\"docker://h/a:2\"", "", "13:46:40", false,
+         DC_IC_POLL_NONE},
+        {"the same Secret", SECRET, "n", SECRET, "", "13:46:40", true, DC_IC_POLL_RUNNING},
+        {"a Secret in another namespace", SECRET, "m", SECRET, "", "13:46:40", false,
+         DC_IC_POLL_NONE},
+        {"it began before this poll was due", PLAIN, "n", PLAIN, "", "12:59:59", false,
+         DC_IC_POLL_NONE},
+        {"it has a result", PLAIN, "m", PLAIN, "\"observedGeneration\":2,", "13:46:40", true,
+         DC_IC_POLL_FOUND},
+        {"its result is outdated", PLAIN, "m", PLAIN, "\"observedGeneration\":1,", "13:46:40",
+         true, DC_IC_POLL_RUNNING},
     };
 
     (void)state;
@@ -137,7 +148,7 @@ static void a_recent_poll_of_the_same_source_is_shared(void **state)
         put_object(&w, DC_KUBE_IMPORT, text);
         observe_cron(&w, &s);
         if (s.observed.poll.shared != rows[i].shared || s.observed.poll.state != rows[i].state)
-            fail_msg("row %zu: shared %d, state %d", i, s.observed.poll.shared,
+            fail_msg("%s: shared %d, state %d", rows[i].name, s.observed.poll.shared,
                      s.observed.poll.state);
         view_end(w.view);
     }
@@ -291,17 +302,21 @@ static void an_image_is_needed_while_a_clone_or_pvc_reads_it(void **state)
     "{" META("r", "") ",\"spec\":{\"dataSourceRef\":{\"kind\":\"" kind "\",\"name\":\"" name \
                       "\"}},\"status\":{\"phase\":\"" phase "\"}}"
     static const struct {
+        const char *name;
         const char *clone, *claim;
         bool needed;
     } rows[] = {
-        {NULL, NULL, false},
-        {CLONE(""), NULL, false},
-        {CLONE(",\"ownerReferences\":[{\"kind\":\"DataVolume\"}]"), NULL, true},
-        {CLONE(""), READER("Clone", "c", "Pending"), true},
-        {CLONE(""), READER("Clone", "c", "Bound"), false},
-        {CLONE(""), READER("Clone", "d", "Pending"), false},
-        {NULL, READER("PersistentVolumeClaim", "os-ba9876543210", "Pending"), true},
-        {NULL, READER("PersistentVolumeClaim", "os-ba9876543210", "Bound"), false},
+        {"no readers", NULL, NULL, false},
+        {"an unused Clone", CLONE(""), NULL, false},
+        {"a DataVolume's Clone", CLONE(",\"ownerReferences\":[{\"kind\":\"DataVolume\"}]"),
+         NULL, true},
+        {"a pending PVC uses the Clone", CLONE(""), READER("Clone", "c", "Pending"), true},
+        {"a bound PVC used the Clone", CLONE(""), READER("Clone", "c", "Bound"), false},
+        {"a pending PVC uses another Clone", CLONE(""), READER("Clone", "d", "Pending"), false},
+        {"a pending PVC clones the image directly", NULL,
+         READER("PersistentVolumeClaim", "os-ba9876543210", "Pending"), true},
+        {"a bound PVC cloned the image directly", NULL,
+         READER("PersistentVolumeClaim", "os-ba9876543210", "Bound"), false},
     };
 
     (void)state;
@@ -322,7 +337,7 @@ static void an_image_is_needed_while_a_clone_or_pvc_reads_it(void **state)
         for (size_t k = 0; k < s.observed.n_images; k++)
             if (s.images[k].needed !=
                 (rows[i].needed && strcmp(s.images[k].name, "os-ba9876543210") == 0))
-                fail_msg("row %zu: %s", i, s.images[k].name);
+                fail_msg("%s: %s", rows[i].name, s.images[k].name);
         view_end(w.view);
     }
 }
@@ -334,18 +349,25 @@ static void an_image_is_needed_while_a_clone_or_pvc_reads_it(void **state)
 static void an_outdated_image_that_others_reference_is_needed(void **state)
 {
     static const struct {
+        const char *name;
         const char *object;
         enum dc_kube_kind kind;
         bool stays;
     } rows[] = {
-        {"{" META("os", LABEL("cron")) "}", DC_KUBE_DATASOURCE, false},
-        {"{" META("pinned", "") "," NAMES_OLD "}", DC_KUBE_DATASOURCE, true},
-        {"{" META("vm", "") "," NAMES_OLD "}", DC_KUBE_DATAVOLUME, true},
-        {"{" META("vm", "") "," NAMES_OLD ",\"status\":{\"phase\":\"Succeeded\"}}",
+        {"the cron's own DataSource", "{" META("os", LABEL("cron")) "}", DC_KUBE_DATASOURCE,
+         false},
+        {"another DataSource references it", "{" META("pinned", "") "," NAMES_OLD "}",
+         DC_KUBE_DATASOURCE, true},
+        {"a DataVolume is cloning it", "{" META("vm", "") "," NAMES_OLD "}", DC_KUBE_DATAVOLUME,
+         true},
+        {"a DataVolume has cloned it",
+         "{" META("vm", "") "," NAMES_OLD ",\"status\":{\"phase\":\"Succeeded\"}}",
          DC_KUBE_DATAVOLUME, false},
-        {"{" META(OLD, "") ",\"status\":{\"phase\":\"Bound\"}}", DC_KUBE_PVC, true},
+        {"its PVC is bound", "{" META(OLD, "") ",\"status\":{\"phase\":\"Bound\"}}",
+         DC_KUBE_PVC, true},
         /* A copy is not an image. */
-        {"{" META("copy", LABEL("cron") WANTS) "}", DC_KUBE_PVC, false},
+        {"a copy with the cron's label", "{" META("copy", LABEL("cron") WANTS) "}", DC_KUBE_PVC,
+         false},
     };
 
     (void)state;
@@ -353,6 +375,7 @@ static void an_outdated_image_that_others_reference_is_needed(void **state)
         struct dc_ic_observation s;
         struct world w;
 
+        print_message("%s\n", rows[i].name);
         begin_world(&w);
         put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
         put_object(&w, DC_KUBE_DATAVOLUME, "{" META(OLD, LABEL("cron")) "}");
@@ -360,7 +383,7 @@ static void an_outdated_image_that_others_reference_is_needed(void **state)
         observe_cron(&w, &s);
         assert_int_equal(s.observed.n_images, 1);
         if ((s.images[0].needed || s.images[0].may_have_data) != rows[i].stays)
-            fail_msg("row %zu", i);
+            fail_msg("%s", rows[i].name);
         view_end(w.view);
     }
 }
@@ -383,14 +406,17 @@ static void an_unrelated_pvc_with_an_images_name_is_a_conflict(void **state)
 static void the_cron_that_manages_a_datasource_is_determined(void **state)
 {
     static const struct {
+        const char *name;
         const char *datasource, *other;
         enum dc_ic_datasource state;
     } rows[] = {
-        {NULL, NULL, DC_IC_NO_DATASOURCE},
-        {"{" META("os", "") "}", NULL, DC_IC_UNMANAGED},
-        {"{" META("os", LABEL("cron")) "}", NULL, DC_IC_OWN},
-        {"{" META("os", LABEL("other")) "}", NULL, DC_IC_OWN}, /* That cron is gone. */
-        {"{" META("os", LABEL("other")) "}", CRON("other", "", REGISTRY, ""), DC_IC_OTHER_CRON},
+        {"no DataSource", NULL, NULL, DC_IC_NO_DATASOURCE},
+        {"no label", "{" META("os", "") "}", NULL, DC_IC_UNMANAGED},
+        {"this cron's label", "{" META("os", LABEL("cron")) "}", NULL, DC_IC_OWN},
+        {"the label of a cron that is gone", "{" META("os", LABEL("other")) "}", NULL,
+         DC_IC_OWN},
+        {"the label of another cron", "{" META("os", LABEL("other")) "}",
+         CRON("other", "", REGISTRY, ""), DC_IC_OTHER_CRON},
     };
 
     (void)state;
@@ -398,6 +424,7 @@ static void the_cron_that_manages_a_datasource_is_determined(void **state)
         struct dc_ic_observation s;
         struct world w;
 
+        print_message("%s\n", rows[i].name);
         begin_world(&w);
         put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", "", REGISTRY, ""));
         if (rows[i].datasource)

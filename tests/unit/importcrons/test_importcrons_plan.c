@@ -70,23 +70,32 @@ static void expect(const struct dc_ic_observed *o, const char *action, const cha
 static void a_poll_starts_when_it_is_due_or_requested(void **state)
 {
     static const struct {
+        const char *name;
         const char *schedule;
         int64_t last, asked, now;
         const char *action;
         int64_t wake;
     } rows[] = {
-        {"0 * * * *", 0, 0, NOON, "start poll", 0},
-        {"0 * * * *", NOON, 0, NOON + 60, "rest", NOON + HOUR},
-        {"0 * * * *", NOON, 0, NOON + HOUR, "start poll", NOON + HOUR},
-        {"0 * * * *", NOON, NOON + HOUR, NOON + 60, "rest", NOON + HOUR},
-        {"0 * * * *", NOON, NOON + 9 * HOUR, NOON + 60, "rest", NOON + HOUR},
-        {"0 * * * *", NOON, NOON + 30, NOON + 60, "start poll", NOON + 30},
-        {"0 * * * *", NOON, NOON, NOON, "start poll", NOON},
-        {"0 * * * *", NOON, NOON - 1, NOON + 60, "rest", NOON + HOUR},
-        {"", 0, 0, NOON, "start poll", 0},
-        {"", NOON, 0, NOON + 9 * HOUR, "rest", DC_SCHEDULE_NEVER},
-        {"", NOON, NOON + 30, NOON + 60, "start poll", NOON + 30},
-        {"", NOON, NOON + 90, NOON + 60, "rest", NOON + 90},
+        {"the first poll", "0 * * * *", 0, 0, NOON, "start poll", 0},
+        {"not due yet", "0 * * * *", NOON, 0, NOON + 60, "rest", NOON + HOUR},
+        {"due", "0 * * * *", NOON, 0, NOON + HOUR, "start poll", NOON + HOUR},
+        {"requested for the scheduled time", "0 * * * *", NOON, NOON + HOUR, NOON + 60, "rest",
+         NOON + HOUR},
+        {"requested for after the scheduled time", "0 * * * *", NOON, NOON + 9 * HOUR,
+         NOON + 60, "rest", NOON + HOUR},
+        {"requested for an earlier time", "0 * * * *", NOON, NOON + 30, NOON + 60, "start poll",
+         NOON + 30},
+        {"requested at the time of the last poll", "0 * * * *", NOON, NOON, NOON, "start poll",
+         NOON},
+        {"requested before the last poll", "0 * * * *", NOON, NOON - 1, NOON + 60, "rest",
+         NOON + HOUR},
+        {"the first poll without a schedule", "", 0, 0, NOON, "start poll", 0},
+        {"no further poll without a schedule", "", NOON, 0, NOON + 9 * HOUR, "rest",
+         DC_SCHEDULE_NEVER},
+        {"requested without a schedule", "", NOON, NOON + 30, NOON + 60, "start poll",
+         NOON + 30},
+        {"requested for later without a schedule", "", NOON, NOON + 90, NOON + 60, "rest",
+         NOON + 90},
     };
 
     (void)state;
@@ -95,13 +104,15 @@ static void a_poll_starts_when_it_is_due_or_requested(void **state)
         struct dc_err err = {0};
         struct dc_ic_plan p;
 
+        print_message("%s\n", rows[i].name);
         assert_int_equal(dc_schedule_parse(rows[i].schedule, &o.schedule, &err), 0);
         o.last_poll_s = rows[i].last;
         o.asked_s = rows[i].asked;
         o.now_s = rows[i].now;
         dc_ic_plan_next(&o, &p);
         if (strcmp(actions[p.action], rows[i].action) != 0 || p.wake_s != rows[i].wake)
-            fail_msg("row %zu: %s, wake at %lld", i, actions[p.action], (long long)p.wake_s);
+            fail_msg("%s: %s, wake at %lld", rows[i].name, actions[p.action],
+                     (long long)p.wake_s);
     }
 }
 
@@ -122,23 +133,28 @@ static void polls_of_different_crons_are_spread_over_time(void **state)
 static void a_poll_is_started_recorded_and_ended(void **state)
 {
     static const struct {
+        const char *name;
         enum dc_ic_poll state;
         const char *digest;
         int64_t asked, now;
         const char *action;
     } rows[] = {
-        {DC_IC_POLL_RUNNING, "", 0, NOON + HOUR + 599, "rest"},
-        {DC_IC_POLL_RUNNING, "", 0, NOON + HOUR + 600, "end poll"},
-        {DC_IC_POLL_RUNNING, "", NOON + HOUR + 9, NOON + HOUR + 8, "rest"},
-        {DC_IC_POLL_RUNNING, "", NOON + HOUR + 9, NOON + HOUR + 9, "end poll"}, /* asked for */
-        {DC_IC_POLL_FOUND, "sha256:other", 0, NOON + HOUR, "write digest"},
-        {DC_IC_POLL_FOUND, "sha256:new", 0, NOON + HOUR,
-         "write digest"}, /* and the next time */
-        {DC_IC_POLL_FOUND, "sha256:new", NOON + 2 * HOUR, NOON + HOUR, "end poll"},
-        {DC_IC_POLL_FOUND, "sha256:new", NOON + 30, NOON + HOUR, "write digest"},
-        /* A user has requested another poll meanwhile. */
-        {DC_IC_POLL_FOUND, "sha256:new", NOON + HOUR + 5, NOON + HOUR + 6, "end poll"},
-        {DC_IC_POLL_ENDING, "", 0, NOON + HOUR, "rest"},
+        {"just before the timeout", DC_IC_POLL_RUNNING, "", 0, NOON + HOUR + 599, "rest"},
+        {"at the timeout", DC_IC_POLL_RUNNING, "", 0, NOON + HOUR + 600, "end poll"},
+        {"just before a requested poll", DC_IC_POLL_RUNNING, "", NOON + HOUR + 9,
+         NOON + HOUR + 8, "rest"},
+        {"a requested poll ends the running one", DC_IC_POLL_RUNNING, "", NOON + HOUR + 9,
+         NOON + HOUR + 9, "end poll"},
+        {"a new digest", DC_IC_POLL_FOUND, "sha256:other", 0, NOON + HOUR, "write digest"},
+        {"the same digest, but the next time is not recorded", DC_IC_POLL_FOUND, "sha256:new",
+         0, NOON + HOUR, "write digest"},
+        {"the digest and the next time are recorded", DC_IC_POLL_FOUND, "sha256:new",
+         NOON + 2 * HOUR, NOON + HOUR, "end poll"},
+        {"the request preceded this poll", DC_IC_POLL_FOUND, "sha256:new", NOON + 30,
+         NOON + HOUR, "write digest"},
+        {"a user has requested another poll meanwhile", DC_IC_POLL_FOUND, "sha256:new",
+         NOON + HOUR + 5, NOON + HOUR + 6, "end poll"},
+        {"the poll is already ending", DC_IC_POLL_ENDING, "", 0, NOON + HOUR, "rest"},
     };
 
     (void)state;
@@ -146,6 +162,7 @@ static void a_poll_is_started_recorded_and_ended(void **state)
         struct dc_ic_observed o = make_settled();
         struct dc_ic_plan p;
 
+        print_message("%s\n", rows[i].name);
         o.poll.state = rows[i].state;
         o.poll.begun_s = NOON + HOUR;
         o.poll.digest = rows[i].digest;
@@ -153,7 +170,7 @@ static void a_poll_is_started_recorded_and_ended(void **state)
         o.now_s = rows[i].now;
         dc_ic_plan_next(&o, &p);
         if (strcmp(actions[p.action], rows[i].action) != 0)
-            fail_msg("row %zu: %s", i, actions[p.action]);
+            fail_msg("%s: %s", rows[i].name, actions[p.action]);
         assert_int_equal(p.last_poll_s, rows[i].state == DC_IC_POLL_FOUND ? NOON + HOUR : NOON);
     }
 }
@@ -162,17 +179,23 @@ static void a_poll_is_started_recorded_and_ended(void **state)
 static void a_shared_poll_counts_once_its_digest_is_recorded(void **state)
 {
     static const struct {
+        const char *name;
         enum dc_ic_poll state;
         const char *digest;
         int64_t asked, now;
         const char *action;
         int64_t last;
     } rows[] = {
-        {DC_IC_POLL_RUNNING, "", 0, NOON + HOUR + 600, "rest", NOON},
-        {DC_IC_POLL_RUNNING, "", 0, NOON + HOUR + 630, "start poll", NOON},
-        {DC_IC_POLL_FOUND, "sha256:other", 0, NOON + HOUR, "write digest", NOON},
-        {DC_IC_POLL_FOUND, "sha256:new", 0, NOON + HOUR, "write digest", NOON},
-        {DC_IC_POLL_FOUND, "sha256:new", NOON + 2 * HOUR, NOON + HOUR, "rest", NOON + HOUR},
+        {"its owner may still end it", DC_IC_POLL_RUNNING, "", 0, NOON + HOUR + 600, "rest",
+         NOON},
+        {"its owner has not ended it in time", DC_IC_POLL_RUNNING, "", 0, NOON + HOUR + 630,
+         "start poll", NOON},
+        {"a new digest", DC_IC_POLL_FOUND, "sha256:other", 0, NOON + HOUR, "write digest",
+         NOON},
+        {"the same digest, but the next time is not recorded", DC_IC_POLL_FOUND, "sha256:new",
+         0, NOON + HOUR, "write digest", NOON},
+        {"the digest and the next time are recorded", DC_IC_POLL_FOUND, "sha256:new",
+         NOON + 2 * HOUR, NOON + HOUR, "rest", NOON + HOUR},
     };
 
     (void)state;
@@ -188,7 +211,8 @@ static void a_shared_poll_counts_once_its_digest_is_recorded(void **state)
         o.now_s = rows[i].now;
         dc_ic_plan_next(&o, &p);
         if (strcmp(actions[p.action], rows[i].action) != 0 || p.last_poll_s != rows[i].last)
-            fail_msg("row %zu: %s, last %lld", i, actions[p.action], (long long)p.last_poll_s);
+            fail_msg("%s: %s, last %lld", rows[i].name, actions[p.action],
+                     (long long)p.last_poll_s);
     }
 }
 
@@ -338,81 +362,94 @@ static void an_invalid_spec_is_reported_and_nothing_is_done(void **state)
 
 /* --- Retention --- */
 
+static const struct {
+    const char *name;
+    struct dc_ic_image images[3];
+    unsigned keep;
+    bool keeps_all;
+    const char *victim; /* NULL: none */
+} removal_rows[] = {
+    {"one image too many",
+     {IMAGE("b", "2026-02", DC_IC_COMPLETE, false, false),
+      IMAGE("a", "2026-01", DC_IC_COMPLETE, false, false),
+      IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
+     3,
+     false,
+     "a"},
+    {"all images are within the limit",
+     {IMAGE("b", "2026-02", DC_IC_COMPLETE, false, false),
+      IMAGE("a", "2026-01", DC_IC_COMPLETE, false, false),
+      IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
+     4,
+     false,
+     NULL},
+    {"the surplus image is needed",
+     {IMAGE("b", "2026-02", DC_IC_COMPLETE, false, false),
+      IMAGE("a", "2026-01", DC_IC_COMPLETE, false, true),
+      IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
+     3,
+     false,
+     NULL},
+    {"the oldest image is needed, so the next one goes",
+     {IMAGE("b", "2026-02", DC_IC_COMPLETE, false, false),
+      IMAGE("a", "2026-01", DC_IC_COMPLETE, false, true),
+      IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
+     2,
+     false,
+     "b"},
+    {"the surplus image is already being deleted",
+     {IMAGE("b", "2026-02", DC_IC_COMPLETE, false, false),
+      IMAGE("a", "2026-01", DC_IC_COMPLETE, true, false),
+      IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
+     3,
+     false,
+     NULL},
+    {"all images are kept",
+     {IMAGE("b", "2026-02", DC_IC_COMPLETE, false, false),
+      IMAGE("a", "2026-01", DC_IC_COMPLETE, false, false),
+      IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
+     0,
+     true,
+     NULL},
+    {"a failed image goes although all are kept",
+     {IMAGE("b", "2026-02", DC_IC_FAILED, false, false),
+      IMAGE("a", "2026-01", DC_IC_COMPLETE, false, false),
+      IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
+     9,
+     true,
+     "b"},
+    {"all images are needed",
+     {IMAGE("b", "2026-02", DC_IC_COMPLETE, false, true),
+      IMAGE("a", "2026-01", DC_IC_COMPLETE, false, true),
+      IMAGE("c", "2026-03", DC_IC_COMPLETE, false, true)},
+     0,
+     false,
+     NULL},
+};
+
 static void the_oldest_unneeded_image_is_removed(void **state)
 {
     const struct dc_ic_image current = IMAGE("os-new", "2026-09", DC_IC_COMPLETE, false, false);
-    static const struct {
-        struct dc_ic_image images[3];
-        unsigned keep;
-        bool keeps_all;
-        const char *victim; /* NULL: none */
-    } rows[] = {
-        {{IMAGE("b", "2026-02", DC_IC_COMPLETE, false, false),
-          IMAGE("a", "2026-01", DC_IC_COMPLETE, false, false),
-          IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
-         3,
-         false,
-         "a"},
-        {{IMAGE("b", "2026-02", DC_IC_COMPLETE, false, false),
-          IMAGE("a", "2026-01", DC_IC_COMPLETE, false, false),
-          IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
-         4,
-         false,
-         NULL},
-        {{IMAGE("b", "2026-02", DC_IC_COMPLETE, false, false),
-          IMAGE("a", "2026-01", DC_IC_COMPLETE, false, true),
-          IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
-         3,
-         false,
-         NULL},
-        {{IMAGE("b", "2026-02", DC_IC_COMPLETE, false, false),
-          IMAGE("a", "2026-01", DC_IC_COMPLETE, false, true),
-          IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
-         2,
-         false,
-         "b"},
-        {{IMAGE("b", "2026-02", DC_IC_COMPLETE, false, false),
-          IMAGE("a", "2026-01", DC_IC_COMPLETE, true, false),
-          IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
-         3,
-         false,
-         NULL},
-        {{IMAGE("b", "2026-02", DC_IC_COMPLETE, false, false),
-          IMAGE("a", "2026-01", DC_IC_COMPLETE, false, false),
-          IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
-         0,
-         true,
-         NULL},
-        {{IMAGE("b", "2026-02", DC_IC_FAILED, false, false),
-          IMAGE("a", "2026-01", DC_IC_COMPLETE, false, false),
-          IMAGE("c", "2026-03", DC_IC_COMPLETE, false, false)},
-         9,
-         true,
-         "b"},
-        {{IMAGE("b", "2026-02", DC_IC_COMPLETE, false, true),
-          IMAGE("a", "2026-01", DC_IC_COMPLETE, false, true),
-          IMAGE("c", "2026-03", DC_IC_COMPLETE, false, true)},
-         0,
-         false,
-         NULL},
-    };
 
     (void)state;
-    for (size_t i = 0; i < DC_LEN(rows); i++) {
-        const struct dc_ic_image images[] = {rows[i].images[0], current, rows[i].images[1],
-                                             rows[i].images[2]};
+    for (size_t i = 0; i < DC_LEN(removal_rows); i++) {
+        const struct dc_ic_image images[] = {removal_rows[i].images[0], current,
+                                             removal_rows[i].images[1],
+                                             removal_rows[i].images[2]};
         struct dc_ic_observed o = make_settled();
         struct dc_ic_plan p;
 
+        print_message("%s\n", removal_rows[i].name);
         o.image = current;
         o.images = images;
         o.n_images = DC_LEN(images);
-        o.keep = rows[i].keep;
-        o.keeps_all = rows[i].keeps_all;
+        o.keep = removal_rows[i].keep;
+        o.keeps_all = removal_rows[i].keeps_all;
         dc_ic_plan_next(&o, &p);
-        assert_int_equal(p.action, rows[i].victim ? DC_IC_REMOVE_IMAGE : DC_IC_NO_ACTION);
-        if (rows[i].victim)
-            assert_string_equal(p.victim, rows[i].victim);
+        assert_int_equal(p.action,
+                         removal_rows[i].victim ? DC_IC_REMOVE_IMAGE : DC_IC_NO_ACTION);
+        if (removal_rows[i].victim)
+            assert_string_equal(p.victim, removal_rows[i].victim);
     }
 }
 

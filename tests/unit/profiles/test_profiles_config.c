@@ -28,22 +28,25 @@ static json_t *parse(const char *text)
 static void the_cdi_config_is_derived_from_the_cdi_object(void **state)
 {
     static const struct {
+        const char *name;
         const char *config, *upload_url;
         const char *global, *of_a, *url;
         unsigned overhead_a, overhead_b;
     } rows[] = {
-        {NULL, NULL, "0.06", "0.06", "", 60, 60},
-        {"{\"featureGates\":[\"HonorWaitForFirstConsumer\"]}", "https://u", "0.06", "0.06", "u",
+        {"no CDI object", NULL, NULL, "0.06", "0.06", "", 60, 60},
+        {"an upload URL without a port", "{\"featureGates\":[\"HonorWaitForFirstConsumer\"]}",
+         "https://u", "0.06", "0.06", "u", 60, 60},
+        {"an upload URL with a port", "{}", "https://u:8443", "0.06", "0.06", "https://u:8443",
          60, 60},
-        {"{}", "https://u:8443", "0.06", "0.06", "https://u:8443", 60, 60},
-        {"{\"uploadProxyURLOverride\":\"https://o\"}", "https://u", "0.06", "0.06", "https://o",
-         60, 60},
-        {"{\"filesystemOverhead\":{\"global\":\"0.055\",\"storageClass\":{\"a\":\"0.2\","
+        {"the upload URL is overridden", "{\"uploadProxyURLOverride\":\"https://o\"}",
+         "https://u", "0.06", "0.06", "https://o", 60, 60},
+        {"overheads, one for a missing StorageClass",
+         "{\"filesystemOverhead\":{\"global\":\"0.055\",\"storageClass\":{\"a\":\"0.2\","
          "\"gone\":"
          "\"0\"}}}",
          NULL, "0.055", "0.2", "", 200, 55},
-        {"{\"filesystemOverhead\":{\"storageClass\":{\"a\":\"0\"}}}", NULL, "0.06", "0", "", 0,
-         60},
+        {"an overhead of 0", "{\"filesystemOverhead\":{\"storageClass\":{\"a\":\"0\"}}}", NULL,
+         "0.06", "0", "", 0, 60},
     };
     dc_autojson json_t *classes = parse("[\"a\",\"b\"]");
 
@@ -55,6 +58,7 @@ static void the_cdi_config_is_derived_from_the_cdi_object(void **state)
         dc_autojson json_t *config = dc_cdi_config_make(cdi, classes, rows[i].upload_url);
         const json_t *status = json_object_get(config, "status");
 
+        print_message("%s\n", rows[i].name);
         assert_true(json_equal(json_object_get(config, "spec"), spec));
         assert_string_equal(dc_json_text_or_empty(status, "filesystemOverhead.global"),
                             rows[i].global);

@@ -33,34 +33,41 @@ static json_t *parse(const char *text)
 static void the_profile_status_reports_a_feasible_clone_strategy(void **state)
 {
     static const struct {
+        const char *name;
         const char *class, *profile, *snapshot_class;
         const char *sets, *strategy, *format, *reason;
     } rows[] = {
-        {CLASS("ebs.csi.aws.com", ""), SPEC(""), "", "[" SET("ReadWriteOnce", "Block") "]",
-         "copy", "pvc", "RecognizedProvisioner"},
-        {CLASS("ebs.csi.aws.com", ""), SPEC("\"claimPropertySets\":[" OWN "]"), "s",
-         "[" OWN "]", "snapshot", "pvc", "RecognizedProvisioner"},
-        {CLASS("no.such.driver", ""), SPEC("\"claimPropertySets\":[" OWN "]"), "", "[" OWN "]",
-         "copy", "pvc", "UnrecognizedProvisioner"},
-        {CLASS("csi.trident.netapp.io", ""), SPEC(""), "", "[]", "copy", "pvc",
-         "UnrecognizedStorageClassParameters"},
-        {CLASS("vpc.file.csi.ibm.io", ""), SPEC(""), "s",
+        {"a known driver", CLASS("ebs.csi.aws.com", ""), SPEC(""), "",
+         "[" SET("ReadWriteOnce", "Block") "]", "copy", "pvc", "RecognizedProvisioner"},
+        {"the spec's modes, and a VolumeSnapshotClass", CLASS("ebs.csi.aws.com", ""),
+         SPEC("\"claimPropertySets\":[" OWN "]"), "s", "[" OWN "]", "snapshot", "pvc",
+         "RecognizedProvisioner"},
+        {"an unknown driver with the spec's modes", CLASS("no.such.driver", ""),
+         SPEC("\"claimPropertySets\":[" OWN "]"), "", "[" OWN "]", "copy", "pvc",
+         "UnrecognizedProvisioner"},
+        {"unrecognised parameters", CLASS("csi.trident.netapp.io", ""), SPEC(""), "", "[]",
+         "copy", "pvc", "UnrecognizedStorageClassParameters"},
+        {"a driver that prefers snapshots", CLASS("vpc.file.csi.ibm.io", ""), SPEC(""), "s",
          "[" OWN "," SET("ReadWriteOnce", "Filesystem") "]", "snapshot", "snapshot",
          "RecognizedProvisioner"},
-        {CLASS("efs.csi.aws.com", MODES("RWO")), SPEC(""), "",
-         "[" SET("ReadWriteOnce", "Filesystem") "]", "copy", "pvc", "RecognizedProvisioner"},
-        {CLASS("ebs.csi.aws.com", MODES("RWX")), SPEC(""), "",
-         "[" SET("ReadWriteMany", "Block") "]", "copy", "pvc", "RecognizedProvisioner"},
-        {CLASS("no.such.driver", MODES("RWX")), SPEC(""), "", "[" OWN "]", "copy", "pvc",
-         "UnrecognizedProvisioner"},
+        {"an annotation limits the access modes", CLASS("efs.csi.aws.com", MODES("RWO")),
+         SPEC(""), "", "[" SET("ReadWriteOnce", "Filesystem") "]", "copy", "pvc",
+         "RecognizedProvisioner"},
+        {"an annotation replaces the access modes", CLASS("ebs.csi.aws.com", MODES("RWX")),
+         SPEC(""), "", "[" SET("ReadWriteMany", "Block") "]", "copy", "pvc",
+         "RecognizedProvisioner"},
+        {"an unknown driver with annotated modes", CLASS("no.such.driver", MODES("RWX")),
+         SPEC(""), "", "[" OWN "]", "copy", "pvc", "UnrecognizedProvisioner"},
         /* Snapshots need a VolumeSnapshotClass, but an explicit request is kept. */
-        {CLASS("vpc.file.csi.ibm.io", ""), SPEC(""), "",
+        {"no VolumeSnapshotClass", CLASS("vpc.file.csi.ibm.io", ""), SPEC(""), "",
          "[" OWN "," SET("ReadWriteOnce", "Filesystem") "]", "copy", "pvc",
          "RecognizedProvisioner"},
-        {CLASS("ebs.csi.aws.com", "\"cdi.kubevirt.io/clone-strategy\":\"csi-clone\""), SPEC(""),
+        {"the StorageClass requests a strategy",
+         CLASS("ebs.csi.aws.com", "\"cdi.kubevirt.io/clone-strategy\":\"csi-clone\""), SPEC(""),
          "", "[" SET("ReadWriteOnce", "Block") "]", "csi-clone", "pvc",
          "RecognizedProvisioner"},
-        {CLASS("ebs.csi.aws.com", "\"cdi.kubevirt.io/clone-strategy\":\"csi-clone\""),
+        {"the spec overrides the StorageClass",
+         CLASS("ebs.csi.aws.com", "\"cdi.kubevirt.io/clone-strategy\":\"csi-clone\""),
          SPEC("\"cloneStrategy\":\"copy\",\"dataImportCronSourceFormat\":\"snapshot\""), "s",
          "[" SET("ReadWriteOnce", "Block") "]", "copy", "snapshot", "RecognizedProvisioner"},
     };
@@ -73,9 +80,10 @@ static void the_profile_status_reports_a_feasible_clone_strategy(void **state)
             dc_profile_status_make(class, NULL, profile, NULL, rows[i].snapshot_class, "now");
         const json_t *condition = json_array_get(json_object_get(status, "conditions"), 0);
 
+        print_message("%s\n", rows[i].name);
         assert_non_null(status);
         if (!json_equal(json_object_get(status, "claimPropertySets"), sets))
-            fail_msg("row %zu: sets", i);
+            fail_msg("%s: sets", rows[i].name);
         assert_string_equal(dc_json_text_or_empty(status, "cloneStrategy"), rows[i].strategy);
         assert_string_equal(dc_json_text_or_empty(status, "dataImportCronSourceFormat"),
                             rows[i].format);

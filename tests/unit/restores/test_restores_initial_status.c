@@ -48,6 +48,7 @@ static json_t *parse(const char *text)
 }
 
 struct row {
+    const char *name;
     const char *target, *more, *snapshot, *workload, *claims, *pods, *other;
     const char *expected; /* The names of the PVCs, or the reason of a refusal. */
 };
@@ -83,37 +84,47 @@ static void each_target_gets_its_pvc_names_or_a_refusal(void **state)
     "[{\"metadata\":{\"uid\":\"o\"},\"spec\":{\"target\":{" target "}},\"status\":{" status \
     ",\"volumes\":[{\"claimName\":\"" claim "\"}]}}]"
     static const struct row rows[] = {
-        {"{" SET "}", NULL, OF_SET, STOPPED, CLAIM("data-db-0"), NULL, NULL, "data-db-0 logs "},
-        {"{" SET "}", NULL, OF_SET, NULL, NULL, NULL, NULL, "data-db-0 logs "},
-        {"{" SET "}", "{\"targetReadinessPolicy\":\"StopTarget\"}", OF_SET, RUNS, NULL, NULL,
+        {"a stopped StatefulSet", "{" SET "}", NULL, OF_SET, STOPPED, CLAIM("data-db-0"), NULL,
          NULL, "data-db-0 logs "},
-        {COPY, NULL, OF_SET, NULL, NULL, NULL, NULL, "data-copy-0 copy-logs "},
-        {PVC("a"), NULL, OF_CLAIMS, NULL, CLAIM("a"), NULL, NULL, "a "},
-        {"{\"kind\":\"PersistentVolumeClaim\"}", NULL, OF_CLAIMS, NULL, NULL, NULL, NULL,
-         "a b "},
-        {PVC("new"), NULL, SNAPSHOT(SET, VOLUME("a"), ""), NULL, NULL, NULL, NULL, "new "},
-        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL, OTHER(SET, FAILED, "logs"),
+        {"a deleted StatefulSet", "{" SET "}", NULL, OF_SET, NULL, NULL, NULL, NULL,
          "data-db-0 logs "},
-        {"{" ALL_CLAIMS "}", NULL, OF_CLAIMS, NULL, NULL, NULL, OTHER(ALL_CLAIMS, AT_WORK, "c"),
-         "a b "},
+        {"a running StatefulSet that may be stopped", "{" SET "}",
+         "{\"targetReadinessPolicy\":\"StopTarget\"}", OF_SET, RUNS, NULL, NULL, NULL,
+         "data-db-0 logs "},
+        {"a new name", COPY, NULL, OF_SET, NULL, NULL, NULL, NULL, "data-copy-0 copy-logs "},
+        {"one PVC of several", PVC("a"), NULL, OF_CLAIMS, NULL, CLAIM("a"), NULL, NULL, "a "},
+        {"all PVCs", "{\"kind\":\"PersistentVolumeClaim\"}", NULL, OF_CLAIMS, NULL, NULL, NULL,
+         NULL, "a b "},
+        {"the only PVC under a new name", PVC("new"), NULL, SNAPSHOT(SET, VOLUME("a"), ""),
+         NULL, NULL, NULL, NULL, "new "},
+        {"another restore has failed", "{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL,
+         OTHER(SET, FAILED, "logs"), "data-db-0 logs "},
+        {"another restore uses other PVCs", "{" ALL_CLAIMS "}", NULL, OF_CLAIMS, NULL, NULL,
+         NULL, OTHER(ALL_CLAIMS, AT_WORK, "c"), "a b "},
         /* Refused. */
-        {"{" SET "}", NULL, NULL, NULL, NULL, NULL, NULL, "SnapshotNotFound"},
-        {"{" SET "}", NULL, "{\"status\":{}}", NULL, NULL, NULL, NULL, "SnapshotNotReady"},
-        {"{\"kind\":\"Deployment\",\"name\":\"db\"}", NULL, OF_SET, NULL, NULL, NULL, NULL,
-         "WrongKind"},
-        {"{" SET "}", NULL, OF_SET, RUNS, NULL, NULL, NULL, "TargetRuns"},
-        {COPY, NULL, OF_SET, STOPPED, NULL, NULL, NULL, "TargetExists"},
-        {COPY, NULL, OF_SET, NULL, CLAIM("data-copy-0"), NULL, NULL, "ClaimExists"},
-        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL, OTHER(SET, AT_WORK, "z"),
-         "RestoreInProgress"},
-        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL,
-         OTHER("\"apiGroup\":\"apps\"," SET, AT_WORK, "z"), "RestoreInProgress"},
-        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL, OTHER(ALL_CLAIMS, AT_WORK, "logs"),
-         "RestoreInProgress"},
-        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL,
-         OTHER(SET, FAILED ",\"stopped\":true", "logs"), "RestoreInProgress"},
-        {PVC("c"), NULL, OF_CLAIMS, NULL, NULL, NULL, NULL, "ClaimNotInSnapshot"},
-        {PVC("a"), NULL, OF_CLAIMS, NULL, CLAIM("a"), POD, NULL, "TargetRuns"},
+        {"no snapshot", "{" SET "}", NULL, NULL, NULL, NULL, NULL, NULL, "SnapshotNotFound"},
+        {"the snapshot is not ready", "{" SET "}", NULL, "{\"status\":{}}", NULL, NULL, NULL,
+         NULL, "SnapshotNotReady"},
+        {"another kind", "{\"kind\":\"Deployment\",\"name\":\"db\"}", NULL, OF_SET, NULL, NULL,
+         NULL, NULL, "WrongKind"},
+        {"a running StatefulSet", "{" SET "}", NULL, OF_SET, RUNS, NULL, NULL, NULL,
+         "TargetRuns"},
+        {"the new name is taken", COPY, NULL, OF_SET, STOPPED, NULL, NULL, NULL,
+         "TargetExists"},
+        {"a new PVC name is taken", COPY, NULL, OF_SET, NULL, CLAIM("data-copy-0"), NULL, NULL,
+         "ClaimExists"},
+        {"another restore has the same target", "{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL,
+         OTHER(SET, AT_WORK, "z"), "RestoreInProgress"},
+        {"the same target with an explicit API group", "{" SET "}", NULL, OF_SET, STOPPED, NULL,
+         NULL, OTHER("\"apiGroup\":\"apps\"," SET, AT_WORK, "z"), "RestoreInProgress"},
+        {"another restore uses one of the PVCs", "{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL,
+         OTHER(ALL_CLAIMS, AT_WORK, "logs"), "RestoreInProgress"},
+        {"a failed restore still has the target stopped", "{" SET "}", NULL, OF_SET, STOPPED,
+         NULL, NULL, OTHER(SET, FAILED ",\"stopped\":true", "logs"), "RestoreInProgress"},
+        {"a PVC that the snapshot lacks", PVC("c"), NULL, OF_CLAIMS, NULL, NULL, NULL, NULL,
+         "ClaimNotInSnapshot"},
+        {"a pod uses the PVC", PVC("a"), NULL, OF_CLAIMS, NULL, CLAIM("a"), POD, NULL,
+         "TargetRuns"},
     };
 
     (void)state;
@@ -124,6 +135,7 @@ static void each_target_gets_its_pvc_names_or_a_refusal(void **state)
         const json_t *volume;
         size_t j;
 
+        print_message("%s\n", rows[i].name);
         json_array_foreach (json_object_get(status, "volumes"), j, volume)
             dc_buf_addf(&names, "%s ", dc_json_text_or_empty(volume, "claimName"));
         assert_string_equal(status ? names.data : refusal.reason, rows[i].expected);
@@ -134,7 +146,7 @@ static void each_target_gets_its_pvc_names_or_a_refusal(void **state)
 static void the_workload_definition_is_adapted_to_its_target(void **state)
 {
     static const struct row row = {
-        COPY, "{\"storageClassName\":\"new\"}", OF_SET, NULL, NULL, NULL, NULL, NULL};
+        .target = COPY, .more = "{\"storageClassName\":\"new\"}", .snapshot = OF_SET};
     struct dc_ws_refusal refusal;
     dc_autojson json_t *status = begin(&row, &refusal);
     const json_t *volume = json_array_get(json_object_get(status, "volumes"), 0);
@@ -227,8 +239,7 @@ static void a_copy_keeps_no_metadata_that_other_controllers_act_on(void **state)
 /* The copy is stopped, references its own PVCs, and has no identity of the original. */
 static void a_vm_can_be_restored_under_another_name(void **state)
 {
-    static const struct row row = {
-        "{" MACHINE "\"copy\"}", NULL, OF_MACHINE, NULL, NULL, NULL, NULL, NULL};
+    static const struct row row = {.target = "{" MACHINE "\"copy\"}", .snapshot = OF_MACHINE};
     struct dc_ws_refusal refusal;
     dc_autojson json_t *status = begin(&row, &refusal);
     dc_autojson json_t *expected = parse(
@@ -266,8 +277,10 @@ static void a_running_vm_is_restored_only_with_stop_target(void **state)
             dc_asprintf(RUNNING_MACHINE, rows[i].strategy, rows[i].status);
         dc_autofree char *policy =
             dc_asprintf("{\"targetReadinessPolicy\":\"%s\"}", rows[i].policy);
-        const struct row row = {
-            "{" MACHINE "\"vm1\"}", policy, OF_MACHINE, machine, NULL, NULL, NULL, NULL};
+        const struct row row = {.target = "{" MACHINE "\"vm1\"}",
+                                .more = policy,
+                                .snapshot = OF_MACHINE,
+                                .workload = machine};
         struct dc_ws_refusal refusal;
         dc_autojson json_t *status = begin(&row, &refusal);
 

@@ -42,30 +42,44 @@ static json_t *parse(const char *text)
 static void each_state_of_the_objects_leads_to_the_next_step(void **state)
 {
     static const struct {
+        const char *name;
         const char *noted, *more, *claims, *volumes;
         enum dc_wr_step step;
     } rows[] = {
-        {"", "", CLAIM("a", "Bound", "x"), "{}", DC_WR_COPY},
-        {"", "", CLAIM("a", "Bound", "x") "," CLAIM("copy", "Pending", ""), "{}",
-         DC_WR_WAIT_FOR_COPY},
-        {"", "", CLAIM("copy", "Bound", "pv"), PV("Delete", "copy"), DC_WR_RECORD_PV},
-        {NOTED, "", CLAIM("copy", "Bound", "pv"), PV("Delete", "copy"), DC_WR_RETAIN_NEW_PV},
-        {NOTED, "", CLAIM("copy", "Bound", "pv"), PV("Retain", "copy"), DC_WR_COMPLETE},
+        {"no copy", "", "", CLAIM("a", "Bound", "x"), "{}", DC_WR_COPY},
+        {"the copy is pending", "", "",
+         CLAIM("a", "Bound", "x") "," CLAIM("copy", "Pending", ""), "{}", DC_WR_WAIT_FOR_COPY},
+        {"the copy is bound", "", "", CLAIM("copy", "Bound", "pv"), PV("Delete", "copy"),
+         DC_WR_RECORD_PV},
+        {"the PV is recorded", NOTED, "", CLAIM("copy", "Bound", "pv"), PV("Delete", "copy"),
+         DC_WR_RETAIN_NEW_PV},
+        {"the PV is retained", NOTED, "", CLAIM("copy", "Bound", "pv"), PV("Retain", "copy"),
+         DC_WR_COMPLETE},
 #define GOES ",\"replacing\":true"
-        {NOTED, GOES, CLAIM("a", "Bound", "x") "," CLAIM("copy", "Bound", "pv"),
-         PV("Retain", "copy"), DC_WR_DELETE_COPY},
-        {NOTED, GOES, CLAIM("a", "Bound", "x"), PV("Retain", "copy"), DC_WR_RESERVE},
+        {"replacing begins", NOTED, GOES,
+         CLAIM("a", "Bound", "x") "," CLAIM("copy", "Bound", "pv"), PV("Retain", "copy"),
+         DC_WR_DELETE_COPY},
+        {"the copy is gone", NOTED, GOES, CLAIM("a", "Bound", "x"), PV("Retain", "copy"),
+         DC_WR_RESERVE},
         /* An unbound PVC would be bound to the reserved PV, and then be deleted. */
-        {NOTED, GOES, CLAIM("a", "Pending", "") "," CLAIM("copy", "Bound", "pv"),
-         PV("Retain", "copy"), DC_WR_DELETE_OLD},
-        {NOTED, GOES, CLAIM("copy", "Bound", "pv"), PV("Retain", "copy"), DC_WR_DELETE_COPY},
-        {NOTED, GOES, CLAIM("z", "Bound", "z"), PV("Retain", "copy"), DC_WR_RESERVE},
-        {NOTED, GOES, CLAIM("z", "Bound", "z"), PV("Retain", "a"), DC_WR_CREATE},
-        {NOTED, GOES, CLAIM("a", "Pending", "pv"), PV("Retain", "a"), DC_WR_WAIT_FOR_CLAIM},
-        {NOTED, GOES, CLAIM("a", "Bound", "pv"), PV("Retain", "a"), DC_WR_RESET_POLICY},
-        {NOTED, GOES, CLAIM("a", "Bound", "pv"), PV("Delete", "a"), DC_WR_DONE},
+        {"the old PVC is unbound", NOTED, GOES,
+         CLAIM("a", "Pending", "") "," CLAIM("copy", "Bound", "pv"), PV("Retain", "copy"),
+         DC_WR_DELETE_OLD},
+        {"the old PVC is gone", NOTED, GOES, CLAIM("copy", "Bound", "pv"), PV("Retain", "copy"),
+         DC_WR_DELETE_COPY},
+        {"the old PVC and the copy are gone", NOTED, GOES, CLAIM("z", "Bound", "z"),
+         PV("Retain", "copy"), DC_WR_RESERVE},
+        {"the PV is reserved", NOTED, GOES, CLAIM("z", "Bound", "z"), PV("Retain", "a"),
+         DC_WR_CREATE},
+        {"the new PVC is pending", NOTED, GOES, CLAIM("a", "Pending", "pv"), PV("Retain", "a"),
+         DC_WR_WAIT_FOR_CLAIM},
+        {"the new PVC is bound", NOTED, GOES, CLAIM("a", "Bound", "pv"), PV("Retain", "a"),
+         DC_WR_RESET_POLICY},
+        {"the reclaim policy is reset", NOTED, GOES, CLAIM("a", "Bound", "pv"),
+         PV("Delete", "a"), DC_WR_DONE},
         /* In the status of an earlier release, every PVC with another volume is the old one. */
-        {NOTED, GOES, CLAIM("a", "Bound", "y"), PV("Retain", "a"), DC_WR_DELETE_OLD},
+        {"a PVC with another volume", NOTED, GOES, CLAIM("a", "Bound", "y"), PV("Retain", "a"),
+         DC_WR_DELETE_OLD},
     };
 
     (void)state;
@@ -81,6 +95,7 @@ static void each_state_of_the_objects_leads_to_the_next_step(void **state)
         const struct dc_wr_memory memory = {0};
         DC_AUTO(dc_wr_observation_done) struct dc_wr_observation s;
 
+        print_message("%s\n", rows[i].name);
         dc_wr_observe(restore, &related, &memory, &s);
         assert_int_equal(s.observed.n_volumes, 1);
         assert_int_equal(dc_wr_next_step(&s.observed, 0), rows[i].step);

@@ -42,21 +42,23 @@ static void a_certificate_verifies_only_for_its_role_lifetime_and_ca(void **stat
     struct dc_key_pair node = leaf(&ca, "decant-node", true, DAY);
     struct dc_key_pair controller = leaf(&ca, "decant-controller", false, DAY);
     const struct {
+        const char *name;
         const char *bundle, *crt;
         enum ca_role role;
         int64_t at_s;
         bool want;
     } rows[] = {
-        {ca.crt, node.crt, CA_SERVER, NOW, true},
-        {ca.crt, controller.crt, CA_CLIENT, NOW, true},
-        {ca.crt, node.crt, CA_CLIENT, NOW, false},
-        {ca.crt, controller.crt, CA_SERVER, NOW, false},
-        {other.crt, node.crt, CA_SERVER, NOW, false},
-        {ca.crt, node.crt, CA_SERVER, NOW - 299, true}, /* a peer's clock may be behind */
-        {ca.crt, node.crt, CA_SERVER, NOW - 301, false},
-        {ca.crt, node.crt, CA_SERVER, NOW + DAY - 1, true},
-        {ca.crt, node.crt, CA_SERVER, NOW + DAY + 1, false},
-        {node.crt, node.crt, CA_SERVER, NOW, false},
+        {"a server certificate", ca.crt, node.crt, CA_SERVER, NOW, true},
+        {"a client certificate", ca.crt, controller.crt, CA_CLIENT, NOW, true},
+        {"a server certificate as a client", ca.crt, node.crt, CA_CLIENT, NOW, false},
+        {"a client certificate as a server", ca.crt, controller.crt, CA_SERVER, NOW, false},
+        {"another CA", other.crt, node.crt, CA_SERVER, NOW, false},
+        {"a peer's clock may be five minutes behind", ca.crt, node.crt, CA_SERVER, NOW - 299,
+         true},
+        {"a clock that is further behind", ca.crt, node.crt, CA_SERVER, NOW - 301, false},
+        {"just before it expires", ca.crt, node.crt, CA_SERVER, NOW + DAY - 1, true},
+        {"expired", ca.crt, node.crt, CA_SERVER, NOW + DAY + 1, false},
+        {"the certificate as its own CA", node.crt, node.crt, CA_SERVER, NOW, false},
     };
 
     (void)state;
@@ -65,7 +67,7 @@ static void a_certificate_verifies_only_for_its_role_lifetime_and_ca(void **stat
                 rows[i].want ||
             ca_verified(rows[i].bundle, rows[i].crt, rows[i].role, rows[i].at_s) !=
                 rows[i].want)
-            fail_msg("row %zu: expected %d", i, rows[i].want);
+            fail_msg("%s: expected %d", rows[i].name, rows[i].want);
     dc_key_pair_done(&ca), dc_key_pair_done(&other), dc_key_pair_done(&node),
         dc_key_pair_done(&controller);
 }

@@ -64,35 +64,53 @@ static void evidence_must_identify_the_object(void **state)
     const struct dc_view view = {.config = &config};
     dc_autojson json_t *order = parse("{'metadata':{'namespace':'shop','uid':'o'}}");
     const struct {
+        const char *name;
         const char *object;
         struct dc_evidence evidence;
         bool fits;
     } rows[] = {
-        {IN("ours", ""), {0}, false},
-        {IN("ours", OWNER("x")), {.ns = "ours", .uid = "x"}, false},
-        {IN("ours", LABEL(DC_LABEL_CLAIM_UID, "o")), dc_working_copy(&view, "o"), true},
-        {IN("ours", LABEL(DC_LABEL_EXPORT_UID, "o")), dc_working_copy(&view, "o"), true},
-        {IN("ours", OWNER("o")), dc_working_copy(&view, "o"), true},
-        {IN("ours", LABEL(DC_LABEL_CLAIM_UID, "p")), dc_working_copy(&view, "o"), false},
-        {IN("shop", LABEL(DC_LABEL_CLAIM_UID, "o")), dc_working_copy(&view, "o"), false},
-        {IN("ours", OWNER("o")), dc_working_copy(&view, NULL), false},
-        {IN("ours", LABEL(DC_LABEL_MANAGED_BY, DC_CONTROLLER)), dc_managed_copy(&view), true},
-        {IN("shop", LABEL(DC_LABEL_MANAGED_BY, DC_CONTROLLER)), dc_managed_copy(&view), false},
-        {IN("ours", ""), dc_managed_copy(&view), false},
-        {IN("shop", OWNER("o")), dc_owned_copy(order), true},
-        {IN("shop", OWNER("p") LABEL(DC_LABEL_CLAIM_UID, "o")), dc_owned_copy(order), false},
-        {IN("bank", OWNER("o")), dc_owned_copy(order), false},
-        {IN("shop", ""), dc_user_order(order, "x"), true},
-        {IN("shop", ""), dc_user_order(order, "y"), false},
-        {IN("shop", ""), dc_user_order(order, NULL), false},
-        {IN("bank", ""), dc_user_order(order, "x"), false},
-        {IN("", ""), dc_user_order(NULL, "x"), false},
-        {BOUND_TO("claimRef", "shop"), dc_user_order(order, "x"), true},
-        {BOUND_TO("claimRef", "bank"), dc_user_order(order, "x"), false},
-        {BOUND_TO("volumeSnapshotRef", "shop"), dc_user_order(order, "x"), true},
-        {IN("shop", LABEL("of", "daily")), dc_labelled_by(order, "of", "daily"), true},
-        {IN("shop", LABEL("of", "weekly")), dc_labelled_by(order, "of", "daily"), false},
-        {IN("bank", LABEL("of", "daily")), dc_labelled_by(order, "of", "daily"), false},
+        {"no evidence", IN("ours", ""), {0}, false},
+        {"evidence of no kind", IN("ours", OWNER("x")), {.ns = "ours", .uid = "x"}, false},
+        {"a working copy of the PVC", IN("ours", LABEL(DC_LABEL_CLAIM_UID, "o")),
+         dc_working_copy(&view, "o"), true},
+        {"a working copy of the export", IN("ours", LABEL(DC_LABEL_EXPORT_UID, "o")),
+         dc_working_copy(&view, "o"), true},
+        {"a working copy with an owner reference", IN("ours", OWNER("o")),
+         dc_working_copy(&view, "o"), true},
+        {"a working copy of another PVC", IN("ours", LABEL(DC_LABEL_CLAIM_UID, "p")),
+         dc_working_copy(&view, "o"), false},
+        {"a working copy in a user's namespace", IN("shop", LABEL(DC_LABEL_CLAIM_UID, "o")),
+         dc_working_copy(&view, "o"), false},
+        {"a working copy without a UID", IN("ours", OWNER("o")), dc_working_copy(&view, NULL),
+         false},
+        {"managed by the controller", IN("ours", LABEL(DC_LABEL_MANAGED_BY, DC_CONTROLLER)),
+         dc_managed_copy(&view), true},
+        {"managed, but in a user's namespace",
+         IN("shop", LABEL(DC_LABEL_MANAGED_BY, DC_CONTROLLER)), dc_managed_copy(&view), false},
+        {"not labelled as managed", IN("ours", ""), dc_managed_copy(&view), false},
+        {"owned by the requester", IN("shop", OWNER("o")), dc_owned_copy(order), true},
+        {"a label does not replace ownership",
+         IN("shop", OWNER("p") LABEL(DC_LABEL_CLAIM_UID, "o")), dc_owned_copy(order), false},
+        {"owned, but in another namespace", IN("bank", OWNER("o")), dc_owned_copy(order),
+         false},
+        {"the user specified its UID", IN("shop", ""), dc_user_order(order, "x"), true},
+        {"the user specified another UID", IN("shop", ""), dc_user_order(order, "y"), false},
+        {"the user specified no UID", IN("shop", ""), dc_user_order(order, NULL), false},
+        {"specified, but in another namespace", IN("bank", ""), dc_user_order(order, "x"),
+         false},
+        {"there is no request", IN("", ""), dc_user_order(NULL, "x"), false},
+        {"a PV of the user's namespace", BOUND_TO("claimRef", "shop"),
+         dc_user_order(order, "x"), true},
+        {"a PV of another namespace", BOUND_TO("claimRef", "bank"), dc_user_order(order, "x"),
+         false},
+        {"a snapshot content of the user's namespace", BOUND_TO("volumeSnapshotRef", "shop"),
+         dc_user_order(order, "x"), true},
+        {"the label matches", IN("shop", LABEL("of", "daily")),
+         dc_labelled_by(order, "of", "daily"), true},
+        {"another label value", IN("shop", LABEL("of", "weekly")),
+         dc_labelled_by(order, "of", "daily"), false},
+        {"labelled, but in another namespace", IN("bank", LABEL("of", "daily")),
+         dc_labelled_by(order, "of", "daily"), false},
     };
 
     (void)state;
@@ -100,10 +118,11 @@ static void evidence_must_identify_the_object(void **state)
         dc_autojson json_t *object = parse(rows[i].object);
         DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
 
+        print_message("%s\n", rows[i].name);
         dc_destroy(&out, DC_KUBE_PVC, object, rows[i].evidence);
         dc_destroy_unchanged(&out, DC_KUBE_PVC, object, rows[i].evidence);
         if (out.n_requests != (rows[i].fits ? 2 : 0))
-            fail_msg("row %zu: %zu deletions", i, out.n_requests);
+            fail_msg("%s: %zu deletions", rows[i].name, out.n_requests);
         assert_int_equal(out.failure.kind, rows[i].fits ? DC_OK : DC_PRECONDITION);
         if (rows[i].fits) {
             assert_string_equal(out.requests[0].uid, "x");
@@ -144,23 +163,25 @@ static void a_refused_release_is_recorded_on_the_volume(void **state)
 {
     /* Without a patch, the PVC is deleted. */
     static const struct {
+        const char *name;
         const char *claim, *volume;
         enum dc_kept_reason reason;
         const char *patch;
     } rows[] = {
-        {IN("ours", ANNOTATED(DC_ANNOTATION_CLAIM, "shop/db")), PV(PROVISIONED),
-         DC_KEPT_MAYBE_USED,
+        {"a provisioned PV is retained", IN("ours", ANNOTATED(DC_ANNOTATION_CLAIM, "shop/db")),
+         PV(PROVISIONED), DC_KEPT_MAYBE_USED,
          "test:uid=x add:kept-because=MaybeUsed add:kept-for=shop/db "
          "add:reclaim-policy=Recycle replace:" POLICY "=Retain"},
-        {IN("ours", ""), PV(""), DC_KEPT_SHARED,
+        {"a PV with shared storage", IN("ours", ""), PV(""), DC_KEPT_SHARED,
          "test:uid=x add:annotations= add:kept-because=SharedStorage "
          "add:private-storage=false"},
-        {IN("ours", ANNOTATED(DC_ANNOTATION_CLAIM, "/")), PV(ANNOTATED("a", "b")),
-         DC_KEPT_NOT_EMPTY,
+        {"a PV that is not empty", IN("ours", ANNOTATED(DC_ANNOTATION_CLAIM, "/")),
+         PV(ANNOTATED("a", "b")), DC_KEPT_NOT_EMPTY,
          "test:uid=x add:kept-because=NotEmpty add:kept-for=/ add:private-storage=false"},
-        {IN("ours", ""), PV(ANNOTATED(DC_ANNOTATION_KEPT, "MaybeUsed")), DC_KEPT_MAYBE_USED,
-         NULL},
-        {"{'metadata':{'uid':'y','resourceVersion':'7'}}", PV(""), DC_KEPT_MAYBE_USED, NULL},
+        {"the reason is already recorded", IN("ours", ""),
+         PV(ANNOTATED(DC_ANNOTATION_KEPT, "MaybeUsed")), DC_KEPT_MAYBE_USED, NULL},
+        {"the PV is bound to another PVC", "{'metadata':{'uid':'y','resourceVersion':'7'}}",
+         PV(""), DC_KEPT_MAYBE_USED, NULL},
     };
 
     (void)state;
@@ -169,6 +190,7 @@ static void a_refused_release_is_recorded_on_the_volume(void **state)
         dc_autojson json_t *volume = parse(rows[i].volume);
         DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
 
+        print_message("%s\n", rows[i].name);
         dc_destroy_claim(&out, claim, volume,
                          (struct dc_permit){.uid = "pv", .keep_reason = rows[i].reason});
         assert_int_equal(out.n_requests, 1);

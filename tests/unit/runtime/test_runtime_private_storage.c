@@ -89,21 +89,27 @@ static void block_mode_attachments_and_annotations_show_private_storage(void **s
 static void directories_can_collide_by_name_or_namespace(void **state)
 {
     static const struct {
+        const char *name;
         const char *driver, *key, *value, *other_key, *other_value;
         bool named_after_claim, mixes_namespaces;
     } cases[] = {
-        {NFS, "subDir", "all", "a", "", false, true},
-        {NFS, "subDir", "all", "tag", "${pvc.namespace}", false, true},
-        {NFS, "subDir", "${pvc.metadata.namespace}", "a", "", false, false},
-        {"kubernetes.io/no-provisioner", "subDir", "${pvc.metadata.namespace}", "a", "", false,
+        {"one directory for all", NFS, "subDir", "all", "a", "", false, true},
+        {"only a tag has the namespace", NFS, "subDir", "all", "tag", "${pvc.namespace}", false,
          true},
-        {NFS, "subDir", "${pvc.metadata.name}", "a", "", true, false},
-        {NFS, "subDir", "${pvc.metadata.name}-${pv.metadata.name}", "a", "", false, false},
-        {"efs.csi.aws.com", "subPathPattern", "all", "ensureUniqueDirectory", "false", false,
-         true},
-        {"efs.csi.aws.com", "subPathPattern", "all", "ensureUniqueDirectory", "true", false,
+        {"a directory for each namespace", NFS, "subDir", "${pvc.metadata.namespace}", "a", "",
+         false, false},
+        {"static PVs ignore the template", "kubernetes.io/no-provisioner", "subDir",
+         "${pvc.metadata.namespace}", "a", "", false, true},
+        {"a directory for each PVC name", NFS, "subDir", "${pvc.metadata.name}", "a", "", true,
          false},
-        {NFS, "subPathPattern", "all", "ensureUniqueDirectory", "false", false, false},
+        {"the PV name makes it unique", NFS, "subDir",
+         "${pvc.metadata.name}-${pv.metadata.name}", "a", "", false, false},
+        {"EFS without unique directories", "efs.csi.aws.com", "subPathPattern", "all",
+         "ensureUniqueDirectory", "false", false, true},
+        {"EFS with unique directories", "efs.csi.aws.com", "subPathPattern", "all",
+         "ensureUniqueDirectory", "true", false, false},
+        {"EFS parameters on another driver", NFS, "subPathPattern", "all",
+         "ensureUniqueDirectory", "false", false, false},
     };
 
     (void)state;
@@ -114,23 +120,28 @@ static void directories_can_collide_by_name_or_namespace(void **state)
 
         if (dc_class_names_storage_after_claim(class) != cases[i].named_after_claim ||
             dc_class_mixes_namespaces(class) != cases[i].mixes_namespaces)
-            fail_msg("case %zu", i);
+            fail_msg("%s", cases[i].name);
     }
 }
 
 static void disks_need_a_file_system_and_an_attachment(void **state)
 {
     static const struct {
+        const char *name;
         const char *fs_type, *mode;
         bool attaches, is_disk;
     } cases[] = {
-        {"ext4", "ReadWriteOnce", true, true},   {"xfs", "ReadWriteOncePod", true, true},
-        {"ext4", "ReadWriteOnce", false, false}, {"ext4", "ReadWriteMany", true, false},
-        {"nfs", "ReadWriteOnce", true, false},   {NULL, "ReadWriteOnce", true, false},
+        {"ext4", "ext4", "ReadWriteOnce", true, true},
+        {"xfs with ReadWriteOncePod", "xfs", "ReadWriteOncePod", true, true},
+        {"no attachment", "ext4", "ReadWriteOnce", false, false},
+        {"several writers", "ext4", "ReadWriteMany", true, false},
+        {"a network file system", "nfs", "ReadWriteOnce", true, false},
+        {"no file system type", NULL, "ReadWriteOnce", true, false},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
+        print_message("%s\n", cases[i].name);
         json_auto_t *driver = json_pack("{s{sb}}", "spec", "attachRequired", cases[i].attaches);
         json_auto_t *volume = json_pack("{s{s{ss*} s[s]}}", "spec", "csi", "fsType",
                                         cases[i].fs_type, "accessModes", cases[i].mode);
@@ -143,20 +154,23 @@ static void disks_need_a_file_system_and_an_attachment(void **state)
 static void retained_copies_need_evidence(void **state)
 {
     static const struct {
+        const char *name;
         const char *driver, *policy, *key;
         bool may_keep;
     } cases[] = {
-        {"unlisted", "Retain", "type", true},
-        {"unlisted", "Delete", "type", false},
-        {"unlisted", "Retain", "fsType", false},
-        {"unlisted", "Retain", "csi.storage.k8s.io/fstype", false},
-        {"ebs.csi.aws.com", "Retain", "type", false},
+        {"an unlisted driver with Retain", "unlisted", "Retain", "type", true},
+        {"the policy is Delete", "unlisted", "Delete", "type", false},
+        {"fsType shows a disk", "unlisted", "Retain", "fsType", false},
+        {"the CSI parameter shows a disk", "unlisted", "Retain", "csi.storage.k8s.io/fstype",
+         false},
+        {"a driver that isolates volumes", "ebs.csi.aws.com", "Retain", "type", false},
     };
     json_auto_t *attaches = json_pack("{s{sb}}", "spec", "attachRequired", true);
     json_auto_t *declared = new_declared("true");
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
+        print_message("%s\n", cases[i].name);
         json_auto_t *class =
             json_pack("{ss ss s{ss}}", "provisioner", cases[i].driver, "reclaimPolicy",
                       cases[i].policy, "parameters", cases[i].key, "ext4");

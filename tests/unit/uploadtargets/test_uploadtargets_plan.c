@@ -84,39 +84,49 @@ static json_t *make_source(json_t *claim)
 static void each_pvc_gets_the_expected_action(void **state)
 {
     static const struct {
+        const char *name;
         const char *claim, *upload;
         enum action action;
         const char *ready, *phase;
     } rows[] = {
-        {"{" META("") "," REF "}", NULL, CREATE_SOURCE, "", ""},
-        {"{" META(",\"ownerReferences\":[{\"kind\":\"DataVolume\"}]") "," REF "}", NULL, REST,
+        {"the Upload is missing", "{" META("") "," REF "}", NULL, CREATE_SOURCE, "", ""},
+        {"a DataVolume owns the PVC",
+         "{" META(",\"ownerReferences\":[{\"kind\":\"DataVolume\"}]") "," REF "}", NULL, REST,
          "", ""},
-        {"{" META(",\"ownerReferences\":[{\"kind\":\"Cluster\"}]") "," REF "}", NULL,
+        {"another kind owns the PVC",
+         "{" META(",\"ownerReferences\":[{\"kind\":\"Cluster\"}]") "," REF "}", NULL,
          CREATE_SOURCE, "", ""},
-        {"{" META("," LABEL) "," IMPORT "}", NULL, CREATE_SOURCE, "", ""},
-        {"{" META("," LABEL) "," IMPORT "}", "{}", REST, "", ""},
-        {"{" META("," LABEL) "," IMPORT "," BOUND "}", "{}", ANNOTATE, "false", "Succeeded"},
+        {"the Import is missing", "{" META("," LABEL) "," IMPORT "}", NULL, CREATE_SOURCE, "",
+         ""},
+        {"the Import exists", "{" META("," LABEL) "," IMPORT "}", "{}", REST, "", ""},
+        {"the import is complete", "{" META("," LABEL) "," IMPORT "," BOUND "}", "{}", ANNOTATE,
+         "false", "Succeeded"},
         /* Imports that the user has to create. */
-        {"{" META("," LABEL) ",\"spec\":{\"dataSourceRef\":{\"apiGroup\":"
+        {"an Import with another name",
+         "{" META("," LABEL) ",\"spec\":{\"dataSourceRef\":{\"apiGroup\":"
                              "\"populator.cdi.kubevirt.io\",\"kind\":\"Import\",\"name\":"
                              "\"other\"}}}",
          NULL, REST, "", ""},
-        {"{" META("") "," IMPORT "}", NULL, REST, "", ""},
-        {"{" META("") "," REF "}", "{}", REST, "", ""},
-        {"{" META("") "," REF "}", READY, ANNOTATE, "true", "Running"},
-        {"{" META("," NOTES("false", "Pending")) "," REF "}", "{}", REST, "", ""},
-        {"{" META("," NOTES("false", "Pending")) "," REF "}", READY, ANNOTATE, "true",
-         "Running"},
-        {"{" META("," NOTES("true", "Running")) "," REF "}", READY, REST, "", ""},
+        {"a PVC without the label", "{" META("") "," IMPORT "}", NULL, REST, "", ""},
+        {"the Upload is not ready", "{" META("") "," REF "}", "{}", REST, "", ""},
+        {"the Upload is ready", "{" META("") "," REF "}", READY, ANNOTATE, "true", "Running"},
+        {"still pending", "{" META("," NOTES("false", "Pending")) "," REF "}", "{}", REST, "",
+         ""},
+        {"the Upload becomes ready", "{" META("," NOTES("false", "Pending")) "," REF "}", READY,
+         ANNOTATE, "true", "Running"},
+        {"still ready", "{" META("," NOTES("true", "Running")) "," REF "}", READY, REST, "",
+         ""},
         /* The agent is gone for a while. */
-        {"{" META("," NOTES("true", "Running")) "," REF "}", "{}", ANNOTATE, "false",
-         "Pending"},
-        {"{" META("," NOTES("true", "Running")) "," REF "," BOUND "}", READY, ANNOTATE, "false",
-         "Succeeded"},
-        {"{" META("," NOTES("false", "Succeeded")) "," REF "," BOUND "}", NULL, REST, "", ""},
+        {"the Upload stops being ready", "{" META("," NOTES("true", "Running")) "," REF "}",
+         "{}", ANNOTATE, "false", "Pending"},
+        {"the upload is complete", "{" META("," NOTES("true", "Running")) "," REF "," BOUND "}",
+         READY, ANNOTATE, "false", "Succeeded"},
+        {"completion is already recorded",
+         "{" META("," NOTES("false", "Succeeded")) "," REF "," BOUND "}", NULL, REST, "", ""},
         /* Decant did not populate it, despite its label. */
-        {"{" META("") "," BOUND "}", NULL, REST, "", ""},
-        {"{" META(",\"deletionTimestamp\":\"now\"") "," REF "}", NULL, REST, "", ""},
+        {"a bound PVC without a source", "{" META("") "," BOUND "}", NULL, REST, "", ""},
+        {"the PVC is being deleted", "{" META(",\"deletionTimestamp\":\"now\"") "," REF "}",
+         NULL, REST, "", ""},
     };
 
     (void)state;
@@ -126,8 +136,9 @@ static void each_pvc_gets_the_expected_action(void **state)
             reconcile(claim, rows[i].upload,
                       dc_json_at(claim, "status") ? DC_DATA_PRESENT : DC_DATA_AWAITED, &body);
 
+        print_message("%s\n", rows[i].name);
         if (action != rows[i].action)
-            fail_msg("row %zu: action %d", i, (int)action);
+            fail_msg("%s: action %d", rows[i].name, (int)action);
         if (action != ANNOTATE)
             continue;
         assert_string_equal(dc_json_annotation(body, DC_ANNOTATION_CDI_POD_READY),

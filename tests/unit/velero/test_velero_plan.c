@@ -199,17 +199,21 @@ static void a_restored_datavolume_adopts_a_pvc_that_has_its_data(void **state)
     "{'metadata':{'name':'c','managedFields':[{'manager':'" manager "'}]" more "}}"
 #define WAITS NOTES("'cdi.kubevirt.io/storage.prePopulated':'c'")
     static const struct {
+        const char *name;
         const char *object, *phase;
         bool has_failed_claim;
         const char *want;
     } cases[] = {
-        {DATAVOLUME(DC_CONTROLLER, WAITS), "Pending", false,
+        {"a pending DataVolume", DATAVOLUME(DC_CONTROLLER, WAITS), "Pending", false,
          DATAVOLUME(DC_CONTROLLER, NOTES(""))},
-        {DATAVOLUME(DC_CONTROLLER, WAITS), "Succeeded", false,
-         DATAVOLUME(DC_CONTROLLER, NOTES(HAD_DATA))},
-        {DATAVOLUME(DC_CONTROLLER, ""), "Succeeded", true, DATAVOLUME(DC_CONTROLLER, WAITS)},
-        {DATAVOLUME("cdi", WAITS), "Succeeded", false, DATAVOLUME("cdi", WAITS)},
-        {DATAVOLUME("cdi", ",'finalizers':['" DC_DATAVOLUME_FINALIZER "']"), "", false,
+        {"a DataVolume that had succeeded", DATAVOLUME(DC_CONTROLLER, WAITS), "Succeeded",
+         false, DATAVOLUME(DC_CONTROLLER, NOTES(HAD_DATA))},
+        {"its PVC could not be restored", DATAVOLUME(DC_CONTROLLER, ""), "Succeeded", true,
+         DATAVOLUME(DC_CONTROLLER, WAITS)},
+        {"a DataVolume of CDI", DATAVOLUME("cdi", WAITS), "Succeeded", false,
+         DATAVOLUME("cdi", WAITS)},
+        {"Decant's finalizer is removed",
+         DATAVOLUME("cdi", ",'finalizers':['" DC_DATAVOLUME_FINALIZER "']"), "", false,
          DATAVOLUME("cdi", ",'finalizers':[]")},
     };
 
@@ -218,6 +222,7 @@ static void a_restored_datavolume_adopts_a_pvc_that_has_its_data(void **state)
         dc_autojson json_t *object = parse(cases[i].object), *want = parse(cases[i].want);
         dc_autojson json_t *saved = json_pack("{s{ss}}", "status", "phase", cases[i].phase);
 
+        print_message("%s\n", cases[i].name);
         assert_true(dc_velero_change_datavolume(object, saved, cases[i].has_failed_claim));
         assert_true(json_equal(object, want));
     }
