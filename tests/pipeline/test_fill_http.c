@@ -172,15 +172,16 @@ static void old_content(const char *path, size_t len)
 static void files_get_the_size_they_should(void **state)
 {
     static const struct {
+        const char *name;
         uint64_t file, max, want; /* `want` is 0 if the fill is refused */
     } rows[] = {
-        {0, 0, BYTES},
-        {BYTES + 5, 0, BYTES + 5},
-        {100, 0, BYTES},
-        {0, BYTES, BYTES},
-        {0, BYTES - 1, 0},
-        {8 * DC_MIB, BYTES - 1, 0},
-        {8 * DC_MIB, 8 * DC_MIB, 8 * DC_MIB},
+        {"no sizes", 0, 0, BYTES},
+        {"a file larger than the image", BYTES + 5, 0, BYTES + 5},
+        {"a file smaller than the image", 100, 0, BYTES},
+        {"the image just fits", 0, BYTES, BYTES},
+        {"the image is one byte too large", 0, BYTES - 1, 0},
+        {"the limit applies despite a larger file", 8 * DC_MIB, BYTES - 1, 0},
+        {"the file is as large as the limit", 8 * DC_MIB, 8 * DC_MIB, 8 * DC_MIB},
     };
     const struct t_place *p = *state;
 
@@ -197,6 +198,7 @@ static void files_get_the_size_they_should(void **state)
         struct stat st;
         struct t_fill t;
 
+        print_message("%s\n", rows[r].name);
         old_content(p->path, 5 * DC_MIB);
         t_fill_run(&t, &spec, rows[r].want ? DC_OK : DC_NO_SPACE);
         if (rows[r].want) {

@@ -32,13 +32,17 @@ int __wrap_posix_fadvise(int fd, off_t from, off_t len, int advice)
 static void files_are_dropped_at_a_distance(void **state)
 {
     static const struct {
+        const char *name;
         uint64_t bytes;
         unsigned files, written_back, dropped;
-    } rows[] = {{4096, 100, 0, 0},
-                {256 * DC_KIB, 100, 100, 100 - (PAGE_DROP_FILES - 1)},
-                {DC_MIB, 7, 7, 0},
-                {8 * DC_MIB, 10, 10, 8},
-                {DC_GIB, 3, 3, 2}};
+    } rows[] = {
+        {"small files are ignored", 4096, 100, 0, 0},
+        {"the number of pending files is limited", 256 * DC_KIB, 100, 100,
+         100 - (PAGE_DROP_FILES - 1)},
+        {"too few bytes to drop any", DC_MIB, 7, 7, 0},
+        {"the number of pending bytes is limited", 8 * DC_MIB, 10, 10, 8},
+        {"the latest large file stays", DC_GIB, 3, 3, 2},
+    };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -46,6 +50,7 @@ static void files_are_dropped_at_a_distance(void **state)
         int ends[2];
         char byte;
 
+        print_message("%s\n", rows[i].name);
         assert_int_equal(pipe2(ends, O_NONBLOCK | O_CLOEXEC), 0);
         advised = 0;
         for (unsigned k = 0; k < rows[i].files; k++)

@@ -125,12 +125,13 @@ static void digest_is_the_same_for_any_piece_size(void **state)
 static void only_contiguous_bytes_are_hashed(void **state)
 {
     static const struct {
+        const char *name;
         uint64_t off, len, then;
     } rows[] = {
-        {100, 50, 0},                                /* behind a gap */
-        {0, 10, 10},  {11, 5, 10},      {0, 10, 10}, /* once more */
-        {5, 10, 15},                                 /* half of it new */
-        {3, 12, 15},  {15, 5000, 5015}, {0, BYTES, BYTES},
+        {"bytes after a gap", 100, 50, 0},        {"the first bytes", 0, 10, 10},
+        {"a gap of one byte", 11, 5, 10},         {"the same bytes again", 0, 10, 10},
+        {"half of the bytes are new", 5, 10, 15}, {"an overlap without new bytes", 3, 12, 15},
+        {"the next bytes", 15, 5000, 5015},       {"all bytes", 0, BYTES, BYTES},
     };
     struct digest_thread *h = digest_thread_open("md5"), *now = digest_thread_open("md5");
     struct dc_err err = {0};
@@ -139,6 +140,7 @@ static void only_contiguous_bytes_are_hashed(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_span span = span_of(rows[i].off, rows[i].len);
 
+        print_message("%s\n", rows[i].name);
         digest_thread_add(h, &span);
         assert_int_equal(take(h).off, rows[i].off);
         is_of(h, "md5", (size_t)rows[i].then);

@@ -233,14 +233,15 @@ static void truncated_header_is_explained(void **state)
 static void last_part_of_a_split_zip_is_refused(void **state)
 {
     static const struct {
+        const char *name;
         uint8_t part, comment;
         size_t at; /* offset of the record from the end */
         enum dc_err_kind kind;
     } cases[] = {
-        {2, 0, 22, DC_UNSUPPORTED},
-        {2, 5, 27, DC_UNSUPPORTED},
-        {2, 5, 22, DC_OK}, /* the comment is longer than the file */
-        {0, 0, 22, DC_OK}, /* a disk that ends with a zip */
+        {"the last part", 2, 0, 22, DC_UNSUPPORTED},
+        {"the last part with a comment", 2, 5, 27, DC_UNSUPPORTED},
+        {"the comment is longer than the file", 2, 5, 22, DC_OK},
+        {"a disk that ends with a zip", 0, 0, 22, DC_OK},
     };
     const struct dc_image_format *format = dc_image_format_guess_by_size(100001, true);
 
@@ -251,6 +252,7 @@ static void last_part_of_a_split_zip_is_refused(void **state)
         struct dc_image_info info = {0};
         struct dc_err err = {0};
 
+        print_message("%s\n", cases[i].name);
         memcpy(end, "PK\5\6", 4);
         end[4] = cases[i].part;
         end[20] = cases[i].comment;

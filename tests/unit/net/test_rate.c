@@ -27,16 +27,17 @@ static void zero_limit_never_waits(void **state)
 static void rate_is_reached_but_not_exceeded(void **state)
 {
     static const struct {
+        const char *name;
         uint64_t per_s, piece, late_ns;
     } rows[] = {
-        {100000, 16384, 0},
-        {100000, 16384, 3000000},
-        {100000, 1, 0},
-        {1, 1, 0},
-        {3, 100, 7},
-        {1000000000, 16384, 2000000},
-        {7777777, 131072, 9999},
-        {10000000000, 16384, 1000000},
+        {"punctual timers", 100000, 16384, 0},
+        {"late timers", 100000, 16384, 3000000},
+        {"single bytes", 100000, 1, 0},
+        {"one byte per second", 1, 1, 0},
+        {"pieces that take longer than a second", 3, 100, 7},
+        {"1 GB/s with late timers", 1000000000, 16384, 2000000},
+        {"an odd rate", 7777777, 131072, 9999},
+        {"10 GB/s with late timers", 10000000000, 16384, 1000000},
     };
 
     (void)state;
@@ -45,6 +46,7 @@ static void rate_is_reached_but_not_exceeded(void **state)
         uint64_t now = start, spent = 0;
         struct dc_rate r;
 
+        print_message("%s\n", rows[i].name);
         dc_rate_init(&r, rows[i].per_s, now);
         for (int n = 0; n < 20000; n++) {
             uint64_t wait = dc_rate_wait_ns(&r, now);

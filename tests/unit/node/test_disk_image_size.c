@@ -13,25 +13,30 @@
 static void image_size_follows_the_available_space(void **state)
 {
     static const struct {
+        const char *name;
         uint64_t available, capacity, file, max;
     } cases[] = {
-        {0, DC_GIB, 0, 0},
-        {DC_MIB, DC_GIB, 0, DC_MIB - 17 * 1024},
+        {"no space", 0, DC_GIB, 0, 0},
+        {"less than a MiB is usable", DC_MIB, DC_GIB, 0, DC_MIB - 17 * 1024},
         /* An ext4 of 22 MiB holds an image of 18 MiB. */
-        {19200 * 1024, 22 * DC_MIB, 18 * DC_MIB, 18900 * 1024 - 19200},
+        {"a small ext4", 19200 * 1024, 22 * DC_MIB, 18 * DC_MIB, 18900 * 1024 - 19200},
         /* An ext4 of 1 GiB offers a bit less than 0.94: what it offers decides. */
-        {900 * DC_MIB, DC_GIB, 898 * DC_MIB, 900 * DC_MIB - DC_MIB - 900 * 1024},
+        {"the free space is the limit", 900 * DC_MIB, DC_GIB, 898 * DC_MIB,
+         900 * DC_MIB - DC_MIB - 900 * 1024},
         /* An xfs of 10 GiB offers more: the claim decides what the VM sees. */
-        {10100 * DC_MIB, 10 * DC_GIB, 9625 * DC_MIB, 10100 * DC_MIB - DC_MIB - 10100 * 1024},
-        /* Capacity not known. */
-        {1000 * DC_MIB, 0, 940 * DC_MIB, 1000 * DC_MIB - DC_MIB - 1000 * 1024},
-        {UINT64_MAX, UINT64_MAX, 17339939429286936576ull, 18428729675199021056ull},
+        {"the PVC's size is the limit", 10100 * DC_MIB, 10 * DC_GIB, 9625 * DC_MIB,
+         10100 * DC_MIB - DC_MIB - 10100 * 1024},
+        {"an unknown capacity", 1000 * DC_MIB, 0, 940 * DC_MIB,
+         1000 * DC_MIB - DC_MIB - 1000 * 1024},
+        {"the largest sizes", UINT64_MAX, UINT64_MAX, 17339939429286936576ull,
+         18428729675199021056ull},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_image_size s = dc_image_size_of(cases[i].available, cases[i].capacity);
 
+        print_message("%s\n", cases[i].name);
         assert_true(s.file == cases[i].file);
         assert_true(s.max == cases[i].max);
         assert_true(s.file % DC_MIB == 0 && s.file <= s.max);

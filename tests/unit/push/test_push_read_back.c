@@ -138,16 +138,19 @@ static void changed_or_missing_object_fails(void **state)
 static void only_the_expected_checksum_reduces_the_read_back_to_a_sample(void **state)
 {
     static const struct {
+        const char *name;
         const char *headers;
         enum dc_read_back_mode mode;
         uint64_t bytes;
     } rows[] = {
-        {COMPOSITE "-10\r\n", DC_READ_BACK_SAMPLE, SIZE / 10},
-        {COMPOSITE "\r\n", DC_READ_BACK_SAMPLE, SIZE / 10},
-        {COMPOSITE "-9\r\n", DC_READ_BACK_SAMPLE, SIZE},
-        {NULL, DC_READ_BACK_SAMPLE, SIZE},
-        {COMPOSITE "-10\r\n", DC_READ_BACK_ALL, SIZE},
-        {NULL, DC_READ_BACK_NOTHING, 0},
+        {"the expected checksum and number of parts", COMPOSITE "-10\r\n", DC_READ_BACK_SAMPLE,
+         SIZE / 10},
+        {"the expected checksum without a number of parts", COMPOSITE "\r\n",
+         DC_READ_BACK_SAMPLE, SIZE / 10},
+        {"another number of parts", COMPOSITE "-9\r\n", DC_READ_BACK_SAMPLE, SIZE},
+        {"no checksum", NULL, DC_READ_BACK_SAMPLE, SIZE},
+        {"a full read-back is requested", COMPOSITE "-10\r\n", DC_READ_BACK_ALL, SIZE},
+        {"no read-back is requested", NULL, DC_READ_BACK_NOTHING, 0},
     };
 
     (void)state;
@@ -156,6 +159,7 @@ static void only_the_expected_checksum_reduces_the_read_back_to_a_sample(void **
         struct dc_err err = {0};
         size_t requests;
 
+        print_message("%s\n", rows[i].name);
         assert_int_equal(read_parts(&reply, 1, 10, rows[i].mode, &err, &requests),
                          rows[i].bytes);
         assert_int_equal(err.kind, DC_OK);

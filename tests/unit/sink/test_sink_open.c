@@ -74,60 +74,103 @@ int __wrap_eventfd(unsigned count, int flags)
     return __real_eventfd(count, flags);
 }
 
+static const struct {
+    const char *name;
+    enum dc_engine engine;
+    struct refusals refuse;
+    enum dc_err_kind open, use;
+    const char *got;
+} engine_rows[] = {
+    {"io_uring is requested", DC_ENGINE_URING, {0}, DC_OK, DC_OK, "uring"},
+    {"threads are requested", DC_ENGINE_THREADS, {0}, DC_OK, DC_OK, "threads"},
+    {"io_uring is the default", DC_ENGINE_AUTO, {0}, DC_OK, DC_OK, "uring"},
+    {"the requested io_uring is forbidden",
+     DC_ENGINE_URING,
+     {.init = -EPERM},
+     DC_DEVICE,
+     DC_OK,
+     NULL},
+    {"the requested io_uring is missing",
+     DC_ENGINE_URING,
+     {.init = -ENOSYS},
+     DC_DEVICE,
+     DC_OK,
+     NULL},
+    {"no memory for the requested io_uring",
+     DC_ENGINE_URING,
+     {.init = -ENOMEM},
+     DC_NO_MEMORY,
+     DC_OK,
+     NULL},
+    {"no descriptor for the requested io_uring",
+     DC_ENGINE_URING,
+     {.init = -EMFILE},
+     DC_DEVICE,
+     DC_OK,
+     NULL},
+    {"a fallback after EPERM", DC_ENGINE_AUTO, {.init = -EPERM}, DC_OK, DC_OK, "threads"},
+    {"a fallback after EACCES", DC_ENGINE_AUTO, {.init = -EACCES}, DC_OK, DC_OK, "threads"},
+    {"a fallback without io_uring", DC_ENGINE_AUTO, {.init = -ENOSYS}, DC_OK, DC_OK, "threads"},
+    {"a fallback without memory", DC_ENGINE_AUTO, {.init = -ENOMEM}, DC_OK, DC_OK, "threads"},
+    {"a fallback without descriptors",
+     DC_ENGINE_AUTO,
+     {.init = -EMFILE},
+     DC_OK,
+     DC_OK,
+     "threads"},
+    /* An older kernel: a plain ring. */
+    {"the setup flags are rejected",
+     DC_ENGINE_AUTO,
+     {.init_flags = -EINVAL},
+     DC_OK,
+     DC_OK,
+     "uring"},
+    /* Little memory may be locked. */
+    {"buffers cannot be registered",
+     DC_ENGINE_AUTO,
+     {.buffers = -ENOMEM},
+     DC_OK,
+     DC_OK,
+     "uring"},
+    {"submission fails", DC_ENGINE_URING, {.submit = -EBADF}, DC_OK, DC_DEVICE, "uring"},
+    {"submission returns EAGAIN forever",
+     DC_ENGINE_URING,
+     {.submit = -EAGAIN},
+     DC_OK,
+     DC_DEVICE,
+     "uring"},
+    {"no thread starts", DC_ENGINE_THREADS, {.threads_from = 1}, DC_EXHAUSTED, DC_OK, NULL},
+    {"one thread is enough", DC_ENGINE_THREADS, {.threads_from = 2}, DC_OK, DC_OK, "threads"},
+    {"no eventfd", DC_ENGINE_THREADS, {.eventfd = EMFILE}, DC_EXHAUSTED, DC_OK, NULL},
+};
+
 static void engine_choice_follows_what_the_kernel_allows(void **state)
 {
-    static const struct {
-        enum dc_engine engine;
-        struct refusals refuse;
-        enum dc_err_kind open, use;
-        const char *got;
-    } rows[] = {
-        {DC_ENGINE_URING, {0}, DC_OK, DC_OK, "uring"},
-        {DC_ENGINE_THREADS, {0}, DC_OK, DC_OK, "threads"},
-        {DC_ENGINE_AUTO, {0}, DC_OK, DC_OK, "uring"},
-        {DC_ENGINE_URING, {.init = -EPERM}, DC_DEVICE, DC_OK, NULL},
-        {DC_ENGINE_URING, {.init = -ENOSYS}, DC_DEVICE, DC_OK, NULL},
-        {DC_ENGINE_URING, {.init = -ENOMEM}, DC_NO_MEMORY, DC_OK, NULL},
-        {DC_ENGINE_URING, {.init = -EMFILE}, DC_DEVICE, DC_OK, NULL},
-        {DC_ENGINE_AUTO, {.init = -EPERM}, DC_OK, DC_OK, "threads"},
-        {DC_ENGINE_AUTO, {.init = -EACCES}, DC_OK, DC_OK, "threads"},
-        {DC_ENGINE_AUTO, {.init = -ENOSYS}, DC_OK, DC_OK, "threads"},
-        {DC_ENGINE_AUTO, {.init = -ENOMEM}, DC_OK, DC_OK, "threads"},
-        {DC_ENGINE_AUTO, {.init = -EMFILE}, DC_OK, DC_OK, "threads"},
-        /* An older kernel: a plain ring. */
-        {DC_ENGINE_AUTO, {.init_flags = -EINVAL}, DC_OK, DC_OK, "uring"},
-        /* Little memory may be locked. */
-        {DC_ENGINE_AUTO, {.buffers = -ENOMEM}, DC_OK, DC_OK, "uring"},
-        {DC_ENGINE_URING, {.submit = -EBADF}, DC_OK, DC_DEVICE, "uring"},
-        {DC_ENGINE_URING, {.submit = -EAGAIN}, DC_OK, DC_DEVICE, "uring"}, /* for ever */
-        {DC_ENGINE_THREADS, {.threads_from = 1}, DC_EXHAUSTED, DC_OK, NULL},
-        {DC_ENGINE_THREADS, {.threads_from = 2}, DC_OK, DC_OK, "threads"}, /* one will do */
-        {DC_ENGINE_THREADS, {.eventfd = EMFILE}, DC_EXHAUSTED, DC_OK, NULL},
-    };
-
     (void)state;
-    for (size_t i = 0; i < DC_LEN(rows); i++) {
+    for (size_t i = 0; i < DC_LEN(engine_rows); i++) {
         struct dc_sink_options options = {
-            .engine = rows[i].engine, .slots = 4, .slot_bytes = SLOT};
+            .engine = engine_rows[i].engine, .slots = 4, .slot_bytes = SLOT};
         struct place p;
         struct dc_err err = {0};
 
-        if (rows[i].got && strcmp(rows[i].got, "uring") == 0 && !t_has_io_uring()) {
+        print_message("%s\n", engine_rows[i].name);
+        if (engine_rows[i].got && strcmp(engine_rows[i].got, "uring") == 0 &&
+            !t_has_io_uring()) {
             report_skipped_without("io_uring");
             continue;
         }
         place_file(&p, true);
-        refuse = rows[i].refuse;
+        refuse = engine_rows[i].refuse;
         (void)dc_sink_open(&p.target, &options, &p.sink, &err);
-        assert_int_equal(err.kind, rows[i].open);
-        assert_int_equal(!p.sink, !rows[i].got);
+        assert_int_equal(err.kind, engine_rows[i].open);
+        assert_int_equal(!p.sink, !engine_rows[i].got);
         if (p.sink) {
-            assert_string_equal(p.sink->ops->name, rows[i].got);
+            assert_string_equal(p.sink->ops->name, engine_rows[i].got);
             put(p.sink, DC_SPAN_DATA, 0, SLOT);
             err = settle(p.sink);
-            assert_int_equal(err.kind, rows[i].use);
+            assert_int_equal(err.kind, engine_rows[i].use);
             assert_int_equal(p.sink->in_flight, 0);
-            if (rows[i].use == DC_OK)
+            if (engine_rows[i].use == DC_OK)
                 check(&p, 0, SLOT, 'd');
         }
         refuse = (struct refusals){0};

@@ -341,12 +341,13 @@ static void buffered_bytes_count_as_progress(void **state)
 static void the_end_of_a_body_without_length(void **state)
 {
     static const struct {
+        const char *name;
         const char *range;
         enum dc_err_kind want;
     } rows[] = {
-        {"Content-Range: bytes */300001\r\n", DC_OK},
-        {"Content-Range: bytes */300000\r\n", DC_CHANGED},
-        {"", DC_CHANGED},
+        {"the size equals the bytes received", "Content-Range: bytes */300001\r\n", DC_OK},
+        {"another size", "Content-Range: bytes */300000\r\n", DC_CHANGED},
+        {"no size", "", DC_CHANGED},
     };
 
     (void)state;
@@ -360,6 +361,7 @@ static void the_end_of_a_body_without_length(void **state)
         struct t_server *s = t_server_start(script, 2);
         struct t_pull t;
 
+        print_message("%s\n", rows[i].name);
         begin(&t, s);
         t.options.max_kept_buffers = 2;
         t.keep = true;
