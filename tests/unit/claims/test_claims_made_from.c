@@ -210,12 +210,15 @@ static void a_snapshot_of_an_earlier_pvc_with_the_same_name_is_not_used(void **s
 static void a_snapshot_is_kept_while_other_clones_need_it(void **state)
 {
     static const struct {
+        const char *name;
         const char *source;
         bool shared;
-    } rows[] = {{"'name':'golden','namespace':'theirs'", true},
-                {"'name':'silver','namespace':'theirs'", false},
-                {"'name':'golden','namespace':'secret'", false},
-                {"'name':'golden'", false}};
+    } rows[] = {
+        {"the same source", "'name':'golden','namespace':'theirs'", true},
+        {"another PVC", "'name':'silver','namespace':'theirs'", false},
+        {"a namespace without a grant", "'name':'golden','namespace':'secret'", false},
+        {"a PVC in the Clone's own namespace", "'name':'golden'", false},
+    };
     struct observe_world *w = *state;
 
     grant(w, "all", "2026-01-01T00:00:00Z");
@@ -238,7 +241,7 @@ static void a_snapshot_is_kept_while_other_clones_need_it(void **state)
         observe_put(w, DC_KUBE_CLONE, text);
         observe_entry(w, &s);
         if (s.observed.shared_snapshot.shared != rows[i].shared)
-            fail_msg("row %zu", i);
+            fail_msg("%s", rows[i].name);
     }
 }
 

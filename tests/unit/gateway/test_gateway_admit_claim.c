@@ -108,25 +108,28 @@ static void upload_pvcs_get_an_upload_as_their_source(void **state)
 static void annotated_pvcs_get_an_import_as_their_source(void **state)
 {
     static const struct {
+        const char *name;
         const char *operation, *metadata, *spec, *answer;
     } rows[] = {
-        {"CREATE", "{\"name\":\"disk\"," IMPORT(URL) "}", "{}", IMPORTED},
-        {"CREATE", "{\"generateName\":\"disk\"," IMPORT(URL) "}", "{}", IMPORTED},
-        {"CREATE", "{" IMPORT(URL AND "source\":\"registry") "}", "{}", IMPORTED},
-        {"CREATE", "{" IMPORT("source\":\"none") "}", "{}", IMPORTED},
-        {"CREATE", "{" IMPORT(URL) "}", "{\"dataSourceRef\":{}}", ""},
-        {"CREATE", "{" IMPORT(URL) "}", "{\"volumeName\":\"pv1\"}", ""},
-        {"CREATE", "{" FILLED("import.endpoint\":\"http://h/a") "}", "{}", ""},
-        {"CREATE", "{" IMPORT(URL "\",\"cdi.kubevirt.io/storage.populatedFor\":\"dv") "}", "{}",
-         ""},
-        {"UPDATE", "{" IMPORT(URL) "}", "{}", ""},
-        {"CREATE", "{" IMPORT("source\":\"http") "}", "{}",
+        {"a URL", "CREATE", "{\"name\":\"disk\"," IMPORT(URL) "}", "{}", IMPORTED},
+        {"a generated name", "CREATE", "{\"generateName\":\"disk\"," IMPORT(URL) "}", "{}",
+         IMPORTED},
+        {"a registry", "CREATE", "{" IMPORT(URL AND "source\":\"registry") "}", "{}", IMPORTED},
+        {"a blank disk", "CREATE", "{" IMPORT("source\":\"none") "}", "{}", IMPORTED},
+        {"another dataSourceRef", "CREATE", "{" IMPORT(URL) "}", "{\"dataSourceRef\":{}}", ""},
+        {"a volume name", "CREATE", "{" IMPORT(URL) "}", "{\"volumeName\":\"pv1\"}", ""},
+        {"a PVC that was already populated", "CREATE",
+         "{" FILLED("import.endpoint\":\"http://h/a") "}", "{}", ""},
+        {"a PVC that was populated for a DataVolume", "CREATE",
+         "{" IMPORT(URL "\",\"cdi.kubevirt.io/storage.populatedFor\":\"dv") "}", "{}", ""},
+        {"an update", "UPDATE", "{" IMPORT(URL) "}", "{}", ""},
+        {"no URL", "CREATE", "{" IMPORT("source\":\"http") "}", "{}",
          "annotation cdi.kubevirt.io/storage.import.endpoint is missing or empty; expected the "
          "URL of the image to import"},
-        {"CREATE", "{" IMPORT("endpoint\":\"") "}", "{}",
+        {"an empty URL", "CREATE", "{" IMPORT("endpoint\":\"") "}", "{}",
          "annotation cdi.kubevirt.io/storage.import.endpoint is missing or empty; expected the "
          "URL of the image to import"},
-        {"CREATE", "{" IMPORT(URL AND "source\":\"vddk") "}", "{}",
+        {"an unsupported source", "CREATE", "{" IMPORT(URL AND "source\":\"vddk") "}", "{}",
          "annotation cdi.kubevirt.io/storage.import.source: vddk is not supported; expected "
          "http, s3, gcs, registry or none"},
     };
@@ -135,6 +138,7 @@ static void annotated_pvcs_get_an_import_as_their_source(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char *answer = answer_to(rows[i].operation, rows[i].metadata, rows[i].spec);
 
+        print_message("%s\n", rows[i].name);
         assert_string_equal(answer, rows[i].answer);
         free(answer);
     }
@@ -243,39 +247,48 @@ static char *profile_for(const char *operation, const char *metadata, const char
 static void labelled_pvcs_are_completed_from_the_storage_profile(void **state)
 {
     static const struct {
+        const char *name;
         const char *metadata, *spec, *config, *answer;
     } rows[] = {
-        {"{" APPLY "}", "{'volumeMode':'FromStorageProfile'," ASKS("10Gi") "}", NULL,
+        {"the default StorageClass and its modes", "{" APPLY "}",
+         "{'volumeMode':'FromStorageProfile'," ASKS("10Gi") "}", NULL,
          "storageClassName=ceph accessModes=ReadWriteMany volumeMode=Block"},
-        {"{" APPLY "}", "{" IN("ceph") "'volumeMode':'Filesystem'," ASKS("10Gi") "}",
-         HALF_IS_LOST, "accessModes=ReadWriteOnce " RESIZED "15360Mi"},
-        {"{" APPLY "}",
+        {"the file system overhead is added", "{" APPLY "}",
+         "{" IN("ceph") "'volumeMode':'Filesystem'," ASKS("10Gi") "}", HALF_IS_LOST,
+         "accessModes=ReadWriteOnce " RESIZED "15360Mi"},
+        {"the access mode decides the volume mode", "{" APPLY "}",
          "{" IN("ceph") "'volumeMode':'FromStorageProfile','accessModes':['ReadWriteOnce']}",
          NULL, "volumeMode=Filesystem"},
-        {"{" APPLY ",'annotations':{'cdi.kubevirt.io/storage.contentType':'archive'}}",
+        {"an archive needs a file system",
+         "{" APPLY ",'annotations':{'cdi.kubevirt.io/storage.contentType':'archive'}}",
          "{" IN("ceph") "'volumeMode':'FromStorageProfile'}", NULL,
          "accessModes=ReadWriteOnce volumeMode=Filesystem"},
         /* The state of a virtual machine, as KubeVirt creates it. */
-        {"{" APPLY "}", "{" IN("large") FILES ASKS("10Mi") "}", NULL, RESIZED "4096Mi"},
-        {"{" APPLY ",'annotations':{'volume.beta.kubernetes.io/storage-class':'large'}}",
+        {"the size is raised to the minimum", "{" APPLY "}",
+         "{" IN("large") FILES ASKS("10Mi") "}", NULL, RESIZED "4096Mi"},
+        {"the StorageClass is in the beta annotation",
+         "{" APPLY ",'annotations':{'volume.beta.kubernetes.io/storage-class':'large'}}",
          "{" FILES ASKS("10Mi") "}", NULL, "storageClassName=large " RESIZED "4096Mi"},
         /* Sizes of volumes. */
-        {"{" APPLY "}",
+        {"a restore keeps its size", "{" APPLY "}",
          "{" IN("ceph") FILES "'dataSource':{'kind':'VolumeSnapshot'}," ASKS("1Gi") "}", NULL,
          ""},
-        {"{" APPLY "}",
+        {"a clone keeps its size", "{" APPLY "}",
          "{" IN("ceph") FILES "'dataSourceRef':{'kind':'Clone'}," ASKS("1Gi") "}", NULL, ""},
-        {"{" APPLY "}", "{" IN("ceph") FILES "'volumeName':'pv1'," ASKS("1Gi") "}", NULL, ""},
-        {"{" APPLY ",'annotations':{'cdi.kubevirt.io/createdForDataVolume':'u'}}",
+        {"an existing PV keeps its size", "{" APPLY "}",
+         "{" IN("ceph") FILES "'volumeName':'pv1'," ASKS("1Gi") "}", NULL, ""},
+        {"a DataVolume's PVC keeps its size",
+         "{" APPLY ",'annotations':{'cdi.kubevirt.io/createdForDataVolume':'u'}}",
          "{" IN("ceph") FILES ASKS("1Gi") "}", NULL, ""},
         /* Not asked for, or not possible. */
-        {"{}", "{" ASKS("1Gi") "}", NULL, ""},
-        {"{" APPLY "}", "{" ASKS("1Gi") "}", "{'spec':{'webhookPvcRendering':'Disabled'}}", ""},
-        {"{" APPLY "}", "{" IN("none") ASKS("1Gi") "}", NULL,
+        {"no label", "{}", "{" ASKS("1Gi") "}", NULL, ""},
+        {"rendering is disabled", "{" APPLY "}", "{" ASKS("1Gi") "}",
+         "{'spec':{'webhookPvcRendering':'Disabled'}}", ""},
+        {"a missing StorageClass", "{" APPLY "}", "{" IN("none") ASKS("1Gi") "}", NULL,
          "the PVC has no StorageClass, or it does not exist"},
-        {"{" APPLY "}", "{" IN("") ASKS("1Gi") "}", NULL,
+        {"an empty StorageClass name", "{" APPLY "}", "{" IN("") ASKS("1Gi") "}", NULL,
          "the PVC has no StorageClass, or it does not exist"},
-        {"{" APPLY "}", "{" IN("down") ASKS("1Gi") "}", NULL, "no answer"},
+        {"the lookup fails", "{" APPLY "}", "{" IN("down") ASKS("1Gi") "}", NULL, "no answer"},
     };
 
     (void)state;
@@ -285,6 +298,7 @@ static void labelled_pvcs_are_completed_from_the_storage_profile(void **state)
         dc_autofree char *later =
             profile_for("UPDATE", rows[i].metadata, rows[i].spec, rows[i].config);
 
+        print_message("%s\n", rows[i].name);
         assert_string_equal(answer, rows[i].answer);
         assert_string_equal(later, "");
     }

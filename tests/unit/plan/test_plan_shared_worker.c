@@ -73,22 +73,25 @@ static void a_shared_pod_is_kept_while_other_pvcs_use_it(void **state)
 static void a_shared_pod_that_does_not_start_is_left_after_a_timeout(void **state)
 {
     static const struct {
+        const char *name;
         const char *reason;
         uint64_t since, wait;
     } rows[] = {
-        {"", 1000, 59000},
-        {"", 60000, 0},
-        {"WorkerUnschedulable", 0, 0},
-        {"WorkerNotStarted", 1000, 4000},
-        {"WorkerNotStarted", 5000, 0},
+        {"a new pod", "", 1000, 59000},
+        {"a pod that has not started for a minute", "", 60000, 0},
+        {"an unschedulable pod", "WorkerUnschedulable", 0, 0},
+        {"a container that has just failed to start", "WorkerNotStarted", 1000, 4000},
+        {"a container that has not started for five seconds", "WorkerNotStarted", 5000, 0},
         /* Another pod would not have the image either. */
-        {"WorkerImageNotPulled", 60000, 60000},
+        {"the image cannot be pulled", "WorkerImageNotPulled", 60000, 60000},
     };
 
     (void)state;
-    for (size_t i = 0; i < DC_LEN(rows); i++)
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        print_message("%s\n", rows[i].name);
         assert_int_equal(dc_shared_worker_start_ms(NOW, NOW - rows[i].since, rows[i].reason),
                          rows[i].wait);
+    }
     assert_int_equal(dc_shared_worker_progress_timeout_ms(NOW, NOW - 1000), 9000);
     assert_int_equal(dc_shared_worker_progress_timeout_ms(NOW, NOW - 10000), 0);
 }

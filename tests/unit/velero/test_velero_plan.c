@@ -154,29 +154,34 @@ static void each_verdict_changes_the_restored_pvc_accordingly(void **state)
 #define FINALIZERS(more) ",'finalizers':['kubernetes.io/pvc-protection'" more "]"
 #define HELD             FINALIZERS(",'" OURS "/populate-target-protection'")
     static const struct {
+        const char *name;
         enum dc_velero_verdict verdict;
         const char *claim, *from_backup, *want;
     } cases[] = {
-        {DC_VELERO_LEAVE, CLAIM(HELD, "'a':1", ""), CLAIM("", IMPORT, "Bound"),
-         CLAIM(FINALIZERS(""), "'a':1", "")},
-        {DC_VELERO_WITHOUT_SOURCE, CLAIM(MANAGED, FILLED, ""), CLAIM("", FILLED, "Bound"),
+        {"Decant's finalizer is removed", DC_VELERO_LEAVE, CLAIM(HELD, "'a':1", ""),
+         CLAIM("", IMPORT, "Bound"), CLAIM(FINALIZERS(""), "'a':1", "")},
+        {"the source is removed from the spec and its managers", DC_VELERO_WITHOUT_SOURCE,
+         CLAIM(MANAGED, FILLED, ""), CLAIM("", FILLED, "Bound"),
          CLAIM(",'managedFields':[{'manager':'kubectl','fieldsV1':{'f:spec':{'f:size':{}}}}]",
                "'volumeName':'v','size':1", "")},
-        {DC_VELERO_FILL,
+        {"a PVC that had data is populated again", DC_VELERO_FILL,
          CLAIM(NOTES(FROM("EmptyVolume") ",'protection.decant.dev/lineage':'x'"),
                "'volumeName':'v'", ""),
          CLAIM("", FILLED, "Bound"), CLAIM(NOTES(HAD_DATA), IMPORT, "")},
-        {DC_VELERO_FILL, CLAIM(NOTES(FROM("VolumeSnapshot/s")), "", ""),
-         CLAIM("", IMPORT, "Pending"), CLAIM(NOTES(FROM("VolumeSnapshot/s")), IMPORT, "")},
-        {DC_VELERO_KEEP, CLAIM(NOTES(FROM("EmptyVolume")), FILLED, ""),
-         CLAIM("", FILLED, "Bound"),
+        {"a pending PVC keeps its origin", DC_VELERO_FILL,
+         CLAIM(NOTES(FROM("VolumeSnapshot/s")), "", ""), CLAIM("", IMPORT, "Pending"),
+         CLAIM(NOTES(FROM("VolumeSnapshot/s")), IMPORT, "")},
+        {"the PV is kept and accepted", DC_VELERO_KEEP,
+         CLAIM(NOTES(FROM("EmptyVolume")), FILLED, ""), CLAIM("", FILLED, "Bound"),
          CLAIM(NOTES(HAD_DATA ",'" DC_ANNOTATION_ACCEPT_VOLUME "':'v'"),
                IMPORT ",'volumeName':'v','size':1", "")},
-        {DC_VELERO_FROM_SNAPSHOT, CLAIM("", "'dataSource':{'name':'s'}", ""),
-         CLAIM("", FILLED, "Bound"), CLAIM(NOTES(FROM("VolumeSnapshot/s")), IMPORT, "")},
-        {DC_VELERO_EMPTY, CLAIM("", "", ""), CLAIM("", FILLED, "Bound"),
-         CLAIM(NOTES(FROM("EmptyVolume")), IMPORT, "")},
-        {DC_VELERO_LEAVE, CLAIM("", "", ""), CLAIM(OF_DV, PASSING, "Bound"),
+        {"a restore from a snapshot is recorded", DC_VELERO_FROM_SNAPSHOT,
+         CLAIM("", "'dataSource':{'name':'s'}", ""), CLAIM("", FILLED, "Bound"),
+         CLAIM(NOTES(FROM("VolumeSnapshot/s")), IMPORT, "")},
+        {"an empty volume is recorded", DC_VELERO_EMPTY, CLAIM("", "", ""),
+         CLAIM("", FILLED, "Bound"), CLAIM(NOTES(FROM("EmptyVolume")), IMPORT, "")},
+        {"a DataVolume's PVC is marked as populated", DC_VELERO_LEAVE, CLAIM("", "", ""),
+         CLAIM(OF_DV, PASSING, "Bound"),
          CLAIM(",'annotations':{'cdi.kubevirt.io/storage.populatedFor':'c'}", "", "")},
     };
 
@@ -185,10 +190,11 @@ static void each_verdict_changes_the_restored_pvc_accordingly(void **state)
         dc_autojson json_t *claim = parse(cases[i].claim), *from = parse(cases[i].from_backup);
         dc_autojson json_t *want = parse(cases[i].want);
 
+        print_message("%s\n", cases[i].name);
         assert_true(dc_velero_change_claim(claim, from, cases[i].verdict));
         if (!json_equal(claim, want)) {
             dc_autofree char *got = dc_json_text(claim);
-            fail_msg("case %zu: %s", i, got);
+            fail_msg("%s: %s", cases[i].name, got);
         }
     }
 }
