@@ -595,13 +595,19 @@ static void refuse_a_modified_copy(void)
     assert_string_equal(sim_content(get_claim("data-db-0")), "first");
 }
 
+/* Returns the name of the new snapshot. */
+static const char *request_backup(const json_t *schedule, const char *request)
+{
+    sim_patch(schedule, "{spec: {backupRequest: %s}}", request);
+    sim_await(dc_json_text_is(sim_latest(schedule), "status.lastRequest.name", request));
+    return dc_json_str(sim_latest(schedule), "status.lastRequest.snapshotName");
+}
+
 static const char *back_up_content(const json_t *schedule, const char *request,
                                    const char *content)
 {
     write_both(content);
-    sim_patch(schedule, "{spec: {backupRequest: %s}}", request);
-    sim_await(dc_json_text_is(sim_latest(schedule), "status.lastRequest.name", request));
-    const char *name = dc_json_str(sim_latest(schedule), "status.lastRequest.snapshotName");
+    const char *name = request_backup(schedule, request);
 
     sim_await(dc_ws_get_copy_phase(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, name)) ==
               DC_WS_COPY_STORED);
@@ -651,6 +657,40 @@ static void back_up_and_expire(void)
     assert_int_equal(sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS), n);
     assert_false(has_backup(export, first));
     assert_true(has_backup(export, second));
+}
+
+static void keep_running_while_the_bucket_is_unusable(void)
+{
+    prepare(LOCAL_PATH);
+    prepare_backups(NS);
+    sim_bucket_is.denies = true;
+    const char *pod = sim_uid(sim_get(DC_KUBE_POD, NS, "db-0"));
+    const json_t *schedule = create_snapshot("db", SET ", schedule: '0 1 * * *'");
+    const json_t *export = create_export(NS, "db", WORKLOAD, "db", to_bucket("db"));
+
+    sim_await(export_is(export, "Scheduled", "AccessDenied"));
+    const char *name = request_backup(schedule, "a");
+
+    sim_await(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, name));
+    expect_end(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, name), "DestinationNotWritable");
+    sim_run_for(3 * SIM_HOUR);
+    assert_non_null(dc_json_at(sim_latest(schedule), "status.lastScheduleTime"));
+    assert_string_equal(sim_uid(sim_get(DC_KUBE_POD, NS, "db-0")), pod);
+
+    /* The export still reports the error when the next backup is requested. */
+    sim_bucket_is.denies = false;
+    back_up_content(schedule, "b", "first");
+
+    /* Neither another unusable bucket nor a failing retention prevents backups. */
+    sim_patch(export, "{spec: {snapshotsToKeep: 1, fullEvery: 1}}");
+    sim_bucket_is.denies_deletes = true;
+    back_up_content(schedule, "c", "second");
+    sim_await(export_is(export, "Scheduled", "AccessDenied"));
+    const json_t *other = create_export(NS, "other", WORKLOAD, "db", to_bucket("a//b"));
+
+    sim_await(export_is(other, "Scheduled", "InvalidDestination"));
+    name = request_backup(schedule, "d");
+    sim_await(has_backup(export, name));
 }
 
 /* Each edit is made at noon, and leaves a run in the morning that has not taken place. */
@@ -727,6 +767,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(change_the_workload_while_provisioning, .max_runs = 3),
     SCENARIO(give_up_a_slow_copy, .max_runs = 3),
     SCENARIO(back_up_and_expire, .max_runs = 3),
+    SCENARIO(keep_running_while_the_bucket_is_unusable, .max_runs = 3),
     SCENARIO(wait_for_the_next_run_after_an_edit, .max_runs = 1),
     INCIDENTS(LIST)};
 

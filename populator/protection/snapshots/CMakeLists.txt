@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(snapshots CONVERSION
-    SOURCES copies/copy_requests.c copies/copy_state.c copies/record_workloads.c
-        copies/stop.c copies/stop_plan.c
+    SOURCES copies/copy_requests.c copies/copy_state.c copies/destination_check.c
+        copies/record_workloads.c copies/stop.c copies/stop_plan.c
         controller.c expiry.c find_hooks.c group_plan.c hook_state.c initial_status.c objects.c
         ownership.c plan.c read_source.c retention.c run_hooks.c schedule.c schedule_check.c
         schedule_plan.c snapshot.c snapshot_limit.c volume_plan.c

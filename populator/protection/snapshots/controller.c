@@ -165,12 +165,12 @@ static bool has_other_phase(const json_t *old, const json_t *now)
     return !dc_json_text_is(old, "status.phase", dc_json_text_or_empty(now, "status.phase"));
 }
 
-/* A stored backup can release the last copy of a PVC. */
-static bool has_other_backups(const json_t *old, const json_t *now)
+/* A stored backup can release the last copy of a PVC, and a write error delays a stop. */
+static bool export_change_is_relevant(const json_t *old, const json_t *now)
 {
     const json_t *backups = dc_json_at(now, "status.snapshots");
 
-    return has_other_phase(old, now) ||
+    return has_other_phase(old, now) || dc_json_at(old, "status.writeError") ||
            dc_json_has_condition(old, "Intact") != dc_json_has_condition(now, "Intact") ||
            (backups && !json_equal(backups, dc_json_at(old, "status.snapshots")));
 }
@@ -192,7 +192,7 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_STORAGECLASS},
     {.kind = DC_KUBE_CSIDRIVER},
     {.kind = DC_KUBE_WORKLOADRESTORE, .matters = has_other_phase},
-    {.kind = DC_KUBE_VOLUMEEXPORT, .matters = has_other_backups},
+    {.kind = DC_KUBE_VOLUMEEXPORT, .matters = export_change_is_relevant},
 };
 
 const struct dc_controller dc_snapshots_controller = {

@@ -103,6 +103,9 @@ static void plan_schedule(struct scene *s)
         o.locked = memset(long_name, 'x', sizeof long_name - 1);
     dc_ex_plan_schedule(&o, &p);
     assert_non_null(memchr(p.message, 0, sizeof p.message));
+    if (p.action != DC_EX_SCHEDULE_NO_ACTION || !o.failure[0])
+        assert_int_equal(p.needs_url, p.action == DC_EX_SCHEDULE_CREDENTIALS ||
+                                          p.action == DC_EX_SCHEDULE_RESERVE);
     scene_add(s, true, "%s %s", actions[p.action], p.reason);
     scene_add(s, p.is_good, "good");
     scene_add(s, dc_ex_may_delete_backups(&o, dc_json_bool(s->objects, "recovering")), "prune");

@@ -6,6 +6,7 @@
 #include "lib/scene_server.h"
 
 #include "runtime/move_names.h"
+#include "runtime/names.h"
 #include "snapshots/copies/stop.h"
 #include "snapshots/copies/stop_plan.h"
 
@@ -44,6 +45,14 @@
 // clang-format on
 #define RIVAL "other.status={'stopped':true,'volumes':[{'claimName':'data'}]} other.kind="
 
+// clang-format off
+#define UNWRITABLE \
+    "s.metadata.labels={'" DC_LABEL_SCHEDULE "':'daily'} " \
+    "daily.kind=WorkloadSnapshot daily.status.startingSnapshot=s e.kind=VolumeExport " \
+    "e.spec={'source':{'kind':'WorkloadSnapshot','name':'daily'},'destination':{}} " \
+    "e.status={'writeError':{'snapshotName':'s'},'conditions':[{'type':'Stalled','status':'True'}]} "
+// clang-format on
+
 #define STOPS           "copy.phase=Stopping stopped=true"
 #define FINISHES        "copy.phase=Finished stopped=false"
 #define REFUSES(reason) "copy.phase=Finished copy.failure=" reason
@@ -78,6 +87,12 @@ static const struct scene_case nothing_stops_until_every_check_has_passed[] = {
      STOPS},
     {"the node is unreachable", "node.spec.taints=[{'key':'node.kubernetes.io/unreachable'}]",
      REFUSES("NodeNotReady")},
+    {"the bucket is not writable", UNWRITABLE, REFUSES("DestinationNotWritable")},
+    {"that error is older than the snapshot", UNWRITABLE "e.status.writeError.snapshotName=r",
+     "copy.phase=Provisioning"},
+    {"that error is transient", UNWRITABLE "e.status.conditions=[]", "copy.phase=Provisioning"},
+    {"that export is being deleted", UNWRITABLE "e" DELETING, STOPS},
+    {"only the label links them", UNWRITABLE "daily.status=null", STOPS},
     {"a restore has stopped the workload", RIVAL "WorkloadRestore", "copy.phase=Waiting"},
     {"another snapshot has stopped it", RIVAL "WorkloadSnapshot", "copy.phase=Waiting"},
 };

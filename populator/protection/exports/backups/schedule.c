@@ -44,6 +44,8 @@
 struct scheduled_export_state {
     struct dc_ex_bucket bucket;
     struct dc_ex_failure failure;
+    /* The schedule's latest snapshot when `failure` was last retried ahead of time. */
+    char retried_for[DC_SCHEDULED_NAME_SIZE];
     struct dc_ex_sync sync;
 
     enum dc_ex_url url;
@@ -436,6 +438,37 @@ static void handle_reservation_response(struct dc_view *v, const json_t *export,
         (void)snprintf(s->rival, sizeof s->rival, "%s", is->owner);
 }
 
+/*
+ * A new snapshot does not stop its workload while status.writeError is set. The cause may have
+ * been fixed since the last attempt, so retry at once.
+ */
+static void retry_for_new_snapshot(struct dc_view *v, const json_t *schedule,
+                                   struct scheduled_export_state *s)
+{
+    const json_t *taken = schedule ? dc_scheduled_members(v, schedule) : NULL;
+    const char *latest = dc_json_text_or_empty(
+        json_array_get(taken, json_array_size(taken) - 1), "metadata.name");
+
+    if (strcmp(latest, s->retried_for) == 0)
+        return;
+    (void)snprintf(s->retried_for, sizeof s->retried_for, "%s", latest);
+    s->failure.retry_s = 0;
+}
+
+/* Keeps the previous error while an attempt is pending, as after a restart. */
+static void report_write_error(const json_t *export, const struct scheduled_export_state *s,
+                               struct dc_outcome *out)
+{
+    json_t *previous = dc_json_at(export, "status.writeError");
+
+    if (s->failure.reason[0] && s->failure.retry_s > 0)
+        out->incomplete |= !dc_json_put(
+            out->status, "writeError",
+            json_pack("{ss ss}", "message", s->failure.text, "snapshotName", s->retried_for));
+    else if (previous)
+        out->incomplete |= !dc_json_put(out->status, "writeError", json_incref(previous));
+}
+
 /* --- The RoleBinding --- */
 
 /*
@@ -556,11 +589,12 @@ static void follow_schedule(struct dc_view *v, const json_t *export,
                                 .has_credentials = s->bucket.has_credentials,
                                 .url = s->url,
                                 .failure = s->failure.reason,
-                                .failure_text = s->failure.text,
-                                .retry_s = s->failure.retry_s};
+                                .failure_text = s->failure.text};
     const json_t *schedule = observe_schedule(v, export, problem, &o);
     const json_t *newest = find_next_snapshot(v, schedule, child ? NULL : export);
 
+    retry_for_new_snapshot(v, schedule, s);
+    o.retry_s = s->failure.retry_s;
     dc_set_status(out, begin_status(export, schedule, child, s));
     json_t *list = json_object_get(out->status, "snapshots");
     DC_AUTO(dc_ex_drill_done)
@@ -600,6 +634,8 @@ static void follow_schedule(struct dc_view *v, const json_t *export,
     const bool waits = waits_for_crd(v, export, &plan, out);
     report_plan(v, export, newest,
                 plan.action == DC_EX_SCHEDULE_END && o.child != DC_EX_CHILD_DONE, &plan, out);
+    if (plan.needs_url)
+        report_write_error(export, s, out);
     out->is_failing = dc_json_has_condition(schedule, "Stalled");
     dc_ex_report_child_wait(&s->waits, child, out);
     dc_ex_drill_report(&drill, out);

@@ -98,6 +98,7 @@ struct dc_ex_schedule_plan {
     enum dc_ex_schedule_action action; /* Taken after the status has been stored. */
     int64_t wake_s;                    /* When to reconcile again if there is no action. */
     const char *storing;               /* The name for status.storing (borrowed), or "". */
+    bool needs_url;                    /* Nothing can be stored until the URL is reserved. */
     bool is_good;
     const char *reason; /* Static, or borrowed from the observation. */
     char message[DC_EX_SCHEDULE_TEXT];

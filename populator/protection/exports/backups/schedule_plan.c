@@ -186,6 +186,7 @@ void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_
         ret->storing = o->storing;
     else if (wanted == DC_EX_SCHEDULE_STORE)
         ret->storing = o->next;
+    ret->needs_url = wanted == DC_EX_SCHEDULE_CREDENTIALS || wanted == DC_EX_SCHEDULE_RESERVE;
     describe_health(o, failed, ret);
     if (o->now_s <= o->deadline_s)
         ret->wake_s = o->deadline_s + 1;

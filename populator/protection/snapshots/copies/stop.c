@@ -12,6 +12,7 @@
 #include "runtime/frame/cached_pod.h"
 #include "runtime/schedule/schedule.h"
 #include "snapshots/copies/copied_volume.h"
+#include "snapshots/copies/destination_check.h"
 #include "snapshots/copies/stop_plan.h"
 #include "workloads/field_managers.h"
 #include "workloads/lock.h"
@@ -85,6 +86,7 @@ static void observe_caches(struct dc_view *v, struct dc_ws_stop_facts *f)
     f->are_copies_provisioned = true;
     if (dc_json_bool(f->snapshot, "status.stopped"))
         return;
+    dc_ws_check_destinations(v, f->snapshot, &f->verdict);
     json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, each)
         if (dc_ws_is_copied(each) && !dc_ws_observe_copy(v, f->snapshot, each).is_provisioned)
             f->are_copies_provisioned = false;

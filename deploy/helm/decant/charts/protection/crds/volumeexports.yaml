@@ -517,6 +517,12 @@ spec:
                         number: {type: integer, format: int64, description: Sequence number. Later snapshots have higher numbers.}
                 givenUp: *taken
                 readError: {type: string, maxLength: 64, description: "The reason why the backups could not be read at the last check, such as DestinationNotFound or SecretNotFound."}
+                writeError:
+                  type: object
+                  description: "Set while no backup can be stored. Meanwhile, the schedule does not stop its workload."
+                  properties:
+                    message: {type: string, maxLength: 512, description: "The error of the last attempt."}
+                    snapshotName: {type: string, maxLength: 253, description: "The latest snapshot at that time."}
                 timeZone: {type: string, maxLength: 64, description: "Time zone of the schedule, which also applies to drills and retention periods."}
                 unfinished:
                   type: array
