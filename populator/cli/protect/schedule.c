@@ -42,6 +42,7 @@ struct schedule {
     size_t n;
     uint64_t began_ns;
     bool was_manual; /* The schedule existed, and ran only on request. */
+    bool has_warned; /* A failure of an earlier run has been printed. */
     enum copy_exit code;
 };
 
@@ -520,6 +521,21 @@ static void report_failure(struct schedule *c, size_t i, const json_t *condition
         (void)dc_fail(err, DC_PRECONDITION, 0, "nothing was set up");
 }
 
+/*
+ * Whether only the next run can clear this Stalled condition. With SourceNotReady, an export
+ * repeats that of its schedule.
+ */
+static bool is_about_earlier_run(const json_t *stalled)
+{
+    static const char *const reasons[] = {"LastFailed", "Incomplete", "Overdue",
+                                          "SourceNotReady"};
+
+    for (size_t i = 0; i < DC_LEN(reasons); i++)
+        if (dc_json_text_is(stalled, "reason", reasons[i]))
+            return true;
+    return false;
+}
+
 /* Returns the condition that needs the user's attention, or NULL. */
 static const json_t *find_blocking_condition(const struct schedule *c, const json_t *object)
 {
@@ -528,8 +544,20 @@ static const json_t *find_blocking_condition(const struct schedule *c, const jso
 
     if (dc_json_text_is(busy, "reason", "NoAgent") && dc_clock_ns() - c->began_ns > NO_AGENT_NS)
         return busy;
+    if (is_about_earlier_run(stalled))
+        return NULL;
     /* The Secrets were checked earlier, so SecretNotFound means that one is unusable. */
     return !stalled && dc_json_text_is(busy, "reason", "SecretNotFound") ? busy : stalled;
+}
+
+static void warn_about_earlier_run(struct schedule *c, const json_t *object)
+{
+    const json_t *stalled = cli_get_condition(object, "Stalled");
+
+    if (c->has_warned || !c->session->settings->cron || !is_about_earlier_run(stalled))
+        return;
+    c->has_warned = true;
+    cli_notify(c->session, "warning: %s", dc_json_text_or_empty(stalled, "message"));
 }
 
 static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc_err *err)
@@ -551,6 +579,7 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
             report_failure(c, i, stalled, err);
             return CLI_FAILED;
         }
+        warn_about_earlier_run(c, object);
         if (!busy &&
             (dc_json_bool(object, "status.checkingSource") ||
              dc_json_text_is(cli_get_condition(object, "Intact"), "reason", "NotRead"))) {
