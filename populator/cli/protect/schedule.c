@@ -346,6 +346,26 @@ static void suggest_change(const struct schedule *c, const json_t *stored,
     dc_err_append(err, " %s", c->session->kubectl_options);
 }
 
+/*
+ * Appends the command that removes one of the two objects. Without its only export, a schedule
+ * would keep taking snapshots, and perhaps stop its workload, so it is removed too.
+ */
+static void append_remove_command(const struct schedule *c, enum dc_kube_kind kind,
+                                  struct dc_err *err)
+{
+    struct cli_session *s = c->session;
+    dc_autojson json_t *schedule = NULL, *exports = NULL;
+
+    (void)cli_get(s, DC_KUBE_WORKLOADSNAPSHOT, c->name, &schedule, &(struct dc_err){0});
+    if (schedule && cli_find_schedule_exports(s, c->name, &exports, &(struct dc_err){0}) == 0 &&
+        json_array_size(exports) <= 1)
+        dc_err_append(err, "kubectl decant schedule %s --remove %s", c->name,
+                      s->kubectl_options);
+    else
+        dc_err_append(err, "kubectl delete %s %s %s", dc_kube_resource(kind)->plural, c->name,
+                      s->kubectl_options);
+}
+
 /* An export's destination is immutable, and two exports must not share a URL. */
 static int refuse_other_destination(const struct schedule *c, const json_t *wanted,
                                     const json_t *stored, struct dc_err *err)
@@ -353,11 +373,14 @@ static int refuse_other_destination(const struct schedule *c, const json_t *want
     const char *url = dc_json_text_or_empty(stored, "spec.destination.s3.url");
     const char *options = c->session->kubectl_options;
 
-    if (json_array_size(dc_json_at(stored, "status.snapshots")) == 0)
-        return dc_fail(err, DC_EXISTS, 0,
-                       "VolumeExport %s already exists with different settings. It has no "
-                       "backups. To replace it, first run: kubectl delete volumeexports %s %s",
-                       c->name, c->name, options);
+    if (json_array_size(dc_json_at(stored, "status.snapshots")) == 0) {
+        (void)dc_fail(err, DC_EXISTS, 0,
+                      "VolumeExport %s already exists with different settings. It has no "
+                      "backups. To replace it, first run: ",
+                      c->name);
+        append_remove_command(c, DC_KUBE_VOLUMEEXPORT, err);
+        return -1;
+    }
     if (dc_json_text_is(wanted, "spec.destination.s3.url", url))
         return dc_fail(err, DC_EXISTS, 0,
                        "the backups at this URL use another --secret, --ca-config-map or "
@@ -512,13 +535,14 @@ static void report_failure(struct schedule *c, size_t i, const json_t *condition
     report_cause(c->session, condition);
     if (!c->created[i] || (c->session->settings->cron &&
                            !dc_json_text_is(condition, "reason", "CannotSnapshot") &&
-                           !dc_json_text_is(condition, "reason", "InvalidSchedule")))
+                           !dc_json_text_is(condition, "reason", "InvalidSchedule"))) {
         (void)dc_fail(err, DC_PRECONDITION, 0,
-                      "%s %s continues once that is fixed. To use other options, first run: "
-                      "kubectl delete %s %s %s",
-                      r->kind, c->name, r->plural, c->name, c->session->kubectl_options);
-    else if (delete_created_objects(c, err) == 0)
+                      "%s %s continues once that is fixed. To use other options, first run: ",
+                      r->kind, c->name);
+        append_remove_command(c, c->manifests[i].kind, err);
+    } else if (delete_created_objects(c, err) == 0) {
         (void)dc_fail(err, DC_PRECONDITION, 0, "nothing was set up");
+    }
 }
 
 /*
