@@ -19,6 +19,7 @@
 #include "copy/report.h"
 #include "kube/object.h"
 #include "kube/resource.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 
 /* --- Building the manifests --- */
 
@@ -142,9 +143,10 @@ static json_t *find_source(struct cli_operation *p, const char *name, bool is_ba
     if (is_backup || (!snapshot && !target)) {
         (void)dc_fail(
             err, DC_NOT_FOUND, 0,
-            "%s %s does not exist in namespace %s. To list them, run: kubectl decant %s %s",
+            "%s %s does not exist in namespace %s%s. To list them, run: kubectl decant %s %s",
             is_backup ? "backup" : "WorkloadSnapshot or backup", name, s->ns,
-            is_backup ? "backups list" : "snapshots", s->kubectl_options);
+            dc_advise_on_removed_schedule(name), is_backup ? "backups list" : "snapshots",
+            s->kubectl_options);
         return NULL;
     }
     if (dc_json_str(snapshot, "spec.schedule") && p->settings->dry_run)

@@ -10,6 +10,7 @@
 #include "restores/backup.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 #include "snapshots/lineage.h"
 
 #define LET_IT_STOP "set targetReadinessPolicy: StopTarget (--stop), and try again"
@@ -74,10 +75,17 @@ static bool check_snapshot(const json_t *restore, const json_t *snapshot,
     const char *name = dc_json_text_or_empty(restore, "spec.snapshotName");
 
     if (!snapshot)
-        return dc_wr_refuse(r, "SnapshotNotFound",
-                            "WorkloadSnapshot %s does not exist in this namespace; correct "
-                            "spec.snapshotName, and create the restore again",
-                            name);
+        return dc_wr_refuse(
+            r, "SnapshotNotFound",
+            "WorkloadSnapshot %s does not exist in this namespace%s. To list the "
+            "snapshots, run: kubectl get workloadsnapshots -n %s",
+            name, dc_advise_on_removed_schedule(name), dc_namespace(restore));
+    if (dc_json_text_is(snapshot, "status.copy.phase", "Stored"))
+        return dc_wr_refuse(
+            r, "SnapshotNotReady",
+            "the data of WorkloadSnapshot %s is only in a bucket, so restore it as "
+            "a backup%s",
+            name, dc_advise_on_removed_schedule(name));
     if (dc_json_str(snapshot, "spec.schedule"))
         return dc_wr_refuse(
             r, "SnapshotNotReady",

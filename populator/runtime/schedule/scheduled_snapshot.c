@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "base/num.h"
+#include "base/time/retention.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
 
@@ -27,6 +28,14 @@ const char *dc_scheduled_name(const char *schedule, int64_t due_s,
         (void)strftime(text, sizeof text, TIME_FORMAT, &tm);
     (void)snprintf(ret, DC_SCHEDULED_NAME_SIZE, "%.200s-%s", schedule, text);
     return ret;
+}
+
+const char *dc_advise_on_removed_schedule(const char *name)
+{
+    return dc_retention_parse_name_time(name) > 0
+               ? ". If it is a backup of a removed schedule, first set that schedule up again "
+                 "with the same name and bucket"
+               : "";
 }
 
 /* Return the time in a name from dc_scheduled_name(), or 0 for any other name. */

@@ -21,6 +21,11 @@
  */
 const char *dc_scheduled_name(const char *schedule, int64_t due_s,
                               char ret[DC_SCHEDULED_NAME_SIZE]);
+/*
+ * For the name of a snapshot that cannot be restored, return a sentence that starts with ". ",
+ * or "" if the name is not of that form. Only a VolumeExport tells a restore the bucket.
+ */
+const char *dc_advise_on_removed_schedule(const char *name);
 
 /*
  * Whether the snapshot was taken by this schedule, and not by an earlier one of the same name.

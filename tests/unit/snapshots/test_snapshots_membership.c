@@ -191,6 +191,13 @@ static void a_time_beyond_the_calendar_is_left_out_of_the_name(void **state)
     assert_string_equal(dc_scheduled_name("db", INT64_MAX, name), "db-");
 }
 
+static void only_a_scheduled_name_suggests_a_removed_schedule(void **state)
+{
+    (void)state;
+    assert_string_not_equal(dc_advise_on_removed_schedule("db-19700101-000001"), "");
+    assert_string_equal(dc_advise_on_removed_schedule("monday"), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -200,6 +207,7 @@ int main(void)
         cmocka_unit_test(a_requested_snapshot_is_awaited_until_it_is_stored),
         cmocka_unit_test(no_partial_list_is_returned_without_memory),
         cmocka_unit_test(a_time_beyond_the_calendar_is_left_out_of_the_name),
+        cmocka_unit_test(only_a_scheduled_name_suggests_a_removed_schedule),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
