@@ -2,8 +2,10 @@
 /* cli/common/storage_warnings.c - warns about retained copies and unreliable snapshots. */
 #include "cli/common/storage_warnings.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
+#include "base/time/clock.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
 #include "runtime/storage/private_storage.h"
@@ -97,4 +99,27 @@ void cli_warn_about_storage(struct cli_session *s, const json_t *claim)
     if (needs_test)
         cli_notify(s, "an administrator can find out with: " CLI_CLASS_TEST_COMMAND,
                    dc_name(class));
+}
+
+void cli_advise_stopped_copy(const struct cli_session *s, const struct cli_copy_advice *a)
+{
+    const char *options = s->kubectl_options, *class = s->settings->storage_class;
+    char name[64];
+
+    /* The name must be new, because a restore would replace an existing PVC. */
+    (void)snprintf(name, sizeof name, "%.40s-%" PRId64, a->claim, dc_clock_wall_ms() / 1000);
+    cli_notify(
+        s, "to let Decant stop the workload, copy PVC %s and start the workload again, %srun:",
+        a->claim, a->waiting_name ? "interrupt this command and " : "");
+    if (a->waiting_name)
+        fprintf(stderr, "  kubectl delete %s %s %s\n", a->waiting_kind, a->waiting_name,
+                options);
+    fprintf(stderr, "  kubectl decant snapshot pvc/%s --stop --name %s -w %s\n", a->claim, name,
+            options);
+    fprintf(stderr, "  kubectl decant restore %s --to pvc/%s%s%s -w %s\n", name,
+            a->to ? a->to : name, class ? " --storage-class " : "", class ? class : "",
+            options);
+    fprintf(stderr, "  kubectl delete workloadsnapshot %s %s\n", name, options);
+    if (!a->to)
+        fprintf(stderr, "Then download PVC %s instead, and delete it.\n", name);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/common/storage_warnings.h - warns about StorageClasses whose snapshots are unreliable, or
- * whose backups leave PVs behind.
+ * cli/common/storage_warnings.h - warns about StorageClasses whose snapshots are missing or
+ * unreliable, or whose backups leave PVs behind.
  */
 #pragma once
 #include "cli/common/cluster_session.h"
@@ -29,6 +29,18 @@ struct cli_storage_warnings cli_find_storage_warnings(const json_t *class,
  * Prints the warnings for a PVC or volumeClaimTemplate, as far as the user may read its class.
  */
 void cli_warn_about_storage(struct cli_session *s, const json_t *claim);
+
+/* How to copy a PVC that is in use, on storage without snapshots. */
+struct cli_copy_advice {
+    const char *claim;
+    /* The name of the copy, or NULL for a temporary one that the user then downloads. */
+    const char *to;
+    /* The object that waits for the PVC, and has to be deleted first, or NULL. */
+    const char *waiting_kind, *waiting_name;
+};
+
+/* Prints the commands that stop the workload, copy its PVC, and start it again. */
+void cli_advise_stopped_copy(const struct cli_session *s, const struct cli_copy_advice *a);
 
 /* Like dc_class_may_keep_copies(), but reads the CSIDriver. */
 bool cli_class_may_keep_copies(struct cli_session *s, const json_t *class);

@@ -13,6 +13,7 @@
 #include "cli/common/manifests.h"
 #include "cli/common/pvc_status.h"
 #include "cli/common/stale_failure.h"
+#include "cli/common/storage_warnings.h"
 #include "cli/common/wait.h"
 #include "cli/populate/verify_content.h"
 #include "kube/object.h"
@@ -141,6 +142,27 @@ static enum cli_progress check_content(struct cli_population *p, const json_t *c
     return CLI_DONE;
 }
 
+/*
+ * A restore can take the place of a clone that waits for its source, unless it would have to
+ * cross namespaces or change more than the StorageClass.
+ */
+static void advise_on_used_source(struct cli_population *p, const struct cli_claim *c)
+{
+    const struct cli_settings *o = p->session.settings;
+
+    if (p->has_advised || strcmp(c->reason, "CloneSourceInUse") != 0 ||
+        !dc_json_text_is(p->spec, "source.kind", "PersistentVolumeClaim") ||
+        dc_json_at(p->spec, "source.namespace") || o->size > 0 || o->volume_mode > 0 ||
+        o->access_mode > 0)
+        return;
+    p->has_advised = true;
+    cli_advise_stopped_copy(
+        &p->session, &(struct cli_copy_advice){.claim = dc_json_str(p->spec, "source.name"),
+                                               .to = c->name,
+                                               .waiting_kind = "pvc",
+                                               .waiting_name = c->name});
+}
+
 static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct cli_population *p = arg;
@@ -168,6 +190,7 @@ static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_
             return check_content(p, claim, state, err);
     } else if (!cli_claim_has_failed(&c)) {
         p->stale_until_ns = 0;
+        advise_on_used_source(p, &c);
         cli_describe_claim(s, &c, state);
         if (cli_check_provisioning(s, &c, err) == 0)
             return CLI_WAITS;

@@ -22,6 +22,7 @@ struct cli_population {
     enum copy_exit code;
     bool has_no_agent; /* No node agent was available to inspect the source. */
     bool was_bound;    /* The PVC had its PV before this command started. */
+    bool has_advised;  /* The advice for a clone source that is in use has been printed. */
 
     /* Identifies the failure from before the retry, which is ignored for a limited time. */
     char stale_failure[CLI_FAILURE_ID_SIZE];

@@ -33,8 +33,6 @@ struct cli_formats cli_choose_formats(enum cli_format format, const char *file);
 /* --- The VolumeExport: download_export.c --- */
 
 struct cli_export {
-    /* Whether --snapshot could work with the PVC's storage. */
-    enum { CLI_SNAPSHOTS_UNKNOWN, CLI_SNAPSHOTS_POSSIBLE, CLI_SNAPSHOTS_UNSUPPORTED } snapshots;
     struct cli_session *session;
     const struct cli_settings *settings;
     const char *ns, *claim; /* Namespace and name of the PVC; borrowed. */
@@ -42,6 +40,8 @@ struct cli_export {
     struct cli_formats formats;
     bool created; /* This command created the VolumeExport, and should delete it. */
     bool refused; /* The controller has reported that the volume cannot be exported. */
+    /* The advice for a PVC that is in use has been printed. */
+    bool has_advised;
     /* Set once the export is ready. `ca` is NULL to use the system's CAs. */
     char *url, *token, *ca;
     uint64_t bytes;    /* The size of all volumes. */

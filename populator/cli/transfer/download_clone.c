@@ -9,12 +9,13 @@
 #include "base/time/clock.h"
 #include "cli/common/new_pvc.h"
 #include "cli/common/pvc_status.h"
+#include "cli/common/storage_warnings.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
 
 struct clone_wait {
     struct cli_session *session;
-    const char *name;
+    const char *name, *source;
 };
 
 /* Create an object that belongs to the export. Takes ownership of `object`. */
@@ -52,9 +53,10 @@ static enum cli_progress check_clone(void *arg, struct dc_buf *state, struct dc_
         return CLI_FAILED;
     }
     if (strcmp(c.reason, "CloneSourceInUse") == 0) {
-        (void)dc_fail(err, DC_PRECONDITION, 0,
-                      "this storage cannot copy a PVC that is in use. Stop its pods, and "
-                      "download it without --snapshot");
+        cli_advise_stopped_copy(w->session, &(struct cli_copy_advice){.claim = w->source});
+        (void)dc_fail(
+            err, DC_PRECONDITION, 0,
+            "nothing was downloaded, because this storage cannot copy a PVC that is in use");
         return CLI_FAILED;
     }
     cli_describe_claim(w->session, &c, state);
@@ -87,5 +89,7 @@ int cli_provide_download_clone(struct cli_session *s, const char *claim, const j
                          cli_make_pvc(&(struct cli_settings){.claim = name}, s->ns, &pvc),
                          export, err) != 0)
         return -1;
-    return cli_wait(s, check_clone, &(struct clone_wait){s, name}, 0, err) == CLI_DONE ? 0 : -1;
+    return cli_wait(s, check_clone, &(struct clone_wait){s, name, claim}, 0, err) == CLI_DONE
+               ? 0
+               : -1;
 }

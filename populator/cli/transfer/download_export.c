@@ -19,6 +19,7 @@
 #include "base/text/secret_text.h"
 #include "base/time/clock.h"
 #include "cli/common/preflight.h"
+#include "cli/common/storage_warnings.h"
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "cli/transfer/download_clone.h"
@@ -265,19 +266,28 @@ static uint64_t sum_volume_sizes(const json_t *export)
     return bytes;
 }
 
-/* Asks the cluster only once. */
-static bool can_snapshot(struct cli_export *e)
+/* Tells the user, once, how to download the PVC without stopping its pods by hand. */
+static void advise_on_used_claim(struct cli_export *e, const char *message)
 {
     dc_autojson json_t *claim = NULL;
 
-    if (e->snapshots == CLI_SNAPSHOTS_UNKNOWN) {
-        (void)cli_get(e->session, DC_KUBE_PVC, e->claim, &claim, &(struct dc_err){0});
-        e->snapshots =
-            cli_claim_lacks_csi(e->session, claim) || cli_lacks_snapshot_classes(e->session)
-                ? CLI_SNAPSHOTS_UNSUPPORTED
-                : CLI_SNAPSHOTS_POSSIBLE;
+    if (e->has_advised)
+        return;
+    e->has_advised = true;
+    (void)cli_get(e->session, DC_KUBE_PVC, e->claim, &claim, &(struct dc_err){0});
+    if (!cli_claim_lacks_csi(e->session, claim) && !cli_lacks_snapshot_classes(e->session)) {
+        cli_notify(e->session, "%s. To download it while it is in use, add --snapshot",
+                   message);
+        return;
     }
-    return e->snapshots == CLI_SNAPSHOTS_POSSIBLE;
+    cli_notify(
+        e->session,
+        "%s. Its storage has no snapshots, so the download begins when you stop those pods",
+        message);
+    cli_advise_stopped_copy(e->session,
+                            &(struct cli_copy_advice){.claim = e->claim,
+                                                      .waiting_kind = "volumeexport",
+                                                      .waiting_name = e->name});
 }
 
 static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc_err *err)
@@ -307,16 +317,15 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
         (void)dc_fail(err, DC_PRECONDITION, 0, "%s", dc_json_text_or_empty(ready, "message"));
         return CLI_FAILED;
     }
-    if (!ready || dc_json_text_is(ready, "reason", "Starting"))
+    const bool is_in_use = dc_json_text_is(ready, "reason", "SourceInUse");
+
+    if (is_in_use)
+        advise_on_used_claim(e, dc_json_text_or_empty(ready, "message"));
+    if (!ready || is_in_use || dc_json_text_is(ready, "reason", "Starting"))
         cli_describe_step(state, ready ? dc_json_text_or_empty(ready, "message")
                                        : "waiting for the controller");
     else
         cli_describe_condition(ready, state);
-    if (dc_json_text_is(ready, "reason", "SourceInUse"))
-        (void)dc_buf_adds(state, can_snapshot(e)
-                                     ? ". To download it while it is in use, add --snapshot"
-                                     : ". Its storage has no snapshots, so the download begins "
-                                       "when you stop those pods");
     return CLI_WAITS;
 }
 
