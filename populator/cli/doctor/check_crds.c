@@ -61,18 +61,18 @@ static bool is_disabled(const struct cli_observation *s, enum dc_kube_kind kind)
     return cli_is_feature_disabled(s->object[CLI_DEPLOYMENT].body, dc_get_feature(kind));
 }
 
+#define UPGRADE \
+    "Helm does not upgrade CRDs. In the source of this version of Decant, run: kubectl apply "
+
 static const char *advise_on_crd(const struct cli_observation *s, enum dc_kube_kind kind)
 {
     if (!cli_is_installed_by_helm(s) || kind == DC_KUBE_VMEXPORT)
         return cli_install_advice(s);
     if (is_in_group(kind, DC_KUBE_GROUP) && is_disabled(s, DC_KUBE_VOLUMEEXPORT))
-        return "kubectl apply -f deploy/helm/decant/charts/crds/crds (of this version of "
-               "Decant): Helm does not upgrade CRDs";
-    return is_in_group(kind, "cdi.kubevirt.io")
-               ? "kubectl apply -f deploy/helm/decant/charts/cdi/crds (of this version of "
-                 "Decant): Helm does not upgrade CRDs"
-               : "kubectl apply -k deploy/crds (of this version of Decant): Helm does not "
-                 "upgrade CRDs";
+        return UPGRADE "-f deploy/helm/decant/charts/crds/crds";
+    return is_in_group(kind, "cdi.kubevirt.io") ? UPGRADE
+               "-f deploy/helm/decant/charts/cdi/crds"
+                                                : UPGRADE "-k deploy/crds";
 }
 
 /* --- CRDs --- */
@@ -225,7 +225,8 @@ void cli_check_optional_controllers(const struct cli_observation *s, struct cli_
 
 /* --- The gateway's webhook and APIService --- */
 
-#define REMOVE "kubectl delete -k deploy/cdi/virtctl, or set cdi.enabled=false in the chart"
+#define REMOVE \
+    "set cdi.enabled=false in the chart, or run: kubectl delete -k deploy/cdi/virtctl"
 
 static bool lacks_ca_bundle(const json_t *configuration)
 {

@@ -19,8 +19,9 @@
 #include "kube/yaml_parse.h"
 #include "runtime/features.h"
 
-#define APPLY \
-    "kubectl apply -k build/registry, or your own kustomization, of this version of Decant"
+#define APPLY                                                                       \
+    "apply your kustomization for this version of Decant, as in: kubectl apply -k " \
+    "build/registry"
 
 bool cli_check_response(const struct cli_api_call *q, const char *topic, const char *what,
                         const char *advice, struct cli_findings *f)

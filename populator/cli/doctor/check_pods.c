@@ -94,8 +94,8 @@ void cli_check_controller(const struct cli_observation *s, struct cli_findings *
 {
     const struct cli_api_call *q = &s->object[CLI_LEASE];
     dc_autofree char *logs =
-        dc_asprintf("kubectl logs -n %s -l app.kubernetes.io/name=decant-controller shows why; "
-                    "a wrong clock on this machine also causes this result",
+        dc_asprintf("unless the clock of this computer is wrong, see why with: kubectl logs -n "
+                    "%s -l app.kubernetes.io/name=decant-controller",
                     s->ns);
     char what[300], age[CLI_AGE_TEXT];
 
@@ -229,8 +229,8 @@ static bool check_node(const struct cli_observation *s, const json_t *node, size
     const struct agent_sets sets = count_agent_sets(s);
     const json_t *pod = find_agent_on_node(s->list[CLI_PODS].body, name);
     dc_autofree char *advice =
-        dc_asprintf("kubectl describe daemonset -n %s decant-node; volumes on this node's "
-                    "local disks cannot be populated",
+        dc_asprintf("volumes on this node's local disks cannot be populated. For details, run: "
+                    "kubectl describe daemonset -n %s decant-node",
                     s->ns);
 
     if (!dc_json_has_condition(node, "Ready")) {
@@ -413,8 +413,8 @@ static bool check_pod(const struct cli_observation *s, const char *driver,
     if (!pod && !is_registered(s, driver, node))
         return true;
     dc_autofree char *advice =
-        pod ? dc_asprintf("kubectl describe pod -n %s %s; until it runs no volume of the "
-                          "driver can be populated or mounted there",
+        pod ? dc_asprintf("no volume of the driver can be populated or mounted there. For "
+                          "details, run: kubectl describe pod -n %s %s",
                           ns, dc_json_text_or_empty(pod, "metadata.name"))
             : dc_asprintf("kubectl describe daemonset -n %s %s", ns,
                           dc_json_text_or_empty(daemonset, "metadata.name"));
@@ -482,10 +482,10 @@ static bool check_driver(const struct cli_observation *s, const char *driver,
 
     if (!daemonset && json_array_size(s->list[CLI_CSINODES].body) > 0 &&
         !is_registered(s, driver, NULL)) {
-        cli_add_finding(
-            f, CLI_WRONG, "plugins",
-            "start the driver's node plugin; kubectl get csinodes shows where it is registered",
-            "driver %s: its node plugin is registered on no node", driver);
+        cli_add_finding(f, CLI_WRONG, "plugins",
+                        "start the driver's node plugin. To see where it is registered, run: "
+                        "kubectl get csinodes",
+                        "driver %s: its node plugin is registered on no node", driver);
         return false;
     }
     json_array_foreach (s->list[CLI_NODES].body, i, node)

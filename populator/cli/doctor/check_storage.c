@@ -415,7 +415,8 @@ void cli_check_claims(const struct cli_observation *s, struct cli_findings *f)
         qsort(shown.claims, shown.n, sizeof *shown.claims, compare_failing_first);
     for (size_t i = 0; i < shown.n; i++) {
         if (reported == CLAIMS_MAX) {
-            cli_add_finding(f, CLI_NOTE, "claims", "decant status -A shows all",
+            cli_add_finding(f, CLI_NOTE, "claims",
+                            "to list them all, run: kubectl decant status -A",
                             "there are more; %d are shown", CLAIMS_MAX);
             break;
         }

@@ -282,7 +282,7 @@ static void report_kept_volumes(const json_t *items, const char *listing,
 
 void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings *f)
 {
-    static const char listing[] = "run decant status -A to list them";
+    static const char listing[] = "to list them, run: " LIST_ALL;
 
     if (!cli_check_response(&s->list[CLI_VOLUMES], "volumes", "PVs", "", f))
         return;
@@ -299,7 +299,7 @@ void cli_check_own_kept_volumes(struct cli_session *session, struct cli_findings
     struct dc_err err = {0};
 
     if (list_in_namespace(session, session->ns, &items, &err) == 0)
-        report_kept_volumes(items, "run decant status to list them", f);
+        report_kept_volumes(items, "to list them, run: kubectl decant status", f);
     else
         cli_add_finding(f, CLI_SKIPPED, "volumes", NULL, "kept PVs are not shown: %s", err.msg);
 }
