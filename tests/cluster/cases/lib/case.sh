@@ -149,6 +149,15 @@ promptly()
     done
 }
 
+# run_suggestion FILE [ARGUMENT...]: runs the last kubectl command that the messages in FILE suggest.
+run_suggestion()
+{
+    local command
+    command=$(sed -n 's/.*kubectl /kubectl /p' "$1" | tail -n 1)
+    [[ $command ]] || die "no command is suggested" || return
+    eval "$command ${*:2}"
+}
+
 apply() { kubectl apply -f - >/dev/null; }
 
 # install_cdi_api: applies deploy/cdi, which the default installation lacks. It waits for the previous case's
