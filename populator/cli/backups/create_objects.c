@@ -13,11 +13,13 @@
 #include "base/text/secret_text.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
+#include "catalogue/catalogue.h"
 #include "cli/backups/recovered_claims.h"
 #include "cli/backups/rewrite_manifests.h"
 #include "cli/backups/storage_classes.h"
 #include "cli/common/pvc_status.h"
 #include "cli/common/wait.h"
+#include "cli/protect/operation.h"
 #include "copy/report.h"
 #include "kube/object.h"
 #include "kube/vm_state.h"
@@ -286,6 +288,15 @@ static int replace_forbidden_revisions(struct creation *c, struct dc_err *err)
     return 0;
 }
 
+/* Whether RESTORE_COMMAND would find the backup in the namespace. */
+static bool is_restorable(struct creation *c)
+{
+    dc_autojson json_t *spec = NULL;
+
+    (void)cli_find_backup(&c->session, c->objects->backup, NULL, &spec, &(struct dc_err){0});
+    return spec != NULL;
+}
+
 static int report_conflicts(struct creation *c, struct dc_err *err)
 {
     c->code = COPY_EXIT_TARGET;
@@ -294,6 +305,15 @@ static int report_conflicts(struct creation *c, struct dc_err *err)
                        "nothing was created, because namespace %s contains conflicting "
                        "objects. Resolve the conflicts above, or use another namespace",
                        c->ns);
+    if (!is_restorable(c))
+        return dc_fail(err, DC_EXISTS, 0,
+                       "nothing was created, because namespace %s contains conflicting "
+                       "objects. Use another namespace%s",
+                       c->ns,
+                       dc_backup_schedule_len(c->objects->backup) > 0
+                           ? ", or set the backup's schedule up again here and use `kubectl "
+                             "decant restore`"
+                           : "");
     return dc_fail(err, DC_EXISTS, 0,
                    "nothing was created, because namespace %s contains conflicting objects. To "
                    "restore a copy beside them, use `kubectl decant restore --to`. To roll "
@@ -540,22 +560,28 @@ static int await_volumes(struct creation *c, struct dc_err *err)
 
 /* --- Running the recovery --- */
 
-static void print_result(const struct creation *c)
+static void print_result(struct creation *c)
 {
     const char *backup = c->objects->backup;
     char names[200];
 
-    if (json_array_size(c->recovered_earlier) > 0)
+    if (json_array_size(c->recovered_earlier) > 0) {
+        dc_autofree char *advice =
+            is_restorable(c) ? dc_asprintf(". To roll them back, run: " RESTORE_COMMAND, backup,
+                                           c->session.kubectl_options)
+                             : NULL;
+
         copy_print_line(stdout,
                         "These PVCs were recovered by an earlier run, and keep any changes "
-                        "made since: %s. To roll them back, run: " RESTORE_COMMAND,
-                        backups_join_names(c->recovered_earlier, names, sizeof names), backup,
-                        c->session.kubectl_options);
-    else if (c->settings->cluster.watch)
+                        "made since: %s%s",
+                        backups_join_names(c->recovered_earlier, names, sizeof names),
+                        advice ? advice : "");
+    } else if (c->settings->cluster.watch) {
         copy_print_line(stdout, "%s is recovered in namespace %s%s", backup, c->ns,
                         json_array_size(c->objects->lost_volumes) > 0
                             ? ", except for its damaged volumes"
                             : "");
+    }
     if (!c->settings->cluster.watch)
         copy_print_line(stdout,
                         "%s is being recovered. To follow it, run: kubectl decant status -w %s",
