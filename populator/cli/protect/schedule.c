@@ -42,6 +42,7 @@ struct schedule {
     size_t n;
     uint64_t began_ns;
     bool was_manual; /* The schedule existed, and ran only on request. */
+    bool has_warned; /* A failure of an earlier run has been printed. */
     enum copy_exit code;
 };
 
@@ -345,6 +346,26 @@ static void suggest_change(const struct schedule *c, const json_t *stored,
     dc_err_append(err, " %s", c->session->kubectl_options);
 }
 
+/*
+ * Appends the command that removes one of the two objects. Without its only export, a schedule
+ * would keep taking snapshots, and perhaps stop its workload, so it is removed too.
+ */
+static void append_remove_command(const struct schedule *c, enum dc_kube_kind kind,
+                                  struct dc_err *err)
+{
+    struct cli_session *s = c->session;
+    dc_autojson json_t *schedule = NULL, *exports = NULL;
+
+    (void)cli_get(s, DC_KUBE_WORKLOADSNAPSHOT, c->name, &schedule, &(struct dc_err){0});
+    if (schedule && cli_find_schedule_exports(s, c->name, &exports, &(struct dc_err){0}) == 0 &&
+        json_array_size(exports) <= 1)
+        dc_err_append(err, "kubectl decant schedule %s --remove %s", c->name,
+                      s->kubectl_options);
+    else
+        dc_err_append(err, "kubectl delete %s %s %s", dc_kube_resource(kind)->plural, c->name,
+                      s->kubectl_options);
+}
+
 /* An export's destination is immutable, and two exports must not share a URL. */
 static int refuse_other_destination(const struct schedule *c, const json_t *wanted,
                                     const json_t *stored, struct dc_err *err)
@@ -352,11 +373,14 @@ static int refuse_other_destination(const struct schedule *c, const json_t *want
     const char *url = dc_json_text_or_empty(stored, "spec.destination.s3.url");
     const char *options = c->session->kubectl_options;
 
-    if (json_array_size(dc_json_at(stored, "status.snapshots")) == 0)
-        return dc_fail(err, DC_EXISTS, 0,
-                       "VolumeExport %s already exists with different settings. It has no "
-                       "backups. To replace it, first run: kubectl delete volumeexports %s %s",
-                       c->name, c->name, options);
+    if (json_array_size(dc_json_at(stored, "status.snapshots")) == 0) {
+        (void)dc_fail(err, DC_EXISTS, 0,
+                      "VolumeExport %s already exists with different settings. It has no "
+                      "backups. To replace it, first run: ",
+                      c->name);
+        append_remove_command(c, DC_KUBE_VOLUMEEXPORT, err);
+        return -1;
+    }
     if (dc_json_text_is(wanted, "spec.destination.s3.url", url))
         return dc_fail(err, DC_EXISTS, 0,
                        "the backups at this URL use another --secret, --ca-config-map or "
@@ -511,13 +535,29 @@ static void report_failure(struct schedule *c, size_t i, const json_t *condition
     report_cause(c->session, condition);
     if (!c->created[i] || (c->session->settings->cron &&
                            !dc_json_text_is(condition, "reason", "CannotSnapshot") &&
-                           !dc_json_text_is(condition, "reason", "InvalidSchedule")))
+                           !dc_json_text_is(condition, "reason", "InvalidSchedule"))) {
         (void)dc_fail(err, DC_PRECONDITION, 0,
-                      "%s %s continues once that is fixed. To use other options, first run: "
-                      "kubectl delete %s %s %s",
-                      r->kind, c->name, r->plural, c->name, c->session->kubectl_options);
-    else if (delete_created_objects(c, err) == 0)
+                      "%s %s continues once that is fixed. To use other options, first run: ",
+                      r->kind, c->name);
+        append_remove_command(c, c->manifests[i].kind, err);
+    } else if (delete_created_objects(c, err) == 0) {
         (void)dc_fail(err, DC_PRECONDITION, 0, "nothing was set up");
+    }
+}
+
+/*
+ * Whether only the next run can clear this Stalled condition. With SourceNotReady, an export
+ * repeats that of its schedule.
+ */
+static bool is_about_earlier_run(const json_t *stalled)
+{
+    static const char *const reasons[] = {"LastFailed", "Incomplete", "Overdue",
+                                          "SourceNotReady"};
+
+    for (size_t i = 0; i < DC_LEN(reasons); i++)
+        if (dc_json_text_is(stalled, "reason", reasons[i]))
+            return true;
+    return false;
 }
 
 /* Returns the condition that needs the user's attention, or NULL. */
@@ -528,8 +568,20 @@ static const json_t *find_blocking_condition(const struct schedule *c, const jso
 
     if (dc_json_text_is(busy, "reason", "NoAgent") && dc_clock_ns() - c->began_ns > NO_AGENT_NS)
         return busy;
+    if (is_about_earlier_run(stalled))
+        return NULL;
     /* The Secrets were checked earlier, so SecretNotFound means that one is unusable. */
     return !stalled && dc_json_text_is(busy, "reason", "SecretNotFound") ? busy : stalled;
+}
+
+static void warn_about_earlier_run(struct schedule *c, const json_t *object)
+{
+    const json_t *stalled = cli_get_condition(object, "Stalled");
+
+    if (c->has_warned || !c->session->settings->cron || !is_about_earlier_run(stalled))
+        return;
+    c->has_warned = true;
+    cli_notify(c->session, "warning: %s", dc_json_text_or_empty(stalled, "message"));
 }
 
 static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc_err *err)
@@ -551,6 +603,7 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
             report_failure(c, i, stalled, err);
             return CLI_FAILED;
         }
+        warn_about_earlier_run(c, object);
         if (!busy &&
             (dc_json_bool(object, "status.checkingSource") ||
              dc_json_text_is(cli_get_condition(object, "Intact"), "reason", "NotRead"))) {
