@@ -34,6 +34,11 @@
 #include "net/connection_tuner.h"
 #include "net/http.h"
 
+/*
+ * So much new data starts a checkpoint early. A device with a large write cache would otherwise
+ * be idle for a second, and then hold up the download while it flushes.
+ */
+#define EARLY_CHECKPOINT_BYTES (128 * DC_MIB)
 /* With less unflushed data than this, a slow checkpoint does not pause the download. */
 #define UNSAVED_TOLERATED_BYTES (48 * DC_MIB)
 
@@ -207,6 +212,8 @@ static bool is_checkpoint_due(const struct dc_files_fill *f)
 {
     const struct download_counts now = get_counts(f);
 
+    if (now.written >= f->saved.written + EARLY_CHECKPOINT_BYTES)
+        return true;
     return (now.written > f->saved.written || now.files > f->saved.files) &&
            dc_clock_ns() - f->saved_ns >= CHECKPOINT_NS;
 }
