@@ -70,9 +70,9 @@ static const char *advise_on_crd(const struct cli_observation *s, enum dc_kube_k
         return cli_install_advice(s);
     if (is_in_group(kind, DC_KUBE_GROUP) && is_disabled(s, DC_KUBE_VOLUMEEXPORT))
         return UPGRADE "-f deploy/helm/decant/charts/crds/crds";
-    return is_in_group(kind, "cdi.kubevirt.io") ? UPGRADE
-               "-f deploy/helm/decant/charts/cdi/crds"
-                                                : UPGRADE "-k deploy/crds";
+    if (is_in_group(kind, "cdi.kubevirt.io"))
+        return UPGRADE "-f deploy/helm/decant/charts/cdi/crds";
+    return UPGRADE "-k deploy/crds";
 }
 
 /* --- CRDs --- */
