@@ -85,6 +85,13 @@ static void run_loop(struct scene *s, unsigned ms)
         assert_int_equal(dc_loop_step(s->t.loop, 10, &s->t.err), 0);
 }
 
+static void run_loop_until_requests(struct scene *s, size_t n)
+{
+    for (int i = 0; i < 6000 && t_server_requests(s->server) < n; i++)
+        assert_int_equal(dc_loop_step(s->t.loop, 10, &s->t.err), 0);
+    assert_true(t_server_requests(s->server) >= n);
+}
+
 /* Requests for the rest of the file, which only a stream makes. */
 static unsigned count_later_streams(const struct scene *s)
 {
@@ -218,7 +225,11 @@ static void ranges_with_other_bytes_never_replace_the_stream(void **state)
         s.ahead.tuner.connections = WIDTH;
         s.ahead.tuner.stream_rate = BYTES;
         s.ahead.tuner.check_ms = 1000;
-        run_loop(&s, rows[i].consumer_pause_ms);
+        if (rows[i].consumer_pause_ms > 0) {
+            parallel_ranges_on_pull((struct source_http *)s.t.src);
+            run_loop_until_requests(&s, 2);
+            run_loop(&s, rows[i].consumer_pause_ms);
+        }
         t_pull_all(&s.t, DC_OK);
         if (memcmp(s.t.out, body, BYTES) != 0)
             fail_msg("%s: the download has other bytes", rows[i].name);
@@ -347,9 +358,7 @@ static void the_standby_is_replaced_in_time(void **state)
     s.t.options.standby_ms = 20;
     s.t.spec.url = t_server_url(s.server, "/x?token=1");
     pull_until_in_parts(&s);
-    for (int i = 0; i < 6000 && t_server_requests(s.server) <= GOOD; i++)
-        assert_int_equal(dc_loop_step(s.t.loop, 10, &s.t.err), 0);
-    assert_true(t_server_requests(s.server) > GOOD);
+    run_loop_until_requests(&s, GOOD + 1);
     t_pull_all(&s.t, DC_OK);
     assert_memory_equal(s.t.out, body, BYTES);
     end(&s);
