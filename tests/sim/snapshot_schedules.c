@@ -469,6 +469,27 @@ void schedule_for_a_nonexistent_date_is_reported(void)
     sim_delete(schedule);
 }
 
+static bool has_observed_its_spec(const json_t *schedule)
+{
+    return dc_json_int(sim_latest(schedule), "status.observedGeneration") ==
+           dc_json_int(sim_latest(schedule), "metadata.generation");
+}
+
+/* Clients read the conditions as soon as observedGeneration matches. */
+void edited_schedule_reports_on_its_new_times(void)
+{
+    const json_t *schedule = create_schedule("schedule: '@manual'");
+
+    sim_await(has_observed_its_spec(schedule));
+    (void)sim_patch(schedule, "{spec: {schedule: '0 0 30 2 *'}}");
+    sim_await(has_observed_its_spec(schedule));
+    assert_true(has_reason(schedule, "InvalidSchedule"));
+    (void)sim_patch(schedule, "{spec: {schedule: '@yearly'}}");
+    sim_await(has_observed_its_spec(schedule));
+    assert_true(has_reason(schedule, "OnSchedule"));
+    sim_delete(schedule);
+}
+
 /* A schedule's last snapshot outlives its TTL, and the schedule itself. */
 void snapshots_expire_after_their_ttl(void)
 {

@@ -54,4 +54,5 @@ void schedule_meets_the_drivers_limit(void);
 void schedule_evicts_one_at_a_time(void);
 void schedule_respects_a_declared_limit(void);
 void schedule_for_a_nonexistent_date_is_reported(void);
+void edited_schedule_reports_on_its_new_times(void);
 void snapshots_expire_after_their_ttl(void);

@@ -616,6 +616,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(schedule_evicts_one_at_a_time, .max_runs = 4),
     SCENARIO(schedule_respects_a_declared_limit, .max_runs = 4),
     SCENARIO(schedule_for_a_nonexistent_date_is_reported, .max_runs = 1),
+    SCENARIO(edited_schedule_reports_on_its_new_times, .max_runs = 1),
     SCENARIO(snapshots_expire_after_their_ttl, .max_runs = 1),
 };
 

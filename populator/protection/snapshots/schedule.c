@@ -257,11 +257,9 @@ static json_t *make_timing(const json_t *schedule)
 
 /*
  * An edit can put a run into the past. Catching up would stop the workload at a time that
- * nobody chose, and a schedule that was manual has missed nothing. Returns true if it has
- * updated the status to skip such runs.
+ * nobody chose, and a schedule that was manual has missed nothing.
  */
-static bool skip_runs_before_edit(const struct dc_view *v, const json_t *schedule,
-                                  struct dc_outcome *out)
+static bool should_skip_past_runs(const json_t *schedule)
 {
     const json_t *recorded = dc_json_at(schedule, "status.timing");
     dc_autojson json_t *timing = make_timing(schedule);
@@ -269,14 +267,7 @@ static bool skip_runs_before_edit(const struct dc_view *v, const json_t *schedul
                             dc_json_at(schedule, "spec.copy") &&
                             !dc_json_bool(schedule, "spec.suspend");
 
-    if (is_manual(schedule) || !(would_stop || dc_json_bool(schedule, "status.manual")))
-        return false;
-    dc_set_status(out, json_deep_copy(json_object_get(schedule, "status")));
-    (void)json_object_del(out->status, "manual");
-    out->incomplete |= !dc_json_put(out->status, "timing", dc_steal(timing)) ||
-                       !dc_json_put(out->status, "skippedUntil", json_string(v->now)) ||
-                       !dc_json_put(out->status, "lastScheduleTime", json_string(v->now));
-    return true;
+    return !is_manual(schedule) && (would_stop || dc_json_bool(schedule, "status.manual"));
 }
 
 /* --- The reconciler --- */
@@ -340,7 +331,9 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     const json_t *members = dc_scheduled_members(v, schedule);
     dc_autofree struct dc_ws_member *taken = dc_ws_observe_members(v, members);
     const int64_t created_s = dc_time_s(schedule, "metadata.creationTimestamp");
-    const int64_t last_s = dc_time_s(schedule, "status.lastScheduleTime");
+    const bool skips_past_runs = should_skip_past_runs(schedule);
+    const int64_t last_s =
+        skips_past_runs ? v->wall_ms / 1000 : dc_time_s(schedule, "status.lastScheduleTime");
     struct schedule_state *m = state;
     struct dc_err problem = {0};
     struct dc_ws_scheduled o = {.now_s = v->wall_ms / 1000,
@@ -362,13 +355,14 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "snapshots of a schedule");
         return;
     }
-    if (dc_ws_check_continue(v, schedule, &m->check, out) ||
-        skip_runs_before_edit(v, schedule, out))
+    if (dc_ws_check_continue(v, schedule, &m->check, out))
         return;
     /* Retention depends on the time zone, so keep all snapshots if the schedule is invalid. */
     if (dc_schedule_read(schedule, o.now_s, &o.schedule, &problem) != 0 &&
         dc_json_at(schedule, "spec.retention"))
         o.keep = (struct dc_retention){0};
+    if (skips_past_runs)
+        o.schedule.skipped_until_s = o.now_s;
     record_response(v, m);
     record_rejected_deletion(v, m);
     observe_undeletable_snapshot(m, taken, &o);
@@ -382,6 +376,9 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     o.obstacle = is_untried && m->check.problem[0] ? m->check.problem : NULL;
     dc_ws_plan_schedule(&o, &plan);
     report_plan(v, schedule, members, m, &plan, out);
+    if (skips_past_runs)
+        out->incomplete |= !dc_json_put(out->status, "skippedUntil", json_string(v->now)) ||
+                           !dc_json_put(out->status, "lastScheduleTime", json_string(v->now));
     if (is_untried && !m->check.has_result &&
         (!dc_json_at(schedule, "status.phase") ||
          dc_json_bool(schedule, "status.checkingSource")))
