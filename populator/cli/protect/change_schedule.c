@@ -16,8 +16,11 @@
 #include "cli/protect/snapshot_spec.h"
 #include "kube/object.h"
 
+#define SET_UP_HINT \
+    "To set one up, specify a workload such as statefulset/NAME, deployment/NAME or pvc/NAME"
+
 struct change {
-    struct cli_session session;
+    struct cli_session *session;
     const struct cli_settings *options;
     const char *name;
     json_t *schedule; /* As it was before the change. */
@@ -38,8 +41,7 @@ static bool changes_settings(const struct cli_settings *o)
 
 bool cli_is_schedule_change(const struct cli_settings *o)
 {
-    return o->suspend || o->resume || o->remove ||
-           (!strchr(o->object, '/') && !o->url && changes_settings(o));
+    return o->suspend || o->resume || o->remove || !strchr(o->object, '/');
 }
 
 static int check_options(const struct cli_settings *o, struct dc_err *err)
@@ -49,12 +51,19 @@ static int check_options(const struct cli_settings *o, struct dc_err *err)
                        o->remove ? "--remove cannot be combined with another change"
                                  : "--suspend contradicts --resume");
     if (o->url || o->secret || o->key_secret || o->ca_config_map)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the bucket, credentials and encryption key of a schedule cannot be "
-                       "changed. Remove the schedule with --remove, and set it up again");
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "the bucket, credentials and encryption key of a schedule cannot be "
+            "changed. Remove the schedule with --remove, and set up a new one. " SET_UP_HINT);
     if (o->dry_run)
         return dc_fail(err, DC_BAD_INPUT, 0, "--dry-run applies only to a new schedule");
-    return cli_check_copy_options(o, err) == 0 ? cli_check_cron(o, err) : -1;
+    if (cli_check_copy_options(o, err) != 0)
+        return -1;
+    if (!o->suspend && !o->resume && !o->remove && !changes_settings(o))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "specify a change to the schedule, such as --cron, --keep or "
+                       "--suspend. " SET_UP_HINT);
+    return cli_check_cron(o, err);
 }
 
 /* Fails if the argument is a workload, and suggests the command with the schedule's name. */
@@ -67,8 +76,8 @@ static int require_schedule_name(struct change *c, struct dc_err *err)
     c->code = COPY_EXIT_USAGE;
     if (changes_settings(o))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "to change a schedule, specify only its name, without a kind or --name. "
-                       "To set one up, specify a workload such as statefulset/NAME");
+                       "to change a schedule, specify only its name, without a kind or "
+                       "--name. " SET_UP_HINT);
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "to change a schedule, specify only its name, as in: kubectl decant "
                    "schedule %s --%s %s",
@@ -76,7 +85,7 @@ static int require_schedule_name(struct change *c, struct dc_err *err)
                    o->remove   ? "remove"
                    : o->resume ? "resume"
                                : "suspend",
-                   c->session.kubectl_options);
+                   c->session->kubectl_options);
 }
 
 int cli_find_schedule_exports(struct cli_session *s, const char *schedule, json_t **ret,
@@ -99,7 +108,7 @@ int cli_find_schedule_exports(struct cli_session *s, const char *schedule, json_
 
 static int find_objects(struct change *c, struct dc_err *err)
 {
-    struct cli_session *s = &c->session;
+    struct cli_session *s = c->session;
 
     if (cli_get_optional(s, DC_KUBE_WORKLOADSNAPSHOT, c->name, &c->schedule, err) != 0)
         return -1;
@@ -107,10 +116,7 @@ static int find_objects(struct change *c, struct dc_err *err)
         /* With --cron, the user may have meant a workload, and left out its kind. */
         c->code = c->options->cron ? COPY_EXIT_USAGE : COPY_EXIT_OK;
         return dc_fail(err, DC_NOT_FOUND, 0, "namespace %s has no schedule %s%s", s->ns,
-                       c->name,
-                       c->options->cron ? ". To set one up, specify a workload such as "
-                                          "statefulset/NAME, deployment/NAME or pvc/NAME"
-                                        : "");
+                       c->name, c->options->cron ? ". " SET_UP_HINT : "");
     }
     return cli_find_schedule_exports(s, c->name, &c->exports, err);
 }
@@ -126,7 +132,7 @@ static enum cli_progress check_removed(void *arg, struct dc_buf *state, struct d
         const json_t *deleted = export ? export : c->schedule;
         dc_autojson json_t *found = NULL;
 
-        if (cli_get_optional(&c->session,
+        if (cli_get_optional(c->session,
                              export ? DC_KUBE_VOLUMEEXPORT : DC_KUBE_WORKLOADSNAPSHOT,
                              dc_name(deleted), &found, err) != 0)
             return CLI_FAILED;
@@ -142,13 +148,13 @@ static enum cli_progress check_removed(void *arg, struct dc_buf *state, struct d
 static int remove_schedule(struct change *c, struct dc_err *err)
 {
     for (size_t i = 0; i < json_array_size(c->exports); i++)
-        if (cli_delete_object(&c->session, DC_KUBE_VOLUMEEXPORT, json_array_get(c->exports, i),
+        if (cli_delete_object(c->session, DC_KUBE_VOLUMEEXPORT, json_array_get(c->exports, i),
                               err) != 0)
             return -1;
-    if (cli_delete_object(&c->session, DC_KUBE_WORKLOADSNAPSHOT, c->schedule, err) != 0)
+    if (cli_delete_object(c->session, DC_KUBE_WORKLOADSNAPSHOT, c->schedule, err) != 0)
         return -1;
-    cli_set_interrupt_message(&c->session, "The removal continues in the cluster.\n");
-    return c->options->no_wait || cli_wait(&c->session, check_removed, c, 0, err) == CLI_DONE
+    cli_set_interrupt_message(c->session, "The removal continues in the cluster.\n");
+    return c->options->no_wait || cli_wait(c->session, check_removed, c, 0, err) == CLI_DONE
                ? 0
                : -1;
 }
@@ -170,16 +176,16 @@ static int check_cluster(struct change *c, struct dc_err *err)
             err, DC_PRECONDITION, 0,
             "schedule %s is stored in several buckets, so this change is "
             "ambiguous. Edit one of its VolumeExports: kubectl edit volumeexport %s %s",
-            c->name, dc_name(export), c->session.kubectl_options);
+            c->name, dc_name(export), c->session->kubectl_options);
     if (cli_check_related_kinds(o, &traits, err) != 0) {
         c->code = COPY_EXIT_USAGE;
         return -1;
     }
     if (o->resume && export &&
-        cli_require_role(&c->session, "decant-exports", "create", DC_KUBE_VOLUMEEXPORT, err) !=
+        cli_require_role(c->session, "decant-exports", "create", DC_KUBE_VOLUMEEXPORT, err) !=
             0)
         return -1;
-    return cli_check_stop(&c->session, json_object_get(c->schedule, "spec"), err);
+    return cli_check_stop(c->session, json_object_get(c->schedule, "spec"), err);
 }
 
 /* Waits until the controller has seen the change. */
@@ -188,7 +194,7 @@ static enum cli_progress check_observed(void *arg, struct dc_buf *state, struct 
     struct change *c = arg;
 
     json_decref(dc_steal(c->changed));
-    if (cli_get(&c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, &c->changed, err) !=
+    if (cli_get(c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, &c->changed, err) !=
         DC_KUBE_DONE)
         return CLI_FAILED;
     if (dc_json_int(c->changed, "status.observedGeneration") >=
@@ -223,7 +229,7 @@ static void restore_times(struct change *c, struct dc_err *err)
         json_pack("{s{sO sO?}}", "spec", "schedule", dc_json_at(c->schedule, "spec.schedule"),
                   "timeZone", dc_json_at(c->schedule, "spec.timeZone"));
 
-    if (cli_patch_object(&c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, before,
+    if (cli_patch_object(c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, before,
                          &(struct dc_err){0}) == 0)
         dc_err_append(err, ". The schedule keeps its previous times");
 }
@@ -235,17 +241,29 @@ static int change_times(struct change *c, struct dc_err *err)
     if (!o->cron && !o->time_zone)
         return 0;
     if (cli_patch_object(
-            &c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name,
+            c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name,
             json_pack("{s{ss* ss*}}", "spec", "schedule", o->cron, "timeZone", o->time_zone),
             err) != 0)
         return -1;
     if ((o->no_wait
-             ? cli_await_first_checks(&c->session, check_accepted, c, &(const bool){false}, err)
-             : cli_wait(&c->session, check_accepted, c, 0, err)) != CLI_FAILED)
+             ? cli_await_first_checks(c->session, check_accepted, c, &(const bool){false}, err)
+             : cli_wait(c->session, check_accepted, c, 0, err)) != CLI_FAILED)
         return 0;
     if (c->code == COPY_EXIT_WRONG)
         restore_times(c, err);
     return -1;
+}
+
+int cli_change_schedule_times(struct cli_session *s, json_t *schedule, enum copy_exit *ret_code,
+                              struct dc_err *err)
+{
+    struct change c = {
+        .session = s, .options = s->settings, .name = dc_name(schedule), .schedule = schedule};
+    const int rc = change_times(&c, err);
+
+    json_decref(c.changed);
+    *ret_code = c.code;
+    return rc;
 }
 
 static int change_export(struct change *c, const json_t *export, struct dc_err *err)
@@ -255,7 +273,7 @@ static int change_export(struct change *c, const json_t *export, struct dc_err *
 
     if (!export || (o->keep == 0 && !changes_related_kinds(o)))
         return 0;
-    return cli_patch_object(&c->session, DC_KUBE_VOLUMEEXPORT, dc_name(export),
+    return cli_patch_object(c->session, DC_KUBE_VOLUMEEXPORT, dc_name(export),
                             cli_set_related_kinds(o, export, patch) ? dc_steal(patch) : NULL,
                             err);
 }
@@ -273,13 +291,13 @@ static int change_schedule(struct change *c, struct dc_err *err)
     if (check_cluster(c, err) != 0)
         return -1;
     cli_set_interrupt_message(
-        &c->session, "The change may be incomplete. Run the same command to continue.\n");
+        c->session, "The change may be incomplete. Run the same command to continue.\n");
     if (change_times(c, err) != 0 || change_export(c, export, err) != 0 ||
-        cli_patch_object(&c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, dc_steal(patch),
-                         err) != 0)
+        cli_patch_object(c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, dc_steal(patch), err) !=
+            0)
         return -1;
     /* A schedule can be suspended even if its earlier times are invalid. */
-    return o->no_wait || cli_wait(&c->session, o->suspend ? check_observed : check_accepted, c,
+    return o->no_wait || cli_wait(c->session, o->suspend ? check_observed : check_accepted, c,
                                   0, err) == CLI_DONE
                ? 0
                : -1;
@@ -299,13 +317,14 @@ static const char *describe_result(const struct change *c)
 
 enum copy_exit cli_change_schedule(const struct cli_settings *o)
 {
-    struct change c = {.session.settings = o, .options = o, .name = o->object};
+    struct cli_session session = {.settings = o};
+    struct change c = {.session = &session, .options = o, .name = o->object};
     struct dc_err err = {0};
     char result[512];
 
     if (check_options(o, &err) != 0) {
         c.code = COPY_EXIT_USAGE;
-    } else if (cli_session_open(&c.session, o, &err) == 0 &&
+    } else if (cli_session_open(&session, o, &err) == 0 &&
                require_schedule_name(&c, &err) == 0 && find_objects(&c, &err) == 0 &&
                (o->remove ? remove_schedule(&c, &err) : change_schedule(&c, &err)) == 0) {
         (void)snprintf(result, sizeof result, "Schedule %s %s", c.name, describe_result(&c));
@@ -314,5 +333,5 @@ enum copy_exit cli_change_schedule(const struct cli_settings *o)
     json_decref(c.schedule);
     json_decref(c.changed);
     json_decref(c.exports);
-    return cli_finish(&c.session, c.code, &err);
+    return cli_finish(&session, c.code, &err);
 }

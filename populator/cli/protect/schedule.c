@@ -41,7 +41,7 @@ struct schedule {
     json_t *created[2];               /* NULL for an object that existed already. */
     size_t n;
     uint64_t began_ns;
-    bool was_manual; /* The schedule existed, and ran only on request. */
+    json_t *manual;  /* The existing schedule if it ran only on request, or NULL. */
     bool has_warned; /* A failure of an earlier run has been printed. */
     enum copy_exit code;
 };
@@ -248,7 +248,7 @@ static bool can_set_limit(const struct schedule *c, enum dc_kube_kind kind,
 {
     const struct cli_settings *o = c->session->settings;
 
-    return kind == DC_KUBE_VOLUMEEXPORT && c->was_manual && o->cron && o->keep > 0 &&
+    return kind == DC_KUBE_VOLUMEEXPORT && c->manual && o->cron && o->keep > 0 &&
            o->keep >= json_array_size(dc_json_at(stored, "status.snapshots"));
 }
 
@@ -440,7 +440,7 @@ static int add_stop(const struct schedule *c, struct dc_err *err)
     return 0;
 }
 
-static int set_times(const struct schedule *c, struct dc_err *err)
+static int set_times(struct schedule *c, struct dc_err *err)
 {
     const struct cli_settings *o = c->session->settings;
 
@@ -449,9 +449,7 @@ static int set_times(const struct schedule *c, struct dc_err *err)
                          json_pack("{s{sI}}", "spec", "snapshotsToKeep", (json_int_t)o->keep),
                          err) != 0)
         return -1;
-    return cli_patch_object(
-        c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name,
-        json_pack("{s{ss ss*}}", "spec", "schedule", o->cron, "timeZone", o->time_zone), err);
+    return cli_change_schedule_times(c->session, c->manual, &c->code, err);
 }
 
 /*
@@ -471,7 +469,8 @@ static int create_objects(struct schedule *c, struct dc_err *err)
             (!stored && cli_validate_manifest(s, m, err) != 0))
             return -1;
         exists[i] = stored != NULL;
-        c->was_manual |= is_manual(stored);
+        if (is_manual(stored))
+            c->manual = json_incref(stored);
         adds_stop |= can_add_stop(c, stored);
         if (stored && check_existing(c, m, stored, err) != 0)
             return -1;
@@ -483,7 +482,7 @@ static int create_objects(struct schedule *c, struct dc_err *err)
             return -1;
     if (adds_stop && add_stop(c, err) != 0)
         return -1;
-    if (c->was_manual && s->settings->cron && set_times(c, err) != 0)
+    if (c->manual && s->settings->cron && set_times(c, err) != 0)
         return -1;
     cli_set_interrupt_message(
         s, "Schedule %s remains active. To check on it:\n  kubectl decant status %s\n", c->name,
@@ -593,7 +592,7 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
         dc_autojson json_t *object = NULL;
 
         /* An earlier failure must not prevent another backup. */
-        if (!c->created[i] && (c->was_manual || !c->session->settings->cron))
+        if (!c->created[i] && (c->manual || !c->session->settings->cron))
             continue;
         if (cli_get(c->session, c->manifests[i].kind, c->name, &object, err) != DC_KUBE_DONE)
             return CLI_FAILED;
@@ -638,9 +637,9 @@ static int set_up_objects(struct schedule *c, json_t *spec, struct dc_err *err)
         return -1;
     if (!o->no_wait)
         return cli_wait(s, check_health, c, 0, err) == CLI_DONE ? 0 : -1;
-    /* Only the controller knows the time zones, and a mistyped one prevents all backups. */
-    return o->time_zone && cli_await_first_checks(s, check_health, c, &(const bool){false},
-                                                  err) == CLI_FAILED
+    /* The controller checks the times, and a mistake in them prevents all backups. */
+    return o->cron && cli_await_first_checks(s, check_health, c, &(const bool){false}, err) ==
+                          CLI_FAILED
                ? -1
                : 0;
 }
@@ -663,6 +662,7 @@ int cli_set_up_schedule(struct cli_session *session, const struct cli_settings *
         rc = set_up_objects(&c, spec, err);
     json_decref(c.created[0]);
     json_decref(c.created[1]);
+    json_decref(c.manual);
     *ret_code = c.code;
     return rc;
 }
