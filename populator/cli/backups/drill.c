@@ -64,6 +64,8 @@ enum cli_progress backups_get_drill_progress(const json_t *export, struct dc_buf
     if (dc_json_at(export, "status.drill.running")) {
         if (dc_json_text_is(proven, "reason", "Restoring"))
             cli_describe_step(text, dc_json_text_or_empty(proven, "message"));
+        else if (dc_json_text_is(proven, "reason", "DrillFailed")) /* An earlier drill. */
+            cli_describe_step(text, "the drill is running");
         else
             cli_describe_condition(proven, text);
         return CLI_WAITS;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_drill.c - when decant backups drill reports success. */
+#include <string.h>
+
 #include "lib/scene.h"
 
 #include "cli/backups/drill.h"
@@ -21,6 +23,7 @@ static void describe_progress(struct scene *s)
     const enum cli_progress progress = backups_get_drill_progress(scene_get(s, "e"), &text);
 
     scene_add(s, progress == CLI_WAITS, "waits");
+    scene_add(s, text.data && strstr(text.data, "wrong_key"), "with the earlier failure");
     scene_add(s, progress != CLI_WAITS, "%s: %.45s", progress == CLI_DONE ? "done" : "failed",
               text.data);
 }
@@ -31,6 +34,11 @@ static const struct scene_case drills[] = {
      "done: the drill has restored and verified mon tue"},
     {"the result is that of an earlier request", DRILL "request=earlier", "waits"},
     {"an older backup is still being restored", DRILL "running.backup=mon", "waits"},
+    {"an earlier drill has failed",
+     DRILL
+     "running.backup=tue "
+     "e.status.conditions=[{'type':'Proven','reason':'DrillFailed','message':'wrong_key'}]",
+     "waits"},
     {"an older backup is damaged", OLDER "damage=x " OLDER "drillTime=" DURING,
      "failed: backup mon cannot be restored: x"},
     {"damage that this drill has not tested", OLDER "damage=x " OLDER "drillTime=" BEFORE,
