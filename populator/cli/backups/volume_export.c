@@ -5,10 +5,12 @@
  */
 #include "cli/backups/volume_export.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/err.h"
+#include "catalogue/catalogue.h"
 #include "cli/common/backup_names.h"
 #include "cli/common/object_name.h"
 #include "kube/object.h"
@@ -96,6 +98,29 @@ static int read_destination(struct cli_session *session, const struct backups_se
     return read_credentials(session, s, e, err);
 }
 
+/*
+ * Adds the exports whose schedule could have stored a backup of this name. Their status omits
+ * the backups of earlier exports, which are in the bucket too.
+ */
+static int match_unlisted_backup(struct cli_session *session, const char *backup,
+                                 json_t *matches, struct dc_err *err)
+{
+    dc_autojson json_t *all = NULL;
+    json_t *match;
+    size_t i;
+
+    if (dc_backup_schedule_len(backup) == 0)
+        return 0;
+    if (cli_resolve_backups(session, NULL, &all, err) != 0)
+        return -1;
+    json_array_foreach (all, i, match)
+        if (dc_backup_is_of_schedule(backup, dc_json_text_or_empty(match, "schedule")) &&
+            (!dc_json_put(match, "backup", json_string(backup)) ||
+             json_array_append(matches, match) != 0))
+            return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    return 0;
+}
+
 /* Tries the argument as a name first, which needs no permission to list. */
 int backups_find_export(struct cli_session *session, const char *argument,
                         struct backups_export *e, struct dc_err *err)
@@ -108,7 +133,9 @@ int backups_find_export(struct cli_session *session, const char *argument,
         return -1;
     if (e->object)
         return 0;
-    if (cli_resolve_backups(session, argument, &matches, err) != 0)
+    if (cli_resolve_backups(session, argument, &matches, err) != 0 ||
+        (json_array_size(matches) == 0 &&
+         match_unlisted_backup(session, cli_strip_backup_kind(argument), matches, err) != 0))
         return -1;
     e->was_searched = true;
     if (cli_require_one_match(matches, "export.metadata.name", "volumeexport", err) != 0)
@@ -137,6 +164,7 @@ enum copy_exit backups_export_read(const struct backups_settings *s, struct back
     if (cli_session_open(&session, &settings, err) == 0 &&
         backups_find_export(&session, s->url, ret, err) == 0)
         (void)read_destination(&session, s, ret, err);
+    ret->kubectl_options = dc_steal(session.kubectl_options);
     cli_session_close(&session);
     if (ret->object || strchr(s->url, '/') || err->kind == DC_CANCELLED)
         return cli_exit_code_for_error(err);
@@ -167,6 +195,7 @@ enum copy_exit backups_read_secrets(const struct backups_settings *s,
 
 void backups_export_done(struct backups_export *e)
 {
+    free(e->kubectl_options);
     json_decref(e->destination);
     json_decref(e->object);
     dc_credentials_done(&e->credentials);

@@ -13,8 +13,9 @@ struct backups_export {
     json_t *destination; /* Its spec.destination, with the Secrets that options specify. */
     bool was_searched;   /* The argument was compared with all backups of the namespace. */
     const char *url;
-    const char *schedule; /* Name of the schedule, or NULL if a single snapshot is exported. */
-    const char *backup;   /* Name of the backup if the argument is one, or NULL. */
+    const char *schedule;  /* Name of the schedule, or NULL if a single snapshot is exported. */
+    const char *backup;    /* Name of the backup if the argument is one, or NULL. */
+    char *kubectl_options; /* For suggested commands, as in struct cli_session. */
     /* Omits any credentials that a command-line option overrides. */
     struct dc_credentials credentials;
 };

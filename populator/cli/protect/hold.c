@@ -76,10 +76,11 @@ static enum dc_kube_answer list_exports(struct hold *h, json_t **ret, struct dc_
 
 static enum dc_kube_answer fail_backup_not_found(const struct hold *h, struct dc_err *err)
 {
-    (void)dc_fail(err, DC_NOT_FOUND, 0,
-                  "backup %s does not exist in namespace %s. To list the backups, run: kubectl "
-                  "decant backups list %s",
-                  h->name, h->ns, h->session.kubectl_options);
+    (void)dc_fail(
+        err, DC_NOT_FOUND, 0,
+        "no VolumeExport in namespace %s has a backup %s. If a removed schedule stored it, it "
+        "must be adopted first. To list the backups, run: kubectl decant backups list %s",
+        h->ns, h->name, h->session.kubectl_options);
     return DC_KUBE_NOT_FOUND;
 }
 
