@@ -87,7 +87,8 @@ static int explain_refusal(struct deletion *d, struct dc_err *err)
     if (strcmp(b->keep_reason, DC_OUTDATED_NEEDED) == 0) {
         dc_err_append(err, ". Delete the backups that build on it first");
     } else if (strcmp(b->keep_reason, DC_OUTDATED_LAST_COPY) == 0) {
-        dc_err_append(err, ". To delete it anyway, add");
+        dc_err_append(
+            err, ". No later backup has that volume. To delete just this backup anyway, add");
         json_array_foreach (volumes, i, volume)
             dc_err_append(err, " --forget-volume %s", json_string_value(volume));
     }
