@@ -17,6 +17,10 @@ enum copy_exit cli_clone(const struct cli_settings *s);
 enum copy_exit cli_retry(const struct cli_settings *s);
 enum copy_exit cli_schedule(const struct cli_settings *s);
 enum copy_exit cli_status(const struct cli_settings *s);
+/* decant status for backup/NAME, workloadrestore/NAME or workloadsnapshot/NAME in s->claim. */
+enum copy_exit cli_backup_status(const struct cli_settings *s);
+enum copy_exit cli_restore_status(const struct cli_settings *s);
+enum copy_exit cli_snapshot_status(const struct cli_settings *s);
 enum copy_exit cli_protection(const struct cli_settings *s);
 enum copy_exit cli_cache(const struct cli_settings *s);
 enum copy_exit cli_doctor(const struct cli_settings *s);

@@ -42,6 +42,9 @@
     ROW("schedule", cli_schedule, cli_settings) \
     ROW("snapshot", cli_snapshot, cli_settings) \
     ROW("snapshots", cli_snapshots, cli_settings) \
+    ROW("status backup/NAME", cli_backup_status, cli_settings) \
+    ROW("status workloadrestore/NAME", cli_restore_status, cli_settings) \
+    ROW("status workloadsnapshot/NAME", cli_snapshot_status, cli_settings) \
     ROW("undo", cli_undo, cli_settings)
 #define CDI_COMMANDS(ROW) \
     ROW("images", cli_images, cli_settings)

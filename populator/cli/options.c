@@ -112,7 +112,7 @@ OPTION(all_namespaces, all_namespaces, FLAG, "all-namespaces", NULL, .letter = '
        .help = "Show objects in all namespaces.");
 OPTION(follow, watch, FLAG, "watch", NULL, .letter = 'w',
        .help = "Keep showing changes. JSON covers only PVCs, with one object per line. If you "
-               "specify a PVC, exit when it is populated or has failed.");
+               "specify an object, exit when it succeeds or fails.");
 OPTION(watch, watch, FLAG, "watch", NULL, .letter = 'w',
        .help = "Wait until the operation is complete or has failed. Default: wait only for the "
                "controller's first checks.");
@@ -366,7 +366,10 @@ static const struct command {
                   "temporary one is created."),
      .options = {&to_file, &format, &from_snapshot, GATEWAY, &ns, CLUSTER}},
     {"decant status", "Show what is in progress, waiting or failing.", cli_status,
-     WORD(claim, "PVC", .optional = true, .help = "Show only this PVC."),
+     WORD(
+         claim, "PVC", .optional = true,
+         .help =
+             "Show only this PVC, workloadsnapshot/NAME, workloadrestore/NAME or backup/NAME."),
      .options = {&ns, &all_namespaces, &follow, &timeout, CLUSTER}},
     {"decant retry", "Retry a PVC that failed to populate.", cli_retry,
      WORD(claim, "PVC", .help = "PVC to retry."), .options = {STARTING, &ns, CLUSTER}},

@@ -40,6 +40,13 @@ const char *cli_strip_kind(const char *text, enum dc_kube_kind kind)
     return text;
 }
 
+const char *cli_strip_backup_prefix(const char *text)
+{
+    static const char prefix[] = "backup/";
+
+    return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : text;
+}
+
 const char *cli_split_workload(const char *text, enum dc_kube_kind *ret_kind)
 {
     static const enum dc_kube_kind kinds[] = {DC_KUBE_VIRTUALMACHINE, DC_KUBE_STATEFULSET,

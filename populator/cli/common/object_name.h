@@ -5,6 +5,8 @@
 
 /* The NAME in "pvc/NAME" if the prefix refers to this kind, otherwise all of text. */
 const char *cli_strip_kind(const char *text, enum dc_kube_kind kind);
+/* The NAME in "backup/NAME", otherwise all of text. */
+const char *cli_strip_backup_prefix(const char *text);
 /* The NAME in "sts/NAME" and the like; NULL if text does not start with a workload kind. */
 const char *cli_split_workload(const char *text, enum dc_kube_kind *ret_kind);
 /* The kind that a placeholder in the help, such as "PVC", stands for. */

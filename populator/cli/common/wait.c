@@ -187,6 +187,27 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
     }
 }
 
+enum cli_progress cli_report_progress(struct cli_session *s, cli_check_fn *check, void *arg,
+                                      const char *name, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf state = DC_BUF(CLI_OUTPUT_MAX);
+
+    cli_warn_if_no_controller(s);
+    if (s->settings->watch)
+        return cli_wait(s, check, arg, 0, err);
+    const enum cli_progress progress = check(arg, &state, err);
+
+    if (progress != CLI_WAITS)
+        return progress;
+    dc_autofree char *line = dc_asprintf("%s has not finished yet: %s", name,
+                                         skip_step_marker(state.data ? state.data : ""));
+
+    if (!line)
+        (void)dc_fail(err, DC_NO_MEMORY, 0, "%s", name);
+    return line && cli_print_result(s->settings->output, name, line, err) == 0 ? CLI_WAITS
+                                                                               : CLI_FAILED;
+}
+
 enum cli_progress cli_await_first_checks(struct cli_session *s, cli_check_fn *check, void *arg,
                                          const bool *has_begun, struct dc_err *err)
 {

@@ -39,6 +39,13 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
                            uint64_t until_ns, struct dc_err *err);
 
 /*
+ * For decant status: with --watch, call cli_wait(). Otherwise call `check` once, and print the
+ * state of the operation `name` to standard output if it is unfinished.
+ */
+enum cli_progress cli_report_progress(struct cli_session *s, cli_check_fn *check, void *arg,
+                                      const char *name, struct dc_err *err);
+
+/*
  * For a command that does not wait for its operation: call `check` until the controller has run
  * its first checks, so that a refusal is not reported as a success. `check` sets *has_begun
  * once the controller has accepted the operation. Prints no states, and takes at most ten

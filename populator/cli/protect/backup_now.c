@@ -12,7 +12,10 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "catalogue/catalogue.h"
 #include "cli/common/backup_names.h"
+#include "cli/common/object_name.h"
+#include "cli/protect/change_schedule.h"
 #include "cli/protect/operation.h"
 #include "cli/protect/schedule.h"
 #include "cli/protect/schedule_options.h"
@@ -77,6 +80,15 @@ static bool has_unusable_destination(const json_t *export, const char *snapshot)
            dc_json_text_is(ready, "reason", "InvalidDestination");
 }
 
+/* Unless a snapshot was taken on request, an export skips it once a later one is stored. */
+static bool will_store(const json_t *export, const json_t *snapshot)
+{
+    return dc_json_str(snapshot, "status.schedule.request")
+               ? dc_scheduled_is_awaited(export, snapshot)
+               : dc_scheduled_is_newer_than_backups(snapshot,
+                                                    dc_json_at(export, "status.snapshots"));
+}
+
 enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
                                       const json_t *snapshot, const json_t *exports,
                                       size_t *n_exports, struct dc_buf *text)
@@ -110,7 +122,7 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
         if (taken != CLI_DONE)
             return taken;
         const bool is_blocked = has_unusable_destination(export, name);
-        const bool is_awaited = dc_scheduled_is_awaited(export, snapshot);
+        const bool is_awaited = will_store(export, snapshot);
         (void)dc_buf_addf(text, "VolumeExport %s %s %s: %s",
                           dc_json_text_or_empty(export, "metadata.name"),
                           is_blocked   ? "cannot store"
@@ -144,8 +156,6 @@ struct request {
     /* Name of the new snapshot, or "" until it is known. */
     char snapshot[DC_SCHEDULED_NAME_SIZE];
     size_t n_exports; /* How many VolumeExports are known to store the schedule. */
-    /* Name of one of those exports, or "". */
-    char export[DC_SCHEDULED_NAME_SIZE];
     bool has_printed_warning;
     bool has_begun; /* See cli_await_first_checks(). */
 };
@@ -291,10 +301,6 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
     dc_err_clear(err);
     if (cli_list(&r->session, &list, &exports, err) != DC_KUBE_DONE)
         return -1;
-    for (size_t i = 0; i < json_array_size(exports); i++)
-        if (is_active_export(json_array_get(exports, i), schedule))
-            (void)snprintf(r->export, sizeof r->export, "%s",
-                           dc_name(json_array_get(exports, i)));
     r->has_begun = cli_has_passed_first_checks(snapshot);
     cli_warn_once(&r->session, snapshot, "status.startWarning", &r->has_printed_warning);
     *ret = cli_backup_progress(schedule, r->snapshot, snapshot, exports, &r->n_exports, text);
@@ -317,12 +323,17 @@ static enum cli_progress check_backup(void *arg, struct dc_buf *state, struct dc
     return progress;
 }
 
-static enum cli_progress await_backup(struct request *r, struct dc_err *err)
+static void set_interrupt_message(struct request *r)
 {
     cli_set_interrupt_message(
         &r->session,
         "The backup continues in the cluster. To check on it:\n  kubectl decant snapshots %s\n",
         r->session.kubectl_options);
+}
+
+static enum cli_progress await_backup(struct request *r, struct dc_err *err)
+{
+    set_interrupt_message(r);
     return cli_wait(&r->session, check_backup, r, 0, err);
 }
 
@@ -334,17 +345,9 @@ static void explain_how_to_wait(struct request *r)
         cli_notify(&r->session,
                    "it has not begun yet. To check on it, run: kubectl decant snapshots %s",
                    options);
-    else if (!r->export[0])
-        cli_notify(&r->session,
-                   CLI_UNFINISHED "kubectl wait workloadsnapshots/%s --for=condition=Ready "
-                                  "--timeout=1h %s",
-                   r->snapshot, options);
     else
-        cli_notify(&r->session,
-                   CLI_UNFINISHED
-                   "kubectl wait volumeexports/%s --for=jsonpath='{.status.snapshots"
-                   "[?(@.name==\"%s\")].name}'=%s --timeout=1h %s",
-                   r->export, r->snapshot, r->snapshot, options);
+        cli_notify(&r->session, CLI_UNFINISHED "kubectl decant status %s/%s -w %s",
+                   r->n_exports > 0 ? "backup" : "workloadsnapshot", r->snapshot, options);
 }
 
 /* Reports on a backup that the user does not wait for. */
@@ -361,7 +364,7 @@ static enum cli_progress report_start(struct request *r, struct dc_err *err)
         cli_warn_if_no_controller(&r->session);
     (void)cli_print_result(
         r->settings->output, r->snapshot[0] ? r->snapshot : NULL,
-        r->snapshot[0] && !r->export[0]
+        r->snapshot[0] && r->n_exports == 0
             ? "a snapshot is requested; no VolumeExport stores it in a bucket"
             : "a backup is requested",
         err);
@@ -445,4 +448,60 @@ enum copy_exit cli_backup_now(const struct cli_settings *settings)
     if ((waits ? await_backup : report_start)(&r, &err) == CLI_FAILED && err.kind == DC_OK)
         code = COPY_EXIT_WRONG;
     return cli_finish(&r.session, code, &err);
+}
+
+/* --- decant status backup/NAME --- */
+
+/* Find the schedule that has taken the backup r->snapshot, or is taking it. */
+static int find_schedule_of_backup(struct request *r, struct dc_err *err)
+{
+    const struct dc_kube_request list = {
+        .ref = {.kind = DC_KUBE_WORKLOADSNAPSHOT, .ns = r->ns}};
+    dc_autojson json_t *snapshots = NULL, *exports = NULL;
+    const json_t *each, *schedule = NULL;
+    size_t i;
+
+    if (cli_list(&r->session, &list, &snapshots, err) != DC_KUBE_DONE)
+        return -1;
+    json_array_foreach (snapshots, i, each)
+        if (dc_json_str(each, "spec.schedule") &&
+            dc_backup_is_of_schedule(r->snapshot, dc_name(each)))
+            schedule = each;
+    if (schedule &&
+        cli_find_schedule_exports(&r->session, dc_name(schedule), &exports, err) != 0)
+        return -1;
+    bool exists = dc_json_text_is(schedule, "status.lastRequest.snapshotName", r->snapshot) ||
+                  dc_json_find(snapshots, "metadata.name", r->snapshot);
+
+    json_array_foreach (exports, i, each) {
+        r->n_exports += is_active_export(each, schedule);
+        exists |=
+            dc_json_find(dc_json_at(each, "status.snapshots"), "name", r->snapshot) != NULL;
+    }
+    if (!exists || r->n_exports == 0)
+        return dc_fail(err, DC_NOT_FOUND, 0,
+                       "no schedule in namespace %s stores a backup %s. To list schedules and "
+                       "their backups, run: kubectl decant snapshots %s",
+                       r->ns, r->snapshot, r->session.kubectl_options);
+    (void)snprintf(r->schedule, sizeof r->schedule, "%s", dc_name(schedule));
+    return 0;
+}
+
+enum copy_exit cli_backup_status(const struct cli_settings *settings)
+{
+    struct request r = {.settings = settings};
+    struct dc_err err = {0};
+
+    (void)snprintf(r.snapshot, sizeof r.snapshot, "%s",
+                   cli_strip_backup_prefix(settings->claim));
+    if (cli_session_open(&r.session, settings, &err) != 0)
+        return cli_finish(&r.session, COPY_EXIT_OK, &err);
+    r.ns = r.session.ns;
+    set_interrupt_message(&r);
+    const bool failed =
+        find_schedule_of_backup(&r, &err) == 0 &&
+        cli_report_progress(&r.session, check_backup, &r, r.snapshot, &err) == CLI_FAILED;
+
+    return cli_finish(&r.session, failed && err.kind == DC_OK ? COPY_EXIT_WRONG : COPY_EXIT_OK,
+                      &err);
 }

@@ -7,7 +7,9 @@
 
 #include "base/err.h"
 #include "base/num.h"
+#include "cli/commands.h"
 #include "cli/common/manifests.h"
+#include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
@@ -122,7 +124,9 @@ static enum cli_progress follow_workload(struct cli_operation *p, const json_t *
     const char *summary = dc_json_text_or_empty(result, "message"), *message;
     const enum cli_progress progress = cli_get_restart_progress(object, &message);
 
-    p->has_succeeded = dc_json_text_is(result, "status", "True");
+    /* A snapshot whose copies were deleted once its backup was stored is not Ready. */
+    p->has_succeeded = dc_json_text_is(result, "status", "True") ||
+                       dc_json_text_is(result, "reason", "Stored");
     if (progress == CLI_WAITS) {
         cli_set_interrupt_message(&p->session,
                                   "%s has %s.\nTo see whether its workload has started:\n  "
@@ -155,6 +159,13 @@ static void announce_changes(struct cli_operation *p, const json_t *object)
     cli_warn_once(&p->session, object, "status.startWarning", &p->has_printed_start_warning);
 }
 
+/* A snapshot that loses its data later remains Succeeded, but is not Ready. */
+static bool has_ended(const json_t *operation)
+{
+    return dc_json_text_is(operation, "status.phase", "Failed") ||
+           dc_json_text_is(operation, "status.phase", "Succeeded");
+}
+
 static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct cli_operation *p = arg;
@@ -170,11 +181,10 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
                           : "");
         return CLI_FAILED;
     }
-    const bool failed = dc_json_text_is(object, "status.phase", "Failed");
     const json_t *condition = cli_get_condition(object, p->condition);
 
     announce_changes(p, object);
-    if (failed || dc_json_has_condition(object, p->condition))
+    if (has_ended(object) || dc_json_has_condition(object, p->condition))
         return follow_workload(p, object, condition, state, err);
     cli_warn_once(&p->session, object, "status.warning", &p->has_printed_warning);
     if (p->kind == DC_KUBE_WORKLOADRESTORE && condition &&
@@ -240,9 +250,9 @@ static bool report_start(struct cli_operation *p)
     }
     if (!p->has_begun)
         cli_warn_if_no_controller(&p->session);
-    cli_notify(
-        &p->session, CLI_UNFINISHED "kubectl wait %s/%s --for=condition=%s --timeout=1h %s",
-        dc_kube_resource(p->kind)->plural, p->name, p->condition, p->session.kubectl_options);
+    cli_notify(&p->session, CLI_UNFINISHED "kubectl decant status %s/%s -w %s",
+               p->kind == DC_KUBE_WORKLOADRESTORE ? "workloadrestore" : "workloadsnapshot",
+               p->name, p->session.kubectl_options);
     return false;
 }
 
@@ -340,6 +350,53 @@ int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed
     cli_notify(&p->session, "%s %s created", dc_kube_resource(p->kind)->kind, p->name);
     *ret_failed = cli_wait(&p->session, check_object, p, 0, err) == CLI_FAILED;
     return err->kind == DC_OK ? 0 : -1;
+}
+
+/* Returns whether the operation has failed. Sets `err` if that cannot be determined. */
+static bool report_existing(struct cli_operation *p, const char *name, struct dc_err *err)
+{
+    struct cli_session *s = &p->session;
+    dc_autojson json_t *object = NULL;
+
+    if (cli_get_optional(s, p->kind, name, &object, err) != 0)
+        return true;
+    if (!object)
+        return dc_fail(err, DC_NOT_FOUND, 0, "%s %s does not exist in namespace %s",
+                       dc_kube_resource(p->kind)->kind, name, s->ns) != 0;
+    if (dc_json_str(object, "spec.schedule"))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s is a schedule. To list its snapshots, run: kubectl decant "
+                       "snapshots %s",
+                       name, s->kubectl_options) != 0;
+    (void)snprintf(p->name, sizeof p->name, "%s", name);
+    set_interrupt_message(p, name);
+    return cli_report_progress(s, check_object, p, name, err) == CLI_FAILED;
+}
+
+static enum copy_exit show_operation(const struct cli_settings *settings,
+                                     enum dc_kube_kind kind)
+{
+    const char *name = cli_strip_kind(settings->claim, kind);
+    struct cli_operation p = {.settings = settings,
+                              .kind = kind,
+                              .condition =
+                                  kind == DC_KUBE_WORKLOADRESTORE ? "Complete" : "Ready",
+                              .has_printed_changes = true};
+    struct dc_err err = {0};
+    const bool failed =
+        cli_session_open(&p.session, settings, &err) != 0 || report_existing(&p, name, &err);
+
+    return cli_operation_end(&p, failed, &err);
+}
+
+enum copy_exit cli_restore_status(const struct cli_settings *settings)
+{
+    return show_operation(settings, DC_KUBE_WORKLOADRESTORE);
+}
+
+enum copy_exit cli_snapshot_status(const struct cli_settings *settings)
+{
+    return show_operation(settings, DC_KUBE_WORKLOADSNAPSHOT);
 }
 
 enum copy_exit cli_operation_end(struct cli_operation *p, bool failed, const struct dc_err *err)

@@ -163,9 +163,8 @@ static json_t *find_source(struct cli_operation *p, const char *name, bool is_ba
 
 enum copy_exit cli_restore(const struct cli_settings *settings)
 {
-    static const char prefix[] = "backup/";
-    const bool is_backup = strncmp(settings->object, prefix, strlen(prefix)) == 0;
-    const char *source = settings->object + (is_backup ? strlen(prefix) : 0);
+    const char *source = cli_strip_backup_prefix(settings->object);
+    const bool is_backup = source != settings->object;
     struct cli_operation p = {
         .settings = settings, .kind = DC_KUBE_WORKLOADRESTORE, .condition = "Complete"};
     dc_autojson json_t *spec = NULL;

@@ -15,6 +15,7 @@
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 #include "cli/common/cluster_session.h"
+#include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
 #include "cli/common/pvc_status.h"
 #include "cli/common/stale_failure.h"
@@ -367,6 +368,7 @@ static int print_status(struct cli_session *s, const struct cli_scope *place,
 
 enum copy_exit cli_status(const struct cli_settings *settings)
 {
+    const char *name = settings->claim;
     struct cli_session s = {0};
     struct dc_err err = {0};
     enum copy_exit code = COPY_EXIT_OK;
@@ -376,12 +378,18 @@ enum copy_exit cli_status(const struct cli_settings *settings)
                 settings->ns ? "--namespace" : "PVC");
         return COPY_EXIT_USAGE;
     }
+    if (name && cli_strip_backup_prefix(name) != name)
+        return cli_backup_status(settings);
+    if (name && cli_strip_kind(name, DC_KUBE_WORKLOADRESTORE) != name)
+        return cli_restore_status(settings);
+    if (name && cli_strip_kind(name, DC_KUBE_WORKLOADSNAPSHOT) != name)
+        return cli_snapshot_status(settings);
     if (cli_session_open(&s, settings, &err) == 0) {
         const struct cli_scope place = {
             .ns = settings->all_namespaces ? NULL
                   : settings->ns           ? settings->ns
                                            : s.config.ns,
-            .name = settings->claim,
+            .name = name,
         };
 
         cli_warn_if_no_controller(&s);
