@@ -80,6 +80,52 @@ static bool has_unusable_destination(const json_t *export, const char *snapshot)
            dc_json_text_is(ready, "reason", "InvalidDestination");
 }
 
+/*
+ * Whether the export has failed to write since the snapshot began. It tries again for each new
+ * snapshot, and reports the earlier error until then. Snapshot names sort by time.
+ */
+static bool has_current_write_error(const json_t *export, const char *snapshot)
+{
+    return strcmp(dc_json_text_or_empty(export, "status.writeError.snapshotName"), snapshot) >=
+           0;
+}
+
+/* An outage may end by itself, so it is worth waiting for. */
+static bool has_lasting_write_error(const json_t *export, const char *snapshot)
+{
+    return has_current_write_error(export, snapshot) &&
+           dc_json_has_condition(export, "Stalled") &&
+           !dc_json_text_is(cli_get_condition(export, "Ready"), "reason",
+                            "DestinationUnreachable");
+}
+
+static bool has_any_write_error(const json_t *export, const char *snapshot)
+{
+    (void)snapshot;
+    return dc_json_at(export, "status.writeError") != NULL;
+}
+
+/* Return an export of the schedule that lacks the backup and has such an error, or NULL. */
+static const json_t *find_failing_export(const json_t *exports, const json_t *schedule,
+                                         const char *name,
+                                         bool (*has_error)(const json_t *, const char *))
+{
+    const json_t *export;
+    size_t i;
+
+    json_array_foreach (exports, i, export)
+        if (is_active_export(export, schedule) && has_error(export, name) &&
+            !dc_json_find(dc_json_at(export, "status.snapshots"), "name", name))
+            return export;
+    return NULL;
+}
+
+static void describe_write_error(const json_t *export, const char *name, struct dc_buf *text)
+{
+    (void)dc_buf_addf(text, "VolumeExport %s cannot store %s: %s", dc_name(export), name,
+                      dc_json_text_or_empty(export, "status.writeError.message"));
+}
+
 /* Unless a snapshot was taken on request, an export skips it once a later one is stored. */
 static bool will_store(const json_t *export, const json_t *snapshot)
 {
@@ -107,6 +153,13 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
         return CLI_FAILED;
     }
     *n_exports = found;
+    export = find_failing_export(exports, schedule, name, has_lasting_write_error);
+    /* A snapshot that stops its workload checks the exports itself, and reports the result. */
+    if (export && cli_has_passed_first_checks(snapshot) &&
+        !dc_json_text_is(snapshot, "status.phase", "Failed")) {
+        describe_write_error(export, name, text);
+        return CLI_FAILED;
+    }
     json_array_foreach (exports, i, export) {
         const json_t *entry =
             dc_json_find(dc_json_at(export, "status.snapshots"), "name", name);
@@ -158,6 +211,10 @@ struct request {
     size_t n_exports; /* How many VolumeExports are known to store the schedule. */
     bool has_printed_warning;
     bool has_begun; /* See cli_await_first_checks(). */
+    /* The command waits only for the controller's first checks. */
+    bool returns_early;
+    /* The write error of an earlier backup that an export has yet to retry, or "". */
+    char earlier_error[1024];
 };
 
 static enum dc_kube_answer read_snapshot(struct request *r, const char *name, json_t **ret,
@@ -271,6 +328,28 @@ static enum cli_progress follow_workload(const json_t *snapshot, enum cli_progre
     return progress;
 }
 
+/*
+ * The first checks of an unfinished backup include an attempt to write to each bucket. If one
+ * fails, replaces `text` with the cause.
+ */
+static enum cli_progress check_first_writes(struct request *r, const json_t *schedule,
+                                            const json_t *exports, struct dc_buf *text)
+{
+    const json_t *blocked =
+        find_failing_export(exports, schedule, r->snapshot, has_current_write_error);
+    const json_t *failing =
+        find_failing_export(exports, schedule, r->snapshot, has_any_write_error);
+
+    (void)snprintf(r->earlier_error, sizeof r->earlier_error, "%s",
+                   dc_json_text_or_empty(failing, "status.writeError.message"));
+    r->has_begun &= !failing;
+    if (!blocked)
+        return CLI_WAITS;
+    dc_buf_free(text);
+    describe_write_error(blocked, r->snapshot, text);
+    return CLI_FAILED;
+}
+
 static int read_progress(struct request *r, enum cli_progress *ret, struct dc_buf *text,
                          struct dc_err *err)
 {
@@ -304,9 +383,11 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
     r->has_begun = cli_has_passed_first_checks(snapshot);
     cli_warn_once(&r->session, snapshot, "status.startWarning", &r->has_printed_warning);
     *ret = cli_backup_progress(schedule, r->snapshot, snapshot, exports, &r->n_exports, text);
-    if (*ret == CLI_WAITS)
+    if (*ret == CLI_WAITS && r->returns_early)
+        *ret = check_first_writes(r, schedule, exports, text);
+    else if (*ret == CLI_WAITS)
         describe_routine_wait(r, schedule, snapshot, exports, text);
-    else
+    else if (*ret == CLI_DONE || !r->returns_early)
         *ret = follow_workload(snapshot, *ret, text);
     return 0;
 }
@@ -362,6 +443,8 @@ static enum cli_progress report_start(struct request *r, struct dc_err *err)
         return progress;
     if (!r->settings->no_wait && !r->has_begun)
         cli_warn_if_no_controller(&r->session);
+    if (r->earlier_error[0])
+        cli_notify(&r->session, "warning: the previous attempt failed: %s", r->earlier_error);
     (void)cli_print_result(
         r->settings->output, r->snapshot[0] ? r->snapshot : NULL,
         r->snapshot[0] && r->n_exports == 0
@@ -443,9 +526,9 @@ enum copy_exit cli_backup_now(const struct cli_settings *settings)
     r.ns = r.session.ns;
     if (rc != 0 || settings->dry_run || request_backup(&r, &err) != 0)
         return cli_finish(&r.session, code, &err);
-    const bool waits = !settings->no_wait && (settings->watch || settings->url);
-
-    if ((waits ? await_backup : report_start)(&r, &err) == CLI_FAILED && err.kind == DC_OK)
+    r.returns_early = settings->no_wait || !(settings->watch || settings->url);
+    if ((r.returns_early ? report_start : await_backup)(&r, &err) == CLI_FAILED &&
+        err.kind == DC_OK)
         code = COPY_EXIT_WRONG;
     return cli_finish(&r.session, code, &err);
 }
