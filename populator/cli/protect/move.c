@@ -227,7 +227,7 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
     if (cli_operation_create(p, json_incref(move), ret_failed, err) != 0)
         return -1;
     if (!*ret_failed || p->has_succeeded)
-        cli_print_move_edits(stderr, move, status, &f, s->kubectl_options);
+        cli_print_move_edits(stderr, move, status, &f, p->has_succeeded, s->kubectl_options);
     return 0;
 }
 

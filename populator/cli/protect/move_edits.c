@@ -37,7 +37,7 @@ static bool needs_edit(const json_t *claim, const json_t *template, const char *
  * skips one that is in there already.
  */
 static void print_edits(FILE *out, const char *name, const json_t *claim,
-                        const struct dc_wr_findings *f, json_t *printed)
+                        const struct dc_wr_findings *f, bool has_succeeded, json_t *printed)
 {
     const json_t *template = find_claim_template(f->workload, name);
     unsigned n = 0;
@@ -53,7 +53,8 @@ static void print_edits(FILE *out, const char *name, const json_t *claim,
         if (!text || !needs_edit(claim, template, field))
             continue;
         if (n++ == 0)
-            fprintf(out, "Update your manifest of %s %s:\n",
+            fprintf(out, "%s your manifest of %s %s:\n",
+                    has_succeeded ? "Update" : "When the move has succeeded, update",
                     template ? "volumeClaimTemplate" : "PVC",
                     template ? dc_name(template) : name);
         fprintf(out, "  %s: %s\n", field, text);
@@ -63,7 +64,8 @@ static void print_edits(FILE *out, const char *name, const json_t *claim,
 }
 
 void cli_print_move_edits(FILE *out, const json_t *move, const json_t *status,
-                          const struct dc_wr_findings *f, const char *kubectl_options)
+                          const struct dc_wr_findings *f, bool has_succeeded,
+                          const char *kubectl_options)
 {
     dc_autojson json_t *used = dc_wr_list_target_claims(move, f->workload, f->claims);
     dc_autojson json_t *printed = json_object();
@@ -72,18 +74,20 @@ void cli_print_move_edits(FILE *out, const json_t *move, const json_t *status,
 
     json_array_foreach (volumes, i, each)
         print_edits(out, dc_json_text_or_empty(each, "claimName"),
-                    json_object_get(each, "claim"), f, printed);
+                    json_object_get(each, "claim"), f, has_succeeded, printed);
     json_array_foreach (used, i, each) {
         const char *name = json_string_value(each);
 
         if (!dc_json_find(volumes, "claimName", name))
-            print_edits(out, name, dc_json_find(f->claims, "metadata.name", name), f, printed);
+            print_edits(out, name, dc_json_find(f->claims, "metadata.name", name), f,
+                        has_succeeded, printed);
     }
     if (json_object_size(printed) > 0)
-        fprintf(out,
-                "New replicas use the old template until you recreate the StatefulSet. After "
-                "the move, run\n"
-                "this command, which keeps its pods and PVCs, and apply the updated manifest:\n"
-                "  kubectl delete statefulset %s --cascade=orphan %s\n",
-                dc_name(f->workload), kubectl_options);
+        fprintf(
+            out,
+            "New replicas use the old template until you recreate the StatefulSet. After "
+            "a successful move,\n"
+            "run this command, which keeps its pods and PVCs, and apply the updated manifest:\n"
+            "  kubectl delete statefulset %s --cascade=orphan %s\n",
+            dc_name(f->workload), kubectl_options);
 }

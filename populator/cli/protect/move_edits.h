@@ -7,7 +7,9 @@
 
 /*
  * Print the edits that the target's manifests need after this move and all earlier ones.
- * `status` is the move's initial status.
+ * `status` is the move's initial status. Until the move has succeeded, the advice is
+ * conditional.
  */
 void cli_print_move_edits(FILE *out, const json_t *move, const json_t *status,
-                          const struct dc_wr_findings *f, const char *kubectl_options);
+                          const struct dc_wr_findings *f, bool has_succeeded,
+                          const char *kubectl_options);

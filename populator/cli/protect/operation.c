@@ -223,8 +223,9 @@ static enum cli_progress check_start(void *arg, struct dc_buf *state, struct dc_
     (void)snprintf(p->problem, sizeof p->problem, "%s", find_problem(object));
     p->has_begun =
         p->problem[0] || (cli_has_passed_first_checks(object) && !p->expects_problem);
+    p->has_succeeded = dc_json_has_condition(object, p->condition);
     if (!dc_json_text_is(object, "status.phase", "Failed"))
-        return dc_json_has_condition(object, p->condition) ? CLI_DONE : CLI_WAITS;
+        return p->has_succeeded ? CLI_DONE : CLI_WAITS;
     cli_notify(&p->session, "%s %s has failed: %s", dc_kube_resource(p->kind)->kind, p->name,
                dc_json_text_or_empty(cli_get_condition(object, p->condition), "message"));
     return CLI_FAILED;

@@ -27,7 +27,7 @@ static void describe_edits(struct scene *s)
     FILE *out = fmemopen(text, sizeof text, "w");
 
     assert_non_null(status);
-    cli_print_move_edits(out, scene_get(s, "r"), status, &f, "recreate");
+    cli_print_move_edits(out, scene_get(s, "r"), status, &f, true, "recreate");
     fclose(out);
     for (const char *line; (line = strsep(&rest, "\n")) && line[0];)
         scene_add(s, strchr("U ", line[0]), "%s", strrchr(line, ' ') + 1);
