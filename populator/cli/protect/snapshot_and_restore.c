@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "cli/common/object_name.h"
 #include "cli/protect/operation.h"
@@ -19,6 +20,7 @@
 #include "copy/report.h"
 #include "kube/object.h"
 #include "kube/resource.h"
+#include "restores/sources.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
 /* --- Building the manifests --- */
@@ -112,6 +114,31 @@ enum copy_exit cli_snapshot(const struct cli_settings *settings)
     return cli_operation_end(&p, failed, &err);
 }
 
+/* With --dry-run, the user would not see that the controller rejects the StorageClass. */
+static void warn_of_block_volumes(struct cli_session *s, const json_t *snapshot,
+                                  const json_t *spec)
+{
+    dc_autojson json_t *classes = cli_try_list(s, DC_KUBE_STORAGECLASS);
+    const json_t *volumes = dc_json_at(snapshot, "status.volumes"), *volume;
+    const json_t *chosen = json_object_get(spec, "claimNames");
+    const json_t *only =
+        dc_json_text_is(spec, "target.kind", "PersistentVolumeClaim")
+            ? dc_json_find(volumes, "claimName", dc_json_text_or_empty(spec, "target.name"))
+            : NULL;
+    struct dc_ws_refusal refusal = {0};
+    size_t i;
+
+    json_array_foreach (volumes, i, volume) {
+        const bool is_restored =
+            chosen ? dc_json_strings_contain(chosen, dc_json_text_or_empty(volume, "claimName"))
+                   : !only || volume == only;
+
+        if (is_restored &&
+            !dc_wr_check_volume_mode(volume, s->settings->storage_class, classes, &refusal))
+            cli_notify(s, "warning: this restore will fail: %s", refusal.message);
+    }
+}
+
 /*
  * Return the source and target for decant restore, as part of a WorkloadRestore's spec. A
  * scheduled backup has the name of its snapshot, which is preferred because it restores faster.
@@ -155,6 +182,8 @@ static json_t *find_source(struct cli_operation *p, const char *name, bool is_ba
                    "from: kubectl decant snapshots %s",
                    name, s->kubectl_options);
     spec = cli_make_snapshot_restore_spec(s, name, snapshot, target);
+    if (p->settings->dry_run && p->settings->storage_class)
+        warn_of_block_volumes(s, snapshot, spec);
     if (spec)
         return dc_steal(spec);
     (void)dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");

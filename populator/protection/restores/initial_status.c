@@ -11,6 +11,7 @@
 #include "restores/objects.h"
 #include "runtime/names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
+#include "runtime/storage/traits.h"
 #include "snapshots/lineage.h"
 
 #define LET_IT_STOP "set targetReadinessPolicy: StopTarget (--stop), and try again"
@@ -268,6 +269,39 @@ static bool check_claims(const json_t *status, const struct name_mapping *n,
     return true;
 }
 
+bool dc_wr_check_volume_mode(const json_t *volume, const char *class_name,
+                             const json_t *classes, struct dc_ws_refusal *r)
+{
+    const json_t *class = dc_json_find(classes, "metadata.name", class_name);
+    const char *real = dc_get_real_class_name(class);
+
+    if (real)
+        class = dc_json_find(classes, "metadata.name", real);
+    if (!dc_json_text_is(volume, "claim.spec.volumeMode", "Block") ||
+        !dc_class_traits(class, NULL).lacks_block_volumes)
+        return true;
+    return dc_wr_refuse(r, "CopyFailed",
+                        "PVC %s is a Block volume, which StorageClass %s does not support; "
+                        "choose another with storageClassName (--storage-class)",
+                        dc_json_text_or_empty(volume, "claimName"), class_name);
+}
+
+/* An undo that reuses an old PV provisions nothing. */
+static bool check_volume_modes(const json_t *status, const struct dc_wr_findings *f,
+                               struct dc_ws_refusal *r)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (json_object_get(status, "volumes"), i, volume)
+        if (!dc_json_bool(volume, "reused") &&
+            !dc_wr_check_volume_mode(
+                volume, dc_json_text_or_empty(volume, "claim.spec.storageClassName"),
+                f->classes, r))
+            return false;
+    return true;
+}
+
 /* --- Volume placement --- */
 
 /*
@@ -461,7 +495,7 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
     if (!status || !find_names(restore, f, &n, r) || !add_volumes(status, restore, &n, f, r) ||
         !dc_stop_add_users(status, "StatefulSet", f->stateful_sets, f->claims) ||
         !dc_stop_add_users(status, "Deployment", f->deployments, f->claims) ||
-        !check_lock(restore, status, f, r))
+        !check_lock(restore, status, f, r) || !check_volume_modes(status, f, r))
         return NULL;
     if (dc_json_at(restore, "spec.move") && !dc_wr_prepare_move(status, restore, f, r))
         return NULL;

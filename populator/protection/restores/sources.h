@@ -37,6 +37,13 @@ struct dc_wr_findings {
 json_t *dc_wr_build_initial_status(const json_t *restore, const struct dc_wr_findings *f,
                                    const char *now, struct dc_ws_refusal *refusal);
 
+/*
+ * Refuses `volume`, an entry of status.volumes, if it is a Block volume and the StorageClass is
+ * known to have none.
+ */
+bool dc_wr_check_volume_mode(const json_t *volume, const char *class_name,
+                             const json_t *classes, struct dc_ws_refusal *r);
+
 /* --- sources.c: live PVCs, snapshots and undo snapshots --- */
 
 /* Sets the refusal, and returns false. */

@@ -216,11 +216,13 @@ static const struct dc_storage_traits drivers[] = {
     {"kubernetes.io/vsphere-volume", .source = "as for csi.vsphere.vmware.com",
      .lifetime = DC_OUTLIVES_NODES, .forbids_duplicates = true},
 
+    /* The provisioner reports that it "does not support block volume provisioning". */
+    {"rancher.io/local-path", .lacks_block_volumes = true, .profile = {.modes = "Of"}},
+
     /* For the remaining drivers, only the StorageProfile defaults are known. */
     {"kubevirt.io.hostpath-provisioner", .profile = {.modes = "Of"}},
     {"kubevirt.io/hostpath-provisioner", .profile = {.modes = "Of"}},
     {"k8s.io/minikube-hostpath", .profile = {.modes = "Of"}},
-    {"rancher.io/local-path", .profile = {.modes = "Of"}},
     {"openebs.io/local", .profile = {.modes = "Of"}},
     {"kubernetes.io/storageos", .profile = {.modes = "Of"}},
     {"storageos", .profile = {.modes = "Of"}},

@@ -76,6 +76,8 @@ struct dc_storage_traits {
     bool clones_end_in_zeros;
     /* The access modes that can work, for each volume mode. 0 if they are not known. */
     unsigned block_modes, filesystem_modes;
+    /* The provisioner refuses volumeMode: Block. */
+    bool lacks_block_volumes;
     /* Only ReadWriteOnce works unless the parameter "maxShares" is 2 or more. */
     bool needs_max_shares;
     /* The access modes are not known if the parameter "type" selects a Hyperdisk. */

@@ -49,8 +49,11 @@ static const json_t *list(struct scene *s, enum dc_kube_kind kind)
     REPLICAS TEMPLATE \
         "volumes=[{'persistentVolumeClaim':{'claimName':'all'}}] copy.metadata.name=all "
 #define OTHER_CLASS "o.kind=StorageClass r.spec.storageClassName=o "
+#define LOCAL_PATH  "class.provisioner=rancher.io/local-path "
 #define MOVED       "data@" DC_WR_ANNOTATION_MOVED
-#define TEXT_SIZE   1000
+#define BLOCK_UNDO \
+    "undo.status.volumes.0.claim.spec={'volumeMode':'Block','storageClassName':'class'} "
+#define TEXT_SIZE 1000
 
 static struct dc_wr_findings findings;
 static char summary[TEXT_SIZE];
@@ -211,6 +214,9 @@ static void a_move_is_checked_before_anything_stops(void **state)
          "data a 1Gi 2Gi"},
         {"a Block volume cannot shrink", "data.spec.volumeMode=Block r.spec.move.size='1Gi'",
          "CannotMove"},
+        {"a Block volume on local-path", "data.spec.volumeMode=Block says=Block " LOCAL_PATH,
+         "CopyFailed"},
+        {"a file system on local-path", LOCAL_PATH, "data a 1Gi"},
         {"an unknown StorageClass", "r.spec.storageClassName=typo", "CannotMove"},
         {"an unbound PVC", "data.status.phase=Pending", "CannotMove"},
         {"an ephemeral volume", "data.metadata.ownerReferences=[{'kind':'Pod'}]", "CannotMove"},
@@ -349,6 +355,9 @@ static void an_undo_reuses_only_its_own_pvs(void **state)
          MOVED
          "=x data.spec.volumeMode=Block undo.status.volumes.0.claim.spec.volumeMode=Block",
          "old Delete"},
+        {"a static Block PV needs no provisioner", LOCAL_PATH BLOCK_UNDO, "old Delete"},
+        {"a copy of a Block PV does", LOCAL_PATH BLOCK_UNDO "undo.spec.hold=true",
+         "CopyFailed"},
         {"a moved volume on NFS",
          "undo.status.volumes.0.restoreSize='3Gi' new.spec.csi.driver=nfs.csi.k8s.io " MOVED
          "=x",
