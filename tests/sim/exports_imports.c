@@ -157,7 +157,7 @@ void restores_a_backup_in_place(void)
     create_live_claims();
     sim_allow_faults(true);
     restore_backup(first, sim_text("exportName: %s", sim_name(s.export)),
-                   "the workload is restored");
+                   "the volumes are restored");
     await_backup(sim_get(DC_KUBE_PVC, NS, "data"), first);
     await_backup(sim_get(DC_KUBE_PVC, NS, "logs"), first);
     assert_int_equal(sim_copies("live-data"), 1);
@@ -178,7 +178,7 @@ void recreates_a_lost_pvc_from_its_backup(void)
 
     delete_and_await(sim_get(DC_KUBE_PVC, NS, "logs"));
     sim_allow_faults(true);
-    restore_with(name, ALL_PVCS, "the workload is restored");
+    restore_with(name, ALL_PVCS, "the volumes are restored");
     await_backup(sim_get(DC_KUBE_PVC, NS, "data"), name);
     await_backup(sim_get(DC_KUBE_PVC, NS, "logs"), name);
 }
@@ -191,7 +191,7 @@ void restores_a_backup_beside_its_pvc(void)
     restore_with(name,
                  "exportName: db}, claimNames: [logs], target: {kind: PersistentVolumeClaim, "
                  "name: old-logs}",
-                 "the workload is restored");
+                 "the volumes are restored");
     assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "old-logs")),
                         content_of(NS, name, "logs"));
     assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "data")), "live-data");
@@ -207,7 +207,7 @@ void restores_the_selected_part_of_a_partial_backup(void)
     sim_allow_faults(true);
     restore_with(name, ALL_PVCS, "lacks these PVCs: logs");
     assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "data")), "live-data");
-    restore_with(name, ALL_PVCS ", claimNames: [data]", "the workload is restored");
+    restore_with(name, ALL_PVCS ", claimNames: [data]", "the volumes are restored");
     await_backup(sim_get(DC_KUBE_PVC, NS, "data"), name);
     assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "logs")), "live-logs");
 }

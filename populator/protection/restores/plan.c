@@ -457,7 +457,9 @@ static enum dc_wr_action find_definition_action(const struct dc_wr_observed *o)
 static void report_success(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     set_condition_message(p, "Complete",
-                          o->is_move ? "the volumes are moved" : "the workload is restored");
+                          o->is_move                         ? "the volumes are moved"
+                          : o->workload == DC_WR_NO_WORKLOAD ? "the volumes are restored"
+                                                             : "the workload is restored");
     if (o->warning)
         set_condition_message(p, NULL, ", but %s", o->warning);
     if (o->not_preserved)

@@ -103,6 +103,7 @@ static struct dc_wr_observed make_facts(const char *facts)
         .blocking_pod = TEXT("pod"),
         .unrelated_pod = TEXT("unrelated"),
         .workload = IS("absent")      ? DC_WR_MISSING
+                    : IS("pvcs")      ? DC_WR_NO_WORKLOAD
                     : IS("going")     ? DC_WR_DELETING
                     : IS("foreign")   ? DC_WR_FOREIGN
                     : IS("different") ? DC_WR_DIFFERENT
@@ -345,6 +346,7 @@ static void success_needs_every_volume_and_the_workload(void **state)
 {
     static const struct row rows[] = {
         {"dd", "replacing stopped", "Complete SUCCEEDS", "^the workload is restored"},
+        {"d", "replacing pvcs", "Complete SUCCEEDS", "^the volumes are restored"},
         {"d", "replacing deleting denied ran", "Complete SUCCEEDS", "restored"},
         {"d", "replacing warning", "Complete SUCCEEDS", "but warning"},
         {"d", "replacing extra", "Complete SUCCEEDS", "unchanged: extra"},
