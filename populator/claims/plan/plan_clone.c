@@ -215,8 +215,13 @@ static bool reject_small_claim(const struct dc_observed *o, struct dc_action *a)
                 dc_size_text(o->claim.request_bytes, has), plan_origin_kind(o), s->name,
                 dc_size_text(s->bytes, holds),
                 s->block != o->claim.block ? ", and the file system itself needs space" : "");
-    plan_advise_owner(o, a, ": recreate the PVC with at least %llu bytes",
-                      (unsigned long long)get_needed_bytes(o));
+    const unsigned long long mib = (get_needed_bytes(o) - 1) / DC_MIB + 1;
+    const unsigned long long mib_per_gib = DC_GIB / DC_MIB;
+
+    if (mib % mib_per_gib == 0)
+        plan_advise_owner(o, a, ": recreate the PVC with at least %lluGi", mib / mib_per_gib);
+    else
+        plan_advise_owner(o, a, ": recreate the PVC with at least %lluMi", mib);
     plan_add_error(a, "", PLAN_TOO_SMALL);
     return plan_choose_action(a, DC_ACT_REST);
 }

@@ -260,6 +260,7 @@ static void at_lock_due(struct dc_observed *o)
       o->origin.bytes = o->claim.request_bytes) \
     X(larger, handed, REST, Failed, "ClaimTooSmall", \
       o->origin.bytes = o->claim.request_bytes + 1) \
+    X(much_larger, handed, REST, Failed, "ClaimTooSmall", o->origin.bytes = DC_GIB) \
     X(no_size, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.bytes = 0) \
     X(consumer, clone, REST, Pending, "WaitForFirstConsumer", o->class.wait_for_consumer = true) \
     X(elsewhere, clone, REST, Pending, "CloneSourceElsewhere", \
