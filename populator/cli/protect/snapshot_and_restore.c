@@ -15,6 +15,7 @@
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "cli/common/object_name.h"
+#include "cli/common/preflight.h"
 #include "cli/protect/operation.h"
 #include "cli/protect/snapshot_spec.h"
 #include "copy/report.h"
@@ -90,6 +91,17 @@ json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json
 
 /* --- The commands --- */
 
+/* In a cluster without snapshots, the controller fails before it looks for the PVC. */
+static void report_missing_pvc(struct cli_session *s, const json_t *source)
+{
+    struct dc_err missing = {0};
+
+    if (!s->settings->stop && dc_json_text_is(source, "kind", "PersistentVolumeClaim") &&
+        cli_require_object(s, DC_KUBE_PVC, dc_json_str(source, "name"), &missing) != 0 &&
+        cli_lacks_snapshot_classes(s))
+        cli_notify(s, "%s", missing.msg);
+}
+
 enum copy_exit cli_snapshot(const struct cli_settings *settings)
 {
     struct cli_operation p = {
@@ -110,6 +122,8 @@ enum copy_exit cli_snapshot(const struct cli_settings *settings)
         (void)cli_operation_create(
             &p, json_object_set(snapshot, "spec", spec) == 0 ? dc_steal(snapshot) : NULL,
             &failed, &err);
+        if (failed && err.kind == DC_OK)
+            report_missing_pvc(&p.session, json_object_get(spec, "source"));
     }
     return cli_operation_end(&p, failed, &err);
 }
