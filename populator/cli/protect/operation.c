@@ -186,7 +186,9 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
     announce_changes(p, object);
     if (has_ended(object) || dc_json_has_condition(object, p->condition))
         return follow_workload(p, object, condition, state, err);
-    cli_warn_once(&p->session, object, "status.warning", &p->has_printed_warning);
+    /* The result includes the warning too. A move keeps its old volumes, so that is in time. */
+    if (!dc_json_at(object, "spec.move"))
+        cli_warn_once(&p->session, object, "status.warning", &p->has_printed_warning);
     if (p->kind == DC_KUBE_WORKLOADRESTORE && condition &&
         !dc_json_has_condition(object, "Stalled"))
         describe_restore(&p->session, object, condition, state);
