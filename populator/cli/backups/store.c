@@ -289,7 +289,7 @@ int backups_open(const struct backups_settings *s, const char *command,
         ret->resolved.bucket_url = cli_strip_bucket_scheme(s->bucket_url);
     if (s->name)
         ret->resolved.name =
-            cli_strip_kind(cli_strip_backup_kind(s->name), DC_KUBE_WORKLOADSNAPSHOT);
+            cli_strip_kind(cli_strip_backup_prefix(s->name), DC_KUBE_WORKLOADSNAPSHOT);
     if (s->manifests_version &&
         (!s->oldest_versions || s->all || !dc_chain_is_version(s->manifests_version)))
         return backups_fail(ret, USAGE, err,

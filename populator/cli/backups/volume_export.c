@@ -135,7 +135,7 @@ int backups_find_export(struct cli_session *session, const char *argument,
         return 0;
     if (cli_resolve_backups(session, argument, &matches, err) != 0 ||
         (json_array_size(matches) == 0 &&
-         match_unlisted_backup(session, cli_strip_backup_kind(argument), matches, err) != 0))
+         match_unlisted_backup(session, cli_strip_backup_prefix(argument), matches, err) != 0))
         return -1;
     e->was_searched = true;
     if (cli_require_one_match(matches, "export.metadata.name", "volumeexport", err) != 0)

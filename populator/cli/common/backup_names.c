@@ -19,16 +19,11 @@ const char *cli_strip_bucket_scheme(const char *url)
     return url + (dc_starts_with(url, "s3+") ? strlen("s3+") : 0);
 }
 
-const char *cli_strip_backup_kind(const char *argument)
-{
-    return dc_starts_with(argument, "backup/") ? strchr(argument, '/') + 1 : argument;
-}
-
 bool cli_is_backup_reference(const char *argument)
 {
     enum dc_kube_kind kind;
 
-    return dc_kube_is_name(cli_strip_backup_kind(argument)) ||
+    return dc_kube_is_name(cli_strip_backup_prefix(argument)) ||
            dc_kube_is_name(cli_strip_kind(argument, DC_KUBE_VOLUMEEXPORT)) ||
            dc_kube_is_name(cli_strip_kind(argument, DC_KUBE_WORKLOADSNAPSHOT)) ||
            cli_get_namespace_argument(argument) || cli_split_workload(argument, &kind);
@@ -82,7 +77,7 @@ struct search {
 /* `export` may be NULL. Returns false if out of memory. */
 static bool add_if_matching(struct search *s, const char *schedule, const json_t *export)
 {
-    const char *plain = cli_strip_backup_kind(s->argument ? s->argument : dc_name(export));
+    const char *plain = cli_strip_backup_prefix(s->argument ? s->argument : dc_name(export));
     const char *name = cli_strip_kind(plain, DC_KUBE_WORKLOADSNAPSHOT);
     enum rank rank;
 

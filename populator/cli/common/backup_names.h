@@ -12,8 +12,6 @@
 
 /* Return a bucket's URL as a VolumeExport has it, without the "s3+" that `import` needs. */
 const char *cli_strip_bucket_scheme(const char *url);
-/* Return the name in "backup/NAME", or else the argument itself. */
-const char *cli_strip_backup_kind(const char *argument);
 /* Whether the argument has one of the forms above, as opposed to a URL or a path. */
 bool cli_is_backup_reference(const char *argument);
 

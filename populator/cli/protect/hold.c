@@ -235,7 +235,7 @@ static int adopt_hold(struct hold *h, bool waits, struct dc_err *err)
 enum copy_exit cli_hold(const struct cli_settings *settings)
 {
     const char *what = settings->object, *slash = strchr(what, '/');
-    bool is_backup = strncmp(what, "backup/", strlen("backup/")) == 0;
+    bool is_backup = cli_strip_backup_prefix(what) != what;
     struct hold h = {.name = slash ? slash + 1 : what, .release = settings->release};
     struct dc_err err = {0};
     char text[TEXT_SIZE];
