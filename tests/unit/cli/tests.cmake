@@ -16,6 +16,9 @@ decant_test(unit cli_check SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c L
 decant_test(unit cli_proof_report LINK decant_cli)
 decant_scene_test(cli_class_cleanup decant_cli)
 target_link_options(test_cli_class_cleanup PRIVATE -Wl,--wrap=cli_send_request,--wrap=cli_list)
+decant_scene_test(cli_class_restores decant_cli)
+target_link_options(test_cli_class_restores PRIVATE
+    -Wl,--wrap=cli_send_request,--wrap=cli_list,--wrap=class_test_delete_pvc)
 decant_scene_test(cli_storage decant_cli)
 decant_test(unit cli_permissions LINK decant_cli)
 decant_scene_test(cli_content_record decant_cli)

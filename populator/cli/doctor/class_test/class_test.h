@@ -62,6 +62,9 @@ struct class_test {
     /* The kinds of file metadata that the storage itself does not keep. */
     char unsupported_metadata[128];
     char node[256]; /* The node on which the first test pod ran. */
+    /* The node to select for restores and clones of the PVC "files", or "" if any will do. */
+    char source_node[256];
+    bool is_source_deleted; /* The PVC "files" and its volume have been deleted. */
 
     char success_message[256]; /* The message to report if the current check passes. */
     json_t *lines;             /* The report: an array of {check, result, message}. */
@@ -96,7 +99,10 @@ const struct class_test_check *class_test_get_checks(void);
 
 /* --- driver_snapshots.c --- */
 
-/* Fails with DC_UNSUPPORTED if the driver refuses, or has no VolumeSnapshotClass. */
+/*
+ * Fails with DC_UNSUPPORTED if the driver refuses or has no VolumeSnapshotClass, and with
+ * DC_NO_SPACE if a pool or quota is exhausted.
+ */
 int class_test_take_snapshot(struct class_test *p, const char *role, const char *claim,
                              struct dc_err *err);
 /* Fails unless class_test_check_restores() has restored the snapshot "exact". */
@@ -105,6 +111,15 @@ int class_test_check_restores(struct class_test *p, struct dc_err *err);
 int class_test_check_snapshot_count(struct class_test *p, struct dc_err *err);
 /* Deletes the PVC "files" and its copies, so it must be the last check. */
 int class_test_check_snapshot_lifetime(struct class_test *p, struct dc_err *err);
+
+/* --- refusals.c --- */
+
+/* Whether a CSI sidecar's message reports an error that a retry may resolve. */
+bool class_test_is_transient_error(const char *message);
+/* Whether a PVC's provisioning error shows that the driver will never copy its source. */
+bool class_test_is_copy_refused(struct class_test *p, const char *role, const char *message);
+/* Whether the driver's last attempt to copy a PVC's source failed with a lasting error. */
+bool class_test_is_copy_failing(struct class_test *p, const char *role);
 
 /* --- second_attempt.c --- */
 
@@ -150,7 +165,8 @@ struct class_test_pvc {
     const char *class;  /* StorageClass, or NULL for the one under test. */
     const char *source; /* Kind of the data source, or NULL. */
     /*
-     * The role of a PVC or snapshot that the driver copies. Other sources have the PVC's role.
+     * The role of a PVC or snapshot that the driver copies on p->source_node. Other sources
+     * have the PVC's role.
      */
     const char *origin;
     bool block, larger, read_only;
@@ -158,14 +174,14 @@ struct class_test_pvc {
 int class_test_create_pvc(struct class_test *p, const struct class_test_pvc *claim,
                           struct dc_err *err);
 
+/* Return the object's events with this reason, or its Warnings. Returns NULL on failure. */
+json_t *class_test_list_events(struct class_test *p, const char *role, const char *reason);
 /*
  * Copy to *ret the message of the object's last event with this reason, or of its last Warning
  * if `reason` is NULL. Returns false if there is none.
  */
 bool class_test_find_event(struct class_test *p, const char *role, const char *reason,
                            struct dc_err *ret);
-/* Whether a CSI sidecar's message reports a refusal that a retry will not change. */
-bool class_test_is_final_refusal(const char *message);
 
 /*
  * Polls a condition. Returns 1 if it is met, -1 on failure, or 0 to keep waiting, in which case

@@ -192,7 +192,8 @@ static int check_deletion_events(struct class_test *p, const char *volume, struc
         const char *message = dc_json_text_or_empty(event, "message");
 
         /* Not our text: drivers use various gRPC codes for this. */
-        if (strcasestr(message, "snapshot") && dc_json_int(event, "count") >= DELETION_TRIES)
+        if (strcasestr(message, "snapshot") && !class_test_is_transient_error(message) &&
+            dc_json_int(event, "count") >= DELETION_TRIES)
             return dc_fail(err, DC_UNSUPPORTED, 0, "%s", message);
     }
     return 0;

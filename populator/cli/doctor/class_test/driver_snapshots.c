@@ -11,6 +11,8 @@
 #include "runtime/storage/traits.h"
 
 #define SNAPSHOTS 4
+/* A VolumeSnapshotContent's label for the node whose csi-snapshotter manages it. */
+#define MANAGED_BY "snapshot.storage.kubernetes.io/managed-by"
 
 /* --- Taking snapshots --- */
 
@@ -32,9 +34,10 @@ static int poll_snapshot(struct class_test *p, const char *role, struct dc_err *
     const char *status = strstr(error, "code = ");
 
     p->is_at_snapshot_limit = dc_is_snapshot_limit_error(error);
-    if (status && (p->is_at_snapshot_limit || strstr(status, "ResourceExhausted desc") ||
-                   strstr(status, "Unimplemented desc")))
+    if (status && (p->is_at_snapshot_limit || strstr(status, "Unimplemented desc")))
         return dc_fail(err, DC_UNSUPPORTED, 0, "the driver refuses a snapshot: %s", status);
+    if (status && strstr(status, "ResourceExhausted desc"))
+        return dc_fail(err, DC_NO_SPACE, 0, "the driver refuses a snapshot: %s", status);
     return dc_json_bool(snapshot, "status.readyToUse");
 }
 
@@ -96,6 +99,8 @@ int class_test_check_snapshot_count(struct class_test *p, struct dc_err *err)
         (void)snprintf(role, sizeof role, "snapshot-%u", taken);
         if (class_test_take_snapshot(p, role, "empty", err) == 0)
             continue;
+        if (taken > 0 && err->kind == DC_NO_SPACE)
+            err->kind = DC_UNSUPPORTED;
         if (taken > 0 && err->kind == DC_UNSUPPORTED)
             advise_on_snapshot_limit(p, taken);
         return taken > 0 ? dc_wrap(err, "a volume has room for %u", taken) : -1;
@@ -117,6 +122,33 @@ static const struct class_test_pvc cloned = {
     .role = "driver-clone", .source = "PersistentVolumeClaim", .origin = "files"};
 static const struct class_test_pvc orphan = {
     .role = "orphan", .source = "VolumeSnapshot", .origin = "exact"};
+
+/*
+ * Choose the node for copies of the test files, because neither the scheduler nor a provisioner
+ * on each node considers where a data source is. Like the controller, use the node that manages
+ * the snapshot. Without one, use the node that wrote the volume, if it has a node affinity.
+ */
+static int choose_source_node(struct class_test *p, struct dc_err *err)
+{
+    dc_autojson json_t *snapshot = NULL, *content = NULL, *volume = NULL;
+    char name[CLASS_TEST_NAME_SIZE];
+
+    if (class_test_get_object(p, DC_KUBE_SNAPSHOT, p->ns,
+                              class_test_make_name(p, writable.origin, name), &snapshot,
+                              err) != 0 ||
+        class_test_get_object(
+            p, DC_KUBE_SNAPSHOTCONTENT, NULL,
+            dc_json_text_or_empty(snapshot, "status.boundVolumeSnapshotContentName"), &content,
+            err) != 0 ||
+        class_test_get_pv(p, cloned.origin, &volume, err) != 0)
+        return -1;
+    const char *node = dc_json_label(content, MANAGED_BY);
+
+    if (!node)
+        node = dc_json_at(volume, "spec.nodeAffinity.required") ? p->node : "";
+    (void)snprintf(p->source_node, sizeof p->source_node, "%s", node);
+    return 0;
+}
 
 /* Have the driver copy the test files. Sets `err` unless a pod has read the right data. */
 static enum class_test_copy try_copy(struct class_test *p, const struct class_test_pvc *claim,
@@ -199,6 +231,8 @@ int class_test_check_restores(struct class_test *p, struct dc_err *err)
         p->lacks_snapshots = err->kind == DC_UNSUPPORTED;
         return -1;
     }
+    if (choose_source_node(p, err) != 0)
+        return -1;
     p->restore = try_copy(p, &writable, err);
     if (p->restore == CLASS_TEST_NOT_TRIED && err->kind != DC_CORRUPT)
         return -1;
@@ -253,11 +287,11 @@ static int report_dependent_snapshots(struct class_test *p, struct dc_err *err)
     if (err->kind == DC_OK)
         (void)dc_fail(err, DC_CORRUPT, 0, "the files have lost %s", p->success_message);
     /*
-     * Drivers report a lost snapshot in many ways, so accept a timeout as one if Decant already
-     * expects the loss.
+     * Drivers report a lost snapshot in many ways. If Decant already expects the loss, accept
+     * any error that is not transient and has lasted until the timeout.
      */
     if (err->kind != DC_CORRUPT && err->kind != DC_UNSUPPORTED &&
-        !(err->kind == DC_TIMEOUT && is_known))
+        !(err->kind == DC_TIMEOUT && is_known && class_test_is_copy_failing(p, orphan.role)))
         return -1;
     if (!is_known)
         class_test_conclude(p, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, "false",
@@ -276,6 +310,7 @@ int class_test_check_snapshot_lifetime(struct class_test *p, struct dc_err *err)
         return -1;
     if (class_test_delete_pvc(p, "files", err) != 0)
         return report_dependent_snapshots(p, err);
+    p->is_source_deleted = true;
     if (try_copy(p, &orphan, err) != p->restore)
         return report_dependent_snapshots(p, err);
     if (!class_test_may_trust_lifetime(p->class, p->csi_drivers, p->snapshot_classes))

@@ -84,12 +84,13 @@ int class_test_create_pvc(struct class_test *p, const struct class_test_pvc *cla
     const char *class = is_ours ? p->populator_class : dc_name(p->class);
     const uint64_t size = p->settings->size ? p->settings->size : DC_GIB;
     json_t *source = claim->source ? make_data_source(p, claim) : NULL;
+    const char *node = claim->origin && p->source_node[0] ? p->source_node : NULL;
 
     return class_test_create_object(
         p, DC_KUBE_PVC, claim->role,
-        json_pack("{s{s{ss}} s{ss ss s[s] s{s{so}} so*}}", "metadata", "annotations",
-                  DC_ANNOTATION_IMMEDIATE, "true", "spec", "storageClassName",
-                  claim->class ? claim->class : class, "volumeMode",
+        json_pack("{s{s{ss ss*}} s{ss ss s[s] s{s{so}} so*}}", "metadata", "annotations",
+                  DC_ANNOTATION_IMMEDIATE, "true", DC_ANNOTATION_SELECTED_NODE, node, "spec",
+                  "storageClassName", claim->class ? claim->class : class, "volumeMode",
                   claim->block ? "Block" : "Filesystem", "accessModes",
                   claim->read_only ? "ReadOnlyMany" : "ReadWriteOnce", "resources", "requests",
                   "storage", json_sprintf("%" PRIu64, claim->larger ? 2 * size : size),
@@ -97,8 +98,7 @@ int class_test_create_pvc(struct class_test *p, const struct class_test_pvc *cla
         err);
 }
 
-bool class_test_find_event(struct class_test *p, const char *role, const char *reason,
-                           struct dc_err *ret)
+json_t *class_test_list_events(struct class_test *p, const char *role, const char *reason)
 {
     char name[CLASS_TEST_NAME_SIZE], fields[160];
     const struct dc_kube_request list = {.ref = {DC_KUBE_EVENT, p->ns, NULL, NULL},
@@ -109,24 +109,22 @@ bool class_test_find_event(struct class_test *p, const char *role, const char *r
     (void)snprintf(fields, sizeof fields, "involvedObject.name=%s,%s=%s",
                    class_test_make_name(p, role, name), reason ? "reason" : "type",
                    reason ? reason : "Warning");
-    if (cli_list(p->session, &list, &events, &ignored) != DC_KUBE_DONE ||
-        json_array_size(events) == 0)
+    return cli_list(p->session, &list, &events, &ignored) == DC_KUBE_DONE ? dc_steal(events)
+                                                                          : NULL;
+}
+
+bool class_test_find_event(struct class_test *p, const char *role, const char *reason,
+                           struct dc_err *ret)
+{
+    dc_autojson json_t *events = class_test_list_events(p, role, reason);
+
+    if (json_array_size(events) == 0)
         return false;
     dc_err_clear(ret);
     (void)dc_fail(
         ret, DC_TIMEOUT, 0, "%s",
         dc_json_text_or_empty(json_array_get(events, json_array_size(events) - 1), "message"));
     return true;
-}
-
-bool class_test_is_final_refusal(const char *message)
-{
-    /*
-     * Not our text: the gRPC status, or csi-provisioner's check of the driver's capabilities.
-     */
-    return strstr(message, "code = InvalidArgument") ||
-           strstr(message, "code = Unimplemented") || strstr(message, "code = NotFound") ||
-           strstr(message, "driver does not support");
 }
 
 int class_test_await(struct class_test *p, class_test_poll_fn *look, const char *role,

@@ -138,17 +138,6 @@ static bool refuses_block(const char *event)
            (strcasestr(event, "support") || strstr(event, "InvalidArgument"));
 }
 
-/* Whether the pod's PVC has a data source, which the driver will not copy. */
-static bool refuses_copy(struct class_test *p, const json_t *pod, const char *event)
-{
-    dc_autojson json_t *claim = NULL;
-
-    return class_test_is_final_refusal(event) &&
-           class_test_get_object(p, DC_KUBE_PVC, p->ns, dc_name(pod), &claim,
-                                 &(struct dc_err){0}) == 0 &&
-           dc_json_at(claim, "spec.dataSource") && !dc_json_str(claim, "spec.volumeName");
-}
-
 static int poll_provisioning(struct class_test *p, const json_t *pod, const char *role,
                              struct dc_err *err)
 {
@@ -158,8 +147,9 @@ static int poll_provisioning(struct class_test *p, const json_t *pod, const char
     if (dc_json_str(pod, "spec.nodeName") ||
         !class_test_find_event(p, role, "ProvisioningFailed", err))
         return 0;
-    if (json_object_get(container, "volumeDevices") ? !refuses_block(err->msg)
-                                                    : !refuses_copy(p, pod, err->msg))
+    if (json_object_get(container, "volumeDevices")
+            ? !refuses_block(err->msg)
+            : !class_test_is_copy_refused(p, role, err->msg))
         return 0;
     err->kind = DC_UNSUPPORTED;
     return -1;

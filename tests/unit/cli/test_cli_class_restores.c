@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * unit/cli/test_cli_class_restores.c - where the StorageClass test restores snapshots, and which
+ * errors it takes for limitations of the storage.
+ */
+#include "lib/scene.h"
+
+#include <string.h>
+
+#include "cli/doctor/class_test/class_test.h"
+#include "runtime/storage/traits.h"
+
+static struct scene *cluster;
+/* The PVC that was created last, or NULL. */
+static json_t *pvc;
+
+/* Keeps the PVC as its provisioner would leave it. Any node may take one that selects none. */
+static void store_pvc(const json_t *created)
+{
+    const char *node = dc_json_annotation(created, DC_ANNOTATION_SELECTED_NODE);
+    json_t *taken_by = json_object_get(cluster->objects, "takenBy");
+
+    scene_add(cluster, true, "node=%s", node ? node : "any");
+    json_decref(pvc);
+    pvc = json_deep_copy(created);
+    json_object_set(dc_json_at(pvc, "spec"), "dataSource",
+                    dc_json_at(pvc, "spec.dataSourceRef"));
+    if (taken_by)
+        json_object_set(dc_json_at(pvc, "metadata.annotations"), DC_ANNOTATION_SELECTED_NODE,
+                        taken_by);
+}
+
+static json_t *get_object(enum dc_kube_kind kind)
+{
+    if (kind == DC_KUBE_PVC)
+        return pvc ? json_incref(pvc) : json_pack("{s{ss}}", "spec", "volumeName", "pv");
+    dc_autojson json_t *objects = scene_list(cluster, kind);
+
+    return json_incref(json_array_get(objects, 0));
+}
+
+/* A GET returns the scene's only object of that kind. Deleted objects are gone at once. */
+__typeof__(cli_send_request) __wrap_cli_send_request;
+enum dc_kube_answer __wrap_cli_send_request(struct cli_session *s,
+                                            const struct dc_kube_request *request, json_t **ret,
+                                            struct dc_err *err)
+{
+    (void)s;
+    if (request->verb == DC_KUBE_DELETE)
+        return DC_KUBE_NOT_FOUND;
+    if (request->verb == DC_KUBE_CREATE && request->ref.kind == DC_KUBE_PVC)
+        store_pvc(request->body);
+    *ret = request->verb == DC_KUBE_GET ? get_object(request->ref.kind) : json_object();
+    if (*ret)
+        return DC_KUBE_DONE;
+    (void)dc_fail(err, DC_NOT_FOUND, 0, "not found");
+    return DC_KUBE_NOT_FOUND;
+}
+
+__typeof__(cli_list) __wrap_cli_list;
+enum dc_kube_answer __wrap_cli_list(struct cli_session *s, const struct dc_kube_request *list,
+                                    json_t **ret, struct dc_err *err)
+{
+    (void)s, (void)err;
+    *ret = list->ref.kind == DC_KUBE_EVENT
+               ? json_deep_copy(dc_json_at(cluster->objects, "events"))
+               : scene_list(cluster, list->ref.kind);
+    return DC_KUBE_DONE;
+}
+
+__typeof__(class_test_delete_pvc) __wrap_class_test_delete_pvc;
+int __wrap_class_test_delete_pvc(struct class_test *p, const char *role, struct dc_err *err)
+{
+    (void)p, (void)role, (void)err;
+    return 0;
+}
+
+static void add_verdict(struct scene *s, const struct class_test *p, const struct dc_err *err)
+{
+    const json_t *item;
+    size_t i;
+
+    scene_add(s, true, "%s",
+              err->kind == DC_OK            ? "passed"
+              : err->kind == DC_UNSUPPORTED ? "not-supported"
+              : err->kind == DC_CORRUPT     ? "failed"
+                                            : "no-verdict");
+    json_array_foreach (p->advice, i, item)
+        scene_add(s, dc_json_bool(item, "measured"), "%s=%s",
+                  dc_json_text_or_empty(item, "annotation") + strlen(DC_PREFIX),
+                  dc_json_text_or_empty(item, "value"));
+}
+
+/* Runs exact-restore. If the scene has "afterDeletion", applies it and runs snapshot-lifetime. */
+static void run_checks(struct scene *s)
+{
+    dc_autojson json_t *created = json_array(), *advice = json_array();
+    dc_autojson json_t *template = json_pack("{s{s{s[{ss ss}]}}}", "template", "spec",
+                                             "containers", "name", "worker", "image", "image");
+    struct class_test p = {.settings = &(struct cli_settings){.record = true},
+                           .id = "test",
+                           .ns = "n",
+                           .node = "writer",
+                           .class = scene_get(s, "class"),
+                           .template = template,
+                           .created = created,
+                           .advice = advice};
+    struct dc_err err = {0};
+
+    cluster = s;
+    (void)class_test_check_restores(&p, &err);
+    if (dc_json_at(s->objects, "afterDeletion")) {
+        assert_int_equal(err.kind, DC_OK);
+        json_object_update(s->objects, dc_json_at(s->objects, "afterDeletion"));
+        scene_change(s, "pod.status=null pv=null");
+        (void)class_test_check_snapshot_lifetime(&p, &err);
+    }
+    add_verdict(s, &p, &err);
+    json_decref(dc_steal(pvc));
+}
+
+#define MANAGED_BY "content#snapshot.storage.kubernetes.io/managed-by="
+#define BASE                                                               \
+    "class.kind=StorageClass class.provisioner=csi.decant.dev "            \
+    "snapshots.kind=VolumeSnapshotClass snapshots.driver=csi.decant.dev "  \
+    "pv.kind=PersistentVolume pv.spec.nodeAffinity.required={} "           \
+    "snapshot.kind=VolumeSnapshot snapshot.status.readyToUse=true "        \
+    "snapshot.status.boundVolumeSnapshotContentName=content "              \
+    "content.kind=VolumeSnapshotContent " MANAGED_BY "owner pod.kind=Pod " \
+    "pod.status.containerStatuses=[{'name':'witness','state':{'terminated':{'exitCode':0}}}] "
+#define EVENTS(code, count) \
+    "events=[{'message':'rpc error: code = " code " desc = x','count':" #count "}] "
+#define FAILS(code, count) "pod.status=null " EVENTS(code, count)
+#define LATER(code, count) "afterDeletion." EVENTS(code, count)
+#define EXPECTS_LOSS \
+    "class.metadata.annotations={'" DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME "':'false'} "
+
+static const struct scene_case a_restore_is_provisioned_beside_its_snapshot[] = {
+    {"a node manages the snapshot", "", "node=owner passed"},
+    {"a central snapshotter, and volumes with a topology", MANAGED_BY "null",
+     "node=writer passed"},
+    {"every node reaches the storage", MANAGED_BY "null pv.spec=null", "node=any passed"},
+    {"the VolumeSnapshotContent cannot be read", "content=null", "no-verdict"},
+};
+
+static const struct scene_case only_a_final_refusal_makes_snapshots_unrestorable[] = {
+    {"the driver has no restores", FAILS("Unimplemented", 1),
+     "node=owner not-supported snapshots-restorable=false"},
+    {"it rejects the request", FAILS("InvalidArgument", 1),
+     "node=owner not-supported snapshots-restorable=false"},
+    {"another node rejects it", FAILS("InvalidArgument", 1) "takenBy=other",
+     "node=owner no-verdict"},
+    {"the snapshot is not found", FAILS("NotFound", 9), "node=owner no-verdict"},
+    {"the driver is unavailable", FAILS("Unavailable", 9), "node=owner no-verdict"},
+    {"the pool has no room for the snapshot",
+     "snapshot.status={'error':{'message':'code = ResourceExhausted desc = full'}}",
+     "no-verdict"},
+};
+
+static const struct scene_case only_a_lasting_error_shows_that_a_snapshot_was_lost[] = {
+    {"the snapshot stays missing", LATER("NotFound", 5),
+     "node=owner node=owner not-supported snapshots-outlive-volume=false"},
+    {"it was missing once", LATER("NotFound", 1), "node=owner node=owner no-verdict"},
+    {"it is missing on another node", LATER("NotFound", 5) "afterDeletion.takenBy=other",
+     "node=owner node=owner no-verdict"},
+    {"an unexpected error lasts", LATER("Internal", 9), "node=owner node=owner no-verdict"},
+    {"an error lasts, and the loss is expected", EXPECTS_LOSS LATER("Internal", 9),
+     "node=owner node=owner not-supported"},
+    {"the driver is unavailable, and the loss is expected",
+     EXPECTS_LOSS LATER("Unavailable", 9), "node=owner node=owner no-verdict"},
+    {"nothing happens, and the loss is expected", EXPECTS_LOSS "afterDeletion={}",
+     "node=owner node=owner no-verdict"},
+};
+
+int main(void)
+{
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(a_restore_is_provisioned_beside_its_snapshot, BASE, run_checks),
+        SCENE_TABLE(only_a_final_refusal_makes_snapshots_unrestorable, BASE, run_checks),
+        SCENE_TABLE(only_a_lasting_error_shows_that_a_snapshot_was_lost, BASE, run_checks),
+    };
+
+    return scene_run_tables(tables, DC_LEN(tables));
+}
