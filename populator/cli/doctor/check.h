@@ -235,6 +235,12 @@ void cli_explain_unready_pod(const json_t *pod, char *ret, size_t size);
 /* Add a finding that explains why the pod is not ready. */
 void cli_report_unready_pod(const json_t *pod, const char *topic, struct cli_findings *f);
 /*
+ * If an unready pod is only being started or replaced by its DaemonSet, add a finding that says
+ * how to wait for the rollout, and return true.
+ */
+bool cli_report_rollout_in_progress(const struct cli_observation *s, const json_t *pod,
+                                    const char *topic, struct cli_findings *f);
+/*
  * Return the HTTP port on which a ready agent pod serves /confinement, or 0 for any other pod.
  */
 int64_t cli_sandboxing_port(const json_t *pod);

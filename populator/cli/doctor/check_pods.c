@@ -239,6 +239,8 @@ static bool check_node(const struct cli_observation *s, const json_t *node, size
     }
     if (pod && dc_json_has_condition(pod, "Ready"))
         return true;
+    if (pod && cli_report_rollout_in_progress(s, pod, "agents", f))
+        return false;
     if (pod)
         cli_report_unready_pod(pod, "agents", f);
     else if (sets.desired > 0 && sets.scheduled >= sets.desired)
@@ -412,6 +414,8 @@ static bool check_pod(const struct cli_observation *s, const char *driver,
         return check_registration(s, driver, pod, f);
     if (!pod && !is_registered(s, driver, node))
         return true;
+    if (pod && cli_report_rollout_in_progress(s, pod, "plugins", f))
+        return false;
     dc_autofree char *advice =
         pod ? dc_asprintf("no volume of the driver can be populated or mounted there. For "
                           "details, run: kubectl describe pod -n %s %s",

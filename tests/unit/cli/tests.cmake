@@ -23,6 +23,7 @@ decant_scene_test(cli_storage decant_cli)
 decant_test(unit cli_permissions LINK decant_cli)
 decant_scene_test(cli_content_record decant_cli)
 decant_test(unit cli_rollouts LINK decant_cli)
+decant_scene_test(cli_starting_pods decant_cli)
 decant_test(unit cli_session LINK decant_cli
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c)
 decant_test(unit cli_upload LINK decant_cli
