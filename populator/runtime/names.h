@@ -156,6 +156,11 @@
 #define DC_ANNOTATION_BETA_CLASS          "volume.beta.kubernetes.io/storage-class"
 #define DC_ANNOTATION_BETA_PROVISIONER    "volume.beta.kubernetes.io/storage-provisioner"
 #define DC_ANNOTATION_BOUND_BY_CONTROLLER "pv.kubernetes.io/bound-by-controller"
+/*
+ * With --node-deployment, this label selects the node whose csi-snapshotter handles the
+ * snapshot.
+ */
+#define DC_LABEL_SNAPSHOT_NODE "snapshot.storage.kubernetes.io/managed-by"
 
 /* Fits a 36-character UUID. Longer UIDs are truncated. */
 #define DC_UID_SIZE                  40

@@ -151,7 +151,6 @@ void dc_temporary_pvc_origin(struct dc_view *view, const struct dc_observation *
 
 /* --- The source of a Clone --- */
 
-#define MANAGED_BY    "snapshot.storage.kubernetes.io/managed-by"
 #define DEFAULT_CLASS "snapshot.storage.kubernetes.io/is-default-class"
 
 static bool is_default_snapshot_class(const json_t *class)
@@ -228,7 +227,7 @@ static const char *choose_snapshot_class(struct dc_view *view, const char *drive
 const char *dc_find_node_of_volume(struct dc_view *view, const json_t *origin_volume,
                                    bool snapshot)
 {
-    const char *label = dc_json_label(origin_volume, MANAGED_BY), *best = "";
+    const char *label = dc_json_label(origin_volume, DC_LABEL_SNAPSHOT_NODE), *best = "";
 
     if (snapshot)
         return label ? label : "";
@@ -248,7 +247,7 @@ const char *dc_find_node_of_volume(struct dc_view *view, const json_t *origin_vo
 static bool is_reachable_from_node(struct dc_view *view, const json_t *v, bool snapshot,
                                    const char *selected)
 {
-    const char *label = dc_json_label(v, MANAGED_BY);
+    const char *label = dc_json_label(v, DC_LABEL_SNAPSHOT_NODE);
     const json_t *node = selected[0] ? dc_view_get(view, DC_KUBE_NODE, NULL, selected) : NULL;
 
     if (snapshot)

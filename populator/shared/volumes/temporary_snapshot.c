@@ -51,11 +51,6 @@ bool dc_class_lists_with_secret(const json_t *class)
 #define CONTENT_VERSION DC_SNAPSHOT_GROUP "/v1"
 
 /*
- * With --node-deployment, this label selects the node whose csi-snapshotter handles the
- * snapshot.
- */
-#define MANAGED_BY "snapshot.storage.kubernetes.io/managed-by"
-/*
  * Despite their names, these annotations also apply to CreateSnapshot (external-snapshotter v8,
  * pkg/utils/util.go).
  */
@@ -121,7 +116,7 @@ static json_t *make_metadata(const struct dc_shared_snapshot_spec *spec, const c
         secret = secret_ns = NULL;
     json_t *labels =
         json_pack("{ss ss ss*}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true",
-                  MANAGED_BY, ns || !spec->node[0] ? NULL : spec->node);
+                  DC_LABEL_SNAPSHOT_NODE, ns || !spec->node[0] ? NULL : spec->node);
     json_t *annotations =
         json_pack("{ss ss ss* ss*}", DC_ANNOTATION_FOR, spec->members, DC_ANNOTATION_ORIGIN,
                   origin, SECRET_NAME, secret, SECRET_NAMESPACE, secret_ns);

@@ -11,8 +11,6 @@
 #include "runtime/storage/traits.h"
 
 #define SNAPSHOTS 4
-/* A VolumeSnapshotContent's label for the node whose csi-snapshotter manages it. */
-#define MANAGED_BY "snapshot.storage.kubernetes.io/managed-by"
 
 /* --- Taking snapshots --- */
 
@@ -142,7 +140,7 @@ static int choose_source_node(struct class_test *p, struct dc_err *err)
             err) != 0 ||
         class_test_get_pv(p, cloned.origin, &volume, err) != 0)
         return -1;
-    const char *node = dc_json_label(content, MANAGED_BY);
+    const char *node = dc_json_label(content, DC_LABEL_SNAPSHOT_NODE);
 
     if (!node)
         node = dc_json_at(volume, "spec.nodeAffinity.required") ? p->node : "";
