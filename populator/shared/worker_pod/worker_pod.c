@@ -163,7 +163,8 @@ static bool secure_pod(json_t *pod, bool root)
         !set_default(context, "runAsUser", json_integer(uid)) ||
         !set_default(context, "runAsGroup", json_integer(uid)))
         return false;
-    if (root)
+    /* The template may ask for root too. The kubelet would refuse that with runAsNonRoot. */
+    if (dc_json_int(context, "runAsUser") == 0)
         return true;
     return dc_json_put(context, "runAsNonRoot", json_true()) &&
            set_default(context, "fsGroup", json_integer(DC_WORKER_UID)) &&

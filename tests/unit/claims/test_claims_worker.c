@@ -116,8 +116,9 @@ static const struct {
     {"files", NULL, false, false, false, false},
     {"archive", NULL, false, true, true, true},
     {"block", NULL, true, false, true, false},
-    {"block by wish", "{'runAsNonRoot':true}", true, false, false, false},
-    {"archive by wish", "{'runAsUser':1000}", false, true, false, false},
+    {"block, if the template forbids root", "{'runAsNonRoot':true}", true, false, false, false},
+    {"archive, as the template's user", "{'runAsUser':1000}", false, true, false, false},
+    {"files, if the template asks for root", "{'runAsUser':0}", false, false, true, false},
 };
 
 static void a_worker_pod_runs_as_root_only_if_necessary(void **state)
