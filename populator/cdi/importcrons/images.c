@@ -330,20 +330,25 @@ static bool is_image_needed(struct dc_view *v, const json_t *cron,
 
 /* --- Listing the images --- */
 
-size_t dc_ic_list_images(struct dc_view *v, const json_t *cron,
-                         struct dc_ic_image ret[DC_IC_IMAGES])
+size_t dc_ic_list_images(struct dc_view *v, const json_t *cron, size_t keep,
+                         const struct dc_ic_image **ret)
 {
     static const enum dc_kube_kind kinds[] = {DC_KUBE_SNAPSHOT, DC_KUBE_DATAVOLUME,
                                               DC_KUBE_PVC};
     const char *ns = dc_namespace(cron);
-    size_t n = 0;
+    const json_t *labelled[DC_LEN(kinds)];
+    size_t n = 0, most = 0;
 
     for (size_t k = 0; k < DC_LEN(kinds); k++) {
-        const json_t *labelled =
-            dc_view_labelled(v, kinds[k], ns, DC_DS_LABEL_CRON, dc_name(cron));
-
-        for (size_t i = 0; i < json_array_size(labelled) && n < DC_IC_IMAGES; i++) {
-            const char *name = dc_name(json_array_get(labelled, i));
+        labelled[k] = dc_view_labelled(v, kinds[k], ns, DC_DS_LABEL_CRON, dc_name(cron));
+        most += json_array_size(labelled[k]);
+    }
+    most = DC_MIN(most, keep + DC_IC_SURPLUS_IMAGES);
+    struct dc_ic_image *images = dc_view_alloc(v, most, sizeof *images);
+    *ret = images;
+    for (size_t k = 0; images && k < DC_LEN(kinds); k++) {
+        for (size_t i = 0; i < json_array_size(labelled[k]) && n < most; i++) {
+            const char *name = dc_name(json_array_get(labelled[k], i));
             enum dc_kube_kind kind;
             const json_t *image = dc_ic_find_image(v, ns, name, &kind);
 
@@ -351,8 +356,8 @@ size_t dc_ic_list_images(struct dc_view *v, const json_t *cron,
             if (kind != kinds[k] ||
                 !dc_ic_is_own_image(cron, image, kind, get_image_class(v, ns, name)))
                 continue;
-            (void)dc_ic_observe_image(v, cron, name, &ret[n]);
-            ret[n].needed = is_image_needed(v, cron, &ret[n]);
+            (void)dc_ic_observe_image(v, cron, name, &images[n]);
+            images[n].needed = is_image_needed(v, cron, &images[n]);
             n++;
         }
     }

@@ -44,11 +44,11 @@ bool dc_ic_prefer_claim(struct dc_view *v, const char *ns, struct dc_ic_image *i
 void dc_ic_choose_image_name(struct dc_view *v, const json_t *cron, const char *digest,
                              const char *class, char ret[DC_IC_IMAGE_NAME_SIZE]);
 
-/* The most images considered per reconcile. Others follow as these are deleted. */
-#define DC_IC_IMAGES 64
+/* The most images per reconcile beyond those to keep. Others follow as these are deleted. */
+#define DC_IC_SURPLUS_IMAGES 64
 /*
  * Lists the DataImportCron's own images, including whether each is in use. Returns their
- * number.
+ * number. The view owns the list.
  */
-size_t dc_ic_list_images(struct dc_view *v, const json_t *cron,
-                         struct dc_ic_image ret[DC_IC_IMAGES]);
+size_t dc_ic_list_images(struct dc_view *v, const json_t *cron, size_t keep,
+                         const struct dc_ic_image **ret);

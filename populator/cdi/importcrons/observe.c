@@ -201,8 +201,7 @@ static void observe_images(struct dc_view *v, const json_t *cron, struct dc_ic_o
     if (o->wants_claims && o->has_image && o->image.snapshot && o->image.step == DC_IC_COMPLETE)
         o->lacks_claim =
             !dc_ic_prefer_claim(v, dc_namespace(cron), &o->image) && !o->image.deleting;
-    o->images = s->images;
-    o->n_images = dc_ic_list_images(v, cron, s->images);
+    o->n_images = dc_ic_list_images(v, cron, o->keep, &o->images);
     s->origin = find_origin(v, s);
 }
 

@@ -27,7 +27,6 @@ struct dc_ic_observation {
     /* The PVC or VolumeSnapshot to clone the new image from, or NULL to import it. */
     const json_t *origin;
     struct dc_dv_storage storage; /* The StorageClass and profile for new images. */
-    struct dc_ic_image images[DC_IC_IMAGES];
     struct dc_err schedule_problem;
     char taken[DC_IC_TEXT_SIZE];
     char source[DC_DIGEST_TEXT]; /* The source's dc_ic_poll_key(). */

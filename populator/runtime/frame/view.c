@@ -31,8 +31,19 @@ struct dc_view dc_view_open(struct dc_caches *caches, const struct dc_runtime_co
     return v;
 }
 
+struct dc_view_block {
+    struct dc_view_block *next;
+    max_align_t data[];
+};
+
 void dc_view_close(struct dc_view *v)
 {
+    while (v->blocks) {
+        struct dc_view_block *block = v->blocks;
+
+        v->blocks = block->next;
+        free(block);
+    }
     json_decref(v->held);
     free(v->reads);
     *v = (struct dc_view){0};
@@ -46,6 +57,20 @@ const json_t *dc_view_hold(struct dc_view *v, json_t *value)
         return value;
     v->incomplete = true;
     return NULL;
+}
+
+void *dc_view_alloc(struct dc_view *v, size_t n, size_t size)
+{
+    struct dc_view_block *block =
+        n <= SIZE_MAX / 2 / size ? calloc(1, sizeof *block + n * size) : NULL;
+
+    if (!block) {
+        v->incomplete = true;
+        return NULL;
+    }
+    block->next = v->blocks;
+    v->blocks = block;
+    return block->data;
 }
 
 static void record_dependency(struct dc_view *v, uint64_t mark)

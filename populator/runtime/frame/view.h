@@ -63,6 +63,7 @@ struct dc_view {
     struct dc_caches *caches;
     uint64_t kinds; /* DC_KIND_BIT() set of the kinds that may be read. */
     json_t *held;
+    struct dc_view_block *blocks; /* The results of dc_view_alloc(). */
     uint64_t *reads;
     size_t n_reads, reads_max;
     const char *awaited; /* The current wait; see dc_is_overdue(). */
@@ -140,3 +141,8 @@ void dc_view_subscribe(struct dc_view *v, const char *topic);
 
 /* Take ownership of `value` until the view is closed, and return it. */
 const json_t *dc_view_hold(struct dc_view *v, json_t *value);
+/*
+ * Return a zeroed array that is freed when the view is closed. If memory runs out, return NULL
+ * and discard the outcome.
+ */
+void *dc_view_alloc(struct dc_view *v, size_t n, size_t size);

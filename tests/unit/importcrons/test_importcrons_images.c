@@ -61,8 +61,9 @@ static void describe_image(struct scene *s, const struct dc_ic_image *image)
 
 static void list_images(struct scene *s)
 {
-    struct dc_ic_image images[DC_IC_IMAGES] = {0}, image;
-    const size_t n = dc_ic_list_images(s->view, scene_get(s, "cron"), images);
+    const struct dc_ic_image *images = NULL;
+    struct dc_ic_image image;
+    const size_t n = dc_ic_list_images(s->view, scene_get(s, "cron"), 1, &images);
 
     for (size_t i = 0; i < n; i++)
         describe_image(s, &images[i]);
@@ -293,15 +294,28 @@ static void the_label_does_not_make_a_copy_an_image(void **state)
     scene_check(CRON, rows, DC_LEN(rows), check_ownership);
 }
 
+static void check_list_is_whole(struct scene *s)
+{
+    const struct dc_ic_image *images = NULL;
+
+    s->view->incomplete = false;
+    const size_t n = dc_ic_list_images(s->view, scene_get(s, "cron"), 1, &images);
+    assert_true(n == 1 || s->view->incomplete);
+}
+
 static void list_too_many(struct scene *s)
 {
-    struct dc_ic_image images[DC_IC_IMAGES + 1];
+    enum { KEEP = 100 };
+    const struct dc_ic_image *images = NULL;
 
-    for (int i = 0; i < DC_IC_IMAGES; i++)
+    check_list_is_whole(s);
+    scene_fail_each_allocation(s, check_list_is_whole);
+    for (int i = 0; i < KEEP + DC_IC_SURPLUS_IMAGES; i++)
         view_put_text(s->view, DC_KUBE_PVC,
                       "{'metadata':{'namespace':'n','name':'p%d','labels':{'%s':'cron'}}}", i,
                       DC_DS_LABEL_CRON);
-    assert_int_equal(dc_ic_list_images(s->view, scene_get(s, "cron"), images), DC_IC_IMAGES);
+    assert_int_equal(dc_ic_list_images(s->view, scene_get(s, "cron"), KEEP, &images),
+                     KEEP + DC_IC_SURPLUS_IMAGES);
 }
 
 static void the_list_of_images_is_bounded(void **state)

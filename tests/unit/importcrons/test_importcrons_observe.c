@@ -217,6 +217,25 @@ static void a_pvc_without_a_datavolume_counts_as_an_image(void **state)
     view_end(w.view);
 }
 
+static void more_images_are_observed_than_are_to_be_kept(void **state)
+{
+    struct dc_ic_observation s;
+    struct world w;
+
+    (void)state;
+    begin_world(&w);
+    json_t *cron = json_loads(CRON("cron", WANTS, REGISTRY, ""), 0, NULL);
+    json_object_set_new(json_object_get(cron, "spec"), "importsToKeep", json_integer(100));
+    view_put(w.view, DC_KUBE_IMPORTCRON, cron);
+    for (int i = 0; i < 101; i++)
+        view_put_text(w.view, DC_KUBE_PVC,
+                      "{'metadata':{'namespace':'n','name':'p%d','labels':{'%s':'cron'}}}", i,
+                      DC_DS_LABEL_CRON);
+    observe_cron(&w, &s);
+    assert_int_equal(s.observed.n_images, 101);
+    view_end(w.view);
+}
+
 /* The snapshot also outlives the DataVolume. */
 static void a_ready_snapshot_replaces_the_datavolume_of_its_name(void **state)
 {
@@ -335,9 +354,9 @@ static void an_image_is_needed_while_a_clone_or_pvc_reads_it(void **state)
             put_object(&w, DC_KUBE_PVC, rows[i].claim);
         observe_cron(&w, &s);
         for (size_t k = 0; k < s.observed.n_images; k++)
-            if (s.images[k].needed !=
-                (rows[i].needed && strcmp(s.images[k].name, "os-ba9876543210") == 0))
-                fail_msg("%s: %s", rows[i].name, s.images[k].name);
+            if (s.observed.images[k].needed !=
+                (rows[i].needed && strcmp(s.observed.images[k].name, "os-ba9876543210") == 0))
+                fail_msg("%s: %s", rows[i].name, s.observed.images[k].name);
         view_end(w.view);
     }
 }
@@ -382,7 +401,8 @@ static void an_outdated_image_that_others_reference_is_needed(void **state)
         put_object(&w, rows[i].kind, rows[i].object);
         observe_cron(&w, &s);
         assert_int_equal(s.observed.n_images, 1);
-        if ((s.images[0].needed || s.images[0].may_have_data) != rows[i].stays)
+        if ((s.observed.images[0].needed || s.observed.images[0].may_have_data) !=
+            rows[i].stays)
             fail_msg("%s", rows[i].name);
         view_end(w.view);
     }
@@ -502,6 +522,7 @@ int main(void)
         cmocka_unit_test(a_recent_poll_of_the_same_source_is_shared),
         cmocka_unit_test(images_are_observed_with_their_state_and_problem),
         cmocka_unit_test(a_pvc_without_a_datavolume_counts_as_an_image),
+        cmocka_unit_test(more_images_are_observed_than_are_to_be_kept),
         cmocka_unit_test(a_ready_snapshot_replaces_the_datavolume_of_its_name),
         cmocka_unit_test(a_new_default_class_gets_its_own_image),
         cmocka_unit_test(an_image_is_needed_while_a_clone_or_pvc_reads_it),
