@@ -47,7 +47,7 @@ choose_installation()
     fi
     volumes=${here#* }
     [[ -z $VOLUMES || -z $here || $VOLUMES == "$volumes" ]] ||
-        fail "Decant in namespace $SYSTEM has its hidden claims in $volumes, not in $VOLUMES; nothing was changed. Omit --volumes-namespace"
+        fail "Decant in namespace $SYSTEM has its temporary PVCs in $volumes, not in $VOLUMES; nothing was changed. Omit --volumes-namespace"
     VOLUMES=${VOLUMES:-${volumes:-decant-volumes}}
     # Two that share it: what is hidden there may be the other's.
     # shellcheck disable=SC2034 # the scripts beside it read it

@@ -209,7 +209,7 @@ stop_fills()
 release_claims()
 {
     if [[ -n $SHARED ]]; then
-        say "hidden claims in $VOLUMES stay, because Decant in namespace $SHARED uses that namespace too"
+        say "temporary PVCs in $VOLUMES stay, because Decant in namespace $SHARED uses that namespace too"
     else
         detach_hidden
         discard_hidden

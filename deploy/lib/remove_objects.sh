@@ -175,7 +175,7 @@ remove_datavolumes()
         fail "DataImportCrons are not deleted yet: $later"
     has_found "$DATAVOLUMES" || return 0
     kubectl delete "$DATAVOLUMES" --all -A --cascade=orphan --wait=false
-    claims_released || fail "DataVolumes still own claims, so the CRDs were not deleted; stop every decant-controller: $later"
+    claims_released || fail "DataVolumes still own PVCs, so the CRDs were not deleted; stop every decant-controller: $later"
     free_datavolumes
     remove "$DATAVOLUMES" --all -A --cascade=orphan --timeout=120s || fail "DataVolumes are not deleted yet: $later"
 }
