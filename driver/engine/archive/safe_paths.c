@@ -449,8 +449,8 @@ int tree_make_link(struct tree *t, const char *path, const char *to, struct dc_e
                        entry_path_show(to, show));
     if (rc != 0 || S_ISDIR(st.st_mode))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "it is a hard link to %s, which is not an earlier file in the archive; "
-                       "create the archive again",
+                       "it is a hard link to %s, which is not an earlier file in the archive, "
+                       "or is excluded; include that file",
                        entry_path_show(to, show));
     if (strcmp(path, to) == 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
