@@ -56,8 +56,8 @@ static const struct dc_metric families[N_FAMILIES] = {
          .help = "Time from StartFill to success, including queueing, attaching and detaching.",
          DC_METRIC_SECONDS(dc_long_bounds)},
     [BYTES] = {.name = "decant_node_bytes_total",
-               .help = "Bytes read from sources, flushed to volumes, zeroed on volumes, and "
-                       "kept from an earlier attempt.",
+               .help = "Bytes read from sources, flushed to volumes, zeroed on volumes, kept "
+                       "from an earlier attempt, and pushed to buckets or registries.",
                .kind = DC_METRIC_COUNTER,
                .labels = {"kind"}},
     [RETRIES] = {.name = "decant_node_retries_total",
