@@ -27,7 +27,8 @@
     X(INTERNAL, 7, "internal", "Out of memory, or an internal error.")                       \
     X(CLUSTER, 8, "cluster",                                                                 \
       "The cluster or the gateway cannot be reached or denies access, an object does not "   \
-      "exist, the PVC is not waiting for an upload, or the kubeconfig cannot be used.")      \
+      "exist, the PVC does not suit the upload or download, the kubeconfig cannot be used, " \
+      "or --timeout has expired.")                                                           \
     X(WRONG, 9, "wrong",                                                                     \
       "doctor found a problem, what the command was waiting for has failed, or the bucket "  \
       "has no such backup.")

@@ -173,6 +173,10 @@ OPTION(undo_timeout, undo_timeout_s, DURATION, "undo-timeout", "DURATION", .min 
 OPTION(claims, claims, LIST, "pvc", "PVC", .help = "Select only this PVC. Default: all PVCs.");
 OPTION(new_class, storage_class, STRING, "storage-class", "CLASS",
        .help = "StorageClass of the new volumes. Default: unchanged.");
+OPTION(restored_class, storage_class, STRING, "storage-class", "CLASS",
+       .help =
+           "StorageClass of the new PVCs. Default: that of the replaced PVC, or else of the "
+           "source volume.");
 OPTION(new_size, size, SIZE, "size", "SIZE", .min = 1,
        .help = "Size of each new volume, such as 10Gi. Block volumes cannot shrink. Default: "
                "unchanged.");
@@ -389,7 +393,7 @@ static const struct command {
      WORD(object, "SNAPSHOT",
           .help = "WorkloadSnapshot or backup to restore from. If both exist, backup/NAME "
                   "selects the backup."),
-     .options = {&to_workload, &claims, &stop, &storage_class, &undo, &undo_timeout, &name,
+     .options = {&to_workload, &claims, &stop, &restored_class, &undo, &undo_timeout, &name,
                  &dry_run, WAITING, &ns, CLUSTER}},
     {"decant move", "Move PVCs to another StorageClass, size or node, keeping their names.",
      cli_move,

@@ -161,7 +161,7 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 253
-                  description: "StorageClass of the new PVCs. Default: the one recorded in the snapshot or backup. An existing PVC keeps its own if it has been moved or is restored from a backup."
+                  description: "StorageClass of the new PVCs. Default: an existing PVC keeps its own, except in an undo. Otherwise, the one recorded in the snapshot or backup."
                 undo:
                   type: object
                   default: {}
