@@ -35,6 +35,18 @@ install_decant()
     rolled_out
 }
 
+# load_earlier_images TREE [DIRECTORY]: builds the images of another version's tree into the directory, unless it
+# exists. A release's images never change, so by default they are cached with it.
+load_earlier_images()
+{
+    local archives=${2:-$1/build/archives}
+    if [[ ! -d $archives ]]; then
+        "$1/deploy/image/build" --bin "$1/build/bin" "$archives.$$" decant-{controller,node,csi,gateway} >/dev/null
+        mv -T "$archives.$$" "$archives" || rm -r "$archives.$$" # A case on another cluster was quicker.
+    fi
+    cluster load "$archives"/decant-{controller,node,csi,gateway}.tar
+}
+
 is_installed() { kubectl get -n decant-system daemonset/decant-node >/dev/null 2>&1; }
 has_no_reference_volumes() { kubectl get pv -o json | jq -e 'all(.items[]; .spec.csi.driver != "csi.decant.dev")'; }
 
