@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        share: [first-tier, always, control-1, nodes-1, package, control-2, nodes-2, machines, control-3, own-clusters, nodes-3]
+        share: [first-tier, always, control-1, nodes-1, package, control-2, nodes-2, machines, control-3, own-clusters, nodes-3, month]
     container:
       image: debian:12
       # The tests attach loop devices and run kubelets, whose layers cannot lie on the container's overlay.

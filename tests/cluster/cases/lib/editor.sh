@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # An ordinary user, who has the built-in edit role in the case's namespace and nothing else.
 
-# create_editor: set EDITOR_KUBECONFIG, whose current namespace is $NS, and EDITOR_ACCOUNT.
-create_editor()
+# create_editor_account: set EDITOR_KUBECONFIG, whose current namespace is $NS, and EDITOR_ACCOUNT.
+create_editor_account()
 {
     EDITOR_KUBECONFIG=$CLUSTER_DIR/$NS.editor/kubeconfig EDITOR_ACCOUNT=$NS:team-member
     [[ ! -e $EDITOR_KUBECONFIG ]] || return 0
@@ -12,13 +12,14 @@ create_editor()
     kubectl config view --raw --minify --flatten -o json |
         jq --arg token "$(kubectl create token team-member -n "$NS" --duration=4h)" --arg ns "$NS" '
             .users[0].user = {token: $token} | .contexts[0].context.namespace = $ns' >"$EDITOR_KUBECONFIG"
-    grant_edit "$NS"
+    kubectl create rolebinding team-member -n "$NS" --clusterrole=edit --serviceaccount="$EDITOR_ACCOUNT" >/dev/null
 }
 
-grant_edit() # NAMESPACE
+# create_editor: also waits until that user may use Decant, which has to be installed.
+create_editor()
 {
-    kubectl create rolebinding team-member -n "$1" --clusterrole=edit --serviceaccount="$EDITOR_ACCOUNT" >/dev/null
-    NS=$1 await_permission "system:serviceaccount:$EDITOR_ACCOUNT" create "imports.$GROUP"
+    create_editor_account
+    await_permission "system:serviceaccount:$EDITOR_ACCOUNT" create "imports.$GROUP"
 }
 
 as_editor() { KUBECONFIG=$EDITOR_KUBECONFIG "$@"; }

@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs kubectl and decant as one user, and waits for results."""
+import json
+import os
+import pathlib
+import subprocess
+import time
+
+REPO = pathlib.Path(os.environ["REPO"])
+RELEASED = pathlib.Path(os.environ["RELEASED"])
+CLUSTER = pathlib.Path(os.environ["CLUSTER_DIR"])
+NODES = (CLUSTER / "nodes").read_text().split()
+BEGUN = time.monotonic()
+# Generous, because the month tests results and not speed.
+TIMEOUT = 420
+
+
+class Failure(Exception):
+    """A user would see that something is wrong."""
+
+
+class FinalFailure(Failure):
+    """A failure that waiting cannot end."""
+
+
+def expect(condition, message):
+    if not condition:
+        raise Failure(message)
+
+
+def log(who, text):
+    print(f"{time.monotonic() - BEGUN:5.0f} {who}: {text}\n", end="", flush=True)
+
+
+def run(*command, stdin=None, kubeconfig=CLUSTER / "kubeconfig"):
+    """Returns the standard output."""
+    words = [str(word) for word in command]
+    result = subprocess.run(words, input=stdin or "", capture_output=True, text=True, timeout=TIMEOUT + 60,
+                            env={**os.environ, "KUBECONFIG": str(kubeconfig)})
+    expect(result.returncode == 0, f"{' '.join([os.path.basename(words[0]), *words[1:]])} "
+           f"exited with {result.returncode}:\n{result.stdout[-1500:]}{result.stderr[-3000:]}")
+    return result.stdout
+
+
+def eventually(check, timeout=TIMEOUT):
+    """Repeats the check until it raises no Failure, and returns its result."""
+    deadline = time.monotonic() + timeout
+    while True:
+        try:
+            return check()
+        except Failure as failure:
+            if isinstance(failure, FinalFailure) or time.monotonic() > deadline:
+                raise
+        time.sleep(1)
+
+
+class User:
+    def __init__(self, kubeconfig):
+        self.kubeconfig = kubeconfig
+
+    def run(self, *command, stdin=None):
+        return run(*command, stdin=stdin, kubeconfig=self.kubeconfig)
+
+    def kubectl(self, *arguments, stdin=None):
+        return self.run(f"{os.environ['RESIDENT']}/kubectl-client", *arguments, stdin=stdin)
+
+    def get(self, *arguments):
+        return json.loads(self.kubectl("get", *arguments, "-o", "json"))
+
+    def items(self, *arguments):
+        return self.get(*arguments)["items"]
+
+    def create(self, *objects):
+        self.kubectl("create", "-f", "-", stdin=as_list(objects))
+
+    def delete(self, *arguments):
+        self.kubectl("delete", *arguments, "--ignore-not-found", f"--timeout={TIMEOUT}s")
+
+
+def as_list(objects):
+    return json.dumps({"apiVersion": "v1", "kind": "List", "items": list(objects)})
+
+
+def name_of(item):
+    return item["metadata"]["name"]
