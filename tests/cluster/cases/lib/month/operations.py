@@ -100,7 +100,9 @@ class Operations(User):
 
     def release_retained_volumes(self):
         """The moves of the last release set their new PVs to Retain, and the upgrade notes leave those to us."""
-        for volume in json.loads(self.run(self.program, "status", "-A", "-o", "json")).get("retainedVolumes", []):
+        status = json.loads(self.run(self.program, "status", "-A", "-o", "json"))
+        without_pvc = [volume for volume in status["keptVolumes"] if volume["reason"] == "MaybeUsed"]
+        for volume in status["retainedVolumes"] + without_pvc:
             log("operations", volume["command"])
             run("bash", "-c", volume["command"])
 

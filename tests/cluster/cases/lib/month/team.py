@@ -4,6 +4,7 @@ import itertools
 import json
 import os
 import random
+import re
 import time
 
 from commands import CLUSTER, TIMEOUT, Failure, FinalFailure, User, eventually, expect, log
@@ -65,7 +66,7 @@ class Team(User):
             try:
                 return self.ask(*arguments, f"--timeout={TIMEOUT}s")
             except Failure as failure:
-                if self.operations.is_upgraded or "would not stop" not in str(failure) or time.monotonic() > deadline:
+                if self.operations.is_upgraded or not re.search(r"pod \S+ uses", str(failure)) or time.monotonic() > deadline:
                     raise
             time.sleep(3)
 
