@@ -463,6 +463,19 @@ static void running_jobs(void)
     expect_success();
 }
 
+/* The pod outlives its Job's end by ttlSecondsAfterFinished. */
+static void finished_job(void)
+{
+    const json_t *pod = start_job("job");
+
+    sim_run_for(5 * SIM_SECOND);
+    sim_patch_status(pod, "{phase: Succeeded}");
+    start();
+    expect_wait("kubectl delete pod -n app job");
+    sim_delete(pod);
+    expect_success();
+}
+
 static void endless_job(void)
 {
     start_job("job");
@@ -704,6 +717,7 @@ static const struct {
     DISTURBANCE(exhausted_quota, SWAPS),
     DISTURBANCE(unrelated_pod, ALL),
     DISTURBANCE(running_jobs, ALL),
+    DISTURBANCE(finished_job, SWAPS),
     DISTURBANCE(endless_job, SNAPSHOT | MOVE),
     DISTURBANCE(job_at_the_last_moment, ALL),
     DISTURBANCE(finalizer_on_the_pvc, SWAPS),

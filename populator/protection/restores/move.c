@@ -78,7 +78,7 @@ bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
         !add_listed_object(workloads, "Deployment", f->deployments))
         return false;
     dc_stop_check_pods(&stop, &(struct dc_swap){.old_claims = f->claims}, &verdict);
-    if (!verdict.reason)
+    if (verdict.result != DC_STOP_REFUSE)
         return true;
     return dc_wr_refuse(r, verdict.reason, "%s", verdict.message);
 }

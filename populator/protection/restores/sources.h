@@ -103,7 +103,7 @@ bool dc_wr_has_moved_field(const json_t *claim, const char *field);
 /* Checks a move, and writes each volume's new size, access modes and node into the status. */
 bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_wr_findings *f,
                         struct dc_ws_refusal *r);
-/* Refuses a move with a complete initial status if other pods need the user's attention. */
+/* Refuses a move with a complete initial status if other pods would not stop for it. */
 bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
                               const struct dc_wr_findings *f, struct dc_ws_refusal *r);
 /* Whether the target's pods can reach the new PV of `volume`, an entry of status.volumes. */

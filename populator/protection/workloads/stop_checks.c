@@ -113,7 +113,7 @@ void dc_stop_check_pods(const struct dc_stop *stop, const struct dc_swap *swap,
     }
     if (finished[0])
         report_problem(
-            &c, DC_STOP_WAIT, "SourceInUse",
+            &c, DC_STOP_WAIT, NULL,
             "finished pods keep Kubernetes from deleting the old PVCs. Delete them with "
             "`kubectl delete pod -n %s%s`",
             dc_namespace(stop->operation), finished);

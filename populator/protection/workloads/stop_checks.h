@@ -15,7 +15,7 @@ struct dc_stop_verdict {
         DC_STOP_WAIT,  /* Something else still uses the PVCs. */
         DC_STOP_REFUSE,
     } result;
-    /* A static reason for a refusal, or for a wait that only the user can end. Else NULL. */
+    /* A static reason for a refusal, or else NULL. */
     const char *reason;
     /* With DC_STOP_PROCEED, a warning or "". Otherwise, the cause and its remedy. */
     char message[DC_STOP_TEXT_SIZE];

@@ -66,10 +66,9 @@ static const struct scene_case other_pods_are_awaited_or_refused[] = {
     {"a terminating pod", POD("z", "data") "z" DELETING, "wait"},
     {"a Job does not hide a refusal", POD("y", "data") JOB, "refuse InUse"},
     {"finished pods do not write", FINISHED("z"), "proceed"},
-    {"they block a deletion", MOVE FINISHED("y") FINISHED("z") "says='pod -n n y z`'",
-     "wait SourceInUse"},
-    {"the last name that fits", MOVE LONG_NAMES("1234567") "says=7`", "wait SourceInUse"},
-    {"no name is truncated", MOVE LONG_NAMES("12345678") "says=x`", "wait SourceInUse"},
+    {"they block a deletion", MOVE FINISHED("y") FINISHED("z") "says='pod -n n y z`'", "wait"},
+    {"the last name that fits", MOVE LONG_NAMES("1234567") "says=7`", "wait"},
+    {"no name is truncated", MOVE LONG_NAMES("12345678") "says=x`", "wait"},
 };
 
 #define FINALIZER "data.metadata.finalizers=['example.org/x'] "
