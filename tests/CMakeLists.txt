@@ -50,6 +50,11 @@ function(decant_test layer name)
         ENVIRONMENT_MODIFICATION PATH=path_list_append:/usr/sbin)
 endfunction()
 
+# label_slow(TEST...): the first tier of tests/run leaves these tests of sim and pipeline to the layer slow.
+function(label_slow)
+    set_property(TEST ${ARGN} APPEND PROPERTY LABELS slow)
+endfunction()
+
 # fake_processors(TARGET): $PROCESSORS sets the number of processors for which the program starts threads.
 function(fake_processors target)
     tests_share(objects ${PROJECT_SOURCE_DIR}/tests/lib/processors.c)
@@ -65,6 +70,9 @@ function(repeat_with_processors layer name)
         set_tests_properties(${layer}/${name}_${n}_threads PROPERTIES LABELS ${layer} TIMEOUT 900
             SKIP_RETURN_CODE 77 ENVIRONMENT PROCESSORS=${n}
             ENVIRONMENT_MODIFICATION PATH=path_list_append:/usr/sbin)
+        if(layer STREQUAL pipeline)
+            label_slow(${layer}/${name}_${n}_threads)
+        endif()
     endforeach()
 endfunction()
 

@@ -23,6 +23,7 @@ foreach(script files-hub journal odd-servers restore-chain)
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:decant_any_size>)
     set_tests_properties(pipeline/cli-${script}_16_threads PROPERTIES LABELS pipeline TIMEOUT 900 COST 60
         SKIP_RETURN_CODE 77 ENVIRONMENT PROCESSORS=16)
+    label_slow(pipeline/cli-${script}_16_threads)
 endforeach()
 
 foreach(script agent-child agent-sidecar)
@@ -70,4 +71,7 @@ set_tests_properties(pipeline/cli-agent-store PROPERTIES LABELS pipeline TIMEOUT
 if(NOT DECANT_SANITIZE)
     set_tests_properties(pipeline/cli-confinement PROPERTIES LABELS "pipeline;plain")
 endif()
+foreach(script failures files-layers odd-servers oracle overwrites push-answers push-chain)
+    label_slow(pipeline/cli-${script})
+endforeach()
 label_directory_for_debian13()

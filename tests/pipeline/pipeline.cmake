@@ -20,6 +20,7 @@ decant_test(pipeline fill_packed
         ${PROJECT_SOURCE_DIR}/tests/lib/fault.c LINK decant_fill)
 decant_test(pipeline fill_service SOURCES ${pipeline_lib} LINK decant_fill)
 decant_test(pipeline fill_ways SOURCES ${pipeline_lib} LINK decant_fill)
+label_slow(pipeline/fill_ways)
 decant_test(pipeline fill_torture
     SOURCES ${pipeline_lib} ${PROJECT_SOURCE_DIR}/tests/lib/fault.c LINK decant_fill)
 decant_test(pipeline fill_tls SOURCES ${pipeline_lib} LINK decant_fill)

@@ -50,5 +50,7 @@ foreach(program IN LISTS programs)
     include(${program})
 endforeach()
 
+label_slow(sim/copies sim/exports sim/histories sim/restores sim/safe_reads sim/snapshot_storage sim/stops)
+
 # Start the longest tests first, so that none runs alone at the end.
 set_tests_properties(sim/exports sim/cdi sim/cache sim/machines sim/restores sim/routes PROPERTIES COST 60)
