@@ -37,7 +37,7 @@ def damage_database(team):
 def damage_workload(team):
     with team.gitops.suspend():
         team.kubectl("patch", team.workload, "-p", '{"spec": {"replicas": 0}}')
-        expect_failure("conflict", team.check_manifests)
+        expect_failure("conflict", team.apply_manifests)
         team.delete("pods", "-l", "app=db")
         since = now()
         expect_failure("is not running", lambda: eventually(lambda: team.check_running(since), timeout=3))

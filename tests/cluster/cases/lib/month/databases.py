@@ -5,7 +5,7 @@ import datetime
 import json
 import os
 
-from commands import NODES, FinalFailure, eventually, expect, log, name_of
+from commands import NODES, as_list, eventually, expect, log, name_of
 from gitops import GitOps
 from ledger import Ledger, Point, expect_rows, now
 from team import ACCESS, Team, make_pod_spec, make_pvc_spec
@@ -47,7 +47,7 @@ class DatabaseTeam(Team):
     def __init__(self, name, seed, operations):
         super().__init__(name, seed, operations)
         self.ledger = Ledger(name)
-        self.gitops = GitOps(self, self.render)
+        self.gitops = GitOps(self.apply_manifests)
         self.volume = {"storage_class": self.storage_classes[0], "size": "128Mi"}
         self.backups = {}
         self.snapshot = None
@@ -68,6 +68,11 @@ class DatabaseTeam(Team):
         return [*self.render_workload(),
                 {"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "report"},
                  "spec": {"schedule": "* * * * *", "concurrencyPolicy": "Forbid", "jobTemplate": {"spec": job}}}]
+
+    def apply_manifests(self):
+        """Only the last release leaves conflicts behind after a stop."""
+        force = [] if self.operations.is_upgraded else ["--force-conflicts"]
+        self.kubectl("apply", "--server-side", "--field-manager=gitops", *force, "-f", "-", stdin=as_list(self.render()))
 
     # --- Checks ---
 
@@ -92,13 +97,9 @@ class DatabaseTeam(Team):
     def check_rows(self):
         expect_rows(*self.read_rows(), f"in {self.workload}")
 
-    def check_manifests(self):
-        """Unlike the loop, this does not force conflicts. The last release left those behind after each stop."""
-        self.gitops.apply(*([] if self.operations.is_upgraded else ["--force-conflicts"]))
-
     def check_evening(self):
         self.check_rows()
-        eventually(self.check_manifests)
+        eventually(self.apply_manifests)
         self.check_protected()
 
     def get_capture_time(self, protected):
@@ -213,12 +214,11 @@ class DatabaseTeam(Team):
         """Makes the edits in Git that a move or its undo requires."""
         spec = self.get("pvc", self.pvc)["spec"]
         found = {"storage_class": spec["storageClassName"], "size": spec["resources"]["requests"]["storage"]}
-        if found != volume:
-            raise FinalFailure(f"{self.pvc} has {found} instead of {volume}")
+        expect(found == volume, f"{self.pvc} has {found} instead of {volume}")
         if volume != self.volume:
             self.volume = volume
             self.prepare_edit()
-        eventually(self.check_manifests)
+        eventually(self.apply_manifests)
 
 
 class Shop(DatabaseTeam):

@@ -43,8 +43,7 @@ class Team(User):
     def make_name(self, prefix):
         return f"{prefix}-{next(self.numbers)}"
 
-    def ask(self, *arguments):
-        """Runs a command of decant that changes nothing."""
+    def run_decant(self, *arguments):
         return json.loads(self.run(self.operations.program, *arguments, "-o", "json"))
 
     def decant(self, *arguments):
@@ -64,7 +63,7 @@ class Team(User):
         deadline = time.monotonic() + TIMEOUT
         while True:
             try:
-                return self.ask(*arguments, f"--timeout={TIMEOUT}s")
+                return self.run_decant(*arguments, f"--timeout={TIMEOUT}s")
             except Failure as failure:
                 if self.operations.is_upgraded or not re.search(r"pod \S+ uses", str(failure)) or time.monotonic() > deadline:
                     raise
@@ -96,7 +95,7 @@ class Team(User):
         return f"{BUCKET}/{self.name}/{schedule}"
 
     def list_protected(self):
-        return [item for item in self.ask("protection")["items"] if item["state"] == "Protected"]
+        return [item for item in self.run_decant("protection")["items"] if item["state"] == "Protected"]
 
     def await_protected(self):
         eventually(lambda: expect(self.list_protected(), f"the schedule of {self.name} protects nothing"))
