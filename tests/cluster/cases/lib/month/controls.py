@@ -58,8 +58,9 @@ def damage_files(team):
     greedy = make_pod_spec("library", os.environ["TOOLS"], "exec dd if=/dev/zero of=/dev/null bs=256M count=1",
                            resources={"limits": {"memory": "32Mi"}})
     expect_failure("has failed", lambda: team.run_pod(greedy))
-    eventually(lambda: expect_failure("OOMKilled", team.operations.containers.check), timeout=60)
-    team.operations.containers.deaths = {death for death in team.operations.containers.deaths if not death.startswith("task-")}
+    containers = team.operations.containers
+    eventually(lambda: expect_failure("OOMKilled", containers.check), timeout=60)
+    containers.intended = {death for death in set(containers.deaths) if death.startswith("task-")}
 
 
 def leave_volume(operations):

@@ -37,7 +37,7 @@ class ContainerWatch:
     """Records how containers end. It has to be a watch, because worker pods are soon deleted."""
 
     def __init__(self):
-        self.deaths = set()
+        self.deaths, self.intended = set(), set()
         # Without a resource version, the request fails if the API server's cache is behind.
         self.watch = subprocess.Popen(["kubectl", "get", "--raw", "/api/v1/pods?watch=1&resourceVersion=0&timeoutSeconds=14400"],
                                       stdout=subprocess.PIPE)
@@ -54,7 +54,7 @@ class ContainerWatch:
 
     def check(self):
         expect(self.reader.is_alive(), "the watch of the pods has ended")
-        expect(not self.deaths, f"containers have died: {sorted(self.deaths)}")
+        expect(self.deaths <= self.intended, f"containers have died: {sorted(self.deaths - self.intended)}")
 
     def stop(self):
         self.watch.kill()
