@@ -75,6 +75,12 @@ class Visit:
     sent: int = 0
     fetched: int = 0  # bytes that the proxy has read from its backend
     is_replaced: bool = False
+    part_sizes: list = dataclasses.field(default_factory=list)  # of the ranges of more than one byte
+    has_sent_whole: bool = False  # a response without a range has reached its end
+
+    def count_unsuccessful_trial(self):
+        """A client that tries four connections, and finds them no faster, drops their parts and reads its first response."""
+        return sum(self.part_sizes[:4]) if self.has_sent_whole else 0
 
     def is_late(self):
         return self.sent > self.late_after
@@ -211,7 +217,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
             end = first + (end - first) // 3
             self.close_connection = True
         trickles = span and traits.ranges == "trickle" and end - first > MIB // 2
+        if span and end - first > 1:
+            visit.part_sizes.append(end - first)
         self.send_body(visit, data[first:end], 64 if trickles else PIECE, is_chunked)
+        if not span and not breaks:
+            visit.has_sent_whole = True
         if is_chunked and not breaks:
             self.wfile.write(b"0\r\n\r\n")
 
