@@ -209,7 +209,8 @@ static int visit_next_name(struct scan *s, struct dc_err *err)
         return -1;
     const size_t size = strlen(name) + 1;
     if (l->path_len + 1 + size >= PATH_MAX)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "a path has more than %d bytes", PATH_MAX);
+        return dc_fail(err, DC_UNSUPPORTED, 0, "a path has more than %zu bytes",
+                       PATH_MAX - 1 - sizeof "./");
     l->next += size;
     s->path[l->path_len] = '/';
     name = memcpy(s->path + l->path_len + 1, name, size);

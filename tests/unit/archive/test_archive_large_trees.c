@@ -387,6 +387,31 @@ static void clearing_goes_deeper_than_it_keeps_directories_open(void **state)
     assert_int_equal(dc_dir_each(root, fail_for_any_name, NULL, &err), 0);
 }
 
+static void path_limit_is_the_one_that_the_error_reports(void **state)
+{
+    enum { LONGEST = 4092 };
+    char path[PATH_MAX] = "";
+    struct dc_tar_file *t = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    for (size_t i = 0; i < LONGEST; i++) {
+        path[i] = i % 200 == 199 ? '/' : 'a';
+        if (path[i] == '/')
+            assert_int_equal(mkdirat(root, path, 0700), 0);
+    }
+    write_file(path, "", 0);
+    dc_autobuf struct dc_buf tar = read_archive(NULL);
+    assert_non_null(memmem(tar.data, tar.len, path, LONGEST));
+
+    path[LONGEST] = 'a';
+    write_file(path, "", 0);
+    assert_int_equal(dc_tar_file_open(dir, NULL, &watch, &t, &err), -1);
+    assert_non_null(strstr(err.msg, "a path has more than 4092 bytes"));
+    /* The fixture removes files by their absolute paths, which would be too long. */
+    assert_int_equal(tree_clear(root, NULL, &err), 0);
+}
+
 /* The links are cheaper to create than files. They make an index of over 20 MiB. */
 static void index_of_a_huge_directory_is_refused_before_it_is_sorted(void **state)
 {
@@ -421,6 +446,7 @@ int main(void)
         TEST(fast_reader_does_not_close_the_file_of_a_slow_one),
         TEST(clearing_opens_each_directory_once),
         TEST(clearing_goes_deeper_than_it_keeps_directories_open),
+        TEST(path_limit_is_the_one_that_the_error_reports),
         TEST(index_of_a_huge_directory_is_refused_before_it_is_sorted),
     };
 
