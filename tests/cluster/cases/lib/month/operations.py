@@ -124,14 +124,24 @@ class Operations(User):
         time.sleep(random.uniform(15, 35))
         self.bucket.server.send_signal(signal.SIGCONT)
 
+    def kill_main_container(self, pod):
+        """The kubelet sorts the statuses by name, so the first one can be a sidecar's."""
+        statuses = {status["name"]: status for status in pod["status"]["containerStatuses"]}
+        status = statuses[pod["spec"]["containers"][0]["name"]]
+        if "running" not in status["state"]:
+            return
+        container = status["containerID"].rpartition("/")[2]
+        task = [REPO / "tests/cluster/cluster", "on", "--dir", CLUSTER, pod["spec"]["nodeName"], self.ctr, "-n", "k8s.io", "task"]
+        killing = subprocess.run([*task, "kill", "--all", "--signal", "KILL", container], capture_output=True, text=True)
+        if killing.returncode != 0:  # That is harmless if the container has just ended.
+            running = [row.split()[0] for row in run(*task, "list").splitlines() if "RUNNING" in row]
+            expect(container not in running, f"cannot kill {name_of(pod)}: {killing.stderr}")
+
     def kill_pods(self, namespace, *selector):
         """Returns how many were running. They are also deleted, because backoffs would outlast the month."""
         pods = [pod for pod in self.items("pods", "-n", namespace, *selector) if pod["status"]["phase"] == "Running"]
         for pod in pods:
-            container = pod["status"]["containerStatuses"][0].get("containerID", "").rpartition("/")[2]
-            # This fails if the container has just ended.
-            subprocess.run([REPO / "tests/cluster/cluster", "on", "--dir", CLUSTER, pod["spec"]["nodeName"], self.ctr, "-n", "k8s.io",
-                            "task", "kill", "--all", "--signal", "KILL", container], capture_output=True)
+            self.kill_main_container(pod)
         for pod in pods:
             self.delete("pod", name_of(pod), "-n", namespace, "--wait=false")
         if pods:
