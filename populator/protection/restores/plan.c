@@ -269,10 +269,23 @@ static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_w
 
 /* --- Stopping --- */
 
+static const char *find_deleted_pvc(const struct dc_wr_observed *o)
+{
+    for (size_t i = 0; i < o->n_volumes; i++)
+        if (o->volumes[i].claim.is == DC_WR_NO_CLAIM || o->volumes[i].claim.deleting)
+            return o->volumes[i].name;
+    return NULL;
+}
+
 static void fail_before_replacing(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
+    const char *deleted = o->is_move ? find_deleted_pvc(o) : NULL;
+
     p->phase = DC_WR_FAILED;
-    set_condition_message(p, NULL, "%s", o->is_move ? NOT_MOVED : AS_BEFORE);
+    if (deleted)
+        set_condition_message(p, NULL, ". PVC %s was deleted, but not by the move", deleted);
+    else
+        set_condition_message(p, NULL, "%s", o->is_move ? NOT_MOVED : AS_BEFORE);
 }
 
 /* Waits or fails as the checks require. Returns false if they have passed. */

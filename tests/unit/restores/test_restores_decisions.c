@@ -25,26 +25,28 @@ struct row {
  *   o  old PVC going   a  new PVC unbound  d  done             l  new PV lost    f  foreign PVC
  *   F  foreign PVC, and no copy            X  pending copy deleting                  R  old PV reused
  *   P  paused, and not provisioned         W  paused and provisioned                 E  worker rejected
+ *   G  copy failed, old PVC gone           g  copy failed, old PVC going
  */
 static struct dc_wr_volume make_volume(char is, const char *name)
 {
     return (struct dc_wr_volume){
         .name = name,
-        .copy = {.exists = strchr("pwebkcuxXlfPWE", is),
+        .copy = {.exists = strchr("pwebkcuxXlfPWEGg", is),
                  .deleting = strchr("xX", is),
                  .bound = strchr("bkcxlf", is),
-                 .problem = strchr("eE", is) ? "broken" : "",
+                 .problem = strchr("eEGg", is) ? "broken" : "",
                  .provisioned = strchr("wW", is),
                  .paused = strchr("PW", is),
                  .rejected = is == 'E',
                  .wait = strchr("wbu", is) ? "slow" : ""},
         .claim = {.is = strchr("ad", is)   ? DC_WR_NEW_CLAIM
                         : strchr("fF", is) ? DC_WR_FOREIGN_CLAIM
+                        : is == 'G'        ? DC_WR_NO_CLAIM
                                            : DC_WR_OLD,
-                  .deleting = is == 'o',
+                  .deleting = strchr("og", is),
                   .bound = is != 'a'},
         .is_reused = is == 'R',
-        .is_pv_recorded = !strchr("npwebFXPWE", is),
+        .is_pv_recorded = !strchr("npwebFXPWEGg", is),
         .volume = {.exists = is != 'l',
                    .kept = is != 'k',
                    .reserved = strchr("road", is),
@@ -184,6 +186,7 @@ static bool check_row(const struct row *row)
     /* A loop that reads beyond the last volume finds one that changes its result. */
     volumes[o.n_volumes] = (struct dc_wr_volume){
         .name = "",
+        .claim.deleting = true,
         .copy = {
             .exists = true, .bound = row->volumes[0] == 'n', .problem = "end", .wait = "end"}};
     dc_wr_plan_next(&o, &p);
@@ -392,6 +395,9 @@ static void a_move_is_fenced_from_its_stop_until_the_swap_ends(void **state)
         {"w", "move overdue may-not-stop", "Copying polls fenced", CANCEL},
         {"w", "move runs may-not-stop", "TargetRuns FAILS", NOT_MOVED},
         {"e", "move", "CopyFailed FAILS", "cannot be moved: broken" NOT_MOVED},
+        {"G", "move", "CopyFailed FAILS", "broken. PVC A was deleted, but not by the move"},
+        {"cg", "move", "CopyFailed FAILS", "broken. PVC B was deleted, but not by the move"},
+        {"G", "", "CopyFailed FAILS", "broken" UNCHANGED},
         {"n", "move denied", "Refused FAILS", NOT_MOVED},
         {"n", "move denied awaits-role", "Copying try polls", "copied"},
         {"da", "move fenced replacing", "Replacing polls fenced", "events"},
