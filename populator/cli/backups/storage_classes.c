@@ -84,11 +84,17 @@ static bool set_claim_class(struct mapping *m, json_t *claim, const char *old)
         return true;
     const char *class = dc_json_str(spec, CLASS);
 
-    dc_front_name(
-        class ? class : dc_name(dc_default_class(m->classes, DC_ANNOTATION_DEFAULT_CLASS)),
-        front);
-    return !dc_get_real_class_name(dc_json_find(m->classes, "metadata.name", front)) ||
-           dc_json_put(spec, CLASS, json_string(front));
+    if (!class)
+        class = dc_name(dc_default_class(m->classes, DC_ANNOTATION_DEFAULT_CLASS));
+    dc_front_name(class, front);
+    if (!dc_get_real_class_name(dc_json_find(m->classes, "metadata.name", front)))
+        return true;
+    if (backups_is_claim(claim))
+        copy_print_line(stderr,
+                        "decant backups recover: PVC %s gets StorageClass %s, because %s has "
+                        "no CSI driver. Specify that in the PVC's manifest, if you have one",
+                        dc_name(claim), front, class);
+    return dc_json_put(spec, CLASS, json_string(front));
 }
 
 static bool map_optional_class(struct mapping *m, json_t *settings)
