@@ -92,7 +92,7 @@ static bool set_claim_class(struct mapping *m, json_t *claim, const char *old)
     if (backups_is_claim(claim))
         copy_print_line(stderr,
                         "decant backups recover: PVC %s gets StorageClass %s, because %s has "
-                        "no CSI driver. Specify that in the PVC's manifest, if you have one",
+                        "no CSI driver. Update the PVC's manifest, or move the PVC back",
                         dc_name(claim), front, class);
     return dc_json_put(spec, CLASS, json_string(front));
 }

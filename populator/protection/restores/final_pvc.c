@@ -319,10 +319,13 @@ json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume)
         dc_json_bool(claim, "standalone") ? NULL : dc_json_at(claim, "metadata.labels");
     dc_autojson json_t *labels = recorded ? json_deep_copy(recorded) : json_object();
     dc_autojson json_t *spec = json_deep_copy(json_object_get(claim, "spec"));
+    const char *pv = dc_json_str(volume, "volumeName");
 
+    /* The first dry run has no PV yet, but policies treat a PVC without one differently. */
+    if (!pv)
+        pv = dc_json_text_or_empty(volume, "copyName");
     if (!dc_json_put(labels, DC_WR_LABEL_UID, json_string(dc_uid(restore))) ||
-        !dc_json_put(spec, "volumeName",
-                     json_string(dc_json_text_or_empty(volume, "volumeName"))))
+        !dc_json_put(spec, "volumeName", json_string(pv)))
         return NULL;
     json_t *metadata =
         json_pack("{ss ss sO sO* sO*}", "name", dc_json_text_or_empty(volume, "claimName"),

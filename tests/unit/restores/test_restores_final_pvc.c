@@ -265,6 +265,9 @@ static const struct scene_case it_references_the_new_pv_and_the_restore[] = {
     {"it has no metadata", LOW_MEMORY,
      "pvc={apiVersion:v1,kind:PersistentVolumeClaim,metadata:{labels:{" DC_WR_LABEL_UID
      ":r},name:data,namespace:n},spec:{volumeName:new}}"},
+    {"a dry run before the PV exists", VOLUME "volumeName=null",
+     "pvc={apiVersion:v1,kind:PersistentVolumeClaim,metadata:{labels:{" DC_WR_LABEL_UID
+     ":r},name:data,namespace:n},spec:{volumeName:copy}}"},
 };
 
 /* --- After it is created --- */
