@@ -17,6 +17,7 @@
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
 #include "shared/volumes/clone_source_pvc.h"
+#include "shared/volumes/node_selection.h"
 #include "workloads/paused_copy.h"
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
@@ -245,6 +246,27 @@ static const char *get_wait_message(const struct dc_wr_observation *s, const jso
     return message;
 }
 
+/* Only the worker pod of a move tolerates a cordon. */
+static const char *find_cordoned_node(const struct dc_wr_observation *s,
+                                      const struct dc_wr_objects *x)
+{
+    const json_t *populated = find_populated_condition(find_population(s, x->copy)), *node;
+    const char *cordoned = "";
+    size_t i;
+
+    if (s->observed.is_move || !x->pending_pv ||
+        !dc_json_text_is(populated, "reason", "WorkerUnschedulable"))
+        return "";
+    json_array_foreach (s->related->nodes, i, node) {
+        if (!dc_volume_fits_node(x->pending_pv, node))
+            continue;
+        if (!dc_json_bool(node, "spec.unschedulable"))
+            return "";
+        cordoned = dc_name(node);
+    }
+    return cordoned;
+}
+
 /* --- The user's PVC and the new PV --- */
 
 static void observe_claim(const struct dc_wr_observation *s, const struct dc_wr_objects *x,
@@ -376,7 +398,8 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
                  .provisioned = dc_copy_is_prepared(find_population(s, x->copy)),
                  .rejected = dc_copy_is_rejected(find_population(s, x->copy)),
                  .problem = find_problem(s, x, pv),
-                 .wait = get_wait_message(s, x->copy)},
+                 .wait = get_wait_message(s, x->copy),
+                 .cordoned_node = find_cordoned_node(s, x)},
         .is_reused = dc_json_bool(volume, "reused"),
         .is_pv_recorded = noted,
     };

@@ -127,10 +127,17 @@ static void report_copying(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     for (size_t i = 0; i < o->n_volumes; i++) {
         const struct dc_wr_volume *v = &o->volumes[i];
 
-        if (v->copy.wait[0] && !v->copy.bound && !v->is_pv_recorded) {
+        if (!v->copy.wait[0] || v->copy.bound || v->is_pv_recorded)
+            continue;
+        if (v->copy.cordoned_node[0])
+            set_condition_message(
+                p, NULL,
+                "; the new volume of %s is on node %s, which is cordoned. Uncordon the node, "
+                "or delete this restore and move the workload to another node first",
+                v->name, v->copy.cordoned_node);
+        else
             set_condition_message(p, NULL, "; copying %s: %s" GIVE_UP, v->name, v->copy.wait);
-            break;
-        }
+        break;
     }
     report_unrestored_pvcs(o, p);
 }

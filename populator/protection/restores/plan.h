@@ -58,6 +58,8 @@ struct dc_wr_volume {
         bool rejected;       /* The API server would reject its worker pod. */
         const char *problem; /* Why the temporary PVC cannot be populated. */
         const char *wait;    /* What the temporary PVC is waiting for. */
+        /* Set if the worker pod waits because all nodes that reach the PV are cordoned. */
+        const char *cordoned_node;
     } copy;
     struct {
         enum dc_wr_claim is;

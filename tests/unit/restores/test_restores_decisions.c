@@ -25,20 +25,21 @@ struct row {
  *   o  old PVC going   a  new PVC unbound  d  done             l  new PV lost    f  foreign PVC
  *   F  foreign PVC, and no copy            X  pending copy deleting                  R  old PV reused
  *   P  paused, and not provisioned         W  paused and provisioned                 E  worker rejected
- *   G  copy failed, old PVC gone           g  copy failed, old PVC going
+ *   G  copy failed, old PVC gone           g  copy failed, old PVC going    N  its node is cordoned
  */
 static struct dc_wr_volume make_volume(char is, const char *name)
 {
     return (struct dc_wr_volume){
         .name = name,
-        .copy = {.exists = strchr("pwebkcuxXlfPWEGg", is),
+        .copy = {.exists = strchr("pwebkcuxXlfPWEGgN", is),
                  .deleting = strchr("xX", is),
                  .bound = strchr("bkcxlf", is),
                  .problem = strchr("eEGg", is) ? "broken" : "",
                  .provisioned = strchr("wW", is),
                  .paused = strchr("PW", is),
                  .rejected = is == 'E',
-                 .wait = strchr("wbu", is) ? "slow" : ""},
+                 .wait = strchr("wbuN", is) ? "slow" : "",
+                 .cordoned_node = is == 'N' ? "n" : ""},
         .claim = {.is = strchr("ad", is)   ? DC_WR_NEW_CLAIM
                         : strchr("fF", is) ? DC_WR_FOREIGN_CLAIM
                         : is == 'G'        ? DC_WR_NO_CLAIM
@@ -46,7 +47,7 @@ static struct dc_wr_volume make_volume(char is, const char *name)
                   .deleting = strchr("og", is),
                   .bound = is != 'a'},
         .is_reused = is == 'R',
-        .is_pv_recorded = !strchr("npwebFXPWEGg", is),
+        .is_pv_recorded = !strchr("npwebFXPWEGgN", is),
         .volume = {.exists = is != 'l',
                    .kept = is != 'k',
                    .reserved = strchr("road", is),
@@ -184,11 +185,13 @@ static bool check_row(const struct row *row)
     for (; row->volumes[o.n_volumes]; o.n_volumes++)
         volumes[o.n_volumes] = make_volume(row->volumes[o.n_volumes], names[o.n_volumes]);
     /* A loop that reads beyond the last volume finds one that changes its result. */
-    volumes[o.n_volumes] = (struct dc_wr_volume){
-        .name = "",
-        .claim.deleting = true,
-        .copy = {
-            .exists = true, .bound = row->volumes[0] == 'n', .problem = "end", .wait = "end"}};
+    volumes[o.n_volumes] = (struct dc_wr_volume){.name = "",
+                                                 .claim.deleting = true,
+                                                 .copy = {.exists = true,
+                                                          .bound = row->volumes[0] == 'n',
+                                                          .problem = "end",
+                                                          .wait = "end",
+                                                          .cordoned_node = ""}};
     dc_wr_plan_next(&o, &p);
     (void)snprintf(got, sizeof got, "%s%s%s%s%s%s%s%s%s", p.reason,
                    p.phase == o.phase ? "" : phases[p.phase],
@@ -238,6 +241,9 @@ static void copying_begins_after_a_dry_run(void **state)
         {"cb", "", "Copying polls", "^2 of 2 volumes are copied"},
         {"uw", "", "Copying polls", "^1 of 2 volumes are copied; copying B: slow" CANCEL},
         {"ww", "", "Copying polls", "copied; copying A: slow" CANCEL},
+        {"Nw", "", "Copying polls",
+         "copied; the new volume of A is on node n, which is cordoned. Uncordon the node, or "
+         "delete this restore and move the workload to another node first"},
     };
 
     (void)state;

@@ -161,11 +161,17 @@ static void describe_problem(struct scene *s)
         scene_add(s, true, "fails: %s", v.copy.problem);
     else
         scene_add(s, v.copy.wait[0], "%s", v.copy.wait);
+    scene_add(s, v.copy.cordoned_node[0], "%s", v.copy.cordoned_node);
 }
 
-#define STUCK       PENDING "memory.stuck=true p.status.failingSince=x "
-#define RUNNING     PAUSED "r.status.stopped=false r.status.fenced=false "
-#define CREATING    "p.status.phase=Provisioning " PREPARED
+#define STUCK                   PENDING "memory.stuck=true p.status.failingSince=x "
+#define RUNNING                 PAUSED "r.status.stopped=false r.status.fenced=false "
+#define CREATING                "p.status.phase=Provisioning " PREPARED
+#define NO_WORKER               REASON "WorkerUnschedulable pending.spec={} "
+#define NODE(name, is_cordoned) name ".kind=Node " name ".spec.unschedulable=" #is_cordoned " "
+#define ONLY_ON_B                                                                             \
+    "pending.spec.nodeAffinity.required.nodeSelectorTerms=[{'matchFields':[{'key':'metadata." \
+    "name','operator':'In','values':['b']}]}] "
 #define NO_SNAPSHOT VOLUME "volumeSnapshotName=null clone=null "
 
 static void a_copy_must_come_from_the_snapshot(void **state)
@@ -218,6 +224,14 @@ static void a_copy_must_come_from_the_snapshot(void **state)
 static void a_stuck_or_disturbed_copy_fails_the_restore(void **state)
 {
     static const struct scene_case rows[] = {
+        {"the only node is cordoned", NO_WORKER NODE("a", false) NODE("b", true) ONLY_ON_B,
+         "why b"},
+        {"another node is cordoned", NO_WORKER NODE("a", true) NODE("b", false) ONLY_ON_B,
+         "why"},
+        {"one of two nodes is cordoned", NO_WORKER NODE("a", true) NODE("b", false), "why"},
+        {"a cordon without a PV", NO_WORKER NODE("b", true) "pending=null", "why"},
+        {"a cordon and another cause", NO_WORKER NODE("b", true) REASON "Other", "why"},
+        {"a move's worker tolerates the cordon", MOVE NO_WORKER NODE("b", true), "why"},
         {"a backup's copy is stuck before provisioning", BACKUP STUCK NO_SNAPSHOT, "why"},
         {"it is stuck in provisioning", BACKUP STUCK NO_SNAPSHOT "p.status.phase=Provisioning",
          "fails: why"},
