@@ -660,7 +660,7 @@ static void expect_failed_start(const char *reason)
     assert_non_null(strstr(dc_json_str(find_condition("Stalled"), "message"),
                            scenario.operation & SWAPS
                                ? sim_text("kubectl decant undo %s", sim_name(world.object))
-                               : "unchanged"));
+                               : "has not changed its volumes"));
     sim_await(strstr(sim_metrics(), sim_text("reason=\"%s\"} 1", reason)));
     sim_shift_wall_clock(2 * SIM_DAY);
     sim_run_for(11 * SIM_MINUTE);

@@ -169,7 +169,7 @@ static void observe_workloads(const struct dc_view *v, const struct dc_stop *sto
 static const char *describe_volume_state(const json_t *operation, char buffer[TEXT_SIZE])
 {
     if (!dc_json_bool(operation, "status.replacing"))
-        return "Its volumes are unchanged";
+        return "Decant has not changed its volumes";
     if (!dc_json_text_is(operation, "status.undo.phase", "Ready"))
         return "Its volumes are restored, and there is no undo snapshot";
     (void)snprintf(buffer, TEXT_SIZE,

@@ -107,7 +107,7 @@ static const struct scene_case only_a_lasting_problem_is_a_failure[] = {
     {"a slow start", WAITING("pod", "ContainerCreating") "now=99999", "300000 ms"},
     {"the clock was set back", "pod.status=null now=1", "2000 ms"},
     {"a young pod crashes", CRASHES "now=129", "13900 ms"},
-    {"it keeps crashing", CRASHES "says='events and logs). Its volumes are unchanged'",
+    {"it keeps crashing", CRASHES "says='events and logs). Decant has not changed its volumes'",
      CRASH_LOOP},
     {"an unrelated pod does not hide it", CRASHES POD("z", "data"), CRASH_LOOP},
     {"a young pod at a realistic date",
