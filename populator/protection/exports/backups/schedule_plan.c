@@ -109,8 +109,9 @@ static void describe_health(const struct dc_ex_scheduled *o, bool failed,
         set_condition(p, false, o->failure, "%s", o->failure_text);
     else if (o->child == DC_EX_CHILD_REFUSED)
         set_condition(p, false, DC_EX_DIRECTORY_TAKEN,
-                      "snapshot %s is skipped, and the next one is tried: %s", o->storing,
-                      o->message);
+                      "snapshot %s is skipped, and the next one is tried. This concerns only "
+                      "the prefix with that snapshot's name: %s",
+                      o->storing, o->message);
     else if (o->child == DC_EX_CHILD_FAILS || o->child == DC_EX_CHILD_ORPHANED)
         set_condition(p, false, "Waiting", "snapshot %s is not stored yet: %s", o->storing,
                       o->message);
