@@ -233,6 +233,11 @@ static enum cli_progress check_start(void *arg, struct dc_buf *state, struct dc_
     return CLI_FAILED;
 }
 
+static const char *get_status_kind(const struct cli_operation *p)
+{
+    return p->kind == DC_KUBE_WORKLOADRESTORE ? "workloadrestore" : "workloadsnapshot";
+}
+
 /* Reports on an operation that the user does not wait for. Returns true if it has failed. */
 static bool report_start(struct cli_operation *p)
 {
@@ -254,22 +259,25 @@ static bool report_start(struct cli_operation *p)
     if (!p->has_begun)
         cli_warn_if_no_controller(&p->session);
     cli_notify(&p->session, CLI_UNFINISHED "kubectl decant status %s/%s -w %s",
-               p->kind == DC_KUBE_WORKLOADRESTORE ? "workloadrestore" : "workloadsnapshot",
-               p->name, p->session.kubectl_options);
+               get_status_kind(p), p->name, p->session.kubectl_options);
     return false;
 }
 
 static void set_interrupt_message(struct cli_operation *p, const char *name)
 {
     const struct dc_kube_resource *r = dc_kube_resource(p->kind);
+    const char *options = p->session.kubectl_options;
+    const char *how_to_cancel = p->kind == DC_KUBE_WORKLOADRESTORE
+                                    ? ", and will replace the target's volumes.\nUntil it "
+                                      "starts to replace them, you can cancel it with"
+                                    : ". To cancel it";
 
-    cli_set_interrupt_message(
-        &p->session, "%s %s continues in the cluster%s:\n  kubectl delete %s %s %s\n", r->kind,
-        name,
-        p->kind == DC_KUBE_WORKLOADRESTORE ? ", and will replace the target's volumes.\nUntil "
-                                             "it starts to replace them, you can cancel it with"
-                                           : ". To cancel it",
-        r->plural, name, p->session.kubectl_options);
+    cli_set_interrupt_message(&p->session,
+                              "%s %s continues in the cluster%s:\n"
+                              "  kubectl delete %s %s %s\n"
+                              "To wait for it, run: kubectl decant status %s/%s -w %s\n",
+                              r->kind, name, how_to_cancel, r->plural, name, options,
+                              get_status_kind(p), name, options);
 }
 
 /*
