@@ -267,17 +267,18 @@ static void set_interrupt_message(struct cli_operation *p, const char *name)
 {
     const struct dc_kube_resource *r = dc_kube_resource(p->kind);
     const char *options = p->session.kubectl_options;
-    const char *how_to_cancel = p->kind == DC_KUBE_WORKLOADRESTORE
-                                    ? ", and will replace the target's volumes.\nUntil it "
-                                      "starts to replace them, you can cancel it with"
-                                    : ". To cancel it";
+    const bool is_restore = p->kind == DC_KUBE_WORKLOADRESTORE;
 
-    cli_set_interrupt_message(&p->session,
-                              "%s %s continues in the cluster%s:\n"
-                              "  kubectl delete %s %s %s\n"
-                              "To wait for it, run: kubectl decant status %s/%s -w %s\n",
-                              r->kind, name, how_to_cancel, r->plural, name, options,
-                              get_status_kind(p), name, options);
+    cli_set_interrupt_message(
+        &p->session,
+        "%s %s continues in the cluster%s.\n"
+        "To wait for it, run: kubectl decant status %s/%s -w %s\n"
+        "%s:\n  kubectl delete %s %s %s\n",
+        r->kind, name, is_restore ? ", and will replace the target's volumes" : "",
+        get_status_kind(p), name, options,
+        is_restore ? "Until it starts to replace the volumes, you can cancel it with"
+                   : "To cancel it",
+        r->plural, name, options);
 }
 
 /*
