@@ -246,7 +246,7 @@ static const char *get_wait_message(const struct dc_wr_observation *s, const jso
     return message;
 }
 
-/* Only the worker pod of a move tolerates a cordon. */
+/* The worker pod of a move tolerates a cordon, so it cannot be waiting for that. */
 static const char *find_cordoned_node(const struct dc_wr_observation *s,
                                       const struct dc_wr_objects *x)
 {
