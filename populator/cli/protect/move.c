@@ -223,7 +223,7 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
             s, dc_json_find(claims, "metadata.name", dc_json_str(volume, "claimName")),
             classes);
     }
-    cli_warn_about_move(s, status, &f);
+    cli_warn_about_move(s, move, status, &f);
     if (cli_operation_create(p, json_incref(move), ret_failed, err) != 0)
         return -1;
     if (!*ret_failed || p->has_succeeded)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/move_warnings.c - warns about the schedules and snapshots that a move affects. */
+/* cli/protect/move_warnings.c - warns about what delays a move, and about what it affects. */
 #include "cli/protect/move_warnings.h"
 
 #include "base/text/text_list.h"
@@ -11,6 +11,17 @@
 #include "shared/volumes/node_selection.h"
 
 #define CLASS "claim.spec.storageClassName"
+
+/* --- Pods --- */
+
+static void warn_about_pods(const struct cli_session *s, const json_t *move,
+                            const json_t *status, const struct dc_wr_findings *f)
+{
+    struct dc_stop_verdict verdict;
+
+    if (dc_wr_check_pods_of_move(status, move, f, &verdict) && verdict.result == DC_STOP_WAIT)
+        cli_notify(s, "warning: the move cannot begin yet: %s", verdict.message);
+}
 
 /* --- Schedules --- */
 
@@ -119,9 +130,10 @@ static void warn_about_snapshot(struct cli_session *s, const json_t *snapshot,
     }
 }
 
-void cli_warn_about_move(struct cli_session *s, const json_t *status,
+void cli_warn_about_move(struct cli_session *s, const json_t *move, const json_t *status,
                          const struct dc_wr_findings *f)
 {
+    warn_about_pods(s, move, status, f);
     if (!s->settings->storage_class)
         return;
     dc_autojson json_t *snapshots = cli_try_list(s, DC_KUBE_WORKLOADSNAPSHOT);

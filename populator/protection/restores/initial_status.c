@@ -481,6 +481,18 @@ static bool add_workload(json_t *status, const struct name_mapping *n,
             json_object_set(status, "missing", (json_t *)(uintptr_t)f->missing) == 0);
 }
 
+static bool check_other_pods(const json_t *status, const json_t *restore,
+                             const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+{
+    struct dc_stop_verdict verdict;
+
+    if (!dc_wr_check_pods_of_move(status, restore, f, &verdict))
+        return false;
+    if (verdict.result != DC_STOP_REFUSE)
+        return true;
+    return dc_wr_refuse(r, verdict.reason, "%s", verdict.message);
+}
+
 static json_t *build_status(const json_t *restore, const struct dc_wr_findings *f,
                             const char *now, struct dc_ws_refusal *r)
 {
@@ -504,8 +516,7 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
         return NULL;
     if (!check_target(restore, &n, f, r) ||
         (dc_wr_get_workload_kind(restore, &kind) && !add_workload(status, &n, f)) ||
-        (dc_json_at(restore, "spec.move") &&
-         !dc_wr_check_pods_of_move(status, restore, f, r)) ||
+        (dc_json_at(restore, "spec.move") && !check_other_pods(status, restore, f, r)) ||
         !check_claims(status, &n, f, r) || !warn_of_lost_vm_state(status, &n) ||
         !dc_wr_add_snapshot_loss(status, f))
         return NULL;

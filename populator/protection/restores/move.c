@@ -10,7 +10,6 @@
 #include "shared/volumes/node_selection.h"
 #include "workloads/placement.h"
 #include "workloads/run_state.h"
-#include "workloads/stop_checks.h"
 
 struct move_preparation {
     json_t *status, *volumes;
@@ -66,21 +65,18 @@ static bool add_listed_object(json_t *all, const char *kind, const json_t *items
 }
 
 bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
-                              const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+                              const struct dc_wr_findings *f, struct dc_stop_verdict *ret)
 {
     dc_autojson json_t *begun = json_deep_copy(restore), *workloads = json_array();
     const struct dc_stop stop = {
         .operation = begun, .target = f->workload, .workloads = workloads, .pods = f->pods};
-    struct dc_stop_verdict verdict;
 
     if (!dc_json_put(begun, "status", json_pack("O", status)) ||
         !add_listed_object(workloads, "StatefulSet", f->stateful_sets) ||
         !add_listed_object(workloads, "Deployment", f->deployments))
         return false;
-    dc_stop_check_pods(&stop, &(struct dc_swap){.old_claims = f->claims}, &verdict);
-    if (verdict.result != DC_STOP_REFUSE)
-        return true;
-    return dc_wr_refuse(r, verdict.reason, "%s", verdict.message);
+    dc_stop_check_pods(&stop, &(struct dc_swap){.old_claims = f->claims}, ret);
+    return true;
 }
 
 static bool check_old_claim(const struct move_preparation *m, const json_t *claim)

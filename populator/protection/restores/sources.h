@@ -10,6 +10,7 @@
 #pragma once
 #include "runtime/move_names.h"
 #include "snapshots/initial_status.h"
+#include "workloads/stop_checks.h"
 
 /* The values of status.operation, which an undo inherits. Both replace only volumes. */
 #define DC_WR_MOVE            "Move"
@@ -103,9 +104,9 @@ bool dc_wr_has_moved_field(const json_t *claim, const char *field);
 /* Checks a move, and writes each volume's new size, access modes and node into the status. */
 bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_wr_findings *f,
                         struct dc_ws_refusal *r);
-/* Refuses a move with a complete initial status if other pods would not stop for it. */
+/* Checks the pods that would not stop for a move whose initial status is complete. */
 bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
-                              const struct dc_wr_findings *f, struct dc_ws_refusal *r);
+                              const struct dc_wr_findings *f, struct dc_stop_verdict *ret);
 /* Whether the target's pods can reach the new PV of `volume`, an entry of status.volumes. */
 bool dc_wr_can_reach_volume(const json_t *restore, const json_t *volume, const json_t *pv,
                             const json_t *nodes);
