@@ -147,10 +147,9 @@ static void report_replacing(const struct dc_wr_observed *o, enum dc_wr_step ste
 {
     const char *name = find_pvc_at_step(o, step);
 
-    set_condition_message(p, "Replacing", "the old PVCs are being replaced");
+    set_condition_message(p, "Replacing", "the new volumes are being bound to the PVCs");
     if (step == DC_WR_WAIT_FOR_OLD || step == DC_WR_WAIT_FOR_VOLUME)
-        set_condition_message(p, NULL,
-                              "; replacing PVC %s: waiting for Kubernetes to delete the %s PVC",
+        set_condition_message(p, NULL, "; PVC %s: waiting for Kubernetes to delete the %s PVC",
                               name, step == DC_WR_WAIT_FOR_OLD ? "old" : "temporary");
     else if (step == DC_WR_WAIT_FOR_CLAIM)
         set_condition_message(
@@ -435,12 +434,12 @@ static void plan_replacement(const struct dc_wr_observed *o, struct dc_wr_plan *
             p->undo != DC_WR_UNDO_NONE ? SNAPSHOTTING
             : o->stopped               ? "Stopping"
                                        : "Copying",
-            "all volumes are copied; checking that the old PVCs can be replaced");
+            "all volumes are copied; checking that the remaining steps are allowed");
     } else {
         p->replacing = true;
         if (p->undo == DC_WR_UNDO_TAKING)
             p->undo = o->undo.ready ? DC_WR_UNDO_READY : DC_WR_UNDO_NONE;
-        set_condition_message(p, "Replacing", "the old PVCs are being replaced");
+        set_condition_message(p, "Replacing", "the new volumes are being bound to the PVCs");
     }
 }
 
