@@ -49,7 +49,10 @@ boot_guest()
             -device "virtio-blk,drive=disk$disk,logical_block_size=$disk,physical_block_size=$disk")
     done
     # Without norandmaps, QEMU translates a program's code again each time it starts.
-    ${AROUND:+"$AROUND"} timeout "$3" qemu-system-x86_64 -accel tcg -cpu Nehalem -m 2048 -nodefaults -nic none -display none -no-reboot \
+    # Without maxcpus, QEMU emulates locked instructions with plain loads and stores. The guest's memory barriers then
+    # have no effect, so a virtio queue can miss a notification and stall forever.
+    ${AROUND:+"$AROUND"} timeout "$3" qemu-system-x86_64 -accel tcg -cpu Nehalem -smp 1,maxcpus=2 -m 2048 \
+        -nodefaults -nic none -display none -no-reboot \
         -serial "file:$lab/console" -kernel "$kernel"/boot/vmlinuz-* -initrd "$lab/initrd" \
         -append 'console=ttyS0 quiet panic=-1 norandmaps mitigations=off init_on_alloc=0 cryptomgr.notests nowatchdog no_timer_check tsc=reliable' \
         "${options[@]}" "${@:4}"
