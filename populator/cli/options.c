@@ -204,6 +204,17 @@ OPTION(stop_timeout, stop_timeout_s, DURATION, "stop-timeout", "DURATION", .min 
        .help = "With --stop: give up and start the workload after this time. Default: 30m.");
 OPTION(copy_class, storage_class, STRING, "storage-class", "CLASS",
        .help = "With --stop: StorageClass of the copies. Default: that of each PVC.");
+OPTION(accept_loss, accepted_losses, LIST, "accept-loss", "NAMES",
+       .help =
+           "Accept these losses, such as LiveFiles. The message that reports a loss contains "
+           "its name. Default: none.");
+OPTION(yes, yes, FLAG, "yes", NULL, .letter = 'y',
+       .help = "Do not ask before a change that deletes backups or snapshots.");
+OPTION(again, again, FLAG, "again", NULL,
+       .help = "Restore a snapshot or backup that was already restored to these PVCs. This "
+               "discards what was written since.");
+OPTION(allow_mixed, allow_mixed, FLAG, "allow-mixed", NULL,
+       .help = "Let the workload start although its PVCs contain data of different ages.");
 OPTION(release, release, FLAG, "release", NULL,
        .help = "Remove the hold, so that the retention rules apply again.");
 
@@ -385,7 +396,8 @@ static const struct command {
     {"decant images", "Show golden images, and whether they are up to date.", cli_images,
      .options = {&ns, &all_namespaces, CLUSTER}},
     {"decant snapshot", "Snapshot all volumes of a workload together.", cli_snapshot,
-     SNAPSHOT_SOURCE, .options = {STOPPING, &name, &dry_run, WAITING, &ns, CLUSTER}},
+     SNAPSHOT_SOURCE,
+     .options = {STOPPING, &accept_loss, &name, &dry_run, WAITING, &ns, CLUSTER}},
     {"decant snapshots", "Show workload snapshots, and whether they can be restored.",
      cli_snapshots, .options = {&ns, &all_namespaces, CLUSTER}},
     {"decant restore", "Restore a workload and its volumes from a snapshot or backup.",
@@ -393,14 +405,14 @@ static const struct command {
      WORD(object, "SNAPSHOT",
           .help = "WorkloadSnapshot or backup to restore from. If both exist, backup/NAME "
                   "selects the backup."),
-     .options = {&to_workload, &claims, &stop, &restored_class, &undo, &undo_timeout, &name,
-                 &dry_run, WAITING, &ns, CLUSTER}},
+     .options = {&to_workload, &claims, &stop, &restored_class, &undo, &undo_timeout, &again,
+                 &allow_mixed, &name, &dry_run, WAITING, &ns, CLUSTER}},
     {"decant move", "Move PVCs to another StorageClass, size or node, keeping their names.",
      cli_move,
      WORD(object, "TYPE/NAME",
           .help = "pvc/NAME, statefulset/NAME, deployment/NAME or vm/NAME."),
-     .options = {&new_class, &new_size, &new_node, &new_access_mode, &claims, &stop, &name,
-                 &dry_run, WAITING, &ns, CLUSTER}},
+     .options = {&new_class, &new_size, &new_node, &new_access_mode, &claims, &stop,
+                 &accept_loss, &name, &dry_run, WAITING, &ns, CLUSTER}},
     {"decant undo", "Bring back the data that a restore or move replaced.", cli_undo,
      WORD(object, "RESTORE", .help = "WorkloadRestore to undo."),
      .options = {&stop, &name, &dry_run, WAITING, &ns, CLUSTER}},
@@ -409,15 +421,16 @@ static const struct command {
           .help = "For a new schedule: vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME, "
                   "pvc/NAME, or namespace/NAME for all PVCs. To change a schedule, only its "
                   "name."),
-     .options = {&cron, &time_zone, &to_bucket, &secret, &ca_config_map, &key_secret, &keep,
-                 &related, &unrelated, STOPPING, &suspend, &resume, &remove_schedule, &name,
-                 &dry_run, STARTING, &ns, CLUSTER}},
+     .options = {&cron,        &time_zone, &to_bucket, &secret,  &ca_config_map,
+                 &key_secret,  &keep,      &yes,       &related, &unrelated,
+                 &accept_loss, STOPPING,   &suspend,   &resume,  &remove_schedule,
+                 &name,        &dry_run,   STARTING,   &ns,      CLUSTER}},
     {"decant backup", "Back up a workload or PVC now.", cli_backup_now,
      WORD(object, "WHAT",
           .help = "pvc/NAME, statefulset/NAME, deployment/NAME, vm/NAME, pod/NAME, "
                   "namespace/NAME for all PVCs, or the name of a schedule."),
-     .options = {&backup_bucket, &secret, &ca_config_map, &key_secret, &keep, &related,
-                 STOPPING, &name, &dry_run, &no_wait, WAITING, &ns, CLUSTER}},
+     .options = {&backup_bucket, &secret, &ca_config_map, &key_secret, &keep, &yes, &related,
+                 &accept_loss, STOPPING, &name, &dry_run, &no_wait, WAITING, &ns, CLUSTER}},
     {"decant hold", "Keep one snapshot or backup beyond its retention.", cli_hold,
      WORD(object, "TYPE/NAME",
           .help = "snapshot/NAME in the cluster, or backup/NAME in each bucket that contains "

@@ -56,6 +56,9 @@ struct cli_settings {
     const char *cron, *time_zone, *key_secret; /* Options of decant schedule. */
     bool suspend, resume, remove;
     uint64_t keep; /* Number of backups that a schedule keeps, or 0 if not given. */
+    struct dc_opt_list accepted_losses; /* --accept-loss. */
+    bool yes;                           /* Do not ask before backups are deleted. */
+    bool again, allow_mixed;            /* Options of decant restore. */
 };
 
 /* The values of these enums must be in the same order as the choices in options.c. */
