@@ -456,7 +456,9 @@ struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_setting
                                                   [CLI_OPTION_CONTEXT] = &context,
                                                   [CLI_OPTION_NAMESPACE] = &ns,
                                                   [CLI_OPTION_NO_WAIT] = &no_wait,
-                                                  [CLI_OPTION_TIMEOUT] = &timeout};
+                                                  [CLI_OPTION_WATCH] = &watch_anyway,
+                                                  [CLI_OPTION_TIMEOUT] = &timeout,
+                                                  [CLI_OPTION_YES] = &yes};
 
     return bind_option(shared[which], s);
 }

@@ -92,7 +92,9 @@ enum cli_shared_option {
     CLI_OPTION_CONTEXT,
     CLI_OPTION_NAMESPACE,
     CLI_OPTION_NO_WAIT,
-    CLI_OPTION_TIMEOUT
+    CLI_OPTION_WATCH, /* Accepted, but has no effect: the command waits anyway. */
+    CLI_OPTION_TIMEOUT,
+    CLI_OPTION_YES
 };
 struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_settings *s);
 
