@@ -40,12 +40,23 @@ bool dc_retention_has_rule(const struct dc_retention *r)
     return r->last > 0;
 }
 
-static void keep_latest(const struct dc_retention *r, struct dc_retained *series, size_t n)
+/* The backups to which the rules are applied. */
+enum selection { ALL_BACKUPS, WITHOUT_DEGRADED };
+
+static bool is_selected(const struct dc_retained *backup, enum selection selection)
+{
+    return selection == ALL_BACKUPS || !backup->degraded;
+}
+
+static void keep_latest(const struct dc_retention *r, enum selection selection,
+                        struct dc_retained *series, size_t n)
 {
     const size_t last = dc_retention_has_rule(r) ? DC_MAX(r->last, (size_t)1) : n;
     size_t good = 0, complete = 0; /* Counts of the backups newer than series[i]. */
 
     for (size_t i = n; i-- > 0;) {
+        if (!is_selected(&series[i], selection))
+            continue;
         if ((series[i].partial ? good : complete) < last)
             series[i].kept |= DC_KEPT_LAST;
         good += !series[i].maybe_damaged;
@@ -81,14 +92,14 @@ static bool keep_first_of_period(struct first_backups *f, enum dc_period period)
  * sorting by time, because the clock may have been wrong.
  */
 static void keep_periods(const struct dc_retention *r, enum dc_period period,
-                         struct dc_retained *series, size_t n)
+                         enum selection selection, struct dc_retained *series, size_t n)
 {
     struct first_backups firsts = {0};
     size_t left = r->periods[period];
     int64_t current = 0;
 
     for (size_t i = n; i-- > 0 && left > 0;) {
-        if (series[i].partial || series[i].time_s == 0)
+        if (series[i].partial || series[i].time_s == 0 || !is_selected(&series[i], selection))
             continue;
         const int64_t its = find_period(r, period, series[i].time_s);
         if (its != current)
@@ -102,14 +113,21 @@ static void keep_periods(const struct dc_retention *r, enum dc_period period,
         (void)keep_first_of_period(&firsts, period);
 }
 
+static void apply_rules(const struct dc_retention *r, enum selection selection,
+                        struct dc_retained *series, size_t n)
+{
+    keep_latest(r, selection, series, n);
+    for (enum dc_period p = 0; p < DC_PERIODS; p++)
+        keep_periods(r, p, selection, series, n);
+}
+
 void dc_retention_apply(const struct dc_retention *r, struct dc_retained *series, size_t n)
 {
     for (size_t i = 0; i < n; i++)
         series[i].kept =
             (series[i].held ? DC_KEPT_HELD : 0u) | (series[i].pinned ? DC_KEPT_PINNED : 0u);
-    keep_latest(r, series, n);
-    for (enum dc_period p = 0; p < DC_PERIODS; p++)
-        keep_periods(r, p, series, n);
+    apply_rules(r, ALL_BACKUPS, series, n);
+    apply_rules(r, WITHOUT_DEGRADED, series, n);
     for (size_t i = n; i-- > 0;)
         if (series[i].kept && series[i].base > 0 && series[i].base <= i)
             series[i - series[i].base].kept |= DC_KEPT_NEEDED;

@@ -51,6 +51,12 @@ struct dc_retained {
      * other.
      */
     bool maybe_damaged;
+    /*
+     * The backup has a loss that its user has not accepted. The rules are applied once to all
+     * backups and once without the degraded ones, and both results are kept. A degraded backup
+     * therefore never displaces a good one, and a series of degraded ones still expires.
+     */
+    bool degraded;
     bool held;   /* A user has put the backup on hold. */
     bool pinned; /* The caller needs the backup, for example as the last copy of a PVC. */
     /* Distance back in the series to this backup's base, or 0 for a full backup. */

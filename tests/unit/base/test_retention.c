@@ -20,7 +20,7 @@
 /*
  * One backup per day from Thursday, 29 January 2026. F is full, i incremental and p incremental
  * and partial. H is i and held, P is i and pinned, D is F and doubtful, q is F and partial, and
- * U is F with an unknown time. A space is a day without a backup.
+ * U is F with an unknown time. G is F and degraded. A space is a day without a backup.
  */
 static void rules_keep_the_expected_backups(void **state)
 {
@@ -59,6 +59,16 @@ static void rules_keep_the_expected_backups(void **state)
          {.periods = {[DC_MONTHLY] = 1}},
          "FFFDFFF",
          "...xx.x"},
+        {"degraded backups do not displace good ones", {.last = 2}, "FFFGGG", ".xx.xx"},
+        {"good backups displace degraded ones", {.last = 2}, "GGFF", "..xx"},
+        {"degraded backups represent their periods",
+         {.periods = {[DC_WEEKLY] = 2}},
+         "GGGGGGGGGGGGG",
+         "....x......xx"},
+        {"a period also keeps its first good backup",
+         {.periods = {[DC_MONTHLY] = 1}},
+         "FFFGGFFF",
+         "...x.x.x"},
         {"the first of the year", {.periods = {[DC_YEARLY] = 5}}, "FFFFF", "x...x"},
     };
 
@@ -78,7 +88,8 @@ static void rules_keep_the_expected_backups(void **state)
                     .held = *c == 'H',
                     .pinned = *c == 'P',
                     .maybe_damaged = *c == 'D',
-                    .base = !strchr("FDqU", *c)};
+                    .degraded = *c == 'G',
+                    .base = !strchr("FDGqU", *c)};
         series[n].kept = DC_KEPT_HELD | DC_KEPT_LAST;
         dc_retention_apply(&rows[r].rules, series, n);
         assert_int_equal(series[n].kept, DC_KEPT_HELD | DC_KEPT_LAST);

@@ -49,7 +49,7 @@ spec:
                     has(self.tokenSecretRef) == has(oldSelf.tokenSecretRef) &&
                     (!has(self.tokenSecretRef) || self.tokenSecretRef == oldSelf.tokenSecretRef) &&
                     (!has(self.destination) || self.ttlDuration == oldSelf.ttlDuration)
-                  message: spec cannot be changed, except snapshotsToKeep, retention, holds, fullEvery, adoptFrom, volumesToForget, lastCopyTTLSeconds, include, drill and the ttlDuration of a download; create another VolumeExport
+                  message: spec cannot be changed, except snapshotsToKeep, retention, holds, fullEvery, adoptFrom, volumesToForget, lastCopyTTLSeconds, include, acceptedLosses, drill and the ttlDuration of a download; create another VolumeExport
                 - rule: "!has(self.destination) || self.source.kind != 'WorkloadSnapshot' || has(self.destination.s3)"
                   message: a WorkloadSnapshot has several volumes, which are stored in a bucket; use destination.s3
                 - rule: >-
@@ -284,6 +284,13 @@ spec:
                     ServiceAccounts, ConfigMaps and Secrets that it references; and the schedule (suspended) with
                     its VolumeExport. You can change this field, but need permission to read the objects that you
                     add. Applies only to a WorkloadSnapshot with a destination.
+                acceptedLosses:
+                  type: array
+                  maxItems: 16
+                  items: &loss {type: string, maxLength: 64}
+                  description: >-
+                    Names of losses, such as ObjectsMissing or FilesOmitted, that neither fail the export nor degrade
+                    its backups. You can change this field. Backups that are already stored are not affected.
                 drill:
                   type: object
                   x-kubernetes-validations:
@@ -431,6 +438,13 @@ spec:
                       maxItems: 1024
                       items: {type: string, maxLength: 253}
                       description: PVCs that the WorkloadSnapshot has left out. If there are any, the backup is partial.
+                    losses: &losses
+                      type: array
+                      maxItems: 16
+                      items: *loss
+                      description: >-
+                        Losses that were not accepted, such as HooksNotAllowed. If there are any, the backup is
+                        degraded: you can restore it, but it does not count as protection or replace a good backup.
                     volumes:
                       type: array
                       maxItems: 256
@@ -563,6 +577,7 @@ spec:
                       manifests: {type: string, maxLength: 4096, description: "The stored manifests, which you can apply to restore the backup in another cluster."}
                       storedBytes: {type: integer, format: int64, minimum: 0, description: Size of the backup's volumes in the bucket.}
                       missingVolumes: *missing
+                      losses: *losses
                       leftOut:
                         type: string
                         maxLength: 1300
