@@ -48,7 +48,7 @@ static int check_export(struct deletion *d, struct dc_err *err)
     if (dc_json_strings_contain(dc_json_at(export, "spec.holds"), d->backup->name))
         return backups_fail(&d->store, WRONG, err,
                             "backup %s is kept: it is held. To release it, run: kubectl decant "
-                            "hold backup/%s --release -w %s",
+                            "hold backup/%s --release %s",
                             d->backup->name, d->backup->name, d->store.export.kubectl_options);
     if (dc_json_at(export, "status.storing") || dc_json_at(export, "status.drill.running"))
         return backups_fail(

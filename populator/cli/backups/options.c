@@ -24,8 +24,8 @@ const struct dc_manual_section *backups_sections(void)
          "Check whether one backup can be deleted."},
         {"decant backups prune s3://backups/db --keep-last 7 --dry-run",
          "Show which backups would be deleted to keep only the latest seven."},
-        {"decant backups recover s3://backups/db -n shop --create-secrets -w",
-         "Recreate the workload in the current cluster, and wait for its volumes."},
+        {"decant backups recover s3://backups/db -n shop --create-secrets",
+         "Recreate the workload in the current cluster."},
         {NULL, NULL}};
     static const struct dc_manual_section sections[] = {{"WITH A BUCKET OF BACKUPS", examples},
                                                         {NULL, NULL}};
@@ -179,6 +179,7 @@ static struct dc_opt *add_delete_opts(struct dc_opt *o, struct backups_settings 
 static struct dc_opt *add_drill_opts(struct dc_opt *o, struct backups_settings *s)
 {
     *o++ = cli_shared_option(CLI_OPTION_NO_WAIT, &s->cluster);
+    *o++ = cli_shared_option(CLI_OPTION_WATCH, &s->cluster);
     *o++ = cli_shared_option(CLI_OPTION_TIMEOUT, &s->cluster);
     return o;
 }
@@ -317,11 +318,8 @@ static struct dc_opt *add_recover_opts(struct dc_opt *o, struct backups_settings
         .kind = DC_OPT_FLAG,
         .value = &s->print,
         .help = "Print the objects instead of creating them. No cluster is needed."};
-    *o++ = (struct dc_opt){.name = "watch",
-                           .letter = 'w',
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->cluster.watch,
-                           .help = "Wait until all volumes are populated, or one has failed."};
+    *o++ = cli_shared_option(CLI_OPTION_NO_WAIT, &s->cluster);
+    *o++ = cli_shared_option(CLI_OPTION_WATCH, &s->cluster);
     *o++ = (struct dc_opt){
         .name = "patience",
         .kind = DC_OPT_U64,
@@ -329,8 +327,7 @@ static struct dc_opt *add_recover_opts(struct dc_opt *o, struct backups_settings
         .arg = "SECONDS",
         .min = 1,
         .max = 365ull * 86400,
-        .help =
-            "With --watch: give up if no volume makes progress for this time. Default: 600."};
+        .help = "Give up if no volume or pod makes progress for this time. Default: 600."};
     *o++ = cli_shared_option(CLI_OPTION_TIMEOUT, &s->cluster);
     *o++ = (struct dc_opt){
         .name = "source-namespace",

@@ -41,7 +41,7 @@ struct backups_settings {
     bool create_secrets, keep_existing, print;
 };
 
-#define BACKUPS_OPTS_MAX 28
+#define BACKUPS_OPTS_MAX 30
 enum {
     BACKUPS_LIST,
     BACKUPS_VERIFY,
