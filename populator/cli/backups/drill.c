@@ -17,7 +17,6 @@ struct drill {
     struct cli_session session;
     struct backups_export export;
     unsigned output;
-    bool has_begun; /* See cli_await_first_checks(). */
 };
 
 /* Only a backup that this drill has restored counts as a success. */
@@ -91,7 +90,6 @@ static enum cli_progress check_drill(void *arg, struct dc_buf *state, struct dc_
         return CLI_FAILED;
     const enum cli_progress progress = backups_get_drill_progress(export, state);
 
-    d->has_begun = dc_json_at(export, "status.drill.running") != NULL;
     if (progress != CLI_WAITS &&
         cli_print_result(d->output, name, state->data ? state->data : "", err) != 0)
         return CLI_FAILED;
@@ -131,15 +129,11 @@ static enum cli_progress await_drill(struct drill *d, struct dc_err *err)
         s->kubectl_options);
     if (!s->settings->no_wait)
         return cli_wait(s, check_drill, d, 0, err);
-    const enum cli_progress progress =
-        cli_await_first_checks(s, check_drill, d, &d->has_begun, err);
-
-    if (progress == CLI_WAITS &&
-        cli_print_result(d->output, name, "a drill is requested", err) == 0)
+    if (cli_print_result(d->output, name, "a drill is requested", err) == 0)
         cli_notify(s,
                    "it has not finished yet. To check on it, run: kubectl decant snapshots %s",
                    s->kubectl_options);
-    return progress;
+    return CLI_WAITS;
 }
 
 enum copy_exit backups_drill(const struct backups_settings *s)
