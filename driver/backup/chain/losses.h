@@ -20,7 +20,11 @@ enum dc_loss {
     DC_LOSS_NOT_RESTORABLE = 1 << 7,
     DC_LOSS_OBJECTS_MISSING = 1 << 8,
     DC_LOSS_FILES_OMITTED = 1 << 9,
+    DC_LOSS_UNKNOWN = 1 << 10, /* A later release has recorded a loss with another name. */
 };
+
+/* A copy that cannot be restored must never replace one that can. */
+#define DC_LOSSES_ACCEPTABLE (~(unsigned)(DC_LOSS_NOT_RESTORABLE | DC_LOSS_UNKNOWN))
 
 /* Buffer size for the names of any set of losses. */
 #define DC_LOSSES_TEXT 200
@@ -30,8 +34,26 @@ unsigned dc_losses_parse(const char *names);
 /* Writes the names of the losses, separated by commas, and returns ret. */
 const char *dc_losses_format(unsigned losses, char ret[DC_LOSSES_TEXT]);
 
+/* What is known about a snapshot, backup or export. Strings may be NULL. */
+struct dc_copy_facts {
+    const char *indications; /* Those of the snapshot, separated by commas. */
+    const char *manifests;   /* Only the header is read. See chain/manifests_header.h. */
+    const char *left_out;    /* For an export without manifests, what it omits of its volume. */
+    unsigned accepted;       /* The losses that the user has accepted by name. */
+};
+
+/* Returns the losses that degrade a copy, or 0 if it is good. */
+unsigned dc_losses_judge(const struct dc_copy_facts *facts);
+
 /*
- * Returns the losses that degrade a stored backup, given the text of its manifests and the
- * indications in its ownership marker.
+ * Returns the losses that degrade a stored backup: those that its manifests record. Releases up
+ * to 0.6.0 recorded none, so their backups are judged now. `indications` are from the ownership
+ * marker, and `manifests` is NULL if they cannot be read.
  */
 unsigned dc_losses_of_backup(const char *manifests, const char *indications);
+
+/*
+ * Returns true if "OBJECT: WHY" describes an object that the user asked for, and false if it is
+ * omitted by choice or by design.
+ */
+bool dc_omission_is_loss(const char *omission);

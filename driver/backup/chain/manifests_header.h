@@ -4,21 +4,34 @@
  *
  *   # This backup is partial. It lacks these volumes: data, logs
  *   # Free-form comments for whoever finds the backup
+ *   # Left out of VOLUME: WHAT
  *   # Not in this backup: OBJECT: WHY
+ *   # Losses: LiveFiles,ObjectsMissing
  *   # Checksum of what follows: sha256:HEX
  *   ---
  *   YAML documents
  *
  * The first line appears only if a PVC is missing. There is one "Not in this backup" line per
- * omitted object. The checksum covers all bytes after its line. Version 0.1.0 wrote no
+ * omitted object. "Losses" is the verdict of chain/losses.h, or "none"; releases up to 0.6.0
+ * omit that line. The checksum covers all bytes after its line. Version 0.1.0 wrote no
  * checksum.
  */
 #pragma once
 #include "decant/err.h"
 
 #define DC_MANIFESTS_PARTIAL   "# This backup is partial. It lacks these volumes: "
+#define DC_MANIFESTS_LEFT_OUT  "# Left out of "
+#define DC_MANIFESTS_OMITTED   "# Not in this backup: "
+#define DC_MANIFESTS_LOSSES    "# Losses: "
+#define DC_MANIFESTS_NO_LOSSES "none"
 #define DC_MANIFESTS_CHECKSUM  "# Checksum of what follows: sha256:"
 #define DC_MANIFESTS_SEPARATOR "---\n"
+
+/* How WHY begins if the user has asked for the omitted object. */
+#define DC_OMITTED_ABSENT    "it does not exist"
+#define DC_OMITTED_DENIED    "Decant is not allowed to "
+#define DC_OMITTED_TOO_LARGE "including it would make the manifests exceed "
+#define DC_OMITTED_TOO_MANY  "only the first "
 
 /*
  * Warnings ("indications") that are recorded with a backup. In order: the storage's snapshots

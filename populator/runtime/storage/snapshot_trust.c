@@ -4,6 +4,8 @@
 
 #include <stdio.h>
 
+#include "base/volume/volume_content.h"
+
 enum dc_snapshot_trust dc_judge_snapshots(const struct dc_storage_traits *traits)
 {
     if (traits->snapshots_restorable == DC_TRAIT_NO ||
@@ -35,7 +37,7 @@ const char *dc_describe_snapshot_loss(const struct dc_storage_traits *traits,
     if (dc_get_best_exactness(traits, volume_exists) == DC_EXACT)
         return NULL;
     (void)snprintf(
-        ret, DC_LOSS_TEXT_SIZE, "the storage %s preserve %s when it restores a snapshot%s",
+        ret, DC_LOSS_TEXT_SIZE, "the storage %s preserve %s" DC_LEFT_OUT_METADATA "%s",
         traits->lost_metadata ? "does not" : "may not",
         traits->lost_metadata ? traits->lost_metadata
                               : "owners, modes, ACLs, extended attributes or hard links",

@@ -27,6 +27,7 @@ spec:
         - {name: Phase, type: string, jsonPath: .status.phase}
         - {name: Ready, type: boolean, jsonPath: .status.readyToUse}
         - {name: Taken, type: date, jsonPath: .status.creationTime}
+        - {name: Losses, type: string, jsonPath: .status.losses}
         - {name: Frozen, type: number, jsonPath: .status.frozenSeconds, priority: 1}
         - {name: Message, type: string, jsonPath: ".status.conditions[?(@.type=='Ready')].message", priority: 1}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
@@ -160,6 +161,15 @@ spec:
                     keep:
                       type: boolean
                       description: Keep the copies of a scheduled snapshot after it has been stored in a bucket.
+                acceptedLosses:
+                  type: array
+                  maxItems: 16
+                  items:
+                    type: string
+                    enum: [HooksNotAllowed, PreHookFailed, QuiesceTimeout, SeparateSnapshots, LiveFiles, MetadataNotPreserved, UntestedStorage, ObjectsMissing, FilesOmitted]
+                  description: >-
+                    Losses that neither fail nor degrade this snapshot and its backups. On a schedule, a change
+                    applies to its later snapshots. Default: none.
                 deadlineSeconds:
                   type: integer
                   format: int64
@@ -272,7 +282,7 @@ spec:
                 lastSuccessfulTime:
                   type: string
                   format: date-time
-                  description: When the schedule last took a restorable snapshot that includes all PVCs.
+                  description: When the schedule last took a restorable snapshot that includes all PVCs and has no losses.
                 overdueTime:
                   type: string
                   format: date-time
@@ -380,6 +390,19 @@ spec:
                 frozenSince: {type: string, format: date-time, description: When hooks or the guest agent froze the workload.}
                 frozenSeconds: {type: number, description: How long hooks or the guest agent kept the workload frozen.}
                 sourceUID: {type: string, maxLength: 64, description: UID of the workload.}
+                losses:
+                  type: array
+                  maxItems: 16
+                  items: {type: string, maxLength: 64}
+                  description: >-
+                    What the snapshot lacks, except for spec.acceptedLosses. If there are any, it was refused, or it
+                    is Degraded: it can be restored, but never replaces a good snapshot. On a schedule, the losses
+                    for which its first snapshot would be refused.
+                refusesLosses:
+                  type: boolean
+                  description: >-
+                    The schedule's snapshots fail if a loss is known in advance. Schedules that were recovered, or
+                    created with 0.6.0 or earlier, take Degraded snapshots instead.
                 sourceIndications:
                   type: array
                   maxItems: 16
