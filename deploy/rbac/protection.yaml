@@ -102,6 +102,14 @@ rules:
   - apiGroups: [""]
     resources: [secrets, configmaps, serviceaccounts]
     verbs: [get]
+  # The restored copy of a workload must stay out of the original's Services, and be isolated like the original.
+  # Backups include the Services that select the pods of the workload.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [list]
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -148,10 +156,6 @@ rules:
   - apiGroups: [protection.decant.dev]
     resources: [volumeexports]
     verbs: [create]
-  # spec.include: the Services that select the pods of the workload.
-  - apiGroups: [""]
-    resources: [services]
-    verbs: [list]
   # Drills: an Import of each volume of a backup. It owns the claim that it fills, which is deleted with it.
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [imports]
