@@ -35,6 +35,7 @@ decant_library(cli
         features.c options.c shell_completion.c
         backups/options.c
         common/backup_names.c common/cluster_session.c common/content_type.c common/controller_lease.c
+        common/confirm.c
         common/find_installation.c common/manifests.c common/missing_kind.c common/new_pvc.c
         common/object_name.c common/preflight.c common/pvc_status.c common/stale_failure.c
         common/storage_warnings.c common/text_output.c common/wait.c
@@ -60,7 +61,6 @@ decant_feature(PROTECTION decant_cli
         backups/list.c backups/prune.c backups/recover.c backups/recovered_claims.c
         backups/rewrite_manifests.c backups/salvage.c backups/storage_classes.c backups/store.c
         backups/verify.c backups/volume_export.c backups/volume_reader.c
-        common/confirm.c
         protect/backup_now.c protect/change_schedule.c protect/hold.c protect/list_snapshots.c protect/move.c
         protect/move_edits.c protect/move_warnings.c protect/operation.c protect/restore_changes.c
         protect/restore_spec.c protect/schedule.c protect/schedule_options.c protect/snapshot_and_restore.c

@@ -7,6 +7,7 @@
 
 #include "base/num.h"
 #include "cli/commands.h"
+#include "cli/common/confirm.h"
 #include "cli/common/object_name.h"
 
 static const struct dc_manual_row environment[] = {
@@ -47,19 +48,19 @@ static const struct dc_manual_row examples[] = {
     {"kubectl decant protection -A", "Find the PVCs that have no recent backup."},
     {"kubectl decant cache -A", "List the cached volumes of all namespaces."},
     {"kubectl decant images -A", "List the golden images of all namespaces."},
-    {"kubectl decant snapshot statefulset/db -n shop -w", "Take a snapshot of a workload."},
-    {"kubectl decant snapshot pvc/site --stop -w",
+    {"kubectl decant snapshot statefulset/db -n shop", "Take a snapshot of a workload."},
+    {"kubectl decant snapshot pvc/site --stop",
      "Copy a PVC whose storage has no snapshots, while its workload is stopped."},
     {"kubectl decant snapshots -n shop", "List the snapshots in a namespace."},
-    {"kubectl decant restore db-20260131-120000 --stop -n shop -w",
+    {"kubectl decant restore db-20260131-120000 --stop -n shop",
      "Roll a workload back to a snapshot or backup."},
-    {"kubectl decant restore site-20260131-120000 --to pvc/site-old -w",
+    {"kubectl decant restore site-20260131-120000 --to pvc/site-old",
      "Restore a copy beside the live PVC."},
-    {"kubectl decant move statefulset/db --storage-class fast --stop -w",
+    {"kubectl decant move statefulset/db --storage-class fast --stop",
      "Move a workload's volumes to another StorageClass."},
-    {"kubectl decant move pvc/site --size 2Gi --stop -w",
+    {"kubectl decant move pvc/site --size 2Gi --stop",
      "Resize a PVC whose storage cannot expand volumes."},
-    {"kubectl decant undo move-db-20260131-120000 --stop -w",
+    {"kubectl decant undo move-db-20260131-120000 --stop",
      "Return to the volumes from before a move."},
     {"kubectl decant schedule sts/db --cron @daily --to s3://backups/db --secret login",
      "Back up a StatefulSet every night."},
@@ -70,9 +71,9 @@ static const struct dc_manual_row examples[] = {
      "Back up a PVC once."},
     {"kubectl decant backup sts/db --to s3://vault/db --secret login --stop",
      "Back up a StatefulSet whose storage has no snapshots."},
-    {"kubectl decant backup db -n shop -w",
+    {"kubectl decant backup db -n shop",
      "Run a schedule, and wait until the bucket has the backup."},
-    {"kubectl decant hold backup/db-20260131-120000 -w",
+    {"kubectl decant hold backup/db-20260131-120000",
      "Keep a backup until you release it with --release."},
     {"kubectl decant doctor", "Check the installation in this cluster."},
     {"kubectl decant doctor --storage-class fast", "Test Decant with a StorageClass."},
@@ -113,15 +114,17 @@ OPTION(all_namespaces, all_namespaces, FLAG, "all-namespaces", NULL, .letter = '
 OPTION(follow, watch, FLAG, "watch", NULL, .letter = 'w',
        .help = "Keep showing changes. JSON covers only PVCs, with one object per line. If you "
                "specify an object, exit when it succeeds or fails.");
-OPTION(watch, watch, FLAG, "watch", NULL, .letter = 'w',
-       .help = "Wait until the operation is complete or has failed. Default: wait only for the "
-               "controller's first checks.");
+OPTION(
+    watch, watch, FLAG, "watch", NULL, .letter = 'w',
+    .help =
+        "Keep waiting even if the operation is blocked. Default: exit with 9 after 30 seconds "
+        "if somebody has to intervene, or after 5 minutes of errors that Decant retries.");
 
 OPTION(timeout, timeout_s, DURATION, "timeout", "DURATION", .max = YEAR_S,
        .help = "Stop waiting after this time, such as 90s or 1h30m, and exit with 8. The "
                "operation continues in the cluster. Default: no limit.");
 
-/* For commands that wait by default. */
+/* Accepted, but not shown: the command waits anyway. */
 OPTION(watch_anyway, watch, FLAG, "watch", NULL, .letter = 'w');
 OPTION(no_wait, no_wait, FLAG, "no-wait", NULL,
        .help = "Exit as soon as the operation has started.");
@@ -213,6 +216,10 @@ OPTION(yes, yes, FLAG, "yes", NULL, .letter = 'y',
 OPTION(again, again, FLAG, "again", NULL,
        .help = "Restore a snapshot or backup that was already restored to these PVCs. This "
                "discards what was written since.");
+OPTION(
+    backup_again, again, FLAG, "again", NULL,
+    .help =
+        "Take a new backup even if a requested one is unfinished. Default: wait for that one.");
 OPTION(allow_mixed, allow_mixed, FLAG, "allow-mixed", NULL,
        .help = "Let the workload start although its PVCs contain data of different ages.");
 OPTION(release, release, FLAG, "release", NULL,
@@ -336,7 +343,7 @@ OPTION(format, format, CHOICE, "format",
 /* --- Commands --- */
 
 #define CLUSTER &kubeconfig, &context, &output
-#define WAITING &watch, &timeout
+#define WAITING &no_wait, &watch, &timeout
 #define NEW_PVC \
     &to_claim, &size, &storage_class, &volume_mode, &access_mode, &wait_for_consumer, &dry_run
 #define CONTENT  &content, &owner, &include, &exclude, &device_nodes
@@ -406,7 +413,7 @@ static const struct command {
           .help = "WorkloadSnapshot or backup to restore from. If both exist, backup/NAME "
                   "selects the backup."),
      .options = {&to_workload, &claims, &stop, &restored_class, &undo, &undo_timeout, &again,
-                 &allow_mixed, &name, &dry_run, WAITING, &ns, CLUSTER}},
+                 &allow_mixed, &accept_loss, &name, &dry_run, WAITING, &ns, CLUSTER}},
     {"decant move", "Move PVCs to another StorageClass, size or node, keeping their names.",
      cli_move,
      WORD(object, "TYPE/NAME",
@@ -415,7 +422,8 @@ static const struct command {
                  &accept_loss, &name, &dry_run, WAITING, &ns, CLUSTER}},
     {"decant undo", "Bring back the data that a restore or move replaced.", cli_undo,
      WORD(object, "RESTORE", .help = "WorkloadRestore to undo."),
-     .options = {&stop, &name, &dry_run, WAITING, &ns, CLUSTER}},
+     .options = {&stop, &again, &allow_mixed, &accept_loss, &name, &dry_run, WAITING, &ns,
+                 CLUSTER}},
     {"decant schedule", "Set up, change or remove scheduled backups.", cli_schedule,
      WORD(object, "KIND/NAME",
           .help = "For a new schedule: vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME, "
@@ -430,12 +438,13 @@ static const struct command {
           .help = "pvc/NAME, statefulset/NAME, deployment/NAME, vm/NAME, pod/NAME, "
                   "namespace/NAME for all PVCs, or the name of a schedule."),
      .options = {&backup_bucket, &secret, &ca_config_map, &key_secret, &keep, &yes, &related,
-                 &accept_loss, STOPPING, &name, &dry_run, &no_wait, WAITING, &ns, CLUSTER}},
+                 &unrelated, &backup_again, &accept_loss, STOPPING, &name, &dry_run, WAITING,
+                 &ns, CLUSTER}},
     {"decant hold", "Keep one snapshot or backup beyond its retention.", cli_hold,
      WORD(object, "TYPE/NAME",
           .help = "snapshot/NAME in the cluster, or backup/NAME in each bucket that contains "
                   "it. A plain NAME is the backup if there is one."),
-     .options = {&release, WAITING, &ns, CLUSTER}},
+     .options = {&release, STARTING, &ns, CLUSTER}},
     {"decant doctor", "Check the installation, and show how to fix problems.", cli_doctor,
      .options = {&system_ns, &volumes_ns, &doctor_patience, &tested_class, &tested_size,
                  &test_ns, &record, &support_bundle, &forward, &ca_file, CLUSTER}},
@@ -484,9 +493,14 @@ void cli_tables_init(struct cli_tables *t, struct cli_settings *s)
 enum copy_exit cli_run_command(size_t index, struct cli_settings *s)
 {
     const struct command *c = &commands[index];
+    struct dc_err err = {0};
     enum dc_kube_kind kind;
 
     s->command = c->name;
+    if (cli_check_accepted_losses(s, &err) != 0) {
+        fprintf(stderr, "%s: %s\n", c->name, err.msg);
+        return COPY_EXIT_USAGE;
+    }
     if (s->size > 0 && s->size < 4 * DC_KIB) {
         /*
          * Only warn for decant upload, which ignores --size for an existing PVC, so scripts may

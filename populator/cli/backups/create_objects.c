@@ -27,7 +27,7 @@
 /* Interval between progress lines for a PVC whose phase and reason stay the same. */
 #define REPORT_MS 30000u
 
-#define RESTORE_COMMAND "kubectl decant restore %s --stop -w %s"
+#define RESTORE_COMMAND "kubectl decant restore %s --stop %s"
 
 struct creation {
     const struct backups_settings *settings;

@@ -31,6 +31,7 @@ struct cli_session {
     char state[1024];       /* The last state that cli_wait() printed. */
     uint64_t state_printed_ns;
     uint64_t progress_ns; /* See cli_note_progress(). */
+    uint64_t blocked_ns;  /* See cli_should_give_up(). */
     /* The transfer that cli_describe_transfer() last reported. */
     uint64_t transferred_bytes;
     struct copy_rate transfer_rate;

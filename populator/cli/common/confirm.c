@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/err.h"
-#include "chain/losses.h"
+#include "shared/volumes/snapshot_losses.h"
 
 int cli_confirm(const struct cli_settings *s, const char *consequence, struct dc_err *err)
 {
@@ -39,10 +39,10 @@ static int parse_accepted_losses(const char *names, unsigned *losses, unsigned *
         (void)snprintf(name, sizeof name, "%.*s", (int)len, names);
         if (strcasecmp(name, "none") == 0)
             *stored = 0;
-        else if (dc_losses_parse(name) == 0 || strchr(name, ' '))
+        else if ((dc_losses_parse(name) & DC_LOSSES_ACCEPTABLE) == 0 || strchr(name, ' '))
             return dc_fail(err, DC_BAD_INPUT, 0,
-                           "--accept-loss: \"%s\" is not a loss. Use none, or some of %s", name,
-                           dc_losses_format(~0u, known));
+                           "--accept-loss: \"%s\" cannot be accepted. Use none, or some of %s",
+                           name, dc_losses_format(DC_LOSSES_ACCEPTABLE, known));
         *losses |= dc_losses_parse(name);
         names += len;
     } while (*names++);
@@ -71,32 +71,12 @@ int cli_set_accepted_losses(const struct cli_settings *s, const json_t *stored_s
                             json_t *spec, struct dc_err *err)
 {
     const json_t *stored = json_object_get(stored_spec, "acceptedLosses");
-    char name[DC_LOSSES_TEXT];
     unsigned losses;
-    bool ok = true;
 
-    if (s->accepted_losses.n == 0)
-        return 0;
-    if (get_accepted_losses(s, cli_parse_losses(stored), &losses, err) != 0)
+    if (get_accepted_losses(s, dc_losses_from_json(stored), &losses, err) != 0)
         return -1;
-    (void)json_object_del(spec, "acceptedLosses");
-    if (losses == 0 && stored)
-        ok = dc_json_put(spec, "acceptedLosses", json_null());
-    for (unsigned loss = 1; ok && loss <= losses; loss <<= 1)
-        if (losses & loss)
-            ok = dc_json_append(spec, "acceptedLosses",
-                                json_string(dc_losses_format(loss, name)));
-    return ok ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "--accept-loss");
-}
-
-unsigned cli_parse_losses(const json_t *names)
-{
-    const json_t *name;
-    unsigned losses = 0;
-    size_t i;
-
-    json_array_foreach (names, i, name)
-        if (json_is_string(name))
-            losses |= dc_losses_parse(json_string_value(name));
-    return losses;
+    if (losses == dc_losses_from_json(stored) ||
+        dc_json_put(spec, "acceptedLosses", losses ? dc_losses_to_json(losses) : json_null()))
+        return 0;
+    return dc_fail(err, DC_NO_MEMORY, 0, "--accept-loss");
 }

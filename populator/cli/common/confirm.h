@@ -16,9 +16,7 @@ int cli_check_accepted_losses(const struct cli_settings *s, struct dc_err *err);
 /*
  * Check --accept-loss, and set acceptedLosses in `spec`, which is a new spec if `stored_spec` is
  * NULL, and otherwise a merge patch for it. The stored losses stay, unless the option contains
- * "none". Does nothing without the option.
+ * "none". Does nothing if that changes nothing.
  */
 int cli_set_accepted_losses(const struct cli_settings *s, const json_t *stored_spec,
                             json_t *spec, struct dc_err *err);
-/* Return the set of losses (chain/losses.h) in an array of names, which may be NULL. */
-unsigned cli_parse_losses(const json_t *names);

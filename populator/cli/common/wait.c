@@ -17,6 +17,7 @@
 #include "cli/common/controller_lease.h"
 #include "cli/common/text_output.h"
 #include "copy/report.h"
+#include "runtime/progress_state.h"
 
 #define FIRST_POLL_MS   250u
 #define LONGEST_POLL_MS 1000u
@@ -33,6 +34,8 @@
 #define BEGIN_WAIT_NS (10 * DC_NS_PER_S)
 #define CHECK_WAIT_NS DC_NS_PER_S
 #define CHECK_POLL_MS 100
+/* How long an operation may wait for a person before the command reports that as a failure. */
+#define BLOCKED_NS (30 * DC_NS_PER_S)
 /* The first character of a state that is a routine step. */
 #define STEP_MARKER '\r'
 
@@ -227,6 +230,20 @@ enum cli_progress cli_await_first_checks(struct cli_session *s, cli_check_fn *ch
             cli_pause(s, CHECK_POLL_MS, &(struct dc_err){0}) != 0)
             return progress;
     }
+}
+
+bool cli_should_give_up(struct cli_session *s, enum cli_obstacle obstacle)
+{
+    const uint64_t now_ns = dc_clock_ns();
+
+    if (obstacle == CLI_NO_OBSTACLE || s->settings->watch) {
+        s->blocked_ns = 0;
+        return false;
+    }
+    if (s->blocked_ns == 0)
+        s->blocked_ns = now_ns;
+    return now_ns - s->blocked_ns >=
+           (obstacle == CLI_NEEDS_PERSON ? BLOCKED_NS : DC_STUCK_MS * DC_NS_PER_MS);
 }
 
 enum copy_exit cli_finish(struct cli_session *s, enum copy_exit code, const struct dc_err *err)

@@ -57,6 +57,15 @@ enum cli_progress cli_report_progress(struct cli_session *s, cli_check_fn *check
 enum cli_progress cli_await_first_checks(struct cli_session *s, cli_check_fn *check, void *arg,
                                          const bool *has_begun, struct dc_err *err);
 
+/* What keeps an unfinished operation from making progress. */
+enum cli_obstacle { CLI_NO_OBSTACLE, CLI_RETRIED_ERROR, CLI_NEEDS_PERSON };
+
+/*
+ * Call this in each check of an unfinished operation. Returns true once it has been blocked for
+ * so long that the command should fail, which never happens with --watch.
+ */
+bool cli_should_give_up(struct cli_session *s, enum cli_obstacle obstacle);
+
 #define CLI_UNFINISHED "it has not finished yet. To wait for it, run: "
 
 /* Print a warning, at most once, if the Lease shows that no controller is running. */

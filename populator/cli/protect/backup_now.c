@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * cli/protect/backup_now.c - decant backup: sets spec.backupRequest of a scheduled
- * WorkloadSnapshot, and can wait until the new snapshot is stored. With --to, it sets up that
+ * WorkloadSnapshot, and waits until the new snapshot is stored. With --to, it sets up that
  * schedule first.
  */
 #include "cli/commands.h"
@@ -22,6 +22,7 @@
 #include "kube/object.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "shared/volumes/push_waits.h"
+#include "shared/volumes/snapshot_losses.h"
 
 #define MAX_TRIES 5 /* Maximum attempts when the update conflicts with another writer. */
 
@@ -58,6 +59,13 @@ static enum cli_progress get_snapshot_progress(const json_t *schedule, const cha
                    dc_json_text_is(snapshot, "status.phase", "Succeeded")
                ? CLI_FAILED
                : CLI_WAITS;
+}
+
+/* Whether the controller has run the checks that precede the snapshot. */
+static bool has_passed_first_checks(const json_t *snapshot)
+{
+    return dc_json_at(snapshot, "status.phase") &&
+           !dc_json_text_is(snapshot, "status.copy.phase", "Checking");
 }
 
 static bool is_active_export(const json_t *export, const json_t *schedule)
@@ -155,7 +163,7 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
     *n_exports = found;
     export = find_failing_export(exports, schedule, name, has_lasting_write_error);
     /* A snapshot that stops its workload checks the exports itself, and reports the result. */
-    if (export && cli_has_passed_first_checks(snapshot) &&
+    if (export && has_passed_first_checks(snapshot) &&
         !dc_json_text_is(snapshot, "status.phase", "Failed")) {
         describe_write_error(export, name, text);
         return CLI_FAILED;
@@ -210,11 +218,8 @@ struct request {
     char snapshot[DC_SCHEDULED_NAME_SIZE];
     size_t n_exports; /* How many VolumeExports are known to store the schedule. */
     bool has_printed_warning;
-    bool has_begun; /* See cli_await_first_checks(). */
-    /* The command waits only for the controller's first checks. */
-    bool returns_early;
-    /* The write error of an earlier backup that an export has yet to retry, or "". */
-    char earlier_error[1024];
+    /* The command has changed the settings, which an unfinished backup would ignore. */
+    bool has_changed_schedule;
 };
 
 static enum dc_kube_answer read_snapshot(struct request *r, const char *name, json_t **ret,
@@ -224,6 +229,58 @@ static enum dc_kube_answer read_snapshot(struct request *r, const char *name, js
                                         .ref = {DC_KUBE_WORKLOADSNAPSHOT, r->ns, name, NULL}};
 
     return cli_send_request(&r->session, &get, ret, err);
+}
+
+/* Whether the snapshot of the schedule's latest request is still on its way to the buckets. */
+static int is_request_unfinished(struct request *r, const json_t *schedule, bool *ret,
+                                 struct dc_err *err)
+{
+    const char *name = dc_json_str(schedule, "status.lastRequest.snapshotName");
+    dc_autobuf struct dc_buf text = DC_BUF(CLI_OUTPUT_MAX);
+    dc_autojson json_t *snapshot = NULL, *exports = NULL;
+
+    *ret = false;
+    if (!name)
+        return 0;
+    if (cli_get_optional(&r->session, DC_KUBE_WORKLOADSNAPSHOT, name, &snapshot, err) != 0 ||
+        cli_find_schedule_exports(&r->session, r->schedule, &exports, err) != 0)
+        return -1;
+    const enum cli_progress progress =
+        cli_backup_progress(schedule, name, snapshot, exports, &(size_t){0}, &text);
+
+    /* After a write error, the snapshot may be old, and only a new one makes the export retry. */
+    *ret = (progress == CLI_WAITS &&
+            !find_failing_export(exports, schedule, name, has_any_write_error)) ||
+           (progress == CLI_DONE && dc_json_bool(snapshot, "status.stopped"));
+    return 0;
+}
+
+/* Adopts an earlier request that is unfinished. Sets *ret if there is one. */
+static int join_request(struct request *r, const json_t *schedule, bool *ret,
+                        struct dc_err *err)
+{
+    const char *request = dc_json_str(schedule, "spec.backupRequest");
+
+    /* A suspended schedule ignores a request with which it was created. */
+    *ret =
+        request && dc_json_at(schedule, "status") && strcmp(request, r->previous_request) != 0;
+    if (*ret) {
+        cli_notify(&r->session, "joining a requested backup that has not begun yet");
+        return 0;
+    }
+    if (r->settings->again || r->has_changed_schedule)
+        return 0;
+    if (is_request_unfinished(r, schedule, ret, err) != 0)
+        return -1;
+    if (!*ret)
+        return 0;
+    (void)snprintf(r->snapshot, sizeof r->snapshot, "%s",
+                   dc_json_str(schedule, "status.lastRequest.snapshotName"));
+    cli_notify(&r->session,
+               "joining the unfinished backup %s, which may lack the latest changes. For a new "
+               "one, add --again",
+               r->snapshot);
+    return 0;
 }
 
 /*
@@ -237,6 +294,7 @@ static int request_backup(struct request *r, struct dc_err *err)
 
     for (int i = 0; i < MAX_TRIES && answer == DC_KUBE_CONFLICT; i++) {
         dc_autojson json_t *schedule = NULL;
+        bool has_joined;
 
         dc_err_clear(err);
         if (cli_get_optional(&r->session, DC_KUBE_WORKLOADSNAPSHOT, r->schedule, &schedule,
@@ -257,6 +315,10 @@ static int request_backup(struct request *r, struct dc_err *err)
                        r->schedule);
         (void)snprintf(r->previous_request, sizeof r->previous_request, "%s",
                        dc_json_text_or_empty(schedule, "status.lastRequest.name"));
+        if (join_request(r, schedule, &has_joined, err) != 0)
+            return -1;
+        if (has_joined)
+            return 0;
         dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
         answer = cli_set_spec(&r->session, DC_KUBE_WORKLOADSNAPSHOT, schedule, "backupRequest",
                               json_string(now), err);
@@ -328,26 +390,41 @@ static enum cli_progress follow_workload(const json_t *snapshot, enum cli_progre
     return progress;
 }
 
-/*
- * The first checks of an unfinished backup include an attempt to write to each bucket. If one
- * fails, replaces `text` with the cause.
- */
-static enum cli_progress check_first_writes(struct request *r, const json_t *schedule,
-                                            const json_t *exports, struct dc_buf *text)
+/* Fails a backup that has been blocked for too long. `text` describes what it waits for. */
+static enum cli_progress check_obstacles(struct request *r, const json_t *schedule,
+                                         const json_t *exports, struct dc_buf *text)
 {
-    const json_t *blocked =
-        find_failing_export(exports, schedule, r->snapshot, has_current_write_error);
+    const json_t *health = cli_get_condition(schedule, "Scheduled");
     const json_t *failing =
-        find_failing_export(exports, schedule, r->snapshot, has_any_write_error);
+        find_failing_export(exports, schedule, r->snapshot, has_current_write_error);
+    const bool cannot_begin = dc_json_text_is(health, "reason", "Refused") ||
+                              (!r->snapshot[0] && dc_json_text_is(health, "reason", "Stalled"));
 
-    (void)snprintf(r->earlier_error, sizeof r->earlier_error, "%s",
-                   dc_json_text_or_empty(failing, "status.writeError.message"));
-    r->has_begun &= !failing;
-    if (!blocked)
+    if (!cli_should_give_up(&r->session, cannot_begin ? CLI_NEEDS_PERSON
+                                         : failing    ? CLI_RETRIED_ERROR
+                                                      : CLI_NO_OBSTACLE))
         return CLI_WAITS;
-    dc_buf_free(text);
-    describe_write_error(blocked, r->snapshot, text);
+    if (failing) {
+        dc_buf_free(text);
+        describe_write_error(failing, r->snapshot, text);
+    }
+    fputs(r->session.interrupt_message, stderr);
     return CLI_FAILED;
+}
+
+/* A stored backup also has the losses of its snapshot, which may be gone. */
+static unsigned find_losses(const json_t *schedule, const char *name, const json_t *snapshot,
+                            const json_t *exports)
+{
+    unsigned losses = dc_snapshot_losses(snapshot);
+    const json_t *export;
+    size_t i;
+
+    json_array_foreach (exports, i, export)
+        if (is_active_export(export, schedule))
+            losses |= dc_losses_from_json(json_object_get(
+                dc_json_find(dc_json_at(export, "status.snapshots"), "name", name), "losses"));
+    return losses;
 }
 
 static int read_progress(struct request *r, enum cli_progress *ret, struct dc_buf *text,
@@ -369,8 +446,8 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
                           is_withdrawn ? "the request was removed"
                                        : "the snapshot has not begun",
                           get_condition_message(schedule, "Scheduled"));
-        *ret = is_withdrawn ? CLI_FAILED : CLI_WAITS;
-        if (!is_withdrawn)
+        *ret = is_withdrawn ? CLI_FAILED : check_obstacles(r, schedule, NULL, text);
+        if (*ret == CLI_WAITS)
             describe_routine_wait(r, schedule, NULL, NULL, text);
         return 0;
     }
@@ -380,15 +457,22 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
     dc_err_clear(err);
     if (cli_list(&r->session, &list, &exports, err) != DC_KUBE_DONE)
         return -1;
-    r->has_begun = cli_has_passed_first_checks(snapshot);
     cli_warn_once(&r->session, snapshot, "status.startWarning", &r->has_printed_warning);
     *ret = cli_backup_progress(schedule, r->snapshot, snapshot, exports, &r->n_exports, text);
-    if (*ret == CLI_WAITS && r->returns_early)
-        *ret = check_first_writes(r, schedule, exports, text);
-    else if (*ret == CLI_WAITS)
-        describe_routine_wait(r, schedule, snapshot, exports, text);
-    else if (*ret == CLI_DONE || !r->returns_early)
-        *ret = follow_workload(snapshot, *ret, text);
+    if (*ret == CLI_WAITS) {
+        *ret = check_obstacles(r, schedule, exports, text);
+        if (*ret == CLI_WAITS)
+            describe_routine_wait(r, schedule, snapshot, exports, text);
+        return 0;
+    }
+    const unsigned losses =
+        *ret == CLI_DONE ? find_losses(schedule, r->snapshot, snapshot, exports) : 0;
+
+    if (losses != 0)
+        (void)dc_buf_adds(text, ". It is Degraded");
+    *ret = follow_workload(snapshot, losses != 0 ? CLI_FAILED : *ret, text);
+    if (*ret != CLI_WAITS && losses != 0)
+        cli_report_losses(&r->session, r->snapshot, schedule, losses);
     return 0;
 }
 
@@ -415,43 +499,13 @@ static void set_interrupt_message(struct request *r)
 static enum cli_progress await_backup(struct request *r, struct dc_err *err)
 {
     set_interrupt_message(r);
-    return cli_wait(&r->session, check_backup, r, 0, err);
-}
-
-static void explain_how_to_wait(struct request *r)
-{
-    const char *options = r->session.kubectl_options;
-
-    if (!r->snapshot[0])
-        cli_notify(&r->session,
-                   "it has not begun yet. To check on it, run: kubectl decant snapshots %s",
-                   options);
-    else
-        cli_notify(&r->session, CLI_UNFINISHED "kubectl decant status %s/%s -w %s",
-                   r->n_exports > 0 ? "backup" : "workloadsnapshot", r->snapshot, options);
-}
-
-/* Reports on a backup that the user does not wait for. */
-static enum cli_progress report_start(struct request *r, struct dc_err *err)
-{
-    const enum cli_progress progress =
-        r->settings->no_wait
-            ? CLI_WAITS
-            : cli_await_first_checks(&r->session, check_backup, r, &r->has_begun, err);
-
-    if (progress != CLI_WAITS)
-        return progress;
-    if (!r->settings->no_wait && !r->has_begun)
-        cli_warn_if_no_controller(&r->session);
-    if (r->earlier_error[0])
-        cli_notify(&r->session, "warning: the previous attempt failed: %s", r->earlier_error);
-    (void)cli_print_result(
-        r->settings->output, r->snapshot[0] ? r->snapshot : NULL,
-        r->snapshot[0] && r->n_exports == 0
-            ? "a snapshot is requested; no VolumeExport stores it in a bucket"
-            : "a backup is requested",
-        err);
-    explain_how_to_wait(r);
+    if (!r->settings->no_wait)
+        return cli_wait(&r->session, check_backup, r, 0, err);
+    (void)cli_print_result(r->settings->output, r->snapshot[0] ? r->snapshot : NULL,
+                           "a backup is requested", err);
+    cli_notify(&r->session,
+               "it has not finished yet. To check on it, run: kubectl decant snapshots %s",
+               r->session.kubectl_options);
     return CLI_WAITS;
 }
 
@@ -469,6 +523,7 @@ static const char *find_setup_option(const struct cli_settings *o)
         {"--key-secret", o->key_secret != NULL},
         {"--ca-config-map", o->ca_config_map != NULL},
         {"--include", o->include.n > 0},
+        {"--exclude", o->exclude.n > 0},
         {"--keep", o->keep > 0},
         {"--name", o->name != NULL},
         {"--dry-run", o->dry_run != 0},
@@ -524,11 +579,10 @@ enum copy_exit cli_backup_now(const struct cli_settings *settings)
                                  : find_schedule(&r, &code, &err);
 
     r.ns = r.session.ns;
+    r.has_changed_schedule = settings->accepted_losses.n > 0;
     if (rc != 0 || settings->dry_run || request_backup(&r, &err) != 0)
         return cli_finish(&r.session, code, &err);
-    r.returns_early = settings->no_wait || !(settings->watch || settings->url);
-    if ((r.returns_early ? report_start : await_backup)(&r, &err) == CLI_FAILED &&
-        err.kind == DC_OK)
+    if (await_backup(&r, &err) == CLI_FAILED && err.kind == DC_OK)
         code = COPY_EXIT_WRONG;
     return cli_finish(&r.session, code, &err);
 }

@@ -8,17 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/time/clock.h"
 #include "cli/common/backup_names.h"
 #include "cli/common/object_name.h"
 
 #define MAX_TRIES 5 /* Maximum attempts when the update conflicts with another writer. */
 #define TEXT_SIZE 640
-/*
- * How long --release waits, without --watch, for the VolumeExport to adopt a hold that exists
- * only in the bucket.
- */
-#define TAKE_OVER_NS (30 * DC_NS_PER_S)
 
 struct hold {
     struct cli_session session;
@@ -168,24 +162,46 @@ static int change_hold(struct hold *h, bool is_backup, struct dc_err *err)
     return answer == DC_KUBE_DONE ? 0 : -1;
 }
 
-static int await_bucket(struct hold *h, bool waits, struct dc_err *err)
+/* The controller detaches the data of a held snapshot from it, so that nothing deletes it. */
+static enum cli_progress check_snapshot_hold(void *arg, struct dc_buf *state,
+                                             struct dc_err *err)
 {
-    cli_set_interrupt_message(
-        &h->session,
-        "Decant keeps trying to update the bucket. To revert the change:\n  "
-        "kubectl decant hold backup/%s%s %s\n",
-        h->name, h->release ? "" : " --release", h->session.kubectl_options);
-    const enum cli_progress progress =
-        waits ? cli_wait(&h->session, check_hold, h, 0, err)
-              : cli_await_first_checks(&h->session, check_hold, h, &(const bool){false}, err);
+    struct hold *h = arg;
+    dc_autojson json_t *snapshot = NULL;
 
-    if (progress == CLI_WAITS)
-        cli_notify(
-            &h->session,
-            "the bucket does not record this yet. To wait for it, run: kubectl decant hold "
-            "backup/%s%s -w %s",
-            h->name, h->release ? " --release" : "", h->session.kubectl_options);
-    return progress == CLI_FAILED ? -1 : 0;
+    if (cli_get_optional(&h->session, DC_KUBE_WORKLOADSNAPSHOT, h->name, &snapshot, err) != 0)
+        return CLI_FAILED;
+    if (!snapshot || dc_json_is_deleting(snapshot)) {
+        (void)dc_fail(err, DC_NOT_FOUND, 0, "WorkloadSnapshot %s was deleted", h->name);
+        return CLI_FAILED;
+    }
+    cli_describe_step(state, "waiting for the controller");
+    return dc_json_int(snapshot, "status.observedGeneration") >=
+                   dc_json_int(snapshot, "metadata.generation")
+               ? CLI_DONE
+               : CLI_WAITS;
+}
+
+static int await_hold(struct hold *h, bool is_backup, struct dc_err *err)
+{
+    const char *type = is_backup ? "backup" : "snapshot";
+
+    if (!is_backup && h->release) /* The snapshot may expire at once. */
+        return 0;
+    if (h->session.settings->no_wait) {
+        cli_notify(&h->session, CLI_UNFINISHED "kubectl decant hold %s/%s%s %s", type, h->name,
+                   h->release ? " --release" : "", h->session.kubectl_options);
+        return 0;
+    }
+    cli_set_interrupt_message(&h->session,
+                              "Decant keeps trying to apply the change. To revert it:\n  "
+                              "kubectl decant hold %s/%s%s %s\n",
+                              type, h->name, h->release ? "" : " --release",
+                              h->session.kubectl_options);
+    return cli_wait(&h->session, is_backup ? check_hold : check_snapshot_hold, h, 0, err) ==
+                   CLI_DONE
+               ? 0
+               : -1;
 }
 
 static enum cli_progress check_hold_adopted(void *arg, struct dc_buf *state, struct dc_err *err)
@@ -209,7 +225,7 @@ static enum cli_progress check_hold_adopted(void *arg, struct dc_buf *state, str
  * If a hold exists only in the bucket, as after a recovery, add it to spec.holds first. A
  * VolumeExport releases a hold only when it sees it removed from that list.
  */
-static int adopt_hold(struct hold *h, bool waits, struct dc_err *err)
+static int adopt_hold(struct hold *h, struct dc_err *err)
 {
     dc_autobuf struct dc_buf state = DC_BUF(TEXT_SIZE);
 
@@ -220,15 +236,8 @@ static int adopt_hold(struct hold *h, bool waits, struct dc_err *err)
                               "The backup is still held. Run the same command again.\n");
     if (change_hold(h, true, err) != 0)
         return -1;
-    (void)cli_wait(&h->session, check_hold_adopted, h, waits ? 0 : dc_clock_ns() + TAKE_OVER_NS,
-                   err);
+    (void)cli_wait(&h->session, check_hold_adopted, h, 0, err);
     h->release = true;
-    if (err->kind == DC_TIMEOUT) {
-        cli_notify(
-            &h->session,
-            "warning: the bucket may keep the hold. To confirm the release, add --watch");
-        dc_err_clear(err);
-    }
     return err->kind == DC_OK ? 0 : -1;
 }
 
@@ -255,14 +264,14 @@ enum copy_exit cli_hold(const struct cli_settings *settings)
         rc = cli_resolve_backups(&h.session, what, &matches, &err);
         is_backup = dc_json_find(matches, "backup", what) != NULL;
     }
-    (void)snprintf(text, sizeof text, "%s/%s is %s", is_backup ? "backup" : "snapshot", h.name,
-                   h.release ? "released" : "held");
+    (void)snprintf(text, sizeof text, "%s/%s is %s%s", is_backup ? "backup" : "snapshot",
+                   h.name, settings->no_wait ? "being " : "", h.release ? "released" : "held");
     if (rc == 0 && is_backup && h.release)
-        rc = adopt_hold(&h, settings->watch, &err);
+        rc = adopt_hold(&h, &err);
     if (rc == 0)
         rc = change_hold(&h, is_backup, &err);
-    if (rc == 0 && is_backup)
-        rc = await_bucket(&h, settings->watch, &err);
+    if (rc == 0)
+        rc = await_hold(&h, is_backup, &err);
     if (rc == 0)
         (void)cli_print_result(settings->output, h.name, text, &err);
     return cli_finish(&h.session, COPY_EXIT_OK, &err);

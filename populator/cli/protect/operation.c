@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "base/num.h"
 #include "cli/commands.h"
+#include "cli/common/confirm.h"
 #include "cli/common/manifests.h"
 #include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
@@ -15,10 +16,15 @@
 #include "cli/common/wait.h"
 #include "kube/object.h"
 #include "runtime/move_names.h"
+#include "runtime/progress_state.h"
+#include "shared/volumes/snapshot_losses.h"
 #include "workloads/readiness.h"
 #include "workloads/workload.h"
 
 #define NAME_TRIES 9
+
+/* The command that has created the object. Only the same command joins it. */
+#define ANNOTATION_COMMAND "protection.decant.dev/command"
 
 enum cli_progress cli_get_restart_progress(const json_t *operation, const char **ret_message)
 {
@@ -43,7 +49,7 @@ void cli_warn_once(const struct cli_session *s, const json_t *operation, const c
 static int print_object(const struct cli_operation *p, const json_t *object,
                         const json_t *condition, struct dc_err *err)
 {
-    const char *kind = dc_json_text_or_empty(object, "kind");
+    const char *kind = dc_kube_resource(p->kind)->kind;
     const char *message = dc_json_text_or_empty(condition, "message");
     dc_autojson json_t *all = NULL;
     dc_autofree char *line = NULL;
@@ -65,31 +71,66 @@ static int print_object(const struct cli_operation *p, const json_t *object,
 static void describe_undo(const struct cli_operation *p, const json_t *restore)
 {
     const char *options = p->session.kubectl_options;
-    const json_t *volume;
-    size_t i;
 
     if (!dc_json_text_is(restore, "status.undo.phase", "Ready") ||
         p->settings->output != CLI_OUTPUT_TEXT)
         return;
     cli_notify(&p->session,
-               "to go back to the old volumes, run: kubectl decant undo %s --stop -w %s",
-               p->name, options);
+               "to go back to the old volumes, run: kubectl decant undo %s --stop %s", p->name,
+               options);
     cli_notify(&p->session, "%s, run: kubectl delete workloadsnapshot %s %s",
                dc_json_text_is(restore, "status.operation", "Move") ||
                        dc_json_at(restore, "status.notPreserved")
                    ? "they do not expire; to free them"
                    : "to free them before they expire",
                dc_json_text_or_empty(restore, "status.undo.snapshotName"), options);
+}
+
+static void describe_moved_claims(const struct cli_operation *p, const json_t *restore)
+{
+    const json_t *volume;
+    size_t i;
+
     json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume) {
         const char *fields =
             dc_json_annotation(json_object_get(volume, "claim"), DC_WR_ANNOTATION_MOVED);
 
-        if (dc_json_at(restore, "spec.move") && fields && fields[0] &&
-            !dc_json_at(volume, "claim.metadata.ownerReferences"))
+        if (fields && fields[0] && p->settings->output == CLI_OUTPUT_TEXT)
             cli_notify(&p->session,
-                       "until then, deleting PVC %s is denied, also to Helm and GitOps tools",
-                       dc_json_text_or_empty(volume, "claimName"));
+                       "deleting PVC %s is denied, also to Helm and GitOps tools, until you "
+                       "apply a manifest that matches its %s",
+                       dc_json_text_or_empty(volume, "claimName"), fields);
     }
+}
+
+void cli_report_losses(const struct cli_session *s, const char *name, const json_t *snapshot,
+                       unsigned losses)
+{
+    const char *schedule = dc_json_str(snapshot, "spec.schedule")
+                               ? dc_name(snapshot)
+                               : dc_json_label(snapshot, DC_LABEL_SCHEDULE);
+    const char *source = dc_json_str(snapshot, "spec.source.name");
+    char names[DC_LOSSES_TEXT];
+
+    cli_notify(s, "%s is stored, but it is Degraded (%s), so it does not count as protection",
+               name, dc_losses_format(losses, names));
+    if (losses & ~DC_LOSSES_ACCEPTABLE)
+        return;
+    if (schedule)
+        cli_notify(
+            s,
+            "to accept that from now on, run: kubectl decant schedule %s --accept-loss %s %s",
+            schedule, names, s->kubectl_options);
+    else
+        cli_notify(s,
+                   "to take a snapshot that accepts that, run: kubectl decant snapshot %s/%s%s "
+                   "--accept-loss %s %s",
+                   source ? dc_json_text_or_empty(snapshot, "spec.source.kind") : "namespace",
+                   source ? source : s->ns, dc_json_at(snapshot, "spec.copy") ? " --stop" : "",
+                   dc_losses_format(losses | dc_losses_from_json(
+                                                 dc_json_at(snapshot, "spec.acceptedLosses")),
+                                    names),
+                   s->kubectl_options);
 }
 
 /* Shows the progress of a restore's copies, if any has begun. */
@@ -142,11 +183,18 @@ static enum cli_progress follow_workload(struct cli_operation *p, const json_t *
     if (progress == CLI_FAILED) {
         cli_notify(&p->session, "%s", summary);
         result = dc_readiness_find_unmet(object);
-    } else if (p->has_succeeded) {
+    } else if (p->has_succeeded && p->kind == DC_KUBE_WORKLOADRESTORE) {
         describe_undo(p, object);
+        describe_moved_claims(p, object);
     }
-    return print_object(p, object, result, err) == 0 && p->has_succeeded ? progress
-                                                                         : CLI_FAILED;
+    if (print_object(p, object, result, err) != 0 || !p->has_succeeded)
+        return CLI_FAILED;
+    const unsigned losses = dc_snapshot_losses(object);
+
+    if (losses == 0 || p->kind != DC_KUBE_WORKLOADSNAPSHOT)
+        return progress;
+    cli_report_losses(&p->session, p->name, object, losses);
+    return CLI_FAILED;
 }
 
 static void announce_changes(struct cli_operation *p, const json_t *object)
@@ -164,6 +212,22 @@ static bool has_ended(const json_t *operation)
 {
     return dc_json_text_is(operation, "status.phase", "Failed") ||
            dc_json_text_is(operation, "status.phase", "Succeeded");
+}
+
+/* Reports an operation that has been Stalled for too long. */
+static bool report_if_blocked(struct cli_operation *p, const json_t *object)
+{
+    const struct dc_activity activity = dc_activity_of(object);
+    const enum cli_obstacle obstacle =
+        activity.state == DC_STATE_WAITING ? CLI_NEEDS_PERSON : CLI_RETRIED_ERROR;
+
+    if (!cli_should_give_up(
+            &p->session, dc_json_has_condition(object, "Stalled") ? obstacle : CLI_NO_OBSTACLE))
+        return false;
+    cli_notify(&p->session, "%s %s is blocked: %s", dc_kube_resource(p->kind)->kind, p->name,
+               activity.message);
+    fputs(p->session.interrupt_message, stderr);
+    return true;
 }
 
 static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc_err *err)
@@ -186,6 +250,8 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
     announce_changes(p, object);
     if (has_ended(object) || dc_json_has_condition(object, p->condition))
         return follow_workload(p, object, condition, state, err);
+    if (report_if_blocked(p, object))
+        return CLI_FAILED;
     /* The result includes the warning too. A move keeps its old volumes, so that is in time. */
     if (!dc_json_at(object, "spec.move"))
         cli_warn_once(&p->session, object, "status.warning", &p->has_printed_warning);
@@ -197,70 +263,9 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
     return CLI_WAITS;
 }
 
-bool cli_has_passed_first_checks(const json_t *operation)
-{
-    return dc_json_at(operation, "status.phase") &&
-           !dc_json_text_is(operation, "status.copy.phase", "Checking");
-}
-
-/* Returns why the operation waits for a person, or "". */
-static const char *find_problem(const json_t *operation)
-{
-    return dc_json_has_condition(operation, "Stalled")
-               ? dc_json_text_or_empty(cli_get_condition(operation, "Stalled"), "message")
-               : "";
-}
-
-static enum cli_progress check_start(void *arg, struct dc_buf *state, struct dc_err *err)
-{
-    struct cli_operation *p = arg;
-    dc_autojson json_t *object = NULL;
-
-    (void)state, (void)err;
-    if (cli_get(&p->session, p->kind, p->name, &object, &(struct dc_err){0}) != DC_KUBE_DONE) {
-        p->has_begun = true; /* The result is unknown, and asking for long would not help. */
-        return CLI_WAITS;
-    }
-    announce_changes(p, object);
-    (void)snprintf(p->problem, sizeof p->problem, "%s", find_problem(object));
-    p->has_begun =
-        p->problem[0] || (cli_has_passed_first_checks(object) && !p->expects_problem);
-    p->has_succeeded = dc_json_has_condition(object, p->condition);
-    if (!dc_json_text_is(object, "status.phase", "Failed"))
-        return p->has_succeeded ? CLI_DONE : CLI_WAITS;
-    cli_notify(&p->session, "%s %s has failed: %s", dc_kube_resource(p->kind)->kind, p->name,
-               dc_json_text_or_empty(cli_get_condition(object, p->condition), "message"));
-    return CLI_FAILED;
-}
-
 static const char *get_status_kind(const struct cli_operation *p)
 {
     return p->kind == DC_KUBE_WORKLOADRESTORE ? "workloadrestore" : "workloadsnapshot";
-}
-
-/* Reports on an operation that the user does not wait for. Returns true if it has failed. */
-static bool report_start(struct cli_operation *p)
-{
-    const enum cli_progress progress =
-        cli_await_first_checks(&p->session, check_start, p, &p->has_begun, &(struct dc_err){0});
-
-    if (progress != CLI_WAITS)
-        return progress == CLI_FAILED;
-    if (p->problem[0]) {
-        const struct dc_kube_resource *r = dc_kube_resource(p->kind);
-
-        cli_notify(&p->session, "%s %s is blocked: %s", r->kind, p->name, p->problem);
-        cli_notify(&p->session,
-                   "it may still continue if that is fixed. To cancel it, run: kubectl delete "
-                   "%s %s %s",
-                   r->plural, p->name, p->session.kubectl_options);
-        return true;
-    }
-    if (!p->has_begun)
-        cli_warn_if_no_controller(&p->session);
-    cli_notify(&p->session, CLI_UNFINISHED "kubectl decant status %s/%s -w %s",
-               get_status_kind(p), p->name, p->session.kubectl_options);
-    return false;
 }
 
 static void set_interrupt_message(struct cli_operation *p, const char *name)
@@ -279,6 +284,98 @@ static void set_interrupt_message(struct cli_operation *p, const char *name)
         is_restore ? "Until it starts to replace the volumes, you can cancel it with"
                    : "To cancel it",
         r->plural, name, options);
+}
+
+/* Waits for the operation, which the command has created or joined. */
+static int await_operation(struct cli_operation *p, const json_t *object, bool *ret_failed,
+                           struct dc_err *err)
+{
+    if (p->settings->no_wait) {
+        if (print_object(p, object, cli_get_condition(object, p->condition), err) != 0)
+            return -1;
+        cli_notify(&p->session, CLI_UNFINISHED "kubectl decant status %s/%s -w %s",
+                   get_status_kind(p), p->name, p->session.kubectl_options);
+        return 0;
+    }
+    set_interrupt_message(p, p->name);
+    *ret_failed = cli_wait(&p->session, check_object, p, 0, err) == CLI_FAILED;
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+/*
+ * Describes what the command asks for, whatever its spelling. The spec cannot serve for this,
+ * because parts of it depend on PVCs that the operation replaces. Returns a string that the
+ * caller frees, or NULL if out of memory.
+ */
+static char *describe_command(const struct cli_settings *o)
+{
+    const char *const words[] = {o->object, o->target};
+    dc_autojson json_t *claims = json_object(), *arguments = json_array(),
+                       *accepted = json_object();
+    bool ok = cli_set_accepted_losses(o, NULL, accepted, &(struct dc_err){0}) == 0;
+
+    for (size_t i = 0; i < DC_LEN(words) && words[i]; i++) {
+        enum dc_kube_kind kind;
+        const char *name = cli_split_workload(words[i], &kind);
+
+        ok &= json_array_append_new(
+                  arguments, name ? json_sprintf("%s/%s", dc_kube_resource(kind)->plural, name)
+                                  : json_string(cli_get_namespace_argument(words[i])
+                                                    ? "namespace"
+                                                    : cli_strip_backup_prefix(words[i]))) == 0;
+    }
+    for (size_t i = 0; i < o->claims.n; i++)
+        ok &= dc_json_put(claims, o->claims.item[i], json_true());
+    dc_autojson json_t *command = json_pack(
+        "{ss sO sO sO* sb sb ss* ss* sI si si}", "command", o->command, "arguments", arguments,
+        "pvc", claims, "acceptLoss", json_object_get(accepted, "acceptedLosses"), "stop",
+        o->stop, "allowMixed", o->allow_mixed, "storageClass", o->storage_class, "node",
+        o->node, "size", (json_int_t)o->size, "accessMode", (int)o->new_access_mode, "undo",
+        (int)o->undo);
+
+    return ok && command ? json_dumps(command, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
+}
+
+/* After a success, the command still waits for the workload. --again then asks for more. */
+static bool is_unfinished(const struct cli_operation *p, const json_t *operation)
+{
+    if (dc_json_is_deleting(operation) || dc_json_text_is(operation, "status.phase", "Failed"))
+        return false;
+    if (!has_ended(operation) && !dc_json_has_condition(operation, p->condition))
+        return true;
+    return !p->settings->again &&
+           cli_get_restart_progress(operation, &(const char *){0}) == CLI_WAITS;
+}
+
+bool cli_operation_join(struct cli_operation *p, bool *ret_failed, struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref = {.kind = p->kind, .ns = p->session.ns}};
+    const struct cli_settings *o = p->settings;
+    dc_autofree char *command = describe_command(o);
+    dc_autojson json_t *operations = NULL;
+    json_t *operation;
+    size_t i;
+
+    if (o->dry_run || !command)
+        return false;
+    /* A user who may not list operations can still create one. */
+    if (cli_list(&p->session, &list, &operations, err) != DC_KUBE_UNKNOWN)
+        dc_err_clear(err);
+    json_array_foreach (operations, i, operation) {
+        const char *origin = dc_json_annotation(operation, ANNOTATION_COMMAND);
+
+        if (!origin || strcmp(origin, command) != 0 || !is_unfinished(p, operation) ||
+            (o->name && strcmp(o->name, dc_name(operation)) != 0))
+            continue;
+        p->joined = json_incref(operation);
+        (void)snprintf(p->name, sizeof p->name, "%s", dc_name(operation));
+        cli_notify(&p->session, "joining %s %s, which the same command began at %s",
+                   dc_kube_resource(p->kind)->kind, p->name,
+                   dc_json_text_or_empty(operation, "metadata.creationTimestamp"));
+        (void)await_operation(p, operation, ret_failed, err);
+        return true;
+    }
+    return err->kind != DC_OK;
 }
 
 /*
@@ -341,6 +438,11 @@ int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed
         return cli_print_manifests(&p->session, &(struct cli_manifest){p->kind, owned}, 1, err);
     if (p->session.interrupted)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    dc_autofree char *command = describe_command(p->settings);
+
+    if (!dc_json_put(dc_json_object_at(json_object_get(owned, "metadata"), "annotations"),
+                     ANNOTATION_COMMAND, json_string(command)))
+        return dc_fail(err, DC_NO_MEMORY, 0, "%s", p->name);
     if (p->settings->claims.n > 0 && check_claim_names(p, create, owned, err) != 0)
         return -1;
     const enum dc_kube_answer answer = send_create(p, &create, owned, &object, err);
@@ -352,16 +454,9 @@ int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed
             dc_kube_resource(p->kind)->plural, p->name, p->session.kubectl_options);
     if (answer != DC_KUBE_DONE)
         return -1;
-    if (!p->settings->watch) {
-        if (print_object(p, object, cli_get_condition(object, p->condition), err) != 0)
-            return -1;
-        *ret_failed = report_start(p);
-        return 0;
-    }
-    set_interrupt_message(p, p->name);
-    cli_notify(&p->session, "%s %s created", dc_kube_resource(p->kind)->kind, p->name);
-    *ret_failed = cli_wait(&p->session, check_object, p, 0, err) == CLI_FAILED;
-    return err->kind == DC_OK ? 0 : -1;
+    if (!p->settings->no_wait)
+        cli_notify(&p->session, "%s %s created", dc_kube_resource(p->kind)->kind, p->name);
+    return await_operation(p, object, ret_failed, err);
 }
 
 /* Returns whether the operation has failed. Sets `err` if that cannot be determined. */
@@ -413,6 +508,7 @@ enum copy_exit cli_snapshot_status(const struct cli_settings *settings)
 
 enum copy_exit cli_operation_end(struct cli_operation *p, bool failed, const struct dc_err *err)
 {
+    json_decref(dc_steal(p->joined));
     return cli_finish(&p->session,
                       failed && err->kind == DC_OK ? COPY_EXIT_WRONG : COPY_EXIT_OK, err);
 }
@@ -464,12 +560,5 @@ int cli_check_restore(struct cli_operation *p, const json_t *target, struct dc_e
     if (class)
         (void)cli_require_class(s, class, err);
     (void)cli_require_restore_role(s, target, &found);
-    if (cli_collect_failure(s, &found, err) == 0)
-        return 0;
-    if (p->settings->watch || s->interrupted)
-        return -1;
-    cli_notify(s, "warning: %s", err->msg);
-    p->expects_problem = true;
-    dc_err_clear(err);
-    return 0;
+    return cli_collect_failure(s, &found, err);
 }

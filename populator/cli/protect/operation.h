@@ -12,10 +12,8 @@ struct cli_operation {
     const char *condition;
     char name[254];
     bool has_printed_changes, has_printed_warning, has_printed_start_warning;
-    bool has_begun; /* See cli_await_first_checks(). */
-    /* cli_check_restore() has found a problem, which the controller should report too. */
-    bool expects_problem;
-    char problem[1024]; /* Why the controller cannot continue, or "". */
+    /* The operation that cli_operation_join() has joined, as it was then, or NULL. */
+    json_t *joined;
     /* The operation itself has succeeded, even if its workload does not start. */
     bool has_succeeded;
 };
@@ -25,26 +23,31 @@ struct cli_operation {
  * CLI_DONE, *ret_message is set to a borrowed explanation.
  */
 enum cli_progress cli_get_restart_progress(const json_t *operation, const char **ret_message);
-/* Whether the controller has run the checks that precede a snapshot or restore. */
-bool cli_has_passed_first_checks(const json_t *operation);
 /* Print the text at `path` as a warning, unless it is absent or *printed is already set. */
 void cli_warn_once(const struct cli_session *s, const json_t *operation, const char *path,
                    bool *printed);
 
 /*
- * Create the object, taking ownership of `body`. With --watch, wait for the result, and
- * otherwise only for the controller's first checks.
+ * Warn that the snapshot or backup `name` is Degraded, and print the command that accepts its
+ * `losses`. `snapshot` is the WorkloadSnapshot or its schedule.
  */
+void cli_report_losses(const struct cli_session *s, const char *name, const json_t *snapshot,
+                       unsigned losses);
+
+/*
+ * If the same command has begun an operation that is unfinished, wait for that one, and return
+ * true. Also returns true if `err` is set. Call this before any check of the cluster, which a
+ * running operation changes.
+ */
+bool cli_operation_join(struct cli_operation *p, bool *ret_failed, struct dc_err *err);
+/* Create the object, taking ownership of `body`, and wait for the result unless --no-wait is set. */
 int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed,
                          struct dc_err *err);
 enum copy_exit cli_operation_end(struct cli_operation *p, bool failed,
                                  const struct dc_err *err);
 /* Fail if the controller lacks the role decant-restores in the namespace. */
 int cli_require_restore_role(struct cli_session *s, const json_t *target, struct dc_err *err);
-/*
- * Check for a missing StorageClass or RoleBinding, which would block the restore. Without
- * --watch only warn, and leave the decision to the controller.
- */
+/* Check for a missing StorageClass or RoleBinding, which would block the restore. */
 int cli_check_restore(struct cli_operation *p, const json_t *target, struct dc_err *err);
 
 /* --- restore_changes.c --- */

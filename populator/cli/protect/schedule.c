@@ -385,7 +385,7 @@ static int refuse_other_destination(const struct schedule *c, const json_t *want
         return dc_fail(err, DC_EXISTS, 0,
                        "the backups at this URL use another --secret, --ca-config-map or "
                        "--key-secret, which cannot be changed. To back up with the existing "
-                       "settings, run: kubectl decant backup %s -w %s",
+                       "settings, run: kubectl decant backup %s %s",
                        c->name, options);
     return dc_fail(err, DC_EXISTS, 0,
                    "%s is already backed up to %.200s. To back it up to this URL as well, add "
@@ -685,8 +685,8 @@ enum copy_exit cli_schedule(const struct cli_settings *s)
     }
     if (cli_set_up_schedule(&session, s, &code, &err) == 0 && !s->dry_run) {
         (void)snprintf(result, sizeof result,
-                       "Schedule %s is %s. To test it, run: kubectl decant backup %s -w %s",
-                       name, s->no_wait ? "created, but not checked yet" : "set up", name,
+                       "Schedule %s is %s. To test it, run: kubectl decant backup %s %s", name,
+                       s->no_wait ? "created, but not checked yet" : "set up", name,
                        session.kubectl_options);
         (void)cli_print_result(s->output, name, result, &err);
     }

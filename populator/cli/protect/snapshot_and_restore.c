@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * cli/protect/snapshot_and_restore.c - decant snapshot, restore and undo: create a
- * WorkloadSnapshot or WorkloadRestore, and optionally wait for it.
+ * WorkloadSnapshot or WorkloadRestore, and wait for it.
  */
 #include "cli/commands.h"
 
@@ -14,6 +14,7 @@
 #include "base/text/buf.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
+#include "cli/common/confirm.h"
 #include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
 #include "cli/protect/operation.h"
@@ -110,19 +111,20 @@ enum copy_exit cli_snapshot(const struct cli_settings *settings)
     struct dc_err err = {0};
     bool failed = false;
 
-    if (cli_make_snapshot_spec(settings, &spec, &err) != 0) {
+    if (cli_make_snapshot_spec(settings, &spec, &err) != 0 ||
+        cli_set_accepted_losses(settings, NULL, spec, &err) != 0) {
         fprintf(stderr, "decant snapshot: %s\n", err.msg);
         return COPY_EXIT_USAGE;
     }
     if (cli_session_open(&p.session, settings, &err) == 0 &&
-        cli_check_stop(&p.session, spec, &err) == 0) {
+        !cli_operation_join(&p, &failed, &err) && cli_check_stop(&p.session, spec, &err) == 0) {
         dc_autojson json_t *snapshot = cli_snapshot_make(
             p.session.ns, settings->name, json_object_get(spec, "source"), dc_clock_wall_ms());
 
         (void)cli_operation_create(
             &p, json_object_set(snapshot, "spec", spec) == 0 ? dc_steal(snapshot) : NULL,
             &failed, &err);
-        if (failed && err.kind == DC_OK)
+        if (failed && !p.has_succeeded && err.kind == DC_OK)
             report_missing_pvc(&p.session, json_object_get(spec, "source"));
     }
     return cli_operation_end(&p, failed, &err);
@@ -214,7 +216,8 @@ enum copy_exit cli_restore(const struct cli_settings *settings)
     struct dc_err err = {0};
     bool failed = false;
 
-    if (cli_session_open(&p.session, settings, &err) == 0)
+    if (cli_session_open(&p.session, settings, &err) == 0 &&
+        !cli_operation_join(&p, &failed, &err))
         spec = find_source(&p, source, is_backup, &err);
     const struct cli_restore r = {settings->name,
                                   source,
@@ -247,7 +250,7 @@ static void advise_on_missing_restore(struct cli_session *s, const char *name,
     if (latest)
         dc_err_append(err,
                       ", but its undo snapshot does. To go back to the old volumes, run: "
-                      "kubectl decant restore %s --stop -w %s",
+                      "kubectl decant restore %s --stop %s",
                       dc_name(latest), s->kubectl_options);
     else
         dc_err_append(err, ". To list the restores, run: kubectl get workloadrestores %s",
@@ -313,7 +316,8 @@ enum copy_exit cli_undo(const struct cli_settings *settings)
     struct dc_err err = {0};
     bool failed = false;
 
-    if (cli_session_open(&p.session, settings, &err) == 0)
+    if (cli_session_open(&p.session, settings, &err) == 0 &&
+        !cli_operation_join(&p, &failed, &err))
         snapshot = find_undo_snapshot(&p, &err);
     dc_autojson json_t *spec =
         snapshot ? cli_make_snapshot_restore_spec(
