@@ -780,8 +780,8 @@ spec:
                     allowMixed:
                       type: boolean
                       description: >-
-                        Populate a PVC even if other PVCs of the schedule were restored from a different backup, or
-                        started empty. Set it only if the volumes are independent of each other.
+                        Populate a PVC even if its backup is older or newer than the data in the schedule's other
+                        PVCs. Set it only if the volumes are independent of each other.
                     ifNone:
                       type: string
                       enum: [Wait, Empty]

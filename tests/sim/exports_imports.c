@@ -441,7 +441,10 @@ void finds_the_last_copy_of_a_volume(void)
 
     const char *latest = store_in(&s, (struct snapshot){.dropped_logs = true});
     create_import("ifNone: Empty", "");
-    await_backup(create_claim("logs"), with_logs);
+    const json_t *returning = create_claim("logs");
+    sim_await(waits_with(returning, "is older than the workload's other data"));
+    sim_patch(sim_get(DC_KUBE_IMPORT, NS, "latest"), "{spec: {backup: {allowMixed: true}}}");
+    await_backup(returning, with_logs);
     await_empty(create_claim("new-replica"));
     const json_t *quota = sim_create("{kind: ResourceQuota, metadata: {namespace: " NS
                                      ", name: all}, spec: {hard: {requests.storage: 2560Mi}}}");

@@ -192,33 +192,25 @@ static struct dc_backup *find_sibling_backup(const struct dc_catalogue *c,
 }
 
 /*
- * Returns whether the volume was removed from the workload after b, for example by a
- * scale-down.
+ * A sibling that b was taken from has been in use since, so its data is newer than b. One
+ * without a lineage was not populated from a backup.
  */
-static bool volume_was_removed_after(const struct dc_catalogue *c,
-                                     const struct dc_backup_criteria *w,
-                                     const struct dc_backup *b)
-{
-    while (++b < c->backups + c->n)
-        if (b->has_manifests && dc_backup_is_of_schedule(b->name, w->schedule))
-            return !has_volume(b, w);
-    return false;
-}
-
-static int check_sibling(const struct dc_catalogue *c, const struct dc_backup_criteria *w,
-                         const struct dc_backup *b, const struct sibling *s, struct dc_err *err)
+static int check_sibling(const struct dc_backup *b, const struct sibling *s, struct dc_err *err)
 {
     const char *from = s->lineage.from;
+    const bool is_newer = !s->lineage.line[0] || is_backup_of(b, s);
 
-    if (!dc_json_strings_contain(b->volumes, s->volume) || strcmp(from, b->name) == 0 ||
-        is_backup_of(b, s) ||
-        (dc_backup_is_up_to(c, b, from) && volume_was_removed_after(c, w, b)))
+    if (!dc_json_strings_contain(b->volumes, s->volume) || strcmp(from, b->name) == 0)
         return 0;
     return dc_fail(
         err, DC_PRECONDITION, 0,
         "backup %s does not match the PVC of volume %s, which %s%s. Delete that PVC to "
         "restore both from one backup, which discards its data, or set spec.backup.allowMixed",
-        b->name, s->volume, from[0] ? "was restored from " : "started empty", from);
+        b->name, s->volume,
+        is_newer  ? "has newer data"
+        : from[0] ? "was restored from "
+                  : "started empty",
+        is_newer ? "" : from);
 }
 
 /* --- The namespace's own VolumeExports --- */
@@ -311,6 +303,7 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *
                        struct dc_backup **ret, struct dc_err *err)
 {
     char candidates[DC_CANDIDATES_SIZE];
+    const char *lacking = NULL; /* The latest backup, if it lacks the volume. */
     bool is_latest = true;
 
     for (size_t i = count_up_to(c, w->up_to); !*ret && i-- > 0;) {
@@ -328,6 +321,8 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *
                            "another PVC had replaced %s by the time of backup %s. Set "
                            "spec.backup.volume in the Import to %s",
                            w->volume, b->name, replacement);
+        if (!lacking && !has_volume(b, w))
+            lacking = b->name;
         /*
          * Even a damaged backup's marker shows that a new replica's volume was not part of it.
          */
@@ -341,6 +336,12 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *
     }
     if (!*ret)
         return verify_no_backup_exists(c, w, err);
+    if (lacking && !w->allows_mixed)
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "backup %s lacks volume %s, whose last backup, %s, is older than the "
+            "workload's other data. To restore it anyway, set spec.backup.allowMixed",
+            lacking, w->volume, (*ret)->name);
     if (!dc_history_has_diverged(c, *ret, w->volume, candidates))
         return 0;
     return dc_fail(err, DC_PRECONDITION, 0,
@@ -377,7 +378,7 @@ int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_cr
         return -1;
     for (size_t i = 0; b && i < w->siblings.n; i++) {
         s = parse_sibling(w->siblings.item[i]);
-        if (check_sibling(c, w, b, &s, err) != 0)
+        if (check_sibling(b, &s, err) != 0)
             return -1;
     }
     *ret = b;

@@ -23,7 +23,8 @@ struct dc_backup_criteria {
     const char *own_latest;
     struct dc_names own_exports; /* The UIDs of those VolumeExports. */
     bool allows_none;
-    bool has_stored; /* the schedule is known to have stored a backup */
+    bool allows_mixed; /* An earlier backup will do if the latest one lacks the volume. */
+    bool has_stored;   /* the schedule is known to have stored a backup */
 };
 
 /*

@@ -58,6 +58,7 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
                                             .own_latest = req->own_latest,
                                             .own_exports = DC_NAMES_OF(req, own_exports),
                                             .allows_none = req->allows_none,
+                                            .allows_mixed = req->allows_mixed,
                                             .has_stored = req->has_stored};
     const struct dc_store_directory top = dc_store_get_directory(o->store);
     Decant__V1alpha1__FindBackupResponse *to = reply;

@@ -120,35 +120,6 @@ static const char *get_volume(const json_t *claim, const json_t *spec)
 }
 
 /*
- * Adds the backups that the schedule's other PVCs were restored from, so that the agent can
- * choose a consistent one. A PVC that restores a volume under a different name is a copy, and
- * is compared only with other copies.
- */
-static void add_siblings(struct dc_view *v, const json_t *claim,
-                         Decant__V1alpha1__FindBackupRequest *to)
-{
-    const json_t *imports = dc_view_find(v, &by_schedule, dc_namespace(claim), to->schedule);
-    const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, dc_namespace(claim)), *other;
-    const bool is_copy = strcmp(to->volume, dc_name(claim)) != 0;
-    size_t i;
-
-    json_array_foreach (claims, i, other) {
-        if (!dc_is_our_claim(other) || dc_json_is_deleting(other))
-            continue;
-        const json_t *import =
-            dc_json_find(imports, "metadata.name", dc_claim_source_name(other));
-        const char *volume = get_volume(other, json_object_get(import, "spec"));
-        const char *lineage = import ? find_lineage(v, other) : NULL;
-
-        if (lineage && strcmp(volume, to->volume) != 0 &&
-            is_copy == (strcmp(volume, dc_name(other)) != 0) &&
-            to->n_siblings < DC_BACKUP_SIBLINGS)
-            to->siblings[to->n_siblings++] = to_protobuf_string(
-                json_string_value(dc_view_hold(v, json_sprintf("%s %s", volume, lineage))));
-    }
-}
-
-/*
  * Returns the newest backup that existed when another PVC of the schedule made its choice, or
  * NULL if none has chosen. This keeps the PVCs consistent if the original cluster is still
  * storing backups.
@@ -193,6 +164,51 @@ static const char *find_latest_copy(const json_t *export, const char *volume)
     return "";
 }
 
+/* Whether the PVC has data, and the namespace's VolumeExports have a backup of it. */
+static bool is_backed_up(const json_t *exports, const json_t *claim)
+{
+    const json_t *export;
+    size_t i;
+
+    json_array_foreach (exports, i, export)
+        if (find_latest_copy(export, dc_name(claim))[0])
+            return dc_json_str(claim, "spec.volumeName") != NULL;
+    return false;
+}
+
+/*
+ * Adds the lineages of the schedule's other PVCs, so that the agent can choose a backup of the
+ * same age. A PVC that restores a volume under a different name is a copy, and is compared only
+ * with other copies.
+ */
+static void add_siblings(struct dc_view *v, const json_t *claim, const json_t *exports,
+                         Decant__V1alpha1__FindBackupRequest *to)
+{
+    const json_t *imports = dc_view_find(v, &by_schedule, dc_namespace(claim), to->schedule);
+    const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, dc_namespace(claim)), *other;
+    const bool is_copy = strcmp(to->volume, dc_name(claim)) != 0;
+    size_t i;
+
+    json_array_foreach (claims, i, other) {
+        const json_t *import =
+            dc_is_our_claim(other)
+                ? dc_json_find(imports, "metadata.name", dc_claim_source_name(other))
+                : NULL;
+        const char *volume = get_volume(other, json_object_get(import, "spec"));
+
+        if (dc_json_is_deleting(other) || strcmp(volume, to->volume) == 0 ||
+            is_copy != (strcmp(volume, dc_name(other)) != 0) ||
+            to->n_siblings == DC_BACKUP_SIBLINGS)
+            continue;
+        const bool has_backup = is_backed_up(exports, other);
+        const char *lineage = import || has_backup ? find_lineage(v, other) : NULL;
+
+        if (lineage || has_backup)
+            to->siblings[to->n_siblings++] = to_protobuf_string(json_string_value(
+                dc_view_hold(v, json_sprintf("%s %s", volume, lineage ? lineage : ""))));
+    }
+}
+
 /* Adds what the namespace's VolumeExports have stored, which the choice must agree with. */
 static void add_own_exports(const json_t *exports, Decant__V1alpha1__FindBackupRequest *to)
 {
@@ -235,10 +251,13 @@ void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t
     ret->as_of = dc_time_s(spec, "backup.asOf");
     ret->allows_none = dc_json_text_is(spec, "backup.ifNone", "Empty");
     ret->own_exports = request->own_exports;
-    add_own_exports(dc_backup_list_exports(v, ns, ret->schedule), ret);
+    const json_t *exports = dc_backup_list_exports(v, ns, ret->schedule);
+
+    add_own_exports(exports, ret);
     ret->siblings = request->siblings;
-    if (!dc_json_bool(spec, "backup.allowMixed"))
-        add_siblings(v, claim, ret);
+    ret->allows_mixed = dc_json_bool(spec, "backup.allowMixed");
+    if (!ret->allows_mixed)
+        add_siblings(v, claim, exports, ret);
 }
 
 /* --- Reading the chosen backup --- */
