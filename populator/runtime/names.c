@@ -90,7 +90,8 @@ bool dc_is_translated(const json_t *claim)
 bool dc_is_our_claim(const json_t *claim)
 {
     return (dc_json_text_is(claim, "spec.dataSourceRef.apiGroup", DC_KUBE_GROUP) ||
-            dc_is_translated(claim) || dc_needs_empty_front_volume(claim)) &&
+            dc_is_translated(claim) || dc_needs_empty_volume(claim) ||
+            dc_needs_snapshot_restored(claim)) &&
            !dc_is_supplied_by_data_mover(claim);
 }
 
@@ -100,8 +101,7 @@ const char *dc_claim_source_kind(const json_t *claim)
 
     if (dc_get_recovery_snapshot(claim))
         return "Clone";
-    if (dc_json_annotation(claim, DC_ANNOTATION_RECOVER_FROM) ||
-        dc_needs_empty_front_volume(claim))
+    if (dc_json_annotation(claim, DC_ANNOTATION_RECOVER_FROM) || dc_needs_empty_volume(claim))
         return "Import";
     return translated ? translated : dc_json_text_or_empty(claim, "spec.dataSourceRef.kind");
 }
@@ -110,9 +110,9 @@ const char *dc_claim_source_name(const json_t *claim)
 {
     const char *import = dc_json_annotation(claim, DC_ANNOTATION_RECOVER_FROM);
 
-    if (dc_needs_empty_front_volume(claim))
+    if (dc_needs_empty_volume(claim))
         return DC_RECOVER_EMPTY;
-    if (import)
+    if (import && !dc_needs_snapshot_restored(claim))
         return import;
     return dc_is_translated(claim) ? dc_json_annotation(claim, DC_ANNOTATION_TRANSLATED)
                                    : dc_json_text_or_empty(claim, "spec.dataSourceRef.name");

@@ -192,10 +192,22 @@ static void waits_for_a_secret(void)
 }
 
 /* Kubernetes binds PVCs to Available PVs regardless of their data source. */
-static void fails_on_an_unpopulated_volume(void)
+static void leaves_an_available_volume_alone(void)
 {
     create_static_volume("static");
     const json_t *dv = create_datavolume("disk", BLANK, SIZED ", storageClassName: static");
+
+    sim_settle();
+    assert_null(dc_json_at(claim_of(dv), "spec.volumeName"));
+    assert_true(has_phase(sim_get(DC_KUBE_PV, NULL, "static"), "Available"));
+}
+
+/* The DataVolume's own selector matches any PV. */
+static void fails_on_an_unpopulated_volume(void)
+{
+    create_static_volume("static");
+    const json_t *dv =
+        create_datavolume("disk", BLANK, SIZED ", storageClassName: static, selector: {}");
     const json_t *datasource = create_datasource("os", OF_DISK);
     const json_t *copy = create_datavolume("copy", OF_DISK, SIZED);
 
@@ -723,6 +735,7 @@ const struct sim_scenario datavolume_scenarios[] = {
     {SCENARIO(retries_with_released_agents), .max_runs = 1},
     {SCENARIO(wrong_checksum_is_final), .max_runs = 4},
     {SCENARIO(waits_for_a_secret), .max_runs = 1},
+    {SCENARIO(leaves_an_available_volume_alone), .max_runs = 4},
     {SCENARIO(fails_on_an_unpopulated_volume), .max_runs = 8},
     {SCENARIO(takes_a_volume_that_has_the_data), .max_runs = 4},
     {SCENARIO(vm_is_created_before_its_image), .max_runs = 4},

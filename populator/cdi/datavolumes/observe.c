@@ -152,8 +152,9 @@ static void observe_data(struct dc_view *v, struct dc_dv_observation *s)
     if (!o->claim.unfilled)
         return;
     (void)snprintf(s->why, sizeof s->why,
-                   "the PVC is bound to PV %s, which was not populated from its source. Use a "
-                   "StorageClass without Available PVs, or keep this PV as it is by annotating "
+                   "the PVC is bound to PV %s, which was not populated from its source. Have "
+                   "that PV's reclaim policy set to Retain before you recreate the DataVolume, "
+                   "or keep the PV as it is by annotating "
                    "the PVC with " DC_ANNOTATION_ACCEPT_VOLUME "=%s",
                    volume, volume);
     o->population.phase = DC_PHASE_Failed;

@@ -38,9 +38,9 @@ static void report_populated(const struct dc_observed *o, struct dc_action *a)
 static void report_bound_elsewhere(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimBoundElsewhere",
-                "the PVC was bound to PV %s, which was not populated from %s %s. Check for an "
-                "Available volume of the same class, or a provisioner that ignores "
-                "dataSourceRef",
+                "the PVC was bound to PV %s, which was not populated from %s %s and may "
+                "contain somebody else's data. Have an administrator set that PV's reclaim "
+                "policy to Retain",
                 o->claim.volume_name, o->claim.source_kind, o->claim.source_name);
     plan_advise_owner(o, a, ", then delete the PVC and create it again");
 }

@@ -15,6 +15,7 @@
 #include "kube/resource.h"
 #include "kube/vm_state.h"
 #include "runtime/names.h"
+#include "runtime/storage/claim_selector.h"
 
 bool backups_is_claim(const json_t *document)
 {
@@ -78,6 +79,7 @@ static bool rewrite_volume(const struct backups_recovery *r, const json_t *volum
 
     place.version = backups_get_version_query(r->store, volume);
     return dc_json_put(import, "spec", dc_recovery_import(volume, &place)) &&
+           dc_exclude_existing_volumes(json_object_get(volume, "claim")) &&
            annotate_lineage(r, json_object_get(volume, "claim")) &&
            restore_data_source_ref(r, json_object_get(volume, "claim"), import);
 }

@@ -10,6 +10,7 @@
 #include "cli/common/preflight.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
+#include "runtime/storage/claim_selector.h"
 #include "shared/volumes/quantity.h"
 
 int cli_plan_pvc(struct cli_session *s, const char *class, struct cli_new_pvc *pvc,
@@ -62,7 +63,7 @@ json_t *cli_make_pvc(const struct cli_settings *s, const char *ns,
         !dc_json_put(json_object_get(claim, "metadata"), "annotations",
                      json_pack("{ss}", DC_ANNOTATION_IMMEDIATE, "true")))
         return NULL;
-    return dc_steal(claim);
+    return dc_exclude_existing_volumes(claim) ? dc_steal(claim) : NULL;
 }
 
 struct orphan {

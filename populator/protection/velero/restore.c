@@ -6,6 +6,7 @@
 
 #include "base/text/buf.h"
 #include "kube/object.h"
+#include "runtime/storage/claim_selector.h"
 #include "runtime/storage/restored_claim.h"
 #include "velero/related_objects.h"
 
@@ -191,9 +192,13 @@ bool dc_velero_change_claim(json_t *claim, const json_t *from_backup,
     const char *datavolume = dc_velero_datavolume_of(from_backup);
 
     drop_finalizer(claim, DC_CLAIM_FINALIZER);
-    return set_data_origin(claim, from_backup, verdict) &&
-           (!datavolume || dc_json_annotation(from_backup, UNPOPULATED_ANNOTATION) ||
-            set_annotation(claim, DC_ANNOTATION_CDI_POPULATED_FOR, datavolume));
+    if (!set_data_origin(claim, from_backup, verdict))
+        return false;
+    if (verdict == DC_VELERO_WITHOUT_SOURCE || verdict == DC_VELERO_LEAVE ||
+        dc_is_supplied_by_data_mover(claim))
+        dc_remove_own_selector(claim);
+    return !datavolume || dc_json_annotation(from_backup, UNPOPULATED_ANNOTATION) ||
+           set_annotation(claim, DC_ANNOTATION_CDI_POPULATED_FOR, datavolume);
 }
 
 /* --- DataVolumes --- */

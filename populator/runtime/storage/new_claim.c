@@ -111,7 +111,7 @@ void dc_create_claim(struct dc_view *view, const json_t *user, json_t *claim,
     dc_autojson json_t *made = claim;
     const json_t *class = find_class(view, made);
     const bool complete =
-        made && fit_to_class(view, made, class) &&
+        dc_exclude_existing_volumes(made) && fit_to_class(view, made, class) &&
         copy_selected_keys(made, user, class, "labels", &view->config->copy_labels) &&
         copy_selected_keys(made, user, class, "annotations", &view->config->copy_annotations);
 
@@ -126,17 +126,4 @@ void dc_create_scratch_claim(struct dc_view *view, const json_t *user, json_t *c
                      DC_ANNOTATION_SKIP_RECOVERY, json_string("true")))
         json_decref(dc_steal(claim));
     dc_create_claim(view, user, claim, out);
-}
-
-json_t *dc_make_copy_selector(void)
-{
-    return json_pack("{s{ss}}", "matchLabels", DC_LABEL_TEMPORARY, "none");
-}
-
-bool dc_claim_selects_volumes(const json_t *claim)
-{
-    const json_t *selector = dc_json_at(claim, "spec.selector");
-
-    return selector &&
-           !json_object_get(json_object_get(selector, "matchLabels"), DC_LABEL_TEMPORARY);
 }

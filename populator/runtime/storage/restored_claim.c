@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "runtime/storage/claim_selector.h"
 #include "runtime/storage/storage_class.h"
 
 bool dc_is_restored_by_velero(const json_t *object)
@@ -21,13 +22,34 @@ bool dc_is_supplied_by_data_mover(const json_t *claim)
 }
 
 /* The annotation alone is not enough, because it may have been copied from another PVC. */
-bool dc_needs_empty_front_volume(const json_t *claim)
+static bool uses_front_class(const json_t *claim)
 {
     const char *provisioner = dc_json_annotation(claim, DC_ANNOTATION_PROVISIONER);
 
     return provisioner && strcmp(provisioner, DC_FRONT_PROVISIONER) == 0 &&
-           strstr(dc_json_text_or_empty(claim, "spec.storageClassName"), DC_FRONT_SUFFIX) &&
-           !dc_json_at(claim, "spec.dataSourceRef");
+           strstr(dc_json_text_or_empty(claim, "spec.storageClassName"), DC_FRONT_SUFFIX);
+}
+
+/* Whether only Decant's selector keeps a provisioner from serving the PVC. */
+static bool is_rejected_for_selector(const json_t *claim)
+{
+    const bool was_given_volume = dc_json_str(claim, "spec.volumeName") &&
+                                  !dc_json_annotation(claim, DC_ANNOTATION_BOUND_BY_CONTROLLER);
+
+    return dc_has_own_selector(claim) && !was_given_volume;
+}
+
+bool dc_needs_empty_volume(const json_t *claim)
+{
+    return !dc_json_at(claim, "spec.dataSourceRef") &&
+           (uses_front_class(claim) || is_rejected_for_selector(claim));
+}
+
+bool dc_needs_snapshot_restored(const json_t *claim)
+{
+    return is_rejected_for_selector(claim) &&
+           dc_json_text_is(claim, "spec.dataSourceRef.kind", "VolumeSnapshot") &&
+           !dc_json_at(claim, "spec.dataSourceRef.namespace");
 }
 
 const char *dc_get_recovery_snapshot(const json_t *claim)
@@ -35,8 +57,10 @@ const char *dc_get_recovery_snapshot(const json_t *claim)
     const char *from = dc_json_annotation(claim, DC_ANNOTATION_RECOVER_FROM);
     const size_t len = strlen(DC_RECOVER_SNAPSHOT);
 
-    return from && strncmp(from, DC_RECOVER_SNAPSHOT, len) == 0 &&
-                   !dc_needs_empty_front_volume(claim)
+    /* A copy of a recovered PVC has inherited its annotation. */
+    if (dc_needs_snapshot_restored(claim))
+        return dc_json_str(claim, "spec.dataSourceRef.name");
+    return from && strncmp(from, DC_RECOVER_SNAPSHOT, len) == 0 && !dc_needs_empty_volume(claim)
                ? from + len
                : NULL;
 }
@@ -45,6 +69,6 @@ bool dc_has_implicit_source(const json_t *claim)
 {
     const char *from = dc_json_annotation(claim, DC_ANNOTATION_RECOVER_FROM);
 
-    return dc_needs_empty_front_volume(claim) || dc_get_recovery_snapshot(claim) ||
+    return dc_needs_empty_volume(claim) || dc_get_recovery_snapshot(claim) ||
            (from && strcmp(from, DC_RECOVER_EMPTY) == 0);
 }

@@ -26,10 +26,15 @@ bool dc_is_restored_by_velero(const json_t *object);
 /* Whether Velero's data mover supplies the PVC's PV. */
 bool dc_is_supplied_by_data_mover(const json_t *claim);
 /*
- * Whether the PVC uses a wrapper StorageClass (front class) without a data source, so that
- * Decant must provide an empty volume.
+ * Whether Decant must provide an empty volume, because the PVC has no data source and no
+ * provisioner serves it: it uses a wrapper StorageClass (front class), or has Decant's selector.
  */
-bool dc_needs_empty_front_volume(const json_t *claim);
+bool dc_needs_empty_volume(const json_t *claim);
+/*
+ * Whether Decant must restore the VolumeSnapshot in dataSourceRef, because the PVC has Decant's
+ * selector. Velero and older versions of KubeVirt copy it from the PVC that they backed up.
+ */
+bool dc_needs_snapshot_restored(const json_t *claim);
 
 /* Returns the VolumeSnapshot that the PVC is restored from, or NULL. */
 const char *dc_get_recovery_snapshot(const json_t *claim);

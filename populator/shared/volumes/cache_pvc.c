@@ -335,20 +335,15 @@ bool dc_cache_name_copy(const json_t *cached, const json_t *volume, const json_t
     return true;
 }
 
-/*
- * The PVC gets a selector that matches nothing, so that Kubernetes cannot bind it to an
- * Available PV.
- */
 static json_t *build_cache_pvc_spec(const json_t *claim)
 {
     json_t *size = dc_json_at(claim, "spec.resources.requests.storage");
     json_t *source =
         json_pack("{ss ss ss}", "apiGroup", DC_KUBE_GROUP, "kind", dc_claim_source_kind(claim),
                   "name", dc_claim_source_name(claim));
-    json_t *selector = json_pack("{s{ss}}", "matchLabels", DC_LABEL_CACHE, "none");
 
-    return json_pack("{so so so}", "resources", dc_build_storage_request(json_incref(size)),
-                     "dataSourceRef", source, "selector", selector);
+    return json_pack("{so so}", "resources", dc_build_storage_request(json_incref(size)),
+                     "dataSourceRef", source);
 }
 
 void dc_cache_create_pvc(struct dc_view *view, const struct dc_cache_pvc_spec *wish,

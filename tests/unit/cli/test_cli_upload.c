@@ -174,6 +174,7 @@ static void the_pvc_and_the_upload_follow_the_options(void **state)
     assert_string_equal(dc_json_str(claim, "spec.storageClassName"), "fast");
     assert_string_equal(dc_json_str(claim, "spec.resources.requests.storage"), "1Mi");
     assert_string_equal(dc_json_annotation(claim, DC_ANNOTATION_IMMEDIATE), "true");
+    assert_non_null(dc_json_at(claim, "spec.selector.matchLabels"));
     dc_autojson json_t *upload = cli_upload_make_source(&a);
     assert_null(dc_json_str(upload, "spec.checksum"));
     assert_string_equal(dc_json_str(upload, "spec.contentType"), "kubevirt");

@@ -26,4 +26,5 @@ decant_scene_test(runtime_restored_objects decant_runtime)
 decant_test(unit driver_table LINK decant_runtime)
 target_compile_definitions(test_driver_table PRIVATE
     PAGE="${PROJECT_SOURCE_DIR}/deploy/docs/reference/storage-drivers.md")
+decant_scene_test(runtime_claim_selector decant_runtime)
 decant_scene_test(runtime_dependents decant_runtime)

@@ -152,6 +152,8 @@ static void each_verdict_changes_the_restored_pvc_accordingly(void **state)
     ",'managedFields':[{'manager':'kubectl','fieldsV1':{'f:spec':{'f:dataSourceRef':{}," \
     "'f:size':{}}}}]"
 #define FINALIZERS(more) ",'finalizers':['kubernetes.io/pvc-protection'" more "]"
+#define SELECTOR(more)   "'selector':{'matchLabels':{'" DC_LABEL_TEMPORARY "':'none'" more "}}"
+#define MOVER            "'velero.io/dynamic-pv-restore':'x'"
 #define HELD             FINALIZERS(",'" OURS "/populate-target-protection'")
     static const struct {
         const char *name;
@@ -164,6 +166,16 @@ static void each_verdict_changes_the_restored_pvc_accordingly(void **state)
          CLAIM(MANAGED, FILLED, ""), CLAIM("", FILLED, "Bound"),
          CLAIM(",'managedFields':[{'manager':'kubectl','fieldsV1':{'f:spec':{'f:size':{}}}}]",
                "'volumeName':'v','size':1", "")},
+        {"a provisioner would reject Decant's selector", DC_VELERO_WITHOUT_SOURCE,
+         CLAIM("", SELECTOR(""), ""), CLAIM("", FILLED, "Bound"), CLAIM("", "", "")},
+        {"also when it restores a snapshot", DC_VELERO_LEAVE, CLAIM("", SELECTOR(""), ""),
+         CLAIM("", FILLED, "Bound"), CLAIM("", "", "")},
+        {"the data mover must not label a PV to match it", DC_VELERO_KEEP,
+         CLAIM("", SELECTOR("," MOVER), ""), CLAIM("", FILLED, "Bound"),
+         CLAIM("", IMPORT ",'selector':{'matchLabels':{" MOVER "}}", "")},
+        {"a PVC that Decant populates keeps the selector", DC_VELERO_FILL,
+         CLAIM("", SELECTOR(""), ""), CLAIM("", IMPORT, "Pending"),
+         CLAIM("", IMPORT "," SELECTOR(""), "")},
         {"a PVC that had data is populated again", DC_VELERO_FILL,
          CLAIM(NOTES(FROM("EmptyVolume") ",'protection.decant.dev/lineage':'x'"),
                "'volumeName':'v'", ""),
