@@ -56,6 +56,7 @@ void replaces_nothing_without_the_whole_backup(void);
 void waits_for_the_user_if_a_backup_is_damaged(void);
 void a_damaged_backup_blocks_no_new_replica(void);
 void uses_the_same_backup_as_a_bound_sibling_pvc(void);
+void a_recreated_pvc_waits_beside_newer_data(void);
 void an_empty_start_hides_no_backup(void);
 void moved_backups_restore_nothing_stale(void);
 void a_rehearsal_stays_out_of_production(void);

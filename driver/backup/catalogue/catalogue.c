@@ -30,6 +30,8 @@
 
 const char *dc_backup_describe_damage(const struct dc_backup *b)
 {
+    if (b->is_newer)
+        return "";
     return b->state == DC_BACKUP_DAMAGED ? b->problem : b->verdict.damage;
 }
 
@@ -44,22 +46,28 @@ const char *dc_backup_describe_problem(const struct dc_catalogue *c, const struc
 bool dc_backup_is_good(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     return (b->state == DC_BACKUP_COMPLETE || b->state == DC_BACKUP_PARTIAL) &&
-           !dc_backup_describe_problem(c, b)[0] && !b->verdict.is_suspect;
+           !dc_backup_describe_problem(c, b)[0] && !b->verdict.is_suspect && !b->is_newer;
 }
 
 const char *dc_backup_state_name(const struct dc_backup *b)
 {
-    static const char *const names[] = {
-        [DC_BACKUP_UNREAD] = "unread",         [DC_BACKUP_UNFINISHED] = "unfinished",
-        [DC_BACKUP_COMPLETE] = "complete",     [DC_BACKUP_PARTIAL] = "partial",
-        [DC_BACKUP_DAMAGED] = "damaged",       [DC_BACKUP_NEEDS_KEY] = "needs-key",
-        [DC_BACKUP_UNREADABLE] = "unreadable", [DC_BACKUP_GONE] = "gone"};
+    static const char *const names[] = {[DC_BACKUP_UNREAD] = "unread",
+                                        [DC_BACKUP_UNFINISHED] = "unfinished",
+                                        [DC_BACKUP_COMPLETE] = "complete",
+                                        [DC_BACKUP_PARTIAL] = "partial",
+                                        [DC_BACKUP_DAMAGED] = "damaged",
+                                        [DC_BACKUP_NEEDS_KEY] = "needs-key",
+                                        [DC_BACKUP_UNREADABLE] = "unreadable",
+                                        [DC_BACKUP_NEWER] = "newer",
+                                        [DC_BACKUP_GONE] = "gone"};
 
+    if (b->is_newer)
+        return names[DC_BACKUP_NEWER];
     if (b->has_manifests && b->verdict.damage[0])
         return names[DC_BACKUP_DAMAGED];
     if (b->is_archived && (b->state == DC_BACKUP_COMPLETE || b->state == DC_BACKUP_UNREADABLE))
         return "archived";
-    return names[b->state];
+    return b->state == DC_BACKUP_COMPLETE && b->losses ? "degraded" : names[b->state];
 }
 
 bool dc_backup_is_finished(const struct dc_backup *b)
@@ -205,7 +213,7 @@ static bool describe_directory(const char *directory, json_t *objects, struct dc
     json_object_foreach (objects, name, object) {
         const int64_t modified_s = dc_json_int(object, "modified");
 
-        if (!b.has_manifests)
+        if (!b.has_manifests && strcmp(name, DC_BACKUP_VERDICT) != 0)
             b.stored_s =
                 dc_backup_is_manifests(name) ? modified_s : DC_MAX(b.stored_s, modified_s);
         b.has_manifests = b.has_manifests || dc_backup_is_manifests(name);

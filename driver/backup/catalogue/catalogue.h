@@ -28,10 +28,12 @@ enum dc_backup_state {
     DC_BACKUP_DAMAGED,    /* A required object is missing, corrupt or of the wrong size. */
     DC_BACKUP_NEEDS_KEY,  /* The backup is encrypted, and no matching key was given. */
     DC_BACKUP_UNREADABLE, /* The store lists one of its objects but does not return it. */
+    DC_BACKUP_NEWER,      /* Only a later release can read it. See also `is_newer`. */
     DC_BACKUP_GONE,
 };
 
 #define DC_BACKUP_NO_MANIFESTS "its manifests are not in the bucket"
+#define DC_BACKUP_NEWER_TEXT   "it is in a newer format. Use a later version of Decant"
 
 /* One backup in the catalogue. All times are Unix times. */
 struct dc_backup {
@@ -65,6 +67,13 @@ struct dc_backup {
     json_t *missing; /* Names of the volumes missing from this backup. */
     json_t *needs;   /* Names of the other backups whose blocks this one uses. */
     bool needs_unknown; /* The dependencies are unknown, so any earlier backup may be needed. */
+    /*
+     * One of its objects has an unknown version (I32). If that is only a marker or a record, the
+     * backup can still be restored.
+     */
+    bool is_newer;
+    unsigned
+        losses; /* The losses that degrade it (chain/losses.h). They do not change `state`. */
     char key[DC_AGE_KEY_NAME];
     struct dc_verdict verdict;
     /* The first problem found, if the backup is damaged or cannot be read or decrypted. */
@@ -146,9 +155,9 @@ const char *dc_backup_describe_damage(const struct dc_backup *b);
  */
 const char *dc_backup_describe_problem(const struct dc_catalogue *c, const struct dc_backup *b);
 /*
- * Returns whether the backup is finished, has no known problem and is not suspect, so that it
- * can replace another. A suspect backup can still be restored, because a restore verifies every
- * block.
+ * Returns whether the backup is finished, has no known problem, and is neither suspect nor newer.
+ * It may be partial or degraded. A suspect backup can still be restored, because a restore
+ * verifies every block.
  */
 bool dc_backup_is_good(const struct dc_catalogue *c, const struct dc_backup *b);
 /* Returns a static string, such as "complete". */
@@ -161,7 +170,7 @@ const char *dc_backup_manifests_name(const struct dc_backup *backup);
 /*
  * Loads, decrypts and verifies the manifests into the malloc'ed *ret. Store errors go to err.
  * If the manifests themselves are unusable, succeeds with *ret NULL and sets `flaw`: DC_DENIED
- * for a wrong key, DC_CORRUPT, or DC_EXISTS if their versions differ.
+ * for a wrong key, DC_UNSUPPORTED for a newer format, DC_CORRUPT, or DC_EXISTS if their versions differ.
  */
 int dc_catalogue_open_manifests(const struct dc_catalogue *c, struct dc_backup *backup,
                                 char **ret, struct dc_err *flaw, struct dc_err *err);
@@ -185,7 +194,7 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *backup, struct d
 int dc_catalogue_check_access(const struct dc_catalogue *c, struct dc_err *err);
 /* Reads every backup, sorts them, and calls dc_catalogue_check_access(). */
 int dc_catalogue_read_all(struct dc_catalogue *c, struct dc_err *err);
-/* Fails if the backup could not be read or decrypted. */
+/* Fails if the backup could not be read or decrypted, or needs a later release. */
 int dc_backup_check_access(const struct dc_backup *b, struct dc_err *err);
 /*
  * Detects the compression, which version 0.1.0 did not record in the manifests. *ret is the

@@ -9,7 +9,12 @@
 #include "base/text/secret_text.h"
 #include "catalogue/catalogue.h"
 #include "chain/backup_names.h"
+#include "chain/format_version.h"
 #include "chain/manifests_header.h"
+
+/* Manifests have no version number of their own, so that of their Imports counts. */
+#define IMPORT_GROUP   "\napiVersion: populator.cdi.kubevirt.io/"
+#define IMPORT_VERSION IMPORT_GROUP "v1alpha1\n"
 
 struct manifests_state {
     struct dc_store_directory directory;
@@ -32,6 +37,8 @@ static int decrypt_and_verify(const struct manifests_state *o, struct dc_buf *st
     dc_autobuf struct dc_buf plain = {0};
     const char *documents;
 
+    if (stored->data && dc_is_newer_format(stored->data))
+        return dc_fail(err, DC_UNSUPPORTED, 0, DC_BACKUP_NEWER_TEXT);
     if (o->backup->encrypted) {
         dc_age_header_key_name(stored->data, o->backup->key);
         if (!o->directory.key) {
@@ -47,6 +54,8 @@ static int decrypt_and_verify(const struct manifests_state *o, struct dc_buf *st
         return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
     if (dc_manifests_check_head(*ret, &documents, err) != 0)
         return -1;
+    if (strstr(documents, IMPORT_GROUP) && !strstr(documents, IMPORT_VERSION))
+        return dc_fail(err, DC_UNSUPPORTED, 0, DC_BACKUP_NEWER_TEXT);
     if (!strstr(documents, "\nkind: Import\n"))
         return dc_fail(err, DC_CORRUPT, 0, "its manifests list no volume");
     return 0;
@@ -61,7 +70,7 @@ static int open_version(struct manifests_state *o, struct dc_object version, str
                           &stored, err) != 0)
         return -1;
     if (decrypt_and_verify(o, &stored, &text, err) != 0) {
-        if (err->kind != DC_DENIED && err->kind != DC_CORRUPT)
+        if (err->kind != DC_DENIED && err->kind != DC_CORRUPT && err->kind != DC_UNSUPPORTED)
             return -1;
         o->flaw = *err;
         dc_err_clear(err);

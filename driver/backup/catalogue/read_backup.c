@@ -17,8 +17,10 @@
 #include "base/time/retention.h"
 #include "catalogue/catalogue.h"
 #include "chain/backup_names.h"
+#include "chain/format_version.h"
 #include "chain/index.h"
 #include "chain/lineage.h"
+#include "chain/losses.h"
 #include "chain/manifests_header.h"
 #include "push/standalone.h"
 #include "store/directory/directory.h"
@@ -98,6 +100,12 @@ __attribute__((format(printf, 3, 4))) static void record_problem(struct dc_backu
     b->state = state;
 }
 
+/* A later release may record dependencies in a way that this one does not know. */
+static void mark_newer(struct dc_backup *b)
+{
+    b->is_newer = b->needs_unknown = true;
+}
+
 /*
  * Marks the backup as unreadable and clears the error, so that one denied, archived or just
  * deleted object does not hide the other backups. Returns -1 for other errors.
@@ -115,8 +123,8 @@ static int tolerate_read_error(struct dc_catalogue *c, struct dc_backup *b, stru
 }
 
 /*
- * Reads a small object, using the cache if possible. *ret stays NULL if it is missing or
- * unreadable.
+ * Reads a small object, using the cache if possible. *ret stays NULL if it is missing,
+ * unreadable or in a newer format.
  */
 static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *object,
                      char **ret, struct dc_err *err)
@@ -130,6 +138,11 @@ static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *ob
         return (*ret = strdup(known)) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
     if (dc_directory_read(&directory, object, ret, err) != 0)
         return tolerate_read_error(c, b, err);
+    if (dc_is_newer_format(*ret)) {
+        free(dc_steal(*ret));
+        mark_newer(b);
+        return 0;
+    }
     if (b->cached_objects && strlen(*ret) <= KEPT_TEXT_MAX)
         (void)dc_json_put(b->cached_objects, object, json_string(*ret));
     return 0;
@@ -329,8 +342,12 @@ static int read_manifests(struct dc_catalogue *c, struct dc_backup *b, struct dc
 
     if (dc_catalogue_open_manifests(c, b, &text, &flaw, err) != 0)
         return tolerate_read_error(c, b, err);
-    if (text)
+    if (text) {
+        b->losses = dc_losses_of_backup(text, b->record.indications);
         return parse_missing_volumes(b, text, err);
+    }
+    if (flaw.kind == DC_UNSUPPORTED)
+        mark_newer(b);
     if (flaw.kind == DC_DENIED)
         b->error_kind = DC_DENIED;
     record_problem(b, flaw.kind == DC_DENIED ? DC_BACKUP_NEEDS_KEY : DC_BACKUP_DAMAGED,
@@ -501,6 +518,8 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
         dc_age_header_key_name(h.start, b->key);
         record_problem(b, DC_BACKUP_NEEDS_KEY, "%s: %s", name, h.damage.msg);
     } else if (h.damage.kind != DC_OK) {
+        if (dc_is_newer_format(h.start) || dc_is_newer_format(h.parser.line))
+            mark_newer(b);
         record_problem(b, DC_BACKUP_DAMAGED, "%s: %s", name, h.damage.msg);
     } else {
         for (unsigned i = 0; i < h.index.n_objects; i++)
@@ -516,6 +535,7 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
 static void apply_cached_summary(struct dc_backup *b)
 {
     (void)snprintf(b->key, sizeof b->key, "%s", dc_json_text_or_empty(b->summary, "key"));
+    b->losses = (unsigned)dc_json_int(b->summary, "losses");
     json_decref(b->needs);
     b->needs = json_incref(json_object_get(b->summary, "needs"));
 }
@@ -550,6 +570,12 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
         b->problem[0] = '\0';
         return add_dependency(c, b, b->record.since, err);
     }
+    /* What looks like damage to this release may be part of the newer format. */
+    if (b->is_newer && b->state == DC_BACKUP_DAMAGED) {
+        b->problem[0] = '\0';
+        b->error_kind = DC_UNSUPPORTED;
+        record_problem(b, DC_BACKUP_NEWER, DC_BACKUP_NEWER_TEXT);
+    }
     if (!b->problem[0])
         b->state = json_array_size(b->missing) > 0 ? DC_BACKUP_PARTIAL : DC_BACKUP_COMPLETE;
     return 0;
@@ -559,6 +585,8 @@ int dc_backup_check_access(const struct dc_backup *b, struct dc_err *err)
 {
     if (b->state == DC_BACKUP_NEEDS_KEY)
         return dc_fail(err, DC_DENIED, 0, "%s/%s", b->name, b->problem);
+    if (b->state == DC_BACKUP_NEWER)
+        return dc_fail(err, b->error_kind, 0, "%s: %s", b->name, b->problem);
     return b->state == DC_BACKUP_UNREADABLE ? dc_fail(err, b->error_kind, 0, "%s", b->problem)
                                             : 0;
 }

@@ -3,7 +3,7 @@
  * catalogue/read_cache.c - stores the cache as compressed JSON:
  *
  *   {SCOPE: {BACKUP: {"all": STAMP, "texts": {...}, "data": STAMP,
- *                     "needs": [...], "key": KEY}}}
+ *                     "needs": [...], "key": KEY, "losses": BITS}}}
  *
  * A STAMP is a hash of the backup's listing. SCOPE is the format version and a hash of the
  * encryption keys. Only complete backups have "needs".
@@ -17,7 +17,7 @@
 #include "base/num.h"
 #include "chain/backup_names.h"
 
-#define FORMAT   '1'
+#define FORMAT   '2'
 #define TEXT_MAX (16 * DC_MIB)
 /* The cache and the list of backups must fit into one 1 MiB message. */
 #define PACKED_MAX (256 * DC_KIB)
@@ -111,12 +111,14 @@ static json_t *make_entry(const struct dc_backup *b)
         b->state == DC_BACKUP_COMPLETE && b->has_manifests && !b->is_archived;
     const bool is_passed_on = b->state == DC_BACKUP_UNREAD && b->summary;
 
-    return json_pack("{so sO so sO* ss}", "all", hash_listing(b->objects), "texts",
-                     b->cached_objects, "data", hash_data_listing(b), "needs",
-                     is_passed_on  ? json_object_get(b->summary, "needs")
-                     : is_complete ? b->needs
-                                   : NULL,
-                     "key", is_passed_on ? dc_json_text_or_empty(b->summary, "key") : b->key);
+    return json_pack(
+        "{so sO so sO* ss sI}", "all", hash_listing(b->objects), "texts", b->cached_objects,
+        "data", hash_data_listing(b), "needs",
+        is_passed_on  ? json_object_get(b->summary, "needs")
+        : is_complete ? b->needs
+                      : NULL,
+        "key", is_passed_on ? dc_json_text_or_empty(b->summary, "key") : b->key, "losses",
+        is_passed_on ? (json_int_t)dc_json_int(b->summary, "losses") : (json_int_t)b->losses);
 }
 
 void *dc_summary_make(const struct dc_catalogue *c, size_t *ret_len)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * catalogue/restore_test_result.h - the result of a backup's test restores (drills), stored in
- * DC_BACKUP_VERDICT:
+ * catalogue/restore_test_result.h - the result of a backup's test restores (drills) and of
+ * "decant backups verify", stored in DC_BACKUP_VERDICT:
  *
  *   decant-drill 1
  *   tried SECONDS

@@ -30,28 +30,73 @@ bool dc_backup_is_owned_and_good(const struct dc_catalogue *c, const struct dc_b
     return b->is_ours && dc_backup_is_good(c, b);
 }
 
+bool dc_backup_can_replace(const struct dc_catalogue *c, const struct dc_backup *later,
+                           const struct dc_backup *b)
+{
+    return dc_backup_is_owned_and_good(c, later) &&
+           (!later->losses || b->losses || b->problem[0]);
+}
+
 /* --- Reasons to keep a backup itself --- */
 
-static bool has_later_push(const struct dc_catalogue *c, const struct dc_backup *b,
-                           const char *volume)
+/* Returns whether `other` has a later state of b's volume, and can replace b. */
+static bool is_later_copy(const struct dc_catalogue *c, const struct dc_backup *other,
+                          const struct dc_backup *b, const char *volume)
 {
-    dc_catalogue_foreach (c, other)
-        if (dc_push_is_later(other, b, volume) && dc_backup_is_owned_and_good(c, other) &&
-            dc_push_has_same_source(other, b, volume))
-            return true;
-    return false;
+    if (b->is_pushed)
+        return dc_push_is_later(other, b, volume) && dc_backup_can_replace(c, other, b) &&
+               dc_push_has_same_source(other, b, volume);
+    return other > b && dc_backup_can_replace(c, other, b) && !other->is_pushed &&
+           dc_backup_descends_from(c, other, b, volume);
 }
 
 static bool has_later_copy(const struct dc_catalogue *c, const struct dc_backup *b,
                            const char *volume)
 {
-    if (b->is_pushed)
-        return has_later_push(c, b, volume);
-    for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (dc_backup_is_owned_and_good(c, later) && !later->is_pushed &&
-            dc_backup_descends_from(c, later, b, volume))
+    dc_catalogue_foreach (c, other)
+        if (is_later_copy(c, other, b, volume))
             return true;
     return false;
+}
+
+/* A drill or "decant backups verify" has read all of it. */
+static bool is_verified(const struct dc_backup *b)
+{
+    return b->verdict.restored_s > 0;
+}
+
+/*
+ * If none of the later copies of one of b's volumes is verified, returns the newest of them,
+ * preferably one that is not archived. Otherwise, or if b itself is not good, returns NULL.
+ */
+static struct dc_backup *find_unverified_replacement(const struct dc_catalogue *c,
+                                                     const struct dc_backup *b)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_backup_is_good(c, b) ? b->volumes : NULL, i, volume) {
+        struct dc_backup *copy = NULL;
+
+        dc_catalogue_foreach (c, other)
+            if ((!copy || (!is_verified(copy) && !other->is_archived)) &&
+                is_later_copy(c, other, b, json_string_value(volume)))
+                copy = other;
+        if (copy && !is_verified(copy))
+            return copy;
+    }
+    return NULL;
+}
+
+struct dc_backup *dc_catalogue_find_backup_to_verify(const struct dc_catalogue *c)
+{
+    dc_catalogue_foreach (c, b) {
+        struct dc_backup *copy = b->keep_reason ? NULL : find_unverified_replacement(c, b);
+
+        if (copy)
+            return copy;
+    }
+    return NULL;
 }
 
 json_t *dc_backup_list_last_copies(const struct dc_catalogue *c, const struct dc_backup *b)
@@ -71,7 +116,7 @@ bool dc_backup_is_outlived(const struct dc_catalogue *c, const struct dc_backup 
                            int64_t by_s)
 {
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (dc_backup_is_owned_and_good(c, later) && later->state == DC_BACKUP_COMPLETE &&
+        if (dc_backup_can_replace(c, later, b) && later->state == DC_BACKUP_COMPLETE &&
             later->time_s - b->time_s >= by_s)
             return true;
     return false;
@@ -125,6 +170,8 @@ static const char *find_keep_reason(const struct dc_prune_policy *k,
 {
     if (b->held)
         return "held";
+    if (b->is_newer)
+        return "newer format";
     if (b->state == DC_BACKUP_UNREADABLE)
         return "cannot be read";
     if (!b->is_ours)
@@ -149,7 +196,12 @@ static const char *find_keep_reason(const struct dc_prune_policy *k,
     if (b->state == DC_BACKUP_NEEDS_KEY && !dc_names_contain(k->keys_to_forget, b->key) &&
         !dc_names_contain(k->keys_to_forget, b->name))
         return "needs another key";
-    return count_last_copies(k, c, b) > 0 ? DC_OUTDATED_LAST_COPY : NULL;
+    if (count_last_copies(k, c, b) > 0)
+        return DC_OUTDATED_LAST_COPY;
+    return !k->selected && !k->assumes_verified && is_verified(b) &&
+                   find_unverified_replacement(c, b)
+               ? DC_OUTDATED_LAST_VERIFIED
+               : NULL;
 }
 
 /* --- Dependencies between backups --- */
@@ -226,6 +278,7 @@ static void apply_rules(const struct dc_prune_policy *k, const struct dc_catalog
         const struct dc_backup *b = s->backups[i];
 
         s->items[i].partial = json_array_size(b->missing) > 0;
+        s->items[i].degraded = b->losses != 0;
         s->items[i].maybe_damaged =
             !dc_backup_is_good(c, b) || (b->is_archived && !has_later_good);
         has_later_good |= !s->items[i].maybe_damaged && b->state == DC_BACKUP_COMPLETE;

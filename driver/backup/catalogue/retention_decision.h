@@ -42,6 +42,11 @@ struct dc_prune_policy {
      * full backup is due.
      */
     bool is_owner;
+    /*
+     * Decide as if the later backups had been verified. This shows what would be deleted, and
+     * must not be used to delete it.
+     */
+    bool assumes_verified;
     int64_t now_s;
 };
 
@@ -53,9 +58,19 @@ int dc_catalogue_apply_retention(const struct dc_prune_policy *k, struct dc_cata
                                  struct dc_err *err);
 
 /*
- * Returns whether the backup is owned and has no known problem, so that it can replace another.
+ * After dc_catalogue_apply_retention(), returns a backup that has to be verified so
+ * that a verified copy of each expired backup's volumes remains, or NULL.
  */
+struct dc_backup *dc_catalogue_find_backup_to_verify(const struct dc_catalogue *c);
+
+/* Returns whether the backup is owned and has no known problem. */
 bool dc_backup_is_owned_and_good(const struct dc_catalogue *c, const struct dc_backup *b);
+/*
+ * Returns whether `later` is sound enough to replace b. A degraded backup replaces only one that
+ * is degraded too, or has a problem.
+ */
+bool dc_backup_can_replace(const struct dc_catalogue *c, const struct dc_backup *later,
+                           const struct dc_backup *b);
 /*
  * Returns a new array of the volumes for which b is the last backup, because no healthy, owned
  * backup holds a later state of their data. Returns NULL if out of memory.
@@ -69,8 +84,9 @@ json_t *dc_backup_list_last_copies(const struct dc_catalogue *c, const struct dc
 bool dc_backup_is_outlived(const struct dc_catalogue *c, const struct dc_backup *b,
                            int64_t by_s);
 
-#define DC_OUTDATED_NEEDED    "needed by a later one"
-#define DC_OUTDATED_LAST_COPY "last copy of a volume"
+#define DC_OUTDATED_NEEDED        "needed by a later one"
+#define DC_OUTDATED_LAST_COPY     "last copy of a volume"
+#define DC_OUTDATED_LAST_VERIFIED "last verified"
 /*
  * Returns whether any remaining backup depends on b. The store may refuse a deletion, so check
  * this before each one, going from newest to oldest.

@@ -7,6 +7,7 @@
 #include "base/text/secret_text.h"
 #include "catalogue/adoption.h"
 #include "catalogue/choose_backup.h"
+#include "chain/losses.h"
 #include "node/tasks/tasks.h"
 #include "rpc/msg.h"
 
@@ -38,7 +39,8 @@ static int find_named(struct dc_catalogue *c, const char *name, struct dc_backup
         return -1;
     if (!b->has_manifests)
         return dc_fail(err, DC_CORRUPT, 0, DC_BACKUP_NO_MANIFESTS);
-    if (b->state == DC_BACKUP_DAMAGED || b->state == DC_BACKUP_NEEDS_KEY)
+    if (b->state == DC_BACKUP_DAMAGED || b->state == DC_BACKUP_NEEDS_KEY ||
+        b->state == DC_BACKUP_NEWER)
         return dc_fail(err, b->state == DC_BACKUP_DAMAGED ? DC_CORRUPT : DC_PRECONDITION, 0,
                        "%s", b->problem);
     *ret = b;
@@ -67,6 +69,7 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
     struct dc_backup *b = NULL;
     struct dc_err why = {0};
     const char *compression;
+    char losses[DC_LOSSES_TEXT];
 
     if (!req->name[0] && (!req->schedule[0] || !req->volume[0]))
         return dc_fail(err, DC_BAD_INPUT, 0, "expected a name, or a schedule and a volume");
@@ -85,6 +88,7 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
     if (dc_catalogue_load_manifests(&c, b, &text, err) != 0 ||
         dc_catalogue_detect_compression(&c, b, &compression, err) != 0 ||
         dc_msg_text(&to->manifests, text, err) != 0 ||
+        dc_msg_text(&to->losses, dc_losses_format(b->losses, losses), err) != 0 ||
         dc_msg_text(&to->volume, req->volume, err) != 0 ||
         dc_msg_text(&to->latest, dc_catalogue_latest(&c, &wish), err) != 0 ||
         dc_msg_text(&to->compression, compression, err) != 0)
@@ -104,7 +108,7 @@ static int add_adopted(const struct dc_catalogue *c, const struct dc_backup *b,
     Decant__V1alpha1__AdoptedBackup *m =
         dc_msg_new(&decant__v1alpha1__adopted_backup__descriptor);
     dc_autojson json_t *last_copies = dc_backup_list_last_copies(c, b);
-    const bool is_bad = dc_backup_describe_damage(b)[0] || b->verdict.is_suspect;
+    const bool is_bad = dc_backup_describe_damage(b)[0] || b->verdict.is_suspect || b->is_newer;
 
     if (m)
         to->backups[to->n_backups++] = m; /* Counted entries are freed with the reply. */

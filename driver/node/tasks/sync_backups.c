@@ -18,6 +18,7 @@
 #include "catalogue/prune.h"
 #include "catalogue/read_cache.h"
 #include "chain/backup_names.h"
+#include "chain/losses.h"
 #include "node/tasks/backups.h"
 #include "node/tasks/tasks.h"
 #include "rpc/fill_error.h"
@@ -142,7 +143,7 @@ static int compare_known(struct sync *s, struct dc_backup *b, struct dc_err *err
         return 0;
     if (!b->is_ours)
         set_backup_text(s->disowned, b, "it has another owner");
-    if (b->has_manifests)
+    if (b->has_manifests || b->is_newer)
         return 0;
     b->is_incremental = known->continues;
     if (b->objects)
@@ -262,7 +263,7 @@ static int sync_verdict(struct sync *s, struct dc_backup *b, struct dc_err *err)
     const struct dc_store_directory directory = dc_catalogue_directory(&s->c, b);
     struct dc_verdict *v = &b->verdict;
 
-    if (!known || known->drill_time < v->tried_s)
+    if (!known || known->drill_time < v->tried_s || b->is_newer)
         return 0;
     if (known->drill_time > v->tried_s) {
         *v = (struct dc_verdict){.tried_s = known->drill_time,
@@ -287,7 +288,7 @@ static bool is_outdated(const struct dc_backup *b)
 
 /*
  * Applies the retention rules. Other owners' backups are read only if something is to be
- * deleted, because they may depend on it.
+ * deleted, because they may depend on it. A full one of this schedule may be in a newer format.
  */
 static int apply_retention(struct sync *s, struct dc_err *err)
 {
@@ -300,7 +301,9 @@ static int apply_retention(struct sync *s, struct dc_err *err)
     if (!has_outdated)
         return 0;
     dc_catalogue_foreach (&s->c, b)
-        if ((b->is_incremental || !b->has_manifests) && dc_catalogue_read(&s->c, b, err) != 0)
+        if ((b->is_incremental || !b->has_manifests ||
+             dc_backup_is_of_schedule(b->name, s->req->schedule)) &&
+            dc_catalogue_read(&s->c, b, err) != 0)
             return -1;
     dc_catalogue_sort(&s->c);
     return dc_catalogue_apply_retention(&s->keeping, &s->c, err);
@@ -399,6 +402,8 @@ static int delete_outdated(struct sync *s, struct dc_err *err)
 
 static const char *describe_access(const struct dc_backup *b)
 {
+    if (b->is_newer)
+        return "Newer";
     if (b->state == DC_BACKUP_NEEDS_KEY)
         return "KeyMissing";
     return b->is_archived ? "Archived" : b->state == DC_BACKUP_UNREADABLE ? "Refused" : "";
@@ -421,6 +426,7 @@ static int describe_backup(const struct sync *s, const struct dc_backup *b,
 {
     dc_autojson json_t *last_copies = dc_backup_list_last_copies(&s->c, b);
     const char *periods[DC_PERIODS];
+    char losses[DC_LOSSES_TEXT];
     size_t n = 0;
 
     if (begin_backup(
@@ -435,6 +441,8 @@ static int describe_backup(const struct sync *s, const struct dc_backup *b,
     m->drill_time = b->verdict.tried_s;
     m->restore_time = b->verdict.restored_s;
     m->suspect = b->verdict.is_suspect;
+    m->is_last_verified =
+        b->keep_reason && strcmp(b->keep_reason, DC_OUTDATED_LAST_VERIFIED) == 0;
     for (unsigned period = 0; period < DC_PERIODS; period++)
         if (b->periods & 1u << period)
             periods[n++] = dc_retention_reason(period);
@@ -442,6 +450,7 @@ static int describe_backup(const struct sync *s, const struct dc_backup *b,
             0 ||
         dc_msg_text(&m->damage, dc_backup_describe_damage(b), err) != 0 ||
         dc_msg_text(&m->hold, get_backup_text(s->holds, b, ""), err) != 0 ||
+        dc_msg_text(&m->losses, dc_losses_format(b->losses, losses), err) != 0 ||
         dc_msg_text(&m->key, b->key, err) != 0 ||
         dc_msg_text(&m->access, describe_access(b), err) != 0 ||
         dc_msg_texts(periods, n, &m->n_kept_as, &m->kept_as, err) != 0 ||

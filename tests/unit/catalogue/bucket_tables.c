@@ -160,7 +160,8 @@ static void put_volume(const struct new_backup *n)
     assert_int_equal(dc_chain_index_write(&index, &text, &err), 0);
     put_object(n, n->data, "", zeros, sizeof zeros);
     put_object(n, n->volume, DC_BACKUP_ETAGS, etags, strlen(etags));
-    put_document(n, n->volume, DC_CHAIN_ENDING, DC_AGE_INDEX, text.data);
+    put_document(n, n->volume, DC_CHAIN_ENDING, DC_AGE_INDEX,
+                 bucket_get(n->bucket, "index", text.data));
 }
 
 static void put_backup(struct bucket *b, const char *name, const char *base, bool is_pushed)

@@ -14,7 +14,7 @@
  *   fail OP GLOB KIND       fail these requests; with the kind OK, silently ignore them
  *   KEY=VALUE, KEY          a setting for later steps or for the test's action
  *
- * Later steps use the settings owner, volume, blocks, encrypted and versions. The action's
+ * Later steps use the settings owner, volume, blocks, index, encrypted and versions. The action's
  * directory uses key and oldest. Mon to Fri stand for the names of a schedule's backups.
  *
  * Each row runs again with each request timing out, which must end the action with that error

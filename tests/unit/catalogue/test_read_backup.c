@@ -167,6 +167,39 @@ static const struct bucket_row only_an_intact_backup_is_good[] = {
      "damaged needs=Mon"},
 };
 
+#define IMPORT_OF(version) \
+    "edit Tue" MANIFESTS " kind|apiVersion: populator.cdi.kubevirt.io/" version "\nkind"
+#define NEWER "newer needs=Mon needs=unknown"
+
+static const struct bucket_row an_unknown_version_is_newer[] = {
+    {"the index", "edit Tue" INDEX " chain 2|chain 4; problem=newer format",
+     NEWER " UNSUPPORTED"},
+    {"an index of version 10", "put Tue" INDEX " decant-chain 10\n", NEWER " UNSUPPORTED"},
+    {"an index that is cut short", "put Tue" INDEX " decant-chain 3", "damaged needs=Mon"},
+    {"the index's encryption", "put Tue" INDEX " age-encryption.org/v2\n",
+     NEWER " UNSUPPORTED"},
+    {"an encrypted index", "encrypted; index=decant-chain 4\n; export Wed; " WITH_KEY,
+     "newer needs=unknown names-key UNSUPPORTED"},
+    {"the manifests", IMPORT_OF("v2"), NEWER " UNSUPPORTED"},
+    {"manifests of this version", IMPORT_OF("v1alpha1"), "complete good needs=Mon"},
+    {"their encryption", "put Tue" MANIFESTS " age-encryption.org/v2\n", NEWER " UNSUPPORTED"},
+    {"empty manifests", "put Tue" MANIFESTS, "damaged needs=Mon"},
+    {"the marker", "edit Tue" OWNER " owner 1|owner 2", NEWER " unowned"},
+    {"the marker, and an object is missing", "edit Tue" OWNER " owner 1|owner 2; erase Mon/*",
+     NEWER " unowned UNSUPPORTED"},
+    {"the test result", "put Tue" DRILL " decant-drill 2\ndamage x\nend\n", NEWER},
+    {"the ETag list of a lost index", "erase Tue" INDEX "; edit Tue" ETAGS " etags 1|etags 2",
+     "newer needs=unknown UNSUPPORTED"},
+};
+
+static const struct bucket_row a_loss_degrades_a_backup[] = {
+    {"a skipped hook", MARKER_LINES("indications Online,HooksNotAllowed"),
+     "degraded good needs=Mon"},
+    {"no loss", MARKER_LINES("indications Online"), "complete good needs=Mon"},
+    {"it is partial too", MARKER_LINES("indications LiveFiles") "; " LACKS("a"),
+     "partial good needs=Mon missing=a"},
+};
+
 static const struct bucket_row an_outage_is_an_error[] = {
     {"three server errors",
      "export Wed; fail read Tue/disk.* REMOTE; fail read Mon" INDEX " REMOTE", "error=REMOTE"},
@@ -338,6 +371,9 @@ static int read_with_cache(struct bucket *b, struct dc_err *err)
 static const struct bucket_row the_cache_hides_no_change[] = {
     {"nothing changes", "count-reads", "complete good needs=Mon reads=0"},
     {"memory runs out", "low-memory", "complete good needs=Mon"},
+    {"losses are cached", "count-reads; " MARKER_LINES("indications LiveFiles"),
+     "degraded good needs=Mon reads=0"},
+    {"a newer marker is not forgotten", "edit Tue" OWNER " owner 1|owner 2", NEWER " unowned"},
     {"the base is deleted", "then=erase Mon/*", "damaged needs=Mon"},
     {"the base is truncated", "then=size Mon/disk.zst 1", "damaged needs=Mon"},
     {"the index is replaced", "then=put Tue" INDEX " junk", "damaged needs=Mon"},
@@ -456,6 +492,8 @@ int main(void)
     static const struct bucket_table tables[] = {
         BUCKET_TABLE(unknown_dependencies_never_count_as_none, CHAIN, describe_state),
         BUCKET_TABLE(only_an_intact_backup_is_good, CHAIN, describe_state),
+        BUCKET_TABLE(an_unknown_version_is_newer, CHAIN, describe_state),
+        BUCKET_TABLE(a_loss_degrades_a_backup, CHAIN, describe_state),
         BUCKET_TABLE(an_outage_is_an_error, CHAIN, describe_state),
         BUCKET_TABLE(a_missing_key_is_not_damage, "encrypted", describe_state),
         BUCKET_TABLE(a_push_is_owned_only_through_its_markers, "push Mon; push Tue Mon",

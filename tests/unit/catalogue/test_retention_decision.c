@@ -22,7 +22,8 @@ enum { MOST = 16, DAY = 86400 };
  *   ^  archived               _  unfinished           @  of another owner
  *   :  not read               /  deleted              0  began empty
  *   $  has an owner marker    &  has no record        |  shares no blocks
- *   >  needs the backup Z     +  of another schedule
+ *   >  needs the backup Z     +  of another schedule   <  degraded
+ *   =  verified             )  newer
  */
 static void add_trait(struct dc_backup *b, char trait)
 {
@@ -51,6 +52,12 @@ static void add_trait(struct dc_backup *b, char trait)
     if (trait == '+')
         b->name = "W-19700102-000000";
     b->verdict.is_suspect |= trait == '~';
+    b->losses |= trait == '<';
+    b->verdict.restored_s |= trait == '=';
+    b->is_newer |= trait == ')';
+    b->needs_unknown |= trait == ')';
+    if (trait == '!')
+        b->problem[0] = trait;
     b->held |= trait == '*';
     b->is_archived |= trait == '^';
     b->has_manifests &= trait != '_';
@@ -154,6 +161,22 @@ static void owners_and_prune_agree(void **state)
         {"only partial backups", 1, "A-B-", "B"},
         {"another owner's backup is not one of the last two", 2, "ABC@", "ABC"},
         {"a suspect backup is not one of the last two", 2, "ABC~D", "BCD"},
+        {"degraded backups displace no good one", 2, "ABCD<E<F<", "BCEF"},
+        {"degraded backups expire", 1, "A<B<C<", "C"},
+        {"a good backup replaces a degraded one", 1, "A<B", "B"},
+        {"a damaged backup awaits a good one", 1, "A!B<", "AB"},
+        {"a volume's last good copy", 1, "AB<C.", "ABC"},
+        {"a damaged copy is not the last good one", 1, "A!B<C.", "BC"},
+        {"a newer backup keeps all earlier ones", 1, "AB)CD", "ABD"},
+        {"a newer backup does not count", 1, "AB)C)", "ABC"},
+        {"the last verified backup", 1, "A=B=CD", "BD"},
+        {"it keeps its base", 1, "Ab=CD", "AbD"},
+        {"a kept backup is verified", 2, "A=B=C", "BC"},
+        {"the later verified backup is damaged", 1, "A=B=?C", "AC"},
+        {"the later verified backup is degraded", 1, "A=B=<C", "ABC"},
+        {"the later verified backup lacks a volume", 1, "A=BC.=", "ABC"},
+        {"the later verified backup is archived", 1, "A=B=^C", "BC"},
+        {"a verified backup has failed since", 1, "A=?B", "B"},
     };
 
     (void)state;
@@ -195,6 +218,8 @@ static void a_selected_backup_is_deleted_unless_it_is_protected(void **state)
         {"it is the last good copy", "ABC!", "ABC"},
         {"its key is missing", "AB#C", "ABC"},
         {"it may be being written", "AB_C", "ABC"},
+        {"it is newer", "AB)C", "ABC"},
+        {"it is the last verified one", "AB=C", "AC"},
     };
 
     (void)state;
@@ -204,6 +229,34 @@ static void a_selected_backup_is_deleted_unless_it_is_protected(void **state)
     }
     check_row(&(struct dc_prune_policy){.selected = "B", .volumes_to_forget = {both, 2}}, "AB",
               "A");
+}
+
+static void what_replaces_an_expired_backup_is_verified_first(void **state)
+{
+    static const struct {
+        const char *name;
+        const char *stored, *next;
+    } rows[] = {
+        {"nothing expires", "Ab", ""},
+        {"the latest", "ABC", "C"},
+        {"it replaces a verified one", "A=B", "B"},
+        {"the latest is damaged", "ABC?", "B"},
+        {"the latest is archived", "ABC^", "B"},
+        {"the latest is verified", "ABC=", ""},
+        {"the last copy of a volume", "ABC.=", "B"},
+        {"only a damaged backup expires", "A!B", ""},
+    };
+    const struct dc_prune_policy k = {.rules.last = 1, .assumes_verified = true};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
+
+        print_message("%s\n", rows[i].name);
+        assert_int_equal(dc_catalogue_apply_retention(&k, &c, &(struct dc_err){0}), 0);
+        const struct dc_backup *next = dc_catalogue_find_backup_to_verify(&c);
+        assert_string_equal(next ? next->name : "", rows[i].next);
+    }
 }
 
 static void only_the_owner_knows_what_is_written_or_read(void **state)
@@ -373,6 +426,8 @@ static void a_last_copy_expires_only_after_a_complete_backup(void **state)
     check_row(&k, "AB.C-", "ABC");
     check_row(&k, "AB.C.?", "ABC");
     check_row(&k, "AB.C.@", "ABC");
+    check_row(&k, "AB.C.<", "ABC");
+    check_row(&k, "A<B.<C.<", "C");
 }
 
 static void a_wrong_clock_in_an_earlier_backup_expires_nothing(void **state)
@@ -405,6 +460,7 @@ int main(void)
         cmocka_unit_test(owners_and_prune_agree),
         cmocka_unit_test(people_can_let_more_go),
         cmocka_unit_test(a_selected_backup_is_deleted_unless_it_is_protected),
+        cmocka_unit_test(what_replaces_an_expired_backup_is_verified_first),
         cmocka_unit_test(only_the_owner_knows_what_is_written_or_read),
         cmocka_unit_test(an_unfinished_backup_is_pruned_after_a_silent_day),
         cmocka_unit_test(a_base_is_needed_until_its_dependants_are_gone),

@@ -71,8 +71,13 @@ static void add_response(struct bucket *b, const response *r)
 {
     for (size_t i = 0; i < r->n_backups; i++) {
         const Decant__V1alpha1__Backup *each = r->backups[i];
-        const char *const remarks[] = {each->hold, each->access, each->outdated, each->damage,
-                                       each->suspect ? "suspect" : ""};
+        const char *const remarks[] = {each->hold,
+                                       each->access,
+                                       each->outdated,
+                                       each->damage,
+                                       each->suspect ? "suspect" : "",
+                                       each->losses,
+                                       each->is_last_verified ? "last verified" : ""};
 
         for (size_t k = 0; k < DC_LEN(remarks); k++)
             bucket_add(b, remarks[k][0], "%s(%.*s)", each->name, (int)strcspn(remarks[k], ";"),
@@ -142,8 +147,8 @@ static const struct bucket_row a_backup_is_deleted_only_if_a_good_one_replaces_i
      "left=Mon,Tue,Wed"},
     {"another owner's backup is denied", "owner=them; export Wed Mon; fail read Wed/* DENIED",
      "left=Mon,Tue,Wed"},
-    {"another owner's full backup is not read",
-     "owner=them; export Wed; fail read Wed" INDEX " INTERNAL", "left=Tue,Wed"},
+    {"another schedule's full backup is not read",
+     "owner=them; export manual; fail read manual" INDEX " INTERNAL", "left=Tue,manual"},
     {"nor is any while nothing is outdated",
      "keep=2; owner=them; export Wed Mon; fail read Wed" INDEX " INTERNAL", "left=Mon,Tue,Wed"},
     {"the three latest bypass the cache", FIVE_CACHED, "reads=6 left=Mon,Tue,Wed,Thu,Fri"},
@@ -191,6 +196,32 @@ static const struct bucket_row the_latest_test_restore_counts[] = {
     {"nothing is stored without manifests",
      "tested=4; fail write * DENIED; erase Tue" MANIFESTS,
      "Tue(its manifests are not in the bucket) left=Mon,Tue"},
+};
+
+#define NEWER_INDEX(name) "put " name INDEX " decant-chain 4\n"
+#define LIVE(name)        "edit " name OWNER " \nend|\nindications LiveFiles\nend"
+#define VERIFIED(name)    DRILLED(name, "restored 5\nsuspect 0")
+
+static const struct bucket_row a_newer_backup_stays_with_all_earlier_ones[] = {
+    {"its index is newer", NEWER_INDEX("Tue"), "Tue(Newer) left=Mon,Tue,Thu"},
+    {"it is the latest", NEWER_INDEX("Thu"), "Thu(Newer) left=Mon,Tue,Wed,Thu"},
+    {"it is another owner's", "owner=them; export Tue; " NEWER_INDEX("Tue"),
+     "left=Mon,Tue,Thu"},
+    {"its marker is newer", "edit Tue" OWNER " owner 1|owner 2", "left=Mon,Tue,Thu"},
+    {"it has no manifests that we know",
+     "known=Tue; edit Tue" OWNER " owner 1|owner 2; erase Tue" MANIFESTS,
+     "unfinished=Tue left=Mon,Tue,Thu"},
+    {"its record is not overwritten",
+     "known=Tue; tested=6; fail write * DENIED; put Tue" DRILL " decant-drill 2\n",
+     "Tue(Newer) left=Mon,Tue,Thu"},
+};
+
+static const struct bucket_row a_lesser_backup_replaces_no_better_one[] = {
+    {"the later ones are degraded", "export Wed; " LIVE("Tue") "; " LIVE("Wed"),
+     "Wed(LiveFiles) left=Mon,Wed"},
+    {"all are degraded", LIVE("Mon") "; " LIVE("Tue"), "Tue(LiveFiles) left=Tue"},
+    {"only the earlier one is verified", VERIFIED("Mon"), "Mon(last verified) left=Mon,Tue"},
+    {"both are verified", VERIFIED("Mon") "; " VERIFIED("Tue"), "left=Tue"},
 };
 
 static const struct bucket_row a_hold_lasts_until_it_is_released[] = {
@@ -256,6 +287,9 @@ int main(void)
         BUCKET_TABLE(a_backup_is_deleted_only_if_a_good_one_replaces_it, TWO_BACKUPS,
                      sync_backups),
         BUCKET_TABLE(the_latest_test_restore_counts, TWO_BACKUPS "; known=Tue", sync_backups),
+        BUCKET_TABLE(a_newer_backup_stays_with_all_earlier_ones,
+                     TWO_BACKUPS "; export Wed; export Thu", sync_backups),
+        BUCKET_TABLE(a_lesser_backup_replaces_no_better_one, TWO_BACKUPS, sync_backups),
         BUCKET_TABLE(a_hold_lasts_until_it_is_released, TWO_BACKUPS, sync_backups),
         BUCKET_TABLE(a_backup_that_remains_is_not_reported_as_deleted, "versions; " TWO_BACKUPS,
                      sync_backups),

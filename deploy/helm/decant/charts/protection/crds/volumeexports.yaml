@@ -283,14 +283,18 @@ spec:
                     Related objects to back up with the workload: the Services that select its pods; the
                     ServiceAccounts, ConfigMaps and Secrets that it references; and the schedule (suspended) with
                     its VolumeExport. You can change this field, but need permission to read the objects that you
-                    add. Applies only to a WorkloadSnapshot with a destination.
+                    add. Applies only to a WorkloadSnapshot with a destination. Default for a new VolumeExport:
+                    Services, ServiceAccounts and ConfigMaps, and Secrets if the backup is encrypted. An empty list
+                    includes nothing.
                 acceptedLosses:
                   type: array
                   maxItems: 16
-                  items: &loss {type: string, maxLength: 64}
+                  items:
+                    type: string
+                    enum: [HooksNotAllowed, PreHookFailed, QuiesceTimeout, SeparateSnapshots, LiveFiles, MetadataNotPreserved, UntestedStorage, NotRestorable, ObjectsMissing, FilesOmitted]
                   description: >-
-                    Names of losses, such as ObjectsMissing or FilesOmitted, that neither fail the export nor degrade
-                    its backups. You can change this field. Backups that are already stored are not affected.
+                    Losses that neither fail this export nor degrade its backups, in addition to those that its
+                    WorkloadSnapshot accepts. You can change this field. Stored backups are not affected.
                 drill:
                   type: object
                   x-kubernetes-validations:
@@ -441,7 +445,7 @@ spec:
                     losses: &losses
                       type: array
                       maxItems: 16
-                      items: *loss
+                      items: {type: string, maxLength: 64}
                       description: >-
                         Losses that were not accepted, such as HooksNotAllowed. If there are any, the backup is
                         degraded: you can restore it, but it does not count as protection or replace a good backup.
@@ -556,6 +560,35 @@ spec:
                   maxItems: 16
                   items: {type: string, maxLength: 36}
                   description: The value of spec.adoptFrom, once those backups have been adopted.
+                appliedRetention:
+                  type: object
+                  description: For internal use. The rules by which backups are deleted, until stricter ones take effect.
+                  properties:
+                    generation: {type: integer, format: int64, description: The generation in which these rules were first seen.}
+                    spec:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      description: The fields of the spec that determine which backups expire.
+                pendingDeletion:
+                  type: object
+                  description: >-
+                    Set for a day after the retention rules were tightened or backups were adopted, if that makes
+                    backups expire. Meanwhile, no backup is deleted.
+                  properties:
+                    time: {type: string, format: date-time, description: When deletion resumes.}
+                    backups:
+                      type: array
+                      maxItems: 1100
+                      items: {type: string, maxLength: 253}
+                      description: The backups that no rule keeps. Each is deleted once no other backup depends on it.
+                    confirmation:
+                      type: string
+                      maxLength: 64
+                      description: To resume deletion at once, set the annotation protection.decant.dev/confirm-deletion to this value.
+                urlOwner:
+                  type: string
+                  maxLength: 64
+                  description: For internal use. This export's UID, once it has owned the url. It then never takes the url from another export.
                 replacedOwner:
                   type: string
                   maxLength: 64
@@ -596,11 +629,14 @@ spec:
                       key: {type: string, maxLength: 12, description: First characters of the public key with which the backup is encrypted.}
                       access:
                         type: string
-                        enum: [KeyMissing, Archived, Refused]
+                        enum: [KeyMissing, Archived, Refused, Newer]
                         description: >-
                           Set if the backup cannot be read. KeyMissing: its key is not in the Secret. Archived: its
                           objects must first be restored from archive storage. Refused: the store denies access to
-                          them.
+                          them. Newer: a later version of Decant wrote it, so it and all earlier backups are kept.
+                      lastVerified:
+                        type: boolean
+                        description: True if the backup is kept only until a drill has restored a later one.
                       outdated: {type: string, maxLength: 300, description: "Why the backup has not been deleted yet, although no retention rule keeps it."}
                       suspect:
                         type: boolean
