@@ -56,11 +56,15 @@ static void the_url_is_taken_only_from_an_export_that_is_gone(void **state)
         {"no owner is known", "uid=''", ""},
         {"the owner exists", "u.kind=VolumeExport", ""},
         {"the owner is being deleted", "u.kind=VolumeExport u" DELETING, "replace"},
-        {"this owner was replaced before", "e.status.replacedOwner=u", ""},
+        {"the url was taken from this export", "e.status.urlOwner=e", ""},
+        {"its status is a copy of another's", "e.status.urlOwner=u e.status.snapshots=[{}]",
+         "replace"},
+        {"0.6.0 has stored a backup", "e.status.snapshots=[{}]", ""},
+        {"0.6.0 has replaced an owner", "e.status.replacedOwner=x", ""},
     };
 
     (void)state;
-    scene_check("uid=u e.status.replacedOwner=x", rows, DC_LEN(rows), judge_owner);
+    scene_check("uid=u e.kind=VolumeExport", rows, DC_LEN(rows), judge_owner);
 }
 
 #define TEXT(field)   .field = dc_json_text_or_empty(s->objects, #field)

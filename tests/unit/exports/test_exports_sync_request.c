@@ -20,7 +20,9 @@ static bool build_request(struct scene *s, struct dc_ex_sync_request *r)
                                        .writing = dc_json_text_or_empty(s->objects, "writing"),
                                        .is_refused = dc_json_bool(s->objects, "refused"),
                                        .owns_url = dc_json_bool(s->objects, "owns"),
-                                       .may_delete = dc_json_bool(s->objects, "deletes")};
+                                       .may_delete = dc_json_bool(s->objects, "deletes"),
+                                       .is_retention_applied =
+                                           !dc_json_bool(s->objects, "waits")};
 
     s->view->wall_ms = dc_json_int(s->objects, "now") * 1000;
     return dc_ex_build_sync_request(&sync, dc_json_at(sync.export, "status"), r);
@@ -89,6 +91,9 @@ static void the_request_has_every_reason_to_keep_a_backup(void **state)
     static const struct scene_case rows[] = {
         {"the default request", "", "e VolumeExport n/e db a 0:0"},
         {"deletion is allowed", "deletes=true", "+deletes"},
+        {"stricter rules are not in force yet", "deletes=true waits=true", ""},
+        {"an adoption deletes nothing", "deletes=true " ADOPTS,
+         "+has_only_adopted +adopt_from=u +pending"},
         {"a backup is being written", "writing=b", "+writing=b"},
         {"that backup was refused", "writing=b refused=true", ""},
         {"a drill is running", "drill.running.backup=a", "+in_use=a"},

@@ -153,9 +153,10 @@ json_t *dc_ex_build_child_export(const json_t *export, const char *snapshot)
     json_t *metadata =
         dc_ex_owned_metadata(export, format_child_name(export, snapshot, name), NULL);
     json_t *source = json_pack("{ss ss}", "kind", "WorkloadSnapshot", "name", snapshot);
-    json_t *spec = json_pack("{so so sO* ss}", "source", source, "destination",
+    json_t *spec = json_pack("{so so sO* sO* ss}", "source", source, "destination",
                              make_destination(export, snapshot), "include",
-                             dc_json_at(export, "spec.include"), "ttlDuration", "168h");
+                             dc_json_at(export, "spec.include"), "acceptedLosses",
+                             dc_json_at(export, "spec.acceptedLosses"), "ttlDuration", "168h");
 
     return dc_assemble_object(DC_KUBE_VOLUMEEXPORT, metadata, spec);
 }
@@ -318,18 +319,18 @@ static json_t *build_backup_entry(const json_t *export, const json_t *child)
 {
     const json_t *push = dc_json_at(child, "status.push");
 
-    return json_pack("{sO sO* sO* sO* sO* sO* sO* sO* sO* sO* so* so}", "name",
-                     dc_json_at(child, "spec.source.name"), "changesSince",
-                     dc_json_at(child, "spec.destination.changesSince"), "manifests",
-                     json_object_get(push, "manifests"), "storedBytes",
-                     json_object_get(push, "storedBytes"), "captureTime",
-                     dc_json_at(export, "status.storing.captureTime"), "startTime",
-                     dc_json_at(child, "metadata.creationTimestamp"), "completionTime",
-                     json_object_get(push, "completionTime"), "lockedUntil",
-                     json_object_get(push, "lockedUntil"), "schedule",
-                     dc_json_at(export, "status.storing.schedule"), "missingVolumes",
-                     json_object_get(push, "missingVolumes"), "leftOut",
-                     describe_left_out(child), "lastCopyOf", list_volumes(child));
+    return json_pack(
+        "{sO sO* sO* sO* sO* sO* sO* sO* sO* sO* sO* so* so}", "name",
+        dc_json_at(child, "spec.source.name"), "changesSince",
+        dc_json_at(child, "spec.destination.changesSince"), "manifests",
+        json_object_get(push, "manifests"), "storedBytes", json_object_get(push, "storedBytes"),
+        "captureTime", dc_json_at(export, "status.storing.captureTime"), "startTime",
+        dc_json_at(child, "metadata.creationTimestamp"), "completionTime",
+        json_object_get(push, "completionTime"), "lockedUntil",
+        json_object_get(push, "lockedUntil"), "schedule",
+        dc_json_at(export, "status.storing.schedule"), "missingVolumes",
+        json_object_get(push, "missingVolumes"), "losses", json_object_get(push, "losses"),
+        "leftOut", describe_left_out(child), "lastCopyOf", list_volumes(child));
 }
 
 size_t dc_ex_list_limit(const json_t *export)

@@ -4,7 +4,7 @@
  * status.snapshots.
  *
  * A chain is a full backup and the incremental backups after it, each of which may depend on
- * all earlier ones. A backup is complete unless its snapshot omitted a PVC.
+ * all earlier ones. A backup is complete unless it lacks a PVC or is degraded.
  *
  * Times are Unix seconds. Unless stated otherwise, a NULL result means out of memory.
  */

@@ -14,6 +14,7 @@
 #include "exports/backups/drill_record.h"
 #include "exports/bucket_layout.h"
 #include "recovery/volumes.h"
+#include "shared/volumes/snapshot_losses.h"
 
 #define TEXT_SIZE 1000
 /* Kept short, because the status may list over a thousand backups. */
@@ -82,6 +83,10 @@ static bool add_entry(const json_t *export, const Decant__V1alpha1__Backup *b, j
     if (b->n_missing_volumes > json_array_size(json_object_get(entry, "missingVolumes")))
         set_field(entry, "missingVolumes",
                   build_name_array(b->missing_volumes, b->n_missing_volumes));
+    /* Losses never change, but an agent reports none while it cannot read the manifests. */
+    if (b->losses[0])
+        set_field(entry, "losses", dc_losses_to_json(dc_losses_parse(b->losses)));
+    set_field(entry, "lastVerified", b->is_last_verified ? json_true() : NULL);
     set_field(entry, "lastCopyOf", build_name_array(b->last_copy_of, b->n_last_copy_of));
     set_field(entry, "keptAs", build_name_array(b->kept_as, b->n_kept_as));
     set_field(entry, "hold", build_printable_string(b->hold));
@@ -157,6 +162,7 @@ static bool has_problem(const json_t *entry, enum dc_ex_harm harm)
     if (harm == DC_EX_HARM_DAMAGE)
         return dc_json_str(entry, "damage") && !dc_json_str(entry, "outdated");
     return harm == DC_EX_HARM_LOSS ||
+           (harm == DC_EX_HARM_REFUSAL && dc_json_text_is(entry, "access", "Newer")) ||
            dc_json_text_is(entry, "access", harm == DC_EX_HARM_KEY ? "KeyMissing" : "Refused");
 }
 
@@ -207,6 +213,13 @@ static const char *describe_backup_problem(const json_t *export, const json_t *s
     }
     if (dc_ex_count_backups_with_problem(export, status, DC_EX_HARM_REFUSAL, &name) == 0)
         return NULL;
+    if (dc_json_text_is(dc_json_find(list, "name", name), "access", "Newer")) {
+        (void)snprintf(ret, TEXT_SIZE,
+                       "backup %.253s is in a newer format, so it and all earlier backups are "
+                       "kept. Upgrade Decant to the version that wrote it",
+                       name);
+        return "NewerFormat";
+    }
     (void)snprintf(
         ret, TEXT_SIZE,
         "the store denies access to backup %.253s; kubectl decant backups list shows why",

@@ -44,12 +44,19 @@ void dc_ex_sync_done(struct dc_ex_sync *y)
  */
 static json_t *describe_sync_inputs(const struct dc_ex_syncing *s)
 {
-    return json_pack("{sb sb sI ss sI ss sO*}", "failing", s->cannot_store, "refused",
-                     s->is_refused, "generation",
+    return json_pack("{sb sb sb sI ss sI ss sO*}", "expires", dc_ex_may_expire(s), "failing",
+                     s->cannot_store, "refused", s->is_refused, "generation",
                      (json_int_t)dc_json_int(s->export, "metadata.generation"), "zone", s->zone,
                      "drill", (json_int_t)dc_json_int(s->drill, "id"), "read",
                      dc_json_text_or_empty(s->drill, "running.backup"), "adopted",
                      dc_ex_may_adopt(s) ? dc_json_at(s->export, "spec.adoptFrom") : NULL);
+}
+
+bool dc_ex_sync_is_current(const json_t *export, const struct dc_ex_sync *y)
+{
+    return dc_json_int(y->answered, "generation") ==
+               dc_json_int(export, "metadata.generation") &&
+           !y->deletion_deferred && y->due_s > 0;
 }
 
 bool dc_ex_sync_is_due(const struct dc_ex_syncing *s)

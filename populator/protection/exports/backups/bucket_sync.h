@@ -53,6 +53,7 @@ struct dc_ex_syncing {
     bool cannot_store;   /* The cause may also make the existing backups unreadable. */
     bool owns_url;
     bool may_delete;
+    bool is_retention_applied; /* The rules of the spec are in force (retention_wait.h). */
 };
 
 void dc_ex_sync_done(struct dc_ex_sync *y);
@@ -62,6 +63,8 @@ void dc_ex_sync_drop_answer(struct dc_ex_sync *y);
 bool dc_ex_sync_handle_response(struct dc_view *v, const json_t *export, struct dc_ex_sync *y,
                                 struct dc_ex_bucket *bucket, struct dc_outcome *out);
 
+/* Returns whether the bucket has been listed since the last backup and change of the spec. */
+bool dc_ex_sync_is_current(const json_t *export, const struct dc_ex_sync *y);
 bool dc_ex_sync_is_due(const struct dc_ex_syncing *s);
 /*
  * Starts a sync of the backups in out->status if one is due, unless `out` already has a

@@ -22,7 +22,9 @@
  */
 #define RETRY_S         INT64_C(3600)
 #define RETRY_DOUBLINGS 10
-#define GRACE_MIN_S     120
+/* The least time between two drills that nobody has scheduled or requested. */
+#define UNASKED_S   (24 * 3600)
+#define GRACE_MIN_S 120
 /* Without spec.drill.timeoutSeconds, a drill fails after this long without progress. */
 #define STALL_HOURS 6
 #define STALL_S     (STALL_HOURS * INT64_C(3600))
@@ -322,7 +324,17 @@ static bool has_new_request(const struct dc_ex_drill *d)
     return request && !dc_json_text_is(d->status, "request", request);
 }
 
-/* Unless drills run only on request, the first one is due as soon as a backup exists. */
+static const char *get_schedule(const struct dc_ex_drill *d)
+{
+    const char *schedule = dc_json_str(d->export, "spec.drill.schedule");
+
+    return schedule ? schedule : DC_SCHEDULE_MANUAL;
+}
+
+/*
+ * Unless drills run only on request, the first one is due as soon as a backup exists. Otherwise,
+ * one also runs when the last verified backup has expired, which would stay forever without it.
+ */
 static int64_t find_due_time(const struct dc_ex_drill *d)
 {
     const int64_t now_s = dc_ex_now(d->view), last_s = dc_time_s(d->status, "startTime");
@@ -332,10 +344,12 @@ static int64_t find_due_time(const struct dc_ex_drill *d)
         return DC_EX_NEVER;
     if (has_new_request(d))
         return now_s;
+    const bool is_manual = strcmp(get_schedule(d), DC_SCHEDULE_MANUAL) == 0;
+    const json_t *awaiting = is_manual ? dc_ex_find_backup_awaiting_drill(d->list) : NULL;
+    if (awaiting && retry_s == 0)
+        return DC_MAX(last_s, dc_time_s(awaiting, "restoreTime")) + UNASKED_S;
     if (last_s == 0)
-        return dc_json_text_is(d->export, "spec.drill.schedule", DC_SCHEDULE_MANUAL)
-                   ? DC_EX_NEVER
-                   : now_s;
+        return is_manual ? DC_EX_NEVER : now_s;
     const int64_t due_s = dc_schedule_due(&d->cron, last_s, now_s);
     return retry_s > 0 ? DC_MIN(due_s, retry_s) : due_s;
 }
@@ -354,9 +368,9 @@ static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome
     const int64_t now_s = dc_ex_now(d->view);
     const json_t *before = dc_json_at(d->export, "status.drill");
     /* dc_schedule_read() accepts @manual only from an object that has a source. */
-    dc_autojson json_t *timed = json_pack("{s{s{} sO sO*}}", "spec", "source", "schedule",
-                                          json_object_get(spec, "schedule"), "timeZone",
-                                          dc_json_at(d->export, "status.timeZone"));
+    dc_autojson json_t *timed =
+        json_pack("{s{s{} ss sO*}}", "spec", "source", "schedule", get_schedule(d), "timeZone",
+                  dc_json_at(d->export, "status.timeZone"));
 
     d->status = before ? json_deep_copy(before)
                        : json_pack("{so}", "enabledTime", dc_ex_format_time(now_s));
@@ -394,7 +408,7 @@ void dc_ex_drill_advance(struct dc_ex_drill *d, struct dc_outcome *out)
 
     d->restored_s = dc_time_s(d->export, "status.lastRestoreTime");
     d->incomplete = !dc_ex_inherit_suspicion(d->list);
-    if (json_object_get(spec, "schedule"))
+    if (json_object_get(spec, "schedule") || dc_ex_find_backup_awaiting_drill(d->list))
         follow_drills(d, spec, out);
     observe_backup(d);
     if (dc_ex_drill_choose_step(d) == DC_EX_DRILL_STEP_NONE)

@@ -89,10 +89,26 @@ const char *dc_ex_next_backup_to_test(const json_t *export, const json_t *list, 
 
         if (dc_time_s(entry, "drillTime") < since_s && !dc_ex_is_acknowledged(export, entry) &&
             !dc_json_str(entry, "outdated") && !dc_json_text_is(entry, "access", "Archived") &&
+            !dc_json_text_is(entry, "access", "Newer") &&
             (!next || should_drill_first(entry, next)))
             next = entry;
     }
     return dc_json_str(next, "name");
+}
+
+const json_t *dc_ex_find_backup_awaiting_drill(const json_t *list)
+{
+    const json_t *latest = json_array_get(list, json_array_size(list) - 1), *entry;
+    size_t i;
+
+    if (!dc_ex_is_trusted(latest) || dc_json_str(latest, "access") ||
+        dc_json_str(latest, "restoreTime") || dc_json_at(latest, "missingVolumes"))
+        return NULL;
+    json_array_foreach (list, i, entry)
+        if (dc_json_bool(entry, "lastVerified") &&
+            (!dc_json_at(latest, "losses") || dc_json_at(entry, "losses")))
+            return entry;
+    return NULL;
 }
 
 /* --- Recording results --- */

@@ -29,11 +29,16 @@ bool dc_ex_is_acknowledged(const json_t *export, const json_t *item);
     "spec.drill.acknowledgedDamage"
 /*
  * Returns the next older backup to test, or NULL. Suspect backups come first, then the least
- * recently read. Skips the latest backup, and those that are outdated, archived, acknowledged
+ * recently read. Skips the latest backup, and those that are outdated, archived, newer, acknowledged
  * or tested since `since_s`.
  */
 const char *dc_ex_next_backup_to_test(const json_t *export, const json_t *list,
                                       int64_t since_s);
+/*
+ * Returns a backup that is kept only as the last verified one, and that a drill of the latest
+ * backup would release; or NULL.
+ */
+const json_t *dc_ex_find_backup_awaiting_drill(const json_t *list);
 
 enum dc_ex_verdict { DC_EX_UNDECIDED, DC_EX_RESTORED, DC_EX_DAMAGED };
 /* Records a drill's result for a backup in the list. `why` describes any damage. */

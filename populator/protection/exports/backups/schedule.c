@@ -19,6 +19,7 @@
 #include "exports/backups/drill.h"
 #include "exports/backups/drill_record.h"
 #include "exports/backups/lock_renewal.h"
+#include "exports/backups/retention_wait.h"
 #include "exports/backups/sync_request.h"
 #include "exports/bucket_layout.h"
 #include "exports/export/bucket_calls.h"
@@ -31,6 +32,7 @@
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/volumes/push_waits.h"
+#include "shared/volumes/snapshot_losses.h"
 
 /*
  * If a status field is still missing CRD_MS after it was written, an outdated CRD has pruned
@@ -222,7 +224,9 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
 {
     const json_t *last = dc_json_find(json_object_get(status, "snapshots"), "name", o->last);
     const char *living = dc_ex_find_living_owner(v, export), *lost = "";
+    char losses[DC_LOSSES_TEXT];
 
+    (void)dc_losses_format(dc_losses_from_json(dc_json_at(last, "losses")), losses);
     (void)dc_ex_count_backups_with_problem(export, status, DC_EX_HARM_LOSS, &lost);
     if (s->renewal.problem[0])
         set_problem(o, text, "LockNotExtended", "%s", s->renewal.problem);
@@ -243,6 +247,15 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
     else if (dc_json_str(last, "damage"))
         set_problem(o, text, "Damaged",
                     "the latest backup is damaged; the next one is a full backup");
+    else if (dc_json_text_is(last, "access", "Newer"))
+        set_problem(o, text, "NewerFormat",
+                    "the latest backup is in a newer format; the next one is a full backup");
+    else if (losses[0] && !o->missing[0])
+        set_problem(o, text, "Degraded",
+                    "the latest backup, %s, is degraded (%s), and replaces no complete backup. "
+                    "Its WorkloadSnapshot reports the cause" DC_ACCEPT_ADVICE
+                    "kubectl decant schedule %s --accept-loss %s -n %s",
+                    o->last, losses, dc_ex_source_name(export), losses, dc_namespace(export));
 }
 
 /*
@@ -306,12 +319,14 @@ static json_t *begin_status(const json_t *export, const json_t *schedule, const 
 
     if (!dc_ex_add_stored_backup(export, child, list))
         return NULL;
-    json_t *status =
-        json_pack("{ss sO so* so ss* ss*}", "phase", "Scheduled", "snapshots", list,
-                  "lastBackupTime", dc_ex_format_time(dc_ex_last_backup(export, list)),
-                  "backupDeadline", dc_ex_format_time(dc_ex_deadline(export, list, schedule)),
-                  "timeZone", find_time_zone(export, schedule), "replacedOwner",
-                  s->replaced[0] ? s->replaced : dc_json_str(export, "status.replacedOwner"));
+    json_t *status = json_pack(
+        "{ss sO so* so ss* ss* ss*}", "phase", "Scheduled", "snapshots", list, "lastBackupTime",
+        dc_ex_format_time(dc_ex_last_backup(export, list)), "backupDeadline",
+        dc_ex_format_time(dc_ex_deadline(export, list, schedule)), "timeZone",
+        find_time_zone(export, schedule), "urlOwner",
+        s->url != DC_EX_URL_UNKNOWN || dc_ex_has_owned_url(export) ? dc_uid(export) : NULL,
+        "replacedOwner",
+        s->replaced[0] ? s->replaced : dc_json_str(export, "status.replacedOwner"));
     dc_ex_add_bucket_status(export, &s->sync, status);
     return status;
 }
@@ -378,12 +393,20 @@ static void refuse_url(const struct dc_view *v, const json_t *export,
 {
     char mark[TEXT_SIZE], text[TEXT_SIZE];
 
-    (void)snprintf(
-        text, sizeof text,
-        "another %.150s stores snapshots with the same names at this url. Create a "
-        "VolumeExport with another url; or stop the other one, and delete the object "
-        "%.220s there",
-        owner_name[0] ? owner_name : "writer", format_marker_name(export, mark));
+    if (dc_ex_has_owned_url(export))
+        (void)snprintf(text, sizeof text,
+                       "another %.150s has taken over this url, so this export stores and "
+                       "deletes nothing. If the workload "
+                       "has moved there, delete this export. To take the url back, delete the "
+                       "object %.220s there",
+                       owner_name[0] ? owner_name : "writer", format_marker_name(export, mark));
+    else
+        (void)snprintf(
+            text, sizeof text,
+            "another %.150s stores snapshots with the same names at this url. Create a "
+            "VolumeExport with another url; or stop the other one, and delete the object "
+            "%.220s there",
+            owner_name[0] ? owner_name : "writer", format_marker_name(export, mark));
     s->url = DC_EX_URL_UNKNOWN;
     dc_ex_record_failure(&s->failure, v, DC_EX_DIRECTORY_TAKEN, text);
 }
@@ -622,9 +645,11 @@ static void follow_schedule(struct dc_view *v, const json_t *export,
         .drill = drill.status,
         .writing = dc_json_find(list, "name", o.storing) ? "" : o.storing,
         .is_refused = o.child == DC_EX_CHILD_REFUSED,
-        .cannot_store = o.has_backup && (o.failure[0] || lacks_bucket_or_secret(child)),
+        .cannot_store = o.last[0] && (o.failure[0] || lacks_bucket_or_secret(child)),
         .owns_url = s->url != DC_EX_URL_UNKNOWN,
-        .may_delete = dc_ex_may_delete_backups(&o, recovers)};
+        .may_delete = dc_ex_may_delete_backups(&o, recovers),
+        .is_retention_applied =
+            dc_ex_follow_retention(v, export, dc_ex_sync_is_current(export, &s->sync), out)};
     o.awaits_sync =
         !s->sync.failure.reason[0] &&
         (dc_ex_sync_is_due(&sync) || (o.storing[0] && strcmp(o.storing, o.next) != 0));

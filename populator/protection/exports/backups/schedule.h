@@ -12,8 +12,8 @@
  * stuck upload is abandoned for a later snapshot.
  *
  * An owner marker at the URL keeps the backups of different workloads apart. After a disaster,
- * a new VolumeExport takes the marker over, unless its owner exists in this cluster or has
- * taken it back before.
+ * a new VolumeExport takes the marker over, unless its owner exists in this cluster. The later
+ * owner wins: an export that has lost the marker never takes it back.
  */
 #pragma once
 #include <stdbool.h>
@@ -112,6 +112,8 @@ void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_
  */
 enum dc_ex_child dc_ex_classify_child(const json_t *export, const json_t *child,
                                       bool source_exists);
+/* Returns true if the export has reserved its URL at some time. */
+bool dc_ex_has_owned_url(const json_t *export);
 /*
  * Returns true if the export may replace an owner marker that has this UID. `owner` is the
  * VolumeExport with that UID in this cluster, or NULL.

@@ -42,10 +42,20 @@ enum dc_ex_child dc_ex_classify_child(const json_t *export, const json_t *child,
     return dc_json_text_is(ready, "reason", "Copying") ? DC_EX_CHILD_WORKS : DC_EX_CHILD_FAILS;
 }
 
+bool dc_ex_has_owned_url(const json_t *export)
+{
+    const char *uid = dc_json_str(export, "status.urlOwner");
+
+    if (uid)
+        return dc_json_text_is(export, "metadata.uid", uid);
+    /* Releases up to 0.6.0 did not record it. */
+    return dc_json_str(export, "status.replacedOwner") ||
+           json_array_size(dc_json_at(export, "status.snapshots")) > 0;
+}
+
 bool dc_ex_may_replace_owner(const json_t *export, const char *uid, const json_t *owner)
 {
-    return uid[0] && (!owner || dc_json_is_deleting(owner)) &&
-           !dc_json_text_is(export, "status.replacedOwner", uid);
+    return uid[0] && (!owner || dc_json_is_deleting(owner)) && !dc_ex_has_owned_url(export);
 }
 
 bool dc_ex_may_delete_backups(const struct dc_ex_scheduled *o, bool is_recovering)

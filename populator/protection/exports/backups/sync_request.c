@@ -38,6 +38,16 @@ bool dc_ex_may_adopt(const struct dc_ex_syncing *s)
     return s->owns_url && !dc_ex_find_living_owner(s->view, s->export);
 }
 
+static bool is_adopting(const struct dc_ex_syncing *s)
+{
+    return dc_ex_wants_adoption(s->export) && dc_ex_may_adopt(s);
+}
+
+bool dc_ex_may_expire(const struct dc_ex_syncing *s)
+{
+    return s->is_retention_applied && !is_adopting(s);
+}
+
 void dc_ex_sync_request_done(struct dc_ex_sync_request *r)
 {
     free(r->known);
@@ -122,7 +132,7 @@ bool dc_ex_build_sync_request(const struct dc_ex_syncing *s, const json_t *statu
                               struct dc_ex_sync_request *r)
 {
     const json_t *holds = dc_json_at(s->export, "spec.holds");
-    const bool adopts = dc_ex_wants_adoption(s->export) && dc_ex_may_adopt(s);
+    const bool adopts = is_adopting(s);
     Decant__V1alpha1__SyncBackupsRequest *m = &r->message;
 
     *r = (struct dc_ex_sync_request){
@@ -135,7 +145,7 @@ bool dc_ex_build_sync_request(const struct dc_ex_syncing *s, const json_t *statu
     m->in_use = &r->read;
     m->n_in_use = r->read != NULL;
     m->writing = dc_ex_cast_away_const(s->is_refused ? "" : s->writing);
-    m->deletes = s->may_delete;
+    m->deletes = s->may_delete && dc_ex_may_expire(s);
     m->lists_releases = true;
     m->has_only_adopted = dc_json_at(s->export, "spec.adoptFrom") != NULL;
     m->limit = (uint32_t)dc_ex_list_limit(s->export);

@@ -37,3 +37,8 @@ const char *dc_ex_find_living_owner(struct dc_view *v, const json_t *export);
  * their previous VolumeExports do not exist in this cluster.
  */
 bool dc_ex_may_adopt(const struct dc_ex_syncing *s);
+/*
+ * Returns true if the retention rules may be acted on. A call that adopts backups deletes none,
+ * so that they are reported first.
+ */
+bool dc_ex_may_expire(const struct dc_ex_syncing *s);
