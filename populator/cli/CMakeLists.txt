@@ -35,7 +35,7 @@ decant_library(cli
         features.c options.c shell_completion.c
         backups/options.c
         common/backup_names.c common/cluster_session.c common/content_type.c common/controller_lease.c
-        common/confirm.c
+        common/confirm.c common/confirm_retention.c
         common/find_installation.c common/manifests.c common/missing_kind.c common/new_pvc.c
         common/object_name.c common/preflight.c common/pvc_status.c common/stale_failure.c
         common/storage_warnings.c common/text_output.c common/wait.c

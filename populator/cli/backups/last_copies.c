@@ -14,7 +14,7 @@
 static bool has_successor(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (dc_backup_is_owned_and_good(c, later) &&
+        if (dc_backup_can_replace(c, later, b) &&
             dc_backup_shares_schedule(later->name, b->name))
             return true;
     return false;

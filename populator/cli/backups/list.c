@@ -13,12 +13,13 @@
 #include "chain/manifests_header.h"
 #include "cli/backups/last_copies.h"
 #include "cli/backups/list_from_status.h"
-#include "cli/backups/store.h"
+#include "cli/backups/verify.h"
 #include "cli/common/backup_names.h"
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "copy/report.h"
 #include "kube/object.h"
+#include "shared/volumes/snapshot_losses.h"
 
 #define TEXT_SIZE 1024
 
@@ -42,17 +43,18 @@ static json_t *describe_backup(const struct dc_catalogue *c, const struct dc_bac
     dc_clock_rfc3339(b->stored_s * 1000, false, stored);
     dc_clock_rfc3339(b->verdict.restored_s * 1000, false, restored);
     return json_pack(
-        "{ss so? ss ss ss sb sb sI sO sO sO so so so so so ss? sb sO? so so so}", "name",
+        "{ss so? ss ss ss sb sb sI sO sO sO so so so so so ss? sb sO? so so so so?}", "name",
         b->name, "schedule", len > 0 ? json_stringn(b->name, len) : NULL, "state",
         dc_backup_state_name(b), "time", time, "stored", stored, "held", b->held, "encrypted",
         b->encrypted, "bytes", (json_int_t)b->bytes, "volumes", b->volumes, "missing_volumes",
         b->missing, "builds_on", b->needs, "owner", copy_text_json(b->owner.owner),
         "owner_name", copy_text_json(b->owner.owner_name), "problem",
-        copy_text_json(b->problem[0] ? b->problem : b->verdict.damage), "key",
+        copy_text_json(b->problem[0] ? b->problem : dc_backup_describe_damage(b)), "key",
         copy_text_json(b->key), "time_zone", copy_text_json(b->record.zone), "restored",
         b->verdict.restored_s > 0 ? restored : NULL, "suspect", b->verdict.is_suspect,
         "lineage", b->lineages, "indications", copy_text_json(b->record.indications), "sources",
-        describe_sources(b), "last_copy_of", backups_list_last_copies(c, b));
+        describe_sources(b), "last_copy_of", backups_list_last_copies(c, b), "losses",
+        dc_losses_to_json(b->losses));
 }
 
 /*
@@ -73,10 +75,16 @@ static json_t *describe_problem(const struct dc_backup *b)
 {
     char names[TEXT_SIZE];
 
+    if (b->is_newer)
+        return json_string(DC_BACKUP_NEWER_TEXT);
     if (b->verdict.damage[0] && b->state != DC_BACKUP_DAMAGED)
-        return json_sprintf("a drill could not restore it: %s", b->verdict.damage);
+        return json_sprintf(
+            "%s%s", backups_has_failed_verify(b) ? "" : "a drill could not restore it: ",
+            b->verdict.damage);
     if (b->state == DC_BACKUP_PARTIAL)
         return json_sprintf("it lacks %s", backups_join_names(b->missing, names, sizeof names));
+    if (!b->problem[0] && b->losses)
+        return json_sprintf("its losses are %s", dc_losses_format(b->losses, names));
     if (!b->problem[0] && strstr(b->record.indications, DC_INDICATION_LOSSY))
         return json_string(
             "its storage did not preserve all file metadata, such as owners or ACLs");

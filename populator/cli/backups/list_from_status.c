@@ -8,9 +8,12 @@
 
 #include "catalogue/catalogue.h"
 #include "kube/object.h"
+#include "shared/volumes/snapshot_losses.h"
 
 static enum dc_backup_state get_state(const json_t *entry)
 {
+    if (dc_json_text_is(entry, "access", "Newer"))
+        return DC_BACKUP_NEWER;
     if (dc_json_str(entry, "damage"))
         return DC_BACKUP_DAMAGED;
     if (dc_json_str(entry, "access"))
@@ -25,18 +28,21 @@ static json_t *describe_entry(const json_t *export, const json_t *entry)
     const char *stored = dc_json_text_or_empty(entry, "completionTime");
     const char *captured = dc_json_str(entry, "captureTime");
     const char *base = dc_json_str(entry, "changesSince");
+    const struct dc_backup backup = {.state = get_state(entry),
+                                     .losses =
+                                         dc_losses_from_json(json_object_get(entry, "losses"))};
 
-    return json_pack("{ss ss ss ss ss sb sb sI so ss? ss? ss? sb sb}", "name",
+    return json_pack("{ss ss ss ss ss sb sb sI so ss? ss? ss? sb sb sO?}", "name",
                      dc_json_text_or_empty(entry, "name"), "schedule",
                      dc_json_text_or_empty(export, "spec.source.name"), "state",
-                     dc_backup_state_name(&(struct dc_backup){.state = get_state(entry)}),
-                     "time", captured ? captured : stored, "stored", stored, "held",
-                     dc_json_str(entry, "hold") != NULL, "encrypted",
+                     dc_backup_state_name(&backup), "time", captured ? captured : stored,
+                     "stored", stored, "held", dc_json_str(entry, "hold") != NULL, "encrypted",
                      dc_json_at(export, "spec.destination.encryption") != NULL, "bytes",
                      (json_int_t)dc_json_int(entry, "storedBytes"), "builds_on",
                      json_pack("[s*]", base), "problem", dc_json_str(entry, "damage"), "key",
                      dc_json_str(entry, "key"), "restored", dc_json_str(entry, "restoreTime"),
-                     "suspect", dc_json_bool(entry, "suspect"), "from_status", true);
+                     "suspect", dc_json_bool(entry, "suspect"), "from_status", true, "losses",
+                     json_object_get(entry, "losses"));
 }
 
 json_t *backups_list_from_status(const json_t *export, const char *name)

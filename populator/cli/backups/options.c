@@ -245,6 +245,7 @@ static struct dc_opt *add_prune_opts(struct dc_opt *o, struct backups_settings *
                         .max = INT32_MAX,
                         .help = "Allow deleting the last copy of a volume once a complete "
                                 "backup is this much newer, such as 720h. Default: keep it."};
+    *o++ = cli_shared_option(CLI_OPTION_YES, &s->cluster);
     return add_delete_opts(o, s);
 }
 

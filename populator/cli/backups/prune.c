@@ -2,6 +2,8 @@
 /*
  * backups/prune.c - decant backups prune: deletes the backups that the retention rules in
  * catalogue/retention_decision.h do not keep.
+ *
+ *   list them -> ask the user -> verify what replaces them -> read the bucket again -> delete
  */
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +14,8 @@
 #include "catalogue/prune.h"
 #include "chain/backup_names.h"
 #include "cli/backups/last_copies.h"
-#include "cli/backups/store.h"
+#include "cli/backups/verify.h"
+#include "cli/common/confirm.h"
 #include "copy/report.h"
 #include "store/directory/directory.h"
 
@@ -21,8 +24,9 @@ struct prune {
     struct dc_prune_policy keeping;
     struct dc_zone zone;
     json_t *items;
-    json_t *links; /* The result of dc_store_list_links() before any deletion. */
-    unsigned deleted;
+    json_t *links;     /* The result of dc_store_list_links() before any deletion. */
+    json_t *confirmed; /* The names of the backups that the user has agreed to delete. */
+    unsigned deleted, damaged;
     uint64_t bytes;
 };
 
@@ -137,6 +141,95 @@ static int report_backup(void *arg, const struct dc_backup *b, const struct dc_r
     return 0;
 }
 
+/* Decide what goes, provided that the backups that replace it can be verified. */
+static int preview_retention(struct prune *p, struct dc_err *err)
+{
+    struct dc_prune_policy policy = p->keeping;
+
+    policy.assumes_verified = true;
+    return dc_catalogue_apply_retention(&policy, &p->store.catalogue, err);
+}
+
+static int confirm_deletion(struct prune *p, struct dc_err *err)
+{
+    struct cli_settings settings = p->store.settings->cluster;
+    char consequence[64];
+
+    if (preview_retention(p, err) != 0)
+        return -1;
+    dc_catalogue_foreach (&p->store.catalogue, b) {
+        if (b->keep_reason)
+            continue;
+        if (json_array_append_new(p->confirmed, json_string(b->name)) != 0)
+            return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+        if (!settings.yes)
+            copy_print_line(stderr, "would delete  %s", b->name);
+    }
+    const size_t n = json_array_size(p->confirmed);
+    (void)snprintf(consequence, sizeof consequence, "this deletes %zu %s", n,
+                   n == 1 ? "backup" : "backups");
+    settings.command = "decant backups prune";
+    if (n == 0 || cli_confirm(&settings, consequence, err) == 0)
+        return 0;
+    p->store.code = COPY_EXIT_USAGE;
+    return -1;
+}
+
+/* A backup that turns out to be damaged replaces nothing, so an earlier one is tried next. */
+static int verify_replacements(struct prune *p, struct dc_err *err)
+{
+    for (struct dc_backup *b; (b = dc_catalogue_find_backup_to_verify(&p->store.catalogue));) {
+        struct dc_err damage = {0};
+
+        if (p->store.settings->output == CLI_OUTPUT_TEXT)
+            copy_print_line(stdout, "verify        %s", b->name);
+        (void)fflush(stdout); /* Write errors are checked before the command exits. */
+        if (backups_verify_backup(&p->store, b, &(uint64_t){0}, &damage, err) != 0)
+            return dc_wrap(err, "nothing was deleted");
+        p->damaged += damage.kind != DC_OK;
+        if (damage.kind != DC_OK)
+            copy_print_line(stderr, "decant backups prune: %s is damaged: %s", b->name,
+                            damage.msg);
+        if (preview_retention(p, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/* Asking and verifying may have taken hours, and deletion needs a fresh reading (I19). */
+static int read_again(struct prune *p, struct dc_err *err)
+{
+    struct dc_catalogue *c = &p->store.catalogue;
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue before = *c;
+
+    if (dc_catalogue_list(&before.top, NULL, c, err) != 0 ||
+        dc_catalogue_read_all(c, err) != 0 || choose_owners(p, err) != 0)
+        return -1;
+    dc_catalogue_foreach (&before, earlier) {
+        struct dc_backup *b = dc_catalogue_find(c, earlier->name);
+
+        if (b && b->verdict.tried_s < earlier->verdict.tried_s)
+            b->verdict = earlier->verdict;
+    }
+    if (dc_catalogue_apply_retention(&p->keeping, c, err) != 0)
+        return -1;
+    dc_catalogue_foreach (c, b)
+        if (!b->keep_reason && !dc_json_strings_contain(p->confirmed, b->name))
+            return dc_fail(err, DC_CHANGED, 0,
+                           "the backups have changed meanwhile, so nothing was deleted. Run "
+                           "the command again");
+    return 0;
+}
+
+static int prepare_deletion(struct prune *p, struct dc_err *err)
+{
+    if (confirm_deletion(p, err) != 0)
+        return -1;
+    if (json_array_size(p->confirmed) == 0)
+        return 0;
+    return verify_replacements(p, err) == 0 ? read_again(p, err) : -1;
+}
+
 static int prune_catalogue(struct prune *p, struct dc_err *err)
 {
     struct backups_store *store = &p->store;
@@ -144,14 +237,20 @@ static int prune_catalogue(struct prune *p, struct dc_err *err)
 
     p->links = dc_store_list_links(&DC_DIRECTORY_CALL(&c->top, LIST, ""));
     p->keeping.now_s = dc_store_now(store->objects);
+    p->keeping.assumes_verified = store->settings->dry_run;
     if (backups_check_one_schedule(store, err) != 0 || dc_catalogue_read_all(c, err) != 0 ||
         choose_owners(p, err) != 0 || use_latest_backup_settings(p, err) != 0 ||
+        (!store->settings->dry_run && prepare_deletion(p, err) != 0) ||
         dc_catalogue_prune(c, &p->keeping, store->settings->dry_run, report_backup, p, err) !=
             0)
         return -1;
     if (store->settings->output == CLI_OUTPUT_TEXT)
         dc_catalogue_foreach (c, b)
             backups_print_last_copies(c, b);
+    if (p->damaged > 0)
+        return dc_fail(
+            err, DC_CORRUPT, 0,
+            "earlier backups were kept in place of the damaged ones. Take a new backup");
     return json_array_size(p->items) > 0 ? 0 : backups_fail_no_match(store, err);
 }
 
@@ -173,9 +272,10 @@ static bool print_result(const struct prune *p, enum copy_exit code, const struc
 
 enum copy_exit backups_prune(const struct backups_settings *s)
 {
-    dc_autojson json_t *items = json_array();
+    dc_autojson json_t *items = json_array(), *confirmed = json_array();
     struct prune p = {
         .items = items,
+        .confirmed = confirmed,
         .keeping = {.rules = {.last = s->keep_last,
                               .periods = {s->keep_daily, s->keep_weekly, s->keep_monthly,
                                           s->keep_yearly},

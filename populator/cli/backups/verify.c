@@ -3,12 +3,19 @@
  * backups/verify.c - decant backups verify: reads and checks everything that a recovery would
  * read.
  */
+#include "cli/backups/verify.h"
+
 #include <stdio.h>
+#include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
+#include "chain/losses.h"
 #include "cli/backups/volume_reader.h"
 #include "cli/common/text_output.h"
 #include "copy/report.h"
+
+#define DAMAGE_PREFIX "verification failed: "
 
 struct verification {
     struct backups_store store;
@@ -34,6 +41,63 @@ static int read_volumes(struct backups_store *store, struct dc_backup *b, uint64
     return 0;
 }
 
+bool backups_has_failed_verify(const struct dc_backup *b)
+{
+    return dc_starts_with(b->verdict.damage, DAMAGE_PREFIX);
+}
+
+/*
+ * Damage that a listing shows needs no record. Damage that a drill has found stays, because a
+ * drill also unpacks the data.
+ */
+static void record_result(struct backups_store *store, struct dc_backup *b,
+                          const struct dc_err *damage)
+{
+    const struct dc_store_directory directory = dc_catalogue_directory(&store->catalogue, b);
+    const int64_t now_s = dc_store_now(store->objects);
+    struct dc_verdict *v = &b->verdict;
+    struct dc_err err = {0};
+
+    if (b->state == DC_BACKUP_DAMAGED || b->is_newer ||
+        (v->damage[0] && !backups_has_failed_verify(b)))
+        return;
+    *v = (struct dc_verdict){.tried_s = DC_MAX(now_s, v->tried_s + 1),
+                             .restored_s = damage->kind == DC_OK ? now_s : v->restored_s};
+    if (damage->kind != DC_OK)
+        (void)snprintf(v->damage, sizeof v->damage, DAMAGE_PREFIX "%.270s", damage->msg);
+    if (b->owner.owner[0] && !store->settings->oldest_versions &&
+        dc_verdict_write(&directory, v, &err) != 0)
+        copy_print_line(stderr,
+                        "decant backups %s: warning: the result for %s could not be recorded "
+                        "in the bucket: %s",
+                        store->command, b->name, err.msg);
+}
+
+int backups_verify_backup(struct backups_store *store, struct dc_backup *b, uint64_t *bytes,
+                          struct dc_err *damage, struct dc_err *err)
+{
+    if (dc_catalogue_read(&store->catalogue, b, err) != 0 ||
+        dc_backup_check_access(b, err) != 0)
+        return -1;
+    if (read_volumes(store, b, bytes, damage) != 0 && b->is_newer)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "%s: " DC_BACKUP_NEWER_TEXT, b->name);
+    if (damage->kind != DC_OK && damage->kind != DC_CORRUPT) {
+        *err = *damage;
+        return dc_wrap(err, "%s could not be read", b->name);
+    }
+    record_result(store, b, damage);
+    return 0;
+}
+
+static const char *get_result_name(const struct dc_backup *b, bool is_intact)
+{
+    if (!is_intact)
+        return "damaged";
+    if (b->is_newer)
+        return "newer";
+    return b->state == DC_BACKUP_PARTIAL ? "partial" : b->losses ? "degraded" : "complete";
+}
+
 static void print_verdict(const struct dc_backup *b, uint64_t bytes,
                           const struct dc_err *damage)
 {
@@ -44,6 +108,11 @@ static void print_verdict(const struct dc_backup *b, uint64_t bytes,
     else if (b->state == DC_BACKUP_PARTIAL)
         copy_print_line(stdout, "%s is intact, but partial: it lacks %s", b->name,
                         backups_join_names(b->missing, names, sizeof names));
+    else if (b->is_newer)
+        copy_print_line(stdout, "%s is intact, but " DC_BACKUP_NEWER_TEXT, b->name);
+    else if (b->losses)
+        copy_print_line(stdout, "%s is intact, but degraded: %s", b->name,
+                        dc_losses_format(b->losses, names));
     else
         copy_print_line(stdout, "%s is intact: %s read and compared", b->name,
                         dc_size_text(bytes, size));
@@ -51,33 +120,23 @@ static void print_verdict(const struct dc_backup *b, uint64_t bytes,
     (void)fflush(stdout);
 }
 
-/*
- * Verify one backup and record the result. Damage is a result, not an error: -1 means that the
- * check could not be completed.
- */
 static int verify_backup(struct verification *v, struct dc_backup *b, struct dc_err *err)
 {
     struct dc_err damage = {0};
     uint64_t bytes = 0;
 
-    if (dc_catalogue_read(&v->store.catalogue, b, err) != 0 ||
-        dc_backup_check_access(b, err) != 0)
+    if (backups_verify_backup(&v->store, b, &bytes, &damage, err) != 0)
         return -1;
-    const bool intact = read_volumes(&v->store, b, &bytes, &damage) == 0;
-    if (!intact && damage.kind != DC_CORRUPT) {
-        *err = damage;
-        return dc_wrap(err, "%s could not be read", b->name);
-    }
+    const bool intact = damage.kind == DC_OK;
+    const char *result = get_result_name(b, intact);
+
     v->damaged += !intact;
     v->complete +=
-        intact && b->state == DC_BACKUP_COMPLETE && (b->encrypted || !v->store.credentials.key);
+        strcmp(result, "complete") == 0 && (b->encrypted || !v->store.credentials.key);
     if (v->store.settings->output == CLI_OUTPUT_TEXT)
         print_verdict(b, bytes, &damage);
     if (json_array_append_new(v->items, json_pack("{ss ss sI so}", "name", b->name, "state",
-                                                  !intact                         ? "damaged"
-                                                  : b->state == DC_BACKUP_PARTIAL ? "partial"
-                                                                                  : "complete",
-                                                  "bytes", (json_int_t)bytes, "problem",
+                                                  result, "bytes", (json_int_t)bytes, "problem",
                                                   copy_text_json(damage.msg))) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "result");
     return 0;
@@ -99,8 +158,8 @@ static int verify_all(struct verification *v, struct dc_err *err)
         if (err->kind != DC_OK)
             copy_print_line(stderr, "decant backups verify: %s", err->msg);
         *err = own;
-        if (own.kind == DC_CANCELLED ||
-            (own.kind != DC_DENIED && b->error_kind == DC_OK && !b->is_archived))
+        if (own.kind == DC_CANCELLED || (own.kind != DC_DENIED && b->error_kind == DC_OK &&
+                                         !b->is_archived && !b->is_newer))
             break;
     }
     return err->kind == DC_OK ? 0 : -1;
