@@ -66,7 +66,6 @@ def live_month(teams, operations, chance):
         live_day(teams, operations, chance, incident, tasks)
         if incident == operations.upgrade:
             operations.is_upgraded = True
-            operations.release_retained_volumes()
 
     log("month", "--- the schedules protect every team again, without help")
     run_together(media.check_all_data, shop.await_protected, books.await_protected)

@@ -32,6 +32,16 @@ def log(who, text):
     print(f"{time.monotonic() - BEGUN:5.0f} {who}: {text}\n", end="", flush=True)
 
 
+def expect_failure(text, check):
+    try:
+        check()
+    except Failure as failure:
+        expect(text in str(failure), f"a check should have reported '{text}', but reported: {failure}")
+        log("checks", f"found: {text}")
+    else:
+        raise Failure(f"no check has reported '{text}'")
+
+
 def run(*command, stdin=None, kubeconfig=CLUSTER / "kubeconfig"):
     """Returns the standard output."""
     words = [str(word) for word in command]

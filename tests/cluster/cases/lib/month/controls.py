@@ -4,19 +4,9 @@ import contextlib
 import os
 import unittest.mock
 
-from commands import Failure, eventually, expect, log, name_of
+from commands import eventually, expect_failure, name_of
 from ledger import Point, now
 from team import make_pod_spec
-
-
-def expect_failure(text, check):
-    try:
-        check()
-    except Failure as failure:
-        expect(text in str(failure), f"a check should have reported '{text}', but reported: {failure}")
-        log("controls", f"found: {text}")
-    else:
-        raise Failure(f"no check has reported '{text}'")
 
 
 def pretend_success(team):
@@ -47,7 +37,7 @@ def damage_files(team):
     with pretend_success(team):
         expect_failure("is not Bound", team.clone)
     team.decant("schedule", "library", "--cron", "@yearly")
-    team.decant("backup", "library", "-w")
+    team.decant("backup", "library")
     for path in (team.operations.bucket.directory / team.name).rglob("*"):
         with contextlib.suppress(IsADirectoryError, FileNotFoundError), path.open("r+b") as file:
             file.write(b"damage")

@@ -5,7 +5,7 @@ import datetime
 import json
 import os
 
-from commands import NODES, as_list, eventually, expect, log, name_of
+from commands import NODES, as_list, eventually, expect, expect_failure, log, name_of
 from gitops import GitOps
 from ledger import Ledger, Point, expect_rows, now
 from team import ACCESS, Team, make_pod_spec, make_pvc_spec
@@ -51,6 +51,7 @@ class DatabaseTeam(Team):
         self.volume = {"storage_class": self.storage_classes[0], "size": "128Mi"}
         self.backups = {}
         self.snapshot = None
+        self.restored = set()
         self.undo_point = None
         self.undo_volume = None
 
@@ -70,9 +71,7 @@ class DatabaseTeam(Team):
                  "spec": {"schedule": "* * * * *", "concurrencyPolicy": "Forbid", "jobTemplate": {"spec": job}}}]
 
     def apply_manifests(self):
-        """Only the last release leaves conflicts behind after a stop."""
-        force = [] if self.operations.is_upgraded else ["--force-conflicts"]
-        self.kubectl("apply", "--server-side", "--field-manager=gitops", *force, "-f", "-", stdin=as_list(self.render()))
+        self.kubectl("apply", "--server-side", "--field-manager=gitops", "-f", "-", stdin=as_list(self.render()))
 
     # --- Checks ---
 
@@ -102,26 +101,16 @@ class DatabaseTeam(Team):
         eventually(self.apply_manifests)
         self.check_protected()
 
-    def get_capture_time(self, protected):
-        """The last release reports when the upload ended. A backup's name has the time at which it began."""
-        if self.operations.is_upgraded:
-            return datetime.datetime.fromisoformat(protected["last_backup_capture_time"])
-        return datetime.datetime.strptime(protected["last_backup"][:18] + "Z", "db-%Y%m%d-%H%M%S%z")
-
     def check_backup(self, protected, pvc, check_pending):
         """This is also how the team learns of scheduled backups."""
         name = protected["last_backup"]
-        required = self.ledger.get_required_at(self.get_capture_time(protected).timestamp() * 1e6)
+        captured = datetime.datetime.fromisoformat(protected["last_backup_capture_time"])
+        required = self.ledger.get_required_at(captured.timestamp() * 1e6)
         point = self.backups.setdefault(name, Point(name, required, now()))
         rows = parse_rows(self.run_pod(make_postgres_pod(pvc, START + DUMP), check_pending))
         expect_rows(point.rows, rows, f"in the backup {name}")
 
     # --- A day's work ---
-
-    def decant(self, *arguments):
-        """The last release gives up a stop if the loop starts the workload."""
-        with contextlib.nullcontext() if self.operations.is_upgraded else self.gitops.suspend():
-            return super().decant(*arguments)
 
     def begin(self):
         self.gitops.start()
@@ -140,7 +129,7 @@ class DatabaseTeam(Team):
 
     def capture(self, *arguments):
         rows = self.ledger.get_required()
-        return Point(self.decant(*arguments, "-w")["name"], rows, now())
+        return Point(self.decant(*arguments)["name"], rows, now())
 
     def back_up(self):
         point = self.capture("backup", "db")
@@ -152,7 +141,7 @@ class DatabaseTeam(Team):
     def roll_back(self, point, *arguments):
         begun = now()
         with self.prepare_swap():
-            name = self.decant(*arguments, "--stop", "-w")["name"]
+            name = self.decant(*arguments, "--stop")["name"]
             ended = now()
             _, present = self.read_rows()
             self.undo_point = Point(name, self.ledger.roll_back(point, begun, ended, present), ended)
@@ -160,16 +149,26 @@ class DatabaseTeam(Team):
                 self.commit_volume(self.undo_volume)
             self.undo_volume = self.volume
 
+    def restore(self, point, source):
+        """Afterwards, somebody runs the command again, which must not discard the new rows."""
+        is_upgraded = self.operations.is_upgraded
+        self.roll_back(point, "restore", source, *(["--again"] if is_upgraded and source in self.restored else []))
+        self.restored.add(source)
+        if is_upgraded:
+            self.operations.await_calm()
+            expect_failure("--again", lambda: self.run_decant("restore", source, "--stop"))
+            self.check_rows()
+
     def choose_backup(self):
         """Retention keeps the latest ones for several days."""
         return self.random.choice(list(self.backups.values())[-2:])
 
     def restore_backup(self):
         point = self.choose_backup()
-        self.roll_back(point, "restore", f"backup/{point.name}")
+        self.restore(point, f"backup/{point.name}")
 
     def restore_snapshot(self):
-        self.roll_back(self.snapshot, "restore", self.snapshot.name)
+        self.restore(self.snapshot, self.snapshot.name)
 
     def undo(self):
         self.roll_back(self.undo_point, "undo", self.undo_point.name)
@@ -193,7 +192,7 @@ class DatabaseTeam(Team):
         eventually(delete_pvc)
         eventually(check_replaced)
         self.read_rows()
-        self.roll_back(point, "restore", f"backup/{point.name}")
+        self.restore(point, f"backup/{point.name}")
 
     def move(self):
         node = eventually(self.get_pod)["spec"]["nodeName"]
@@ -204,11 +203,17 @@ class DatabaseTeam(Team):
         rows = self.ledger.get_required()
         with self.gitops.suspend():
             name = self.decant("move", self.workload, "--storage-class", volume["storage_class"], "--size", volume["size"],
-                               "--node", node, "--stop", "-w")["name"]
+                               "--node", node, "--stop")["name"]
+            self.check_move_protected(volume)
             self.undo_point, self.undo_volume = Point(name, rows, now()), self.volume
             self.commit_volume(volume)
         self.check_rows()
         expect(eventually(self.get_pod)["spec"]["nodeName"] == node, f"{name} did not move {self.pvc} to {node}")
+
+    def check_move_protected(self, volume):
+        """A forced apply of the old manifest would delete the PVC."""
+        if volume["storage_class"] != self.volume["storage_class"]:
+            expect_failure("denied", lambda: self.delete("pvc", self.pvc, "--dry-run=server"))
 
     def commit_volume(self, volume):
         """Makes the edits in Git that a move or its undo requires."""

@@ -77,7 +77,7 @@ class Media(Team):
         directory, contents = self.create_directory("library")
         self.populate("library", contents, "upload", directory, "--storage-class", "decant-wffc", "--size", "96Mi")
         self.decant("schedule", "pvc/library", "--cron", "*/5 * * * *", "--keep", "3", "--to", self.get_bucket_url("library"), *ACCESS)
-        self.decant("backup", "library", "-w")
+        self.decant("backup", "library")
 
     def end(self):
         """Nothing runs in the background."""

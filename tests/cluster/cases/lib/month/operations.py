@@ -98,14 +98,6 @@ class Operations(User):
         self.apply_chart(REPO)
         self.program = REPO / "build/bin/decant"
 
-    def release_retained_volumes(self):
-        """The moves of the last release set their new PVs to Retain, and the upgrade notes leave those to us."""
-        status = json.loads(self.run(self.program, "status", "-A", "-o", "json"))
-        without_pvc = [volume for volume in status["keptVolumes"] if volume["reason"] == "MaybeUsed"]
-        for volume in status["retainedVolumes"] + without_pvc:
-            log("operations", volume["command"])
-            run("bash", "-c", volume["command"])
-
     # --- Incidents ---
 
     def cordon_node(self, random):
@@ -177,6 +169,10 @@ class Operations(User):
         """Returns those of half a month. None is a calm day, on which no command may fail."""
         return [self.cordon_node, self.stop_bucket, self.freeze_bucket, self.kill_controller, self.kill_agents,
                 self.kill_gateway, self.kill_driver, self.kill_workers, self.kill_databases, None]
+
+    def await_calm(self):
+        if self.incident:
+            self.incident_over.wait()
 
     def cause_incident(self, random):
         try:

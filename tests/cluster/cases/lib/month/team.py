@@ -4,13 +4,12 @@ import itertools
 import json
 import os
 import random
-import re
-import time
 
 from commands import CLUSTER, TIMEOUT, Failure, FinalFailure, User, eventually, expect, log
 from operations import BUCKET
 
 ACCESS = ["--secret", "bucket-login", "--ca-config-map", "bucket-ca"]
+WAITING = {"backup", "snapshot", "restore", "undo", "move"}
 
 
 def namespace_of(team):
@@ -55,19 +54,13 @@ class Team(User):
             if not self.operations.incident:
                 raise
             log(self.name, f"will try again, because {failure}")
-        self.operations.incident_over.wait()
+        self.operations.await_calm()
         return self.attempt(arguments)
 
     def attempt(self, arguments):
-        """The last release refuses some commands while a Job or a terminating pod uses the PVC, so its users repeat those."""
-        deadline = time.monotonic() + TIMEOUT
-        while True:
-            try:
-                return self.run_decant(*arguments, f"--timeout={TIMEOUT}s")
-            except Failure as failure:
-                if self.operations.is_upgraded or not re.search(r"pod \S+ uses", str(failure)) or time.monotonic() > deadline:
-                    raise
-            time.sleep(3)
+        """The last release waits for the outcome only with -w."""
+        waits = [] if self.operations.is_upgraded or arguments[0] not in WAITING else ["-w"]
+        return self.run_decant(*arguments, *waits, f"--timeout={TIMEOUT}s")
 
     def run_pod(self, spec, check_pending=lambda: None):
         """Returns the output of a pod that runs to its end."""
