@@ -202,12 +202,31 @@ static void leaves_an_available_volume_alone(void)
     assert_true(has_phase(sim_get(DC_KUBE_PV, NULL, "static"), "Available"));
 }
 
-/* The DataVolume's own selector matches any PV. */
+/* Up to version 0.6.0, the PVC had no selector. */
+static const json_t *create_datavolume_without_selector(void)
+{
+    const json_t *dv = create_datavolume("disk", BLANK, SIZED ", storageClassName: static");
+
+    sim_settle();
+    sim_stop_controller();
+    const json_t *claim = claim_of(dv);
+    json_t *earlier = sim_keep(json_deep_copy(claim));
+
+    sim_patch(claim, "{metadata: {finalizers: null}}");
+    sim_delete(claim);
+    sim_await(!claim_of(dv));
+    sim_put(earlier, "spec.selector", NULL);
+    sim_put(earlier, "metadata.resourceVersion", NULL);
+    sim_put(earlier, "metadata.uid", NULL);
+    sim_create_json(earlier);
+    sim_start_controller(NULL);
+    return dv;
+}
+
 static void fails_on_an_unpopulated_volume(void)
 {
     create_static_volume("static");
-    const json_t *dv =
-        create_datavolume("disk", BLANK, SIZED ", storageClassName: static, selector: {}");
+    const json_t *dv = create_datavolume_without_selector();
     const json_t *datasource = create_datasource("os", OF_DISK);
     const json_t *copy = create_datavolume("copy", OF_DISK, SIZED);
 
