@@ -281,6 +281,22 @@ void populates_pvcs_from_the_same_backup(void)
     await_backup(data, second);
 }
 
+/* The other PVC has no Import, and has been in use since the backup. */
+void a_recreated_pvc_waits_beside_newer_data(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+    const char *name = store_in(&s, (struct snapshot){0});
+
+    create_live_claims();
+    create_import("", "");
+    delete_and_await(sim_get(DC_KUBE_PVC, NS, "data"));
+    const json_t *data = create_claim("data");
+    sim_await(waits_with(data, "volume logs, which has newer data"));
+    delete_and_await(sim_get(DC_KUBE_PVC, NS, "logs"));
+    await_backup(create_claim("logs"), name);
+    await_backup(data, name);
+}
+
 static const char *store_line(const struct shop *s, const char *lineage)
 {
     assert_non_null(lineage);

@@ -610,6 +610,7 @@ static void observe_source(struct dc_view *view, const struct dc_entry *e,
         .single_request = dc_source_is_single_request(json_object_get(s->source, "spec")),
         .backup = {.wanted = dc_json_at(s->source, "spec.backup") != NULL,
                    .name = dc_backup_name(e->probe.backup),
+                   .losses = dc_json_text_or_empty(e->probe.backup, "losses"),
                    .block = dc_backup_is_block(e->probe.backup),
                    .claim_bytes = dc_backup_claim_bytes(e->probe.backup)},
     };

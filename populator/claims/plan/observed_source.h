@@ -33,7 +33,8 @@ struct dc_obs_source {
     /* The backup that the probe has chosen for spec.backup. */
     struct {
         bool wanted;
-        const char *name; /* "" if the volume has never been backed up. */
+        const char *name;   /* "" if the volume has never been backed up. */
+        const char *losses; /* Those that degrade the backup, separated by commas. */
         bool block;
         uint64_t claim_bytes;
     } backup;

@@ -342,7 +342,11 @@ static bool use_backup(const struct dc_observed *o, struct dc_action *a)
     (void)create_temporary_pvc(o, a);
     if (a->kind != DC_ACT_CREATE_TEMPORARY_PVC)
         return true;
-    if (plan_has_text(name))
+    if (plan_has_text(name) && plan_has_text(o->source.backup.losses))
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "BackupChosen",
+                    "restoring the volume from backup %s, which is degraded: %s", name,
+                    o->source.backup.losses);
+    else if (plan_has_text(name))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "BackupChosen",
                     "restoring the volume from backup %s", name);
     else

@@ -274,8 +274,9 @@ int dc_backup_parse_choice(const Decant__V1alpha1__FindBackupResponse *found, js
     if (found->name[0] && !volume)
         return dc_fail(err, DC_CORRUPT, 0, "the manifests of backup %s lack volume %s",
                        found->name, found->volume);
-    *ret = json_pack("{ss ss ss sO*}", "name", found->name, "latest", found->latest,
-                     "compression", found->compression, "volume", volume);
+    *ret =
+        json_pack("{ss ss ss ss sO*}", "name", found->name, "latest", found->latest, "losses",
+                  found->losses, "compression", found->compression, "volume", volume);
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
 }
 

@@ -9,6 +9,7 @@
 static void at_backup(struct dc_observed *o)
 {
     at_resolve(o);
+    o->source.backup.losses = "";
     o->source.backup.wanted = o->source.backup.block = true;
     o->source.backup.name = "db-20260131-020000";
     o->source.backup.claim_bytes = o->claim.request_bytes;
@@ -153,6 +154,8 @@ static void fail_in_probe_pod(struct dc_observed *o, const char *reason, unsigne
     X(probe_pod_rejects_source, resolve, REST, Failed, "SourceNotFound",                       \
       fail_in_probe_pod(o, "SourceNotFound", 2))                                               \
     X(backup, backup, CREATE_TEMPORARY_PVC, Provisioning, "BackupChosen", )                    \
+    X(backup_degraded, backup, CREATE_TEMPORARY_PVC, Provisioning, "BackupChosen",             \
+      o->source.backup.losses = "LiveFiles")                                                   \
     X(backup_none, backup, CREATE_TEMPORARY_PVC, Provisioning, "StartsEmpty",                  \
       o->source.backup.name = "";                                                              \
       o->source.backup.block = false)                                                          \
