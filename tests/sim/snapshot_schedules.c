@@ -144,6 +144,62 @@ void schedule_is_checked_at_once(void)
     assert_int_equal(sim_count(DC_KUBE_SNAPSHOT, NS), 0);
 }
 
+static void make_storage_lossy(void)
+{
+    const json_t *claim = sim_get(DC_KUBE_PVC, NS, "data");
+
+    sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, dc_json_str(claim, "spec.storageClassName")),
+              "{metadata: {annotations: {" DC_ANNOTATION_EXACT_RESTORES
+              ": 'false', " DC_ANNOTATION_READ_ONLY_VIEWS ": 'false'}}}");
+    sim_run_for(SIM_MINUTE);
+}
+
+#define ACCEPT_COMMAND "kubectl decant schedule db --accept-loss MetadataNotPreserved -n " NS
+
+void new_schedule_refuses_a_loss(void)
+{
+    (void)sim_create_filled_claim(NS, "data", "v1");
+    make_storage_lossy();
+    const json_t *schedule = create_schedule("schedule: '@hourly'");
+
+    sim_await(has_reason(schedule, "CannotSnapshot") && has_message(schedule, ACCEPT_COMMAND));
+    assert_true(sim_contains(dc_json_at(sim_latest(schedule), "status.losses"),
+                             "MetadataNotPreserved"));
+    sim_patch(schedule, "{spec: {acceptedLosses: [MetadataNotPreserved]}}");
+    sim_within(SIM_SECOND, has_reason(schedule, "OnSchedule"));
+    assert_null(dc_json_at(await_member(schedule, 1), "status.losses"));
+
+    sim_patch(schedule, "{spec: {acceptedLosses: null}}");
+    sim_run_for(SIM_HOUR + 10 * SIM_MINUTE);
+    assert_true(has_reason(schedule, "LastFailed") && has_message(schedule, ACCEPT_COMMAND));
+    assert_int_equal(sim_count(DC_KUBE_SNAPSHOT, NS), 1);
+}
+
+void existing_schedule_keeps_its_good_snapshot(void)
+{
+    const json_t *schedule = create_schedule("schedule: '@hourly', snapshotsToKeep: 1");
+
+    (void)await_member(schedule, 1);
+    sim_settle();
+    const char *success = sim_text("%s", get_time(schedule, "lastSuccessfulTime"));
+
+    sim_stop_controller();
+    sim_patch_status(schedule, "{refusesLosses: null}"); /* As 0.6.0 has left it. */
+    sim_start_controller(NULL);
+    make_storage_lossy();
+    (void)await_member(schedule, 2);
+    assert_true(sim_contains(dc_json_at(await_member(schedule, 3), "status.losses"),
+                             "MetadataNotPreserved"));
+    expect_members(schedule, "1 3");
+    assert_true(has_reason(schedule, "Degraded") && has_message(schedule, ACCEPT_COMMAND));
+    assert_string_equal(get_time(schedule, "lastSuccessfulTime"), success);
+
+    sim_patch(schedule, "{spec: {acceptedLosses: [MetadataNotPreserved]}}");
+    (void)await_member(schedule, 4);
+    expect_members(schedule, "4");
+    assert_true(has_reason(schedule, "OnSchedule"));
+}
+
 static bool has_gauge(const char *name, const char *value)
 {
     return strstr(sim_metrics(),

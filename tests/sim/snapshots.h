@@ -41,6 +41,8 @@ void schedule_keeps_the_two_latest_snapshots(void);
 void schedule_keeps_a_lost_volume(void);
 void schedule_waits_for_a_clone(void);
 void schedule_is_checked_at_once(void);
+void new_schedule_refuses_a_loss(void);
+void existing_schedule_keeps_its_good_snapshot(void);
 void schedule_skips_a_pending_pvc(void);
 void schedule_survives_weeks_of_failures(void);
 void schedule_deletes_groups(void);

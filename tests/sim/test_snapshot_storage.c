@@ -34,7 +34,7 @@ enum { PVCS = 1, SNAPSHOTS = 2, ORPHANED_SNAPSHOTS = 4 };
 static const struct storage {
     const char *name, *annotations, *parameters;
     unsigned exact;
-    const char *indication; /* The warning on a WorkloadSnapshot, or NULL. */
+    const char *indication; /* The loss of a WorkloadSnapshot, or NULL. */
 } storages[] = {
     {"disk", OUTLIVE EXACT ": 'true'", "", PVCS | SNAPSHOTS | ORPHANED_SNAPSHOTS, NULL},
     {"cephfs", OUTLIVE EXACT ": read-only", "restores: lossy, readOnlyRestores: view",
@@ -80,14 +80,21 @@ static void create_source(void)
     sim_set_content(get_source(), DATA);
 }
 
-/* Returns the WorkloadSnapshot "monday" of a new source. */
+static const json_t *create_snapshot(const char *name, const char *accepted)
+{
+    return sim_create(
+        "{kind: WorkloadSnapshot, metadata: {namespace: " NS ", name: %s}, spec: "
+        "{source: {kind: PersistentVolumeClaim, name: data}, acceptedLosses: [%s]}}",
+        name, accepted);
+}
+
+/* Returns the WorkloadSnapshot "monday" of a new source, which accepts the storage's loss. */
 static const json_t *snapshot_source(void)
 {
     create_source();
     const json_t *volume = get_volume(get_source());
-    const json_t *snapshot = sim_create(
-        "{kind: WorkloadSnapshot, metadata: {namespace: " NS
-        ", name: monday}, spec: {source: {kind: PersistentVolumeClaim, name: data}}}");
+    const json_t *snapshot = create_snapshot(
+        "monday", current.storage->indication ? current.storage->indication : "");
 
     sim_await(dc_json_has_condition(sim_latest(snapshot), "Ready"));
     if (current.incident == DELETED_BEFORE) {
@@ -164,10 +171,18 @@ static void await_clone(const json_t *claim, bool is_exact)
 
 static void take_a_snapshot(void)
 {
-    const json_t *all = dc_json_at(snapshot_source(), "status.sourceIndications");
+    const char *loss = current.storage->indication;
 
-    assert_string_equal(dc_json_text_or_empty(json_array_get(all, 0), "indication"),
-                        current.storage->indication ? current.storage->indication : "");
+    create_source();
+    sim_allow_faults(true);
+    const json_t *snapshot = create_snapshot("monday", "");
+
+    sim_await(
+        dc_json_text_is(sim_latest(snapshot), "status.phase", loss ? "Failed" : "Succeeded"));
+    sim_settle();
+    const json_t *losses = dc_json_at(sim_latest(snapshot), "status.losses");
+    assert_true(loss ? sim_contains(losses, loss) : !losses);
+    assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_SNAPSHOT) > 0, !loss);
 }
 
 static const json_t *create_pvc_clone(void)
@@ -224,6 +239,9 @@ static void back_up_snapshot(void)
     cause_incident();
     sim_await(export_is(export, "Succeeded", "Pushed"));
     check_result(sim_bucket_recover(BUCKET "/db", "data"), export, is_snapshot_exact());
+    /* The snapshot has accepted every loss that was known when it was taken. */
+    assert_int_equal(dc_json_at(sim_latest(export), "status.push.losses") != NULL,
+                     !is_snapshot_exact() && !current.storage->indication);
 }
 
 static void restore_in_place(const char *name)

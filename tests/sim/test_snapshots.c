@@ -456,12 +456,22 @@ static void a_thaw_fails(void)
 static void hooks_are_not_allowed(void)
 {
     const struct sim_guest *a = create_pod("a");
-    const json_t *s = take_snapshot("s", OF_ALL, "");
+    const json_t *refused = take_snapshot("refused", OF_ALL, "");
+
+    await_release(refused, 0);
+    assert_true(is_in_phase(refused, "Failed"));
+    assert_true(!sim_is_calm() ||
+                (has_message(refused, "rolebinding decant-hooks -n " NS) &&
+                 has_message(refused, "--accept-loss HooksNotAllowed -n " NS)));
+    assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_SNAPSHOT), 0);
+
+    const json_t *s = take_snapshot("s", OF_ALL, "acceptedLosses: [HooksNotAllowed]");
 
     await_success(s);
     await_release(s, 0);
     assert_true(is_in_phase(s, "Failed") ||
                 (has_indication(s, "HooksNotAllowed") &&
+                 !dc_json_at(sim_latest(s), "status.losses") &&
                  strstr(sim_dump(sim_latest(s)),
                         sim_text("rolebinding decant-hooks -n %s ", dc_namespace(s))) &&
                  !dc_json_at(sim_latest(s), "status.frozenSeconds")));
@@ -594,12 +604,14 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(a_hook_outlasts_its_controller, .max_runs = 2),
     SCENARIO(a_hook_fails, .max_runs = 3),
     SCENARIO(a_thaw_fails, .max_runs = 4),
-    SCENARIO(hooks_are_not_allowed, .max_runs = 1, .allows = SIM_FORBIDDEN),
+    SCENARIO(hooks_are_not_allowed, .max_runs = 6, .allows = SIM_FORBIDDEN),
     SCENARIO(thaws_at_its_limit, .max_runs = 2),
     SCENARIO(freezes_a_vm, .max_runs = 8),
     SCENARIO(a_vm_thaws_by_itself, .max_runs = 1),
     SCENARIO(a_vm_thaws_unnoticed, .max_runs = 1),
     SCENARIO(schedule_skips_a_pending_pvc, .max_runs = 1),
+    SCENARIO(new_schedule_refuses_a_loss, .max_runs = 6),
+    SCENARIO(existing_schedule_keeps_its_good_snapshot, .max_runs = 6),
     SCENARIO(schedule_is_checked_at_once, .max_runs = 3),
     SCENARIO(schedule_keeps_the_two_latest_snapshots, .max_runs = 12),
     SCENARIO(schedule_keeps_a_lost_volume, .max_runs = 1),

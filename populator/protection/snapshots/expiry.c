@@ -11,6 +11,7 @@
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/pending_clones.h"
+#include "shared/volumes/snapshot_losses.h"
 
 static bool is_in_phase(const json_t *object, const char *one, const char *other)
 {
@@ -184,6 +185,8 @@ static struct dc_ws_member observe_member(const json_t *snapshot, bool in_use)
     const int64_t start_s = dc_time_s(snapshot, "status.startTime");
     /* The backup has taken the place of the local copies. */
     const bool is_stored = dc_json_text_is(snapshot, "status.copy.phase", "Stored");
+    const json_t *ready =
+        dc_json_find(dc_json_at(snapshot, "status.conditions"), "type", "Ready");
 
     return (struct dc_ws_member){
         .name = dc_name(snapshot),
@@ -193,6 +196,9 @@ static struct dc_ws_member observe_member(const json_t *snapshot, bool in_use)
         .ready = is_stored || dc_json_bool(snapshot, "status.readyToUse"),
         .whole = is_stored ? !dc_snapshot_missing_claim(snapshot)
                            : dc_snapshot_is_complete(snapshot),
+        .degraded = dc_snapshot_losses(snapshot) != 0,
+        .loss_text =
+            dc_json_at(snapshot, "status.losses") ? dc_json_str(ready, "message") : NULL,
         .in_use = in_use,
         .held = dc_json_bool(snapshot, "spec.hold"),
         .missing = dc_snapshot_missing_claim(snapshot),

@@ -42,6 +42,7 @@ struct dc_ws_findings {
 struct dc_ws_refusal {
     const char *reason; /* A static string, or NULL if nothing was refused. */
     char message[DC_WS_TEXT_SIZE];
+    unsigned losses; /* The losses because of which it was refused; see chain/losses.h. */
 };
 
 /*

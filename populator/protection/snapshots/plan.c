@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "shared/volumes/snapshot_losses.h"
 
 static const char *const phases[] = {
     [DC_WS_NEW] = "",
@@ -139,19 +140,33 @@ static bool was_taken_after_thaw(const struct dc_ws_freeze *f)
            ((f->is_vm || !f->frozen_by_this_process) && f->cut_s > f->limit_s);
 }
 
+#define ALLOW_HOOKS                                                                 \
+    "To allow it in this namespace: kubectl create rolebinding decant-hooks -n %s " \
+    "--clusterrole=decant-hooks --serviceaccount=%s:decant-controller"
+
+static void plan_denied_hooks(const struct dc_ws_observed *o, struct dc_ws_plan *p)
+{
+    p->mark = DC_WS_MARK_WITHOUT;
+    add_source_indication(p, "HooksNotAllowed",
+                          "the hooks of the pods were not run: %.300s. " ALLOW_HOOKS,
+                          o->freeze.ran.pre_text, o->ns, o->controller_ns);
+    if (!o->freeze.are_required)
+        return;
+    p->phase = DC_WS_FAILED;
+    p->ready = false;
+    p->reason = DC_LOSS_REFUSED;
+    (void)snprintf(p->message, sizeof p->message,
+                   "Decant is not allowed to run the hooks of the pods. " ALLOW_HOOKS "%.400s",
+                   o->ns, o->controller_ns, o->freeze.advice);
+}
+
 static void plan_end(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     const struct dc_ws_freeze *f = &o->freeze;
 
     p->mark = DC_WS_MARK_THAWED;
     if (f->ran.pre == DC_WS_HOOK_DENIED) {
-        p->mark = DC_WS_MARK_WITHOUT;
-        add_source_indication(
-            p, "HooksNotAllowed",
-            "the hooks of the pods were not run: %.300s. To allow it in this namespace: "
-            "kubectl create rolebinding decant-hooks -n %s --clusterrole=decant-hooks "
-            "--serviceaccount=%s:decant-controller",
-            f->ran.pre_text, o->ns, o->controller_ns);
+        plan_denied_hooks(o, p);
     } else if (f->ran.pre > DC_WS_HOOK_SUCCEEDED) {
         fail_hook(f, p);
     } else if (f->ran.pre == DC_WS_HOOK_RUNNING && p->phase == DC_WS_FAILED) {

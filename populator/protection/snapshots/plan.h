@@ -64,6 +64,12 @@ struct dc_ws_freeze {
     struct dc_ws_hook_summary ran; /* The results of the hooks that this process ran. */
     /* Whether the status already reports PreHookFailed and PostHookFailed. */
     bool pre_indicated, post_indicated;
+    /*
+     * The snapshot fails if its hooks are not allowed, and `advice` says how to accept that
+     * instead.
+     */
+    bool are_required;
+    char advice[DC_WS_TEXT_SIZE];
 };
 
 struct dc_ws_observed {

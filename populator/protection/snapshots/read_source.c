@@ -15,6 +15,7 @@
 #include "runtime/frame/listed_pods.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/lineage.h"
+#include "snapshots/loss_policy.h"
 #include "snapshots/snapshot_limit.h"
 #include "workloads/run_state.h"
 #include "workloads/stopped.h"
@@ -311,6 +312,7 @@ static void make_first_status(struct dc_view *v, const json_t *snapshot,
         dc_add_event(out, DC_KUBE_WARNING, "SnapshotLimitReached", "%s",
                      dc_json_text_or_empty(status, "volumeGroupSnapshot.message"));
     }
+    dc_ws_check_losses(v, snapshot, status, refusal);
     dc_ws_check_copy_classes(v, snapshot, status, refusal);
     if (!refusal->reason)
         dc_set_status(out, dc_steal(status));

@@ -45,13 +45,18 @@ static bool continues_claim(const struct dc_ws_member *later,
     return false;
 }
 
+static bool is_as_good(const struct dc_ws_member *later, const struct dc_ws_member *earlier)
+{
+    return !later->degraded || earlier->degraded;
+}
+
 /* An unready snapshot does not count as a later copy of a ready one. */
 static bool has_later_copy(const struct dc_ws_member *taken, size_t n, size_t i,
                            const char *claim)
 {
     for (size_t j = i + 1; j < n; j++)
         if (taken[j].succeeded && (taken[j].ready || !taken[i].ready) &&
-            continues_claim(&taken[j], &taken[i], claim))
+            is_as_good(&taken[j], &taken[i]) && continues_claim(&taken[j], &taken[i], claim))
             return true;
     return false;
 }
@@ -60,7 +65,8 @@ static bool has_later_copy(const struct dc_ws_member *taken, size_t n, size_t i,
 static bool has_outlived_ttl(const struct dc_ws_member *taken, size_t n, size_t i)
 {
     for (size_t j = i + 1; j < n && taken[i].last_copy_ttl_s > 0; j++)
-        if (taken[j].whole && taken[j].time_s - taken[i].time_s >= taken[i].last_copy_ttl_s)
+        if (taken[j].whole && is_as_good(&taken[j], &taken[i]) &&
+            taken[j].time_s - taken[i].time_s >= taken[i].last_copy_ttl_s)
             return true;
     return false;
 }
@@ -84,7 +90,7 @@ const char *dc_ws_find_last_copy(const struct dc_ws_member *taken, size_t n, siz
 static bool is_last_complete_snapshot(const struct dc_ws_member *taken, size_t n, size_t i)
 {
     for (size_t j = i + 1; j < n; j++)
-        if (taken[j].whole)
+        if (taken[j].whole && is_as_good(&taken[j], &taken[i]))
             return false;
     return taken[i].whole;
 }
@@ -126,7 +132,8 @@ const struct dc_ws_member *dc_ws_find_snapshot_to_delete(const struct dc_ws_memb
         if (taken[i].succeeded)
             series[succeeded++] =
                 (struct dc_retained){.time_s = dc_retention_parse_name_time(taken[i].name),
-                                     .partial = !taken[i].whole};
+                                     .partial = !taken[i].whole,
+                                     .degraded = taken[i].degraded};
     dc_retention_apply(keep, series, succeeded);
     for (size_t i = n; i-- > 0;) {
         const struct dc_ws_member *t = &taken[i];

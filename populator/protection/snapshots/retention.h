@@ -7,7 +7,7 @@
 /*
  * base/time/retention.h chooses which successful snapshots to keep. The last copy of a PVC is
  * kept until a bucket has it or it expires. A snapshot that is on hold or being read is kept
- * too.
+ * too. A degraded snapshot replaces only other degraded ones.
  */
 
 /*
@@ -18,13 +18,15 @@ struct dc_ws_member {
     const json_t *object;
     const char *name;
     bool ended, succeeded;
-    bool ready;  /* The snapshot can be restored. */
-    bool whole;  /* The snapshot can be restored and includes every PVC. */
-    bool in_use; /* A restore, export or clone is reading the snapshot. */
+    bool ready;    /* The snapshot can be restored. */
+    bool whole;    /* The snapshot can be restored and includes every PVC. */
+    bool degraded; /* It has a loss that its user has not accepted (I29). */
+    bool in_use;   /* A restore, export or clone is reading the snapshot. */
     /* Deleting this or a later snapshot was rejected, so try the others first. */
     bool was_tried;
     bool held;             /* spec.hold is true. */
     const char *missing;   /* A PVC that the snapshot lacks, or NULL. */
+    const char *loss_text; /* Why it is degraded, or was refused because of a loss, or NULL. */
     const json_t *volumes; /* status.volumes. */
     /* The PVCs for which a bucket keeps this snapshot's backup as the last copy, or NULL. */
     const json_t *kept_in_bucket;

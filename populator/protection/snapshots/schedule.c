@@ -14,6 +14,7 @@
 #include "runtime/frame/restored_objects.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "snapshots/expiry.h"
+#include "snapshots/loss_policy.h"
 #include "snapshots/schedule_check.h"
 #include "snapshots/schedule_plan.h"
 #include "snapshots/snapshot_limit.h"
@@ -282,12 +283,25 @@ static void report_plan(struct dc_view *v, const json_t *schedule, const json_t 
         m->starting[0] = '\0';
     dc_set_status(out, make_status(schedule, members, m->starting, plan));
     out->incomplete |= !dc_json_put(out->status, "timing", make_timing(schedule));
+    if (dc_ws_refuses_losses(v, schedule))
+        out->incomplete |= !dc_json_put(out->status, "refusesLosses", json_true());
     if (is_manual(schedule))
         out->incomplete |= !dc_json_put(out->status, "manual", json_true());
     dc_set_condition(out, v, schedule, "Scheduled", plan->is_good, plan->reason, plan->message);
     if (plan->action == DC_WS_SCHEDULE_TAKE && find_new_request(schedule))
         dc_add_event(out, DC_KUBE_NORMAL, "BackupRequested", "snapshot %s is taken on request",
                      m->starting);
+}
+
+static void report_check(const json_t *schedule, const struct dc_ws_check *check,
+                         struct dc_outcome *out)
+{
+    if (check->problem[0])
+        out->incomplete |= !dc_ws_record_losses(out->status, check->losses);
+    if (!check->has_result &&
+        (!dc_json_at(schedule, "status.phase") || dc_json_at(schedule, "status.losses") ||
+         dc_json_bool(schedule, "status.checkingSource")))
+        out->incomplete |= !dc_json_put(out->status, "checkingSource", json_true());
 }
 
 /* Handles a volume at its snapshot limit. Returns true if the plan's action has to wait. */
@@ -357,6 +371,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     }
     if (dc_ws_check_continue(v, schedule, &m->check, out))
         return;
+    dc_ws_check_follow_spec(schedule, &m->check);
     /* Retention depends on the time zone, so keep all snapshots if the schedule is invalid. */
     if (dc_schedule_read(schedule, o.now_s, &o.schedule, &problem) != 0 &&
         dc_json_at(schedule, "spec.retention"))
@@ -379,10 +394,8 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     if (skips_past_runs)
         out->incomplete |= !dc_json_put(out->status, "skippedUntil", json_string(v->now)) ||
                            !dc_json_put(out->status, "lastScheduleTime", json_string(v->now));
-    if (is_untried && !m->check.has_result &&
-        (!dc_json_at(schedule, "status.phase") ||
-         dc_json_bool(schedule, "status.checkingSource")))
-        out->incomplete |= !dc_json_put(out->status, "checkingSource", json_true());
+    if (is_untried)
+        report_check(schedule, &m->check, out);
     if (!handle_snapshot_limit(v, schedule, &o, m, plan.action, out))
         apply_plan(v, schedule, members, m, &plan, out);
     if (is_untried && plan.action == DC_WS_SCHEDULE_NO_ACTION)

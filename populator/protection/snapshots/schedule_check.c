@@ -51,7 +51,19 @@ bool dc_ws_check_continue(struct dc_view *v, const json_t *schedule, struct dc_w
     const bool reports =
         refusal.reason && check->tries > 1 && strcmp(refusal.reason, "ClaimNotReady") != 0;
     (void)snprintf(check->problem, sizeof check->problem, "%s", reports ? refusal.message : "");
+    check->losses = refusal.losses;
+    check->generation = dc_json_int(schedule, "metadata.generation");
     return false;
+}
+
+void dc_ws_check_follow_spec(const json_t *schedule, struct dc_ws_check *check)
+{
+    if (!check->losses || check->generation == dc_json_int(schedule, "metadata.generation"))
+        return;
+    check->has_result = false;
+    check->problem[0] = '\0';
+    check->losses = 0;
+    check->due_ms = 0;
 }
 
 void dc_ws_check_start(struct dc_view *v, const json_t *schedule, struct dc_ws_check *check,

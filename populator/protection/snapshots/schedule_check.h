@@ -15,6 +15,8 @@ struct dc_ws_check {
     unsigned tries;
     uint64_t due_ms;
     char problem[DC_WS_TEXT_SIZE]; /* "" if no problem is known. */
+    unsigned losses;               /* The losses that are the problem, if any. */
+    int64_t generation;            /* The generation of the schedule that was checked. */
 };
 
 /*
@@ -23,6 +25,8 @@ struct dc_ws_check {
  */
 bool dc_ws_check_continue(struct dc_view *v, const json_t *schedule, struct dc_ws_check *check,
                           struct dc_outcome *out);
+/* Withdraws a refusal because of losses once the spec changes, since it may accept them. */
+void dc_ws_check_follow_spec(const json_t *schedule, struct dc_ws_check *check);
 /* Starts the next attempt, or sets a timer for it. */
 void dc_ws_check_start(struct dc_view *v, const json_t *schedule, struct dc_ws_check *check,
                        struct dc_outcome *out);

@@ -26,7 +26,7 @@
 
 /* A summary of the schedule's snapshots. Pointers are NULL if no snapshot matches. */
 struct schedule_summary {
-    /* The latest finished snapshot and the latest complete one. */
+    /* The latest finished snapshot and the latest complete, good one. */
     const struct dc_ws_member *ended, *whole;
     /* The oldest snapshot that is late in becoming ready. */
     const struct dc_ws_member *unready;
@@ -45,7 +45,7 @@ static struct schedule_summary summarize_snapshots(const struct dc_ws_scheduled 
     for (size_t i = 0; i < o->n_taken; i++) {
         const struct dc_ws_member *t = &o->taken[i];
 
-        if (t->whole && t->time_s <= o->now_s + DC_SCHEDULE_SKEW_S)
+        if (t->whole && !t->degraded && t->time_s <= o->now_s + DC_SCHEDULE_SKEW_S)
             s.whole = t;
         if (t->succeeded)
             s.n_unready = 0;
@@ -107,6 +107,9 @@ static void describe_health(const struct dc_ws_scheduled *o, const struct schedu
                    "%zu snapshots were taken but are not ready, so no other one is started: "
                    "check %s, and delete it if its storage will never complete it",
                    s->n_unready, s->unready->name);
+    else if (s->ended && s->ended->loss_text)
+        set_health(p, false, s->ended->succeeded ? "Degraded" : "LastFailed", "%s: %s",
+                   s->ended->name, s->ended->loss_text);
     else if (s->ended && !s->ended->succeeded)
         set_health(p, false, "LastFailed", "the latest snapshot failed: check %s",
                    s->ended->name);

@@ -67,7 +67,7 @@ struct dc_ws_schedule_plan {
     int64_t overdue_s; /* When the next complete snapshot becomes overdue. */
     bool is_good;
     const char *reason; /* The reason for the Scheduled condition. */
-    char message[DC_WS_TEXT_SIZE];
+    char message[2 * DC_WS_TEXT_SIZE];
 };
 
 /* Decides the schedule's next action and status. *ret borrows from `o`. */

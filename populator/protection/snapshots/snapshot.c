@@ -16,6 +16,7 @@
 #include "runtime/storage/volume_snapshots.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/expiry.h"
+#include "snapshots/loss_policy.h"
 #include "snapshots/objects.h"
 #include "snapshots/storage_indications.h"
 #include "workloads/paused_copy.h"
@@ -348,6 +349,17 @@ static void observe_freezing_snapshots(struct dc_view *v, struct observation *s)
         dc_view_subscribe(v, DC_WS_TOPIC_HOOKS);
 }
 
+static void observe_denied_hooks(struct dc_view *v, const json_t *snapshot,
+                                 struct dc_ws_freeze *ret)
+{
+    const unsigned losses =
+        dc_snapshot_judge(json_object_get(snapshot, "spec"),
+                          json_object_get(snapshot, "status"), "HooksNotAllowed");
+
+    ret->are_required = losses && dc_ws_refuses_losses(v, snapshot);
+    (void)dc_ws_advise_on_losses(snapshot, losses, ret->advice);
+}
+
 static const json_t *find_condition(const json_t *snapshot)
 {
     return dc_json_find(dc_json_at(snapshot, "status.conditions"), "type", "Ready");
@@ -381,6 +393,8 @@ static void observe_snapshot(struct dc_view *v, const json_t *snapshot,
     if (dc_clock_parse(dc_json_text_or_empty(snapshot, "status.frozenSince"), &since_ms))
         o->freeze.cut_s = get_seconds_until_last_snapshot(ret, since_ms);
     dc_ws_summarize_hooks(m->runs, &o->freeze.ran);
+    if (o->freeze.ran.pre == DC_WS_HOOK_DENIED)
+        observe_denied_hooks(v, snapshot, &o->freeze);
     /*
      * Once we have tried to write frozenSince, it may be stored and other snapshots wait for
      * this one, so this one must not wait for them.
@@ -399,12 +413,19 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
     const bool is_ready = strcmp(reason, "Ready") == 0;
     const char *warning =
         is_ready ? dc_ws_find_storage_warning(dc_json_at(snapshot, "status")) : NULL;
-    char longer[2 * DC_WS_TEXT_SIZE];
+    const unsigned losses =
+        is_ready ? dc_losses_from_json(dc_json_at(out->status, "losses")) : 0;
+    char longer[4 * DC_WS_TEXT_SIZE], names[DC_LOSSES_TEXT], advice[DC_WS_TEXT_SIZE];
 
-    if (warning) {
+    if (losses)
+        (void)snprintf(longer, sizeof longer, "%s, but Degraded (%s): %s%s", message,
+                       dc_losses_format(losses, names),
+                       dc_ws_explain_losses(out->status, losses),
+                       dc_ws_advise_on_losses(snapshot, losses, advice));
+    else if (warning)
         (void)snprintf(longer, sizeof longer, "%s. %s", message, warning);
+    if (losses || warning)
         message = longer;
-    }
     dc_set_condition(out, v, snapshot, "Ready", is_ready, reason, message);
     if (dc_json_text_is(find_condition(snapshot), "reason", reason) ||
         strcmp(reason, "NotReadyYet") == 0 || strcmp(reason, "Stored") == 0)
@@ -413,9 +434,14 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
         dc_add_event(out, DC_KUBE_NORMAL, "SnapshotInProgress", "%s", message);
         return;
     }
-    dc_add_event(out, is_ready && !warning ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
-                 is_ready ? "SnapshotReady" : reason, "%s", message);
-    out->status_counter = dc_series_of(c->finished, is_ready ? "succeeded" : "failed");
+    dc_add_event(out, is_ready && message != longer ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
+                 losses     ? "SnapshotDegraded"
+                 : is_ready ? "SnapshotReady"
+                            : reason,
+                 "%s", message);
+    out->status_counter = dc_series_of(c->finished, losses     ? "degraded"
+                                                    : is_ready ? "succeeded"
+                                                               : "failed");
 }
 
 static bool may_be_lost_with_volume(struct dc_view *v, const json_t *item,
@@ -487,6 +513,7 @@ static void begin_snapshot(struct dc_view *v, const json_t *snapshot, struct sna
         dc_set_status(out, json_pack("{ss sb}", "phase", "Failed", "readyToUse", false));
     if (!out->status)
         return;
+    out->incomplete |= !dc_ws_record_losses(out->status, refusal.losses);
     if (schedule && json_object_set(out->status, "schedule", schedule) != 0)
         dc_set_status(out, NULL);
     set_ready(v, snapshot, refusal.reason ? refusal.reason : "InProgress",
@@ -514,6 +541,10 @@ static void set_status(const struct dc_view *v, const struct observation *s,
         if (s->volumes[i].is_copy)
             out->incomplete |= !dc_ws_record_copy(
                 status, json_array_get(json_object_get(status, "volumes"), i), &s->copies[i]);
+    /* A snapshot that was refused has no record of its volumes to be judged by. */
+    if (is_made && s->observed.phase != DC_WS_FAILED)
+        out->incomplete |= !dc_ws_record_losses(
+            status, dc_snapshot_judge(json_object_get(s->snapshot, "spec"), status, NULL));
     dc_set_status(out, is_made ? dc_steal(status) : NULL);
     if (plan->group_reason)
         dc_add_event(out, DC_KUBE_WARNING, plan->group_reason, "%s", plan->group_text);

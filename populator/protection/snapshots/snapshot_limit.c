@@ -112,12 +112,12 @@ static const json_t *find_pending_deletion(struct dc_view *v, const struct full_
 
 /*
  * Skips snapshots of the PVC's previous PV and those with deletionPolicy Retain, because
- * deleting them makes no room.
+ * deleting them makes no room. A degraded snapshot goes before any good one.
  */
 static const struct dc_ws_member *find_oldest_evictable(const struct dc_ws_limit_check *c,
                                                         const struct full_volume *full)
 {
-    const struct dc_ws_member *last_copy = NULL;
+    const struct dc_ws_member *good = NULL, *last_copy = NULL;
 
     for (size_t i = 0; i < c->n_taken; i++) {
         const json_t *item = dc_json_find(c->taken[i].volumes, "claimName", full->claim);
@@ -127,12 +127,16 @@ static const struct dc_ws_member *find_oldest_evictable(const struct dc_ws_limit
         if (!c->taken[i].succeeded ||
             !dc_json_text_is(content, "spec.deletionPolicy", "Delete"))
             continue;
-        if (!dc_ws_must_keep_snapshot(c->taken, c->n_taken, i))
+        const bool is_dispensable = !dc_ws_must_keep_snapshot(c->taken, c->n_taken, i);
+
+        if (is_dispensable && c->taken[i].degraded)
             return &c->taken[i];
+        if (is_dispensable && !good)
+            good = &c->taken[i];
         if (!last_copy && dc_ws_can_drop_volume(c->taken, c->n_taken, i, full->claim))
             last_copy = &c->taken[i];
     }
-    return last_copy;
+    return good ? good : last_copy;
 }
 
 /*

@@ -15,6 +15,7 @@
 #define SCHEDULE                                                                               \
     "db.kind=WorkloadSnapshot db.spec={'schedule':'@daily','source':{'name':'db'}} " SNAPSHOT( \
         1) SNAPSHOT(2) SNAPSHOT(3)
+#define DEGRADED ".status.sourceIndications=[{'indication':'LiveFiles'}] "
 
 /*
  * The caller frees the result. The entry behind the last one looks like a complete snapshot, to

@@ -106,6 +106,8 @@ static void only_a_dispensable_snapshot_that_makes_room_is_evicted(void **state)
         {"the oldest is held", "s1.spec.hold=true", "waits record:s4,s2"},
         {"the oldest is the last complete one",
          "s2.status.excludedVolumes=[{}] s3.status.excludedVolumes=[{}]", "waits record:s4,s2"},
+        {"a later one is degraded", "s2" DEGRADED, "waits record:s4,s2"},
+        {"that one is held", "s2" DEGRADED "s2.spec.hold=true", "waits record:s4,s1"},
         {"the oldest has failed", "s1.status.phase=Failed", "waits record:s4,s2"},
         {"the oldest is a last copy", "s1.status.volumes.1.claimName=logs",
          "waits record:s4,s2"},

@@ -18,6 +18,7 @@
 // clang-format off
 #define SOURCE \
     "s.kind=WorkloadSnapshot s.spec.source={'kind':'Deployment','name':'db'} " \
+    "s.spec.acceptedLosses=['UntestedStorage'] " \
     WORKLOAD("db", "Deployment") \
     "data.kind=PersistentVolumeClaim data.spec.volumeName=pv data.status.phase=Bound " \
     "pv.kind=PersistentVolume pv.spec={'csi':{'driver':'d'},'claimRef':{'name':'data'}} " \
@@ -172,6 +173,43 @@ static const struct scene_case the_status_reflects_pods_instances_and_group_clas
      "data logs UntestedStorage NoVolumeGroupSnapshots"},
 };
 
+#define TRAIT(name) "own@" DC_PREFIX name " "
+#define OF_SCHEDULE                                                        \
+    "s.metadata.name=night-20260131-020000 s#" DC_LABEL_SCHEDULE "=night " \
+    "night.kind=WorkloadSnapshot night.spec.schedule=x night.status.phase=Scheduled "
+#define NEW_SCHEDULE OF_SCHEDULE "night.status.refusesLosses=true "
+#define REFUSED      "LossNotAccepted"
+
+static const struct scene_case a_known_loss_must_be_accepted_by_name[] = {
+    {"the storage is exact", TRAIT("exact-restores='true'"), "data"},
+    {"a single snapshot",
+     "message='kubectl decant snapshot persistentvolumeclaim/data --accept-loss "
+     "UntestedStorage -n n'",
+     REFUSED},
+    {"the remedy", "message='doctor --storage-class own'", REFUSED},
+    {"all PVCs",
+     "s.spec.source={'kind':'PersistentVolumeClaim','selector':{}} "
+     "message='snapshot namespace/n --accept-loss'",
+     REFUSED},
+    {"a list of PVCs",
+     "s.spec.source={'kind':'PersistentVolumeClaim','names':['data']} "
+     "message='spec.acceptedLosses: [UntestedStorage]'",
+     REFUSED},
+    {"another loss is accepted",
+     "s.spec.acceptedLosses=['LiveFiles'] message='--accept-loss LiveFiles,UntestedStorage'",
+     REFUSED},
+    {"it is accepted", "s.spec.acceptedLosses=['UntestedStorage']", "data"},
+    {"the storage cannot restore it",
+     TRAIT("snapshots-restorable='false'") "s.spec.acceptedLosses=['NotRestorable']", REFUSED},
+    {"a new schedule",
+     NEW_SCHEDULE "message='kubectl decant schedule night --accept-loss UntestedStorage -n n'",
+     REFUSED},
+    {"a schedule of 0.6.0", OF_SCHEDULE, "data"},
+    {"a recovered schedule", NEW_SCHEDULE "night@" DC_ANNOTATION_RECOVERED_FROM "=b", "data"},
+    {"a schedule that Velero has restored",
+     NEW_SCHEDULE "night@protection.decant.dev/identity=night/old", "data"},
+};
+
 static void record_workloads(struct scene *s)
 {
     dc_autojson json_t *deployments = scene_list(s, DC_KUBE_DEPLOYMENT),
@@ -295,6 +333,11 @@ int main(void)
         SCENE_TABLE(a_snapshot_begins_only_with_every_response, SOURCE, begin_snapshot),
         SCENE_TABLE(the_status_reflects_pods_instances_and_group_classes, SOURCE,
                     describe_consistency),
+        SCENE_TABLE(
+            a_known_loss_must_be_accepted_by_name,
+            SOURCE OF_PVC
+            "s.spec.acceptedLosses=null own.kind=StorageClass pv.spec.storageClassName=own ",
+            begin_snapshot),
         SCENE_TABLE(a_stop_needs_the_list_of_all_workloads, SOURCE OF_PVC STOP, begin_snapshot),
     };
 

@@ -69,6 +69,13 @@ static void retention_deletes_the_oldest_dispensable_snapshot(void **state)
         {"a failure that is not superseded yet", "s2" FAILED "s3.status.phase=InProgress", ""},
         {"two failures", "s2" FAILED "s3" FAILED, "delete:s2"},
         {"two partial snapshots", "s2" PARTIAL "s3" PARTIAL, "delete:s2"},
+        {"a degraded latest does not count", "keep=2 s3" DEGRADED, ""},
+        {"degraded ones expire, but not the good one", "s2" DEGRADED "s3" DEGRADED,
+         "delete:s2"},
+        {"all are degraded", "s1" DEGRADED "s2" DEGRADED "s3" DEGRADED, "delete:s1"},
+        {"a good one replaces a degraded one", "s1" DEGRADED, "delete:s1"},
+        {"the loss is accepted", "keep=2 s3" DEGRADED "s3.spec.acceptedLosses=['LiveFiles']",
+         "delete:s1"},
     };
 
     (void)state;
@@ -84,6 +91,7 @@ static void the_last_copy_of_a_pvc_is_kept(void **state)
         {"the later copy is not ready", "s3.status.volumes=[] s2" UNREADY, "spare:s1"},
         {"no copy is ready", "s3.status.volumes=[] s2" UNREADY "s1" UNREADY,
          "delete:s1 spare:s2"},
+        {"the later copy is degraded", "s3.status.volumes=[] s2" DEGRADED, "spare:s1"},
         {"the later copy has failed", "s3.status.volumes=[] s2" FAILED, "delete:s2 spare:s1"},
         {"the PVC was recreated", RECREATED, "spare:s1"},
         {"the same history", RECREATED "s2" LINEAGE "line=a", "delete:s1"},
@@ -161,6 +169,8 @@ static void the_ttl_spares_held_read_and_last_snapshots(void **state)
         {"held", "s1.spec.hold=true", ""},
         {"one later snapshot exists", "s3=null", "delete:s1"},
         {"the only snapshot", "s3=null s2=null", ""},
+        {"the later one is degraded", "s3=null s1.status.volumes=[] s2" DEGRADED, ""},
+        {"both are degraded", "s3=null s1" DEGRADED "s2" DEGRADED, "delete:s1"},
         {"the later one is partial", "s3=null s2" PARTIAL, ""},
         {"the later one is another schedule's", "s3=null s2.status.schedule.uid=other", ""},
         {"it is the latest", "s1.status.schedule.number=4", ""},
@@ -275,6 +285,10 @@ static void a_last_copy_is_released_by_its_backup_or_its_ttl(void **state)
         {"an outdated backup", BACKUP "outdated=locked", "spare:s1"},
         {"the TTL has passed", TTL "1", "delete:s1"},
         {"the TTL has not passed", TTL "2", "spare:s1"},
+        {"only a degraded one is new enough",
+         TTL "2 " SNAPSHOT(3) "s3" DEGRADED "s3" LINEAGE
+                              "line=b s3.status.creationTime=1970-01-01T00:00:20Z",
+         "spare:s1"},
         {"only partial snapshots", TTL "1 s1" PARTIAL "s2" PARTIAL, "spare:s1"},
     };
 
@@ -289,13 +303,18 @@ static void describe_copies(struct scene *s)
 
     SCENE_FLAG(s, taken[0], ready);
     SCENE_FLAG(s, taken[0], whole);
+    scene_add(s, taken->loss_text, "%s", taken->loss_text);
     scene_add(s, dc_ws_is_held_or_read(s->view, scene_get(s, "s1")), "needed");
 }
 
 static void a_backup_can_replace_the_copies_of_a_snapshot(void **state)
 {
     static const struct scene_case rows[] = {
-        {"not ready", "", ""},
+        {"not ready", "s1.status.conditions=[{'type':'Ready','message':'why'}]", ""},
+        {"it has losses",
+         "s1.status.conditions=[{'type':'Ready','message':'why'}] "
+         "s1.status.losses=['LiveFiles']",
+         "why"},
         {"stored", "s1.status.copy.phase=Stored", "ready whole"},
         {"stored but partial",
          "s1.status.copy.phase=Stored s1.status.excludedVolumes=[{'name':'logs'}]", "ready"},

@@ -26,7 +26,7 @@ static json_t *both, *only_a;
 
 /*
  * "g1 f2 r3", the oldest first, with their names: good, failed, running; cut and not ready, in time or late; partial; damaged;
- * of a workload that has shrunk; in use.
+ * of a workload that has shrunk; in use; with a loss, or refused because of it (x, y).
  */
 static size_t make_taken(const char *text, struct dc_ws_member *ret)
 {
@@ -37,9 +37,11 @@ static size_t make_taken(const char *text, struct dc_ws_member *ret)
         ret[n++] =
             (struct dc_ws_member){.name = names[text[1] - '0'],
                                   .ended = !strchr("rcl", text[0]),
-                                  .succeeded = strchr("gpdsu", text[0]),
-                                  .ready = strchr("gpsu", text[0]),
-                                  .whole = strchr("gsu", text[0]),
+                                  .succeeded = strchr("gpdsux", text[0]),
+                                  .ready = strchr("gpsux", text[0]),
+                                  .whole = strchr("gsux", text[0]),
+                                  .degraded = text[0] == 'x',
+                                  .loss_text = strchr("xy", text[0]) ? "loss" : NULL,
                                   .in_use = text[0] == 'u',
                                   .missing = text[0] == 'p' ? "b" : NULL,
                                   .volumes = strchr("ps", text[0]) ? only_a : both,
@@ -117,6 +119,10 @@ static void a_schedule_takes_due_snapshots_and_deletes_old_ones(void **state)
         {"0 * * * *", "g1 p2 p3", NOON, NOON + 60, 1, "2", 0, "Incomplete"},
         {"0 * * * *", "p1 d2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "Incomplete"},
         {"0 * * * *", "p1 g2", NOON, NOON + 60, 1, "1", 0, "OnSchedule"},
+        /* Neither do degraded ones, and they are no success. */
+        {"0 * * * *", "g1 x2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "Degraded"},
+        {"0 * * * *", "g1 x2 x3", NOON, NOON + 60, 1, "2", 0, "Degraded"},
+        {"0 * * * *", "g1 y2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "LastFailed"},
         /* The last copy of a PVC stays, and so does a snapshot that is being read. */
         {"0 * * * *", "g1 s2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "OnSchedule"},
         {"0 * * * *", "g1 s2 s3", NOON, NOON + 60, 1, "2", 0, "OnSchedule"},
@@ -143,6 +149,17 @@ static void a_schedule_takes_due_snapshots_and_deletes_old_ones(void **state)
                              rows[i].time_s);
         assert_string_equal(p.reason, rows[i].reason);
     }
+}
+
+static void a_degraded_snapshot_is_no_success(void **state)
+{
+    struct dc_ws_member taken[TAKEN_MAX];
+    const struct dc_ws_scheduled o = make_schedule("0 * * * *", "x1", taken);
+    const struct dc_ws_schedule_plan p = make_plan(&o);
+
+    (void)state;
+    assert_int_equal(p.success_s, 0);
+    assert_string_equal(p.message, "1: loss");
 }
 
 static void each_obstacle_of_a_schedule_has_its_reason(void **state)
@@ -378,7 +395,7 @@ static void a_long_message_is_truncated(void **state)
 {
     struct dc_ws_member taken[TAKEN_MAX];
     struct dc_ws_scheduled o = make_schedule("@hourly", "g1 s2 s3", taken);
-    char refusal[DC_WS_TEXT_SIZE - 1] = "";
+    char refusal[2 * DC_WS_TEXT_SIZE - 1] = "";
 
     (void)state;
     o.keep.last = 1;
@@ -431,6 +448,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_schedule_takes_due_snapshots_and_deletes_old_ones),
         cmocka_unit_test(a_refused_run_is_retried_for_an_hour),
+        cmocka_unit_test(a_degraded_snapshot_is_no_success),
         cmocka_unit_test(each_obstacle_of_a_schedule_has_its_reason),
         cmocka_unit_test(a_missing_snapshot_becomes_overdue),
         cmocka_unit_test(the_status_mentions_the_last_copy_of_a_pvc),

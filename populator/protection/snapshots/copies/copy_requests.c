@@ -86,11 +86,10 @@ void dc_ws_create_copy(struct dc_view *v, const json_t *snapshot, const json_t *
         dc_build_storage_request(json_incref(json_object_get(volume, "restoreSize")));
     json_t *clone =
         dc_build_data_source(DC_KUBE_CLONE, dc_json_text_or_empty(volume, "copyName"));
-    json_t *spec = json_pack("{ss* sO* s[s] so so so}", "storageClassName",
+    json_t *spec = json_pack("{ss* sO* s[s] so so}", "storageClassName",
                              class ? class : dc_json_str(source, "spec.storageClassName"),
                              "volumeMode", dc_json_at(source, "spec.volumeMode"), "accessModes",
-                             "ReadWriteOnce", "resources", resources, "dataSourceRef", clone,
-                             "selector", dc_make_copy_selector());
+                             "ReadWriteOnce", "resources", resources, "dataSourceRef", clone);
 
     dc_create_claim(v, source, dc_assemble_object(DC_KUBE_PVC, dc_steal(metadata), spec), out);
 }
