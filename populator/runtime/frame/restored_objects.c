@@ -128,14 +128,33 @@ static bool needs_annotation(const json_t *object)
 
 /* --- The guards --- */
 
+/*
+ * A default in the CRD would also widen the backups that exist, although ConfigMaps can contain
+ * passwords. The policy decant-export-additions has checked the user's permissions for the same
+ * list. The export of a scheduled snapshot has the list of its owner.
+ */
+static json_t *make_default_include(const json_t *object)
+{
+    if (!may_follow_schedule(object) || dc_json_at(object, "spec.include") ||
+        dc_json_at(object, "status.phase") || dc_is_restored_object(object) ||
+        dc_find_owner(object, "VolumeExport"))
+        return NULL;
+    return json_pack("[s s s s*]", "Services", "ServiceAccounts", "ConfigMaps",
+                     dc_json_at(object, "spec.destination.encryption") ? "Secrets" : NULL);
+}
+
 static void record_original(enum dc_kube_kind kind, const json_t *object,
                             struct dc_outcome *out)
 {
     const char *uid = dc_is_restored_object(object) ? "unknown" : dc_uid(object);
+    json_t *include = make_default_include(object);
 
+    /* The resourceVersion keeps the default from replacing a list that was set meanwhile. */
     dc_merge(out, kind, object,
-             json_pack("{s{s{ss++}}}", "metadata", "annotations", DC_ANNOTATION_IDENTITY,
-                       dc_name(object), "/", uid));
+             json_pack("{s{s{ss++} sO*} so*}", "metadata", "annotations",
+                       DC_ANNOTATION_IDENTITY, dc_name(object), "/", uid, "resourceVersion",
+                       include ? dc_json_at(object, "metadata.resourceVersion") : NULL, "spec",
+                       include ? json_pack("{so}", "include", include) : NULL));
 }
 
 /* Keeps the rest of a restored status, which may be the only record of volumes and replicas. */

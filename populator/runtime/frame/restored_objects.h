@@ -23,6 +23,7 @@ bool dc_may_reconcile(struct dc_view *v, const struct dc_reconciler *r, const js
 
 /*
  * These reconcilers write DC_ANNOTATION_IDENTITY, and the final status of a restored object.
+ * With that annotation, a new backup gets its default spec.include.
  * Each kind's controller must list its own, or its objects are never reconciled.
  */
 extern const struct dc_reconciler dc_snapshot_guard, dc_restore_guard, dc_export_guard,

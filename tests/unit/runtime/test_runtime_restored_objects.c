@@ -52,6 +52,11 @@ static void run_guard(struct scene *s)
     scene_add(s, strstr(dc_json_text_or_empty(condition, "message"), "saved while in progress"),
               "interrupted");
     scene_add(s, identity, "%s", identity ? identity : "");
+    for (size_t i = 0; i < json_array_size(dc_json_at(body, "spec.include")); i++)
+        scene_add(s, true, "%s",
+                  json_string_value(json_array_get(dc_json_at(body, "spec.include"), i)));
+    assert_int_equal(dc_json_at(body, "spec.include") != NULL,
+                     dc_json_at(body, "metadata.resourceVersion") != NULL);
     scene_add(s, dc_json_bool(body, "spec.suspend"), "suspends");
     scene_add(s, json_is_array(body), "removes %s",
               dc_json_text_or_empty(dc_json_find(body, "op", "remove"), "path"));
@@ -136,11 +141,32 @@ static void an_export_continues_only_with_its_schedule(void **state)
                 rows, DC_LEN(rows), run_guard);
 }
 
+static void only_a_new_backup_gets_the_default_objects(void **state)
+{
+    static const struct scene_case rows[] = {
+        {"a new backup", "", "o/o Services ServiceAccounts ConfigMaps"},
+        {"it is encrypted", "o.spec.destination.encryption={}",
+         "o/o Services ServiceAccounts ConfigMaps Secrets"},
+        {"it includes nothing", "o.spec.include=[]", "o/o"},
+        {"an earlier release has run it", "o.status.phase=Scheduled", "runs o/o"},
+        {"Velero has restored it", VELERO, "o/unknown"},
+        {"it belongs to a schedule", "o.metadata.ownerReferences=[{'kind':'VolumeExport'}]",
+         "o/o"},
+        {"a download", "o.spec.destination=null", "o/o"},
+    };
+
+    (void)state;
+    scene_check("o.kind=VolumeExport o.metadata.resourceVersion='7' "
+                "o.spec={'destination':{},'source':{'kind':'WorkloadSnapshot','name':'db'}} ",
+                rows, DC_LEN(rows), run_guard);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_recreated_restore_does_not_run_again),
         cmocka_unit_test(only_schedules_and_complete_snapshots_continue),
+        cmocka_unit_test(only_a_new_backup_gets_the_default_objects),
         cmocka_unit_test(an_export_continues_only_with_its_schedule),
     };
 

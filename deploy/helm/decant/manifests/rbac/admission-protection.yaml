@@ -311,7 +311,7 @@ spec:
 ---
 # spec.include puts objects into a bucket with Decant's permissions, and spec.drill creates claims: whoever adds either, also to
 # the export of somebody else, has to have these too. A workload may name other objects tomorrow, so they have to hold
-# for the whole namespace.
+# for the whole namespace. A backup without spec.include gets a default list from decant-controller before it has a phase.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -327,15 +327,21 @@ spec:
         resources: [volumeexports]
   matchConditions:
     - name: has-additions
-      expression: has(object.spec.include) || has(object.spec.drill)
+      expression: has(object.spec.destination) && object.spec.source.kind == "WorkloadSnapshot"
     # Who may write the status is decant-controller, which repeats spec.include for each snapshot of a schedule.
     - name: not-the-controller
       expression: >-
         !authorizer.group("protection.decant.dev").resource("volumeexports").subresource("status").namespace(request.namespace).check("patch").allowed()
   variables:
+    - name: defaults
+      expression: >-
+        oldObject != null && oldObject.?status.?phase.orValue("") != "" ? [] :
+        has(object.spec.destination.encryption) ? ["Services", "ServiceAccounts", "ConfigMaps", "Secrets"] :
+        ["Services", "ServiceAccounts", "ConfigMaps"]
     - name: added
       expression: >-
-        object.spec.?include.orValue([]).filter(word, oldObject == null || !(word in oldObject.spec.?include.orValue([])))
+        object.spec.?include.orValue(variables.defaults).filter(word,
+        oldObject == null || !(word in oldObject.spec.?include.orValue(variables.defaults)))
     - name: addsDrill
       expression: >-
         has(object.spec.drill) && has(object.spec.drill.schedule) &&
@@ -344,22 +350,22 @@ spec:
     - expression: >-
         !("Services" in variables.added) ||
         authorizer.group("").resource("services").namespace(request.namespace).check("list").allowed()
-      message: to include Services, you need the permission to list services in this namespace
+      message: to include Services, you need the permission to list services in this namespace. Or set spec.include to a list without them
       reason: Forbidden
     - expression: >-
         !("ServiceAccounts" in variables.added) ||
         authorizer.group("").resource("serviceaccounts").namespace(request.namespace).check("get").allowed()
-      message: to include ServiceAccounts, you need the permission to get serviceaccounts in this namespace
+      message: to include ServiceAccounts, you need the permission to get serviceaccounts in this namespace. Or set spec.include to a list without them
       reason: Forbidden
     - expression: >-
         !("ConfigMaps" in variables.added) ||
         authorizer.group("").resource("configmaps").namespace(request.namespace).check("get").allowed()
-      message: to include ConfigMaps, you need the permission to get configmaps in this namespace
+      message: to include ConfigMaps, you need the permission to get configmaps in this namespace. Or set spec.include to a list without them
       reason: Forbidden
     - expression: >-
         !("Secrets" in variables.added) ||
         authorizer.group("").resource("secrets").namespace(request.namespace).check("get").allowed()
-      message: to include Secrets, you need the permission to get secrets in this namespace
+      message: to include Secrets, you need the permission to get secrets in this namespace. Or set spec.include to a list without them
       reason: Forbidden
     - expression: >-
         !("Schedule" in variables.added) ||
