@@ -127,6 +127,8 @@ tests:
       - {series: 'decant_backup_damaged{pod="a",namespace="shop",name="bad"}', values: '0x40 1x49'}
       - {series: 'decant_backup_ambiguous{pod="a",namespace="shop",name="good"}', values: '0x40 1x49'}
       - {series: 'decant_backup_ambiguous{pod="a",namespace="shop",name="split"}', values: '1x90'}
+      - {series: 'decant_backup_degraded{pod="a",namespace="shop",name="good"}', values: '0x40 1x49'}
+      - {series: 'decant_backup_degraded{pod="a",namespace="shop",name="live"}', values: '1x90'}
       - {series: 'decant_backup_lost{pod="a",namespace="shop",name="good"}', values: '0x90'}
       - {series: 'decant_backup_lost{pod="a",namespace="shop",name="emptied"}', values: '0x40 2x49'}
       - {series: 'decant_backup_unreadable{pod="a",namespace="shop",name="good"}', values: '0x90'}
@@ -136,6 +138,7 @@ tests:
     alert_rule_test:
       - {eval_time: 35m, alertname: DecantBackupDamaged, exp_alerts: []}
       - {eval_time: 25m, alertname: DecantBackupAmbiguous, exp_alerts: []}
+      - {eval_time: 25m, alertname: DecantBackupDegraded, exp_alerts: []}
       - {eval_time: 35m, alertname: DecantBackupLost, exp_alerts: []}
       - {eval_time: 35m, alertname: DecantBackupUnreadable, exp_alerts: []}
       - {eval_time: 35m, alertname: DecantDrillOverdue, exp_alerts: []}
@@ -145,6 +148,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="DecantBackupDamaged", name="bad"}', value: 1}
           - {labels: '{alertname="DecantBackupAmbiguous", name="split"}', value: 1}
+          - {labels: '{alertname="DecantBackupDegraded", name="live"}', value: 1}
           - {labels: '{alertname="DecantBackupLost", name="emptied"}', value: 1}
           - {labels: '{alertname="DecantBackupUnreadable", name="rekeyed"}', value: 1}
           - {labels: '{alertname="DecantDrillOverdue", name="late"}', value: 1}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * sim/exports_application.c - scenarios of backups that include other objects than the
- * workload. test_exports.c runs them.
+ * workload, and of what they omit. test_exports.c runs them.
  */
 #include "sim/exports_application.h"
 
@@ -9,6 +9,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "runtime/names.h"
 #include "sim/exports_fixture.h"
 
 #define NS  "shop"
@@ -121,6 +122,17 @@ static void assert_left_out(const json_t *export, const char *expected)
                         sim_dump(sim_yaml("%s", expected)));
 }
 
+static bool is_degraded(const json_t *export, const char *backup)
+{
+    const json_t *entry =
+        dc_json_find(dc_json_at(sim_latest(export), "status.snapshots"), "name", backup);
+    const bool is = sim_contains(json_object_get(entry, "losses"), "ObjectsMissing");
+
+    assert_non_null(strstr(sim_bucket_read(sim_text("%s/manifests.yaml", folder_of(backup))),
+                           is ? "# Losses: ObjectsMissing\n" : "# Losses: none\n"));
+    return is;
+}
+
 void check_application(const struct sim_change *change)
 {
     check_exports(change);
@@ -146,7 +158,8 @@ static void recover_schedule(const char *backup)
 
         sim_put(object, "metadata.namespace", json_string("elsewhere"));
         made = sim_create_json(object);
-        assert_true(i > 0 || dc_json_bool(made, "spec.suspend"));
+        assert_true(i > 0 || (dc_json_bool(made, "spec.suspend") &&
+                              dc_json_annotation(made, DC_ANNOTATION_RECOVERED_FROM)));
     }
     sim_await(dc_json_text_is(sim_latest(made), "status.phase", "Scheduled"));
     sim_run_for(SIM_MINUTE);
@@ -185,6 +198,39 @@ void stores_the_application(void)
     assert_non_null(strstr(text, "clusterIP: None\n"));
     assert_null(dc_json_at(get_stored(name, "ServiceAccount"), "secrets"));
     recover_schedule(name);
+}
+
+/* An absent optional ConfigMap and the Secrets of an unencrypted backup are no loss. */
+void includes_what_the_pods_need_by_default(void)
+{
+    const json_t *schedule = create_schedule(NS, "db", "@yearly");
+    const json_t *export = create_export(NS, "db", WORKLOAD, "db",
+                                         sim_text("%s, snapshotsToKeep: 1", to_bucket("db")));
+
+    create_application();
+    create_object("ConfigMap", "lost", "data: {a: b}");
+    create_object("ConfigMap", "huge", "data: {a: b}");
+    const char *good = take_with_workload(schedule), *name = NULL;
+    sim_await(has_backup(export, good));
+    assert_string_equal(list_stored(good),
+                        "Service/first Service/front Service/peers ServiceAccount/runner "
+                        "ConfigMap/settings ConfigMap/extras ConfigMap/lost ConfigMap/huge ");
+    assert_false(is_degraded(export, good));
+
+    sim_delete(sim_get(DC_KUBE_CONFIGMAP, NS, "lost"));
+    for (int i = 0; i < 2; i++) {
+        sim_run_for(SIM_HOUR);
+        name = take_with_workload(schedule);
+        sim_await(has_backup(export, name));
+    }
+    sim_run_for(SIM_HOUR);
+    assert_true(is_degraded(export, name));
+    assert_non_null(read_documents(good));
+
+    sim_patch(export, "{spec: {acceptedLosses: [ObjectsMissing]}}");
+    name = take_with_workload(schedule);
+    sim_await(has_backup(export, name));
+    assert_false(is_degraded(export, name));
 }
 
 void stores_secrets_encrypted(void)
@@ -226,8 +272,21 @@ void keeps_the_first_manifests(void)
     sim_start_controller(NULL);
     sim_await(has_backup(export, name));
     assert_string_equal(list_stored(name), "ConfigMap/settings ConfigMap/extras ");
+    assert_true(is_degraded(export, name));
     assert_true(sim_contains(dc_json_at(sim_latest(export), "status.objectsLeftOut"),
                              "ConfigMap lost: it does not exist"));
+}
+
+static void forbid_listing_services(void)
+{
+    const json_t *role = sim_get(SIM_CLUSTERROLE, NULL, "decant-protection");
+    json_t *rules = sim_keep(json_array()), *rule;
+    size_t i;
+
+    json_array_foreach (json_object_get(role, "rules"), i, rule)
+        if (!sim_contains(json_object_get(rule, "resources"), "services"))
+            json_array_append(rules, rule);
+    sim_patch(role, "{rules: %s}", sim_dump(rules));
 }
 
 /* The role is that of version 0.1.0, and a ConfigMap has the maximum size. */
@@ -235,7 +294,8 @@ void continues_without_objects_that_it_cannot_include(void)
 {
     const size_t size = 1000 * DC_KIB;
     const json_t *schedule = create_schedule(NS, "db", "@yearly");
-    const json_t *export = create_export(NS, "db", WORKLOAD, "db", to_bucket("db"));
+    const json_t *export =
+        create_export(NS, "db", WORKLOAD, "db", sim_text("%s, include: []", to_bucket("db")));
     json_t *huge = sim_yaml("{apiVersion: v1, kind: ConfigMap, metadata: {namespace: " NS
                             ", name: huge}}");
     char *filler = malloc(size);
@@ -245,6 +305,7 @@ void continues_without_objects_that_it_cannot_include(void)
     free(filler);
     create_application();
     sim_create_json(huge);
+    forbid_listing_services();
     sim_delete(sim_get(SIM_CLUSTERROLEBINDING, NULL, "decant-datavolumes"));
     sim_patch(sim_get(SIM_CLUSTERROLE, NULL, "decant-exports"),
               "{rules: [{apiGroups: ['', populator.cdi.kubevirt.io, protection.decant.dev], "
@@ -255,6 +316,7 @@ void continues_without_objects_that_it_cannot_include(void)
     assert_true(sim_contains(dc_json_at(sim_latest(export), "status.objectsLeftOut"),
                              "ConfigMap settings: not in spec.include"));
     assert_int_equal(sim_events(export, "ObjectsLeftOut"), 0);
+    assert_false(is_degraded(export, name));
 
     sim_patch(export,
               "{spec: {include: [Services, ConfigMaps], drill: {schedule: '@yearly'}}}");
@@ -334,7 +396,7 @@ void checks_the_users_permission_for_each_included_kind(void)
         {"include: [ConfigMaps]", "", "configmaps", "get"},
         {"include: [Secrets]", "", "secrets", "get"},
         {"include: [Schedule]", "protection.decant.dev", "volumeexports", "get"},
-        {"drill: {schedule: '@daily'}", "", "persistentvolumeclaims", "create"},
+        {"include: [], drill: {schedule: '@daily'}", "", "persistentvolumeclaims", "create"},
     };
     const char *rules =
         "{apiGroups: ['', protection.decant.dev], resources: [pods, volumeexports], verbs: "
@@ -342,7 +404,8 @@ void checks_the_users_permission_for_each_included_kind(void)
         "{apiGroups: [protection.decant.dev], resources: [workloadsnapshots], verbs: [get]}";
     const json_t *role = sim_create(
         "{kind: Role, metadata: {namespace: " NS ", name: ann}, rules: [%s]}", rules);
-    const json_t *export = create_export(NS, "db", WORKLOAD, "db", to_encrypted("db", ""));
+    const json_t *export = create_export(NS, "db", WORKLOAD, "db",
+                                         sim_text("%s, include: []", to_encrypted("db", "")));
 
     sim_create("{kind: RoleBinding, metadata: {namespace: " NS
                ", name: ann}, roleRef: {apiGroup: "
@@ -353,9 +416,18 @@ void checks_the_users_permission_for_each_included_kind(void)
         assert_int_equal(send_as_user(DC_KUBE_MERGE_PATCH, rows[i].spec), 403);
         sim_patch(role, "{rules: [%s, {apiGroups: ['%s'], resources: [%s], verbs: [%s]}]}",
                   rules, rows[i].group, rows[i].resource, rows[i].verb);
+        assert_int_equal(send_as_user(DC_KUBE_CREATE, "fullEvery: 7"),
+                         403); /* The default list. */
         assert_int_equal(send_as_user(DC_KUBE_CREATE, rows[i].spec), 201);
         assert_int_equal(send_as_user(DC_KUBE_MERGE_PATCH, rows[i].spec), 200);
     }
+    /* Without the field, an export that has no phase yet would get the default list. */
+    sim_stop_controller();
+    sim_patch_status(export, "{phase: null}");
+    assert_int_equal(send_as_user(DC_KUBE_MERGE_PATCH, "include: null"), 403);
+    sim_patch_status(export, "{phase: Pending}");
+    assert_int_equal(send_as_user(DC_KUBE_MERGE_PATCH, "include: null"), 200);
+    sim_start_controller(NULL);
     sim_patch(export, "{spec: {" ALL ", Secrets]}}");
     assert_int_equal(
         send_as_user(DC_KUBE_MERGE_PATCH, "snapshotsToKeep: 3, include: [Secrets]"), 200);
@@ -385,4 +457,37 @@ void stores_an_instance_type(void)
     assert_string_equal(
         dc_json_str(get_stored("vm", "VirtualMachine"), "spec.instancetype.revisionName"),
         sim_name(revision));
+}
+
+/* Agents up to 0.6.0 omit the files, and report that with their success. */
+static void report_omitted_files(Decant__V1alpha1__ExportStatus *status)
+{
+    static Decant__V1alpha1__VolumeContent content = DECANT__V1ALPHA1__VOLUME_CONTENT__INIT;
+    static char left_out[] = "files beside disk.img (1): luks.key";
+
+    content.left_out = left_out;
+    status->content = &content;
+    status->phase = DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED;
+}
+
+void omits_files_only_if_that_is_accepted(void)
+{
+    sim_create_filled_claim(NS, "disk", "monday");
+    give_login(NS);
+    sim_bucket_is.push_ms = SIM_DAY;
+    const json_t *export =
+        create_export(NS, "out", "PersistentVolumeClaim", "disk", to_bucket("disk.qcow2"));
+
+    sim_await(export_is(export, "Running", "Pushing"));
+    sim_end_push("disk.qcow2", DC_NOT_EMPTY);
+    sim_await(export_is(export, "Pending", "FilesOmitted"));
+    assert_true(export_says(export, "kubectl patch volumeexport out -n shop"));
+
+    sim_bucket_is.describing_push = report_omitted_files;
+    sim_await(export_is(export, "Pending", "FilesOmitted") && export_says(export, "luks.key"));
+
+    sim_bucket_is.describing_push = NULL;
+    sim_bucket_is.push_ms = SIM_SECOND;
+    sim_patch(export, "{spec: {acceptedLosses: [FilesOmitted]}}");
+    sim_await(export_is(export, "Succeeded", "Pushed"));
 }

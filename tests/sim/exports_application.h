@@ -7,9 +7,11 @@
 void check_application(const struct sim_change *change);
 
 void stores_the_application(void);
+void includes_what_the_pods_need_by_default(void);
 void stores_secrets_encrypted(void);
 void stores_an_instance_type(void);
 void keeps_the_first_manifests(void);
 void continues_without_objects_that_it_cannot_include(void);
 void reports_a_call_that_is_too_large(void);
 void checks_the_users_permission_for_each_included_kind(void);
+void omits_files_only_if_that_is_accepted(void);

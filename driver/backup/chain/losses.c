@@ -77,13 +77,21 @@ bool dc_omission_is_loss(const char *omission)
     return false;
 }
 
+/* A worker pod may not read lost+found, which is almost always empty. */
+static bool omits_files(const char *left_out)
+{
+    return line_contains(left_out, DC_LEFT_OUT_FILES) ||
+           (line_contains(left_out, DC_LEFT_OUT_DIRECTORIES) &&
+            !line_contains(left_out, DC_LEFT_OUT_DIRECTORIES " (1): lost+found"));
+}
+
 /*
  * Sockets, and attributes that no restore could set, are omitted by design. `known` may have
  * the loss of metadata already, under either name.
  */
 static unsigned judge_left_out(const char *left_out, unsigned known)
 {
-    unsigned losses = line_contains(left_out, DC_LEFT_OUT_FILES) ? DC_LOSS_FILES_OMITTED : 0;
+    unsigned losses = omits_files(left_out) ? DC_LOSS_FILES_OMITTED : 0;
 
     if (line_contains(left_out, DC_LEFT_OUT_METADATA) &&
         !(known & (DC_LOSS_METADATA | DC_LOSS_UNTESTED_STORAGE)))

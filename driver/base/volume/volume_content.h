@@ -10,8 +10,9 @@
 /* Room to list a few dozen omitted files. Any others are only counted. */
 #define DC_LEFT_OUT_SIZE 1024
 /* Stored backups contain these phrases, by which chain/losses.c recognises a loss. */
-#define DC_LEFT_OUT_FILES    "files beside disk.img"
-#define DC_LEFT_OUT_METADATA " when it restores a snapshot"
+#define DC_LEFT_OUT_FILES       "files beside disk.img"
+#define DC_LEFT_OUT_DIRECTORIES "contents of directories"
+#define DC_LEFT_OUT_METADATA    " when it restores a snapshot"
 
 struct dc_file_stat {
     uint32_t uid, gid, mode; /* mode: permissions, set-id and sticky bits */

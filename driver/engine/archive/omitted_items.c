@@ -57,7 +57,7 @@ void dc_left_out_text(const struct dc_left_out *l, char ret[DC_LEFT_OUT_SIZE])
 {
     static const char *const kinds[DC_LEFT_KINDS] = {[DC_LEFT_FILE] = DC_LEFT_OUT_FILES,
                                                      [DC_LEFT_DIRECTORY] =
-                                                         "contents of directories",
+                                                         DC_LEFT_OUT_DIRECTORIES,
                                                      [DC_LEFT_ATTRIBUTE] = "attributes",
                                                      [DC_LEFT_SOCKET] = "sockets"};
 

@@ -128,7 +128,8 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
     spec.disk_name = spec.format == DC_EXPORT_RAW ? "disk.img" : "disk.qcow2";
     /* These formats can hold a disk, but not a directory tree. */
     if (image || spec.format == DC_EXPORT_QCOW2)
-        spec.content = DC_PUSH_IMAGE;
+        spec.content =
+            !chain && export->push->requires_all_files ? DC_PUSH_SOLE_IMAGE : DC_PUSH_IMAGE;
     if (!image)
         spec.lock = dc_export_lock_of(
             (chain ? export->chain->destination : export->push->destination)->bucket);

@@ -18,6 +18,7 @@
 #include "cli/common/text_output.h"
 #include "runtime/schedule/schedule.h"
 #include "shared/volumes/backup_coverage.h"
+#include "shared/volumes/snapshot_losses.h"
 
 #define NOTE_MAX (1u << 20)
 
@@ -29,6 +30,7 @@ struct snapshot {
     /* Age of the snapshot, or of a schedule's last successful snapshot; -1 if there is none. */
     int64_t age_s;
     size_t ready, volumes;
+    unsigned losses;
     bool is_ready, is_schedule, is_held;
     bool is_manual; /* The schedule runs only on request. */
 };
@@ -73,6 +75,8 @@ static struct snapshot read_snapshot(const json_t *object, int64_t now_ms)
         .message = condition ? dc_json_text_or_empty(condition, "message")
                              : "no controller has reported on it yet",
         .age_s = find_age(status, is_schedule ? "lastSuccessfulTime" : "creationTime", now_ms),
+        .losses =
+            dc_snapshot_losses(object) | dc_losses_from_json(json_object_get(status, "losses")),
         .is_schedule = is_schedule,
         .is_manual = dc_json_text_is(object, "spec.schedule", DC_SCHEDULE_MANUAL),
         .is_held = dc_json_bool(object, "spec.hold"),
@@ -256,7 +260,7 @@ static json_t *describe_snapshot(const json_t *object, const struct snapshot *s)
         return json_sprintf("%s; %s may be frozen: %s", s->message,
                             dc_json_text_or_empty(thaw, "name"),
                             dc_json_text_or_empty(thaw, "message"));
-    if (!s->is_ready)
+    if (!s->is_ready || dc_json_at(object, "status.losses"))
         return json_string(s->message);
     if (text[0] && dc_json_bool(group, "used"))
         return json_sprintf("%s; all volumes were captured at the same time", text);
@@ -275,6 +279,8 @@ static const char *get_state_name(const struct snapshot *s)
         return s->reason;
     if (!s->is_ready)
         return s->phase;
+    if (s->losses)
+        return s->is_held ? "Degraded,Held" : "Degraded";
     return s->is_held ? "Ready,Held" : "Ready";
 }
 
@@ -314,13 +320,13 @@ json_t *cli_snapshots_json(const json_t *snapshots, const json_t *exports, int64
     json_array_foreach (snapshots, i, object) {
         const struct snapshot s = read_snapshot(object, now_ms);
         json_t *item = json_pack(
-            "{ss ss sO so ss sb sI sI ss ss ss* so* so*}", "namespace", s.ns, "name", s.name,
-            "source", dc_json_at(object, "spec.source"), "age_seconds", make_age(s.age_s),
-            "phase", s.phase, "ready", s.is_ready, "volumes", (json_int_t)s.volumes,
-            "volumes_ready", (json_int_t)s.ready, "reason", s.reason, "message", s.message,
-            "schedule", dc_json_str(object, "spec.schedule"), "backups",
+            "{ss ss sO so ss sb sI sI ss ss ss* so* so* so*}", "namespace", s.ns, "name",
+            s.name, "source", dc_json_at(object, "spec.source"), "age_seconds",
+            make_age(s.age_s), "phase", s.phase, "ready", s.is_ready, "volumes",
+            (json_int_t)s.volumes, "volumes_ready", (json_int_t)s.ready, "reason", s.reason,
+            "message", s.message, "schedule", dc_json_str(object, "spec.schedule"), "backups",
             s.is_schedule ? find_backups(exports, &s, now_ms) : NULL, "held",
-            s.is_held ? json_true() : NULL);
+            s.is_held ? json_true() : NULL, "losses", dc_losses_to_json(s.losses));
 
         if (json_array_append_new(items, item) != 0)
             return NULL;

@@ -12,6 +12,7 @@
 #include "cli/common/wait.h"
 #include "kube/object.h"
 #include "shared/volumes/backup_coverage.h"
+#include "shared/volumes/snapshot_losses.h"
 
 struct report {
     int64_t now_s;
@@ -39,28 +40,38 @@ static json_t *format_age(int64_t time_s, int64_t now_s, const char *suffix)
 
 static json_t *make_item(const json_t *claim, const struct dc_coverage *c)
 {
-    return json_pack("{ss ss ss ss? ss? so so so sb so ss?}", "namespace", dc_namespace(claim),
-                     "name", dc_name(claim), "state", dc_coverage_name(c->state), "export",
-                     c->export, "last_backup", c->backup, "last_backup_time",
-                     format_time(c->backup_s), "backup_deadline", format_time(c->deadline_s),
-                     "last_drill_time", format_time(c->drill_s), "drill_overdue",
-                     c->is_drill_overdue, "last_backup_capture_time", format_time(c->capture_s),
-                     "read_error", c->read_error);
+    return json_pack(
+        "{ss ss ss ss? ss? so so so sb so ss? so*}", "namespace", dc_namespace(claim), "name",
+        dc_name(claim), "state", dc_coverage_name(c->state), "export", c->export, "last_backup",
+        c->backup, "last_backup_time", format_time(c->backup_s), "backup_deadline",
+        format_time(c->deadline_s), "last_drill_time", format_time(c->drill_s), "drill_overdue",
+        c->is_drill_overdue, "last_backup_capture_time", format_time(c->capture_s),
+        "read_error", c->read_error, "losses", dc_losses_to_json(c->losses));
+}
+
+static json_t *make_note(const struct dc_coverage *c, bool was_recreated)
+{
+    char losses[DC_LOSSES_TEXT];
+
+    if (c->read_error)
+        return json_sprintf("its backups cannot be read: %s", c->read_error);
+    if (c->losses)
+        return json_sprintf(
+            "its latest backup can be restored, but does not count because of %s",
+            dc_losses_format(c->losses, losses));
+    return json_string(
+        was_recreated ? "it was restored, moved or recreated after the last backup" : "");
 }
 
 static json_t *make_row(const json_t *claim, const struct dc_coverage *c, int64_t now_s)
 {
     const bool was_recreated = c->state == DC_COVERAGE_UNPROTECTED && c->has_earlier_backups;
-    const char *note =
-        was_recreated ? "it was restored, moved or recreated after the last backup" : "";
 
     return json_pack(
         "[sssooso]", dc_namespace(claim), dc_name(claim), dc_coverage_name(c->state),
         was_recreated ? json_string("outdated") : format_age(c->capture_s, now_s, ""),
         format_age(c->drill_s, now_s, c->is_drill_overdue ? " (overdue)" : ""),
-        c->export ? c->export : "-",
-        c->read_error ? json_sprintf("its backups cannot be read: %s", c->read_error)
-                      : json_string(note));
+        c->export ? c->export : "-", make_note(c, was_recreated));
 }
 
 static int print_table(const struct report *r, const char *ns, struct dc_err *err)

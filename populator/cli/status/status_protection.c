@@ -91,9 +91,13 @@ bool cli_add_protection_item(json_t *items, json_t *manual_schedules, enum dc_ku
     const char *health = get_health(object, &condition);
     const struct dc_activity activity = dc_activity_of(object);
     const enum dc_state state = dc_state_at(&activity, dc_clock_wall_ms(), DC_STUCK_MS);
+    const bool is_degraded =
+        dc_json_at(object, "status.losses") || dc_json_at(object, "status.push.losses");
     dc_autojson json_t *overdue = make_overdue_condition(kind, object);
     const bool is_manual = track_manual_schedule(manual_schedules, object);
 
+    if (is_degraded && strcmp(health, "OK") == 0)
+        health = dc_coverage_name(DC_COVERAGE_DEGRADED);
     if (overdue && strcmp(health, "Failing") != 0) {
         health = "Failing";
         condition = overdue;

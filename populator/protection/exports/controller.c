@@ -156,6 +156,13 @@ static const struct dc_metric ambiguous = {
     .labels = {"namespace", "name"},
     .series_max = SCHEDULES_MAX,
 };
+static const struct dc_metric degraded = {
+    .name = "decant_backup_degraded",
+    .help = "1 if the latest backup of a VolumeExport has a loss that is not accepted, else 0.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
 static const struct dc_metric last_copy_bytes = {
     .name = "decant_backup_last_copy_bytes",
     .help = "Size of a VolumeExport's earlier backups that contain the last copy of a volume.",
@@ -210,6 +217,9 @@ static void measure_backups(const struct dc_ex_context *c, const json_t *export)
     dc_series_set(dc_series_of(c->last_captures, ns, name),
                   (uint64_t)dc_get_last_capture_time(export, list));
     dc_series_set(dc_series_of(c->deadlines, ns, name), (uint64_t)dc_ex_known_deadline(export));
+    dc_series_set(dc_series_of(c->degraded, ns, name),
+                  dc_json_at(json_array_get(list, json_array_size(list) - 1), "losses") !=
+                      NULL);
     dc_series_set(dc_series_of(c->damaged, ns, name),
                   count_backups_with_problem(export, DC_EX_HARM_DAMAGE));
     dc_series_set(dc_series_of(c->lost, ns, name),
@@ -234,6 +244,7 @@ static void measure_schedules(void *context)
     dc_family_clear(c->last_restores);
     dc_family_clear(c->drill_deadlines);
     dc_family_clear(c->damaged);
+    dc_family_clear(c->degraded);
     dc_family_clear(c->lost);
     dc_family_clear(c->ambiguous);
     dc_family_clear(c->last_copy_bytes);
@@ -274,6 +285,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
         dc_metrics_add(rt->metrics->all, &last_restores, &c->last_restores, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &drill_deadlines, &c->drill_deadlines, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &damaged, &c->damaged, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &degraded, &c->degraded, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &lost, &c->lost, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &ambiguous, &c->ambiguous, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &last_copy_bytes, &c->last_copy_bytes, err) != 0 ||

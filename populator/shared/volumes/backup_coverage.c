@@ -13,6 +13,7 @@
 #include "runtime/cache_names.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
+#include "shared/volumes/snapshot_losses.h"
 
 static bool add_backup(json_t *index, const json_t *export, const char *claim, json_t *backup)
 {
@@ -38,7 +39,8 @@ const json_t *dc_find_last_complete_backup(const json_t *list)
     size_t i;
 
     json_array_foreach (list, i, entry)
-        if (json_array_size(json_object_get(entry, "missingVolumes")) == 0)
+        if (json_array_size(json_object_get(entry, "missingVolumes")) == 0 &&
+            !json_object_get(entry, "losses"))
             last = entry;
     return last;
 }
@@ -67,12 +69,13 @@ static bool index_scheduled_backup(json_t *index, const json_t *export, const js
     const json_int_t drill_s =
         DC_MAX(dc_time_s(entry, "restoreTime"), dc_time_s(schedule, "status.lastRestoreTime"));
     dc_autojson json_t *backup = json_pack(
-        "{ss ss* sI ss* ss* sb sI ss* ss*}", "export", dc_name(export), "name",
+        "{ss ss* sI ss* ss* sb sI ss* ss* sO*}", "export", dc_name(export), "name",
         dc_json_str(entry, "name"), "captured", (json_int_t)get_scheduled_capture_time(entry),
         "readError", dc_json_str(export, "status.readError"), "completionTime",
         dc_json_str(entry, "completionTime"), "damaged", is_damaged, "drill", drill_s,
         "deadline", dc_json_str(schedule, "status.backupDeadline"), "drillDeadline",
-        dc_json_str(schedule, "status.drill.deadline"));
+        dc_json_str(schedule, "status.drill.deadline"), "losses",
+        json_object_get(entry, "losses"));
 
     json_array_foreach (json_object_get(entry, "lastCopyOf"), i, name)
         if (!add_backup(index, export, json_string_value(name), backup))
@@ -88,17 +91,29 @@ static int64_t get_capture_time(const json_t *export, const json_t *source)
     return dc_json_at(source, "spec.undo") ? 0 : dc_time_s(source, "status.creationTime");
 }
 
+/* Even if the user has accepted that, such an export has only a part of the PVC. */
+static bool omits_files(const json_t *export)
+{
+    const json_t *content = json_array_get(dc_json_at(export, "status.contents"), 0);
+
+    return dc_losses_judge(
+               &(struct dc_copy_facts){.left_out = dc_json_str(content, "leftOut")}) &
+           DC_LOSS_FILES_OMITTED;
+}
+
 static bool index_single_backup(json_t *index, const json_t *export, const json_t *source)
 {
     dc_autojson json_t *backup =
-        json_pack("{ss ss sI ss}", "export", dc_name(export), "name", dc_name(export),
+        json_pack("{ss ss sI ss sO*}", "export", dc_name(export), "name", dc_name(export),
                   "captured", (json_int_t)get_capture_time(export, source), "completionTime",
-                  dc_json_str(export, "status.push.completionTime"));
+                  dc_json_str(export, "status.push.completionTime"), "losses",
+                  dc_json_at(export, "status.push.losses"));
     const json_t *volume;
     size_t i;
 
     if (dc_json_text_is(export, "spec.source.kind", "PersistentVolumeClaim"))
-        return add_backup(index, export, dc_json_text_or_empty(export, "spec.source.name"),
+        return omits_files(export) ||
+               add_backup(index, export, dc_json_text_or_empty(export, "spec.source.name"),
                           backup);
     json_array_foreach (dc_json_at(export, "status.push.volumes"), i, volume)
         if (!add_backup(index, export, dc_json_text_or_empty(volume, "name"), backup))
@@ -131,6 +146,8 @@ static enum dc_coverage_state judge_backup(const json_t *backup, int64_t now_s)
 {
     if (dc_json_bool(backup, "damaged") || dc_json_str(backup, "readError"))
         return DC_COVERAGE_DAMAGED;
+    if (json_object_get(backup, "losses"))
+        return DC_COVERAGE_DEGRADED;
     if (!dc_json_str(backup, "deadline"))
         return DC_COVERAGE_UNSCHEDULED;
     return now_s > dc_time_s(backup, "deadline") ? DC_COVERAGE_OVERDUE : DC_COVERAGE_PROTECTED;
@@ -159,11 +176,12 @@ struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, i
             c.state = state;
             c.export = export;
             c.read_error = dc_json_str(backup, "readError");
+            c.losses = dc_losses_from_json(json_object_get(backup, "losses"));
             c.deadline_s = dc_time_s(backup, "deadline");
             c.is_drill_overdue = dc_json_str(backup, "drillDeadline") &&
                                  now_s > dc_time_s(backup, "drillDeadline");
         }
-        if (!dc_json_bool(backup, "damaged") &&
+        if (!dc_json_bool(backup, "damaged") && !json_object_get(backup, "losses") &&
             dc_time_s(backup, "completionTime") > c.backup_s) {
             c.backup = dc_json_str(backup, "name");
             c.capture_s = dc_json_int(backup, "captured");
@@ -177,8 +195,8 @@ struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, i
 
 const char *dc_coverage_name(enum dc_coverage_state state)
 {
-    static const char *const names[DC_COVERAGE_STATES] = {"Unprotected", "Unscheduled",
-                                                          "Overdue", "Damaged", "Protected"};
+    static const char *const names[DC_COVERAGE_STATES] = {
+        "Unprotected", "Unscheduled", "Degraded", "Overdue", "Damaged", "Protected"};
 
     return names[state];
 }

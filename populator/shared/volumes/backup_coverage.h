@@ -12,6 +12,7 @@
 enum dc_coverage_state {
     DC_COVERAGE_UNPROTECTED, /* No backup of this PVC is known. */
     DC_COVERAGE_UNSCHEDULED, /* It has a backup, but no schedule includes it. */
+    DC_COVERAGE_DEGRADED,    /* Its latest backup has a loss that nobody has accepted. */
     DC_COVERAGE_OVERDUE,
     DC_COVERAGE_DAMAGED, /* Its latest backup is damaged or cannot be read. */
     DC_COVERAGE_PROTECTED,
@@ -23,8 +24,9 @@ struct dc_coverage {
     enum dc_coverage_state state;
     const char *export;     /* The VolumeExport that determines the state. */
     const char *read_error; /* Why that export cannot read its bucket. */
+    unsigned losses;        /* Those of that export's latest backup; see chain/losses.h. */
     int64_t deadline_s;
-    const char *backup; /* The latest usable backup. */
+    const char *backup; /* The latest backup that is neither damaged nor degraded. */
     int64_t capture_s;  /* When its data was captured. */
     int64_t backup_s;   /* When its upload finished. */
     int64_t drill_s;
@@ -32,7 +34,7 @@ struct dc_coverage {
     bool has_earlier_backups; /* An earlier PVC with the same name was backed up. */
 };
 
-/* Returns the last entry of an export's status.snapshots that is not partial, or NULL. */
+/* Returns the last entry of status.snapshots that is neither partial nor degraded, or NULL. */
 const json_t *dc_find_last_complete_backup(const json_t *list);
 /*
  * Returns when the data of a schedule's last complete backup was captured, or 0 if there is

@@ -66,6 +66,8 @@ static void a_backup_is_judged_by_its_header_and_indications(void **state)
         {"---\n" OMITTED "ConfigMap a: it does not exist\n", "", ""},
         {OMITTED "ConfigMap a: it does not exist", "", ""},
         {"# Left out of a: sockets (1): run/x\n", "", ""},
+        {"# Left out of a: contents of directories (1): lost+found\n", "", ""},
+        {"# Left out of a: contents of directories (2): lost+found, sub\n", "", "FilesOmitted"},
         {"# Left out of a: files beside disk.img (1): key\n", "", "FilesOmitted"},
         {"# Left out of a: " LOSSY "\n", "", "MetadataNotPreserved"},
         {"# Left out of a: " LOSSY "\n", "UntestedStorage", "UntestedStorage"},

@@ -35,6 +35,7 @@ static void describe_coverage(struct scene *s)
     scene_add(s, c.deadline_s, "due@%d", (int)c.deadline_s);
     scene_add(s, c.backup, "%s@%d", c.backup, (int)c.backup_s);
     scene_add(s, c.drill_s, "drill@%d", (int)c.drill_s);
+    scene_add(s, c.losses, "losses");
     SCENE_FLAG(s, c, is_drill_overdue);
     SCENE_FLAG(s, c, has_earlier_backups);
 }
@@ -54,6 +55,17 @@ static const struct scene_case a_pvc_is_protected_by_a_recent_good_backup[] = {
     {"only an earlier backup has the PVC", ALSO_IN_FIRST LAST "lastCopyOf=['x']",
      "Unscheduled by:e old@20"},
     {"a damaged backup", LAST "damage=truncated", "Damaged by:e due@50"},
+    {"a degraded backup", LAST "losses=['LiveFiles']", "Degraded by:e due@50 losses"},
+    {"a degraded backup after a good one",
+     ALSO_IN_FIRST LAST "losses=['LiveFiles'] e.status.lastBackupTime" AT(20),
+     "Degraded by:e due@50 old@20 losses"},
+    {"a good backup after a degraded one", ALSO_IN_FIRST FIRST "losses=['LiveFiles']", GOOD},
+    {"a degraded single export",
+     OF_WORKLOAD "e.kind=null once.status.push.losses=['LiveFiles']",
+     "Degraded by:once losses"},
+    {"an export that omits files",
+     OF_PVC "e.kind=null once.status.contents=[{'leftOut':'files beside disk.img (1): a'}]",
+     "Unprotected"},
     {"a missing key", LAST "access=KeyMissing", "Damaged by:e due@50"},
     {"a suspect backup after a good one",
      ALSO_IN_FIRST LAST "suspect=true e.status.lastBackupTime" AT(20),
@@ -156,6 +168,8 @@ static const struct scene_case a_schedule_is_as_old_as_its_last_complete_data[] 
     {"captured before it was stored", LAST "captureTime" AT(25), "25"},
     {"a capture time after the completion", LAST "captureTime" AT(45), "30"},
     {"the latest backup is partial", LAST "missingVolumes=['logs'] " FIRST "captureTime" AT(15),
+     "15"},
+    {"the latest backup is degraded", LAST "losses=['LiveFiles'] " FIRST "captureTime" AT(15),
      "15"},
     {"no backup is listed", "e.status.snapshots=[] e.status.lastBackupTime" AT(28), "28"},
 };

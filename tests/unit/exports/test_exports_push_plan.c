@@ -58,6 +58,7 @@ static void plan_push(struct scene *s)
                                           .needs_directory = IS("unreserved"),
                                           .all_stored = IS("all"),
                                           .missing = dc_json_str(s->objects, "missing"),
+                                          .losses = IS("losses"),
                                           .complete_s = IS("manifests")};
 
     dc_ex_observe_transfer(dc_json_at(s->objects, "e"), 0, &v);
@@ -66,6 +67,7 @@ static void plan_push(struct scene *s)
     scene_add(s, actions[v.plan.action], "%s", actions[v.plan.action]);
     SCENE_FLAG(s, v.plan, unknown);
     scene_add(s, strstr(v.plan.message, "partial"), "partial");
+    scene_add(s, strstr(v.plan.message, "Degraded"), "degraded");
     scene_add(s, v.observed.stored_s > 1, "earlier");
 }
 
@@ -114,6 +116,8 @@ static void success_needs_an_undisturbed_upload_and_the_manifests(void **state)
          "workload=true all=true e.status.push.completionTime=1970-01-01T00:00:01Z",
          "running Pushing stop"},
         {"the manifests are stored", ALL_UPLOADED "manifests=true", "SUCCEEDED Pushed"},
+        {"the backup has a loss", ALL_UPLOADED "manifests=true losses=true",
+         "SUCCEEDED Pushed degraded"},
         {"a volume is missing from the snapshot", ALL_UPLOADED "manifests=true missing=logs",
          "SUCCEEDED Pushed partial"},
     };

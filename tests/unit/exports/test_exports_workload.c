@@ -17,6 +17,7 @@
 #include "exports/export/manifests.h"
 #include "lib/view_fixture.h"
 #include "report_fixture.h"
+#include "runtime/storage/claim_selector.h"
 
 static json_t *load(const char *text)
 {
@@ -258,6 +259,8 @@ static void a_snapshot_of_pvcs_yields_a_manifest_for_each(void **state)
 
     (void)state;
     assert_int_equal(json_array_size(all), 2);
+    assert_true(dc_has_own_selector(json_array_get(all, 0)));
+    dc_remove_own_selector(json_array_get(all, 0));
     assert_true(json_equal(json_array_get(all, 0), wanted));
     json_decref(wanted);
     json_decref(all);

@@ -221,9 +221,8 @@ static void manifests_list_what_was_left_out(void **state)
         dc_json_put(dc_json_at(export, "status"), "push", load("{'missingVolumes':['logs']}")));
     dc_autofree char *text = dc_ex_manifests_make(export, &err);
     assert_non_null(text);
-    assert_non_null(strstr(
-        text,
-        "It lacks these volumes: logs, nfs\n# Left out of data: sockets (1): s\n# Checksum"));
+    assert_non_null(strstr(text, "It lacks these volumes: logs, nfs\n# Left out of data: "
+                                 "sockets (1): s\n# Losses: none\n# Checksum"));
 }
 
 /*

@@ -13,8 +13,6 @@
 #include "kube/object.h"
 #include "kube/yaml_parse.h"
 
-#define LEFT_OUT "# Not in this backup: "
-
 void dc_ex_wipe_and_free_text(struct dc_buf *text)
 {
     if (text->data)
@@ -28,17 +26,17 @@ void dc_ex_manifests_add_left_out(struct dc_buf *text, const json_t *left_out)
     size_t i;
 
     json_array_foreach (left_out, i, line)
-        (void)dc_buf_addf(text, LEFT_OUT "%s\n", json_string_value(line));
+        (void)dc_buf_addf(text, DC_MANIFESTS_OMITTED "%s\n", json_string_value(line));
 }
 
 json_t *dc_ex_manifests_read_left_out(const char *text)
 {
-    const size_t len = strlen(LEFT_OUT);
+    const size_t len = strlen(DC_MANIFESTS_OMITTED);
     json_t *lines = json_array();
 
     for (const char *end; text[0] == '#' && (end = strchr(text, '\n')); text = end + 1)
-        if (strncmp(text, LEFT_OUT, len) == 0 && json_array_size(lines) < DC_EX_LEFT_OUT_MAX &&
-            end - text < DC_EX_LEFT_OUT_LINE)
+        if (strncmp(text, DC_MANIFESTS_OMITTED, len) == 0 &&
+            json_array_size(lines) < DC_EX_LEFT_OUT_MAX && end - text < DC_EX_LEFT_OUT_LINE)
             (void)json_array_append_new(lines,
                                         json_stringn(text + len, (size_t)(end - text) - len));
     return lines;

@@ -24,7 +24,9 @@
 #include "recovery/volumes.h"
 #include "runtime/gitops_markers.h"
 #include "runtime/names.h"
+#include "runtime/storage/claim_selector.h"
 #include "runtime/storage/restored_claim.h"
+#include "shared/volumes/snapshot_losses.h"
 
 /* Enough for one name of maximum length, or dozens of typical ones. */
 #define MISSING_SIZE 1024
@@ -157,8 +159,9 @@ json_t *dc_ex_build_pvc_manifest(const char *name, const json_t *claim)
                   "volumeMode", dc_json_at(claim, "spec.volumeMode"), "resources",
                   dc_build_storage_request(json_incref(size)), "dataSourceRef",
                   dc_build_data_source(DC_KUBE_IMPORT, name));
+    dc_autojson json_t *made = dc_assemble_object(DC_KUBE_PVC, metadata, spec);
 
-    return dc_assemble_object(DC_KUBE_PVC, metadata, spec);
+    return dc_exclude_existing_volumes(made) ? dc_steal(made) : NULL;
 }
 
 bool dc_ex_copy_portable_metadata(json_t *metadata, const char *member, json_t *from)
@@ -234,35 +237,19 @@ static bool annotate_original_values(json_t *object, json_t *original)
                         DC_ANNOTATION_ORIGINAL, json_string(text)));
 }
 
-/* Returns the snapshot's indications as a comma-separated string, or NULL if there are none. */
-static json_t *list_indications(const json_t *snapshot)
-{
-    static const char *const unfrozen[] = {"Online", "NoGuestAgent", "HooksNotAllowed",
-                                           "QuiesceTimeout", "PreHookFailed"};
-    const json_t *all = dc_json_at(snapshot, "status.sourceIndications"), *item;
-    dc_autobuf struct dc_buf text = DC_BUF(DC_KIB);
-    bool is_in_use = false;
-    size_t i;
-
-    for (i = 0; i < DC_LEN(unfrozen); i++)
-        is_in_use |= dc_json_find(all, "indication", unfrozen[i]) != NULL;
-    if (is_in_use && json_array_size(dc_json_at(snapshot, "status.volumes")) > 1 &&
-        !dc_json_bool(snapshot, "status.volumeGroupSnapshot.used"))
-        (void)dc_buf_adds(&text, "," DC_INDICATION_SEPARATE);
-    json_array_foreach (all, i, item)
-        (void)dc_buf_addf(&text, ",%s", dc_json_text_or_empty(item, "indication"));
-    return text.len > 0 ? json_string(text.data + 1) : NULL;
-}
-
 /* A snapshot with spec.copy is exact, because it copies the volumes of lossy storage. */
 static json_t *describe_original(const json_t *snapshot, const json_t *claim)
 {
-    return json_pack("{sO* sO* sO* ss* so* so*}", "storageClassName",
+    char indications[DC_INDICATIONS_TEXT];
+
+    (void)dc_list_indications(json_object_get(snapshot, "status"), NULL, indications);
+    return json_pack("{sO* sO* sO* ss* ss* sO* so*}", "storageClassName",
                      dc_json_at(claim, "spec.storageClassName"), "storage",
                      dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
                      dc_json_at(claim, "spec.dataSourceRef"), "lineage",
                      dc_json_annotation(claim, DC_ANNOTATION_LINEAGE), "indications",
-                     list_indications(snapshot), "exact",
+                     indications[0] ? indications : NULL, "acceptedLosses",
+                     dc_json_at(snapshot, "spec.acceptedLosses"), "exact",
                      dc_json_at(snapshot, "status.copy") ? json_true() : NULL);
 }
 
@@ -570,10 +557,26 @@ static void add_warnings(struct dc_buf *text, const json_t *export)
         const char *left = dc_json_text_or_empty(content, "leftOut");
 
         if (left[0])
-            (void)dc_buf_addf(text, "# Left out of %s: %.*s\n",
+            (void)dc_buf_addf(text, DC_MANIFESTS_LEFT_OUT "%s: %.*s\n",
                               dc_json_text_or_empty(content, "name"),
                               (int)strcspn(left, "\r\n"), left);
     }
+}
+
+/* Judges the backup by the header so far, and appends the verdict. */
+static void add_losses(struct dc_buf *header, const json_t *export)
+{
+    dc_autojson json_t *original =
+        dc_recovery_original(json_array_get(dc_json_at(export, "status.definitions"), 0));
+    const unsigned losses = dc_losses_judge(&(struct dc_copy_facts){
+        .indications = dc_json_str(original, "indications"),
+        .manifests = header->data,
+        .accepted = dc_losses_from_json(json_object_get(original, "acceptedLosses")) |
+                    dc_losses_from_json(dc_json_at(export, "spec.acceptedLosses"))});
+    char names[DC_LOSSES_TEXT];
+
+    (void)dc_buf_addf(header, DC_MANIFESTS_LOSSES "%s\n",
+                      losses ? dc_losses_format(losses, names) : DC_MANIFESTS_NO_LOSSES);
 }
 
 /*
@@ -641,6 +644,7 @@ char *dc_ex_manifests_make_with(const json_t *export, const struct dc_buf *objec
     }
     add_warnings(&text, export);
     dc_ex_manifests_add_left_out(&text, left_out);
+    add_losses(&text, export);
     documents.max =
         DC_EX_MANIFESTS_MAX - DC_MIN(text.len + DC_EX_CHECKSUM_LINE_SIZE, DC_EX_MANIFESTS_MAX);
     if (text.failed || !add_documents(&documents, objects, all)) {

@@ -19,6 +19,7 @@
 #include "exports/export/related_objects.h"
 #include "recovery/volumes.h"
 #include "runtime/schedule/scheduled_snapshot.h"
+#include "shared/volumes/snapshot_losses.h"
 
 /*
  * Uploading the volumes can take hours, so ownership of the prefix is checked again before
@@ -34,6 +35,7 @@ struct push_state {
     unsigned probes;    /* The number of the next probe, or 0; see legacy_agent.h. */
     bool unmarked;      /* The prefix was only probed and has no owner marker. */
     int64_t complete_s; /* When the manifests were stored, or 0. */
+    unsigned losses;    /* The verdict in the manifests. */
     struct dc_ex_application application;
     bool found_manifests; /* The prefix already contains different manifests. */
 };
@@ -179,7 +181,7 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
         (void)snprintf(percent, sizeof percent, "%u%%", DC_MIN(average_progress(volumes), 99u));
     dc_autojson json_t *to =
         dc_ex_object_destination(dc_ex_destination(x->object), dc_ex_manifests_name(x->object));
-    return json_pack("{ss sI sI so* sO so* sO* so* so* sO*}", "progress", percent,
+    return json_pack("{ss sI sI so* sO so* sO* so* so* sO* so*}", "progress", percent,
                      "storedBytes", sum_field(volumes, "storedBytes"), "resumedBytes",
                      sum_field(volumes, "resumedBytes"), "verifiedBytes",
                      positive_integer_or_null(sum_field(volumes, "verifiedBytes")), "volumes",
@@ -187,7 +189,27 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
                      "manifests", complete_s > 0 ? dc_json_at(to, "s3.url") : NULL,
                      "completionTime", dc_ex_format_time(complete_s), "storingManifests",
                      stores ? json_true() : NULL, "objectsLeftOut",
-                     complete_s > 0 && json_array_size(p->left_out) > 0 ? p->left_out : NULL);
+                     complete_s > 0 && json_array_size(p->left_out) > 0 ? p->left_out : NULL,
+                     "losses", dc_losses_to_json(complete_s > 0 ? p->losses : 0));
+}
+
+static unsigned judge_volume(const json_t *export, const char *left_out)
+{
+    return dc_losses_judge(&(struct dc_copy_facts){
+        .left_out = left_out,
+        .accepted = dc_losses_from_json(dc_json_at(export, "spec.acceptedLosses"))});
+}
+
+/* An export of a single volume has no manifests, so only its status has the verdict. */
+static void report_volume_losses(const json_t *export, json_t *status)
+{
+    const json_t *content = json_array_get(json_object_get(status, "contents"), 0);
+    json_t *push = json_object_get(status, "push");
+
+    (void)json_object_del(push, "losses"); /* May be absent. */
+    (void)json_object_set_new(
+        push, "losses",
+        dc_losses_to_json(judge_volume(export, dc_json_str(content, "leftOut"))));
 }
 
 void dc_ex_report_push(const struct dc_ex_export *x, const struct dc_ex_pushing *p,
@@ -200,6 +222,8 @@ void dc_ex_report_push(const struct dc_ex_export *x, const struct dc_ex_pushing 
         (void)dc_json_put(push, "lockedUntil",
                           dc_ex_format_time(dc_ex_locked_until(x->object)));
     dc_ex_report(x, p->expires_s, json_pack("{so*}", "push", push), out);
+    if (!p->is_workload)
+        report_volume_losses(x->object, out->status);
 }
 
 /* --- Volumes --- */
@@ -257,6 +281,9 @@ static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *vo
     }
     dc_ex_push_request(chain ? index : dc_ex_destination(x->object), chain,
                        &s->bucket.credentials, &plain, &r);
+    r.push.requires_all_files =
+        !(dc_losses_from_json(dc_json_at(x->object, "spec.acceptedLosses")) &
+          DC_LOSS_FILES_OMITTED);
     dc_ex_lock_message(x->object, &lock, &r.to.http);
     dc_ex_start(x, volume, &r.request, out);
 }
@@ -329,6 +356,38 @@ static bool lacks_lock_or_encryption(const struct dc_view *v,
     return true;
 }
 
+/*
+ * Returns true if the agent has refused to omit the files beside disk.img, or has omitted them.
+ * Agents up to 0.6.0 ignore requires_all_files.
+ */
+static bool omits_files(const json_t *export, const Decant__V1alpha1__ExportStatus *status)
+{
+    if (dc_ex_stores_workload(export))
+        return false;
+    if (status->error)
+        return strcmp(status->error->reason, dc_err_reason(DC_NOT_EMPTY)) == 0;
+    return status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED &&
+           status->content && strstr(status->content->left_out, DC_LEFT_OUT_FILES) &&
+           (judge_volume(export, status->content->left_out) & DC_LOSS_FILES_OMITTED);
+}
+
+static void refuse_omitted_files(const struct dc_view *v, const json_t *export,
+                                 const Decant__V1alpha1__ExportStatus *status,
+                                 struct dc_ex_memory *m)
+{
+    char text[sizeof m->failure.text];
+
+    (void)snprintf(text, sizeof text,
+                   "the format omits %.120s. Export to a bucket in the format zstd "
+                   "instead" DC_ACCEPT_ADVICE
+                   "kubectl patch volumeexport %s -n %s --type merge -p "
+                   "'{\"spec\":{\"acceptedLosses\":[\"FilesOmitted\"]}}'",
+                   status->error ? status->error->message : status->content->left_out,
+                   dc_name(export), dc_namespace(export));
+    dc_ex_record_failure(&m->failure, v, "FilesOmitted", text);
+    m->served = DC_EX_STOPPED;
+}
+
 static void handle_push_response(const struct dc_view *v, const json_t *export,
                                  struct push_state *s, struct dc_outcome *out)
 {
@@ -345,6 +404,10 @@ static void handle_push_response(const struct dc_view *v, const json_t *export,
     }
     if (!answered)
         return;
+    if (omits_files(export, &status)) {
+        refuse_omitted_files(v, export, &status, m);
+        return;
+    }
     dc_ex_record_transfer(m, &status, dc_ex_now(v));
     /* After a failure, reload the credentials and check again who owns the prefix. */
     if (status.phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED) {
@@ -486,6 +549,14 @@ static void handle_probe_response(struct dc_view *v, const json_t *export, struc
 
 /* --- The manifests --- */
 
+static unsigned read_verdict(const json_t *export, const char *manifests)
+{
+    dc_autojson json_t *original =
+        dc_recovery_original(json_array_get(dc_json_at(export, "status.definitions"), 0));
+
+    return dc_losses_of_backup(manifests, dc_json_str(original, "indications"));
+}
+
 static void store_manifests(struct dc_view *v, const json_t *export, struct push_state *s,
                             struct dc_ex_failure *failure, struct dc_outcome *out)
 {
@@ -510,6 +581,7 @@ static void store_manifests(struct dc_view *v, const json_t *export, struct push
         dc_ex_fail_step(failure, v, dc_err_reason(err.kind), err.msg, out);
         return;
     }
+    s->losses = read_verdict(export, text);
     request.data = (ProtobufCBinaryData){strlen(text), (uint8_t *)text};
     request.create_only = true;
     dc_ex_call_any_agent(v, export, &s->bucket, &call, failure, out);
@@ -536,6 +608,7 @@ static void handle_existing_manifests(struct dc_view *v, const json_t *export,
         dc_ex_decode_manifests(dc_ex_is_encrypted(export), &s->bucket, reply, &text,
                                &ignored) == 0 &&
         dc_ex_accept_manifests(export, &text, &s->application)) {
+        s->losses = read_verdict(export, text.data);
         complete_backup(v, s, failure);
         return;
     }
@@ -605,8 +678,11 @@ static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x,
         p.missing = json_string_value(
             json_array_get(dc_json_at(export, "status.push.missingVolumes"), 0));
         p.complete_s = dc_time_s(export, "status.push.completionTime");
-        if (p.complete_s == 0)
+        p.losses = dc_losses_from_json(dc_json_at(export, "status.push.losses"));
+        if (p.complete_s == 0) {
             p.complete_s = s->complete_s;
+            p.losses = s->losses;
+        }
     }
     const int64_t end_s = p.is_workload ? p.complete_s : x->volumes->observed.stored_s;
     p.expires_s = end_s > 0 ? end_s + dc_ex_ttl(export) : DC_EX_NEVER;

@@ -25,6 +25,7 @@ struct dc_ex_pushing {
     const char *missing; /* A PVC that the snapshot lacks, or NULL. */
     int64_t complete_s;  /* When the manifests were stored, or 0. */
     json_t *left_out;    /* The objects omitted from the manifests (borrowed). */
+    unsigned losses;     /* The verdict in the stored manifests; see chain/losses.h. */
 };
 
 /*

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "chain/losses.h"
 #include "exports/bucket_layout.h"
 #include "exports/export/bucket_calls.h"
 
@@ -88,12 +89,19 @@ static void plan_manifests(const struct dc_ex_observed *o, const struct dc_ex_pu
 static void plan_end(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
                      struct dc_ex_plan *plan)
 {
+    char losses[DC_LOSSES_TEXT];
+
     if (p->missing)
         dc_ex_plan_report(
             plan, DC_EX_SUCCEEDED, "Pushed",
             "the backup is partial: the WorkloadSnapshot lacks PVC %s (see "
             "status.push.missingVolumes). The other volumes and their manifests are stored",
             p->missing);
+    else if (p->losses)
+        dc_ex_plan_report(plan, DC_EX_SUCCEEDED, "Pushed",
+                          "the backup is stored and can be restored, but it is Degraded (%s), "
+                          "and does not count as protection",
+                          dc_losses_format(p->losses, losses));
     else
         dc_ex_plan_report(
             plan, DC_EX_SUCCEEDED, "Pushed",

@@ -184,13 +184,16 @@ bool dc_ex_is_account_token(const json_t *secret)
 
 /* --- The schedule --- */
 
-json_t *dc_ex_build_schedule_manifest(const json_t *schedule)
+json_t *dc_ex_build_schedule_manifest(const json_t *schedule, const char *backup)
 {
     dc_autojson json_t *made = begin_definition(DC_KUBE_WORKLOADSNAPSHOT, schedule);
     dc_autojson json_t *spec = json_deep_copy(json_object_get(schedule, "spec"));
+    json_t *annotations = dc_json_object_at(json_object_get(made, "metadata"), "annotations");
 
     (void)json_object_del(spec, "backupRequest");
-    return dc_json_put(spec, "suspend", json_true()) && json_object_set(made, "spec", spec) == 0
+    return dc_json_put(annotations, DC_ANNOTATION_RECOVERED_FROM, json_string(backup)) &&
+                   dc_json_put(spec, "suspend", json_true()) &&
+                   json_object_set(made, "spec", spec) == 0
                ? dc_steal(made)
                : NULL;
 }

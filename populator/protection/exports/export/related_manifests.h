@@ -32,7 +32,7 @@ bool dc_ex_is_account_token(const json_t *secret);
 
 /*
  * These build the manifests of a scheduled WorkloadSnapshot (suspended) and of its
- * VolumeExport.
+ * VolumeExport. The schedule is marked as recovered from `backup`.
  */
-json_t *dc_ex_build_schedule_manifest(const json_t *schedule);
+json_t *dc_ex_build_schedule_manifest(const json_t *schedule, const char *backup);
 json_t *dc_ex_build_export_manifest(const json_t *export);

@@ -11,6 +11,8 @@
 
 #include "base/num.h"
 #include "base/text/text_list.h"
+#include "chain/losses.h"
+#include "chain/manifests_header.h"
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
 #include "exports/export/manifest_header.h"
@@ -70,20 +72,24 @@ static const json_t *find_workload(const json_t *export)
 
 /*
  * Records that an object is omitted, or the whole kind if `name` is NULL. The name is
- * sanitised, because a pod spec may contain any text.
+ * sanitised, because a pod spec may contain any text. The verdict is drawn from the list, so a
+ * loss takes the last place if the list is full.
  */
 static void record_omission(struct dc_ex_application *a, const char *kind, const char *name,
                             const char *why)
 {
     const int len =
         name ? (int)DC_MIN(strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.-"), 253u) : 0;
+    dc_autojson json_t *line =
+        json_sprintf("%s%s%.*s: %s", kind, name ? " " : "s", len, name ? name : "", why);
 
-    if (json_array_size(a->left_out) == NAMED_MAX)
+    if (line && json_array_size(a->left_out) == NAMED_MAX) {
         a->unnamed++;
-    else if (json_array_append_new(a->left_out,
-                                   json_sprintf("%s%s%.*s: %s", kind, name ? " " : "s", len,
-                                                name ? name : "", why)) != 0)
+        if (dc_omission_is_loss(json_string_value(line)))
+            (void)json_array_set(a->left_out, NAMED_MAX - 1, line);
+    } else if (json_array_append(a->left_out, line) != 0) {
         a->documents.failed = true;
+    }
 }
 
 /* Adds an object to the manifests if it fits. Takes ownership of `definition`. */
@@ -99,7 +105,7 @@ static void keep_object(struct dc_ex_application *a, json_t *definition)
         (void)dc_buf_add(&a->documents, text.data, text.len);
     else
         record_omission(a, dc_json_text_or_empty(object, "kind"), dc_name(object),
-                        "including it would make the manifests exceed 960 KiB");
+                        DC_OMITTED_TOO_LARGE "960 KiB");
 }
 
 /* Returns the reason to omit an object without reading it, or NULL to read it. */
@@ -117,9 +123,9 @@ static const char *find_reason_to_omit(const json_t *export, const struct relate
         return "it contains the CA certificate of the bucket, which a recovery needs first";
     if (is_secret && !dc_json_str(to, "encryption.secretRef"))
         return "the backup is not encrypted";
-    if (!dc_kube_is_name(name))
-        return "it does not exist";
-    return is_in_spec_include(export, part->word) ? NULL : NOT_INCLUDED;
+    if (!is_in_spec_include(export, part->word))
+        return NOT_INCLUDED;
+    return dc_kube_is_name(name) ? NULL : DC_OMITTED_ABSENT;
 }
 
 /* --- Starting the collection --- */
@@ -134,11 +140,11 @@ static void keep_schedule(struct dc_view *v, const json_t *export, struct dc_ex_
         dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(owner), dc_ex_source_name(owner));
     if (!is_in_spec_include(export, "Schedule") || !dc_json_str(schedule, "spec.schedule")) {
         record_omission(a, "Schedule", dc_ex_source_name(owner),
-                        is_in_spec_include(export, "Schedule") ? "it does not exist"
+                        is_in_spec_include(export, "Schedule") ? DC_OMITTED_ABSENT
                                                                : NOT_INCLUDED);
         return;
     }
-    keep_object(a, dc_ex_build_schedule_manifest(schedule));
+    keep_object(a, dc_ex_build_schedule_manifest(schedule, dc_ex_source_name(export)));
     keep_object(a, dc_ex_build_export_manifest(owner));
 }
 
@@ -158,8 +164,9 @@ static int begin_gathering(struct dc_view *v, const json_t *export, struct dc_ex
         a->documents.failed |= !(a->page = strdup(""));
     else if (workload)
         record_omission(a, "Service", NULL, NOT_INCLUDED);
-    if (json_array_size(a->wanted) == DC_WS_REFERENCES)
-        record_omission(a, "Further reference", NULL, "only the first 256 are considered");
+    if (json_array_size(a->wanted) == DC_WS_REFERENCES &&
+        json_array_size(dc_json_at(export, "spec.include")) > 0)
+        record_omission(a, "Further reference", NULL, DC_OMITTED_TOO_MANY "256 are considered");
     keep_schedule(v, export, a);
     return 0;
 }
@@ -176,8 +183,7 @@ static void handle_service_list(const struct dc_answer *answer, const json_t *ex
     free(dc_steal(a->page));
     if (answer->answer != DC_KUBE_DONE) {
         record_omission(a, "Service", NULL,
-                        "Decant is not allowed to list them; apply the role decant-exports of "
-                        "this version");
+                        DC_OMITTED_DENIED "list them; apply the RBAC roles of this version");
         return;
     }
     json_array_foreach (json_object_get(answer->body, "items"), i, service)
@@ -187,7 +193,8 @@ static void handle_service_list(const struct dc_answer *answer, const json_t *ex
             record_omission(a, "Service", dc_name(service),
                             "it selects a label that the workload's template lacks");
     if (next[0] && ++a->pages == PAGES_MAX)
-        record_omission(a, "Further Service", NULL, "only the first 10,000 are considered");
+        record_omission(a, "Further Service", NULL,
+                        DC_OMITTED_TOO_MANY "10,000 are considered");
     else if (next[0])
         a->documents.failed |= !(a->page = strdup(next));
 }
@@ -220,9 +227,9 @@ static void handle_object_response(const struct dc_answer *answer, struct dc_ex_
     const char *kind = get_kind_name(part->kind), *name = dc_json_text_or_empty(wanted, "name");
     if (answer->answer == DC_KUBE_NOT_FOUND) {
         if (!dc_json_bool(wanted, "optional"))
-            record_omission(a, kind, name, "it does not exist");
+            record_omission(a, kind, name, DC_OMITTED_ABSENT);
     } else if (answer->answer != DC_KUBE_DONE) {
-        record_omission(a, kind, name, "Decant is not allowed to read it");
+        record_omission(a, kind, name, DC_OMITTED_DENIED "read it");
     } else if (part->kind == DC_KUBE_SECRET && dc_ex_is_account_token(answer->body)) {
         record_omission(a, kind, name, "it is the token of a ServiceAccount");
     } else {
@@ -355,7 +362,8 @@ void dc_ex_report_application(const json_t *export, const json_t *child, struct 
 
     if (now)
         out->incomplete |= json_object_set(out->status, "objectsLeftOut", now) != 0;
-    if (unexpected && dc_json_at(export, "spec.include") && !json_equal(before, now))
+    if (unexpected && json_array_size(dc_json_at(export, "spec.include")) > 0 &&
+        !json_equal(before, now))
         dc_add_event(out, DC_KUBE_WARNING, "ObjectsLeftOut",
                      "backup %s lacks %s. See status.objectsLeftOut for the full list",
                      dc_ex_source_name(child), unexpected);

@@ -215,12 +215,12 @@ static json_t *make_claim(struct dc_view *v, const json_t *export,
     if (!dc_json_put(metadata, "annotations",
                      json_pack("{ss}", DC_ANNOTATION_IMMEDIATE, "true")))
         return NULL;
-    json_t *spec = json_pack(
-        "{sO* sO* s[s] so so so}", "storageClassName",
-        dc_json_at(source, "spec.storageClassName"), "volumeMode",
-        dc_json_at(source, "spec.volumeMode"), "accessModes", choose_access_mode(v, source),
-        "resources", dc_build_storage_request(json_deep_copy(size)), "dataSourceRef",
-        dc_build_data_source(DC_KUBE_CLONE, volume->id), "selector", dc_make_copy_selector());
+    json_t *spec = json_pack("{sO* sO* s[s] so so}", "storageClassName",
+                             dc_json_at(source, "spec.storageClassName"), "volumeMode",
+                             dc_json_at(source, "spec.volumeMode"), "accessModes",
+                             choose_access_mode(v, source), "resources",
+                             dc_build_storage_request(json_deep_copy(size)), "dataSourceRef",
+                             dc_build_data_source(DC_KUBE_CLONE, volume->id));
 
     return dc_assemble_object(DC_KUBE_PVC, dc_steal(metadata), spec);
 }

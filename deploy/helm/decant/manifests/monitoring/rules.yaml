@@ -130,6 +130,16 @@ spec:
               Objects are missing from the bucket, or a drill has found damage. kubectl describe volumeexport
               {{ $labels.name }} -n {{ $labels.namespace }} says where. See "If a backup is damaged" in
               deploy/docs/tasks/disaster-recovery.md.
+        - alert: DecantBackupDegraded
+          expr: max by (namespace, name) (decant_backup_degraded) > 0
+          for: 30m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupdegraded
+            summary: 'The latest backup of {{ $labels.namespace }}/{{ $labels.name }} is Degraded'
+            description: >-
+              It can be restored, but does not count as protection. kubectl describe volumeexport {{ $labels.name }} -n
+              {{ $labels.namespace }} shows what it lacks.
         - alert: DecantBackupAmbiguous
           expr: max by (namespace, name) (decant_backup_ambiguous) > 0
           for: 30m
