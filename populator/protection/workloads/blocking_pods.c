@@ -8,6 +8,8 @@
 
 #include <stdio.h>
 
+#include "base/num.h"
+#include "base/text/text_list.h"
 #include "workloads/run_state.h"
 
 #define NAME_SIZE 320
@@ -70,4 +72,18 @@ bool dc_ws_pod_is_replica(const json_t *pod, const json_t *workload)
 {
     return dc_ws_pod_is_active(pod) && dc_ws_pod_stops_with_workload(pod, workload) &&
            (!dc_workload_is_vm(workload) || dc_json_annotation(pod, DC_WS_ANNOTATION_DOMAIN));
+}
+
+/* Between restarts, some kubelets report the last exit instead of CrashLoopBackOff. */
+const char *dc_ws_find_container_problem(const json_t *container)
+{
+    static const char *const reasons[] = {"CrashLoopBackOff", "CreateContainerConfigError",
+                                          "CreateContainerError", "ErrImageNeverPull",
+                                          "ImagePullBackOff"};
+    const char *reason = dc_json_text_or_empty(container, "state.waiting.reason");
+
+    if (dc_json_int(container, "state.terminated.exitCode") != 0 &&
+        dc_json_int(container, "restartCount") > 1)
+        return "CrashLoopBackOff";
+    return dc_strings_contain(reasons, DC_LEN(reasons), reason) ? reason : NULL;
 }

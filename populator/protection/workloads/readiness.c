@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "base/num.h"
-#include "base/text/text_list.h"
 #include "runtime/condition.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/schedule/schedule.h"
@@ -70,20 +69,6 @@ const json_t *dc_readiness_list_unmet(struct dc_view *v, enum dc_kube_kind kind)
 
 /* --- Pods --- */
 
-/* Between restarts, some kubelets report the last exit instead of CrashLoopBackOff. */
-static const char *find_container_problem(const json_t *container)
-{
-    static const char *const reasons[] = {"CrashLoopBackOff", "CreateContainerConfigError",
-                                          "CreateContainerError", "ErrImageNeverPull",
-                                          "ImagePullBackOff"};
-    const char *reason = dc_json_text_or_empty(container, "state.waiting.reason");
-
-    if (dc_json_int(container, "state.terminated.exitCode") != 0 &&
-        dc_json_int(container, "restartCount") > 1)
-        return "CrashLoopBackOff";
-    return dc_strings_contain(reasons, DC_LEN(reasons), reason) ? reason : NULL;
-}
-
 static void observe_containers(const json_t *containers, struct findings *f,
                                struct readiness_problem *p)
 {
@@ -93,7 +78,7 @@ static void observe_containers(const json_t *containers, struct findings *f,
     json_array_foreach (containers, i, container) {
         f->restarts += dc_json_int(container, "restartCount");
         if (!p->reason)
-            p->reason = find_container_problem(container);
+            p->reason = dc_ws_find_container_problem(container);
     }
 }
 

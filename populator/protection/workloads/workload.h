@@ -81,6 +81,8 @@ bool dc_ws_pod_is_replica(const json_t *pod, const json_t *workload);
 bool dc_ws_pod_holds_pvc(const json_t *pod, const char *claim);
 /* Returns true if stopping the workload removes the pod. `workload` may be NULL. */
 bool dc_ws_pod_stops_with_workload(const json_t *pod, const json_t *workload);
+/* Returns why a container cannot run, given its status, or NULL. */
+const char *dc_ws_find_container_problem(const json_t *container);
 
 /* --- Secrets, ConfigMaps and ServiceAccounts --- */
 
