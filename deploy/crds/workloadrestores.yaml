@@ -58,7 +58,7 @@ spec:
                   type: object
                   description: >-
                     The workload to restore. If it has the name of the snapshot's source, that workload is replaced.
-                    With any other name, a new workload is created, which stays stopped until you start it.
+                    With any other name, a copy with its own labels is created, which stays stopped until you start it.
                   required: [kind]
                   x-kubernetes-validations:
                     - rule: has(self.name) || self.kind == 'PersistentVolumeClaim'
@@ -145,6 +145,26 @@ spec:
                   x-kubernetes-list-type: set
                   items: {type: string, minLength: 1, maxLength: 253}
                   description: "The PVCs to restore or move. With this field, a snapshot of PVCs can target the workload that uses them, which is then only stopped and started. If the target is a PVC with a new name, list the PVC to copy. Default: all PVCs of the snapshot or backup, or of the target of a move."
+                replaceClaimUIDs:
+                  type: array
+                  maxItems: 2000
+                  x-kubernetes-list-type: set
+                  items: {type: string, minLength: 1, maxLength: 64}
+                  description: >-
+                    UIDs of PVCs to replace although the same snapshot or backup has already been restored to them.
+                    A restore gives each PVC a new UID, so the same manifest never runs twice.
+                allowMixed:
+                  type: boolean
+                  description: >-
+                    Restore even if the snapshot or backup lacks some PVCs of the workload, which keep their newer data.
+                    Default: true if claimNames is set. A restore of a single PVC is always allowed.
+                acceptedLosses:
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: set
+                  items: {type: string, minLength: 1, maxLength: 64}
+                  description: >-
+                    With MetadataNotPreserved, continue although the files would lose metadata. Other names have no effect.
                 targetReadinessPolicy:
                   type: string
                   enum: [FailImmediate, StopTarget]
@@ -219,6 +239,11 @@ spec:
                   x-kubernetes-preserve-unknown-fields: true
                   description: Spec of the Imports that read the backup.
                 notPreserved: {type: string, maxLength: 512, description: "File metadata that the storage's snapshots may lose. If set, the undo snapshot does not expire."}
+                sourceLosses:
+                  type: array
+                  maxItems: 16
+                  items: {type: string, maxLength: 64}
+                  description: The losses of the snapshot or backup, if it is Degraded. They do not prevent the restore.
                 replacing:
                   type: boolean
                   description: True once all data is copied and Decant has started to replace the old PVCs.
@@ -279,6 +304,7 @@ spec:
                       volumeSnapshotName: {type: string, maxLength: 253, description: Name of the VolumeSnapshot that provides the data.}
                       sourceClaimName: {type: string, maxLength: 253, description: Name of the PVC that provides the data.}
                       contentSum: {type: string, maxLength: 128, description: Checksum that the data of that PVC must have.}
+                      restoredFrom: {type: string, maxLength: 1024, description: "The snapshots, backups and moves that the PVC will have received, latest first."}
                       reused: {type: boolean, description: True if an undo binds the old PersistentVolume again.}
                       nodeName: {type: string, maxLength: 253, description: Node for which a move provisions the volume.}
                       volumeName: {type: string, maxLength: 253, description: The new PersistentVolume.}

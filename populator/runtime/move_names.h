@@ -13,10 +13,13 @@
 #define DC_ANNOTATION_COPY_PAUSED DC_PREFIX "copy-paused"
 
 /*
- * Marks a PVC that has been moved. The value lists the fields that its moves have changed, as
- * in "spec.storageClassName,spec.accessModes", and may be empty.
+ * Protects a PVC from deletion. The value lists the fields in which the PVC may differ from its
+ * manifest, as in "spec.storageClassName,spec.accessModes". An empty value protects nothing.
  */
 #define DC_WR_ANNOTATION_MOVED "protection.decant.dev/moved"
+
+/* On a PV: what has been restored to its PVC, latest first and separated by commas. */
+#define DC_WR_ANNOTATION_RESTORED_FROM DC_PREFIX "restored-from"
 
 /*
  * On a PV: the UID of the replaced PVC. A PV that an administrator has given to another PVC is

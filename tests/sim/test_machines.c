@@ -269,16 +269,21 @@ static void take_snapshot(const char *name)
 }
 
 /* Returns the restore's status. */
-static const json_t *restore_to(const char *snapshot, const char *machine)
+static const json_t *restore_with(const char *snapshot, const char *machine, const char *more)
 {
     const json_t *restore =
         sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS ", name: r%zu}, spec: "
-                   "{snapshotName: %s, " TARGET ", targetReadinessPolicy: StopTarget}}",
-                   sim_count(DC_KUBE_WORKLOADRESTORE, NS), snapshot, machine);
+                   "{snapshotName: %s, " TARGET ", targetReadinessPolicy: StopTarget%s}}",
+                   sim_count(DC_KUBE_WORKLOADRESTORE, NS), snapshot, machine, more);
 
     sim_await(dc_json_text_is(sim_latest(restore), "status.phase", "Succeeded"));
     sim_settle();
     return json_object_get(sim_latest(restore), "status");
+}
+
+static const json_t *restore_to(const char *snapshot, const char *machine)
+{
+    return restore_with(snapshot, machine, "");
 }
 
 static const json_t *undo(const json_t *status)
@@ -335,7 +340,10 @@ static void undo_a_switch_of_claims(void)
     assert_string_equal(describe_guest(), "1Gi work, sealed");
     undo(undone);
     assert_string_equal(describe_guest(), "1Gi disk-b, state-b");
-    restore_to("a", "vm");
+    restore_with("a", "vm",
+                 sim_text(", replaceClaimUIDs: ['%s', '%s']",
+                          sim_uid(sim_get(DC_KUBE_PVC, NS, "disk-a")),
+                          sim_uid(sim_get(DC_KUBE_PVC, NS, "state-a"))));
     undo(switched); /* That restore has replaced no data. */
     assert_string_equal(describe_guest(), "1Gi disk-b, state-b");
 }

@@ -293,6 +293,51 @@ static void warn_of_attributes_that_workers_cannot_see(void)
     finish();
 }
 
+static void refuse_to_drop_the_attributes_of_container_layers(void)
+{
+    prepare(1);
+    sim_patch(get_set(), "{spec: {template: {spec: {containers: [{name: dind, image: none, "
+                         "securityContext: {privileged: true}, "
+                         "volumeMounts: [{name: data, mountPath: /var/lib/docker}]}]}}}}");
+    start(world.route->spec);
+    await_end("LossNotAccepted", "--accept-loss MetadataNotPreserved");
+    assert_int_equal(world.stops, 0);
+    start(sim_text("%s, acceptedLosses: [MetadataNotPreserved]", world.route->spec));
+    await_end("Complete", "");
+    finish();
+}
+
+static void recreate_set(const char *class)
+{
+    json_t *spec = sim_keep(json_deep_copy(json_object_get(get_set(), "spec")));
+
+    sim_put(json_array_get(json_object_get(spec, "volumeClaimTemplates"), 0),
+            "spec.storageClassName", json_string(class));
+    sim_delete(get_set());
+    sim_await(!get_set() && sim_count(DC_KUBE_POD, NS) == 0);
+    sim_create("{kind: StatefulSet, metadata: {namespace: " NS ", name: db}, spec: %s}",
+               sim_dump(spec));
+    await_pod();
+    sim_settle();
+}
+
+/* The annotation is all that the admission policies look at. */
+static void protect_the_pvc_until_its_template_matches(void)
+{
+    static const struct route route = {"fast", "Block", "storageClassName: late, move: {}"};
+
+    prepare_route(&route);
+    start(route.spec);
+    await_end("Complete", "");
+    await_ready_workload();
+    finish();
+    sim_run_for(SIM_MINUTE);
+    recreate_set("fast");
+    assert_true(dc_wr_has_moved_field(get_claim(), "spec.storageClassName"));
+    recreate_set("late");
+    sim_await(!dc_json_annotation(get_claim(), DC_WR_ANNOTATION_MOVED));
+}
+
 static void pass_a_year(void)
 {
     sim_shift_wall_clock((int64_t)(365 * SIM_DAY));
@@ -389,6 +434,56 @@ static void restore_a_snapshot_from_before_the_move(void)
     finish();
     assert_string_equal(dc_json_str(sim_get(DC_KUBE_POD, NS, "db-0"), "spec.nodeName"),
                         "node-2");
+}
+
+/* Creates the WorkloadRestore "git", after deleting an earlier one as a GitOps tool would. */
+static void reapply(const char *spec)
+{
+    if (sim_get(DC_KUBE_WORKLOADRESTORE, NS, "git"))
+        sim_delete(sim_get(DC_KUBE_WORKLOADRESTORE, NS, "git"));
+    sim_run_for(SIM_MINUTE);
+    world.move = sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
+                            ", name: git}, spec: {" TARGET ", %s}}",
+                            spec);
+}
+
+static void await_rollback(const char *content)
+{
+    sim_await(dc_json_bool(get_status(), "replacing"));
+    world.last_write = content;
+    await_end("Complete", "");
+    await_ready_workload();
+}
+
+/* I24 */
+static void run_each_manifest_once(void)
+{
+    prepare(0);
+    const char *taken = world.last_write, *restore = "snapshotName: before";
+    const json_t *snapshot =
+        sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS
+                   ", name: before}, spec: {source: {kind: StatefulSet, name: db}}}");
+    sim_await(dc_json_has_condition(sim_latest(snapshot), "Ready"));
+    reapply(restore);
+    await_rollback(taken);
+    reapply(sim_text("snapshotName: %s", dc_json_str(get_status(), "undo.snapshotName")));
+    await_rollback(sim_content(world.old));
+    reapply(restore);
+    await_rollback(taken);
+
+    reapply(world.route->spec);
+    await_end("Complete", "moved");
+    reapply(world.route->spec);
+    await_end("AlreadyRestored", "another name");
+    reapply(restore);
+    await_end("AlreadyRestored", sim_uid(get_claim()));
+
+    restore = sim_text("%s, replaceClaimUIDs: ['%s']", restore, sim_uid(get_claim()));
+    reapply(restore);
+    await_rollback(taken);
+    reapply(restore);
+    await_end("AlreadyRestored", "--again");
+    assert_int_equal(world.stops, 5);
 }
 
 static const json_t *create_pool(const char *name)
@@ -647,10 +742,13 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSH
 static const struct sim_scenario scenarios[] = {
     SCENARIO(move_with_one_stop, .max_runs = 30),
     SCENARIO(warn_of_attributes_that_workers_cannot_see, .max_runs = 1),
+    SCENARIO(refuse_to_drop_the_attributes_of_container_layers, .max_runs = 3),
+    SCENARIO(protect_the_pvc_until_its_template_matches, .max_runs = 3),
     SCENARIO(keep_a_new_owner, .max_runs = 8),
     SCENARIO(undo_after_a_year, .max_runs = 6),
     SCENARIO(record_an_undo_as_the_users_choice, .max_runs = 1),
     SCENARIO(restore_a_snapshot_from_before_the_move, .max_runs = 3),
+    SCENARIO(run_each_manifest_once, .max_runs = 3),
     SCENARIO(report_the_deleted_class_of_a_snapshot, .max_runs = 1),
     SCENARIO(leave_a_static_volume, .max_runs = 1),
     SCENARIO(restart_if_a_pod_does_not_end, .max_runs = 1),

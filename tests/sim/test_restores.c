@@ -265,7 +265,7 @@ static void restore_twice_at_once(void)
     const json_t *loser = says(first, "Succeeded", "Complete", "") ? second : first;
     assert_true(says(loser == first ? second : first, "Succeeded", "Complete", ""));
     assert_true(says(loser, "Failed", "RestoreInProgress", "WorkloadRestore") ||
-                (!sim_is_calm() && says(loser, "Succeeded", "Complete", "")));
+                (!sim_is_calm() && says(loser, "Failed", "AlreadyRestored", "")));
     sim_await(runs(0));
     await_volumes(1);
 }
@@ -279,7 +279,7 @@ static void give_up_after_the_stop(void)
     const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
     sim_set_finalizer(pod, SLOW, true);
 
-    const json_t *restore = create_restore("back", STOP);
+    const json_t *restore = create_restore("back", STOP ", allowMixed: true");
     sim_await(says(restore, "InProgress", "InUse", "pod db-0"));
     sim_settle();
 
@@ -304,7 +304,7 @@ static void restart_if_a_pod_does_not_end(void)
     const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
     sim_set_finalizer(pod, SLOW, true);
 
-    const json_t *restore = create_restore("back", STOP);
+    const json_t *restore = create_restore("back", STOP ", allowMixed: true");
     sim_run_for(14 * SIM_MINUTE);
     assert_true(says(restore, "InProgress", "InUse", "pod db-0"));
     await_end(restore, "Failed", "SourceInUse", "pod db-0");
@@ -343,7 +343,10 @@ static void keep_what_is_not_restored(void)
 
     const json_t *old = sim_patch(volume_of(claim_of("db", 0)),
                                   "{spec: {persistentVolumeReclaimPolicy: Retain}}");
-    const json_t *restore = create_restore("back", STOP);
+    await_end(create_restore("mixed", STOP), "Failed", "MixedAges", "data-db-1");
+    assert_null(dc_json_at(sim_get(DC_KUBE_WORKLOADRESTORE, NS, "mixed"), "status.stopTime"));
+
+    const json_t *restore = create_restore("back", STOP ", allowMixed: true");
     await_end(restore, "Succeeded", "Complete",
               "not in the snapshot and are left unchanged: data-db-1");
     sim_await(runs(0) && runs(1));
@@ -363,7 +366,10 @@ static void restore_under_another_name(void)
     await_end(create_restore("copy", "target: {kind: StatefulSet, name: copy}"), "Succeeded",
               "Complete", ": Secret login; create them");
     assert_true(holds(claim_of("db", 0), "later-0") && runs(0));
-    assert_int_equal(dc_json_int(sim_get(DC_KUBE_STATEFULSET, NS, "copy"), "spec.replicas"), 0);
+
+    const json_t *copy = sim_get(DC_KUBE_STATEFULSET, NS, "copy");
+    assert_int_equal(dc_json_int(copy, "spec.replicas"), 0);
+    assert_true(dc_json_text_is(copy, "spec.template.metadata.labels.app", "db-copy"));
     await_volumes(2);
 }
 

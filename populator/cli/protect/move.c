@@ -8,6 +8,7 @@
 
 #include "base/time/clock.h"
 #include "cli/commands.h"
+#include "cli/common/confirm.h"
 #include "cli/common/preflight.h"
 #include "cli/protect/move_edits.h"
 #include "cli/protect/move_warnings.h"
@@ -37,7 +38,8 @@ static json_t *build_move(struct cli_session *s, json_t *target)
                                   .spec = spec};
 
     (void)snprintf(stem, sizeof stem, "move-%.180s", dc_json_text_or_empty(target, "name"));
-    if (!spec || !cli_select_claims(spec, &o->claims) || !cli_target_workload(s, spec))
+    if (!spec || !cli_select_claims(spec, &o->claims) || !cli_target_workload(s, spec) ||
+        cli_set_accepted_losses(o, NULL, spec, &(struct dc_err){0}) != 0)
         return NULL;
     return cli_restore_make(s->ns, &r, NULL, dc_clock_wall_ms());
 }
@@ -104,7 +106,7 @@ static bool is_already_moved(const struct cli_settings *o, const json_t *status,
         const json_t *old =
             dc_json_find(claims, "metadata.name", dc_json_str(volume, "claimName"));
 
-        if (!dc_json_annotation(old, DC_WR_ANNOTATION_MOVED) ||
+        if (!dc_wr_was_swapped(old) ||
             !dc_wr_are_moved_fields_equal(json_object_get(volume, "claim"), old) ||
             (o->size > 0 && dc_json_quantity(old, "status.capacity.storage") > o->size))
             return false;
@@ -231,6 +233,19 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
     return 0;
 }
 
+static void print_edits_of_joined_move(struct cli_operation *p)
+{
+    dc_autojson json_t *claims = cli_try_list(&p->session, DC_KUBE_PVC), *workload = NULL;
+    enum dc_kube_kind kind;
+
+    if (dc_wr_get_workload_kind(p->joined, &kind))
+        (void)cli_get(&p->session, kind, dc_json_str(p->joined, "spec.target.name"), &workload,
+                      &(struct dc_err){0});
+    cli_print_move_edits(stderr, p->joined, json_object_get(p->joined, "status"),
+                         &(struct dc_wr_findings){.workload = workload, .claims = claims},
+                         p->has_succeeded, p->session.kubectl_options);
+}
+
 static int parse_target(const struct cli_settings *o, json_t **ret, struct dc_err *err)
 {
     if (cli_parse_workload(o->object, ret, &(struct dc_err){0}) != 0 ||
@@ -262,11 +277,14 @@ enum copy_exit cli_move(const struct cli_settings *settings)
         fprintf(stderr, "decant move: %s\n", err.msg);
         return COPY_EXIT_USAGE;
     }
-    if (cli_session_open(&p.session, settings, &err) == 0) {
+    if (cli_session_open(&p.session, settings, &err) == 0 &&
+        !cli_operation_join(&p, &failed, &err)) {
         dc_autojson json_t *move = build_move(&p.session, target);
 
         (void)(move ? run_move(&p, move, &failed, &err)
                     : dc_fail(&err, DC_NO_MEMORY, 0, "WorkloadRestore"));
     }
+    if (p.joined && (p.has_succeeded || (!failed && err.kind == DC_OK)))
+        print_edits_of_joined_move(&p);
     return cli_operation_end(&p, failed, &err);
 }

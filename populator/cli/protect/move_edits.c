@@ -2,26 +2,8 @@
 /* cli/protect/move_edits.c - prints the edits that manifests need after a move. */
 #include "cli/protect/move_edits.h"
 
-#include <string.h>
-
 #include "decant/cleanup.h"
 #include "kube/object.h"
-
-static json_t *find_claim_template(const json_t *workload, const char *claim)
-{
-    const char *ordinal = strrchr(claim, '-');
-    json_t *template;
-    char name[800];
-    size_t i;
-
-    json_array_foreach (dc_json_at(workload, "spec.volumeClaimTemplates"), i, template) {
-        (void)snprintf(name, sizeof name, "%s-%s%s", dc_name(template), dc_name(workload),
-                       ordinal ? ordinal : "");
-        if (strcmp(name, claim) == 0)
-            return template;
-    }
-    return NULL;
-}
 
 /* A template that omits its StorageClass is correct until a move changes the class. */
 static bool needs_edit(const json_t *claim, const json_t *template, const char *field)
@@ -39,7 +21,7 @@ static bool needs_edit(const json_t *claim, const json_t *template, const char *
 static void print_edits(FILE *out, const char *name, const json_t *claim,
                         const struct dc_wr_findings *f, bool has_succeeded, json_t *printed)
 {
-    const json_t *template = find_claim_template(f->workload, name);
+    const json_t *template = dc_wr_find_claim_template(f->workload, name);
     unsigned n = 0;
 
     if (!dc_json_annotation(claim, DC_WR_ANNOTATION_MOVED) ||

@@ -6,6 +6,7 @@
 #include "base/time/clock.h"
 #include "cli/common/text_output.h"
 #include "kube/object.h"
+#include "shared/volumes/snapshot_losses.h"
 
 static void print_data_age(const struct cli_session *s, const json_t *status)
 {
@@ -16,6 +17,16 @@ static void print_data_age(const struct cli_session *s, const json_t *status)
     if (time && dc_clock_parse(time, &ms))
         cli_notify(s, "restoring the data of %s (%s ago)", time,
                    cli_age_text(DC_MAX(dc_clock_wall_ms() - ms, 0) / 1000, age));
+}
+
+static void print_source_losses(const struct cli_session *s, const json_t *status)
+{
+    const unsigned losses = dc_losses_from_json(json_object_get(status, "sourceLosses"));
+    char names[DC_LOSSES_TEXT];
+
+    if (losses != 0)
+        cli_notify(s, "warning: that data is Degraded (%s), so check it after the restore",
+                   dc_losses_format(losses, names));
 }
 
 static void print_volume(const struct cli_session *s, const json_t *volume)
@@ -49,6 +60,7 @@ void cli_print_restore_changes(const struct cli_session *s, const json_t *restor
     size_t i;
 
     print_data_age(s, status);
+    print_source_losses(s, status);
     json_array_foreach (json_object_get(status, "volumes"), i, volume)
         print_volume(s, volume);
     print_workload(s, status);

@@ -6,7 +6,9 @@
 #include "base/text/text_list.h"
 #include "catalogue/catalogue.h"
 #include "cli/commands.h"
+#include "cli/common/confirm.h"
 #include "kube/object.h"
+#include "restores/moved_fields.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "workloads/run_state.h"
 #include "workloads/workload.h"
@@ -42,6 +44,36 @@ bool cli_select_claims(json_t *spec, const struct dc_opt_list *names)
         if (!dc_json_append(spec, "claimNames", json_string(names->item[i])))
             return false;
     return true;
+}
+
+/* --- What the user allows --- */
+
+/* Only the controller knows a backup's PVCs, so any PVC that a restore has created counts. */
+static bool may_be_replaced(const json_t *spec, const json_t *snapshot, const json_t *claim)
+{
+    const json_t *chosen = json_object_get(spec, "claimNames");
+
+    if (chosen)
+        return dc_json_strings_contain(chosen, dc_name(claim));
+    if (snapshot)
+        return dc_json_find(dc_json_at(snapshot, "status.volumes"), "claimName",
+                            dc_name(claim));
+    return dc_wr_was_swapped(claim);
+}
+
+/* Add --again, --allow-mixed and --accept-loss to a spec. `snapshot` is NULL for a backup. */
+static bool add_consent(struct cli_session *s, const json_t *snapshot, json_t *spec)
+{
+    dc_autojson json_t *claims = s->settings->again ? cli_try_list(s, DC_KUBE_PVC) : NULL;
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (claims, i, claim)
+        if (may_be_replaced(spec, snapshot, claim) &&
+            !dc_json_append(spec, "replaceClaimUIDs", json_string(dc_uid(claim))))
+            return false;
+    return (!s->settings->allow_mixed || dc_json_put(spec, "allowMixed", json_true())) &&
+           cli_set_accepted_losses(s->settings, NULL, spec, &(struct dc_err){0}) == 0;
 }
 
 /* --- The workload of some PVCs --- */
@@ -138,26 +170,35 @@ static void warn_of_excluded_claims(const struct cli_session *s, const json_t *s
                        dc_name(snapshot), dc_json_text_or_empty(excluded, "name"));
 }
 
+/* List the snapshot's PVCs, to find their workloads. The user has not selected them. */
+static bool select_all_claims(json_t *spec, const json_t *snapshot)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume)
+        if (!dc_json_append(spec, "claimNames",
+                            json_incref(json_object_get(volume, "claimName"))))
+            return false;
+    return dc_json_at(spec, "target.name") || dc_json_at(spec, "allowMixed") ||
+           dc_json_put(spec, "allowMixed", json_false());
+}
+
 json_t *cli_make_snapshot_restore_spec(struct cli_session *s, const char *name,
                                        const json_t *snapshot, const json_t *target)
 {
     dc_autojson json_t *spec =
         json_pack("{ss so}", "snapshotName", name, "target",
                   target ? json_deep_copy(target) : cli_restore_target(snapshot));
-    const json_t *volume;
-    size_t i;
 
-    if (!cli_select_claims(spec, &s->settings->claims))
+    if (!cli_select_claims(spec, &s->settings->claims) || !add_consent(s, snapshot, spec))
         return NULL;
     if (s->settings->claims.n == 0)
         warn_of_excluded_claims(s, snapshot);
     if (!s->settings->stop || !targets_claims(spec))
         return dc_steal(spec);
-    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume)
-        if (!target && s->settings->claims.n == 0 &&
-            !dc_json_append(spec, "claimNames",
-                            json_incref(json_object_get(volume, "claimName"))))
-            return NULL;
+    if (!target && s->settings->claims.n == 0 && !select_all_claims(spec, snapshot))
+        return NULL;
     /* As the target, the snapshot's own workload would get its earlier definition back too. */
     const bool has_definition = !dc_json_text_is(snapshot, "spec.source.kind", "Pod") &&
                                 dc_json_at(snapshot, "status.workload");
@@ -258,7 +299,7 @@ int cli_find_backup(struct cli_session *s, const char *name, const json_t *targe
                              : json_pack("{ss}", "kind", dc_kube_resource(DC_KUBE_PVC)->kind));
 
     if (!spec || !cli_select_claims(spec, &s->settings->claims) ||
-        !cli_target_workload(s, spec))
+        !add_consent(s, NULL, spec) || !cli_target_workload(s, spec))
         return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
     if (s->settings->stop && s->settings->claims.n == 0 && !dc_json_str(spec, "target.name") &&
         stop_users_of_source(s, dc_json_at(schedule, "spec.source"), spec, err) != 0)

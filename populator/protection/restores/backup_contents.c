@@ -16,7 +16,7 @@
 #include "base/time/retention.h"
 #include "restores/restores.h"
 
-/* A partial backup is restored only if the user has selected PVCs that it contains. */
+/* A partial backup is restored only if the user has selected PVCs, or allows mixed ages. */
 static bool check_complete(const json_t *restore, const json_t *contents,
                            struct dc_ws_refusal *r)
 {
@@ -24,6 +24,7 @@ static bool check_complete(const json_t *restore, const json_t *contents,
     size_t i;
 
     if (!dc_json_str(contents, "missingVolumes") || dc_json_at(restore, "spec.claimNames") ||
+        dc_json_bool(restore, "spec.allowMixed") ||
         (dc_json_text_is(restore, "spec.target.kind", "PersistentVolumeClaim") &&
          dc_json_find(volumes, "claimName",
                       dc_json_text_or_empty(restore, "spec.target.name"))))

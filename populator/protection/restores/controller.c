@@ -15,8 +15,11 @@
 #include "base/num.h"
 #include "kube/response_status.h"
 #include "restores/backup.h"
+#include "restores/metadata_loss.h"
+#include "restores/mixed_ages.h"
 #include "restores/objects.h"
 #include "restores/old_volumes.h"
+#include "restores/repeats.h"
 #include "restores/restores.h"
 #include "runtime/condition.h"
 #include "runtime/frame/cached_pod.h"
@@ -230,6 +233,9 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
         dc_add_event(out, DC_KUBE_WARNING, "ClaimsNotRestored",
                      "the workload has PVCs that are not in the snapshot and are left "
                      "unchanged; see status.claimsNotRestored");
+    if (json_object_get(status, "sourceLosses") && !json_object_get(before, "sourceLosses"))
+        dc_add_event(out, DC_KUBE_WARNING, "SourceDegraded",
+                     "the snapshot or backup is Degraded; see status.sourceLosses");
     /* Only the warning about a copied VM is in the initial status. */
     if (dc_json_str(status, "warning") && !dc_json_str(before, "warning"))
         dc_add_event(out, DC_KUBE_WARNING,
@@ -311,6 +317,9 @@ static void begin_restore(struct dc_view *v, const json_t *restore,
         .csi_drivers = dc_view_all(v, DC_KUBE_CSIDRIVER),
         .nodes = is_move ? dc_view_all(v, DC_KUBE_NODE) : NULL,
         .csi_nodes = is_move ? dc_view_all(v, DC_KUBE_CSINODE) : NULL,
+        .services = related->services,
+        .network_policies = related->network_policies,
+        .lacks_network_objects = !related->services || !related->network_policies,
         .lacks_fence_policy = !related->has_fence_policy,
     };
     struct dc_ws_refusal refusal = {0};
@@ -358,7 +367,8 @@ static void continue_restore(struct dc_view *v, const json_t *restore,
 
     dc_wr_observe(restore, related, &s->memory, &seen);
     seen.view = v;
-    out->incomplete |= !dc_wr_check_swap(&seen);
+    out->incomplete |= !dc_wr_check_swap(&seen) || !dc_wr_check_ages(&seen);
+    dc_wr_check_metadata_loss(&seen);
     dc_wr_plan_next(&seen.observed, &plan);
     if (s->releases < DC_FIELD_RELEASES_MAX)
         dc_wr_release_fields(out, &seen, &plan);
@@ -708,6 +718,8 @@ static const struct dc_reconciler health = {
 static const struct dc_reconciler *const reconcilers[] = {&restores,
                                                           &health,
                                                           &dc_wr_listing_reconciler,
+                                                          &dc_wr_applied_manifest_reconciler,
+                                                          &dc_wr_earlier_restore_reconciler,
                                                           &dc_wr_undo_snapshot_reconciler,
                                                           &dc_wr_old_volume_reconciler,
                                                           &dc_wr_abandoned_volume_reconciler,

@@ -19,6 +19,7 @@
 #include "chain/lineage.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
+#include "runtime/storage/claim_selector.h"
 #include "shared/volumes/node_selection.h"
 #include "workloads/field_managers.h"
 
@@ -59,6 +60,7 @@ static bool detach_from_original_owners(json_t *claim, const char *name, const j
 
     dc_wr_strip_tracking_metadata(claim);
     (void)json_object_del(json_object_get(claim, "spec"), "dataSourceRef"); /* May be absent. */
+    dc_remove_own_selector(claim);
     return replace_existing_value(dc_json_at(claim, "metadata.annotations"),
                                   DC_ANNOTATION_CDI_POPULATED_FOR, vm ? name : NULL) &&
            replace_existing_value(dc_json_at(claim, "metadata.labels"), DC_WS_LABEL_STATE_OF,
@@ -73,19 +75,21 @@ static bool keep_annotations(json_t *claim, json_t *present)
     json_t *annotations = dc_json_at(present, "metadata.annotations");
 
     (void)json_object_del(annotations, DC_ANNOTATION_LINEAGE); /* May be absent. */
-    if (json_object_get(annotations, DC_WR_ANNOTATION_MOVED))
-        (void)json_object_del(dc_json_at(claim, "metadata.annotations"),
-                              DC_WR_ANNOTATION_MOVED);
     return json_object_size(annotations) == 0 ||
            json_object_update_missing(edit_annotations(claim), annotations) == 0;
 }
 
-static bool keep_data_source(json_t *spec, const json_t *present)
+/* Decant's selector comes with the source, and the user's manifest may contain both. */
+static bool keep_data_source(json_t *claim, const json_t *present)
 {
+    json_t *spec = json_object_get(claim, "spec");
     json_t *source = dc_json_at(present, "spec.dataSourceRef");
 
     (void)json_object_del(spec, "dataSourceRef"); /* May be absent. */
-    return !source || json_object_set(spec, "dataSourceRef", source) == 0;
+    dc_remove_own_selector(claim);
+    return (!source || json_object_set(spec, "dataSourceRef", source) == 0) &&
+           (!dc_has_own_selector(present) ||
+            json_object_set(spec, "selector", dc_json_at(present, "spec.selector")) == 0);
 }
 
 /*
@@ -115,8 +119,7 @@ static bool follow_replaced_pvc(json_t *volume, const json_t *replaced,
     dc_autojson json_t *present = dc_ws_record_claim(replaced, NULL);
     json_t *claim = json_object_get(volume, "claim");
 
-    return present && keep_annotations(claim, present) &&
-           keep_data_source(json_object_get(claim, "spec"), present) &&
+    return present && keep_annotations(claim, present) && keep_data_source(claim, present) &&
            (dc_json_at(f->snapshot, "spec.undo") || !has_same_mode(claim, present) ||
             keep_spec(volume, present, f->classes));
 }

@@ -8,10 +8,13 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "restores/backup.h"
+#include "restores/copy_labels.h"
 #include "restores/objects.h"
+#include "restores/repeats.h"
 #include "runtime/names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/traits.h"
+#include "shared/volumes/snapshot_losses.h"
 #include "snapshots/lineage.h"
 
 #define LET_IT_STOP "set targetReadinessPolicy: StopTarget (--stop), and try again"
@@ -386,7 +389,27 @@ static bool add_volumes(json_t *status, const json_t *restore, const struct name
             !dc_wr_add_manifest(volume, restore, taken, f) ||
             !dc_ws_record_replacement(volume, dc_wr_find_by_name(f->claims, name),
                                       dc_wr_find_volume_of(f, name)) ||
-            !dc_wr_add_volume_source(volume, restore, taken, f, r))
+            !dc_wr_add_volume_source(volume, restore, taken, f, r) ||
+            !dc_wr_record_sources(volume, restore, taken, f))
+            return false;
+    }
+    return true;
+}
+
+/* The manifest of a deleted PVC is taken to be like the PVC in the snapshot. */
+static bool record_moved_fields(const json_t *status, const struct dc_wr_findings *f)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (json_object_get(status, "volumes"), i, volume) {
+        const char *name = dc_json_text_or_empty(volume, "claimName");
+        const json_t *old = dc_wr_find_by_name(f->claims, name);
+        const json_t *taken =
+            dc_json_find(dc_json_at(f->snapshot, "status.volumes"), "claimName", name);
+
+        if (!dc_wr_record_moved_fields(json_object_get(volume, "claim"),
+                                       old ? old : json_object_get(taken, "claim")))
             return false;
     }
     return true;
@@ -456,6 +479,20 @@ static bool warn_of_lost_vm_state(json_t *status, const struct name_mapping *n)
     return true;
 }
 
+/* A Degraded snapshot or backup can be restored, but the user should know what it lacks. */
+static bool record_source_losses(json_t *status, const json_t *restore,
+                                 const struct dc_wr_findings *f)
+{
+    const json_t *export = dc_wr_find_by_name(
+        f->exports, dc_json_text_or_empty(restore, "spec.backup.exportName"));
+    const json_t *backup = dc_json_find(dc_json_at(export, "status.snapshots"), "name",
+                                        dc_json_text_or_empty(restore, "spec.backup.name"));
+    const unsigned losses = backup ? dc_losses_from_json(json_object_get(backup, "losses"))
+                                   : dc_snapshot_losses(f->snapshot);
+
+    return losses == 0 || dc_json_put(status, "sourceLosses", dc_losses_to_json(losses));
+}
+
 static const char *find_operation(const json_t *restore, const struct dc_wr_findings *f)
 {
     const char *undone = dc_json_str(f->snapshot, "spec.undo.operation");
@@ -507,7 +544,8 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
     if (!status || !find_names(restore, f, &n, r) || !add_volumes(status, restore, &n, f, r) ||
         !dc_stop_add_users(status, "StatefulSet", f->stateful_sets, f->claims) ||
         !dc_stop_add_users(status, "Deployment", f->deployments, f->claims) ||
-        !check_lock(restore, status, f, r) || !check_volume_modes(status, f, r))
+        !check_lock(restore, status, f, r) || !dc_wr_check_repeat(status, restore, f, r) ||
+        !check_volume_modes(status, f, r))
         return NULL;
     if (dc_json_at(restore, "spec.move") && !dc_wr_prepare_move(status, restore, f, r))
         return NULL;
@@ -518,7 +556,9 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
         (dc_wr_get_workload_kind(restore, &kind) && !add_workload(status, &n, f)) ||
         (dc_json_at(restore, "spec.move") && !check_other_pods(status, restore, f, r)) ||
         !check_claims(status, &n, f, r) || !warn_of_lost_vm_state(status, &n) ||
-        !dc_wr_add_snapshot_loss(status, f))
+        (strcmp(n.from, n.to) != 0 && !dc_wr_relabel_copy(status, f, r)) ||
+        !record_moved_fields(status, f) || !dc_wr_add_snapshot_loss(status, f) ||
+        !record_source_losses(status, restore, f))
         return NULL;
     return dc_steal(status);
 }

@@ -6,6 +6,7 @@
 
 #include "base/text/text.h"
 #include "base/text/text_list.h"
+#include "runtime/storage/claim_selector.h"
 #include "runtime/storage/storage_class.h"
 #include "shared/volumes/node_selection.h"
 #include "workloads/placement.h"
@@ -126,32 +127,6 @@ static bool set_size(const struct move_preparation *m, json_t *volume, const jso
     return json_object_set(volume, "restoreSize", capacity) == 0;
 }
 
-bool dc_wr_has_moved_field(const json_t *claim, const char *field)
-{
-    const char *fields = dc_json_annotation(claim, DC_WR_ANNOTATION_MOVED);
-
-    return fields && strstr(fields, field);
-}
-
-static bool record_moved_fields(json_t *claim, const json_t *old)
-{
-    json_t *list = json_string("");
-
-    for (size_t i = 0; list && i < DC_WR_MOVED_FIELDS; i++) {
-        const char *field = dc_wr_moved_fields[i];
-
-        if (!dc_wr_has_moved_field(old, field) &&
-            json_equal(dc_json_at(claim, field), dc_json_at(old, field)))
-            continue;
-        dc_autojson json_t *before = list;
-
-        list = json_sprintf("%s%s%s", json_string_value(before),
-                            json_string_length(before) ? "," : "", field);
-    }
-    return dc_json_put(dc_json_object_at(json_object_get(claim, "metadata"), "annotations"),
-                       DC_WR_ANNOTATION_MOVED, list);
-}
-
 static bool prepare_volume(const struct move_preparation *m, json_t *volume)
 {
     const json_t *old = find_named(m->f->claims, get_claim_name(volume));
@@ -174,11 +149,11 @@ static bool prepare_volume(const struct move_preparation *m, json_t *volume)
             dc_name(class));
     if (!dc_json_text_is(old, "spec.storageClassName", get_class_name(volume))) {
         (void)json_object_del(spec, "volumeAttributesClassName"); /* May be absent. */
-        (void)json_object_del(spec, "selector");
+        if (dc_claim_selects_volumes(old))
+            (void)json_object_del(spec, "selector");
     }
     return set_size(m, volume, old) &&
-           (!modes || json_object_set(spec, "accessModes", modes) == 0) &&
-           record_moved_fields(json_object_get(volume, "claim"), old);
+           (!modes || json_object_set(spec, "accessModes", modes) == 0);
 }
 
 /* --- The node --- */

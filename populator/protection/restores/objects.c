@@ -127,8 +127,9 @@ json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume)
     const char *name = dc_json_text_or_empty(volume, "copyName");
     dc_autojson json_t *spec = make_claim_spec(volume);
 
-    if (!dc_json_put(spec, "selector", dc_make_copy_selector()) ||
-        !dc_json_put(spec, "dataSourceRef",
+    /* dc_create_claim() adds Decant's selector in place of the user's. */
+    (void)json_object_del(spec, "selector");
+    if (!dc_json_put(spec, "dataSourceRef",
                      dc_build_data_source(dc_wr_get_source_kind(restore), name)))
         return NULL;
     json_t *labels = json_pack("{ss ss}", DC_WR_LABEL_UID, get_restore_uid(restore),
@@ -177,12 +178,16 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
     const char *lineage =
         dc_json_annotation(json_object_get(volume, "claim"), DC_ANNOTATION_LINEAGE);
+    const char *sources = dc_json_str(volume, "restoredFrom");
 
     dc_kube_patch_test_identity(&p, pv, false);
     /* The new PV continues the history of its data. Users can edit the annotation of a PVC. */
     if (lineage)
         dc_kube_patch_add(&p, json_string(lineage), "metadata", "annotations",
                           DC_ANNOTATION_LINEAGE);
+    if (sources)
+        dc_kube_patch_add(&p, json_string(sources), "metadata", "annotations",
+                          DC_WR_ANNOTATION_RESTORED_FROM);
     dc_kube_patch_test(&p, json_deep_copy(dc_json_at(pv, "spec.claimRef")), "spec", "claimRef");
     dc_kube_patch_replace(
         &p, make_claim_ref(restore, dc_json_text_or_empty(volume, "claimName"), NULL), "spec",

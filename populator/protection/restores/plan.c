@@ -237,6 +237,8 @@ static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_w
         set_condition_message(
             p, "TargetExists",
             "a workload with the target's name was created after the restore began");
+    else if (o->objection.reason)
+        set_condition_message(p, o->objection.reason, "%s", o->objection.message);
     else if (o->limit_problem[0])
         set_condition_message(p, "KeptVolumesLimit", "%s", o->limit_problem);
     else if (o->revisions == DC_WR_REVISIONS_FOREIGN)
@@ -573,8 +575,8 @@ static void plan_claims(const struct dc_wr_observed *o, enum dc_wr_step step,
         set_condition_message(
             p, DC_WR_VOLUME_LOST,
             "the new volume of PVC %s was deleted while the PVCs were being replaced. Some may "
-            "be restored and others not, so the workload stays stopped; create the restore "
-            "again, and then start the workload",
+            "be restored and others not, so the workload stays stopped; repeat the restore "
+            "with --again (spec.replaceClaimUIDs), and then start the workload",
             lost->name);
     } else if (step == DC_WR_DONE) {
         p->fenced = false;

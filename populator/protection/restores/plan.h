@@ -195,6 +195,8 @@ struct dc_wr_observed {
     struct dc_stop_verdict checks;
     /* Why the namespace may not keep the old PVs, or "". Always "" after the stop. */
     char limit_problem[DC_WS_TEXT_SIZE];
+    /* Has a reason if the result would be one that the user has to allow first. */
+    struct dc_ws_refusal objection;
     /* A node that went down while its pods used the PVCs of a move, or NULL. */
     const char *lost_node;
     struct {

@@ -141,6 +141,8 @@ enum purpose {
     REVISION,
     UNDO_SNAPSHOT,
     FENCE_POLICY,
+    SERVICES,
+    NETWORK_POLICIES,
     REFERENCE
 };
 
@@ -237,6 +239,21 @@ static void read_volumes(struct dc_outcome *out, const json_t *restore,
     }
 }
 
+/* A workload that does not exist may become a copy, which must not act as the original. */
+static void read_network_objects(struct dc_outcome *out, const json_t *restore,
+                                 struct dc_wr_related *related)
+{
+    struct dc_kube_request list = {
+        .verb = DC_KUBE_LIST, .ref.ns = dc_namespace(restore), .limit = OBJECTS_MAX_BEGUN};
+
+    if (related->workload || !dc_wr_get_workload_kind(restore, &list.ref.kind))
+        return;
+    list.ref.kind = DC_KUBE_SERVICE;
+    read_object(out, related, &list, (struct dc_wr_read){SERVICES, NULL});
+    list.ref.kind = DC_KUBE_NETWORKPOLICY;
+    read_object(out, related, &list, (struct dc_wr_read){NETWORK_POLICIES, NULL});
+}
+
 static void read_for_new_restore(struct dc_outcome *out, const json_t *restore,
                                  struct dc_wr_related *related)
 {
@@ -251,6 +268,7 @@ static void read_for_new_restore(struct dc_outcome *out, const json_t *restore,
     size_t i;
 
     read_references(out, restore, related);
+    read_network_objects(out, restore, related);
     json_array_foreach (claims, i, each)
         if (dc_json_strings_contain(used, dc_name(each)) ||
             dc_json_find(taken, "claimName", dc_name(each)))
@@ -322,6 +340,14 @@ static bool store_object(struct dc_wr_related *related, enum purpose purpose, js
     return true;
 }
 
+/* Returns a new reference to the items, or NULL if the list was denied or is incomplete. */
+static json_t *get_all_items(const struct dc_answer *a)
+{
+    return dc_json_text_or_empty(a->body, "metadata.continue")[0]
+               ? NULL
+               : json_incref(json_object_get(a->body, "items"));
+}
+
 /* A referenced object counts as missing only after a 404, not when access is denied. */
 int dc_wr_store_referenced_responses(struct dc_wr_related *related, const struct dc_view *v,
                                      struct dc_err *err)
@@ -335,6 +361,10 @@ int dc_wr_store_referenced_responses(struct dc_wr_related *related, const struct
         if (read->purpose == REFERENCE) {
             stored = a->answer != DC_KUBE_NOT_FOUND ||
                      append_object(&related->missing_references, read->reference);
+        } else if (read->purpose == SERVICES) {
+            related->services = get_all_items(a);
+        } else if (read->purpose == NETWORK_POLICIES) {
+            related->network_policies = get_all_items(a);
         } else if (a->answer == DC_KUBE_DONE) {
             stored = store_object(related, read->purpose, a->body);
         } else if (a->answer != DC_KUBE_NOT_FOUND) {
@@ -356,6 +386,8 @@ void dc_wr_related_done(struct dc_wr_related *related)
     json_decref(related->workloads);
     json_decref(related->missing_references);
     json_decref(related->pending_volumes);
+    json_decref(related->services);
+    json_decref(related->network_policies);
     free(related->reads);
     *related = (struct dc_wr_related){0};
 }

@@ -35,6 +35,8 @@ struct dc_wr_related {
     json_t *workloads;
     /* An array of the entries of the snapshot's status.references that do not exist. */
     json_t *missing_references;
+    /* Arrays of all such objects in the namespace, if a new restore creates a workload. */
+    json_t *services, *network_policies;
     bool has_fence_policy;
 
     /* The requests of the second round, in the order of their responses. */

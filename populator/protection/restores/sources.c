@@ -179,24 +179,12 @@ bool dc_wr_add_volume_source(json_t *volume, const json_t *restore, const json_t
     return !snapshot || json_object_set(volume, "volumeSnapshotName", snapshot) == 0;
 }
 
-const char *const dc_wr_moved_fields[DC_WR_MOVED_FIELDS] = {
-    "spec.storageClassName", "spec.resources.requests.storage", "spec.accessModes"};
-
-bool dc_wr_are_moved_fields_equal(const json_t *a, const json_t *b)
-{
-    for (size_t i = 0; i < DC_WR_MOVED_FIELDS; i++)
-        if (!json_equal(dc_json_at(a, dc_wr_moved_fields[i]),
-                        dc_json_at(b, dc_wr_moved_fields[i])))
-            return false;
-    return true;
-}
-
 bool dc_wr_warn_of_reverted_move(json_t *status, const json_t *restore, const json_t *volume,
                                  const json_t *old, const json_t *pv)
 {
     const json_t *claim = json_object_get(volume, "claim");
 
-    if (!dc_json_annotation(old, DC_WR_ANNOTATION_MOVED) || dc_json_at(status, "warning") ||
+    if (!dc_wr_was_swapped(old) || dc_json_at(status, "warning") ||
         dc_json_at(restore, "spec.move") || dc_json_at(restore, "spec.storageClassName"))
         return true;
     if (!dc_wr_are_moved_fields_equal(claim, old))

@@ -8,7 +8,7 @@
  * out of memory.
  */
 #pragma once
-#include "runtime/move_names.h"
+#include "restores/moved_fields.h"
 #include "snapshots/initial_status.h"
 #include "workloads/stop_checks.h"
 
@@ -31,6 +31,9 @@ struct dc_wr_findings {
     const json_t *classes, *nodes, *csi_nodes, *csi_drivers;
     /* All workloads in the namespace. They are read only if dc_wr_stops_users(). */
     const json_t *stateful_sets, *deployments;
+    /* All such objects in the namespace. They are read only if the workload is missing. */
+    const json_t *services, *network_policies;
+    bool lacks_network_objects; /* Either list was denied, or is incomplete. */
     bool lacks_fence_policy;
 };
 
@@ -73,11 +76,6 @@ json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings
  */
 bool dc_wr_add_volume_source(json_t *volume, const json_t *restore, const json_t *taken,
                              const struct dc_wr_findings *f, struct dc_ws_refusal *r);
-/* The paths of the fields of a PVC that a move can change. */
-#define DC_WR_MOVED_FIELDS 3
-extern const char *const dc_wr_moved_fields[DC_WR_MOVED_FIELDS];
-/* Whether two PVCs are equal in all of these fields. */
-bool dc_wr_are_moved_fields_equal(const json_t *a, const json_t *b);
 /*
  * Sets status.warning if a restore returns the moved PVC `old` to an earlier StorageClass or
  * size. `pv` is the new PV, or NULL.
@@ -97,9 +95,6 @@ bool dc_wr_add_manifest(json_t *volume, const json_t *restore, const json_t *tak
                         const struct dc_wr_findings *f);
 
 /* --- move.c: the destination of a move --- */
-
-/* Whether any move of the PVC has changed this one of dc_wr_moved_fields. */
-bool dc_wr_has_moved_field(const json_t *claim, const char *field);
 
 /* Checks a move, and writes each volume's new size, access modes and node into the status. */
 bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_wr_findings *f,

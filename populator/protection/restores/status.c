@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "restores/hidden_attributes.h"
+#include "restores/metadata_loss.h"
 #include "restores/old_volumes.h"
 #include "runtime/condition.h"
 #include "runtime/storage/snapshot_trust.h"

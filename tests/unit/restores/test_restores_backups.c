@@ -126,6 +126,8 @@ static const struct scene_case the_backup_decides_which_volumes_there_are[] = {
      PARTIAL LISTED "volumes=[" LONG_CLAIM "," LONG_CLAIM "," LONG_CLAIM "] says=--pvc",
      "ClaimNotInSnapshot"},
     {"PVCs of a partial backup are selected", PARTIAL PICK("'data'"), "replace=data"},
+    {"the user allows mixed ages", PARTIAL PVCS "r.spec.allowMixed=true",
+     "replace=data create=logs"},
     {"one of them is the target", PARTIAL PVCS TO("logs"), "create=logs"},
     {"the target is what it lacks",
      PARTIAL PVCS TO("cache") LISTED "volumes=[" CLAIM("data") "] says=partial",

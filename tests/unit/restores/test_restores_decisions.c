@@ -130,6 +130,7 @@ static struct dc_wr_observed make_facts(const char *facts)
                    : IS("queued") ? DC_STOP_QUEUE
                                   : DC_STOP_PROCEED,
                    "Checked", "cause"},
+        .objection = {IS("objection") ? "MixedAges" : NULL, "cause"},
         .limit_problem = {IS("over-limit") ? 'x' : '\0'},
         .may_stop = !IS("may-not-stop"),
         .stopped = IS("stopped"),
@@ -259,6 +260,7 @@ static void a_permanent_problem_fails_before_anything_is_replaced(void **state)
         {"r", "passed", "CopyFailed FAILS", "solved"},
         {"F", "passed", "ClaimExists FAILS", "solved"},
         {"c", "passed foreign", "TargetExists FAILS", "solved"},
+        {"n", "objection", "MixedAges FAILS", "solved"},
         {"n", "over-limit", "KeptVolumesLimit FAILS", "solved"},
         {"c", "passed foreign-revision", "Refused FAILS", "solved"},
         {"n", "denied no-role error", "PermissionDenied FAILS", "solved: error"},

@@ -99,17 +99,14 @@ static const struct scene_case the_pvc_keeps_its_spec[] = {
 #define VM_DISK                                                                            \
     "taken.claim#" DC_WS_LABEL_STATE_OF "=db taken.claim@" DC_ANNOTATION_CDI_POPULATED_FOR \
     "=data "
-#define LINEAGE "taken.claim@" DC_ANNOTATION_LINEAGE "=l "
+#define SHOW_SELECTOR "show=['pvc.spec.selector'] "
+#define OWN_SELECTOR  ".spec.selector.matchLabels={'" DC_LABEL_TEMPORARY "':'none'} "
+#define LINEAGE       "taken.claim@" DC_ANNOTATION_LINEAGE "=l "
 
 static const struct scene_case its_other_metadata_comes_from_the_snapshot[] = {
     {"labels", LOW_MEMORY "taken.claim#a=then data#a=now data#b=now", "labels={a:then}"},
     {"labels of controllers", "taken.claim#" DC_PREFIX "x=y", ""},
     {"annotations", "taken.claim@a=then data@a=now data@b=now", "annotations={a:then,b:now}"},
-    {"the record of its moves",
-     "taken.claim@" DC_WR_ANNOTATION_MOVED "=then data@" DC_WR_ANNOTATION_MOVED "=now",
-     "annotations={" DC_WR_ANNOTATION_MOVED ":now}"},
-    {"it has been recreated since a move", "taken.claim@" DC_WR_ANNOTATION_MOVED "=then",
-     "annotations={" DC_WR_ANNOTATION_MOVED ":then}"},
     {"its history", LINEAGE, "annotations={" DC_ANNOTATION_LINEAGE ":l}"},
     {"the history of the replaced data", "data@" DC_ANNOTATION_LINEAGE "=l", ""},
     {"the snapshot's manifest is damaged", "taken.claim=damaged data@b=now", "out-of-memory"},
@@ -118,6 +115,12 @@ static const struct scene_case its_other_metadata_comes_from_the_snapshot[] = {
     {"it has a source", LOW_MEMORY "later=null data.spec.dataSourceRef=now",
      "dataSourceRef=now"},
     {"it has none", "later=null taken.claim.spec.dataSourceRef=then", ""},
+    {"it has Decant's selector", LOW_MEMORY SHOW_SELECTOR "later=null data" OWN_SELECTOR,
+     "selector={matchLabels:{" DC_LABEL_TEMPORARY ":none}}"},
+    {"it had that selector", SHOW_SELECTOR "later=null taken.claim" OWN_SELECTOR, ""},
+    {"it had one of the user's", SHOW_SELECTOR "later=null taken.claim.spec.selector=own",
+     "selector=own"},
+    {"a copy loses Decant's selector", SHOW_SELECTOR RENAMED "taken.claim" OWN_SELECTOR, ""},
     {"a workload's copy",
      RENAMED VM_DISK "taken.claim#app=db taken.claim.spec.dataSourceRef=then "
                      "taken.claim@argocd.argoproj.io/tracking-id=t",

@@ -71,6 +71,12 @@ static const struct scene_case nothing_is_replaced_on_unknown_facts[] = {
     {"the PVs are read at the second attempt", "read.persistentvolumes=timeout once=true",
      "replacing=true"},
     {"the new PV was deleted", "new=null", "phase=Failed CopyFailed"},
+    {"the snapshot lacks a PVC of the workload",
+     "r.status.workload.spec.template.spec.volumes=[{'persistentVolumeClaim':{'claimName':'"
+     "logs'}}]",
+     "phase=Failed MixedAges"},
+    {"the copy has lost metadata", "r.status.notPreserved=owners",
+     "phase=Failed LossNotAccepted"},
     {"DataVolumes are not installed", "read.datavolumes=missing", "replacing=true"},
     {"the Namespace may not be read", "read.namespaces=denied", "replacing=true"},
     {"the Namespace is rejected otherwise", "read.namespaces=invalid", "error=UNAVAILABLE"},
@@ -179,6 +185,8 @@ static void list_reads(struct scene *s)
     scene_add(s, json_object_get(related.revisions, "a"), "found=revision");
     scene_add(s, json_object_get(related.undo_snapshots, "undo"), "found=undo");
     scene_add(s, related.has_fence_policy, "found=fence");
+    scene_add(s, related.services, "found=services");
+    scene_add(s, related.network_policies, "found=policies");
     json_array_foreach (related.missing_references, i, reference)
         scene_add(s, true, "missing=%s", dc_json_str(reference, "name"));
 }
@@ -249,6 +257,12 @@ static const struct scene_case every_object_that_matters_is_read[] = {
      "old found=old"},
     {"a new move reads the workload's PVs", MOVE NEW_RESTORE,
      "old " DC_WR_FENCE_POLICY " found=old"},
+    {"a copy needs the Services and NetworkPolicies", LOW_MEMORY NEW_RESTORE "db=null",
+     "services networkpolicies found=services found=policies"},
+    {"the Services are denied", NEW_RESTORE "db=null read.services=denied",
+     "services networkpolicies found=policies"},
+    {"the NetworkPolicies are incomplete", NEW_RESTORE "db=null paged=networkpolicies",
+     "services networkpolicies found=services"},
     {"references are missing", LOW_MEMORY REFERENCES,
      "key account missing=key missing=account"},
     {"a denied Secret is not missing", REFERENCES "read.secrets=denied",

@@ -4,6 +4,7 @@
 
 #include "restore_scene.h"
 
+#include "runtime/storage/claim_selector.h"
 #include "runtime/storage/storage_class.h"
 
 #define ON(pv, node)                                                                       \
@@ -25,6 +26,7 @@
 #define NEW                                                                                  \
     RESTORE "r.status=null db.apiVersion=apps/v1 a.kind=Node b.kind=Node "                   \
             "class.kind=StorageClass class.provisioner=d "                                   \
+            "data@" DC_ANNOTATION_BOUND_BY_CONTROLLER "=yes "                                \
             "class.volumeBindingMode=WaitForFirstConsumer data.spec.storageClassName=class " \
             "data.spec.resources.requests.storage='1Gi' data.status.capacity.storage='2Gi' "
 
@@ -85,6 +87,7 @@ static void summarise_volume(const struct scene *s, const json_t *volume, char r
     add_word(ret, "",
              json_string_value(json_array_get(dc_json_at(claim, "spec.accessModes"), 0)));
     add_word(ret, "", dc_json_annotation(claim, DC_PREFIX "content") ? "content" : NULL);
+    add_word(ret, "", dc_has_own_selector(claim) ? "unbindable" : NULL);
     add_word(ret, "accepts=", dc_json_annotation(claim, DC_ANNOTATION_ACCEPT_VOLUME));
     if (dc_json_bool(s->objects, "show.replica"))
         add_word(ret, "", dc_json_int(volume, "replica") > 0 ? "later" : "first");
@@ -118,6 +121,8 @@ static bool summarise_start(const struct scene *s, char ret[TEXT_SIZE])
         add_word(ret, "from=", json_string_value(each));
     json_array_foreach (json_object_get(status, "workloads"), i, each)
         add_word(ret, "stops=", dc_json_str(each, "name"));
+    json_array_foreach (json_object_get(status, "sourceLosses"), i, each)
+        add_word(ret, "lacks=", json_string_value(each));
     add_word(ret, "", dc_json_at(status, "notPreserved") ? "inexact" : NULL);
     return true;
 }
@@ -183,11 +188,6 @@ static void a_move_is_checked_before_anything_stops(void **state)
          "data.spec.resources.requests={} r.spec.move.size='5Mi' oom=true", "data a 5Mi"},
         {"a Block volume at its capacity", "data.spec.volumeMode=Block r.spec.move.size='2Gi'",
          "data a 2Gi"},
-        {"the selector and attributes class are kept",
-         "data.spec.selector=s data.spec.volumeAttributesClassName=gold", "data a 1Gi s gold"},
-        {"another StorageClass drops them",
-         "data.spec.selector=s data.spec.volumeAttributesClassName=gold " OTHER_CLASS,
-         "data 1Gi"},
         {"the workload has no PVC", TEMPLATE "volumes=[] says='StatefulSet db must have'",
          "ClaimNotFound"},
         {"the most PVC names", "names=256 says='does not use'", "ClaimNotFound"},
@@ -234,6 +234,23 @@ static void a_move_is_checked_before_anything_stops(void **state)
         {"a running VM",
          "db.kind=VirtualMachine r.spec.target.kind=VirtualMachine db.spec.runStrategy=Always",
          "TargetRuns"},
+    };
+
+    (void)state;
+    scene_check(NEW MOVE, rows, DC_LEN(rows), describe_start);
+}
+
+static void a_move_drops_what_belongs_to_the_old_class(void **state)
+{
+    static const struct scene_case rows[] = {
+        {"the selector and attributes class are kept",
+         "data.spec.selector=s data.spec.volumeAttributesClassName=gold", "data a 1Gi s gold"},
+        {"another StorageClass drops them",
+         "data.spec.selector=s data.spec.volumeAttributesClassName=gold " OTHER_CLASS,
+         "data 1Gi"},
+        {"Decant's own selector stays",
+         "data.spec.selector.matchLabels={'" DC_LABEL_TEMPORARY "':'none'} " OTHER_CLASS,
+         "data 1Gi unbindable"},
     };
 
     (void)state;
@@ -395,6 +412,10 @@ static void a_moved_pvc_keeps_its_spec(void **state)
 {
     static const struct scene_case rows[] = {
         {"a moved PVC", "oom=true", "vs 1Gi 3Gi class"},
+        {"a Degraded snapshot",
+         "undo.status.losses=['LiveFiles'] "
+         "undo.status.sourceIndications=[{'indication':'LiveFiles'}]",
+         "vs 1Gi 3Gi class lacks=LiveFiles"},
         {"a PVC without the annotation", "data.metadata=null", "vs 1Gi 3Gi class"},
         {"another volume mode", "data.spec.volumeMode=Block", "vs 3Gi earlier"},
         {"a copy under another name", "r.spec.target.name=other", "vs 3Gi earlier"},
@@ -403,9 +424,6 @@ static void a_moved_pvc_keeps_its_spec(void **state)
          "vs 1Gi 4Gi class"},
         {"the same size in other units", "undo.status.volumes.0.restoreSize='3072Mi'",
          "vs 1Gi 3072Mi class"},
-        {"the current record wins",
-         "undo.status.volumes.0.claim@" DC_WR_ANNOTATION_MOVED "=y show.moved=true",
-         "vs 1Gi 3Gi class moved=x"},
     };
 
     (void)state;
@@ -556,6 +574,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_move_is_checked_before_anything_stops),
+        cmocka_unit_test(a_move_drops_what_belongs_to_the_old_class),
         cmocka_unit_test(a_move_of_pvcs_stops_their_workloads),
         cmocka_unit_test(a_move_goes_where_the_pod_can_run),
         cmocka_unit_test(an_undo_reuses_only_its_own_pvs),

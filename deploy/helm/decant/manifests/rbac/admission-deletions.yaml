@@ -73,8 +73,8 @@ spec:
   policyName: decant-pvc-owners
   validationActions: [Deny]
 ---
-# A moved PVC differs from its old manifest in immutable fields, so a GitOps tool may delete and recreate it. That is denied
-# for as long as the move's undo snapshot exists. Without the kind WorkloadSnapshot, nothing is denied (Ignore).
+# After a move, restore or undo, a PVC can differ from its manifest in immutable fields, so a forced apply would delete it
+# and create an empty one. That is denied for as long as its annotation lists such a field.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -82,7 +82,6 @@ metadata:
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   failurePolicy: Ignore
-  paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadSnapshot}
   matchConstraints:
     resourceRules:
       - apiGroups: [""]
@@ -90,23 +89,22 @@ spec:
         operations: [DELETE]
         resources: [persistentvolumeclaims]
   matchConditions:
-    - name: differs-from-its-old-manifest
-      expression: oldObject.metadata.?annotations[?"protection.decant.dev/moved"].orValue("") != ""
-    # Holding up the garbage collector would only delay the deletion, and keep a StatefulSet from scaling up again.
-    - name: has-no-owner
-      expression: size(oldObject.metadata.?ownerReferences.orValue([])) == 0
-    - name: is-in-the-undo-snapshot-of-a-move
+    - name: differs-from-its-manifest
       expression: >-
-        params.spec.?undo.?operation.orValue("") == "Move" && !has(params.metadata.deletionTimestamp) &&
-        params.?status.?volumes.orValue([]).exists(v, v.claimName == oldObject.metadata.name)
-    - name: not-the-controller
-      expression: request.userInfo.username != "system:serviceaccount:decant-system:decant-controller"
+        oldObject.metadata.?annotations[?"protection.decant.dev/moved"].orValue("") != "" &&
+        !has(oldObject.metadata.deletionTimestamp)
+    # Holding up the garbage collector would only delay the deletion, and keep a StatefulSet from scaling up again.
+    - name: not-a-controller
+      expression: >-
+        !(request.userInfo.username in ["system:serviceaccount:decant-system:decant-controller",
+        "system:serviceaccount:kube-system:generic-garbage-collector", "system:kube-controller-manager"])
   validations:
     - expression: namespaceObject.status.phase == "Terminating"
       messageExpression: >-
-        "PVC " + oldObject.metadata.name + " has been moved, and is protected so that a GitOps tool does not recreate it " +
-        "without its data. To delete it on purpose, first run: kubectl annotate pvc " + oldObject.metadata.name + " -n " +
-        request.namespace + " protection.decant.dev/moved-"
+        "PVC " + oldObject.metadata.name + " has been moved or restored, and may differ from its manifest in " +
+        oldObject.metadata.annotations["protection.decant.dev/moved"] + ". It is protected so that a forced apply does " +
+        "not recreate it without its data. To delete it on purpose, first run: kubectl annotate pvc " +
+        oldObject.metadata.name + " -n " + request.namespace + " protection.decant.dev/moved-"
       message: the PVC has been moved. To delete it on purpose, first remove its annotation protection.decant.dev/moved
       reason: Forbidden
 ---
@@ -117,7 +115,60 @@ metadata:
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   policyName: decant-moved-pvcs
-  # All WorkloadSnapshots in the namespace of the request.
+  validationActions: [Deny]
+---
+# A forced apply also recreates a StatefulSet, DataVolume or custom resource whose storage has changed, and the garbage
+# collector would then delete the PVCs that it owns.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-moved-pvc-owners
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: v1, kind: PersistentVolumeClaim}
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: ["*"], apiVersions: ["*"], operations: [DELETE], resources: ["*"], scope: Namespaced}
+    # These are deleted often. A pod owns a moved PVC only when its StatefulSet is scaled down with whenScaled: Delete.
+    excludeResourceRules:
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        operations: [DELETE]
+        resources: [pods, events, endpoints, persistentvolumeclaims]
+      - apiGroups: [batch, coordination.k8s.io, discovery.k8s.io, events.k8s.io]
+        apiVersions: ["*"]
+        operations: [DELETE]
+        resources: ["*"]
+  matchConditions:
+    - name: owns-a-pvc-that-differs-from-its-manifest
+      expression: >-
+        params.metadata.?annotations[?"protection.decant.dev/moved"].orValue("") != "" &&
+        !has(params.metadata.deletionTimestamp) && !has(oldObject.metadata.deletionTimestamp) &&
+        params.metadata.?ownerReferences.orValue([]).exists(o, o.uid == oldObject.metadata.uid)
+    - name: not-a-controller
+      expression: >-
+        !(request.userInfo.username in ["system:serviceaccount:decant-system:decant-controller",
+        "system:serviceaccount:kube-system:generic-garbage-collector", "system:kube-controller-manager"])
+  validations:
+    - expression: >-
+        namespaceObject.status.phase == "Terminating" || request.?options.?propagationPolicy.orValue("") == "Orphan" ||
+        request.?options.?orphanDependents.orValue(false)
+      messageExpression: >-
+        "this would delete PVC " + params.metadata.name + ", which has been moved or restored, and may differ from its " +
+        "manifest. To keep the PVC, delete with --cascade=orphan. To delete it on purpose, first run: kubectl annotate " +
+        "pvc " + params.metadata.name + " -n " + request.namespace + " protection.decant.dev/moved-"
+      message: this would delete a PVC that has been moved. To keep the PVC, delete with --cascade=orphan
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-moved-pvc-owners
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-moved-pvc-owners
+  # All PVCs in the namespace of the request.
   paramRef:
     selector: {}
     parameterNotFoundAction: Allow

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+/* restores/mixed_ages.c - finds a PVC that a restore would leave newer than its siblings. */
+#include "restores/mixed_ages.h"
+
+#include <string.h>
+
+#include "restores/objects.h"
+#include "runtime/schedule/scheduled_snapshot.h"
+
+/* A user who selects PVCs knows that the others stay as they are. A move changes no data. */
+static bool allows_mixed_ages(const struct dc_wr_observation *s)
+{
+    const json_t *spec = json_object_get(s->restore, "spec");
+
+    if (s->observed.is_move || (dc_json_text_is(spec, "target.kind", "PersistentVolumeClaim") &&
+                                dc_json_at(spec, "target.name")))
+        return true;
+    return dc_json_at(spec, "allowMixed") ? dc_json_bool(spec, "allowMixed")
+                                          : dc_json_at(spec, "claimNames") != NULL;
+}
+
+static bool is_restored(const struct dc_wr_observation *s, const char *claim)
+{
+    return dc_json_find(dc_json_at(s->restore, "status.volumes"), "claimName", claim);
+}
+
+/* --- The snapshot or backup of a workload --- */
+
+/* An undo, and a snapshot of PVCs whose target is only stopped, cover part of a workload. */
+static bool covers_workload(const struct dc_wr_observation *s)
+{
+    return dc_json_at(s->restore, "status.workload") &&
+           !dc_json_at(s->related->snapshot, "spec.undo") &&
+           (!dc_json_at(s->restore, "status.operation") ||
+            dc_json_at(s->restore, "spec.backup"));
+}
+
+/* Lists the PVCs of the workload as it will start. An existing one keeps its replicas. */
+static bool list_future_claims(const struct dc_wr_observation *s, struct dc_ws_volumes *ret)
+{
+    const json_t *wanted = dc_json_at(s->restore, "status.workload");
+    dc_autojson json_t *workload = json_deep_copy(s->workload ? s->workload : wanted);
+
+    if (!workload || (s->observed.workload == DC_WR_DIFFERENT &&
+                      json_object_set(json_object_get(workload, "spec"), "template",
+                                      dc_json_at(wanted, "spec.template")) != 0))
+        return false;
+    return dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), workload,
+                              s->related->claims, ret);
+}
+
+static const char *find_unrestored_claim(const struct dc_wr_observation *s, const json_t *names)
+{
+    const json_t *each;
+    size_t i;
+
+    json_array_foreach (names, i, each) {
+        const char *name = json_string_value(each);
+
+        if (!is_restored(s, name) &&
+            !dc_wr_is_outdated_state_pvc(s->restore,
+                                         dc_wr_find_by_name(s->related->claims, name)))
+            return name;
+    }
+    return NULL;
+}
+
+/* --- Other sources --- */
+
+/* Returns the length of a PVC's name without its ordinal, or 0 if it has none. */
+static size_t measure_stem(const char *name)
+{
+    const char *dash = strrchr(name, '-');
+
+    return dash && !dash[1 + strspn(dash + 1, "0123456789")] ? (size_t)(dash - name) : 0;
+}
+
+/* StatefulSets and most operators name the PVCs of their replicas STEM-ORDINAL. */
+static bool has_restored_sibling(const struct dc_wr_observation *s, const char *name)
+{
+    const size_t len = measure_stem(name);
+
+    for (size_t i = 0; len > 0 && i < s->observed.n_volumes; i++)
+        if (measure_stem(s->volumes[i].name) == len &&
+            strncmp(s->volumes[i].name, name, len) == 0)
+            return true;
+    return false;
+}
+
+/* Finds a replica that was added after the data was captured. */
+static const char *find_newer_replica(const struct dc_wr_observation *s)
+{
+    const char *captured = dc_json_str(s->restore, "status.dataTime");
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (captured ? s->related->claims : NULL, i, claim)
+        if (!is_restored(s, dc_name(claim)) && has_restored_sibling(s, dc_name(claim)) &&
+            strcmp(dc_json_text_or_empty(claim, "metadata.creationTimestamp"), captured) > 0)
+            return dc_name(claim);
+    return NULL;
+}
+
+static const char *find_excluded_claim(const json_t *snapshot)
+{
+    const json_t *excluded;
+    size_t i;
+
+    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, excluded)
+        if (dc_snapshot_excludes_claim(excluded))
+            return dc_json_str(excluded, "name");
+    return NULL;
+}
+
+bool dc_wr_check_ages(struct dc_wr_observation *s)
+{
+    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+
+    if (allows_mixed_ages(s))
+        return true;
+    if (covers_workload(s) && !list_future_claims(s, &used))
+        return false;
+    const char *name = find_excluded_claim(s->related->snapshot);
+
+    if (!name)
+        name =
+            covers_workload(s) ? find_unrestored_claim(s, used.claims) : find_newer_replica(s);
+    if (name)
+        (void)dc_wr_refuse(&s->observed.objection, "MixedAges",
+                           "the %s lacks PVC %s, so the workload would start on data of "
+                           "different ages. To allow that, add --allow-mixed (spec.allowMixed)",
+                           dc_json_at(s->restore, "spec.backup") ? "backup" : "snapshot", name);
+    return true;
+}

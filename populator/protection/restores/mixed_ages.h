@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/* restores/mixed_ages.h - keeps a workload from starting on PVCs of different ages. */
+#pragma once
+#include "restores/restores.h"
+
+/*
+ * Sets s->observed.objection if the restore leaves a PVC unchanged that belongs with the
+ * restored ones, and the user has not allowed that. Returns false if out of memory.
+ */
+bool dc_wr_check_ages(struct dc_wr_observation *s);

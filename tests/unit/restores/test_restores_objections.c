@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_restores_objections.c - results that a restore needs the user's consent for. */
+#include "restore_scene.h"
+
+#include <string.h>
+
+#include "restores/metadata_loss.h"
+#include "restores/mixed_ages.h"
+
+static void describe_objection(struct scene *s)
+{
+    DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
+    const struct dc_ws_refusal *objection = &seen.observed.objection;
+
+    observe_restore(s, &seen);
+    struct dc_wr_related related = *seen.related;
+
+    if (dc_wr_stops_users(seen.restore)) {
+        related.workloads = hold_in_view(s, scene_list(s, DC_KUBE_STATEFULSET));
+        seen.related = &related;
+        seen.workload = NULL;
+    }
+    SCENE_CALL(s->lacked_memory = !dc_wr_check_ages(&seen));
+    dc_wr_check_metadata_loss(&seen);
+    scene_add(s, objection->reason, "%s", objection->reason);
+    assert_non_null(strstr(objection->message, dc_json_text_or_empty(s->objects, "says")));
+}
+
+#define REPLICAS                                                                               \
+    "db.spec={'replicas':1,'template':{},'volumeClaimTemplates':[{'metadata':{'name':'d'}}]} " \
+    "data.metadata.name=d-db-0 r.status.dataTime=b " VOLUME "claimName=d-db-0 "
+#define ADDED                                                    \
+    "more.kind=PersistentVolumeClaim more.metadata.name=d-db-1 " \
+    "more.metadata.creationTimestamp=c "
+#define LOGS    "spec.template.spec.volumes=[{'persistentVolumeClaim':{'claimName':'logs'}}] "
+#define OF_PVCS "db=null r.status.workload=null r.spec.target={'kind':'PersistentVolumeClaim'} "
+#define BACKUP  "snapshot=null r.spec.backup={} r.status.operation=RestoreVolumes "
+#define PARTIAL "snapshot.status.excludedVolumes=[{'name':'logs','reason':'NoCSIDriver'}] "
+#define LISTED  "r.spec.claimNames=['d-db-0'] "
+
+static const struct scene_case no_workload_starts_on_pvcs_of_mixed_age[] = {
+    {"all replicas are restored", LOW_MEMORY, ""},
+    {"a replica was added", "db.spec.replicas=2 " ADDED "says='lacks PVC d-db-1'", "MixedAges"},
+    {"it was scaled down again", ADDED, "MixedAges"},
+    {"the user allows it", ADDED "r.spec.allowMixed=true", ""},
+    {"the user has selected PVCs", ADDED LISTED, ""},
+    {"the command has listed them", ADDED LISTED "r.spec.allowMixed=false", "MixedAges"},
+    {"a backup lacks the replica", BACKUP ADDED "more.metadata.creationTimestamp=a says=backup",
+     "MixedAges"},
+    {"the restored template drops a newer PVC", LOW_MEMORY "db." LOGS, ""},
+    {"a backup leaves the template", BACKUP "db." LOGS, "MixedAges"},
+    {"the restored template needs a PVC", "r.status.workload." LOGS, "MixedAges"},
+    {"a deleted workload would", "db=null r.status.workload." LOGS, "MixedAges"},
+    {"a move changes no data", MOVE ADDED, ""},
+    {"an undo lacks a newer replica", "snapshot.spec.undo={} " ADDED, "MixedAges"},
+    {"an undo lacks a PVC that stayed",
+     "snapshot.spec.undo={} " ADDED "more.metadata.creationTimestamp=b", ""},
+    {"all PVCs, without the workload", OF_PVCS ADDED, "MixedAges"},
+    {"a newer PVC of another workload", OF_PVCS ADDED "more.metadata.name=d-dc-1", ""},
+    {"one with a longer name", OF_PVCS ADDED "more.metadata.name=d-db-0-1", ""},
+    {"one without an ordinal", OF_PVCS ADDED "more.metadata.name=d-db-old", ""},
+    {"a single PVC", OF_PVCS ADDED PARTIAL "r.spec.target.name=d-db-0", ""},
+    {"a partial snapshot", OF_PVCS PARTIAL "says=logs", "MixedAges"},
+    {"it lacks only an emptyDir",
+     OF_PVCS PARTIAL "snapshot.status.excludedVolumes.0.reason=NotAClaim", ""},
+};
+
+#define ACCEPTS(key)    key ".spec.acceptedLosses=['MetadataNotPreserved'] "
+#define INDICATES(name) "snapshot.status.sourceIndications=[{'indication':'" name "'}] "
+
+static const struct scene_case a_lossy_snapshot_must_have_said_so[] = {
+    {"it has not", "says='owners. To accept'", "LossNotAccepted"},
+    {"it has reported something else", INDICATES("LiveFiles"), "LossNotAccepted"},
+    {"it has reported the loss", INDICATES("MetadataNotPreserved"), ""},
+    {"it has reported untested storage", INDICATES("UntestedStorage"), ""},
+    {"it has accepted the loss", ACCEPTS("snapshot"), ""},
+    {"the restore accepts it", ACCEPTS("r"), ""},
+    {"the restore accepts another", "r.spec.acceptedLosses=['LiveFiles']", "LossNotAccepted"},
+    {"a backup has lost it already", BACKUP, ""},
+    {"nothing is lost", "r.status.notPreserved=null", ""},
+};
+
+#define POD_SPEC "db.spec.template.spec."
+#define CONTAINER \
+    "[{'name':'c','securityContext':{'privileged':true},'volumeMounts':[{'name':'v'}]}] "
+#define SECURITY   POD_SPEC "containers.0.securityContext="
+#define ADDS(name) SECURITY "{'capabilities':{'add':['" name "']}}"
+#define INIT       POD_SPEC "containers=[] " POD_SPEC "initContainers=" CONTAINER
+#define BY_WORKER                                                                            \
+    MOVE "p.kind=PersistentVolumeClaim p.metadata={'name':'prime-copy','namespace':'decant-" \
+         "volumes'} p@" DC_ANNOTATION_MODE "=worker " POD_SPEC "volumes.0.name=v " POD_SPEC  \
+         "containers=" CONTAINER
+
+static const struct scene_case workers_do_not_move_files_with_hidden_attributes[] = {
+    {"a privileged container", "says='container c'", "LossNotAccepted"},
+    {"the user accepts the loss", ACCEPTS("r"), ""},
+    {"an ordinary container", SECURITY "{}", ""},
+    {"one with SYS_ADMIN", ADDS("SYS_ADMIN"), "LossNotAccepted"},
+    {"one with all capabilities", ADDS("ALL"), "LossNotAccepted"},
+    {"one with another capability", ADDS("NET_ADMIN"), ""},
+    {"it mounts another volume", POD_SPEC "containers.0.volumeMounts.0.name=w", ""},
+    {"it only reads", POD_SPEC "containers.0.volumeMounts.0.readOnly=true", ""},
+    {"the PVC is from a template",
+     POD_SPEC "volumes=[] db.spec.volumeClaimTemplates=[{'metadata':{'name':'v'}}] " VOLUME
+              "claimName=v-db-0",
+     "LossNotAccepted"},
+    {"an init container", INIT, ""},
+    {"a sidecar", INIT POD_SPEC "initContainers.0.restartPolicy=Always", "LossNotAccepted"},
+    {"the target is the PVC",
+     "r.spec.target={'kind':'PersistentVolumeClaim'} r.spec.stopWorkloads=true",
+     "LossNotAccepted"},
+    {"an agent makes the copy", "p@" DC_ANNOTATION_MODE "=null", ""},
+    {"a Block volume", "copy.spec.volumeMode=Block", ""},
+};
+
+int main(void)
+{
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(no_workload_starts_on_pvcs_of_mixed_age, RESTORE REPLICAS,
+                    describe_objection),
+        SCENE_TABLE(a_lossy_snapshot_must_have_said_so, RESTORE "r.status.notPreserved=owners ",
+                    describe_objection),
+        SCENE_TABLE(workers_do_not_move_files_with_hidden_attributes, RESTORE BY_WORKER,
+                    describe_objection),
+    };
+
+    return scene_run_tables(tables, DC_LEN(tables));
+}
