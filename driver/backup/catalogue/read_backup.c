@@ -540,6 +540,18 @@ static void apply_cached_summary(struct dc_backup *b)
     b->needs = json_incref(json_object_get(b->summary, "needs"));
 }
 
+/* A volume that is pushed later changes the backup, so earlier results do not describe it. */
+static void parse_verdict(struct dc_backup *b, const char *text)
+{
+    const char *volume;
+    json_t *push;
+
+    dc_verdict_parse(text, &b->verdict);
+    json_object_foreach (b->pushes, volume, push)
+        if (dc_json_int(push, "time") >= b->verdict.tried_s)
+            b->verdict = (struct dc_verdict){0};
+}
+
 int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     dc_autofree char *verdict = NULL;
@@ -557,7 +569,7 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
         (b->has_manifests && !b->summary && read_manifests(c, b, err) != 0))
         return -1;
     if (verdict)
-        dc_verdict_parse(verdict, &b->verdict);
+        parse_verdict(b, verdict);
     if (b->summary)
         apply_cached_summary(b);
     json_array_foreach (b->summary ? NULL : b->volumes, i, volume)

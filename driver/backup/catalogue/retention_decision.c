@@ -196,12 +196,15 @@ static const char *find_keep_reason(const struct dc_prune_policy *k,
     if (b->state == DC_BACKUP_NEEDS_KEY && !dc_names_contain(k->keys_to_forget, b->key) &&
         !dc_names_contain(k->keys_to_forget, b->name))
         return "needs another key";
-    if (count_last_copies(k, c, b) > 0)
-        return DC_OUTDATED_LAST_COPY;
+    return count_last_copies(k, c, b) > 0 ? DC_OUTDATED_LAST_COPY : NULL;
+}
+
+/* A user who deletes one backup by its name does not need this protection. */
+static bool is_last_verified(const struct dc_prune_policy *k, const struct dc_catalogue *c,
+                             const struct dc_backup *b)
+{
     return !k->selected && !k->assumes_verified && is_verified(b) &&
-                   find_unverified_replacement(c, b)
-               ? DC_OUTDATED_LAST_VERIFIED
-               : NULL;
+           find_unverified_replacement(c, b);
 }
 
 /* --- Dependencies between backups --- */
@@ -359,6 +362,8 @@ int dc_catalogue_apply_retention(const struct dc_prune_policy *k, struct dc_cata
         for (size_t later = i + 1; !b->keep_reason && later < c->n; later++)
             if (c->backups[later].keep_reason && may_depend_on(k, &c->backups[later], b))
                 b->keep_reason = DC_OUTDATED_NEEDED;
+        if (!b->keep_reason && is_last_verified(k, c, b))
+            b->keep_reason = DC_OUTDATED_LAST_VERIFIED;
     }
     return 0;
 }

@@ -14,6 +14,7 @@
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "chain/backup_names.h"
+#include "chain/format_version.h"
 #include "decant/cleanup.h"
 #include "push/owner_marker.h"
 #include "push/write_and_verify.h"
@@ -140,7 +141,7 @@ static bool references_target(const struct dependant_search *s, const char *text
 
 /*
  * Fails if o is a sibling backup's index that references the target. Chains only reference
- * their own volume, so other volumes' indexes are skipped.
+ * their own volume, so other volumes' indexes are skipped. A newer index may reference anything.
  */
 static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *err)
 {
@@ -162,7 +163,7 @@ static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *
          dc_directory_read(&there, name_object(&there, DC_BACKUP_ETAGS, name), &etags, err) !=
              0))
         return -1;
-    if (!references_target(s, etags ? etags : index))
+    if (!dc_is_newer_format(index) && !references_target(s, etags ? etags : index))
         return 0;
     return dc_fail(err, DC_EXISTS, 0,
                    "%s cannot be replaced, because backup %.*s depends on it. Push to a new "
@@ -203,11 +204,24 @@ static int check_hold(const struct dc_store_directory *f, struct dc_err *err)
                    dc_directory_object_path(f, f->store->name));
 }
 
+/* Fails if a later release wrote `text`, the contents of the object `name` or NULL (I32). */
+static int check_format(const struct dc_store_directory *f, const char *name, const char *text,
+                        struct dc_err *err)
+{
+    if (!text || !dc_is_newer_format(text))
+        return 0;
+    return dc_fail(err, DC_EXISTS, 0,
+                   "%s cannot be replaced, because a later version of Decant wrote it. Push to "
+                   "a new directory",
+                   dc_directory_object_path(f, name));
+}
+
 int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_replaces,
                                struct dc_err *err)
 {
     const bool is_chain = dc_ends_with(f->store->name, DC_CHAIN_ENDING);
     struct dependant_search s = {.directory = f};
+    dc_autofree char *index = NULL;
     char name[NAME_SIZE];
     bool exists = false;
 
@@ -232,7 +246,11 @@ int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_rep
         return -1;
     if (!*ret_replaces && !exists)
         return 0;
-    return check_hold(f, err) == 0 ? check_neighbours(&s, err) : -1;
+    if (check_hold(f, err) != 0 ||
+        (*ret_replaces && dc_directory_read(f, s.index, &index, err) != 0) ||
+        check_format(f, s.index, index, err) != 0)
+        return -1;
+    return check_neighbours(&s, err);
 }
 
 /* --- The marker --- */
@@ -253,7 +271,8 @@ int dc_standalone_write_marker(const struct dc_store_directory *f, const char *b
         return 0;
     if (dc_directory_has_object(f, name_object(f, DC_BACKUP_PUSH, name), &is_marked, err) !=
             0 ||
-        (is_marked && dc_directory_read(f, name, &earlier, err) != 0))
+        (is_marked && dc_directory_read(f, name, &earlier, err) != 0) ||
+        check_format(f, name, earlier, err) != 0)
         return -1;
     record.time_s = dc_store_now(f->store);
     record.clock_ms = dc_clock_wall_ms();

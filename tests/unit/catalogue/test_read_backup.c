@@ -236,6 +236,9 @@ static const struct bucket_row a_push_is_owned_only_through_its_markers[] = {
     {"its base has an unusual name", "push a+b; erase Tue" INDEX "; edit Tue" PUSH " Mon|a+b",
      "unfinished needs=a+b missing=disk"},
     {"its index is corrupt", "put Tue" INDEX " junk\n", "damaged needs=Mon"},
+    {"a result after the push counts", DRILLED("tried 432011\nsuspect 1"),
+     "complete needs=Mon"},
+    {"an earlier one does not", DRILLED("tried 432010\nsuspect 1"), "complete good needs=Mon"},
 };
 
 static const struct bucket_row old_versions_count_only_if_they_agree[] = {

@@ -221,6 +221,7 @@ static const struct bucket_row a_lesser_backup_replaces_no_better_one[] = {
      "Wed(LiveFiles) left=Mon,Wed"},
     {"all are degraded", LIVE("Mon") "; " LIVE("Tue"), "Tue(LiveFiles) left=Tue"},
     {"only the earlier one is verified", VERIFIED("Mon"), "Mon(last verified) left=Mon,Tue"},
+    {"it is needed anyway", "export Wed Tue; " VERIFIED("Tue"), "left=Tue,Wed"},
     {"both are verified", VERIFIED("Mon") "; " VERIFIED("Tue"), "left=Tue"},
 };
 
