@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/text/text_list.h"
 #include "lib/memory_store.h"
 #include "sim/neighbours/bucket_objects.h"
 
@@ -126,6 +127,7 @@ void counts_only_what_the_bucket_has(void)
     assert_null(get_status(&s, "drill"));
     assert_true(was_full || !dc_json_at(find_entry(&s, store(&s)), "changesSince"));
     sim_patch(s.export, "{spec: {snapshotsToKeep: 1}}");
+    confirm_deletion(s.export);
     sim_await(count_backups(s.export) == 1 && intact_is(&s, "Intact", "") &&
               !get_status(&s, "lost"));
 }
@@ -238,6 +240,7 @@ void drill_results_and_holds_outlive_the_cluster(void)
     drill_latest(&s);
     sim_await(sim_bucket_count(in_folder(bad, ".decant-drill")) == 1);
     follow_again(&s, sim_text("snapshotsToKeep: 1, adoptFrom: [%s]", lose_cluster(&s)));
+    confirm_deletion(s.export);
     sim_await(intact_is(&s, "Damaged", bad) && sim_bucket_count(in_folder(outdated, "")) == 0);
     assert_true(comes_back(good) && comes_back(held));
     assert_string_equal(dc_json_str(find_entry(&s, held), "hold"), "Foreign");
@@ -380,6 +383,103 @@ void reads_other_backups_when_one_is_denied(void)
     sim_await(intact_is(&s, "BackupUnreadable", refused) &&
               dc_json_text_is(find_entry(&s, archived), "access", "Archived"));
     sim_patch(s.export, "{spec: {snapshotsToKeep: 1}}");
+    confirm_deletion(s.export);
     sim_await(!has_backup(s.export, archived));
     assert_true(comes_back(refused) && has_backup(s.export, refused));
+}
+
+/* --- What retention must not delete --- */
+
+static bool is_pending(const struct shop *s, const char *name)
+{
+    return dc_json_strings_contain(get_status(s, "pendingDeletion.backups"), name);
+}
+
+void stricter_retention_waits_a_day(void)
+{
+    struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 30, fullEvery: 1");
+    const char *first = store(&s), *second = store(&s), *third = store(&s);
+
+    sim_allow_faults(true);
+    sim_patch(s.export, "{spec: {snapshotsToKeep: 2}}");
+    sim_await(is_pending(&s, first) && !is_pending(&s, second));
+    sim_run_for(23 * SIM_HOUR);
+    assert_true(comes_back(first));
+    sim_require_if_calm(sim_events(s.export, "DeletionPending") == 1);
+    sim_within(2 * SIM_HOUR, sim_bucket_count(in_folder(first, "")) == 0);
+
+    follow_again(&s, sim_text("snapshotsToKeep: 1, adoptFrom: [%s]", lose_cluster(&s)));
+    sim_await(is_pending(&s, second));
+    sim_patch(s.export, "{spec: {snapshotsToKeep: 2}}");
+    sim_run_for(2 * SIM_DAY);
+    assert_true(comes_back(second) && comes_back(third) && !get_status(&s, "pendingDeletion"));
+}
+
+void degraded_backups_replace_no_good_one(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1, fullEvery: 1");
+    const char *good = store(&s), *first = store_in(&s, (struct snapshot){.is_lossy = true});
+    const json_t *time =
+        sim_keep(json_deep_copy(dc_json_at(find_entry(&s, good), "completionTime")));
+
+    sim_allow_faults(true);
+    const char *second = store_in(&s, (struct snapshot){.is_lossy = true});
+    sim_await(!has_backup(s.export, first) && export_is(s.export, "Scheduled", "Degraded"));
+    assert_true(comes_back(good) && comes_back(second));
+    assert_true(export_says(s.export, "--accept-loss MetadataNotPreserved -n " NS));
+    assert_true(json_equal(get_status(&s, "lastBackupTime"), time));
+    store(&s);
+    sim_await(count_backups(s.export) == 1 && export_is(s.export, "Scheduled", "OnSchedule"));
+}
+
+void keeps_a_backup_in_a_newer_format(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 2, fullEvery: 1");
+    const char *earlier = store(&s), *newer = store(&s);
+
+    sim_bucket_put(in_folder(newer, "data.decant-chain"), "decant-chain 9\n");
+    sim_allow_faults(true);
+    const char *later = store(&s);
+    store(&s);
+    store(&s);
+    sim_await(!has_backup(s.export, later) && intact_is(&s, "NewerFormat", newer));
+    assert_true(comes_back(earlier) && has_backup(s.export, newer) && has_metric("damaged", 0));
+}
+
+/* No drills are configured, and the backup that would replace the verified one is corrupt. */
+void verifies_a_backup_before_the_last_verified_one_goes(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1, fullEvery: 1");
+    const char *verified = store(&s);
+
+    drill_latest(&s);
+    const char *bad = store(&s);
+    sim_bucket_flip(in_folder(bad, "data.zst"));
+    sim_allow_faults(true);
+    sim_within(2 * SIM_DAY, intact_is(&s, "Damaged", bad));
+    assert_true(comes_back(verified));
+    const char *next = store(&s);
+    sim_within(2 * SIM_DAY, !has_backup(s.export, verified));
+    sim_await(dc_json_at(find_entry(&s, next), "restoreTime") && count_backups(s.export) == 1);
+}
+
+void an_old_cluster_does_not_take_the_url_back(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1, fullEvery: 1");
+    const char *marker = BUCKET "/db/.decant-owner-db", *own = store(&s);
+    const char *theirs = "decant-owner 1\nowner later\nname VolumeExport standby/db\nend\n";
+
+    sim_stop_controller();
+    sim_bucket_put(marker, theirs);
+    sim_start_controller(NULL);
+    sim_allow_faults(true);
+    const char *next = take_scheduled(s.schedule, (struct snapshot){0});
+    sim_run_for(SIM_HOUR);
+    assert_true(export_is(s.export, "Scheduled", "FolderTaken") &&
+                export_says(s.export, "standby/db has taken over"));
+    assert_string_equal(memory_bucket_find(get_bucket(0), marker, "")->data.data, theirs);
+    assert_true(comes_back(own) && sim_bucket_count(in_folder(next, "")) == 0);
+
+    sim_bucket_put(marker, NULL);
+    sim_await(has_backup(s.export, next));
 }

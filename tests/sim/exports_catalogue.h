@@ -41,6 +41,11 @@ void keeps_the_base_of_a_single_export(void);
 void keeps_hidden_backups_locked(void);
 void locks_correctly_when_the_stores_clock_differs(void);
 void reads_other_backups_when_one_is_denied(void);
+void stricter_retention_waits_a_day(void);
+void degraded_backups_replace_no_good_one(void);
+void keeps_a_backup_in_a_newer_format(void);
+void verifies_a_backup_before_the_last_verified_one_goes(void);
+void an_old_cluster_does_not_take_the_url_back(void);
 
 /* exports_imports.c */
 void starts_empty_only_if_no_backup_ever_had_the_volume(void);

@@ -351,6 +351,10 @@ void a_drill_holds_back_retention(void)
     sim_run_for(SIM_MINUTE);
     assert_true(has_backup(world.export, base) && has_backup(world.export, read));
     await_drill();
+    /* The chain stays as the last verified one, until the next drill. */
+    sim_run_for(5 * SIM_MINUTE);
+    assert_true(has_backup(world.export, base) && has_backup(world.export, read));
+    sim_patch(world.export, "{spec: {drill: {request: again}}}");
     sim_await(count_backups(world.export) == 1);
     assert_true(proven_is("True", "Restored", ""));
 }
@@ -403,7 +407,7 @@ void a_drill_deletes_only_its_own_objects(void)
     sim_await(is_clean());
 }
 
-/* Deleting the PVC would delete that volume. */
+/* If the PVC were bound to that volume, deleting it would delete the volume. */
 void a_drill_keeps_an_unrelated_volume(void)
 {
     begin_backups("");
@@ -416,12 +420,7 @@ void a_drill_keeps_an_unrelated_volume(void)
         "[ReadWriteOnce], capacity: {storage: 1Gi}, persistentVolumeReclaimPolicy: Delete}}");
 
     start_drills("");
-    sim_await(proven_is("False", "DrillWaiting", "PersistentVolume theirs"));
-    sim_run_for(3 * SIM_HOUR);
-    assert_true(dc_json_text_is(sim_latest(theirs), "status.phase", "Bound"));
-    assert_null(get_status("lastRestoreTime"));
-    sim_patch(theirs, "{spec: {persistentVolumeReclaimPolicy: Retain}}");
-    sim_delete(find_drill_claim());
-    sim_await(proven_is("True", "Restored", ""));
+    sim_await(proven_is("True", "Restored", "") && !find_drill_claim());
+    assert_null(dc_json_at(sim_latest(theirs), "spec.claimRef"));
     assert_string_equal(sim_content_at("theirs"), "precious");
 }

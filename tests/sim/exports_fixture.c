@@ -10,6 +10,7 @@
 #include "chain/lineage.h"
 #include "runtime/names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
+#include "shared/volumes/retention_change.h"
 
 static struct {
     int numbers; /* The counter for scheduled snapshots. */
@@ -71,6 +72,13 @@ bool has_backup(const json_t *export, const char *name)
 {
     return dc_json_find(dc_json_at(sim_latest(export), "status.snapshots"), "name", name) !=
            NULL;
+}
+
+void confirm_deletion(const json_t *export)
+{
+    sim_await(dc_json_at(sim_latest(export), "status.pendingDeletion"));
+    sim_patch(export, "{metadata: {annotations: {" DC_ANNOTATION_CONFIRM_DELETION ": '%s'}}}",
+              dc_json_str(sim_latest(export), "status.pendingDeletion.confirmation"));
 }
 
 size_t count_backups(const json_t *export)

@@ -51,6 +51,8 @@ const char *take_scheduled(const json_t *schedule, struct snapshot s);
 /* Return whether the export lists this backup, and how many it lists. */
 bool has_backup(const json_t *export, const char *name);
 size_t count_backups(const json_t *export);
+/* Waits until the export announces a deletion, and confirms it. */
+void confirm_deletion(const json_t *export);
 
 /* Checks I13 to I16. Use it as the scenario's check(). */
 void check_exports(const struct sim_change *change);

@@ -164,6 +164,7 @@ void kept_backups_stay_locked(void)
     /* The lock expires once nothing keeps the backup. */
     sim_bucket_put(sim_text(BUCKET "/db/%s/.decant-hold", held), NULL);
     sim_patch(export, "{spec: {snapshotsToKeep: 1}}");
+    confirm_deletion(export);
     sim_within(35 * SIM_MINUTE, count_backups(export) == 1);
 }
 

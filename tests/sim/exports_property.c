@@ -396,6 +396,8 @@ static void pass_days(const char *key)
         sim_run_for(5 * SIM_MINUTE);
         if (sim_random(2)) /* Otherwise the next event meets an outdated status. */
             sim_within(2 * SIM_HOUR, is_view_true());
+        if (dc_json_at(sim_latest(world.shop.export), "status.pendingDeletion"))
+            confirm_deletion(world.shop.export);
         sim_note("event %u", event);
         events[event]();
         check_choice();

@@ -239,6 +239,8 @@ void adopts_earlier_backups(void)
     assert_int_equal(count_backups(heir), 3);
     sim_allow_faults(false);
     (void)store_next(heir, schedule, (struct snapshot){0});
+    assert_int_equal(count_backups(heir), 4);
+    confirm_deletion(heir);
     sim_await(count_backups(heir) == 1 && sim_bucket_count(folder_of(first)) == 0 &&
               sim_bucket_count(folder_of(second)) == 0);
 }

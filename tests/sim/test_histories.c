@@ -335,6 +335,9 @@ static void run_combination(void)
 
     sim_patch(world.export ? world.export : world.schedule, "{spec: {lastCopyTTLSeconds: 1}}");
     json_array_clear(world.ended);
+    sim_run_for(SIM_MINUTE);
+    if (world.export && dc_json_at(sim_latest(world.export), "status.pendingDeletion"))
+        confirm_deletion(world.export);
     check_retained_data();
     sim_await(!world.export || dc_json_has_condition(sim_latest(world.export), "Unambiguous"));
 }

@@ -40,6 +40,8 @@ static json_t *build_status(const struct scene *s)
     b.continues = dc_json_bool(s->objects, "b.continues");
     b.suspect = dc_json_bool(s->objects, "b.suspect");
     b.drill_time = b.restore_time = dc_json_int(s->objects, "b.drill");
+    b.losses = get_text(s, "b.losses");
+    b.is_last_verified = dc_json_bool(s->objects, "b.verified");
     b.damage = get_text(s, "b.damage");
     b.hold = b.key = b.access = b.outdated = get_text(s, "b.texts");
     b.missing_volumes = b.last_copy_of = b.kept_as = answer.lost = answer.unfinished = names;
@@ -111,6 +113,9 @@ static void the_list_follows_the_bucket_but_keeps_newer_results(void **state)
         {"recorded missing volumes are kept", "b.lists=x " BACKUP "missingVolumes=['y']",
          "missingVolumes=y lastCopyOf=x keptAs=x unfinished=x lost=x"},
         {"the agent reports texts", "b.texts=x", "hold=x key=x access=x outdated=x"},
+        {"the agent reports losses", "b.losses=LiveFiles", "losses=LiveFiles"},
+        {"recorded losses are kept", "b={} " BACKUP "losses=['x']", "losses=x unchanged"},
+        {"the last verified backup", "b.verified=true", "lastVerified"},
         {"the agent reports damage", "b.damage=x b.suspect=true", "suspect damage=x"},
         {"lost backups are kept without a response",
          "e.status.lost=['x'] e.status.unfinished=['y']", "unfinished=y lost=x unchanged"},
@@ -192,6 +197,8 @@ static void backups_are_intact_and_held_only_if_the_bucket_shows_it(void **state
          "False/KeyMissing KeyMissing"},
         {"a denied read", BACKUP "access=Refused says='backup b;'",
          "False/BackupUnreadable BackupUnreadable"},
+        {"a newer backup", BACKUP "access=Newer says='backup b is'",
+         "False/NewerFormat NewerFormat"},
         {"an archived backup", BACKUP "access=Archived", ""},
         {"two lost backups", "e.status.lost=['y','z'] says='backup z '",
          "False/BackupLost BackupLost"},

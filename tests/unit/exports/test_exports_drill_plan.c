@@ -17,6 +17,7 @@
     STARTED "memory={'id':7,'backup':'b','volumes':[{'name':'data'}]} volume=filling " DRILL \
             "running.backup=b " DRILL "running.startTime=" AT(01)
 #define CHILD(reason) "child.status.conditions=[{'type':'Ready','reason':'" reason "'}] "
+#define EXPIRED       "list.0.lastVerified=true list.0.restoreTime=" AT(01)
 #define PROVEN        "e.status.lastRestoreTime=" AT(01)
 #define FAILED \
     DRILL "failure={'message':'denied','count':2,'retryTime':'1970-01-01T01:30:00Z'} "
@@ -137,6 +138,17 @@ static void a_drill_starts_when_it_is_due(void **state)
         {"IDs increase despite the clock", DRILL "id=5000",
          "False/Restoring backup=b id=5001 older=0 volume=0 load"},
         {"drills are disabled", "e.spec.drill=null timer=true", ""},
+        {"the last verified backup has expired", EXPIRED "e.spec.drill=null now=90000",
+         "False/Restoring backup=b id=90000 older=0 volume=0 load"},
+        {"it was verified less than a day ago",
+         EXPIRED "e.spec.drill=null now=89999 timer=true", "False/NotRestored wake=1000"},
+        {"a drill began less than a day ago",
+         EXPIRED STARTED DRILL "startTime=" AT(02) "e.spec.drill.schedule=@manual now=90000",
+         "False/NotRestored"},
+        {"that drill has failed", EXPIRED STARTED FAILED "e.spec.drill=null now=5400",
+         "False/DrillFailed backup=b id=5400 older=0 volume=0 failures=2 retry=5400 load"},
+        {"a scheduled drill will verify its successor", EXPIRED STARTED PROVEN "timer=true",
+         "True/Restored wake=3600000"},
         {"leftovers of disabled drills", "e.spec.drill=null left.import={}", "delete"},
         {"an invalid schedule", "e.spec.drill.schedule=never says=spec.drill",
          "False/InvalidSchedule InvalidSchedule"},

@@ -134,11 +134,36 @@ static void suspect_backups_are_tested_first(void **state)
         {"a suspect one from this drill", "l.3.suspect=true l.3.drillTime" AT(5), "a"},
         {"an outdated one is skipped", "l.0.outdated=x", "b"},
         {"an archived one is skipped", "l.0.access=Archived", "b"},
+        {"a newer one is skipped", "l.0.access=Newer", "b"},
         {"acknowledged damage is skipped", "l.0.damage=x " ACKNOWLEDGED "['a']", "b"},
     };
 
     (void)state;
     scene_check(BACKUPS, rows, DC_LEN(rows), choose_backup);
+}
+
+static void find_awaiting(struct scene *s)
+{
+    const json_t *entry = dc_ex_find_backup_awaiting_drill(dc_json_at(s->objects, "l"));
+
+    scene_add(s, entry, "%s", dc_json_str(entry, "name"));
+}
+
+static void only_a_drill_that_releases_a_backup_is_awaited(void **state)
+{
+    static const struct scene_case rows[] = {
+        {"the latest can replace it", "", "b"},
+        {"none is kept for that reason", "l.1.lastVerified=null", ""},
+        {"the latest is damaged", "l.4.damage=x", ""},
+        {"it is archived", "l.4.access=Archived", ""},
+        {"it has just been restored", "l.4.restoreTime" AT(1), ""},
+        {"it is partial", "l.4.missingVolumes=['v']", ""},
+        {"it is degraded", "l.4.losses=['x']", ""},
+        {"both are degraded", "l.4.losses=['x'] l.1.losses=['x']", "b"},
+    };
+
+    (void)state;
+    scene_check(BACKUPS "l.1.lastVerified=true", rows, DC_LEN(rows), find_awaiting);
 }
 
 static void judge_item(struct scene *s)
@@ -171,6 +196,7 @@ int main(void)
         cmocka_unit_test(damage_makes_its_whole_chain_suspect),
         cmocka_unit_test(a_new_backup_is_no_better_than_its_base),
         cmocka_unit_test(suspect_backups_are_tested_first),
+        cmocka_unit_test(only_a_drill_that_releases_a_backup_is_awaited),
         cmocka_unit_test(only_listed_damage_is_acknowledged),
     };
 
