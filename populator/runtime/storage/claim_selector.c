@@ -5,18 +5,14 @@
 #include "kube/resource.h"
 #include "runtime/names.h"
 
-json_t *dc_make_copy_selector(void)
-{
-    return json_pack("{s{ss}}", "matchLabels", DC_LABEL_TEMPORARY, "none");
-}
-
 bool dc_exclude_existing_volumes(json_t *claim)
 {
     if (dc_json_at(claim, "spec.selector") || dc_json_str(claim, "spec.volumeName") ||
         !(dc_json_text_is(claim, "spec.dataSourceRef.apiGroup", DC_KUBE_GROUP) ||
           dc_references_cdi_source(claim)))
         return claim != NULL;
-    return dc_json_put(json_object_get(claim, "spec"), "selector", dc_make_copy_selector());
+    return dc_json_put(json_object_get(claim, "spec"), "selector",
+                       json_pack("{s{ss}}", "matchLabels", DC_LABEL_TEMPORARY, "none"));
 }
 
 void dc_remove_own_selector(json_t *claim)

@@ -25,5 +25,3 @@ void dc_remove_own_selector(json_t *claim);
 bool dc_has_own_selector(const json_t *claim);
 /* Whether the PVC has a selector other than Decant's own. */
 bool dc_claim_selects_volumes(const json_t *claim);
-
-json_t *dc_make_copy_selector(void);
