@@ -199,6 +199,17 @@ save_schedules()
     say "Schedules and their VolumeExports are deleted with their CRDs. To restore them later: kubectl apply -f $1"
 }
 
+# allow_deleting_held_snapshots: the API server takes a moment to notice that the policy is gone.
+allow_deleting_held_snapshots()
+{
+    local try
+    remove_those '.kind == "ValidatingAdmissionPolicyBinding" and (.spec.policyName | endswith("held-snapshots"))'
+    for ((try = 0; try < 30; try++)); do
+        [[ $(kubectl delete workloadsnapshots.protection.decant.dev --all -A --dry-run=server 2>&1) == *'is on hold'* ]] || return 0
+        sleep 1
+    done
+}
+
 # remove_snapshots: before their kinds. They own VolumeSnapshots, which people may need more than Decant. Nobody is left
 # who would remove a finalizer.
 remove_snapshots()
@@ -217,19 +228,25 @@ remove_snapshots()
     while read -r namespace kind name; do
         kubectl patch -n "$namespace" "$kind.$ours/$name" --type=merge -p '{"metadata": {"finalizers": null}}' >/dev/null
     done < <(jq -r '.items[] | select(.metadata.finalizers) | "\(.metadata.namespace) \(.kind | ascii_downcase)s \(.metadata.name)"' "$WORK/snapshots")
+    allow_deleting_held_snapshots
+    # Removing the last finalizer may have completed an earlier deletion of the CRD.
     remove "workloadsnapshots.$ours" --all -A --cascade=orphan --timeout=120s ||
+        [[ -z $(kubectl get crd "workloadsnapshots.$ours" --ignore-not-found -o name || echo unknown) ]] ||
         fail "WorkloadSnapshots are not deleted yet: kubectl get workloadsnapshots -A; then run this again"
     say "VolumeSnapshots of WorkloadSnapshots stay, and $file describes them. That file is for reference, and cannot be applied"
 }
 
-# free_undo_snapshots: their finalizer would block the deletion of a namespace. The next controller adds it again.
-free_undo_snapshots()
+# free_snapshots: the finalizers of undo snapshots and held snapshots would block the deletion of a namespace. The next
+# controller adds them again.
+free_snapshots()
 {
-    local kind=workloadsnapshots.protection.decant.dev finalizer=protection.decant.dev/old-volumes namespace name
+    local kind=workloadsnapshots.protection.decant.dev finalizer namespace name
     has_found "$kind" || return 0
-    while read -r namespace name _; do
-        drop_finalizer "$namespace" "$name" "$finalizer" "$kind"
-    done < <(list_with_finalizer "$kind" "$finalizer")
+    for finalizer in protection.decant.dev/{old-volumes,hold}; do
+        while read -r namespace name _; do
+            drop_finalizer "$namespace" "$name" "$finalizer" "$kind"
+        done < <(list_with_finalizer "$kind" "$finalizer")
+    done
 }
 
 remove_kinds()
@@ -237,7 +254,7 @@ remove_kinds()
     if keeps_kinds; then
         [[ -n $OTHERS ]] || ! is_going "$DATAVOLUMES" || remove_datavolumes
         [[ -n $OTHERS ]] || ! has_kind populations || remove "populations.$GROUP" --all -A
-        [[ -n $OTHERS ]] || free_undo_snapshots
+        [[ -n $OTHERS ]] || free_snapshots
     else
         remove_datavolumes
         remove_snapshots

@@ -56,17 +56,17 @@ rules:
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshotclasses]
     verbs: [list]
-  # A VolumeSnapshot of each claim. delete: those of a snapshot that has failed.
+  # A VolumeSnapshot of each claim. delete: those of a snapshot that has failed. patch: those of a held snapshot have no owner.
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshots]
-    verbs: [list, watch, create, delete]
+    verbs: [list, watch, create, patch, delete]
   # Or one VolumeGroupSnapshot of all claims, where the driver has a class for that.
   - apiGroups: [groupsnapshot.storage.k8s.io]
     resources: [volumegroupsnapshotclasses]
     verbs: [list]
   - apiGroups: [groupsnapshot.storage.k8s.io]
     resources: [volumegroupsnapshots]
-    verbs: [list, watch, create, delete]
+    verbs: [list, watch, create, patch, delete]
   # It finds the claims by a label, which they have until they are taken.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]

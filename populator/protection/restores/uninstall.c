@@ -4,12 +4,14 @@
  *
  * This controller acts only under --release-claims, where those of snapshots and restores do
  * not run. It fails the uninstallation if a workload would stay stopped. Otherwise it removes
- * the finalizers of undo snapshots, which would block the deletion of their namespaces.
+ * the finalizers of undo snapshots and held snapshots, which would block the deletion of their
+ * namespaces.
  */
 #include "base/num.h"
 #include "restores/old_volumes.h"
 #include "restores/restores.h"
 #include "runtime/process/runtime.h"
+#include "snapshots/holds.h"
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_WORKLOADRESTORE};
 
@@ -43,7 +45,7 @@ static int check_operations(struct dc_view *v, struct dc_err *err)
     return 0;
 }
 
-static void release_undo_snapshots(struct dc_view *v, const json_t *none, void *state,
+static void release_snapshots(struct dc_view *v, const json_t *none, void *state,
                                    struct dc_outcome *out)
 {
     struct uninstall_context *c = v->context;
@@ -56,12 +58,11 @@ static void release_undo_snapshots(struct dc_view *v, const json_t *none, void *
     const json_t *snapshots = dc_view_all(v, DC_KUBE_WORKLOADSNAPSHOT), *snapshot;
 
     json_array_foreach (snapshots, i, snapshot) {
-        if (!dc_kube_has_finalizer(snapshot, DC_WR_UNDO_FINALIZER))
-            continue;
-        struct dc_kube_patch patch = dc_kube_patch();
+        DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-        (void)dc_kube_patch_finalizer_remove(&patch, snapshot, DC_WR_UNDO_FINALIZER);
-        dc_patch(out, DC_KUBE_WORKLOADSNAPSHOT, snapshot, &patch);
+        if (dc_kube_patch_finalizer_remove(&patch, snapshot, DC_WR_UNDO_FINALIZER,
+                                           DC_WS_HOLD_FINALIZER))
+            dc_patch(out, DC_KUBE_WORKLOADSNAPSHOT, snapshot, &patch);
     }
     c->runtime->has_undo_finalizers = out->n_requests > 0;
 }
@@ -88,7 +89,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
 }
 
 static const struct dc_reconciler release = {
-    .single = true, .reconcile = release_undo_snapshots, .act = exit_on_obstacle};
+    .single = true, .reconcile = release_snapshots, .act = exit_on_obstacle};
 static const struct dc_reconciler *const reconcilers[] = {&release};
 static const struct dc_watch watches[] = {{.kind = DC_KUBE_WORKLOADSNAPSHOT},
                                           {.kind = DC_KUBE_WORKLOADRESTORE}};

@@ -5,6 +5,6 @@ decant_library(snapshots CONVERSION
         controller.c expiry.c find_hooks.c group_plan.c hook_state.c initial_status.c objects.c
         ownership.c plan.c read_source.c retention.c run_hooks.c schedule.c schedule_check.c
         schedule_plan.c snapshot.c snapshot_limit.c volume_plan.c
-        lineage.c loss_policy.c storage_indications.c succession.c
+        holds.c lineage.c loss_policy.c storage_indications.c succession.c
     LINK decant_base decant_web decant_net decant_chain decant_kube decant_runtime decant_workloads
         decant_shared)
