@@ -231,7 +231,7 @@ spec:
                   description: >-
                     Set this field to any new value to take a snapshot immediately, even if the schedule is
                     suspended. The schedule's VolumeExports then store it. Requires schedule.
-                hold: {type: boolean, description: Protects this snapshot from deletion by retention rules and ttlSeconds.}
+                hold: {type: boolean, description: Protects this snapshot from deletion. Its data also survives the removal of Decant and its CRDs.}
                 suspend: {type: boolean, description: Pauses the schedule.}
                 snapshotsToKeep:
                   type: integer

@@ -5,7 +5,7 @@ decant_library(claims CONVERSION
         apply/rebind.c apply/rebind_check.c apply/temporary_pvc.c apply/worker_sharing.c
         apply/record_content.c apply/zeroing.c
         history/handover_queries.c history/handovers.c history/released_volumes.c
-        history/used_spares.c
+        history/replaced_volumes.c history/reused_volumes.c history/used_spares.c
         sources/imports.c sources/pinned_version.c sources/probe.c sources/probe_pods.c
         sources/secret_changes.c sources/shared_listings.c sources/uploads.c
         status/failure_tracking.c status/metrics.c status/outages.c status/population.c

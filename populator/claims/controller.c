@@ -7,6 +7,8 @@
 #include "claims/apply/temporary_pvc.h"
 #include "claims/history/handover_queries.h"
 #include "claims/history/released_volumes.h"
+#include "claims/history/replaced_volumes.h"
+#include "claims/history/reused_volumes.h"
 #include "claims/history/used_spares.h"
 #include "claims/reconcile.h"
 #include "claims/sources/imports.h"
@@ -264,7 +266,8 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_front_binding_reconciler,   &dc_restored_claim_reconciler,
     &dc_view_source_reconciler,     &dc_read_lock_reconciler,
     &dc_read_fence_reconciler,      &dc_device_content_reconciler,
-    &dc_probe_pod_reconciler};
+    &dc_probe_pod_reconciler,       &dc_reused_volume_reconciler,
+    &dc_replaced_volume_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

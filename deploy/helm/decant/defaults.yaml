@@ -45,7 +45,7 @@ cache:
   sharedNamespaces: [] # Namespaces whose Imports share cached volumes with each other, or `*` for all.
 
 keptVolumes:
-  namespaceLimit: "" # Total size of the old PVs that restores and moves may keep in one namespace, as `500Gi`; see deploy/docs/tasks/kept-volumes.md. Default: no limit.
+  namespaceLimit: "" # Total size of the old PVs that restores and moves may keep in one namespace, as `500Gi`; see deploy/docs/tasks/kept-volumes.md. Default: the ResourceQuota, or else 5 PVs for each PVC.
 
 crds:
   enabled: true # Install the CRDs. Helm neither upgrades nor deletes them.

@@ -186,6 +186,19 @@ void dc_forget_all_handover_keys(struct dc_claims *c)
     dc_map_done(&all->by_key);
 }
 
+size_t dc_find_recording_agents(const struct dc_claims *c, struct dc_view *view,
+                                struct dc_agent_pod ret[DC_HANDOVER_RECORDERS])
+{
+    size_t n = 0;
+
+    for (const struct queried_agent *w = NULL;
+         n < DC_HANDOVER_RECORDERS &&
+         (w = dc_work_next(c->work, &dc_handover_query_reconciler, w));)
+        n += w->is_agent &&
+             dc_agent_pod_ready(dc_view_by_uid(view, DC_KUBE_POD, dc_work_key(w)), &ret[n]);
+    return n;
+}
+
 /* --- One agent --- */
 
 /* Returns false if out of memory. */

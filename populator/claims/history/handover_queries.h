@@ -47,3 +47,13 @@ struct dc_handover_result dc_query_handover(struct dc_claims *c, struct dc_view 
 void dc_trust_handover_key(struct dc_claims *c, const char *key);
 void dc_forget_handover_key(struct dc_claims *c, const char *key);
 void dc_forget_all_handover_keys(struct dc_claims *c);
+
+/*
+ * To limit connections, only this many agents record handovers, apart from the one that wrote
+ * the volume.
+ */
+#define DC_HANDOVER_RECORDERS ((size_t)8)
+
+/* Finds ready agents, of any bundle, among those that are queried. Returns their number. */
+size_t dc_find_recording_agents(const struct dc_claims *c, struct dc_view *view,
+                                struct dc_agent_pod ret[DC_HANDOVER_RECORDERS]);

@@ -17,11 +17,6 @@
 #define KEY_SIZE (2 * (size_t)DC_UID_SIZE)
 #define CALL_MS  5000u
 #define TRIES    3u
-/*
- * To limit connections, only this many agents record handovers, apart from the one that wrote
- * the volume.
- */
-#define RECORDERS ((size_t)8)
 
 /* Returns the PVC that holds the PV until the rebind: the temporary PVC, or the spare's PVC. */
 static const json_t *find_pvc_holding_volume(struct dc_view *view,
@@ -107,8 +102,8 @@ static size_t choose_recording_agents(const struct dc_action_run *run,
     const struct dc_observation *s = run->s;
     const char *node = s->observed.temporary_pvc.node;
     const json_t *agents = dc_ready_agents(run->view, s->bundle);
-    const size_t candidates = DC_MIN(json_array_size(agents), RECORDERS);
-    const size_t first = dc_hash_text(s->observed.claim.uid) % RECORDERS;
+    const size_t candidates = DC_MIN(json_array_size(agents), DC_HANDOVER_RECORDERS);
+    const size_t first = dc_hash_text(s->observed.claim.uid) % DC_HANDOVER_RECORDERS;
     size_t n = node[0] && dc_find_agent_on_node(run->view, s->bundle, node, &ret[0]);
 
     for (size_t i = 0; i < candidates && n <= TRIES; i++)

@@ -721,7 +721,7 @@ static const struct dc_reconciler *const reconcilers[] = {&restores,
                                                           &dc_wr_applied_manifest_reconciler,
                                                           &dc_wr_earlier_restore_reconciler,
                                                           &dc_wr_undo_snapshot_reconciler,
-                                                          &dc_wr_old_volume_reconciler,
+
                                                           &dc_wr_abandoned_volume_reconciler,
                                                           &dc_wr_backup_exclusion_reconciler,
                                                           &dc_restore_readiness_reconciler,

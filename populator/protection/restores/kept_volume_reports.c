@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * restores/kept_volume_reports.c - lists a namespace's kept PVs in an annotation of the
- * Namespace, and counts them in metrics.
+ * restores/kept_volume_reports.c - lists a namespace's kept PVs and their quota usage
+ * in annotations of the Namespace, and counts them in metrics.
  *
  * The roles view and edit can read their own Namespace but not change it, and no quota can keep
  * an annotation from being written. The permission to write it is installed with restores.
@@ -15,6 +15,7 @@
 #include "runtime/process/runtime.h"
 #include "runtime/storage/kept_inventory.h"
 #include "runtime/storage/storage_class.h"
+#include "shared/volumes/quota.h"
 
 /* A record has under 700 bytes, and all annotations of an object may have 256 KiB. */
 #define RECORDS_MAX    200
@@ -43,11 +44,29 @@ static char *format_report(const json_t *records, const struct kept_report_state
     return json_dumps(report, JSON_COMPACT);
 }
 
+/* Returns the value of DC_ANNOTATION_KEPT_USAGE, "" for none, or NULL if out of memory. */
+static char *format_usage(struct dc_view *view, const char *ns)
+{
+    const json_t *volumes = dc_list_charged_volumes(view, ns), *volume;
+    dc_autojson json_t *claims = json_array();
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        if (dc_json_text_is(volume, "status.phase", "Released") &&
+            json_array_append_new(claims, dc_describe_as_claim(volume)) != 0)
+            return NULL;
+    return dc_format_quota_usage(claims);
+}
+
+static bool is_published(const json_t *ns, const char *key, const char *value)
+{
+    return value ? dc_annotation_equals(ns, key, value) : !dc_json_annotation(ns, key);
+}
+
 static void reconcile_namespace(struct dc_view *view, const json_t *ns, void *state,
                                 struct dc_outcome *out)
 {
     const json_t *records = dc_list_kept_volumes(view, dc_name(ns));
-    const char *published = dc_json_annotation(ns, DC_ANNOTATION_KEPT_VOLUMES);
     struct kept_report_state *s = state;
 
     (void)snprintf(s->ns, sizeof s->ns, "%s", dc_name(ns));
@@ -58,13 +77,16 @@ static void reconcile_namespace(struct dc_view *view, const json_t *ns, void *st
     if (dc_json_is_deleting(ns) || strcmp(s->ns, view->config->volumes_ns) == 0)
         return;
     dc_autofree char *report = s->count > 0 ? format_report(records, s) : NULL;
+    dc_autofree char *text = format_usage(view, s->ns);
+    const char *usage = text && text[0] ? text : NULL;
 
-    out->incomplete |= s->count > 0 && !report;
-    if (report ? !dc_annotation_equals(ns, DC_ANNOTATION_KEPT_VOLUMES, report)
-               : published != NULL)
+    out->incomplete |= !text || (s->count > 0 && !report);
+    if (!is_published(ns, DC_ANNOTATION_KEPT_VOLUMES, report) ||
+        !is_published(ns, DC_ANNOTATION_KEPT_USAGE, usage))
         dc_merge(out, DC_KUBE_NAMESPACE, ns,
-                 json_pack("{s{s{ss?}}}", "metadata", "annotations", DC_ANNOTATION_KEPT_VOLUMES,
-                           report));
+                 json_pack("{s{s{ss? ss?}}}", "metadata", "annotations",
+                           DC_ANNOTATION_KEPT_VOLUMES, report, DC_ANNOTATION_KEPT_USAGE,
+                           usage));
 }
 
 static const struct dc_reconciler namespaces = {

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * restores/old_volumes.h - keeps the PVs that a restore replaces, and frees them later (I20).
+ * restores/old_volumes.h - keeps the PVs that a restore replaces (I20).
  *
  * An old PV belongs to the restore's undo snapshot, a WorkloadSnapshot with spec.undo that
  * lists PVs in place of VolumeSnapshots. That link is an annotation of the PV, which users
- * cannot edit. When the undo snapshot is deleted, the PV gets its own reclaim policy back. If
- * its driver stores snapshots inside the volume, that waits until the last of them is gone.
+ * cannot edit. When the undo snapshot is deleted, the PV is marked as given up, and
+ * claims/history/replaced_volumes.h decides whether it may be freed.
  */
 #pragma once
 #include "runtime/frame/reconciler.h"
 #include "runtime/move_names.h"
 #include "runtime/names.h"
 
-/* Keeps an undo snapshot until its PVs are freed. */
+/* Keeps an undo snapshot until its PVs are unlinked. */
 #define DC_WR_UNDO_FINALIZER DC_PROTECTION_GROUP "/old-volumes"
 /* On a PV: the UID of the undo snapshot for which it is retained. */
 #define DC_WR_ANNOTATION_UNDO DC_PREFIX "undo-snapshot-uid"
@@ -35,14 +35,15 @@ void dc_wr_keep_for_snapshots(struct dc_outcome *out, const json_t *volume,
                               const json_t *claim);
 /* Sets a PV's reclaim policy, and removes the annotations that record it as kept. */
 void dc_wr_set_final_policy(struct dc_outcome *out, const json_t *volume, const char *policy);
-/* Unlinks a PV from an undo snapshot that is being deleted. */
-void dc_wr_free_volume(struct dc_view *v, const json_t *volume, struct dc_outcome *out);
+/*
+ * Unlinks a PV from an undo snapshot that is being deleted. `given_up` is the value for
+ * DC_ANNOTATION_GIVEN_UP, or NULL to leave the PV to an administrator.
+ */
+void dc_wr_unlink_volume(struct dc_outcome *out, const json_t *volume, const char *given_up);
 
-/* Frees a PV that was kept for its snapshots, once the last one is gone. */
-extern const struct dc_reconciler dc_wr_old_volume_reconciler;
 /* Records the retained PV of a failed restore's temporary PVC as kept. */
 extern const struct dc_reconciler dc_wr_abandoned_volume_reconciler;
-/* Expires undo snapshots, frees their PVs, and binds them for readers. In undo_snapshots.c. */
+/* Expires undo snapshots, and binds their PVs for readers (undo_snapshots.c). */
 extern const struct dc_reconciler dc_wr_undo_snapshot_reconciler;
 /* Keeps replaced PVs out of Velero's backups. In backup_exclusion.c. */
 extern const struct dc_reconciler dc_wr_backup_exclusion_reconciler;

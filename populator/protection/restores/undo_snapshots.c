@@ -2,20 +2,26 @@
 /*
  * restores/undo_snapshots.c - reconciles an undo snapshot after its restore has written it.
  *
- * The old PVs normally have no PVC, so they count against no quota and no pod can change them.
- * Undoing a restore binds them under their old names. Any other reader, such as an export, gets
- * a temporary PVC for as long as it needs one.
+ * The old PVs normally have no PVC, so no pod can change them. Undoing a restore binds them
+ * under their old names. Any other reader, such as an export, gets a temporary PVC for as long
+ * as it needs one.
  */
 #include "restores/old_volumes.h"
 
+#include "base/num.h"
 #include "restores/objects.h"
 #include "restores/restores.h"
 #include "runtime/frame/health.h"
+#include "runtime/schedule/schedule.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/new_claim.h"
 #include "shared/volumes/new_pv_binding.h"
 #include "snapshots/expiry.h"
 #include "workloads/readiness.h"
+
+enum { READING_CRDS = 1 }; /* A value of view->step. */
+/* The API server's clock dates a deletion, but ours decides when a snapshot expires. */
+enum { CLOCK_SKEW_S = 300 };
 
 /* Who needs the old PVs. A later value takes precedence. */
 enum old_volume_use { UNUSED, READ, SWAPPED };
@@ -146,32 +152,93 @@ static const json_t *find_restore(struct dc_view *v, const json_t *undo)
                        dc_json_str(undo, "spec.undo.restoreName"));
 }
 
-/*
- * A restore of etcd can hide that an undo has put the old PVs back into use. After a failed
- * swap, the workload may have no other volumes.
- */
-static bool must_keep_old_volumes(struct dc_view *v, const json_t *undo)
-{
-    return dc_json_bool(undo, "spec.hold") ||
-           dc_json_annotation(undo, DC_ANNOTATION_ETCD_RESTORED) ||
-           dc_json_text_is(find_restore(v, undo), "status.phase", "Failed");
-}
-
 static void index_by_undo(const json_t *volume, struct dc_keys *ret)
 {
     dc_keys_add(ret, NULL, dc_json_annotation(volume, DC_WR_ANNOTATION_UNDO));
 }
 
-static void free_volumes(struct dc_view *v, const json_t *undo, struct dc_outcome *out)
+static const json_t *list_linked_volumes(struct dc_view *v, const json_t *undo)
 {
     static const struct dc_index by_undo = {DC_KUBE_PV, index_by_undo};
-    const json_t *volumes = dc_view_find(v, &by_undo, NULL, dc_uid(undo)), *volume;
+
+    return dc_view_find(v, &by_undo, NULL, dc_uid(undo));
+}
+
+/*
+ * A restore of etcd can hide that an undo has put the old PVs back into use, and the user then
+ * needs to repeat it. After a failed swap, the workload may have no other volumes.
+ */
+static bool must_keep_old_volumes(struct dc_view *v, const json_t *undo)
+{
+    const json_t *volumes = list_linked_volumes(v, undo), *volume;
     size_t i;
 
     json_array_foreach (volumes, i, volume)
-        dc_wr_free_volume(v, volume, out);
+        if (dc_is_kept_because(volume, DC_KEPT_MAYBE_USED))
+            return true;
+    return dc_json_bool(undo, "spec.hold") ||
+           dc_json_annotation(undo, DC_ANNOTATION_ETCD_RESTORED) ||
+           dc_json_text_is(find_restore(v, undo), "status.phase", "Failed");
+}
+
+/*
+ * Deleting the first CRD deletes every undo snapshot. Deleting the second removes the restores
+ * that kept some from expiring. A cache may not show either yet.
+ */
+static void read_crds(struct dc_outcome *out)
+{
+    static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADSNAPSHOT,
+                                              DC_KUBE_WORKLOADRESTORE};
+    char name[DC_CRD_NAME_SIZE];
+
+    out->step = READING_CRDS;
+    for (size_t i = 0; i < DC_LEN(kinds); i++) {
+        const struct dc_kube_request request = {
+            .verb = DC_KUBE_GET,
+            .ref = {DC_KUBE_CRD, NULL, dc_kube_crd_name(kinds[i], name), NULL},
+            .metadata_only = true};
+
+        dc_add_request(out, &request, NULL);
+    }
+}
+
+static bool has_read_crds(const struct dc_view *v)
+{
+    for (size_t i = 0; i < v->n_answers; i++)
+        if (v->answers[i].answer != DC_KUBE_DONE && v->answers[i].answer != DC_KUBE_NOT_FOUND)
+            return false;
+    return v->step == READING_CRDS;
+}
+
+/* Returns how the deleted snapshot's PVs were given up, or NULL if nobody has done so. */
+static const char *judge_deletion(const struct dc_view *v, const json_t *undo)
+{
+    const int64_t ttl_s = dc_json_int(undo, "spec.ttlSeconds");
+    const int64_t age_s = dc_time_s(undo, "metadata.deletionTimestamp") -
+                          dc_time_s(undo, "metadata.creationTimestamp");
+
+    for (size_t i = 0; i < v->n_answers; i++)
+        if (v->answers[i].answer == DC_KUBE_NOT_FOUND ||
+            dc_json_is_deleting(v->answers[i].body))
+            return NULL;
+    if (dc_json_bool(undo, "spec.hold"))
+        return NULL;
+    return ttl_s != 0 && age_s + CLOCK_SKEW_S >= ttl_s ? DC_GIVEN_UP_BY_EXPIRY
+                                                       : DC_GIVEN_UP_BY_USER;
+}
+
+static void unlink_volumes(struct dc_view *v, const json_t *undo, struct dc_outcome *out)
+{
+    const json_t *volumes = list_linked_volumes(v, undo), *volume;
+    size_t i;
+
     if (json_array_size(volumes) == 0)
         out->finalizer = DC_FINALIZER_REMOVE;
+    else if (!has_read_crds(v))
+        read_crds(out);
+    else
+        json_array_foreach (volumes, i, volume)
+            dc_wr_unlink_volume(out, volume, judge_deletion(v, undo));
 }
 
 static void reconcile_undo(struct dc_view *v, const json_t *undo, void *state,
@@ -182,7 +249,7 @@ static void reconcile_undo(struct dc_view *v, const json_t *undo, void *state,
     size_t i;
 
     if (use == UNUSED && dc_json_is_deleting(undo)) {
-        free_volumes(v, undo, out);
+        unlink_volumes(v, undo, out);
         return;
     }
     /* Uninstalling removes the finalizer. */

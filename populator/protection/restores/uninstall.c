@@ -46,7 +46,7 @@ static int check_operations(struct dc_view *v, struct dc_err *err)
 }
 
 static void release_snapshots(struct dc_view *v, const json_t *none, void *state,
-                                   struct dc_outcome *out)
+                              struct dc_outcome *out)
 {
     struct uninstall_context *c = v->context;
     size_t i;

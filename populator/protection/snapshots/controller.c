@@ -179,7 +179,8 @@ static bool export_change_is_relevant(const json_t *old, const json_t *now)
 static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADSNAPSHOT};
 static const struct dc_reconciler *const reconcilers[] = {
     &dc_ws_snapshot_reconciler, &dc_ws_schedule_reconciler, &dc_ws_vm_state_reconciler,
-    &dc_snapshot_guard,         &dc_ws_stop_reconciler,     &dc_snapshot_readiness_reconciler, &dc_ws_hold_reconciler};
+    &dc_snapshot_guard,         &dc_ws_stop_reconciler,     &dc_snapshot_readiness_reconciler,
+    &dc_ws_hold_reconciler};
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_SNAPSHOT},
     {.kind = DC_KUBE_GROUPSNAPSHOT},

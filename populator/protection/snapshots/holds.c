@@ -25,7 +25,7 @@ bool dc_ws_is_hold_settled(const json_t *snapshot)
     return !is_marked(snapshot) && !dc_kube_has_finalizer(snapshot, DC_WS_HOLD_FINALIZER);
 }
 
-/* Returns the part's owner references with or without the snapshot, or NULL if out of memory. */
+/* Returns the part's owners with or without the snapshot, or NULL if out of memory. */
 static json_t *build_owners(const json_t *snapshot, const json_t *part, bool is_owned)
 {
     dc_autojson json_t *owners = json_array();
@@ -78,9 +78,9 @@ static void update_parts(struct dc_view *v, const json_t *snapshot, struct dc_ou
 
 static void set_marker(const json_t *snapshot, const char *value, struct dc_outcome *out)
 {
-    dc_merge(out, DC_KUBE_WORKLOADSNAPSHOT, snapshot,
-             json_pack("{s{s{ss?}}}", "metadata", "annotations", DC_WS_ANNOTATION_DATA_HELD,
-                       value));
+    dc_merge(
+        out, DC_KUBE_WORKLOADSNAPSHOT, snapshot,
+        json_pack("{s{s{ss?}}}", "metadata", "annotations", DC_WS_ANNOTATION_DATA_HELD, value));
 }
 
 static void reconcile_hold(struct dc_view *v, const json_t *snapshot, void *state,

@@ -62,8 +62,9 @@ static void keep_members(json_t *object, const char *const *keys)
 
 static void trim_namespace(json_t *ns)
 {
-    keep_members(dc_json_at(ns, "metadata.annotations"),
-                 (const char *const[]){DC_ANNOTATION_KEPT_VOLUMES, NULL});
+    keep_members(
+        dc_json_at(ns, "metadata.annotations"),
+        (const char *const[]){DC_ANNOTATION_KEPT_VOLUMES, DC_ANNOTATION_KEPT_USAGE, NULL});
 }
 
 /* Trim Nodes instead of storing them as text, because placing a volume reads all of them. */

@@ -20,6 +20,9 @@
 #include "runtime/process/leader.h"
 #include "runtime/process/metrics.h"
 
+/* --kept-volumes-limit was not given, so the default limit applies; see kept_limit.h. */
+#define DC_KEPT_BYTES_UNSET ((uint64_t)INT64_MAX)
+
 struct dc_runtime_config {
     const char *server;     /* The API server's URL. */
     const char *ns;         /* Namespace of the controller and agents. */

@@ -103,7 +103,8 @@ static struct dc_opt *add_limit_option(struct dc_opt *o, struct dc_settings *s)
         .arg = "SIZE",
         .max = INT64_MAX,
         .help = "Limit on the total size of the PVs that Decant keeps for one namespace. A "
-                "restore or move that would exceed it is refused. Default: 0, no limit."};
+                "restore or move that would exceed it is refused. 0: no limit besides the "
+                "ResourceQuota. Default: the ResourceQuota, or else 5 PVs for each PVC."};
     return o;
 }
 
@@ -286,6 +287,7 @@ enum dc_opts_result dc_settings_read(struct dc_settings *s, const char *summary,
         .config = {.ns = "decant-system",
                    .volumes_ns = "decant-volumes",
                    .instance = getenv("POD_NAME"),
+                   .kept_bytes_max = DC_KEPT_BYTES_UNSET,
                    .lease_s = 15},
     };
     enum dc_opts_result answer = parse_options(s, summary, entries, argc, argv);

@@ -59,3 +59,26 @@ uint64_t dc_sum_kept_bytes(const json_t *records)
         sum += (uint64_t)dc_json_int(record, "bytes");
     return sum;
 }
+
+/*
+ * A PV that has just been given up is about to be freed. One that stays for its own reclaim
+ * policy or its StorageClass would also have stayed, free of charge, if its PVC were deleted.
+ */
+static void index_if_charged(const json_t *volume, struct dc_keys *ret)
+{
+    const bool is_needed = dc_is_kept_because(volume, DC_KEPT_REPLACED)
+                               ? !dc_json_annotation(volume, DC_ANNOTATION_GIVEN_UP)
+                               : dc_is_kept_because(volume, DC_KEPT_HAS_SNAPSHOTS) ||
+                                     dc_is_kept_because(volume, DC_KEPT_MAYBE_USED);
+
+    if (is_needed && dc_json_annotation(volume, DC_ANNOTATION_CHARGED) &&
+        dc_volume_is_replaced(volume))
+        dc_keys_add(ret, NULL, dc_json_str(volume, "spec.claimRef.namespace"));
+}
+
+const json_t *dc_list_charged_volumes(struct dc_view *view, const char *ns)
+{
+    static const struct dc_index charged = {DC_KUBE_PV, index_if_charged};
+
+    return dc_view_find(view, &charged, NULL, ns);
+}

@@ -6,7 +6,6 @@
 
 #include "base/text/buf.h"
 #include "kube/object.h"
-#include "runtime/move_names.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
 
@@ -55,6 +54,18 @@ bool dc_volume_is_retained(const json_t *volume)
     return dc_json_text_is(volume, "spec.persistentVolumeReclaimPolicy", "Retain");
 }
 
+bool dc_volume_is_replaced(const json_t *volume)
+{
+    return dc_volume_is_retained(volume) &&
+           dc_annotation_equals(volume, DC_WR_ANNOTATION_REPLACED,
+                                dc_json_text_or_empty(volume, "spec.claimRef.uid"));
+}
+
+bool dc_is_kept_because(const json_t *volume, enum dc_kept_reason reason)
+{
+    return dc_annotation_equals(volume, DC_ANNOTATION_KEPT, dc_kept_reasons[reason].name);
+}
+
 static bool starts_with_uid_after(const char *name, const char *prefix)
 {
     const size_t length = strlen(prefix), uid_length = 36;
@@ -82,8 +93,7 @@ static bool had_temporary_pvc(const json_t *volume)
 
 bool dc_is_kept_duplicate(const json_t *volume)
 {
-    return dc_annotation_equals(volume, DC_ANNOTATION_KEPT,
-                                dc_kept_reasons[DC_KEPT_DUPLICATE].name);
+    return dc_is_kept_because(volume, DC_KEPT_DUPLICATE);
 }
 
 bool dc_volume_is_kept(const json_t *volume, const char *volumes_ns, enum dc_kept_reason *ret)
@@ -118,4 +128,13 @@ char *dc_kept_volume_command(const json_t *volume, enum dc_kept_reason reason)
                            "'{\"spec\":{\"persistentVolumeReclaimPolicy\":\"Delete\"}}'",
                            dc_name(volume));
     return dc_asprintf("kubectl delete pv %s", dc_name(volume));
+}
+
+void dc_patch_annotation(struct dc_kube_patch *patch, const json_t *volume, const char *key,
+                         const char *value)
+{
+    if (value)
+        dc_kube_patch_add(patch, json_string(value), "metadata", "annotations", key);
+    else if (dc_json_annotation(volume, key))
+        dc_kube_patch_remove(patch, "metadata", "annotations", key);
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "base/text/text_list.h"
 #include "chain/lineage.h"
 #include "runtime/names.h"
@@ -89,15 +90,22 @@ static void free_limits(struct quota_limits *limits)
     free(limits->all);
 }
 
+#define RESOURCE_NAME_SIZE (DC_CLASS_NAME_SIZE + 64)
+
+static const char *format_resource(struct quota_resource r, char ret[RESOURCE_NAME_SIZE])
+{
+    (void)snprintf(ret, RESOURCE_NAME_SIZE, "%s%s%s", r.class ? r.class : "",
+                   r.class ? ".storageclass.storage.k8s.io/" : "", unit_names[r.unit]);
+    return ret;
+}
+
 /* `list` is the path of a list of resources in the quota, such as "spec.hard". */
 static const char *get_amount_text(const json_t *quota, const char *list,
                                    struct quota_resource r)
 {
-    char key[DC_CLASS_NAME_SIZE + 64];
+    char key[RESOURCE_NAME_SIZE];
 
-    (void)snprintf(key, sizeof key, "%s%s%s", r.class ? r.class : "",
-                   r.class ? ".storageclass.storage.k8s.io/" : "", unit_names[r.unit]);
-    return json_string_value(json_object_get(dc_json_at(quota, list), key));
+    return json_string_value(json_object_get(dc_json_at(quota, list), format_resource(r, key)));
 }
 
 /*
@@ -310,6 +318,110 @@ int dc_check_quotas_for_changes(const json_t *quotas, const struct dc_claim_chan
                                    err) != 0)
             return -1;
     return check_remaining_quotas(quotas, NULL, changes, err);
+}
+
+/* --- PVs without a PVC --- */
+
+enum { CLAIM_RESOURCES = 4 };
+
+/* Returns the number of resources that the PVC uses. */
+static size_t list_resources(const json_t *claim, struct quota_resource ret[CLAIM_RESOURCES])
+{
+    const char *class = dc_json_text_or_empty(claim, "spec.storageClassName");
+
+    ret[0] = (struct quota_resource){NULL, CLAIMS};
+    ret[1] = (struct quota_resource){NULL, BYTES};
+    ret[2] = (struct quota_resource){class, CLAIMS};
+    ret[3] = (struct quota_resource){class, BYTES};
+    return class[0] ? CLAIM_RESOURCES : 2;
+}
+
+/* Calls `test` for each limit that applies to the PVC, until it returns true. */
+static bool find_limit(const json_t *quotas, const json_t *claim,
+                       bool (*test)(const struct limit *limit, void *arg), void *arg)
+{
+    struct quota_resource resources[CLAIM_RESOURCES];
+    const size_t n = list_resources(claim, resources);
+
+    for (size_t i = 0; i < json_array_size(quotas) * n; i++) {
+        const json_t *quota = json_array_get(quotas, i / n);
+        struct limit limit = {quota, resources[i % n],
+                              get_amount_text(quota, "spec.hard", resources[i % n]), 0};
+
+        if (limit.text && is_in_scope(quota, claim) &&
+            dc_parse_quantity(limit.text, &limit.left) && (!test || test(&limit, arg)))
+            return true;
+    }
+    return false;
+}
+
+bool dc_is_limited_by_quota(const json_t *quotas, const json_t *claim)
+{
+    return find_limit(quotas, claim, NULL, NULL);
+}
+
+json_t *dc_describe_as_claim(const json_t *volume)
+{
+    return json_pack("{s{sO* sO* s{s{sO*}}}}", "spec", "storageClassName",
+                     dc_json_at(volume, "spec.storageClassName"), "volumeAttributesClassName",
+                     dc_json_at(volume, "spec.volumeAttributesClassName"), "resources",
+                     "requests", "storage", dc_json_at(volume, "spec.capacity.storage"));
+}
+
+struct excess_search {
+    const struct dc_storage_usage *usage;
+    struct dc_quota_excess *ret;
+};
+
+static bool describe_excess(const struct limit *l, void *arg)
+{
+    const struct excess_search *search = arg;
+    const uint64_t uncharged = sum_usage(l->quota, l->resource, search->usage->uncharged);
+    const uint64_t total = sum_usage(l->quota, l->resource, search->usage->existing) +
+                           sum_usage(l->quota, l->resource, search->usage->planned) + uncharged;
+    char name[RESOURCE_NAME_SIZE], amount[DC_SIZE_TEXT];
+
+    if (uncharged == 0 || total <= l->left)
+        return false;
+    (void)snprintf(amount, sizeof amount, "%u", (unsigned)total);
+    search->ret->class = l->resource.class;
+    (void)snprintf(
+        search->ret->text, sizeof search->ret->text,
+        "ResourceQuota %.60s limits %.120s to %.20s, but the PVCs and kept PVs would "
+        "reach %s",
+        dc_name(l->quota), format_resource(l->resource, name), l->text,
+        l->resource.unit == CLAIMS ? amount : dc_size_text(total, amount));
+    return true;
+}
+
+bool dc_find_quota_excess(const json_t *quotas, const json_t *claim,
+                          const struct dc_storage_usage *usage, struct dc_quota_excess *ret)
+{
+    return find_limit(quotas, claim, describe_excess, &(struct excess_search){usage, ret});
+}
+
+char *dc_format_quota_usage(const json_t *claims)
+{
+    dc_autojson json_t *seen = json_object();
+    dc_autofree char *text = strdup("");
+    struct quota_resource resources[CLAIM_RESOURCES];
+    char name[RESOURCE_NAME_SIZE];
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (claims, i, claim) {
+        for (size_t r = 0, n = list_resources(claim, resources); text && r < n; r++) {
+            if (json_object_get(seen, format_resource(resources[r], name)))
+                continue;
+            if (!dc_json_put(seen, name, json_true()))
+                return NULL;
+            dc_autofree char *before = text;
+
+            text = dc_asprintf("%s%s%s=%llu", before, before[0] ? "," : "", name,
+                               (unsigned long long)sum_usage(NULL, resources[r], claims));
+        }
+    }
+    return dc_steal(text);
 }
 
 /* --- Front classes, which delegate provisioning to another StorageClass --- */

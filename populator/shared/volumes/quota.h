@@ -3,7 +3,8 @@
  * shared/volumes/quota.h - applies a namespace's storage limits where Kubernetes cannot.
  *
  * Kubernetes charges a PVC for the size and the StorageClass in its spec. It does not see that
- * a restore gets a larger PV, or that a front class uses the storage of the class behind it.
+ * a restore gets a larger PV or keeps the old one, or that a front class uses the storage of
+ * the class behind it.
  */
 #pragma once
 #include "runtime/frame/view.h"
@@ -31,3 +32,34 @@ struct dc_claim_changes {
  */
 int dc_check_quotas_for_changes(const json_t *quotas, const struct dc_claim_changes *changes,
                                 struct dc_err *err);
+
+/* --- PVs without a PVC --- */
+
+/* Whether one of the ResourceQuotas limits the number or the size of PVCs like this one. */
+bool dc_is_limited_by_quota(const json_t *quotas, const json_t *claim);
+
+/* Returns a PVC that would use as much quota as the PV, or NULL if out of memory. */
+json_t *dc_describe_as_claim(const json_t *volume);
+
+/* Arrays of PVCs. */
+struct dc_storage_usage {
+    const json_t *existing, *planned;
+    /* These stand for PVs that Kubernetes does not charge. */
+    const json_t *uncharged;
+};
+struct dc_quota_excess {
+    const char *class; /* The StorageClass that the limit is for, or NULL for all. */
+    char text[300];
+};
+/*
+ * Finds a limit on PVCs like `claim` that the usage exceeds. Skips those to which no uncharged
+ * PV adds anything, because Kubernetes enforces them.
+ */
+bool dc_find_quota_excess(const json_t *quotas, const json_t *claim,
+                          const struct dc_storage_usage *usage, struct dc_quota_excess *ret);
+
+/*
+ * Formats what the PVCs use, as in "persistentvolumeclaims=1,requests.storage=1024", in total
+ * and for each StorageClass. The caller frees it. Returns NULL if out of memory.
+ */
+char *dc_format_quota_usage(const json_t *claims);

@@ -259,7 +259,10 @@ static void check_retention(enum dc_kube_kind kind, const json_t *deleted)
                 "data lost: a DataSource points to %s", sim_name(deleted));
 }
 
-/* The old volumes are given up when a user deletes their undo snapshot, or when it expires. */
+/*
+ * The old volumes are given up when a user deletes their undo snapshot, or when it expires.
+ * Deleting the CRD gives up nothing, and neither does deleting a held snapshot's namespace.
+ */
 static void follow_undo_snapshot(const json_t *undo, bool by_controller)
 {
     const int64_t ttl_s = dc_json_int(undo, "spec.ttlSeconds");
@@ -268,6 +271,9 @@ static void follow_undo_snapshot(const json_t *undo, bool by_controller)
     (void)dc_clock_parse(dc_json_str(undo, "metadata.creationTimestamp"), &created_ms);
     (void)dc_clock_parse(sim_timestamp(), &now_ms);
     if (by_controller && (ttl_s == 0 || now_ms < created_ms + ttl_s * 1000))
+        return;
+    if (dc_json_bool(undo, "spec.hold") ||
+        dc_json_is_deleting(sim_crd(DC_KUBE_WORKLOADSNAPSHOT)))
         return;
     for (size_t i = 0; i < json_array_size(dc_json_at(undo, "status.volumes")); i++) {
         const json_t *entry = json_array_get(dc_json_at(undo, "status.volumes"), i);

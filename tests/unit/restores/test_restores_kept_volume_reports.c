@@ -102,9 +102,40 @@ static void a_long_list_is_cut_but_counted(void **state)
     scene_check(BASE, rows, DC_LEN(rows), describe_long_report);
 }
 
+static void describe_usage(struct scene *s)
+{
+    if (!reconcile_namespace(s))
+        return;
+    const char *usage = dc_json_annotation(s->out.requests[0].body, DC_ANNOTATION_KEPT_USAGE);
+
+    scene_add(s, true, "%s", usage ? usage : "none");
+}
+
+#define CHARGED(key)                                                       \
+    key "@" DC_ANNOTATION_CHARGED "=x " key ".spec.claimRef.uid=gone " key \
+        "@" DC_WR_ANNOTATION_REPLACED "=gone "
+#define USES(prefix, n, bytes) \
+    prefix "persistentvolumeclaims=" n "," prefix "requests.storage=" bytes
+
+static void a_namespace_reports_the_quota_that_its_kept_pvs_use(void **state)
+{
+    static const struct scene_case rows[] = {
+        {"an earlier release has kept the PV", "", "none"},
+        {"a PV without a StorageClass", CHARGED("a"), USES("", "1", "1024")},
+        {"two PVs", CHARGED("a") KEPT("b", "2Ki") CHARGED("b") "b.spec.storageClassName=c",
+         USES("", "2", "3072") "," USES("c.storageclass.storage.k8s.io/", "1", "2048")},
+        {"a PVC is charged for it", CHARGED("a") "a.status.phase=Bound", ""},
+        {"it is gone", "a=null n@" DC_ANNOTATION_KEPT_USAGE "=outdated", "none"},
+    };
+
+    (void)state;
+    scene_check(BASE, rows, DC_LEN(rows), describe_usage);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_namespace_reports_the_quota_that_its_kept_pvs_use),
         cmocka_unit_test(a_namespace_lists_only_its_own_kept_pvs),
         cmocka_unit_test(a_long_list_is_cut_but_counted),
     };

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_restores_old_volumes.c - when a replaced PV is kept, and when it is freed. */
+/* test_restores_old_volumes.c - when a replaced PV is kept, and when it is given up. */
 #include "restore_scene.h"
 
 #include <string.h>
-
-#include "lib/view_fixture.h"
 
 #define CSI "old.spec.csi={'driver':'d','volumeHandle':'h'} "
 #define INDEPENDENT                                                                \
@@ -18,15 +16,6 @@
     "old.spec." POLICY "Retain old.status.phase=Released old@" DC_ANNOTATION_KEPT \
     "=HasSnapshots "                                                              \
     "old@" DC_PREFIX "replaced-claim-uid=data old@" DC_PREFIX "reclaim-policy=Delete "
-#define CONTENT(handle) "{'spec':{'driver':'d','source':{'volumeHandle':'" handle "'}}}"
-#define FREES                                                                            \
-    "patch:old checks:uid checks:uid checks:resourceVersion removes:replaced-claim-uid " \
-    "removes:reclaim-policy removes:kept-because " POLICY "Delete"
-#define BY_NAME \
-    INDEPENDENT "class.parameters.subDir=${pvc.metadata.namespace}/${pvc.metadata.name} "
-#define RECREATED                 \
-    "old@" DC_ANNOTATION_KEPT_FOR \
-    "=n/data twin.kind=PersistentVolume twin.spec.claimRef={'namespace':'n','name':'data'} "
 #define PATCH "patch:old checks:uid checks:uid checks:resourceVersion "
 
 static void describe_dangers(struct scene *s)
@@ -81,20 +70,30 @@ static void a_kept_pv_is_retained_and_records_why(void **state)
 {
     static const struct scene_case rows[] = {
         {"it may have snapshots", CSI,
-         "patch:old checks:uid checks:uid checks:resourceVersion kept-because=HasSnapshots "
-         "kept-for=n/data "
-         "replaced-claim-uid=data reclaim-policy=Delete " POLICY "Retain OldVolumeKept"},
+         PATCH "kept-because=HasSnapshots kept-for=n/data replaced-claim-uid=data "
+               "reclaim-policy=Delete uses-quota=true " POLICY "Retain OldVolumeKept"},
         {"an undo snapshot needs it", UNDO_READY,
          PATCH
-         "kept-because=Replaced kept-for=n/data replaced-claim-uid=data undo-snapshot-uid=undo "
-         "reclaim-policy=Delete lineage=line=old " POLICY "Retain OldVolumeKept"},
+         "kept-because=Replaced kept-for=n/data replaced-claim-uid=data "
+         "undo-snapshot-uid=undo reclaim-policy=Delete uses-quota=true lineage=line=old " POLICY
+         "Retain OldVolumeKept"},
+        {"it was given up in an earlier life",
+         UNDO_READY "old@" DC_ANNOTATION_GIVEN_UP "=Deleted",
+         PATCH "kept-because=Replaced kept-for=n/data replaced-claim-uid=data "
+               "undo-snapshot-uid=undo reclaim-policy=Delete removes:given-up uses-quota=true "
+               "lineage=line=old " POLICY "Retain OldVolumeKept"},
         {"its origin is unknown", UNDO "old.metadata=null",
          PATCH
          "sets:annotations kept-because=MaybeUsed kept-for=n/data replaced-claim-uid=data "
-         "reclaim-policy=Delete " POLICY "Retain OldVolumeKept warns"},
+         "reclaim-policy=Delete uses-quota=true " POLICY "Retain OldVolumeKept warns"},
         {"the user retains it", "old.spec." POLICY "Retain",
          PATCH "kept-because=Retained kept-for=n/data replaced-claim-uid=data "
-               "reclaim-policy=Retain " POLICY "Retain OldVolumeKept warns"},
+               "reclaim-policy=Retain uses-quota=true " POLICY "Retain OldVolumeKept warns"},
+        {"the PV that an undo has put back",
+         UNDO_READY REBOUND "new@" DC_WR_ANNOTATION_REPLACED "=earlier new@" DC_PREFIX
+                            "uses-quota=x",
+         "patch:new checks:uid checks:uid checks:resourceVersion removes:uses-quota " POLICY
+         "Delete"},
         {"the new PV of a move", MOVE UNDO_READY REBOUND,
          "patch:new checks:uid checks:uid checks:resourceVersion " POLICY "Delete"},
     };
@@ -103,69 +102,40 @@ static void a_kept_pv_is_retained_and_records_why(void **state)
     scene_check(RESTORE REPLACING, rows, DC_LEN(rows), keep_volume);
 }
 
-/* If the scene has a `continue_token`, that is the response to the reconciler's first request. */
-static void reconcile_volume(struct scene *s)
+/* The key `crds` of the scene has the HTTP status and the body for each CRD that is read. */
+static void answer_crd_reads(struct scene *s, const struct dc_reconciler *r, const char *key)
 {
-    const struct dc_reconciler *r = &dc_wr_old_volume_reconciler;
-    const struct dc_answer response = {
-        .answer = dc_json_at(s->objects, "page.code") ? DC_KUBE_UNKNOWN : DC_KUBE_DONE,
-        .body = dc_json_at(s->objects, "page")};
+    struct dc_answer answers[2];
 
-    if (dc_json_bool(s->objects, "lacks_crd"))
-        view_lack(s->view, DC_KUBE_SNAPSHOTCONTENT);
-    if (r->selects(s->view->config, scene_get(s, "old")))
-        r->reconcile(s->view, scene_get(s, "old"), NULL, &s->out);
-    if (response.body) {
-        s->view->step = s->out.step;
-        s->view->answers = &response;
-        s->view->n_answers = 1;
-        dc_outcome_done(&s->out);
-        s->out = (struct dc_outcome){0};
-        r->reconcile(s->view, scene_get(s, "old"), NULL, &s->out);
+    assert_int_equal(s->out.n_requests, DC_LEN(answers));
+    for (size_t i = 0; i < DC_LEN(answers); i++) {
+        const char *name = s->out.requests[i].ref.name;
+        json_t *crd =
+            json_object_getn(dc_json_at(s->objects, "crds"), name, strcspn(name, "."));
+        const int64_t code = dc_json_int(crd, "code");
+
+        answers[i] = (struct dc_answer){.answer = code == 0     ? DC_KUBE_DONE
+                                                  : code == 404 ? DC_KUBE_NOT_FOUND
+                                                                : DC_KUBE_DENIED,
+                                        .body = crd};
     }
-    scene_add_outcome(s);
-}
-
-static void a_pv_is_freed_only_after_a_complete_list_without_its_snapshots(void **state)
-{
-    static const struct scene_case rows[] = {
-        {"the cache has no content", "", "list:VolumeSnapshotContent"},
-        {"only other volumes have contents", "page.items=[" CONTENT("other") "]", FREES},
-        {"the list has a content of it", "page.items=[" CONTENT("other") "," CONTENT("h") "]",
-         "wake=60000"},
-        {"the list has another page", "page.metadata.continue=next",
-         "list:VolumeSnapshotContent continue=next"},
-        {"the list fails", "page.code=500", "wake=60000"},
-        {"the cache has a content of it", "c=" CONTENT("h") " c.kind=VolumeSnapshotContent",
-         ""},
-        {"a recreated PVC shares its directory", BY_NAME RECREATED,
-         PATCH "kept-because=SharedStorage"},
-        {"the CRD is missing", "lacks_crd=true", ""},
-        {"snapshots are independent", INDEPENDENT, FREES},
-        {"only read-only restores are exact",
-         INDEPENDENT "class@" DC_ANNOTATION_EXACT_RESTORES "=read-only",
-         "list:VolumeSnapshotContent"},
-        {"a view of it exists",
-         INDEPENDENT "v.kind=PersistentVolume v.metadata.namespace=null v@" DC_PREFIX
-                     "view-of=old",
-         ""},
-        {"it is Bound", "old.status.phase=Bound", ""},
-        {"its policy is Delete", "old.spec." POLICY "Delete", ""},
-        {"it is being deleted", "old" DELETING, ""},
-        {"it is kept for another reason", "old@" DC_ANNOTATION_KEPT "=MaybeUsed", ""},
-        {"another PVC has had it", "old.spec.claimRef.uid=other", ""},
-    };
-
-    (void)state;
-    scene_check(RESTORE CSI KEPT, rows, DC_LEN(rows), reconcile_volume);
+    s->view->step = s->out.step;
+    s->view->answers = answers;
+    s->view->n_answers = DC_LEN(answers);
+    dc_outcome_done(&s->out);
+    s->out = (struct dc_outcome){0};
+    r->reconcile(s->view, scene_get(s, key), NULL, &s->out);
+    s->view->answers = NULL;
 }
 
 static void run_reconciler(struct scene *s, const struct dc_reconciler *r, const char *key)
 {
-    if (dc_json_bool(s->objects, "lacks_crd"))
-        view_lack(s->view, DC_KUBE_SNAPSHOTCONTENT);
     if (r->selects(s->view->config, scene_get(s, key)))
         r->reconcile(s->view, scene_get(s, key), NULL, &s->out);
+    if (s->out.step != 0)
+        answer_crd_reads(s, r, key);
+    else
+        assert_false(dc_json_is_deleting(scene_get(s, key)) && s->out.n_requests > 0);
     scene_add_outcome(s);
     /* The controller lacks the permission that blockOwnerDeletion can require. */
     for (size_t i = 0; i < s->out.n_requests; i++)
@@ -185,36 +155,35 @@ static void reconcile_undo(struct scene *s)
     RESTORE UNDO LINKED                                                                  \
         "r.metadata=null r.status={'phase':'Succeeded','undo':{'snapshotName':'undo'}} " \
         "old.status.phase=Released "
-#define STAYS(reason) PATCH "removes:undo-snapshot-uid kept-because=" reason
-#define UNLINKS       "removes:undo-snapshot-uid removes:reclaim-policy " POLICY
-#define NEW_PV        "old@" DC_WR_ANNOTATION_REPLACED "=null "
-#define EXPORT        "e.kind=VolumeExport e.spec.source={'kind':'WorkloadSnapshot','name':'undo'} "
+#define STAYS         PATCH "removes:undo-snapshot-uid kept-because=MaybeUsed"
+#define GIVEN_UP(how) PATCH "removes:undo-snapshot-uid given-up=" how
+#define READS_CRDS \
+    "get:workloadsnapshots.protection.decant.dev get:workloadrestores.protection.decant.dev"
+#define AN_HOUR_OLD "undo.metadata.creationTimestamp=2025-12-31T23:00:00Z undo.spec.ttlSeconds="
+#define NEW_PV      "old@" DC_WR_ANNOTATION_REPLACED "=null "
+#define EXPORT      "e.kind=VolumeExport e.spec.source={'kind':'WorkloadSnapshot','name':'undo'} "
 #define READER \
     "reader.kind=PersistentVolumeClaim reader.metadata.ownerReferences=[{'uid':'undo'}] "
 #define UNDOING "u.kind=WorkloadRestore u.spec.snapshotName=undo "
 #define CREATES "create:PersistentVolumeClaim"
 
-static void deleting_an_undo_snapshot_frees_only_what_it_has_replaced(void **state)
+static void deleting_an_undo_snapshot_gives_up_only_what_it_has_replaced(void **state)
 {
     static const struct scene_case rows[] = {
-        {"a replaced PV", "", PATCH "removes:replaced-claim-uid " UNLINKS "Delete"},
-        {"an export and a missing CRD do not hold it", EXPORT CSI "lacks_crd=true",
-         PATCH "removes:replaced-claim-uid " UNLINKS "Delete"},
-        {"its own policy is Retain", "old@" DC_PREFIX "reclaim-policy=Retain",
-         STAYS("Retained")},
-        {"a recreated PVC shares its directory", BY_NAME RECREATED, STAYS("SharedStorage")},
-        {"the same after it was read", RECREATED "old.spec.claimRef.name=reader",
-         STAYS("SharedStorage")},
-        {"a CSI volume whose PVC was recreated", CSI INDEPENDENT RECREATED,
-         STAYS("HasSnapshots")},
-        {"a CSI volume whose successor was populated",
-         CSI BY_NAME RECREATED "twin@" DC_ANNOTATION_POPULATED_FROM "=n/copy",
-         STAYS("HasSnapshots")},
-        {"a CSI volume", CSI, STAYS("HasSnapshots")},
-        {"a fixed shared directory", INDEPENDENT "class.parameters.subDir=all",
-         STAYS("SharedStorage")},
-        {"another PVC has had it", "old.spec.claimRef.uid=copy", STAYS("MaybeUsed")},
-        {"it is not marked as replaced", NEW_PV, STAYS("MaybeUsed")},
+        {"a replaced PV", "", GIVEN_UP("Deleted")},
+        {"an export does not hold it", EXPORT, GIVEN_UP("Deleted")},
+        {"it has expired", AN_HOUR_OLD "3600", GIVEN_UP("Expired")},
+        {"it may have, by our clock", AN_HOUR_OLD "3900", GIVEN_UP("Expired")},
+        {"it has not", AN_HOUR_OLD "3901", GIVEN_UP("Deleted")},
+        {"it is on hold", "undo.spec.hold=true", STAYS},
+        {"its CRD is being deleted", "crds.workloadsnapshots" DELETING, STAYS},
+        {"the CRD of restores is", "crds.workloadrestores" DELETING, STAYS},
+        {"the CRD of restores is gone", "crds.workloadrestores.code=404", STAYS},
+        {"the first CRD cannot be read", "crds.workloadsnapshots.code=403", READS_CRDS},
+        {"the second cannot", "crds.workloadrestores.code=403", READS_CRDS},
+        {"the agents know of an undo", "old@" DC_ANNOTATION_KEPT "=MaybeUsed", STAYS},
+        {"another PVC has had it", "old.spec.claimRef.uid=copy", STAYS},
+        {"it is not marked as replaced", NEW_PV, STAYS},
         {"it belongs to another undo snapshot", "old@" DC_WR_ANNOTATION_UNDO "=other",
          "release"},
         {"the restore is still running", "r.status.phase=InProgress", ""},
@@ -242,6 +211,7 @@ static void an_undo_snapshot_ends_when_its_pvs_are_gone(void **state)
         {"the record has no PV", "undo.status.volumes.0.volumeName=null", "finished"},
         {"no status", "undo.status=null", "finished"},
         {"etcd was restored", "undo@" DC_ANNOTATION_ETCD_RESTORED "=x", ""},
+        {"the agents know of an undo", "old@" DC_ANNOTATION_KEPT "=MaybeUsed", ""},
         {"its restore has failed", "undo.spec.undo.restoreName=r r.status.phase=Failed", ""},
         {"the workload is not ready", WORKLOAD_READY "'False'", ""},
         {"the workload is ready", WORKLOAD_READY "'True'", "finished"},
@@ -334,8 +304,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(deleting_a_pv_can_destroy_snapshots_and_data),
         cmocka_unit_test(a_kept_pv_is_retained_and_records_why),
-        cmocka_unit_test(a_pv_is_freed_only_after_a_complete_list_without_its_snapshots),
-        cmocka_unit_test(deleting_an_undo_snapshot_frees_only_what_it_has_replaced),
+        cmocka_unit_test(deleting_an_undo_snapshot_gives_up_only_what_it_has_replaced),
         cmocka_unit_test(an_undo_snapshot_ends_when_its_pvs_are_gone),
         cmocka_unit_test(an_old_pv_has_a_pvc_only_while_it_is_read),
         cmocka_unit_test(the_retained_pv_of_a_failed_restore_is_recorded),

@@ -366,54 +366,6 @@ static const struct scene_case the_checks_see_what_the_swap_changes[] = {
     {"that PV may still be replaced", "new=null pending" NOWHERE, ""},
 };
 
-/* The key `option` of the scene is the value of --kept-volumes-limit. */
-static void check_limit(struct scene *s)
-{
-    DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
-    const struct dc_runtime_config *original = s->view->config;
-    struct dc_runtime_config config = *original;
-
-    config.kept_bytes_max = (uint64_t)dc_json_int(s->objects, "option");
-    s->view->config = &config;
-    observe_restore(s, &seen);
-    /* Entries beyond n_volumes must not count. */
-    seen.volumes[1] = seen.volumes[0];
-    seen.objects[1] = seen.objects[0];
-    assert_true(dc_wr_check_swap(&seen));
-    s->view->config = original;
-    scene_add(s, seen.observed.limit_problem[0], "%s", seen.observed.limit_problem);
-}
-
-#define KEPT(key, bytes)                                                                 \
-    key ".kind=PersistentVolume " key ".status.phase=Released " key ".spec." POLICY      \
-        "Retain " key ".spec.claimRef.namespace=n " key ".spec.capacity.storage='" bytes \
-        "' " key "@" DC_ANNOTATION_KEPT "=Replaced "
-#define KEEPS_150    RUNNING UNDO "old.spec.capacity.storage='100' " KEPT("earlier", "50")
-#define LIMIT(value) "ns.kind=Namespace ns@" DC_ANNOTATION_KEPT_LIMIT "='" value "' "
-#define EXCEEDS(total, limit)                                                                  \
-    "with the replaced PVs, the namespace would keep " total " bytes, but its limit is " limit \
-    " bytes. Free the PVs that `kubectl decant status -n n` lists, or ask an administrator "   \
-    "to "                                                                                      \
-    "raise the limit"
-
-static const struct scene_case kept_pvs_stay_within_the_limit[] = {
-    {"there is none", "", ""},
-    {"it is reached", "option=150", ""},
-    {"it is exceeded", "option=149", EXCEEDS("150", "149")},
-    {"the namespace has a higher one", "option=1 " LIMIT("1Ki"), ""},
-    {"the namespace has a lower one", "option=150 " LIMIT("1"), EXCEEDS("150", "1")},
-    {"the namespace has none", "option=1 " LIMIT("0"), ""},
-    {"the namespace has a typo", LIMIT("1GB"),
-     "the annotation " DC_ANNOTATION_KEPT_LIMIT " of namespace n is not a size, such as 100Gi. "
-     "Ask an administrator to correct it"},
-    {"the workload is already stopped", "option=1 r.status.stopped=true", ""},
-    {"the old PV is deleted", "option=1 r.spec.undo.policy=Never", ""},
-    {"the old PV has snapshots", "option=1 r.spec.undo.policy=Never old.spec.csi={}",
-     EXCEEDS("150", "1")},
-    {"an undo reuses as much as it keeps", "option=1 " KEPT("new", "100"), ""},
-    {"an undo reuses less", "option=1 " KEPT("new", "99"), EXCEEDS("150", "1")},
-};
-
 /* --- The facts in the status --- */
 
 static void record_facts(struct scene *s)
@@ -521,7 +473,6 @@ int main(void)
         SCENE_TABLE(every_object_that_matters_is_read, RESTORE "round=2 ", list_reads),
         SCENE_TABLE(only_the_recorded_workload_is_stopped_and_started, RESTORE,
                     describe_workload),
-        SCENE_TABLE(kept_pvs_stay_within_the_limit, RESTORE KEEPS_150, check_limit),
         SCENE_TABLE(the_checks_see_what_the_swap_changes,
                     RESTORE MOVE RUNNING OWN_POD "node.kind=Node ", check_swap),
         SCENE_TABLE(the_status_records_what_later_steps_rely_on, RESTORE, record_facts),

@@ -457,8 +457,9 @@ spec:
         object.metadata.?finalizers == oldObject.metadata.?finalizers &&
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
         [variables.new, variables.old].all(annotations, annotations.all(key,
-        key == "populator.cdi.kubevirt.io/kept-volumes" || variables.new[?key] == variables.old[?key]))
-      message: decant-controller changes only the annotation populator.cdi.kubevirt.io/kept-volumes of a Namespace
+        key in ["populator.cdi.kubevirt.io/kept-volumes", "populator.cdi.kubevirt.io/kept-usage"] ||
+        variables.new[?key] == variables.old[?key]))
+      message: decant-controller changes only the annotations of a Namespace that describe its kept PVs
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
