@@ -17,6 +17,8 @@
  * manifest, as in "spec.storageClassName,spec.accessModes". An empty value protects nothing.
  */
 #define DC_WR_ANNOTATION_MOVED "protection.decant.dev/moved"
+/* On a Namespace: "OWNER-UID=PVC" for each owner of such a PVC, separated by commas. */
+#define DC_WR_ANNOTATION_PROTECTED_OWNERS DC_PREFIX "protected-owners"
 
 /* On a PV: what has been restored to its PVC, latest first and separated by commas. */
 #define DC_WR_ANNOTATION_RESTORED_FROM DC_PREFIX "restored-from"
