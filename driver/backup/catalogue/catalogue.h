@@ -68,8 +68,8 @@ struct dc_backup {
     json_t *needs;   /* Names of the other backups whose blocks this one uses. */
     bool needs_unknown; /* The dependencies are unknown, so any earlier backup may be needed. */
     /*
-     * One of its objects has an unknown version (I32). If that is only a marker or a record, the
-     * backup can still be restored.
+     * One of its objects has an unknown version (I32). If that is only a marker or a record,
+     * the backup can still be restored.
      */
     bool is_newer;
     unsigned
@@ -155,9 +155,9 @@ const char *dc_backup_describe_damage(const struct dc_backup *b);
  */
 const char *dc_backup_describe_problem(const struct dc_catalogue *c, const struct dc_backup *b);
 /*
- * Returns whether the backup is finished, has no known problem, and is neither suspect nor newer.
- * It may be partial or degraded. A suspect backup can still be restored, because a restore
- * verifies every block.
+ * Returns whether the backup is finished, has no known problem, and is neither suspect nor
+ * newer. It may be partial or degraded. A suspect backup can still be restored, because a
+ * restore verifies every block.
  */
 bool dc_backup_is_good(const struct dc_catalogue *c, const struct dc_backup *b);
 /* Returns a static string, such as "complete". */
@@ -170,7 +170,8 @@ const char *dc_backup_manifests_name(const struct dc_backup *backup);
 /*
  * Loads, decrypts and verifies the manifests into the malloc'ed *ret. Store errors go to err.
  * If the manifests themselves are unusable, succeeds with *ret NULL and sets `flaw`: DC_DENIED
- * for a wrong key, DC_UNSUPPORTED for a newer format, DC_CORRUPT, or DC_EXISTS if their versions differ.
+ * for a wrong key, DC_UNSUPPORTED for a newer format, DC_CORRUPT, or DC_EXISTS if their
+ * versions differ.
  */
 int dc_catalogue_open_manifests(const struct dc_catalogue *c, struct dc_backup *backup,
                                 char **ret, struct dc_err *flaw, struct dc_err *err);

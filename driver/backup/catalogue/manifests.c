@@ -37,7 +37,7 @@ static int decrypt_and_verify(const struct manifests_state *o, struct dc_buf *st
     dc_autobuf struct dc_buf plain = {0};
     const char *documents;
 
-    if (stored->data && dc_is_newer_format(stored->data))
+    if (dc_is_newer_format(stored->data))
         return dc_fail(err, DC_UNSUPPORTED, 0, DC_BACKUP_NEWER_TEXT);
     if (o->backup->encrypted) {
         dc_age_header_key_name(stored->data, o->backup->key);

@@ -543,13 +543,15 @@ static void apply_cached_summary(struct dc_backup *b)
 /* A volume that is pushed later changes the backup, so earlier results do not describe it. */
 static void parse_verdict(struct dc_backup *b, const char *text)
 {
+    struct dc_verdict verdict;
     const char *volume;
     json_t *push;
 
-    dc_verdict_parse(text, &b->verdict);
+    dc_verdict_parse(text, &verdict);
     json_object_foreach (b->pushes, volume, push)
-        if (dc_json_int(push, "time") >= b->verdict.tried_s)
-            b->verdict = (struct dc_verdict){0};
+        if (dc_json_int(push, "time") >= verdict.tried_s)
+            return;
+    b->verdict = verdict;
 }
 
 int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)

@@ -66,8 +66,8 @@ struct dc_backup *dc_catalogue_find_backup_to_verify(const struct dc_catalogue *
 /* Returns whether the backup is owned and has no known problem. */
 bool dc_backup_is_owned_and_good(const struct dc_catalogue *c, const struct dc_backup *b);
 /*
- * Returns whether `later` is sound enough to replace b. A degraded backup replaces only one that
- * is degraded too, or has a problem.
+ * Returns whether `later` is sound enough to replace b. A degraded backup replaces only one
+ * that is degraded too, or has a problem.
  */
 bool dc_backup_can_replace(const struct dc_catalogue *c, const struct dc_backup *later,
                            const struct dc_backup *b);

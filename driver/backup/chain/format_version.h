@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* chain/format_version.h - recognises the objects of a backup that a later release wrote (I32). */
+/* chain/format_version.h - recognises the objects that a later release wrote (I32). */
 #pragma once
 #include <stdbool.h>
 #include <stdlib.h>

@@ -141,7 +141,8 @@ static bool references_target(const struct dependant_search *s, const char *text
 
 /*
  * Fails if o is a sibling backup's index that references the target. Chains only reference
- * their own volume, so other volumes' indexes are skipped. A newer index may reference anything.
+ * their own volume, so other volumes' indexes are skipped. A newer index may reference
+ * anything.
  */
 static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *err)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/common/confirm_retention.c - lists the backups that changed rules would delete, and asks. */
+/* cli/common/confirm_retention.c - lists what changed rules would delete, and asks. */
 #include "cli/common/confirm_retention.h"
 
 #include <stdio.h>

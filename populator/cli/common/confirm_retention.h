@@ -5,9 +5,9 @@
 #include "cli/options.h"
 
 /*
- * Call this before applying `patch`, a merge patch, to the stored VolumeExport. If backups would
- * expire, it lists them and calls cli_confirm(). It then adds the annotation to `patch` that lets
- * the controller delete them without waiting.
+ * Call this before applying `patch`, a merge patch, to the stored VolumeExport. If backups
+ * would expire, it lists them and calls cli_confirm(). It then adds the annotation to `patch`
+ * that lets the controller delete them without waiting.
  */
 int cli_confirm_retention(const struct cli_settings *s, const json_t *export, json_t *patch,
                           struct dc_err *err);

@@ -49,7 +49,7 @@ bool dc_is_retention_tightened(const json_t *before, const json_t *rules)
            get_last_copy_ttl(rules) < get_last_copy_ttl(before);
 }
 
-/* --- The preview. The agent makes the decision, from the bucket (catalogue/retention_decision.h). --- */
+/* --- The preview. The agent decides from the bucket (catalogue/retention_decision.h). --- */
 
 static int64_t get_backup_time(const json_t *entry)
 {
@@ -122,10 +122,12 @@ bool dc_make_confirmation(const json_t *export, const json_t *rules,
 
 bool dc_is_confirmation(const json_t *export, const json_t *rules, const char *value)
 {
-    const int64_t generation = value ? strtoll(value, NULL, 10) : -1;
     char expected[DC_CONFIRMATION_SIZE];
 
-    return value && generation >= dc_json_int(export, "status.appliedRetention.generation") &&
+    if (!value)
+        return false;
+    const int64_t generation = strtoll(value, NULL, 10);
+    return generation >= dc_json_int(export, "status.appliedRetention.generation") &&
            format_confirmation(export, rules, generation, expected) &&
            strcmp(value, expected) == 0;
 }

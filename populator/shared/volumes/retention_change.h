@@ -25,8 +25,8 @@ bool dc_is_retention_tightened(const json_t *before, const json_t *rules);
 json_t *dc_list_expiring_backups(const json_t *rules, const json_t *status);
 
 /*
- * Writes the annotation value that confirms `rules` for this export. It confirms no other rules,
- * nor the same ones after a further change. Returns false if out of memory.
+ * Writes the annotation value that confirms `rules` for this export. It confirms no other
+ * rules, nor the same ones after a further change. Returns false if out of memory.
  */
 bool dc_make_confirmation(const json_t *export, const json_t *rules,
                           char ret[DC_CONFIRMATION_SIZE]);

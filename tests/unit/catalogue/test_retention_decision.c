@@ -195,6 +195,8 @@ static void people_can_let_more_go(void **state)
     (void)state;
     check_row(&(struct dc_prune_policy){.rules.last = 1, .volumes_to_forget = {data, 1}},
               "AbC.d.", "Cd");
+    check_row(&(struct dc_prune_policy){.rules.last = 1, .volumes_to_forget = {data, 1}},
+              "A=B.=", "B");
     check_row(&(struct dc_prune_policy){.rules.last = 1, .keys_to_forget = {key, 1}}, "A#b#C",
               "C");
     check_row(&(struct dc_prune_policy){.rules.last = 1, .keys_to_forget = {key, 1}}, "AB#",
@@ -239,6 +241,7 @@ static void what_replaces_an_expired_backup_is_verified_first(void **state)
     } rows[] = {
         {"nothing expires", "Ab", ""},
         {"the latest", "ABC", "C"},
+        {"the oldest is held", "A*BC", "C"},
         {"it replaces a verified one", "A=B", "B"},
         {"the latest is damaged", "ABC?", "B"},
         {"the latest is archived", "ABC^", "B"},
@@ -352,6 +355,8 @@ static void the_first_backup_reports_why_it_is_kept(void **state)
     } rows[] = {
         {"the only backup", "A", "last", DC_KEPT_DAILY | DC_KEPT_YEARLY, 2},
         {"the base of the last backup", "Ab", "daily", DC_KEPT_DAILY | DC_KEPT_YEARLY, 0},
+        {"a rule keeps the last verified one", "A=B", "daily", DC_KEPT_DAILY | DC_KEPT_YEARLY,
+         0},
         {"the last copy of one volume", "AB.C.", "yearly", DC_KEPT_YEARLY, 1},
         {"another owner's, without a marker", "A@B", "no owner's mark", 0, 0},
         {"another owner's, with a marker", "A@$B", "another owner", 0, 2},

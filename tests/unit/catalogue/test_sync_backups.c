@@ -145,6 +145,8 @@ static const struct bucket_row a_backup_is_deleted_only_if_a_good_one_replaces_i
      "left=Mon,Tue,manual"},
     {"another owner has begun to build on it", "owner=them; export Wed Mon; erase Wed/[dm]*",
      "left=Mon,Tue,Wed"},
+    {"another schedule has begun to build on it",
+     "owner=them; export manual Mon; erase manual/[dm]*", "left=Mon,Tue,manual"},
     {"another owner's backup is denied", "owner=them; export Wed Mon; fail read Wed/* DENIED",
      "left=Mon,Tue,Wed"},
     {"another schedule's full backup is not read",
@@ -204,6 +206,9 @@ static const struct bucket_row the_latest_test_restore_counts[] = {
 
 static const struct bucket_row a_newer_backup_stays_with_all_earlier_ones[] = {
     {"its index is newer", NEWER_INDEX("Tue"), "Tue(Newer) left=Mon,Tue,Thu"},
+    {"an earlier release has called it damaged",
+     NEWER_INDEX("Tue") "; " DRILLED("Tue", "suspect 0\ndamage torn"),
+     "Tue(Newer) left=Mon,Tue,Thu"},
     {"it is the latest", NEWER_INDEX("Thu"), "Thu(Newer) left=Mon,Tue,Wed,Thu"},
     {"it is another owner's", "owner=them; export Tue; " NEWER_INDEX("Tue"),
      "left=Mon,Tue,Thu"},

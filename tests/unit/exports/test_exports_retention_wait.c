@@ -35,6 +35,8 @@ static bool reconcile(struct scene *s)
     SCENE_CALL(may_delete = dc_ex_follow_retention(
                    s->view, export, dc_json_bool(s->objects, "listed"), &s->out));
     s->lacked_memory |= s->out.incomplete;
+    assert_true(s->out.incomplete || !dc_json_at(status, "pendingDeletion") ||
+                dc_json_text_or_empty(status, "pendingDeletion.confirmation")[0]);
     return may_delete;
 }
 
@@ -64,10 +66,14 @@ static const struct scene_case only_stricter_rules_wait[] = {
     {"more are kept", KEEP(4), "deletes keep=4@5"},
     {"all are kept", KEEP(null), "deletes keep=0@5"},
     {"fewer are kept", LOW_MEMORY KEEP(2), ANNOUNCES("a")},
+    {"a wrong confirmation", LOW_MEMORY KEEP(2) "e@" DC_ANNOTATION_CONFIRM_DELETION "='5-0'",
+     ANNOUNCES("a")},
     {"the bucket has not been listed since", KEEP(2) "listed=false", "keep=3@2"},
     {"none would expire", APPLIED "spec.snapshotsToKeep=4", "keep=3@5"},
     {"the list may be incomplete", APPLIED "spec.snapshotsToKeep=4 listed=false", "keep=4@2"},
     {"the first rule", APPLIED "spec={} " KEEP(2), "keep=0@2 until=86400 a DeletionPending"},
+    {"one instead of two", KEEP(1) APPLIED "spec.snapshotsToKeep=2",
+     "keep=2@2 until=86400 a b DeletionPending"},
     {"a period is dropped", KEEP(1) APPLIED "spec={'retention':{'yearly':1}}",
      "keep=0@2 until=86400 a b DeletionPending"},
     {"a period is shortened",
@@ -83,7 +89,7 @@ static const struct scene_case only_stricter_rules_wait[] = {
      "keep=2@2 until=86400 a DeletionPending"},
     {"they were adopted before", APPLIED "spec.adoptFrom=['u'] found.adoptedFrom=['u']",
      "deletes keep=3@2"},
-    {"a new export", KEEP(1) "e.status={}", "keep=1@5"},
+    {"a new export", KEEP(1) "e.status={} listed=false", "keep=1@5"},
     {"an upgrade",
      LOW_MEMORY KEEP(1) "e.status.appliedRetention=null e.status.observedGeneration=5",
      "keep=1@5"},
@@ -147,7 +153,7 @@ static const struct scene_case the_wait_ends_after_a_day_or_a_confirmation[] = {
     {"the change is reverted", "then='" KEEP(3) "'", "deletes keep=3@2"},
     {"a further change starts again", "then='now=86400 " KEEP(1) "'",
      "keep=3@2 until=172800 a b DeletionPending"},
-    {"it is confirmed", "confirms=true", "keep=2@5"},
+    {"it is confirmed", "confirms=true e.metadata.generation=19", "keep=2@19"},
     {"other fields have changed since",
      "confirms=true then='e.metadata.generation=6 " APPLIED "generation=5'", "keep=2@6"},
     {"other rules were confirmed", "confirms=true then='" KEEP(1) "'", ANNOUNCES("a b")},

@@ -332,8 +332,9 @@ static const char *get_schedule(const struct dc_ex_drill *d)
 }
 
 /*
- * Unless drills run only on request, the first one is due as soon as a backup exists. Otherwise,
- * one also runs when the last verified backup has expired, which would stay forever without it.
+ * Unless drills run only on request, the first one is due as soon as a backup exists.
+ * Otherwise, one also runs when the last verified backup has expired, which would stay forever
+ * without it.
  */
 static int64_t find_due_time(const struct dc_ex_drill *d)
 {

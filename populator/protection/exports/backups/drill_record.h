@@ -29,8 +29,8 @@ bool dc_ex_is_acknowledged(const json_t *export, const json_t *item);
     "spec.drill.acknowledgedDamage"
 /*
  * Returns the next older backup to test, or NULL. Suspect backups come first, then the least
- * recently read. Skips the latest backup, and those that are outdated, archived, newer, acknowledged
- * or tested since `since_s`.
+ * recently read. Skips the latest backup, and those that are outdated, archived, newer,
+ * acknowledged or tested since `since_s`.
  */
 const char *dc_ex_next_backup_to_test(const json_t *export, const json_t *list,
                                       int64_t since_s);

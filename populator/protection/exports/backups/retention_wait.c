@@ -9,8 +9,8 @@
 #define WAIT_S (24 * 3600)
 
 /*
- * Releases up to 0.6.0 did not record their rules. They have applied those of the spec, unless it
- * has changed since.
+ * Releases up to 0.6.0 did not record their rules. They have applied those of the spec, unless
+ * it has changed since.
  */
 static const json_t *find_applied_rules(const json_t *export, const json_t *stored_rules)
 {
@@ -45,7 +45,9 @@ static void announce_deletion(const struct dc_view *v, const json_t *export,
         dc_name(export), dc_namespace(export), confirmation);
 }
 
-/* Returns whether the stricter `rules` still have to wait, and reports what they would delete. */
+/*
+ * Returns whether the stricter `rules` still have to wait, and reports what they would delete.
+ */
 static bool must_wait(const struct dc_view *v, const json_t *export, const json_t *rules,
                       bool is_listed, struct dc_outcome *out)
 {
@@ -100,6 +102,5 @@ bool dc_ex_follow_retention(const struct dc_view *v, const json_t *export, bool 
 
     out->incomplete |= !rules || !stored_rules;
     record_rules(export, waits ? applied : rules, out);
-    return rules &&
-           !dc_is_retention_tightened(dc_json_at(export, "status.appliedRetention"), rules);
+    return !dc_is_retention_tightened(dc_json_at(export, "status.appliedRetention"), rules);
 }
