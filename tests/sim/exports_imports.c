@@ -358,6 +358,7 @@ void an_empty_start_hides_no_backup(void)
     sim_patch(import, "{spec: {backup: {name: null}}}");
     const char *next = store_line(&s, get_lineage(claim));
     sim_await(!has_backup(s.export, good));
+    delete_and_await(claim);
     await_backup(create_claim("logs"), next);
     assert_true(has_backup(s.export, empty));
     sim_patch(s.export, "{spec: {volumesToForget: [data, logs]}}");
