@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * backups/create_objects.c - creates the objects of a backup in a cluster, and waits for its
- * PVCs.
+ * PVCs and pods.
  */
 #include "cli/backups/create_objects.h"
 
@@ -14,15 +14,18 @@
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "catalogue/catalogue.h"
+#include "cli/backups/pod_checks.h"
 #include "cli/backups/recovered_claims.h"
 #include "cli/backups/rewrite_manifests.h"
 #include "cli/backups/storage_classes.h"
+#include "cli/common/manifests.h"
 #include "cli/common/pvc_status.h"
 #include "cli/common/wait.h"
 #include "cli/protect/operation.h"
 #include "copy/report.h"
 #include "kube/object.h"
 #include "kube/vm_state.h"
+#include "shared/volumes/snapshot_losses.h"
 
 /* Interval between progress lines for a PVC whose phase and reason stay the same. */
 #define REPORT_MS 30000u
@@ -40,8 +43,10 @@ struct creation {
     json_t *workload;
     /* The names of the PVCs that an earlier run has populated. */
     json_t *recovered_earlier;
+    struct backups_pod_checks pods;
     unsigned conflicts;
     bool has_conflicting_claim;
+    bool continues_earlier_run;
     /* Exit code of a failure, or COPY_EXIT_OK to derive it from the error. */
     enum copy_exit code;
 };
@@ -229,6 +234,7 @@ static int check_recovered_claim(struct creation *c, const json_t *claim, struct
                         name_of(claim), dc_json_text_or_empty(stored, "kind"), name_of(stored));
         return 0;
     }
+    c->continues_earlier_run = true;
     if (dc_json_str(claim, "spec.volumeName") &&
         (!stored || c->workload || backups_had_unrelated_workload(claim)) &&
         json_array_append_new(c->recovered_earlier, json_string(name_of(claim))) != 0)
@@ -448,10 +454,12 @@ static int tie_claims_to_workload(struct creation *c, struct dc_err *err)
     return 0;
 }
 
-/* --- Waiting for the PVCs --- */
+/* --- Waiting for the PVCs and pods --- */
 
 struct watched {
-    bool populated, has_begun;
+    bool populated;
+    bool awaits_consumer; /* The PVC is populated only once a pod that uses it is scheduled. */
+    bool is_immediate;    /* This command has told the controller not to wait for such a pod. */
     char printed_state[256]; /* The phase and reason that were last printed. */
     uint64_t done, printed_ms;
     int64_t progress_s;
@@ -478,9 +486,8 @@ static int poll_pvc(struct creation *c, const char *name, struct watched *w, boo
     if (!w->populated && cli_claim_has_failed(&is))
         return dc_fail(err, DC_PRECONDITION, 0, "PVC %s has failed (%s): %s", name, is.reason,
                        is.message);
-    w->has_begun = strcmp(is.reason, "NotSeen") != 0 && strcmp(is.reason, "Probing") != 0;
-    if (!c->settings->cluster.watch)
-        return 0;
+    w->awaits_consumer =
+        !w->populated && !w->is_immediate && strcmp(is.reason, "WaitForFirstConsumer") == 0;
     (void)snprintf(says, sizeof says, "%s %s", is.phase, is.reason);
     if (!w->populated &&
         (strcmp(says, w->printed_state) != 0 || dc_clock_ms() - w->printed_ms >= REPORT_MS)) {
@@ -496,51 +503,135 @@ static int poll_pvc(struct creation *c, const char *name, struct watched *w, boo
     return w->populated ? report_object(c, claim, "filled", err) : 0;
 }
 
-struct volumes {
+struct progress {
     struct creation *creation;
     struct watched *all; /* One entry for each manifest of the backup. */
     uint64_t last_progress_ms;
-    bool has_begun; /* Every PVC is past the inspection of its source. */
 };
 
-static enum cli_progress check_volumes(void *arg, struct dc_buf *state, struct dc_err *err)
+/*
+ * Poll the PVCs. Sets *ret_open to one that is not populated, and *ret_busy if any needs no
+ * pod.
+ */
+static int poll_pvcs(struct progress *p, const char **ret_open, bool *ret_busy,
+                     struct dc_err *err)
 {
-    struct volumes *v = arg;
-    struct creation *c = v->creation;
-    const uint64_t patience_s = c->settings->cluster.stall_timeout_s;
-    const char *open = NULL;
+    struct creation *c = p->creation;
     const json_t *claim;
     bool moved = false;
     size_t i;
 
-    (void)state; /* poll_pvc() prints the state of each PVC instead. */
-    v->has_begun = true;
     json_array_foreach (c->objects->documents, i, claim) {
-        if (!backups_is_claim(claim) || v->all[i].populated ||
+        if (!backups_is_claim(claim) || p->all[i].populated ||
             dc_json_strings_contain(c->objects->lost_volumes, name_of(claim)))
             continue;
-        if (poll_pvc(c, name_of(claim), &v->all[i], &moved, err) != 0)
-            return CLI_FAILED;
-        v->has_begun &= v->all[i].has_begun;
-        open = v->all[i].populated ? open : name_of(claim);
+        if (poll_pvc(c, name_of(claim), &p->all[i], &moved, err) != 0)
+            return -1;
+        *ret_open = p->all[i].populated ? *ret_open : name_of(claim);
+        *ret_busy |= !p->all[i].populated && !p->all[i].awaits_consumer;
     }
-    if (!open)
-        return CLI_DONE;
-    v->last_progress_ms = moved ? dc_clock_ms() : v->last_progress_ms;
-    if (!c->settings->cluster.watch || dc_clock_ms() - v->last_progress_ms <= patience_s * 1000)
-        return CLI_WAITS;
+    p->last_progress_ms = moved ? dc_clock_ms() : p->last_progress_ms;
+    return 0;
+}
+
+/*
+ * Have the PVCs populated for which no pod will come, as when the workload was stopped after
+ * the backup. Sets *ret_busy if there are any. The names of a StatefulSet's PVCs keep them
+ * together.
+ */
+static int populate_unused_pvcs(struct progress *p, bool *ret_busy, struct dc_err *err)
+{
+    struct creation *c = p->creation;
+    const bool has_one_pod =
+        c->workload && !dc_json_text_is(c->workload, "kind", "StatefulSet");
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (c->objects->documents, i, claim) {
+        if (!p->all[i].awaits_consumer || backups_expects_consumer(&c->pods, name_of(claim)))
+            continue;
+        if (cli_patch_object(
+                &c->session, DC_KUBE_PVC, name_of(claim),
+                json_pack("{s{s{ss so*}}}", "metadata", "annotations", DC_ANNOTATION_IMMEDIATE,
+                          "true", DC_ANNOTATION_PLACEMENT,
+                          has_one_pod ? json_sprintf("%s/0", name_of(c->workload)) : NULL),
+                err) != 0)
+            return -1;
+        cli_notify(&c->session, "no pod uses PVC %s, so Decant chooses its node",
+                   name_of(claim));
+        p->all[i].is_immediate = *ret_busy = true;
+    }
+    return 0;
+}
+
+static void report_pod_problems(struct creation *c, const char *open, struct dc_err *err)
+{
+    const json_t *problem;
+    size_t i;
+
+    json_array_foreach (c->pods.problems, i, problem)
+        if (json_is_string(problem))
+            cli_notify(&c->session, "%s", json_string_value(problem));
     (void)dc_fail(err, DC_PRECONDITION, 0,
-                  "no volume has made progress for %llu s, and the cluster keeps trying. To "
-                  "see why, run: kubectl decant status %s %s",
-                  (unsigned long long)patience_s, open, c->session.kubectl_options);
+                  "%s, but the pods of %s %s cannot start. Fix the problems above in namespace "
+                  "%s, and run the same command again",
+                  open ? "the remaining volumes are populated once their pods are scheduled"
+                       : "the volumes are restored",
+                  dc_json_text_or_empty(c->workload, "kind"), name_of(c->workload), c->ns);
+}
+
+/* The pods are judged only while no PVC can make progress without them. */
+static enum cli_progress check_recovery(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct progress *p = arg;
+    struct creation *c = p->creation;
+    const uint64_t patience_s = c->settings->cluster.stall_timeout_s;
+    enum cli_progress pods = CLI_WAITS;
+    const char *open = NULL;
+    bool is_busy = false;
+
+    if (poll_pvcs(p, &open, &is_busy, err) != 0)
+        return CLI_FAILED;
+    /* With --salvage, the user expects that a damaged volume keeps its pod from starting. */
+    if (!open && json_array_size(c->objects->lost_volumes) > 0)
+        return CLI_DONE;
+    if (!is_busy && read_workload(c, err) == 0) {
+        c->pods.workload = c->workload;
+        pods = backups_check_pods(&c->pods, state, err);
+    }
+    if (err->kind != DC_OK || (!is_busy && populate_unused_pvcs(p, &is_busy, err) != 0))
+        return CLI_FAILED;
+    if (is_busy) {
+        c->pods.troubled_ns = c->pods.quiet_ns = 0;
+    } else if (pods == CLI_FAILED) {
+        report_pod_problems(c, open, err);
+        return CLI_FAILED;
+    } else if (pods == CLI_DONE && !open) {
+        return CLI_DONE;
+    }
+    /* The checks of the pods have their own, shorter time limits. */
+    if (dc_clock_ms() - p->last_progress_ms <= patience_s * 1000 ||
+        (pods == CLI_WAITS && (c->pods.troubled_ns || c->pods.quiet_ns)))
+        return CLI_WAITS;
+    if (open)
+        (void)dc_fail(
+            err, DC_PRECONDITION, 0,
+            "no volume has made progress for %llu s, and the cluster keeps trying. To "
+            "see why, run: kubectl decant status %s %s",
+            (unsigned long long)patience_s, open, c->session.kubectl_options);
+    else
+        (void)dc_fail(err, DC_PRECONDITION, 0,
+                      "the volumes are restored, but the pods have not started within %llu s. "
+                      "To see why, run: kubectl describe pods %s",
+                      (unsigned long long)patience_s, c->session.kubectl_options);
     return CLI_FAILED;
 }
 
-/* Without --watch, waits only for the controller's first checks. */
-static int await_volumes(struct creation *c, struct dc_err *err)
+static int await_recovery(struct creation *c, struct dc_err *err)
 {
     dc_autofree struct watched *all =
         calloc(json_array_size(c->objects->documents), sizeof *all);
+    struct progress p = {.creation = c, .all = all, .last_progress_ms = dc_clock_ms()};
 
     if (!all)
         return dc_fail(err, DC_NO_MEMORY, 0, "PVCs");
@@ -549,13 +640,7 @@ static int await_volumes(struct creation *c, struct dc_err *err)
         "The recovery continues in the cluster, unless you delete the objects "
         "that it created. To follow it:\n  kubectl decant status -w %s\n",
         c->session.kubectl_options);
-    struct volumes v = {.creation = c, .all = all, .last_progress_ms = dc_clock_ms()};
-    const enum cli_progress progress =
-        c->settings->cluster.watch
-            ? cli_wait(&c->session, check_volumes, &v, 0, err)
-            : cli_await_first_checks(&c->session, check_volumes, &v, &v.has_begun, err);
-
-    return progress == CLI_FAILED ? -1 : 0;
+    return cli_wait(&c->session, check_recovery, &p, 0, err) == CLI_DONE ? 0 : -1;
 }
 
 /* --- Running the recovery --- */
@@ -576,13 +661,13 @@ static void print_result(struct creation *c)
                         "made since: %s%s",
                         backups_join_names(c->recovered_earlier, names, sizeof names),
                         advice ? advice : "");
-    } else if (c->settings->cluster.watch) {
+    } else if (!c->settings->cluster.no_wait) {
         copy_print_line(stdout, "%s is recovered in namespace %s%s", backup, c->ns,
                         json_array_size(c->objects->lost_volumes) > 0
                             ? ", except for its damaged volumes"
                             : "");
     }
-    if (!c->settings->cluster.watch)
+    if (c->settings->cluster.no_wait)
         copy_print_line(stdout,
                         "%s is being recovered. To follow it, run: kubectl decant status -w %s",
                         backup, c->session.kubectl_options);
@@ -602,7 +687,10 @@ static int run_creation(struct creation *c, struct dc_err *err)
         create_objects(c, true, err) != 0 || create_objects(c, false, err) != 0 ||
         tie_claims_to_workload(c, err) != 0)
         return -1;
-    if (await_volumes(c, err) != 0) {
+    if (c->continues_earlier_run)
+        cli_notify(&c->session, "joining the recovery of %s that an earlier command began",
+                   c->objects->backup);
+    if (!cluster->no_wait && await_recovery(c, err) != 0) {
         c->code = err->kind == DC_PRECONDITION ? COPY_EXIT_WRONG : COPY_EXIT_OK;
         return -1;
     }
@@ -619,7 +707,8 @@ enum copy_exit backups_create(const struct backups_settings *s,
                          .objects = objects,
                          .missing = missing,
                          .items = items,
-                         .recovered_earlier = earlier};
+                         .recovered_earlier = earlier,
+                         .pods.session = &c.session};
 
     if (run_creation(&c, err) != 0 && c.session.interrupted)
         (void)fputs(c.session.interrupt_message, stderr);
@@ -630,12 +719,16 @@ enum copy_exit backups_create(const struct backups_settings *s,
     }
     enum copy_exit code = c.code != COPY_EXIT_OK ? c.code : cli_exit_code_for_error(err);
     if (s->output == CLI_OUTPUT_JSON &&
-        !copy_print_json(json_pack("{ss ss ss? sO sO sO so}", "result", copy_exit_name(code),
-                                   "backup", objects->backup, "namespace", c.ns, "items", items,
-                                   "lost_volumes", objects->lost_volumes, "recovered_earlier",
-                                   earlier, "error", copy_error_json(err, code))) &&
+        !copy_print_json(
+            json_pack("{ss ss ss? sO sO sO so* sO* so}", "result", copy_exit_name(code),
+                      "backup", objects->backup, "namespace", c.ns, "items", items,
+                      "lost_volumes", objects->lost_volumes, "recovered_earlier", earlier,
+                      "losses", dc_losses_to_json(objects->losses), "pod_problems",
+                      json_array_size(c.pods.problems) > 0 ? c.pods.problems : NULL, "error",
+                      copy_error_json(err, code))) &&
         code == COPY_EXIT_OK)
         code = COPY_EXIT_INTERNAL;
+    backups_pod_checks_done(&c.pods);
     json_decref(c.workload);
     cli_session_close(&c.session);
     return code;

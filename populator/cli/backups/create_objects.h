@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * backups/create_objects.h - creates the objects of a backup in a cluster, and waits for its
- * PVCs.
+ * PVCs and pods.
  *
  * The steps are: check for conflicting objects, create the namespace, submit each object as a
  * dry run, and create the objects in order. Existing objects are never replaced or deleted, so
@@ -20,6 +20,7 @@ struct backups_objects {
      */
     json_t *credential_objects;
     const char *key; /* Name of the backup's encryption key, or "" if it is not encrypted. */
+    unsigned losses; /* What degrades the backup; see chain/losses.h. */
     json_t *lost_volumes; /* Names of the PVCs whose data cannot be salvaged. */
 };
 

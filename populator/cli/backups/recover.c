@@ -12,6 +12,7 @@
 #include "bucket/object_url.h"
 #include "catalogue/ancestry.h"
 #include "catalogue/choose_backup.h"
+#include "chain/losses.h"
 #include "chain/manifests_header.h"
 #include "cli/backups/create_objects.h"
 #include "cli/backups/rewrite_manifests.h"
@@ -144,11 +145,17 @@ static int choose_backup(struct recover *r, struct dc_err *err)
         reverify_damaged_backup(r, err) != 0)
         return -1;
     print_omissions(r->manifests.text);
+    if (b->losses != 0)
+        copy_print_line(stderr,
+                        "decant backups recover: warning: backup %s is Degraded (%s). `decant "
+                        "backups list` shows whether there is a better one",
+                        b->name, dc_losses_format(b->losses, (char[DC_LOSSES_TEXT]){0}));
     r->objects = (struct backups_objects){.backup = b->name,
                                           .documents = r->manifests.documents,
                                           .credential_objects = json_array(),
                                           .lost_volumes = json_array(),
-                                          .key = b->key};
+                                          .key = b->key,
+                                          .losses = b->losses};
     return 0;
 }
 
@@ -368,9 +375,8 @@ static int check_options(const struct backups_settings *s, struct dc_err *err)
     dc_autofree char *object = s->bucket_url ? backups_join_url(s->bucket_url, "object") : NULL;
     char url[DC_OBJECT_URL_SIZE];
 
-    if (s->print && (s->cluster.watch || s->keep_existing))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "--print cannot be combined with --watch or --keep-existing");
+    if (s->print && s->keep_existing)
+        return dc_fail(err, DC_BAD_INPUT, 0, "--print cannot be combined with --keep-existing");
     if (object && dc_object_url_normalize(DC_STORE_S3, object, url, err) != 0)
         return dc_wrap(err, "--bucket-url");
     return 0;
