@@ -189,16 +189,16 @@ OPTION(new_access_mode, new_access_mode, CHOICE, "access-mode",
        "unchanged|ReadWriteOnce|ReadWriteMany|ReadWriteOncePod",
        .help = "Access mode of the new volumes. Default: unchanged.");
 OPTION(backup_bucket, url, STRING, "to", "URL",
-       .help = "Back up to s3://BUCKET/PREFIX or https://ENDPOINT/BUCKET/PREFIX, and wait for "
-               "it. This creates a schedule that runs only on request. Default: use an "
+       .help = "Back up to s3://BUCKET/PREFIX or https://ENDPOINT/BUCKET/PREFIX. This creates "
+               "a schedule that runs only on request. Default: use an "
                "existing schedule.");
-OPTION(
-    related, include, LIST, "include", "KINDS",
-    .help =
-        "Also back up the objects that the workload uses: a comma-separated list of Services, "
-        "ServiceAccounts, ConfigMaps, Secrets (requires --key-secret) and Schedule.");
+OPTION(related, include, LIST, "include", "KINDS",
+       .help =
+           "Also back up these objects: a comma-separated list of Services, ServiceAccounts, "
+           "ConfigMaps, Secrets (requires --key-secret) and Schedule. Default for a new "
+           "schedule: all except Schedule, and Secrets only with --key-secret.");
 OPTION(unrelated, exclude, LIST, "exclude", "KINDS",
-       .help = "For an existing schedule: stop backing up these kinds of objects.");
+       .help = "Do not back up these kinds of objects.");
 OPTION(stop_to_copy, stop, FLAG, "stop", NULL,
        .help = "Stop the workload, copy its volumes locally, and start it again. Required for "
                "storage without CSI snapshots, such as local-path.");
@@ -208,9 +208,8 @@ OPTION(stop_timeout, stop_timeout_s, DURATION, "stop-timeout", "DURATION", .min 
 OPTION(copy_class, storage_class, STRING, "storage-class", "CLASS",
        .help = "With --stop: StorageClass of the copies. Default: that of each PVC.");
 OPTION(accept_loss, accepted_losses, LIST, "accept-loss", "NAMES",
-       .help =
-           "Accept these losses, such as LiveFiles. The message that reports a loss contains "
-           "its name. Default: none.");
+       .help = "Accept these losses, such as LiveFiles. The message that reports a loss "
+               "contains its name. A schedule keeps accepting them until you specify none.");
 OPTION(yes, yes, FLAG, "yes", NULL, .letter = 'y',
        .help = "Do not ask before a change that deletes backups or snapshots.");
 OPTION(again, again, FLAG, "again", NULL,

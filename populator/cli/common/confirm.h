@@ -11,12 +11,14 @@
  */
 int cli_confirm(const struct cli_settings *s, const char *consequence, struct dc_err *err);
 
-/* Check that --accept-loss contains only names of losses, or "none". Fails with DC_BAD_INPUT. */
+/*
+ * Check that --accept-loss contains only names of losses, or "none". Fails with DC_BAD_INPUT.
+ */
 int cli_check_accepted_losses(const struct cli_settings *s, struct dc_err *err);
 /*
- * Check --accept-loss, and set acceptedLosses in `spec`, which is a new spec if `stored_spec` is
- * NULL, and otherwise a merge patch for it. The stored losses stay, unless the option contains
- * "none". Does nothing if that changes nothing.
+ * Check --accept-loss, and set acceptedLosses in `spec`, which is a new spec if `stored_spec`
+ * is NULL, and otherwise a merge patch for it. The stored losses stay, unless the option
+ * contains "none". Does nothing if that changes nothing.
  */
 int cli_set_accepted_losses(const struct cli_settings *s, const json_t *stored_spec,
                             json_t *spec, struct dc_err *err);

@@ -114,9 +114,9 @@ void cli_advise_stopped_copy(const struct cli_session *s, const struct cli_copy_
     if (a->waiting_name)
         fprintf(stderr, "  kubectl delete %s %s %s\n", a->waiting_kind, a->waiting_name,
                 options);
-    fprintf(stderr, "  kubectl decant snapshot pvc/%s --stop --name %s -w %s\n", a->claim, name,
+    fprintf(stderr, "  kubectl decant snapshot pvc/%s --stop --name %s %s\n", a->claim, name,
             options);
-    fprintf(stderr, "  kubectl decant restore %s --to pvc/%s%s%s -w %s\n", name,
+    fprintf(stderr, "  kubectl decant restore %s --to pvc/%s%s%s %s\n", name,
             a->to ? a->to : name, class ? " --storage-class " : "", class ? class : "",
             options);
     fprintf(stderr, "  kubectl delete workloadsnapshot %s %s\n", name, options);

@@ -27,13 +27,8 @@
 #define LOG_INTERVAL_NS (10 * DC_NS_PER_S)
 /* How often a waiting command checks that a controller is running. */
 #define LEASE_CHECK_NS (20 * DC_NS_PER_S)
-/*
- * Without --watch, how long to wait for the controller to begin an operation, and then for the
- * checks that follow at once.
- */
-#define BEGIN_WAIT_NS (10 * DC_NS_PER_S)
-#define CHECK_WAIT_NS DC_NS_PER_S
-#define CHECK_POLL_MS 100
+/* See cli_await_validation(). */
+#define VALIDATION_NS (10 * DC_NS_PER_S)
 /* How long an operation may wait for a person before the command reports that as a failure. */
 #define BLOCKED_NS (30 * DC_NS_PER_S)
 /* The first character of a state that is a routine step. */
@@ -211,25 +206,21 @@ enum cli_progress cli_report_progress(struct cli_session *s, cli_check_fn *check
                                                                                : CLI_FAILED;
 }
 
-enum cli_progress cli_await_first_checks(struct cli_session *s, cli_check_fn *check, void *arg,
-                                         const bool *has_begun, struct dc_err *err)
+int cli_await_validation(struct cli_session *s, cli_check_fn *check, void *arg,
+                         struct dc_err *err)
 {
-    uint64_t until_ns = dc_clock_ns() + BEGIN_WAIT_NS;
+    const uint64_t until_ns = dc_clock_ns() + VALIDATION_NS;
+    enum cli_progress progress;
 
-    for (;;) {
+    if (!s->settings->no_wait)
+        return cli_wait(s, check, arg, 0, err) == CLI_DONE ? 0 : -1;
+    do {
         dc_autobuf struct dc_buf state = DC_BUF(CLI_OUTPUT_MAX);
-        const enum cli_progress progress = check(arg, &state, err);
 
-        if (is_outage(err) || err->kind == DC_DENIED || err->kind == DC_CANCELLED) {
-            dc_err_clear(err);
-            return CLI_WAITS;
-        }
-        if (*has_begun)
-            until_ns = DC_MIN(until_ns, dc_clock_ns() + CHECK_WAIT_NS);
-        if (progress != CLI_WAITS || dc_clock_ns() >= until_ns ||
-            cli_pause(s, CHECK_POLL_MS, &(struct dc_err){0}) != 0)
-            return progress;
-    }
+        progress = check(arg, &state, err);
+    } while (progress == CLI_WAITS && dc_clock_ns() < until_ns &&
+             cli_pause(s, FIRST_POLL_MS, err) == 0);
+    return progress == CLI_FAILED || err->kind != DC_OK ? -1 : 0;
 }
 
 bool cli_should_give_up(struct cli_session *s, enum cli_obstacle obstacle)

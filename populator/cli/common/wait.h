@@ -46,16 +46,12 @@ enum cli_progress cli_report_progress(struct cli_session *s, cli_check_fn *check
                                       const char *name, struct dc_err *err);
 
 /*
- * For a command that does not wait for its operation: call `check` until the controller has run
- * its first checks, so that a refusal is not reported as a success. `check` sets *has_begun
- * once the controller has accepted the operation. Prints no states, and takes at most ten
- * seconds.
- *
- * Returns CLI_WAITS if the operation is unfinished. That includes the case that its state
- * cannot be read, because the operation exists whatever happens here.
+ * Like cli_wait(), for a schedule's times, which only the controller can validate. A mistake in
+ * them prevents all backups, so even --no-wait waits for this, but at most for ten seconds.
+ * Returns 0 unless `check` fails.
  */
-enum cli_progress cli_await_first_checks(struct cli_session *s, cli_check_fn *check, void *arg,
-                                         const bool *has_begun, struct dc_err *err);
+int cli_await_validation(struct cli_session *s, cli_check_fn *check, void *arg,
+                         struct dc_err *err);
 
 /* What keeps an unfinished operation from making progress. */
 enum cli_obstacle { CLI_NO_OBSTACLE, CLI_RETRIED_ERROR, CLI_NEEDS_PERSON };

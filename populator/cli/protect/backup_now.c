@@ -218,8 +218,6 @@ struct request {
     char snapshot[DC_SCHEDULED_NAME_SIZE];
     size_t n_exports; /* How many VolumeExports are known to store the schedule. */
     bool has_printed_warning;
-    /* The command has changed the settings, which an unfinished backup would ignore. */
-    bool has_changed_schedule;
 };
 
 static enum dc_kube_answer read_snapshot(struct request *r, const char *name, json_t **ret,
@@ -245,10 +243,17 @@ static int is_request_unfinished(struct request *r, const json_t *schedule, bool
     if (cli_get_optional(&r->session, DC_KUBE_WORKLOADSNAPSHOT, name, &snapshot, err) != 0 ||
         cli_find_schedule_exports(&r->session, r->schedule, &exports, err) != 0)
         return -1;
+    /* The snapshot would ignore what has changed since. */
+    if (dc_losses_from_json(dc_json_at(snapshot, "spec.acceptedLosses")) !=
+            dc_losses_from_json(dc_json_at(schedule, "spec.acceptedLosses")) ||
+        !dc_json_at(snapshot, "spec.copy") != !dc_json_at(schedule, "spec.copy"))
+        return 0;
     const enum cli_progress progress =
         cli_backup_progress(schedule, name, snapshot, exports, &(size_t){0}, &text);
 
-    /* After a write error, the snapshot may be old, and only a new one makes the export retry. */
+    /*
+     * After a write error, the snapshot may be old, and only a new one makes the export retry.
+     */
     *ret = (progress == CLI_WAITS &&
             !find_failing_export(exports, schedule, name, has_any_write_error)) ||
            (progress == CLI_DONE && dc_json_bool(snapshot, "status.stopped"));
@@ -268,7 +273,7 @@ static int join_request(struct request *r, const json_t *schedule, bool *ret,
         cli_notify(&r->session, "joining a requested backup that has not begun yet");
         return 0;
     }
-    if (r->settings->again || r->has_changed_schedule)
+    if (r->settings->again)
         return 0;
     if (is_request_unfinished(r, schedule, ret, err) != 0)
         return -1;
@@ -412,19 +417,26 @@ static enum cli_progress check_obstacles(struct request *r, const json_t *schedu
     return CLI_FAILED;
 }
 
-/* A stored backup also has the losses of its snapshot, which may be gone. */
+/* Returns the losses of the stored backups, or of the snapshot if no export stores it. */
 static unsigned find_losses(const json_t *schedule, const char *name, const json_t *snapshot,
                             const json_t *exports)
 {
-    unsigned losses = dc_snapshot_losses(snapshot);
+    const unsigned inherited = cli_get_snapshot_losses(snapshot);
+    unsigned losses = 0, stored = 0;
     const json_t *export;
     size_t i;
 
-    json_array_foreach (exports, i, export)
-        if (is_active_export(export, schedule))
-            losses |= dc_losses_from_json(json_object_get(
-                dc_json_find(dc_json_at(export, "status.snapshots"), "name", name), "losses"));
-    return losses;
+    json_array_foreach (exports, i, export) {
+        const json_t *entry =
+            dc_json_find(dc_json_at(export, "status.snapshots"), "name", name);
+
+        if (!is_active_export(export, schedule))
+            continue;
+        stored++;
+        losses |= dc_losses_from_json(json_object_get(entry, "losses")) |
+                  (inherited & ~dc_losses_from_json(dc_json_at(export, "spec.acceptedLosses")));
+    }
+    return stored > 0 ? losses : inherited;
 }
 
 static int read_progress(struct request *r, enum cli_progress *ret, struct dc_buf *text,
@@ -567,6 +579,19 @@ static int find_schedule(struct request *r, enum copy_exit *ret_code, struct dc_
     return 0;
 }
 
+/* A backup has the settings of its schedule, so --accept-loss changes that. */
+static int use_schedule(struct request *r, enum copy_exit *ret_code, struct dc_err *err)
+{
+    if (find_schedule(r, ret_code, err) != 0 ||
+        cli_update_schedule(&r->session, r->schedule, r->settings, ret_code, err) != 0)
+        return -1;
+    if (r->settings->accepted_losses.n > 0)
+        cli_notify(&r->session,
+                   "--accept-loss also applies to the later backups of schedule %s",
+                   r->schedule);
+    return 0;
+}
+
 enum copy_exit cli_backup_now(const struct cli_settings *settings)
 {
     struct request r = {
@@ -576,10 +601,9 @@ enum copy_exit cli_backup_now(const struct cli_settings *settings)
 
     (void)snprintf(r.schedule, sizeof r.schedule, "%s", cli_get_schedule_name(settings));
     const int rc = settings->url ? cli_set_up_schedule(&r.session, settings, &code, &err)
-                                 : find_schedule(&r, &code, &err);
+                                 : use_schedule(&r, &code, &err);
 
     r.ns = r.session.ns;
-    r.has_changed_schedule = settings->accepted_losses.n > 0;
     if (rc != 0 || settings->dry_run || request_backup(&r, &err) != 0)
         return cli_finish(&r.session, code, &err);
     if (await_backup(&r, &err) == CLI_FAILED && err.kind == DC_OK)

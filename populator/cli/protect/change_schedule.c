@@ -5,16 +5,23 @@
  */
 #include "cli/protect/change_schedule.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/err.h"
+#include "base/time/clock.h"
 #include "cli/common/backup_names.h"
+#include "cli/common/confirm.h"
+#include "cli/common/confirm_retention.h"
 #include "cli/common/manifests.h"
 #include "cli/common/preflight.h"
+#include "cli/protect/expiring_snapshots.h"
 #include "cli/protect/schedule_options.h"
 #include "cli/protect/snapshot_spec.h"
 #include "kube/object.h"
+#include "runtime/schedule/schedule.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 
 #define SET_UP_HINT \
     "To set one up, specify a workload such as statefulset/NAME, deployment/NAME or pvc/NAME"
@@ -36,7 +43,8 @@ static bool changes_related_kinds(const struct cli_settings *o)
 
 static bool changes_settings(const struct cli_settings *o)
 {
-    return o->cron || o->time_zone || o->keep > 0 || changes_related_kinds(o) || o->stop;
+    return o->cron || o->time_zone || o->keep > 0 || changes_related_kinds(o) || o->stop ||
+           o->accepted_losses.n > 0;
 }
 
 bool cli_is_schedule_change(const struct cli_settings *o)
@@ -185,7 +193,7 @@ static int check_cluster(struct change *c, struct dc_err *err)
         cli_require_role(c->session, "decant-exports", "create", DC_KUBE_VOLUMEEXPORT, err) !=
             0)
         return -1;
-    return cli_check_stop(c->session, json_object_get(c->schedule, "spec"), err);
+    return o->stop ? cli_check_stop(c->session, json_object_get(c->schedule, "spec"), err) : 0;
 }
 
 /* Waits until the controller has seen the change. */
@@ -245,62 +253,182 @@ static int change_times(struct change *c, struct dc_err *err)
             json_pack("{s{ss* ss*}}", "spec", "schedule", o->cron, "timeZone", o->time_zone),
             err) != 0)
         return -1;
-    if ((o->no_wait
-             ? cli_await_first_checks(c->session, check_accepted, c, &(const bool){false}, err)
-             : cli_wait(c->session, check_accepted, c, 0, err)) != CLI_FAILED)
+    if (cli_await_validation(c->session, check_accepted, c, err) == 0)
         return 0;
     if (c->code == COPY_EXIT_WRONG)
         restore_times(c, err);
     return -1;
 }
 
-int cli_change_schedule_times(struct cli_session *s, json_t *schedule, enum copy_exit *ret_code,
-                              struct dc_err *err)
-{
-    struct change c = {
-        .session = s, .options = s->settings, .name = dc_name(schedule), .schedule = schedule};
-    const int rc = change_times(&c, err);
-
-    json_decref(c.changed);
-    *ret_code = c.code;
-    return rc;
-}
-
-static int change_export(struct change *c, const json_t *export, struct dc_err *err)
+/* Returns a merge patch for each of the schedule's VolumeExports, or NULL with `err` set. */
+static json_t *make_export_patches(const struct change *c, struct dc_err *err)
 {
     const struct cli_settings *o = c->options;
-    dc_autojson json_t *patch = json_pack("{s{so*}}", "spec", "snapshotsToKeep", make_keep(o));
+    dc_autojson json_t *patches = json_array();
+    const json_t *export;
+    size_t i;
 
-    if (!export || (o->keep == 0 && !changes_related_kinds(o)))
-        return 0;
-    return cli_patch_object(c->session, DC_KUBE_VOLUMEEXPORT, dc_name(export),
-                            cli_set_related_kinds(o, export, patch) ? dc_steal(patch) : NULL,
-                            err);
+    json_array_foreach (c->exports, i, export) {
+        json_t *patch = json_pack("{s{so*}}", "spec", "snapshotsToKeep", make_keep(o));
+
+        if (json_array_append_new(patches, patch) != 0 ||
+            !cli_change_related_kinds(o, export, patch)) {
+            json_decref(dc_steal(patches));
+            break;
+        }
+        /* Backups inherit what their schedule accepts, but "none" must withdraw both lists. */
+        if (dc_json_at(export, "spec.acceptedLosses") &&
+            cli_set_accepted_losses(o, json_object_get(export, "spec"),
+                                    json_object_get(patch, "spec"), err) != 0)
+            return NULL;
+    }
+    if (!patches)
+        (void)dc_fail(err, DC_NO_MEMORY, 0, "patch");
+    return dc_steal(patches);
 }
 
-/* The times come first, so that nothing else changes if the controller rejects them. */
+/*
+ * Whether --time-zone changes which snapshots or backups represent a day, week, month or year.
+ */
+static bool moves_periods(const struct change *c)
+{
+    const char *before = dc_json_str(c->schedule, "spec.timeZone");
+    bool has_periods = dc_json_at(c->schedule, "spec.retention") != NULL;
+    const json_t *export;
+    size_t i;
+
+    json_array_foreach (c->exports, i, export)
+        has_periods |= dc_json_at(export, "spec.retention") != NULL;
+    return has_periods && c->options->time_zone &&
+           strcmp(c->options->time_zone, before ? before : "UTC") != 0;
+}
+
+/* decant backup is about to add a backup, which may push another one out. */
+static int confirm_expiring_backups(const struct change *c, json_t *patch, struct dc_err *err)
+{
+    dc_autojson json_t *export = json_deep_copy(json_array_get(c->exports, 0));
+    char name[DC_SCHEDULED_NAME_SIZE];
+
+    (void)dc_scheduled_name(c->name, dc_clock_wall_ms() / 1000, name);
+    if (!export || (c->options->url && !c->options->cron &&
+                    !dc_json_append(dc_json_object_at(export, "status"), "snapshots",
+                                    json_pack("{ss}", "name", name))))
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    return cli_confirm_retention(c->options, export, patch, err);
+}
+
+static int confirm_deletions(struct change *c, json_t *export_patches, struct dc_err *err)
+{
+    const struct cli_settings *o = c->options;
+
+    if (moves_periods(c) &&
+        cli_confirm(o,
+                    "another time zone moves the periods of spec.retention, which may delete "
+                    "older snapshots and backups",
+                    err) != 0)
+        return -1;
+    if (o->keep == 0)
+        return 0;
+    return json_array_size(c->exports) > 0
+               ? confirm_expiring_backups(c, json_array_get(export_patches, 0), err)
+               : cli_confirm_expiring_snapshots(c->session, c->schedule, o->keep, err);
+}
+
+/*
+ * The --keep of a single backup must not limit the schedule that --cron turns it into. With
+ * spec.retention, which no command sets, removing the field would delete backups.
+ */
+static int drop_limits_of_single_backups(struct change *c, struct dc_err *err)
+{
+    const struct cli_settings *o = c->options;
+    const json_t *export;
+    size_t i;
+
+    if (!dc_json_text_is(c->schedule, "spec.schedule", DC_SCHEDULE_MANUAL) || !o->cron ||
+        strcmp(o->cron, DC_SCHEDULE_MANUAL) == 0 || o->keep > 0)
+        return 0;
+    json_array_foreach (c->exports, i, export) {
+        if (!dc_json_at(export, "spec.snapshotsToKeep") || dc_json_at(export, "spec.retention"))
+            continue;
+        if (cli_patch_object(c->session, DC_KUBE_VOLUMEEXPORT, dc_name(export),
+                             json_pack("{s{sn}}", "spec", "snapshotsToKeep"), err) != 0)
+            return -1;
+        cli_notify(c->session,
+                   "the --keep %" PRId64
+                   " of earlier single backups does not apply to the schedule, which keeps all "
+                   "backups until you set --keep",
+                   dc_json_int(export, "spec.snapshotsToKeep"));
+    }
+    return 0;
+}
+
+static int patch_if_changed(struct change *c, enum dc_kube_kind kind, const char *name,
+                            json_t *patch, struct dc_err *err)
+{
+    return json_object_size(json_object_get(patch, "spec")) == 0
+               ? 0
+               : cli_patch_object(c->session, kind, name, json_incref(patch), err);
+}
+
+/* The times come early, so that nothing is deleted if the controller rejects them. */
 static int change_schedule(struct change *c, struct dc_err *err)
 {
     const struct cli_settings *o = c->options;
-    const json_t *export = json_array_get(c->exports, 0);
     dc_autojson json_t *patch =
-        json_pack("{s{so* so* so*}}", "spec", "snapshotsToKeep", export ? NULL : make_keep(o),
-                  "copy", o->stop ? cli_make_copy(o) : NULL, "suspend",
+        json_pack("{s{so* so* so*}}", "spec", "snapshotsToKeep",
+                  json_array_size(c->exports) > 0 ? NULL : make_keep(o), "copy",
+                  o->stop ? cli_make_copy(o) : NULL, "suspend",
                   o->suspend || o->resume ? json_boolean(o->suspend) : NULL);
 
-    if (check_cluster(c, err) != 0)
+    if (!patch)
+        return dc_fail(err, DC_NO_MEMORY, 0, "patch");
+    if (check_cluster(c, err) != 0 ||
+        cli_set_accepted_losses(o, json_object_get(c->schedule, "spec"),
+                                json_object_get(patch, "spec"), err) != 0)
         return -1;
+    dc_autojson json_t *export_patches = make_export_patches(c, err);
+
+    if (!export_patches)
+        return -1;
+    if (confirm_deletions(c, export_patches, err) != 0) {
+        c->code = err->kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : COPY_EXIT_OK;
+        return -1;
+    }
     cli_set_interrupt_message(
         c->session, "The change may be incomplete. Run the same command to continue.\n");
-    if (change_times(c, err) != 0 || change_export(c, export, err) != 0 ||
-        cli_patch_object(c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, dc_steal(patch), err) !=
-            0)
+    if (drop_limits_of_single_backups(c, err) != 0 || change_times(c, err) != 0)
+        return -1;
+    for (size_t i = 0; i < json_array_size(c->exports); i++)
+        if (patch_if_changed(c, DC_KUBE_VOLUMEEXPORT, dc_name(json_array_get(c->exports, i)),
+                             json_array_get(export_patches, i), err) != 0)
+            return -1;
+    if (patch_if_changed(c, DC_KUBE_WORKLOADSNAPSHOT, c->name, patch, err) != 0)
         return -1;
     /* A schedule can be suspended even if its earlier times are invalid. */
     return o->no_wait || cli_wait(c->session, o->suspend ? check_observed : check_accepted, c,
                                   0, err) == CLI_DONE
                ? 0
                : -1;
+}
+
+static void free_objects(struct change *c)
+{
+    json_decref(c->schedule);
+    json_decref(c->changed);
+    json_decref(c->exports);
+}
+
+int cli_update_schedule(struct cli_session *s, const char *name,
+                        const struct cli_settings *changes, enum copy_exit *ret_code,
+                        struct dc_err *err)
+{
+    DC_AUTO(free_objects) struct change c = {.session = s, .options = changes, .name = name};
+
+    if (!changes_settings(changes) ||
+        (find_objects(&c, err) == 0 && change_schedule(&c, err) == 0))
+        return 0;
+    *ret_code = c.code;
+    return -1;
 }
 
 static const char *describe_result(const struct change *c)
@@ -330,8 +458,6 @@ enum copy_exit cli_change_schedule(const struct cli_settings *o)
         (void)snprintf(result, sizeof result, "Schedule %s %s", c.name, describe_result(&c));
         (void)cli_print_result(o->output, c.name, result, &err);
     }
-    json_decref(c.schedule);
-    json_decref(c.changed);
-    json_decref(c.exports);
+    free_objects(&c);
     return cli_finish(&session, c.code, &err);
 }

@@ -10,6 +10,7 @@
 
 #include "cli/common/backup_names.h"
 #include "cli/common/object_name.h"
+#include "snapshots/holds.h"
 
 #define MAX_TRIES 5 /* Maximum attempts when the update conflicts with another writer. */
 #define TEXT_SIZE 640
@@ -171,23 +172,20 @@ static enum cli_progress check_snapshot_hold(void *arg, struct dc_buf *state,
 
     if (cli_get_optional(&h->session, DC_KUBE_WORKLOADSNAPSHOT, h->name, &snapshot, err) != 0)
         return CLI_FAILED;
-    if (!snapshot || dc_json_is_deleting(snapshot)) {
+    if (!snapshot && h->release)
+        return CLI_DONE;
+    if (!snapshot) {
         (void)dc_fail(err, DC_NOT_FOUND, 0, "WorkloadSnapshot %s was deleted", h->name);
         return CLI_FAILED;
     }
     cli_describe_step(state, "waiting for the controller");
-    return dc_json_int(snapshot, "status.observedGeneration") >=
-                   dc_json_int(snapshot, "metadata.generation")
-               ? CLI_DONE
-               : CLI_WAITS;
+    return dc_ws_is_hold_settled(snapshot) ? CLI_DONE : CLI_WAITS;
 }
 
 static int await_hold(struct hold *h, bool is_backup, struct dc_err *err)
 {
     const char *type = is_backup ? "backup" : "snapshot";
 
-    if (!is_backup && h->release) /* The snapshot may expire at once. */
-        return 0;
     if (h->session.settings->no_wait) {
         cli_notify(&h->session, CLI_UNFINISHED "kubectl decant hold %s/%s%s %s", type, h->name,
                    h->release ? " --release" : "", h->session.kubectl_options);

@@ -103,6 +103,12 @@ static void describe_moved_claims(const struct cli_operation *p, const json_t *r
     }
 }
 
+unsigned cli_get_snapshot_losses(const json_t *snapshot)
+{
+    return dc_snapshot_losses(snapshot) |
+           dc_losses_from_json(dc_json_at(snapshot, "status.losses"));
+}
+
 void cli_report_losses(const struct cli_session *s, const char *name, const json_t *snapshot,
                        unsigned losses)
 {
@@ -189,7 +195,7 @@ static enum cli_progress follow_workload(struct cli_operation *p, const json_t *
     }
     if (print_object(p, object, result, err) != 0 || !p->has_succeeded)
         return CLI_FAILED;
-    const unsigned losses = dc_snapshot_losses(object);
+    const unsigned losses = cli_get_snapshot_losses(object);
 
     if (losses == 0 || p->kind != DC_KUBE_WORKLOADSNAPSHOT)
         return progress;

@@ -27,6 +27,8 @@ enum cli_progress cli_get_restart_progress(const json_t *operation, const char *
 void cli_warn_once(const struct cli_session *s, const json_t *operation, const char *path,
                    bool *printed);
 
+/* An earlier controller records no losses, and a later one may know more than this program. */
+unsigned cli_get_snapshot_losses(const json_t *snapshot);
 /*
  * Warn that the snapshot or backup `name` is Degraded, and print the command that accepts its
  * `losses`. `snapshot` is the WorkloadSnapshot or its schedule.
@@ -40,7 +42,10 @@ void cli_report_losses(const struct cli_session *s, const char *name, const json
  * running operation changes.
  */
 bool cli_operation_join(struct cli_operation *p, bool *ret_failed, struct dc_err *err);
-/* Create the object, taking ownership of `body`, and wait for the result unless --no-wait is set. */
+/*
+ * Create the object, taking ownership of `body`, and wait for the result unless --no-wait is
+ * set.
+ */
 int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed,
                          struct dc_err *err);
 enum copy_exit cli_operation_end(struct cli_operation *p, bool failed,

@@ -11,9 +11,11 @@
 #include "base/err.h"
 #include "base/num.h"
 #include "base/text/text.h"
+#include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "cli/commands.h"
 #include "cli/common/backup_names.h"
+#include "cli/common/confirm.h"
 #include "cli/common/manifests.h"
 #include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
@@ -23,6 +25,7 @@
 #include "cli/protect/snapshot_spec.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
+#include "shared/volumes/snapshot_losses.h"
 
 #define UNSUPPORTED                                                                           \
     "Backups without CSI snapshots are not supported while the workload runs. Add --stop to " \
@@ -50,16 +53,8 @@ struct schedule {
 
 static int check_options(const struct cli_settings *s, struct dc_err *err)
 {
-    const struct cli_schedule_traits traits = {
-        .has_bucket = s->url != NULL,
-        .is_encrypted = s->key_secret != NULL,
-        .has_only_claims = cli_get_namespace_argument(s->object) ||
-                           cli_strip_kind(s->object, DC_KUBE_PVC) != s->object};
+    const struct cli_schedule_traits traits = cli_get_schedule_traits(s);
 
-    if (s->exclude.n > 0)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "--exclude applies only to an existing schedule. Specify its name alone");
     if (!s->url && (s->secret || s->key_secret || s->ca_config_map))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
@@ -240,16 +235,12 @@ static bool is_manual(const json_t *schedule)
 }
 
 /*
- * Whether --keep may update an existing export: --cron is being added to a schedule that ran
- * only on request, and the limit deletes no backup.
+ * Whether --keep may update an existing export. A single backup must not change the retention
+ * of a schedule that runs by itself.
  */
-static bool can_set_limit(const struct schedule *c, enum dc_kube_kind kind,
-                          const json_t *stored)
+static bool can_set_limit(const struct schedule *c, enum dc_kube_kind kind)
 {
-    const struct cli_settings *o = c->session->settings;
-
-    return kind == DC_KUBE_VOLUMEEXPORT && c->manual && o->cron && o->keep > 0 &&
-           o->keep >= json_array_size(dc_json_at(stored, "status.snapshots"));
+    return kind == DC_KUBE_VOLUMEEXPORT && c->manual;
 }
 
 /*
@@ -278,11 +269,14 @@ static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
     if (m.kind == DC_KUBE_WORKLOADSNAPSHOT &&
         (c->session->settings->url || c->session->settings->keep == 0))
         (void)json_object_del(changes, "snapshotsToKeep");
-    if (cli_includes_related_kinds(c->session->settings, stored))
-        (void)json_object_del(changes, "include");
+    /* The default for new schedules does not widen an existing one. */
+    (void)json_object_del(changes, "include");
+    if (m.kind == DC_KUBE_VOLUMEEXPORT && !cli_has_related_kinds(c->session->settings, stored))
+        (void)json_object_set_new(changes, "include", json_true());
+    (void)json_object_del(changes, "acceptedLosses");
     if (can_add_stop(c, stored))
         (void)json_object_del(changes, "copy");
-    if (can_set_limit(c, m.kind, stored))
+    if (can_set_limit(c, m.kind))
         (void)json_object_del(changes, "snapshotsToKeep");
     /*
      * The cron expression is no conflict for a one-off backup, or if the existing schedule runs
@@ -310,6 +304,8 @@ static void append_change_options(const struct cli_settings *o, const json_t *ch
         dc_err_append(err, " --keep %" PRIu64, o->keep);
     for (size_t i = 0; json_object_get(changes, "include") && i < o->include.n; i++)
         dc_err_append(err, " --include %s", o->include.item[i]);
+    for (size_t i = 0; json_object_get(changes, "include") && i < o->exclude.n; i++)
+        dc_err_append(err, " --exclude %s", o->exclude.item[i]);
     if (json_object_get(changes, "copy"))
         dc_err_append(err, " --stop");
     if (json_object_get(changes, "copy") && o->stop_timeout_s > 0)
@@ -427,29 +423,97 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
     return -1;
 }
 
-static int add_stop(const struct schedule *c, struct dc_err *err)
+/* Tells the user about settings of an existing export that a new one would not have. */
+static void report_kept_settings(const struct schedule *c, const json_t *wanted,
+                                 const json_t *export)
 {
-    json_t *copy = dc_json_at(c->manifests[0].object, "spec.copy");
+    const struct cli_settings *o = c->session->settings;
+    dc_autobuf struct dc_buf kinds = DC_BUF(200);
+    const json_t *kind;
+    size_t i;
 
-    if (cli_patch_object(c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name,
-                         json_pack("{s{sO}}", "spec", "copy", copy), err) != 0)
+    json_array_foreach (dc_json_at(wanted, "spec.include"), i, kind)
+        if (!dc_json_strings_contain(dc_json_at(export, "spec.include"),
+                                     json_string_value(kind)))
+            (void)dc_buf_addf(&kinds, "%s%s", kinds.len > 0 ? "," : "",
+                              json_string_value(kind));
+    if (kinds.len > 0)
+        cli_notify(c->session,
+                   "warning: these backups lack objects that the pods may need. To add them, "
+                   "run: kubectl decant schedule %s --include %s %s",
+                   c->name, kinds.data, c->session->kubectl_options);
+    if (o->keep == 0 && !(c->manual && o->cron) && dc_json_at(export, "spec.snapshotsToKeep"))
+        cli_notify(c->session,
+                   "the earlier --keep %" PRId64 " still applies, so older backups are deleted",
+                   dc_json_int(export, "spec.snapshotsToKeep"));
+}
+
+/* Applies the options that check_existing() permits. Both objects are as they were found. */
+static int update_existing(struct schedule *c, const json_t *schedule, const json_t *export,
+                           struct dc_err *err)
+{
+    const struct cli_settings *o = c->session->settings;
+    struct cli_settings changes = *o;
+
+    changes.include.n = changes.exclude.n = 0;
+    changes.stop = can_add_stop(c, schedule);
+    if (!c->manual || !o->cron)
+        changes.cron = changes.time_zone = NULL;
+    if (!c->manual || !export)
+        changes.keep = 0;
+    if (cli_update_schedule(c->session, c->name, &changes, &c->code, err) != 0)
         return -1;
-    cli_notify(c->session,
-               "schedule %s will also stop the workload and copy its volumes for later backups",
-               c->name);
+    if (changes.stop)
+        cli_notify(
+            c->session,
+            "schedule %s will also stop the workload and copy its volumes for later backups",
+            c->name);
     return 0;
 }
 
-static int set_times(struct schedule *c, struct dc_err *err)
+static bool is_accepted_with(struct schedule *c, json_t *kinds)
 {
-    const struct cli_settings *o = c->session->settings;
+    dc_autojson json_t *export = json_deep_copy(c->manifests[1].object);
 
-    if (o->url && o->keep > 0 &&
-        cli_patch_object(c->session, DC_KUBE_VOLUMEEXPORT, c->name,
-                         json_pack("{s{sI}}", "spec", "snapshotsToKeep", (json_int_t)o->keep),
-                         err) != 0)
+    return dc_json_put(json_object_get(export, "spec"), "include", kinds) &&
+           cli_validate_manifest(c->session,
+                                 (struct cli_manifest){DC_KUBE_VOLUMEEXPORT, export},
+                                 &(struct dc_err){0}) == 0;
+}
+
+/* If the export is denied because the user may not read some kinds, suggests --exclude. */
+static void advise_on_denied_kinds(struct schedule *c, struct dc_err *err)
+{
+    const char *separator = ". To back up without them, add --exclude ";
+    json_t *kind;
+    size_t i;
+
+    if (err->kind != DC_DENIED || !is_accepted_with(c, json_array()))
+        return;
+    json_array_foreach (dc_json_at(c->manifests[1].object, "spec.include"), i, kind) {
+        if (is_accepted_with(c, json_pack("[O]", kind)))
+            continue;
+        dc_err_append(err, "%s%s", separator, json_string_value(kind));
+        separator = ",";
+    }
+}
+
+/* Validates manifest `i` or, if its object exists, compares the two and sets *ret. */
+static int check_object(struct schedule *c, size_t i, json_t **ret, struct dc_err *err)
+{
+    const struct cli_manifest m = c->manifests[i];
+
+    if (cli_get_optional(c->session, m.kind, c->name, ret, err) != 0)
         return -1;
-    return cli_change_schedule_times(c->session, c->manual, &c->code, err);
+    if (is_manual(*ret))
+        c->manual = json_incref(*ret);
+    if (*ret)
+        return check_existing(c, m, *ret, err);
+    if (cli_validate_manifest(c->session, m, err) == 0)
+        return 0;
+    if (m.kind == DC_KUBE_VOLUMEEXPORT)
+        advise_on_denied_kinds(c, err);
+    return -1;
 }
 
 /*
@@ -459,31 +523,21 @@ static int set_times(struct schedule *c, struct dc_err *err)
 static int create_objects(struct schedule *c, struct dc_err *err)
 {
     struct cli_session *s = c->session;
-    bool exists[2] = {0}, adds_stop = false;
+    dc_autojson json_t *schedule = NULL, *export = NULL;
 
-    for (size_t i = 0; i < c->n; i++) {
-        const struct cli_manifest m = c->manifests[i];
-        dc_autojson json_t *stored = NULL;
-
-        if (cli_get_optional(s, m.kind, c->name, &stored, err) != 0 ||
-            (!stored && cli_validate_manifest(s, m, err) != 0))
-            return -1;
-        exists[i] = stored != NULL;
-        if (is_manual(stored))
-            c->manual = json_incref(stored);
-        adds_stop |= can_add_stop(c, stored);
-        if (stored && check_existing(c, m, stored, err) != 0)
-            return -1;
-    }
+    if (check_object(c, 0, &schedule, err) != 0 ||
+        (c->n > 1 && check_object(c, 1, &export, err) != 0))
+        return -1;
+    if (export)
+        report_kept_settings(c, c->manifests[1].object, export);
+    if (schedule && update_existing(c, schedule, export, err) != 0)
+        return -1;
     cli_set_interrupt_message(
         s, "The schedule may be incomplete. Run the same command to continue.\n");
     for (size_t i = 0; i < c->n; i++)
-        if (!exists[i] && cli_create_manifest(s, c->manifests[i], &c->created[i], err) != 0)
+        if (!(i == 0 ? schedule : export) &&
+            cli_create_manifest(s, c->manifests[i], &c->created[i], err) != 0)
             return -1;
-    if (adds_stop && add_stop(c, err) != 0)
-        return -1;
-    if (c->manual && s->settings->cron && set_times(c, err) != 0)
-        return -1;
     cli_set_interrupt_message(
         s, "Schedule %s remains active. To check on it:\n  kubectl decant status %s\n", c->name,
         s->kubectl_options);
@@ -523,18 +577,21 @@ static int delete_created_objects(struct schedule *c, struct dc_err *err)
 
 /*
  * Report the failure, and delete what this command created. A schedule with --cron stays if
- * only its bucket fails, because that may recover.
+ * only its bucket fails, because that may recover. One that refuses a loss stays too, because
+ * the command that accepts the loss needs it.
  */
-static void report_failure(struct schedule *c, size_t i, const json_t *condition,
-                           struct dc_err *err)
+static void report_failure(struct schedule *c, size_t i, const json_t *object,
+                           const json_t *condition, struct dc_err *err)
 {
     const struct dc_kube_resource *r = dc_kube_resource(c->manifests[i].kind);
+    const unsigned losses = dc_losses_from_json(dc_json_at(object, "status.losses"));
 
     c->code = COPY_EXIT_WRONG;
     report_cause(c->session, condition);
-    if (!c->created[i] || (c->session->settings->cron &&
-                           !dc_json_text_is(condition, "reason", "CannotSnapshot") &&
-                           !dc_json_text_is(condition, "reason", "InvalidSchedule"))) {
+    if (!c->created[i] || (losses != 0 && !(losses & ~DC_LOSSES_ACCEPTABLE)) ||
+        (c->session->settings->cron &&
+         !dc_json_text_is(condition, "reason", "CannotSnapshot") &&
+         !dc_json_text_is(condition, "reason", "InvalidSchedule"))) {
         (void)dc_fail(err, DC_PRECONDITION, 0,
                       "%s %s continues once that is fixed. To use other options, first run: ",
                       r->kind, c->name);
@@ -550,7 +607,7 @@ static void report_failure(struct schedule *c, size_t i, const json_t *condition
  */
 static bool is_about_earlier_run(const json_t *stalled)
 {
-    static const char *const reasons[] = {"LastFailed", "Incomplete", "Overdue",
+    static const char *const reasons[] = {"LastFailed", "Incomplete", "Degraded", "Overdue",
                                           "SourceNotReady"};
 
     for (size_t i = 0; i < DC_LEN(reasons); i++)
@@ -599,7 +656,7 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
         const json_t *stalled = find_blocking_condition(c, object),
                      *busy = cli_get_condition(object, "Reconciling");
         if (stalled) {
-            report_failure(c, i, stalled, err);
+            report_failure(c, i, object, stalled, err);
             return CLI_FAILED;
         }
         warn_about_earlier_run(c, object);
@@ -628,20 +685,14 @@ static int set_up_objects(struct schedule *c, json_t *spec, struct dc_err *err)
                                         : NULL;
 
     c->manifests[0] = (struct cli_manifest){DC_KUBE_WORKLOADSNAPSHOT, snapshot};
-    c->manifests[1] = (struct cli_manifest){
-        DC_KUBE_VOLUMEEXPORT, cli_set_related_kinds(o, NULL, export) ? export : NULL};
+    c->manifests[1] = (struct cli_manifest){DC_KUBE_VOLUMEEXPORT,
+                                            cli_init_related_kinds(o, export) ? export : NULL};
     c->n = o->url ? 2 : 1;
     if (o->dry_run)
         return cli_print_manifests(s, c->manifests, c->n, err);
     if (check_cluster(c, spec, err) != 0 || create_objects(c, err) != 0)
         return -1;
-    if (!o->no_wait)
-        return cli_wait(s, check_health, c, 0, err) == CLI_DONE ? 0 : -1;
-    /* The controller checks the times, and a mistake in them prevents all backups. */
-    return o->cron && cli_await_first_checks(s, check_health, c, &(const bool){false}, err) ==
-                          CLI_FAILED
-               ? -1
-               : 0;
+    return o->no_wait && !o->cron ? 0 : cli_await_validation(s, check_health, c, err);
 }
 
 int cli_set_up_schedule(struct cli_session *session, const struct cli_settings *s,
@@ -653,7 +704,8 @@ int cli_set_up_schedule(struct cli_session *session, const struct cli_settings *
     int rc = -1;
 
     session->settings = s;
-    if (cli_make_snapshot_spec(s, &spec, err) != 0 || check_options(s, err) != 0)
+    if (cli_make_snapshot_spec(s, &spec, err) != 0 || check_options(s, err) != 0 ||
+        cli_set_accepted_losses(s, NULL, spec, err) != 0)
         c.code = COPY_EXIT_USAGE;
     else if (!s->cron && s->dry_run &&
              !dc_json_put(spec, "backupRequest", json_string("first")))

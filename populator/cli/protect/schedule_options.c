@@ -7,6 +7,7 @@
 
 #include "base/err.h"
 #include "base/num.h"
+#include "cli/common/object_name.h"
 #include "runtime/schedule/schedule.h"
 
 const char *cli_get_schedule_name(const struct cli_settings *s)
@@ -25,6 +26,15 @@ int cli_check_cron(const struct cli_settings *s, struct dc_err *err)
     if (dc_schedule_parse(s->cron, &parsed, err) != 0)
         return dc_wrap(err, "--cron");
     return parsed.timed ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "--cron is empty");
+}
+
+struct cli_schedule_traits cli_get_schedule_traits(const struct cli_settings *s)
+{
+    return (struct cli_schedule_traits){
+        .has_bucket = s->url != NULL,
+        .is_encrypted = s->key_secret != NULL,
+        .has_only_claims = cli_get_namespace_argument(s->object) ||
+                           cli_strip_kind(s->object, DC_KUBE_PVC) != s->object};
 }
 
 static const char *const related_kinds[] = {"Services", "ServiceAccounts", "ConfigMaps",
@@ -93,10 +103,11 @@ int cli_check_related_kinds(const struct cli_settings *s, const struct cli_sched
         return -1;
     if (kinds & parse_option(&s->exclude))
         return dc_fail(err, DC_BAD_INPUT, 0, "--include contradicts --exclude");
+    if (!t->has_bucket && s->include.n + s->exclude.n > 0)
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s applies only to backups. Set --to",
+                       kinds ? "--include" : "--exclude");
     if (kinds == 0)
         return 0;
-    if (!t->has_bucket)
-        return dc_fail(err, DC_BAD_INPUT, 0, "--include applies only to backups. Set --to");
     if (kinds != parse_related_kinds("Schedule") && t->has_only_claims)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--include adds the objects that a workload uses, but %s selects "
@@ -108,22 +119,40 @@ int cli_check_related_kinds(const struct cli_settings *s, const struct cli_sched
     return 0;
 }
 
-bool cli_includes_related_kinds(const struct cli_settings *s, const json_t *export)
+static unsigned apply_options(const struct cli_settings *s, unsigned kinds)
 {
-    return (parse_option(&s->include) & ~get_included_kinds(export)) == 0;
+    return (kinds | parse_option(&s->include)) & ~parse_option(&s->exclude);
 }
 
-bool cli_set_related_kinds(const struct cli_settings *s, const json_t *stored, json_t *export)
+bool cli_has_related_kinds(const struct cli_settings *s, const json_t *export)
 {
-    const unsigned kinds =
-        (get_included_kinds(stored) | parse_option(&s->include)) & ~parse_option(&s->exclude);
-    json_t *spec = json_object_get(export, "spec");
+    return apply_options(s, get_included_kinds(export)) == get_included_kinds(export);
+}
 
-    if (kinds == 0 && dc_json_at(stored, "spec.include"))
-        return dc_json_put(spec, "include", json_null());
+/* An empty list is written too, because the controller fills in a missing one. */
+static bool set_kinds(json_t *export, unsigned kinds)
+{
+    json_t *spec = json_object_get(export, "spec");
+    bool ok = dc_json_put(spec, "include", json_array());
+
     for (size_t i = 0; i < DC_LEN(related_kinds); i++)
-        if ((kinds & (1u << i)) &&
-            !dc_json_append(spec, "include", json_string(related_kinds[i])))
-            return false;
-    return true;
+        if (kinds & (1u << i))
+            ok = ok && dc_json_append(spec, "include", json_string(related_kinds[i]));
+    return ok;
+}
+
+bool cli_init_related_kinds(const struct cli_settings *s, json_t *export)
+{
+    const struct cli_schedule_traits t = cli_get_schedule_traits(s);
+    const char *needed = t.has_only_claims ? ""
+                         : t.is_encrypted  ? "Services,ServiceAccounts,ConfigMaps,Secrets"
+                                           : "Services,ServiceAccounts,ConfigMaps";
+
+    return set_kinds(export, apply_options(s, parse_related_kinds(needed)));
+}
+
+bool cli_change_related_kinds(const struct cli_settings *s, const json_t *stored, json_t *patch)
+{
+    return cli_has_related_kinds(s, stored) ||
+           set_kinds(patch, apply_options(s, get_included_kinds(stored)));
 }

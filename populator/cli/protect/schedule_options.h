@@ -11,14 +11,21 @@ struct cli_schedule_traits {
 /* Returns the name for the scheduled WorkloadSnapshot and its VolumeExport. */
 const char *cli_get_schedule_name(const struct cli_settings *s);
 int cli_check_cron(const struct cli_settings *s, struct dc_err *err);
+/* Returns the traits of the new schedule that the command line describes. */
+struct cli_schedule_traits cli_get_schedule_traits(const struct cli_settings *s);
 /* Checks that --include and --exclude are valid for such a schedule. */
 int cli_check_related_kinds(const struct cli_settings *s, const struct cli_schedule_traits *t,
                             struct dc_err *err);
-/* Whether the VolumeExport already includes every kind of --include. */
-bool cli_includes_related_kinds(const struct cli_settings *s, const json_t *export);
+/* Whether the VolumeExport already includes every kind of --include, and none of --exclude. */
+bool cli_has_related_kinds(const struct cli_settings *s, const json_t *export);
 /*
- * Sets spec.include in `export`, which is a new VolumeExport if `stored` is NULL, and otherwise
- * a merge patch for `stored`. Kinds that the options do not mention stay. Returns false if out
- * of memory.
+ * Sets spec.include of a new VolumeExport to all that the pods need and its backups may
+ * contain, as modified by the options. Returns false if out of memory.
  */
-bool cli_set_related_kinds(const struct cli_settings *s, const json_t *stored, json_t *export);
+bool cli_init_related_kinds(const struct cli_settings *s, json_t *export);
+/*
+ * Sets spec.include in a merge patch for the VolumeExport `stored`, if the options change it.
+ * Returns false if out of memory.
+ */
+bool cli_change_related_kinds(const struct cli_settings *s, const json_t *stored,
+                              json_t *patch);
