@@ -208,17 +208,15 @@ static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
     }
 }
 
-static bool is_protected(const struct dc_runtime_config *config, const json_t *claim)
+static bool select_claim(const struct dc_runtime_config *config, const json_t *claim)
 {
-    const char *fields = dc_json_annotation(claim, DC_WR_ANNOTATION_MOVED);
-
     (void)config;
-    return fields && fields[0] && !dc_json_is_deleting(claim);
+    return dc_wr_is_protected(claim);
 }
 
 const struct dc_reconciler dc_wr_applied_manifest_reconciler = {
     .kind = DC_KUBE_PVC,
-    .selects = is_protected,
+    .selects = select_claim,
     .log_key = "claim",
     .state_size = sizeof(struct claim_state),
     .reconcile = reconcile_claim,

@@ -719,6 +719,7 @@ static const struct dc_reconciler *const reconcilers[] = {&restores,
                                                           &health,
                                                           &dc_wr_listing_reconciler,
                                                           &dc_wr_applied_manifest_reconciler,
+                                                          &dc_wr_protected_owners_reconciler,
                                                           &dc_wr_earlier_restore_reconciler,
                                                           &dc_wr_undo_snapshot_reconciler,
 

@@ -37,6 +37,13 @@ bool dc_wr_has_moved_field(const json_t *claim, const char *field)
     return fields && strstr(fields, field);
 }
 
+bool dc_wr_is_protected(const json_t *claim)
+{
+    const char *fields = dc_json_annotation(claim, DC_WR_ANNOTATION_MOVED);
+
+    return fields && fields[0] && !dc_json_is_deleting(claim);
+}
+
 bool dc_wr_was_swapped(const json_t *claim)
 {
     return dc_json_label(claim, DC_WR_LABEL_UID) ||

@@ -20,6 +20,8 @@ extern const char *const dc_wr_moved_fields[DC_WR_MOVED_FIELDS];
 bool dc_wr_are_moved_fields_equal(const json_t *a, const json_t *b);
 /* Whether the PVC's annotation lists the field. */
 bool dc_wr_has_moved_field(const json_t *claim, const char *field);
+/* Whether the annotation lists any field, and the PVC is not being deleted. */
+bool dc_wr_is_protected(const json_t *claim);
 /* Whether a move, restore or undo has created the PVC. */
 bool dc_wr_was_swapped(const json_t *claim);
 /*
@@ -34,3 +36,8 @@ const json_t *dc_wr_find_claim_template(const json_t *workload, const char *clai
 
 /* Removes the annotation once a manifest that matches the PVC has been applied. */
 extern const struct dc_reconciler dc_wr_applied_manifest_reconciler;
+
+/* --- protected_owners.c --- */
+
+/* Maintains DC_WR_ANNOTATION_PROTECTED_OWNERS. */
+extern const struct dc_reconciler dc_wr_protected_owners_reconciler;

@@ -10,6 +10,7 @@
 #include "base/num.h"
 #include "kube/object.h"
 #include "runtime/frame/cached_pod.h"
+#include "runtime/move_names.h"
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/kept_inventory.h"
@@ -62,9 +63,9 @@ static void keep_members(json_t *object, const char *const *keys)
 
 static void trim_namespace(json_t *ns)
 {
-    keep_members(
-        dc_json_at(ns, "metadata.annotations"),
-        (const char *const[]){DC_ANNOTATION_KEPT_VOLUMES, DC_ANNOTATION_KEPT_USAGE, NULL});
+    keep_members(dc_json_at(ns, "metadata.annotations"),
+                 (const char *const[]){DC_ANNOTATION_KEPT_VOLUMES, DC_ANNOTATION_KEPT_USAGE,
+                                       DC_WR_ANNOTATION_PROTECTED_OWNERS, NULL});
 }
 
 /* Trim Nodes instead of storing them as text, because placing a volume reads all of them. */

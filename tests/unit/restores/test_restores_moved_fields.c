@@ -122,6 +122,34 @@ static const struct scene_case only_an_applied_manifest_ends_the_protection[] = 
      "unprotected"},
 };
 
+static void reconcile_namespace(struct scene *s)
+{
+    dc_wr_protected_owners_reconciler.reconcile(s->view, scene_get(s, "n"), NULL, &s->out);
+    if (s->out.n_requests == 0)
+        return;
+    const char *list =
+        dc_json_annotation(s->out.requests[0].body, DC_WR_ANNOTATION_PROTECTED_OWNERS);
+
+    scene_add(s, true, "%s", list ? list : "removed");
+}
+
+#define OWNED(key, uid)                                                         \
+    key ".kind=PersistentVolumeClaim " key "@" DC_WR_ANNOTATION_MOVED "=x " key \
+        ".metadata.ownerReferences=[{'uid':'" uid "'}] "
+#define LISTED "n@" DC_WR_ANNOTATION_PROTECTED_OWNERS "='u1=data' "
+
+static const struct scene_case the_namespace_lists_the_owners_of_protected_pvcs[] = {
+    {"one owner", "", "u1=data"},
+    {"it is listed", LISTED, ""},
+    {"several PVCs and owners", OWNED("logs", "u1") OWNED("web", "u2"), "u1=data,u2=web"},
+    {"the protection has ended", LISTED "data@" DC_WR_ANNOTATION_MOVED "=null", "removed"},
+    {"the PVC was orphaned", LISTED "data.metadata.ownerReferences=null", "removed"},
+    {"the PVC is being deleted", "data" DELETING, ""},
+    {"a pod owns it", "data.metadata.ownerReferences.0.kind=Pod", ""},
+    {"it is in another namespace", "data.metadata.namespace=other", ""},
+    {"the namespace is being deleted", "n" DELETING, ""},
+};
+
 int main(void)
 {
     static const struct scene_table tables[] = {
@@ -136,6 +164,8 @@ int main(void)
                     "data.kind=PersistentVolumeClaim data.metadata.name=d-db-0 data.spec=" SPEC
                     "data.metadata.creationTimestamp=b db.kind=StatefulSet " MOVED(CLASS),
                     reconcile_claim),
+        SCENE_TABLE(the_namespace_lists_the_owners_of_protected_pvcs,
+                    "n.kind=Namespace " OWNED("data", "u1"), reconcile_namespace),
     };
 
     return scene_run_tables(tables, DC_LEN(tables));

@@ -118,7 +118,7 @@ spec:
   validationActions: [Deny]
 ---
 # A forced apply also recreates a StatefulSet, DataVolume or custom resource whose storage has changed, and the garbage
-# collector would then delete the PVCs that it owns.
+# collector would then delete the PVCs that it owns. The controller lists those owners in an annotation of the Namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -126,7 +126,6 @@ metadata:
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   failurePolicy: Ignore
-  paramKind: {apiVersion: v1, kind: PersistentVolumeClaim}
   matchConstraints:
     resourceRules:
       - {apiGroups: ["*"], apiVersions: ["*"], operations: [DELETE], resources: ["*"], scope: Namespaced}
@@ -141,23 +140,25 @@ spec:
         operations: [DELETE]
         resources: ["*"]
   matchConditions:
-    - name: owns-a-pvc-that-differs-from-its-manifest
+    - name: deletes-dependents
       expression: >-
-        params.metadata.?annotations[?"protection.decant.dev/moved"].orValue("") != "" &&
-        !has(params.metadata.deletionTimestamp) && !has(oldObject.metadata.deletionTimestamp) &&
-        params.metadata.?ownerReferences.orValue([]).exists(o, o.uid == oldObject.metadata.uid)
+        request.?options.?propagationPolicy.orValue("") != "Orphan" && !request.?options.?orphanDependents.orValue(false) &&
+        !has(oldObject.metadata.deletionTimestamp)
     - name: not-a-controller
       expression: >-
         !(request.userInfo.username in ["system:serviceaccount:decant-system:decant-controller",
         "system:serviceaccount:kube-system:generic-garbage-collector", "system:kube-controller-manager"])
+  variables:
+    - name: claims
+      expression: >-
+        namespaceObject.metadata.?annotations[?"populator.cdi.kubevirt.io/protected-owners"].orValue("").split(",")
+        .filter(item, item.startsWith(oldObject.metadata.uid + "=")).map(item, item.split("=")[1])
   validations:
-    - expression: >-
-        namespaceObject.status.phase == "Terminating" || request.?options.?propagationPolicy.orValue("") == "Orphan" ||
-        request.?options.?orphanDependents.orValue(false)
+    - expression: size(variables.claims) == 0 || namespaceObject.status.phase == "Terminating"
       messageExpression: >-
-        "this would delete PVC " + params.metadata.name + ", which has been moved or restored, and may differ from its " +
+        "this would delete PVC " + variables.claims[0] + ", which has been moved or restored, and may differ from its " +
         "manifest. To keep the PVC, delete with --cascade=orphan. To delete it on purpose, first run: kubectl annotate " +
-        "pvc " + params.metadata.name + " -n " + request.namespace + " protection.decant.dev/moved-"
+        "pvc " + variables.claims[0] + " -n " + request.namespace + " protection.decant.dev/moved-"
       message: this would delete a PVC that has been moved. To keep the PVC, delete with --cascade=orphan
       reason: Forbidden
 ---
@@ -168,8 +169,4 @@ metadata:
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   policyName: decant-moved-pvc-owners
-  # All PVCs in the namespace of the request.
-  paramRef:
-    selector: {}
-    parameterNotFoundAction: Allow
   validationActions: [Deny]

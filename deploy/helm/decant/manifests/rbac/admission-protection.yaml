@@ -457,9 +457,10 @@ spec:
         object.metadata.?finalizers == oldObject.metadata.?finalizers &&
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
         [variables.new, variables.old].all(annotations, annotations.all(key,
-        key in ["populator.cdi.kubevirt.io/kept-volumes", "populator.cdi.kubevirt.io/kept-usage"] ||
+        key in ["populator.cdi.kubevirt.io/kept-volumes", "populator.cdi.kubevirt.io/kept-usage",
+        "populator.cdi.kubevirt.io/protected-owners"] ||
         variables.new[?key] == variables.old[?key]))
-      message: decant-controller changes only the annotations of a Namespace that describe its kept PVs
+      message: decant-controller changes only the annotations of a Namespace that describe its kept PVs and protected PVCs
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
