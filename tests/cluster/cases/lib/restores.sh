@@ -30,3 +30,12 @@ allow_restores() # runs as the user $AS, if that is set
     kubectl create rolebinding decant-restores -n "$NS" --clusterrole=decant-restores \
         --serviceaccount=decant-system:decant-controller ${AS:+"--as=$AS"} >/dev/null
 }
+
+deletion_is_denied() # ARGUMENT...: for kubectl delete
+{
+    local said
+    said=$(kubectl delete -n "$NS" --dry-run=server "$@" 2>&1) && return 1
+    [[ $said == *'has been moved or restored'* ]]
+}
+
+unprotect_claims() { kubectl annotate pvc --all -n "$NS" protection.decant.dev/moved- >/dev/null; }
