@@ -30,6 +30,12 @@
 /* Interval between progress lines for a PVC whose phase and reason stay the same. */
 #define REPORT_MS 30000u
 
+/*
+ * A pod that cannot start may still be scheduled within this time, which gets its PVCs
+ * populated.
+ */
+#define SCHEDULING_MS 15000u
+
 #define RESTORE_COMMAND "kubectl decant restore %s --stop %s"
 
 struct creation {
@@ -507,6 +513,7 @@ struct progress {
     struct creation *creation;
     struct watched *all; /* One entry for each manifest of the backup. */
     uint64_t last_progress_ms;
+    uint64_t last_busy_ms; /* When a PVC was last seen that does not wait for a pod. */
 };
 
 /*
@@ -603,7 +610,10 @@ static enum cli_progress check_recovery(void *arg, struct dc_buf *state, struct 
         return CLI_FAILED;
     if (is_busy) {
         c->pods.troubled_ns = c->pods.quiet_ns = 0;
+        p->last_busy_ms = dc_clock_ms();
     } else if (pods == CLI_FAILED) {
+        if (open && dc_clock_ms() - p->last_busy_ms < DC_MIN(SCHEDULING_MS, patience_s * 1000))
+            return CLI_WAITS;
         report_pod_problems(c, open, err);
         return CLI_FAILED;
     } else if (pods == CLI_DONE && !open) {
@@ -631,7 +641,10 @@ static int await_recovery(struct creation *c, struct dc_err *err)
 {
     dc_autofree struct watched *all =
         calloc(json_array_size(c->objects->documents), sizeof *all);
-    struct progress p = {.creation = c, .all = all, .last_progress_ms = dc_clock_ms()};
+    struct progress p = {.creation = c,
+                         .all = all,
+                         .last_progress_ms = dc_clock_ms(),
+                         .last_busy_ms = dc_clock_ms()};
 
     if (!all)
         return dc_fail(err, DC_NO_MEMORY, 0, "PVCs");
