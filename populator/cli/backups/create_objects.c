@@ -41,6 +41,7 @@
 struct creation {
     const struct backups_settings *settings;
     const struct backups_objects *objects;
+    struct cli_settings cluster; /* The session's settings. */
     struct cli_session session;
     const char *ns;
     json_t *missing; /* The objects that still have to be created. */
@@ -688,8 +689,9 @@ static void print_result(struct creation *c)
 
 static int run_creation(struct creation *c, struct dc_err *err)
 {
-    const struct cli_settings *cluster = &c->settings->cluster;
+    struct cli_settings *cluster = &c->cluster;
 
+    cluster->command = "decant backups recover";
     if (cli_session_open(&c->session, cluster, err) != 0)
         return -1;
     c->ns = cluster->ns ? cluster->ns : c->session.config.ns;
@@ -718,6 +720,7 @@ enum copy_exit backups_create(const struct backups_settings *s,
     dc_autojson json_t *missing = json_array(), *items = json_array(), *earlier = json_array();
     struct creation c = {.settings = s,
                          .objects = objects,
+                         .cluster = s->cluster,
                          .missing = missing,
                          .items = items,
                          .recovered_earlier = earlier,

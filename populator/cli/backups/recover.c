@@ -9,6 +9,7 @@
 #include "base/num.h"
 #include "base/text/base64.h"
 #include "base/text/secret_text.h"
+#include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "catalogue/ancestry.h"
 #include "catalogue/choose_backup.h"
@@ -68,7 +69,8 @@ static void print_omissions(const char *text)
 {
     for (const char *at = text, *end; strncmp(at, "# ", 2) == 0 && (end = strchr(at, '\n'));
          at = end + 1)
-        if (strncmp(at, DC_MANIFESTS_CHECKSUM, strlen(DC_MANIFESTS_CHECKSUM)) != 0)
+        if (!dc_starts_with(at, DC_MANIFESTS_CHECKSUM) &&
+            !dc_starts_with(at, DC_MANIFESTS_LOSSES))
             copy_print_line(stderr, "decant backups recover: %.*s", (int)(end - at - 2),
                             at + 2);
 }

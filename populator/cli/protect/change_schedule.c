@@ -303,16 +303,23 @@ static bool moves_periods(const struct change *c)
            strcmp(c->options->time_zone, before ? before : "UTC") != 0;
 }
 
-/* decant backup is about to add a backup, which may push another one out. */
+/* Adds the backup that decant backup is about to take. It has the volumes of the latest one. */
+static bool add_next_backup(const struct change *c, json_t *export)
+{
+    json_t *backups = dc_json_at(export, "status.snapshots");
+    char name[DC_SCHEDULED_NAME_SIZE];
+
+    (void)json_object_del(json_array_get(backups, json_array_size(backups) - 1), "lastCopyOf");
+    (void)dc_scheduled_name(c->name, dc_clock_wall_ms() / 1000, name);
+    return !backups || json_array_append_new(backups, json_pack("{ss}", "name", name)) == 0;
+}
+
 static int confirm_expiring_backups(const struct change *c, json_t *patch, struct dc_err *err)
 {
     dc_autojson json_t *export = json_deep_copy(json_array_get(c->exports, 0));
-    char name[DC_SCHEDULED_NAME_SIZE];
+    const bool takes_backup = c->options->url && !c->options->cron;
 
-    (void)dc_scheduled_name(c->name, dc_clock_wall_ms() / 1000, name);
-    if (!export || (c->options->url && !c->options->cron &&
-                    !dc_json_append(dc_json_object_at(export, "status"), "snapshots",
-                                    json_pack("{ss}", "name", name))))
+    if (!export || (takes_backup && !add_next_backup(c, export)))
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
     return cli_confirm_retention(c->options, export, patch, err);
 }

@@ -375,9 +375,12 @@ bool cli_operation_join(struct cli_operation *p, bool *ret_failed, struct dc_err
             continue;
         p->joined = json_incref(operation);
         (void)snprintf(p->name, sizeof p->name, "%s", dc_name(operation));
-        cli_notify(&p->session, "joining %s %s, which the same command began at %s",
+        cli_notify(&p->session, "joining %s %s, which the same command began at %s%s",
                    dc_kube_resource(p->kind)->kind, p->name,
-                   dc_json_text_or_empty(operation, "metadata.creationTimestamp"));
+                   dc_json_text_or_empty(operation, "metadata.creationTimestamp"),
+                   p->kind == DC_KUBE_WORKLOADSNAPSHOT && !o->name
+                       ? ". For a new one, add --name"
+                       : "");
         (void)await_operation(p, operation, ret_failed, err);
         return true;
     }
