@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "chain/losses.h"
 #include "decant/cleanup.h"
 #include "export/digest_file.h"
 
@@ -38,12 +37,11 @@ int dc_disk_file_open(const char *path, const char *spill_dir, enum dc_export_fo
                       struct dc_disk_file *ret, struct dc_err *err)
 {
     const struct dc_tree_opener opener = {.spill_dir = spill_dir};
-    const bool prefers_image = content == DC_PUSH_IMAGE || content == DC_PUSH_SOLE_IMAGE;
     struct dc_disk_file f = {.format = format};
 
     if (dc_exported_init(&f.disk, err) != 0 ||
-        (prefers_image ? dc_export_disk_open_image
-                       : dc_export_disk_open)(path, &opener, watch, &f.disk.disk, err) != 0)
+        (content == DC_PUSH_IMAGE ? dc_export_disk_open_image : dc_export_disk_open)(
+            path, &opener, watch, &f.disk.disk, err) != 0)
         return -1;
     if (strcmp(path, ".") == 0) /* A sandboxed process sees its source as ".". */
         path = "the source";
@@ -56,9 +54,6 @@ int dc_disk_file_open(const char *path, const char *spill_dir, enum dc_export_fo
         (void)dc_fail(err, DC_PRECONDITION, 0, "%s is a directory of files, not a disk", path);
     else if (f.disk.disk.size == 0)
         (void)dc_fail(err, DC_CORRUPT, 0, "%s is empty", path);
-    else if (content == DC_PUSH_SOLE_IMAGE &&
-             dc_losses_judge(&(struct dc_copy_facts){.left_out = f.disk.disk.content.left_out}))
-        (void)dc_fail(err, DC_NOT_EMPTY, 0, "%s", f.disk.disk.content.left_out);
     if (err->kind != DC_OK) {
         dc_exported_close(&f.disk);
         return -1;

@@ -32,9 +32,7 @@ struct dc_push_progress {
 enum dc_push_content {
     DC_PUSH_DISK,
     DC_PUSH_IMAGE, /* A disk, ignoring any files next to disk.img. */
-    /* Like DC_PUSH_IMAGE, but fails with DC_NOT_EMPTY, which lists them, if there are any. */
-    DC_PUSH_SOLE_IMAGE,
-    DC_PUSH_TREE, /* A file tree, as a tar archive. */
+    DC_PUSH_TREE,  /* A file tree, as a tar archive. */
     DC_PUSH_ANY,
 };
 

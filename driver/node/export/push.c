@@ -13,8 +13,10 @@
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/text/buf.h"
+#include "chain/losses.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
+#include "export/disk.h"
 #include "location/source_kinds.h"
 #include "node/agent.h"
 #include "node/export/export.h"
@@ -91,6 +93,31 @@ static uint64_t get_rate_limit(void *arg)
     return dc_bandwidth_get_share(&p->agent->bandwidth, &p->bandwidth);
 }
 
+static bool is_reading_stopped(void *arg, struct dc_err *err)
+{
+    (void)err;
+    return is_stopped(arg);
+}
+
+/*
+ * Fails with DC_NOT_EMPTY, and lists the files, if there are any beside disk.img. The sandboxed
+ * push cannot do this, because it may not report errors of that kind.
+ */
+static int require_sole_image(struct push_run *p, const char *path, struct dc_err *err)
+{
+    const struct dc_export_cancel_hook watch = {.stopped = is_reading_stopped, .arg = p};
+    struct dc_export_disk disk;
+
+    if (dc_export_disk_open_image(path, &p->agent->tree_opener, &watch, &disk, err) != 0)
+        return -1;
+    const bool omits_files =
+        !disk.tree &&
+        dc_losses_judge(&(struct dc_copy_facts){.left_out = disk.content.left_out});
+
+    dc_export_disk_close(&disk);
+    return omits_files ? dc_fail(err, DC_NOT_EMPTY, 0, "%s", disk.content.left_out) : 0;
+}
+
 static int run_push(struct push_run *p, const struct dc_request *req, struct dc_err *err)
 {
     const Decant__V1alpha1__StartExportRequest *export = req->export;
@@ -128,8 +155,10 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
     spec.disk_name = spec.format == DC_EXPORT_RAW ? "disk.img" : "disk.qcow2";
     /* These formats can hold a disk, but not a directory tree. */
     if (image || spec.format == DC_EXPORT_QCOW2)
-        spec.content =
-            !chain && export->push->requires_all_files ? DC_PUSH_SOLE_IMAGE : DC_PUSH_IMAGE;
+        spec.content = DC_PUSH_IMAGE;
+    if (spec.content == DC_PUSH_IMAGE && !chain && export->push->requires_all_files &&
+        require_sole_image(p, spec.path, err) != 0)
+        return -1;
     if (!image)
         spec.lock = dc_export_lock_of(
             (chain ? export->chain->destination : export->push->destination)->bucket);

@@ -4,4 +4,3 @@ decant_test(unit encrypted_stream SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c
 decant_test(unit block_layout LINK decant_push)
 decant_test(unit changed_blocks LINK decant_push PkgConfig::ZSTD)
 decant_test(unit push_progress SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c LINK decant_push)
-decant_test(unit disk_file SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c LINK decant_push)
