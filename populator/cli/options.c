@@ -374,7 +374,7 @@ static const struct command {
      WORD(object, "PVC",
           .help = "PVC to copy, NAMESPACE/PVC, or volumesnapshot/NAME. To move a PVC under its "
                   "own name, use `decant move`."),
-     .options = {NEW_PVC, &source_ns, STARTING, &ns, CLUSTER}},
+     .options = {NEW_PVC, &source_ns, &accept_loss, STARTING, &ns, CLUSTER}},
     {"decant upload", "Populate a PVC from your computer.", cli_upload,
      WORD(file, "FILE",
           .help = "Disk image, block device, archive, directory or ordinary file; or - for "

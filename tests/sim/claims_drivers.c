@@ -5,9 +5,10 @@
 #include "base/num.h"
 #include "sim/claims_world.h"
 
-#define OF_DATA     "source: {kind: PersistentVolumeClaim, name: data}"
-#define OF_SNAPSHOT "source: {kind: VolumeSnapshot, name: golden}"
-#define STRICT      "sizeStep: 1Gi, pool: one, restoreSize: exact"
+#define OF_DATA "source: {kind: PersistentVolumeClaim, name: data}"
+#define OF_SNAPSHOT \
+    "source: {kind: VolumeSnapshot, name: golden}, acceptedLosses: [UntestedStorage]"
+#define STRICT "sizeStep: 1Gi, pool: one, restoreSize: exact"
 
 static const json_t *create_class(const char *name, bool expands, const char *parameters)
 {

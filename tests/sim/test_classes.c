@@ -10,6 +10,7 @@
 #include "claims/controller.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 #include "sim/claims_world.h"
 
 #define OF_DATA    "source: {kind: PersistentVolumeClaim, name: data}"
@@ -93,7 +94,7 @@ static void provision_in_the_users_namespace(void)
 
 static void restore_a_snapshot_in_the_users_namespace(void)
 {
-    create_class(SIM_DRIVER, "", TENANT_KEY);
+    create_class(SIM_DRIVER, DC_ANNOTATION_EXACT_RESTORES ": 'true'", TENANT_KEY);
     create_data("own");
     sim_create("{kind: VolumeSnapshot, metadata: {namespace: app, name: monday}, spec: "
                "{source: {persistentVolumeClaimName: data}}}");

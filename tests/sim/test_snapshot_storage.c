@@ -4,7 +4,7 @@
  * are not exact, independent copies (I23).
  *
  * A scenario is generated for each STORAGE.WRITER.OPERATION.INCIDENT. Its result must be exact
- * where the storage allows that, and must otherwise state its loss. Nothing may be left behind.
+ * where the storage allows that, and must otherwise be accepted and state its loss. Nothing may be left behind.
  */
 #include <stdio.h>
 
@@ -216,6 +216,12 @@ static void clone_snapshot(void)
     const json_t *claim = create_claim("copy", clone, READ_ONLY);
 
     cause_incident();
+    if (!is_snapshot_exact()) {
+        sim_await(is_waiting_for(claim, "CloneRefused"));
+        sim_patch(clone, "{spec: {acceptedLosses: [%s]}}",
+                  current.storage->indication ? current.storage->indication
+                                              : "MetadataNotPreserved");
+    }
     await_clone(claim, is_snapshot_exact());
 }
 
@@ -248,8 +254,10 @@ static void restore_in_place(const char *name)
 {
     const json_t *restore = sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
                                        ", name: %s}, spec: {snapshotName: monday, target: "
-                                       "{kind: PersistentVolumeClaim, name: data}}}",
-                                       name);
+                                       "{kind: PersistentVolumeClaim, name: data}, "
+                                       "replaceClaimUIDs: [%s], acceptedLosses: [%s]}}",
+                                       name, get_source() ? sim_uid(get_source()) : "",
+                                       is_snapshot_exact() ? "" : "MetadataNotPreserved");
 
     sim_await(dc_json_text_is(sim_latest(restore), "status.phase", "Succeeded"));
     sim_settle();

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "base/text/text_list.h"
+#include "runtime/cache_names.h"
 #include "runtime/read_lock_names.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
@@ -78,6 +80,36 @@ static void observe_storage_without_duplicates(struct dc_view *view,
         !dc_class_names_storage_after_claim(dc_class_of(view, s->source_volume));
 }
 
+/*
+ * Whether a user has written the Clone. Restores and exports report the loss themselves, and
+ * CDI's kinds and the cache copy disk images, which lose nothing.
+ */
+static bool is_users_clone(const struct dc_observation *s)
+{
+    const json_t *owner;
+    size_t i;
+
+    json_array_foreach (dc_json_at(s->source, "metadata.ownerReferences"), i, owner) {
+        const char *version = dc_json_text_or_empty(owner, "apiVersion");
+
+        if (strstr(version, DC_PROTECTION_GROUP "/") || strstr(version, "cdi.kubevirt.io/"))
+            return false;
+    }
+    return dc_json_text_is(s->claim, "spec.dataSourceRef.kind", "Clone") &&
+           !dc_json_label(s->claim, DC_LABEL_CACHE);
+}
+
+static void observe_snapshot_loss(const struct dc_storage_traits *t, struct dc_observation *s)
+{
+    struct dc_obs_origin *o = &s->observed.origin;
+    const char *loss = o->lossy ? "MetadataNotPreserved" : "UntestedStorage";
+
+    o->has_exact_view = dc_get_best_exactness(t, o->offers_view) == DC_EXACT;
+    if (o->snapshot && t->exact_restores != DC_EXACT && is_users_clone(s) &&
+        !dc_json_strings_contain(dc_json_at(s->source, "spec.acceptedLosses"), loss))
+        o->unaccepted_loss = loss;
+}
+
 void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
@@ -97,6 +129,7 @@ void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s)
                         &t, dc_get_source_state(view, s->source_volume) != DC_VIEW_SOURCE_GONE);
     o->becomes_view = o->offers_view && o->snapshot && s->observed.claim.read_only &&
                       dc_belongs_to_export(s->claim);
+    observe_snapshot_loss(&t, s);
     if (!o->snapshot && dc_volume_forbids_duplicates(view, s->source_volume))
         observe_storage_without_duplicates(view, &t, s);
     /* Only a proxy PVC in the source's namespace can be cloned without an alias PV. */

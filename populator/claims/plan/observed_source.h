@@ -132,7 +132,13 @@ struct dc_obs_origin {
     bool other_keys;
     /* Restoring a snapshot into a writable volume is known to lose file metadata. */
     bool lossy;
-    bool unrestorable; /* The driver is known not to restore the source's snapshots. */
+    /*
+     * The name of the loss that such a restore would cause, if the Clone has to accept it and
+     * does not. Otherwise NULL.
+     */
+    const char *unaccepted_loss;
+    bool has_exact_view; /* A copy avoids that loss, by reading a read-only view. */
+    bool unrestorable;   /* The driver is known not to restore the source's snapshots. */
     /*
      * To keep all file metadata, a copy should mount the snapshot in place (a read-only view).
      * That is possible because the snapshot's source volume still exists.

@@ -171,6 +171,24 @@ static bool choose_strategy(const struct dc_observed *o, struct dc_action *a)
     return false;
 }
 
+/* A Block volume gets only the contents of disk.img, which are always exact. */
+static bool refuse_lossy_clone(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_origin *s = &o->origin;
+
+    if (!s->unaccepted_loss || o->claim.block ||
+        (s->has_exact_view && a->strategy == DC_STRATEGY_COPY))
+        return false;
+    plan_report(
+        a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
+        "the storage %s file metadata such as owners or ACLs when it restores "
+        "VolumeSnapshot %s. To accept this: kubectl patch clone %s -n %s --type merge -p "
+        "'{\"spec\":{\"acceptedLosses\":[\"%s\"]}}'",
+        s->lossy ? "loses" : "is untested, and may lose", s->name, o->claim.source_name,
+        o->claim.ns, s->unaccepted_loss);
+    return plan_choose_action(a, DC_ACT_REST);
+}
+
 /*
  * Returns the minimum PVC size for a source of `bytes`. It is 0 where only the agent can check
  * the fit: from Filesystem to Block, and for an exact copy of files, which may shrink.
@@ -288,7 +306,7 @@ bool plan_clone(const struct dc_observed *o, struct dc_action *a)
     if (await_usable_source(o, a) || drop_outdated_objects(o, a) || reject_small_claim(o, a) ||
         plan_await_consumer(o, a))
         return true;
-    if (choose_strategy(o, a))
+    if (choose_strategy(o, a) || refuse_lossy_clone(o, a))
         return true;
     choose_bytes(o, a);
     if (await_idle_source(o, a))

@@ -4,6 +4,7 @@
 
 #include "base/num.h"
 #include "cli/commands.h"
+#include "cli/common/confirm.h"
 #include "cli/common/object_name.h"
 #include "cli/populate/populate.h"
 
@@ -91,6 +92,8 @@ static int run_clone(struct cli_population *p, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a clone needs another name than its source. To change the StorageClass "
                        "or size of the PVC itself, use `kubectl decant move`");
+    if (cli_set_accepted_losses(s, NULL, spec, err) != 0)
+        return -1;
     p->code = COPY_EXIT_OK;
     p->spec = spec;
     return plan_copy(p, ref, err) == 0 ? cli_populate(p, err) : -1;

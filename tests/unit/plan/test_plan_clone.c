@@ -629,6 +629,11 @@ static void at_lock_due(struct dc_observed *o)
     X(lossy_read_only, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.lossy = o->origin.offers_view = o->claim.read_only = true) \
     X(lossy_exact_clone, clone, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", o->origin.lossy = o->origin.by_volume = true) \
     X(lossy_snapshot, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = true) \
+    X(loss_refused, snapshot, REST, Failed, "CloneRefused", o->claim.block = o->origin.block = false; o->origin.unaccepted_loss = "UntestedStorage") \
+    X(loss_refused_with_csi, snapshot, REST, Failed, "CloneRefused", o->claim.block = o->origin.block = false; o->origin.unaccepted_loss = "x"; o->origin.lossy = o->origin.offers_view = o->origin.has_exact_view = true; o->origin.requested_strategy = DC_STRATEGY_CSI) \
+    X(loss_refused_with_copy, snapshot, REST, Failed, "CloneRefused", o->claim.block = o->origin.block = false; o->copy_source.class = "slow"; o->origin.unaccepted_loss = "x"; o->origin.lossy = o->origin.offers_view = true) \
+    X(loss_avoided_by_view, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->claim.block = o->origin.block = false; o->copy_source.class = "slow"; o->origin.unaccepted_loss = "x"; o->origin.lossy = o->origin.offers_view = o->origin.has_exact_view = true) \
+    X(loss_not_in_disk, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->claim.block = true; o->origin.block = false; o->copy_source.class = "slow"; o->origin.unaccepted_loss = "x") \
     X(lossy_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.lossy = true) \
     X(unrestorable_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.unrestorable = true) \
     X(view_of_used, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", USED; o->origin.lossy = o->origin.offers_view = true) \

@@ -410,6 +410,9 @@ static int populate_by_clone(struct class_test *p, const struct class_test_pvc *
     json_t *clone = json_pack("{s{s{ss ss}}}", "spec", "source", "kind", kind, "name",
                               class_test_make_name(p, origin, name));
 
+    /* Finding these losses is the purpose of the test. */
+    (void)dc_json_put(json_object_get(clone, "spec"), "acceptedLosses",
+                      json_pack("[ss]", "MetadataNotPreserved", "UntestedStorage"));
     if (class_test_create_object(p, DC_KUBE_CLONE, claim->role, clone, err) != 0 ||
         class_test_create_pvc(p, claim, err) != 0)
         return -1;

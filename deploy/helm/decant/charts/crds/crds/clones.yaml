@@ -88,6 +88,13 @@ spec:
                       description: >-
                         Number of populated volumes to keep ready for each cached volume. A new PVC with the
                         same StorageClass and size binds to one immediately. Default: 0.
+                acceptedLosses:
+                  type: array
+                  maxItems: 2
+                  items: {type: string, enum: [MetadataNotPreserved, UntestedStorage]}
+                  description: >-
+                    Clone a VolumeSnapshot of files although its storage loses their metadata, or has not been
+                    tested. Default: such a clone is refused.
                 exact:
                   type: boolean
                   description: >-
