@@ -240,8 +240,8 @@ bool dc_references_cdi_source(const json_t *claim);
 
 /*
  * Whether Decant provides the PVC's volume. It does if dataSourceRef is in Decant's API group
- * or has been translated to it, or if it needs an implicit source (restored_claim.h). It never does if
- * Velero's data mover supplies the PV.
+ * or has been translated to it, or if it needs an implicit source (restored_claim.h). It never
+ * does if Velero's data mover supplies the PV.
  */
 bool dc_is_our_claim(const json_t *claim);
 

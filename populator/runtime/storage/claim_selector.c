@@ -3,7 +3,6 @@
 #include "runtime/storage/claim_selector.h"
 
 #include "kube/resource.h"
-#include "runtime/names.h"
 
 bool dc_exclude_existing_volumes(json_t *claim)
 {
@@ -21,11 +20,6 @@ void dc_remove_own_selector(json_t *claim)
 
     if (json_object_del(labels, DC_LABEL_TEMPORARY) == 0 && json_object_size(labels) == 0)
         (void)json_object_del(json_object_get(claim, "spec"), "selector");
-}
-
-bool dc_has_own_selector(const json_t *claim)
-{
-    return json_object_get(dc_json_at(claim, "spec.selector.matchLabels"), DC_LABEL_TEMPORARY);
 }
 
 bool dc_claim_selects_volumes(const json_t *claim)

@@ -27,7 +27,7 @@ bool dc_is_restored_by_velero(const json_t *object);
 bool dc_is_supplied_by_data_mover(const json_t *claim);
 /*
  * Whether Decant must provide an empty volume, because the PVC has no data source and no
- * provisioner serves it: it uses a wrapper StorageClass (front class), or has Decant's selector.
+ * provisioner serves it: it uses a wrapper StorageClass (front class) or Decant's selector.
  */
 bool dc_needs_empty_volume(const json_t *claim);
 /*
