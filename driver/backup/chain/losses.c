@@ -86,15 +86,14 @@ static bool omits_files(const char *left_out)
 }
 
 /*
- * Sockets, and attributes that no restore could set, are omitted by design. `known` may have
- * the loss of metadata already, under either name.
+ * Sockets, and attributes that no restore could set, are omitted by design. On untested
+ * storage, the loss of metadata is already `known` under that name.
  */
 static unsigned judge_left_out(const char *left_out, unsigned known)
 {
     unsigned losses = omits_files(left_out) ? DC_LOSS_FILES_OMITTED : 0;
 
-    if (line_contains(left_out, DC_LEFT_OUT_METADATA) &&
-        !(known & (DC_LOSS_METADATA | DC_LOSS_UNTESTED_STORAGE)))
+    if (line_contains(left_out, DC_LEFT_OUT_METADATA) && !(known & DC_LOSS_UNTESTED_STORAGE))
         losses |= DC_LOSS_METADATA;
     return losses;
 }

@@ -33,7 +33,8 @@ static void describe_plan(struct scene *s, const struct dc_ws_plan *p)
         "unlabel", "name",  "provision",        "resume"};
     static const char *const marks[] = {"", "frozen", "thawed", "again", "without"};
     static const char *const words[] = {"rival", "less time", "file systems",      "solve",
-                                        "guest", "cause",     "hooks are running", "backup"};
+                                        "guest", "cause",     "hooks are running", "backup",
+                                        "Accept"};
 
     scene_add(s, p->phase != DC_WS_IN_PROGRESS || strcmp(p->reason, "InProgress") != 0, "%s/%s",
               dc_ws_phase_name(p->phase), p->reason);
@@ -76,7 +77,7 @@ static void plan_snapshot(struct scene *s)
                    .others = (unsigned)dc_json_int(s->objects, "others"), FLAG(has_finalizer),
                    FLAG(frozen), FLAG(frozen_by_this_process), FLAG(thawed), NUMBER(frozen_s),
                    .limit_s = 60, NUMBER(cut_s), FLAG(pre_indicated), FLAG(post_indicated),
-                   FLAG(are_required),
+                   FLAG(are_required), .advice = ". Accept",
                    .ran = {.pre = get_result(s, "pre"),
                            .post = get_result(s, "post"),
                            .pre_text = "cause",
@@ -154,7 +155,7 @@ static void every_freeze_ends_with_a_thaw(void **state)
         {"hooks are denied", "post=failed post_text=x pre=denied",
          "create mark=without HooksNotAllowed 'cause'"},
         {"required hooks are denied", READY "post=failed pre=denied are_required=true",
-         "Failed/LossNotAccepted mark=without HooksNotAllowed 'cause'"},
+         "Failed/LossNotAccepted mark=without HooksNotAllowed 'cause' 'Accept'"},
         {"the thaw fails", "post=failed post_text=x",
          "thaw PostHookFailed 'hooks are running'"},
         {"the thaw is retried", "post=running post_text=x", "thaw 'hooks are running'"},
