@@ -17,6 +17,7 @@
 #include "kube/object.h"
 #include "runtime/move_names.h"
 #include "runtime/progress_state.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 #include "shared/volumes/snapshot_losses.h"
 #include "workloads/readiness.h"
 #include "workloads/workload.h"
@@ -139,6 +140,21 @@ void cli_report_losses(const struct cli_session *s, const char *name, const json
                    s->kubectl_options);
 }
 
+/* Reports a snapshot that has succeeded, but lacks some of what was asked for. */
+static bool report_if_deficient(const struct cli_operation *p, const json_t *snapshot)
+{
+    const unsigned losses = cli_get_snapshot_losses(snapshot);
+    const char *missing = dc_snapshot_missing_claim(snapshot);
+
+    if (missing)
+        cli_notify(&p->session,
+                   "%s is stored, but it lacks PVC %s; see its status.excludedVolumes", p->name,
+                   missing);
+    if (losses != 0)
+        cli_report_losses(&p->session, p->name, snapshot, losses);
+    return missing || losses != 0;
+}
+
 /* Shows the progress of a restore's copies, if any has begun. */
 static void describe_restore(struct cli_session *s, const json_t *restore,
                              const json_t *condition, struct dc_buf *state)
@@ -195,12 +211,8 @@ static enum cli_progress follow_workload(struct cli_operation *p, const json_t *
     }
     if (print_object(p, object, result, err) != 0 || !p->has_succeeded)
         return CLI_FAILED;
-    const unsigned losses = cli_get_snapshot_losses(object);
-
-    if (losses == 0 || p->kind != DC_KUBE_WORKLOADSNAPSHOT)
-        return progress;
-    cli_report_losses(&p->session, p->name, object, losses);
-    return CLI_FAILED;
+    return p->kind == DC_KUBE_WORKLOADSNAPSHOT && report_if_deficient(p, object) ? CLI_FAILED
+                                                                                 : progress;
 }
 
 static void announce_changes(struct cli_operation *p, const json_t *object)
