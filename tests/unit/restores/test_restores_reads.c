@@ -160,6 +160,18 @@ static void answer_reads(struct scene *s, bool shows_kinds)
     dc_outcome_done(&s->out);
 }
 
+static void check_lists_are_released(struct dc_wr_related *related)
+{
+    dc_autojson json_t *services = json_incref(related->services);
+    dc_autojson json_t *policies = json_incref(related->network_policies);
+    const size_t n_services = services ? services->refcount : 0;
+    const size_t n_policies = policies ? policies->refcount : 0;
+
+    dc_wr_related_done(related);
+    assert_true(!services || services->refcount == n_services - 1);
+    assert_true(!policies || policies->refcount == n_policies - 1);
+}
+
 /* Shows the reads of one round, which the scene's key `round` selects. */
 static void list_reads(struct scene *s)
 {
@@ -189,6 +201,7 @@ static void list_reads(struct scene *s)
     scene_add(s, related.network_policies, "found=policies");
     json_array_foreach (related.missing_references, i, reference)
         scene_add(s, true, "missing=%s", dc_json_str(reference, "name"));
+    check_lists_are_released(&related);
 }
 
 #define ALWAYS      "workloadrestores persistentvolumeclaims pods populations "
