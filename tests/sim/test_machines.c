@@ -115,7 +115,8 @@ static void prepare_snapshot(const char *class)
 
     const json_t *snapshot =
         sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS ", name: monday}, "
-                   "spec: {source: {apiGroup: kubevirt.io, kind: VirtualMachine, name: vm}}}");
+                   "spec: {source: {apiGroup: kubevirt.io, kind: VirtualMachine, name: vm}, "
+                   "acceptedLosses: [UntestedStorage]}}");
     sim_await(dc_json_has_condition(sim_latest(snapshot), "Ready"));
     sim_set_content(sim_get(DC_KUBE_PVC, NS, "root"), "later");
     sim_settle();

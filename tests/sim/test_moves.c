@@ -16,9 +16,10 @@
 #include "sim/neighbours/neighbours.h"
 #include "snapshots/controller.h"
 
-#define NS     "app"
-#define CLAIM  "data-db-0"
-#define TARGET "target: {kind: StatefulSet, name: db}, targetReadinessPolicy: StopTarget"
+#define NS       "app"
+#define CLAIM    "data-db-0"
+#define UNTESTED "acceptedLosses: [UntestedStorage]"
+#define TARGET   "target: {kind: StatefulSet, name: db}, targetReadinessPolicy: StopTarget"
 
 static const struct route {
     const char *class, *mode, *spec;
@@ -415,9 +416,9 @@ static void restore_a_snapshot_from_before_the_move(void)
 
     prepare_route(&shrink);
     const char *taken = world.last_write;
-    const json_t *snapshot =
-        sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS
-                   ", name: before}, spec: {source: {kind: StatefulSet, name: db}}}");
+    const json_t *snapshot = sim_create(
+        "{kind: WorkloadSnapshot, metadata: {namespace: " NS
+        ", name: before}, spec: {source: {kind: StatefulSet, name: db}, " UNTESTED "}}");
     sim_await(dc_json_has_condition(sim_latest(snapshot), "Ready"));
     start(shrink.spec);
     await_end("Complete", "");
@@ -460,9 +461,9 @@ static void run_each_manifest_once(void)
 {
     prepare(0);
     const char *taken = world.last_write, *restore = "snapshotName: before";
-    const json_t *snapshot =
-        sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS
-                   ", name: before}, spec: {source: {kind: StatefulSet, name: db}}}");
+    const json_t *snapshot = sim_create(
+        "{kind: WorkloadSnapshot, metadata: {namespace: " NS
+        ", name: before}, spec: {source: {kind: StatefulSet, name: db}, " UNTESTED "}}");
     sim_await(dc_json_has_condition(sim_latest(snapshot), "Ready"));
     reapply(restore);
     await_rollback(taken);
@@ -501,9 +502,9 @@ static void report_the_deleted_class_of_a_snapshot(void)
     create_pool("other");
     prepare_route(&leave);
     const char *taken = world.last_write;
-    const json_t *snapshot =
-        sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS
-                   ", name: before}, spec: {source: {kind: StatefulSet, name: db}}}");
+    const json_t *snapshot = sim_create(
+        "{kind: WorkloadSnapshot, metadata: {namespace: " NS
+        ", name: before}, spec: {source: {kind: StatefulSet, name: db}, " UNTESTED "}}");
     sim_await(dc_json_has_condition(sim_latest(snapshot), "Ready"));
     start(leave.spec);
     await_end("Complete", "");

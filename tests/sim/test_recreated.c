@@ -70,6 +70,7 @@ static void a_restore_runs_only_under_a_new_name(void)
 
     await_refusal(sim_create_json(saved));
     sim_put(saved, "metadata.name", json_string("again"));
+    sim_put(saved, "spec.replaceClaimUIDs", json_pack("[s]", sim_uid(get_claim())));
     await_phase(sim_create_json(saved), "Succeeded");
     assert_string_equal(sim_content(get_claim()), "monday");
 }

@@ -24,6 +24,7 @@ struct reader {
     json_t *variables;
     json_t *made;         /* An array of the values to free at the end. */
     const json_t *parent; /* The object of the latest field selection, for has(). */
+    bool is_optional;     /* The latest operand ended with .? or [?. */
     bool skipping;        /* Parse without evaluating. */
 };
 
@@ -284,6 +285,17 @@ static const json_t *read_unless(struct reader *r, bool skip,
     return value;
 }
 
+/* A macro ranges over the keys of a map. */
+static const json_t *list_items(struct reader *r, const json_t *range)
+{
+    json_t *keys = hold_value(r, json_array()), *value;
+    const char *key;
+
+    json_object_foreach ((json_t *)range, key, value)
+        json_array_append_new(keys, json_string(key));
+    return json_is_object(range) ? keys : range;
+}
+
 /*
  * For filter(), exists() and all(). Parses the predicate once for each item, and once more to
  * skip it.
@@ -335,6 +347,8 @@ static const json_t *read_primary(struct reader *r)
 
     if (accept_token(r, "["))
         return read_list(r, "]");
+    if (accept_token(r, "{}"))
+        return hold_value(r, json_object());
     if (accept_token(r, "("))
         return json_array_get(read_list(r, ")"), 0);
     if (r->at[0] == '\'' || r->at[0] == '"')
@@ -359,14 +373,19 @@ static const json_t *read_member(struct reader *r)
     const json_t *value = read_primary(r);
     char name[NAME_SIZE];
 
-    for (;;) {
-        if (accept_token(r, "[?") || accept_token(r, "[")) {
+    for (bool was_optional = false;;) {
+        const bool is_optional_key = accept_token(r, "[?");
+
+        if (is_optional_key || accept_token(r, "[")) {
             const char *key = json_string_value(json_array_get(read_list(r, "]"), 0));
 
             value = key ? json_object_get(value, key) : NULL;
+            was_optional = is_optional_key;
             continue;
         }
-        if (!accept_token(r, ".?") && !accept_token(r, "."))
+        r->is_optional = was_optional;
+        was_optional = accept_token(r, ".?");
+        if (!was_optional && !accept_token(r, "."))
             return value;
         read_name(r, name);
         r->parent = value;
@@ -374,7 +393,7 @@ static const json_t *read_member(struct reader *r)
             value =
                 json_object_get(value, is_named(name, "__namespace__") ? "namespace" : name);
         else if (is_named(name, "filter") || is_named(name, "exists") || is_named(name, "all"))
-            value = read_macro(r, name, value);
+            value = read_macro(r, name, list_items(r, value));
         else
             value = call_function(r, name, value, read_list(r, ")"));
     }
@@ -422,7 +441,11 @@ static const json_t *read_relation(struct reader *r)
         i++;
     if (i == DC_LEN(operators))
         return a;
+    const bool is_optional = r->is_optional;
     const json_t *b = read_sum(r);
+
+    if (is_optional && r->is_optional && (!a || !b))
+        return json_boolean((a == b) == (i == 0));
     int order = compare_numbers(a, b);
     bool equal = json_equal(a, b);
     const bool results[] = {equal,      !equal, order <= 0, order >= 0, order<0, order> 0,
