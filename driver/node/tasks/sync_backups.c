@@ -572,7 +572,8 @@ int dc_serve_sync_backups(struct dc_push_object *o, const void *request, void *r
     s.keeping.now_s = dc_store_now(o->store);
     if (may_lack_verdicts(&s))
         s.keeping.rules = (struct dc_retention){0};
-    if (apply_retention(&s, err) != 0 || (s.req->deletes && delete_outdated(&s, err) != 0))
+    const bool deletes = s.req->deletes || s.req->deletes_with_any_agent;
+    if (apply_retention(&s, err) != 0 || (deletes && delete_outdated(&s, err) != 0))
         return -1;
     if (describe_all(&s, err) != 0)
         return -1;
