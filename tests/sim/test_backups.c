@@ -389,6 +389,7 @@ static void an_unknown_time_zone_deletes_nothing(void)
     assert_true(count_backups(world.export) == 3 &&
                 sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS) == 4);
     sim_patch(world.schedule, "{spec: {timeZone: UTC, suspend: true}}");
+    confirm_deletion(world.export);
     sim_await(count_backups(world.export) == 2 && sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS) == 3);
 }
 

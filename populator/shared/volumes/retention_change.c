@@ -15,7 +15,8 @@
 
 json_t *dc_describe_retention(const json_t *spec, const json_t *status)
 {
-    return json_pack("{s{sO* sO* sO* sO*}}", "spec", "snapshotsToKeep",
+    return json_pack("{s{sO* sO* sO* sO* sO*}}", "spec", "timeZone",
+                     json_object_get(status, "timeZone"), "snapshotsToKeep",
                      json_object_get(spec, "snapshotsToKeep"), "retention",
                      json_object_get(spec, "retention"), "lastCopyTTLSeconds",
                      json_object_get(spec, "lastCopyTTLSeconds"), "adoptFrom",
@@ -33,13 +34,17 @@ bool dc_is_retention_tightened(const json_t *before, const json_t *rules)
 {
     const struct dc_retention was = dc_schedule_retention(before, NULL),
                               is = dc_schedule_retention(rules, NULL);
+    /* In another time zone, other backups are the first of their period. */
+    const bool has_same_zone =
+        dc_json_text_is(rules, "spec.timeZone", dc_json_text_or_empty(before, "spec.timeZone"));
     const json_t *owner;
     size_t i;
 
     if (!dc_retention_has_rule(&is))
         return false;
     for (size_t period = 0; period < DC_PERIODS; period++)
-        if (is.periods[period] < was.periods[period])
+        if (is.periods[period] < was.periods[period] ||
+            (was.periods[period] > 0 && !has_same_zone))
             return true;
     json_array_foreach (dc_json_at(rules, "spec.adoptFrom"), i, owner)
         if (!dc_json_strings_contain(dc_json_at(before, "spec.adoptFrom"),
