@@ -71,5 +71,11 @@ give_key() { kubectl create secret generic backup-key -n "$NS" --from-file=key="
 
 back_up() { timeout 300 "$REPO/build/bin/decant" backup db -n "$NS" -w -o json | jq -r .name; } # prints its name
 change_export() { kubectl patch volumeexport db -n "$NS" --type=merge -p "{\"spec\": $1}" >/dev/null; }
+confirm_deletion() # EXPORT: waits until it announces a deletion, and confirms it
+{
+    eventually 300 field_is "volumeexport/$1" .status.pendingDeletion.confirmation '?*'
+    kubectl annotate volumeexport "$1" -n "$NS" --overwrite \
+        "protection.decant.dev/confirm-deletion=$(field "volumeexport/$1" .status.pendingDeletion.confirmation)" >/dev/null
+}
 condition_is() { field_is volumeexport/db ".status.conditions[?(@.type==\"$1\")].reason" "$2"; } # TYPE REASON
 backup_has() { field_is volumeexport/db ".status.snapshots[?(@.name==\"$1\")].$2" "$3"; } # NAME FIELD PATTERN
