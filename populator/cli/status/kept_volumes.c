@@ -167,15 +167,25 @@ static const json_t *find_undo_snapshot(const json_t *snapshots, const json_t *r
 
 static json_t *describe_for_user(const json_t *record, const json_t *snapshots)
 {
+    const bool may_be_used =
+        dc_json_text_is(record, "reason", dc_kept_reasons[DC_KEPT_MAYBE_USED].name);
     const json_t *undo =
-        is_kept_for_undo(record) ? find_undo_snapshot(snapshots, record) : NULL;
+        is_kept_for_undo(record) || may_be_used ? find_undo_snapshot(snapshots, record) : NULL;
 
     if (!undo)
         return describe_record(record, "To free it, ask an administrator to run", LIST_ALL);
-    dc_autofree char *command = dc_asprintf("kubectl delete workloadsnapshot %s -n %s",
-                                            dc_name(undo), dc_namespace(undo));
+    /* After a restore of etcd, the agents know of an undo that the cluster has forgotten. */
+    dc_autofree char *command =
+        may_be_used ? dc_asprintf("kubectl decant undo %s --stop -n %s",
+                                  dc_json_text_or_empty(undo, "spec.undo.restoreName"),
+                                  dc_namespace(undo))
+                    : dc_asprintf("kubectl delete workloadsnapshot %s -n %s", dc_name(undo),
+                                  dc_namespace(undo));
 
-    return describe_record(record, "To free its PVs, which makes that undo impossible, run",
+    return describe_record(record,
+                           may_be_used
+                               ? "To put it back into use, run"
+                               : "To free its PVs, which makes that undo impossible, run",
                            command);
 }
 
