@@ -216,8 +216,10 @@ remove_snapshots()
 {
     local ours=protection.decant.dev kinds count file namespace kind name
     has_found "workloadsnapshots.$ours" || return 0
-    kinds=workloadsnapshots.$ours,workloadrestores.$ours
-    ! has_found "volumeexports.$ours" || kinds+=,volumeexports.$ours
+    kinds=workloadsnapshots.$ours
+    for kind in {workloadrestores,volumeexports}.$ours; do
+        ! has_found "$kind" || kinds+=,$kind
+    done
     kubectl get "$kinds" -A -o json >"$WORK/snapshots"
     count=$(jq '.items | length' "$WORK/snapshots")
     ((count > 0)) || return 0
