@@ -76,7 +76,8 @@ spec:
         !has(oldObject.spec.claimRef) && has(oldObject.metadata.annotations) &&
         "populator.cdi.kubevirt.io/populated-from" in oldObject.metadata.annotations ||
         has(oldObject.spec.claimRef) && object.spec.?claimRef.?namespace.orValue("") == oldObject.spec.claimRef.namespace &&
-        (has(oldObject.metadata.annotations) && "populator.cdi.kubevirt.io/undo-snapshot-uid" in oldObject.metadata.annotations ||
+        (has(oldObject.metadata.annotations) && ("populator.cdi.kubevirt.io/undo-snapshot-uid" in oldObject.metadata.annotations ||
+        "populator.cdi.kubevirt.io/given-up" in oldObject.metadata.annotations) ||
         authorizer.group("apps").resource("statefulsets").namespace(oldObject.spec.claimRef.namespace).check("patch").allowed())
       message: decant-controller changes no static PersistentVolume without CSI that a hidden claim does not have
       reason: Forbidden

@@ -26,12 +26,6 @@ struct replaced_state {
     char key[DC_REUSE_KEY_SIZE];
 };
 
-static const char *describe_claim(const json_t *volume, char ret[DC_CLAIM_TEXT_SIZE])
-{
-    return dc_claim_text(dc_json_text_or_empty(volume, "spec.claimRef.namespace"),
-                         dc_json_text_or_empty(volume, "spec.claimRef.name"), ret);
-}
-
 /* Returns how the PV was given up, or NULL. One without an undo snapshot was never wanted. */
 static const char *get_given_up(const json_t *volume)
 {
@@ -50,7 +44,7 @@ static void index_by_first_claim(const json_t *volume, struct dc_keys *ret)
     char claim[DC_CLAIM_TEXT_SIZE];
 
     if (!dc_json_annotation(volume, DC_ANNOTATION_POPULATED_FROM))
-        dc_keys_add(ret, NULL, kept_for ? kept_for : describe_claim(volume, claim));
+        dc_keys_add(ret, NULL, kept_for ? kept_for : dc_format_claim_ref(volume, claim));
 }
 
 /* If a directory is named after its PVC, a recreated PVC gets the old PV's directory (I18). */
@@ -190,8 +184,8 @@ static void reconcile_volume(struct dc_view *v, const json_t *volume, void *stat
 
     if (!dc_json_text_is(volume, "status.phase", "Released")) {
         /* The temporary PVC of a reader has another name. */
-        s->was_watched |=
-            dc_annotation_equals(volume, DC_ANNOTATION_KEPT_FOR, describe_claim(volume, claim));
+        s->was_watched |= dc_annotation_equals(volume, DC_ANNOTATION_KEPT_FOR,
+                                               dc_format_claim_ref(volume, claim));
         return;
     }
     if (s->was_watched && !is_given_up)

@@ -9,6 +9,7 @@
 #include "claims/history/handover_queries.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/kept_volume.h"
+#include "runtime/storage/private_storage.h"
 
 #define CALL_MS  5000u
 #define RETRY_MS 10000u
@@ -16,6 +17,7 @@
 struct reuse_state {
     size_t calls; /* Each call goes to the next agent. */
     uint64_t retry_ms;
+    bool is_stored;
 };
 
 static unsigned long count_reuses(const json_t *volume)
@@ -57,8 +59,7 @@ static void record_reuse(struct dc_view *view, const json_t *volume, struct reus
         return;
     }
     (void)snprintf(uid, sizeof uid, "%s", dc_uid(volume));
-    (void)dc_claim_text(dc_json_text_or_empty(volume, "spec.claimRef.namespace"),
-                        dc_json_text_or_empty(volume, "spec.claimRef.name"), claim);
+    (void)dc_format_claim_ref(volume, claim);
     handover.key = dc_format_reuse_key(volume, key);
     handover.volume_uid = uid;
     handover.claim = claim;
@@ -77,7 +78,8 @@ static void reconcile_volume(struct dc_view *view, const json_t *volume, void *s
     const struct dc_agent_answer *answer = dc_agent_answer(view);
     struct reuse_state *s = state;
 
-    if (answer && answer->reply)
+    s->is_stored |= answer && answer->reply;
+    if (s->is_stored)
         finish_reuse(volume, out);
     else if (view->now_ms < s->retry_ms)
         dc_wake_in(out, s->retry_ms - view->now_ms);
@@ -85,10 +87,16 @@ static void reconcile_volume(struct dc_view *view, const json_t *volume, void *s
         record_reuse(view, volume, s, out);
 }
 
-/* An undo reserves the PV before it creates the PVC, so the record is under way by then. */
+/*
+ * An undo reserves the PV before it creates the PVC, so the record is under way by then. Nothing
+ * deletes the storage of a static PV without CSI, and the controller may not patch such a PV.
+ */
 static bool select_volume(const struct dc_runtime_config *config, const json_t *volume)
 {
-    return !config->release && dc_json_annotation(volume, DC_WR_ANNOTATION_REPLACED) &&
+    return !config->release &&
+           (dc_json_at(volume, "spec.csi") ||
+            dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY)) &&
+           dc_json_annotation(volume, DC_WR_ANNOTATION_REPLACED) &&
            !dc_annotation_equals(volume, DC_WR_ANNOTATION_REPLACED,
                                  dc_json_text_or_empty(volume, "spec.claimRef.uid"));
 }

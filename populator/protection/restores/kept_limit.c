@@ -172,7 +172,7 @@ static const json_t *list_uncharged(const struct dc_wr_observation *s)
     return dc_view_hold(s->view, claims);
 }
 
-static bool fits_quota(struct dc_wr_observation *s, const json_t *quotas, const json_t *claim)
+static void check_quota(struct dc_wr_observation *s, const json_t *quotas, const json_t *claim)
 {
     dc_autojson json_t *planned = json_array();
     struct dc_quota_excess excess;
@@ -180,39 +180,37 @@ static bool fits_quota(struct dc_wr_observation *s, const json_t *quotas, const 
     add_new_volumes(s, s->restore, planned);
     const struct dc_storage_usage usage = {s->related->claims, planned, list_uncharged(s)};
 
-    if (!dc_find_quota_excess(quotas, claim, &usage, &excess))
-        return true;
-    refuse(s, excess.text, select_charged(s, is_in_class, excess.class));
-    return false;
+    if (dc_find_quota_excess(quotas, claim, &usage, &excess))
+        refuse(s, excess.text, select_charged(s, is_in_class, excess.class));
 }
 
 /* --- The default limit --- */
 
-static bool fits_default_limit(struct dc_wr_observation *s, const char *claim)
+static void check_default_limit(struct dc_wr_observation *s, const char *claim)
 {
     char text[DC_CLAIM_TEXT_SIZE], cause[DC_WS_TEXT_SIZE];
     const json_t *kept =
         select_charged(s, is_kept_for, dc_claim_text(dc_namespace(s->restore), claim, text));
 
     if (json_array_size(kept) < DC_WR_KEPT_PER_PVC)
-        return true;
+        return;
     (void)snprintf(
         cause, sizeof cause,
         "PVC %s already has %zu kept PVs, and the limit without a ResourceQuota is %d", claim,
         json_array_size(kept), DC_WR_KEPT_PER_PVC);
     refuse(s, cause, kept);
-    return false;
 }
 
-static bool fits_volume(struct dc_wr_observation *s, size_t i, bool has_size_limit)
+static void check_volume(struct dc_wr_observation *s, size_t i, bool has_size_limit)
 {
     const json_t *quotas =
         dc_view_in_namespace(s->view, DC_KUBE_RESOURCEQUOTA, dc_namespace(s->restore));
     const json_t *claim = json_object_get(s->objects[i].volume, "claim");
 
     if (dc_is_limited_by_quota(quotas, claim))
-        return fits_quota(s, quotas, claim);
-    return has_size_limit || fits_default_limit(s, s->volumes[i].name);
+        check_quota(s, quotas, claim);
+    else if (!has_size_limit)
+        check_default_limit(s, s->volumes[i].name);
 }
 
 void dc_wr_check_kept_limit(struct dc_wr_observation *s)
@@ -221,8 +219,8 @@ void dc_wr_check_kept_limit(struct dc_wr_observation *s)
     const bool has_size_limit =
         own_limit || s->view->config->kept_bytes_max != DC_KEPT_BYTES_UNSET;
 
-    for (size_t i = 0; i < s->observed.n_volumes; i++)
-        if (adds_volume(s, i) && !fits_volume(s, i, has_size_limit))
-            return;
     check_size(s, own_limit);
+    for (size_t i = 0; i < s->observed.n_volumes; i++)
+        if (adds_volume(s, i))
+            check_volume(s, i, has_size_limit);
 }

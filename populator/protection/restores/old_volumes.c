@@ -56,12 +56,6 @@ bool dc_wr_has_own_retain_policy(const json_t *volume)
 
 /* --- Retaining a PV --- */
 
-static const char *describe_claim(const json_t *volume, char ret[DC_CLAIM_TEXT_SIZE])
-{
-    return dc_claim_text(dc_json_text_or_empty(volume, "spec.claimRef.namespace"),
-                         dc_json_text_or_empty(volume, "spec.claimRef.name"), ret);
-}
-
 static void keep_volume(struct dc_outcome *out, const json_t *volume, const json_t *claim,
                         enum dc_kept_reason reason, const json_t *undo)
 {
@@ -73,7 +67,8 @@ static void keep_volume(struct dc_outcome *out, const json_t *volume, const json
     if (!dc_json_at(volume, "metadata.annotations"))
         dc_kube_patch_add(&patch, json_object(), "metadata", "annotations");
     dc_patch_annotation(&patch, volume, DC_ANNOTATION_KEPT, dc_kept_reasons[reason].name);
-    dc_patch_annotation(&patch, volume, DC_ANNOTATION_KEPT_FOR, describe_claim(volume, owner));
+    dc_patch_annotation(&patch, volume, DC_ANNOTATION_KEPT_FOR,
+                        dc_format_claim_ref(volume, owner));
     dc_patch_annotation(&patch, volume, DC_WR_ANNOTATION_REPLACED, dc_uid(claim));
     dc_patch_annotation(&patch, volume, DC_WR_ANNOTATION_UNDO,
                         dc_json_str(undo, "metadata.uid"));
@@ -170,7 +165,7 @@ static bool select_abandoned(const struct dc_runtime_config *config, const json_
            dc_volume_is_retained(volume) && strncmp(name, prefix, strlen(prefix)) == 0 &&
            strspn(name + strlen(prefix), "0123456789abcdef-") > UID_LENGTH &&
            dc_annotation_equals(volume, DC_ANNOTATION_POPULATED_FROM,
-                                describe_claim(volume, claim)) &&
+                                dc_format_claim_ref(volume, claim)) &&
            !dc_json_annotation(volume, DC_ANNOTATION_KEPT);
 }
 
@@ -188,7 +183,7 @@ static void reconcile_abandoned(struct dc_view *v, const json_t *volume, void *s
         if (dc_json_at(restore, "metadata.finalizers") &&
             strstr(dc_json_text_or_empty(ref, "name"), dc_uid(restore)))
             return;
-    dc_keep_volume(out, volume, DC_KEPT_MAYBE_SHARED, describe_claim(volume, claim));
+    dc_keep_volume(out, volume, DC_KEPT_MAYBE_SHARED, dc_format_claim_ref(volume, claim));
 }
 
 const struct dc_reconciler dc_wr_abandoned_volume_reconciler = {

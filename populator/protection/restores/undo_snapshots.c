@@ -202,26 +202,29 @@ static void read_crds(struct dc_outcome *out)
     }
 }
 
-static bool has_read_crds(const struct dc_view *v)
+enum crd_state { CRDS_UNKNOWN, CRDS_STAY, CRDS_GO };
+
+static enum crd_state judge_crds(const struct dc_view *v)
 {
-    for (size_t i = 0; i < v->n_answers; i++)
-        if (v->answers[i].answer != DC_KUBE_DONE && v->answers[i].answer != DC_KUBE_NOT_FOUND)
-            return false;
-    return v->step == READING_CRDS;
+    enum crd_state state = v->step == READING_CRDS ? CRDS_STAY : CRDS_UNKNOWN;
+
+    for (const struct dc_answer *a = v->answers;
+         state == CRDS_STAY && a != v->answers + v->n_answers; a++)
+        if (a->answer == DC_KUBE_NOT_FOUND || dc_json_is_deleting(a->body))
+            state = CRDS_GO;
+        else if (a->answer != DC_KUBE_DONE)
+            state = CRDS_UNKNOWN;
+    return state;
 }
 
 /* Returns how the deleted snapshot's PVs were given up, or NULL if nobody has done so. */
-static const char *judge_deletion(const struct dc_view *v, const json_t *undo)
+static const char *judge_deletion(const json_t *undo, enum crd_state crds)
 {
     const int64_t ttl_s = dc_json_int(undo, "spec.ttlSeconds");
     const int64_t age_s = dc_time_s(undo, "metadata.deletionTimestamp") -
                           dc_time_s(undo, "metadata.creationTimestamp");
 
-    for (size_t i = 0; i < v->n_answers; i++)
-        if (v->answers[i].answer == DC_KUBE_NOT_FOUND ||
-            dc_json_is_deleting(v->answers[i].body))
-            return NULL;
-    if (dc_json_bool(undo, "spec.hold"))
+    if (crds == CRDS_GO || dc_json_bool(undo, "spec.hold"))
         return NULL;
     return ttl_s != 0 && age_s + CLOCK_SKEW_S >= ttl_s ? DC_GIVEN_UP_BY_EXPIRY
                                                        : DC_GIVEN_UP_BY_USER;
@@ -230,15 +233,16 @@ static const char *judge_deletion(const struct dc_view *v, const json_t *undo)
 static void unlink_volumes(struct dc_view *v, const json_t *undo, struct dc_outcome *out)
 {
     const json_t *volumes = list_linked_volumes(v, undo), *volume;
+    const enum crd_state crds = judge_crds(v);
     size_t i;
 
     if (json_array_size(volumes) == 0)
         out->finalizer = DC_FINALIZER_REMOVE;
-    else if (!has_read_crds(v))
+    else if (crds == CRDS_UNKNOWN)
         read_crds(out);
     else
         json_array_foreach (volumes, i, volume)
-            dc_wr_unlink_volume(out, volume, judge_deletion(v, undo));
+            dc_wr_unlink_volume(out, volume, judge_deletion(undo, crds));
 }
 
 static void reconcile_undo(struct dc_view *v, const json_t *undo, void *state,

@@ -138,3 +138,9 @@ void dc_patch_annotation(struct dc_kube_patch *patch, const json_t *volume, cons
     else if (dc_json_annotation(volume, key))
         dc_kube_patch_remove(patch, "metadata", "annotations", key);
 }
+
+const char *dc_format_claim_ref(const json_t *volume, char ret[DC_CLAIM_TEXT_SIZE])
+{
+    return dc_claim_text(dc_json_text_or_empty(volume, "spec.claimRef.namespace"),
+                         dc_json_text_or_empty(volume, "spec.claimRef.name"), ret);
+}

@@ -45,3 +45,5 @@ char *dc_kept_volume_command(const json_t *volume, enum dc_kept_reason reason);
 /* Sets an annotation of a PV that has annotations, or removes it if `value` is NULL. */
 void dc_patch_annotation(struct dc_kube_patch *patch, const json_t *volume, const char *key,
                          const char *value);
+/* Returns the "NAMESPACE/NAME" in the PV's claimRef. */
+const char *dc_format_claim_ref(const json_t *volume, char ret[DC_CLAIM_TEXT_SIZE]);

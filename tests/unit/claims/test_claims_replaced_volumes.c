@@ -124,7 +124,7 @@ static void judge(struct scene *s)
 static const struct scene_case only_a_pv_that_was_given_up_is_freed[] = {
     {"its undo snapshot exists", "count=true", "queries=1 fresh=0"},
     {"this process saw it replaced", "count=true watched=true", "queries=0 fresh=0"},
-    {"it was deleted", GIVEN_UP("Deleted"), FREES},
+    {"it was deleted", GIVEN_UP("Deleted") "count=true", FREES " queries=1 fresh=1"},
     {"it has expired", GIVEN_UP("Expired") "count=true waitMs=1", FREES " queries=2 fresh=1"},
     {"it was kept only for snapshots", REASON("HasSnapshots"), FREES},
     {"it waits for an administrator", REASON("MaybeUsed") "count=true", "queries=0 fresh=0"},
@@ -185,6 +185,9 @@ static const struct scene_case the_agents_must_know_of_no_reuse[] = {
     {"none, but this process saw it replaced", "agents=none watched=true", FREES},
     {"none, and it saw only a reader", "agents=none watched=true pv.spec.claimRef.name=reader",
      WAITS},
+    {"none, and its snapshots have outlasted the expiry",
+     "agents=none waitMs=60000 " REASON("HasSnapshots"),
+     FOR_NOW("MaybeUsed", "Expired") " " WAITS},
     {"none, but the user gives it up", "agents=none " GIVEN_UP("Deleted"), FREES},
 };
 
@@ -256,6 +259,10 @@ static const struct scene_case a_reuse_counts_once_an_agent_has_stored_it[] = {
     {"the first fails", "ready=2 then=F", "a:pv/reuse-0 also:b b:pv/reuse-0 also:a"},
     {"all fail", "ready=1 then=F", "a:pv/reuse-0 wake=9999"},
     {"it tries again", "ready=1 then=FL", "a:pv/reuse-0 a:pv/reuse-0"},
+    {"the patch fails", "ready=1 then=SL", "a:pv/reuse-0 " COUNTS("1")},
+    {"a static PV without CSI", "pv.spec.csi=null", ""},
+    {"a provisioned one", "pv.spec.csi=null pv@" DC_ANNOTATION_PROVISIONED_BY "=p",
+     "wake=10000"},
     {"no agent is ready", "", "wake=10000"},
     {"the PV is still kept", "pv.spec.claimRef.uid=data", ""},
     {"it was never replaced", "pv@" DC_WR_ANNOTATION_REPLACED "=null", ""},
@@ -269,7 +276,7 @@ int main(void)
         SCENE_TABLE(nothing_may_depend_on_its_storage, REPLACED GIVEN_UP("Expired"), judge),
         SCENE_TABLE(the_agents_must_know_of_no_reuse, REPLACED GIVEN_UP("Expired"), judge),
         SCENE_TABLE(a_reuse_counts_once_an_agent_has_stored_it,
-                    REPLACED "pv.spec.claimRef.uid=null ", record),
+                    REPLACED CSI "pv.spec.claimRef.uid=null ", record),
     };
 
     return scene_run_tables(tables, DC_LEN(tables));

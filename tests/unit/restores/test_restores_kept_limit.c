@@ -20,8 +20,10 @@ static void check_limit(struct scene *s)
     observe_restore(s, &seen);
     /* Entries beyond n_volumes must not count. */
     seen.volumes[1] = seen.volumes[0];
+    seen.volumes[1].is_reused = false;
     seen.objects[1] = seen.objects[0];
     assert_true(dc_wr_check_swap(&seen));
+    assert_false(s->view->incomplete);
     s->view->config = original;
     scene_add(s, seen.observed.limit_problem[0], "%s", seen.observed.limit_problem);
 }
@@ -100,6 +102,9 @@ static const struct scene_case kept_pvs_count_against_the_quota[] = {
      KEPT("k2") KEPT("k3") BYTES("499") LISTED("k1", "u1", "2025") LISTED("k2", "u2", "2023")
          LISTED("k3", "u3", "2024"),
      REACHES("requests.storage", "499", "500 bytes") DELETE("u2")},
+    {"or the first of the same age",
+     KEPT("k2") BYTES("399") LISTED("k1", "u1", "2025") LISTED("k2", "u2", "2025"),
+     REACHES("requests.storage", "399", "400 bytes") DELETE("u1")},
     {"unless it is on hold", LISTED("k1", "u1", "2025") "u1.spec.hold=true", FULL ASK},
     {"or in another StorageClass",
      QUOTA(OF_CLASS("a"), "2") KEPT("k2") "k2.spec.storageClassName=b " LISTED(
@@ -115,6 +120,11 @@ static const struct scene_case kept_pvs_count_against_the_quota[] = {
      NEVER CSI
      "c.kind=VolumeSnapshotContent c.spec={'driver':'d','source':{'volumeHandle':'h'}}",
      FULL ASK},
+    {"a static PV is not deleted",
+     NEVER CSI "old.metadata=null c.kind=VolumeSnapshotContent "
+               "c.spec={'driver':'d','source':{'volumeHandle':'h'}}",
+     ""},
+    {"there is no old PV", "old=null", ""},
     {"Kubernetes sees all of the usage", "k1=null " BYTES("1"), ""},
     {"an earlier release has kept the PV", "k1@" DC_ANNOTATION_CHARGED "=null", ""},
     {"it is about to be freed", "k1@" DC_ANNOTATION_GIVEN_UP "=Deleted", ""},

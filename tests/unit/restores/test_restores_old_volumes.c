@@ -90,10 +90,10 @@ static void a_kept_pv_is_retained_and_records_why(void **state)
          PATCH "kept-because=Retained kept-for=n/data replaced-claim-uid=data "
                "reclaim-policy=Retain uses-quota=true " POLICY "Retain OldVolumeKept warns"},
         {"the PV that an undo has put back",
-         UNDO_READY REBOUND "new@" DC_WR_ANNOTATION_REPLACED "=earlier new@" DC_PREFIX
-                            "uses-quota=x",
-         "patch:new checks:uid checks:uid checks:resourceVersion removes:uses-quota " POLICY
-         "Delete"},
+         UNDO_READY REBOUND "new@" DC_WR_ANNOTATION_UNDO "=u new@" DC_WR_ANNOTATION_REPLACED
+                            "=earlier new@" DC_PREFIX "uses-quota=x",
+         "patch:new checks:uid checks:uid checks:resourceVersion removes:undo-snapshot-uid "
+         "removes:uses-quota " POLICY "Delete"},
         {"the new PV of a move", MOVE UNDO_READY REBOUND,
          "patch:new checks:uid checks:uid checks:resourceVersion " POLICY "Delete"},
     };
@@ -114,6 +114,7 @@ static void answer_crd_reads(struct scene *s, const struct dc_reconciler *r, con
             json_object_getn(dc_json_at(s->objects, "crds"), name, strcspn(name, "."));
         const int64_t code = dc_json_int(crd, "code");
 
+        assert_true(s->out.requests[i].metadata_only);
         answers[i] = (struct dc_answer){.answer = code == 0     ? DC_KUBE_DONE
                                                   : code == 404 ? DC_KUBE_NOT_FOUND
                                                                 : DC_KUBE_DENIED,
@@ -180,6 +181,8 @@ static void deleting_an_undo_snapshot_gives_up_only_what_it_has_replaced(void **
         {"the CRD of restores is", "crds.workloadrestores" DELETING, STAYS},
         {"the CRD of restores is gone", "crds.workloadrestores.code=404", STAYS},
         {"the first CRD cannot be read", "crds.workloadsnapshots.code=403", READS_CRDS},
+        {"whatever the second says",
+         "crds.workloadsnapshots.code=403 crds.workloadrestores.code=404", READS_CRDS},
         {"the second cannot", "crds.workloadrestores.code=403", READS_CRDS},
         {"the agents know of an undo", "old@" DC_ANNOTATION_KEPT "=MaybeUsed", STAYS},
         {"another PVC has had it", "old.spec.claimRef.uid=copy", STAYS},

@@ -39,6 +39,7 @@ static void reconcile(struct scene *s)
     if (!dc_ws_hold_reconciler.selects(s->view->config, snapshot))
         return;
     SCENE_CALL(dc_ws_hold_reconciler.reconcile(s->view, snapshot, NULL, &s->out));
+    assert_true(s->out.finished);
     s->lacked_memory = s->out.incomplete || s->view->incomplete;
     for (size_t i = 0; !s->lacked_memory && i < s->out.n_requests; i++)
         describe_request(s, &s->out.requests[i]);
