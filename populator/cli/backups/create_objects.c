@@ -600,9 +600,12 @@ static enum cli_progress check_recovery(void *arg, struct dc_buf *state, struct 
 
     if (poll_pvcs(p, &open, &is_busy, err) != 0)
         return CLI_FAILED;
-    /* With --salvage, the user expects that a damaged volume keeps its pod from starting. */
-    if (!open && json_array_size(c->objects->lost_volumes) > 0)
-        return CLI_DONE;
+    if (!open && json_array_size(c->objects->lost_volumes) > 0) {
+        (void)dc_fail(err, DC_PRECONDITION, 0,
+                      "the intact volumes are restored, but the pods that use a damaged one "
+                      "cannot start");
+        return CLI_FAILED;
+    }
     if (!is_busy && read_workload(c, err) == 0) {
         c->pods.workload = c->workload;
         pods = backups_check_pods(&c->pods, state, err);
