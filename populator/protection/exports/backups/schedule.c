@@ -98,7 +98,7 @@ static const json_t *observe_schedule(struct dc_view *v, const json_t *export,
         return NULL;
     }
     if (dc_json_text_is(is, "status", "False")) {
-        o->problem = "SourceNotReady";
+        o->problem = dc_json_text_is(is, "reason", "Degraded") ? "Degraded" : "SourceNotReady";
         (void)snprintf(text, DC_EX_SCHEDULE_TEXT,
                        "WorkloadSnapshot %.253s takes no complete snapshots (%.60s): %.500s",
                        name, dc_json_text_or_empty(is, "reason"),
