@@ -4,8 +4,9 @@ import contextlib
 import datetime
 import json
 import os
+import re
 
-from commands import NODES, as_list, eventually, expect, expect_failure, log, name_of
+from commands import NODES, Failure, as_list, eventually, expect, expect_failure, log, name_of
 from gitops import GitOps
 from ledger import Ledger, Point, expect_rows, now
 from team import ACCESS, Team, make_pod_spec, make_pvc_spec
@@ -111,6 +112,18 @@ class DatabaseTeam(Team):
         expect_rows(point.rows, rows, f"in the backup {name}")
 
     # --- A day's work ---
+
+    def attempt(self, arguments):
+        """At the limit on kept PVs, the team gives up the undo that the message suggests."""
+        try:
+            return super().attempt(arguments)
+        except Failure as failure:
+            advice = re.search(r"run `kubectl delete workloadsnapshot (\S+)", str(failure))
+            if not advice:
+                raise
+        log(self.name, f"deletes {advice[1]}")
+        self.delete("workloadsnapshot", advice[1])
+        return super().attempt(arguments)
 
     def begin(self):
         self.gitops.start()
