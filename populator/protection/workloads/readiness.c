@@ -159,7 +159,7 @@ static const char *describe_volume_state(const json_t *operation, char buffer[TE
         return "Its volumes are restored, and there is no undo snapshot";
     (void)snprintf(buffer, TEXT_SIZE,
                    "Its volumes are %s, and the old ones are kept. To go back to them, run: "
-                   "kubectl decant undo %s --stop -w -n %s",
+                   "kubectl decant undo %s --stop -n %s",
                    dc_json_at(operation, "spec.move") ? "moved" : "restored",
                    dc_name(operation), dc_namespace(operation));
     return buffer;

@@ -129,7 +129,7 @@ static const struct scene_case only_a_lasting_problem_is_a_failure[] = {
      CRASH_LOOP},
     {"after a move",
      MOVE REPLACED CRASHES "op.status.undo.phase=Ready says='moved, and the old ones are kept. "
-                           "To go back to them, run: kubectl decant undo op --stop -w -n n'",
+                           "To go back to them, run: kubectl decant undo op --stop -n n'",
      CRASH_LOOP},
     {"after a restore",
      RESTORE REPLACED CRASHES "op.status.undo.phase=Ready says='restored, and the old'",
