@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text/text.h"
 #include "base/text/text_list.h"
 #include "cli/backups/rewrite_manifests.h"
@@ -15,13 +16,14 @@
 #include "copy/report.h"
 #include "kube/object.h"
 #include "recovery/volumes.h"
+#include "restores/moved_fields.h"
 #include "runtime/storage/storage_class.h"
 
 #define CLASS "storageClassName"
 
 struct mapping {
     const struct dc_opt_list *given;
-    const json_t *classes;
+    const json_t *classes, *documents;
     json_t *seen; /* Names of the StorageClasses found in the backup so far. */
 };
 
@@ -104,6 +106,44 @@ static bool map_optional_class(struct mapping *m, json_t *settings)
     return !old || set_class(m, settings, old);
 }
 
+/* Whether a StatefulSet creates the PVC, from a template that keeps its StorageClass. */
+static bool has_unchanged_template(const struct mapping *m, const json_t *claim,
+                                   const char *old)
+{
+    const char *requested = find_requested_class(m->given, old);
+
+    return dc_wr_find_claim_template(dc_json_find(m->documents, "kind", "StatefulSet"),
+                                     dc_name(claim)) &&
+           (requested ? strcmp(requested, old) == 0
+                      : !m->classes || dc_json_find(m->classes, "metadata.name", old));
+}
+
+/*
+ * Protect a PVC that differs from the user's manifest in an immutable field, as a move does.
+ * A forced apply of that manifest would otherwise delete it.
+ */
+static bool protect_changed_claim(const struct mapping *m, json_t *claim,
+                                  const json_t *original)
+{
+    const char *class = dc_json_str(original, CLASS);
+    const json_t *source = json_object_get(original, "dataSourceRef");
+    const uint64_t size = dc_json_quantity(original, "storage");
+    dc_autobuf struct dc_buf fields = DC_BUF(DC_KIB);
+
+    if (!class || has_unchanged_template(m, claim, class))
+        return true;
+    if (!dc_json_text_is(claim, "spec." CLASS, class))
+        (void)dc_buf_adds(&fields, ",spec." CLASS);
+    if (size > 0 && size < dc_json_quantity(claim, "spec.resources.requests.storage"))
+        (void)dc_buf_adds(&fields, ",spec.resources.requests.storage");
+    if (source && !json_equal(source, dc_json_at(claim, "spec.dataSourceRef")))
+        (void)dc_buf_adds(&fields, "," DC_WR_FIELD_SOURCE);
+    return !fields.failed &&
+           (fields.len == 0 ||
+            dc_json_put(dc_json_object_at(json_object_get(claim, "metadata"), "annotations"),
+                        DC_WR_ANNOTATION_MOVED, json_string(fields.data + 1)));
+}
+
 static bool set_classes(struct mapping *m, json_t *document)
 {
     dc_autojson json_t *original = dc_recovery_original(document);
@@ -112,7 +152,8 @@ static bool set_classes(struct mapping *m, json_t *document)
 
     (void)json_object_del(dc_json_at(document, "metadata.annotations"), DC_ANNOTATION_ORIGINAL);
     if (backups_is_claim(document))
-        return set_claim_class(m, document, dc_json_text_or_empty(original, CLASS));
+        return set_claim_class(m, document, dc_json_text_or_empty(original, CLASS)) &&
+               protect_changed_claim(m, document, original);
     json_array_foreach (dc_json_at(document, "spec.volumeClaimTemplates"), i, template)
         if (!set_claim_class(m, template, dc_json_text_or_empty(original, dc_name(template))))
             return false;
@@ -124,7 +165,7 @@ int backups_choose_classes(const struct dc_opt_list *given, const json_t *classe
                            json_t *documents, struct dc_err *err)
 {
     dc_autojson json_t *seen = json_array();
-    struct mapping m = {given, classes, seen};
+    struct mapping m = {given, classes, documents, seen};
     char old[256], names[256];
     json_t *document;
     size_t i;

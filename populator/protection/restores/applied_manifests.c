@@ -50,7 +50,7 @@ static json_t *get_managed_annotations(const json_t *entry)
     return dc_json_at(entry, "fieldsV1.f:metadata.f:annotations");
 }
 
-/* Whether anyone but the StatefulSet controller, or a swap, has created the PVC. */
+/* Whether anyone but the StatefulSet controller or Decant has created the PVC. */
 static bool has_own_manifest(const json_t *metadata)
 {
     const json_t *entry;
@@ -58,6 +58,7 @@ static bool has_own_manifest(const json_t *metadata)
 
     json_array_foreach (dc_json_at(metadata, "metadata.managedFields"), i, entry)
         if (manages_manifest(entry) && !dc_json_text_is(entry, "manager", DC_CONTROLLER) &&
+            !dc_json_text_is(entry, "manager", "decant") &&
             !dc_json_text_is(entry, "manager", "kube-controller-manager") &&
             !dc_json_text_is(entry, "manager", "k3s"))
             return true;
@@ -131,6 +132,7 @@ static bool has_matching_template(const json_t *set, const json_t *claim)
     const json_t *template = dc_wr_find_claim_template(set, dc_name(claim));
 
     if (!template || dc_json_annotation(set, DC_WR_LABEL_UID) ||
+        dc_json_annotation(set, DC_ANNOTATION_RECOVERED_FROM) ||
         strcmp(dc_json_text_or_empty(set, "metadata.creationTimestamp"),
                dc_json_text_or_empty(claim, "metadata.creationTimestamp")) <= 0)
         return false;

@@ -78,6 +78,8 @@ bool dc_wr_record_moved_fields(json_t *claim, const json_t *old)
             add_field(list, dc_wr_moved_fields[i]);
     if (dc_wr_has_moved_field(old, VOLUME_NAME) || is_bound_by_manifest(old))
         add_field(list, VOLUME_NAME);
+    if (dc_wr_has_moved_field(old, DC_WR_FIELD_SOURCE))
+        add_field(list, DC_WR_FIELD_SOURCE);
     if (list[0])
         return dc_json_put(
             dc_json_object_at(dc_json_object_at(claim, "metadata"), "annotations"),

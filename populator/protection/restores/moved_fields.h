@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * restores/moved_fields.h - tracks the immutable fields in which a PVC differs from its
- * manifest after a move, restore or undo.
+ * manifest after a move, restore, undo or recovery.
  *
  * A forced apply of that manifest would delete the PVC. The policies decant-moved-pvcs and
  * decant-moved-pvc-owners deny that for as long as DC_WR_ANNOTATION_MOVED lists a field.
@@ -15,6 +15,8 @@
 /* The paths of the fields of a PVC that a swap can change, apart from its volume. */
 #define DC_WR_MOVED_FIELDS 4
 extern const char *const dc_wr_moved_fields[DC_WR_MOVED_FIELDS];
+/* Only a recovery changes this field. */
+#define DC_WR_FIELD_SOURCE "spec.dataSourceRef"
 
 /* Whether two PVCs are equal in all of these fields. */
 bool dc_wr_are_moved_fields_equal(const json_t *a, const json_t *b);

@@ -2,6 +2,8 @@
 /* test_cli_recovered_classes.c - the StorageClasses that `backups recover` chooses. */
 #include "cli/backups/storage_classes.h"
 #include "lib/scene.h"
+#include "recovery/volumes.h"
+#include "runtime/move_names.h"
 #include "runtime/storage/storage_class.h"
 
 #define SOURCE "spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Import','name':'i'} "
@@ -44,10 +46,50 @@ static const struct scene_case classes_work_in_the_new_cluster[] = {
     {"that class is mapped to another", SCHEDULE "option='gone=fast'", "fast"},
 };
 
+#define ORIGINAL(more) "d@" DC_ANNOTATION_ORIGINAL "='{\\'storageClassName\\':" more "}' "
+#define TEMPLATE                                                                               \
+    "s.kind=StatefulSet s.spec.volumeClaimTemplates=[{'metadata':{'name':'data'},'spec':{}}] " \
+    "d.metadata.name=data-s-0 "
+
+static void list_protected_fields(struct scene *s)
+{
+    const char *option = dc_json_str(s->objects, "option");
+    const struct dc_opt_list given = {.item = {option}, .n = option != NULL};
+    dc_autojson json_t *classes = scene_list(s, DC_KUBE_STORAGECLASS);
+    dc_autojson json_t *documents = json_pack("[O O*]", scene_get(s, "d"), scene_get(s, "s"));
+
+    assert_int_equal(backups_choose_classes(&given, classes, documents, &(struct dc_err){0}),
+                     0);
+    const char *fields = dc_json_annotation(scene_get(s, "d"), DC_WR_ANNOTATION_MOVED);
+
+    scene_add(s, fields != NULL, "%s", fields ? fields : "");
+}
+
+#define FAST  "\\'fast\\'"
+#define LOCAL "\\'local\\'"
+
+static const struct scene_case pvcs_that_differ_from_their_manifest_are_protected[] = {
+    {"nothing differs", ORIGINAL(FAST), ""},
+    {"the backup has no record", "", ""},
+    {"it gets the wrapper", ORIGINAL(LOCAL), "spec.storageClassName"},
+    {"another class is chosen", ORIGINAL(FAST) "option=local", "spec.storageClassName"},
+    {"its class is gone", ORIGINAL(FAST) "fast=null", "spec.storageClassName"},
+    {"it is larger",
+     ORIGINAL(FAST ",\\'storage\\':\\'1Mi\\'") "d.spec.resources.requests.storage=2Mi",
+     "spec.resources.requests.storage"},
+    {"it has lost its source", ORIGINAL(FAST ",\\'dataSourceRef\\':{\\'kind\\':\\'Seed\\'}"),
+     "spec.dataSourceRef"},
+    {"its StatefulSet's manifest still applies", ORIGINAL(LOCAL) TEMPLATE, ""},
+    {"the template's class changes", ORIGINAL(LOCAL) TEMPLATE "option=fast",
+     "spec.storageClassName"},
+};
+
 int main(void)
 {
     static const struct scene_table tables[] = {
         SCENE_TABLE(classes_work_in_the_new_cluster, K3S, choose_classes),
+        SCENE_TABLE(pvcs_that_differ_from_their_manifest_are_protected, K3S PVC,
+                    list_protected_fields),
     };
 
     return scene_run_tables(tables, DC_LEN(tables));
