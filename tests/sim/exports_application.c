@@ -322,7 +322,10 @@ void continues_without_objects_that_it_cannot_include(void)
               "{spec: {include: [Services, ConfigMaps], drill: {schedule: '@yearly'}}}");
     sim_run_for(SIM_MINUTE);
     name = take_with_workload(schedule);
-    sim_await(has_backup(export, name) && sim_events(export, "ObjectsLeftOut") == 1);
+    sim_await(has_backup(export, name));
+    sim_run_for(SIM_MINUTE);
+    /* A crash can lose the event, but not the status. */
+    sim_require_if_calm(sim_events(export, "ObjectsLeftOut") == 1);
     assert_string_equal(list_stored(name), "ConfigMap/settings ConfigMap/extras ");
     const char *status = sim_dump(dc_json_at(sim_latest(export), "status"));
     assert_non_null(strstr(status, "Services: Decant is not allowed to list them"));
@@ -427,6 +430,7 @@ void checks_the_users_permission_for_each_included_kind(void)
     assert_int_equal(send_as_user(DC_KUBE_MERGE_PATCH, "include: null"), 403);
     sim_patch_status(export, "{phase: Pending}");
     assert_int_equal(send_as_user(DC_KUBE_MERGE_PATCH, "include: null"), 200);
+    sim_patch_status(export, "{phase: null}");
     sim_start_controller(NULL);
     sim_patch(export, "{spec: {" ALL ", Secrets]}}");
     assert_int_equal(

@@ -250,11 +250,13 @@ static void prepare_source(void)
         create_user("origin", origin, NULL);
     if (c->incident == EDIT_SOURCE)
         run.second_origin = create_origin("edited");
-    run.source = create_clone("source", sim_text("source: {kind: %s, name: origin}, %s",
-                                                 dc_json_str(origin, "kind"),
-                                                 has_supply(SPARE) ? CACHE
-                                                 : uses_driver(c)  ? ""
-                                                                   : "strategy: copy"));
+    run.source =
+        create_clone("source", sim_text("source: {kind: %s, name: origin}, acceptedLosses: "
+                                        "[UntestedStorage, MetadataNotPreserved], %s",
+                                        dc_json_str(origin, "kind"),
+                                        has_supply(SPARE) ? CACHE
+                                        : uses_driver(c)  ? ""
+                                                          : "strategy: copy"));
 }
 
 /* Sends the upload, or stops the pod that uses the origin. */

@@ -8,6 +8,7 @@
 #include "runtime/cache_names.h"
 #include "runtime/read_lock_names.h"
 #include "runtime/storage/private_storage.h"
+#include "runtime/storage/restored_claim.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/views.h"
 #include "shared/volumes/class_traits.h"
@@ -82,7 +83,8 @@ static void observe_storage_without_duplicates(struct dc_view *view,
 
 /*
  * Whether a user has written the Clone. Restores and exports report the loss themselves, and
- * CDI's kinds and the cache copy disk images, which lose nothing.
+ * CDI's kinds and the cache copy disk images, which lose nothing. A backup tool's restore has
+ * no Clone that could accept a loss.
  */
 static bool is_users_clone(const struct dc_observation *s)
 {
@@ -96,7 +98,7 @@ static bool is_users_clone(const struct dc_observation *s)
             return false;
     }
     return dc_json_text_is(s->claim, "spec.dataSourceRef.kind", "Clone") &&
-           !dc_json_label(s->claim, DC_LABEL_CACHE);
+           !dc_has_implicit_source(s->claim) && !dc_json_label(s->claim, DC_LABEL_CACHE);
 }
 
 static void observe_snapshot_loss(const struct dc_storage_traits *t, struct dc_observation *s)
