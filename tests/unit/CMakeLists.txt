@@ -57,6 +57,7 @@ set_property(TEST unit/deadlock_detection APPEND PROPERTY LABELS debian13)
 add_dependencies(debian13 test_deadlock_detection)
 
 # The programs that decisions/coverage and decisions/mutants link again.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS decisions/files.txt)
 file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/decisions/files.txt rows REGEX "^[a-z]")
 string(REGEX MATCHALL " test_[a-z0-9_*]+" patterns "${rows}")
 list(TRANSFORM patterns STRIP)
