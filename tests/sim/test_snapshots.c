@@ -478,6 +478,19 @@ static void hooks_are_not_allowed(void)
     assert_int_equal(a->freezes, 0);
 }
 
+static void new_schedule_needs_its_hooks(void)
+{
+    const struct sim_guest *a = create_pod("a");
+    const json_t *schedule = take_snapshot("db", OF_ALL, "schedule: '@yearly'");
+
+    sim_await(has_reason(schedule, "CannotSnapshot") &&
+              has_message(schedule, "rolebinding decant-hooks -n " NS) &&
+              has_message(schedule, "schedule db --accept-loss HooksNotAllowed -n " NS));
+    allow_hooks();
+    sim_await(has_reason(schedule, "OnSchedule"));
+    assert_int_equal(a->freezes, 0);
+}
+
 static bool is_status_write(const struct sim_request *r)
 {
     return r->kind == DC_KUBE_WORKLOADSNAPSHOT && r->subresource;
@@ -610,6 +623,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(a_vm_thaws_by_itself, .max_runs = 1),
     SCENARIO(a_vm_thaws_unnoticed, .max_runs = 1),
     SCENARIO(schedule_skips_a_pending_pvc, .max_runs = 1),
+    SCENARIO(new_schedule_needs_its_hooks, .max_runs = 6, .allows = SIM_FORBIDDEN),
     SCENARIO(new_schedule_refuses_a_loss, .max_runs = 6),
     SCENARIO(existing_schedule_keeps_its_good_snapshot, .max_runs = 6),
     SCENARIO(schedule_is_checked_at_once, .max_runs = 3),

@@ -233,9 +233,12 @@ enum copy_exit cli_restore(const struct cli_settings *settings)
     return cli_operation_end(&p, failed, &err);
 }
 
-/* An undo snapshot outlives its restore. If the name was reused, suggest the latest one. */
-static void advise_on_missing_restore(struct cli_session *s, const char *name,
-                                      struct dc_err *err)
+/*
+ * An undo snapshot outlives its restore, whose name may have been used again. Append `intro` and
+ * the command for the latest such snapshot to `err`. Returns false if there is none.
+ */
+static bool advise_on_earlier_undo(struct cli_session *s, const char *name, const char *intro,
+                                   struct dc_err *err)
 {
     dc_autojson json_t *snapshots = cli_try_list(s, DC_KUBE_WORKLOADSNAPSHOT);
     const json_t *snapshot, *latest = NULL;
@@ -248,13 +251,10 @@ static void advise_on_missing_restore(struct cli_session *s, const char *name,
                    dc_json_text_or_empty(latest, "status.creationTime")) > 0)
             latest = snapshot;
     if (latest)
-        dc_err_append(err,
-                      ", but its undo snapshot does. To go back to the old volumes, run: "
-                      "kubectl decant restore %s --stop %s",
-                      dc_name(latest), s->kubectl_options);
-    else
-        dc_err_append(err, ". To list the restores, run: kubectl get workloadrestores %s",
-                      s->kubectl_options);
+        dc_err_append(
+            err, "%s. To go back to the old volumes, run: kubectl decant restore %s --stop %s",
+            intro, dc_name(latest), s->kubectl_options);
+    return latest != NULL;
 }
 
 /*
@@ -269,8 +269,10 @@ static json_t *find_undo_snapshot(struct cli_operation *p, struct dc_err *err)
     dc_autojson json_t *restore = NULL;
     json_t *snapshot = NULL;
 
-    if (cli_send_request(&p->session, &get, &restore, err) == DC_KUBE_NOT_FOUND)
-        advise_on_missing_restore(&p->session, name, err);
+    if (cli_send_request(&p->session, &get, &restore, err) == DC_KUBE_NOT_FOUND &&
+        !advise_on_earlier_undo(&p->session, name, ", but its undo snapshot does", err))
+        dc_err_append(err, ". To list the restores, run: kubectl get workloadrestores %s",
+                      p->session.kubectl_options);
     if (!restore)
         return NULL;
     if (!dc_json_text_is(restore, "status.undo.phase", "Ready")) {
@@ -278,6 +280,8 @@ static json_t *find_undo_snapshot(struct cli_operation *p, struct dc_err *err)
 
         (void)dc_fail(err, DC_NOT_FOUND, 0, "WorkloadRestore %s cannot be undone: %s", name,
                       why ? why : "it has replaced no data, or its undo.policy is Never");
+        (void)advise_on_earlier_undo(&p->session, name, ". An earlier one of this name can",
+                                     err);
         return NULL;
     }
     if (dc_json_str(restore, "status.undo.message"))

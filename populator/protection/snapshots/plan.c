@@ -140,15 +140,11 @@ static bool was_taken_after_thaw(const struct dc_ws_freeze *f)
            ((f->is_vm || !f->frozen_by_this_process) && f->cut_s > f->limit_s);
 }
 
-#define ALLOW_HOOKS                                                                 \
-    "To allow it in this namespace: kubectl create rolebinding decant-hooks -n %s " \
-    "--clusterrole=decant-hooks --serviceaccount=%s:decant-controller"
-
 static void plan_denied_hooks(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     p->mark = DC_WS_MARK_WITHOUT;
     add_source_indication(p, "HooksNotAllowed",
-                          "the hooks of the pods were not run: %.300s. " ALLOW_HOOKS,
+                          "the hooks of the pods were not run: %.300s. " DC_WS_ALLOW_HOOKS,
                           o->freeze.ran.pre_text, o->ns, o->controller_ns);
     if (!o->freeze.are_required)
         return;
@@ -156,7 +152,8 @@ static void plan_denied_hooks(const struct dc_ws_observed *o, struct dc_ws_plan 
     p->ready = false;
     p->reason = DC_LOSS_REFUSED;
     (void)snprintf(p->message, sizeof p->message,
-                   "Decant is not allowed to run the hooks of the pods. " ALLOW_HOOKS "%.400s",
+                   "Decant is not allowed to run the hooks of the pods. " DC_WS_ALLOW_HOOKS
+                   "%.400s",
                    o->ns, o->controller_ns, o->freeze.advice);
 }
 

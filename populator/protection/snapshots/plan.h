@@ -18,6 +18,11 @@
 #include "snapshots/initial_status.h"
 #include "snapshots/run_hooks.h"
 
+/* A format for the snapshot's namespace and that of the controller. */
+#define DC_WS_ALLOW_HOOKS                                                           \
+    "To allow it in this namespace: kubectl create rolebinding decant-hooks -n %s " \
+    "--clusterrole=decant-hooks --serviceaccount=%s:decant-controller"
+
 enum dc_ws_phase { DC_WS_NEW, DC_WS_IN_PROGRESS, DC_WS_SUCCEEDED, DC_WS_FAILED };
 
 /*

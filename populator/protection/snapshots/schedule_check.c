@@ -9,7 +9,10 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "runtime/process/runtime.h"
 #include "runtime/schedule/scheduled_snapshot.h"
+#include "snapshots/loss_policy.h"
+#include "snapshots/plan.h"
 
 /*
  * Workloads are not watched, so the check is retried, backing off from 3 s to about 6 minutes.
@@ -32,18 +35,59 @@ static void refuse_exclusion(const json_t *status, struct dc_ws_refusal *ret)
     }
 }
 
+static bool has_pod_hooks(const json_t *status)
+{
+    return dc_json_at(json_array_get(json_object_get(status, "preHooks"), 0), "podName");
+}
+
+/*
+ * Tests the permission for hooks, if skipping them would fail the snapshots. The request names
+ * no existing pod and no command, so it runs nothing. Returns whether it was added to `out`.
+ */
+static bool ask_about_hooks(struct dc_view *v, const json_t *schedule, const json_t *status,
+                            struct dc_ws_refusal *if_denied, struct dc_outcome *out)
+{
+    const unsigned losses =
+        dc_snapshot_judge(json_object_get(schedule, "spec"), status, "HooksNotAllowed");
+    const struct dc_kube_request exec = {
+        .verb = DC_KUBE_GET,
+        .ref = {DC_KUBE_POD, dc_namespace(schedule), "decant-permission-check", "exec"}};
+    char names[DC_LOSSES_TEXT], advice[DC_WS_TEXT_SIZE];
+
+    if (!has_pod_hooks(status) || !losses || !dc_ws_refuses_losses(v, schedule))
+        return false;
+    *if_denied = (struct dc_ws_refusal){.reason = DC_LOSS_REFUSED, .losses = losses};
+    (void)snprintf(if_denied->message, sizeof if_denied->message,
+                   "Decant is not allowed to run the hooks of the pods, so the snapshots would "
+                   "be Degraded (%s). " DC_WS_ALLOW_HOOKS "%.400s",
+                   dc_losses_format(losses, names), dc_namespace(schedule), v->config->ns,
+                   dc_ws_advise_on_losses(schedule, losses, advice));
+    out->step = DC_WS_CHECKING_HOOKS;
+    out->tolerates_4xx = true;
+    dc_add_request(out, &exec, NULL);
+    return true;
+}
+
 bool dc_ws_check_continue(struct dc_view *v, const json_t *schedule, struct dc_ws_check *check,
                           struct dc_outcome *out)
 {
     struct dc_ws_refusal refusal = {0};
 
-    if (!dc_ws_continue_reading(v, schedule, &check->source, &refusal, out))
-        return false;
-    if (out->n_requests > 0)
-        return true;
-    dc_autojson json_t *status = dc_steal(out->status);
-    refuse_exclusion(status, &refusal);
-    check->has_passed = status && !refusal.reason;
+    if (v->step == DC_WS_CHECKING_HOOKS) {
+        if (v->answers[0].answer == DC_KUBE_DENIED)
+            refusal = check->hooks;
+        check->has_passed = v->answers[0].answer == DC_KUBE_NOT_FOUND;
+    } else {
+        if (!dc_ws_continue_reading(v, schedule, &check->source, &refusal, out))
+            return false;
+        if (out->n_requests > 0)
+            return true;
+        dc_autojson json_t *status = dc_steal(out->status);
+        refuse_exclusion(status, &refusal);
+        if (!refusal.reason && ask_about_hooks(v, schedule, status, &check->hooks, out))
+            return true;
+        check->has_passed = status && !refusal.reason;
+    }
     check->has_result = check->has_passed || check->tries > 1;
     /*
      * The workload may be applied a moment after its schedule, and its PVCs take time to bind.

@@ -10,6 +10,8 @@
 /* When zero-initialised, the check runs immediately. */
 struct dc_ws_check {
     struct dc_ws_source_reads source;
+    struct dc_ws_refusal
+        hooks; /* The result if Decant turns out to lack permission for hooks. */
     bool has_passed;
     bool has_result; /* The check has passed, or has failed repeatedly. */
     unsigned tries;
