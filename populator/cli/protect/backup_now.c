@@ -559,7 +559,7 @@ static int find_schedule(struct request *r, enum copy_exit *ret_code, struct dc_
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "%s applies only together with --to URL. To repeat an earlier backup with "
-            "the same settings, leave out %s",
+            "the same settings, leave out %s. To change them, use kubectl decant schedule",
             option, option);
     }
     if (cli_session_open(&r->session, o, err) != 0)
