@@ -42,7 +42,7 @@ spec:
           matchLabelKeys: [pod-template-hash]
       containers:
         - name: decant-controller
-          image: registry.decant.dev/decant-controller:0.6.0
+          image: registry.decant.dev/decant-controller:0.7.0
           command: [decant-controller]
           args:
             - --namespace=decant-system

@@ -35,7 +35,7 @@ spec:
         - operator: Exists
       containers:
         - name: decant-csi
-          image: registry.decant.dev/decant-csi:0.6.0
+          image: registry.decant.dev/decant-csi:0.7.0
           command: [decant-csi]
           args:
             - --endpoint=unix://$(KUBELET_DIR)/plugins/csi.decant.dev/csi.sock

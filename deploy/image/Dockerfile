@@ -9,7 +9,7 @@
 # The distribution that provides the compiler and the images' libraries: Debian 12 or 13.
 ARG BASE=docker.io/library/debian:13
 # For the images' labels. Each ARG has its own line, because older Podman reads only the first name.
-ARG VERSION=0.6.0
+ARG VERSION=0.7.0
 ARG REVISION=unknown
 
 FROM $BASE AS toolchain

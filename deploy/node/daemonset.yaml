@@ -45,7 +45,7 @@ spec:
       terminationGracePeriodSeconds: 60
       containers:
         - name: decant-node
-          image: registry.decant.dev/decant-node:0.6.0
+          image: registry.decant.dev/decant-node:0.7.0
           command: [decant-node]
           args:
             - --node-name=$(NODE_NAME)

@@ -13,7 +13,7 @@ DC_API_BEGIN
 
 /* The version of these headers. The build reads the project's version from here. */
 #define DC_VERSION_MAJOR 0
-#define DC_VERSION_MINOR 6
+#define DC_VERSION_MINOR 7
 #define DC_VERSION_PATCH 0
 
 /* Encodes a version as one number, so that versions can be compared. */

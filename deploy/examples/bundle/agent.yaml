@@ -24,7 +24,7 @@ spec:
       containers:
         # The agent has no probes, so that only the driver determines whether the pod is ready.
         - name: decant-node
-          image: registry.decant.dev/decant-node:0.6.0
+          image: registry.decant.dev/decant-node:0.7.0
           command: [decant-node]
           args:
             - --sidecar

@@ -64,7 +64,7 @@ spec:
                   - {key: type, operator: NotIn, values: [virtual-kubelet]}
       containers:
         - name: plugin
-          image: registry.decant.dev/decant-csi:0.6.0
+          image: registry.decant.dev/decant-csi:0.7.0
           command: [decant-csi]
           args:
             - --driver-name=csi.vendor.example

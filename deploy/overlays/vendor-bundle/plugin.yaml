@@ -43,7 +43,7 @@ spec:
               mountPropagation: Bidirectional
             - {name: dev, mountPath: /dev}
         - name: decant-node
-          image: registry.decant.dev/decant-node:0.6.0
+          image: registry.decant.dev/decant-node:0.7.0
           command: [decant-node]
           args:
             - --node-name=$(NODE_NAME)

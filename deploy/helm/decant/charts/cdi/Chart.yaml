@@ -5,4 +5,4 @@ apiVersion: v2
 name: cdi
 description: CDI's kinds, for clusters without CDI
 type: application
-version: 0.6.0
+version: 0.7.0

@@ -5,4 +5,4 @@ apiVersion: v2
 name: crds
 description: The kinds of Decant
 type: application
-version: 0.6.0
+version: 0.7.0

@@ -4,4 +4,4 @@ apiVersion: v2
 name: protection
 description: Decant's CRDs for snapshots, restores, exports and backups
 type: application
-version: 0.6.0
+version: 0.7.0

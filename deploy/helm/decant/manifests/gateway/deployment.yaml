@@ -42,7 +42,7 @@ spec:
           matchLabelKeys: [pod-template-hash]
       containers:
         - name: decant-gateway
-          image: registry.decant.dev/decant-gateway:0.6.0
+          image: registry.decant.dev/decant-gateway:0.7.0
           command: [decant-gateway]
           args:
             - --listen=[::]:8443
