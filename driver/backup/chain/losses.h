@@ -46,9 +46,9 @@ struct dc_copy_facts {
 unsigned dc_losses_judge(const struct dc_copy_facts *facts);
 
 /*
- * Returns the losses that degrade a stored backup: those that its manifests record. Releases up
- * to 0.6.0 recorded none, so their backups are judged now. `indications` are from the ownership
- * marker, and `manifests` is NULL if they cannot be read.
+ * Returns the losses that a stored backup's manifests record. Releases up to 0.6.0 recorded
+ * none, so theirs are derived. `indications` are from the ownership marker, and `manifests` is
+ * NULL if they cannot be read.
  */
 unsigned dc_losses_of_backup(const char *manifests, const char *indications);
 
