@@ -299,10 +299,30 @@ static int check_usable(struct dc_catalogue *c, const struct dc_backup_criteria 
     return is_enough && !dc_backup_describe_problem(c, b)[0] ? 0 : refuse_backup(c, b, err);
 }
 
+/* `lacking` is the name of a later backup that lacks the volume, or NULL. */
+static int check_history(const struct dc_catalogue *c, const struct dc_backup_criteria *w,
+                         const struct dc_backup *b, const char *lacking, struct dc_err *err)
+{
+    char candidates[DC_CANDIDATES_SIZE];
+
+    if (lacking && !w->allows_mixed)
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "backup %s lacks volume %s, whose last backup, %s, is older than the "
+            "workload's other data. To restore it anyway, set spec.backup.allowMixed",
+            lacking, w->volume, b->name);
+    if (!dc_history_has_diverged(c, b, w->volume, candidates))
+        return 0;
+    return dc_fail(err, DC_PRECONDITION, 0,
+                   "the backups of this volume have different histories. Set spec.backup.name "
+                   "in the Import to one of: %s%s%s",
+                   candidates, w->own_latest[0] ? ". This namespace last stored " : "",
+                   w->own_latest);
+}
+
 static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *w,
                        struct dc_backup **ret, struct dc_err *err)
 {
-    char candidates[DC_CANDIDATES_SIZE];
     const char *lacking = NULL; /* The latest backup, if it lacks the volume. */
     bool is_latest = true;
 
@@ -336,19 +356,7 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *
     }
     if (!*ret)
         return verify_no_backup_exists(c, w, err);
-    if (lacking && !w->allows_mixed)
-        return dc_fail(
-            err, DC_PRECONDITION, 0,
-            "backup %s lacks volume %s, whose last backup, %s, is older than the "
-            "workload's other data. To restore it anyway, set spec.backup.allowMixed",
-            lacking, w->volume, (*ret)->name);
-    if (!dc_history_has_diverged(c, *ret, w->volume, candidates))
-        return 0;
-    return dc_fail(err, DC_PRECONDITION, 0,
-                   "the backups of this volume have different histories. Set spec.backup.name "
-                   "in the Import to one of: %s%s%s",
-                   candidates, w->own_latest[0] ? ". This namespace last stored " : "",
-                   w->own_latest);
+    return check_history(c, w, *ret, lacking, err);
 }
 
 int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_criteria *w,

@@ -130,7 +130,7 @@ static struct dc_wr_observed make_facts(const char *facts)
                    : IS("queued") ? DC_STOP_QUEUE
                                   : DC_STOP_PROCEED,
                    "Checked", "cause"},
-        .objection = {IS("objection") ? "MixedAges" : NULL, "cause"},
+        .objection = {.reason = IS("objection") ? "MixedAges" : NULL, .message = "cause"},
         .limit_problem = {IS("over-limit") ? 'x' : '\0'},
         .may_stop = !IS("may-not-stop"),
         .stopped = IS("stopped"),
