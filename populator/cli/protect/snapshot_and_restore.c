@@ -234,8 +234,8 @@ enum copy_exit cli_restore(const struct cli_settings *settings)
 }
 
 /*
- * An undo snapshot outlives its restore, whose name may have been used again. Append `intro` and
- * the command for the latest such snapshot to `err`. Returns false if there is none.
+ * An undo snapshot outlives its restore, whose name may have been used again. Append `intro`
+ * and the command for the latest such snapshot to `err`. Returns false if there is none.
  */
 static bool advise_on_earlier_undo(struct cli_session *s, const char *name, const char *intro,
                                    struct dc_err *err)
