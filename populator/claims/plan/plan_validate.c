@@ -342,18 +342,18 @@ static bool use_backup(const struct dc_observed *o, struct dc_action *a)
     (void)create_temporary_pvc(o, a);
     if (a->kind != DC_ACT_CREATE_TEMPORARY_PVC)
         return true;
-    if (plan_has_text(name) && plan_has_text(o->source.backup.losses))
-        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "BackupChosen",
-                    "restoring the volume from backup %s, which is degraded: %s", name,
-                    o->source.backup.losses);
-    else if (plan_has_text(name))
-        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "BackupChosen",
-                    "restoring the volume from backup %s", name);
-    else
+    if (!plan_has_text(name))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartsEmpty",
                     "no backup at the url of Import %s has ever contained this volume, so it "
                     "starts empty",
                     o->claim.source_name);
+    else if (plan_has_text(o->source.backup.losses))
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "BackupChosen",
+                    "restoring the volume from backup %s, which is degraded: %s", name,
+                    o->source.backup.losses);
+    else
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "BackupChosen",
+                    "restoring the volume from backup %s", name);
     return true;
 }
 
