@@ -4,7 +4,9 @@
 
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text/buf.h"
+#include "base/text/text.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
 #define UP              "../"
@@ -71,6 +73,31 @@ bool dc_chain_is_version(const char *text)
     const size_t len = strspn(text, NAME_CHARACTERS "~%");
 
     return len > 0 && len <= DC_CHAIN_VERSION && !text[len];
+}
+
+size_t dc_chain_stem_length(const char *reference)
+{
+    static const char *const endings[] = {".zst",     ".gz",     DC_CHAIN_CHANGES,
+                                          ".zst.age", ".gz.age", DC_CHAIN_CHANGES ".age"};
+
+    for (size_t i = 0; i < DC_LEN(endings); i++)
+        if (dc_ends_with(reference, endings[i]) && dc_chain_is_reference(reference))
+            return strlen(reference) - strlen(endings[i]);
+    return 0;
+}
+
+char *dc_chain_table_reference(const char *data, struct dc_err *err)
+{
+    const size_t len = dc_chain_stem_length(data);
+
+    if (len == 0) {
+        (void)dc_fail(err, DC_NOT_FOUND, 0, "%.200s is not the data object of a chain", data);
+        return NULL;
+    }
+    char *table = dc_asprintf("%.*s" DC_CHAIN_TABLE, (int)len, data);
+    if (!table)
+        (void)dc_fail(err, DC_NO_MEMORY, 0, "name of an object");
+    return table;
 }
 
 char *dc_chain_replace_extension(const char *url, const char *ending, struct dc_err *err)

@@ -6,9 +6,10 @@
  *   monday/disk.zst             the whole compressed disk (or disk.gz)
  *   tuesday/disk.decant-chain   references "disk.changes" and "../monday/disk.zst"
  *   tuesday/disk.changes        the blocks that differ from monday's
+ *   tuesday/disk.decant-files   the table, which describes the backup (see chain/table.h)
  *
- * Encrypted data objects are called disk.zst.age and disk.changes.age. The index keeps its
- * name.
+ * Encrypted data objects are called disk.zst.age and disk.changes.age. The index and the table
+ * keep their names.
  *
  * A `url` may be a bucket URL, a web URL or a local path.
  */
@@ -19,6 +20,7 @@
 
 #define DC_CHAIN_ENDING  ".decant-chain"
 #define DC_CHAIN_CHANGES ".changes"
+#define DC_CHAIN_TABLE   ".decant-files"
 #define DC_CHAIN_NAME    300 /* Maximum length of a directory or object name. */
 #define DC_CHAIN_VERSION 255 /* Maximum length of a version ID. */
 
@@ -40,6 +42,18 @@ bool dc_chain_is_name(const char *name);
 bool dc_chain_is_reference(const char *text);
 /* Returns whether text is a valid percent-encoded version ID. */
 bool dc_chain_is_version(const char *text);
+
+/*
+ * Returns the length of a data object's name or reference without its extensions, such as that
+ * of "disk" in "disk.zst.age". Returns 0 for anything else.
+ */
+size_t dc_chain_stem_length(const char *reference);
+/*
+ * Returns the malloc'ed reference of the table that belongs to a data object, such as
+ * "../monday/disk.decant-files" for "../monday/disk.zst". An index's own data object is its
+ * last. Returns NULL with DC_NOT_FOUND if `data` is not a data object, or with DC_NO_MEMORY.
+ */
+char *dc_chain_table_reference(const char *data, struct dc_err *err);
 
 /*
  * Returns the malloc'ed file name of the index at url, with its extension replaced by `ending`.
