@@ -15,8 +15,10 @@
 #define MAC_MARK    "\n--- "
 enum { FILE_KEY = 16, NONCE = 16, KEY_DIGITS = 43, COLUMNS = 64, WORDS = 3 };
 
-static const char *const kinds[] = {
-    [DC_AGE_VOLUME] = "volume", [DC_AGE_INDEX] = "index", [DC_AGE_TEXT] = "text"};
+static const char *const kinds[] = {[DC_AGE_VOLUME] = "volume",
+                                    [DC_AGE_INDEX] = "index",
+                                    [DC_AGE_TEXT] = "text",
+                                    [DC_AGE_FILES] = "files"};
 
 /* Key material, grouped so that it can be wiped from the stack. */
 struct secrets {

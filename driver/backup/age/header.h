@@ -31,6 +31,7 @@ enum dc_age_kind {
     DC_AGE_VOLUME,
     DC_AGE_INDEX,
     DC_AGE_TEXT,     /* A backup's manifests and other small objects. */
+    DC_AGE_FILES,    /* The table of a backup's files. */
     DC_AGE_ANY_KIND, /* For reading only: accept any kind and any writer. */
 };
 

@@ -17,11 +17,8 @@ static inline bool dc_is_newer_format(const char *text)
     static const struct {
         const char *start;
         unsigned long latest;
-    } formats[] = {{"decant-chain ", 3},
-                   {"decant-owner ", 1},
-                   {"decant-drill ", 1},
-                   {"decant-etags ", 1},
-                   {"age-encryption.org/v", 1}};
+    } formats[] = {{"decant-chain ", 3}, {"decant-owner ", 1}, {"decant-drill ", 1},
+                   {"decant-etags ", 1}, {"decant-files ", 1}, {"age-encryption.org/v", 1}};
 
     for (size_t i = 0; i < DC_LEN(formats); i++)
         if (dc_starts_with(text, formats[i].start))
