@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+/* push/chain_steps.c - what a push to a chain does before and after it uploads the data. */
+#include <stdio.h>
+#include <string.h>
+
+#include "chain/index.h"
+#include "decant/cleanup.h"
+#include "push/bucket_push.h"
+#include "push/object_lock.h"
+#include "push/standalone.h"
+#include "push/write_and_verify.h"
+
+/*
+ * Extends the locks of the base objects before uploading, since they could expire during the
+ * push.
+ */
+static int lock_earlier_objects(struct dc_bucket_push *p, struct dc_err *err)
+{
+    if (dc_lock_chain(&p->directory, &p->index, err) == 0)
+        return 0;
+    if (err->kind != DC_EXISTS || p->index.n_objects == 0)
+        return -1;
+    p->new_chain = *err;
+    dc_err_clear(err);
+    dc_chain_index_done(&p->index);
+    return dc_lock_chain(&p->directory, &p->index, err);
+}
+
+static void on_base_verified(void *arg, uint64_t bytes)
+{
+    struct dc_bucket_push *p = arg;
+
+    p->result.progress.base_checked += bytes;
+    dc_push_report_progress(p);
+}
+
+int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
+{
+    const struct dc_export_cancel_hook watch = {.stopped = dc_push_is_stopped, .arg = p};
+    const struct dc_push_spec *s = p->spec;
+    const char *ending = s->format == DC_EXPORT_GZIP ? ".gz" : ".zst";
+    char whole_ending[16];
+
+    if (!p->file.compressors)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "incremental backups must be compressed with zstd or gzip");
+    p->versions = (struct dc_base_versions){.on_verified = on_base_verified, .arg = p};
+    p->base = dc_standalone_resolve_base(&p->directory, s->changes_since, p->base_buffer,
+                                         &p->new_chain);
+    if (p->base && dc_base_index_read(&p->directory, p->base, &p->index, &p->versions,
+                                      &p->new_chain, err) != 0)
+        return -1;
+    if (lock_earlier_objects(p, err) != 0)
+        return -1;
+    (void)snprintf(whole_ending, sizeof whole_ending, "%s%s",
+                   p->index.n_blocks > 0 ? DC_CHAIN_CHANGES : ending,
+                   s->to.key ? DC_AGE_ENDING : "");
+    p->to.name = p->blocks = dc_chain_replace_extension(p->store->name, whole_ending, err);
+    if (!p->blocks || dc_chain_add_object(&p->index, p->blocks, 0, err) != 0)
+        return -1;
+    return dc_changed_blocks_init(&p->changes, &p->file, &p->index,
+                                  s->to.key ? &p->keys.identities[0] : NULL, &watch, err);
+}
+
+static int write_index(struct dc_bucket_push *p, struct dc_buf *ret, struct dc_err *err)
+{
+    struct dc_chain_object *own = &p->index.objects[p->index.n_objects - 1];
+    dc_autobuf struct dc_buf plain = {0};
+
+    if (!p->spec->to.key)
+        return dc_chain_index_write(&p->index, ret, err);
+    own->payload = p->sealed.payload;
+    own->size = p->sealed.at;
+    if (dc_chain_index_write(&p->index, &plain, err) != 0)
+        return -1;
+    return dc_age_seal(p->spec->to.key, DC_AGE_INDEX, plain.data, plain.len, ret, err);
+}
+
+int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf text = {0};
+    struct dc_written_object w = {.name = p->store->name,
+                                  .reads_back = p->spec->read_back != DC_READ_BACK_NOTHING};
+
+    /* Free the part buffers to make room for the index text. */
+    dc_part_reader_free(dc_steal(p->reader));
+    dc_changed_blocks_free_base(&p->changes);
+    if (dc_chain_set_version(&p->index, p->index.n_objects - 1, p->object.version, err) != 0 ||
+        write_index(p, &text, err) != 0 ||
+        dc_write_etag_list(&p->directory, &p->index, &p->versions, p->object.etag, err) != 0 ||
+        dc_put_text(&p->directory, &text, &w, err) != 0)
+        return -1;
+    p->result.progress.sent += text.len;
+    p->result.unchanged = p->changes.unchanged;
+    dc_push_report_progress(p);
+    if (!dc_push_has_stream_digest(p))
+        memcpy(p->result.digest, w.digest, sizeof w.digest);
+    memcpy(p->object.version, w.version, sizeof w.version);
+    return dc_changed_blocks_digest(&p->changes, p->result.digest, err);
+}
