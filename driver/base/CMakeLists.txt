@@ -6,7 +6,8 @@ decant_library(base CONVERSION
         program/complete.c program/help.c program/opts.c program/startup.c
         program/built_features.c program/struct_compat.c
         system/credential_helper.c system/executable_path.c system/file_system.c system/files.c
-        system/cgroup.c system/memory.c system/sandbox_broker.c system/thread.c system/work_pool.c
+        system/cgroup.c system/memory.c system/part_file.c system/sandbox_broker.c system/thread.c
+        system/work_pool.c
         text/base64.c text/buf.c text/json.c text/normalize_text.c text/pasted_key.c text/text.c
         text/text_list.c
         time/backoff.c time/clock.c time/retention.c time/time_zone.c

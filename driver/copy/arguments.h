@@ -99,6 +99,9 @@ int copy_target_parse(const struct copy_settings *s, const struct copy_source *s
  */
 void copy_target_wait_for_release(const struct copy_target *t);
 void copy_target_done(struct copy_target *t); /* Accepts a zeroed struct. */
+/* Return whether both exist, and are the same file or device. */
+bool copy_is_same_file(const char *one, const char *other);
+bool copy_is_source(const struct copy_source *source, const char *path);
 
 /* --- Options that conflict with each other, with SOURCE or with TARGET --- */
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/crypto/digest.h"
 #include "base/error_advice.h"
@@ -11,6 +12,7 @@
 #include "copy/arguments.h"
 #include "copy/options.h"
 #include "copy/progress.h"
+#include "copy/replacement.h"
 #include "copy/report.h"
 #include "copy/signals.h"
 #include "files/files_probe.h"
@@ -24,6 +26,7 @@ struct copy {
     const struct dc_sandbox_options *sandbox;
     struct copy_source source;
     struct copy_target target;
+    struct copy_replacement replacement; /* Used only if the target is a file. */
     struct dc_fill_spec spec;
     struct dc_loop *loop;
     struct copy_stop *stop;
@@ -107,13 +110,42 @@ static int start_copy(struct copy *c, struct dc_err *err)
 {
     const struct dc_fill_events ev = {.progress = on_progress, .done = on_done, .arg = c};
 
-    copy_format_interrupt_message(c->s->target, c->s->journal || c->source.has_files,
-                                  c->interrupt_message, sizeof c->interrupt_message);
+    copy_format_interrupt_message(c->s->target, c->target.kind,
+                                  c->s->journal || c->source.has_files, c->interrupt_message,
+                                  sizeof c->interrupt_message);
     copy_target_wait_for_release(&c->target);
     if (dc_loop_new(&c->loop, err) != 0 ||
         copy_start_signal_thread(c->loop, on_stop, c, c->interrupt_message, &c->stop, err) != 0)
         return -1;
+    if (c->target.kind == DC_TARGET_FILE) {
+        if (copy_replacement_open(&c->replacement, c->target.path, &c->source, c->s->journal,
+                                  err) != 0)
+            return -1;
+        c->spec.target_path = c->replacement.part.path;
+    }
     return dc_sandboxed_fill_start(c->loop, c->sandbox, &c->spec, &ev, &c->fill, err);
+}
+
+/* Renames a complete file, and removes an incomplete one unless the journal can resume it. */
+static void finish_file(struct copy *c)
+{
+    struct copy_replacement *file = &c->replacement;
+    struct copy_result *r = &c->result;
+    const bool is_complete = r->code == COPY_EXIT_OK;
+    const bool was_written = r->progress.touched && r->code != COPY_EXIT_USAGE;
+
+    if (is_complete && copy_replacement_commit(file, &r->err) != 0)
+        r->code = COPY_EXIT_TARGET;
+    r->progress.touched = is_complete && !file->part.path;
+    r->needs_space_twice = file->has_old && was_written && r->err.kind == DC_NO_SPACE;
+    if (is_complete && file->part.path && access(file->part.path, F_OK) == 0)
+        (void)snprintf(r->progress.note, sizeof r->progress.note,
+                       "the complete copy is in %.280s", file->part.path);
+    else if (is_complete && !file->has_same_access)
+        (void)snprintf(r->progress.note, sizeof r->progress.note,
+                       "the owner, group or ACL of the old file could not be kept");
+    copy_replacement_close(file,
+                           is_complete || copy_replacement_is_resumable(file, was_written));
 }
 
 static void run_copy(struct copy *c)
@@ -133,6 +165,8 @@ static void run_copy(struct copy *c)
     }
     copy_end_signal_thread(c->stop);
     dc_loop_free(c->loop);
+    if (c->target.kind == DC_TARGET_FILE)
+        finish_file(c);
     c->result.seconds = (double)(dc_clock_ns() - begin) / (double)DC_NS_PER_S;
 }
 

@@ -588,7 +588,8 @@ static void init_positional_args(struct dc_positional_arg *w, struct copy_settin
             .name = "TARGET",
             .value = &s->target,
             .help = "What to overwrite: a block device that is not in use, or a regular file, "
-                    "which is created or replaced. For an archive or for files: a directory."};
+                    "which is written as TARGET.part and renamed once it is complete. For an "
+                    "archive or for files: a directory."};
     *w = (struct dc_positional_arg){0};
 }
 

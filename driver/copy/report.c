@@ -179,30 +179,40 @@ static void print_copy_text(const struct copy_result *r)
            dc_size_text((uint64_t)per_s, rate));
 }
 
-#define RESUME_HINT "the target %.400s is incomplete; run the same command again to resume"
-#define INCOMPLETE  "the target %.400s is incomplete; do not use it"
-
-void copy_format_interrupt_message(const char *target, bool journal, char *ret, size_t len)
+/* Says what a failure has left behind. Follows the name of the target. */
+static const char *describe_target(bool is_touched, bool is_resumable)
 {
-    (void)snprintf(ret, len,
-                   journal ? "\ndecant: interrupted\ndecant: " RESUME_HINT "\n"
-                           : "\ndecant: interrupted\ndecant: " INCOMPLETE "\n",
-                   target);
+    if (is_touched)
+        return is_resumable ? "is incomplete; run the same command again to resume"
+                            : "is incomplete; do not use it";
+    return is_resumable ? "was not changed; run the same command again to resume"
+                        : "was not changed";
+}
+
+void copy_format_interrupt_message(const char *target, enum dc_target_kind kind, bool journal,
+                                   char *ret, size_t len)
+{
+    (void)snprintf(ret, len, "\ndecant: interrupted\ndecant: the target %.400s %s\n", target,
+                   describe_target(kind != DC_TARGET_FILE, journal));
 }
 
 static void print_failure(const struct copy_result *r)
 {
     const struct dc_fill_progress *p = &r->progress;
+    /* Another copy's journal cannot be resumed. */
+    const bool is_resumable = p->resumable && r->code != COPY_EXIT_USAGE;
+    const bool is_file = r->kind == DC_TARGET_FILE;
 
     copy_print_line(stderr, "decant: %s",
                     r->err.kind == DC_CANCELLED ? "interrupted" : r->err.msg);
-    /* Another copy's journal cannot be resumed. */
-    if (p->resumable && r->code != COPY_EXIT_USAGE)
-        copy_print_line(stderr, "decant: " RESUME_HINT, r->s->target);
-    else if (p->touched)
-        copy_print_line(stderr, "decant: " INCOMPLETE, r->s->target);
-    else
-        copy_print_line(stderr, "decant: the target %s was not changed", r->s->target);
+    if (r->needs_space_twice)
+        copy_print_line(
+            stderr,
+            "decant: the old file is kept until the new one is complete, so both need space");
+    if (is_file && p->note[0])
+        copy_print_line(stderr, "decant: %s", p->note);
+    copy_print_line(stderr, "decant: the target %s %s", r->s->target,
+                    describe_target(p->touched || (is_resumable && !is_file), is_resumable));
 }
 
 bool copy_report_copy(const struct copy_result *r)

@@ -25,6 +25,8 @@ struct copy_result {
     struct dc_fill_progress progress;
     unsigned connections; /* Peak number of simultaneous connections. */
     double seconds;
+    /* The space ran out while the old target file still took up its share. */
+    bool needs_space_twice;
     struct dc_err err;
     enum copy_exit code;
 };
@@ -36,7 +38,8 @@ struct copy_bytes {
 struct copy_bytes copy_count_bytes(const struct dc_fill_progress *p, enum dc_target_kind kind);
 
 /* Formats the message to print if the process exits without waiting for the copy to stop. */
-void copy_format_interrupt_message(const char *target, bool journal, char *ret, size_t len);
+void copy_format_interrupt_message(const char *target, enum dc_target_kind kind, bool journal,
+                                   char *ret, size_t len);
 /* Prints the result of a copy. Returns false if stdout cannot be written. */
 bool copy_report_copy(const struct copy_result *r);
 /*

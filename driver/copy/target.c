@@ -13,18 +13,18 @@
 #include "decant/cleanup.h"
 #include "files/file_options.h"
 #include "location/source_kinds.h"
+#include "sink/loop_devices.h"
 
 enum { RELEASE_MS = 3000, RELEASE_STEP_MS = 10 };
 
-static bool is_same_file_or_device(const struct stat *a, const struct stat *b)
+bool copy_is_same_file(const char *one, const char *other)
 {
-    if (S_ISBLK(a->st_mode) && S_ISBLK(b->st_mode))
-        return a->st_rdev == b->st_rdev;
-    return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
+    struct stat a, b;
+
+    return stat(one, &a) == 0 && stat(other, &b) == 0 && dc_is_same_file_or_device(&a, &b);
 }
 
-/* Returns whether path is the same file or device as the source. */
-static bool is_source(const struct copy_source *source, const char *path)
+bool copy_is_source(const struct copy_source *source, const char *path)
 {
     const struct dc_source_spec *spec = &source->spec;
     struct stat from, to;
@@ -34,7 +34,7 @@ static bool is_source(const struct copy_source *source, const char *path)
         rc = stat(source->archive ? source->archive : spec->url, &from);
     else if (dc_source_has_trait(spec, DC_TRAIT_PIPE))
         rc = fstat(spec->fd, &from);
-    return rc == 0 && stat(path, &to) == 0 && is_same_file_or_device(&from, &to);
+    return rc == 0 && stat(path, &to) == 0 && dc_is_same_file_or_device(&from, &to);
 }
 
 /* Returns the resolved, malloc'ed parent directory of path, or NULL if it does not exist. */
@@ -140,13 +140,9 @@ static int detect_target_kind(const struct copy_settings *s, enum dc_target_kind
 static int check_journal(const struct copy_settings *s, const struct copy_source *source,
                          struct dc_err *err)
 {
-    struct stat journal, target;
-
-    if (is_source(source, s->journal))
+    if (copy_is_source(source, s->journal))
         return dc_fail(err, DC_BAD_INPUT, 0, "--journal %s is SOURCE itself", s->journal);
-    if (strcmp(s->journal, s->target) == 0 ||
-        (stat(s->journal, &journal) == 0 && stat(s->target, &target) == 0 &&
-         is_same_file_or_device(&journal, &target)))
+    if (strcmp(s->journal, s->target) == 0 || copy_is_same_file(s->journal, s->target))
         return dc_fail(err, DC_BAD_INPUT, 0, "--journal %s is TARGET itself", s->journal);
     if (is_in_dev_directory(s->journal))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -164,7 +160,7 @@ int copy_target_parse(const struct copy_settings *s, const struct copy_source *s
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "TARGET -: standard output cannot be a target; expected a block device "
                        "or a file; for a file with this name, use ./-");
-    if (is_source(source, s->target))
+    if (copy_is_source(source, s->target))
         return dc_fail(err, DC_BAD_INPUT, 0, "SOURCE and TARGET are the same");
     int rc = source->has_files ? check_directory(s->target, &t.kind, err)
                                : detect_target_kind(s, &t.kind, err);

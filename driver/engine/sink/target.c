@@ -2,7 +2,6 @@
 /* sink/target.c - opens a block device or regular file exclusively as the target of a fill. */
 #include "sink/target.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -19,11 +18,12 @@
 
 #include "base/num.h"
 #include "base/system/file_system.h"
-#include "base/system/files.h"
+#include "base/system/part_file.h"
 #include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "sink/io_request.h"
+#include "sink/loop_devices.h"
 
 /* --- Block devices --- */
 
@@ -203,40 +203,19 @@ void dc_target_report_stall(struct dc_fill_progress *p)
 
 /* --- Opening and locking a file --- */
 
-enum {
-    FILE_BLOCK = 4096, /* Satisfies O_DIRECT alignment on every file system that supports it. */
-    FILE_MODE = 0660,  /* Writable by the volume's group (fsGroup). */
-};
+enum { FILE_BLOCK = 4096 }; /* Satisfies O_DIRECT alignment on every file system that has it. */
 
-/* Returns true if `file` backs the loop device `name`, according to sysfs. */
-static bool is_loop_backing_file(const char *name, const struct stat *file)
+int dc_target_check_no_loop_device(const char *path, const struct stat *file,
+                                   struct dc_err *err)
 {
-    char path[300], behind[PATH_MAX];
-    struct stat st;
+    char name[NAME_MAX + 1];
 
-    (void)snprintf(path, sizeof path, "/sys/block/%s/loop/backing_file", name);
-    dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t len = fd < 0 ? -1 : read(fd, behind, sizeof behind - 1);
-    if (len <= 0)
-        return false; /* The loop device is not attached. */
-    behind[behind[len - 1] == '\n' ? len - 1 : len] = '\0';
-    return stat(behind, &st) == 0 && st.st_dev == file->st_dev && st.st_ino == file->st_ino;
-}
-
-static int reject_loop_backing_file(const char *path, const struct stat *file,
-                                    struct dc_err *err)
-{
-    DC_AUTO(dc_dir_close_at) DIR *d = opendir("/sys/block");
-    struct dirent *e;
-
-    while (d && (e = readdir(d))) {
-        if (strncmp(e->d_name, "loop", 4) == 0 && is_loop_backing_file(e->d_name, file))
-            return dc_fail(
-                err, DC_BUSY, 0,
-                "%s is the backing file of /dev/%s; detach it, or write to the device instead",
-                path, e->d_name);
-    }
-    return 0;
+    if (!dc_find_loop_device(file, NULL, name))
+        return 0;
+    return dc_fail(
+        err, DC_BUSY, 0,
+        "%s is the backing file of /dev/%s; detach it, or write to the device instead", path,
+        name);
 }
 
 /*
@@ -257,12 +236,12 @@ static bool lock_range(int fd, short type, off_t from, off_t len)
  */
 static int lock_file(int fd, const char *path, struct dc_err *err)
 {
-    const off_t far = INT64_MAX / 2;
+    const off_t far = DC_PART_LOCK_BYTE - 1;
 
     if (dc_fs_has_trait(fd, DC_FS_MANDATORY_LOCKS)
             ? lock_range(fd, F_WRLCK, far, 1) && lock_range(fd, F_WRLCK, 0, far) &&
                   lock_range(fd, F_UNLCK, 0, far)
-            : lock_range(fd, F_WRLCK, 0, 0))
+            : lock_range(fd, F_WRLCK, 0, far + 1))
         return 0;
     return dc_fail(err, DC_BUSY, 0, "%s is locked by another program that uses it", path);
 }
@@ -274,7 +253,7 @@ static int claim_file(int fd, const char *path, struct stat *ret, struct dc_err 
         return dc_fail(err, DC_DEVICE, errno, "stat %s", path);
     if (!S_ISREG(ret->st_mode))
         return dc_fail(err, DC_DEVICE, 0, "target %s is not a regular file", path);
-    return lock_file(fd, path, err) != 0 ? -1 : reject_loop_backing_file(path, ret, err);
+    return lock_file(fd, path, err) != 0 ? -1 : dc_target_check_no_loop_device(path, ret, err);
 }
 
 /* ETXTBSY means that the file is swap space or a running executable. */
@@ -296,7 +275,7 @@ int dc_target_reopen_file(const char *path, uint64_t max_bytes, struct dc_target
      * io_uring.
      */
     dc_autoclose int fd =
-        open_direct(path, O_CREAT | O_NOFOLLOW | O_NONBLOCK, FILE_MODE, &direct);
+        open_direct(path, O_CREAT | O_NOFOLLOW | O_NONBLOCK, DC_TARGET_FILE_MODE, &direct);
     if (fd < 0 || clear_flag(fd, O_NONBLOCK) != 0)
         return dc_fail(err, classify_open_error(errno), errno, "open %s", path);
     if (claim_file(fd, path, &st, err) != 0)

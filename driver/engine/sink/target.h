@@ -16,6 +16,10 @@
 /* A target is reported as stalled if it completes no pending I/O for this many seconds. */
 #define DC_TARGET_STALL_S 10
 
+/* The mode of a new file, which is writable by the volume's group (fsGroup). */
+#define DC_TARGET_FILE_MODE 0660
+
+struct stat;
 struct dc_fill_spec;
 struct dc_fill_progress;
 
@@ -48,6 +52,9 @@ int dc_target_open_device(const char *path, struct dc_target *ret, struct dc_err
  */
 int dc_target_open_file(const char *path, uint64_t max_bytes, struct dc_target *ret,
                         struct dc_err *err);
+/* Fails with DC_BUSY if a loop device is attached to `file`, whose name is `path`. */
+int dc_target_check_no_loop_device(const char *path, const struct stat *file,
+                                   struct dc_err *err);
 /*
  * Preallocates the first `bytes` of a file, blocking briefly. Sets `*ret_done` to false if the
  * file system cannot do that. Such files, like devices, are allocated by writing their zeros.

@@ -251,7 +251,7 @@ static enum step check_file(struct download *d, struct dc_err *err)
     d->code = COPY_EXIT_IMAGE;
     (void)dc_fail(err, DC_CORRUPT, 0,
                   "%s has the checksum %s instead of %s. Delete the file, and try again",
-                  d->target.temporary_path, digest, wanted);
+                  d->target.stream_digest ? "the output" : d->target.part.path, digest, wanted);
     return STEP_FAILED;
 }
 
@@ -320,8 +320,8 @@ static int run_download(struct download *d, struct dc_err *err)
     bool manifests = d->s->format == CLI_FORMAT_MANIFESTS;
     if (cli_target_open(d->s->file, &d->target, err) != 0)
         return -1;
-    if (manifests && !d->target.stream_digest && fchmod(d->target.fd, 0600) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "chmod %s", d->target.temporary_path);
+    if (manifests && !d->target.stream_digest && fchmod(d->target.part.fd, 0600) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "chmod %s", d->target.part.path);
     d->code = COPY_EXIT_OK;
     if (cli_session_open(&d->session, d->s, err) != 0 ||
         dc_http_new(d->session.loop, &d->server.http, err) != 0)
@@ -360,7 +360,6 @@ enum copy_exit cli_download(const struct cli_settings *s)
         .s = s,
         .session.settings = s,
         .export = {.settings = s, .claim = s->claim},
-        .target.fd = -1,
         .server = {.insecure = s->insecure,
                    .prepare_request = prepare_gateway_request,
                    .on_error_status = on_refused,

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/crypto/digest.h"
+#include "base/system/part_file.h"
 #include "cli/common/cluster_session.h"
 #include "cli/options.h"
 #include "cli/transfer/download_renewal.h"
@@ -75,10 +76,9 @@ const char *cli_export_url(const json_t *export, const char *format, const char 
 /* --- The output file: download_file.c --- */
 
 struct cli_target {
-    const char *path; /* Final name of the file; borrowed. */
-    char *temporary_path;
-    int fd;
-    uint64_t size; /* Bytes written so far. */
+    const char *path;         /* Final name of the file; borrowed. */
+    struct dc_part_file part; /* Unused for standard output. */
+    uint64_t size;            /* Bytes written so far. */
     /* Running checksum for standard output, which cannot be read back. NULL for a file. */
     struct dc_digest *stream_digest;
 };
@@ -88,7 +88,7 @@ struct cli_target {
  * `path` exists.
  */
 int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err);
-/* Close the output file. t->fd may be -1. */
+/* Close the output file. Accepts a zeroed struct. */
 void cli_target_close(struct cli_target *t);
 
 /* Append data to the file. An all-zero buffer becomes a hole. */

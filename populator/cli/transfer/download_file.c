@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "base/num.h"
-#include "base/text/buf.h"
 #include "base/text/text.h"
 #include "cli/transfer/upload.h"
 #include "decant/cleanup.h"
@@ -24,9 +23,7 @@ static int open_stdout(struct cli_target *t, struct dc_err *err)
     if (isatty(STDOUT_FILENO))
         return dc_fail(err, DC_DEVICE, 0,
                        "standard output is a terminal. Redirect it to a file or a pipe");
-    t->temporary_path = strdup("the output");
-    return t->temporary_path ? dc_digest_new("sha256", &t->stream_digest, err)
-                             : dc_fail(err, DC_NO_MEMORY, 0, "target");
+    return dc_digest_new("sha256", &t->stream_digest, err);
 }
 
 static int write_stdout(struct cli_target *t, const void *data, size_t len, struct dc_err *err)
@@ -41,7 +38,7 @@ int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err
 {
     struct stat st;
 
-    *ret = (struct cli_target){.path = path, .fd = -1};
+    *ret = (struct cli_target){.path = path};
     if (strcmp(path, "-") == 0)
         return open_stdout(ret, err);
     if (dc_ends_with(path, "/") || (stat(path, &st) == 0 && S_ISDIR(st.st_mode)))
@@ -52,12 +49,10 @@ int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err
     if (lstat(path, &st) == 0)
         return dc_fail(err, DC_EXISTS, 0,
                        "%s exists. Delete it, or choose another name for --to", path);
-    ret->temporary_path = dc_asprintf("%s.part", path);
-    if (!ret->temporary_path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "target");
-    ret->fd = open(ret->temporary_path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
-    if (ret->fd < 0 || fstat(ret->fd, &st) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "open %s", ret->temporary_path);
+    if (dc_part_file_open(path, DC_PART_RESUME_ANY, 0666, &ret->part, err) != 0)
+        return -1;
+    if (fstat(ret->part.fd, &st) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "stat %s", ret->part.path);
     ret->size = (uint64_t)st.st_size;
     return 0;
 }
@@ -65,14 +60,12 @@ int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err
 void cli_target_close(struct cli_target *t)
 {
     struct stat st;
+    /* An empty file has nothing to resume. */
+    const bool is_empty = t->part.path && fstat(t->part.fd, &st) == 0 && st.st_size == 0;
 
-    if (t->fd >= 0 && fstat(t->fd, &st) == 0 && st.st_size == 0)
-        (void)unlink(t->temporary_path); /* An empty file has nothing to resume. */
+    dc_part_file_close(&t->part, !is_empty);
     if (t->stream_digest)
         dc_digest_free(dc_steal(t->stream_digest));
-    dc_close_at(&t->fd);
-    free(t->temporary_path);
-    t->temporary_path = NULL;
 }
 
 int cli_target_write(struct cli_target *t, const void *data, size_t len, struct dc_err *err)
@@ -82,20 +75,20 @@ int cli_target_write(struct cli_target *t, const void *data, size_t len, struct 
     if (t->stream_digest)
         return write_stdout(t, data, len, err);
     if (dc_all_zero(data, len)) {
-        if (ftruncate(t->fd, (off_t)(t->size + len)) != 0)
+        if (ftruncate(t->part.fd, (off_t)(t->size + len)) != 0)
             return dc_fail(err, errno == ENOSPC ? DC_NO_SPACE : DC_DEVICE, errno, "write %s",
-                           t->temporary_path);
+                           t->part.path);
         t->size += len;
         return 0;
     }
     while (len > 0) {
-        ssize_t n = pwrite(t->fd, from, len, (off_t)t->size);
+        ssize_t n = pwrite(t->part.fd, from, len, (off_t)t->size);
 
         if (n < 0 && errno == EINTR)
             continue;
         if (n <= 0)
             return dc_fail(err, errno == ENOSPC ? DC_NO_SPACE : DC_DEVICE, errno, "write %s",
-                           t->temporary_path);
+                           t->part.path);
         from += n;
         len -= (size_t)n;
         t->size += (uint64_t)n;
@@ -110,8 +103,8 @@ int cli_target_reset(struct cli_target *t, struct dc_err *err)
                             : dc_fail(err, DC_CHANGED, 0,
                                       "the download has to start over. Discard the output, and "
                                       "run the command again");
-    if (ftruncate(t->fd, 0) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "write %s", t->temporary_path);
+    if (ftruncate(t->part.fd, 0) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "write %s", t->part.path);
     t->size = 0;
     return 0;
 }
@@ -120,37 +113,14 @@ int cli_target_digest(const struct cli_target *t, bool (*step)(void *arg, uint64
                       void *arg, char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
     const struct cli_upload_file image = {
-        .path = t->temporary_path, .fd = t->fd, .size = t->size};
+        .path = t->part.path, .fd = t->part.fd, .size = t->size};
 
     if (t->stream_digest)
         return dc_digest_finish(t->stream_digest, ret, err);
     return cli_upload_file_digest(&image, "sha256", step, arg, ret, err);
 }
 
-/* Like rename(), but fails with EEXIST instead of replacing a file. */
-static int rename_if_absent(const char *from, const char *to)
-{
-    const int rc = renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE);
-    struct stat st;
-
-    if (rc == 0 || errno != EINVAL)
-        return rc;
-    /* NFS does not support RENAME_NOREPLACE. */
-    if (link(from, to) == 0)
-        return unlink(from);
-    /* Some FUSE file systems lack hard links too, so only a non-atomic check is possible. */
-    if (errno != EEXIST && lstat(to, &st) == 0)
-        errno = EEXIST;
-    return errno == ENOENT ? rename(from, to) : -1;
-}
-
 int cli_target_finish(struct cli_target *t, struct dc_err *err)
 {
-    if (t->stream_digest)
-        return 0;
-    if (fsync(t->fd) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "write %s", t->temporary_path);
-    if (rename_if_absent(t->temporary_path, t->path) == 0)
-        return 0;
-    return dc_fail(err, DC_DEVICE, errno, "rename %s to %s", t->temporary_path, t->path);
+    return t->stream_digest ? 0 : dc_part_file_commit(&t->part, false, err);
 }

@@ -143,7 +143,7 @@ static void keeps_file_created_meanwhile(void **state)
 {
     (void)state;
     for (int missing = 0; missing <= 2; missing++) {
-        char dir[FIXTURE_DIR], path[96];
+        char dir[FIXTURE_DIR], path[96], part[112];
         struct cli_target t;
         struct dc_err err = {0};
         struct stat st;
@@ -152,6 +152,7 @@ static void keeps_file_created_meanwhile(void **state)
         lacks_links = missing >= 2;
         fixture_dir(dir);
         (void)snprintf(path, sizeof path, "%s/disk", dir);
+        (void)snprintf(part, sizeof part, "%s.part", path);
         assert_int_equal(cli_target_open(path, &t, &err), 0);
         assert_int_equal(cli_target_write(&t, "abc", 3, &err), 0);
         assert_int_equal(mknod(path, S_IFREG | 0600, 0), 0);
@@ -162,7 +163,7 @@ static void keeps_file_created_meanwhile(void **state)
         assert_int_equal(unlink(path), 0);
         assert_int_equal(cli_target_finish(&t, &err), 0);
         assert_true(stat(path, &st) == 0 && st.st_size == 3);
-        assert_int_equal(access(t.temporary_path, F_OK), -1);
+        assert_int_equal(access(part, F_OK), -1);
         cli_target_close(&t);
         fixture_remove(dir);
     }

@@ -361,12 +361,14 @@ static void interruptions_say_how_to_resume(void **state)
     char text[512];
 
     (void)state;
-    copy_format_interrupt_message("/dev/vdb", true, text, sizeof text);
+    copy_format_interrupt_message("/dev/vdb", DC_TARGET_DEVICE, true, text, sizeof text);
     assert_non_null(strstr(text, "/dev/vdb"));
     assert_non_null(strstr(text, "same command"));
-    copy_format_interrupt_message("/dev/vdb", false, text, sizeof text);
+    copy_format_interrupt_message("/dev/vdb", DC_TARGET_DEVICE, false, text, sizeof text);
     assert_non_null(strstr(text, "incomplete"));
     assert_null(strstr(text, "same command"));
+    copy_format_interrupt_message("vm.img", DC_TARGET_FILE, false, text, sizeof text);
+    assert_non_null(strstr(text, "vm.img was not changed"));
 }
 
 static void result_is_reported_as_json(void **state)
