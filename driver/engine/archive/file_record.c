@@ -2,8 +2,11 @@
 /* archive/file_record.c - reads a file's metadata and checksums its contents. */
 #include "archive/file_record.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/xattr.h>
@@ -21,9 +24,36 @@
 
 /* --- Attributes --- */
 
+static bool is_acl(const char *name)
+{
+    return strcmp(name, ACL_ACCESS) == 0 || strcmp(name, ACL_DEFAULT) == 0;
+}
+
+/* File systems differ in the order of an ACL's entries, and in the IDs of the unnamed ones. */
+static uint64_t hash_acl(const char *value, size_t len)
+{
+    struct posix_acl_xattr_entry e;
+    uint64_t sum = 0;
+
+    for (size_t at = sizeof(struct posix_acl_xattr_header); at + sizeof e <= len;
+         at += sizeof e) {
+        memcpy(&e, value + at, sizeof e);
+        if (le16toh(e.e_tag) != ACL_USER && le16toh(e.e_tag) != ACL_GROUP)
+            e.e_id = 0;
+        sum += XXH3_64bits(&e, sizeof e);
+    }
+    return sum;
+}
+
 uint64_t dc_file_record_hash_attribute(const char *name, const void *value, size_t len)
 {
-    return XXH3_64bits_withSeed(value, len, XXH3_64bits(name, strlen(name)));
+    /* An access ACL with three entries only repeats the mode. */
+    const size_t minimal =
+        sizeof(struct posix_acl_xattr_header) + 3 * sizeof(struct posix_acl_xattr_entry);
+
+    if (!is_acl(name))
+        return XXH3_64bits_withSeed(value, len, XXH3_64bits(name, strlen(name)));
+    return strcmp(name, ACL_ACCESS) == 0 && len <= minimal ? 0 : hash_acl(value, len);
 }
 
 /* Reads an attribute, or all names if `attribute` is "". */
