@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Writing and reading the table of a backup's files. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <zstd.h>
+
+#include <cmocka.h>
+
+#include "chain/table_reader.h"
+#include "chain/table_writer.h"
+
+#define SUM "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
+
+static const struct dc_backup_record record = {
+    .kind = DC_BACKUP_FILES,
+    .is_gzip = true,
+    .size = INT64_MAX,
+    .inodes = 2,
+    .space = 8192,
+    .has_disk_file = true,
+    .file = {.uid = UINT32_MAX, .gid = 2, .mode = 07777, .mtime_s = -5, .mtime_ns = 999999999},
+    .directory = {.uid = 3, .gid = 4, .mode = 0750, .mtime_s = 6, .mtime_ns = 7}};
+
+/* Entry i, in which every field has another value. Its strings last until the next call. */
+static struct dc_table_entry make_entry(uint32_t i)
+{
+    static char path[64];
+
+    (void)snprintf(path, sizeof path, "d/%06u\n\xff", i);
+    return (struct dc_table_entry){.path = path,
+                                   .link = i % 3 ? "" : "a/b",
+                                   .is_hard_link = i % 2,
+                                   .mode = S_IFREG | (i & 07777),
+                                   .uid = UINT32_MAX - i,
+                                   .gid = i + 1,
+                                   .size = UINT64_MAX - i,
+                                   .device = i + 2,
+                                   .inode = i + 3,
+                                   .mtime_s = -(int64_t)i,
+                                   .ctime_s = i + 4,
+                                   .mtime_ns = i + 5,
+                                   .ctime_ns = i + 6,
+                                   .content = i * UINT64_C(0x9e3779b97f4a7c15),
+                                   .access_acl = i + 7,
+                                   .default_acl = i + 8,
+                                   .attributes = i + 9,
+                                   .archive_bytes = 512};
+}
+
+static int add_page(void *arg, const void *data, size_t len, struct dc_err *err)
+{
+    (void)err;
+    assert_true(dc_buf_add(arg, data, len));
+    return 0;
+}
+
+struct table_spec {
+    uint32_t entries;
+    uint32_t repeated; /* If not 0, this entry has the path of the one before. */
+    uint32_t missing;  /* The head counts this many entries more. */
+    uint64_t max_bytes;
+};
+
+static struct dc_buf write_table(struct table_spec spec, struct dc_table_head *ret_head)
+{
+    struct dc_buf table = DC_BUF(DC_GIB);
+    dc_autobuf struct dc_buf pages = table, tail = table;
+    const struct dc_table_output output = {
+        add_page, &pages, spec.max_bytes ? spec.max_bytes : DC_TABLE_FILES_MAX};
+    DC_AUTO(dc_table_writer_free_at) struct dc_table_writer *w = NULL;
+    struct dc_err err = {0};
+
+    *ret_head = (struct dc_table_head){.index_sha256 = SUM, .record = record};
+    ret_head->record.entries = spec.entries + spec.missing;
+    assert_int_equal(dc_table_writer_new(&output, &w, &err), 0);
+    for (uint32_t i = 0; i < spec.entries; i++) {
+        const struct dc_table_entry e = make_entry(i > 0 && i == spec.repeated ? i - 1 : i);
+
+        assert_int_equal(dc_table_writer_add_entry(w, &e, &err), 0);
+    }
+    dc_table_writer_add_block(w, 300);
+    assert_int_equal(dc_table_writer_finish(w, ret_head, &tail, &err), 0);
+    assert_int_equal(dc_table_head_write(ret_head, &table, &err), 0);
+    assert_true(dc_buf_add(&table, pages.data, ret_head->sections[DC_TABLE_FILES].len));
+    assert_true(dc_buf_add(&table, tail.data, tail.len));
+    return table;
+}
+
+struct input {
+    const char *at;
+    size_t left, fragment;
+};
+
+static int read_input(void *arg, void *to, size_t cap, size_t *ret, struct dc_err *err)
+{
+    struct input *in = arg;
+
+    (void)err;
+    *ret = DC_MIN(DC_MIN(cap, in->fragment), in->left);
+    memcpy(to, in->at, *ret);
+    in->at += *ret;
+    in->left -= *ret;
+    return 0;
+}
+
+static void check_entry(const struct dc_table_entry *e, uint32_t i)
+{
+    const struct dc_table_entry want = make_entry(i);
+
+    assert_string_equal(e->path, want.path);
+    assert_string_equal(e->link, want.link);
+    assert_true(e->is_hard_link == want.is_hard_link && e->mode == want.mode &&
+                e->uid == want.uid && e->gid == want.gid && e->size == want.size &&
+                e->device == want.device && e->inode == want.inode);
+    assert_true(e->mtime_s == want.mtime_s && e->ctime_s == want.ctime_s &&
+                e->mtime_ns == want.mtime_ns && e->ctime_ns == want.ctime_ns);
+    assert_true(e->content == want.content && e->access_acl == want.access_acl &&
+                e->default_acl == want.default_acl && e->attributes == want.attributes &&
+                e->archive_bytes == want.archive_bytes);
+}
+
+/* Reads a whole table. Every entry that the reader returns must be right. */
+static enum dc_err_kind read_table(struct input in, uint32_t *ret_entries)
+{
+    DC_AUTO(dc_table_reader_close_at) struct dc_table_reader *r = NULL;
+    const struct dc_table_input input = {.read = read_input, .arg = &in};
+    const struct dc_table_entry *e;
+    struct dc_table_head head;
+    struct dc_err err = {0};
+
+    *ret_entries = 0;
+    if (dc_table_reader_open(&input, &head, &r, &err) == 0)
+        while (dc_table_reader_next(r, &e, &err) == 0 && e)
+            check_entry(e, (*ret_entries)++);
+    return err.kind;
+}
+
+static void a_table_reads_back_in_fragments_of_any_size(void **state)
+{
+    static const size_t fragments[] = {1, 7, 4096, SIZE_MAX};
+    struct dc_table_head written, head;
+    dc_autobuf struct dc_buf t = write_table((struct table_spec){.entries = 9000}, &written);
+    struct dc_err err = {0};
+    uint32_t n;
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(fragments); i++) {
+        assert_int_equal(read_table((struct input){t.data, t.len, fragments[i]}, &n), DC_OK);
+        assert_int_equal(n, 9000);
+    }
+    assert_true(t.len > DC_TABLE_HEAD_STORED);
+    assert_int_equal(dc_table_read_head(NULL, t.data, DC_TABLE_HEAD_STORED, &head, &err), 0);
+    assert_string_equal(head.index_sha256, SUM);
+    const struct dc_backup_record *r = &head.record;
+    assert_true(r->kind == DC_BACKUP_FILES && r->is_gzip && r->size == INT64_MAX &&
+                r->entries == 9000 && r->inodes == 2 && r->space == 8192 && r->has_disk_file);
+    assert_memory_equal(&r->file, &record.file, sizeof r->file);
+    assert_memory_equal(&r->directory, &record.directory, sizeof r->directory);
+}
+
+static void the_directory_locates_each_page(void **state)
+{
+    struct dc_table_head h;
+    dc_autobuf struct dc_buf t = write_table((struct table_spec){.entries = 9000}, &h);
+    const char *directory =
+        t.data + t.len - h.sections[DC_TABLE_BLOCKS].len - h.sections[DC_TABLE_PAGES].len;
+    const char *frame = directory - h.sections[DC_TABLE_FILES].len;
+    static char lines[4096], page[DC_TABLE_PAGE + DC_TABLE_ENTRY_MAX];
+    const size_t len =
+        ZSTD_decompress(lines, sizeof lines, directory, h.sections[DC_TABLE_PAGES].len);
+    unsigned pages = 0;
+
+    (void)state;
+    assert_false(ZSTD_isError(len));
+    for (const char *at = lines; at < lines + len; at += DC_SHA256_HEX - 1, pages++) {
+        const char *path = at, *entry = page;
+        uint64_t offset = 0, stored = 0;
+        struct dc_table_entry first;
+        char sha256[DC_SHA256_HEX];
+
+        at += strlen(path) + 1;
+        assert_true(dc_table_take_number(&at, lines + len, &offset));
+        assert_true(dc_table_take_number(&at, lines + len, &stored));
+        assert_int_equal(dc_sha256_hex(frame, stored, sha256, &(struct dc_err){0}), 0);
+        assert_memory_equal(sha256, at, DC_SHA256_HEX - 1);
+        assert_false(ZSTD_isError(ZSTD_decompress(page, sizeof page, frame, stored)));
+        assert_true(dc_table_take_entry(&entry, page + sizeof page, &first));
+        assert_string_equal(first.path, path);
+        check_entry(&first, (uint32_t)(offset / 512));
+        frame += stored;
+    }
+    assert_ptr_equal(frame, directory);
+    assert_true(pages > 3);
+}
+
+static void any_changed_missing_or_added_byte_is_found(void **state)
+{
+    struct dc_table_head head;
+    dc_autobuf struct dc_buf t = write_table((struct table_spec){.entries = 20}, &head);
+    uint32_t n;
+
+    (void)state;
+    for (size_t i = 0; i < t.len; i++) {
+        assert_int_equal(read_table((struct input){t.data, i, SIZE_MAX}, &n), DC_CORRUPT);
+        t.data[i] ^= 0x10;
+        assert_int_equal(read_table((struct input){t.data, t.len, SIZE_MAX}, &n), DC_CORRUPT);
+        t.data[i] ^= 0x10;
+    }
+    assert_int_equal(read_table((struct input){t.data, t.len + 1, SIZE_MAX}, &n), DC_CORRUPT);
+    t.data[strlen("decant-files ")] = '2';
+    assert_int_equal(read_table((struct input){t.data, t.len, SIZE_MAX}, &n), DC_UNSUPPORTED);
+}
+
+static void repeated_and_missing_entries_are_damage(void **state)
+{
+    static const struct table_spec specs[] = {{.entries = 5, .repeated = 3},
+                                              {.entries = 5, .missing = 1}};
+    struct dc_table_head head;
+    uint32_t n;
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(specs); i++) {
+        dc_autobuf struct dc_buf t = write_table(specs[i], &head);
+
+        assert_int_equal(read_table((struct input){t.data, t.len, SIZE_MAX}, &n), DC_CORRUPT);
+    }
+}
+
+static void a_table_with_too_many_files_keeps_its_record(void **state)
+{
+    struct dc_table_head head;
+    dc_autobuf struct dc_buf t =
+        write_table((struct table_spec){.entries = 9000, .max_bytes = 50000}, &head);
+    uint32_t n;
+
+    (void)state;
+    assert_int_equal(read_table((struct input){t.data, t.len, SIZE_MAX}, &n), DC_OK);
+    assert_int_equal(n, 0);
+    assert_int_equal(head.sections[DC_TABLE_PAGES].len, 0);
+}
+
+static void paths_are_ordered_like_a_walk(void **state)
+{
+    static const char *const paths[] = {"", "a", "a/b", "a/b/c", "a/b c", "a b", "a.b", "\xff"};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(paths); i++)
+        for (size_t k = 0; k < DC_LEN(paths); k++) {
+            const int order = dc_table_compare_paths(paths[i], paths[k]);
+
+            assert_true(i < k ? order < 0 : i > k ? order > 0 : order == 0);
+        }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_table_reads_back_in_fragments_of_any_size),
+        cmocka_unit_test(the_directory_locates_each_page),
+        cmocka_unit_test(any_changed_missing_or_added_byte_is_found),
+        cmocka_unit_test(repeated_and_missing_entries_are_damage),
+        cmocka_unit_test(a_table_with_too_many_files_keeps_its_record),
+        cmocka_unit_test(paths_are_ordered_like_a_walk)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
