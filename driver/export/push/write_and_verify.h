@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/write_and_verify.h - writes a small object, locks it and reads it back. */
+/* push/write_and_verify.h - writes an object in one request, locks it and reads it back. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -24,6 +24,9 @@ struct dc_written_object {
  * with DC_CHANGED if it then reads differently.
  */
 int dc_put_text(const struct dc_store_directory *f, const struct dc_buf *text,
+                struct dc_written_object *w, struct dc_err *err);
+/* Like dc_put_text(), for a body that has its checksum. Leaves w->digest as it is. */
+int dc_put_body(const struct dc_store_directory *f, const struct dc_store_body *body,
                 struct dc_written_object *w, struct dc_err *err);
 
 enum dc_put_created {

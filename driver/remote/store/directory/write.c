@@ -156,6 +156,31 @@ static int publish_file(struct dc_store_call *c, int *fd, const char *id, struct
     return 0;
 }
 
+/*
+ * Writes the call's body at `start`. If the file is blank there, zeros stay a hole, except for
+ * the last byte, which gives the file its size.
+ */
+static int write_body(struct dc_store_call *c, int fd, uint64_t start, bool is_blank,
+                      struct dc_err *err)
+{
+    const struct dc_store_body *body = &c->body;
+    dc_autofree char *made = body->stream ? malloc(PIECE) : NULL;
+
+    if (body->stream && !made)
+        return dc_fail(err, DC_NO_MEMORY, 0, "buffer");
+    for (size_t at = 0, len; at < body->len; at += len) {
+        const char *piece = made ? made : (const char *)body->data + at;
+
+        len = DC_MIN(PIECE, body->len - at);
+        if (made && body->stream->read(body->stream, at, made, len, &len, err) != 0)
+            return -1;
+        const size_t n = is_blank && dc_all_zero(piece, len) ? at + len == body->len : len;
+        if (dc_file_write_at(fd, piece + len - n, n, start + at + len - n) < n)
+            return directory_fail(c, "write", err);
+    }
+    return 0;
+}
+
 int directory_write(struct dc_store_call *c, struct dc_err *err)
 {
     char id[64];
@@ -163,8 +188,7 @@ int directory_write(struct dc_store_call *c, struct dc_err *err)
 
     if (fd < 0)
         return -1;
-    if (dc_file_write_at(fd, c->body.data, c->body.len, 0) < c->body.len)
-        (void)directory_fail(c, "write", err);
+    (void)write_body(c, fd, 0, false, err);
     return publish_file(c, &fd, id, err);
 }
 
@@ -249,31 +273,12 @@ int directory_list_parts(struct dc_store_call *c, struct dc_err *err)
 
 int directory_write_part(struct dc_store_call *c, struct dc_err *err)
 {
-    const struct dc_store_body *body = &c->body;
     const uint64_t start = (c->part - 1) * c->upload->part_bytes;
-    dc_autofree char *made = body->stream ? malloc(PIECE) : NULL;
-
-    if (body->stream && !made)
-        return dc_fail(err, DC_NO_MEMORY, 0, "buffer");
     const int fd = open_upload_file(c, err);
-    if (fd < 0)
-        return -1;
-    for (size_t at = 0, len; at < body->len; at += len) {
-        const char *piece = made ? made : (const char *)body->data + at;
 
-        len = DC_MIN(PIECE, body->len - at);
-        if (made && body->stream->read(body->stream, at, made, len, &len, err) != 0)
-            return -1;
-        /*
-         * Leave zeros as a hole, but write the part's last byte so that the file size covers
-         * the part.
-         */
-        const bool is_hole = store_of(c)->is_blank && dc_all_zero(piece, len);
-        const size_t n = is_hole ? at + len == body->len : len;
-        if (dc_file_write_at(fd, piece + len - n, n, start + at + len - n) < n)
-            return directory_fail(c, "write", err);
-    }
-    return dc_multipart_set_part(c->upload, c->part, body->len, "", body->sha256, err);
+    if (fd < 0 || write_body(c, fd, start, store_of(c)->is_blank, err) != 0)
+        return -1;
+    return dc_multipart_set_part(c->upload, c->part, c->body.len, "", c->body.sha256, err);
 }
 
 int directory_complete(struct dc_store_call *c, struct dc_err *err)
