@@ -290,7 +290,7 @@ static int parse_lock_options(const struct copy_settings *s, struct dc_object_lo
 /* Returns whether a push to `target` may write the object `name` in the same directory. */
 static bool writes_object(const char *target, const char *name)
 {
-    const size_t len = (size_t)dc_volume_name_length(name);
+    const size_t len = dc_chain_volume_length(name);
 
     return strcmp(target, name) == 0 || (len > 0 && strncmp(target, name, len) == 0 &&
                                          strcmp(target + len, DC_CHAIN_ENDING) == 0);

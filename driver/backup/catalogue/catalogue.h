@@ -58,6 +58,8 @@ struct dc_backup {
     /* --- Set when the ownership marker is read --- */
     struct dc_directory_owner owner;
     struct dc_directory_record record;
+    /* A command has begun to delete it. For a push, this is set by dc_catalogue_read(). */
+    bool is_being_deleted;
     json_t *volumes;  /* Array of volume names. NULL until the marker has been read. */
     json_t *lineages; /* Map from volume name to lineage text (see chain/lineage.h), or NULL. */
 

@@ -27,7 +27,7 @@ static int remove_backup(const struct dc_catalogue *c, const struct dc_backup *b
                          struct dc_removed *ret, struct dc_err *err)
 {
     const struct dc_store_directory directory = dc_catalogue_directory(c, b);
-    const struct dc_removal wanted = {.owner = b->owner.owner};
+    const struct dc_removal wanted = {.owner = b->owner.owner, .records_intent = true};
     const char *name;
     json_t *object;
 

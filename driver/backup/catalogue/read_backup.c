@@ -22,6 +22,7 @@
 #include "chain/lineage.h"
 #include "chain/losses.h"
 #include "chain/manifests_header.h"
+#include "push/pending_record.h"
 #include "push/standalone.h"
 #include "store/directory/directory.h"
 
@@ -148,6 +149,17 @@ static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *ob
     return 0;
 }
 
+/* Reduces a record to the text that describes the volume's index, which a push may replace. */
+static int resolve_record(struct dc_catalogue *c, struct dc_backup *b, const char *index,
+                          char *text, struct dc_err *err)
+{
+    const struct dc_store_directory directory = dc_catalogue_directory(c, b);
+
+    return dc_pending_resolve(&directory, index, text, err) == 0
+               ? 0
+               : tolerate_read_error(c, b, err);
+}
+
 /* --- The ownership marker --- */
 
 static void parse_marker_record(struct dc_backup *b, const char *mark)
@@ -182,6 +194,7 @@ static int parse_marker(const struct dc_catalogue *c, struct dc_backup *b, const
     char name[NAME_SIZE];
 
     parse_marker_record(b, mark);
+    b->is_being_deleted = dc_marker_is_deleting(mark);
     /*
      * Anyone could have added encrypted manifests next to the plain ones that the marker lists.
      * If a key is given, though, only encrypted manifests count.
@@ -255,9 +268,11 @@ static int read_push_marker(struct dc_catalogue *c, struct dc_backup *b, const c
 
     if (read_text(c, b, marker, &text, err) != 0)
         return -1;
-    if (text && parse_push_marker(b, marker, text, err) != 0)
-        return -1;
+    b->is_being_deleted &= text && dc_marker_is_deleting(text);
     (void)snprintf(index, sizeof index, "%.*s" DC_CHAIN_ENDING, (int)len, marker);
+    if (resolve_record(c, b, index, text, err) != 0 ||
+        (text && parse_push_marker(b, marker, text, err) != 0))
+        return -1;
     if (json_object_get(b->objects, index))
         return 0;
     if (add_dependency(c, b, b->record.since, err) != 0)
@@ -275,6 +290,7 @@ static int read_push_markers(struct dc_catalogue *c, struct dc_backup *b, struct
     json_t *item;
     size_t i;
 
+    b->is_being_deleted = true;
     json_object_foreach (b->objects, name, item)
         if (dc_ends_with(name, DC_BACKUP_PUSH) && read_push_marker(c, b, name, err) != 0)
             return -1;
@@ -476,6 +492,9 @@ static int read_etags(struct dc_catalogue *c, struct dc_backup *b, const char *v
     if (find_object(b, volume, DC_BACKUP_ETAGS, name) && read_text(c, b, name, &text, err) != 0)
         return -1;
     b->needs_unknown |= !text && dc_backup_is_finished(b);
+    (void)find_object(b, volume, DC_CHAIN_ENDING, name);
+    if (resolve_record(c, b, name, text, err) != 0)
+        return -1;
     for (const char *at = text; at && (at = strstr(at, line));) {
         at += strlen(line);
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(at, "/\n"), at);
@@ -590,8 +609,12 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
         b->error_kind = DC_UNSUPPORTED;
         record_problem(b, DC_BACKUP_NEWER, DC_BACKUP_NEWER_TEXT);
     }
-    if (!b->problem[0])
-        b->state = json_array_size(b->missing) > 0 ? DC_BACKUP_PARTIAL : DC_BACKUP_COMPLETE;
+    if (b->problem[0])
+        return 0;
+    b->state = json_array_size(b->missing) > 0 ? DC_BACKUP_PARTIAL : DC_BACKUP_COMPLETE;
+    /* Its indexes were read without a key, so encrypted objects belong to another push. */
+    if (b->is_pushed && !c->top.key && !b->is_archived)
+        b->encrypted = false;
     return 0;
 }
 

@@ -15,6 +15,9 @@
 #define OLDEST          "oldest" /* Matches DC_VERSION_OLDEST in store/object.h. */
 #define URL_MAX         ((size_t)128 * 1024)
 
+const char *const dc_chain_data_endings[] = {".zst",     ".gz",     DC_CHAIN_CHANGES,
+                                             ".zst.age", ".gz.age", DC_CHAIN_CHANGES ".age"};
+
 static bool has_extension(const char *url, size_t end)
 {
     const size_t len = strlen(DC_CHAIN_ENDING);
@@ -77,13 +80,24 @@ bool dc_chain_is_version(const char *text)
 
 size_t dc_chain_stem_length(const char *reference)
 {
-    static const char *const endings[] = {".zst",     ".gz",     DC_CHAIN_CHANGES,
-                                          ".zst.age", ".gz.age", DC_CHAIN_CHANGES ".age"};
-
-    for (size_t i = 0; i < DC_LEN(endings); i++)
-        if (dc_ends_with(reference, endings[i]) && dc_chain_is_reference(reference))
-            return strlen(reference) - strlen(endings[i]);
+    for (size_t i = 0; i < DC_LEN(dc_chain_data_endings); i++)
+        if (dc_ends_with(reference, dc_chain_data_endings[i]) &&
+            dc_chain_is_reference(reference))
+            return strlen(reference) - strlen(dc_chain_data_endings[i]);
     return 0;
+}
+
+bool dc_chain_has_second_stem(const char *reference)
+{
+    const size_t stem = dc_chain_stem_length(reference), len = strlen(DC_CHAIN_SECOND);
+
+    return stem > len && strncmp(reference + stem - len, DC_CHAIN_SECOND, len) == 0;
+}
+
+size_t dc_chain_volume_length(const char *reference)
+{
+    return dc_chain_stem_length(reference) -
+           (dc_chain_has_second_stem(reference) ? strlen(DC_CHAIN_SECOND) : 0);
 }
 
 char *dc_chain_table_reference(const char *data, struct dc_err *err)

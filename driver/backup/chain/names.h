@@ -11,6 +11,9 @@
  * Encrypted data objects are called disk.zst.age and disk.changes.age. The index and the table
  * keep their names.
  *
+ * A push that replaces a backup alternates between two stems for the data object and the table,
+ * "disk" and "disk.decant-2" (see push/replacement.h).
+ *
  * A `url` may be a bucket URL, a web URL or a local path.
  */
 #pragma once
@@ -22,8 +25,12 @@
 #define DC_CHAIN_ENDING  ".decant-chain"
 #define DC_CHAIN_CHANGES ".changes"
 #define DC_CHAIN_TABLE   ".decant-files"
+#define DC_CHAIN_SECOND  ".decant-2"
 #define DC_CHAIN_NAME    300 /* Maximum length of a directory or object name. */
 #define DC_CHAIN_VERSION 255 /* Maximum length of a version ID. */
+
+/* The extensions that a data object can have. */
+extern const char *const dc_chain_data_endings[6];
 
 bool dc_chain_is_index(const char *url);
 /*
@@ -49,6 +56,10 @@ bool dc_chain_is_version(const char *text);
  * of "disk" in "disk.zst.age". Returns 0 for anything else.
  */
 size_t dc_chain_stem_length(const char *reference);
+/* Returns whether this is a data object whose stem ends with DC_CHAIN_SECOND. */
+bool dc_chain_has_second_stem(const char *reference);
+/* Like dc_chain_stem_length(), but without DC_CHAIN_SECOND. */
+size_t dc_chain_volume_length(const char *reference);
 /*
  * Returns the malloc'ed reference of the table that belongs to a data object, such as
  * "../monday/disk.decant-files" for "../monday/disk.zst". An index's own data object is its

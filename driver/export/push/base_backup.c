@@ -14,8 +14,8 @@
 #include "base/text/text.h"
 #include "chain/backup_names.h"
 #include "decant/cleanup.h"
+#include "push/pending_record.h"
 #include "push/store_directory.h"
-#include "push/write_and_verify.h"
 
 #define FIRST_LINE "decant-etags 1\n"
 #define TEXT_MAX   (128 * DC_KIB)
@@ -298,34 +298,29 @@ static int check_object_unchanged(const struct dc_store_directory *f,
                    reference);
 }
 
-int dc_write_etag_list(const struct dc_store_directory *f, const struct dc_chain_index *index,
+int dc_build_etag_list(const struct dc_store_directory *f, const struct dc_chain_index *index,
                        const struct dc_base_versions *versions, const char *etag,
-                       struct dc_err *err)
+                       struct dc_buf *ret, struct dc_err *err)
 {
-    dc_autofree char *name = dc_chain_replace_extension(f->store->name, DC_BACKUP_ETAGS, err);
     const char *own = index->objects[index->n_objects - 1].reference;
-    dc_autobuf struct dc_buf text = DC_BUF(TEXT_MAX);
     char version[DC_SHA256_HEX];
     struct dc_object head;
 
-    if (!name)
-        return -1;
-    (void)dc_buf_adds(&text, FIRST_LINE);
+    *ret = DC_BUF(TEXT_MAX);
+    (void)dc_buf_adds(ret, FIRST_LINE);
     for (unsigned i = 0; i + 1 < index->n_objects; i++) {
         memcpy(version, versions->fingerprints[i], sizeof version);
         if (check_object_unchanged(f, &index->objects[i], version, err) != 0)
             return -1;
-        (void)dc_buf_addf(&text, "%s %s\n", index->objects[i].reference, version);
+        (void)dc_buf_addf(ret, "%s %s\n", index->objects[i].reference, version);
     }
     int rc = get_fingerprint(f, own, &head, version, err);
     if (rc != 0 && err->kind != DC_DENIED) /* Tolerate write-only credentials. */
         return -1;
     dc_err_clear(err);
-    if (rc == 0 && dc_etag_is_same(head.etag, etag))
-        (void)dc_buf_addf(&text, "%s %s\n", own, version);
-    if (text.failed)
-        return dc_fail(err, DC_NO_MEMORY, 0, "versions of a chain");
-    return dc_put_text(f, &text, &(struct dc_written_object){.name = name}, err);
+    const bool is_known = rc == 0 && dc_etag_is_same(head.etag, etag);
+    (void)dc_buf_addf(ret, "%s %s\n", own, is_known ? version : "");
+    return ret->failed ? dc_fail(err, DC_NO_MEMORY, 0, "versions of a chain") : 0;
 }
 
 /* --- Reading the base index --- */
@@ -407,8 +402,7 @@ static int reject_base_in_target(const struct dc_store_directory *f, const char 
                    reference);
 }
 
-/* Reads the fingerprint list. *ret stays NULL if it is missing or access is denied. */
-static int read_versions(const struct dc_store_directory *f, char **ret, struct dc_err *err)
+int dc_read_etag_list(const struct dc_store_directory *f, char **ret, struct dc_err *err)
 {
     dc_autofree char *name = dc_chain_replace_extension(f->store->name, DC_BACKUP_ETAGS, err);
 
@@ -416,7 +410,7 @@ static int read_versions(const struct dc_store_directory *f, char **ret, struct 
                   err->kind != DC_DENIED))
         return -1;
     dc_err_clear(err);
-    return 0;
+    return dc_pending_resolve(f, f->store->name, *ret, err);
 }
 
 /*
@@ -434,7 +428,7 @@ static int read_and_check(const struct dc_store_directory *f, const char *since,
         return -1;
     const char *name;
     const struct dc_store_directory there = dc_directory_locate(f, index, &name);
-    if (read_index(&there, ret, err) != 0 || read_versions(&there, &recorded, err) != 0)
+    if (read_index(&there, ret, err) != 0 || dc_read_etag_list(&there, &recorded, err) != 0)
         return -1;
     for (unsigned i = 0; i < ret->n_objects; i++) {
         dc_autofree char *as = strdup(ret->objects[i].reference);

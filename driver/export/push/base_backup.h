@@ -11,7 +11,7 @@
  * chain/backup_names.h):
  *
  *   decant-etags 1
- *   REFERENCE FINGERPRINT     the SHA-256 of the object's ETag and Last-Modified
+ *   REFERENCE FINGERPRINT     the SHA-256 of the object's ETag and Last-Modified, or nothing
  *
  * If an object's fingerprint still matches, only a sample of it is verified. Otherwise every
  * block that the index uses is verified.
@@ -26,13 +26,18 @@ struct dc_base_versions {
 };
 
 /*
- * Writes the fingerprint list next to the index at the store's URL. `etag` belongs to the
- * index's last object, which was just uploaded. Fails with DC_CHANGED if a base object was
- * replaced or deleted since it was verified.
+ * Builds the fingerprint list for an index. `etag` belongs to the index's last object, which
+ * was just uploaded. Fails with DC_CHANGED if a base object was replaced or deleted since it
+ * was verified. The caller frees *ret, even after a failure.
  */
-int dc_write_etag_list(const struct dc_store_directory *f, const struct dc_chain_index *index,
+int dc_build_etag_list(const struct dc_store_directory *f, const struct dc_chain_index *index,
                        const struct dc_base_versions *versions, const char *etag,
-                       struct dc_err *err);
+                       struct dc_buf *ret, struct dc_err *err);
+/*
+ * Reads the list of the index in f that has the store's name. *ret must be NULL, and stays so
+ * if the list is missing or access is denied. The caller frees it, even after a failure.
+ */
+int dc_read_etag_list(const struct dc_store_directory *f, char **ret, struct dc_err *err);
 
 /*
  * Reads the index of the same name from the sibling directory `since`, and verifies its

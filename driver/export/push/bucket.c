@@ -16,12 +16,10 @@
 #include "base/num.h"
 #include "base/system/cgroup.h"
 #include "base/text/text.h"
-#include "chain/backup_names.h"
 #include "decant/cleanup.h"
 #include "push/bucket_push.h"
 #include "push/object_lock.h"
 #include "push/read_back.h"
-#include "push/standalone.h"
 
 /*
  * S3 requires at least 5 MiB for all parts but the last. Some stores also require equal sizes.
@@ -58,62 +56,6 @@ static int check_object(struct dc_bucket_push *p, enum dc_read_back_mode mode,
     return dc_read_back(&p->directory, &what, err);
 }
 
-/* --- Complete backups --- */
-
-/*
- * Refuses to overwrite a complete backup, whether the push comes from a user, another export,
- * or the agent of an abandoned export.
- */
-static int refuse_overwriting_backup(const struct dc_store_directory *f, const char *name,
-                                     struct dc_err *err)
-{
-    const int len = dc_volume_name_length(name);
-    dc_autofree char *index = dc_asprintf("%.*s" DC_CHAIN_ENDING, len, name);
-    bool is_complete = false;
-
-    if (!index)
-        return dc_fail(err, DC_NO_MEMORY, 0, "url");
-    if (len == 0)
-        return 0;
-    if (dc_directory_has_object(f, DC_BACKUP_MANIFESTS, &is_complete, err) != 0 ||
-        (!is_complete &&
-         dc_directory_has_object(f, DC_BACKUP_MANIFESTS_AGE, &is_complete, err) != 0) ||
-        (is_complete && dc_directory_has_object(f, index, &is_complete, err) != 0))
-        return -1;
-    if (!is_complete)
-        return 0;
-    return dc_fail(err, DC_EXISTS, 0,
-                   "%s: this location already contains a complete backup of this volume, which "
-                   "is never overwritten; use another url",
-                   dc_directory_object_path(f, name));
-}
-
-/*
- * Checks that the target may be written. Runs before and after the upload, since other backups
- * may be stored in between.
- */
-static int check_target(struct dc_bucket_push *p, struct dc_err *err)
-{
-    if (refuse_overwriting_backup(&p->directory, p->to.name, err) != 0)
-        return -1;
-    return p->spec->is_standalone
-               ? dc_standalone_check_target(&p->directory, &p->replaces_chain, err)
-               : 0;
-}
-
-/*
- * When a chain is replaced, it keeps its old marker, and thus its date, until the new data is
- * complete.
- */
-static int write_marker(const struct dc_bucket_push *p, struct dc_err *err)
-{
-    if (!p->spec->is_standalone || !p->blocks)
-        return 0;
-    return dc_standalone_write_marker(&p->directory, p->blocks,
-                                      p->index.n_objects > 1 ? p->base : NULL,
-                                      p->spec->source_id, p->result.tree, err);
-}
-
 /* --- Running a push --- */
 
 static size_t choose_part_size(const struct dc_bucket_push *p)
@@ -125,7 +67,7 @@ static size_t choose_part_size(const struct dc_bucket_push *p)
 
 static int process_parts(struct dc_bucket_push *p, struct dc_err *err)
 {
-    if (dc_push_send_parts(p, err) != 0 || check_target(p, err) != 0 ||
+    if (dc_push_send_parts(p, err) != 0 || dc_push_check_target(p, err) != 0 ||
         (p->spec->check && p->spec->check(p->spec->arg, err) != 0))
         return -1;
     memcpy(p->result.digest, dc_part_reader_digest(p->reader), sizeof p->result.digest);
@@ -159,17 +101,18 @@ static int use_existing_key(struct dc_bucket_push *p, struct dc_err *err)
 }
 
 /*
- * Only an unfinished chain's object is kept. Any other push replaces its object, whose date may
- * matter to lifecycle rules. An object that cannot be read is replaced too.
+ * Only the data of an interrupted push to a chain is kept, which is newer than any index. Any
+ * other object is replaced, since its date may matter to lifecycle rules. So is one that cannot
+ * be read.
  */
 static void find_existing_object(struct dc_bucket_push *p)
 {
     struct dc_err ignored = {0};
 
-    if (p->existing == DC_MAY_KEEP_OBJECT && p->blocks && !p->replaces_chain &&
-        !p->to.upload.id &&
+    if (p->existing == DC_MAY_KEEP_OBJECT && p->blocks && !p->to.upload.id &&
         dc_directory_stat_object(&p->directory, p->to.name, &p->object, &ignored) == 0 &&
-        p->object.size > 0 && (!p->spec->to.key || use_existing_key(p, &ignored) == 0))
+        p->object.size > 0 && p->object.modified_ms >= p->old.index.modified_ms &&
+        (!p->spec->to.key || use_existing_key(p, &ignored) == 0))
         p->existing = DC_COMPARES_OBJECT;
 }
 
@@ -210,8 +153,8 @@ static int begin_upload(struct dc_bucket_push *p, struct dc_err *err)
 static int push_parts(struct dc_bucket_push *p, struct dc_err *err)
 {
     p->to.upload.part_bytes = choose_part_size(p);
-    if (dc_resumable_upload_find(&p->to, err) != 0 || check_target(p, err) != 0 ||
-        (!p->replaces_chain && write_marker(p, err) != 0))
+    if (dc_resumable_upload_find(&p->to, err) != 0 || dc_push_check_target(p, err) != 0 ||
+        (p->blocks && dc_push_mark_chain(p, err) != 0))
         return -1;
     find_existing_object(p);
     if (p->existing == DC_COMPARES_OBJECT)
@@ -277,8 +220,8 @@ static void run_push(struct dc_bucket_push *p, struct dc_err *err)
     const bool chain = dc_chain_is_index(p->spec->to.url);
 
     if (open_push(p, err) == 0 && (!chain || dc_push_begin_chain(p, err) == 0) &&
-        push_parts(p, err) == 0 && chain && dc_push_end_chain(p, err) == 0 && p->replaces_chain)
-        (void)write_marker(p, err);
+        push_parts(p, err) == 0 && chain)
+        (void)dc_push_end_chain(p, err);
     if (err->kind == DC_OK)
         memcpy(p->result.version, p->object.version, sizeof p->result.version);
     else
@@ -290,6 +233,8 @@ static void run_push(struct dc_bucket_push *p, struct dc_err *err)
     dc_age_keys_done(&p->keys);
     dc_changed_blocks_done(&p->changes);
     dc_chain_index_done(&p->index);
+    dc_push_marker_done(&p->marker);
+    dc_replaced_backup_done(&p->old);
     dc_disk_file_close(&p->file);
     dc_store_close(&p->store);
     free(p->blocks);

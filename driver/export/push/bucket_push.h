@@ -16,6 +16,7 @@
 #include "push/part_reader.h"
 #include "push/push.h"
 #include "push/resumable_upload.h"
+#include "push/standalone.h"
 #include "push/store_directory.h"
 
 /* The default for `memory_bytes`. */
@@ -53,7 +54,9 @@ struct dc_bucket_push {
         bool is_refused;
         uint64_t starved_ms; /* Time that connections spent waiting for the reader. */
     } round;
-    bool replaces_chain;
+    /* For a chain that "decant push" stores. Otherwise zeroed. */
+    struct dc_replaced_backup old;
+    struct dc_push_marker marker;
     const char *base; /* The base backup's name with symbolic links resolved, or NULL. */
     char base_buffer[DC_CHAIN_NAME + 1];
     struct dc_err new_chain; /* Why the base backup could not be continued. */
@@ -71,11 +74,18 @@ int dc_push_reject_existing_object(struct dc_bucket_push *p, struct dc_err *err)
  * Returns whether the result is the checksum of the uploaded object, rather than of an index.
  */
 bool dc_push_has_stream_digest(const struct dc_bucket_push *p);
+/*
+ * Checks that the target may be written. Runs before and after the upload, since other backups
+ * may be stored in between.
+ */
+int dc_push_check_target(const struct dc_bucket_push *p, struct dc_err *err);
 
 /* --- chain_steps.c --- */
 
 /* Reads the base backup, and chooses the name of the data object. */
 int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err);
+/* Lists the chain's objects in a marker, unless an export has done so. */
+int dc_push_mark_chain(struct dc_bucket_push *p, struct dc_err *err);
 /* Writes the index, which completes the chain. The data object must be stored. */
 int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err);
 

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* push/chain_steps.c - what a push to a chain does before and after it uploads the data. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "chain/backup_names.h"
 #include "chain/index.h"
 #include "decant/cleanup.h"
 #include "push/bucket_push.h"
 #include "push/object_lock.h"
-#include "push/standalone.h"
+#include "push/pending_record.h"
 #include "push/write_and_verify.h"
 
 /*
@@ -55,11 +57,27 @@ int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
     (void)snprintf(whole_ending, sizeof whole_ending, "%s%s",
                    p->index.n_blocks > 0 ? DC_CHAIN_CHANGES : ending,
                    s->to.key ? DC_AGE_ENDING : "");
-    p->to.name = p->blocks = dc_chain_replace_extension(p->store->name, whole_ending, err);
+    if (s->is_standalone && dc_replaced_backup_find(&p->directory, &p->old, err) != 0)
+        return -1;
+    p->to.name = p->blocks =
+        dc_replacement_name_data(&p->directory, &p->old, whole_ending, err);
     if (!p->blocks || dc_chain_add_object(&p->index, p->blocks, 0, err) != 0)
         return -1;
     return dc_changed_blocks_init(&p->changes, &p->file, &p->index,
                                   s->to.key ? &p->keys.identities[0] : NULL, &watch, err);
+}
+
+int dc_push_mark_chain(struct dc_bucket_push *p, struct dc_err *err)
+{
+    if (!p->spec->is_standalone)
+        return 0;
+    p->marker = (struct dc_push_marker){.directory = &p->directory,
+                                        .old = &p->old,
+                                        .data = p->blocks,
+                                        .since = p->index.n_objects > 1 ? p->base : NULL,
+                                        .source = p->spec->source_id,
+                                        .is_tree = p->result.tree};
+    return dc_push_marker_begin(&p->marker, err);
 }
 
 static int write_index(struct dc_bucket_push *p, struct dc_buf *ret, struct dc_err *err)
@@ -76,9 +94,63 @@ static int write_index(struct dc_bucket_push *p, struct dc_buf *ret, struct dc_e
     return dc_age_seal(p->spec->to.key, DC_AGE_INDEX, plain.data, plain.len, ret, err);
 }
 
+/* The objects that describe the new index. */
+struct index_records {
+    char index_id[DC_SHA256_HEX];
+    char *etags_name;
+    struct dc_buf etags;
+};
+
+static void free_records(struct index_records *r)
+{
+    free(r->etags_name);
+    dc_buf_free(&r->etags);
+}
+
+static int write_etags(const struct dc_bucket_push *p, const struct index_records *r,
+                       struct dc_err *err)
+{
+    return dc_put_text(&p->directory, &r->etags,
+                       &(struct dc_written_object){.name = r->etags_name}, err);
+}
+
+/* Stores the records so that they apply once the index is stored, and no earlier. */
+static int prepare_records(struct dc_bucket_push *p, const struct dc_buf *index,
+                           struct index_records *r, struct dc_err *err)
+{
+    r->etags_name = dc_chain_replace_extension(p->store->name, DC_BACKUP_ETAGS, err);
+    /* Verification may have taken hours, in which the old backup may have become a base. */
+    if (!r->etags_name || dc_pending_identify(index, r->index_id, err) != 0 ||
+        (p->old.exists && dc_push_check_target(p, err) != 0) ||
+        dc_build_etag_list(&p->directory, &p->index, &p->versions, p->object.etag, &r->etags,
+                           err) != 0)
+        return -1;
+    if (!p->old.exists)
+        return write_etags(p, r, err);
+    if (p->old.etags && dc_pending_write(&p->directory, r->etags_name, p->old.etags,
+                                         r->index_id, r->etags.data, err) != 0)
+        return -1;
+    return dc_push_marker_prepare(&p->marker, r->index_id, err);
+}
+
+/* Removes what remains of a replaced backup, or of an interrupted push in another format. */
+static int remove_leftovers(const struct dc_bucket_push *p, const struct index_records *r,
+                            struct dc_err *err)
+{
+    if (!p->old.exists && !p->marker.earlier)
+        return 0;
+    if ((p->old.exists &&
+         (dc_push_marker_settle(&p->marker, err) != 0 || write_etags(p, r, err) != 0)) ||
+        dc_replacement_remove_unused(&p->directory, p->marker.text.data, p->blocks, r->index_id,
+                                     err) != 0)
+        return dc_wrap(err, "the new backup is complete, but the old objects remain");
+    return 0;
+}
+
 int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = {0};
+    DC_AUTO(free_records) struct index_records records = {0};
     struct dc_written_object w = {.name = p->store->name,
                                   .reads_back = p->spec->read_back != DC_READ_BACK_NOTHING};
 
@@ -86,9 +158,9 @@ int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err)
     dc_part_reader_free(dc_steal(p->reader));
     dc_changed_blocks_free_base(&p->changes);
     if (dc_chain_set_version(&p->index, p->index.n_objects - 1, p->object.version, err) != 0 ||
-        write_index(p, &text, err) != 0 ||
-        dc_write_etag_list(&p->directory, &p->index, &p->versions, p->object.etag, err) != 0 ||
-        dc_put_text(&p->directory, &text, &w, err) != 0)
+        write_index(p, &text, err) != 0 || prepare_records(p, &text, &records, err) != 0 ||
+        dc_put_text(&p->directory, &text, &w, err) != 0 ||
+        remove_leftovers(p, &records, err) != 0)
         return -1;
     p->result.progress.sent += text.len;
     p->result.unchanged = p->changes.unchanged;

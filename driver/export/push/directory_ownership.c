@@ -16,6 +16,7 @@
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "decant/logging.h"
+#include "push/object_lock.h"
 #include "push/owned_versions.h"
 #include "push/resumable_upload.h"
 #include "push/store_directory.h"
@@ -308,7 +309,8 @@ int dc_owner_reserve(const struct dc_store_directory *f, const char *mark,
 struct removal_state {
     const struct dc_store_directory *directory;
     char marker[DC_OWNER_TEXT], intent[NAME_SIZE];
-    char *text;      /* The marker's contents, or NULL if there is no marker. */
+    char *text;      /* The marker with all objects that it implies, or NULL. */
+    char *latest;    /* The marker's current version as it is stored, or NULL. */
     char *manifests; /* Loaded only for a directory without a marker. */
     struct dc_buf made;
     char version[DC_VERSION_SIZE]; /* The marker's version ID, or "" without versioning. */
@@ -341,7 +343,8 @@ static int count_object(void *arg, const struct dc_object *o, struct dc_err *err
     if (!r->text || !dc_marker_has_object(r->text, name))
         return 0;
     r->found.count++;
-    if (!is_manifests && !dc_ends_with(name, DC_BACKUP_ETAGS))
+    if (!is_manifests && !dc_ends_with(name, DC_BACKUP_ETAGS) &&
+        !dc_ends_with(name, DC_CHAIN_TABLE))
         r->found.bytes += o->size;
     return 0;
 }
@@ -350,6 +353,40 @@ static int count_objects(struct removal_state *r, struct dc_err *err)
 {
     r->found = (struct found){0};
     return dc_directory_list(r->directory, "", count_object, r, err);
+}
+
+static int add_object(struct removal_state *r, const char *name, struct dc_err *err)
+{
+    if (dc_marker_has_object(r->text, name))
+        return 0;
+    char *longer = dc_asprintf("%s" DC_MARKER_OBJECT "%s\n", r->text, name);
+    if (!longer)
+        return dc_fail(err, DC_NO_MEMORY, 0, "ownership marker");
+    free(r->text);
+    r->text = longer;
+    return 0;
+}
+
+/*
+ * Adds the objects that `marker` lists to r->text. That includes the table of each data object,
+ * which a marker lacks if a release up to 0.6 wrote it.
+ */
+static int add_objects(struct removal_state *r, const char *marker, struct dc_err *err)
+{
+    dc_autofree char *copy = strdup(marker);
+    char name[DC_OWNER_TEXT], table[NAME_SIZE];
+
+    if (!copy)
+        return dc_fail(err, DC_NO_MEMORY, 0, "ownership marker");
+    for (const char *at = copy; (at = strstr(at, DC_MARKER_OBJECT)); at++) {
+        dc_marker_get_value(at, DC_MARKER_OBJECT, name, sizeof name);
+        const int stem = (int)dc_chain_stem_length(name);
+
+        (void)snprintf(table, sizeof table, "%.*s" DC_CHAIN_TABLE, stem, name);
+        if (add_object(r, name, err) != 0 || (stem > 0 && add_object(r, table, err) != 0))
+            return -1;
+    }
+    return 0;
 }
 
 static bool contains_object_name(const char *text, char before, int len, const char *stem,
@@ -411,7 +448,7 @@ static int adopt_directory(struct removal_state *r, const struct dc_removal *w,
     r->text = strdup(r->made.data);
     if (!r->text)
         return dc_fail(err, DC_NO_MEMORY, 0, "ownership marker");
-    if (count_objects(r, err) != 0)
+    if (add_objects(r, r->text, err) != 0 || count_objects(r, err) != 0)
         return -1;
     if (w->unmarked_bytes == 0 || w->unmarked_bytes == r->found.bytes)
         return write_text(r->directory, r->marker, &r->made, err);
@@ -452,6 +489,33 @@ static int remove_test_result(const struct removal_state *r, struct dc_err *err)
          dc_own_versions_remove(&all, DC_BACKUP_VERDICT, "", &had, &ignored) == 0))
         return 0;
     return dc_directory_remove_object(r->directory, DC_BACKUP_VERDICT, err);
+}
+
+/*
+ * Rewrites the marker with DC_MARKER_DELETING. Deleting needs no permission to write, and must
+ * work in a full store, so a refusal is ignored. A bucket with Object Lock is skipped, because
+ * it may lock the new version.
+ */
+static int record_intent(struct removal_state *r, const struct dc_removal *w,
+                         struct dc_err *err)
+{
+    dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
+    struct dc_written_object marker = {.name = r->marker};
+
+    if (!w->records_intent || !r->latest)
+        return 0;
+    if (!dc_buf_addf(&text, "%s" DC_MARKER_DELETING, r->latest))
+        return dc_fail(err, DC_NO_MEMORY, 0, "ownership marker");
+    if (!r->version[0] ||
+        (dc_lock_check_store(r->directory, err) != 0 && err->kind == DC_PRECONDITION)) {
+        dc_err_clear(err);
+        if (dc_put_text(r->directory, &text, &marker, err) == 0)
+            memcpy(r->version, marker.version, sizeof r->version);
+    }
+    if (err->kind == DC_TIMEOUT || err->kind == DC_CANCELLED)
+        return -1;
+    dc_err_clear(err);
+    return 0;
 }
 
 /*
@@ -522,8 +586,12 @@ static int read_marker_version(void *arg, const struct dc_object *v, struct dc_e
         s->is_taken |= found.owner[0] && !r->version[0];
         return 0;
     }
-    free(r->text);
+    dc_autofree char *newer = r->text;
     r->text = dc_steal(text.data);
+    /* A push that replaces a backup may list more objects. An export's list never changes. */
+    if (add_objects(r, newer && strcmp(s->owner, DC_PUSH_OWNER) == 0 ? newer : r->text, err) !=
+        0)
+        return -1;
     memcpy(r->version, v->version, sizeof r->version);
     s->since_ms = v->modified_ms;
     /*
@@ -617,7 +685,8 @@ static int remove_versions(struct removal_state *r, const struct dc_removal *w,
     ret->held = protection.is_held;
     ret->locked_until_s = protection.is_held ? 0 : protection.until_s;
     if (!protection.is_held && protection.until_s == 0)
-        return remove_own_versions(r, &own, &ret->count, err);
+        return record_intent(r, w, err) == 0 ? remove_own_versions(r, &own, &ret->count, err)
+                                             : -1;
     ret->keep_reason = protection.is_held ? "it has a legal hold" : "it is locked";
     return 0;
 }
@@ -645,6 +714,8 @@ static int remove_marked(struct removal_state *r, const struct dc_removal *w,
         return 0;
     *ret = (struct dc_removed){
         .keep_reason = "", .count = r->found.count, .is_hidden = has_versions};
+    if (record_intent(r, w, err) != 0)
+        return -1;
     return remove_objects(r, err);
 }
 
@@ -677,8 +748,11 @@ static int remove_backup(struct removal_state *r, const struct dc_removal *w,
         if (dc_directory_load(r->directory, r->marker, is_hold ? NULL : r->version, &text,
                               err) != 0)
             return -1;
-        r->text = dc_steal(text.data);
-        if (count_objects(r, err) != 0)
+        r->latest = dc_steal(text.data);
+        r->text = strdup(r->latest);
+        if (!r->text)
+            return dc_fail(err, DC_NO_MEMORY, 0, "ownership marker");
+        if (add_objects(r, r->text, err) != 0 || count_objects(r, err) != 0)
             return -1;
         dc_marker_parse_owner(r->text, r->marker, &found);
         if (strcmp(found.owner, w->owner) != 0)
@@ -703,6 +777,7 @@ int dc_owner_remove(const struct dc_store_directory *f, const char *mark,
                  : -1;
 
     free(r.text);
+    free(r.latest);
     free(r.manifests);
     dc_buf_free(&r.made);
     return rc;

@@ -60,6 +60,11 @@ struct dc_removal {
      * or overwritten.
      */
     bool is_locked;
+    /*
+     * First add DC_MARKER_DELETING to the marker, where the store allows it, so that the rest
+     * of an interrupted deletion is not mistaken for a backup that is being written.
+     */
+    bool records_intent;
 };
 
 struct dc_removed {

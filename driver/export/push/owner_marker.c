@@ -78,6 +78,11 @@ bool dc_marker_has_object(const char *mark, const char *name)
     return dc_directory_is_plain_name(name) && strstr(mark, line);
 }
 
+bool dc_marker_is_deleting(const char *mark)
+{
+    return dc_ends_with(mark, "\n" DC_MARKER_DELETING);
+}
+
 void dc_marker_begin(struct dc_buf *mark, const char *owner, const char *owner_name)
 {
     (void)dc_buf_addf(mark, FIRST_LINE "owner %s", owner);

@@ -14,6 +14,7 @@
  *   indications A,B        the snapshot's consistency
  *   lineage VOLUME WORDS   one line per volume (see chain/lineage.h)
  *   end
+ *   deleting               only as the last line: a command has begun to delete the backup
  *
  * Versions before 0.3.0 wrote no time, zone or since. Readers skip unknown lines. A new owner
  * preserves everything from the first object line on.
@@ -26,11 +27,12 @@
 
 #include "decant/err.h"
 
-#define DC_OWNER_SIZE     64
-#define DC_OWNER_TEXT     320
-#define DC_MARKER_OBJECT  "\nobject "
-#define DC_MARKER_LINEAGE "\nlineage "
-#define DC_MARKER_MAX     ((size_t)960 * 1024)
+#define DC_OWNER_SIZE      64
+#define DC_OWNER_TEXT      320
+#define DC_MARKER_OBJECT   "\nobject "
+#define DC_MARKER_LINEAGE  "\nlineage "
+#define DC_MARKER_DELETING "deleting\n"
+#define DC_MARKER_MAX      ((size_t)960 * 1024)
 
 struct dc_buf;
 
@@ -60,6 +62,7 @@ struct dc_directory_record {
 void dc_marker_parse_owner(const char *mark, const char *name, struct dc_directory_owner *ret);
 void dc_marker_parse_record(const char *mark, struct dc_directory_record *ret);
 bool dc_marker_has_object(const char *mark, const char *name);
+bool dc_marker_is_deleting(const char *mark);
 
 /* To build a marker, call these in order, adding the object lines after dc_marker_begin(). */
 void dc_marker_begin(struct dc_buf *mark, const char *owner, const char *owner_name);

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "age/age.h"
 #include "base/num.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
@@ -17,31 +16,17 @@
 #include "chain/format_version.h"
 #include "decant/cleanup.h"
 #include "push/owner_marker.h"
+#include "push/pending_record.h"
 #include "push/write_and_verify.h"
 #include "store/directory/directory.h"
 
 #define NAME_SIZE (DC_CHAIN_NAME + 32)
 
-static const char *const block_endings[] = {".zst",
-                                            ".gz",
-                                            DC_CHAIN_CHANGES,
-                                            ".zst" DC_AGE_ENDING,
-                                            ".gz" DC_AGE_ENDING,
-                                            DC_CHAIN_CHANGES DC_AGE_ENDING};
-
-int dc_volume_name_length(const char *name)
-{
-    for (size_t i = 0; i < DC_LEN(block_endings); i++)
-        if (dc_ends_with(name, block_endings[i]) && dc_chain_is_name(name))
-            return (int)(strlen(name) - strlen(block_endings[i]));
-    return 0;
-}
-
 static int get_volume_len(const char *name)
 {
     return dc_ends_with(name, DC_CHAIN_ENDING) && dc_chain_is_name(name)
                ? (int)(strlen(name) - strlen(DC_CHAIN_ENDING))
-               : dc_volume_name_length(name);
+               : (int)dc_chain_volume_length(name);
 }
 
 /* Builds the name of the pushed volume's object with the given extension. Returns ret. */
@@ -162,7 +147,8 @@ static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *
     if (dc_directory_read(&there, s->index, &index, err) != 0 ||
         (!dc_starts_with(index, "decant-chain ") &&
          dc_directory_read(&there, name_object(&there, DC_BACKUP_ETAGS, name), &etags, err) !=
-             0))
+             0) ||
+        dc_pending_resolve(&there, s->index, etags, err) != 0)
         return -1;
     if (!dc_is_newer_format(index) && !references_target(s, etags ? etags : index))
         return 0;
@@ -217,6 +203,39 @@ static int check_format(const struct dc_store_directory *f, const char *name, co
                    dc_directory_object_path(f, name));
 }
 
+/* Reads the volume's marker into *ret, which stays NULL if there is none. */
+static int read_marker(const struct dc_store_directory *f, char **ret, struct dc_err *err)
+{
+    char name[NAME_SIZE];
+    bool exists;
+
+    if (dc_directory_has_object(f, name_object(f, DC_BACKUP_PUSH, name), &exists, err) != 0 ||
+        (exists && dc_directory_read(f, name, ret, err) != 0))
+        return -1;
+    return check_format(f, name, *ret, err);
+}
+
+/*
+ * Checks a single object that is named like the data of the chain `index`. The chain also
+ * overwrites and deletes the missing objects that its marker lists.
+ */
+static int check_single_object(const struct dc_store_directory *f, const char *index,
+                               struct dc_err *err)
+{
+    dc_autofree char *marker = NULL;
+    bool exists;
+
+    if (dc_directory_has_object(f, f->store->name, &exists, err) != 0 ||
+        read_marker(f, &marker, err) != 0)
+        return -1;
+    if (!exists && !(marker && dc_marker_has_object(marker, f->store->name)))
+        return 0;
+    return dc_fail(err, DC_EXISTS, 0,
+                   "%s cannot be replaced, because the complete backup %s depends on it. Use "
+                   "another name",
+                   dc_directory_object_path(f, f->store->name), index);
+}
+
 int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_replaces,
                                struct dc_err *err)
 {
@@ -229,18 +248,16 @@ int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_rep
     *ret_replaces = false;
     if (get_volume_len(f->store->name) == 0)
         return 0;
+    if (dc_ends_with(f->store->name, DC_CHAIN_SECOND DC_CHAIN_ENDING))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "%s: " DC_CHAIN_SECOND " is reserved for the objects of replaced "
+                       "backups. Use another name",
+                       dc_directory_object_path(f, f->store->name));
     if (dc_directory_has_object(f, name_object(f, DC_CHAIN_ENDING, s.index), ret_replaces,
                                 err) != 0)
         return -1;
-    if (!is_chain && *ret_replaces) {
-        if (dc_directory_has_object(f, f->store->name, &exists, err) != 0)
-            return -1;
-        return !exists ? 0
-                       : dc_fail(err, DC_EXISTS, 0,
-                                 "%s cannot be replaced, because the complete backup %s "
-                                 "depends on it. Use another name",
-                                 dc_directory_object_path(f, f->store->name), s.index);
-    }
+    if (!is_chain && *ret_replaces)
+        return check_single_object(f, s.index, err);
     /* Later backups need the blocks even if their index is lost. */
     if (!*ret_replaces &&
         dc_directory_has_object(f, name_object(f, DC_BACKUP_ETAGS, name), &exists, err) != 0)
@@ -256,42 +273,113 @@ int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_rep
 
 /* --- The marker --- */
 
-int dc_standalone_write_marker(const struct dc_store_directory *f, const char *blocks,
-                               const char *since, const char *source, bool is_tree,
-                               struct dc_err *err)
+static bool is_name_for_replacement(const char *name, const char *data)
 {
-    dc_autobuf struct dc_buf text = DC_BUF(DC_MARKER_MAX);
-    struct dc_directory_record record = {0};
-    char name[NAME_SIZE];
-    dc_autofree char *earlier = NULL; /* the marker that this one replaces */
-    bool is_owned, is_marked;
+    return dc_chain_has_second_stem(name) &&
+           strcmp(name + dc_chain_stem_length(name), data + dc_chain_stem_length(data)) == 0;
+}
 
-    if (dc_directory_has_object(f, DC_BACKUP_OWNER, &is_owned, err) != 0)
-        return -1;
-    if (is_owned)
+/*
+ * Objects are deleted in this order, so what is left never looks complete. Earlier names stay,
+ * because a versioned bucket keeps their versions. In such a bucket, releases up to 0.6 delete
+ * only what the oldest marker lists, so even that one lists the names for a replacement.
+ */
+static void add_objects(const struct dc_push_marker *m, struct dc_buf *text)
+{
+    static const char *const stems[] = {"", DC_CHAIN_SECOND};
+    const struct dc_store_directory *f = m->directory;
+    char ending[32], name[NAME_SIZE];
+
+    dc_marker_add_line(text, DC_MARKER_OBJECT, f->store->name);
+    for (size_t stem = 0; stem < DC_LEN(stems); stem++) {
+        for (size_t i = 0; i < DC_LEN(dc_chain_data_endings); i++) {
+            (void)snprintf(ending, sizeof ending, "%s%s", stems[stem],
+                           dc_chain_data_endings[i]);
+            if (strcmp(name_object(f, ending, name), m->data) == 0 ||
+                strcmp(name, m->old->data) == 0 || is_name_for_replacement(name, m->data) ||
+                (m->earlier && dc_marker_has_object(m->earlier, name)))
+                dc_marker_add_line(text, DC_MARKER_OBJECT, name);
+        }
+        (void)snprintf(ending, sizeof ending, "%s" DC_CHAIN_TABLE, stems[stem]);
+        dc_marker_add_line(text, DC_MARKER_OBJECT, name_object(f, ending, name));
+    }
+    dc_marker_add_line(text, DC_MARKER_OBJECT, name_object(f, DC_BACKUP_ETAGS, name));
+}
+
+static void begin_marker(const struct dc_push_marker *m,
+                         const struct dc_directory_record *record, struct dc_buf *ret)
+{
+    dc_buf_free(ret);
+    *ret = DC_BUF(DC_MARKER_MAX);
+    dc_marker_begin(ret, DC_PUSH_OWNER, "decant push");
+    add_objects(m, ret);
+    dc_marker_add_record(ret, record);
+}
+
+/* Sets m->current. A backup without a marker has the date of its index. */
+static int describe_old_backup(struct dc_push_marker *m, struct dc_err *err)
+{
+    const struct dc_directory_record record = {.time_s = m->old->index.modified_ms / 1000};
+    dc_autobuf struct dc_buf text = {0};
+
+    if (!m->earlier) {
+        begin_marker(m, &record, &text);
+        if (dc_marker_end(&text, err) != 0)
+            return -1;
+    }
+    m->current = strdup(m->earlier ? m->earlier : text.data);
+    if (!m->current)
+        return dc_fail(err, DC_NO_MEMORY, 0, "ownership marker");
+    return dc_pending_resolve(m->directory, m->directory->store->name, m->current, err);
+}
+
+static int write_marker(const struct dc_push_marker *m, const char *next_id, struct dc_err *err)
+{
+    char name[NAME_SIZE];
+
+    if (m->is_owned)
         return 0;
-    if (dc_directory_has_object(f, name_object(f, DC_BACKUP_PUSH, name), &is_marked, err) !=
-            0 ||
-        (is_marked && dc_directory_read(f, name, &earlier, err) != 0) ||
-        check_format(f, name, earlier, err) != 0)
+    (void)name_object(m->directory, DC_BACKUP_PUSH, name);
+    if (next_id)
+        return dc_pending_write(m->directory, name, m->current, next_id, m->text.data, err);
+    return dc_put_text(m->directory, &m->text, &(struct dc_written_object){.name = name}, err);
+}
+
+static int date_and_write_marker(struct dc_push_marker *m, const char *next_id,
+                                 struct dc_err *err)
+{
+    struct dc_directory_record record = {.time_s = dc_store_now(m->directory->store),
+                                         .clock_ms = dc_clock_wall_ms()};
+
+    (void)snprintf(record.since, sizeof record.since, "%s", m->since ? m->since : "");
+    begin_marker(m, &record, &m->text);
+    dc_marker_add_line(&m->text, DC_MARKER_CONTENT, m->is_tree ? "files" : "disk");
+    dc_marker_add_line(&m->text, DC_MARKER_SOURCE, m->source);
+    return dc_marker_end(&m->text, err) == 0 ? write_marker(m, next_id, err) : -1;
+}
+
+int dc_push_marker_begin(struct dc_push_marker *m, struct dc_err *err)
+{
+    if (dc_directory_has_object(m->directory, DC_BACKUP_OWNER, &m->is_owned, err) != 0 ||
+        (!m->is_owned && read_marker(m->directory, &m->earlier, err) != 0) ||
+        (m->old->exists && describe_old_backup(m, err) != 0))
         return -1;
-    record.time_s = dc_store_now(f->store);
-    record.clock_ms = dc_clock_wall_ms();
-    (void)snprintf(record.since, sizeof record.since, "%s", since ? since : "");
-    dc_marker_begin(&text, DC_PUSH_OWNER, "decant push");
-    /* Objects are deleted in this order, so what is left never looks complete. */
-    dc_marker_add_line(&text, DC_MARKER_OBJECT, f->store->name);
-    for (size_t i = 0; i < DC_LEN(block_endings); i++)
-        if (strcmp(name_object(f, block_endings[i], name), blocks) == 0 ||
-            (earlier && dc_marker_has_object(earlier, name)))
-            dc_marker_add_line(&text, DC_MARKER_OBJECT, name);
-    dc_marker_add_line(&text, DC_MARKER_OBJECT, name_object(f, DC_BACKUP_ETAGS, name));
-    dc_marker_add_record(&text, &record);
-    dc_marker_add_line(&text, DC_MARKER_CONTENT, is_tree ? "files" : "disk");
-    dc_marker_add_line(&text, DC_MARKER_SOURCE, source);
-    if (dc_marker_end(&text, err) != 0)
-        return -1;
-    return dc_put_text(
-        f, &text, &(struct dc_written_object){.name = name_object(f, DC_BACKUP_PUSH, name)},
-        err);
+    return date_and_write_marker(m, m->old->exists ? DC_PENDING_UNKNOWN : NULL, err);
+}
+
+int dc_push_marker_prepare(struct dc_push_marker *m, const char *index_id, struct dc_err *err)
+{
+    return date_and_write_marker(m, index_id, err);
+}
+
+int dc_push_marker_settle(const struct dc_push_marker *m, struct dc_err *err)
+{
+    return write_marker(m, NULL, err);
+}
+
+void dc_push_marker_done(struct dc_push_marker *m)
+{
+    free(m->earlier);
+    free(m->current);
+    dc_buf_free(&m->text);
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "chain/names.h"
+#include "push/replacement.h"
 #include "push/store_directory.h"
 
 /* Marker key whose value is "files" or "disk". */
@@ -30,12 +31,6 @@ const char *dc_standalone_resolve_base(const struct dc_store_directory *f, const
                                        char buffer[DC_CHAIN_NAME + 1], struct dc_err *why_not);
 
 /*
- * Returns the length of the volume name, such as "disk" in "disk.zst", or 0 if name is not that
- * of a chain's data object.
- */
-int dc_volume_name_length(const char *name);
-
-/*
  * Checks that the object or chain at the store's URL may be written. Fails with DC_EXISTS if it
  * is on hold or a backup depends on it. *ret_replaces is whether the volume already has an
  * index in f.
@@ -43,10 +38,29 @@ int dc_volume_name_length(const char *name);
 int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_replaces,
                                struct dc_err *err);
 
+/* The marker of a pushed chain. It is not written if a VolumeExport owns the directory. */
+struct dc_push_marker {
+    const struct dc_store_directory *directory;
+    const struct dc_replaced_backup *old;
+    const char *data;  /* The name of the new data object. */
+    const char *since; /* The base backup, or NULL. */
+    const char *source;
+    bool is_tree;
+
+    /* --- Set by dc_push_marker_begin() --- */
+    bool is_owned;
+    char *earlier;      /* The marker that was stored before this push, or NULL. */
+    char *current;      /* The text that describes the old backup, or NULL if there is none. */
+    struct dc_buf text; /* The text that describes the new backup. */
+};
+
+/* Writes the marker before the upload. An old backup keeps its date and source. */
+int dc_push_marker_begin(struct dc_push_marker *m, struct dc_err *err);
 /*
- * Writes the chain's marker, unless a VolumeExport owns the directory. `blocks` is the name of
- * the data object, and `since` is the base backup or NULL.
+ * For a replacement, makes the new text apply as soon as the index with this ID is stored. The
+ * backup gets the current time, so that no earlier test result counts for it.
  */
-int dc_standalone_write_marker(const struct dc_store_directory *f, const char *blocks,
-                               const char *since, const char *source, bool is_tree,
-                               struct dc_err *err);
+int dc_push_marker_prepare(struct dc_push_marker *m, const char *index_id, struct dc_err *err);
+/* Drops the old backup's text, after the index was replaced. */
+int dc_push_marker_settle(const struct dc_push_marker *m, struct dc_err *err);
+void dc_push_marker_done(struct dc_push_marker *m); /* Accepts a zeroed struct. */

@@ -92,17 +92,22 @@ int dc_directory_stat_object(const struct dc_store_directory *f, const char *nam
     return 0;
 }
 
+int dc_directory_find_object(const struct dc_store_directory *f, const char *name,
+                             struct dc_object *ret, bool *ret_exists, struct dc_err *err)
+{
+    const bool exists = dc_directory_stat_object(f, name, ret, err) == 0;
+
+    if (!exists && err->kind != DC_NOT_FOUND && err->kind != DC_DENIED)
+        return -1;
+    dc_err_clear(err);
+    *ret_exists = exists;
+    return 0;
+}
+
 int dc_directory_has_object(const struct dc_store_directory *f, const char *name, bool *ret,
                             struct dc_err *err)
 {
-    struct dc_object found;
-    const bool has = dc_directory_stat_object(f, name, &found, err) == 0;
-
-    if (!has && err->kind != DC_NOT_FOUND && err->kind != DC_DENIED)
-        return -1;
-    dc_err_clear(err);
-    *ret = has;
-    return 0;
+    return dc_directory_find_object(f, name, &(struct dc_object){0}, ret, err);
 }
 
 int dc_directory_read_range(const struct dc_store_directory *f, const char *name, char *version,

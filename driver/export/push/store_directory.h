@@ -62,6 +62,10 @@ int dc_directory_stat_object(const struct dc_store_directory *f, const char *nam
 int dc_directory_has_object(const struct dc_store_directory *f, const char *name, bool *ret,
                             struct dc_err *err);
 
+/* Like dc_directory_has_object(), and sets *ret if the object exists. */
+int dc_directory_find_object(const struct dc_store_directory *f, const char *name,
+                             struct dc_object *ret, bool *ret_exists, struct dc_err *err);
+
 int dc_directory_find_oldest(const struct dc_store_directory *f, const char *name,
                              struct dc_object *ret, struct dc_err *err);
 

@@ -24,6 +24,7 @@
 #include "kube/object.h"
 #include "kube/resource.h"
 #include "kube/yaml_parse.h"
+#include "push/pending_record.h"
 #include "push/standalone.h"
 #include "recovery/volumes.h"
 #include "store/directory/directory.h"
@@ -518,12 +519,14 @@ static int add_pushed_volume(const struct backups_store *store, const struct dc_
                              const char *name, json_t *volumes, struct dc_err *err)
 {
     const struct dc_store_directory directory = dc_catalogue_directory(&store->catalogue, b);
-    char marker[DC_OWNER_TEXT];
+    char marker[DC_OWNER_TEXT], index[DC_OWNER_TEXT];
     dc_autofree char *text = NULL;
 
     (void)snprintf(marker, sizeof marker, "%s" DC_BACKUP_PUSH, name);
+    (void)snprintf(index, sizeof index, "%s" DC_CHAIN_ENDING, name);
     if (json_object_get(b->objects, marker) &&
-        dc_directory_read(&directory, marker, &text, err) != 0)
+        (dc_directory_read(&directory, marker, &text, err) != 0 ||
+         dc_pending_resolve(&directory, index, text, err) != 0))
         return -1;
     const bool is_disk = text && strstr(text, DC_MARKER_CONTENT "disk\n");
     json_t *volume =

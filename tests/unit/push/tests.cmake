@@ -4,3 +4,6 @@ decant_test(unit encrypted_stream SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c
 decant_test(unit block_layout LINK decant_push)
 decant_test(unit changed_blocks LINK decant_push PkgConfig::ZSTD)
 decant_test(unit push_progress SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c LINK decant_push)
+decant_test(unit replacement LINK decant_catalogue
+    SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/memory_store.c ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)
+target_link_options(test_replacement PRIVATE LINKER:--wrap=dc_store_open)
