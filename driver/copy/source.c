@@ -2,6 +2,7 @@
 /* copy/source.c - parses the SOURCE argument and finds its credentials. */
 #include "copy/arguments.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -41,19 +42,42 @@ static bool is_google(const char *word)
     return strncasecmp(word, COPY_GOOGLE_SCHEME, strlen(COPY_GOOGLE_SCHEME)) == 0;
 }
 
+/*
+ * Other tools take a key literally, whereas a URL would be decoded. Only "%25" is documented to
+ * mean something here, so any other escape could refer to either of two keys.
+ */
+static int check_escapes(const char *key, size_t len, struct dc_err *err)
+{
+    for (const char *c = key; c + 2 < key + len; c++) {
+        if (c[0] == '%' && isxdigit((unsigned char)c[1]) && isxdigit((unsigned char)c[2]) &&
+            !dc_starts_with(c, "%25"))
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "%.3s in the URL could be an escape or part of the key; write the "
+                           "character that it stands for, or %%25%.2s for a literal %.3s",
+                           c, c + 1, c);
+    }
+    return 0;
+}
+
 /* Appends an object key, escaping '?' and '#' except in a trailing version query. */
-static bool add_key(struct dc_buf *url, const char *key)
+static int add_key(struct dc_buf *url, const char *key, struct dc_err *err)
 {
     const char *s3 = strstr(key, "?versionId="), *google = strstr(key, "?generation=");
     const char *version = s3 ? s3 : google;
     size_t len = version ? (size_t)(version - key) : dc_pasted_url_len(key);
 
+    if (check_escapes(key, len, err) != 0 ||
+        (!version && dc_object_url_check_end(key, err) != 0))
+        return -1;
     for (size_t i = 0; i < len; i++) {
-        if (strchr("?#", key[i]) ? !dc_buf_addf(url, "%%%02X", (unsigned char)key[i])
-                                 : !dc_buf_add(url, &key[i], 1))
-            return false;
+        if (strchr("?#", key[i]))
+            (void)dc_buf_addf(url, "%%%02X", (unsigned char)key[i]);
+        else
+            (void)dc_buf_add(url, &key[i], 1);
     }
-    return !version || dc_buf_add(url, version, dc_pasted_url_len(version));
+    if (version)
+        (void)dc_buf_add(url, version, dc_pasted_url_len(version));
+    return 0;
 }
 
 static bool is_endpoint(const char *text)
@@ -100,9 +124,8 @@ static int make_url(const char *word, char **ret, struct dc_err *err)
 
     if (rc == 0 && !google)
         rc = add_endpoint(&url, aws.endpoint, COPY_S3_SCHEME, "AWS_ENDPOINT_URL", err);
-    if (rc != 0)
+    if (rc != 0 || add_key(&url, word + strlen(COPY_S3_SCHEME), err) != 0)
         return -1;
-    (void)add_key(&url, word + strlen(COPY_S3_SCHEME));
     if (aws.region)
         (void)dc_buf_addf(&url, "#%s", aws.region);
     *ret = dc_buf_steal(&url);

@@ -10,7 +10,7 @@
 /* Stores without regions expect this one. It is also the first guess for AWS. */
 #define DEFAULT_REGION "us-east-1"
 
-enum { REGION_CHANGES_MAX = 3, STATUS_UNAUTHORIZED = 401 };
+enum { REGION_CHANGES_MAX = 3, STATUS_TEMPORARY_REDIRECT = 307, STATUS_UNAUTHORIZED = 401 };
 
 int dc_bucket_open(const struct dc_source_spec *spec, bool is_directory, struct dc_http *http,
                    struct dc_bucket *ret, struct dc_err *err)
@@ -50,6 +50,28 @@ bool dc_bucket_needs_token(const struct dc_bucket *b)
     return uses_token(b) && !dc_bucket_session_token(b->session);
 }
 
+void dc_bucket_read_region(int status, const char *header, const char *location,
+                           char ret[DC_REGION_SIZE])
+{
+    (void)snprintf(ret, DC_REGION_SIZE, "%s", header ? header : "");
+    /* A presigned URL is how a gateway hands out an object that it keeps in another bucket. */
+    if (!ret[0] && status == STATUS_TEMPORARY_REDIRECT && location &&
+        !strstr(location, "Signature="))
+        (void)dc_object_url_find_region(location, ret);
+}
+
+/*
+ * Amazon redirects requests for a new bucket to its region. Following that would drop the
+ * signature, so the request is instead signed again for our own URL in that region.
+ */
+static bool is_redirect_to_other_region(const struct dc_http_head *head, const char *signed_for)
+{
+    char region[DC_REGION_SIZE];
+
+    dc_bucket_read_region(head->status, head->bucket_region, head->location, region);
+    return region[0] && strcmp(region, signed_for) != 0;
+}
+
 int dc_bucket_prepare_request(const struct dc_bucket *b, struct dc_object_url to,
                               struct dc_bucket_request *r, struct dc_http_spec *ask,
                               struct dc_err *err)
@@ -65,6 +87,7 @@ int dc_bucket_prepare_request(const struct dc_bucket *b, struct dc_object_url to
     ask->user = is_signed ? b->credentials->user : NULL;
     ask->password = is_signed ? b->credentials->password : NULL;
     ask->s3_region = is_signed ? r->region : NULL;
+    ask->refuses_redirect = is_redirect_to_other_region;
     ask->bearer = uses_token(b) ? b->session->token : NULL;
     ask->credentials = b->credentials->login;
     return r->url ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "url");
@@ -102,6 +125,12 @@ bool dc_bucket_should_retry(struct dc_bucket *b, struct dc_bucket_request *r, in
         return drop_expired_token(b, r);
     /* AWS reports the region in a header, other stores in the body. */
     return move_to_region(b, r, region[0] ? region : why->region);
+}
+
+const char *dc_bucket_get_version_parameter(const struct dc_bucket *b)
+{
+    return b->url.store == DC_STORE_GOOGLE || b->session->has_generations ? "generation"
+                                                                          : "versionId";
 }
 
 void dc_bucket_request_done(struct dc_bucket_request *r)

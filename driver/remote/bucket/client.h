@@ -57,10 +57,20 @@ int dc_bucket_prepare_request(const struct dc_bucket *b, struct dc_object_url to
                               struct dc_err *err);
 
 /*
+ * Gets the bucket's region, or "", from a response's x-amz-bucket-region and Location headers.
+ * Both may be NULL.
+ */
+void dc_bucket_read_region(int status, const char *header, const char *location,
+                           char ret[DC_REGION_SIZE]);
+
+/*
  * Returns whether a rejected request should be retried immediately, because the bucket is in
- * another region or the token has expired. `region` is the x-amz-bucket-region header, or "".
+ * another region or the token has expired. `region` comes from dc_bucket_read_region().
  */
 bool dc_bucket_should_retry(struct dc_bucket *b, struct dc_bucket_request *r, int status,
                             const char *region, const struct dc_bucket_error *why);
+
+/* Returns the name of the query parameter that selects a version of an object. */
+const char *dc_bucket_get_version_parameter(const struct dc_bucket *b);
 
 void dc_bucket_request_done(struct dc_bucket_request *r);

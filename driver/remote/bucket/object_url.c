@@ -25,6 +25,7 @@
 #define AMAZON              ".amazonaws.com"
 #define GOOGLE              "storage.googleapis.com"
 #define GOOGLE_CONSOLE_HOST "storage.cloud.google.com"
+#define WHITESPACE          " \t\r\n"
 #define CAPITALS            "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 static bool has_prefix(const char *text, const char *with)
@@ -98,6 +99,22 @@ static void set_region(struct dc_object_url *u, const char *region, size_t len)
     u->region[len] = '\0';
 }
 
+/* Returns 1 or 2 if the path segment of `len` bytes is "." or "..", and otherwise 0. */
+static size_t count_segment_dots(const char *segment, size_t len)
+{
+    return len <= strlen("..") && strspn(segment, ".") >= len ? len : 0;
+}
+
+bool dc_key_has_dot_segment(const char *key)
+{
+    for (size_t len; *key; key += len + (key[len] == '/')) {
+        len = strcspn(key, "/");
+        if (count_segment_dots(key, len) > 0)
+            return true;
+    }
+    return false;
+}
+
 /* Sets the path to "/KEY", percent-encoded. The key may already be encoded. */
 static int set_path(struct dc_object_url *u, const char *from, size_t len, struct dc_err *err)
 {
@@ -109,6 +126,10 @@ static int set_path(struct dc_object_url *u, const char *from, size_t len, struc
     if (!plain)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the url contains %%00, which is not allowed in a key");
+    if (dc_key_has_dot_segment(plain))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the url has \".\" or \"..\" as a path segment, so it could refer to "
+                       "two different keys; write the path without it");
     if (!dc_buf_adds(&path, "/") || !dc_buf_add_escaped(&path, plain, "/"))
         return dc_fail(err, DC_BAD_INPUT, 0, "the url is too long; limit: %llu KiB",
                        URL_MAX / DC_KIB);
@@ -146,6 +167,14 @@ static int parse_path_and_query(struct dc_object_url *u, const char *rest, struc
     size_t path = strcspn(rest, "?#");
     const char *query = rest + path, *region = strchr(query, '#');
 
+    if (query[0] == '?' && query[strcspn(query, "=#")] != '=')
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "a question mark ends the key in a url; write it as %%3F");
+    /* Google's tools append "#GENERATION", which must not be taken for a region. */
+    if (region && u->store == DC_STORE_GOOGLE)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "\"#\" ends the object's name in a url; write it as %%23, or select a "
+                       "version with ?generation=NUMBER");
     if (region && !is_region(region + 1, strlen(region + 1)))
         return fail_region(region + 1, err);
     if (region)
@@ -195,6 +224,19 @@ static bool is_amazon(const char *host, size_t len, size_t *ret_bucket, const ch
     /* Each region's name ends with a number. */
     return (at[0] == '.' || at[0] == '-') && is_region(at + 1, *ret_region_len) &&
            strchr("0123456789", end[-1]);
+}
+
+bool dc_object_url_find_region(const char *url, char ret[DC_REGION_SIZE])
+{
+    const char *start = has_prefix(url, "https://") ? url + strlen("https://") : "";
+    dc_autofree char *host = strndup(start, strcspn(start, ":/?#"));
+    const char *region = NULL;
+    size_t bucket = 0, len = 0;
+
+    if (!host || !is_amazon(host, strlen(host), &bucket, &region, &len) || len == 0)
+        return false;
+    (void)snprintf(ret, DC_REGION_SIZE, "%.*s", (int)len, region);
+    return true;
 }
 
 static int parse_host(struct dc_object_url *u, const char *scheme, const char *host, size_t len,
@@ -380,22 +422,30 @@ char *dc_object_url_join(const struct dc_object_url *directory, const char *path
     return dc_buf_steal(&url);
 }
 
+int dc_object_url_check_end(const char *text, struct dc_err *err)
+{
+    if (!strpbrk(text + dc_pasted_url_len(text), " \t"))
+        return 0;
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "the url ends with a space, so it could refer to two different keys; remove "
+                   "the space");
+}
+
 static int make_source_url(enum dc_bucket_store store, const char *text, bool is_directory,
                            char ret[DC_OBJECT_URL_SIZE], struct dc_err *err)
 {
-    static const char around[] = " \t\r\n";
     DC_AUTO(dc_object_url_done) struct dc_object_url checked = {0};
     const char *scheme = stores[store].scheme;
 
-    text += strspn(text, around);
-    size_t len = strlen(text);
-    while (len > 0 && strchr(around, text[len - 1]))
-        len--;
+    text += strspn(text, WHITESPACE);
+    const size_t len = dc_pasted_url_len(text);
     bool web = has_prefix(text, "http://") || has_prefix(text, "https://");
     if (!web && !has_prefix(text, scheme))
         return dc_fail(err, DC_BAD_INPUT, 0, "the url begins with \"%.*s\"; expected %s",
                        (int)DC_MIN(strcspn(text, ":/?#@"), (size_t)8), text,
                        stores[store].expected);
+    if (dc_object_url_check_end(text, err) != 0)
+        return -1;
     int mark = web ? 2 : 0; /* Length of the "s3" or "gs" to prepend. */
     if (snprintf(ret, DC_OBJECT_URL_SIZE, "%.*s%s%.*s", mark, scheme, web ? "+" : "", (int)len,
                  text) >= DC_OBJECT_URL_SIZE)
@@ -414,4 +464,44 @@ int dc_prefix_url_normalize(enum dc_bucket_store store, const char *text,
                             char ret[DC_OBJECT_URL_SIZE], struct dc_err *err)
 {
     return make_source_url(store, text, true, ret, err);
+}
+
+int dc_object_url_check_destination(const char *text, bool is_prefix, struct dc_err *err)
+{
+    DC_AUTO(dc_object_url_done) struct dc_object_url u = {0};
+
+    if (parse_object_or_prefix(text, is_prefix, &u, err) != 0)
+        return -1;
+    if (!is_prefix && dc_ends_with(u.path, "/"))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the url ends with a slash, so it is a prefix; add the object's name");
+    const char *twice = strstr(u.path, "//");
+    /* Slashes at the end of a prefix are dropped when a name is appended. */
+    if (twice && twice[strspn(twice, "/")])
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the path of the url contains \"//\", which some stores treat as one "
+                       "slash; use one slash");
+    return 0;
+}
+
+char *dc_object_url_resolve(const char *text)
+{
+    char *url = strndup(text, dc_pasted_url_len(text));
+    char *host = url ? strstr(url, "://") : NULL;
+
+    if (!host)
+        return url;
+    host += strlen("://");
+    char *const path = host + strcspn(host, "/?#"), *from = path, *to = path;
+    for (size_t len; *from == '/'; from += 1 + len) {
+        len = strcspn(from + 1, "/?#");
+        const size_t dots = count_segment_dots(from + 1, len);
+
+        if (dots == 0)
+            to = (char *)memmove(to, from, 1 + len) + 1 + len;
+        else if (dots == 2 && to > path)
+            to = memrchr(path, '/', (size_t)(to - path));
+    }
+    memmove(to, from, strlen(from) + 1);
+    return url;
 }

@@ -12,6 +12,8 @@
  *
  * http is allowed in place of https. A "#REGION" suffix sets the signing region, which is
  * otherwise learned from the server.
+ *
+ * A URL refers to exactly one key. Spellings that could mean two keys are refused.
  */
 #pragma once
 #include <stdbool.h>
@@ -70,3 +72,30 @@ int dc_object_url_normalize(enum dc_bucket_store store, const char *text,
 int dc_prefix_url_parse(const char *text, struct dc_object_url *ret, struct dc_err *err);
 int dc_prefix_url_normalize(enum dc_bucket_store store, const char *text,
                             char ret[DC_OBJECT_URL_SIZE], struct dc_err *err);
+
+/* Reads the region from the host of an https URL of Amazon S3. Returns false if it has none. */
+bool dc_object_url_find_region(const char *url, char ret[DC_REGION_SIZE]);
+
+/* --- Ambiguous keys. The checks fail with DC_BAD_INPUT. --- */
+
+/*
+ * Returns whether an unescaped key has "." or ".." between its slashes. Such a key cannot be
+ * requested, because curl, proxies and some stores resolve those segments.
+ */
+bool dc_key_has_dot_segment(const char *key);
+
+/* Rejects a user-supplied URL that ends with a space or tab. A final line break is allowed. */
+int dc_object_url_check_end(const char *text, struct dc_err *err);
+
+/*
+ * Checks the source URL of something new that is to be stored. Keys that end with a slash or
+ * contain "//" are refused here, but stay readable.
+ */
+int dc_object_url_check_destination(const char *text, bool is_prefix, struct dc_err *err);
+
+/*
+ * Returns a malloc'ed copy of a URL without dot segments and trailing whitespace, or NULL if
+ * out of memory. This is where releases up to 0.6.0 stored the backups of a VolumeExport with
+ * such a URL. Use it only to reach those.
+ */
+char *dc_object_url_resolve(const char *text);

@@ -18,6 +18,8 @@ struct dc_bucket_session {
     uint64_t until_ms;
     bool token_was_accepted; /* the store has accepted the token at least once */
     bool refuses_checksums; /* The store rejects requests that ask for the object's checksum. */
+    /* The store has listed versions as Google's generations, and selects them by that name. */
+    bool has_generations;
 };
 
 /* Returns the session of http, creating it on first use, or NULL if out of memory. */

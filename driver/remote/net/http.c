@@ -31,9 +31,8 @@ static void on_stall_timer(struct dc_loop_timer *t)
 {
     struct dc_http_req *req = dc_container_of(t, struct dc_http_req, stall);
     struct dc_http *http = req->http;
-    uint64_t enough = DC_MAX(req->stall_timeout_s / CHECKS_PER_STALL, 1u);
 
-    if (req->flow != HTTP_FLOWS || req->received - req->received_before >= enough)
+    if (req->flow != HTTP_FLOWS || req->received - req->received_before >= req->progress_bytes)
         req->slow_checks = 0;
     else
         req->slow_checks++;
@@ -66,7 +65,10 @@ static int req_make(struct dc_http *http, const struct dc_http_spec *spec,
     req->ev = *events;
     req->stall = (struct dc_loop_timer){.fire = on_stall_timer};
     req->stall_timeout_s = spec->stall_timeout_s;
+    req->progress_bytes =
+        spec->allows_trickle ? 1 : DC_MAX(spec->stall_timeout_s / CHECKS_PER_STALL, 1u);
     req->max_redirects = spec->max_redirects;
+    req->refuses_redirect = spec->refuses_redirect;
     req->large = spec->large_body;
     req->http2 = http->http2;
     req->only_head = spec->method && strcmp(spec->method, "HEAD") == 0;

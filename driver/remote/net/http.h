@@ -239,7 +239,13 @@ struct dc_http_spec {
      * the check.
      */
     uint32_t stall_timeout_s;
+    bool allows_trickle;    /* Any byte within `stall_timeout_s` counts as progress. */
     unsigned max_redirects; /* If 0, a redirect is returned as an ordinary response. */
+    /*
+     * Optional. Returns true if a redirect of a request that is signed for `s3_region` should
+     * be returned as an ordinary response.
+     */
+    bool (*refuses_redirect)(const struct dc_http_head *head, const char *s3_region);
     /*
      * Cache where this URL redirects to, and go there directly next time. See
      * dc_http_forget_redirect(). Cookies that the redirects set are sent with later requests.

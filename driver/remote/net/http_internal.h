@@ -199,11 +199,14 @@ struct dc_http_req {
     bool tried;       /* A connection to an allowed address was attempted. */
     uint64_t dropped; /* Bytes discarded from a redirect's body. */
 
+    bool (*refuses_redirect)(const struct dc_http_head *head, const char *s3_region);
+
     struct dc_loop_timer stall;
     /* Bytes sent and received in total, and as of the last stall check. */
     uint64_t received, received_before;
     uint32_t stall_timeout_s;
-    unsigned slow_checks; /* Consecutive stall checks with too little progress. */
+    uint32_t progress_bytes; /* The least that must arrive between two stall checks. */
+    unsigned slow_checks;    /* Consecutive stall checks with too little progress. */
 };
 
 /* Set all curl options of a request whose url is parsed. */

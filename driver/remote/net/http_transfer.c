@@ -190,7 +190,12 @@ static size_t on_header(char *line, size_t size, size_t n, void *arg)
     http_head_parse_line(&req->head, line, size * n);
     if (req->head.location_state == HTTP_LOCATION_NO_MEMORY || http_proxy_denies_access(req))
         return 0;
-    if (was_complete || !req->head.complete || is_redirect(req))
+    if (was_complete || !req->head.complete)
+        return size * n;
+    if (is_redirect(req) && req->refuses_redirect && req->signer.access_key &&
+        req->refuses_redirect(&req->head.parsed, req->signer.region))
+        req->follows_redirects = false;
+    if (is_redirect(req))
         return size * n;
 
     http_record_tls_connection(req);

@@ -148,7 +148,7 @@ static bool append_header_field(struct field_list *list, const char *line)
     const char *word = colon + 1 + strspn(colon + 1, BLANKS);
 
     if (!*word || has_name(line, "Expect") || has_name(line, "User-Agent") ||
-        has_name(line, "X-Amzn-Trace-Id"))
+        has_name(line, "X-Amzn-Trace-Id") || has_name(line, "Accept-Encoding"))
         return true;
     for (const char *c = line; c < colon; c++)
         (void)dc_buf_add(&name, &(char){(char)tolower((unsigned char)*c)}, 1);

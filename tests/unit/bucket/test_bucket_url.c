@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "bucket/client.h"
 #include "bucket/object_url.h"
 
 static void object_urls_map_to_request_urls(void **state)
@@ -28,7 +29,7 @@ static void object_urls_map_to_request_urls(void **state)
          "https://images.s3.eu-west-1.amazonaws.com/a.img?versionId=x.Y_z", "eu-west-1"},
         {"s3://images/a.img?a=b+c&versionId=3/x+y%2Bz&d=e+f",
          "https://images.s3.amazonaws.com/a.img?a=b+c&versionId=3/x%2By%2Bz&d=e+f", ""},
-        {"s3://images/a.img?", "https://images.s3.amazonaws.com/a.img?", ""},
+        {"s3://images/.a/..b/...//c/", "https://images.s3.amazonaws.com/.a/..b/...//c/", ""},
         /* Keys are encoded as S3 signs them, however the user wrote them. */
         {"s3://images/a b+c%20d%2Be%25.img",
          "https://images.s3.amazonaws.com/a%20b%2Bc%20d%2Be%25.img", ""},
@@ -96,6 +97,16 @@ static void invalid_object_urls_are_refused(void **state)
         {"s3://images/a.img#Europe", "not a region"},
         {"s3://images/a.img#", "not a region"},
         {"s3://images/a%00b", "%00"},
+        {"s3://images/a/../b", "two different keys"},
+        {"s3://images/./b", "two different keys"},
+        {"s3://images/a/%2e%2E", "two different keys"},
+        {"s3://images/a%2F..%2Fb", "two different keys"},
+        {"s3+https://minio/images/../other/b", "two different keys"},
+        {"gs://images/a/../b", "two different keys"},
+        {"gs+https://host/images/./b", "two different keys"},
+        {"s3://images/a.img?", "%3F"},
+        {"s3://images/what?.img#eu-west-1", "%3F"},
+        {"gs://images/a.img#1360887759327000", "?generation="},
         {"s3://images/a\nb", "line break"},
         {"https://images/a.img", "does not specify an object"},
         {"gs://images", "does not specify an object"},
@@ -148,6 +159,8 @@ static void user_supplied_urls_are_normalised(void **state)
         {" https://minio:9000/images/a.img\n", "s3+https://minio:9000/images/a.img",
          DC_STORE_S3},
         {"http://minio/images/a.img", "s3+http://minio/images/a.img", DC_STORE_S3},
+        {"s3://images/a.img ", NULL, DC_STORE_S3},
+        {"gs://images/a.img\t\n", NULL, DC_STORE_GOOGLE},
         {"ftp://minio/images/a.img", NULL, DC_STORE_S3},
         {"s3+https://minio/images/a.img", NULL, DC_STORE_S3},
         {"https://", NULL, DC_STORE_S3},
@@ -170,12 +183,89 @@ static void user_supplied_urls_are_normalised(void **state)
     }
 }
 
+static void ambiguous_destinations_are_refused(void **state)
+{
+    static const struct {
+        const char *text;
+        bool is_prefix;
+        const char *why; /* NULL: accepted */
+    } rows[] = {
+        {"s3://images/a/b.img#eu-west-1", false, NULL},
+        {"s3://images/a/#eu-west-1", false, "add the object's name"},
+        {"s3+http://minio/images/a%2F", false, "add the object's name"},
+        {"s3://images/a//b.img", false, "one slash"},
+        {"s3://images//b.img", false, "one slash"},
+        {"s3://images", true, NULL},
+        {"s3://images/a//", true, NULL},
+        {"s3://images/a//b", true, "one slash"},
+        {"s3://images/a/..", true, "two different keys"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_err err = {0};
+        const int rc = dc_object_url_check_destination(rows[i].text, rows[i].is_prefix, &err);
+
+        if (rows[i].why ? rc == 0 || !strstr(err.msg, rows[i].why) : rc != 0)
+            fail_msg("%s: %s", rows[i].text, err.msg);
+    }
+}
+
+static void urls_of_earlier_backups_are_resolved(void **state)
+{
+    static const char *const rows[][2] = {
+        {"s3://b/./db \n", "s3://b/db"},
+        {"https://h/b/a/../db/#home", "https://h/b/db/#home"},
+        {"s3://b/../../db/.#eu-west-1", "s3://b/db#eu-west-1"},
+        {"s3://b/a//.b/...%20?x=/../", "s3://b/a//.b/...%20?x=/../"},
+        {"s3://b", "s3://b"},
+        {"../a", "../a"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        char *url = dc_object_url_resolve(rows[i][0]);
+
+        assert_string_equal(url, rows[i][1]);
+        free(url);
+    }
+}
+
+static void region_is_read_from_a_redirect(void **state)
+{
+    static const struct {
+        int status;
+        const char *header, *location, *want;
+    } rows[] = {
+        {301, "eu-west-1", NULL, "eu-west-1"},
+        {307, NULL, "https://b.s3.eu-west-1.amazonaws.com/k", "eu-west-1"},
+        {307, "", "https://b.s3-eu-west-1.amazonaws.com/k?versionId=1", "eu-west-1"},
+        {307, NULL, "https://b.s3.amazonaws.com/k", ""},
+        {307, NULL, "https://b.s3.eu-west-1.amazonaws.com.example/k", ""},
+        {307, NULL, "https://b.s3.eu-west-1.amazonaws.com/k?X-Amz-Signature=1", ""},
+        {302, NULL, "https://b.s3.eu-west-1.amazonaws.com/k", ""},
+        {307, NULL, "/k", ""},
+        {307, NULL, NULL, ""},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        char region[DC_REGION_SIZE];
+
+        dc_bucket_read_region(rows[i].status, rows[i].header, rows[i].location, region);
+        assert_string_equal(region, rows[i].want);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(object_urls_map_to_request_urls),
                                        cmocka_unit_test(invalid_object_urls_are_refused),
                                        cmocka_unit_test(only_a_valid_region_changes_the_host),
-                                       cmocka_unit_test(user_supplied_urls_are_normalised)};
+                                       cmocka_unit_test(user_supplied_urls_are_normalised),
+                                       cmocka_unit_test(ambiguous_destinations_are_refused),
+                                       cmocka_unit_test(urls_of_earlier_backups_are_resolved),
+                                       cmocka_unit_test(region_is_read_from_a_redirect)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

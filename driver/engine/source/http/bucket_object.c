@@ -12,6 +12,8 @@
 #include "decant/cleanup.h"
 #include "location/struct_fields.h"
 
+#define ACCEPT_GZIP "Accept-Encoding: gzip"
+
 void source_object_free(struct source_object *o)
 {
     if (!o)
@@ -48,7 +50,8 @@ int source_object_open(const struct dc_store_access *access, bool wants_checksum
     if ((o->needs_oldest || o->needs_checksum) && dc_store_open(access, &o->store, err) != 0)
         return -1;
     /* Google unpacks objects with Content-Encoding: gzip unless the client accepts gzip. */
-    o->encoding = is_s3 ? "" : "Accept-Encoding: gzip";
+    o->encoding = is_s3 ? "" : ACCEPT_GZIP;
+    o->encoding_switches = is_s3 ? 2 : 0;
     *ret = dc_steal(o);
     return 0;
 }
@@ -102,7 +105,9 @@ static int handle_version_list(struct source_object *o, struct dc_err *err)
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "%s: the bucket has no version of it; check the url", o->store->name);
     o->needs_oldest = false;
-    return set_query(o, dc_asprintf("versionId=%s", o->oldest.version), err);
+    return set_query(
+        o, dc_asprintf("%s=%s", dc_bucket_get_version_parameter(&o->bucket), o->oldest.version),
+        err);
 }
 
 int source_object_finish_query(struct source_object *o, struct dc_err *err)
@@ -141,10 +146,31 @@ void source_object_record_success(const struct source_object *o)
     o->bucket.session->refuses_checksums |= o->get == GET_AGAIN_PLAIN;
 }
 
+/*
+ * Google's S3 endpoint and Cloudflare R2 decompress objects too. But a request that accepts
+ * gzip invites proxies to compress, so that is tried only after a mismatch, and undone after
+ * another.
+ */
+bool source_object_switch_encoding(struct source_object *o, const struct dc_http_head *head,
+                                   struct dc_err *err)
+{
+    const bool lacks_length = head->status == 200 && head->content_length < 0;
+
+    if (o->encoding_switches == 0 || head->status >= 300 ||
+        (err->kind != DC_CHANGED && !lacks_length))
+        return false;
+    o->encoding_switches--;
+    o->encoding = o->encoding[0] ? "" : ACCEPT_GZIP;
+    o->has_switched_encoding = true;
+    dc_err_clear(err);
+    (void)dc_fail(err, DC_REMOTE, 0, "the response differs from the stored object");
+    return true;
+}
+
 bool source_object_record_error(struct source_object *o, const struct dc_http_head *head)
 {
-    (void)snprintf(o->reported_region, sizeof o->reported_region, "%s",
-                   head->bucket_region ? head->bucket_region : "");
+    dc_bucket_read_region(head->status, head->bucket_region, head->location,
+                          o->reported_region);
     o->status = head->status;
     return head->status >= 300;
 }
@@ -159,6 +185,10 @@ bool source_object_handle_error(struct source_object *o, const char *name, struc
 {
     struct dc_bucket_error why;
 
+    if (o->has_switched_encoding) {
+        o->has_switched_encoding = false;
+        return true;
+    }
     dc_bucket_error_parse(o->error_body.data ? o->error_body.data : "", &why);
     if (dc_bucket_should_retry(&o->bucket, &o->request, o->status, o->reported_region, &why))
         return true;

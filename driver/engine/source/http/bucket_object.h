@@ -25,6 +25,9 @@ struct source_object {
     struct dc_bucket_request request;
     /* Header that requests the object exactly as stored, or "" if none is needed. */
     const char *encoding;
+    /* How often `encoding` may still be switched, and whether the last response caused that. */
+    unsigned encoding_switches;
+    bool has_switched_encoding;
     /* Whether the last GET requested a checksum. */
     enum { GET_PLAIN, GET_WITH_CHECKSUM, GET_AGAIN_PLAIN } get;
     char digest[DC_DIGEST_TEXT]; /* The checksum reported by the store, or "". */
@@ -73,6 +76,14 @@ int source_object_prepare_request(struct source_object *o, struct dc_http_spec *
 
 /* Records that the store accepted the request. */
 void source_object_record_success(const struct source_object *o);
+
+/*
+ * Call for each response if the object's size is known, with the result of checking it in
+ * `err`. Returns true, with an error in `err`, if the store may have decompressed the object.
+ * End the request then, and source_object_handle_error() will ask to repeat it.
+ */
+bool source_object_switch_encoding(struct source_object *o, const struct dc_http_head *head,
+                                   struct dc_err *err);
 
 /* Returns true for an error response, whose body should be read for the reason. */
 bool source_object_record_error(struct source_object *o, const struct dc_http_head *head);
