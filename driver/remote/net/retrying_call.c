@@ -244,6 +244,17 @@ static ssize_t on_send(void *arg, void *to, size_t cap)
     return (ssize_t)len;
 }
 
+/*
+ * A proxy that stops waiting for the server responds with 502 or 504, and Cloudflare's with
+ * 524.
+ */
+static bool is_response_lost(const struct dc_call *c, const struct dc_err *why)
+{
+    if (c->status >= 300)
+        return c->status == 502 || c->status == 504 || c->status == 524;
+    return why->kind != DC_OK && c->len > 0 && (c->status >= 200 || c->sent == c->len);
+}
+
 /* Finishes or retries the call after an attempt. `why` is the transport error, if any. */
 static void handle_response(struct dc_call *c, struct dc_err *why)
 {
@@ -251,6 +262,7 @@ static void handle_response(struct dc_call *c, struct dc_err *why)
         finish_call(c, &c->err);
         return;
     }
+    c->has_lost_response |= is_response_lost(c, why);
     if (c->status == 0 && c->server->on_no_response && c->server->on_no_response(c, why)) {
         send_request(c);
         return;
@@ -362,7 +374,7 @@ void dc_call_start(struct dc_call *c)
     c->text.max = DC_MAX(c->text.max, (size_t)TEXT_MAX);
     c->retry_timer.fire = try_again;
     c->speed_timer.fire = check_transfer_speed;
-    c->finished = false;
+    c->finished = c->has_lost_response = false;
     c->tries = 0;
     dc_err_clear(&c->err);
     send_request(c);

@@ -143,6 +143,10 @@ struct dc_call {
     int64_t length;     /* Content-Length, or -1. */
     struct dc_buf text; /* The response body. Limited to 1 MiB unless text.max is raised. */
     unsigned tries;     /* Retries so far. */
+    /*
+     * An attempt was sent, but its response was lost, so the server may still be working on it.
+     */
+    bool has_lost_response;
 
     /* --- Private --- */
     struct dc_http_req *req;

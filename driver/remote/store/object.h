@@ -28,6 +28,7 @@ struct dc_object {
     char *name; /* Relative to the listed prefix. In a list of uploads, the upload ID. */
     enum dc_object_kind kind;
     uint64_t size;
+    bool lacks_size;     /* The response had no Content-Length, so `size` is 0. */
     int64_t modified_ms; /* Unix time by the store's clock. For an upload, its start time. */
     /*
      * The modification time exactly as the store sent it, since stored records hash this

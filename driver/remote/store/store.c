@@ -10,6 +10,7 @@
 
 #include "base/text/text.h"
 #include "base/time/clock.h"
+#include "bucket/object_url.h"
 #include "decant/cleanup.h"
 #include "decant/loop.h"
 
@@ -117,6 +118,15 @@ void dc_store_finish(struct dc_store_call *c, bool wakes)
         c->waker.wake(c->waker.arg);
 }
 
+/* Names may come from listings and indexes, and must never lead to another object. */
+static bool has_dot_segment(const struct dc_store_call *c)
+{
+    const bool is_sibling = dc_starts_with(c->directory, "../");
+
+    return dc_key_has_dot_segment(c->directory + (is_sibling ? strlen("../") : 0)) ||
+           dc_key_has_dot_segment(c->name);
+}
+
 static int check_call(const struct dc_store_call *c, struct dc_err *err)
 {
     static const unsigned writing = 1u << DC_STORE_WRITE | 1u << DC_STORE_DELETE |
@@ -125,6 +135,10 @@ static int check_call(const struct dc_store_call *c, struct dc_err *err)
                                     1u << DC_STORE_SET_LOCK;
     const struct dc_store_type *type = c->store->type;
 
+    if (has_dot_segment(c))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s%s has \".\" or \"..\" as a path segment; use another name",
+                       c->directory, c->name);
     if (!type->start && !type->run[c->op])
         return dc_fail(
             err, DC_PRECONDITION, 0,
@@ -141,6 +155,7 @@ void dc_store_start(struct dc_store_call *c)
     dc_err_clear(&c->err);
     c->more = false;
     c->directory = c->directory ? c->directory : "";
+    c->name = c->name ? c->name : "";
     c->version = c->version ? c->version : "";
     c->finished = check_call(c, &c->err) != 0;
     if (c->finished)

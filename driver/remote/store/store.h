@@ -42,7 +42,7 @@ enum dc_store_op {
     /*
      * Lists the objects whose names start with `name` into `entries`, recursively if `deep` is
      * set. Directories are omitted. All list operations return one page per start, until `more`
-     * is false.
+     * is false. Keys with dot segments cannot be requested, and are listed only for a source.
      */
     DC_STORE_LIST,
     /*
@@ -82,7 +82,7 @@ enum dc_store_op {
 
 struct dc_store_body {
     const void *data;
-    struct dc_call_stream *stream; /* Alternative to `data`, only for the parts of an upload. */
+    struct dc_call_stream *stream; /* Alternative to `data`. */
     size_t len;
     const char *sha256; /* "sha256:HEX" */
     const char *md5;    /* "md5:HEX" of a streamed body. NULL or "" if unknown. */
@@ -94,6 +94,7 @@ struct dc_store_call {
     enum dc_store_op op;
     /*
      * Relative to the store's prefix: NULL, "NAME/" for a child, or "../NAME/" for a sibling.
+     * Any other dot segment, here or in `name`, fails with DC_BAD_INPUT.
      */
     const char *directory;
     const char *name;

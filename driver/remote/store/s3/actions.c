@@ -25,8 +25,7 @@ static void add_version(const struct s3_call *s, struct dc_buf *query)
     const struct dc_object_url *url = &s->store->bucket.url;
 
     if (s->call->version[0])
-        (void)dc_buf_addf(query, "%s=%s",
-                          url->store == DC_STORE_S3 ? "versionId" : "generation",
+        (void)dc_buf_addf(query, "%s=%s", dc_bucket_get_version_parameter(&s->store->bucket),
                           s->call->version);
     else if (url->query && !s->store->base.reads_oldest_version)
         (void)dc_buf_adds(query, url->query);

@@ -14,6 +14,7 @@
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
+#include "bucket/object_url.h"
 #include "decant/cleanup.h"
 #include "decant/err.h"
 #include "net/retrying_call.h"
@@ -103,11 +104,36 @@ static char *decode_key(const char *text, bool is_escaped)
     return dc_url_unescape(key);
 }
 
+/* The names in a list of versions. */
+struct version_names {
+    const char *id, *next_key, *next_id; /* Elements of the response. */
+    const char *key_marker, *id_marker;  /* Query parameters. */
+};
+
+/*
+ * Google uses Amazon's names only if asked with x-goog-interop-list-objects-format, a header
+ * that it reportedly rejects next to an x-amz signature.
+ */
+static const struct version_names *get_version_names(const struct s3_call *s)
+{
+    static const struct version_names amazon = {
+        "VersionId", "NextKeyMarker", "NextVersionIdMarker", "key-marker", "version-id-marker"};
+    static const struct version_names google = {
+        "Generation", "NextMarker", "NextGenerationMarker", "marker", "generation-marker"};
+
+    return s->lists_generations ? &google : &amazon;
+}
+
+static const char *get_version(const struct s3_call *s, const struct dc_xml_element *e)
+{
+    return dc_xml_text(e, get_version_names(s)->id);
+}
+
 /* Versity's server begins a page with the version that the last one ended with. */
 static bool is_repeated(const struct s3_call *s, const struct dc_xml_element *e)
 {
     return s->marker && strcmp(dc_xml_text(e, "Key"), s->marker) == 0 &&
-           strcmp(dc_xml_text(e, "VersionId"), s->version_marker) == 0;
+           strcmp(get_version(s, e), s->version_marker) == 0;
 }
 
 static int parse_entries(struct s3_call *s, const char *element, enum dc_object_kind kind,
@@ -122,8 +148,11 @@ static int parse_entries(struct s3_call *s, const char *element, enum dc_object_
             continue;
         dc_autofree char *key = decode_key(
             dc_xml_text(e, kind == DC_OBJECT_DIRECTORY ? "Prefix" : "Key"), is_escaped);
-        struct dc_object *o = add_key(s, key, err);
 
+        /* An import must report such a key instead of silently leaving it out. */
+        if (key && dc_key_has_dot_segment(key) && !s->store->base.access.is_source)
+            continue;
+        struct dc_object *o = add_key(s, key, err);
         if (!o)
             return -1;
         o->kind = kind;
@@ -132,7 +161,7 @@ static int parse_entries(struct s3_call *s, const char *element, enum dc_object_
         parse_modified_time(o, dc_xml_text(e, "LastModified"));
         copy_if_fits(o->etag, sizeof o->etag, dc_xml_text(e, "ETag"));
         if ((kind == DC_OBJECT_DATA && !dc_parse_u64(dc_xml_text(e, "Size"), &o->size)) ||
-            (has_version && !s3_escape_version(dc_xml_text(e, "VersionId"), o->version)))
+            (has_version && !s3_escape_version(get_version(s, e), o->version)))
             return fail_invalid_listing(s, err);
     }
     return 0;
@@ -144,6 +173,7 @@ static void add_objects_query(const struct s3_call *s, struct dc_buf *query)
     s3_add_parameter(query, "delimiter", s->call->deep ? NULL : "/");
     s3_add_parameter(query, "encoding-type", "url");
     s3_add_parameter(query, "list-type", "2");
+    s3_add_parameter(query, "max-keys", S3_PAGE_ENTRIES);
     add_prefix(s, query);
 }
 
@@ -175,24 +205,90 @@ const struct s3_action s3_list = {
 static void add_versions_query(const struct s3_call *s, struct dc_buf *query)
 {
     s3_add_parameter(query, "delimiter", "/");
-    s3_add_parameter(query, "key-marker", s->marker);
+    s3_add_parameter(query, get_version_names(s)->key_marker, s->marker);
     s3_add_parameter(query, "max-keys", "200");
     add_prefix(s, query);
-    s3_add_parameter(query, "version-id-marker",
+    s3_add_parameter(query, get_version_names(s)->id_marker,
                      s->marker && s->version_marker[0] ? s->version_marker : NULL);
     s3_add_parameter(query, "versions", "");
 }
 
+/* Returns the index of the first of the entries before `end` that share the last one's name. */
+static size_t find_first_version(const struct dc_object *entries, size_t end)
+{
+    size_t first = end - 1;
+
+    while (first > 0 && strcmp(entries[first - 1].name, entries[end - 1].name) == 0)
+        first--;
+    return first;
+}
+
+static int add_held_generations(struct s3_call *s, struct dc_err *err)
+{
+    for (size_t i = 0; i < s->n_held; i++) {
+        struct dc_object *o = dc_store_add_entry(s->call, "", err);
+
+        if (!o)
+            return -1;
+        free(o->name);
+        *o = s->held[i];
+        s->held[i].name = NULL;
+    }
+    s->n_held = 0;
+    return 0;
+}
+
+/*
+ * Google lists the generations of a key oldest first, so reverse them. Those of the last key
+ * are held back until it is known that the next page has no more of them.
+ */
+static int sort_generations(struct s3_call *s, struct dc_err *err)
+{
+    struct dc_store_call *c = s->call;
+
+    if (c->n_entries > 0 && !is_last_page(s)) {
+        const size_t first = find_first_version(c->entries, c->n_entries);
+
+        free(s->held);
+        s->held = calloc(c->n_entries - first, sizeof *s->held);
+        if (!s->held)
+            return dc_fail(err, DC_NO_MEMORY, 0, "list of versions");
+        s->n_held = c->n_entries - first;
+        memcpy(s->held, c->entries + first, s->n_held * sizeof *s->held);
+        c->n_entries = first;
+    }
+    for (size_t end = c->n_entries, first; end > 0; end = first) {
+        first = find_first_version(c->entries, end);
+        for (size_t a = first, b = end - 1; a < b; a++, b--) {
+            const struct dc_object older = c->entries[a];
+
+            c->entries[a] = c->entries[b];
+            c->entries[b] = older;
+        }
+    }
+    return 0;
+}
+
 static int parse_version_list(struct s3_call *s, struct dc_err *err)
 {
-    if (parse_entries(s, "Version", DC_OBJECT_DATA, err) != 0 ||
+    const struct dc_xml_element *list = s->response.root;
+
+    /* A store that ignores ?versions returns its current objects, and may hide deleted ones. */
+    if (dc_xml_child(list, "Contents"))
+        return fail_invalid_listing(s, err);
+    s->lists_generations = dc_xml_is(list, "ListBucketResult");
+    s->store->bucket.session->has_generations |=
+        s->lists_generations && dc_xml_child(list, "Version");
+    if (add_held_generations(s, err) != 0 ||
+        parse_entries(s, "Version", DC_OBJECT_DATA, err) != 0 ||
+        (s->lists_generations && sort_generations(s, err) != 0) ||
         parse_entries(s, "DeleteMarker", DC_OBJECT_DELETE_MARKER, err) != 0 ||
         parse_entries(s, "CommonPrefixes", DC_OBJECT_DIRECTORY, err) != 0)
         return -1;
     if (is_last_page(s))
         return 0;
-    return advance_page(s, dc_xml_text(s->response.root, "NextKeyMarker"),
-                        dc_xml_text(s->response.root, "NextVersionIdMarker"), err);
+    return advance_page(s, dc_xml_text(list, get_version_names(s)->next_key),
+                        dc_xml_text(list, get_version_names(s)->next_id), err);
 }
 
 /* Cloudflare R2 and Garage do not support versioning. */
@@ -208,6 +304,7 @@ const struct s3_action s3_list_versions = {
     .flags = S3_BUCKET_LEVEL,
     .permission = "s3:ListBucketVersions",
     .document = "ListVersionsResult",
+    .other_document = "ListBucketResult",
     .add_query = add_versions_query,
     .on_success = parse_version_list,
 };
@@ -216,6 +313,7 @@ const struct s3_action s3_list_versions = {
 
 static void add_uploads_query(const struct s3_call *s, struct dc_buf *query)
 {
+    s3_add_parameter(query, "max-uploads", S3_PAGE_ENTRIES);
     add_prefix(s, query);
     s3_add_parameter(query, "uploads", "");
 }
@@ -252,6 +350,7 @@ const struct s3_action s3_list_uploads = {
 static void add_google_query(const struct s3_call *s, struct dc_buf *query)
 {
     s3_add_parameter(query, "pageToken", s->marker);
+    s3_add_parameter(query, "maxResults", S3_PAGE_ENTRIES);
     s3_add_parameter(query, "delimiter", s->call->deep ? NULL : "/");
     s3_add_parameter(
         query, "fields",

@@ -227,6 +227,8 @@ int s3_prepare_request(struct dc_call *http, struct dc_http_spec *ask, struct dc
         ask->max_redirects = SOURCE_REDIRECTS;
         ask->stall_timeout_s = SOURCE_STALL_S;
     }
+    if (s->action->prepare)
+        s->action->prepare(s, ask);
     ask->headers = s->headers;
     to.path = path.data;
     to.query = query.data;
@@ -302,9 +304,11 @@ bool s3_handle_error_status(struct dc_call *http, struct dc_err *err)
     struct s3_call *s = call_of(http);
     struct dc_bucket *bucket = &s->store->bucket;
     const char *name = dc_store_show(s->call);
+    char region[DC_REGION_SIZE];
 
     dc_bucket_error_parse(dc_call_text(http), &s->refusal);
-    if (dc_bucket_should_retry(bucket, &s->request, http->status, http->region, &s->refusal)) {
+    dc_bucket_read_region(http->status, http->region, http->location, region);
+    if (dc_bucket_should_retry(bucket, &s->request, http->status, region, &s->refusal)) {
         s->wants_token = dc_bucket_needs_token(bucket);
         if (!s->wants_token)
             return true;
@@ -342,24 +346,29 @@ static bool response_confirms_success(const struct s3_call *s)
     if (!a->document)
         return !(a->flags & S3_CHECKED) || s->http.etag[0];
     return (enough && enough->is_whole) ||
-           (s->response.is_whole && dc_xml_is(s->response.root, a->document));
+           (s->response.is_whole &&
+            (dc_xml_is(s->response.root, a->document) ||
+             (a->other_document && dc_xml_is(s->response.root, a->other_document))));
 }
 
-/* A store may send "200 OK" before doing the work, followed by an error or an empty body. */
+/*
+ * A store may send "200 OK" before doing the work, followed by whitespace to keep the
+ * connection alive, and then by an error or nothing.
+ */
 int s3_check_response(struct dc_call *http, struct dc_err *err)
 {
     struct s3_call *s = call_of(http);
     const char *name = dc_store_show(s->call), *text = dc_call_text(http);
-    struct dc_bucket_error why;
 
+    text += strspn(text, " \t\r\n"); /* Expat rejects whitespace before the XML declaration. */
     dc_xml_done(&s->response);
     s->response = dc_xml_parse(text);
     if (response_confirms_success(s))
         return 0;
-    dc_bucket_error_parse(text, &why);
-    if (why.code[0])
+    dc_bucket_error_parse(text, &s->refusal);
+    if (s->refusal.code[0])
         return dc_fail(err, DC_REMOTE, 0, "%s: the store reported an error (%s: %s); try again",
-                       name, why.code, why.message);
+                       name, s->refusal.code, s->refusal.message);
     if (strcasestr(text, "<html"))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s: the response is a web page; is this an S3 store?", name);
@@ -383,7 +392,8 @@ int s3_parse_object_headers(struct s3_call *s, struct dc_err *err)
 
     (void)err;
     *o = (struct dc_object){.size = (uint64_t)DC_MAX(http->length, 0),
-                            .algorithm = http->sha256[0] ? "sha256" : NULL};
+                            .algorithm = http->sha256[0] ? "sha256" : NULL,
+                            .lacks_size = http->length < 0};
     memcpy(o->etag, http->etag, sizeof o->etag);
     memcpy(o->modified, http->modified, sizeof o->modified);
     memcpy(o->checksum, http->sha256, sizeof o->checksum);

@@ -101,10 +101,13 @@ static void on_response(struct dc_call *http)
 {
     struct s3_call *s = dc_container_of(http, struct s3_call, http);
 
-    if (process_response(s, &s->call->err))
-        send_call(s, true);
-    else
+    s->pause_ms = 0;
+    if (!process_response(s, &s->call->err))
         dc_store_finish(s->call, true);
+    else if (s->pause_ms > 0)
+        dc_loop_timer_arm(s->store->base.access.loop, &s->pause, s->pause_ms);
+    else
+        send_call(s, true);
 }
 
 static void send_request(struct s3_call *s, bool wakes)
@@ -127,15 +130,15 @@ static void on_credentials(void *arg, const struct dc_err *err)
         send_request(s, true);
     else if ((err->kind == DC_REMOTE || err->kind == DC_TIMEOUT) &&
              s->credentials_tries < access->max_tries)
-        dc_loop_timer_arm(access->loop, &s->credentials_pause,
+        dc_loop_timer_arm(access->loop, &s->pause,
                           dc_retry_wait_ms(&access->backoff, s->credentials_tries++, 0));
     else
         dc_store_finish(s->call, true);
 }
 
-static void end_credentials_pause(struct dc_loop_timer *t)
+static void end_pause(struct dc_loop_timer *t)
 {
-    send_call(dc_container_of(t, struct s3_call, credentials_pause), true);
+    send_call(dc_container_of(t, struct s3_call, pause), true);
 }
 
 static void send_call(struct s3_call *s, bool wakes)
@@ -166,13 +169,14 @@ static void start_call(struct dc_store_call *c)
     s->store = store_of(c->store);
     s->store->server.max_tries = c->store->access.max_tries;
     s->action = s3_choose_action(s);
-    s->credentials_pause.fire = end_credentials_pause;
+    s->pause.fire = end_pause;
     dc_call_end(&s->http);
     s->http = (struct dc_call){.server = &s->store->server,
                                .no_retry = c->no_retry,
                                .read = c->range,
                                .done = on_response,
-                               .text.max = c->op == DC_STORE_LIST ? PAGE_MAX : 0};
+                               .text.max = s->action->flags & S3_BUCKET_LEVEL ? PAGE_MAX : 0};
+    memset(&s->completion, 0, sizeof s->completion);
     send_call(s, false);
 }
 
@@ -180,13 +184,16 @@ static void end_call(struct dc_store_call *c)
 {
     struct s3_call *s = c->private_data;
 
-    dc_loop_timer_disarm(c->store->access.loop, &s->credentials_pause);
+    dc_loop_timer_disarm(c->store->access.loop, &s->pause);
     dc_google_token_fetch_cancel(s->token_fetch);
     dc_call_end(&s->http);
     dc_bucket_request_done(&s->request);
     dc_xml_done(&s->response);
     dc_buf_free(&s->directory);
     dc_buf_free(&s->body);
+    while (s->n_held > 0)
+        free(s->held[--s->n_held].name);
+    free(s->held);
     free(s->marker);
     free(s->version_marker);
     free(s);

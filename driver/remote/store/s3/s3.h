@@ -27,6 +27,9 @@
 
 extern const struct dc_store_type dc_store_bucket;
 
+/* The page size of every listing. Without one, MinIO returns ten times as many entries. */
+#define S3_PAGE_ENTRIES "1000"
+
 enum { S3_HEADERS_MAX = 80, S3_BAD_REQUEST = 400, S3_NOT_IMPLEMENTED = 501 };
 
 struct s3_store {
@@ -45,7 +48,8 @@ struct s3_call {
     const struct s3_action *action;
     struct dc_google_token_fetch *token_fetch; /* The pending token request, or NULL. */
     unsigned credentials_tries;
-    struct dc_loop_timer credentials_pause;
+    struct dc_loop_timer pause; /* Sends the next request when it fires. */
+    uint64_t pause_ms;          /* Set by an action to delay its follow-up action. */
 
     /* State of the latest attempt. */
     struct dc_bucket_request request;
@@ -62,6 +66,18 @@ struct s3_call {
     /* Pagination markers, NULL for the first page. */
     char *marker, *version_marker;
     unsigned pages;
+    /* In a list of Google's generations, those of a key that may continue on the next page. */
+    struct dc_object *held;
+    size_t n_held;
+    bool lists_generations;
+
+    struct {
+        uint64_t deadline_ms;
+        unsigned polls;
+        bool may_be_running; /* The store may be working on an earlier request. */
+        bool is_upload_gone; /* The latest response was NoSuchUpload. */
+        struct dc_err err;   /* The error of the latest request to complete the upload. */
+    } completion;
 
     /*
      * State to restore if retrying with a virtual-hosted bucket name fails. `top` is 0 when no
@@ -88,11 +104,14 @@ struct s3_action {
     unsigned flags;
     const char *permission;
     const char *document; /* The expected root element of the response, or NULL for any. */
+    const char *other_document; /* A root element that is accepted too, or NULL. */
     /* A truncated response is acceptable if this element is complete. */
     const char *sufficient_element;
     void (*add_query)(const struct s3_call *s, struct dc_buf *query);
     void (*add_body)(const struct s3_call *s, struct dc_buf *body);
-    /* Handles a successful response. */
+    /* Adjusts the request before each attempt. */
+    void (*prepare)(struct s3_call *s, struct dc_http_spec *ask);
+    /* Handles a successful response. May set a follow-up action. */
     int (*on_success)(struct s3_call *s, struct dc_err *err);
     /* Handles an error response. May change or clear the error, or set a follow-up action. */
     void (*on_error)(struct s3_call *s, struct dc_err *err);

@@ -7,8 +7,10 @@
 
 #include "base/crypto/digest.h"
 #include "base/crypto/md5.h"
+#include "base/err.h"
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "decant/err.h"
 #include "store/object.h"
 #include "store/s3/s3.h"
@@ -30,8 +32,9 @@ const struct s3_action s3_abort = {
 
 static void add_parts_query(const struct s3_call *s, struct dc_buf *query)
 {
+    s3_add_parameter(query, "max-parts", S3_PAGE_ENTRIES);
     if (s->call->part > 0)
-        (void)dc_buf_addf(query, "part-number-marker=%u", s->call->part);
+        (void)dc_buf_addf(query, "&part-number-marker=%u", s->call->part);
     add_upload_id(s, query);
 }
 
@@ -133,7 +136,45 @@ const struct s3_action s3_part = {
     .on_success = record_uploaded_part,
 };
 
-/* --- CompleteMultipartUpload --- */
+/*
+ * --- CompleteMultipartUpload ---
+ *
+ * The store may need minutes to assemble the object, and sends whitespace or nothing meanwhile.
+ * If the response is lost, the store may continue, and reject further requests until it is
+ * done. We then alternate between checking the object with HEAD and repeating the request.
+ */
+
+enum {
+    COMPLETION_S = 3600,
+    /* The stall timeout of attempts that start close to the deadline, or after it. */
+    LATE_ATTEMPT_S = 120,
+    STATUS_CONTENT_TOO_LARGE = 413,
+    STATUS_RANGE_NOT_SATISFIABLE = 416,
+};
+
+static void set_completion_timeout(struct s3_call *s, struct dc_http_spec *ask)
+{
+    const uint64_t now_ms = dc_clock_ms();
+
+    if (s->completion.deadline_ms == 0)
+        s->completion.deadline_ms = now_ms + COMPLETION_S * UINT64_C(1000);
+    const uint64_t left_ms = DC_MAX(s->completion.deadline_ms, now_ms) - now_ms;
+    ask->stall_timeout_s = (uint32_t)DC_MAX(left_ms / 1000, (uint64_t)LATE_ATTEMPT_S);
+    ask->allows_trickle = true;
+}
+
+/* Schedules another request to complete the upload, unless waiting is pointless. */
+static bool poll_completion(struct s3_call *s)
+{
+    static const struct dc_backoff backoff = {.base_ms = 500, .cap_ms = 30000};
+
+    if (!s->completion.may_be_running || dc_clock_ms() >= s->completion.deadline_ms)
+        return false;
+    s->action = &s3_complete;
+    s->call->wants_checksum = false;
+    s->pause_ms = 1 + dc_retry_wait_ms(&backoff, s->completion.polls++, 0);
+    return true;
+}
 
 /*
  * Returns whether etag is the usual multipart ETag: the MD5 of the parts' MD5s, followed by
@@ -165,24 +206,57 @@ static int verify_completed_object(struct s3_call *s, struct dc_err *err)
     if (s->http.sha256[0] ? dc_multipart_has_checksum(c->upload, c->part, s->http.sha256)
                           : is_etag_of(s->http.etag, c->upload, c->part))
         return s3_parse_object_headers(s, err);
-    return dc_fail(err, DC_CHANGED, 0,
-                   "%s: another client completed or aborted the upload; push it again",
-                   dc_store_show(c));
+    if (s->completion.is_upload_gone)
+        return dc_fail(err, DC_CHANGED, 0,
+                       "%s: another client completed or aborted the upload; push it again",
+                       dc_store_show(c));
+    if (poll_completion(s))
+        return 0;
+    *err = s->completion.err;
+    return -1;
 }
 
-/*
- * NoSuchUpload on a retry may mean that an earlier attempt succeeded but its response was lost.
- * Check the object with HEAD.
- */
-static void handle_missing_upload(struct s3_call *s, struct dc_err *err)
+/* Credentials that may not read the object can still wait for an upload that exists. */
+static void handle_unseen_object(struct s3_call *s, struct dc_err *err)
 {
-    static const struct s3_action look = {
-        .method = "HEAD", .permission = "s3:GetObject", .on_success = verify_completed_object};
+    if (err->kind == DC_NOT_FOUND ||
+        (err->kind == DC_DENIED && !s->completion.is_upload_gone)) {
+        *err = s->completion.err;
+        (void)poll_completion(s);
+    }
+}
 
-    (void)err;
-    if (s->http.tries == 0 || !s3_has_code(s, "NoSuchUpload"))
+/* Ceph responds with 416 to a list of more than rgw_max_put_param_size bytes. */
+static void explain_long_part_list(const struct s3_call *s, struct dc_err *err)
+{
+    dc_err_clear(err);
+    (void)dc_fail_http(err, DC_BAD_INPUT, s->http.status,
+                       "%s: the store rejects the list of %u parts (%zu bytes) as too long; "
+                       "raise its request size limit, which Ceph calls rgw_max_put_param_size",
+                       dc_store_show(s->call), s->call->part, s->body.len);
+}
+
+/* NoSuchUpload on a retry may mean that an earlier attempt has succeeded. */
+static void handle_completion_error(struct s3_call *s, struct dc_err *err)
+{
+    static const struct s3_action check_object = {.method = "HEAD",
+                                                  .permission = "s3:GetObject",
+                                                  .on_success = verify_completed_object,
+                                                  .on_error = handle_unseen_object};
+
+    if (s->http.status == STATUS_CONTENT_TOO_LARGE ||
+        s->http.status == STATUS_RANGE_NOT_SATISFIABLE)
+        explain_long_part_list(s, err);
+    /* Not our text: Ceph has no error code for this, so match its message. */
+    s->completion.may_be_running |=
+        s->http.has_lost_response || strstr(s->refusal.message, "already in progress");
+    s->completion.is_upload_gone = s3_has_code(s, "NoSuchUpload");
+    s->completion.err = *err;
+    if (s->completion.is_upload_gone
+            ? s->call->tries == 0 && !s->completion.may_be_running
+            : !s->completion.may_be_running || !dc_call_is_retryable(&s->http))
         return;
-    s->action = &look;
+    s->action = &check_object;
     s->call->wants_checksum = s->call->upload->has_sha256;
 }
 
@@ -218,6 +292,7 @@ const struct s3_action s3_complete = {
     .document = "CompleteMultipartUploadResult",
     .add_query = add_upload_id,
     .add_body = add_parts,
+    .prepare = set_completion_timeout,
     .on_success = parse_completion,
-    .on_error = handle_missing_upload,
+    .on_error = handle_completion_error,
 };
