@@ -5,6 +5,9 @@
  * An S3 object is read with its listed ETag in If-Match. The ETag is its MD5 if it was uploaded
  * in one part and is not encrypted with a KMS or customer key. For other checksums, see
  * files/s3_checksum.h. Google Cloud Storage objects are read by generation.
+ *
+ * A URL without a trailing slash may also be the key of one object. That is tried if the prefix
+ * is empty or cannot be listed.
  */
 #include <stdbool.h>
 #include <stdio.h>
@@ -42,6 +45,11 @@ struct bucket_lister {
     bool has_started;
     struct dc_object *waiting; /* Listed objects not yet added to the file list. */
     size_t n_waiting;
+
+    /* The URL as a single object. Its `path` is NULL if it can only be a prefix. */
+    struct dc_object_url object;
+    enum { LISTS_PREFIX, LISTS_OBJECT, STATS_OBJECT } stage;
+    struct dc_err prefix_err; /* Reported if there is no such object either. */
 };
 
 static struct bucket_lister *bucket_of(struct lister *l)
@@ -54,11 +62,13 @@ static struct bucket_lister *bucket_of(struct lister *l)
 static void locate_object(struct lister *l, const struct file_entry *e,
                           struct file_address *ret)
 {
-    const struct dc_object_url *directory = &bucket_of(l)->directory;
+    const struct bucket_lister *b = bucket_of(l);
+    const char *etag = e->version[0] == '"' ? e->version : NULL;
+    const char *generation = b->directory.store == DC_STORE_GOOGLE && !etag ? e->version : NULL;
 
-    ret->url = dc_object_url_join(directory, e->path,
-                                  directory->store == DC_STORE_GOOGLE ? e->version : NULL);
-    ret->validator = e->version[0] == '"' ? e->version : NULL;
+    ret->url = b->stage == LISTS_PREFIX ? dc_object_url_join(&b->directory, e->path, generation)
+                                        : dc_object_url_join(&b->object, "", generation);
+    ret->validator = etag;
 }
 
 static void adjust_object_error(struct dc_err *err)
@@ -125,6 +135,10 @@ static int add_object(struct file_list *list, const struct dc_object *o, struct 
 
     if (is_directory && !o->name[0])
         return 0;
+    if (!o->name[0])
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the bucket has an object with data whose key is the prefix itself, "
+                       "including the slash; rename that object");
     if (o->is_transcoded && e.size > 0 && file_list_selects(list, o->name) &&
         refuse_transcoded(o->name, err) != 0)
         return -1;
@@ -184,6 +198,122 @@ static int add_page_entries(struct bucket_lister *b, struct dc_err *err)
     return 0;
 }
 
+/* --- A single object --- */
+
+static int open_store(struct bucket_lister *b, bool is_directory, struct dc_err *err)
+{
+    const struct lister_access *access = &b->l.access;
+    const struct dc_store_access to_store = {.loop = access->loop,
+                                             .spec = access->spec,
+                                             .is_directory = is_directory,
+                                             .http = access->http,
+                                             .max_tries = access->first_tries,
+                                             .backoff = access->options.backoff,
+                                             .is_source = true};
+
+    dc_store_end(&b->page);
+    b->l.wait_reason = "";
+    dc_store_close(&b->store);
+    if (dc_store_open(&to_store, &b->store, err) != 0)
+        return -1;
+    b->page = (struct dc_store_call){.store = b->store,
+                                     .op = DC_STORE_LIST,
+                                     .name = b->store->name,
+                                     .deep = is_directory,
+                                     .waker = access->waker};
+    b->l.wait_reason = b->store->wait_reason;
+    return 0;
+}
+
+/* Returns true if the store has refused the request, or found nothing. */
+static bool is_refusal(const struct dc_err *err)
+{
+    return err->kind == DC_DENIED || err->kind == DC_NOT_FOUND || err->kind == DC_BAD_INPUT;
+}
+
+static bool may_be_single_object(const struct bucket_lister *b)
+{
+    const struct dc_store_call *page = &b->page;
+
+    return b->object.path && b->l.list->entries == 0 && b->l.list->offered == 0 &&
+           b->n_waiting == 0 &&
+           (is_refusal(&page->err) ||
+            (page->err.kind == DC_OK && page->n_entries == 0 && !page->more));
+}
+
+/* Prefers a listing to HEAD, which may describe the object after decompression. */
+static int start_object_search(struct bucket_lister *b, struct dc_err *err)
+{
+    b->prefix_err = b->page.err;
+    b->stage = LISTS_OBJECT;
+    if (open_store(b, false, err) != 0)
+        return -1;
+    dc_store_start(&b->page);
+    return 0;
+}
+
+/* The exact key sorts before all longer ones. A response without an ETag is about a bucket. */
+static const struct dc_object *get_found_object(const struct bucket_lister *b)
+{
+    const struct dc_store_call *c = &b->page;
+
+    if (c->err.kind != DC_OK)
+        return NULL;
+    if (b->stage == STATS_OBJECT)
+        return c->object.etag[0] ? &c->object : NULL;
+    return c->n_entries > 0 && strcmp(c->entries->name, c->name) == 0 ? c->entries : NULL;
+}
+
+static int continue_object_search(struct bucket_lister *b, struct dc_err *err)
+{
+    struct dc_store_call *c = &b->page;
+    const struct dc_object *found = get_found_object(b);
+
+    if (b->stage == LISTS_OBJECT && is_refusal(&c->err)) {
+        dc_store_end(c);
+        b->stage = STATS_OBJECT;
+        c->op = DC_STORE_STAT;
+        dc_store_start(c);
+        return 0;
+    }
+    if (c->err.kind == DC_OK && c->n_entries == 0 && c->more) {
+        dc_store_start(c);
+        return 0;
+    }
+    if (!found) {
+        *err = c->err.kind == DC_OK || is_refusal(&c->err) ? b->prefix_err : c->err;
+        b->l.ended = err->kind == DC_OK;
+        return b->l.ended ? 0 : -1;
+    }
+    if (found->lacks_size)
+        return dc_fail(err, DC_DENIED, 0,
+                       "%s: the store reports this object's size only in a listing; allow "
+                       "these credentials to list the bucket",
+                       dc_store_show(c));
+    struct dc_object named = *found;
+    named.name = b->store->name;
+    if (add_object(b->l.list, &named, err) != 0)
+        return -1;
+    b->l.ended = true;
+    return 0;
+}
+
+/* --- The lister --- */
+
+static int continue_prefix_listing(struct bucket_lister *b, struct dc_err *err)
+{
+    if (may_be_single_object(b))
+        return start_object_search(b, err);
+    *err = b->page.err;
+    if (err->kind != DC_OK || add_page_entries(b, err) != 0)
+        return -1;
+    b->store->access.max_tries = b->l.access.options.max_tries;
+    b->l.ended = !b->page.more;
+    if (!b->l.ended)
+        dc_store_start(&b->page);
+    return 0;
+}
+
 static void step_list(struct lister *l)
 {
     struct bucket_lister *b = bucket_of(l);
@@ -191,14 +321,11 @@ static void step_list(struct lister *l)
     if (!b->has_started)
         dc_store_start(&b->page);
     b->has_started = true;
-    while (b->page.finished && !l->ended && l->err.kind == DC_OK) {
-        l->err = b->page.err;
-        if (l->err.kind != DC_OK || add_page_entries(b, &l->err) != 0)
-            return;
-        b->store->access.max_tries = l->access.options.max_tries;
-        l->ended = !b->page.more;
-        (l->ended ? dc_store_end : dc_store_start)(&b->page);
-    }
+    while (b->page.finished && !l->ended && l->err.kind == DC_OK)
+        (void)(b->stage == LISTS_PREFIX ? continue_prefix_listing
+                                        : continue_object_search)(b, &l->err);
+    if (l->ended)
+        dc_store_end(&b->page);
 }
 
 static void close_bucket(struct lister *l)
@@ -211,6 +338,7 @@ static void close_bucket(struct lister *l)
     dc_store_end(&b->page);
     dc_store_close(&b->store);
     dc_object_url_done(&b->directory);
+    dc_object_url_done(&b->object);
 }
 
 static const struct lister_ops bucket_ops = {
@@ -226,26 +354,16 @@ int lister_open_bucket(const struct lister_access *access, struct file_list *lis
 {
     DC_AUTO(lister_close_at)
     struct lister *l = lister_new(sizeof(struct bucket_lister), &bucket_ops, access, list);
-    const struct dc_store_access to_store = {.loop = access->loop,
-                                             .spec = access->spec,
-                                             .is_directory = true,
-                                             .http = access->http,
-                                             .max_tries = access->first_tries,
-                                             .backoff = access->options.backoff,
-                                             .is_source = true};
 
     if (!l)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     struct bucket_lister *b = bucket_of(l);
     if (dc_prefix_url_parse(access->spec->url, &b->directory, err) != 0 ||
-        dc_store_open(&to_store, &b->store, err) != 0)
+        open_store(b, true, err) != 0)
         return -1;
-    b->page = (struct dc_store_call){.store = b->store,
-                                     .op = DC_STORE_LIST,
-                                     .name = "",
-                                     .deep = true,
-                                     .waker = access->waker};
-    l->wait_reason = b->store->wait_reason;
+    if (dc_object_url_parse(access->spec->url, &b->object, &(struct dc_err){0}) == 0 &&
+        dc_ends_with(b->object.path, "/"))
+        dc_object_url_done(&b->object);
     l->access.options.any_encoding = true;
     *ret = dc_steal(l);
     return 0;
