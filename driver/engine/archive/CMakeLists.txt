@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(archive CONVERSION
-    SOURCES ceph_fuse.c deferred_dir_meta.c entry_cache.c entry_metadata.c entry_path.c file_readback.c
-        file_record.c
-        hard_links.c list_entries.c member_list.c member_scan.c omitted_items.c overrides.c pack.c
-        pack_entry.c patterns.c safe_paths.c sorter.c spool.c tar_entries.c tar_header.c unpack.c
-        unpack_log.c untar_sink.c virtual_entry.c virtual_tar.c xattrs.c
+    SOURCES ceph_fuse.c deferred_dir_meta.c entry_cache.c entry_metadata.c entry_path.c entry_reader.c
+        file_content.c file_readback.c file_record.c hard_links.c list_entries.c member_list.c
+        member_scan.c omitted_items.c overrides.c pack.c pack_entry.c patterns.c safe_paths.c sorter.c
+        spool.c tar_entries.c tar_header.c unpack.c unpack_log.c untar_sink.c ustar_block.c
+        virtual_entry.c virtual_tar.c xattrs.c
     LINK decant_base decant_chain decant_sink PkgConfig::ARCHIVE Threads::Threads)

@@ -10,12 +10,14 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/system/files.h"
+#include "archive/entry_reader.h"
+#include "archive/file_content.h"
 #include "decant/cleanup.h"
 
 struct dc_tar_entries {
     const struct unpack_input *input;
     struct archive *reader;
+    struct entry_reader entries;
     struct dc_err cause; /* The input's error, if any. */
     int64_t size;        /* Size of the current entry. */
 };
@@ -47,8 +49,10 @@ static int fail_reading(const struct dc_tar_entries *t, struct dc_err *err)
 
 void dc_tar_entries_close(struct dc_tar_entries **t)
 {
-    if (*t && (*t)->reader)
-        (void)archive_read_free((*t)->reader);
+    if (!*t)
+        return;
+    (void)archive_read_free((*t)->reader);
+    entry_reader_done(&(*t)->entries);
     free(dc_steal(*t));
 }
 
@@ -61,7 +65,7 @@ int dc_tar_entries_open(const struct unpack_input *input, struct dc_tar_entries 
         *t = (struct dc_tar_entries){.input = input, .reader = archive_read_new()};
     if (!t || !t->reader || archive_read_support_format_tar(t->reader) != ARCHIVE_OK)
         return dc_fail(err, DC_NO_MEMORY, 0, "reader of a tar");
-    if (archive_read_open(t->reader, t, NULL, read_more, NULL) != ARCHIVE_OK)
+    if (entry_reader_open(&t->entries, t->reader, read_more, t) != ARCHIVE_OK)
         return fail_reading(t, err);
     *ret = dc_steal(t);
     return 0;
@@ -70,7 +74,7 @@ int dc_tar_entries_open(const struct unpack_input *input, struct dc_tar_entries 
 int dc_tar_entries_next(struct dc_tar_entries *t, struct dc_tar_entry *ret, struct dc_err *err)
 {
     struct archive_entry *e = NULL;
-    const int rc = archive_read_next_header(t->reader, &e);
+    const int rc = entry_reader_next(&t->entries, &e);
 
     *ret = (struct dc_tar_entry){0};
     if (rc == ARCHIVE_EOF)
@@ -89,21 +93,40 @@ int dc_tar_entries_next(struct dc_tar_entries *t, struct dc_tar_entry *ret, stru
                                  .uid = archive_entry_uid(e),
                                  .gid = archive_entry_gid(e),
                                  .size = t->size,
-                                 .modified_s = archive_entry_mtime(e)};
+                                 .modified_s = archive_entry_mtime(e),
+                                 .header = e};
+    return 0;
+}
+
+int dc_tar_entries_read(struct dc_tar_entries *t, const void **ret, size_t *ret_len,
+                        uint64_t *ret_off, struct dc_err *err)
+{
+    la_int64_t at = 0;
+    int rc;
+
+    do
+        rc = archive_read_data_block(t->reader, ret, ret_len, &at);
+    while (rc == ARCHIVE_OK && *ret_len == 0);
+    if (rc != ARCHIVE_OK && rc != ARCHIVE_EOF)
+        return fail_reading(t, err);
+    *ret_len = rc == ARCHIVE_OK ? *ret_len : 0;
+    *ret_off = (uint64_t)at;
     return 0;
 }
 
 int dc_tar_entries_save(struct dc_tar_entries *t, int fd, struct dc_err *err)
 {
-    const void *data;
-    la_int64_t at;
-    size_t len;
-    int rc;
+    const struct file_content content =
+        file_content_begin(fd, t->entries.allocation, (uint64_t)t->size);
+    const void *data = NULL;
+    uint64_t at = 0;
+    size_t len = 0;
 
-    while ((rc = archive_read_data_block(t->reader, &data, &len, &at)) == ARCHIVE_OK)
-        if (dc_file_write_at(fd, data, len, (uint64_t)at) != len)
+    do {
+        if (dc_tar_entries_read(t, &data, &len, &at, err) != 0)
+            return -1;
+        if (file_content_write(&content, data, len, at) != len)
             return dc_fail(err, DC_DEVICE, errno, "write the file");
-    if (rc != ARCHIVE_EOF)
-        return fail_reading(t, err);
+    } while (len > 0);
     return ftruncate(fd, t->size) == 0 ? 0 : dc_fail(err, DC_DEVICE, errno, "write the file");
 }

@@ -9,7 +9,9 @@
 
 #include "archive/unpack.h"
 
-/* Strings are valid until the next entry. */
+struct archive_entry;
+
+/* The strings and the header are valid until the next entry. */
 struct dc_tar_entry {
     const char *path;    /* As stored in the archive, not normalised. */
     const char *symlink; /* The symlink's target, or NULL. */
@@ -17,6 +19,7 @@ struct dc_tar_entry {
     const char *hard_link;
     uint32_t mode; /* Like st_mode. A hard link has no type bits. */
     int64_t uid, gid, size, modified_s;
+    struct archive_entry *header; /* The same entry, with its attributes and ACLs. */
 };
 
 struct dc_tar_entries;
@@ -31,5 +34,11 @@ int dc_tar_entries_open(const struct unpack_input *input, struct dc_tar_entries 
 void dc_tar_entries_close(struct dc_tar_entries **t);
 /* Reads the next entry. ret->path is NULL at the end. */
 int dc_tar_entries_next(struct dc_tar_entries *t, struct dc_tar_entry *ret, struct dc_err *err);
+/*
+ * Reads the next piece of the current entry's contents, and its offset. *ret_len is 0 at the
+ * end.
+ */
+int dc_tar_entries_read(struct dc_tar_entries *t, const void **ret, size_t *ret_len,
+                        uint64_t *ret_off, struct dc_err *err);
 /* Writes the current entry's contents into an empty file, preserving holes. */
 int dc_tar_entries_save(struct dc_tar_entries *t, int fd, struct dc_err *err);

@@ -13,6 +13,7 @@
 #include "archive/ceph_fuse.h"
 #include "archive/entry_metadata.h"
 #include "archive/entry_path.h"
+#include "archive/entry_reader.h"
 #include "archive/file_readback.h"
 #include "archive/overrides.h"
 #include "archive/unpack_log.h"
@@ -41,6 +42,7 @@ struct unpack {
     const struct dc_archive_options *options;
     struct unpack_counts *counts;
     struct archive *reader;
+    struct entry_reader entries;
     struct deferred_dirs deferred;
     struct overrides overrides;
     struct file_readback *readback; /* NULL unless verification is enabled. */
@@ -480,7 +482,7 @@ static int read_entries(struct unpack *u, struct dc_err *err)
         u->header_lines = 0;
         u->in_header = true;
         unpack_log_begin_header(u->input->log, (uint64_t)archive_filter_bytes(u->reader, 0));
-        int rc = archive_read_next_header(u->reader, &e);
+        int rc = entry_reader_next(&u->entries, &e);
         u->in_header = false;
         if (rc == ARCHIVE_EOF)
             return 0;
@@ -493,7 +495,7 @@ static int read_entries(struct unpack *u, struct dc_err *err)
         if (check_header(u, rc, e, err) != 0 || process_entry(u, e, err) != 0)
             return -1;
         /* Skip any unread data of this entry. */
-        if (archive_read_data_skip(u->reader) < ARCHIVE_WARN)
+        if (entry_reader_skip_data(&u->entries) != ARCHIVE_OK)
             return reader_fail(u, err);
     }
 }
@@ -533,7 +535,7 @@ static int reader_open(struct unpack *u, struct dc_err *err)
 {
     if (archive_read_support_format_tar(u->reader) != ARCHIVE_OK)
         return dc_fail(err, DC_NO_MEMORY, 0, "set up the tar reader");
-    if (archive_read_open(u->reader, u, NULL, on_archive_read, NULL) != ARCHIVE_OK)
+    if (entry_reader_open(&u->entries, u->reader, on_archive_read, u) != ARCHIVE_OK)
         return fail_not_tar(u, err);
     return 0;
 }
@@ -584,6 +586,7 @@ int unpack_run(const struct unpack_input *input, struct tree *t,
     unpack_log_end(input->log);
     deferred_dirs_done(&u.deferred);
     ceph_fuse_done(&u.ceph_fuse);
+    entry_reader_done(&u.entries);
     if (plain) {
         (void)uselocale(before);
         freelocale(plain);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/pax_records.h"
 
 /* --- Numeric fields --- */
 
@@ -322,40 +323,35 @@ static enum dc_tar_type get_entry_type(char flag, const char *path)
 
 /* --- Extended headers --- */
 
-/* Parses a pax header's records, each of the form "LENGTH KEY=VALUE\n". */
+static int set_path(struct dc_tar *t, const char *path, size_t len, struct dc_err *err)
+{
+    if (len >= sizeof t->path)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the tar has a file name that is too long (%zu bytes)", len);
+    memcpy(t->path, path, len);
+    t->path[len] = '\0';
+    return 0;
+}
+
 static int parse_pax_records(struct dc_tar *t, struct dc_err *err)
 {
+    static const char sparse[] = "GNU.sparse.";
     const char *at = t->text, *end = t->text + t->n_text;
+    const struct dc_pax_file file = dc_pax_describe_file(t->text, t->n_text);
+    struct dc_pax_record r;
 
     while (at < end && *at) {
-        char *key = NULL;
-        size_t len = strtoul(at, &key, 10);
-        char *value = key && *key == ' ' ? memchr(key, '=', (size_t)(end - key)) : NULL;
-
-        if (!value || len > (size_t)(end - at) || value >= at + len || at[len - 1] != '\n')
+        if (!dc_pax_read_record(&at, end, &r))
             return dc_fail(err, DC_CORRUPT, 0, "the tar has a damaged pax header");
-        size_t n = (size_t)(at + len - 1 - ++value);
-        bool is_sparse = strncmp(key, " GNU.sparse.", 12) == 0;
-        /* Overrides "path", which is synthetic for sparse files. */
-        bool is_name = strncmp(key, " GNU.sparse.name=", 17) == 0;
-        bool is_path = is_name || (strncmp(key, " path=", 6) == 0 && !t->has_name);
-        if (is_path && n >= sizeof t->path)
-            return dc_fail(err, DC_UNSUPPORTED, 0,
-                           "the tar has a file name that is too long (%zu bytes)", n);
-        if (is_path) {
-            memcpy(t->path, value, n);
-            t->path[n] = '\0';
-            t->has_name = is_name;
-        }
-        if (strncmp(key, " size=", 6) == 0) {
-            t->size = strtoull(value, NULL, 10);
+        if (dc_pax_has_key(&r, "size")) {
+            t->size = strtoull(r.value, NULL, 10);
             t->has_size = true;
         }
-        if (is_sparse && dc_tar_sparse_parse_record(&t->sparse, key + 12, value, err) != 0)
+        if (strncmp(r.key, sparse, strlen(sparse)) == 0 &&
+            dc_tar_sparse_parse_record(&t->sparse, r.key + strlen(sparse), r.value, err) != 0)
             return -1;
-        at += len;
     }
-    return 0;
+    return file.name ? set_path(t, file.name, file.name_len, err) : 0;
 }
 
 static int apply_extended_header(struct dc_tar *t, struct dc_err *err)
@@ -365,13 +361,7 @@ static int apply_extended_header(struct dc_tar *t, struct dc_err *err)
     t->kind = 0;
     if (kind == 'x')
         return parse_pax_records(t, err);
-    if (kind == 'L') {
-        if (t->n_text >= sizeof t->path)
-            return dc_fail(err, DC_UNSUPPORTED, 0,
-                           "the tar has a file name that is too long (%zu bytes)", t->n_text);
-        memcpy(t->path, t->text, t->n_text + 1);
-    }
-    return 0;
+    return kind == 'L' ? set_path(t, t->text, t->n_text, err) : 0;
 }
 
 static int begin_extended_header(struct dc_tar *t, char kind, struct dc_err *err)
@@ -472,7 +462,7 @@ static void reset_entry(struct dc_tar *t)
     if (!t->reported)
         return;
     t->path[0] = '\0';
-    t->has_size = t->has_name = t->reported = false;
+    t->has_size = t->reported = false;
     dc_tar_sparse_done(&t->sparse);
 }
 

@@ -96,7 +96,7 @@ struct dc_tar {
     size_t have;      /* Bytes in `block`. */
     uint64_t padding; /* Padding left between the content and the next header. */
     uint64_t size;    /* Size of the next entry, from a pax header. */
-    bool has_size, has_name, ended;
+    bool has_size, ended;
     bool padded;        /* Some padding has been read. */
     bool in_sparse_map; /* The next block continues the sparse map. */
     bool reported;      /* The current entry has been reported to the caller. */
