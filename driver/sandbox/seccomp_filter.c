@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/audit.h>
+#include <linux/fiemap.h>
 #include <linux/filter.h>
 #include <linux/fs.h>
 #include <linux/io_uring.h>
@@ -216,6 +217,7 @@ static const struct rule rules_of_network[] = {
  */
 static const struct rule rules_of_reading[] = {
     {SYS_openat, {LACKS(2, O_ACCMODE | O_CREAT | O_TRUNC)}},
+    {SYS_ioctl, {IS(1, (unsigned)FS_IOC_FIEMAP)}},
     /* Only the spill files from the parent are open for writing. */
     {.call = SYS_pwrite64},
 };

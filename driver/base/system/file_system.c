@@ -14,18 +14,32 @@ static const struct {
     uint32_t magic;
     unsigned traits;
 } known[] = {
-    {EXT4_SUPER_MAGIC, ON_DISK},
-    {XFS_SUPER_MAGIC, ON_DISK},
-    {BTRFS_SUPER_MAGIC, ON_DISK},
+    {EXT4_SUPER_MAGIC, ON_DISK | DC_FS_SEEKS_IN_PAGE_CACHE},
+    {XFS_SUPER_MAGIC, ON_DISK | DC_FS_SEEKS_IN_PAGE_CACHE},
+    {BTRFS_SUPER_MAGIC, ON_DISK | DC_FS_SUBVOLUMES},
     {F2FS_SUPER_MAGIC, ON_DISK},
     {ZFS_MAGIC, ON_DISK},
     {TMPFS_MAGIC, ON_DISK},
     {OVERLAYFS_SUPER_MAGIC, ON_DISK},
-    {NFS_SUPER_MAGIC, DC_FS_RELIABLE_SYNCFS},
+    {NFS_SUPER_MAGIC, DC_FS_RELIABLE_SYNCFS | DC_FS_MAY_HIDE_HOLES},
     {CEPH_SUPER_MAGIC, DC_FS_RELIABLE_SYNCFS},
     {CIFS_SUPER_MAGIC, DC_FS_MANDATORY_LOCKS | DC_FS_UNRELIABLE_FALLOCATE},
     {SMB2_SUPER_MAGIC, DC_FS_MANDATORY_LOCKS | DC_FS_UNRELIABLE_FALLOCATE},
-    {FUSE_SUPER_MAGIC, DC_FS_ONE_USER},
+    {FUSE_SUPER_MAGIC, DC_FS_ONE_USER | DC_FS_MAY_HIDE_HOLES},
+    {PROC_SUPER_MAGIC, DC_FS_PSEUDO},
+    {SYSFS_MAGIC, DC_FS_PSEUDO},
+    {DEVPTS_SUPER_MAGIC, DC_FS_PSEUDO},
+    {CGROUP_SUPER_MAGIC, DC_FS_PSEUDO},
+    {CGROUP2_SUPER_MAGIC, DC_FS_PSEUDO},
+    {DEBUGFS_MAGIC, DC_FS_PSEUDO},
+    {TRACEFS_MAGIC, DC_FS_PSEUDO},
+    {SECURITYFS_MAGIC, DC_FS_PSEUDO},
+    {SELINUX_MAGIC, DC_FS_PSEUDO},
+    {BPF_FS_MAGIC, DC_FS_PSEUDO},
+    {PSTOREFS_MAGIC, DC_FS_PSEUDO},
+    {EFIVARFS_MAGIC, DC_FS_PSEUDO},
+    {BINFMTFS_MAGIC, DC_FS_PSEUDO},
+    {HUGETLBFS_MAGIC, DC_FS_PSEUDO},
 };
 
 unsigned dc_fs_traits(const struct statfs *fs)
@@ -37,11 +51,16 @@ unsigned dc_fs_traits(const struct statfs *fs)
     return 0;
 }
 
-bool dc_fs_has_trait(int fd, enum dc_fs_trait trait)
+unsigned dc_fs_get_traits(int fd)
 {
     struct statfs fs;
 
-    return fstatfs(fd, &fs) == 0 && (dc_fs_traits(&fs) & trait);
+    return fstatfs(fd, &fs) == 0 ? dc_fs_traits(&fs) : 0;
+}
+
+bool dc_fs_has_trait(int fd, enum dc_fs_trait trait)
+{
+    return (dc_fs_get_traits(fd) & trait) != 0;
 }
 
 bool dc_fs_is_quota(const struct statfs *fs, uint64_t volume_bytes)

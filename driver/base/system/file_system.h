@@ -21,10 +21,22 @@ enum dc_fs_trait {
     DC_FS_ONE_USER = 1 << 3,
     /* fallocate(2) can succeed without allocating space on the server. */
     DC_FS_UNRELIABLE_FALLOCATE = 1 << 4,
+    /*
+     * SEEK_DATA takes preallocated space for data once it is in the page cache. FIEMAP does
+     * not.
+     */
+    DC_FS_SEEKS_IN_PAGE_CACHE = 1 << 5,
+    /* SEEK_HOLE may find no holes, as with NFS before 4.2. Only st_blocks then shows them. */
+    DC_FS_MAY_HIDE_HOLES = 1 << 6,
+    /* A directory can have another device number without being in the mount table. */
+    DC_FS_SUBVOLUMES = 1 << 7,
+    /* The kernel generates the files, as in /proc. */
+    DC_FS_PSEUDO = 1 << 8,
 };
 
 /* Returns DC_FS_* flags. An unknown file system has none, and so is treated most cautiously. */
 unsigned dc_fs_traits(const struct statfs *fs);
+unsigned dc_fs_get_traits(int fd);
 bool dc_fs_has_trait(int fd, enum dc_fs_trait trait);
 
 /*

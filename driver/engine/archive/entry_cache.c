@@ -56,12 +56,8 @@ bool entry_cache_take(struct entry_cache *cache, uint32_t index, struct tar_entr
             found = remove_slot(cache, i);
     }
     (void)pthread_mutex_unlock(&cache->lock);
-    if (found.entry && tar_entry_is_current(&found)) {
-        *ret = found;
-        return true;
-    }
-    tar_entry_close(&found);
-    return false;
+    *ret = found;
+    return found.entry != NULL;
 }
 
 void entry_cache_put(struct entry_cache *cache, uint32_t index, const struct tar_entry *entry,

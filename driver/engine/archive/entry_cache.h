@@ -2,7 +2,7 @@
 /*
  * archive/entry_cache.h - keeps the entries of a virtual tar file open between reads.
  *
- * Opening an entry scans its whole file for holes, so doing that for each read would take
+ * Opening an entry generates its whole sparse map, so doing that for each read would take
  * quadratic time. A thread takes an entry out while it reads, and then puts it back.
  */
 #pragma once
@@ -13,10 +13,7 @@ struct entry_cache;
 struct entry_cache *entry_cache_new(void);        /* Returns NULL if out of memory. */
 void entry_cache_free(struct entry_cache *cache); /* Accepts NULL. */
 
-/*
- * Moves the entry of file `index` to *ret. Returns false if there is none, or the file has
- * changed.
- */
+/* Moves the entry of file `index` to *ret. Returns false if there is none. */
 bool entry_cache_take(struct entry_cache *cache, uint32_t index, struct tar_entry *ret);
 /*
  * Takes over *entry, and closes the least recently used one if the cache is full. Entries that

@@ -2,16 +2,16 @@
 /*
  * archive/member_list.h - the list of a virtual tar file's members, in archive order.
  *
- * It takes 33 bytes and the base name for each member, in two spools. Once it is finished, any
- * number of threads may read it.
+ * It takes 41 bytes and the base name for each member, and the sparse maps, in three spools.
+ * Once it is finished, any number of threads may read it.
  */
 #pragma once
 #include <limits.h>
 
+#include "archive/sparse_map.h"
 #include "archive/spool.h"
+#include "archive/tree_walk.h"
 
-/* FUSE and SMB have names above NAME_MAX: 255 UTF-16 characters, or 1024 bytes. */
-#define MEMBER_NAME_SIZE 1025
 #define MEMBER_NAME_MASK ((UINT64_C(1) << 48) - 1)
 
 struct member {
@@ -21,12 +21,16 @@ struct member {
     uint64_t head : 16; /* Header size in 512-byte blocks. */
     /* Index of the parent directory, which comes earlier. The root is its own parent. */
     uint32_t parent;
-    uint32_t link; /* Index of the hard link's target, or 0. */
+    uint32_t link;    /* Index of the hard link's target, or 0. */
+    uint32_t version; /* From member_hash_version(). */
+    uint32_t
+        map; /* Position of the sparse map in `maps`, counted from 1, or 0 for a dense file. */
 };
 
 struct member_list {
     struct spool members;
     struct spool names; /* NUL-terminated. */
+    struct spool maps;
     uint32_t count;
     uint64_t end; /* The offset in the archive at which the last member ends. */
 };
@@ -35,10 +39,20 @@ struct member_list {
 void member_list_init(struct member_list *l, const char *spill_dir);
 void member_list_done(struct member_list *l);
 
-/* Appends a member that takes `size` bytes of the archive, and sets its `at`. */
-int member_list_add(struct member_list *l, struct member m, uint64_t size, struct dc_err *err);
+/*
+ * Hashes the size and the times of a regular file, to detect a change. Returns 0 for other
+ * types.
+ */
+uint32_t member_hash_version(const struct stat *st);
+
+/* Appends a member that takes `size` bytes of the archive, and sets its `at` and `map`. */
+int member_list_add(struct member_list *l, struct member m, const struct sparse_map *map,
+                    uint64_t size, struct dc_err *err);
 int member_list_finish(struct member_list *l, struct dc_err *err);
 
+/* Reads the sparse map that a member had when it was listed. The caller frees it. */
+int member_list_get_map(const struct member_list *l, const struct member *m,
+                        struct sparse_map *ret, struct dc_err *err);
 /* Finds the member that contains archive offset `off`, or the last one. */
 int member_list_find(const struct member_list *l, uint64_t off, uint32_t *ret,
                      struct dc_err *err);
@@ -47,7 +61,7 @@ int member_list_find(const struct member_list *l, uint64_t off, uint32_t *ret,
 struct member_reader {
     const struct member_list *list;
     struct spool_window member_window, name_window;
-    char members[128 * sizeof(struct member)], names[8 * MEMBER_NAME_SIZE];
+    char members[128 * sizeof(struct member)], names[8 * WALK_NAME_SIZE];
 };
 
 /* Reads member i, and the offset at which it ends. */

@@ -1,121 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * archive/member_scan.c - walks a directory tree in sorted order, and measures each member.
- *
- * On entering a directory, its sorted names are appended to the list's names. The walk then
- * reads them from there, so each level needs only a position.
- */
+/* archive/member_scan.c - walks a directory tree in sorted order, and measures each member. */
 #include "archive/member_scan.h"
 
-#include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "archive/entry_path.h"
 #include "archive/hard_links.h"
-#include "archive/sorter.h"
 #include "archive/virtual_entry.h"
-#include "base/system/files.h"
+#include "base/system/file_system.h"
 #include "decant/cleanup.h"
-
-/* With SORTER_RUNS_MAX, this allows a directory 30 million names of 255 bytes. */
-#define SORT_BYTES (8 * DC_MIB)
-
-struct level {
-    uint64_t next, end; /* The directory's remaining names, as offsets in the list's names. */
-    ino_t ino;
-    uint32_t member;
-    size_t path_len;
-};
 
 struct scan {
     const struct tree *root;
-    const struct dc_export_cancel_hook *watch;
+    unsigned fs_traits;
     struct member_list *list;
     struct dc_left_out *left;
     struct member_reader reader;
     struct hard_links links;
-    struct sorter sorter;
-    struct level levels[PATH_MAX / 2];
-    size_t depth;
-    int dir;             /* The innermost directory, or -1 until it is needed. */
-    char path[PATH_MAX]; /* The current member's path in the archive. */
+    /* The directories above the current member, by depth. */
+    struct {
+        ino_t ino;
+        uint32_t member;
+    } parents[WALK_DEPTH_MAX];
 };
-
-/* --- Entering a directory --- */
-
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(a, b);
-}
-
-static int append_name(void *arg, const void *name, struct dc_err *err)
-{
-    struct scan *s = arg;
-
-    if (dc_export_check_cancelled(s->watch, err) != 0)
-        return -1;
-    return spool_append(&s->list->names, name, strlen(name) + 1, err);
-}
-
-/* Appends the directory's names to the list's names in sorted order. Takes over *fd. */
-static int sort_directory(struct scan *s, int *fd, struct dc_err *err)
-{
-    DC_AUTO(dc_dir_close_at) DIR *dir = fdopendir(*fd);
-    const struct dirent *d;
-
-    if (!dir)
-        return dc_fail(err, DC_REMOTE, errno, "read the directory");
-    (void)dc_steal_fd(fd);
-    while (errno = 0, (d = readdir(dir)) != NULL) {
-        const size_t size = strlen(d->d_name) + 1;
-
-        if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
-            continue;
-        if (size > MEMBER_NAME_SIZE)
-            return dc_fail(err, DC_UNSUPPORTED, ENAMETOOLONG, "read the directory");
-        if (dc_export_check_cancelled(s->watch, err) != 0 ||
-            sorter_add(&s->sorter, d->d_name, size, err) != 0)
-            return -1;
-    }
-    if (errno != 0)
-        return dc_fail(err, DC_REMOTE, errno, "read the directory");
-    return sorter_drain(&s->sorter, append_name, s, err);
-}
-
-/* Detects a directory that is bind-mounted below itself. */
-static bool is_ancestor(const struct scan *s, ino_t ino)
-{
-    for (size_t i = 0; i < s->depth; i++) {
-        if (s->levels[i].ino == ino)
-            return true;
-    }
-    return false;
-}
-
-/* Enters the directory that was added last, unless another file system is mounted on it. */
-static int enter_directory(struct scan *s, struct tar_entry *e, struct dc_err *err)
-{
-    struct level level = {.next = spool_length(&s->list->names),
-                          .ino = e->stat.st_ino,
-                          .member = s->list->count - 1,
-                          .path_len = strlen(s->path)};
-
-    if (e->stat.st_dev != s->root->dev || is_ancestor(s, level.ino))
-        return 0;
-    if (sort_directory(s, &e->fd, err) != 0)
-        return -1;
-    level.end = spool_length(&s->list->names);
-    if (level.next < level.end) {
-        s->levels[s->depth++] = level;
-        dc_close_at(&s->dir);
-    }
-    return 0;
-}
-
-/* --- Adding a member --- */
 
 /*
  * Hashes the path's components from the file up to the root with FNV-1a, each with a NUL. Its
@@ -136,121 +43,83 @@ static uint64_t hash_path(const char *path)
     return hash ^ hash >> 32;
 }
 
-/* Adds `name` in dir, whose archive path is s->path. `m` has its name, parent and link. */
-static int add_member(struct scan *s, int dir, const char *name, struct member m,
+/* `link` is the member that this one is a hard link to, or 0. */
+static int add_member(struct scan *s, const struct walk_entry *file, uint32_t link,
                       struct dc_err *err)
 {
     DC_AUTO(tar_entry_close) struct tar_entry e = {.fd = -1};
-    char link[PATH_MAX];
+    char link_path[PATH_MAX];
+    const struct tar_entry_spec spec = {.dir = file->dir,
+                                        .name = file->name,
+                                        .path = file->path,
+                                        .link = link ? link_path : NULL,
+                                        .stat = &file->stat,
+                                        .left = s->left};
 
-    if ((m.link && member_reader_get_path(&s->reader, m.link, link, err) != 0) ||
-        tar_entry_open(dir, name, s->path, m.link ? link : NULL, s->left, &e, err) != 0)
+    if ((link && member_reader_get_path(&s->reader, link, link_path, err) != 0) ||
+        tar_entry_open(&spec, &e, err) != 0 ||
+        tar_entry_map_and_write_header(&e, s->fs_traits, err) != 0)
         return -1;
-    m.head = (uint16_t)(e.head_len / TAR_ENTRY_BLOCK);
-    m.path_hash = hash_path(s->path);
-    if (member_list_add(s->list, m, e.size, err) != 0)
-        return -1;
-    return S_ISDIR(e.stat.st_mode) ? enter_directory(s, &e, err) : 0;
+    const struct member m = {.path_hash = hash_path(file->path),
+                             .name = file->name_at & MEMBER_NAME_MASK,
+                             .head = (uint16_t)(e.head.len / TAR_ENTRY_BLOCK),
+                             .parent = file->depth > 0 ? s->parents[file->depth - 1].member : 0,
+                             .link = link,
+                             .version = member_hash_version(&e.stat)};
+    return member_list_add(s->list, m, &e.map, e.size, err);
 }
 
-static bool is_left_out(const struct scan *s, const char *name, const struct stat *st)
+/* Detects a directory that is bind-mounted below itself. */
+static bool is_own_ancestor(const struct scan *s, const struct walk_entry *dir)
 {
-    const char *path = s->path + strlen("./");
-
-    if (S_ISSOCK(st->st_mode)) {
-        dc_left_out_add(s->left, DC_LEFT_SOCKET, NULL, path);
-        return true;
+    for (size_t i = 0; i < dir->depth; i++) {
+        if (s->parents[i].ino == dir->stat.st_ino)
+            return true;
     }
-    if (S_ISDIR(st->st_mode) && st->st_dev != s->root->dev)
-        dc_left_out_add(s->left, DC_LEFT_DIRECTORY, NULL, path);
-    return s->depth == 1 && dc_is_unused_lost_found(s->root->root, name, s->left);
+    return false;
 }
 
-static int visit_file(struct scan *s, const char *name, struct member m, struct dc_err *err)
+static int visit_entry(void *arg, struct walk_entry *e, struct dc_err *err)
 {
-    uint64_t first = s->list->count;
-    struct stat st;
+    struct scan *s = arg;
+    const uint32_t index = s->list->count;
+    uint64_t first = index;
 
-    if (fstatat(s->dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return dc_fail(err, DC_REMOTE, errno, "stat it");
-    if (is_left_out(s, name, &st))
-        return 0;
-    if (is_hard_linked(&st) && hard_links_track(&s->links, &st, first, &first, err) != 0)
-        return -1;
-    m.link = first < s->list->count ? (uint32_t)first : 0;
-    return add_member(s, s->dir, name, m, err);
-}
+    if (S_ISDIR(e->stat.st_mode)) {
+        const bool is_mount = e->stat.st_dev != s->root->dev;
 
-/* --- The walk --- */
-
-static int add_path_to_error(const struct scan *s, struct dc_err *err)
-{
-    char show[ENTRY_PATH_SHOW];
-
-    return err->kind == DC_CANCELLED ? -1 : dc_wrap(err, "%s", entry_path_show(s->path, show));
-}
-
-/* Visits the innermost directory's next name, or returns to its parent. */
-static int visit_next_name(struct scan *s, struct dc_err *err)
-{
-    struct level *l = &s->levels[s->depth - 1];
-
-    if (l->next == l->end) {
-        s->depth--;
-        dc_close_at(&s->dir);
-        return 0;
+        if (is_mount)
+            dc_left_out_add(s->left, DC_LEFT_DIRECTORY, NULL, e->path);
+        e->is_entered = !is_mount && !is_own_ancestor(s, e);
+        s->parents[e->depth].ino = e->stat.st_ino;
+        s->parents[e->depth].member = index;
     }
-    s->path[l->path_len] = '\0';
-    if (s->dir < 0 && tree_open_source_dir(s->root, s->path, &s->dir, err) != 0)
+    if (is_hard_linked(&e->stat) &&
+        hard_links_track(&s->links, &e->stat, index, &first, err) != 0)
         return -1;
-    const struct member m = {.name = l->next & MEMBER_NAME_MASK, .parent = l->member};
-    const char *name = member_reader_get_name(&s->reader, l->next, err);
-    if (!name)
-        return -1;
-    const size_t size = strlen(name) + 1;
-    if (l->path_len + 1 + size >= PATH_MAX)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "a path has more than %zu bytes",
-                       PATH_MAX - 1 - sizeof "./");
-    l->next += size;
-    s->path[l->path_len] = '/';
-    name = memcpy(s->path + l->path_len + 1, name, size);
-    return visit_file(s, name, m, err) == 0 ? 0 : add_path_to_error(s, err);
-}
-
-static int walk_tree(struct scan *s, struct dc_err *err)
-{
-    if (add_member(s, s->root->root, ".", (struct member){0}, err) != 0)
-        return add_path_to_error(s, err);
-    while (s->depth > 0) {
-        if (dc_export_check_cancelled(s->watch, err) != 0 || visit_next_name(s, err) != 0)
-            return -1;
-    }
-    return member_list_finish(s->list, err);
+    return add_member(s, e, first < index ? (uint32_t)first : 0, err);
 }
 
 int member_scan_tree(const struct tree *root, const struct dc_export_cancel_hook *watch,
                      struct member_list *list, struct dc_left_out *left, struct dc_err *err)
 {
     dc_autofree struct scan *s = calloc(1, sizeof *s);
+    const struct walk_spec walk = {.root = root,
+                                   .visit = visit_entry,
+                                   .arg = s,
+                                   .spill_dir = list->names.spill_dir,
+                                   .sorted_names = &list->names,
+                                   .watch = watch,
+                                   .left = left};
 
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     s->root = root;
-    s->watch = watch;
+    s->fs_traits = dc_fs_get_traits(root->root);
     s->reader.list = s->list = list;
     s->left = left;
     s->links.inodes = spool_in_spill_dir(list->names.spill_dir);
-    s->sorter = (struct sorter){
-        .compare = compare_names,
-        .memory_bytes = SORT_BYTES,
-        .too_many = "the directory has too many files: more than 30 million. Move some of them "
-                    "to other directories",
-        .runs = spool_in_spill_dir(list->names.spill_dir)};
-    s->dir = -1;
-    s->path[0] = '.';
-    const int rc = dc_export_check_cancelled(watch, err) == 0 ? walk_tree(s, err) : -1;
-    dc_close_at(&s->dir);
-    sorter_done(&s->sorter);
+    const int rc = tree_walk(&walk, err);
     hard_links_done(&s->links);
-    return rc;
+    return rc == 0 ? member_list_finish(list, err) : -1;
 }

@@ -15,9 +15,6 @@
 #include "base/volume/volume_content.h"
 #include "decant/err.h"
 
-/* Maximum directory depth. Each level holds a descriptor and a readdir() buffer. */
-#define DC_PACK_DEPTH_MAX 256
-
 /* Receives the archive. put() may block, and returns false to cancel. */
 struct dc_pack_out {
     bool (*put)(void *arg, const void *data, size_t len);
@@ -25,9 +22,9 @@ struct dc_pack_out {
 };
 
 /*
- * Writes the archive to out. Fails with DC_CANCELLED if put() returns false, DC_REMOTE for a
- * read error, DC_CHANGED, DC_UNSUPPORTED, DC_EXHAUSTED or DC_NO_MEMORY. A long list of hard
- * links goes to `spill_dir`, which is as for spool_in_spill_dir().
+ * Writes the archive to out. Fails with DC_CANCELLED if put() returns false, DC_REMOTE or
+ * DC_DEVICE for a read error, DC_CHANGED, DC_UNSUPPORTED, DC_EXHAUSTED or DC_NO_MEMORY. A long
+ * list of hard links goes to `spill_dir`, which is as for spool_in_spill_dir().
  */
 int dc_pack_write(const char *directory, const char *spill_dir, const struct dc_pack_out *out,
                   char ret_left_out[DC_LEFT_OUT_SIZE], struct dc_err *err);

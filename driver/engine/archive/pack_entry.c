@@ -20,14 +20,6 @@
 #include "base/system/sandbox_broker.h"
 
 /*
- * Maximum extents in a sparse map. At about 24 bytes each, this stays well within the reader's
- * header limit.
- */
-#define PIECES_MAX 32768u
-/* Smaller holes are not worth an entry in the sparse map. */
-#define HOLE_MIN (64 * DC_KIB)
-
-/*
  * Space for an entry's attributes. libarchive reads pax headers of up to 1 MiB, which must also
  * hold names and ACLs.
  */
@@ -194,61 +186,6 @@ int pack_attributes(struct archive_entry *e, int dir, const char *name,
                    : dc_fail(err, tree_source_error_kind(errno), errno, "list its attributes");
     for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1)
         if (add_attribute(e, dir, name, names + at, &room, left, err) != 0)
-            return -1;
-    return 0;
-}
-
-/* --- Holes --- */
-
-static int find_next_extent(int fd, uint64_t from, uint64_t size, uint64_t least,
-                            uint64_t *ret_at, uint64_t *ret_end, struct dc_err *err)
-{
-    off_t at = lseek(fd, (off_t)from, SEEK_DATA);
-    off_t end = at < 0 ? at : lseek(fd, at, SEEK_HOLE);
-
-    while (end >= 0 && (uint64_t)end < size) {
-        off_t more = lseek(fd, end, SEEK_DATA);
-
-        if (more < 0 || (uint64_t)(more - end) >= least)
-            break;
-        end = lseek(fd, more, SEEK_HOLE);
-    }
-    if (at < 0 && errno == ENXIO) /* The rest of the file is a hole. */
-        at = end = (off_t)size;
-    if (at < 0 || end < at)
-        return dc_fail(err, DC_REMOTE, errno, "find its holes");
-    *ret_at = DC_MIN((uint64_t)at, size);
-    *ret_end = DC_MIN((uint64_t)end, size);
-    return 0;
-}
-
-static int build_sparse_map(struct archive_entry *e, int fd, uint64_t size, uint64_t least,
-                            bool *ret_fits, struct dc_err *err)
-{
-    uint64_t at = 0, end = 0;
-    unsigned n = 0;
-
-    archive_entry_sparse_clear(e);
-    while (end < size) {
-        if (find_next_extent(fd, end, size, least, &at, &end, err) != 0)
-            return -1;
-        if (++n > PIECES_MAX)
-            return 0;
-        if (at < end)
-            archive_entry_sparse_add_entry(e, (la_int64_t)at, (la_int64_t)(end - at));
-        else if (n == 1) /* This is how libarchive represents a file with no data. */
-            archive_entry_sparse_add_entry(e, 0, 0);
-    }
-    *ret_fits = true;
-    return 0;
-}
-
-int pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size, struct dc_err *err)
-{
-    bool fits = false;
-
-    for (uint64_t least = HOLE_MIN; !fits; least *= 4)
-        if (build_sparse_map(e, fd, size, least, &fits, err) != 0)
             return -1;
     return 0;
 }

@@ -27,9 +27,3 @@ void pack_stat(struct archive_entry *e, const struct stat *st);
  */
 int pack_attributes(struct archive_entry *e, int dir, const char *name,
                     struct dc_left_out *left, struct dc_err *err);
-
-/*
- * Adds the file's sparse map. If the file is very fragmented, small holes are stored as data,
- * to keep the map within a reader's limits.
- */
-int pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size, struct dc_err *err);

@@ -11,41 +11,46 @@
 #include <sys/stat.h>
 
 #include "archive/omitted_items.h"
+#include "archive/sparse_map.h"
 #include "decant/err.h"
 
 #define TAR_ENTRY_BLOCK 512u
-
-struct tar_extent {
-    uint64_t file_offset;
-    uint64_t data_offset; /* The total length of the preceding extents. */
-    uint64_t len;
-};
 
 struct tar_entry {
     struct archive_entry *entry;
     int fd; /* Open for a regular file or directory, otherwise -1. */
     struct stat stat;
-    char *head;
-    size_t head_len, head_cap;
-    bool has_head;              /* The header is complete. */
-    uint64_t data, size;        /* Size of the data alone, and with header and padding. */
-    struct tar_extent *extents; /* NULL unless the entry has a sparse map. */
-    size_t n_extents;
+    struct sparse_map map;
+    struct dc_buf head;
+    uint64_t data, size; /* Size of the data alone, and with header and padding. */
+};
+
+struct tar_entry_spec {
+    int dir;
+    const char *name;
+    const char *path;         /* The name in the archive. */
+    const char *link;         /* The target of a hard link, or NULL. */
+    const struct stat *stat;  /* NULL if the caller has not read it. */
+    struct dc_left_out *left; /* Records omitted attributes. May be NULL. */
 };
 
 /*
- * Prepares the entry for `name` in dir, archived as `path`. `link` is the hard link target, or
- * NULL. Omitted attributes go to `left`, which may be NULL.
- *
- * Fails with DC_CHANGED, DC_UNSUPPORTED, DC_NO_MEMORY, or DC_REMOTE for a read error. Close the
- * entry even after a failure.
+ * Opens the file and reads its metadata. Fails with DC_CHANGED, DC_UNSUPPORTED, DC_NO_MEMORY,
+ * or DC_REMOTE for a read error. Close the entry even after a failure.
  */
-int tar_entry_open(int dir, const char *name, const char *path, const char *link,
-                   struct dc_left_out *left, struct tar_entry *ret, struct dc_err *err);
+int tar_entry_open(const struct tar_entry_spec *spec, struct tar_entry *ret,
+                   struct dc_err *err);
 void tar_entry_close(struct tar_entry *e);
+
+/* Makes an open entry readable, with the `map` that the caller has put into it. */
+int tar_entry_write_header(struct tar_entry *e, struct dc_err *err);
+/* Like tar_entry_write_header(), but first finds the map with sparse_map_find(). */
+int tar_entry_map_and_write_header(struct tar_entry *e, unsigned fs_traits, struct dc_err *err);
 
 /* Reads len bytes at off. The range must lie within the entry. Thread-safe. */
 int tar_entry_read(const struct tar_entry *e, uint64_t off, char *to, size_t len,
                    struct dc_err *err);
-/* Returns whether the entry's file is open, and looks as it did when it was opened. */
-bool tar_entry_is_current(const struct tar_entry *e);
+/* Fails with DC_CHANGED if a regular file has changed since it was opened. */
+int tar_entry_check_unchanged(const struct tar_entry *e, struct dc_err *err);
+/* Reports that a file has changed. Returns -1. */
+int tar_entry_fail_changed(struct dc_err *err);

@@ -32,6 +32,8 @@
 
 struct dc_tar_file {
     struct tree root; /* Never modified after opening. */
+    /* Borrows `root`, but also enters the bind mounts that the list contains. */
+    struct tree listed;
     struct member_list list;
     struct dc_left_out left;
     struct entry_cache *open_entries;
@@ -59,6 +61,8 @@ int dc_tar_file_open(const char *directory, const char *spill_dir,
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     if (tree_open(directory, &t->root, err) != 0)
         return tree_convert_to_source_error(err);
+    t->listed = t->root;
+    t->listed.crosses_mounts = true;
     if (member_scan_tree(&t->root, watch, &t->list, &t->left, err) != 0)
         return -1;
     *ret = dc_steal(t);
@@ -79,7 +83,9 @@ int dc_tar_has_attributes(int dir, const char *name, struct dc_left_out *left, b
                           struct dc_err *err)
 {
     struct tar_entry e = {.fd = -1};
-    int rc = tar_entry_open(dir, name, name, NULL, left, &e, err);
+    int rc = tar_entry_open(
+        &(struct tar_entry_spec){.dir = dir, .name = name, .path = name, .left = left}, &e,
+        err);
 
     if (rc == 0)
         *ret = archive_entry_xattr_count(e.entry) > 0 || archive_entry_acl_types(e.entry) != 0;
@@ -130,6 +136,14 @@ size_t dc_tar_file_count(const struct dc_tar_file *t)
     return t->list.count;
 }
 
+static struct dc_tar_member describe_member(const struct member *m, uint64_t end)
+{
+    return (struct dc_tar_member){.start = m->at,
+                                  .content = m->at + (uint64_t)m->head * TAR_ENTRY_BLOCK,
+                                  .end = end,
+                                  .path_hash = m->path_hash};
+}
+
 int dc_tar_file_get_members(const struct dc_tar_file *t, size_t first, size_t n,
                             struct dc_tar_member *ret, struct dc_err *err)
 {
@@ -140,73 +154,141 @@ int dc_tar_file_get_members(const struct dc_tar_file *t, size_t first, size_t n,
     for (size_t i = 0; i < n; i++) {
         if (member_reader_get(&reader, (uint32_t)(first + i), &m, &end, err) != 0)
             return -1;
-        ret[i] = (struct dc_tar_member){.start = m.at,
-                                        .content = m.at + (uint64_t)m.head * TAR_ENTRY_BLOCK,
-                                        .end = end,
-                                        .path_hash = m.path_hash};
+        ret[i] = describe_member(&m, end);
     }
     return 0;
 }
 
-/* The state of one read. It keeps a directory open, since the next file is usually in it. */
-struct read_state {
+/* --- The cursor --- */
+
+/* It keeps a directory open, since the next file is usually in it. */
+struct dc_tar_cursor {
     const struct dc_tar_file *tar;
     struct member_reader reader;
+    struct member member;
     int dir;
     uint32_t dir_member;
     size_t dir_len;
     char path[PATH_MAX]; /* Starts with the directory's path. */
+    char link[PATH_MAX];
 };
 
-static int change_directory(struct read_state *r, uint32_t member, struct dc_err *err)
+int dc_tar_cursor_new(const struct dc_tar_file *t, struct dc_tar_cursor **ret,
+                      struct dc_err *err)
 {
-    if (r->dir >= 0 && r->dir_member == member)
-        return 0;
-    dc_close_at(&r->dir);
-    if (member_reader_get_path(&r->reader, member, r->path, err) != 0)
-        return -1;
-    r->dir_member = member;
-    r->dir_len = strlen(r->path);
-    return tree_open_source_dir(&r->tar->root, r->path, &r->dir, err);
+    struct dc_tar_cursor *c = malloc(sizeof *c);
+
+    if (!c)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
+    *c = (struct dc_tar_cursor){.tar = t, .reader.list = &t->list, .dir = -1};
+    *ret = c;
+    return 0;
 }
 
-static int open_member(struct read_state *r, uint32_t i, const struct member *m,
-                       struct tar_entry *ret, struct dc_err *err)
+void dc_tar_cursor_free(struct dc_tar_cursor *c)
 {
-    char link[PATH_MAX];
+    if (c)
+        dc_close_at(&c->dir);
+    free(c);
+}
 
-    if (change_directory(r, m->parent, err) != 0 ||
-        (m->link && member_reader_get_path(&r->reader, m->link, link, err) != 0))
+static int add_path_to_error(const char *path, struct dc_err *err)
+{
+    char show[ENTRY_PATH_SHOW];
+
+    return dc_wrap(err, "%s", entry_path_show(path, show));
+}
+
+static int change_directory(struct dc_tar_cursor *c, uint32_t member, struct dc_err *err)
+{
+    if (c->dir >= 0 && c->dir_member == member)
+        return 0;
+    dc_close_at(&c->dir);
+    if (member_reader_get_path(&c->reader, member, c->path, err) != 0)
         return -1;
-    const char *name = i == 0 ? "." : member_reader_get_name(&r->reader, m->name, err);
-    if (!name)
+    c->dir_member = member;
+    c->dir_len = strlen(c->path);
+    if (tree_open_source_dir(&c->tar->listed, c->path, &c->dir, err) != 0)
+        return add_path_to_error(c->path, err);
+    return 0;
+}
+
+int dc_tar_cursor_get(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *ret,
+                      struct dc_err *err)
+{
+    const struct member *m = &c->member;
+    const char *name = ".";
+    uint64_t end;
+
+    if (member_reader_get(&c->reader, (uint32_t)i, &c->member, &end, err) != 0 ||
+        change_directory(c, m->parent, err) != 0 ||
+        (m->link && member_reader_get_path(&c->reader, m->link, c->link, err) != 0))
         return -1;
+    c->path[c->dir_len] = '\0';
     if (i > 0) {
-        r->path[r->dir_len] = '/';
-        memcpy(r->path + r->dir_len + 1, name, strlen(name) + 1);
+        name = member_reader_get_name(&c->reader, m->name, err);
+        if (!name)
+            return -1;
+        c->path[c->dir_len] = '/';
+        name = memcpy(c->path + c->dir_len + 1, name, strlen(name) + 1);
     }
-    return tar_entry_open(r->dir, name, r->path, m->link ? link : NULL, NULL, ret, err) == 0
-               ? 0
-               : dc_wrap(err, "%s", r->path);
+    *ret = (struct dc_listed_file){.dir = c->dir,
+                                   .name = name,
+                                   .path = c->path,
+                                   .link = m->link ? c->link : NULL,
+                                   .member = describe_member(m, end)};
+    return 0;
+}
+
+static int check_version(const struct member *m, const struct stat *now, struct dc_err *err)
+{
+    return member_hash_version(now) == m->version ? 0 : tar_entry_fail_changed(err);
+}
+
+int dc_tar_cursor_check_unchanged(const struct dc_tar_cursor *c, const struct stat *now,
+                                  struct dc_err *err)
+{
+    return check_version(&c->member, now, err) == 0 ? 0 : add_path_to_error(c->path, err);
+}
+
+/* --- Reading the archive --- */
+
+static int open_member(struct dc_tar_cursor *c, uint32_t i, struct tar_entry *ret,
+                       struct dc_err *err)
+{
+    struct dc_listed_file f;
+
+    if (dc_tar_cursor_get(c, i, &f, err) != 0)
+        return -1;
+    const struct tar_entry_spec spec = {
+        .dir = f.dir, .name = f.name, .path = f.path, .link = f.link};
+    if (tar_entry_open(&spec, ret, err) != 0 ||
+        check_version(&c->member, &ret->stat, err) != 0 ||
+        member_list_get_map(&c->tar->list, &c->member, &ret->map, err) != 0 ||
+        tar_entry_write_header(ret, err) != 0)
+        return add_path_to_error(f.path, err);
+    if (ret->size == f.member.end - f.member.start)
+        return 0;
+    (void)tar_entry_fail_changed(err);
+    return add_path_to_error(f.path, err);
 }
 
 /* Reads at archive offset off, up to the end of member i or *len bytes, and updates *len. */
-static int read_member(struct read_state *r, uint32_t i, uint64_t off, char *to, size_t *len,
+static int read_member(struct dc_tar_cursor *c, uint32_t i, uint64_t off, char *to, size_t *len,
                        struct dc_err *err)
 {
-    struct entry_cache *cache = r->tar->open_entries;
+    struct entry_cache *cache = c->tar->open_entries;
     struct tar_entry e = {.fd = -1};
     struct member m;
     uint64_t end;
 
-    if (member_reader_get(&r->reader, i, &m, &end, err) != 0)
+    if (member_reader_get(&c->reader, i, &m, &end, err) != 0)
         return -1;
     *len = (size_t)DC_MIN(*len, end - off);
-    int rc = entry_cache_take(cache, i, &e) ? 0 : open_member(r, i, &m, &e, err);
-    if (rc == 0 && e.size != end - m.at)
-        rc = dc_fail(err, DC_CHANGED, 0, "a file changed while the volume was read");
-    if (rc == 0)
-        rc = tar_entry_read(&e, off - m.at, to, *len, err);
+    int rc = entry_cache_take(cache, i, &e) ? 0 : open_member(c, i, &e, err);
+    if (rc == 0 && (tar_entry_read(&e, off - m.at, to, *len, err) != 0 ||
+                    tar_entry_check_unchanged(&e, err) != 0))
+        rc = add_path_to_error(archive_entry_pathname(e.entry), err);
     if (rc == 0 && *len < e.data)
         entry_cache_put(cache, i, &e, off + *len == end);
     else
@@ -217,7 +299,7 @@ static int read_member(struct read_state *r, uint32_t i, uint64_t off, char *to,
 int dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,
                      struct dc_err *err)
 {
-    struct read_state r = {.tar = t, .reader.list = &t->list, .dir = -1};
+    struct dc_tar_cursor c = {.tar = t, .reader.list = &t->list, .dir = -1};
     char *at = to;
     uint32_t i = 0;
     int rc = member_list_find(&t->list, off, &i, err);
@@ -225,12 +307,12 @@ int dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t
     for (; rc == 0 && len > 0 && off < t->list.end; i++) {
         size_t n = len;
 
-        rc = read_member(&r, i, off, at, &n, err);
+        rc = read_member(&c, i, off, at, &n, err);
         at += n;
         off += n;
         len -= n;
     }
-    dc_close_at(&r.dir);
+    dc_close_at(&c.dir);
     memset(at, 0, len);
     return rc;
 }

@@ -2,9 +2,10 @@
 /*
  * archive/virtual_tar.h - presents a directory tree as a virtual tar file with random access.
  *
- * The contents are those described in pack.h, sorted by name. Only each file's name and offset
- * are kept (see member_list.h), in temporary files if there are many. The tree must not change,
- * and not every change is detected.
+ * The contents are those described in pack.h, sorted by name. Only each file's name, offset and
+ * sparse map are kept (see member_list.h), in temporary files if there are many. The tree must
+ * not change. A change of a regular file is detected when it is read, but not every other
+ * change.
  */
 #pragma once
 #include <stdbool.h>
@@ -61,3 +62,28 @@ int dc_tar_file_get_members(const struct dc_tar_file *t, size_t first, size_t n,
  */
 int dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,
                      struct dc_err *err);
+
+/* Goes through the listed files, and is fastest in their order. For one thread at a time. */
+struct dc_tar_cursor;
+
+/* All of it is borrowed until the cursor's next call. */
+struct dc_listed_file {
+    int dir;
+    const char *name;
+    const char *path; /* "." or "./a/b". */
+    const char *link; /* The target of a hard link, or NULL. */
+    struct dc_tar_member member;
+};
+
+int dc_tar_cursor_new(const struct dc_tar_file *t, struct dc_tar_cursor **ret,
+                      struct dc_err *err);
+void dc_tar_cursor_free(struct dc_tar_cursor *c); /* NULL is allowed */
+/* Moves to member i, which must exist. */
+int dc_tar_cursor_get(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *ret,
+                      struct dc_err *err);
+/*
+ * Fails with DC_CHANGED, and the path, if `now` shows that the current member has changed since
+ * it was listed. Only regular files are compared.
+ */
+int dc_tar_cursor_check_unchanged(const struct dc_tar_cursor *c, const struct stat *now,
+                                  struct dc_err *err);

@@ -13,13 +13,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive/entry_path.h"
-#include "archive/pack.h"
 #include "archive/pack_entry.h"
+#include "archive/tree_walk.h"
 #include "archive/xattrs.h"
 #include "base/err.h"
 #include "base/num.h"
-#include "base/system/file_system.h"
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 
@@ -29,9 +27,8 @@
 struct walk {
     const struct dc_tree_sum_spec *spec;
     struct dc_tree_summary summary;
-    int dir; /* The directory that is being listed. */
-    unsigned depth;
-    char path[PATH_MAX]; /* The current entry: "" for the root, and otherwise "/a/b". */
+    int dir;          /* The current entry's directory. */
+    const char *path; /* The current entry: "" for the root, and otherwise "/a/b". */
     char buf[BUFFER];
     char attribute_names[XATTR_SIZE_MAX];
 };
@@ -44,13 +41,12 @@ struct entry_record {
     uint64_t kind, size, lo, hi; /* Little-endian. */
 };
 
-static int fail_entry(const struct walk *w, const char *action, struct dc_err *err)
+static int fail_entry(const char *action, struct dc_err *err)
 {
-    char shown[ENTRY_PATH_SHOW];
     const int sys = errno;
 
-    return dc_fail(err, sys == ENOENT ? DC_CHANGED : dc_file_error_kind(sys), sys,
-                   "%s .%s in the volume", action, entry_path_show(w->path, shown));
+    return dc_fail(err, sys == ENOENT ? DC_CHANGED : dc_file_error_kind(sys), sys, "%s",
+                   action);
 }
 
 static int report_progress(const struct walk *w, uint64_t bytes, struct dc_err *err)
@@ -87,17 +83,15 @@ static int find_file_sum(struct walk *w, const char *name, struct stat *st, stru
 {
     dc_autoclose int fd = -1;
     struct dc_content_sum known;
-    char shown[ENTRY_PATH_SHOW];
 
     if (strcmp(w->path, "/" DC_IMAGE_NAME) == 0 &&
         dc_content_sum_parse(w->spec->disk_sum, &known) && known.block == BLOCK) {
         *ret = known.sum;
         return 0;
     }
-    if (pack_open(w->dir, name, st, &fd, err) != 0 ||
-        sum_file(w, fd, (uint64_t)st->st_size, ret, err) != 0)
-        return dc_wrap(err, ".%s", entry_path_show(w->path, shown));
-    return 0;
+    if (pack_open(w->dir, name, st, &fd, err) != 0)
+        return -1;
+    return sum_file(w, fd, (uint64_t)st->st_size, ret, err);
 }
 
 /* Starts the buffer with `head` and the entry's path. Returns their length. */
@@ -130,7 +124,7 @@ static int add_contents(struct walk *w, const char *name, struct stat *st, struc
         S_ISLNK(st->st_mode) ? readlinkat(w->dir, name, w->buf + len, PATH_MAX) : 0;
 
     if (n < 0)
-        return fail_entry(w, "read the link", err);
+        return fail_entry("read the link", err);
     add_record(w, DC_TREE_CONTENTS, len + (size_t)n);
     return 0;
 }
@@ -181,7 +175,7 @@ static int add_attributes(struct walk *w, const char *file, struct dc_err *err)
     const ssize_t names_len = attribute_read(w->dir, file, "", w->attribute_names);
 
     if (names_len < 0)
-        return errno == EOPNOTSUPP ? 0 : fail_entry(w, "list the attributes of", err);
+        return errno == EOPNOTSUPP ? 0 : fail_entry("list its attributes", err);
     for (const char *name = names; name < names + names_len; name += strlen(name) + 1) {
         if (!is_workload_attribute(name))
             continue;
@@ -190,81 +184,44 @@ static int add_attributes(struct walk *w, const char *file, struct dc_err *err)
         if (n >= 0)
             add_record(w, DC_TREE_ATTRIBUTES, len + (size_t)n);
         else if (errno != ENODATA)
-            return fail_entry(w, "read an attribute of", err);
+            return fail_entry("read its attributes", err);
     }
     return 0;
 }
 
-static int add_child(void *walk, const char *name, struct dc_err *err);
-
-static int add_children(struct walk *w, const char *name, struct dc_err *err)
+static int add_entry(void *arg, struct walk_entry *e, struct dc_err *err)
 {
-    const int parent = w->dir;
-    dc_autoclose int dir =
-        openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    struct walk *w = arg;
 
-    if (dir < 0)
-        return fail_entry(w, "open", err);
-    /* Each level holds two descriptors. Deeper trees cannot be copied either. */
-    if (w->depth == DC_PACK_DEPTH_MAX)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the volume has directories that are more than %d levels deep",
-                       DC_PACK_DEPTH_MAX);
-    w->dir = dir;
-    w->depth++;
-    const int rc = dc_dir_each(dir, add_child, w, err);
-    w->depth--;
-    w->dir = parent;
-    return rc;
-}
-
-static int add_entry(struct walk *w, const char *name, struct dc_err *err)
-{
-    struct stat st;
-
-    if (fstatat(w->dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return fail_entry(w, "read the metadata of", err);
-    if (S_ISSOCK(st.st_mode))
-        return 0;
-    if (report_progress(w, 0, err) != 0 || add_contents(w, name, &st, err) != 0 ||
-        (w->spec->reads_attributes && add_attributes(w, name, err) != 0))
+    w->dir = e->dir;
+    w->path = e->path + strlen(".");
+    if (w->spec->is_in_use && strlen(e->name) > NAME_MAX)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "its name has more than %d bytes; shorten it",
+                       NAME_MAX);
+    if (report_progress(w, 0, err) != 0 || add_contents(w, e->name, &e->stat, err) != 0 ||
+        (w->spec->reads_attributes && add_attributes(w, e->name, err) != 0))
         return -1;
-    add_metadata(w, &st);
-    return S_ISDIR(st.st_mode) ? add_children(w, name, err) : 0;
-}
-
-static int add_child(void *walk, const char *name, struct dc_err *err)
-{
-    struct walk *w = walk;
-    const size_t len = strlen(w->path);
-
-    if (w->depth == 1 &&
-        (w->spec->skips_system_entries ? dc_fs_is_system_entry(name)
-                                       : dc_is_unused_lost_found(w->dir, name, NULL)))
-        return 0;
-    if (len + strlen(name) + 2 > sizeof w->path)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "a path in the volume has more than %d bytes",
-                       PATH_MAX - 1);
-    w->path[len] = '/';
-    memcpy(w->path + len + 1, name, strlen(name) + 1);
-    const int rc = add_entry(w, name, err);
-    w->path[len] = '\0';
-    return rc;
+    add_metadata(w, &e->stat);
+    return 0;
 }
 
 int dc_tree_summarise(const struct dc_tree_sum_spec *spec, struct dc_tree_summary *ret,
                       struct dc_err *err)
 {
+    DC_AUTO(tree_close) struct tree root = {.root = -1, .cached_dir = -1};
     dc_autofree struct walk *w = calloc(1, sizeof *w);
-    dc_autoclose int root = open(spec->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const struct walk_spec walk = {.root = &root,
+                                   .visit = add_entry,
+                                   .arg = w,
+                                   .skips_system_entries = spec->skips_system_entries,
+                                   .is_in_use = spec->is_in_use};
 
     if (!w)
         return dc_fail(err, DC_NO_MEMORY, 0, "checksum the volume");
-    if (root < 0)
-        return fail_entry(w, "open", err);
     w->spec = spec;
-    w->dir = root;
-    if (add_entry(w, ".", err) != 0)
+    if (tree_open(spec->directory, &root, err) != 0)
+        return tree_convert_to_source_error(err);
+    if (tree_walk(&walk, err) != 0)
         return -1;
     *ret = w->summary;
     return 0;

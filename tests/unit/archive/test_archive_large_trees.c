@@ -22,7 +22,7 @@
 
 #include "archive/hard_links.h"
 #include "archive/pack.h"
-#include "archive/pack_entry.h"
+#include "archive/pax_header.h"
 #include "archive/safe_paths.h"
 #include "archive/sorter.h"
 #include "archive/virtual_tar.h"
@@ -39,7 +39,7 @@ static struct test_state {
     bool shrinks;
     size_t fallback_bytes;
     unsigned writes_until_full; /* 0 means that the disk never gets full. */
-    unsigned spill_files, scans_for_holes, opened_directories;
+    unsigned spill_files, headers_of_a, opened_directories;
     size_t most_runs, largest_buffer, largest_sort;
 } test;
 
@@ -48,7 +48,7 @@ __typeof__(spool_append) __real_spool_append, __wrap_spool_append;
 __typeof__(sorter_add) __real_sorter_add, __wrap_sorter_add;
 __typeof__(dc_file_create_spill) __real_dc_file_create_spill, __wrap_dc_file_create_spill;
 __typeof__(dc_file_write_at) __real_dc_file_write_at, __wrap_dc_file_write_at;
-__typeof__(pack_add_sparse_map) __real_pack_add_sparse_map, __wrap_pack_add_sparse_map;
+__typeof__(pax_header_write) __real_pax_header_write, __wrap_pax_header_write;
 __typeof__(fdopendir) __real_fdopendir, __wrap_fdopendir;
 
 struct spool __wrap_spool_in_spill_dir(const char *spill_dir)
@@ -92,11 +92,11 @@ size_t __wrap_dc_file_write_at(int fd, const void *data, size_t len, uint64_t of
     return __real_dc_file_write_at(fd, data, len, off);
 }
 
-int __wrap_pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size,
-                               struct dc_err *err)
+int __wrap_pax_header_write(struct archive_entry *e, const struct sparse_map *map,
+                            struct dc_buf *ret, struct dc_err *err)
 {
-    test.scans_for_holes += strcmp(archive_entry_pathname(e), "./a") == 0;
-    return __real_pack_add_sparse_map(e, fd, size, err);
+    test.headers_of_a += strcmp(archive_entry_pathname(e), "./a") == 0;
+    return __real_pax_header_write(e, map, ret, err);
 }
 
 DIR *__wrap_fdopendir(int fd)
@@ -334,13 +334,13 @@ static void fast_reader_does_not_close_the_file_of_a_slow_one(void **state)
         write_file((char[]){(char)('a' + i), '\0'}, content, sizeof content);
     struct dc_tar_file *t = open_tar(NULL);
     assert_int_equal(dc_tar_file_get_members(t, 0, DC_LEN(m), m, &err), 0);
-    test.scans_for_holes = 0;
+    test.headers_of_a = 0;
     for (uint64_t slow = m[1].start; slow + PIECE < m[1].end; slow += PIECE) {
         assert_int_equal(dc_tar_file_read(t, slow, content, PIECE, &err), 0);
         for (uint64_t fast = m[1].end; fast + PIECE < dc_tar_file_size(t); fast += PIECE)
             assert_int_equal(dc_tar_file_read(t, fast, content, PIECE, &err), 0);
     }
-    assert_int_equal(test.scans_for_holes, 1);
+    assert_int_equal(test.headers_of_a, 1);
     dc_tar_file_close(t);
 }
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/archive/test_archive_pack.c - a tree that is packed and unpacked again is the same tree. */
+/*
+ * unit/archive/test_archive_pack.c - a tree that is packed and unpacked again is the same tree.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/posix_acl.h>
@@ -11,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -20,6 +23,7 @@
 #include <cmocka.h>
 
 #include "archive/pack.h"
+#include "archive/pax_header.h"
 #include "archive/virtual_tar.h"
 #include "archive_fixture.h"
 #include "base/num.h"
@@ -258,18 +262,23 @@ static void tree_that_changed_after_listing_is_not_served(void **state)
     fixture_remove(dir);
 }
 
-static unsigned scans_for_holes;
+static unsigned scans_for_holes, sparse_headers;
 
-struct archive_entry;
-int __real_pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size,
-                               struct dc_err *err);
-int __wrap_pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size,
-                               struct dc_err *err);
-int __wrap_pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size,
-                               struct dc_err *err)
+__typeof__(sparse_map_find) __real_sparse_map_find, __wrap_sparse_map_find;
+__typeof__(pax_header_write) __real_pax_header_write, __wrap_pax_header_write;
+
+int __wrap_sparse_map_find(int fd, const struct stat *st, unsigned fs_traits,
+                           struct sparse_map *ret, struct dc_err *err)
 {
     scans_for_holes++;
-    return __real_pack_add_sparse_map(e, fd, size, err);
+    return __real_sparse_map_find(fd, st, fs_traits, ret, err);
+}
+
+int __wrap_pax_header_write(struct archive_entry *e, const struct sparse_map *map,
+                            struct dc_buf *ret, struct dc_err *err)
+{
+    sparse_headers += map->count > 0;
+    return __real_pax_header_write(e, map, ret, err);
 }
 
 /* There are more files than stay open, and they are read backwards in unaligned pieces. */
@@ -288,12 +297,13 @@ static void file_read_in_pieces_is_scanned_for_holes_once(void **state)
     dc_autofree char *whole = malloc(dc_tar_file_size(t));
     assert_int_equal(dc_tar_file_read(t, 0, whole, dc_tar_file_size(t), &err), 0);
 
-    scans_for_holes = 0;
+    scans_for_holes = sparse_headers = 0;
     for (uint64_t end = dc_tar_file_size(t); end >= PIECE; end -= PIECE) {
         assert_int_equal(dc_tar_file_read(t, end - PIECE, piece, PIECE, &err), 0);
         assert_memory_equal(piece, whole + end - PIECE, PIECE);
     }
-    assert_int_equal(scans_for_holes, FILES);
+    assert_int_equal(scans_for_holes, 0);
+    assert_int_equal(sparse_headers, FILES);
 
     struct dc_tar_member members[3];
     assert_int_equal(dc_tar_file_get_members(t, 0, DC_LEN(members), members, &err), 0);
@@ -302,13 +312,17 @@ static void file_read_in_pieces_is_scanned_for_holes_once(void **state)
     put(dir, "a", "x", 1, EXTENTS * DC_MIB);
     assert_int_equal(dc_tar_file_read(t, members[1].content, piece, PIECE, &err), -1);
     assert_int_equal(err.kind, DC_CHANGED);
+    dc_err_clear(&err);
     assert_int_equal(unlink(at(dir, "b")), 0);
     assert_int_equal(dc_tar_file_read(t, members[2].content, piece, PIECE, &err), -1);
     dc_tar_file_close(t);
     fixture_remove(dir);
 }
 
-/* An export has no more attributes than an import reads. ext4 holds too few, tmpfs none before Linux 6.6. */
+/*
+ * An export has no more attributes than an import reads. ext4 holds too few, tmpfs none before
+ * Linux 6.6.
+ */
 static const char many_names[] =
     "user.a\0user.b\0user.c\0user.d\0user.e\0user.f\0user.g\0user.h";
 
@@ -437,25 +451,33 @@ static void very_fragmented_sparse_file_keeps_its_content(void **state)
     fixture_remove(dir);
 }
 
-static void too_deep_tree_is_refused(void **state)
+/* Each level has a file before and after its subdirectory, in any order of names. */
+static void deep_tree_is_packed_with_few_descriptors(void **state)
 {
-    char dir[FIXTURE_DIR];
-    struct dc_tree_stream *p = NULL;
-    struct dc_err err = {0};
-    size_t len = 0;
+    enum { LEVELS = 600 };
+    char dir[FIXTURE_DIR], path[4096] = ".";
+    pack_fn *const packers[] = {pack_stream, read_tar_file};
+    struct rlimit before;
 
     (void)state;
     fixture_dir(dir);
-    dc_autofree char *path = calloc(1, 4096);
-    (void)snprintf(path, 4096, "%s", dir);
-    for (int i = 0; i < 300; i++) {
-        strncat(path, "/d", 4095 - strlen(path));
-        assert_int_equal(mkdir(path, 0700), 0);
+    for (int i = 0; i < LEVELS; i++) {
+        put(at(dir, path), "a", "a", 1, 0);
+        put(at(dir, path), "z", "z", 1, 0);
+        memcpy(path + strlen(path), "/d", sizeof "/d");
+        assert_int_equal(mkdir(at(dir, path), 0700), 0);
     }
-    assert_int_equal(dc_tree_stream_start(dir, NULL, &p, &err), 0);
-    free(read_all(dc_tree_stream_fd(p), &len));
-    assert_int_equal(dc_tree_stream_end(p, &err), -1);
-    assert_int_equal(err.kind, DC_UNSUPPORTED);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+    for (size_t i = 0; i < DC_LEN(packers); i++) {
+        struct archive_run r = {0};
+
+        assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){128, before.rlim_max}), 0);
+        (void)copy(dir, packers[i], &r);
+        assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
+        assert_int_equal(r.counts.entries, 1 + 3 * LEVELS);
+        same(dir, r.dir, path);
+        archive_run_done(&r);
+    }
     fixture_remove(dir);
 }
 
@@ -465,7 +487,7 @@ static bool refuse_bytes(void *arg, const void *data, size_t len)
     return false;
 }
 
-/* The headers of the links fill the writer's first block, so one of them gets the error. */
+/* The headers of the links fill the writer's buffer, so one of them gets the error. */
 static void packing_can_be_cancelled_at_a_hard_link(void **state)
 {
     const struct dc_pack_out out = {.put = refuse_bytes};
@@ -475,7 +497,7 @@ static void packing_can_be_cancelled_at_a_hard_link(void **state)
     (void)state;
     fixture_dir(dir);
     put(dir, "file", "", 0, 0);
-    for (int i = 0; i < 200; i++) {
+    for (int i = 0; i < 600; i++) {
         (void)snprintf(name, sizeof name, "%d", i);
         assert_int_equal(link(at(dir, "file"), at(dir, name)), 0);
     }
@@ -493,7 +515,7 @@ int main(void)
         cmocka_unit_test(acls_survive_packing),
         cmocka_unit_test(file_that_changes_while_packed_fails_the_stream),
         cmocka_unit_test(very_fragmented_sparse_file_keeps_its_content),
-        cmocka_unit_test(too_deep_tree_is_refused),
+        cmocka_unit_test(deep_tree_is_packed_with_few_descriptors),
         cmocka_unit_test(packing_can_be_cancelled_at_a_hard_link),
         cmocka_unit_test(file_read_in_pieces_is_scanned_for_holes_once),
     };
