@@ -207,7 +207,7 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_STORAGECLASS}, {.kind = DC_KUBE_STORAGEPROFILE},
     {.kind = DC_KUBE_CDICONFIG},    {.kind = DC_KUBE_SNAPSHOT},
     {.kind = DC_KUBE_DATASOURCE},   {.kind = DC_KUBE_CSIDRIVER},
-    {.kind = DC_KUBE_IMPORTCRON},
+    {.kind = DC_KUBE_IMPORTCRON},   {.kind = DC_KUBE_SNAPSHOTCONTENT},
 };
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_DATAVOLUME,     DC_KUBE_IMPORT,

@@ -363,6 +363,22 @@ static uint64_t find_snapshot_size(struct dc_view *v, const json_t *snapshot)
                : 0;
 }
 
+/*
+ * Take the volume mode of a snapshot without our annotation from its content. It decides only
+ * the size, and the StorageProfile chooses the mode of the clone.
+ */
+static void observe_snapshot_content(struct dc_view *v, const json_t *snapshot,
+                                     struct dc_dv_defaults *ret)
+{
+    const char *name = dc_json_str(snapshot, "status.boundVolumeSnapshotContentName");
+    const json_t *content = name ? dc_view_get(v, DC_KUBE_SNAPSHOTCONTENT, NULL, name) : NULL;
+
+    ret->block = dc_json_text_is(content, "spec.sourceVolumeMode", "Block");
+    ret->uses_profile_mode = true;
+    if (name && !content)
+        ret->bytes = 0; /* Wait for the content to reach the cache. */
+}
+
 /* Take a clone's default size and volume mode from its source. */
 static void observe_origin(struct dc_view *v, const struct dc_ds_ref *ref,
                            struct dc_dv_defaults *ret)
@@ -384,6 +400,8 @@ static void observe_origin(struct dc_view *v, const struct dc_ds_ref *ref,
                                 : dc_json_str(origin, "spec.volumeMode");
     ret->block = mode && strcmp(mode, "Block") == 0;
     ret->files = mode && strcmp(mode, "Filesystem") == 0;
+    if (snapshot && !mode)
+        observe_snapshot_content(v, origin, ret);
 }
 
 /*

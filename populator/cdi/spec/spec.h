@@ -65,6 +65,8 @@ struct dc_dv_defaults {
     bool block;           /* The clone's source has volumeMode Block. */
     bool files;           /* The clone's source has volumeMode Filesystem. */
     bool image;           /* `bytes` is the virtual size of an image. */
+    /* The StorageProfile, and not the clone's source, decides the default volumeMode. */
+    bool uses_profile_mode;
 };
 /* Whether the DataVolume's spec sets the PVC's size. */
 bool dc_dv_has_size(const json_t *dv);

@@ -156,7 +156,7 @@ static const char *choose_mode(const json_t *dv, const struct dc_dv_defaults *d)
         return given;
     if (dc_json_text_is(dv, "spec.contentType", "archive"))
         return "Filesystem";
-    return given[0] ? NULL : find_cloned_mode(d);
+    return given[0] || d->uses_profile_mode ? NULL : find_cloned_mode(d);
 }
 
 bool dc_dv_lacks_class(const json_t *dv, const struct dc_dv_defaults *d)

@@ -186,6 +186,29 @@ static void a_snapshot_without_a_size_uses_that_of_its_pvc(void **state)
     }
 }
 
+static void a_snapshot_has_the_volume_mode_of_its_content(void **state)
+{
+    struct world w;
+
+    (void)state;
+    begin_world(&w, DV("", "\"source\":{\"snapshot\":{\"name\":\"s\"}},\"storage\":{}"), NULL,
+                NULL);
+    put_object(
+        &w, DC_KUBE_SNAPSHOT,
+        SNAPSHOT("", "\"restoreSize\":\"64Mi\",\"boundVolumeSnapshotContentName\":\"c\""));
+    observe_world(&w);
+    assert_int_equal(w.seen.observed.size, DC_DV_SIZE_OF_ORIGIN);
+    put_object(&w, DC_KUBE_SNAPSHOTCONTENT,
+               "{\"metadata\":{\"name\":\"c\"},\"spec\":{\"sourceVolumeMode\":\"Block\"}}");
+    observe_world(&w);
+    assert_int_equal(w.seen.observed.size, DC_DV_SIZE_KNOWN);
+    dc_autojson json_t *spec = dc_dv_storage_spec_make(w.seen.dv, &w.seen.defaults);
+
+    assert_false(dc_json_text_is(spec, "volumeMode", "Block"));
+    assert_int_equal(dc_json_int(spec, "resources.requests.storage"), 78 << 20);
+    view_end(w.view);
+}
+
 /* A server may come back, but a missing file does not. */
 static void only_a_permanent_probe_error_fails_the_datavolume(void **state)
 {
@@ -402,6 +425,7 @@ int main(void)
         cmocka_unit_test(the_stored_phase_counts_only_for_the_same_pvc),
         cmocka_unit_test(source_ref_is_resolved_only_within_permitted_namespaces),
         cmocka_unit_test(a_snapshot_without_a_size_uses_that_of_its_pvc),
+        cmocka_unit_test(a_snapshot_has_the_volume_mode_of_its_content),
         cmocka_unit_test(the_clone_type_is_reported_in_cdis_terms),
         cmocka_unit_test(an_error_is_classified_by_its_fields_not_its_text),
     };
