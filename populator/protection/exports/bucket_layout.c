@@ -162,7 +162,7 @@ json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which)
     const char *const endings[] = {DC_CHAIN_ENDING, get_full_backup_suffix(export),
                                    dc_ex_is_encrypted(export) ? DC_CHAIN_CHANGES DC_AGE_ENDING
                                                               : DC_CHAIN_CHANGES,
-                                   DC_BACKUP_ETAGS};
+                                   DC_BACKUP_ETAGS, DC_CHAIN_TABLE};
     const bool all = which == DC_EX_ALL_OBJECTS;
     dc_autojson json_t *names = all || !dc_ex_is_all_stored(export)
                                     ? json_pack("[s]", dc_ex_manifests_name(export))

@@ -145,8 +145,9 @@ static void all_objects_of_a_backup_are_listed(void **state)
     dc_autojson json_t *all = dc_ex_object_names(export, DC_EX_ALL_OBJECTS);
     dc_autojson json_t *unwritten = dc_ex_object_names(export, DC_EX_UNWRITTEN_OBJECTS);
     dc_autojson json_t *expected =
-        parse("['manifests.yaml','b.decant-chain','b.zst','b.changes','b.decant-etags']");
-    assert_int_equal(json_array_size(all), 9);
+        parse("['manifests.yaml','b.decant-chain','b.zst','b.changes','b.decant-etags',"
+              "'b.decant-files']");
+    assert_int_equal(json_array_size(all), 11);
     assert_string_equal(json_string_value(json_array_get(all, 0)), "manifests.yaml");
     assert_true(json_equal(unwritten, expected));
 }
