@@ -14,6 +14,9 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
+#define NEARLY_FULL_BYTES  (256 * DC_MIB)
+#define NEARLY_FULL_INODES 64u
+
 int dc_volume_inspect(const char *path, bool *ret_block, struct dc_err *err)
 {
     struct stat st;
@@ -76,4 +79,16 @@ void dc_volume_classify_no_space(int lock, uint64_t capacity, struct dc_err *err
     const uint64_t size = (uint64_t)fs.f_blocks * fs.f_frsize;
     if (size >= capacity / 2 && size <= capacity + DC_GIB)
         err->sys = 0;
+}
+
+bool dc_volume_is_nearly_full(int lock)
+{
+    struct statvfs fs;
+
+    if (fstatvfs(lock, &fs) != 0)
+        return false;
+    const uint64_t margin = DC_MIN((uint64_t)fs.f_blocks * fs.f_frsize / 16, NEARLY_FULL_BYTES);
+
+    return (uint64_t)fs.f_bavail * fs.f_frsize < margin ||
+           fs.f_favail < DC_MIN(fs.f_files / 16, NEARLY_FULL_INODES);
 }

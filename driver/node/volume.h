@@ -29,6 +29,12 @@ int dc_volume_lock(const char *dir, int *ret, struct dc_err *err);
  */
 void dc_volume_classify_no_space(int lock, uint64_t capacity, struct dc_err *err);
 
+/*
+ * Whether so few blocks or inodes are left that a write may have failed for lack of them. A
+ * large write fails early, and a fill that has failed releases some space.
+ */
+bool dc_volume_is_nearly_full(int lock);
+
 /* --- disk_image.c: sizes of disk.img and its PVC --- */
 
 struct dc_image_size {

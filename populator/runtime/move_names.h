@@ -13,6 +13,19 @@
 #define DC_ANNOTATION_COPY_PAUSED DC_PREFIX "copy-paused"
 
 /*
+ * On the PVC of an exact Clone: Decant chose its size, so its PV may be larger. The value is a
+ * JSON object, with the "bytes" and "inodes" that the source's files take if they are known.
+ */
+#define DC_ANNOTATION_SOURCE_USAGE DC_PREFIX "source-usage"
+/* On the WorkloadRestore of a move: a JSON object with such a value for each measured PVC. */
+#define DC_WR_ANNOTATION_MEASURED_USAGE DC_PREFIX "measured-usage"
+/*
+ * On a temporary PVC and its PV: the volume is larger than the PVC requests, so that the files
+ * fit. The value is the number of attempts that ran out of space.
+ */
+#define DC_ANNOTATION_ENLARGED DC_PREFIX "enlarged"
+
+/*
  * Protects a PVC from deletion. The value lists the fields in which the PVC may differ from its
  * manifest, as in "spec.storageClassName,spec.accessModes". An empty value protects nothing.
  */

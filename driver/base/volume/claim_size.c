@@ -27,6 +27,7 @@ static const struct ext4_size {
  */
 #define XFS_MIN_MIB      300u
 #define XFS_OVERHEAD_MIB 112u
+#define XFS_INODE_BYTES  512u
 
 /* Returns n * part / whole, rounded up, or UINT64_MAX on overflow. */
 static uint64_t scale_up(uint64_t n, uint64_t part, uint64_t whole)
@@ -127,4 +128,50 @@ uint64_t dc_claim_room_for_files(uint64_t bytes, uint64_t files)
 uint64_t dc_claim_needed_for_files(uint64_t bytes, uint64_t files)
 {
     return dc_claim_needed_bytes(dc_claim_room_for_files(bytes, files), false);
+}
+
+/* Larger file systems get fewer inodes for their size: see mke2fs.conf(5). */
+static const struct {
+    uint64_t from, bytes_per_inode;
+} ext4_types[] = {{16384 * DC_GIB, 64 * DC_KIB},
+                  {4096 * DC_GIB, 32 * DC_KIB},
+                  {512 * DC_MIB, 16 * DC_KIB},
+                  {3 * DC_MIB, 4 * DC_KIB}};
+
+uint64_t dc_claim_count_ext4_inodes(uint64_t size)
+{
+    size_t i = 0;
+
+    while (i + 1 < DC_LEN(ext4_types) && size < ext4_types[i].from)
+        i++;
+    return size / ext4_types[i].bytes_per_inode;
+}
+
+/* Returns the size from which on every new ext4 has this many inodes. */
+static uint64_t find_ext4_bytes_for_inodes(uint64_t inodes)
+{
+    size_t i = 0;
+
+    while (i + 1 < DC_LEN(ext4_types) &&
+           inodes <= dc_claim_count_ext4_inodes(ext4_types[i].from))
+        i++;
+    const uint64_t bytes = scale_up(inodes, ext4_types[i].bytes_per_inode, 1);
+
+    return round_up_to_mib(DC_MAX(bytes, ext4_types[i].from));
+}
+
+uint64_t dc_claim_fit_files(uint64_t request, uint64_t bytes, uint64_t inodes)
+{
+    /* mke2fs reserves some inodes, and rounds the number in each block group down. */
+    const uint64_t with_spares = scale_up(DC_MIN(inodes, UINT32_MAX) + 32, 65, 64);
+    uint64_t in_xfs = UINT64_MAX, size = DC_MAX(request, dc_claim_needed_bytes(bytes, false));
+
+    if (inodes > 0)
+        size = DC_MAX(size, find_ext4_bytes_for_inodes(with_spares));
+    /* A driver that uses XFS has to round a smaller request up, or refuse it. */
+    if (size < XFS_MIN_MIB * DC_MIB)
+        return size;
+    if (!dc_add(bytes, scale_up(inodes, XFS_INODE_BYTES, 1), &in_xfs))
+        return UINT64_MAX;
+    return DC_MAX(size, dc_claim_needed_in_xfs(in_xfs));
 }

@@ -21,6 +21,15 @@ uint64_t dc_claim_needed_bytes(uint64_t disk, bool block);
  */
 uint64_t dc_claim_needed_for_files(uint64_t bytes, uint64_t files);
 
+/*
+ * Raises a PVC's `request` until a new ext4 or XFS has room for files that take `bytes` in
+ * blocks of 4 KiB, and this many inodes. Either number may be 0 if it is unknown.
+ */
+uint64_t dc_claim_fit_files(uint64_t request, uint64_t bytes, uint64_t inodes);
+
+/* Returns how many inodes mkfs.ext4 creates by default on a volume of this size. */
+uint64_t dc_claim_count_ext4_inodes(uint64_t size);
+
 /* Estimates the file system space that the files need, expressed as an equivalent disk size. */
 uint64_t dc_claim_room_for_files(uint64_t bytes, uint64_t files);
 

@@ -22,6 +22,16 @@ static void report_progress(const struct fill_run *r, const struct dc_tree_scan 
     dc_job_set_progress(r->agent->table, r->job, &status.progress);
 }
 
+/* The controller chooses the size of the next volume by this number. */
+static void report_needed_space(const struct fill_run *r, uint64_t bytes)
+{
+    struct dc_job_status status;
+
+    dc_job_get_status(r->agent->table, r->job, &status);
+    status.progress.image = bytes;
+    dc_job_set_progress(r->agent->table, r->job, &status.progress);
+}
+
 static int await_scan(const struct fill_run *r, struct dc_tree_scan *scan,
                       struct dc_tree_summary *ret, struct dc_err *err)
 {
@@ -71,7 +81,10 @@ int dc_exact_copy_check_space(struct fill_run *r, struct dc_tree_summary *ret_be
         .available = (uint64_t)fs.f_bavail * fs.f_frsize};
 
     r->min_available_bytes = dc_get_min_available_bytes(&space);
-    return dc_judge_copy_space(&space, err);
+    if (dc_judge_copy_space(&space, err) == 0)
+        return 0;
+    report_needed_space(r, space.needed);
+    return -1;
 }
 
 int dc_exact_copy_verify(struct fill_run *r, const struct dc_tree_summary *before,

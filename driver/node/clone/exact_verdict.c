@@ -54,11 +54,12 @@ int dc_judge_copy_space(const struct dc_copy_space *space, struct dc_err *err)
                        dc_size_text(space->requested, available));
     if (space->total == 0 || space->needed <= get_usable_bytes(space))
         return 0;
-    return dc_fail(err, DC_NO_SPACE, 0, "the files need %s, but the %s has room for %s",
-                   dc_size_text(space->needed, needed),
-                   is_shared_disk(space) ? "disk that the new volume shares with others"
-                                         : "new volume",
-                   dc_size_text(get_usable_bytes(space), available));
+    (void)dc_fail(err, DC_NO_SPACE, 0, "the files need %s, but the %s has room for %s",
+                  dc_size_text(space->needed, needed),
+                  is_shared_disk(space) ? "disk that the new volume shares with others"
+                                        : "new volume",
+                  dc_size_text(get_usable_bytes(space), available));
+    return is_shared_disk(space) ? dc_err_set_remedy(err, DC_REMEDY_STORAGE) : -1;
 }
 
 static bool is_aspect_different(const struct dc_tree_summary *a,

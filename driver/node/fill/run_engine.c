@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/log.h"
@@ -227,9 +228,11 @@ static int run_and_wait(struct fill_run *r, struct dc_err *err)
      */
     r->spec.reads_as_zeros = false;
     r->spec.zero_limit = 0;
-    if (!dc_job_cancelled(t, r->job) && (lacks_space || is_disk_nearly_full(r)))
-        return dc_fail(err, DC_NO_SPACE, 0,
-                       "the disk that the new volume shares with others is nearly full");
+    if (!dc_job_cancelled(t, r->job) && (lacks_space || is_disk_nearly_full(r))) {
+        (void)dc_fail(err, DC_NO_SPACE, 0,
+                      "the disk that the new volume shares with others is nearly full");
+        return dc_err_set_remedy(err, DC_REMEDY_STORAGE);
+    }
     *err = r->err;
     return err->kind == DC_OK ? 0 : -1;
 }

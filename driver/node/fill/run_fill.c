@@ -63,6 +63,14 @@ static void explain_no_space(struct fill_run *r, struct dc_err *err)
             (unsigned long long)bytes, dc_size_text(bytes, needed));
 }
 
+/* Tells a volume that is too small from storage behind it that is full. */
+static void classify_no_space(const struct fill_run *r, struct dc_err *err)
+{
+    if (!dc_volume_is_nearly_full(r->work.volume))
+        tree_detect_full_backend(r->work.volume, err);
+    dc_volume_classify_no_space(r->work.volume, r->capacity, err);
+}
+
 /* --- The target and its name in the journal --- */
 
 /*
@@ -265,6 +273,9 @@ static int fill_file(struct fill_run *r, bool resume, struct dc_err *err)
         return round_up_file_size(r, path, space.file, err) == 0
                    ? finish_file(r, dir, path, err)
                    : -1;
+    /* The size of a restored file is not checked in advance, because it may be sparse. */
+    if (r->exact)
+        classify_no_space(r, err);
     explain_no_space(r, err);
     return -1;
 }
@@ -299,8 +310,7 @@ static int fill_tree(struct fill_run *r, bool resume, struct dc_err *err)
     }
     if (dc_work_directory_begin(&r->work, resume && r->spec.journal_path, err) != 0 ||
         unpack_tree(r, err) != 0) {
-        tree_detect_full_backend(r->work.volume, err);
-        dc_volume_classify_no_space(r->work.volume, r->capacity, err);
+        classify_no_space(r, err);
         return -1;
     }
     if (!r->archive && !r->compares_trees &&

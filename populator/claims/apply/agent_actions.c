@@ -486,6 +486,10 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     const struct dc_zeroing zeroing =
         run->action->without_volume ? (struct dc_zeroing){0} : dc_choose_zeroing(run);
 
+    /* The agent takes a file system that is much larger than this for a shared one. */
+    if (s->observed.growth.is_allowed &&
+        s->observed.temporary_pvc.route.supply != DC_SUPPLY_STATIC)
+        volume.volume.capacity_bytes = s->observed.volume.capacity_bytes;
     volume.volume.reads_as_zeros = zeroing.reads_as_zeros;
     volume.volume.tail_is_exempt = zeroing.tail_is_exempt;
     req.volume = run->action->without_volume ? NULL : &volume.volume;

@@ -584,6 +584,8 @@ void dc_apply_action(struct dc_action_run *run, const struct dc_action *a)
     if (a->failed_node)
         dc_entry_record_replacement(run->entry, run->s->observed.temporary_pvc.uid,
                                     a->failed_node);
+    if (a->growth.count > run->entry->growth.count)
+        run->entry->growth = a->growth;
     if (record_abandoned_attempt(run, a))
         return;
     if (dc_record_fallback(run->entry, run->s, a) && !actions[a->kind])

@@ -9,6 +9,7 @@
  */
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text/buf.h"
 #include "claims/apply/apply.h"
 #include "claims/apply/record_content.h"
@@ -167,6 +168,7 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run)
         .class = class,
         .static_volume = dc_json_str(marked, "metadata.name"),
         .bytes = a->bytes,
+        .growth = a->growth,
         .node = a->node,
         .source_node = clone.awaits_source ? "" : a->source_node,
         .bundle = s->bundle[0] ? s->bundle : NULL,
@@ -191,7 +193,9 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run)
                                                       run->entry->probe.backup));
         run->out->incomplete |= !spec.used_spec;
         if (!s->observed.class.is_static)
-            spec.bytes = dc_backup_volume_bytes(run->view, s->claim, run->entry->probe.backup);
+            spec.bytes = DC_MAX(a->bytes, dc_backup_volume_bytes(run->view, s->claim,
+                                                                 run->entry->probe.backup));
+        spec.growth.bytes = spec.bytes;
     }
     if (s->cache.clone || a->route.supply == DC_SUPPLY_SPARE)
         use_cache_as_source(run, &spec);

@@ -189,6 +189,12 @@ static json_t *make_annotations(const struct dc_temporary_pvc_spec *spec)
     if (dc_json_bool(spec->used_spec, "exactBackup") &&
         !dc_json_put(annotations, DC_ANNOTATION_EXACT_BACKUP, json_string("true")))
         return NULL;
+    if ((spec->growth.count > 0 ||
+         spec->growth.bytes >
+             dc_json_quantity(spec->claim, "spec.resources.requests.storage")) &&
+        !dc_json_put(annotations, DC_ANNOTATION_ENLARGED,
+                     json_sprintf("%u", spec->growth.count)))
+        return NULL;
     if (retry && !dc_json_put(annotations, DC_ANNOTATION_RETRY, json_string(retry)))
         return NULL;
     return dc_steal(annotations);
@@ -570,6 +576,9 @@ int dc_volume_rebind(const json_t *volume, const json_t *temporary_pvc, const js
     set_final_policy(&patch, volume, temporary_pvc, claim, permit);
     copy_checksum_annotations(&patch, temporary_pvc);
     copy_clone_annotations(&patch, temporary_pvc, claim);
+    const char *enlarged = dc_json_annotation(temporary_pvc, DC_ANNOTATION_ENLARGED);
+    if (enlarged)
+        set_annotation(&patch, DC_ANNOTATION_ENLARGED, json_string(enlarged));
     json_t *lineage = dc_backup_make_lineage(claim, temporary_pvc);
     if (lineage)
         set_annotation(&patch, DC_ANNOTATION_LINEAGE, lineage);

@@ -58,6 +58,7 @@ struct dc_temporary_pvc_spec {
     const char *class;          /* The StorageClass, or NULL for that of the user's PVC. */
     const char *static_volume;  /* The name of the static PV to bind, or NULL. */
     uint64_t bytes;             /* The size to request, or 0 for that of the user's PVC. */
+    struct dc_growth growth;    /* Zeros, unless the size was raised for the files to fit. */
     const char *node;           /* The selected node, or "" for Immediate binding. */
     const char *suggested_node; /* With Immediate binding, where to provision; or NULL. */
     /* The node that serves the source, or "" or NULL if no second node is involved. */

@@ -232,6 +232,7 @@ void dc_entry_reset_if_source_changed(struct dc_entry *e, const json_t *source,
     dc_secrets_forget(&e->secrets);
     dc_probe_forget(&e->probe);
     e->restarts = e->rejections = 0;
+    e->growth = (struct dc_growth){0};
     json_decref(dc_steal(e->replaced));
     free(e->fallback.counted_uid);
     e->fallback = (struct dc_fallback_findings){0};

@@ -117,6 +117,7 @@ struct dc_entry {
         struct dc_cache_trouble trouble;
     } cache;
 
+    struct dc_growth growth; /* For the next temporary PVC, after one was too small. */
     unsigned restarts, rejections;
     uint64_t discarded_ms, rejected_ms;
     uint64_t read_only_ms; /* When the PV was first seen with ReadOnlyMany, or 0. */

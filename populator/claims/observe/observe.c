@@ -18,6 +18,7 @@
 #include "observe/attachment_takeover.h"
 #include "observe/cache.h"
 #include "observe/clone.h"
+#include "observe/growth.h"
 #include "observe/route_record.h"
 #include "observe/workers_and_agents.h"
 #include "observe/writer.h"
@@ -747,6 +748,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     dc_observe_spares(view, e, ret);
     observe_stored_results(view, e, ret);
     dc_observe_writer(view, ret);
+    dc_observe_growth(view, ret);
     dc_observe_slots(view, ret);
     if (o->temporary_pvc.uid[0])
         (void)snprintf(e->fill_id, sizeof e->fill_id, "%s", o->temporary_pvc.uid);

@@ -12,6 +12,7 @@
 
 #include "decant/progress.h"
 #include "plan/observed_cache.h"
+#include "plan/observed_growth.h"
 #include "plan/observed_source.h"
 #include "plan/observed_volume.h"
 #include "plan/observed_worker.h"
@@ -285,6 +286,7 @@ struct dc_observed {
     struct dc_obs_fill fill;
     struct dc_obs_writer writer;
     struct dc_obs_export export;
+    struct dc_obs_growth growth;
 
     /* The remaining facts are expensive, and are observed only if the next step needs them. */
     struct dc_obs_sharing sharing;

@@ -157,6 +157,8 @@ struct dc_action {
     enum dc_strategy strategy; /* The strategy to record on the new temporary PVC of a Clone. */
     const char *why;           /* The reason for choosing `strategy`. */
     uint64_t bytes; /* The size of a new temporary PVC, or 0 for that of the user's PVC. */
+    /* Set if a new temporary PVC is enlarged, or if one is discarded for being too small. */
+    struct dc_growth growth;
     /* An operation that the driver has refused, to be remembered for this PVC. */
     enum dc_refused refused;
     bool evicts_other; /* For DC_ACT_GIVE_UP_CACHE: evict another cache PVC to make room. */

@@ -80,7 +80,7 @@ static bool handle_failed_fill(const struct dc_observed *o, struct dc_action *a)
         return plan_discard(o, a);
     }
     if (!dc_failure_is_temporary(f->reason, f->retryable)) {
-        if (plan_zeroing_refused(o, a))
+        if (plan_zeroing_refused(o, a) || plan_enlarge_volume(o, a))
             return true;
         plan_report_remedy(o, f->reason, f->message, f->cause, a);
         return plan_choose_action(a, DC_ACT_RECORD_FAILED);

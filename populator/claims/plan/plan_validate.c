@@ -242,7 +242,7 @@ static void add_encryption_header_size(const struct dc_observed *o, struct dc_ac
 static bool create_temporary_pvc(const struct dc_observed *o, struct dc_action *a)
 {
     a->route = plan_choose_route(o, a->strategy);
-    if (plan_await_fillable_volume(o, a))
+    if (plan_await_fillable_volume(o, a) || plan_size_for_files(o, a))
         return true;
     add_encryption_header_size(o, a);
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "requesting a volume");

@@ -117,6 +117,10 @@ plan_step plan_replace_agents;
 plan_step plan_leave_lost_writer;
 /* Starts over with a new volume if the fill keeps failing without progress. */
 plan_step plan_replace_failing;
+/* Starts over with a larger volume if the fill has run out of space, and may get one. */
+plan_step plan_enlarge_volume;
+/* Raises the size of a new temporary PVC on a->route. Returns true if it cannot be created. */
+plan_step plan_size_for_files;
 /* Starts over with a new volume if kubelet cannot start the first worker pod. */
 plan_step plan_replace_unstarted;
 /* Starts over if the user asks for a retry while the driver or kubelet keeps failing. */

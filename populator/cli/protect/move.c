@@ -216,11 +216,10 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
         return 0;
     }
     (void)cli_require_restore_role(s, dc_json_at(move, "spec.target"), &found);
-    if (cli_collect_failure(s, &found, err) != 0 || check_quotas(s, status, err) != 0)
+    if (cli_collect_failure(s, &found, err) != 0 || check_quotas(s, status, err) != 0 ||
+        cli_check_fit(s, move, json_object_get(status, "volumes"), &f, err) != 0)
         return -1;
     json_array_foreach (json_object_get(status, "volumes"), i, volume) {
-        if (cli_check_fit(s, volume, &f, err) != 0)
-            return -1;
         suggest_expansion(
             s, dc_json_find(claims, "metadata.name", dc_json_str(volume, "claimName")),
             classes);

@@ -6,12 +6,15 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/volume/claim_size.h"
 #include "cli/common/wait.h"
 #include "cli/protect/operation.h"
 #include "kube/get_text.h"
 #include "kube/object.h"
 #include "kube/pod_exec.h"
+#include "runtime/move_names.h"
 #include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 #include "workloads/workload.h"
 
 #define POLL_MS 50
@@ -167,39 +170,131 @@ static uint64_t ask_kubelet(struct cli_session *s, const json_t *pod, const json
     return cli_estimate_used_bytes(summary, claim);
 }
 
-/* Even a volume of the same size can be too small, because local-path enforces no sizes. */
-int cli_check_fit(struct cli_session *s, const json_t *volume, const struct dc_wr_findings *f,
-                  struct dc_err *err)
+/* In bytes and inodes. Each is 0 if it could not be measured. */
+struct usage {
+    uint64_t bytes, inodes;
+};
+
+static bool is_shared(struct disk disk, const json_t *claim)
 {
-    const char *name = dc_json_text_or_empty(volume, "claimName");
-    const json_t *claim = dc_json_find(f->claims, "metadata.name", name);
-    const json_t *requests = dc_json_at(volume, "claim.spec.resources.requests"), *pod,
-                 *user = NULL;
-    const uint64_t size = dc_json_quantity(requests, "storage");
-    uint64_t bytes = 0;
+    return disk.total > dc_json_quantity(claim, "status.capacity.storage") + DC_GIB;
+}
+
+/* du is slow, so df counts the inodes of a file system that has no other files. */
+static uint64_t count_inodes(struct cli_session *s, const json_t *pod, const json_t *claim)
+{
+    return is_shared(measure_disk(s, pod, dc_name(claim), &space), claim)
+               ? measure_files(s, pod, dc_name(claim), &inodes)
+               : measure_disk(s, pod, dc_name(claim), &inodes).used;
+}
+
+static struct usage measure_usage(struct cli_session *s, const json_t *pods,
+                                  const json_t *claim, uint64_t size)
+{
+    const json_t *pod, *user = NULL;
     size_t i;
 
-    json_array_foreach (f->pods, i, pod) {
-        if (bytes > 0 || !has_mounted(pod, name))
+    json_array_foreach (pods, i, pod) {
+        if (!has_mounted(pod, dc_name(claim)))
             continue;
+        const uint64_t bytes = measure_files(s, pod, dc_name(claim), &space);
+
+        if (bytes > 0)
+            return (struct usage){bytes, count_inodes(s, pod, claim)};
         user = pod;
-        bytes = measure_files(s, pod, name, &space);
     }
-    if (user && bytes == 0 && size < dc_json_quantity(claim, "status.capacity.storage")) {
-        bytes = ask_kubelet(s, user, claim);
-        if (bytes <= size)
-            cli_notify(s,
-                       "warning: du cannot run in pod %s, so whether the files of PVC %s fit "
-                       "is certain only after the workload has stopped",
-                       dc_name(user), name);
-    }
+    if (!user || size >= dc_json_quantity(claim, "status.capacity.storage"))
+        return (struct usage){0};
+    const uint64_t bytes = ask_kubelet(s, user, claim);
+
     if (bytes <= size)
-        return 0;
-    return dc_fail(err, DC_PRECONDITION, 0,
-                   "the files of PVC %s take at least %lluMi, and do not fit into %s; specify "
-                   "a larger --size",
-                   name, (unsigned long long)((bytes + DC_MIB - 1) / DC_MIB),
-                   dc_json_text_or_empty(requests, "storage"));
+        cli_notify(s,
+                   "warning: du cannot run in pod %s, so whether the files of PVC %s fit "
+                   "is certain only after the workload has stopped",
+                   dc_name(user), dc_name(claim));
+    return (struct usage){bytes, 0};
+}
+
+/* Returns the file system that the class is known to create, with its default inodes, or "". */
+static const char *find_file_system(const json_t *class)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (json_object_get(class, "parameters"), key, value)
+        if (strcasestr(key, "inode") || strcasestr(key, "mkfs"))
+            return "";
+    return dc_class_formats_disks(class) ? dc_class_fs_type(class) : "";
+}
+
+static int check_chosen_size(const json_t *volume, const json_t *classes, struct usage usage,
+                             struct dc_err *err)
+{
+    const json_t *spec = dc_json_at(volume, "claim.spec");
+    const char *name = dc_json_text_or_empty(volume, "claimName");
+    const char *text = dc_json_text_or_empty(spec, "resources.requests.storage");
+    const uint64_t size = dc_json_quantity(spec, "resources.requests.storage");
+    const char *type = find_file_system(dc_json_find(
+        classes, "metadata.name", dc_json_text_or_empty(spec, "storageClassName")));
+    const uint64_t least = type[0] ? dc_claim_min_bytes(usage.bytes, false) : usage.bytes;
+    const uint64_t counted = strcmp(type, "ext4") == 0 ? usage.inodes : 0;
+    const unsigned long long enough_mib =
+        (dc_claim_fit_files(size, usage.bytes, counted) + DC_MIB - 1) / DC_MIB;
+
+    if (least > size)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the files of PVC %s take at least %lluMi, and do not fit into %s; "
+                       "specify --size %lluMi or more",
+                       name, (unsigned long long)((usage.bytes + DC_MIB - 1) / DC_MIB), text,
+                       enough_mib);
+    if (counted > dc_claim_count_ext4_inodes(size))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "PVC %s has %llu files, but an ext4 volume of %s has only %llu inodes; "
+                       "specify --size %lluMi or more",
+                       name, (unsigned long long)counted, text,
+                       (unsigned long long)dc_claim_count_ext4_inodes(size), enough_mib);
+    return 0;
+}
+
+static int record_usage(json_t *move, const json_t *all, struct dc_err *err)
+{
+    dc_autofree char *text = dc_json_text(all);
+
+    return text && dc_json_put(
+                       dc_json_object_at(json_object_get(move, "metadata"), "annotations"),
+                       DC_WR_ANNOTATION_MEASURED_USAGE, json_string(text))
+               ? 0
+               : dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
+}
+
+/*
+ * Even a volume of the same size can be too small: local-path enforces no sizes, and files that
+ * share blocks become separate copies.
+ */
+int cli_check_fit(struct cli_session *s, json_t *move, const json_t *volumes,
+                  const struct dc_wr_findings *f, struct dc_err *err)
+{
+    dc_autojson json_t *all = json_object();
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume) {
+        const char *name = dc_json_text_or_empty(volume, "claimName");
+        const struct usage usage =
+            measure_usage(s, f->pods, dc_json_find(f->claims, "metadata.name", name),
+                          dc_json_quantity(volume, "claim.spec.resources.requests.storage"));
+
+        if (dc_json_at(move, "spec.move.size")) {
+            if (check_chosen_size(volume, f->classes, usage, err) != 0)
+                return -1;
+        } else if (usage.bytes > 0 &&
+                   !dc_json_put(all, name,
+                                json_pack("{sI sI}", "bytes", (json_int_t)usage.bytes, "inodes",
+                                          (json_int_t)usage.inodes))) {
+            return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
+        }
+    }
+    return json_object_size(all) > 0 ? record_usage(move, all, err) : 0;
 }
 
 /* --- Snapshots with --stop --- */
@@ -242,11 +337,9 @@ static int check_disk(struct cli_session *s, const json_t *pod, const json_t *cl
                       struct dc_err *err)
 {
     struct disk disk = measure_disk(s, pod, dc_name(claim), &space);
-    const bool is_shared =
-        disk.total > dc_json_quantity(claim, "status.capacity.storage") + DC_GIB;
     char needed[DC_SIZE_TEXT], available[DC_SIZE_TEXT];
 
-    if (!is_shared)
+    if (!is_shared(disk, claim))
         return 0;
     const uint64_t bytes = measure_excess(s, pod, claim, &space, disk);
 

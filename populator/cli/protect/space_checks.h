@@ -5,11 +5,12 @@
 #include "restores/sources.h"
 
 /*
- * Fail if the files evidently do not fit into `volume`, an entry of status.volumes. The copy
- * checks this too, but only once the workload has stopped.
+ * Measure the files of `volumes`, which are the planned status.volumes of `move`. Fail if they
+ * evidently do not fit into the size that the user chose. Without one, annotate `move` with the
+ * results, so that the controller can choose the sizes before the workload stops.
  */
-int cli_check_fit(struct cli_session *s, const json_t *volume, const struct dc_wr_findings *f,
-                  struct dc_err *err);
+int cli_check_fit(struct cli_session *s, json_t *move, const json_t *volumes,
+                  const struct dc_wr_findings *f, struct dc_err *err);
 /* Return the least that the PVC's files take according to a kubelet's statistics, or 0. */
 uint64_t cli_estimate_used_bytes(const json_t *summary, const json_t *claim);
 

@@ -106,6 +106,20 @@ static json_t *make_claim_spec(const json_t *volume)
     return spec;
 }
 
+/* Returns DC_ANNOTATION_SOURCE_USAGE for an exact copy, or NULL if the user chose its size. */
+static json_t *describe_source_usage(const json_t *restore, const json_t *volume)
+{
+    const char *text = dc_json_annotation(restore, DC_WR_ANNOTATION_MEASURED_USAGE);
+
+    if (!dc_json_at(volume, "sourceClaimName") || dc_json_at(restore, "spec.move.size"))
+        return NULL;
+    dc_autojson json_t *all = text ? json_loads(text, 0, NULL) : NULL;
+    const json_t *usage = json_object_get(all, dc_json_text_or_empty(volume, "claimName"));
+    dc_autofree char *value = usage ? dc_json_text(usage) : NULL;
+
+    return json_string(value ? value : "{}");
+}
+
 /*
  * No pod uses the temporary PVC, so the scheduler does not place it. These annotations place it
  * near the original PVC and with the other PVCs of the same replica. The copy of a move starts
@@ -113,7 +127,8 @@ static json_t *make_claim_spec(const json_t *volume)
  */
 static json_t *build_copy_annotations(const json_t *restore, const json_t *volume)
 {
-    return json_pack("{ss* ss ss* ss* so}", DC_ANNOTATION_COPY_PAUSED,
+    return json_pack("{so* ss* ss ss* ss* so}", DC_ANNOTATION_SOURCE_USAGE,
+                     describe_source_usage(restore, volume), DC_ANNOTATION_COPY_PAUSED,
                      dc_json_at(restore, "spec.move") ? "true" : NULL, DC_ANNOTATION_IMMEDIATE,
                      "true", DC_ANNOTATION_SELECTED_NODE, dc_json_str(volume, "nodeName"),
                      DC_ANNOTATION_NEAR_CLAIM, dc_json_str(volume, "nearClaim"),

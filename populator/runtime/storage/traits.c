@@ -243,7 +243,7 @@ static bool is_disk_file_system(const char *type)
     return type && dc_strings_contain(types, DC_LEN(types), type);
 }
 
-static bool formats_disks(const json_t *class)
+bool dc_class_formats_disks(const json_t *class)
 {
     return is_disk_file_system(dc_class_parameter(class, "csi.storage.k8s.io/fstype")) ||
            is_disk_file_system(dc_class_parameter(class, "fstype"));
@@ -256,7 +256,7 @@ struct dc_storage_traits dc_former_volume_traits(const char *driver, bool block,
     const struct volume_facts facts = {.driver = driver,
                                        .encrypted = dc_class_parameter(own, "encrypted"),
                                        .is_block = block,
-                                       .is_formatted_disk = formats_disks(own)};
+                                       .is_formatted_disk = dc_class_formats_disks(own)};
 
     return resolve_traits(facts, own, csi_drivers);
 }
@@ -265,7 +265,7 @@ struct dc_storage_traits dc_class_traits(const json_t *class, const json_t *csi_
 {
     const struct volume_facts facts = {.driver = dc_json_text_or_empty(class, "provisioner"),
                                        .encrypted = dc_class_parameter(class, "encrypted"),
-                                       .is_formatted_disk = formats_disks(class)};
+                                       .is_formatted_disk = dc_class_formats_disks(class)};
 
     return resolve_traits(facts, class, csi_drivers);
 }

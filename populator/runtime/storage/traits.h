@@ -55,6 +55,8 @@ struct dc_storage_traits dc_lookup_volume_traits(struct dc_view *view, const jso
 
 /* Returns the CSIDriver of a StorageClass, or NULL. */
 const json_t *dc_find_csi_driver(const json_t *class, const json_t *csi_drivers);
+/* Whether the StorageClass specifies a file system for disks, such as ext4. */
+bool dc_class_formats_disks(const json_t *class);
 
 /* Return the annotation's value for a trait, or "unknown". */
 const char *dc_trait_name(enum dc_trait trait);

@@ -13,6 +13,7 @@
 #include "base/text/buf.h"
 #include "base/text/text_list.h"
 #include "chain/lineage.h"
+#include "runtime/move_names.h"
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/storage_class.h"
@@ -151,7 +152,8 @@ static uint64_t find_size(struct dc_view *v, const json_t *claim)
         dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
     const json_t *temporary_pvc = dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
                                               dc_temporary_pvc_name(dc_uid(claim), name));
-    const uint64_t given = dc_json_annotation(volume, DC_ANNOTATION_LINEAGE)
+    const uint64_t given = dc_json_annotation(volume, DC_ANNOTATION_LINEAGE) ||
+                                   dc_json_annotation(volume, DC_ANNOTATION_ENLARGED)
                                ? dc_json_quantity(volume, "spec.capacity.storage")
                                : get_request(temporary_pvc);
 
@@ -204,33 +206,39 @@ static const struct limit *find_exceeded_limit(struct dc_view *v,
 
 /* --- A PV that is larger than its PVC --- */
 
-static bool fits_quotas(struct dc_view *v, const json_t *claim, uint64_t bytes)
+/* Returns what the other PVCs leave of the quotas, or 0 if out of memory. */
+static uint64_t find_unused_quota(struct dc_view *v, const json_t *claim)
 {
     const struct quota_resource resources[] = {
         {NULL, BYTES},
         {dc_json_str(claim, "spec.storageClassName"), BYTES},
         {dc_claim_class_name(v, claim), BYTES}};
     DC_AUTO(free_limits) struct quota_limits limits = {0};
+    uint64_t unused = UINT64_MAX;
     size_t i;
 
     if (!find_limits(v, claim, resources, DC_LEN(resources), &limits))
-        return false;
+        return 0;
     if (limits.n == 0)
-        return true;
+        return unused;
     const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, dc_namespace(claim)), *other;
 
     json_array_foreach (claims, i, other)
         if (!dc_json_is_same_object(other, claim))
             charge_claim(v, &limits, other);
-    return !find_exceeded_limit(v, &limits, claim, bytes);
+    for (i = 0; i < limits.n; i++)
+        if (get_usage(v, &limits.all[i], claim, 1) > 0)
+            unused = DC_MIN(unused, limits.all[i].left);
+    return unused;
 }
 
-static bool fits_limit_range(const json_t *range, uint64_t bytes)
+static uint64_t get_max_of_limit_range(const json_t *range)
 {
     const json_t *limit =
         dc_json_find(dc_json_at(range, "spec.limits"), "type", "PersistentVolumeClaim");
 
-    return !dc_json_at(limit, "max.storage") || bytes <= dc_json_quantity(limit, "max.storage");
+    return dc_json_at(limit, "max.storage") ? dc_json_quantity(limit, "max.storage")
+                                            : UINT64_MAX;
 }
 
 static bool is_cache_synced(struct dc_view *v, enum dc_kube_kind kind)
@@ -238,17 +246,23 @@ static bool is_cache_synced(struct dc_view *v, enum dc_kube_kind kind)
     return dc_view_has_kind(v, kind) && dc_caches_are_synced(v->caches, kind);
 }
 
-bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes)
+uint64_t dc_quota_get_max_size(struct dc_view *v, const json_t *claim)
 {
     const json_t *ranges = dc_view_in_namespace(v, DC_KUBE_LIMITRANGE, dc_namespace(claim)),
                  *item;
+    uint64_t most = find_unused_quota(v, claim);
     size_t i;
 
+    if (!is_cache_synced(v, DC_KUBE_RESOURCEQUOTA) || !is_cache_synced(v, DC_KUBE_LIMITRANGE))
+        return 0;
     json_array_foreach (ranges, i, item)
-        if (!fits_limit_range(item, bytes))
-            return false;
-    return fits_quotas(v, claim, bytes) && is_cache_synced(v, DC_KUBE_RESOURCEQUOTA) &&
-           is_cache_synced(v, DC_KUBE_LIMITRANGE);
+        most = DC_MIN(most, get_max_of_limit_range(item));
+    return DC_MAX(most, get_request(claim));
+}
+
+bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes)
+{
+    return bytes <= dc_quota_get_max_size(v, claim);
 }
 
 /* --- PVCs that do not exist yet --- */

@@ -10,6 +10,11 @@
 #include "runtime/frame/view.h"
 
 /*
+ * Returns the size of the largest PV that the PVC may get, which is at least its request.
+ * Returns 0 while quotas or LimitRanges are not known.
+ */
+uint64_t dc_quota_get_max_size(struct dc_view *v, const json_t *claim);
+/*
  * Whether the PVC may get a PV of this size. False while quotas or LimitRanges are not known.
  */
 bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes);

@@ -41,7 +41,7 @@ struct fill {
     const char *upload;   /* "namespace/name"                               */
     struct sim_source *source;
     struct dc_err err;
-    uint64_t change, timer, verified_bytes;
+    uint64_t change, timer, verified_bytes, capacity_bytes;
 };
 
 struct dc_rpc_client {
@@ -68,7 +68,7 @@ static struct {
     json_t *probes; /* Maps each node to the number of probes started there. */
     bool released, allows_used_volumes;
     unsigned bundled; /* The number of bundled pods so far. */
-    uint64_t changes;
+    uint64_t changes, needed_bytes;
 } world;
 
 #define each_fill(f) for (struct fill *f = world.fills; f < world.fills + world.n_fills; f++)
@@ -235,6 +235,8 @@ static void finish_fill(void *arg)
         fail_fill(f, DC_CHANGED, "the source has changed");
     } else if (f->source && !f->source->labels && sim_request_source(f->source, &f->err) != 0) {
         f->state = FAILED;
+    } else if (f->capacity_bytes < world.needed_bytes) {
+        fail_fill(f, DC_NO_SPACE, "No space left on device");
     } else if (accept_target(f)) {
         sim_require(sim_content_at(f->handle), "I4: volume %s was deleted under its fill",
                     f->handle);
@@ -256,6 +258,11 @@ static void begin_writing(struct fill *f, const char *content)
     if (!f->block)
         sim_set_work_directory(f->handle, f->id);
     f->timer = sim_after(f->source ? f->source->fill_ms : 3 * SIM_SECOND, finish_fill, f);
+}
+
+void sim_set_needed_bytes(uint64_t bytes)
+{
+    world.needed_bytes = bytes;
 }
 
 bool sim_is_being_written(const char *handle)
@@ -311,6 +318,7 @@ static void run_fill(struct fill *f, const json_t *pod,
 
     if (req->volume) {
         f->block = req->volume->mode == DECANT__V1ALPHA1__VOLUME_MODE__BLOCK;
+        f->capacity_bytes = req->volume->capacity_bytes;
         take_volume(f, sim_open_volume(pod, req->volume->volume_handle, NULL),
                     from->kind_case == KIND(ADDED_SPACE));
     }

@@ -59,6 +59,8 @@ void sim_use_released_agents(void);
  * treat it as real ones do (see fill_target.h), and the scenario checks the outcome.
  */
 void sim_allow_used_volumes(void);
+/* Makes each fill run out of space if its volume is smaller than this. */
+void sim_set_needed_bytes(uint64_t bytes);
 /* Counts the fills that write, wait for an upload, or serve a volume to another node. */
 size_t sim_running_fills(void);
 bool sim_is_being_written(const char *handle);

@@ -103,12 +103,43 @@ static void disk_fits_into_a_new_xfs(void **state)
     }
 }
 
+static void request_grows_until_the_files_fit(void **state)
+{
+    /* Sizes are in MiB. */
+    static const struct {
+        uint64_t request, data, inodes, result;
+    } rows[] = {
+        {64, 0, 0, 64},
+        {64, 10, 16000, 64},
+        {64, 10, 30000, 120},
+        /* At 512 MiB, ext4 has only 32,768 inodes, and a driver may round up to that. */
+        {480, 10, 32000, 480},
+        {480, 10, 50000, 794},
+        {480, 485, 32000, 613},
+        /* XFS has more overhead than ext4, but cannot be smaller than 300 MiB. */
+        {290, 240, 10, 290},
+        {1024, 940, 10, 1053},
+        {1024, 9400, 10, 10002},
+        {1024, 10, 200000000, 6347658},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++)
+        assert_int_equal(
+            dc_claim_fit_files(rows[i].request * DC_MIB, rows[i].data * DC_MIB, rows[i].inodes),
+            rows[i].result * DC_MIB);
+    assert_int_equal(dc_claim_fit_files(0, UINT64_MAX, UINT64_MAX), UINT64_MAX);
+    assert_int_equal(dc_claim_count_ext4_inodes(480 * DC_MIB), 122880);
+    assert_int_equal(dc_claim_count_ext4_inodes(512 * DC_MIB), 32768);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pvc_size_follows_the_disk_size),
         cmocka_unit_test(disk_fits_into_a_new_ext4),
         cmocka_unit_test(disk_fits_into_a_new_xfs),
+        cmocka_unit_test(request_grows_until_the_files_fit),
         cmocka_unit_test(requested_pvc_size_holds_the_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "base/volume/empty_tree.h"
 #include "node/clone/exact_verdict.h"
@@ -57,6 +58,8 @@ static void copy_is_refused_without_enough_space(void **state)
         assert_int_equal(err.kind, cases[i].refusal ? DC_NO_SPACE : DC_OK);
         assert_int_equal(err.sys, 0);
         assert_true(!cases[i].refusal || strstr(err.msg, cases[i].refusal));
+        assert_int_equal(dc_err_remedy(&err) == DC_REMEDY_STORAGE,
+                         strstr(err.msg, "shares with others") != NULL);
     }
 }
 

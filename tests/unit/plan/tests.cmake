@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-set(parts validate import cache clone cloud fallback provision proxy quota fill worker shared_worker rebind replace cleanup history stall
+set(parts validate import cache clone cloud fallback provision proxy quota enlarge fill worker shared_worker rebind replace cleanup history stall
     agent_history fencing decision steps world)
 if(DECANT_SANITIZE)
     list(REMOVE_ITEM parts world) # With sanitizers it takes minutes, and the table tests cover the same code.

@@ -77,11 +77,11 @@ void dc_ws_create_copy(struct dc_view *v, const json_t *snapshot, const json_t *
     const char *class = dc_json_str(snapshot, "spec.copy.storageClassName");
     dc_autojson json_t *metadata = build_metadata(snapshot, volume);
 
-    out->incomplete |=
-        !dc_json_put(metadata, "annotations",
-                     json_pack("{ss ss ss}", DC_ANNOTATION_COPY_PAUSED, "true",
-                               DC_ANNOTATION_IMMEDIATE, "true", DC_ANNOTATION_NEAR_CLAIM,
-                               dc_json_text_or_empty(volume, "claimName")));
+    out->incomplete |= !dc_json_put(
+        metadata, "annotations",
+        json_pack("{ss ss ss ss}", DC_ANNOTATION_COPY_PAUSED, "true",
+                  DC_ANNOTATION_SOURCE_USAGE, "{}", DC_ANNOTATION_IMMEDIATE, "true",
+                  DC_ANNOTATION_NEAR_CLAIM, dc_json_text_or_empty(volume, "claimName")));
     json_t *resources =
         dc_build_storage_request(json_incref(json_object_get(volume, "restoreSize")));
     json_t *clone =
