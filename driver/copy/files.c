@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "base/num.h"
@@ -32,7 +33,7 @@ bool copy_wants_files(const struct copy_settings *s)
  * Reads HF_TOKEN, or the token stored by "hf auth login" (see constants.py in huggingface_hub).
  * *ret is NULL if there is none.
  */
-static int read_hub_token(char **ret, struct dc_err *err)
+static int read_hub_token(bool allows_stored, char **ret, struct dc_err *err)
 {
     static const char *const places[][2] = {{"HF_TOKEN_PATH", ""},
                                             {"HF_HOME", "/token"},
@@ -47,7 +48,8 @@ static int read_hub_token(char **ret, struct dc_err *err)
     }
     while (i < DC_LEN(places) && !copy_getenv(places[i][0]))
         i++;
-    if (i == DC_LEN(places) || copy_env_is_true("HF_HUB_DISABLE_IMPLICIT_TOKEN"))
+    if (!allows_stored || i == DC_LEN(places) ||
+        copy_env_is_true("HF_HUB_DISABLE_IMPLICIT_TOKEN"))
         return 0;
     dc_autofree char *path = dc_asprintf("%s%s", copy_getenv(places[i][0]), places[i][1]);
     if (!path)
@@ -66,12 +68,19 @@ int copy_parse_hub_source(const char *word, struct copy_source *src, struct dc_e
     src->spec.url = word;
     src->spec.endpoint = getenv("HF_ENDPOINT");
     (void)snprintf(src->name, sizeof src->name, "%s", word);
-    if (read_hub_token(&src->password, err) != 0)
+    /* The stored token is for Hugging Face, and the user has not chosen to expose it. */
+    const char *endpoint = copy_getenv("HF_ENDPOINT");
+    const bool is_encrypted =
+        !endpoint || strncasecmp(endpoint, "https://", strlen("https://")) == 0;
+    if (read_hub_token(is_encrypted, &src->password, err) != 0)
         return -1;
     if (!src->password || !copy_trim(src->password)[0]) {
         (void)snprintf(
             src->credentials_hint, sizeof src->credentials_hint,
-            "no token was sent: HF_TOKEN is not set, and hf auth login has not stored one");
+            "no token was sent: HF_TOKEN is not set, and %s",
+            is_encrypted
+                ? "hf auth login has not stored one"
+                : "the token of hf auth login is sent only to an https:// HF_ENDPOINT");
         return 0;
     }
     src->spec.password = src->password;
