@@ -98,7 +98,17 @@ static struct dc_opt *add_push_opts(struct dc_opt *o, struct copy_settings *s)
         .kind = DC_OPT_FLAG,
         .value = &s->raw_disk,
         .help = "DISK is a raw disk, even if it begins like an image, an archive or text. "
-                "Without this, such a disk is refused if it would be misread on import."};
+                "A .decant-chain records this, and qcow2 preserves it. Other formats refuse "
+                "such a disk, because it would be misread on import."};
+    *o++ = (struct dc_opt){
+        .name = "accept-loss",
+        .kind = DC_OPT_LIST,
+        .value = &s->accepted_losses,
+        .arg = "NAMES",
+        .help =
+            "Push a directory that would otherwise be refused. EmptyDirectory: it contains no "
+            "files. MountedData: file systems are mounted below it, and their files are "
+            "omitted."};
     *o++ =
         (struct dc_opt){.name = "key",
                         .kind = DC_OPT_STRING,
@@ -137,8 +147,8 @@ static struct dc_opt *add_push_opts(struct dc_opt *o, struct copy_settings *s)
         .value = &s->memory,
         .arg = "SIZE",
         .min = DC_MIB,
-        .help = "Memory limit for buffering the parts of the upload. A part is 8Mi, or 1/10000 "
-                "of a disk above 78Gi. If the limit is too low for two parts, or for one part "
+        .help = "Memory limit for buffering the parts of the upload. A part is 8Mi, or 1/5000 "
+                "of a disk above 39Gi. If the limit is too low for two parts, or for one part "
                 "per connection, DISK is read twice instead. Default: "
                 "64Mi."};
     *o++ = (struct dc_opt){.name = "verify",
@@ -436,8 +446,8 @@ static struct dc_opt *add_archive_opts(struct dc_opt *o, struct copy_settings *s
     *o++ = (struct dc_opt){.name = "device-nodes",
                            .kind = DC_OPT_FLAG,
                            .value = &s->device_nodes,
-                           .help = "Create the device nodes and FIFOs of an archive. Default: "
-                                   "refuse archives that contain any."};
+                           .help = "Create the device nodes of an archive. Default: extract "
+                                   "everything else, and fail with a list of them."};
     *o++ = (struct dc_opt){
         .name = "outside-links", .kind = DC_OPT_FLAG, .value = &s->outside_links};
     return o;
