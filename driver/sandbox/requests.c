@@ -302,6 +302,11 @@ static bool is_host_address(const struct sandbox_message *m)
         four ? (const uint8_t *)&ip->v4.sin_addr : ip->v6.sin6_addr.s6_addr);
 }
 
+static bool is_backup(const struct dc_source_spec *source)
+{
+    return source->compression || (source->url && dc_chain_is_index(source->url));
+}
+
 static bool is_request_allowed(const struct sandbox_requests *r, uint32_t type)
 {
     const bool fills = r->job->kind == SANDBOX_FILL;
@@ -331,7 +336,7 @@ static bool is_request_allowed(const struct sandbox_requests *r, uint32_t type)
         return r->window && sandbox_push_source_is_usable(&r->inlet);
     case SANDBOX_SET_ATTRIBUTE:
         return r->window && directory && r->job->spec.target_path &&
-               r->job->spec.source.compression;
+               is_backup(&r->job->spec.source);
     case SANDBOX_RESERVE_MEMORY:
         return r->memory;
     case SANDBOX_OPEN_SPILL:
