@@ -15,6 +15,7 @@
 #include "copy/replacement.h"
 #include "copy/report.h"
 #include "copy/signals.h"
+#include "copy/source_hold.h"
 #include "files/files_probe.h"
 #include "location/source_kinds.h"
 #include "sandbox/sandbox.h"
@@ -25,6 +26,8 @@ struct copy {
     const struct copy_settings *s;
     const struct dc_sandbox_options *sandbox;
     struct copy_source source;
+    struct copy_source_hold hold;
+    struct dc_err hold_err; /* Why the copy was cancelled, if its source got a writer. */
     struct copy_target target;
     struct copy_replacement replacement; /* Used only if the target is a file. */
     struct dc_fill_spec spec;
@@ -45,7 +48,11 @@ static void record_progress(struct copy *c, const struct dc_fill_progress *progr
 
 static void on_progress(void *arg, const struct dc_fill_progress *progress)
 {
-    record_progress(arg, progress);
+    struct copy *c = arg;
+
+    record_progress(c, progress);
+    if (c->hold_err.kind == DC_OK && copy_source_hold_renew(&c->hold, &c->hold_err) != 0)
+        dc_sandboxed_cancel(c->fill);
 }
 
 static void on_done(void *arg, const struct dc_fill_progress *progress,
@@ -55,8 +62,8 @@ static void on_done(void *arg, const struct dc_fill_progress *progress,
 
     c->fill = NULL;
     record_progress(c, progress);
-    c->result.err = *err;
-    c->result.code = copy_exit_code_for_error(err, progress->format);
+    c->result.err = c->hold_err.kind != DC_OK ? c->hold_err : *err;
+    c->result.code = copy_exit_code_for_error(&c->result.err, progress->format);
     dc_loop_stop(c->loop);
 }
 
@@ -106,6 +113,18 @@ static struct dc_fill_spec make_fill_spec(const struct copy *c)
                                  .outside_links = s->outside_links};
 }
 
+static int hold_source(struct copy *c, struct dc_err *err)
+{
+    const struct dc_source_spec *spec = &c->source.spec;
+
+    if (dc_source_has_trait(spec, DC_TRAIT_PIPE)) /* The shell may have opened a disk. */
+        return spec->fd == STDIN_FILENO ? copy_source_hold_take(&c->hold, "/dev/stdin", err)
+                                        : 0;
+    if (!dc_source_has_trait(spec, DC_TRAIT_PATH) || c->source.archive)
+        return 0;
+    return copy_source_hold_take(&c->hold, spec->url, err);
+}
+
 static int start_copy(struct copy *c, struct dc_err *err)
 {
     const struct dc_fill_events ev = {.progress = on_progress, .done = on_done, .arg = c};
@@ -114,7 +133,7 @@ static int start_copy(struct copy *c, struct dc_err *err)
                                   c->s->journal || c->source.has_files, c->interrupt_message,
                                   sizeof c->interrupt_message);
     copy_target_wait_for_release(&c->target);
-    if (dc_loop_new(&c->loop, err) != 0 ||
+    if (hold_source(c, err) != 0 || dc_loop_new(&c->loop, err) != 0 ||
         copy_start_signal_thread(c->loop, on_stop, c, c->interrupt_message, &c->stop, err) != 0)
         return -1;
     if (c->target.kind == DC_TARGET_FILE) {
@@ -223,6 +242,7 @@ enum copy_exit copy_run_copy(const struct copy_settings *s,
         copy_print_line(stderr, "decant copy: %s", err.msg);
         code = err.kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : copy_exit_code_for_error(&err, "");
     }
+    copy_source_hold_release(&c.hold);
     copy_source_done(&c.source);
     copy_target_done(&c.target);
     return code;
