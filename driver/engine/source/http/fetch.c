@@ -369,7 +369,11 @@ static bool on_head(void *arg, const struct dc_http_head *head)
     s->response.retry_after_s = head->retry_after_s;
     s->response.redirected = head->redirected;
     s->response.link_is_stale = http_is_stale_link(head);
-    if (http_response_check(head, &wish, &s->response.skip, &s->err) != 0) {
+    const int rc = http_response_check(head, &wish, &s->response.skip, &s->err);
+    if (s->object && s->options.total_bytes > 0 &&
+        source_object_switch_encoding(s->object, head, &s->err))
+        return false;
+    if (rc != 0) {
         s->response.validator_differs = differs_only_in_validator(s, head);
         s->src.ignores_ranges =
             s->from > 0 && (s->err.kind == DC_UNSUPPORTED || s->err.kind == DC_BAD_INPUT);

@@ -30,9 +30,6 @@ int source_http_start_request(struct source_http *s, const struct http_wanted_ra
     const struct dc_source_spec *spec = &s->spec.spec;
     const bool is_all = r->from == 0 && r->to == s->total;
 
-    /*
-     * S3 requests omit Accept-Encoding, because it would be signed and some proxies rewrite it.
-     */
     if (!s->object || s->object->encoding[0])
         plain[n++] = s->object ? s->object->encoding : "Accept-Encoding: identity";
     if (r->to == UINT64_MAX)
