@@ -56,6 +56,7 @@ decant_fuzz(object SOURCES store.c LINK decant_store OPTIONS -Wl,--wrap=dc_call_
 # This target uses the tests' image reader, which reports violations of the stage interface through cmocka.
 decant_fuzz(qcow2 SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c
     LINK decant_format stages_of_tests PkgConfig::CMOCKA)
+decant_fuzz(pax LINK decant_archive decant_decode)
 decant_fuzz(record LINK decant_csi)
 decant_fuzz(request LINK decant_gateway)
 decant_fuzz(schedule LINK decant_runtime)
