@@ -184,8 +184,16 @@ void reports_mistakes_before_the_first_backup(void)
     grant_role(NS);
     sim_await(export_is(export, "Scheduled", "OnSchedule"));
     assert_int_equal(sim_count(DC_KUBE_VOLUMEEXPORT, NS), 1);
-    export = create_export(NS, "slashes", WORKLOAD, "db", to_bucket("/other"));
-    sim_await(export_is(export, "Scheduled", "InvalidDestination"));
+    static const char *const ambiguous[] = {"/other", "a/../other", "other "};
+    for (size_t i = 0; i < DC_LEN(ambiguous); i++) {
+        export = create_export(NS, sim_text("other-%zu", i), WORKLOAD, "db",
+                               to_bucket(ambiguous[i]));
+        sim_await(export_is(export, "Scheduled", "InvalidDestination"));
+    }
+    /* A schedule that an earlier release has used keeps its backups where they are. */
+    export = create_export(NS, "used", WORKLOAD, "db", to_bucket("./used"));
+    sim_patch_status(export, "{lastBackupTime: '2026-01-01T00:00:00Z'}");
+    sim_await(export_is(export, "Scheduled", "OnSchedule"));
 }
 
 void reads_only_what_has_changed(void)

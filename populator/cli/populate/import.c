@@ -80,10 +80,7 @@ static int fail_unknown_content(struct cli_population *p, struct dc_err *err)
     p->code = COPY_EXIT_USAGE;
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "cannot tell whether the source is a disk image. Set --content image to "
-                   "write it as a disk, or %s",
-                   json_object_get(p->spec, "http")
-                       ? "--content files to store it as a file"
-                       : "import its prefix with --include to store it as a file");
+                   "write it as a disk, or --content files to store it as a file");
 }
 
 static int make_spec(struct import_command *c, struct dc_err *err)

@@ -13,6 +13,7 @@
 #include "base/text/buf.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
+#include "bucket/object_url.h"
 #include "chain/lineage.h"
 #include "chain/manifests_header.h"
 #include "chain/names.h"
@@ -175,8 +176,12 @@ int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct 
 
 /* --- Building the Import --- */
 
-json_t *dc_recovery_join_url(const char *url, const char *name)
+json_t *dc_recovery_join_url(const char *prefix, const char *name)
 {
+    dc_autofree char *url = dc_object_url_resolve(prefix);
+
+    if (!url)
+        return NULL;
     size_t len = strcspn(url, "#"), end = len;
 
     while (end > 0 && strchr("/ \t\r\n", url[end - 1]))

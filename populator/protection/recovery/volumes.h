@@ -71,4 +71,4 @@ json_t *dc_recovery_import(const json_t *volume, const struct dc_recovery_place 
  * Appends "/name" to the URL's path, keeping any "#region" suffix. Returns NULL if out of
  * memory.
  */
-json_t *dc_recovery_join_url(const char *url, const char *name);
+json_t *dc_recovery_join_url(const char *prefix, const char *name);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "bucket/object_url.h"
 #include "restores/objects.h"
 #include "restores/restores.h"
 #include "runtime/progress_state.h"
@@ -34,13 +35,14 @@ json_t *dc_wr_build_backup_spec(const json_t *restore, const struct dc_wr_findin
                                 : "does not exist in this namespace");
         return NULL;
     }
-    dc_autojson json_t *import = json_pack(
-        "{s{sO sO* sO* sO* sO sO sb}}", "backup", "url", json_object_get(bucket, "url"),
-        "secretRef", json_object_get(bucket, "secretRef"), "serviceAccountName",
-        json_object_get(bucket, "serviceAccountName"), "certConfigMap",
-        json_object_get(bucket, "certConfigMap"), "schedule",
-        dc_json_at(spec, export ? "source.name" : "backup.schedule"), "name",
-        dc_json_at(restore, "spec.backup.name"), "allowMixed", true);
+    dc_autofree char *url = dc_object_url_resolve(dc_json_text_or_empty(bucket, "url"));
+    dc_autojson json_t *import =
+        json_pack("{s{ss sO* sO* sO* sO sO sb}}", "backup", "url", url, "secretRef",
+                  json_object_get(bucket, "secretRef"), "serviceAccountName",
+                  json_object_get(bucket, "serviceAccountName"), "certConfigMap",
+                  json_object_get(bucket, "certConfigMap"), "schedule",
+                  dc_json_at(spec, export ? "source.name" : "backup.schedule"), "name",
+                  dc_json_at(restore, "spec.backup.name"), "allowMixed", true);
 
     return !key || dc_json_put(import, "decryption", json_pack("{ss}", "secretRef", key))
                ? dc_steal(import)

@@ -139,11 +139,19 @@ static int make_bucket_url(const json_t *spec, char ret[DC_OBJECT_URL_SIZE], str
     if (dc_import_has_trait(spec, DC_IMPORT_SELECTS_BACKUP)) {
         dc_autojson json_t *mark = dc_recovery_join_url(url, "backups");
 
+        if (dc_prefix_url_normalize(DC_STORE_S3, url, ret, err) != 0)
+            return -1;
         return mark ? dc_object_url_normalize(DC_STORE_S3, json_string_value(mark), ret, err)
                     : dc_fail(err, DC_NO_MEMORY, 0, "url");
     }
+    /*
+     * The Imports in a backup's manifests repeat the URL that it was stored under. Their
+     * checksum rules out another object.
+     */
+    const bool is_backup = json_object_get(spec, "exact") && json_object_get(spec, "checksum");
+    dc_autofree char *stored = is_backup ? dc_object_url_resolve(url) : NULL;
     return (has_files(spec) ? dc_prefix_url_normalize : dc_object_url_normalize)(
-        dc_import_kind(spec)->store, url, ret, err);
+        dc_import_kind(spec)->store, stored ? stored : url, ret, err);
 }
 
 static int check_bucket(const json_t *spec, const char *field, struct dc_err *err)

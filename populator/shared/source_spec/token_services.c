@@ -210,7 +210,8 @@ static int find_google_token_service(const struct dc_token_services *s, const ch
 int dc_token_service_find(const struct dc_token_services *s, const json_t *spec,
                           struct dc_token_service *ret, struct dc_err *err)
 {
-    const char *given = dc_json_text_or_empty(dc_import_source(spec), "url");
+    dc_autofree char *given =
+        dc_object_url_resolve(dc_json_text_or_empty(dc_import_source(spec), "url"));
     const enum dc_bucket_store store = dc_import_kind(spec)->store;
     const bool is_s3 = store == DC_STORE_S3;
     const bool is_directory = dc_json_text_is(spec, "contentType", "files") ||
@@ -218,6 +219,8 @@ int dc_token_service_find(const struct dc_token_services *s, const json_t *spec,
     DC_AUTO(dc_object_url_done) struct dc_object_url url = {0};
     char text[DC_OBJECT_URL_SIZE];
 
+    if (!given)
+        return dc_fail(err, DC_NO_MEMORY, 0, "url");
     if ((is_directory ? dc_prefix_url_normalize : dc_object_url_normalize)(store, given, text,
                                                                            err) != 0 ||
         (is_directory ? dc_prefix_url_parse : dc_object_url_parse)(text, &url, err) != 0)

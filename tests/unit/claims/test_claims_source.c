@@ -61,6 +61,13 @@ static void invalid_import_specs_are_rejected_with_their_reason(void **state)
         {"{'s3':{'url':'s3://b'}}", DC_BAD_INPUT,
          "spec.s3: the url does not specify an object"},
         {"{'s3':{'url':'https://me:pw@h/b/k'}}", DC_BAD_INPUT, "spec.s3.secretRef"},
+        {"{'s3':{'url':'s3://b/a/../k'}}", DC_BAD_INPUT, "two different keys"},
+        {"{'s3':{'url':'s3://b/k '}}", DC_BAD_INPUT, "two different keys"},
+        {"{'backup':{'url':'s3://b/./db'}}", DC_BAD_INPUT, "two different keys"},
+        {"{'s3':{'url':'s3://b/./db/1/"
+         "k.zst'},'exact':{'compression':'zstd'},'checksum':'md5:"
+         "0123456789abcdef0123456789abcdef'}",
+         DC_OK, ""},
         {"{'s3':{}}", DC_BAD_INPUT, "spec.s3: the url begins with"},
         {"{'gcs':{'url':'gs://b/o'}}", DC_OK, ""},
         {"{'gcs':{'url':'https://storage.googleapis.com/b/o'}}", DC_OK, ""},

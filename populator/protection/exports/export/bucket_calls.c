@@ -11,6 +11,7 @@
 #include "age/age.h"
 #include "base/num.h"
 #include "base/text/text.h"
+#include "bucket/object_url.h"
 #include "chain/backup_names.h"
 #include "exports/bucket_layout.h"
 #include "exports/export/object_lock.h"
@@ -45,19 +46,25 @@ void dc_ex_expire_credentials(const struct dc_view *v, struct dc_ex_bucket *buck
         bucket->has_credentials = false;
 }
 
-/* Some stores drop an empty segment when they write an object, but not when they list it. */
+/*
+ * Refuses an ambiguous URL, unless an earlier release has already stored backups under it. The
+ * exports that a schedule creates inherit its URL.
+ */
 static int check_path(const json_t *export, struct dc_err *err)
 {
-    const char *scheme = strstr(dc_json_text_or_empty(export, "spec.destination.s3.url"), "//");
-    const char *twice = scheme ? strstr(scheme + 2, "//") : NULL;
+    const char *given = dc_json_str(export, "spec.destination.s3.url");
+    const bool is_prefix = dc_ex_has_workload_source(export);
+    char url[DC_OBJECT_URL_SIZE];
 
-    if (!twice || strchr("#", twice[strspn(twice, "/")]) ||
-        !dc_json_text_is(export, "status.phase", "Scheduled") ||
-        dc_json_at(export, "status.lastBackupTime"))
+    if (!given || dc_json_at(export, "status.lastBackupTime") ||
+        dc_json_at(export, "status.push.completionTime") ||
+        dc_json_find(dc_json_at(export, "metadata.ownerReferences"), "kind", "VolumeExport"))
         return 0;
-    return dc_fail(
-        err, DC_BAD_INPUT, 0,
-        "the path of the url contains \"//\". Create the VolumeExport again with one slash");
+    if ((is_prefix ? dc_prefix_url_normalize : dc_object_url_normalize)(DC_STORE_S3, given, url,
+                                                                        err) != 0 ||
+        dc_object_url_check_destination(url, is_prefix, err) != 0)
+        return dc_wrap(err, "spec.destination.s3");
+    return 0;
 }
 
 void dc_ex_read_credentials(const struct dc_view *v, const json_t *export,
@@ -75,8 +82,8 @@ void dc_ex_read_credentials(const struct dc_view *v, const json_t *export,
 
     bucket->has_credentials = false;
     dc_credentials_done(&bucket->credentials);
-    if (check_path(export, &err) != 0 ||
-        dc_source_check("Import", first ? first : destination, false, &err) != 0) {
+    if (dc_source_check("Import", first ? first : destination, false, &err) != 0 ||
+        check_path(export, &err) != 0) {
         dc_ex_fail_step(failure, v, "InvalidDestination", err.msg, out);
         return;
     }
