@@ -291,7 +291,7 @@ spec:
                   type: string
                   enum: [refuse, create]
                   description: >-
-                    How to handle device nodes and FIFOs in an archive, such as those in /dev of a root file
+                    How to handle device nodes in an archive, such as those in /dev of a root file
                     system. refuse: fail without populating the PVC. create: create them on the volume. Default:
                     refuse.
                 exact:
@@ -506,7 +506,7 @@ spec:
                   type: object
                   description: >-
                     An object in Amazon S3 or a compatible store. With contentType files, all objects under a
-                    prefix.
+                    prefix, or one object.
                   required: [url]
                   x-kubernetes-validations:
                     - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
@@ -562,7 +562,8 @@ spec:
                 gcs:
                   type: object
                   description: >-
-                    An object in Google Cloud Storage. With contentType files, all objects under a prefix.
+                    An object in Google Cloud Storage. With contentType files, all objects under a prefix,
+                    or one object.
                   required: [url]
                   x-kubernetes-validations:
                     - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"

@@ -112,7 +112,7 @@ spec:
                   type: string
                   enum: [refuse, create]
                   description: >-
-                    How to handle device nodes and FIFOs in an archive, such as those in /dev of a root file
+                    How to handle device nodes in an archive, such as those in /dev of a root file
                     system. refuse: fail without populating the PVC. create: create them on the volume. Default:
                     refuse.
                 checksum:
