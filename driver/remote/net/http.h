@@ -114,8 +114,10 @@ enum dc_http_take {
 
 /* The status and headers of the final response, after redirects. */
 struct dc_http_head {
-    int status;                       /* 200, 206, 404, ...; 203 is reported as 200 */
-    int64_t content_length;           /* -1 if unknown. */
+    int status;             /* 200, 206, 404, ...; 203 is reported as 200 */
+    int64_t content_length; /* -1 if unknown. */
+    /* Only the end of the connection ends the body, and no TLS shows that it is complete. */
+    bool has_unmarked_end;
     bool has_range;                   /* Content-Range specifies a byte range. */
     uint64_t range_first, range_last; /* Inclusive bounds from Content-Range. */
     /* The total size from Content-Range, also set for a 416. 0 if it is '*' or absent. */
