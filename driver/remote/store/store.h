@@ -60,7 +60,10 @@ enum dc_store_op {
     DC_STORE_LIST_PARTS,
     /* Starts a multipart upload with `lock`, and initialises `upload`. */
     DC_STORE_BEGIN,
-    /* Uploads `body` as number `part` of `upload`. */
+    /*
+     * Uploads `body` as number `part` of `upload`. If this sets the store's `wants_md5`, an
+     * upload that has `has_sha256` must be started again.
+     */
     DC_STORE_PART,
     /*
      * Completes `upload` from its first `part` parts. Sets `object.etag` and `object.version`.

@@ -258,6 +258,11 @@ int directory_list_parts(struct dc_store_call *c, struct dc_err *err)
     const int fd = open_upload_file(c, err);
     if (fd < 0 || dc_digest_new("sha256", &digest, err) != 0)
         return -1;
+    /* Report what the storage holds, not what is in the page cache. */
+    if (start == 0 && fdatasync(fd) != 0)
+        return directory_fail(c, "flush", err);
+    if (start == 0)
+        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
     for (size_t got = 1; got > 0 && len < whole; len += got) {
         got = dc_file_read_at(fd, piece, (size_t)DC_MIN((uint64_t)PIECE, whole - len),
                               start + len);
