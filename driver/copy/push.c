@@ -12,16 +12,20 @@
 #include "age/age.h"
 #include "base/error_advice.h"
 #include "base/num.h"
+#include "base/system/files.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
+#include "bucket/object_url.h"
 #include "chain/names.h"
 #include "copy/arguments.h"
 #include "copy/options.h"
 #include "copy/progress.h"
 #include "copy/report.h"
 #include "copy/signals.h"
+#include "copy/source_hold.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
+#include "push/missing_data.h"
 #include "push/push.h"
 #include "push/sandboxed_push.h"
 #include "push/standalone.h"
@@ -180,7 +184,15 @@ static int check_content(const struct copy_settings *s, const struct disk_probe 
 {
     const bool packs = format == COPY_FILE_GZIP || format == COPY_FILE_ZSTD;
 
-    if (s->file_format == COPY_FILE_RAW || format >= COPY_FILE_TAR)
+    /* In a bucket, the files of an image can be pushed one by one. */
+    if ((s->file_format == COPY_FILE_RAW && !is_push_to_registry(s)) || format >= COPY_FILE_TAR)
+        return 0;
+    if (c->err.kind == DC_OK && c->info.image.data_file[0])
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%.80s only describes a disk whose data is in other files, such as %s. "
+                       "Push the directory that contains them, or " CONVERT,
+                       s->source, c->info.image.data_file);
+    if (s->file_format == COPY_FILE_RAW)
         return 0;
     if (c->err.kind != DC_OK)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -206,9 +218,48 @@ static int check_content(const struct copy_settings *s, const struct disk_probe 
 }
 
 /*
- * Probes DISK and sets the spec's format, content and disk_name. *ret_lookalike means that
- * restoring it unchanged will require --compression. Fails with DC_BAD_INPUT if the disk could
- * not be restored or the URL's extension would be misleading.
+ * A single object has no index to record that it is a raw disk, so readers go by its content.
+ */
+static int check_lookalike(const struct copy_settings *s, unsigned format, struct dc_err *err)
+{
+    if (is_push_to_chain(s) || format == COPY_FILE_QCOW2 || format >= COPY_FILE_TAR)
+        return 0;
+    return dc_fail(
+        err, DC_BAD_INPUT, 0,
+        "%s begins like an image, an archive or text, so it would be misread when it "
+        "is restored. %s",
+        s->source,
+        is_push_to_registry(s) ? "Use --format qcow2"
+                               : "Push it to a URL that ends in " DC_CHAIN_ENDING
+                                 ", which records that it is a raw disk");
+}
+
+/*
+ * A directory that contains only disk.img is pushed as that raw disk. Only a single object
+ * needs the check, and the push itself refuses a disk's format if there are other files.
+ */
+static int check_disk_in_directory(const struct copy_settings *s, unsigned format,
+                                   struct dc_err *err)
+{
+    dc_autofree char *image = dc_asprintf("%s/" DC_IMAGE_NAME, s->source);
+    struct disk_probe c;
+    struct stat st;
+
+    if (!image)
+        return dc_fail(err, DC_NO_MEMORY, 0, "DISK");
+    if (is_push_to_chain(s) || format >= COPY_FILE_TAR || lstat(image, &st) != 0 ||
+        !S_ISREG(st.st_mode))
+        return 0;
+    if (probe_disk(image, &c, err) != 0)
+        return -1;
+    return is_raw(&c) ? 0 : check_lookalike(s, format, err);
+}
+
+/*
+ * Probes DISK and sets the spec's format, content, disk_kind and disk_name. *ret_lookalike
+ * means that a file that decant copy refuses is stored as it is, and reading it will require
+ * --compression. Fails with DC_BAD_INPUT if the disk could not be restored or the URL's
+ * extension would be misleading.
  */
 static int choose_push_format(const struct copy_settings *s, struct dc_push_spec *spec,
                               bool *ret_lookalike, struct dc_err *err)
@@ -219,11 +270,13 @@ static int choose_push_format(const struct copy_settings *s, struct dc_push_spec
 
     if (probe_disk(s->source, &c, err) != 0)
         return -1;
-    bool lookalike = (s->raw_disk && !is_raw(&c)) || c.err.kind != DC_OK;
+    const bool is_misleading = (s->raw_disk || c.device) && !is_raw(&c);
     if (s->raw_disk)
         c = (struct disk_probe){.info.format = "raw"};
     if ((format == COPY_FILE_AUTO && choose_format_by_url(s, &c, &format, err) != 0) ||
-        (!is_raw(&c) && check_content(s, &c, format, err) != 0))
+        (!is_raw(&c) && check_content(s, &c, format, err) != 0) ||
+        (is_misleading && check_lookalike(s, format, err) != 0) ||
+        check_disk_in_directory(s, format, err) != 0)
         return -1;
     if (is_push_to_registry(s) && format != COPY_FILE_RAW && format != COPY_FILE_QCOW2)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -235,7 +288,8 @@ static int choose_push_format(const struct copy_settings *s, struct dc_push_spec
         spec->content = DC_PUSH_ANY;
     spec->disk_name =
         format == COPY_FILE_QCOW2 || is_format(&c, "qcow2") ? "disk.qcow2" : "disk.img";
-    *ret_lookalike = lookalike && format != COPY_FILE_QCOW2;
+    spec->disk_kind = is_raw(&c) ? DC_BACKUP_RAW_DISK : DC_BACKUP_IMAGE;
+    *ret_lookalike = c.err.kind != DC_OK;
     return 0;
 }
 
@@ -252,6 +306,8 @@ struct push_command {
     /* The settings with URL as the source. `to` points into them. */
     struct copy_settings as_source;
     struct copy_source to; /* The destination, parsed and authenticated like a source. */
+    struct copy_source_hold hold;
+    struct dc_err hold_err; /* Why the push was stopped, if DISK got a writer. */
     struct dc_loop *loop;
     struct copy_display display;
     struct dc_fill_progress shown;
@@ -349,6 +405,8 @@ static int parse_push_arguments(struct push_command *c, struct dc_push_spec *spe
     c->as_source.source = c->s->target;
     if (parse_lock_options(c->s, &spec->lock, err) != 0 ||
         copy_source_parse(&c->as_source, &c->to, err) != 0 ||
+        (dc_is_object_url(c->s->target) &&
+         dc_object_url_check_destination(c->to.spec.url, false, err) != 0) ||
         choose_push_format(c->s, spec, &c->lookalike, err) != 0)
         return -1;
     if (c->s->verify && is_push_to_registry(c->s))
@@ -370,7 +428,9 @@ static int parse_push_arguments(struct push_command *c, struct dc_push_spec *spe
         dc_standalone_identify_source(c->s->source, c->s->source_id, c->source_id, err) != 0)
         return -1;
     spec->to = c->to.spec;
-    return dc_is_explicit_path(c->s->target) ? check_overlap(spec, err) : 0;
+    if (dc_is_explicit_path(c->s->target) && check_overlap(spec, err) != 0)
+        return -1;
+    return dc_check_missing_data(c->s->source, &c->s->accepted_losses, err);
 }
 
 /* --- Running the push --- */
@@ -393,6 +453,8 @@ static void on_progress(void *arg, const struct dc_push_progress *p)
 {
     struct push_command *c = arg;
 
+    if (!c->interrupted && copy_source_hold_renew(&c->hold, &c->hold_err) != 0)
+        c->interrupted = true;
     c->shown.state = DC_FILL_WRITING;
     c->shown.written = c->shown.pulled = p->disk;
     c->shown.image = c->shown.total = p->disk_size;
@@ -411,7 +473,8 @@ static int run_push(struct push_command *c, struct dc_push_spec *spec,
     struct copy_stop *stop = NULL;
     int rc = -1;
 
-    if (dc_loop_new(&c->loop, err) == 0 &&
+    if (copy_source_hold_take(&c->hold, c->s->source, err) == 0 &&
+        dc_loop_new(&c->loop, err) == 0 &&
         copy_start_signal_thread(c->loop, on_stop, c,
                                  c->s->key ? INTERRUPT_MESSAGE_ENCRYPTED : INTERRUPT_MESSAGE,
                                  &stop, err) == 0) {
@@ -421,6 +484,9 @@ static int run_push(struct push_command *c, struct dc_push_spec *spec,
                      spec, ret, err);
         copy_display_close(&c->display, rc == 0);
     }
+    if (rc != 0 && c->hold_err.kind != DC_OK)
+        *err = c->hold_err;
+    copy_source_hold_release(&c->hold);
     copy_end_signal_thread(stop);
     dc_loop_free(c->loop);
     return rc;

@@ -294,6 +294,7 @@ static int read_push_markers(struct dc_catalogue *c, struct dc_backup *b, struct
     json_object_foreach (b->objects, name, item)
         if (dc_ends_with(name, DC_BACKUP_PUSH) && read_push_marker(c, b, name, err) != 0)
             return -1;
+    b->is_being_deleted &= b->pushes != NULL;
     json_array_foreach (b->volumes, i, item)
         if (!find_object(b, json_string_value(item), DC_BACKUP_PUSH, marker))
             b->owner = (struct dc_directory_owner){0};

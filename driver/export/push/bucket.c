@@ -19,13 +19,10 @@
 #include "decant/cleanup.h"
 #include "push/bucket_push.h"
 #include "push/object_lock.h"
+#include "push/part_size.h"
 #include "push/read_back.h"
+#include "store/directory/directory.h"
 
-/*
- * S3 requires at least 5 MiB for all parts but the last. Some stores also require equal sizes.
- */
-#define PART_MIN (8 * DC_MIB)
-#define PART_MAX (5 * DC_GIB)
 /* One thread compresses for this much of the memory for parts. */
 #define MEMORY_PER_THREAD (4 * DC_MIB)
 
@@ -56,13 +53,34 @@ static int check_object(struct dc_bucket_push *p, enum dc_read_back_mode mode,
     return dc_read_back(&p->directory, &what, err);
 }
 
+/*
+ * A directory, unlike a bucket, does not check the parts that it receives, but can read them
+ * before they replace the old file. Sets *ret_checked if that has covered everything.
+ */
+static int check_unpublished_file(struct dc_bucket_push *p, bool *ret_checked,
+                                  struct dc_err *err)
+{
+    const struct dc_read_back what = {
+        .name = p->to.name, .sent = &p->sent, .progress = on_read_back_progress, .arg = p};
+
+    if (p->blocks || p->spec->read_back != DC_READ_BACK_ALL ||
+        p->store->type != &dc_store_directory ||
+        dc_read_back_upload(&p->directory, &what, &p->to.upload, ret_checked, err) == 0)
+        return 0;
+    p->to.cannot_resume |= err->kind != DC_CANCELLED;
+    return -1;
+}
+
 /* --- Running a push --- */
 
-static size_t choose_part_size(const struct dc_bucket_push *p)
+static int choose_part_size(struct dc_bucket_push *p, struct dc_err *err)
 {
-    uint64_t least = dc_disk_file_max_size(&p->file) / DC_PARTS_MAX + 1;
+    const uint64_t plain = dc_disk_file_max_size(&p->file);
+    /* Encryption adds a header, and a tag to each chunk. */
+    const uint64_t added = p->spec->to.key ? plain / 1024 + DC_MIB : 0;
 
-    return (size_t)DC_MIN(DC_MAX(PART_MIN, dc_align_up(least, DC_MIB)), PART_MAX);
+    return dc_choose_part_size(&p->directory, p->to.name, plain + added,
+                               &p->to.upload.part_bytes, err);
 }
 
 static int process_parts(struct dc_bucket_push *p, struct dc_err *err)
@@ -152,23 +170,23 @@ static int begin_upload(struct dc_bucket_push *p, struct dc_err *err)
  */
 static int push_parts(struct dc_bucket_push *p, struct dc_err *err)
 {
-    p->to.upload.part_bytes = choose_part_size(p);
-    if (dc_resumable_upload_find(&p->to, err) != 0 || dc_push_check_target(p, err) != 0 ||
-        (p->blocks && dc_push_mark_chain(p, err) != 0))
+    if (choose_part_size(p, err) != 0 || dc_resumable_upload_find(&p->to, err) != 0 ||
+        dc_push_check_target(p, err) != 0 || (p->blocks && dc_push_mark_chain(p, err) != 0))
         return -1;
     find_existing_object(p);
     if (p->existing == DC_COMPARES_OBJECT)
         return compare_existing_object(p, err);
     if (begin_upload(p, err) != 0)
         return -1;
-    if (process_parts(p, err) != 0 ||
+    bool is_checked = false;
+    if (process_parts(p, err) != 0 || check_unpublished_file(p, &is_checked, err) != 0 ||
         dc_resumable_upload_complete(&p->to, p->sent.n, &p->object, err) != 0) {
         if (p->to.cannot_resume || p->spec->to.key || err->kind == DC_EXISTS ||
             (p->spec->abandoned && p->spec->abandoned(p->spec->arg)))
             dc_resumable_upload_abort(&p->to);
         return -1;
     }
-    return check_object(p, p->spec->read_back, err);
+    return check_object(p, is_checked ? DC_READ_BACK_NOTHING : p->spec->read_back, err);
 }
 
 static int begin_encryption(struct dc_bucket_push *p, struct dc_err *err)

@@ -13,6 +13,7 @@
 
 #include "base/crypto/digest.h"
 #include "base/text/buf.h"
+#include "chain/table.h"
 #include "decant/err.h"
 #include "decant/source.h"
 #include "export/exported_file.h"
@@ -53,6 +54,8 @@ struct dc_push_spec {
     enum dc_export_format format;
     /* The expected kind of source. A mismatch fails with DC_PRECONDITION. */
     enum dc_push_content content;
+    /* What a chain records about a source that is not a file tree: a raw disk or an image. */
+    enum dc_backup_kind disk_kind;
     const char *disk_name; /* For a registry, the disk's file name in the image. */
     /*
      * The destination: a bucket URL (see bucket/object_url.h) or docker://HOST/NAME:TAG.
@@ -75,7 +78,7 @@ struct dc_push_spec {
     /* The Object Lock for everything that a restore needs, including base backups. */
     struct dc_object_lock lock;
     /*
-     * Memory for buffering parts, or 0 for 64 MiB. A part is 8 MiB or 1/10,000 of the file,
+     * Memory for buffering parts, or 0 for 64 MiB. A part is 8 MiB or 1/5,000 of the file,
      * whichever is larger. The disk is read twice if two parts do not fit, or if using more
      * connections than buffers is faster. One thread compresses for each 4 MiB, up to the
      * number of processors, and needs another 3 MiB.

@@ -181,3 +181,48 @@ int dc_read_back(const struct dc_store_directory *f, const struct dc_read_back *
     const unsigned sample = choose_sample(what->sent);
     return read_parts(f, what, sample, sample + 1, err);
 }
+
+/* Like dc_store_run(), but reports the progress after each page. */
+static int list_parts(struct dc_store_call *c, const struct dc_read_back *what,
+                      struct dc_err *err)
+{
+    uint64_t bytes = 0;
+    unsigned counted = 0;
+
+    do {
+        dc_store_start(c);
+        do {
+            if (dc_store_step(c->store, !c->finished, err) != 0)
+                return -1;
+        } while (!c->finished);
+        *err = c->err;
+        for (; counted < DC_MIN(c->upload->n, what->sent->n); counted++)
+            bytes += what->sent->parts[counted].bytes;
+        what->progress(what->arg, bytes);
+    } while (err->kind == DC_OK && c->more);
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+int dc_read_back_upload(const struct dc_store_directory *f, const struct dc_read_back *what,
+                        const struct dc_multipart *upload, bool *ret_all, struct dc_err *err)
+{
+    DC_AUTO(dc_multipart_done)
+    struct dc_multipart stored = {.id = strdup(upload->id), .part_bytes = upload->part_bytes};
+    DC_AUTO(dc_store_end)
+    struct dc_store_call c = DC_DIRECTORY_CALL(f, LIST_PARTS, what->name, .upload = &stored);
+    const unsigned n = what->sent->n;
+
+    if (!stored.id)
+        return dc_fail(err, DC_NO_MEMORY, 0, "upload");
+    if (list_parts(&c, what, err) != 0)
+        return -1;
+    *ret_all = stored.n < n || stored.parts[n - 1].bytes <= what->sent->parts[n - 1].bytes;
+    for (unsigned i = 0; i < (*ret_all ? n : n - 1); i++)
+        if (i >= stored.n ||
+            memcmp(stored.parts[i].sha256, what->sent->parts[i].sha256, DC_SHA256_BYTES) != 0)
+            return dc_fail(err, DC_CHANGED, 0,
+                           "%s: the data read back from the store differs from what was sent. "
+                           "Store it again",
+                           dc_store_show(&c));
+    return 0;
+}

@@ -21,3 +21,11 @@ struct dc_read_back {
  */
 int dc_read_back(const struct dc_store_directory *f, const struct dc_read_back *what,
                  struct dc_err *err);
+
+/*
+ * Compares what->sent with the checksums that the store reports for the parts of an unfinished
+ * upload. Fails with DC_CHANGED if they differ. *ret_all is false if the last part could not be
+ * compared, because a longer one from an interrupted push has not been cut off yet.
+ */
+int dc_read_back_upload(const struct dc_store_directory *f, const struct dc_read_back *what,
+                        const struct dc_multipart *upload, bool *ret_all, struct dc_err *err);

@@ -16,7 +16,12 @@
 #include "base/err.h"
 #include "store/store.h"
 
-enum { STATUS_BAD_REQUEST = 400, STATUS_NOT_IMPLEMENTED = 501 };
+enum {
+    STATUS_BAD_REQUEST = 400,
+    STATUS_TOO_LARGE = 413,
+    STATUS_BAD_RANGE = 416, /* Ceph's answer to a list of parts that is too long. */
+    STATUS_NOT_IMPLEMENTED = 501,
+};
 
 #define UPLOAD_CALL(u, OP, ...) \
     DC_DIRECTORY_CALL((u)->directory, OP, (u)->name, .upload = &(u)->upload, __VA_ARGS__)
@@ -32,6 +37,15 @@ static int ignore_permanent_error(struct dc_err *err)
         return -1;
     dc_err_clear(err);
     return 0;
+}
+
+bool dc_upload_is_refused(const struct dc_err *err)
+{
+    const int status = dc_err_http_status(err);
+
+    return err->kind == DC_BAD_INPUT &&
+           (status == STATUS_BAD_REQUEST || status == STATUS_TOO_LARGE ||
+            status == STATUS_BAD_RANGE);
 }
 
 /* --- Finding an upload to resume --- */
@@ -63,6 +77,18 @@ static int check_age(const struct dc_resumable_upload *u, int64_t begun_ms, stru
 }
 
 /*
+ * Fails with DC_EXISTS if an earlier release, or a push of a disk of another size, chose other
+ * parts. The highest part may be the last, which is shorter.
+ */
+static int check_part_size(const struct dc_multipart *u, struct dc_err *err)
+{
+    for (unsigned i = 0; i + 1 < u->n; i++)
+        if (u->parts[i].bytes > 0 && u->parts[i].bytes != u->part_bytes)
+            return dc_fail(err, DC_EXISTS, 0, "the upload has parts of another size");
+    return 0;
+}
+
+/*
  * List the parts before checking the age, because a directory store rejects that while another
  * push is still running.
  */
@@ -70,7 +96,7 @@ static int resume_upload(struct dc_resumable_upload *u, int64_t begun_ms, struct
 {
     if (dc_store_run(&UPLOAD_CALL(u, LIST_PARTS), NULL, NULL, err) != 0)
         return -1;
-    if (check_age(u, begun_ms, err) == 0)
+    if (check_part_size(&u->upload, err) == 0 && check_age(u, begun_ms, err) == 0)
         return 0;
     if (err->kind == DC_EXISTS) /* No push will use these parts, and stores charge for them. */
         dc_resumable_upload_abort(u);
@@ -175,8 +201,7 @@ int dc_resumable_upload_complete(struct dc_resumable_upload *u, unsigned n,
     struct dc_store_call c = UPLOAD_CALL(u, COMPLETE, .part = n);
 
     if (dc_store_run(&c, NULL, NULL, err) != 0) {
-        u->cannot_resume |=
-            dc_err_http_status(err) == STATUS_BAD_REQUEST && err->kind == DC_BAD_INPUT;
+        u->cannot_resume |= dc_upload_is_refused(err);
         return -1;
     }
     dc_multipart_done(&u->upload);

@@ -21,7 +21,7 @@ struct dc_resumable_upload {
 
 /*
  * Finds the latest upload, if it is safe to resume. Otherwise upload.id stays NULL. An upload
- * that predates the existing object is aborted.
+ * that predates the existing object, or has another part size, is aborted.
  */
 int dc_resumable_upload_find(struct dc_resumable_upload *u, struct dc_err *err);
 
@@ -38,6 +38,9 @@ bool dc_resumable_upload_has_part(const struct dc_resumable_upload *u,
  */
 int dc_resumable_upload_complete(struct dc_resumable_upload *u, unsigned n,
                                  struct dc_object *ret, struct dc_err *err);
+
+/* Returns whether the store rejected a part, or the list of parts, as invalid or too large. */
+bool dc_upload_is_refused(const struct dc_err *err);
 
 /* Aborts the upload on a best-effort basis, giving up after a few seconds. */
 void dc_resumable_upload_abort(struct dc_resumable_upload *u);

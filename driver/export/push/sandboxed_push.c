@@ -21,6 +21,7 @@
 struct push_parameters {
     enum dc_export_format format;
     enum dc_push_content content;
+    enum dc_backup_kind disk_kind;
     struct dc_object_lock lock;
     unsigned connections, max_tries;
     enum dc_read_back_mode read_back;
@@ -94,6 +95,7 @@ static int run_push(const struct dc_task_call *call, struct dc_buf *output, stru
                                 .spill_dir = call->spill_dir,
                                 .format = o->format,
                                 .content = o->content,
+                                .disk_kind = o->disk_kind,
                                 .disk_name = o->disk_name,
                                 .to = call->server,
                                 .changes_since = o->continues ? o->changes_since : NULL,
@@ -193,6 +195,7 @@ int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec 
     struct parent_end p = {.spec = spec};
     struct push_parameters order = {.format = spec->format,
                                     .content = spec->content,
+                                    .disk_kind = spec->disk_kind,
                                     .is_standalone = spec->is_standalone,
                                     .lock = spec->lock,
                                     .connections = spec->connections,

@@ -14,6 +14,7 @@
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "push/bucket_push.h"
+#include "push/part_size.h"
 
 enum { CONNECTIONS_FIRST = 4 };
 /* Memory per connection when parts are re-read instead of buffered. */
@@ -114,6 +115,7 @@ static int end_part(struct dc_bucket_push *p, struct dc_upload_connection *l,
                     struct dc_err *err)
 {
     *err = l->call.err;
+    p->to.cannot_resume |= l->part->number > DC_PARTS_EVERYWHERE && dc_upload_is_refused(err);
     if (err->kind != DC_OK)
         return -1;
     p->result.progress.retries += l->call.tries;

@@ -45,6 +45,8 @@ static void add_state(struct bucket *b, const struct dc_backup *backup)
     bucket_add(b, backup->needs_unknown, "needs=unknown");
     bucket_add_names(b, "missing", backup->missing);
     bucket_add(b, !backup->owner.owner[0], "unowned");
+    bucket_add(b, backup->is_being_deleted, "being-deleted");
+    bucket_add(b, backup->encrypted && bucket_has(b, "shows-encryption"), "encrypted");
     bucket_add(b, backup->key[0], "names-key");
     if (dc_backup_check_access(backup, &access) != 0)
         bucket_add(b, true, "%s", dc_err_name(access.kind));
@@ -242,6 +244,36 @@ static const struct bucket_row a_push_is_owned_only_through_its_markers[] = {
     {"a result after the push counts", DRILLED("tried 432011\nsuspect 1"),
      "complete needs=Mon"},
     {"an earlier one does not", DRILLED("tried 432010\nsuspect 1"), "complete good needs=Mon"},
+};
+
+#define DELETING(marker) "edit Tue" marker " \nend\n|\nend\n" DC_MARKER_DELETING
+/* The index "junk" has this ID. */
+#define JUNK_ID "ef875a1705a5fdac206be996f4dc1f726ea6b68861eb741c37def7277f179e37"
+#define NEXT_ETAGS(id) \
+    "put Tue" ETAGS " decant-etags 1\n../Mon/a\nnext " id "\ndecant-etags 1\n../Wed/a\n"
+#define NEXT_MARKER "edit Tue" PUSH " \nend\n|\nend\nnext " JUNK_ID "\nnothing\n"
+#define LEFTOVER    "shows-encryption; put Tue/disk.decant-2.zst.age"
+
+static const struct bucket_row an_interrupted_command_leaves_the_truth[] = {
+    {"the index was replaced", "put Tue" INDEX " junk; " NEXT_ETAGS(JUNK_ID),
+     "damaged needs=Wed"},
+    {"it was not", "put Tue" INDEX " other; " NEXT_ETAGS(JUNK_ID), "damaged needs=Mon"},
+    {"the marker of the new index applies", "put Tue" INDEX " junk; " NEXT_MARKER,
+     "damaged needs=Mon unowned"},
+    {"that of the old one applies", NEXT_MARKER, "complete good needs=Mon"},
+    {"the index is denied", NEXT_MARKER "; fail read Tue" INDEX " DENIED",
+     "unreadable needs=Mon DENIED"},
+    {"encrypted data is left", LEFTOVER, "complete good needs=Mon"},
+    {"an archived index may be encrypted", LEFTOVER "; fail read Tue" INDEX " UNSUPPORTED",
+     "archived good needs=Mon encrypted"},
+    {"an encrypted push", "erase *; shows-encryption; encrypted; push Tue; key=" BUCKET_KEY,
+     "complete good encrypted"},
+    {"a deletion has begun", "erase Tue" INDEX "; " DELETING(PUSH),
+     "unfinished needs=Mon missing=disk being-deleted"},
+    {"another volume is being pushed", DELETING(PUSH) "; volume=logs; push Tue",
+     "complete good needs=Mon"},
+    {"the deletion of an export has begun", "erase *; export Tue; " DELETING(OWNER),
+     "complete good being-deleted"},
 };
 
 static const struct bucket_row old_versions_count_only_if_they_agree[] = {
@@ -505,6 +537,8 @@ int main(void)
         BUCKET_TABLE(an_outage_is_an_error, CHAIN, describe_state),
         BUCKET_TABLE(a_missing_key_is_not_damage, "encrypted", describe_state),
         BUCKET_TABLE(a_push_is_owned_only_through_its_markers, "push Mon; push Tue Mon",
+                     describe_state),
+        BUCKET_TABLE(an_interrupted_command_leaves_the_truth, "push Mon; push Tue Mon",
                      describe_state),
         BUCKET_TABLE(old_versions_count_only_if_they_agree, "versions; oldest; export Tue",
                      describe_state),

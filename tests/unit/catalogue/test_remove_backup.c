@@ -11,7 +11,10 @@
 static int remove_backup(struct bucket *b, struct dc_err *err)
 {
     const struct dc_store_directory directory = {.store = b->top.store, .path = "a/"};
-    const struct dc_removal wanted = {.owner = "us",
+
+    b->memory.has_locks &= !bucket_has(b, "no-locks");
+    const struct dc_removal wanted = {.owner = bucket_get(b, "remover", "us"),
+                                      .records_intent = bucket_has(b, "intent"),
                                       .unmarked = bucket_has(b, "unmarked"),
                                       .unmarked_bytes =
                                           (uint64_t)bucket_get_number(b, "bytes", 0),
@@ -29,6 +32,9 @@ static int remove_backup(struct bucket *b, struct dc_err *err)
         bucket_add(b, removed.locked_until_s != 0, "until=%lld",
                    (long long)removed.locked_until_s);
     }
+    const struct memory_version *marker = memory_bucket_find(&b->memory, "/a" OWNER, "");
+    bucket_add(b, marker && marker->data.data && dc_marker_is_deleting(marker->data.data),
+               "intent");
     for (const struct memory_version *v = b->memory.versions; v; v = v->next)
         if (memory_bucket_find(&b->memory, v->object.name, "") == v)
             visible++;
@@ -47,6 +53,9 @@ static const struct bucket_row only_the_owners_objects_are_deleted[] = {
     {"small objects have no uploads", "fail list-uploads a" INDEX " REMOTE", "deleted=4"},
     {"the marker does not list the manifests", "edit a" OWNER " object m|other m",
      "deleted=3 left=1"},
+    {"a table that the marker lacks", "low-memory; put a/disk.decant-files", "deleted=5"},
+    {"a table of another volume", "put a/logs.decant-files; put a/.decant-files",
+     "deleted=4 left=2"},
     {"a user's file", "put a/notes", "deleted=4 left=1"},
     {"its test result and a leftover reservation", "put a" DRILL "; put a" OWNER "_us",
      "deleted=4"},
@@ -67,6 +76,8 @@ static const struct bucket_row only_the_owners_objects_are_deleted[] = {
 static const struct bucket_row without_a_marker_the_manifests_list_the_objects[] = {
     {"any size", "low-memory", "deleted=4"},
     {"the recorded size", "size a" INDEX " 500; bytes=1500", "deleted=4"},
+    {"its table does not count", "size a" INDEX " 500; bytes=1500; put a/disk.decant-files x",
+     "deleted=5"},
     {"another size", "bytes=1",
      "(its objects differ in size from those that were stored) left=4"},
     {"no manifests", "erase a" MANIFESTS,
@@ -138,6 +149,32 @@ static const struct bucket_row a_protected_version_keeps_the_whole_backup[] = {
      "deleted=4 old-versions=1"},
 };
 
+#define STOPS            "fail delete* a" MANIFESTS " REMOTE"
+#define VERSIONS         "erase *; versions; export a; "
+#define REPLACED(marker) "put a/other.zst; edit a" marker " time|object other.zst\ntime"
+
+static const struct bucket_row an_interrupted_deletion_is_recognisable[] = {
+    {"it is not interrupted", "low-memory", "deleted=4"},
+    {"it is interrupted", STOPS, "intent left=5 error=REMOTE"},
+    {"the marker cannot be written", "fail write * DENIED", "deleted=4"},
+    {"the user cancels", "fail write * CANCELLED", "left=5 error=CANCELLED"},
+    {"there is no marker", "erase a" OWNER "; unmarked", "deleted=4"},
+    {"versions", VERSIONS "low-memory; no-locks", "deleted=4"},
+    {"versions, interrupted", VERSIONS "no-locks; " STOPS,
+     "intent left=5 old-versions=1 error=REMOTE"},
+    {"the new version might be locked", VERSIONS STOPS, "left=5 error=REMOTE"},
+    {"that is unknown", VERSIONS "no-locks; fail other * DENIED; " STOPS,
+     "left=5 error=REMOTE"},
+};
+
+static const struct bucket_row only_a_push_can_extend_its_marker[] = {
+    {"a push",
+     "low-memory; push a; " REPLACED(PUSH) "; remover=push; marker=disk" DC_BACKUP_PUSH,
+     "deleted=4"},
+    {"a locked push", "push a; locked; remover=push; marker=disk" DC_BACKUP_PUSH, "deleted=3"},
+    {"an export", "export a; " REPLACED(OWNER), "deleted=4 left=1"},
+};
+
 int main(void)
 {
     static const struct bucket_table tables[] = {
@@ -146,6 +183,9 @@ int main(void)
                      "export a; erase a" OWNER "; unmarked", remove_backup),
         BUCKET_TABLE(a_protected_version_keeps_the_whole_backup, "versions; export a",
                      remove_backup),
+        BUCKET_TABLE(an_interrupted_deletion_is_recognisable, "export a; intent",
+                     remove_backup),
+        BUCKET_TABLE(only_a_push_can_extend_its_marker, "versions", remove_backup),
     };
 
     dc_log_set_threshold(DC_LOG_ERROR);

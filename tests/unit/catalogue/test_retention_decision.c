@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_retention_decision.c - which backups of a catalogue stay, for their owner and for prune. */
+/*
+ * test_retention_decision.c - which backups of a catalogue stay, for their owner and for prune.
+ */
 #include <ctype.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,7 +25,7 @@ enum { MOST = 16, DAY = 86400 };
  *   :  not read               /  deleted              0  began empty
  *   $  has an owner marker    &  has no record        |  shares no blocks
  *   >  needs the backup Z     +  of another schedule   <  degraded
- *   =  verified             )  newer
+ *   =  verified             )  newer                 ;  being deleted
  */
 static void add_trait(struct dc_backup *b, char trait)
 {
@@ -54,6 +56,7 @@ static void add_trait(struct dc_backup *b, char trait)
     b->verdict.is_suspect |= trait == '~';
     b->losses |= trait == '<';
     b->verdict.restored_s |= trait == '=';
+    b->is_being_deleted |= trait == ';';
     b->is_newer |= trait == ')';
     b->needs_unknown |= trait == ')';
     if (trait == '!')
@@ -220,6 +223,7 @@ static void a_selected_backup_is_deleted_unless_it_is_protected(void **state)
         {"it is the last good copy", "ABC!", "ABC"},
         {"its key is missing", "AB#C", "ABC"},
         {"it may be being written", "AB_C", "ABC"},
+        {"its deletion was interrupted", "AB_;C", "AC"},
         {"it is newer", "AB)C", "ABC"},
         {"it is the last verified one", "AB=C", "AC"},
     };

@@ -94,6 +94,28 @@ static void object_version_goes_into_the_url(void **state)
                  dc_chain_is_version(""));
 }
 
+static void a_table_is_named_after_its_data(void **state)
+{
+    static const struct {
+        const char *data, *table;
+        size_t volume_len;
+    } rows[] = {{"disk.zst", "disk.decant-files", 4},
+                {"a.gz.changes.age", "a.gz.decant-files", 4},
+                {"../mon/disk.decant-2.gz", "../mon/disk.decant-2.decant-files", 11},
+                {"disk.decant-chain", NULL, 0},
+                {"disk.age", NULL, 0},
+                {"../../disk.zst", NULL, 0}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        char *table = dc_chain_table_reference(rows[i].data, &(struct dc_err){0});
+
+        assert_string_equal(table ? table : "", rows[i].table ? rows[i].table : "");
+        assert_int_equal(dc_chain_volume_length(rows[i].data), rows[i].volume_len);
+        free(table);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -101,6 +123,7 @@ int main(void)
         cmocka_unit_test(only_safe_references_are_accepted),
         cmocka_unit_test(references_resolve_relative_to_the_index),
         cmocka_unit_test(object_version_goes_into_the_url),
+        cmocka_unit_test(a_table_is_named_after_its_data),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

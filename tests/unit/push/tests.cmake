@@ -7,3 +7,5 @@ decant_test(unit push_progress SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c LI
 decant_test(unit replacement LINK decant_catalogue
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/memory_store.c ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)
 target_link_options(test_replacement PRIVATE LINKER:--wrap=dc_store_open)
+decant_test(unit part_size SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/memory_store.c LINK decant_push)
+decant_test(unit push_file SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c LINK decant_push)
