@@ -14,7 +14,6 @@
 
 struct local_reader {
     struct dc_tree_reader base;
-    struct dc_tar_file *tar; /* NULL until list() is called. */
     const char *spill_dir;
     char directory[];
 };
@@ -85,29 +84,29 @@ static int list_files(struct dc_tree_reader *r, const struct dc_export_cancel_ho
 {
     struct local_reader *own = get_local_reader(r);
 
-    if (dc_tar_file_open(own->directory, own->spill_dir, watch, &own->tar, err) != 0)
+    if (dc_tar_file_open(own->directory, own->spill_dir, watch, &r->tar, err) != 0)
         return -1;
-    *ret_size = dc_tar_file_size(own->tar);
-    dc_left_out_text(dc_tar_file_left_out(own->tar), ret_left_out);
+    *ret_size = dc_tar_file_size(r->tar);
+    dc_left_out_text(dc_tar_file_left_out(r->tar), ret_left_out);
     return 0;
 }
 
 static int read_tar(struct dc_tree_reader *r, uint64_t off, void *to, size_t len,
                     struct dc_err *err)
 {
-    return dc_tar_file_read(get_local_reader(r)->tar, off, to, len, err);
+    return dc_tar_file_read(r->tar, off, to, len, err);
 }
 
 static int cut_tar(struct dc_tree_reader *r, size_t max_blocks, struct dc_tree_cuts *ret,
                    struct dc_err *err)
 {
-    return dc_tree_cuts_make(get_local_reader(r)->tar, max_blocks, ret, err);
+    return dc_tree_cuts_make(r->tar, max_blocks, ret, err);
 }
 
 static int read_file(struct dc_tree_reader *r, const char *path, uint64_t off, void *to,
                      size_t cap, struct dc_tree_file *ret, struct dc_err *err)
 {
-    return dc_tree_file_read(get_local_reader(r)->tar, path, off, to, cap, ret, err);
+    return dc_tree_file_read(r->tar, path, off, to, cap, ret, err);
 }
 
 static int pack_files(struct dc_tree_reader *r, const struct dc_export_cancel_hook *watch,
@@ -127,7 +126,7 @@ static int check_reader(struct dc_tree_reader *r, struct dc_err *err)
 
 static void close_reader(struct dc_tree_reader *r)
 {
-    dc_tar_file_close(get_local_reader(r)->tar);
+    dc_tar_file_close(r->tar);
     free(get_local_reader(r));
 }
 

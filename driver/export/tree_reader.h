@@ -17,6 +17,8 @@
 
 struct dc_tree_reader {
     const struct dc_tree_reader_ops *ops;
+    /* Set by list(), unless the files are read in another process. */
+    struct dc_tar_file *tar;
 };
 
 struct dc_tree_reader_ops {

@@ -31,7 +31,7 @@
 #define SANDBOX_JOBS_MAX 64
 /*
  * A fill needs one spill file, plus one for each of its at most three restarts. Listing a tree
- * needs four.
+ * needs five, and its table one more.
  */
 #define SANDBOX_SPILLS_MAX 8
 

@@ -250,6 +250,7 @@ static void run_push(struct dc_bucket_push *p, struct dc_err *err)
     dc_encrypted_stream_done(&p->sealed);
     dc_age_keys_done(&p->keys);
     dc_changed_blocks_done(&p->changes);
+    dc_table_recorder_done(&p->table);
     dc_chain_index_done(&p->index);
     dc_push_marker_done(&p->marker);
     dc_replaced_backup_done(&p->old);

@@ -39,6 +39,7 @@ struct dc_bucket_push {
     bool must_start_again; /* The existing object turned out to be different. */
     /* For a chain, uploaded instead of `file`. Otherwise zeroed. */
     struct dc_changed_blocks changes;
+    struct dc_table_recorder table; /* Zeroed unless the push is to a chain. */
     /* Encrypts `file` or `changes`. Zeroed without encryption. */
     struct dc_encrypted_stream sealed;
     struct dc_resumable_upload to;

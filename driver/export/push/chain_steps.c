@@ -10,6 +10,7 @@
 #include "push/bucket_push.h"
 #include "push/object_lock.h"
 #include "push/pending_record.h"
+#include "push/table_upload.h"
 #include "push/write_and_verify.h"
 
 /*
@@ -61,9 +62,11 @@ int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
         return -1;
     p->to.name = p->blocks =
         dc_replacement_name_data(&p->directory, &p->old, whole_ending, err);
-    if (!p->blocks || dc_chain_add_object(&p->index, p->blocks, 0, err) != 0)
+    if (!p->blocks || dc_chain_add_object(&p->index, p->blocks, 0, err) != 0 ||
+        dc_table_recorder_init(&p->table, &p->file.disk.disk, s->disk_kind,
+                               s->format == DC_EXPORT_GZIP, s->spill_dir, err) != 0)
         return -1;
-    return dc_changed_blocks_init(&p->changes, &p->file, &p->index,
+    return dc_changed_blocks_init(&p->changes, &p->file, &p->index, &p->table,
                                   s->to.key ? &p->keys.identities[0] : NULL, &watch, err);
 }
 
@@ -92,6 +95,17 @@ static int write_index(struct dc_bucket_push *p, struct dc_buf *ret, struct dc_e
     if (dc_chain_index_write(&p->index, &plain, err) != 0)
         return -1;
     return dc_age_seal(p->spec->to.key, DC_AGE_INDEX, plain.data, plain.len, ret, err);
+}
+
+/* The table has the data object's name, so a backup that is being replaced keeps its own. */
+static int write_table(struct dc_bucket_push *p, const struct dc_buf *index, bool reads_back,
+                       struct dc_err *err)
+{
+    dc_autofree char *name = dc_chain_table_reference(p->blocks, err);
+    struct dc_written_object w = {.name = name, .reads_back = reads_back};
+
+    p->result.record = p->table.record;
+    return name ? dc_put_table(&p->directory, &p->table, index, &w, err) : -1;
 }
 
 /* The objects that describe the new index. */
@@ -158,7 +172,8 @@ int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err)
     dc_part_reader_free(dc_steal(p->reader));
     dc_changed_blocks_free_base(&p->changes);
     if (dc_chain_set_version(&p->index, p->index.n_objects - 1, p->object.version, err) != 0 ||
-        write_index(p, &text, err) != 0 || prepare_records(p, &text, &records, err) != 0 ||
+        write_index(p, &text, err) != 0 || write_table(p, &text, w.reads_back, err) != 0 ||
+        prepare_records(p, &text, &records, err) != 0 ||
         dc_put_text(&p->directory, &text, &w, err) != 0 ||
         remove_leftovers(p, &records, err) != 0)
         return -1;

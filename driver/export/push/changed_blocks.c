@@ -72,14 +72,15 @@ static void start_queues(struct dc_changed_blocks *c)
 }
 
 int dc_changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file *file,
-                           struct dc_chain_index *index, const struct dc_age_identity *id,
+                           struct dc_chain_index *index, struct dc_table_recorder *table,
+                           const struct dc_age_identity *id,
                            const struct dc_export_cancel_hook *watch, struct dc_err *err)
 {
     struct dc_tree_cuts *cuts = &file->disk.cuts;
     struct dc_tree_reader *tree = file->disk.disk.tree;
 
-    *c =
-        (struct dc_changed_blocks){.file = file, .index = index, .checksum.method = &c->method};
+    *c = (struct dc_changed_blocks){
+        .file = file, .index = index, .table = table, .checksum.method = &c->method};
     if (tree && tree->ops->cut(tree, DC_CHAIN_BLOCKS_MAX, cuts, err) != 0)
         return -1;
     const uint64_t pieces = dc_exported_piece_count(&file->disk, file->format);
@@ -168,6 +169,15 @@ static void repeat_block(struct dc_changed_blocks *c, const struct dc_piece *las
         dc_piece_queue_start(&c->second_pass, DC_MAX(c->next, c->zeros_end), c->end);
 }
 
+static int end_block(struct dc_changed_blocks *c, const struct dc_chain_block *block,
+                     const struct dc_export_cancel_hook *watch, struct dc_err *err)
+{
+    if (dc_chain_set_block(c->index, c->index->n_blocks, block, err) != 0)
+        return -1;
+    return dc_table_recorder_end_block(
+        c->table, dc_exported_piece_start(&c->file->disk, c->end), watch, err);
+}
+
 /* Block 0 always counts as changed, because an object cannot be empty. */
 static int skip_if_unchanged(struct dc_changed_blocks *c,
                              const struct dc_export_cancel_hook *watch, struct dc_err *err)
@@ -193,7 +203,7 @@ static int skip_if_unchanged(struct dc_changed_blocks *c,
     }
     c->unchanged += found->len;
     c->next = c->end;
-    return dc_chain_set_block(x, x->n_blocks, found, err);
+    return end_block(c, found, watch, err);
 }
 
 /* Skips to the next changed block. At the end of the disk, c->next equals c->end. */
@@ -215,7 +225,8 @@ static int find_changed_block(struct dc_changed_blocks *c,
 }
 
 /* Points the cursor at the next piece of a changed block. */
-static int read_changed_piece(struct dc_changed_blocks *c, struct dc_err *err)
+static int read_changed_piece(struct dc_changed_blocks *c,
+                              const struct dc_export_cancel_hook *watch, struct dc_err *err)
 {
     struct dc_piece_queue *from = c->base.n > 0 ? &c->second_pass : &c->first_pass;
     const struct dc_piece *p = dc_steal(c->only_piece);
@@ -228,7 +239,7 @@ static int read_changed_piece(struct dc_changed_blocks *c, struct dc_err *err)
     if (c->next < c->end)
         return 0;
     c->index->objects[c->block.object].size += c->block.len;
-    return dc_chain_set_block(c->index, c->index->n_blocks, &c->block, err);
+    return end_block(c, &c->block, watch, err);
 }
 
 /* --- The stream --- */
@@ -239,7 +250,7 @@ static int read_stream(void *arg, const struct dc_export_cancel_hook *watch, voi
     struct dc_changed_blocks *c = arg;
 
     if (c->cursor.left == 0 && (find_changed_block(c, watch, err) != 0 ||
-                                (c->next < c->end && read_changed_piece(c, err) != 0)))
+                                (c->next < c->end && read_changed_piece(c, watch, err) != 0)))
         return -1;
     *ret = dc_piece_cursor_read(&c->cursor, to, cap);
     return *ret > 0 ? 0 : dc_export_disk_check_unchanged(&c->file->disk.disk, err);

@@ -14,6 +14,7 @@
 #include "push/block_checksum.h"
 #include "push/block_layout.h"
 #include "push/disk_file.h"
+#include "push/table_recorder.h"
 
 struct dc_changed_blocks {
     struct dc_disk_file *file;
@@ -23,6 +24,7 @@ struct dc_changed_blocks {
 
     /* --- Private --- */
     struct dc_chain_index *index; /* The index's last object is the one being written. */
+    struct dc_table_recorder *table;
     struct dc_block_set base;
     struct dc_block_layout layout;
     struct dc_block_checksum_method method;
@@ -41,10 +43,12 @@ struct dc_changed_blocks {
 
 /*
  * Continues `index`, or starts a new chain if it has no blocks. file must have a compressed
- * format. Both file and index are borrowed. `id` is NULL without encryption.
+ * format. file, index and table are borrowed, and the table gets each block. `id` is NULL
+ * without encryption.
  */
 int dc_changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file *file,
-                           struct dc_chain_index *index, const struct dc_age_identity *id,
+                           struct dc_chain_index *index, struct dc_table_recorder *table,
+                           const struct dc_age_identity *id,
                            const struct dc_export_cancel_hook *watch, struct dc_err *err);
 /* Frees the base's blocks early, once the stream has ended. */
 void dc_changed_blocks_free_base(struct dc_changed_blocks *c);

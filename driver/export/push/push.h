@@ -108,6 +108,7 @@ struct dc_push_result {
     struct dc_push_progress progress;
     bool tree; /* The source was a file tree rather than a disk. */
     struct dc_volume_content content;
+    struct dc_backup_record record; /* Zeroed unless the push was to a chain. */
     /*
      * Digest of the exported file or, for a registry, of the manifest. For an encrypted chain
      * or an incremental backup, the digest of the index, except that an unencrypted chain of
@@ -124,8 +125,8 @@ struct dc_push_result {
 /*
  * Uploads to an object store, which verifies each part's checksum. The object appears only when
  * it is complete. Matching parts of an interrupted push are reused. If the destination is a
- * chain index, which requires a compressed format, the data is written first and the index
- * last. Data that an interrupted push has completed is kept if it is the same.
+ * chain index, which requires a compressed format, the data is written first, then the table,
+ * and the index last. Data that an interrupted push has completed is kept if it is the same.
  *
  * Fails with DC_CANCELLED if stopped, and with DC_EXISTS if the object belongs to a complete
  * backup.

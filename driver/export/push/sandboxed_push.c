@@ -177,6 +177,8 @@ static bool validate_result(const struct dc_buf *output, struct dc_push_result *
     memcpy(&r, output->data, sizeof r);
     if (!dc_task_check_flag(&r.tree) || !dc_task_check_flag(&r.content.known) ||
         !dc_task_check_flag(&r.content.has_disk_file) ||
+        !dc_task_check_flag(&r.record.is_gzip) ||
+        !dc_task_check_flag(&r.record.has_disk_file) ||
         !dc_task_check_text(r.content.left_out, sizeof r.content.left_out) ||
         !dc_task_check_text(r.full_backup_reason, sizeof r.full_backup_reason) ||
         !dc_task_check_text(r.digest, sizeof r.digest) ||

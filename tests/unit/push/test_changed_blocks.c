@@ -82,6 +82,7 @@ static unsigned back_up(struct chain *c, bool rereads)
 {
     const struct dc_packing counting = {.pack = count_and_pack};
     char *object = c->objects[c->index.n_objects];
+    DC_AUTO(dc_table_recorder_done) struct dc_table_recorder table = {0};
     struct dc_changed_blocks changes;
     struct dc_disk_file file;
     struct dc_err err = {0};
@@ -92,8 +93,11 @@ static unsigned back_up(struct chain *c, bool rereads)
     file.disk.packed[DC_EXPORT_ZSTD].packing = &counting;
     assert_int_equal(dc_disk_file_start_compressors(&file, c->threads, &err), 0);
     assert_int_equal(dc_chain_add_object(&c->index, "disk.zst", 0, &err), 0);
-    assert_int_equal(dc_changed_blocks_init(&changes, &file, &c->index, c->id, &watch, &err),
-                     0);
+    assert_int_equal(
+        dc_table_recorder_init(&table, &file.disk.disk, DC_BACKUP_RAW_DISK, false, NULL, &err),
+        0);
+    assert_int_equal(
+        dc_changed_blocks_init(&changes, &file, &c->index, &table, c->id, &watch, &err), 0);
     const struct dc_part_file stream = dc_changed_blocks_get_stream(&changes);
     struct dc_part_rereader rereader = {.file = &file,
                                         .only = changes.stored.words ? &changes.stored : NULL};

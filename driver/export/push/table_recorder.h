@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * push/table_recorder.h - records the source of a push for the backup's table (see
+ * chain/table.h).
+ *
+ * Each file is read once more, independently of the archive. The recorder follows the push
+ * closely, so that it finds the data in the page cache.
+ */
+#pragma once
+#include "archive/file_record.h"
+#include "archive/spool.h"
+#include "archive/virtual_tar.h"
+#include "chain/table_writer.h"
+#include "export/disk.h"
+
+struct dc_table_recorder {
+    struct dc_backup_record record;
+    struct dc_table_writer *writer;
+    struct spool pages; /* The `files` section. */
+
+    /* --- Private --- */
+    uint64_t block_start;
+    struct dc_tar_cursor *cursor; /* NULL for a disk. */
+    size_t files;
+    char *buffer;
+    /* The file with the number record.entries, if it is open. */
+    bool is_open;
+    struct dc_listed_file listed;
+    struct dc_file_record file;
+};
+
+/* `disk` is borrowed, and r must not move. `kind` is ignored for a file tree. */
+int dc_table_recorder_init(struct dc_table_recorder *r, const struct dc_export_disk *disk,
+                           enum dc_backup_kind kind, bool is_gzip, const char *spill_dir,
+                           struct dc_err *err);
+void dc_table_recorder_done(struct dc_table_recorder *r); /* Accepts a zeroed struct. */
+
+/*
+ * Records the block that ends at this offset of the disk or archive, and the files up to there.
+ * Fails with DC_CHANGED if a file has changed since it was listed.
+ */
+int dc_table_recorder_end_block(struct dc_table_recorder *r, uint64_t end,
+                                const struct dc_export_cancel_hook *watch, struct dc_err *err);
