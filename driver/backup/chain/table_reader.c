@@ -152,7 +152,9 @@ int dc_table_reader_open(const struct dc_table_input *input, struct dc_table_hea
     DC_AUTO(dc_table_reader_close_at) struct dc_table_reader *r = calloc(1, sizeof *r);
     size_t len;
 
-    if (!r || !(r->zstd = ZSTD_createDCtx()))
+    if (r)
+        r->zstd = ZSTD_createDCtx();
+    if (!r || !r->zstd)
         return dc_fail(err, DC_NO_MEMORY, 0, "table of files");
     r->input = *input;
     if ((input->key && dc_age_reader_new(input->key, DC_AGE_FILES, &r->age, err) != 0) ||

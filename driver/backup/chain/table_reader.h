@@ -31,6 +31,6 @@ void dc_table_reader_close_at(struct dc_table_reader **r);
 int dc_table_reader_next(struct dc_table_reader *r, const struct dc_table_entry **ret,
                          struct dc_err *err);
 
-/* Parses the head from the first DC_TABLE_HEAD_STORED bytes of a table, or all if it is shorter. */
+/* Parses the head from a whole table, or from its first DC_TABLE_HEAD_STORED bytes. */
 int dc_table_read_head(const char *key, const void *data, size_t len, struct dc_table_head *ret,
                        struct dc_err *err);

@@ -28,8 +28,9 @@ int dc_table_writer_new(const struct dc_table_output *output, struct dc_table_wr
 {
     DC_AUTO(dc_table_writer_free_at) struct dc_table_writer *w = calloc(1, sizeof *w);
 
-    if (!w || !(w->zstd = ZSTD_createCCtx()) ||
-        ZSTD_isError(ZSTD_CCtx_setParameter(w->zstd, ZSTD_c_checksumFlag, 1)))
+    if (w)
+        w->zstd = ZSTD_createCCtx();
+    if (!w || !w->zstd || ZSTD_isError(ZSTD_CCtx_setParameter(w->zstd, ZSTD_c_checksumFlag, 1)))
         return fail_memory(err);
     w->output = *output;
     w->page = w->frame = w->directory = w->blocks = DC_BUF(2 * DC_TABLE_PAGES_MAX);

@@ -105,8 +105,10 @@ static int read_table(void *arg, void *to, size_t cap, size_t *ret, struct dc_er
 }
 
 /* The entries in the tree's root, by the first two letters of their names. */
-typedef struct dc_table_entry entries_by_name[26][26];
-#define ENTRY(all, name) (&(all)[(name)[0] - 'a'][(name)[1] - 'a'])
+struct root_entries {
+    struct dc_table_entry of[26][26];
+};
+#define ENTRY(all, name) (&(all).of[(name)[0] - 'a'][(name)[1] - 'a'])
 
 static void check_entry(const struct dc_table_entry *e)
 {
@@ -123,7 +125,8 @@ static void check_entry(const struct dc_table_entry *e)
     assert_int_equal(e->is_hard_link, strcmp(e->path, "link") == 0);
 }
 
-static struct dc_table_head check_table(const char *day, const char *key, entries_by_name ret)
+static struct dc_table_head check_table(const char *day, const char *key,
+                                        struct root_entries *ret)
 {
     dc_autofree char *path = dc_asprintf("%s/v.decant-files", day);
     dc_autofree char *index_path = dc_asprintf("%s/v.decant-chain", day);
@@ -142,7 +145,7 @@ static struct dc_table_head check_table(const char *day, const char *key, entrie
         check_entry(e);
         archive += e->archive_bytes;
         if (e->path[0] && !strchr(e->path, '/'))
-            *ENTRY(ret, e->path) = *e;
+            *ENTRY(*ret, e->path) = *e;
     }
     assert_int_equal(err.kind, DC_OK);
     assert_int_equal(fclose(input.arg), 0);
@@ -176,7 +179,7 @@ static void check_blocks(const struct dc_table_head *head)
 
 static void each_backup_of_a_chain_lists_all_files(void **state)
 {
-    static entries_by_name monday, tuesday;
+    static struct root_entries monday, tuesday;
     const struct dc_backup_record r = push("tree", "monday", NULL, NULL);
 
     (void)state;
@@ -185,14 +188,14 @@ static void each_backup_of_a_chain_lists_all_files(void **state)
     assert_int_equal(r.inodes, r.entries - 1);
     const uint64_t blocks = SMALL_FILES * 4096 + 4 * DATA + (8 << 20);
     assert_in_range(r.space, blocks, blocks + 200000);
-    assert_int_equal(check_table("monday", NULL, monday).record.space, r.space);
+    assert_int_equal(check_table("monday", NULL, &monday).record.space, r.space);
     assert_int_equal(ENTRY(monday, "sparse")->content, ENTRY(monday, "written")->content);
     assert_int_not_equal(ENTRY(monday, "data")->content, ENTRY(monday, "shifted")->content);
 
     write_at("tree/data", DATA - 1, &(char){(char)~data[DATA - 1]}, 1);
     const bool has_attribute = setxattr("tree/sparse", "user.a", "b", 1, 0) == 0;
     (void)push("tree", "tuesday", "monday", NULL);
-    const struct dc_table_head head = check_table("tuesday", NULL, tuesday);
+    const struct dc_table_head head = check_table("tuesday", NULL, &tuesday);
     assert_int_not_equal(ENTRY(monday, "data")->content, ENTRY(tuesday, "data")->content);
     assert_int_equal(ENTRY(monday, "sparse")->content, ENTRY(tuesday, "sparse")->content);
     assert_int_equal(ENTRY(tuesday, "sparse")->attributes != 0, has_attribute);
@@ -201,7 +204,7 @@ static void each_backup_of_a_chain_lists_all_files(void **state)
 
 static void an_encrypted_table_is_accepted_only_as_a_table(void **state)
 {
-    static entries_by_name entries;
+    static struct root_entries entries;
     dc_autobuf struct dc_buf plain = {0}, forged = {0};
     struct dc_table_head head;
     struct dc_err err = {0};
@@ -209,7 +212,7 @@ static void an_encrypted_table_is_accepted_only_as_a_table(void **state)
 
     (void)state;
     (void)push("tree", "secret", NULL, KEY);
-    assert_int_equal(check_table("secret", KEY, entries).record.entries,
+    assert_int_equal(check_table("secret", KEY, &entries).record.entries,
                      SMALL_FILES + OTHER_ENTRIES);
     dc_autofree char *table = t_read_file("secret/v.decant-files", &len);
     assert_true(len > DC_TABLE_HEAD_STORED);
@@ -224,14 +227,14 @@ static void an_encrypted_table_is_accepted_only_as_a_table(void **state)
 
 static void a_disk_in_a_directory_keeps_its_metadata(void **state)
 {
-    static entries_by_name entries;
+    static struct root_entries entries;
 
     (void)state;
     assert_int_equal(mkdir("vm", 0700), 0);
     t_write_file("vm/disk.img", data, DATA);
     assert_int_equal(chmod("vm/disk.img", 0604), 0);
     (void)push("vm", "disk", NULL, NULL);
-    const struct dc_backup_record r = check_table("disk", NULL, entries).record;
+    const struct dc_backup_record r = check_table("disk", NULL, &entries).record;
     assert_true(r.kind == DC_BACKUP_RAW_DISK && r.has_disk_file && r.space == DATA);
     assert_true(r.file.mode == 0604 && r.directory.mode == 0700);
 }
