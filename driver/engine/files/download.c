@@ -17,6 +17,7 @@
 #include "files/s3_checksum.h"
 #include "files/spare_connections.h"
 #include "net/http.h"
+#include "source/http/provable_end.h"
 #include "source/http/request_limit.h"
 
 #define BUFFER_BYTES (256 * DC_KIB)
@@ -292,11 +293,21 @@ static void on_file_head(void *arg, const struct dc_http_head *head)
     s3_checksum_inspect_headers(&f->stored, &f->out.entry, head);
 }
 
+static int check_provable_end(const struct open_file *f, struct dc_err *err)
+{
+    const struct lister *l = f->d->lister;
+
+    return l->lacks_size && !l->access.checksum ? dc_source_require_provable_end(f->source, err)
+                                                : 0;
+}
+
 /* Continues the response from which the file was listed, since its URL may work only once. */
 static int adopt_source(struct open_file *f, struct dc_err *err)
 {
     f->source = dc_steal(f->d->lister->open_source);
     f->source->reads_forward = true;
+    if (check_provable_end(f, err) != 0)
+        return -1;
     if (f->at == 0 && f->end == f->out.entry.size)
         return 0;
     /* A server may honour ranges without announcing them. Otherwise this response is used. */
@@ -353,7 +364,7 @@ static int request_first_gap(struct open_file *f, struct dc_err *err)
     if (lister_open_file(d->lister, &f->out.entry, &options, &f->source, err) != 0)
         return -1;
     f->source->stays_on_one_connection = true;
-    return 0;
+    return check_provable_end(f, err);
 }
 
 /* Call when a source has failed. Returns true if the rest can be requested in a simpler way. */

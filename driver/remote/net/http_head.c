@@ -208,6 +208,20 @@ static void parse_store_header(struct http_head *h, const char *name, const char
     }
 }
 
+static bool lists_chunked(const char *codings)
+{
+    static const char between[] = ", \t";
+
+    for (const char *at = codings; *at; at += strspn(at, between)) {
+        const size_t len = strcspn(at, between);
+
+        if (len == strlen("chunked") && strncasecmp(at, "chunked", len) == 0)
+            return true;
+        at += len;
+    }
+    return false;
+}
+
 static void parse_header(struct http_head *h, const char *name, const char *value)
 {
     uint64_t n;
@@ -217,7 +231,7 @@ static void parse_header(struct http_head *h, const char *name, const char *valu
             h->parsed.content_length = (int64_t)n;
         h->ends_with_connection = false;
     } else if (strcasecmp(name, "transfer-encoding") == 0) {
-        h->ends_with_connection = false;
+        h->ends_with_connection &= !lists_chunked(value);
     } else if (strcasecmp(name, "content-range") == 0) {
         parse_range_header(&h->parsed, value);
     } else if (strcasecmp(name, "accept-ranges") == 0) {

@@ -72,6 +72,9 @@ void http_record_tls_connection(struct dc_http_req *req)
         curl_easy_getinfo(req->easy, CURLINFO_TLS_SSL_PTR, &session) == CURLE_OK && session &&
         session->backend == CURLSSLBACKEND_OPENSSL)
         req->tls = session->internals;
+    /* TLS to a proxy says nothing about its connection to the server. */
+    req->head.parsed.has_unmarked_end =
+        req->head.ends_with_connection && !(req->tls && req->url.https);
 }
 
 bool http_is_truncated(const struct dc_http_req *req)

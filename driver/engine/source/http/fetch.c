@@ -381,6 +381,7 @@ static bool on_head(void *arg, const struct dc_http_head *head)
     }
     if (s->object)
         source_object_record_success(s->object);
+    s->lacks_provable_end = head->has_unmarked_end && head->status == 200 && s->total == 0;
     if (s->options.on_head)
         s->options.on_head(s->options.arg, head);
     if (!s->src.has_info || s->restarted) {
@@ -504,7 +505,7 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 static void http_finish(struct source_http *s)
 {
     uint64_t end = source_http_range_end(s);
-    /* Truncation cannot be detected in a 200 response of unknown length. */
+    struct dc_err err = {0};
     bool known = s->total > 0 || s->response.is_partial;
 
     if (s->max_request_bytes > 0 && s->got == s->response.end && s->got < end) {
@@ -515,11 +516,13 @@ static void http_finish(struct source_http *s)
         return;
     }
     if (s->response.skip > 0 || (known && s->got < end && !s->options.only_head)) {
-        struct dc_err err = {0};
-
         (void)dc_fail(&err, DC_REMOTE, 0, "%s ended after %" PRIu64 " of %" PRIu64 " bytes",
                       s->name, s->got, end);
         recover_download(s, &err, false);
+        return;
+    }
+    if (source_http_check_end(s, &err) != 0) {
+        http_fail(s, &err);
         return;
     }
     source_http_enter(s, HTTP_ENDED);

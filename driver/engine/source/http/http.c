@@ -35,6 +35,7 @@
 #include "decant/cleanup.h"
 #include "source/http/http_source.h"
 #include "source/http/parallel_ranges.h"
+#include "source/http/provable_end.h"
 
 enum { RING_BYTES = 64 * 1024 }; /* Holds several of curl's 16 KiB chunks. */
 /* A one-time link cannot be requested again, so an early reconnect would fail the download. */
@@ -186,6 +187,16 @@ bool dc_source_http_rewind(struct dc_source *src)
     s->options.ranges = DC_RANGES_TO_RESUME;
     http_range_test_cancel(s);
     return dc_stage_seek(&src->st, 0, UINT64_MAX, &(struct dc_err){0}) == 0;
+}
+
+int dc_source_require_provable_end(struct dc_source *src, struct dc_err *err)
+{
+    struct source_http *s = (struct source_http *)src;
+
+    if (src->st.ops != &http_ops)
+        return 0;
+    s->needs_provable_end = true;
+    return source_http_check_end(s, err);
 }
 
 void dc_source_http_allow_ranges(struct dc_source *src, struct dc_parallel_ranges *ranges)

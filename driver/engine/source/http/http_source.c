@@ -38,3 +38,13 @@ void source_http_wake(struct source_http *s)
     s->wanted = 0;
     s->waker.wake(s->waker.arg);
 }
+
+int source_http_check_end(const struct source_http *s, struct dc_err *err)
+{
+    if (!s->needs_provable_end || !s->lacks_provable_end)
+        return 0;
+    return dc_fail(err, DC_UNSUPPORTED, 0,
+                   "%s is sent without a Content-Length, so a lost connection would look like "
+                   "the end of the file; specify its checksum",
+                   s->name);
+}

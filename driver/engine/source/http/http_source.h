@@ -111,6 +111,8 @@ struct source_http {
     struct http_range_test range_test;
     struct http_overwrite_check overwrite_check;
     bool has_sought;
+    /* See source/http/provable_end.h. The first is about the last accepted response. */
+    bool lacks_provable_end, needs_provable_end;
     /* Start time of the last request, and the shortest wait for response headers so far. */
     uint64_t requested_ms, latency_ms;
     /* After a rejected range, prefer resuming the paused download until this time. */
@@ -133,6 +135,8 @@ void source_http_stop(struct source_http *s);
 uint64_t source_http_range_end(const struct source_http *s);
 /* Returns true if the whole range has been received. */
 bool source_http_received_all(const struct source_http *s);
+/* Fails with DC_UNSUPPORTED if the caller needs a provable end, and the response has none. */
+int source_http_check_end(const struct source_http *s, struct dc_err *err);
 /* Formats the time `in_ms` from now as RFC 3339, and returns `ret`. */
 const char *source_http_format_time(uint64_t in_ms, char ret[DC_RFC3339_SIZE]);
 /* Fails with DC_TIMEOUT if the request is too slow. The caller must then cancel it. */
