@@ -228,13 +228,20 @@ static int get_attribute(struct sandbox_requests *r, const char *entry,
 
 /* --- The target --- */
 
-/* Returns 0 or an errno value. */
+static bool is_backup(const struct dc_source_spec *source)
+{
+    return source->compression || (source->url && dc_chain_is_index(source->url));
+}
+
+/* Returns 0 or an errno value. Ordinary archives may set only ACLs in this way. */
 static int set_attribute(const struct sandbox_requests *r, const char *entry, size_t size)
 {
     char name[sizeof r->window->attribute];
 
     memcpy(name, r->window->attribute, sizeof name);
     name[sizeof name - 1] = '\0';
+    if (!is_backup(&r->job->spec.source) && attribute_kind_of(name) != ATTRIBUTE_ACL)
+        return EPERM;
     return meta_set_privileged(r->job->spec.target_path, entry, name, r->window->value, size);
 }
 
@@ -302,11 +309,6 @@ static bool is_host_address(const struct sandbox_message *m)
         four ? (const uint8_t *)&ip->v4.sin_addr : ip->v6.sin6_addr.s6_addr);
 }
 
-static bool is_backup(const struct dc_source_spec *source)
-{
-    return source->compression || (source->url && dc_chain_is_index(source->url));
-}
-
 static bool is_request_allowed(const struct sandbox_requests *r, uint32_t type)
 {
     const bool fills = r->job->kind == SANDBOX_FILL;
@@ -335,8 +337,7 @@ static bool is_request_allowed(const struct sandbox_requests *r, uint32_t type)
     case SANDBOX_SEEK:
         return r->window && sandbox_push_source_is_usable(&r->inlet);
     case SANDBOX_SET_ATTRIBUTE:
-        return r->window && directory && r->job->spec.target_path &&
-               is_backup(&r->job->spec.source);
+        return r->window && directory && r->job->spec.target_path;
     case SANDBOX_RESERVE_MEMORY:
         return r->memory;
     case SANDBOX_OPEN_SPILL:
