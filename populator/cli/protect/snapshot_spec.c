@@ -63,11 +63,10 @@ int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc
 
 int cli_check_copies(struct cli_session *s, const json_t *spec, struct dc_err *err)
 {
-    if (s->settings->storage_class)
-        return cli_require_class(s, s->settings->storage_class, err);
-    return dc_json_at(spec, "copy.storageClassName")
-               ? 0
-               : cli_check_room_for_copies(s, json_object_get(spec, "source"), err);
+    if (s->settings->storage_class &&
+        cli_require_class(s, s->settings->storage_class, err) != 0)
+        return -1;
+    return cli_check_files_of_snapshot(s, spec, err);
 }
 
 int cli_require_stop_role(struct cli_session *s, struct dc_err *err)

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/space_checks.c - measures a PVC's files while its workload runs. */
+/* cli/protect/space_checks.c - inspects a PVC's files while its workload runs. */
 #include "cli/protect/space_checks.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "base/volume/claim_size.h"
 #include "cli/common/wait.h"
 #include "cli/protect/operation.h"
@@ -77,6 +78,17 @@ static bool has_mounted(const json_t *pod, const char *claim)
     return dc_json_text_is(pod, "status.phase", "Running") && dc_ws_pod_uses_pvc(pod, claim);
 }
 
+static const json_t *find_running_user(const json_t *pods, const char *claim)
+{
+    const json_t *pod;
+    size_t i;
+
+    json_array_foreach (pods, i, pod)
+        if (has_mounted(pod, claim))
+            return pod;
+    return NULL;
+}
+
 /* How to measure a resource of a file system. Only the du of GNU can count inodes. */
 struct resource {
     const char *du[3], *df[3];
@@ -120,6 +132,36 @@ static struct disk measure_disk(struct cli_session *s, const json_t *pod, const 
     if (!rest || rest[0] != '%')
         return (struct disk){0};
     return (struct disk){columns[0] * r->unit, columns[1] * r->unit, columns[2] * r->unit};
+}
+
+/* --- Paths --- */
+
+/*
+ * Prints the start of a path below $0 that Decant cannot copy: one with over 4,092 bytes after
+ * "./", or a name with over 255. The find of BusyBox reports such a path only as an error.
+ */
+#define FIND_LONG_PATH                                                                        \
+    "cd \"$0\" && export LC_ALL=C && find . -xdev 2>&1 | awk -F/ '/^find: .*name too long$/ " \
+    "|| "                                                                                     \
+    "/^[.]/ && (length > 4094 || length($NF) > 255) "                                         \
+    "{ sub(/^find: /, \"\"); print \"long \" substr($0, 1, 120); exit }'"
+
+static int check_paths(struct cli_session *s, const json_t *pod, const char *claim,
+                       struct dc_err *err)
+{
+    static const char *const program[] = {"sh", "-c", FIND_LONG_PATH};
+    dc_autofree char *text = pod ? run_on_mount(s, pod, claim, program) : NULL;
+    char shown[256];
+
+    if (!text || !dc_starts_with(text, "long "))
+        return 0;
+    text[strcspn(text, "\n")] = '\0';
+    (void)dc_escape_unprintable(text + strlen("long "), shown, sizeof shown);
+    return dc_fail(
+        err, DC_PRECONDITION, 0,
+        "PVC %s has a path of more than 4092 bytes or a name of more than 255, which "
+        "Decant cannot copy. Shorten the path that begins with %s",
+        claim, shown);
 }
 
 /* --- Moves --- */
@@ -284,6 +326,8 @@ int cli_check_fit(struct cli_session *s, json_t *move, const json_t *volumes,
             measure_usage(s, f->pods, dc_json_find(f->claims, "metadata.name", name),
                           dc_json_quantity(volume, "claim.spec.resources.requests.storage"));
 
+        if (check_paths(s, find_running_user(f->pods, name), name, err) != 0)
+            return -1;
         if (dc_json_at(move, "spec.move.size")) {
             if (check_chosen_size(volume, f->classes, usage, err) != 0)
                 return -1;
@@ -309,17 +353,6 @@ static bool lacks_csi_driver(const json_t *classes, const json_t *claim)
     dc_front_name(class, front);
     return dc_get_real_class_name(dc_json_find(classes, "metadata.name", class)) ||
            dc_get_real_class_name(dc_json_find(classes, "metadata.name", front));
-}
-
-static const json_t *find_running_user(const json_t *pods, const char *claim)
-{
-    const json_t *pod;
-    size_t i;
-
-    json_array_foreach (pods, i, pod)
-        if (has_mounted(pod, claim))
-            return pod;
-    return NULL;
 }
 
 /* Returns what a copy needs if that exceeds what is available, and otherwise 0. */
@@ -361,8 +394,27 @@ static int check_disk(struct cli_session *s, const json_t *pod, const json_t *cl
     return 0;
 }
 
-int cli_check_room_for_copies(struct cli_session *s, const json_t *source, struct dc_err *err)
+/* A backup reads the files of every PVC. A snapshot copies only those of some storage. */
+static bool are_files_read(const struct cli_session *s, const json_t *classes,
+                           const json_t *csi_drivers, const json_t *claim)
 {
+    const json_t *class = dc_json_find(classes, "metadata.name",
+                                       dc_json_text_or_empty(claim, "spec.storageClassName"));
+
+    if (s->settings->url || lacks_csi_driver(classes, claim))
+        return true;
+    const struct dc_storage_traits traits = dc_class_traits(class, csi_drivers);
+
+    /* The traits of an untested class are known only from its PVs. */
+    return traits.exact_restores == DC_LOSSY;
+}
+
+int cli_check_files_of_snapshot(struct cli_session *s, const json_t *spec, struct dc_err *err)
+{
+    const json_t *source = json_object_get(spec, "source");
+    const bool keeps_class =
+        !s->settings->storage_class && !dc_json_at(spec, "copy.storageClassName");
+    dc_autojson json_t *csi_drivers = cli_try_list(s, DC_KUBE_CSIDRIVER);
     dc_autojson json_t *claims = cli_try_list(s, DC_KUBE_PVC), *workload = NULL;
     dc_autojson json_t *classes = cli_try_list(s, DC_KUBE_STORAGECLASS);
     dc_autojson json_t *pods = cli_try_list(s, DC_KUBE_POD);
@@ -381,8 +433,13 @@ int cli_check_room_for_copies(struct cli_session *s, const json_t *source, struc
         const json_t *claim = dc_json_find(claims, "metadata.name", json_string_value(name));
         const json_t *pod = find_running_user(pods, json_string_value(name));
 
+        if (!pod || !are_files_read(s, classes, csi_drivers, claim))
+            continue;
+        if (check_paths(s, pod, dc_name(claim), err) != 0)
+            return -1;
         /* A volume with a CSI driver may get a VolumeSnapshot instead of a copy. */
-        if (pod && lacks_csi_driver(classes, claim) && check_disk(s, pod, claim, err) != 0)
+        if (keeps_class && lacks_csi_driver(classes, claim) &&
+            check_disk(s, pod, claim, err) != 0)
             return -1;
     }
     return 0;

@@ -5,9 +5,9 @@
 #include "restores/sources.h"
 
 /*
- * Measure the files of `volumes`, which are the planned status.volumes of `move`. Fail if they
- * evidently do not fit into the size that the user chose. Without one, annotate `move` with the
- * results, so that the controller can choose the sizes before the workload stops.
+ * Measure the files of `volumes`, which are the planned status.volumes of `move`. Fail if a path
+ * is too long, or if they evidently do not fit into the size that the user chose. Without one,
+ * annotate `move` with the results, so that the controller can choose the sizes before the stop.
  */
 int cli_check_fit(struct cli_session *s, json_t *move, const json_t *volumes,
                   const struct dc_wr_findings *f, struct dc_err *err);
@@ -15,7 +15,7 @@ int cli_check_fit(struct cli_session *s, json_t *move, const json_t *volumes,
 uint64_t cli_estimate_used_bytes(const json_t *summary, const json_t *claim);
 
 /*
- * Fail if a disk that volumes share, as with local-path, evidently has no room for copies of
- * the PVCs of `source`, which is the spec.source of a WorkloadSnapshot.
+ * Fail if a WorkloadSnapshot with this spec evidently cannot copy its PVCs: a path is too long,
+ * or a disk that volumes share, as with local-path, has no room.
  */
-int cli_check_room_for_copies(struct cli_session *s, const json_t *source, struct dc_err *err);
+int cli_check_files_of_snapshot(struct cli_session *s, const json_t *spec, struct dc_err *err);
