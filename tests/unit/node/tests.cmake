@@ -2,6 +2,8 @@
 foreach(module exact_verdict journal fill_log handover_log bandwidth node_metrics node_request shared_downloads disk_image_size fill_table run_queue)
     decant_test(unit ${module} LINK decant_node)
 endforeach()
+decant_test(unit volume_space LINK decant_node)
+target_link_options(test_volume_space PRIVATE LINKER:--wrap=fstatvfs)
 decant_test(unit address_policy LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)
 decant_test(unit clone_source LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c)
 decant_test(unit work_directory LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c)

@@ -95,10 +95,25 @@ static void the_next_volume_has_the_chosen_size(void **state)
     expect_growth(&o, 0, 0);
 }
 
+/* A restore shows only the structured error of its temporary PVC. */
+static void the_error_includes_the_quota(void **state)
+{
+    struct dc_observed o;
+    struct dc_action a;
+
+    (void)state;
+    at_full(&o);
+    o.growth.max_bytes = o.volume.capacity_bytes;
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.report.cause.remedy, DC_REMEDY_LARGER_VOLUME);
+    assert_string_equal(a.report.error, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(files_that_do_not_fit_get_a_larger_volume),
+        cmocka_unit_test(the_error_includes_the_quota),
         cmocka_unit_test(the_next_volume_has_the_chosen_size)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
