@@ -142,11 +142,27 @@ static int read_object(struct dc_store_call *c, const char *path, struct dc_err 
     return 0;
 }
 
+/* Returns a malloc'ed copy of the body, or NULL if its stream fails. */
+static char *read_body(const struct dc_store_body *body, struct dc_err *err)
+{
+    dc_autofree char *data = malloc(body->len + 1);
+
+    if (!body->stream && body->len > 0)
+        memcpy(data, body->data, body->len);
+    for (size_t at = 0, got; body->stream && at < body->len; at += got)
+        if (body->stream->read(body->stream, at, data + at, body->len - at, &got, err) != 0)
+            return NULL;
+    return dc_steal(data);
+}
+
 static int write_object(struct dc_store_call *c, const char *path, struct dc_err *err)
 {
     if (c->if_absent && memory_bucket_find(bucket_of(c), path, ""))
         return dc_fail(err, DC_EXISTS, 0, "%s is there", path);
-    struct memory_version *v = memory_bucket_put(bucket_of(c), path, c->body.data, c->body.len);
+    dc_autofree char *data = read_body(&c->body, err);
+    if (!data)
+        return -1;
+    struct memory_version *v = memory_bucket_put(bucket_of(c), path, data, c->body.len);
     v->lock = c->lock;
     return show_version(c, v, err);
 }
@@ -278,13 +294,11 @@ static int list_parts(struct dc_store_call *c, const struct memory_version *u,
 static int keep_part(struct dc_store_call *c, struct memory_version *u, struct dc_err *err)
 {
     const struct dc_store_body *body = &c->body;
-    dc_autofree char *made = malloc(body->len), *number = dc_asprintf("%u", c->part);
+    dc_autofree char *data = read_body(body, err), *number = dc_asprintf("%u", c->part);
 
-    for (size_t at = 0, got; body->stream && at < body->len; at += got)
-        if (body->stream->read(body->stream, at, made + at, body->len - at, &got, err) != 0)
-            return -1;
-    (void)json_object_set_new(
-        u->notes, number, json_stringn_nocheck(body->stream ? made : body->data, body->len));
+    if (!data)
+        return -1;
+    (void)json_object_set_new(u->notes, number, json_stringn_nocheck(data, body->len));
     return dc_multipart_set_part(c->upload, c->part, body->len, number, body->sha256, err);
 }
 
