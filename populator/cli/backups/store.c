@@ -219,7 +219,8 @@ static int resolve_export(struct backups_store *store, struct dc_err *err)
     if (!store->resolved.name)
         store->resolved.name =
             store->export.backup ? store->export.backup : store->export.schedule;
-    dc_autofree char *marker = backups_join_url(store->export.url, DC_BACKUP_OWNER);
+    dc_autofree char *prefix = dc_object_url_resolve(store->export.url);
+    dc_autofree char *marker = prefix ? backups_join_url(prefix, DC_BACKUP_OWNER) : NULL;
     if (marker && dc_object_url_normalize(DC_STORE_S3, marker, url, err) != 0)
         return -1;
     store->url = marker ? strdup(url) : NULL;
