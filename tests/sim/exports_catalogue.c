@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text/text_list.h"
 #include "lib/memory_store.h"
 #include "sim/neighbours/bucket_objects.h"
