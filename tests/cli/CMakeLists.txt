@@ -44,7 +44,9 @@ add_test(NAME pipeline/cli-stores CONFIGURATIONS prepared COMMAND ${CMAKE_CURREN
     $<TARGET_FILE:decant> $<TARGET_FILE:bucket_object> $<TARGET_FILE:test_store_contract>)
 add_test(NAME pipeline/cli-directory CONFIGURATIONS prepared COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/directory
     $<TARGET_FILE:decant> $<TARGET_FILE:bucket_object> $<TARGET_FILE:test_store_contract>)
-set_tests_properties(pipeline/cli-stores pipeline/cli-directory PROPERTIES LABELS pipeline TIMEOUT 900)
+add_test(NAME pipeline/cli-store-profiles CONFIGURATIONS prepared COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/store-profiles
+    $<TARGET_FILE:decant> $<TARGET_FILE:test_store_contract>)
+set_tests_properties(pipeline/cli-stores pipeline/cli-directory pipeline/cli-store-profiles PROPERTIES LABELS pipeline TIMEOUT 900)
 
 add_executable(signed_request signed_request.c)
 target_link_libraries(signed_request decant_net)

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * test_store_contract.c - the behaviour that every store must have: test_store_contract [URL
- * [locks]]. Without a URL, it tests the in-memory store, with and without locks. URL is an
- * empty prefix; tests/cli/stores passes those of real stores. "locks" means that the store has
- * versioning and Object Lock.
+ * [locks|versions]]. Without a URL, it tests the in-memory store, with and without locks. URL
+ * is an empty prefix; tests/cli/stores passes those of real stores, and
+ * tests/cli/store-profiles those of mocks. "locks" means that the store has versioning and
+ * Object Lock. "versions" runs only the tests for versioning. PAGE_ENTRIES is the store's page
+ * size, if it is small.
  */
 #include <limits.h>
 #include <setjmp.h>
@@ -171,10 +173,29 @@ static void lists_keep_names_and_folders(void **state)
     assert_string_equal(list_data(CALL(LIST, "", .directory = "../beside/")), "y=4;");
 }
 
+static void names_cannot_lead_to_another_object(void **state)
+{
+    (void)state;
+    put_text("a", "first");
+    assert_int_equal(run_call(CALL(WRITE, "b/../a", .body = make_body("x", 1))), DC_BAD_INPUT);
+    assert_int_equal(run_call(CALL(DELETE, "a", .directory = "./")), DC_BAD_INPUT);
+    assert_int_equal(run_call(CALL(STAT, "a", .directory = "../../")), DC_BAD_INPUT);
+    assert_string_equal(read_text("a", NULL), "first");
+}
+
+static unsigned get_page_entries(unsigned usual)
+{
+    uint64_t entries;
+
+    return getenv("PAGE_ENTRIES") && dc_parse_u64(getenv("PAGE_ENTRIES"), &entries)
+               ? (unsigned)entries
+               : usual;
+}
+
 static void long_lists_are_whole(void **state)
 {
     /* More than a page has: of objects, or of versions. */
-    const unsigned n = has_locks ? 205 : 1005;
+    const unsigned n = get_page_entries(has_locks ? 200 : 1000) + 5;
     dc_autobuf struct dc_buf expected = DC_BUF(DC_MIB);
     char name[16];
 
@@ -201,6 +222,22 @@ static int make_bytes(struct dc_call_stream *s, uint64_t at, void *to, size_t ca
     return 0;
 }
 
+/* Starts an upload with one part. Some stores reject SHA-256 only when they see a part. */
+static void begin_upload(const char *name, struct dc_multipart *u, unsigned part,
+                         struct dc_store_body body)
+{
+    must_run(CALL(BEGIN, name, .upload = u));
+    const enum dc_err_kind got =
+        run_call(CALL(PART, name, .upload = u, .part = part, .body = body));
+    if (store->wants_md5 && u->has_sha256) {
+        must_run(CALL(ABORT, name, .upload = u));
+        must_run(CALL(BEGIN, name, .upload = u));
+        must_run(CALL(PART, name, .upload = u, .part = part, .body = body));
+    } else if (got != DC_OK) {
+        fail_msg("%s", err.msg);
+    }
+}
+
 static void parts_become_one_object(void **state)
 {
     DC_AUTO(dc_multipart_done) struct dc_multipart u = {.part_bytes = PART_BYTES}, found = u;
@@ -209,9 +246,7 @@ static void parts_become_one_object(void **state)
     for (size_t i = 0; i < sizeof bytes; i++)
         bytes[i] = (char)(i * i >> 9);
     put_text("a", "old");
-    must_run(CALL(BEGIN, "a", .upload = &u));
-    must_run(
-        CALL(PART, "a", .upload = &u, .part = 2, .body = make_body(bytes + PART_BYTES, 3)));
+    begin_upload("a", &u, 2, make_body(bytes + PART_BYTES, 3));
     struct dc_store_body streamed = make_body(bytes, PART_BYTES);
     streamed.data = NULL;
     streamed.stream = &(struct dc_call_stream){make_bytes};
@@ -235,13 +270,30 @@ static void parts_become_one_object(void **state)
     assert_string_equal(list_data(CALL(LIST_UPLOADS, "a")), "");
 }
 
+/* Only a store with small pages needs more than one. */
+static void lists_of_parts_are_whole(void **state)
+{
+    DC_AUTO(dc_multipart_done) struct dc_multipart u = {.part_bytes = 1}, found = u;
+    const unsigned n = get_page_entries(0) + 2;
+
+    (void)state;
+    begin_upload("a", &u, 1, make_body("x", 1));
+    for (unsigned i = 2; i <= n; i++)
+        must_run(CALL(PART, "a", .upload = &u, .part = i, .body = make_body("x", 1)));
+    found.id = strdup(u.id);
+    must_run(CALL(LIST_PARTS, "a", .upload = &found));
+    assert_int_equal(found.n, n);
+    for (unsigned i = 0; i < n; i++)
+        assert_int_equal(found.parts[i].bytes, 1);
+    must_run(CALL(ABORT, "a", .upload = &u));
+}
+
 static void an_aborted_upload_leaves_nothing(void **state)
 {
     DC_AUTO(dc_multipart_done) struct dc_multipart u = {.part_bytes = PART_BYTES};
 
     (void)state;
-    must_run(CALL(BEGIN, "ab", .upload = &u));
-    must_run(CALL(PART, "ab", .upload = &u, .part = 1, .body = make_body("x", 1)));
+    begin_upload("ab", &u, 1, make_body("x", 1));
     assert_string_equal(list_data(CALL(LIST_UPLOADS, "a")), "");
     must_run(CALL(ABORT, "ab", .upload = &u));
     assert_string_equal(list_data(CALL(LIST_UPLOADS, "ab")), "");
@@ -255,6 +307,37 @@ static void store_reports_whether_it_has_locks(void **state)
     (void)state;
     assert_int_equal(run_call(CALL(CHECK_LOCKS, "")), has_locks ? DC_OK : DC_PRECONDITION);
     assert_int_equal(put_text("a", "x").version[0] != '\0', has_locks);
+}
+
+static int keep_last_version(void *last, const struct dc_object *o, struct dc_err *why)
+{
+    (void)why;
+    if (o->kind == DC_OBJECT_DATA)
+        *(struct dc_object *)last = *o;
+    return 0;
+}
+
+/* With small pages, the versions of one name span several. */
+static void versions_are_listed_newest_first(void **state)
+{
+    struct dc_object oldest = {0};
+
+    (void)state;
+    put_text("a", "1");
+    for (size_t len = 1; len <= 8; len++)
+        put_text("b", &"12345678"[8 - len]);
+    put_text("c/d", "1");
+    put_text("e", "1");
+    put_text("e", "22");
+    must_run(CALL(DELETE, "e"));
+    assert_string_equal(list_data(CALL(LIST_VERSIONS, "")),
+                        "a=1;b=8;b=7;b=6;b=5;b=4;b=3;b=2;b=1;e=2;e=1;");
+    assert_string_equal(list_kind(CALL(LIST_VERSIONS, ""), DC_OBJECT_DIRECTORY), "c/=0;");
+    assert_int_equal(dc_store_run(CALL(LIST_VERSIONS, "b"), keep_last_version, &oldest, &err),
+                     0);
+    assert_string_equal(read_text("b", oldest.version), "8");
+    must_run(CALL(DELETE, "b", .version = oldest.version));
+    assert_string_equal(read_text("b", NULL), "12345678");
 }
 
 static void old_versions_outlast_a_delete(void **state)
@@ -308,8 +391,11 @@ static int open_store(void **state)
     static char url[PATH_MAX];
     static struct dc_source_spec spec = {.url = url};
     static unsigned number;
-    struct dc_store_access access = {
-        .spec = &spec, .stopped = is_never_stopped, .arg = &memory};
+    struct dc_store_access access = {.spec = &spec,
+                                     .max_tries = 1,
+                                     .backoff = {.base_ms = 1, .cap_ms = 1},
+                                     .stopped = is_never_stopped,
+                                     .arg = &memory};
 
     (void)state;
     (void)snprintf(url, sizeof url, "%s/test-%u/object", top ? top : "memory", ++number);
@@ -345,12 +431,15 @@ static int run_contract(bool with_locks)
         TEST(ranges_end_with_the_object),
         TEST(a_condition_is_answered_truly),
         TEST(lists_keep_names_and_folders),
+        TEST(names_cannot_lead_to_another_object),
         TEST(long_lists_are_whole),
+        TEST(lists_of_parts_are_whole),
         TEST(parts_become_one_object),
         TEST(an_aborted_upload_leaves_nothing),
         TEST(store_reports_whether_it_has_locks),
     };
-    const struct CMUnitTest of_locks[] = {TEST(old_versions_outlast_a_delete),
+    const struct CMUnitTest of_locks[] = {TEST(versions_are_listed_newest_first),
+                                          TEST(old_versions_outlast_a_delete),
                                           TEST(a_lock_keeps_its_version)};
 
     has_locks = with_locks;
@@ -360,6 +449,10 @@ static int run_contract(bool with_locks)
 
 int main(int argc, char **argv)
 {
+    const struct CMUnitTest of_versions[] = {TEST(versions_are_listed_newest_first)};
+
     top = argv[1];
+    if (argc > 2 && strcmp(argv[2], "versions") == 0)
+        return cmocka_run_group_tests(of_versions, NULL, NULL);
     return top ? run_contract(argc > 2) : run_contract(false) + run_contract(true);
 }
