@@ -62,6 +62,22 @@ static const char *const remedies[DC_PROBLEM_COUNT][DC_INTERFACE_COUNT] = {
             [DC_FOR_UPLOAD] = "To create such entries, set --device-nodes, or deviceNodes: "
                               "create in the Upload",
         },
+    [DC_PROBLEM_DISK] =
+        {
+            [DC_FOR_LOCAL_COMMAND] =
+                "Restore it to a file or a block device, without --content archive",
+            [DC_FOR_IMPORT_COMMAND] = "To restore it, set --content image",
+            [DC_FOR_IMPORT] = "To restore it, set contentType: kubevirt",
+        },
+    [DC_PROBLEM_FILES] =
+        {
+            [DC_FOR_LOCAL_COMMAND] =
+                "Restore it into an empty directory, with decant copy --content archive",
+            [DC_FOR_IMPORT_COMMAND] =
+                "To restore it into a Filesystem volume, set --content archive",
+            [DC_FOR_IMPORT] =
+                "To restore it into a Filesystem volume, set contentType: archive",
+        },
 };
 
 const char *dc_advise(enum dc_problem problem, struct dc_audience to, char ret[DC_ADVICE_SIZE])

@@ -16,7 +16,9 @@
     X(CHECKSUM, "WrongChecksum")       \
     X(ARCHIVE, "ArchiveOfFiles")       \
     X(ORDINARY_FILE, "OrdinaryFile")   \
-    X(DEVICE_NODES, "DeviceNodes")
+    X(DEVICE_NODES, "DeviceNodes")     \
+    X(DISK, "BackupOfDisk")            \
+    X(FILES, "BackupOfFiles")
 
 enum dc_problem {
     DC_PROBLEM_NONE, /* Any other error. Its text may include a remedy. */

@@ -3,13 +3,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/crypto/digest.h"
+#include "base/err.h"
 #include "base/error_advice.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "copy/arguments.h"
+#include "copy/disk_file.h"
 #include "copy/options.h"
 #include "copy/progress.h"
 #include "copy/replacement.h"
@@ -30,6 +33,7 @@ struct copy {
     struct dc_err hold_err; /* Why the copy was cancelled, if its source got a writer. */
     struct copy_target target;
     struct copy_replacement replacement; /* Used only if the target is a file. */
+    struct copy_disk_file disk_file;
     struct dc_fill_spec spec;
     struct dc_loop *loop;
     struct copy_stop *stop;
@@ -141,6 +145,8 @@ static int start_copy(struct copy *c, struct dc_err *err)
                                   err) != 0)
             return -1;
         c->spec.target_path = c->replacement.part.path;
+        if (c->disk_file.directory) /* It stays private until it has its recorded owner. */
+            (void)fchmod(c->replacement.part.fd, S_IRUSR | S_IWUSR);
     }
     return dc_sandboxed_fill_start(c->loop, c->sandbox, &c->spec, &ev, &c->fill, err);
 }
@@ -153,13 +159,18 @@ static void finish_file(struct copy *c)
     const bool is_complete = r->code == COPY_EXIT_OK;
     const bool was_written = r->progress.touched && r->code != COPY_EXIT_USAGE;
 
-    if (is_complete && copy_replacement_commit(file, &r->err) != 0)
+    if (is_complete &&
+        (c->disk_file.directory ? copy_disk_file_commit(&c->disk_file, file, &r->err)
+                                : copy_replacement_commit(file, &r->err)) != 0)
         r->code = COPY_EXIT_TARGET;
     r->progress.touched = is_complete && !file->part.path;
     r->needs_space_twice = file->has_old && was_written && r->err.kind == DC_NO_SPACE;
     if (is_complete && file->part.path && access(file->part.path, F_OK) == 0)
         (void)snprintf(r->progress.note, sizeof r->progress.note,
                        "the complete copy is in %.280s", file->part.path);
+    else if (c->disk_file.lacks_owner)
+        (void)snprintf(r->progress.note, sizeof r->progress.note,
+                       "the recorded owners could not be set, which requires root");
     else if (is_complete && !file->has_same_access)
         (void)snprintf(r->progress.note, sizeof r->progress.note,
                        "the owner, group or ACL of the old file could not be kept");
@@ -182,11 +193,31 @@ static void run_copy(struct copy *c)
         c->result.err = err;
         c->result.code = copy_exit_code_for_error(&err, "");
     }
-    copy_end_signal_thread(c->stop);
-    dc_loop_free(c->loop);
+    copy_end_signal_thread(dc_steal(c->stop));
+    dc_loop_free(dc_steal(c->loop));
     if (c->target.kind == DC_TARGET_FILE)
         finish_file(c);
     c->result.seconds = (double)(dc_clock_ns() - begin) / (double)DC_NS_PER_S;
+}
+
+/* Copies again, to disk.img, if the source has turned out to be the backup of that file. */
+static void restore_disk_file(struct copy *c)
+{
+    struct copy_result *r = &c->result;
+
+    if (dc_err_problem(&r->err) != DC_PROBLEM_DISK || !r->progress.disk_file.is_recorded ||
+        c->target.kind != DC_TARGET_DIRECTORY || c->spec.source.include ||
+        c->spec.source.exclude)
+        return;
+    dc_err_clear(&r->err);
+    if (copy_disk_file_begin(&c->disk_file, &r->progress.disk_file, &c->spec, &c->target,
+                             &r->err) != 0) {
+        r->code = copy_exit_code_for_error(&r->err, "");
+        return;
+    }
+    *r = (struct copy_result){.s = r->s, .source = r->source, .kind = c->target.kind};
+    c->spec = make_fill_spec(c);
+    run_copy(c);
 }
 
 /* Validates the command line and builds the fill spec. */
@@ -233,6 +264,7 @@ enum copy_exit copy_run_copy(const struct copy_settings *s,
         c.result.source = c.source.name;
         c.result.kind = c.target.kind;
         run_copy(&c);
+        restore_disk_file(&c);
         code = c.result.code;
         dc_err_advise(&c.result.err, DC_FOR_LOCAL_COMMAND);
         if (!copy_report_copy(&c.result) && code == COPY_EXIT_OK)
@@ -245,6 +277,7 @@ enum copy_exit copy_run_copy(const struct copy_settings *s,
     copy_source_hold_release(&c.hold);
     copy_source_done(&c.source);
     copy_target_done(&c.target);
+    copy_disk_file_done(&c.disk_file);
     return code;
 }
 

@@ -142,7 +142,10 @@ json_t *copy_result_json(const struct copy_result *r)
         "error", copy_error_json(&r->err, r->code), "note", copy_text_json(p->note));
 
     if (!j || !more || json_object_update(j, more) != 0 ||
-        (p->files > 0 && !dc_json_put(j, "files", number_or_null(p->files)))) {
+        (p->files > 0 && !dc_json_put(j, "files", number_or_null(p->files))) ||
+        (p->files_compared > 0 &&
+         !dc_json_put(j, "files_compared", number_or_null(p->files_compared))) ||
+        (p->differences[0] && !dc_json_put(j, "differences", copy_text_json(p->differences)))) {
         json_decref(j);
         return NULL;
     }
@@ -165,6 +168,10 @@ static void print_copy_text(const struct copy_result *r)
                     p->retries == 1 ? "retry" : "retries");
     if (p->files > 0)
         copy_print_line(stdout, "  files   %" PRIu64 ", of version %s", p->files, p->validator);
+    if (p->files_compared > 0)
+        printf("  files   %" PRIu64 " compared with the backup's table\n", p->files_compared);
+    if (p->differences[0])
+        copy_print_line(stdout, "  warning %s", p->differences);
     if (p->digest[0])
         printf("  digest  %s\n", p->digest);
     if (p->restarted)

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "base/text/buf.h"
+#include "chain/names.h"
 #include "decant/cleanup.h"
 #include "files/file_options.h"
 #include "location/source_kinds.h"
@@ -85,7 +86,11 @@ static int check_existing_target(const struct copy_settings *s, const struct sta
                                  enum dc_target_kind *ret, struct dc_err *err)
 {
     if (S_ISDIR(st->st_mode)) {
-        if (s->content != COPY_CONTENT_ARCHIVE)
+        /* The engine checks that the backup is one of a directory. */
+        const bool is_restore =
+            dc_chain_is_index(s->source) && !copy_option_was_given(s, "content");
+
+        if (s->content != COPY_CONTENT_ARCHIVE && !is_restore)
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "TARGET %s is a directory, but a disk image needs a file name. For "
                            "other content, set --content archive or --content files",

@@ -77,6 +77,8 @@ static const struct {
     FIELD(progress.resumable, FLAG),
     FIELD(progress.touched, FLAG),
     FIELD(progress.downloads_again, FLAG),
+    FIELD(progress.disk_file.is_recorded, FLAG),
+    FIELD(progress.differences, OUR_TEXT),
     FIELD(progress.format, OUR_TEXT),
     FIELD(progress.digest, OUR_TEXT),
     FIELD(progress.content_sum, OUR_TEXT),

@@ -20,6 +20,20 @@ enum dc_fill_wait {
     DC_WAIT_MEMORY, /* Other fills are using the agent's buffer memory. */
 };
 
+/* The owner, permissions and modification time of a file. */
+struct dc_file_stat {
+    uint32_t uid, gid;
+    uint32_t mode; /* The permissions, with the set-ID and sticky bits. */
+    uint32_t mtime_ns;
+    int64_t mtime_s;
+};
+
+/* Describes the backup of a directory that contained only the file disk.img. */
+struct dc_disk_file_record {
+    bool is_recorded; /* The source is such a backup. */
+    struct dc_file_stat file, directory;
+};
+
 /*
  * A snapshot of a fill's progress. Only the `durable` bytes survive a crash. The counts drop if
  * the source has to be read again from the start, which counts as a retry.
@@ -101,4 +115,23 @@ struct dc_fill_progress {
      * for example because it is compressed.
      */
     bool downloads_again;
+
+    /*
+     * The number of restored files and directories that were compared with the backup's table
+     * of files. Set on success if the spec has `verify`, and the backup has a table.
+     */
+    uint64_t files_compared;
+
+    /*
+     * A message for people that lists the differences from that table which the target's
+     * storage, the caller's permissions or the spec have caused, or that explains why the table
+     * could not be used. Otherwise "".
+     */
+    char differences[320];
+
+    /*
+     * Such a backup is a disk, so a fill into a directory fails before it writes anything. To
+     * restore the directory, fill its disk.img as a DC_TARGET_FILE, and apply this metadata.
+     */
+    struct dc_disk_file_record disk_file;
 };

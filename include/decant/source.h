@@ -130,7 +130,8 @@ struct dc_source_spec {
      * Declares that the source is a volume backup with this compression: "none", "gzip" or
      * "zstd". The content is then written as a raw disk, without format detection. For a target
      * directory, it is a tar archive whose file attributes are trusted. If NULL, compression
-     * and format are detected from the content.
+     * and format are detected from the content, unless the source is a backup chain whose table
+     * records them.
      */
     const char *compression;
 
@@ -272,7 +273,10 @@ struct dc_source_info {
     /* The header of the disk image, after decompression. */
     struct dc_image_info image;
 
-    /* The name of the disk image inside a tar, OVA or zip file. "" for other sources. */
+    /*
+     * The name of the disk image inside a tar, OVA or zip file, or in a directory of which the
+     * source is a backup. "" for other sources.
+     */
     char disk[256];
 
     /* The PVC labels that a container image specifies for its disk, as "KEY=VALUE" lines. */

@@ -7,18 +7,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "decant/progress.h"
+
 /* Room to list a few dozen omitted files. Any others are only counted. */
 #define DC_LEFT_OUT_SIZE 1024
 /* Stored backups contain these phrases, by which chain/losses.c recognises a loss. */
 #define DC_LEFT_OUT_FILES       "files beside disk.img"
 #define DC_LEFT_OUT_DIRECTORIES "contents of directories"
 #define DC_LEFT_OUT_METADATA    " when it restores a snapshot"
-
-struct dc_file_stat {
-    uint32_t uid, gid, mode; /* mode: permissions, set-id and sticky bits */
-    uint32_t mtime_ns;
-    int64_t mtime_s;
-};
 
 struct dc_volume_content {
     /* False if the volume was not inspected, or the agent does not report these fields. */

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(fill
-    SOURCES catchup_map.c chain_resume.c checkpoint.c deferred_zeros.c fill.c fill_spec.c
+    SOURCES backup_record.c catchup_map.c chain_resume.c checkpoint.c deferred_zeros.c fill.c fill_spec.c
         image_fill.c journal.c
         open_target.c pipeline.c prepare.c probe.c read_ranges.c readers.c shared_follower.c
         shared_leader.c start_over.c target_samples.c transfer.c vmdk_archive.c vmdk_pipeline.c

@@ -85,6 +85,7 @@ static void read_progress(const struct dc_fill *f, enum dc_fill_state shown,
                           struct dc_fill_progress *p)
 {
     const struct reader_totals total = readers_total(f);
+    const struct dc_fill *reading = f->sharing.leader ? f->sharing.leader : f;
 
     *p = f->report;
     p->state = shown;
@@ -99,7 +100,8 @@ static void read_progress(const struct dc_fill *f, enum dc_fill_state shown,
     if (fill_is_all_queued(f) && shown == DC_FILL_WRITING)
         p->state = DC_FILL_FLUSHING;
     p->total = f->source.info.served_bytes;
-    p->image = f->image.state >= IMAGE_SIZED ? f->image.bytes : 0;
+    p->image = f->image.state >= IMAGE_SIZED ? f->image.bytes
+                                             : reading->source.readers[0].pipe.recorded_bytes;
     p->touched = f->out.touched || (f->out.target.fd >= 0 && !f->out.target.device);
     /* Include the main stream, even while it is paused. */
     p->connections = f->source.parallel_ranges.running + !readers_are_finished(f);
@@ -114,8 +116,7 @@ static void read_progress(const struct dc_fill *f, enum dc_fill_state shown,
     /* A seek discards buffered data, but the reported count must never decrease. */
     p->pulled = DC_MAX(p->pulled, total.pulled + total.buffered);
     p->retries = total.retries;
-    (void)snprintf(p->waits, sizeof p->waits, "%s",
-                   readers_get_wait_reason(f->sharing.leader ? f->sharing.leader : f));
+    (void)snprintf(p->waits, sizeof p->waits, "%s", readers_get_wait_reason(reading));
     if (f->source.disk && f->source.disk->manifest && !f->source.disk->digest[0] &&
         !f->source.disk->awaits_manifest)
         (void)snprintf(p->note, sizeof p->note,
@@ -233,6 +234,17 @@ static int check_total(struct dc_fill *f)
                    pulled, total);
 }
 
+static int check_recorded_size(struct dc_fill *f)
+{
+    const uint64_t recorded = f->source.readers[0].pipe.recorded_bytes;
+
+    if (recorded == 0 || recorded == f->image.bytes)
+        return 0;
+    return dc_fail(&f->err, DC_CORRUPT, 0,
+                   "the backup contains %" PRIu64 " bytes, but its disk had %" PRIu64,
+                   f->image.bytes, recorded);
+}
+
 static int check_earlier_run(struct dc_fill *f)
 {
     const struct checkpoint *c = &f->checkpoint;
@@ -246,7 +258,8 @@ static int check_earlier_run(struct dc_fill *f)
 static int check_source(struct dc_fill *f)
 {
     if (f->image.state != IMAGE_CHECKED &&
-        (check_total(f) != 0 || check_checksum(f) != 0 || check_earlier_run(f) != 0))
+        (check_total(f) != 0 || check_checksum(f) != 0 || check_recorded_size(f) != 0 ||
+         check_earlier_run(f) != 0))
         return -1;
     f->image.state = IMAGE_CHECKED;
     return 0;

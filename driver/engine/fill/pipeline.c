@@ -14,6 +14,7 @@
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "decode/decode.h"
+#include "fill/backup_record.h"
 #include "fill/vmdk_archive.h"
 #include "fill/vmdk_pipeline.h"
 #include "filter/filter.h"
@@ -602,6 +603,8 @@ static enum dc_pull read_head(struct pipeline *p, struct dc_source_info *ret_inf
 
         if (got == DC_PULL_SPAN)
             got = dc_filter_peek_head(p->peek, &head, &len, err);
+        if (got == DC_PULL_SPAN)
+            got = backup_record_follow(p, head, len, err);
         *ret_info = p->source->info;
         if (got != DC_PULL_SPAN || (p->disk && p->disk->is_xva_disk))
             return got;

@@ -5,6 +5,7 @@
  */
 #pragma once
 #include "base/text/buf.h"
+#include "decant/progress.h"
 #include "decode/decode.h"
 #include "format/image_format.h"
 #include "format/vmdk_descriptor.h"
@@ -70,11 +71,14 @@ struct pipeline {
     enum pipeline_mode mode;          /* Set before the first pipeline_detect_format(). */
     const struct dc_image_format *required_format; /* The format required by PIPELINE_NAMED. */
     /*
-     * The spec states the compression (`codec`, or NULL for none), so the content is raw and
-     * `mode` is ignored.
+     * The spec or a backup's record states the compression (`codec`, or NULL for none), so the
+     * content is raw and `mode` is ignored.
      */
     bool has_stated_compression;
     const struct dc_codec *codec;
+    /* The size of the raw disk according to a backup's record, or 0. */
+    uint64_t recorded_bytes;
+    struct dc_disk_file_record disk_file;
     struct dc_image_head head; /* The parsed image header. Its `format` is NULL for raw data. */
     bool forward_only;         /* Never seek back, even if the source can. */
     bool local;                /* The source is a local file, so seeks are free. */

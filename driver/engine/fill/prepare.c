@@ -32,7 +32,11 @@ static int check_descriptor_sum(struct dc_fill *f)
 
 enum fill_state fill_read_head(struct dc_fill *f)
 {
-    switch (pipeline_detect_format(&f->source.readers[0].pipe, &f->source.info, &f->err)) {
+    struct pipeline *p = &f->source.readers[0].pipe;
+    const enum dc_pull got = pipeline_detect_format(p, &f->source.info, &f->err);
+
+    f->report.disk_file = p->disk_file;
+    switch (got) {
     case DC_PULL_WAIT:
         return FILL_READ_HEAD;
     case DC_PULL_SPAN:

@@ -190,6 +190,7 @@ static int open_source(struct dc_probe *p, enum dc_range_policy ranges)
     options.stall_timeout_s = STALL_TIMEOUT_S;
     options.ranges = p->ranges = ranges;
     options.outcome = &p->range_outcome;
+    options.table_use = spec->compression ? DC_TABLE_USE_NONE : DC_TABLE_USE_HEAD;
     if (pipeline_open(p->loop, spec, &options, waker, NULL, &p->pipe, &p->err) != 0)
         return -1;
     p->pipe.source->head_cache_bytes = HEAD_BYTES;

@@ -125,6 +125,8 @@ static uint64_t memory_divide(struct dc_fill *f)
     f->source.options.requests_size = f->source.requests_size;
     f->source.options.detects_overwrite = !f->request.checksum[0];
     f->source.options.follows_change = f->source.follows_change;
+    f->source.options.table_use =
+        f->request.verifies_files ? DC_TABLE_USE_WHOLE : DC_TABLE_USE_HEAD;
     f->source.options.outcome = &f->source.range_outcome;
     configure_parallel_ranges(f, total);
     const uint64_t left = total - DC_MIN(total, block * blocks);

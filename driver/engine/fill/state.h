@@ -6,6 +6,7 @@
  *   catchup_map.c: ranges that a follower has missed
  *   deferred_zeros.c: holes to zero after the download
  *   vmdk_archive.c, vmdk_pipeline.c: multi-file VMDK images
+ *   backup_record.c: follows a backup's record of what it contains
  *   pipeline.c: the stages of one reader
  *   fill_spec.c: validates the spec
  *   readers.c: the memory budget, opening and closing readers

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(source
-    SOURCES backup_chain.c blank.c decrypt.c disk_search.c file.c mounted_image.c nbd.c
+    SOURCES backup_chain.c backup_table.c blank.c decrypt.c disk_search.c file.c mounted_image.c nbd.c
         nbd_requests.c nbd_socket.c oci_archive.c push_source.c receive_buffer.c registry.c
         registry_layer.c sibling_file.c source.c stream.c vmdk_extents.c
         backup/block_check.c backup/request_plan.c backup/runs.c backup/scattered_reader.c

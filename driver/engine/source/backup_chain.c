@@ -12,6 +12,9 @@
  *
  * An encrypted index contains each object's payload key. Decryption then authenticates the
  * blocks, and the objects' headers are not fetched.
+ *
+ * The download of the table (source/backup_table.h) begins once the index has listed its
+ * objects, and runs alongside the rest of the index and the first blocks.
  */
 #include <stdio.h>
 #include <string.h>
@@ -25,13 +28,14 @@
 #include "net/http.h"
 #include "source/backup/block_check.h"
 #include "source/backup/readers.h"
+#include "source/backup_table.h"
 #include "source/decrypt.h"
 #include "source/source.h"
 
 #define INDEX_PIECE (32 * DC_KIB)
 /*
- * A probe stops reading the index after this many blocks and leaves the size unknown, because
- * an agent probes many sources at once.
+ * A probe stops parsing the index after this many blocks and leaves the stored size unknown,
+ * because an agent probes many sources at once.
  */
 #define PROBE_MAX_BLOCKS 4096u
 
@@ -130,11 +134,34 @@ static bool starts_block(struct dc_source *src, uint64_t off)
     return s->found_block < s->index.n_blocks && s->found_at == off;
 }
 
+/*
+ * Reads the part of the index that a probe does not parse, if there is a table. Only the hash
+ * of the whole index shows that the table belongs to it.
+ */
+static enum dc_pull hash_rest_of_index(struct source_chain *s, struct dc_err *err)
+{
+    char text[INDEX_PIECE];
+    struct dc_span piece = {.buf = text, .cap = sizeof text};
+    bool has_head;
+    enum dc_pull got;
+
+    if (!table_download_poll(s->src.table, &has_head))
+        return DC_PULL_WAIT;
+    if (!has_head)
+        return DC_PULL_END;
+    while ((got = chain_pull_bytes(s->index_source, &piece, err)) == DC_PULL_SPAN)
+        if (dc_digest_add(s->index_digest, text, (size_t)piece.len, err) != 0)
+            return DC_PULL_FAIL;
+    return got;
+}
+
 static enum dc_pull read_index(struct source_chain *s, struct dc_err *err)
 {
     enum dc_pull got = read_text(s, s->index_source, err);
     uint8_t sha256[DC_SHA256_BYTES];
 
+    if (got == DC_PULL_END && s->src.table && has_enough_for_probe(s))
+        got = hash_rest_of_index(s, err);
     if (got != DC_PULL_END)
         return got;
     if (dc_sha256_finish_and_reset(s->index_digest, sha256, err) != 0)
@@ -244,7 +271,10 @@ static enum dc_pull chain_pull(struct dc_stage *st, struct dc_span *span, struct
 {
     struct source_chain *s = (struct source_chain *)st;
     enum dc_pull got = s->index_source ? read_index(s, err) : DC_PULL_END;
+    bool has_head;
 
+    if (got != DC_PULL_FAIL && s->src.table && s->index.n_blocks > 0)
+        (void)table_download_poll(s->src.table, &has_head);
     if (got == DC_PULL_END)
         got = compare_earlier_indexes(s, err);
     if (got != DC_PULL_END)
@@ -275,6 +305,7 @@ static void chain_close(struct dc_stage *st)
     if (s->index_source)
         dc_stage_close(&s->index_source->st);
     close_earlier_index(s);
+    table_download_free(s->src.table);
     if (s->owns_http)
         dc_http_free(s->access.options.http);
     dc_chain_parser_done(&s->parser);
@@ -331,6 +362,8 @@ int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec
         stored_checksum_init(&s->checksum, options->checksum, err) != 0 ||
         dc_digest_new("sha256", &s->index_digest, err) != 0 ||
         (s->owns_http && dc_http_new(loop, &inner->http, err) != 0) ||
+        (options->table_use != DC_TABLE_USE_NONE &&
+         table_download_new(&s->access, &s->src.table, err) != 0) ||
         open_index(s, spec->url, &s->index_source, err) != 0)
         return -1;
     inner->validator = inner->checksum = NULL;

@@ -58,6 +58,13 @@ enum dc_range_outcome {
     DC_RANGES_FAILED, /* A range request failed, so a plain GET may succeed. */
 };
 
+/* How much of a backup chain's table to download. See source/backup_table.h. */
+enum dc_table_use {
+    DC_TABLE_USE_NONE,
+    DC_TABLE_USE_HEAD,
+    DC_TABLE_USE_WHOLE,
+};
+
 /* The first member of every source's struct. Close a source with dc_stage_close(). */
 struct dc_source {
     struct dc_stage st;
@@ -117,6 +124,8 @@ struct dc_source {
      */
     bool (*starts_block)(struct dc_source *src, uint64_t off);
     char index_sha256[DC_SHA256_HEX]; /* For a backup chain: the hash of its stored index. */
+    /* For a backup chain whose table was requested in the options. Otherwise NULL. */
+    struct dc_table_download *table;
 };
 
 /*
@@ -170,6 +179,7 @@ struct dc_source_options {
      * stages never see. Copied. May be NULL.
      */
     const char *checksum;
+    enum dc_table_use table_use;
     bool detects_overwrite; /* Enables source/http/overwrite_check.h. */
     bool follows_change;    /* The previous attempt failed because the file changed. */
     /* Memory limits for decompressing image layers. See `dc_decode_options`. */
