@@ -63,7 +63,9 @@ static void wrong_or_missing_content_length_is_handled(void **state)
     assert_true(t_same(p->path, p->image, BYTES, BYTES));
     assert_int_equal(t.progress.retries, 2); /* one retry to resume, and one to start over */
     const struct t_reply open_end = {.body = p->image, .len = BYTES, .no_length = true};
-    t_place_fill(p, &open_end, 1, DC_OK, &t);
+    t_place_fill(p, &open_end, 1, DC_UNSUPPORTED, &t); /* it might be incomplete */
+    const struct t_reply chunks = {.body = p->image, .len = BYTES, .chunked = true};
+    t_place_fill(p, &chunks, 1, DC_OK, &t);
     assert_true(t_same(p->path, p->image, BYTES, BYTES));
     assert_int_equal(t.progress.total, 0);
 }

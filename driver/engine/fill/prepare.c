@@ -14,6 +14,7 @@
 #include "fill/state.h"
 #include "fill/steps.h"
 #include "location/source_kinds.h"
+#include "source/http/provable_end.h"
 
 /*
  * Fails early if the user gave the checksum of the VMDK descriptor, which verifies none of the
@@ -30,6 +31,19 @@ static int check_descriptor_sum(struct dc_fill *f)
                    "the checksum of its extents, concatenated in order");
 }
 
+/* Every other format marks its own end, or lists the data that must follow. */
+static int check_raw_has_end(struct dc_fill *f)
+{
+    const struct pipeline *p = &f->source.readers[0].pipe;
+    const bool is_raw = p->n_decoders == 0 && !p->wrapper && !p->head.format &&
+                        p->mode != PIPELINE_NAMED &&
+                        f->request.spec.target != DC_TARGET_DIRECTORY;
+
+    return is_raw && !f->request.checksum[0]
+               ? dc_source_require_provable_end(p->source, &f->err)
+               : 0;
+}
+
 enum fill_state fill_read_head(struct dc_fill *f)
 {
     struct pipeline *p = &f->source.readers[0].pipe;
@@ -40,7 +54,8 @@ enum fill_state fill_read_head(struct dc_fill *f)
     case DC_PULL_WAIT:
         return FILL_READ_HEAD;
     case DC_PULL_SPAN:
-        return check_descriptor_sum(f) == 0 ? FILL_OPEN_TARGET : FILL_ABORT;
+        return check_descriptor_sum(f) == 0 && check_raw_has_end(f) == 0 ? FILL_OPEN_TARGET
+                                                                         : FILL_ABORT;
     case DC_PULL_END:
     case DC_PULL_FAIL:
         break;
