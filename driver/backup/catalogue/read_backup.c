@@ -613,8 +613,8 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
     if (b->problem[0])
         return 0;
     b->state = json_array_size(b->missing) > 0 ? DC_BACKUP_PARTIAL : DC_BACKUP_COMPLETE;
-    /* Its indexes were read without a key, so encrypted objects belong to another push. */
-    if (b->is_pushed && !c->top.key && !b->is_archived)
+    /* It was read without a key, so any encrypted objects belong to another push. */
+    if (!c->top.key && !b->is_archived)
         b->encrypted = false;
     return 0;
 }

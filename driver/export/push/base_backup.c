@@ -319,6 +319,10 @@ int dc_build_etag_list(const struct dc_store_directory *f, const struct dc_chain
         return -1;
     dc_err_clear(err);
     const bool is_known = rc == 0 && dc_etag_is_same(head.etag, etag);
+    if (rc == 0 && !is_known && head.etag[0] && etag[0])
+        return dc_fail(err, DC_CHANGED, 0,
+                       "%.200s was replaced by another command during the push; push it again",
+                       own);
     (void)dc_buf_addf(ret, "%s %s\n", own, is_known ? version : "");
     return ret->failed ? dc_fail(err, DC_NO_MEMORY, 0, "versions of a chain") : 0;
 }

@@ -27,7 +27,7 @@ struct dc_base_versions {
 
 /*
  * Builds the fingerprint list for an index. `etag` belongs to the index's last object, which
- * was just uploaded. Fails with DC_CHANGED if a base object was replaced or deleted since it
+ * was just uploaded. Fails with DC_CHANGED if an object was replaced or deleted since it
  * was verified. The caller frees *ret, even after a failure.
  */
 int dc_build_etag_list(const struct dc_store_directory *f, const struct dc_chain_index *index,

@@ -133,9 +133,7 @@ static int prepare_records(struct dc_bucket_push *p, const struct dc_buf *index,
                            struct index_records *r, struct dc_err *err)
 {
     r->etags_name = dc_chain_replace_extension(p->store->name, DC_BACKUP_ETAGS, err);
-    /* Verification may have taken hours, in which the old backup may have become a base. */
     if (!r->etags_name || dc_pending_identify(index, r->index_id, err) != 0 ||
-        (p->old.exists && dc_push_check_target(p, err) != 0) ||
         dc_build_etag_list(&p->directory, &p->index, &p->versions, p->object.etag, &r->etags,
                            err) != 0)
         return -1;
@@ -171,6 +169,9 @@ int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err)
     /* Free the part buffers to make room for the index text. */
     dc_part_reader_free(dc_steal(p->reader));
     dc_changed_blocks_free_base(&p->changes);
+    /* Verification may have taken hours, in which the old backup may have become a base. */
+    if (p->old.exists && dc_push_check_target(p, err) != 0)
+        return -1;
     if (dc_chain_set_version(&p->index, p->index.n_objects - 1, p->object.version, err) != 0 ||
         write_index(p, &text, err) != 0 || write_table(p, &text, w.reads_back, err) != 0 ||
         prepare_records(p, &text, &records, err) != 0 ||

@@ -684,11 +684,13 @@ static int remove_versions(struct removal_state *r, const struct dc_removal *w,
     r->may_hide &= !protection.may_be_held;
     ret->held = protection.is_held;
     ret->locked_until_s = protection.is_held ? 0 : protection.until_s;
-    if (!protection.is_held && protection.until_s == 0)
-        return record_intent(r, w, err) == 0 ? remove_own_versions(r, &own, &ret->count, err)
-                                             : -1;
-    ret->keep_reason = protection.is_held ? "it has a legal hold" : "it is locked";
-    return 0;
+    if (protection.is_held || protection.until_s != 0) {
+        ret->keep_reason = protection.is_held ? "it has a legal hold" : "it is locked";
+        return 0;
+    }
+    if (record_intent(r, w, err) != 0)
+        return -1;
+    return remove_own_versions(r, &own, &ret->count, err);
 }
 
 /*

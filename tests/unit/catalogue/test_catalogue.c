@@ -200,6 +200,8 @@ static const struct bucket_row pruning_keeps_what_may_be_needed[] = {
     {"a hold appears after the listing", CHAIN "export Wed; then=put Tue" HOLD,
      "left=Mon,Tue,Wed"},
     {"a deletion is denied", CHAIN "export Wed; fail delete Tue/* DENIED", "error=DENIED"},
+    {"the intent is recorded first", CHAIN "export Wed; fail write Tue" OWNER " CANCELLED",
+     "error=CANCELLED"},
     {"a backup is already gone", "export Mon; gone; low-memory", "left=Mon"},
     {"pushes of two volumes", "as=push; push Mon; push Tue; volume=logs; push Mon; push Tue",
      "deleted=Mon left=Tue"},

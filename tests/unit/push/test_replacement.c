@@ -52,7 +52,7 @@ static struct fixture {
     /* This request fails, counted from 1. With `is_killed`, so do all later ones. */
     unsigned fails_at;
     bool is_killed, denies_deletes;
-    void (*before_completion)(void);
+    void (*before_completion)(void), (*before_table)(void);
 } t;
 
 static char disks[] = "/tmp/decant-replacement-XXXXXX";
@@ -69,7 +69,8 @@ int __wrap_dc_store_open(const struct dc_store_access *access, struct dc_store *
 
 static int admit_request(const struct dc_store_call *c, const char *path, struct dc_err *err)
 {
-    (void)path;
+    if (t.before_table && c->op == DC_STORE_WRITE && dc_ends_with(path, DC_CHAIN_TABLE))
+        t.before_table();
     if (++t.requests == t.fails_at || (t.is_killed && t.fails_at && t.requests > t.fails_at))
         return dc_fail(err, DC_TIMEOUT, 0, "no answer");
     if (c->op == DC_STORE_DELETE && t.denies_deletes)
@@ -215,6 +216,12 @@ static unsigned count_objects(const char *text, bool with_versions)
     return n;
 }
 
+/* This store's ETags are SHA-256 checksums. */
+static const char *get_index_etag(void)
+{
+    return memory_bucket_find(&t.bucket, INDEX, "")->object.etag;
+}
+
 /* Reading a backup as a base verifies every block of these small disks. */
 static void check_blocks(const struct backup *b, bool is_alone)
 {
@@ -229,14 +236,14 @@ static void check_blocks(const struct backup *b, bool is_alone)
     assert_string_equal(why_not.msg, "");
     dc_autofree char *table =
         dc_chain_table_reference(index.objects[index.n_objects - 1].reference, &err);
-    /* The index, the data, the marker and the ETag list. */
-    if (is_alone)
-        assert_int_equal(count_objects("/day/", false) - count_objects(table + 2, false), 4);
-}
+    const struct memory_version *stored =
+        memory_bucket_find(&t.bucket, table + strlen(".."), "");
 
-static const char *get_index_etag(void)
-{
-    return memory_bucket_find(&t.bucket, INDEX, "")->object.etag;
+    assert_non_null(stored);
+    assert_true(b->key || strstr(stored->data.data, get_index_etag()));
+    /* The index, the data, the table, the marker and the ETag list. */
+    if (is_alone)
+        assert_int_equal(count_objects("/day/", false), 5);
 }
 
 /* Returns the backup's time in milliseconds. */
@@ -334,6 +341,21 @@ static void a_push_that_was_overtaken_leaves_the_winner_intact(void **state)
     t.before_completion = push_competitor;
     assert_int_not_equal(try_push("day", &new).kind, DC_OK);
     (void)check_backup(&(struct backup){.name = "base"}, true);
+}
+
+static void overwrite_new_data(void)
+{
+    (void)memory_bucket_put(&t.bucket, "/day/disk" DC_CHAIN_SECOND ".zst", "other", 5);
+}
+
+static void data_that_another_push_overwrote_replaces_nothing(void **state)
+{
+    (void)state;
+    reset_bucket(false, false);
+    push("day", &old);
+    t.before_table = overwrite_new_data;
+    assert_int_equal(try_push("day", &new).kind, DC_CHANGED);
+    (void)check_backup(&old, false);
 }
 
 static void push_dependant(void)
@@ -482,9 +504,10 @@ int main(void)
         {"locks", .old = {.name = "old"}, .new = {"new", .base = "b"}, .has_versions = true,
          .has_locks = true},
     };
-    enum { OTHERS = 6 };
+    enum { OTHERS = 7 };
     struct CMUnitTest tests[OTHERS + DC_LEN(scenarios)] = {
         cmocka_unit_test(a_push_that_was_overtaken_leaves_the_winner_intact),
+        cmocka_unit_test(data_that_another_push_overwrote_replaces_nothing),
         cmocka_unit_test(a_backup_that_becomes_a_base_meanwhile_is_kept),
         cmocka_unit_test(credentials_that_may_not_delete_can_replace),
         cmocka_unit_test(an_unreadable_index_keeps_its_data),
