@@ -2,6 +2,7 @@
 /* test_volume_space.c - whether a volume's own file system explains an out-of-space error. */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <sys/statvfs.h>
 
