@@ -5,9 +5,9 @@
 #include "restores/sources.h"
 
 /*
- * Measure the files of `volumes`, which are the planned status.volumes of `move`. Fail if a path
- * is too long, or if they evidently do not fit into the size that the user chose. Without one,
- * annotate `move` with the results, so that the controller can choose the sizes before the stop.
+ * Measure the files of `volumes`, the planned status.volumes of `move`. Fail if a path is too
+ * long, or if they evidently do not fit into the size that the user chose. Without such a size,
+ * annotate `move` with the results, so that the controller can choose one before the stop.
  */
 int cli_check_fit(struct cli_session *s, json_t *move, const json_t *volumes,
                   const struct dc_wr_findings *f, struct dc_err *err);
