@@ -468,6 +468,8 @@ spec:
                             description: Part of storedBytes that an earlier attempt had sent.
                           verifiedBytes: *verified
                           size: {type: integer, format: int64, minimum: 0, description: Size of the disk or tar in bytes.}
+                          neededBytes: {type: integer, format: int64, minimum: 0, description: Space that the restored files take in blocks of 4 KiB.}
+                          neededInodes: {type: integer, format: int64, minimum: 0, description: Number of inodes that the restored files take.}
                           content:
                             type: string
                             enum: [kubevirt, archive]

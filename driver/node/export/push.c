@@ -174,6 +174,8 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
                {"fill", p->job->record.fill_id}, {"since", since},
                {"error", result.full_backup_reason});
     p->progress.tree = result.tree;
+    p->progress.needed_bytes = result.record.space;
+    p->progress.needed_inodes = result.record.inodes;
     memcpy(p->progress.digest, result.digest, sizeof result.digest);
     (void)snprintf(p->progress.version, sizeof p->progress.version, "%s", result.version);
     dc_job_export_progress(p->agent->table, p->job, &p->progress);

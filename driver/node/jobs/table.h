@@ -77,6 +77,7 @@ enum dc_lane { DC_LANE_FILLS, DC_LANE_PUSHES, DC_LANES };
 /* See the ExportStatus message for the meaning of these fields. */
 struct dc_export_progress {
     uint64_t size, read, stored, resumed, verified;
+    uint64_t needed_bytes, needed_inodes; /* Lost when the agent restarts. */
     uint32_t retries;
     bool tree;
     char digest[DC_DIGEST_TEXT];

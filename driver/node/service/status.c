@@ -127,6 +127,8 @@ static void describe_export(struct message_storage *p, Decant__V1alpha1__ExportS
     ret->phase = serves ? EXPORT(SERVING) : phases[p->now.phase];
     ret->error = p->error;
     ret->size = now->size;
+    ret->needed_bytes = now->needed_bytes;
+    ret->needed_inodes = now->needed_inodes;
     ret->read_bytes = now->read;
     ret->stored_bytes = now->stored;
     ret->resumed_bytes = now->resumed;

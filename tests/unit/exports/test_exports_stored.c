@@ -58,7 +58,8 @@ static void the_progress_of_several_volumes_is_combined(void **state)
     dc_autojson json_t *export = parse(EXPORT("\"push\":{}"));
     struct dc_ex_memory m[] = {
         {.size = 4096,
-         .transfer = {.read_bytes = 4096, .stored_bytes = 50},
+         .transfer =
+             {.read_bytes = 4096, .stored_bytes = 50, .needed_bytes = 8192, .needed_inodes = 2},
          .digest = "sha256:01",
          .tree = true},
         {.size = 1000, .transfer = {.read_bytes = 500, .stored_bytes = 30}}};
@@ -74,6 +75,8 @@ static void the_progress_of_several_volumes_is_combined(void **state)
     assert_string_equal(dc_json_str(first, "url"),
                         "https://s3.example.org/backups/db/files.zst");
     assert_string_equal(dc_json_str(first, "content"), "archive");
+    assert_int_equal(dc_json_int(first, "neededBytes"), 8192);
+    assert_int_equal(dc_json_int(first, "neededInodes"), 2);
     assert_string_equal(dc_json_str(first, "completionTime"), "1970-01-01T01:00:00Z");
     assert_null(dc_json_at(json_array_get(json_object_get(push, "volumes"), 1), "url"));
 
@@ -255,18 +258,29 @@ static void incremental_chains_restart_with_a_full_backup(void **state)
 
 static void the_manifest_of_a_full_file_system_requests_more_space(void **state)
 {
+    static const struct {
+        int tar_mib, needed_mib, inodes;
+        const char *request;
+    } rows[] = {{20, 0, 0, "64Mi"},
+                {53, 0, 0, "73400320"},
+                {20, 20, 10000, "64Mi"},
+                {20, 53, 10000, "69206016"},
+                {20, 20, 50000, "832569344"}};
+
     (void)state;
-    for (int mib = 20; mib <= 53; mib += 33) {
-        dc_autojson json_t *export =
-            json_pack("{s{s{s{ss}}} s{s{s[{ss ss ss si}]} s[{ss s{ss} s{s{s{ss}}}}]}}", "spec",
-                      "destination", "s3", "url", "s3://b/db", "status", "push", "volumes",
-                      "name", "data", "digest", "sha256:0", "content", "archive", "size",
-                      mib << 20, "definitions", "kind", "PersistentVolumeClaim", "metadata",
-                      "name", "data", "spec", "resources", "requests", "storage", "64Mi");
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *export = json_pack(
+            "{s{s{s{ss}}} s{s{s[{ss ss ss si si si}]} s[{ss s{ss} s{s{s{ss}}}}]}}", "spec",
+            "destination", "s3", "url", "s3://b/db", "status", "push", "volumes", "name",
+            "data", "digest", "sha256:0", "content", "archive", "size", rows[i].tar_mib << 20,
+            "neededBytes", rows[i].needed_mib << 20, "neededInodes", rows[i].inodes,
+            "definitions", "kind", "PersistentVolumeClaim", "metadata", "name", "data", "spec",
+            "resources", "requests", "storage", "64Mi");
         dc_autofree char *text = dc_ex_manifests_make(export, &(struct dc_err){0});
 
         assert_non_null(text);
-        assert_non_null(strstr(text, mib == 20 ? "64Mi" : "73400320"));
+        if (!strstr(text, rows[i].request))
+            fail_msg("row %zu: %s", i, text);
     }
 }
 

@@ -108,12 +108,13 @@ static json_t *describe_volume(const struct dc_ex_export *x, unsigned index)
     if (!is_new)
         return dc_steal(made);
     dc_autojson json_t *to = dc_ex_volume_destination(x->object, made);
-    return dc_json_put(made, "url", json_incref(dc_json_at(to, "s3.url"))) &&
-                   dc_json_put(made, "content",
-                               json_string(m->tree ? "archive" : "kubevirt")) &&
-                   dc_json_put(made, "size", json_integer((json_int_t)m->size))
-               ? dc_steal(made)
-               : NULL;
+    json_t *stored = json_pack(
+        "{sO ss sI so* so*}", "url", dc_json_at(to, "s3.url"), "content",
+        m->tree ? "archive" : "kubevirt", "size", (json_int_t)m->size, "neededBytes",
+        positive_integer_or_null((json_int_t)m->transfer.needed_bytes), "neededInodes",
+        positive_integer_or_null((json_int_t)m->transfer.needed_inodes));
+
+    return json_object_update_new(made, stored) == 0 ? dc_steal(made) : NULL;
 }
 
 static json_int_t sum_field(const json_t *volumes, const char *field)
@@ -322,6 +323,8 @@ void dc_ex_record_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__Expor
         .stored_bytes = status->stored_bytes,
         .resumed_bytes = status->resumed_bytes,
         .verified_bytes = status->verified_bytes,
+        .needed_bytes = status->needed_bytes,
+        .needed_inodes = status->needed_inodes,
         .verifies = status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_VERIFYING};
     record_wait(&m->transfer, status);
     if (status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED) {

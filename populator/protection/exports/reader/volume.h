@@ -40,6 +40,7 @@ struct dc_ex_memory {
 
     struct dc_ex_transfer {
         uint64_t read_bytes, stored_bytes, resumed_bytes, verified_bytes;
+        uint64_t needed_bytes, needed_inodes; /* For restoring the files, or 0. */
         bool verifies;
         enum {
             DC_EX_WAITS_FOR_NOTHING,
