@@ -292,14 +292,21 @@ static void push_changes(void)
         return;
     struct dc_store *store = open_watched_store(&spec, 0);
     const struct dc_store_directory folder = dc_store_get_directory(store);
-    assert_true(
-        dc_standalone_write_marker(&folder, "data.changes", base, "", false, &err) == 0 &&
-        dc_chain_add_object(&index, sim_text("../%s", strstr(blocks, base)),
-                            stored->object.size, &err) == 0 &&
-        dc_chain_set_block(&index, 0, &(struct dc_chain_block){.len = 1}, &err) == 0 &&
-        dc_chain_index_write(&index, &text, &err) == 0 &&
-        dc_put_text(&folder, &text, &(struct dc_written_object){.name = store->name}, &err) ==
-            0);
+    const struct dc_replaced_backup none = {0};
+    DC_AUTO(dc_push_marker_done)
+    struct dc_push_marker marker = {.directory = &folder,
+                                    .old = &none,
+                                    .data = "data.changes",
+                                    .since = base,
+                                    .source = ""};
+
+    assert_true(dc_push_marker_begin(&marker, &err) == 0 &&
+                dc_chain_add_object(&index, sim_text("../%s", strstr(blocks, base)),
+                                    stored->object.size, &err) == 0 &&
+                dc_chain_set_block(&index, 0, &(struct dc_chain_block){.len = 1}, &err) == 0 &&
+                dc_chain_index_write(&index, &text, &err) == 0 &&
+                dc_put_text(&folder, &text, &(struct dc_written_object){.name = store->name},
+                            &err) == 0);
     close_watched_store(store);
     world.pushed_needs = blocks;
 }
