@@ -11,6 +11,8 @@
 #include <linux/capability.h>
 #include <linux/mount.h>
 #include <sched.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -26,17 +28,40 @@ uint64_t sandbox_get_capabilities(void)
     return (uint64_t)sets[1].effective << 32 | sets[0].effective;
 }
 
+static void write_proc_file(const char *path, const char *text)
+{
+    dc_autoclose int fd = open(path, O_WRONLY | O_CLOEXEC);
+
+    if (fd >= 0)
+        (void)!write(fd, text, strlen(text));
+}
+
 /*
- * Calls chroot(2), from a new user namespace if the user has no capabilities. That namespace
- * maps no IDs: file access works as before, but owners cannot be changed and all appear as
- * "nobody".
+ * Enters a user namespace that maps only the caller's own user and group, if even that is
+ * allowed (user_namespaces(7)). File access works as before, but other IDs appear as "nobody",
+ * and only the parent can assign them.
  */
+static bool enter_user_namespace(void)
+{
+    char user[32], group[32];
+
+    (void)snprintf(user, sizeof user, "%u %u 1", geteuid(), geteuid());
+    (void)snprintf(group, sizeof group, "%u %u 1", getegid(), getegid());
+    if (unshare(CLONE_NEWUSER) != 0)
+        return false;
+    write_proc_file("/proc/self/uid_map", user);
+    write_proc_file("/proc/self/setgroups", "deny");
+    write_proc_file("/proc/self/gid_map", group);
+    return true;
+}
+
+/* Calls chroot(2), from a new user namespace if the user has no capabilities. */
 static bool change_root(bool needs_owners)
 {
     if (chroot(".") == 0)
         return true;
     return !needs_owners && geteuid() != 0 && sandbox_get_capabilities() == 0 &&
-           unshare(CLONE_NEWUSER) == 0 && chroot(".") == 0;
+           enter_user_namespace() && chroot(".") == 0;
 }
 
 /*

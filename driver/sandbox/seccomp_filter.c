@@ -100,17 +100,18 @@ static const unsigned directory_read_syscalls[] = {SYS_newfstatat, SYS_statx,   
 #define CALL_FCHMODAT2 452
 
 static const unsigned directory_write_syscalls[] = {
-    SYS_openat,       SYS_openat2,
-    SYS_fchdir,       SYS_mkdirat,
-    SYS_mknodat,      SYS_symlinkat,
-    SYS_linkat,       SYS_unlinkat,
-    SYS_renameat,     SYS_renameat2,
-    SYS_fchown,       SYS_fchownat,
-    SYS_fchmod,       SYS_fchmodat AND_OLD(SYS_chmod),
-    CALL_FCHMODAT2,   SYS_utimensat,
-    SYS_fsetxattr,    SYS_lsetxattr,
-    SYS_flock,        SYS_syncfs,
-    SYS_lremovexattr, SYS_sync_file_range};
+    SYS_openat,         SYS_openat2,
+    SYS_fchdir,         SYS_mkdirat,
+    SYS_mknodat,        SYS_symlinkat,
+    SYS_linkat,         SYS_unlinkat,
+    SYS_renameat,       SYS_renameat2,
+    SYS_fchown,         SYS_fchownat,
+    SYS_fchmod,         SYS_fchmodat AND_OLD(SYS_chmod),
+    CALL_FCHMODAT2,     SYS_utimensat,
+    SYS_fsetxattr,      SYS_lsetxattr,
+    SYS_flock,          SYS_syncfs,
+    SYS_lremovexattr,   SYS_fremovexattr,
+    SYS_sync_file_range};
 
 /* Sanitizer runtimes need additional system calls. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)

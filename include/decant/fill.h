@@ -124,8 +124,7 @@ struct dc_fill_spec {
     /*
      * The file in which to save progress so that an interrupted fill can resume, or NULL. The
      * fill creates the file, and removes it on success. Not allowed for streams. A directory
-     * can have a journal only if the source is a backup chain. It never starts over, but fails
-     * with DC_PRECONDITION. The caller then empties the directory and removes the journal.
+     * can have a journal only if the source is a backup.
      *
      * A journal of a different source or target causes DC_PRECONDITION. If the source or target
      * has been modified, the fill starts over. Unless `journal_target` or `group` is set, a
@@ -136,6 +135,10 @@ struct dc_fill_spec {
     /*
      * A stable name that identifies the target in the journal, for targets whose path can
      * change. It is truncated to 255 bytes. The default is `target_path`.
+     *
+     * A backup of files needs an empty directory, or fails with DC_EXISTS. It is unpacked in
+     * a hidden subdirectory, and moved into place when it is complete. With `journal_target`,
+     * the caller has reserved the directory, so the backup is unpacked in place.
      */
     const char *journal_target;
 
@@ -166,7 +169,7 @@ struct dc_fill_spec {
     /* Preserve the data after the end of the image. Allowed only for block devices. */
     bool keep_tail;
 
-    /* When unpacking an archive into a directory, also create device nodes and FIFOs. */
+    /* When unpacking an archive into a directory, also create device nodes. */
     bool device_nodes;
 
     /* Ignored, and kept for compatibility. Symbolic links are always unpacked unchanged. */

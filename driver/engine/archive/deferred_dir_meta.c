@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "archive/entry_path.h"
@@ -73,16 +72,30 @@ int deferred_dirs_add(struct deferred_dirs *l, const char *path, mode_t mode,
 
 /* --- Applying --- */
 
-static int set_dir_metadata(const struct deferred_dir *d, struct tree *t, struct dc_err *err)
+static int set_default_acl(const struct meta_writer *w, const struct deferred_dir *d, int fd,
+                           struct dc_err *err)
+{
+    const struct meta_place place = {.fd = fd, .name = "", .path = d->bytes};
+    bool is_set = true;
+
+    if (meta_place_set_attribute(&place, w->options, ACL_DEFAULT, d->bytes + d->path_len,
+                                 d->acl_len, &is_set, err) != 0)
+        return -1;
+    if (!is_set)
+        meta_skipped_add(w->left, ACL_DEFAULT, d->bytes);
+    return 0;
+}
+
+static int set_dir_metadata(const struct deferred_dirs *l, const struct deferred_dir *d,
+                            struct tree *t, struct dc_err *err)
 {
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, d->mtime};
     dc_autoclose int fd = -1;
 
-    if (tree_open_dir(t, d->bytes, &fd, err) != 0)
+    if (tree_open_dir(t, d->bytes, &fd, err) != 0 ||
+        (l->visit && l->visit(l->visit_arg, d->bytes, fd, err) != 0) ||
+        (d->acl_len > 0 && set_default_acl(l->writer, d, fd, err) != 0))
         return -1;
-    if (d->acl_len > 0 &&
-        fsetxattr(fd, ACL_DEFAULT, d->bytes + d->path_len, d->acl_len, 0) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "set its default ACL");
     if (fchmod(fd, d->mode) != 0)
         return dc_fail(err, tree_target_error_kind(errno), errno, "set its permissions");
     if (futimens(fd, times) != 0)
@@ -91,6 +104,7 @@ static int set_dir_metadata(const struct deferred_dir *d, struct tree *t, struct
 }
 
 struct apply_state {
+    const struct deferred_dirs *list;
     struct tree *tree;
     char last[PATH_MAX]; /* The previous record's path. */
 };
@@ -105,17 +119,21 @@ static int apply_record(void *arg, const void *record, struct dc_err *err)
     struct apply_state *a = arg;
     char show[ENTRY_PATH_SHOW];
 
-    if (strcmp(a->last, d->bytes) == 0)
-        return 0;
+    if (strcmp(a->last, d->bytes) == 0) {
+        if (!a->list->rejects_duplicates)
+            return 0;
+        (void)tree_fail_duplicate(err);
+        return dc_wrap(err, "entry %s", entry_path_show(d->bytes, show));
+    }
     memcpy(a->last, d->bytes, d->path_len);
-    if (set_dir_metadata(d, a->tree, err) != 0)
+    if (set_dir_metadata(a->list, d, a->tree, err) != 0)
         return dc_wrap(err, "entry %s", entry_path_show(d->bytes, show));
     return 0;
 }
 
 int deferred_dirs_apply(struct deferred_dirs *l, struct tree *t, struct dc_err *err)
 {
-    struct apply_state a = {.tree = t, .last = "/"}; /* No entry has this path. */
+    struct apply_state a = {.list = l, .tree = t, .last = "/"}; /* No entry has this path. */
 
     return sorter_drain(&l->sorter, apply_record, &a, err);
 }

@@ -4,7 +4,8 @@
  * entries.
  *
  * The order matters: chown clears set-ID bits and capabilities, restrictive permissions can
- * prevent setting attributes, and an ACL changes the permission bits.
+ * prevent setting attributes, and an ACL changes the permission bits. The ACL is set
+ * before the mode, so an entry never grants more than it will in the end.
  */
 #pragma once
 #include <archive_entry.h>
@@ -14,6 +15,8 @@
 #include <sys/types.h>
 #include <time.h>
 
+#include "archive/delegated_meta.h"
+#include "archive/meta_place.h"
 #include "archive/safe_paths.h"
 #include "archive/sorter.h"
 #include "archive/untar_sink.h"
@@ -31,6 +34,8 @@
  */
 #define DEFERRED_MEMORY_MAX (16u << 20)
 
+struct meta_writer;
+
 struct deferred_dirs {
     int root;            /* The target directory, borrowed. */
     size_t max_bytes;    /* Memory limit in bytes, or 0 for DEFERRED_MEMORY_MAX. */
@@ -40,6 +45,11 @@ struct deferred_dirs {
     void (*on_add)(void *arg, const char *path, mode_t mode, const struct timespec *mtime,
                    const void *acl, size_t acl_len);
     void *arg;
+    struct meta_writer *writer; /* Borrowed. Required for default ACLs. */
+    bool rejects_duplicates;    /* Fail with DC_BAD_INPUT if a path was recorded twice. */
+    /* Optional. Called once for each open directory, before its metadata is applied. */
+    int (*visit)(void *arg, const char *path, int fd, struct dc_err *err);
+    void *visit_arg;
 };
 
 /*
@@ -59,45 +69,36 @@ void deferred_dirs_done(struct deferred_dirs *l);
 
 /* --- Files --- */
 
-/* The validated metadata of an archive entry. */
-struct meta {
-    mode_t mode; /* Permissions, with the set-ID and sticky bits that are preserved. */
-    uid_t uid;
-    gid_t gid;
-    bool has_owner; /* Ownership is being restored, and the storage has not refused it. */
-    struct timespec times[2]; /* For utimensat(2). The access time is left unchanged. */
+/* Sets the metadata of one archive's entries. Set the first members, and zero the rest. */
+struct meta_writer {
+    const struct dc_archive_options *options;
+    struct meta_skipped *left;
+    /* The caller keeps all files, which get neither set-ID bits nor privileged attributes. */
+    bool keeps_caller_as_owner;
+    /* Directories may exist already, so a backup has to remove their ACLs. */
+    bool reuses_directories;
+
+    /* The last user and group that the caller was not allowed to assign, plus 1. */
+    uint64_t refused_uid, refused_gid;
 };
 
-#define META_SKIPPED_NAME_SIZE 200
 /*
- * Counts the attributes that the file system rejected. The unpacking thread writes `first`
- * before incrementing n, so other threads may read it once n > 0.
+ * In the next functions, `path` is the entry's path in the tree. In a backup, an entry whose
+ * owner or group cannot be set gets narrower permissions (archive/access.h). In any archive, so
+ * does one whose ACL cannot be set.
  */
-struct meta_skipped {
-    _Atomic uint64_t n;
-    char first[META_SKIPPED_NAME_SIZE]; /* "user.colour of dir/file", for display */
-    _Atomic uint64_t owners;            /* Entries whose owner the storage rejected. */
-};
 
 /* Applies metadata to an open regular file. Call this after writing its contents. */
-int meta_apply_to_file(int fd, struct archive_entry *e,
-                       const struct dc_archive_options *options, struct meta_skipped *left,
+int meta_apply_to_file(struct meta_writer *w, int fd, const char *path, struct archive_entry *e,
                        struct dc_err *err);
 /*
  * Applies metadata to a directory that may still receive entries, deferring part of it to
  * `later`.
  */
-int meta_apply_to_dir(int fd, const char *path, struct archive_entry *e,
-                      const struct dc_archive_options *options, struct meta_skipped *left,
+int meta_apply_to_dir(struct meta_writer *w, int fd, const char *path, struct archive_entry *e,
                       struct deferred_dirs *later, struct dc_err *err);
-/*
- * Sets an ATTRIBUTE_PRIVILEGED attribute on an entry below `directory`, on behalf of a
- * sandboxed process without CAP_SYS_ADMIN. Follows no symlinks and does not open the entry.
- * Returns 0 or an errno value.
- */
-int meta_set_privileged(const char *directory, const char *entry, const char *name,
-                        const void *value, size_t size);
-/* Applies metadata to a symlink, device node or FIFO by name. */
-int meta_apply_by_name(int dir, const char *name, struct archive_entry *e,
-                       const struct dc_archive_options *options, struct meta_skipped *left,
-                       struct dc_err *err);
+/* Applies metadata to a symlink, device node or FIFO, without opening it. */
+int meta_apply_by_name(struct meta_writer *w, struct tree *t, const char *path,
+                       struct archive_entry *e, struct dc_err *err);
+/* Returns whether the directory `e` lets every user reach its entries. */
+bool meta_admits_everyone(struct archive_entry *e);

@@ -93,6 +93,13 @@ int tree_fail_owner(int sys, uid_t uid, gid_t gid, struct dc_err *err)
     return -1;
 }
 
+int tree_fail_duplicate(struct dc_err *err)
+{
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "the backup contains this path twice, or the target ignores the case of "
+                   "names; restore another backup, or use a case-sensitive file system");
+}
+
 int tree_flush_entry(const struct tree *t, int fd, struct dc_err *err)
 {
     if (t->flushes_each && fsync(fd) != 0)
@@ -356,7 +363,14 @@ static int prepare_new_entry(struct tree *t, const char *path, int *ret_dir,
 {
     if (tree_make_parent(t, path, ret_dir, ret_name, err) != 0)
         return -1;
-    return remove_existing(*ret_dir, *ret_name, err);
+    return t->keeps_entries ? 0 : remove_existing(*ret_dir, *ret_name, err);
+}
+
+static int fail_to_create(const char *what, struct dc_err *err)
+{
+    return errno == EEXIST
+               ? tree_fail_duplicate(err)
+               : dc_fail(err, tree_target_error_kind(errno), errno, "create %s", what);
 }
 
 int tree_make_file(struct tree *t, const char *path, int *ret_fd, struct dc_err *err)
@@ -368,7 +382,7 @@ int tree_make_file(struct tree *t, const char *path, int *ret_fd, struct dc_err 
         return -1;
     int fd = openat(dir, name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "create the file");
+        return fail_to_create("the file", err);
     *ret_fd = fd;
     return 0;
 }
@@ -394,13 +408,30 @@ int tree_reopen_file(struct tree *t, const char *path, int *ret_fd, struct dc_er
     if (tree_make_parent(t, path, &dir, &name, err) != 0)
         return -1;
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode))
-        return dc_fail(err, DC_DEVICE, 0, "the file of the interrupted restore is missing");
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the file of the interrupted restore is missing");
     if ((st.st_mode & 07777) != 0600 && tree_set_mode(dir, name, 0600) != 0)
         return dc_fail(err, tree_target_error_kind(errno), errno, "make the file writable");
     int fd = openat(dir, name, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
         return dc_fail(err, tree_target_error_kind(errno), errno, "open the file");
     *ret_fd = fd;
+    return 0;
+}
+
+int tree_unlock_dir(struct tree *t, const char *path, struct dc_err *err)
+{
+    const char *name = NULL;
+    struct stat st;
+    int dir = -1;
+
+    if (tree_find_parent(t, path, &dir, &name, err) != 0)
+        return -1;
+    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISDIR(st.st_mode))
+        return dc_fail(err, DC_PRECONDITION, 0, "the directory is missing");
+    if ((st.st_mode & S_IRWXU) != S_IRWXU &&
+        tree_set_mode(dir, name, (st.st_mode & 07777) | S_IRWXU) != 0)
+        return dc_fail(err, tree_target_error_kind(errno), errno, "make it writable");
     return 0;
 }
 
@@ -412,7 +443,7 @@ int tree_make_symlink(struct tree *t, const char *path, const char *target, stru
     if (prepare_new_entry(t, path, &dir, &name, err) != 0)
         return -1;
     if (symlinkat(target, dir, name) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "create the symbolic link");
+        return fail_to_create("the symbolic link", err);
     return 0;
 }
 
@@ -424,8 +455,7 @@ int tree_make_node(struct tree *t, const char *path, mode_t type, dev_t dev, str
     if (prepare_new_entry(t, path, &dir, &name, err) != 0)
         return -1;
     if (mknodat(dir, name, type | 0600, dev) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno,
-                       "create the device node or FIFO");
+        return fail_to_create("the device node or FIFO", err);
     return 0;
 }
 
@@ -457,10 +487,11 @@ int tree_make_link(struct tree *t, const char *path, const char *to, struct dc_e
                        "it is a hard link to itself; create the archive again");
     if (prepare_new_entry(t, path, &dir, &name, err) != 0)
         return -1;
-    if (linkat(from, old, dir, name, 0) != 0)
-        return dc_fail(err, tree_target_error_kind(errno), errno, "create a hard link to %s",
-                       entry_path_show(to, show));
-    return 0;
+    if (linkat(from, old, dir, name, 0) == 0)
+        return 0;
+    return errno == EEXIST ? tree_fail_duplicate(err)
+                           : dc_fail(err, tree_target_error_kind(errno), errno,
+                                     "create a hard link to %s", entry_path_show(to, show));
 }
 
 int tree_make_dir(struct tree *t, const char *path, struct dc_err *err)
@@ -483,6 +514,8 @@ int tree_make_dir(struct tree *t, const char *path, struct dc_err *err)
         return dc_fail(err, tree_target_error_kind(errno), errno, "stat the existing file");
     if (S_ISDIR(st.st_mode))
         return 0;
+    if (t->keeps_entries)
+        return tree_fail_duplicate(err);
     if (remove_existing(dir, name, err) != 0)
         return -1;
     if (mkdirat(dir, name, 0700) != 0)
@@ -546,11 +579,13 @@ static enum clear_step clear_dir(DIR *d, const char *const *kept, int *ret_child
         if (is_kept(e->d_name, kept) || remove_entry(dirfd(d), e->d_name))
             continue;
         int sys = errno;
-        if (sys == ENOTEMPTY || sys == EEXIST)
+        *ret_child = -1;
+        if (sys == ENOTEMPTY || sys == EEXIST) {
+            /* The archive may have made it read-only. */
+            (void)tree_set_mode(dirfd(d), e->d_name, S_IRWXU);
             *ret_child =
                 openat(dirfd(d), e->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-        else
-            *ret_child = -1;
+        }
         if (*ret_child >= 0)
             return STEP_DOWN;
         (void)dc_fail(err, dc_file_error_kind(sys), sys,

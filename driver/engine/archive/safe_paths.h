@@ -32,6 +32,7 @@ struct tree {
     bool flushes_each; /* syncfs(2) is unreliable here, so flush each file and directory. */
     bool cached_dir_is_dirty; /* The cached directory has unflushed changes. */
     uint64_t dirs_made;
+    bool keeps_entries; /* Fail with tree_fail_duplicate() instead of replacing an entry. */
 };
 
 /* Map an errno to an error kind, for a target tree and for a source tree respectively. */
@@ -71,6 +72,8 @@ int tree_make_node(struct tree *t, const char *path, mode_t type, dev_t dev,
                    struct dc_err *err);
 /* Opens an existing regular file for writing, and sets its mode to 0600. */
 int tree_reopen_file(struct tree *t, const char *path, int *ret_fd, struct dc_err *err);
+/* Gives the owner of an existing directory all permissions. Fails if there is none at path. */
+int tree_unlock_dir(struct tree *t, const char *path, struct dc_err *err);
 /* Like fchmodat(2), for an entry that is not a symlink. Also works in the sandbox. */
 int tree_set_mode(int dir, const char *name, mode_t mode);
 /* Creates a hard link to `to`, which is also relative to the root. */
@@ -106,6 +109,9 @@ int tree_close_file(const struct tree *t, int *fd, struct dc_err *err);
 bool tree_refuses_owner(int sys);
 /* Reports that setting the owner requested by the user failed. Returns -1. */
 int tree_fail_owner(int sys, uid_t uid, gid_t gid, struct dc_err *err);
+
+/* Reports that a backup contains a path twice. Returns -1. */
+int tree_fail_duplicate(struct dc_err *err);
 
 /*
  * Deletes everything below root, which nothing else may be using. `kept` is a NULL-terminated

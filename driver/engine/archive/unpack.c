@@ -8,19 +8,21 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <locale.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "archive/ceph_fuse.h"
 #include "archive/entry_metadata.h"
 #include "archive/entry_path.h"
 #include "archive/entry_reader.h"
+#include "archive/file_content.h"
 #include "archive/file_readback.h"
 #include "archive/overrides.h"
+#include "archive/tree_fingerprint.h"
 #include "archive/unpack_log.h"
 
-#include "base/err.h"
 #include "base/num.h"
-#include "base/system/files.h"
+#include "base/text/text.h"
 #include "decant/cleanup.h"
 
 enum { BLOCK = 512 };
@@ -35,6 +37,10 @@ enum { BLOCK = 512 };
 #define HEADER_BYTES       (10 * DC_MIB)
 /* Start writeback after this many bytes of a file, so that the final flush is short. */
 #define WRITE_BEHIND (8 * DC_MIB)
+/* An estimate of the space that a work directory and its list of names take, if small. */
+#define WORK_DIRECTORY_BYTES (64 * DC_KIB)
+/* The least that a name takes in a directory. */
+#define NAME_BYTES 12
 
 struct unpack {
     const struct unpack_input *input;
@@ -43,7 +49,9 @@ struct unpack {
     struct unpack_counts *counts;
     struct archive *reader;
     struct entry_reader entries;
+    struct meta_writer meta;
     struct deferred_dirs deferred;
+    struct tree_fingerprint found; /* Of the directory, if it had files of an earlier run. */
     struct overrides overrides;
     struct file_readback *readback; /* NULL unless verification is enabled. */
     uint64_t entries_made;          /* Entries extracted, not counting skipped ones. */
@@ -199,7 +207,7 @@ static uint64_t measure_directory(const struct unpack *u)
     return DC_MIN((uint64_t)DC_MAX(st.st_blocks, 1) * BLOCK, 4 * DC_KIB);
 }
 
-static int count_bytes(struct unpack *u, size_t len, struct dc_err *err)
+static int count_bytes(struct unpack *u, uint64_t len, struct dc_err *err)
 {
     uint64_t bytes = u->counts->bytes;
 
@@ -212,17 +220,11 @@ static int count_bytes(struct unpack *u, size_t len, struct dc_err *err)
     return check_space_limit(u, err);
 }
 
-static int write_at(struct unpack *u, int fd, const char *p, size_t len, uint64_t off,
+static int write_at(const struct file_content *file, const char *p, size_t len, uint64_t off,
                     struct dc_err *err)
 {
-    size_t done = dc_file_write_at(fd, p, len, off);
+    size_t done = file_content_write(file, p, len, off);
 
-    /* The files may fit without the log. */
-    if (done < len && u->input->log && tree_target_error_kind(errno) == DC_NO_SPACE) {
-        if (unpack_log_remove(u->input->log, err) != 0)
-            return -1;
-        done = dc_file_write_at(fd, p, len, off);
-    }
     if (done < len)
         return dc_fail(err, tree_target_error_kind(errno), errno, "write its data at byte %llu",
                        (unsigned long long)(off + done));
@@ -236,24 +238,32 @@ static int write_content(struct unpack *u, int fd, uint64_t size, struct dc_err 
     size_t len = 0;
     la_int64_t at = 0;
     const uint64_t written = unpack_log_get_written(u->input->log);
+    const struct dc_archive_checker *checker = written == 0 ? u->options->checker : NULL;
     uint64_t behind = 0, stored = 0;
+    const bool is_preallocated = u->entries.allocation == DC_FILE_PREALLOCATED;
     int rc;
 
+    if (is_preallocated && count_bytes(u, size, err) != 0)
+        return -1;
+    const struct file_content file = file_content_begin(fd, u->entries.allocation, size);
     while ((rc = archive_read_data_block(u->reader, &p, &len, &at)) == ARCHIVE_OK) {
         if (u->is_padded && len > 0)
             return reader_fail(u, err);
         if (at < 0 || (uint64_t)at > size || len > size - (uint64_t)at)
             return dc_fail(err, DC_CORRUPT, 0, "it has more data than its declared size");
-        if (count_bytes(u, len, err) != 0)
+        if (!is_preallocated &&
+            count_bytes(u, file_content_count_bytes(&file, p, len, (uint64_t)at), err) != 0)
             return -1;
         stored += len;
         /* A block never spans the end of the replayed input, since that ends a buffer. */
         if (stored <= written)
             continue;
-        if (write_at(u, fd, p, len, (uint64_t)at, err) != 0)
+        if (write_at(&file, p, len, (uint64_t)at, err) != 0)
             return -1;
         if (u->readback && file_readback_add(u->readback, p, len, (uint64_t)at, err) != 0)
             return -1;
+        if (checker)
+            checker->add_data(checker->arg, p, len, (uint64_t)at);
         unpack_log_add_content(u->input->log, stored, (const char *)p + len);
         behind += len;
         if (behind >= WRITE_BEHIND) {
@@ -262,18 +272,23 @@ static int write_content(struct unpack *u, int fd, uint64_t size, struct dc_err 
             behind = 0;
         }
     }
-    return rc == ARCHIVE_EOF ? 0 : reader_fail(u, err);
+    if (rc != ARCHIVE_EOF)
+        return reader_fail(u, err);
+    return checker ? checker->end_data(checker->arg, err) : 0;
 }
 
-static int open_file(struct unpack *u, const char *path, int *ret_fd, struct dc_err *err)
+static int open_file(struct unpack *u, const char *path, la_int64_t size, int *ret_fd,
+                     struct dc_err *err)
 {
+    struct stat st;
+
     if (unpack_log_get_written(u->input->log) == 0)
         return tree_make_file(u->tree, path, ret_fd, err);
-    if (tree_reopen_file(u->tree, path, ret_fd, err) == 0)
-        return 0;
-    /* Without the log, the next attempt starts over. */
-    (void)unpack_log_remove(u->input->log, &(struct dc_err){0});
-    return -1;
+    if (tree_reopen_file(u->tree, path, ret_fd, err) != 0)
+        return -1;
+    if (fstat(*ret_fd, &st) != 0 || st.st_size != size)
+        return dc_fail(err, DC_PRECONDITION, 0, "the file of the interrupted restore was cut");
+    return 0;
 }
 
 static int extract_file(struct unpack *u, const char *path, struct archive_entry *e,
@@ -284,7 +299,7 @@ static int extract_file(struct unpack *u, const char *path, struct archive_entry
 
     if (size < 0)
         return dc_fail(err, DC_CORRUPT, 0, "its size is negative");
-    if (open_file(u, path, &fd, err) != 0)
+    if (open_file(u, path, size, &fd, err) != 0)
         return -1;
     /* Set the size first, so that an oversized file fails immediately. */
     if (ftruncate(fd, size) != 0)
@@ -292,7 +307,7 @@ static int extract_file(struct unpack *u, const char *path, struct archive_entry
                        "set its size to %lld bytes", (long long)size);
     if ((u->readback && file_readback_begin(u->readback, path, err) != 0) ||
         write_content(u, fd, (uint64_t)size, err) != 0 ||
-        meta_apply_to_file(fd, e, u->options, &u->counts->left, err) != 0 ||
+        meta_apply_to_file(&u->meta, fd, path, e, err) != 0 ||
         tree_close_file(u->tree, &fd, err) != 0)
         return -1;
     return ceph_fuse_add_file(&u->ceph_fuse, path, err);
@@ -303,21 +318,11 @@ static int extract_directory(struct unpack *u, const char *path, struct archive_
 {
     dc_autoclose int fd = -1;
 
-    if (tree_make_dir(u->tree, path, err) != 0 || tree_open_dir(u->tree, path, &fd, err) != 0)
+    if (tree_make_dir(u->tree, path, err) != 0 ||
+        (u->meta.reuses_directories && tree_unlock_dir(u->tree, path, err) != 0) ||
+        tree_open_dir(u->tree, path, &fd, err) != 0)
         return -1;
-    return meta_apply_to_dir(fd, path, e, u->options, &u->counts->left, &u->deferred, err);
-}
-
-/* Applies metadata by name, for symlinks and nodes, which are never opened. */
-static int apply_metadata_by_name(struct unpack *u, const char *path, struct archive_entry *e,
-                                  struct dc_err *err)
-{
-    const char *name = NULL;
-    int dir = -1;
-
-    if (tree_make_parent(u->tree, path, &dir, &name, err) != 0)
-        return -1;
-    return meta_apply_by_name(dir, name, e, u->options, &u->counts->left, err);
+    return meta_apply_to_dir(&u->meta, fd, path, e, &u->deferred, err);
 }
 
 /* Creates a symlink with any target. This is safe because extraction never follows symlinks. */
@@ -330,7 +335,23 @@ static int extract_symlink(struct unpack *u, const char *path, struct archive_en
         return dc_fail(err, DC_CORRUPT, 0, "a symbolic link with an empty target");
     if (tree_make_symlink(u->tree, path, target, err) != 0)
         return -1;
-    return apply_metadata_by_name(u, path, e, err);
+    return meta_apply_by_name(&u->meta, u->tree, path, e, err);
+}
+
+/* A run that continued after the node would not create it, so there are no more checkpoints. */
+static void skip_node(struct unpack *u, const char *path)
+{
+    char *list = u->counts->skipped_nodes, show[ENTRY_PATH_SHOW];
+    const size_t len = strlen(list), room = sizeof u->counts->skipped_nodes - len;
+
+    unpack_log_stop(u->input->log);
+    u->counts->nodes_skipped++;
+    if (dc_ends_with(list, " and others"))
+        return;
+    if (strlen(entry_path_show(path, show)) + sizeof ",  and others" <= room)
+        (void)snprintf(list + len, room, "%s%s", len > 0 ? ", " : "", show);
+    else
+        (void)snprintf(list + len, room, " and others");
 }
 
 static int extract_hard_link(struct unpack *u, const char *path, const char *target,
@@ -340,38 +361,40 @@ static int extract_hard_link(struct unpack *u, const char *path, const char *tar
 
     if (entry_path_clean(target, to, err) != 0)
         return dc_wrap(err, "a hard link to %s", entry_path_show(target, show));
-    return tree_make_link(u->tree, path, to, err);
+    if (tree_make_link(u->tree, path, to, err) == 0)
+        return 0;
+    if (err->kind != DC_BAD_INPUT)
+        return -1;
+    /* Its target may be a skipped node, or a file that was deleted after an interruption. */
+    if (u->counts->nodes_skipped > 0) {
+        dc_err_clear(err);
+        skip_node(u, path);
+        return 0;
+    }
+    if (u->options->from.stream.at > 0)
+        err->kind = DC_PRECONDITION;
+    return -1;
 }
 
 static int extract_node(struct unpack *u, const char *path, struct archive_entry *e,
                         struct dc_err *err)
 {
-    if (!u->options->device_nodes)
-        return dc_with_problem(err, DEVICE_NODES,
-                               dc_fail(err, DC_UNSUPPORTED, 0, "a device node or FIFO"));
-    if (tree_make_node(u->tree, path, archive_entry_filetype(e), archive_entry_rdev(e), err) !=
-        0)
-        return -1;
-    return apply_metadata_by_name(u, path, e, err);
+    const mode_t type = archive_entry_filetype(e);
+
+    if (type == AE_IFIFO || u->options->device_nodes) {
+        if (tree_make_node(u->tree, path, type, archive_entry_rdev(e), err) == 0)
+            return meta_apply_by_name(&u->meta, u->tree, path, e, err);
+        if (type == AE_IFIFO || err->sys != EPERM)
+            return -1;
+        dc_err_clear(err);
+    }
+    skip_node(u, path);
+    return 0;
 }
 
-static int extract_entry(struct unpack *u, struct archive_entry *e, const char *name,
-                         const char *link, struct dc_err *err)
+static int create_entry(struct unpack *u, struct archive_entry *e, const char *path,
+                        const char *link, struct dc_err *err)
 {
-    char path[PATH_MAX];
-
-    if (entry_path_clean(name, path, err) != 0)
-        return -1;
-    if (!overrides_select_entry(&u->overrides, path, e))
-        return 0;
-    if (overrides_adjust_parents(&u->overrides, u->tree, path, err) != 0)
-        return -1;
-    u->entries_made++;
-    /* A user's file named lost+found replaces the empty directory that mkfs created. */
-    if (u->options->is_volume_copy && strcmp(path, "lost+found") == 0 &&
-        archive_entry_filetype(e) != AE_IFDIR)
-        /* If this fails, creating the entry reports the error. */
-        (void)unlinkat(u->tree->root, path, AT_REMOVEDIR);
     if (link)
         return extract_hard_link(u, path, link, err);
     switch (archive_entry_filetype(e)) {
@@ -388,6 +411,32 @@ static int extract_entry(struct unpack *u, struct archive_entry *e, const char *
     default:
         return dc_fail(err, DC_UNSUPPORTED, 0, "an unsupported file type");
     }
+}
+
+static int extract_entry(struct unpack *u, struct archive_entry *e, const char *name,
+                         const char *link, struct dc_err *err)
+{
+    const uint64_t skipped = u->counts->nodes_skipped;
+    char path[PATH_MAX];
+
+    if (entry_path_clean(name, path, err) != 0)
+        return -1;
+    if (!overrides_select_entry(&u->overrides, path, e))
+        return 0;
+    if (overrides_adjust_parents(&u->overrides, u->tree, path, err) != 0)
+        return -1;
+    u->entries_made++;
+    /* A user's file named lost+found replaces the empty directory that mkfs created. */
+    if (u->options->is_volume_copy && strcmp(path, "lost+found") == 0 &&
+        archive_entry_filetype(e) != AE_IFDIR)
+        /* If this fails, creating the entry reports the error. */
+        (void)unlinkat(u->tree->root, path, AT_REMOVEDIR);
+    if (create_entry(u, e, path, link, err) != 0)
+        return -1;
+    if (u->options->is_volume_copy && u->counts->nodes_skipped == skipped)
+        u->counts->fingerprint =
+            tree_fingerprint_add_entry(u->counts->fingerprint, u->tree, path, e);
+    return 0;
 }
 
 static const char *skip_root(const char *name)
@@ -445,6 +494,7 @@ static int check_header(struct unpack *u, int rc, struct archive_entry *e, struc
 static int process_entry(struct unpack *u, struct archive_entry *e, struct dc_err *err)
 {
     const char *name = archive_entry_pathname(e);
+    const struct dc_archive_checker *checker = u->options->checker;
     char show[ENTRY_PATH_SHOW];
 
     if (u->options->max_entries > 0 && u->counts->entries >= u->options->max_entries)
@@ -452,6 +502,8 @@ static int process_entry(struct unpack *u, struct archive_entry *e, struct dc_er
                        "the archive exceeds the limit of %llu entries; raise the limit",
                        (unsigned long long)u->options->max_entries);
     u->counts->entries++;
+    if (checker && checker->add_entry(checker->arg, e, err) != 0)
+        return -1;
     if ((u->options->choose ? extract_layer_entry(u, e, err)
                             : extract_entry(u, e, name, archive_entry_hardlink(e), err)) == 0)
         return check_space_limit(u, err);
@@ -540,32 +592,119 @@ static int reader_open(struct unpack *u, struct dc_err *err)
     return 0;
 }
 
+/*
+ * After the disk became full, reads on without writing. Returns true if the rest of the archive
+ * is smaller than the log and a work directory, whose entries need space in the target again.
+ */
+static bool is_rest_small(struct unpack *u)
+{
+    struct archive_entry *e = NULL;
+    struct stat root;
+    const void *p = NULL;
+    la_int64_t at = 0;
+    size_t len = 0;
+
+    if (fstat(u->tree->root, &root) != 0)
+        return false;
+    const uint64_t most =
+        unpack_log_get_bytes(u->input->log) + (uint64_t)root.st_size + WORK_DIRECTORY_BYTES;
+    for (uint64_t rest = 0; rest <= most;) {
+        int rc = archive_read_data_block(u->reader, &p, &len, &at);
+
+        rest += rc == ARCHIVE_OK ? len : NAME_BYTES;
+        if (rc == ARCHIVE_EOF)
+            rc = entry_reader_next(&u->entries, &e);
+        if (rc != ARCHIVE_OK && rc != ARCHIVE_WARN)
+            return rc == ARCHIVE_EOF;
+    }
+    return false;
+}
+
+static int fail_unpacking(struct unpack *u, bool has_read_all, const struct dc_err *err)
+{
+    unpack_log_stop(u->input->log);
+    if (u->options->measures_shortfall && (err->sys == ENOSPC || err->sys == EDQUOT))
+        u->counts->almost_fits = has_read_all || is_rest_small(u);
+    return -1;
+}
+
+/* Checks that nobody has deleted or added files since an earlier run. */
+static int check_fingerprint(struct unpack *u, struct dc_err *err)
+{
+    if (!u->deferred.visit)
+        return 0;
+    /* An archive need not have an entry for its root. */
+    if (!u->found.has_root &&
+        tree_fingerprint_add_directory(&u->found, "", u->tree->root, err) != 0)
+        return -1;
+    if (u->found.sum == u->counts->fingerprint)
+        return 0;
+    if (u->options->from.stream.at > 0)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "files of the interrupted restore were removed or added");
+    return dc_fail(err, DC_EXISTS, 0,
+                   "the target contains files that are not in the backup; restore into an "
+                   "empty directory");
+}
+
+static int finish_tree(struct unpack *u, struct dc_err *err)
+{
+    const struct dc_archive_checker *checker = u->options->checker;
+
+    if ((checker && checker->end_archive(checker->arg, err) != 0) ||
+        overrides_check_patterns(&u->overrides, err) != 0 ||
+        (u->readback && file_readback_compare(u->readback, err) != 0) ||
+        tree_flush_cached_dir(u->tree, err) != 0)
+        return -1;
+    file_readback_free(&u->readback); /* Close the files that verification kept open. */
+    if (ceph_fuse_flush(&u->ceph_fuse, err) != 0 ||
+        deferred_dirs_apply(&u->deferred, u->tree, err) != 0)
+        return -1;
+    return check_fingerprint(u, err);
+}
+
+/* A backup replaces nothing, unless an earlier run has unpacked a part of it. */
+static void choose_replacement(struct unpack *u)
+{
+    const struct dc_archive_options *o = u->options;
+    const bool has_earlier_files = o->from.stream.at > 0 || o->replaces_earlier_run;
+
+    u->tree->keeps_entries = o->is_volume_copy && !has_earlier_files;
+    u->deferred.rejects_duplicates = u->tree->keeps_entries;
+    u->meta.reuses_directories = has_earlier_files;
+    if (!has_earlier_files)
+        return;
+    u->found.ignored = o->log_name;
+    u->deferred.visit = tree_fingerprint_add_directory;
+    u->deferred.visit_arg = &u->found;
+}
+
 static int unpack_archive(struct unpack *u, struct dc_err *err)
 {
     DC_AUTO(reader_free_at) struct archive *reader = archive_read_new();
-    DC_AUTO(file_readback_free)
-    struct file_readback *readback = u->options->verify ? file_readback_new(u->tree) : NULL;
+    const struct dc_archive_checker *checker = u->options->checker;
+    bool is_read_later = false;
 
-    if (!reader || (u->options->verify && !readback))
+    if (checker && checker->begin(checker->arg, u->options, &is_read_later, err) != 0)
+        return -1;
+    const bool reads_back = u->options->verify && !is_read_later;
+    u->readback = reads_back ? file_readback_new(u->tree) : NULL;
+    if (!reader || (reads_back && !u->readback))
         return dc_fail(err, DC_NO_MEMORY, 0, "set up the tar reader");
     u->reader = reader;
-    u->readback = readback;
     ceph_fuse_init(&u->ceph_fuse, u->tree);
     u->dir_bytes = measure_directory(u);
+    choose_replacement(u);
     const struct unpack_log_subject logged = {u->counts, &u->entries_made, &u->deferred,
-                                              readback};
-    if (unpack_log_begin(u->input->log, &logged, err) != 0 || reader_open(u, err) != 0 ||
-        read_entries(u, err) != 0 || check_end_marker(u, err) != 0 ||
-        unpack_log_remove(u->input->log, err) != 0 ||
-        overrides_check_patterns(&u->overrides, err) != 0 ||
-        (readback && file_readback_compare(readback, err) != 0) ||
-        tree_flush_cached_dir(u->tree, err) != 0)
+                                              u->readback};
+    if (unpack_log_begin(u->input->log, &logged, err) != 0 || reader_open(u, err) != 0)
         return -1;
-    file_readback_free(&readback); /* Close the files that verification kept open. */
-    u->readback = readback = NULL;
-    if (ceph_fuse_flush(&u->ceph_fuse, err) != 0)
+    u->found.sum = unpack_log_get_seed(u->input->log);
+    if (read_entries(u, err) != 0)
+        return fail_unpacking(u, false, err);
+    if (check_end_marker(u, err) != 0)
         return -1;
-    return deferred_dirs_apply(&u->deferred, u->tree, err);
+    return finish_tree(u, err) == 0 ? 0 : fail_unpacking(u, true, err);
 }
 
 int unpack_run(const struct unpack_input *input, struct tree *t,
@@ -577,13 +716,15 @@ int unpack_run(const struct unpack_input *input, struct tree *t,
                        .options = options,
                        .counts = counts,
                        .overrides.wanted = &options->overrides,
-                       .deferred.root = t->root};
+                       .meta = {.options = options, .left = &counts->left},
+                       .deferred = {.root = t->root, .writer = &u.meta}};
     /* libarchive converts names to the current locale. The C locale leaves them unchanged. */
     locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
     locale_t before = plain ? uselocale(plain) : (locale_t)0;
 
     int rc = unpack_archive(&u, err);
     unpack_log_end(input->log);
+    file_readback_free(&u.readback);
     deferred_dirs_done(&u.deferred);
     ceph_fuse_done(&u.ceph_fuse);
     entry_reader_done(&u.entries);

@@ -11,7 +11,11 @@
 /* Progress counters. Only the unpacking thread writes them, but any thread may read them. */
 struct unpack_counts {
     _Atomic uint64_t entries, bytes;
+    _Atomic uint64_t fingerprint, nodes_skipped;
+    _Atomic bool almost_fits;
     struct meta_skipped left;
+    /* The first few skipped device nodes. Other threads may read this after the end. */
+    char skipped_nodes[256];
 };
 
 static inline void unpack_counts_read(struct unpack_counts *c, struct dc_archive_counts *ret)
@@ -19,7 +23,10 @@ static inline void unpack_counts_read(struct unpack_counts *c, struct dc_archive
     *ret = (struct dc_archive_counts){.entries = c->entries,
                                       .bytes = c->bytes,
                                       .attributes_skipped = c->left.n,
-                                      .owners_skipped = c->left.owners};
+                                      .owners_skipped = c->left.owners,
+                                      .access_reduced = c->left.reduced,
+                                      .nodes_skipped = c->nodes_skipped,
+                                      .fingerprint = c->fingerprint};
     if (ret->attributes_skipped > 0)
         memcpy(ret->first_skipped, c->left.first, sizeof ret->first_skipped);
 }

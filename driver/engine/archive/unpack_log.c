@@ -4,17 +4,20 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #include "archive/entry_path.h"
+#include "archive/xattrs.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 
-#define MAGIC "decant-unpack-log 1\n"
+/* Followed by the seed, and then the records. Version 1 had no seed, and is not continued. */
+#define MAGIC        "decant-unpack-log 2\n"
+#define FIRST_RECORD (sizeof MAGIC - 1 + sizeof(uint64_t))
 /* A smaller file is extracted again. So is one whose header would take 1/256 of its size. */
 #define RESUMABLE_FILE_BYTES (4 * DC_MIB)
 #define HEADER_SHARE         256
@@ -30,9 +33,8 @@ struct log_record {
 
 struct unpack_log {
     struct tree *tree;
-    char name[NAME_MAX + 1];
-    int fd; /* -1 if there are no checkpoints. */
-    uint64_t bytes;
+    int fd; /* Borrowed. -1 if there are no more checkpoints. */
+    uint64_t bytes, seed;
     struct unpack_log_subject subject; /* Zeroed unless an extraction is running. */
 
     /* The remaining offsets count from the start of the archive. */
@@ -56,29 +58,34 @@ struct unpack_log {
 
 /* --- The file --- */
 
-static int fail_unusable(const struct unpack_log *l, int sys, struct dc_err *err)
+static int fail_unusable(int sys, struct dc_err *err)
 {
-    return dc_fail(
-        err, DC_PRECONDITION, sys,
-        "%s of the interrupted restore is missing or damaged; empty the directory and "
-        "remove the journal to start over",
-        l->name);
+    return dc_fail(err, DC_PRECONDITION, sys,
+                   "the log or the files of the interrupted restore are missing or damaged");
 }
 
-int unpack_log_remove(struct unpack_log *l, struct dc_err *err)
+void unpack_log_stop(struct unpack_log *l)
 {
-    if (!l || l->fd < 0)
-        return 0;
-    dc_fd_close(&l->fd);
-    if (unlinkat(l->tree->root, l->name, 0) == 0)
-        return 0;
-    return dc_fail(err, tree_target_error_kind(errno), errno, "remove %s", l->name);
+    if (l)
+        l->fd = -1;
+}
+
+uint64_t unpack_log_get_bytes(const struct unpack_log *l)
+{
+    return l ? l->bytes : 0;
+}
+
+uint64_t unpack_log_get_seed(const struct unpack_log *l)
+{
+    return l ? l->seed : 0;
 }
 
 static void append_bytes(struct unpack_log *l, const void *data, size_t len)
 {
-    if (l->fd >= 0 && len > 0 && dc_file_write_at(l->fd, data, len, l->bytes) < len)
-        (void)unpack_log_remove(l, &(struct dc_err){0});
+    if (l->fd < 0 || dc_file_write_at(l->fd, data, len, l->bytes) < len) {
+        unpack_log_stop(l);
+        return;
+    }
     l->bytes += len;
 }
 
@@ -107,18 +114,29 @@ static int reopen_log(struct unpack_log *l, struct dc_err *err)
     char magic[sizeof MAGIC] = "";
     struct stat st;
 
-    l->fd = openat(l->tree->root, l->name, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     l->bytes = l->from.log_bytes;
-    if (l->fd < 0 || fstat(l->fd, &st) != 0)
-        return fail_unusable(l, errno, err);
+    if (fstat(l->fd, &st) != 0)
+        return fail_unusable(errno, err);
     if ((uint64_t)st.st_size < l->bytes ||
         dc_file_read_at(l->fd, magic, strlen(MAGIC), 0) == 0 || strcmp(magic, MAGIC) != 0 ||
+        dc_file_read_at(l->fd, &l->seed, sizeof l->seed, strlen(MAGIC)) < sizeof l->seed ||
         l->from.entry_at > l->from.stream.at)
-        return fail_unusable(l, 0, err);
+        return fail_unusable(0, err);
     return 0;
 }
 
-int unpack_log_open(struct tree *t, const char *name, const struct dc_archive_position *from,
+static void begin_log(struct unpack_log *l)
+{
+    /* A checkpoint relies on syncfs(2). */
+    if (l->tree->flushes_each || getrandom(&l->seed, sizeof l->seed, 0) != sizeof l->seed)
+        unpack_log_stop(l);
+    l->seed &= INT64_MAX;
+    l->from.counts.fingerprint = l->seed;
+    append_bytes(l, MAGIC, strlen(MAGIC));
+    append_bytes(l, &l->seed, sizeof l->seed);
+}
+
+int unpack_log_open(struct tree *t, int fd, const struct dc_archive_position *from,
                     struct unpack_log **ret, struct dc_err *err)
 {
     struct unpack_log *l = malloc(sizeof *l);
@@ -126,7 +144,7 @@ int unpack_log_open(struct tree *t, const char *name, const struct dc_archive_po
     if (!l)
         return dc_fail(err, DC_NO_MEMORY, 0, "log of the archive");
     *l = (struct unpack_log){.tree = t,
-                             .fd = -1,
+                             .fd = fd,
                              .from = *from,
                              .reached = *from,
                              .verified = *from,
@@ -135,15 +153,12 @@ int unpack_log_open(struct tree *t, const char *name, const struct dc_archive_po
                              .input_at = from->entry_at,
                              .input_end = from->entry_at,
                              .header = DC_BUF(RECORD_MAX)};
-    (void)snprintf(l->name, sizeof l->name, "%s", name);
     if (from->stream.at > 0 && reopen_log(l, err) != 0) {
         unpack_log_free(l);
         return -1;
     }
-    /* A checkpoint relies on syncfs(2). */
-    if (l->fd < 0 && !t->flushes_each &&
-        tree_make_file(t, name, &l->fd, &(struct dc_err){0}) == 0)
-        append_bytes(l, MAGIC, strlen(MAGIC));
+    if (from->stream.at == 0)
+        begin_log(l);
     *ret = l;
     return 0;
 }
@@ -152,13 +167,27 @@ void unpack_log_free(struct unpack_log *l)
 {
     if (!l)
         return;
-    dc_fd_close(&l->fd);
     dc_buf_free(&l->header);
     free(l->replayed_header);
     free(l);
 }
 
 /* --- Continuing an earlier run --- */
+
+/* The earlier run may have got as far as giving the directory its final metadata. */
+static int reopen_directory(struct tree *t, const char *path, bool has_default_acl,
+                            struct dc_err *err)
+{
+    dc_autoclose int fd = -1;
+    struct dc_err cause = {0};
+
+    if (tree_unlock_dir(t, path, &cause) != 0 ||
+        (has_default_acl && tree_open_dir(t, path, &fd, &cause) != 0))
+        return fail_unusable(cause.sys, err);
+    if (has_default_acl)
+        acl_remove(fd, ACL_DEFAULT);
+    return 0;
+}
 
 static int load_record(struct unpack_log *l, uint64_t *at, struct dc_err *err)
 {
@@ -167,7 +196,7 @@ static int load_record(struct unpack_log *l, uint64_t *at, struct dc_err *err)
 
     if (dc_file_read_at(l->fd, &r, sizeof r, *at) < sizeof r || r.path_len > PATH_MAX ||
         r.data_len > RECORD_MAX)
-        return fail_unusable(l, 0, err);
+        return fail_unusable(0, err);
     const bool is_replayed = *at == l->from.header_record;
     const size_t len = (size_t)r.path_len + r.data_len;
     const uint64_t body_at = *at + sizeof r;
@@ -179,7 +208,7 @@ static int load_record(struct unpack_log *l, uint64_t *at, struct dc_err *err)
     if (!body)
         return dc_fail(err, DC_NO_MEMORY, 0, "log of the archive");
     if (dc_file_read_at(l->fd, body, len, body_at) < len)
-        return fail_unusable(l, errno, err);
+        return fail_unusable(errno, err);
     if (r.path_len == 0) {
         l->replayed_header = dc_steal(body);
         l->replayed_len = len;
@@ -187,7 +216,9 @@ static int load_record(struct unpack_log *l, uint64_t *at, struct dc_err *err)
     }
     if (body[r.path_len - 1] != '\0' ||
         entry_path_clean(body[0] ? body : ".", path, &(struct dc_err){0}) != 0)
-        return fail_unusable(l, 0, err);
+        return fail_unusable(0, err);
+    if (reopen_directory(l->tree, path, r.data_len > 0, err) != 0)
+        return -1;
     return deferred_dirs_add(l->subject.deferred, path, r.mode,
                              &(struct timespec){.tv_sec = r.mtime_s, .tv_nsec = r.mtime_ns},
                              body + r.path_len, r.data_len, err);
@@ -197,13 +228,13 @@ static int load_records(struct unpack_log *l, struct dc_err *err)
 {
     const uint64_t replayed = l->from.stream.at - l->from.entry_at;
 
-    for (uint64_t at = strlen(MAGIC); at < l->from.log_bytes;) {
+    for (uint64_t at = FIRST_RECORD; at < l->from.log_bytes;) {
         if (load_record(l, &at, err) != 0)
             return -1;
     }
     return replayed == 0 || (l->replayed_len > 0 && l->replayed_len < replayed)
                ? 0
-               : fail_unusable(l, 0, err);
+               : fail_unusable(0, err);
 }
 
 int unpack_log_begin(struct unpack_log *l, const struct unpack_log_subject *subject,
@@ -218,15 +249,12 @@ int unpack_log_begin(struct unpack_log *l, const struct unpack_log_subject *subj
     memcpy(counts->left.first, before->first_skipped, sizeof counts->left.first);
     counts->left.n = before->attributes_skipped;
     counts->left.owners = before->owners_skipped;
+    counts->left.reduced = before->access_reduced;
+    counts->fingerprint = before->fingerprint;
     counts->bytes = before->bytes;
     counts->entries = *subject->entries_made = before->entries;
-    if (load_records(l, err) != 0) {
-        /* The next attempt finds no log, and starts over. */
-        (void)unpack_log_remove(l, &(struct dc_err){0});
-        if (err->kind == DC_PRECONDITION)
-            err->kind = DC_DEVICE;
+    if (load_records(l, err) != 0)
         return -1;
-    }
     subject->deferred->on_add = log_directory;
     subject->deferred->arg = l;
     return 0;

@@ -4,14 +4,14 @@
  *
  * Two things from the earlier part of an archive are still needed later: the metadata of
  * directories, which is applied at the end, and the header of the file that is being written.
- * Both are appended to a log file in the target, which is removed before the end.
+ * Both are appended to a log file, which the caller creates and removes.
  *
  * To continue inside a file, the tar reader gets its header from the log, then zeros in place
  * of the content that is already written, and then the real input. Entries that were extracted
  * after the checkpoint are extracted again.
  *
- * The log is optional: if it cannot be written, extraction continues without checkpoints. The
- * functions marked (*) accept NULL. Only the unpacking thread may use an open log.
+ * The log is optional: if it cannot be written, extraction continues without further
+ * checkpoints. The functions marked (*) accept NULL. Only the unpacking thread may use it.
  */
 #pragma once
 #include "archive/file_readback.h"
@@ -20,10 +20,10 @@
 struct unpack_log;
 
 /*
- * Creates the log `name` in the root of `t`, or reopens it if `from->stream.at` is not 0. Fails
- * with DC_PRECONDITION if the target does not contain the log that `from` refers to.
+ * Begins a log in the borrowed file `fd`, or continues it if `from->stream.at` is not 0. Fails
+ * with DC_PRECONDITION if the file is not the log that `from` refers to.
  */
-int unpack_log_open(struct tree *t, const char *name, const struct dc_archive_position *from,
+int unpack_log_open(struct tree *t, int fd, const struct dc_archive_position *from,
                     struct unpack_log **ret, struct dc_err *err);
 void unpack_log_free(struct unpack_log *l); /* (*) Keeps the file. */
 
@@ -44,7 +44,10 @@ struct unpack_log_subject {
     struct deferred_dirs *deferred;
     struct file_readback *readback; /* May be NULL. */
 };
-/* (*) Restores the state of an earlier run, and begins to log. */
+/*
+ * (*) Restores the state of an earlier run, makes its directories writable again, and begins to
+ * log. Fails with DC_PRECONDITION if one of them is missing.
+ */
 int unpack_log_begin(struct unpack_log *l, const struct unpack_log_subject *subject,
                      struct dc_err *err);
 /* (*) Like `input->next`, but first replays the file that an earlier run had begun. */
@@ -58,7 +61,14 @@ void unpack_log_end_header(struct unpack_log *l, uint64_t at, uint64_t end,
 uint64_t unpack_log_get_written(const struct unpack_log *l);
 /* (*) Reports that `bytes` of the stored content, up to `end` in the input, are written. */
 void unpack_log_add_content(struct unpack_log *l, uint64_t bytes, const char *end);
-/* (*) Removes the file, after which there are no more checkpoints. Returns -1 if that fails. */
-int unpack_log_remove(struct unpack_log *l, struct dc_err *err);
+/*
+ * (*) Returns the random number with which the fingerprint of this log's files begins. A
+ * journal that was written with another log therefore never matches them.
+ */
+uint64_t unpack_log_get_seed(const struct unpack_log *l);
+/* (*) Returns the size of the log. */
+uint64_t unpack_log_get_bytes(const struct unpack_log *l);
+/* (*) Takes no more checkpoints. The earlier ones stay valid. */
+void unpack_log_stop(struct unpack_log *l);
 /* (*) Stops using the subject. */
 void unpack_log_end(struct unpack_log *l);

@@ -16,6 +16,7 @@
 #include "archive/safe_paths.h"
 #include "archive/unpack.h"
 #include "archive/unpack_log.h"
+#include "base/err.h"
 #include "base/num.h"
 #include "base/system/thread.h"
 #include "base/time/clock.h"
@@ -290,6 +291,7 @@ void dc_archive_options_default(struct dc_archive_options *ret)
         .slot_bytes = 256 * DC_KIB,
         .owners = geteuid() == 0,
         .xattrs = true,
+        .log = -1,
     };
 }
 
@@ -339,11 +341,11 @@ static int open_sink(int dir, const char *name, const struct dc_archive_options 
         (name && (dir < 0 ? tree_open(name, &s->tree, err)
                           : tree_open_below(dir, name, &s->tree, err)) != 0))
         return -1;
-    if (options->from.stream.at > 0 && !can_log(options))
+    if (options->from.stream.at > 0 && (options->log < 0 || !can_log(options)))
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "an archive cannot be resumed with these options");
-    if (options->log_name && can_log(options) &&
-        unpack_log_open(&s->tree, options->log_name, &options->from, &s->log, err) != 0)
+                       "the restore cannot be resumed without its log, or with these options");
+    if (options->log >= 0 && can_log(options) &&
+        unpack_log_open(&s->tree, options->log, &options->from, &s->log, err) != 0)
         return -1;
     s->k.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (s->k.fd < 0)
@@ -401,6 +403,27 @@ bool dc_sink_archive_take_checkpoint(struct dc_sink *k, struct dc_archive_positi
     *ret = s->checkpoint.position;
     *ret_ns = s->checkpoint.taken_ns;
     return true;
+}
+
+int dc_sink_archive_check_nodes(struct dc_sink *k, struct dc_err *err)
+{
+    const struct sink_archive *s = archive_of(k);
+    const unsigned long long n = s->counts.nodes_skipped;
+
+    if (n == 0)
+        return 0;
+    (void)dc_fail(err, DC_UNSUPPORTED, 0, "%llu device %s left out: %s", n,
+                  n == 1 ? "node was" : "nodes were", s->counts.skipped_nodes);
+    if (s->options.device_nodes) {
+        dc_err_append(err, "; to create them, run as root with CAP_MKNOD");
+        return -1;
+    }
+    return dc_err_set_problem(err, DC_PROBLEM_DEVICE_NODES);
+}
+
+bool dc_sink_archive_almost_fits(struct dc_sink *k)
+{
+    return archive_of(k)->counts.almost_fits;
 }
 
 void dc_sink_archive_counts(struct dc_sink *k, struct dc_archive_counts *ret)

@@ -10,14 +10,17 @@
  * replaces a file or link of the same name without affecting its other hard links. Existing
  * directories are merged, never replaced. Symlinks may point anywhere, because root file
  * systems are full of absolute ones. Attributes that the file system rejects are skipped and
- * counted.
+ * counted, and so are device nodes that may not be created.
  *
  * These errors fail the whole fill:
  *
  *   DC_BAD_INPUT    empty or not tar; an absolute or overlong path, or one with "..";
- *                   a hard link to a missing file; a path through a file or symlink
- *   DC_UNSUPPORTED  device nodes and FIFOs unless enabled; too many entries or bytes;
- *                   sockets; ACLs without numeric IDs; headers that are not fully
+ *                   a hard link to a missing file; a path through a file or symlink;
+ *                   in a backup, a path that occurs twice
+ *   DC_PRECONDITION the log or the files of the run that is continued are incomplete
+ *   DC_EXISTS       `replaces_earlier_run`, but the directory contains other files too
+ *   DC_UNSUPPORTED  too many entries or bytes; sockets;
+ *                   ACLs without numeric IDs; headers that are not fully
  *                   understood; entries that the file system cannot store
  *   DC_CORRUPT      an invalid entry, a truncated archive, or data after the end
  *   DC_NO_SPACE     a full disk or quota, or a file too large for the file system
@@ -57,6 +60,10 @@ struct dc_archive_counts {
     /* Extended attributes skipped because the file system rejected them or had no room. */
     uint64_t attributes_skipped;
     uint64_t owners_skipped; /* entries whose owner the storage has refused */
+    /* Entries that grant less than in the archive, for lack of their owner, group or ACL. */
+    uint64_t access_reduced;
+    uint64_t nodes_skipped; /* See dc_sink_archive_check_nodes(). */
+    uint64_t fingerprint;   /* Of a backup's entries. See archive/tree_fingerprint.h. */
     /* The first skipped attribute, as in "user.colour of dir/file", or "". */
     char first_skipped[200];
 };
@@ -68,6 +75,23 @@ struct dc_archive_position {
     uint64_t header_record;           /* Offset of that entry's header in the log, or 0. */
     uint64_t log_bytes;
     struct dc_archive_counts counts; /* Covers the entries before `entry_at`. */
+};
+
+struct archive_entry;
+struct dc_archive_options;
+
+/* Compares an archive with a record. Called on the sink's thread; -1 fails the extraction. */
+struct dc_archive_checker {
+    /* Sets *ret_reads_back if the caller reads all files later, which replaces `verify`. */
+    int (*begin)(void *arg, const struct dc_archive_options *options, bool *ret_reads_back,
+                 struct dc_err *err);
+    /* Each entry that this run reads, selected or not, before overrides change it. */
+    int (*add_entry)(void *arg, struct archive_entry *e, struct dc_err *err);
+    /* A file's data, and its end. Not called if it is skipped, or an earlier run began it. */
+    void (*add_data)(void *arg, const void *data, size_t len, uint64_t off);
+    int (*end_data)(void *arg, struct dc_err *err);
+    int (*end_archive)(void *arg, struct dc_err *err); /* After a valid end marker. */
+    void *arg;
 };
 
 struct tree;
@@ -85,16 +109,24 @@ struct dc_archive_options {
     uint64_t room_bytes;
     uint64_t max_entries; /* 0 means unlimited. */
     /*
-     * Restore numeric owners, set-ID bits, security.capability and ACLs, which requires
-     * permission to chown. Otherwise the caller owns everything, and only permissions and
-     * sticky bits are kept. If the storage refuses an owner, it is counted and skipped along
-     * with the set-ID bits.
+     * Restore numeric owners, set-ID bits and security.capability, which requires permission
+     * to chown. Otherwise the caller owns the files of an ordinary archive, which lose their
+     * set-ID bits. If the storage refuses an owner, it is counted and skipped likewise.
      */
     bool owners;
-    bool xattrs; /* Restore user.* attributes and, with `owners`, capabilities and ACLs. */
-    bool device_nodes; /* Allow device nodes and FIFOs. */
-    /* The archive is a backup or clone, so restore ATTRIBUTE_PRIVILEGED attributes too. */
+    bool xattrs;       /* Restore user.* attributes, ACLs and, with `owners`, capabilities. */
+    bool device_nodes; /* Allow device nodes. */
+    /*
+     * The archive is a backup or clone, and the directory is empty. Entries inherit nothing,
+     * never grant more than they did, and get their ATTRIBUTE_PRIVILEGED attributes too.
+     */
     bool is_volume_copy;
+    /* The directory is not empty, but contains what an earlier run unpacked of this backup. */
+    bool replaces_earlier_run;
+    /* The directory's name in the fill's target, or NULL if it is the target. Borrowed. */
+    const char *work_directory;
+    bool measures_shortfall;                  /* See dc_sink_archive_almost_fits(). */
+    const struct dc_archive_checker *checker; /* Borrowed. May be NULL. */
     bool verify; /* Read files back, and fail with DC_DEVICE if they differ. */
     /*
      * If set, the archive is a container image layer: as in container runtimes, paths may start
@@ -112,10 +144,11 @@ struct dc_archive_options {
     uint64_t decoder_bytes;
     struct dc_memory_account *memory;
     /*
-     * Enables checkpoints (archive/unpack_log.h) for a tar archive without `overrides`: a name
-     * that is not in the archive. The input then begins at `from.stream.at`.
+     * Enables checkpoints (archive/unpack_log.h) for a backup without `overrides`: a file that
+     * is open for reading and writing, or -1. Borrowed. The input begins at `from.stream.at`.
      */
-    const char *log_name;
+    int log;
+    const char *log_name; /* Its name, if it is in the directory. Borrowed. */
     struct dc_archive_position from;
 };
 /*
@@ -157,6 +190,14 @@ void dc_sink_archive_request_checkpoint(struct dc_sink *k);
  */
 bool dc_sink_archive_take_checkpoint(struct dc_sink *k, struct dc_archive_position *ret,
                                      uint64_t *ret_ns);
+
+/* Fails with a list of the device nodes that were skipped, if any. Call after the flush. */
+int dc_sink_archive_check_nodes(struct dc_sink *k, struct dc_err *err);
+/*
+ * With `measures_shortfall`, returns true if the disk became full so close to the end of the
+ * archive that the files might fit without the log and a work directory.
+ */
+bool dc_sink_archive_almost_fits(struct dc_sink *k);
 
 /* Gets the progress of an archive sink. Its owner may call this at any time. */
 void dc_sink_archive_counts(struct dc_sink *k, struct dc_archive_counts *ret);

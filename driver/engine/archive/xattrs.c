@@ -61,8 +61,8 @@ static int add_acl_bytes(struct dc_buf *b, const void *data, size_t len, struct 
     return dc_fail(err, DC_NO_MEMORY, 0, "read its ACL");
 }
 
-static int collect_acl_entries(struct archive_entry *e, int type, struct dc_buf *ret,
-                               struct dc_err *err)
+static int collect_acl_entries(struct archive_entry *e, int type, bool needs_ids,
+                               struct dc_buf *ret, struct dc_err *err)
 {
     int kind = 0, perm = 0, tag = 0, id = 0;
     const char *name = NULL;
@@ -74,7 +74,7 @@ static int collect_acl_entries(struct archive_entry *e, int type, struct dc_buf 
 
         if (line.tag == 0)
             continue;
-        if (numbered && id < 0)
+        if (numbered && id < 0 && needs_ids)
             return dc_fail(err, DC_UNSUPPORTED, 0,
                            "its ACL refers to %s without a numeric ID; create the archive with "
                            "numeric owners, or without ACLs",
@@ -86,14 +86,15 @@ static int collect_acl_entries(struct archive_entry *e, int type, struct dc_buf 
     return 0;
 }
 
-int acl_to_xattr(struct archive_entry *e, int type, struct dc_buf *ret, struct dc_err *err)
+int acl_to_xattr(struct archive_entry *e, int type, bool needs_ids, struct dc_buf *ret,
+                 struct dc_err *err)
 {
     const struct posix_acl_xattr_header head = {.a_version = htole32(POSIX_ACL_XATTR_VERSION)};
     dc_autobuf struct dc_buf lines = DC_BUF(ACL_BYTES);
 
     if (archive_entry_acl_reset(e, type) == 0)
         return 0;
-    if (collect_acl_entries(e, type, &lines, err) != 0)
+    if (collect_acl_entries(e, type, needs_ids, &lines, err) != 0)
         return -1;
     size_t n = lines.len / sizeof(struct acl_entry);
     if (n == 0)
@@ -110,6 +111,11 @@ int acl_to_xattr(struct archive_entry *e, int type, struct dc_buf *ret, struct d
             return -1;
     }
     return 0;
+}
+
+void acl_remove(int fd, const char *name)
+{
+    (void)fremovexattr(fd, name);
 }
 
 /*

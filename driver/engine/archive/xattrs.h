@@ -23,10 +23,13 @@
  * Appends an entry's ACL to ret in the kernel's format (linux/posix_acl_xattr.h, version 2), or
  * nothing if it has none. `type` is ARCHIVE_ENTRY_ACL_TYPE_ACCESS or _DEFAULT.
  *
- * Fails with DC_UNSUPPORTED if a user or group has only a name, since its numeric ID cannot be
- * known here.
+ * A user or group may have only a name, whose numeric ID cannot be known here. With
+ * `needs_ids`, that fails with DC_UNSUPPORTED. Otherwise the kernel will reject the result.
  */
-int acl_to_xattr(struct archive_entry *e, int type, struct dc_buf *ret, struct dc_err *err);
+int acl_to_xattr(struct archive_entry *e, int type, bool needs_ids, struct dc_buf *ret,
+                 struct dc_err *err);
+/* Removes ACL_ACCESS or ACL_DEFAULT, if the file has that ACL and may be changed. */
+void acl_remove(int fd, const char *name);
 
 /* --- Which extended attributes are preserved --- */
 

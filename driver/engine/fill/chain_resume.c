@@ -14,8 +14,7 @@
 enum { ARCHIVE_CHECKPOINT_SHARE = 20 };
 #define ARCHIVE_INTERVAL_MAX_NS (60 * DC_NS_PER_S)
 
-/* Returns the SHA-256 that identifies the backup, or NULL if it cannot resume at a block. */
-static const char *get_identity(const struct dc_fill *f)
+const char *chain_resume_get_identity(const struct dc_fill *f)
 {
     const struct pipeline *p = &f->source.readers[0].pipe;
 
@@ -39,8 +38,8 @@ bool chain_resume_is_possible(const struct dc_fill *f)
     const struct pipeline *p = &f->source.readers[0].pipe;
 
     return f->request.spec.journal_path && !f->sharing.leader &&
-           f->ranges.order == READ_STREAM && get_identity(f) && p->n_decoders == 1 &&
-           p->top->up == p->decoder;
+           f->ranges.order == READ_STREAM && chain_resume_get_identity(f) &&
+           p->n_decoders == 1 && p->top->up == p->decoder;
 }
 
 void chain_resume_begin(struct dc_fill *f)
@@ -49,7 +48,7 @@ void chain_resume_begin(struct dc_fill *f)
 
     *r = (struct chain_resume){.is_tracked = chain_resume_is_possible(f)};
     if (r->is_tracked)
-        memcpy(r->identity, get_identity(f), sizeof r->identity);
+        memcpy(r->identity, chain_resume_get_identity(f), sizeof r->identity);
 }
 
 bool chain_resume_load(struct dc_fill *f, const struct journal *j)
@@ -59,8 +58,8 @@ bool chain_resume_load(struct dc_fill *f, const struct journal *j)
 
     if (j->digest_state)
         digest.len = journal_decode_hex(j->digest_state, digest.state, sizeof digest.state);
-    if (strcmp(j->chain_index, get_identity(f)) != 0 || j->chain.point.out > j->chain.at ||
-        !can_continue_at(p->source, j->chain.point.in))
+    if (strcmp(j->chain_index, chain_resume_get_identity(f)) != 0 ||
+        j->chain.point.out > j->chain.at || !can_continue_at(p->source, j->chain.point.in))
         return false;
     if (p->digest && (strcmp(j->digest, f->request.algorithm) != 0 || digest.len == 0 ||
                       digest.at < j->chain.point.in))

@@ -34,6 +34,8 @@ struct chain_resume {
     uint64_t due_ns;
 };
 
+/* Returns the SHA-256 that identifies the backup, or NULL if it cannot resume at a block. */
+const char *chain_resume_get_identity(const struct dc_fill *f);
 /* Returns true if the fill reads a backup in such a way that it could resume at a block. */
 bool chain_resume_is_possible(const struct dc_fill *f);
 /* Begins to track blocks, if that is possible. */

@@ -411,15 +411,16 @@ int checkpoint_resume_archive(struct dc_fill *f, const struct journal *j, struct
     chain_resume_begin(f);
     if (!j)
         return 0;
-    /* The hash of the index and the log in the target identify both sides. */
+    /*
+     * The hash of the index and the log in the target identify both sides. Versions up to 0.6.0
+     * recorded no fingerprint, and may have given files wrong names or permissions.
+     */
     if (!f->checkpoint.chain.is_tracked || j->unpacked.log_bytes == 0 ||
-        !chain_resume_load(f, j))
-        return dc_fail(err, DC_PRECONDITION, 0,
-                       "the journal %s belongs to another backup or target; empty the "
-                       "directory and remove the journal to start over",
-                       f->request.spec.journal_path);
+        j->unpacked.counts.fingerprint == 0 || !chain_resume_load(f, j)) {
+        f->checkpoint.restarted = true;
+        return checkpoint_discard(f, err);
+    }
     f->checkpoint.resumed = j->chain.at;
-    f->out.touched = true;
     return 0;
 }
 

@@ -23,10 +23,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "archive/untar_sink.h"
 #include "base/crypto/digest.h"
 #include "base/err.h"
-#include "base/error_advice.h"
 #include "base/num.h"
 #include "base/program/struct_compat.h"
 #include "base/time/clock.h"
@@ -52,29 +50,6 @@ static void limit_to_image(const struct dc_fill *f, struct dc_fill_progress *p)
         most = dc_align_up(f->image.bytes, f->out.sink ? f->out.sink->block : 1);
     p->written = DC_MIN(p->written, most);
     p->durable = DC_MIN(p->durable, most);
-}
-
-static void report_skipped_metadata(struct dc_sink *k, struct dc_fill_progress *p)
-{
-    struct dc_archive_counts c;
-
-    dc_sink_archive_counts(k, &c);
-    char owners[112] = "";
-
-    if (c.owners_skipped > 0)
-        (void)snprintf(owners, sizeof owners,
-                       "the owners of %" PRIu64 " files were not kept, " DC_OWNERS_REFUSED "%s",
-                       c.owners_skipped, c.attributes_skipped > 0 ? "; " : "");
-    if (c.attributes_skipped > 0)
-        (void)snprintf(
-            p->note, sizeof p->note,
-            "%s%" PRIu64
-            " extended %s left out, which the file system does not support: %.100s%s",
-            owners, c.attributes_skipped,
-            c.attributes_skipped == 1 ? "attribute was" : "attributes were", c.first_skipped,
-            c.attributes_skipped == 1 ? "" : " and others");
-    else
-        memcpy(p->note, owners, sizeof owners);
 }
 
 /*
@@ -127,7 +102,7 @@ static void read_progress(const struct dc_fill *f, enum dc_fill_state shown,
         p->zero = f->out.zeroed;
         p->engine = f->out.sink->ops->name;
         if (f->request.spec.target == DC_TARGET_DIRECTORY)
-            report_skipped_metadata(f->out.sink, p);
+            fill_directory_report(f, p);
     }
     if (f->request.spec.target != DC_TARGET_DIRECTORY &&
         (f->sharing.role != SHARING_READS || f->checkpoint.resumed > 0))
@@ -337,7 +312,8 @@ static enum fill_state fill_finish(struct dc_fill *f)
     if (spec->target == DC_TARGET_FILE &&
         dc_target_finish_file(&f->out.target, spec->target_path, bytes, &f->err) != 0)
         return FILL_ABORT;
-    if (checkpoint_discard(f, &f->err) != 0)
+    if ((spec->target == DC_TARGET_DIRECTORY ? fill_directory_publish(f)
+                                             : checkpoint_discard(f, &f->err)) != 0)
         return FILL_ABORT;
     if (spec->sums_content && f->checkpoint.written.sums)
         report_content_sum(f);
@@ -435,6 +411,7 @@ static void fill_free(struct dc_fill *f)
     sharing_leave(f);
     catchup_close(&f->sharing.catchup);
     dc_sink_close(f->out.sink);
+    fill_directory_close(f);
     dc_target_close(&f->out.target);
     deferred_zeros_close(&f->out.deferred);
     written_close(&f->checkpoint.written);

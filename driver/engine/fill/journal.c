@@ -59,6 +59,8 @@ static const struct {
     CHAIN_NUMBER("bytes", unpacked.counts.bytes),
     CHAIN_NUMBER("attributesSkipped", unpacked.counts.attributes_skipped),
     CHAIN_NUMBER("ownersSkipped", unpacked.counts.owners_skipped),
+    CHAIN_NUMBER("accessReduced", unpacked.counts.access_reduced),
+    CHAIN_NUMBER("fingerprint", unpacked.counts.fingerprint),
 };
 
 static bool add_chain(const struct journal *j, json_t *root)

@@ -4,8 +4,6 @@
  */
 
 #include <inttypes.h>
-#include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
 
@@ -23,6 +21,8 @@
  * completes.
  */
 #define RELEASE_NS (3 * DC_NS_PER_S)
+/* For a directory, that may be the flush of a whole file system. */
+#define DIRECTORY_RELEASE_NS (20 * DC_NS_PER_S)
 
 int fill_fail_too_small(struct dc_fill *f, uint64_t need, const char *at_least)
 {
@@ -102,7 +102,6 @@ int fill_sink_watch(struct dc_fill *f)
 static int open_sink(struct dc_fill *f)
 {
     struct dc_archive_options options;
-    char log_name[NAME_MAX];
 
     if (f->request.spec.target != DC_TARGET_DIRECTORY) {
         /*
@@ -121,7 +120,6 @@ static int open_sink(struct dc_fill *f)
     options.room_bytes = f->request.spec.volume_bytes;
     options.device_nodes = f->request.spec.device_nodes;
     options.verify = f->request.verifies_files;
-    options.is_volume_copy = f->request.spec.source.compression != NULL;
     if (strcmp(f->source.info.format, "zip") == 0 || strcmp(f->source.info.inner, "zip") == 0)
         options.unpack = dc_unzip_run;
     options.decoder_bytes =
@@ -129,14 +127,7 @@ static int open_sink(struct dc_fill *f)
     options.memory = f->request.spec.source.memory;
     if (dc_files_set_overrides(&f->request.spec, &options, &f->err) != 0)
         return -1;
-    /* No backup can contain a file that is named after its own hash. */
-    if (f->checkpoint.chain.is_tracked) {
-        (void)snprintf(log_name, sizeof log_name, ".decant-restore-%.32s",
-                       f->checkpoint.chain.identity);
-        options.log_name = log_name;
-        options.from = f->checkpoint.chain.unpacked;
-    }
-    return dc_sink_archive_open(f->request.spec.target_path, &options, &f->out.sink, &f->err);
+    return fill_directory_open_sink(f, &options);
 }
 
 int fill_sink_open(struct dc_fill *f)
@@ -173,7 +164,10 @@ static int open_with_journal(struct dc_fill *f)
 
 int fill_target_open(struct dc_fill *f)
 {
-    return open_with_journal(f) == 0 ? preallocate_target(f) : -1;
+    if (open_with_journal(f) != 0)
+        return -1;
+    return f->request.spec.target == DC_TARGET_DIRECTORY ? fill_directory_open(f)
+                                                         : preallocate_target(f);
 }
 
 bool fill_should_retry_target(struct dc_fill *f)
@@ -184,7 +178,8 @@ bool fill_should_retry_target(struct dc_fill *f)
         return false;
     if (f->out.busy_ns == 0)
         f->out.busy_ns = now;
-    if (now - f->out.busy_ns >= RELEASE_NS)
+    if (now - f->out.busy_ns >=
+        (f->request.spec.target == DC_TARGET_DIRECTORY ? DIRECTORY_RELEASE_NS : RELEASE_NS))
         return false;
     dc_err_clear(&f->err);
     return true; /* The next tick retries. */

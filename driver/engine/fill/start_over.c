@@ -141,18 +141,40 @@ static void restore_first_error(struct dc_fill *f)
         memcpy(f->source.info.format, f->source.streamed_format, sizeof f->source.info.format);
 }
 
-bool fill_prepare_start_over(struct dc_fill *f)
+/* Returns true if a restore of files should begin again, with the same way of reading. */
+static bool restarts_restore(struct dc_fill *f)
+{
+    const bool lacks_files = f->checkpoint.chain.resumed_at > 0 &&
+                             f->out.directory.layout != DIRECTORY_CLOSED &&
+                             f->err.kind == DC_PRECONDITION;
+
+    if (f->request.spec.target != DC_TARGET_DIRECTORY ||
+        !(lacks_files || fill_directory_give_up_overhead(f)) ||
+        checkpoint_discard(f, &(struct dc_err){0}) != 0)
+        return false;
+    f->checkpoint.restarted |= f->checkpoint.chain.resumed_at > 0;
+    f->checkpoint.chain = (struct chain_resume){0};
+    return true;
+}
+
+static bool chooses_another_way(struct dc_fill *f)
 {
     /*
      * Do not restart once files are unpacked, since they could get mixed with another
      * version's.
      */
-    if (f->cancelled || (f->request.spec.target == DC_TARGET_DIRECTORY && f->out.touched))
+    if (f->request.spec.target == DC_TARGET_DIRECTORY && f->out.touched)
         return false;
-    if (!choose_retry_strategy(f)) {
-        restore_first_error(f);
+    if (choose_retry_strategy(f))
+        return true;
+    restore_first_error(f);
+    return false;
+}
+
+bool fill_prepare_start_over(struct dc_fill *f)
+{
+    if (f->cancelled || !(restarts_restore(f) || chooses_another_way(f)))
         return false;
-    }
     dc_debug("fill", "%s: starting over: %s", f->request.id, f->err.msg);
     f->source.retries_closed++;
     f->source.follows_change |= f->err.kind == DC_CHANGED;

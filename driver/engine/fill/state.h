@@ -12,6 +12,7 @@
  *   readers.c: the memory budget, opening and closing readers
  *   chain_resume.c: the block at which a backup chain resumes
  *   checkpoint.c: saves the journal and resumes from it
+ *   target_directory.c: where a backup of files is unpacked
  *   open_target.c: opens the target and the sink
  *   image_fill.c: reads an image's tables and clusters
  *   read_ranges.c: chooses the next range
@@ -31,6 +32,7 @@
 #include "fill/fill_spec.h"
 #include "fill/journal.h"
 #include "fill/readers.h"
+#include "fill/target_directory.h"
 #include "fill/written_map.h"
 #include "net/http.h"
 #include "net/loop.h"
@@ -123,10 +125,7 @@ struct checkpoint {
 int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found,
                     struct dc_err *err);
 int checkpoint_resume(struct dc_fill *f, const struct journal *j, struct dc_err *err);
-/*
- * Like checkpoint_resume(), for a directory. Fails with DC_PRECONDITION instead of starting
- * over, because only the caller may remove the files of an earlier run.
- */
+/* Like checkpoint_resume(), for a directory. */
 int checkpoint_resume_archive(struct dc_fill *f, const struct journal *j, struct dc_err *err);
 /* Returns true if a resumed download of this source leaves out data that is already written. */
 bool checkpoint_skips_written(const struct dc_fill *f);
@@ -156,6 +155,7 @@ struct dc_fill;
 
 struct fill_target {
     struct dc_target target; /* `target.fd` is -1 while closed. */
+    struct target_directory directory;
     struct dc_sink *sink;
     struct dc_sink_options options;
     struct deferred_zeros deferred;

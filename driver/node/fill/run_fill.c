@@ -26,6 +26,7 @@
 #include "decant/fill.h"
 #include "decant/log.h"
 #include "export/tree_stream.h"
+#include "fill/target_directory.h"
 #include "location/source_kinds.h"
 #include "node/agent.h"
 #include "node/clone/clone.h"
@@ -308,6 +309,10 @@ static int fill_tree(struct fill_run *r, bool resume, struct dc_err *err)
         r->spec.file_mode = r->files->file_mode;
         r->spec.directory_mode = r->files->directory_mode;
     }
+    r->work.limits_access = dc_fill_is_backup(&r->spec.source);
+    /* With a reserved target, the engine needs no work directory of its own. */
+    if (set_journal_target(r, "", err) != 0)
+        return -1;
     if (dc_work_directory_begin(&r->work, resume && r->spec.journal_path, err) != 0 ||
         unpack_tree(r, err) != 0) {
         classify_no_space(r, err);

@@ -16,6 +16,7 @@
 
 #include "archive/tar_entries.h"
 #include "base/num.h"
+#include "base/system/part_file.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "cli/backups/extract_directory.h"
@@ -33,6 +34,7 @@ struct reading {
     /* The remaining fields are used only by `decant backups extract`. */
     char wanted[PATH_MAX];
     int fd;
+    struct archive_entry *header; /* A copy of the saved file's entry, or NULL. */
     struct backups_directory directory;
     /*
      * LINKED means that the requested file is a hard link, and `wanted` has been changed to its
@@ -222,11 +224,12 @@ enum copy_exit backups_files(const struct backups_settings *s)
 static int save_entry(struct reading *r, struct dc_tar_entries *tar,
                       const struct dc_tar_entry *e, struct dc_err *err)
 {
-    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = e->modified_s}};
     char path[PATH_MAX];
 
     const char *below =
         backups_directory_relative_path(&r->directory, clean_path(e->path, path));
+    if (!below)
+        backups_directory_observe(&r->directory, path, e);
     if (r->found == SAVED || !below)
         return 0;
     if ((below[0] || S_ISDIR(e->mode)) && !r->directory.to)
@@ -257,13 +260,9 @@ static int save_entry(struct reading *r, struct dc_tar_entries *tar,
     if (dc_tar_entries_save(tar, r->fd, err) != 0)
         return -1;
     r->found = SAVED;
-    /*
-     * Ignore errors, because not every file system stores modes and times. The file belongs to
-     * the current user, so drop its setuid bit.
-     */
-    (void)fchmod(r->fd, e->mode & ACCESSPERMS);
-    (void)futimens(r->fd, times);
-    return 0;
+    archive_entry_free(r->header);
+    r->header = archive_entry_clone(e->header);
+    return r->header ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "metadata of the file");
 }
 
 static int save_hard_link_target(struct reading *r, struct dc_tar_entries *tar,
@@ -295,42 +294,40 @@ static int find_file(struct reading *r, struct dc_err *err)
                         dc_json_str(r->volume, "name"), r->backup->name, r->wanted);
 }
 
-/*
- * Flush the temporary file and rename it without replacing an existing file. Use link() where
- * RENAME_NOREPLACE is unsupported, as on NFS.
- */
-static int rename_into_place(int fd, const char *part, const char *to, struct dc_err *err)
+/* Saves the file or the directory, and gives it its final name. */
+static int save_under_new_name(struct reading *r, struct dc_part_file *part, struct dc_err *err)
 {
-    if (fsync(fd) == 0 && (renameat2(AT_FDCWD, part, AT_FDCWD, to, RENAME_NOREPLACE) == 0 ||
-                           (errno == EINVAL && link(part, to) == 0 && unlink(part) == 0)))
-        return 0;
-    return dc_fail(err, DC_DEVICE, errno, "--to %s", to);
+    r->fd = part->fd;
+    if (find_file(r, err) != 0)
+        return -1;
+    if (r->directory.temporary_path)
+        return backups_directory_finish(&r->directory, err);
+    /* A read-only temporary file could not be committed. */
+    if (dc_part_file_commit(part, false, err) != 0)
+        return -1;
+    backups_directory_set_file_metadata(&r->directory, part->fd, r->header);
+    return 0;
 }
 
 static int extract_file(struct reading *r, struct dc_err *err)
 {
     const struct backups_settings *s = r->store.settings;
-    dc_autofree char *part =
-        dc_asprintf("%.*s.part-XXXXXX", (int)strlen(s->to) - dc_ends_with(s->to, "/"), s->to);
+    dc_autofree char *to = strndup(s->to, strlen(s->to) - dc_ends_with(s->to, "/"));
+    struct dc_part_file part = {0};
     struct stat st;
 
-    if (!part)
+    if (!to)
         return dc_fail(err, DC_NO_MEMORY, 0, "--to");
     if (lstat(s->to, &st) == 0)
         return dc_fail(err, DC_EXISTS, 0,
                        "%s exists, and is not replaced; choose another name for --to", s->to);
-    dc_autoclose int fd = mkostemp(part, O_CLOEXEC);
-    if (fd < 0)
-        return dc_fail(err, DC_DEVICE, errno, "--to %s", s->to);
-    r->fd = fd;
-    r->directory = (struct backups_directory){.from = r->wanted, .to = s->to};
-    int rc = find_file(r, err);
-    const bool is_directory = r->directory.temporary_path != NULL;
+    if (dc_part_file_open(to, DC_PART_DISCARD, 0600, &part, err) != 0)
+        return dc_wrap(err, "--to %s", s->to);
+    backups_directory_init(&r->directory, r->wanted, s->to);
+    const int rc = save_under_new_name(r, &part, err);
     if (rc == 0)
-        rc = is_directory ? backups_directory_finish(&r->directory, err)
-                          : rename_into_place(fd, part, s->to, err);
-    if (rc != 0 || is_directory)
-        (void)unlink(part);
+        backups_directory_report(&r->directory);
+    dc_part_file_close(&part, false);
     backups_directory_done(&r->directory);
     if (rc != 0)
         return -1;
@@ -359,7 +356,7 @@ static int print_file(struct reading *r, struct dc_err *err)
     if (fd < 0 || unlink(path) != 0)
         return dc_fail(err, DC_DEVICE, errno, "create a temporary file in %s", directory);
     r->fd = fd;
-    r->directory = (struct backups_directory){.from = r->wanted};
+    backups_directory_init(&r->directory, r->wanted, NULL);
     if (find_file(r, err) != 0)
         return -1;
     while ((n = read(fd, data, sizeof data)) > 0) {
@@ -378,6 +375,7 @@ enum copy_exit backups_extract(const struct backups_settings *s)
 
     if (backups_open(s, "extract", &r.store, &err) == 0 && choose_volume(&r, &err) == 0)
         (void)(strcmp(s->to, "-") == 0 ? print_file : extract_file)(&r, &err);
+    archive_entry_free(r.header);
     backups_manifests_done(&r.manifests);
     return backups_end(&r.store, &err);
 }

@@ -112,16 +112,6 @@ static const struct row {
      {{.name = "x", .text = "x"}, {.name = "./x", .type = '1', .link = "x"}},
      DC_BAD_INPUT,
      "a hard link to itself"},
-
-    {"character device",
-     {{.name = "null", .type = '3', .major = 1, .minor = 3}},
-     DC_UNSUPPORTED,
-     "entry null: a device node"},
-    {"block device",
-     {{.name = "sda", .type = '4', .major = 8}},
-     DC_UNSUPPORTED,
-     "a device node or FIFO"},
-    {"fifo", {{.name = "p", .type = '6'}}, DC_UNSUPPORTED, "a device node or FIFO"},
 };
 
 static void unsafe_entries_are_refused(void **state)
@@ -255,6 +245,26 @@ static void symlinks_may_point_outside_but_are_not_followed(void **state)
 }
 
 /* --- Allowed on request --- */
+
+static void device_nodes_are_skipped_by_default(void **state)
+{
+    struct archive_run r;
+    struct t_tar t = {0};
+
+    (void)state;
+    archive_run_init(&r);
+    t_tar_add(&t, &(struct t_tar_entry){.name = "character", .type = '3'});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "block", .type = '4'});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "fifo", .type = '6'});
+    t_tar_end(&t);
+    archive_run(&r, t.data, t.len);
+    archive_went_well(&r);
+    assert_int_equal(r.counts.nodes_skipped, 2);
+    assert_false(archive_there(r.dir, "character") || archive_there(r.dir, "block"));
+    assert_true(archive_there(r.dir, "fifo"));
+    free(t.data);
+    archive_run_done(&r);
+}
 
 static void fifos_and_device_nodes_are_created_on_request(void **state)
 {
@@ -404,6 +414,7 @@ int main(void)
         cmocka_unit_test(existing_symlink_is_not_followed),
         cmocka_unit_test(entries_below_a_mount_point_are_refused),
         cmocka_unit_test(symlinks_may_point_outside_but_are_not_followed),
+        cmocka_unit_test(device_nodes_are_skipped_by_default),
         cmocka_unit_test(fifos_and_device_nodes_are_created_on_request),
         cmocka_unit_test(byte_and_entry_limits_are_enforced),
         cmocka_unit_test(other_content_than_tar_is_refused),
