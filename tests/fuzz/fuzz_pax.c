@@ -271,10 +271,14 @@ static void read_back_with_libarchive(const struct sample *s, const struct dc_bu
 static void check_round_trip(const struct sample *s, size_t step)
 {
     const enum dc_file_allocation unmarked = s->map.count > 0 ? DC_FILE_SPARSE : DC_FILE_DENSE;
-    dc_autobuf struct dc_buf header = {0}, released = write_released_header(s);
+    dc_autobuf struct dc_buf header = {0}, again = {0}, released = write_released_header(s);
+    DC_AUTO(pax_writer_done) struct pax_writer writer = {0};
     struct archive_entry *e = make_entry(s);
 
-    assert(pax_header_write(e, &s->map, &header, &(struct dc_err){0}) == 0);
+    assert(pax_header_write(&writer, e, &s->map, &header, &(struct dc_err){0}) == 0);
+    /* A writer that is used again keeps nothing of the previous entry. */
+    assert(pax_header_write(&writer, e, &s->map, &again, &(struct dc_err){0}) == 0);
+    assert(again.len == header.len && memcmp(again.data, header.data, header.len) == 0);
     archive_entry_free(e);
     read_back(s, &header, s->map.allocation, step);
     read_back_with_libarchive(s, &header);

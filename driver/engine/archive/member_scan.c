@@ -13,6 +13,7 @@
 struct scan {
     const struct tree *root;
     unsigned fs_traits;
+    struct pax_writer writer;
     struct member_list *list;
     struct dc_left_out *left;
     struct member_reader reader;
@@ -58,7 +59,7 @@ static int add_member(struct scan *s, const struct walk_entry *file, uint32_t li
 
     if ((link && member_reader_get_path(&s->reader, link, link_path, err) != 0) ||
         tar_entry_open(&spec, &e, err) != 0 ||
-        tar_entry_map_and_write_header(&e, s->fs_traits, err) != 0)
+        tar_entry_map_and_write_header(&e, &s->writer, s->fs_traits, err) != 0)
         return -1;
     const struct member m = {.path_hash = hash_path(file->path),
                              .name = file->name_at & MEMBER_NAME_MASK,
@@ -120,6 +121,7 @@ int member_scan_tree(const struct tree *root, const struct dc_export_cancel_hook
     s->left = left;
     s->links.inodes = spool_in_spill_dir(list->names.spill_dir);
     const int rc = tree_walk(&walk, err);
+    pax_writer_done(&s->writer);
     hard_links_done(&s->links);
     return rc == 0 ? member_list_finish(list, err) : -1;
 }

@@ -19,6 +19,7 @@
 struct pack {
     const struct dc_pack_out *out;
     unsigned fs_traits;
+    struct pax_writer writer;
     struct hard_links links; /* Positions are offsets in `link_paths`. */
     struct spool link_paths; /* NUL-terminated. */
     struct dc_left_out left;
@@ -84,7 +85,7 @@ static int pack_entry(void *arg, struct walk_entry *file, struct dc_err *err)
                                         .stat = &file->stat,
                                         .left = &p->left};
     if (tar_entry_open(&spec, &e, err) != 0 ||
-        tar_entry_map_and_write_header(&e, p->fs_traits, err) != 0)
+        tar_entry_map_and_write_header(&e, &p->writer, p->fs_traits, err) != 0)
         return -1;
     return write_entry(p, &e, err);
 }
@@ -117,6 +118,7 @@ int dc_pack_write(const char *directory, const char *spill_dir, const struct dc_
                      .link_paths = spool_in_spill_dir(spill_dir),
                      .buffer = buffer};
     const int rc = write_tree(&p, &root, spill_dir, err);
+    pax_writer_done(&p.writer);
     hard_links_done(&p.links);
     spool_done(&p.link_paths);
     tree_close(&root);

@@ -16,6 +16,10 @@
 /* Names, attributes, ACLs and the longest sparse map together stay below 3 MiB. */
 #define HEADER_MAX (8 * DC_MIB)
 /*
+ * To finish an entry, libarchive emits zeros for its data. Beyond this, a new writer is faster.
+ */
+#define REUSE_MAX 65536
+/*
  * libarchive cannot write arbitrary records. It writes this one for an entry's file flags,
  * which are otherwise unused, and the marker then takes its place.
  */
@@ -23,27 +27,40 @@
 
 /* --- libarchive's header --- */
 
-struct output {
-    struct dc_buf *header;
-    bool is_complete;
-};
-
 static la_ssize_t append_output(struct archive *a, void *arg, const void *data, size_t len)
 {
-    struct output *out = arg;
+    const struct pax_writer *w = arg;
 
-    if (out->is_complete)
+    if (w->is_closing)
         return -1;
-    if (dc_buf_add(out->header, data, len))
+    if (!w->output || dc_buf_add(w->output, data, len))
         return (la_ssize_t)len;
     archive_set_error(a, ENOMEM, "out of memory");
     return -1;
 }
 
-static void free_writer(struct archive **a)
+static void close_archive(struct pax_writer *w, struct archive **a)
 {
-    if (*a)
-        (void)archive_write_free(*a);
+    /* Otherwise libarchive would emit zeros for all of the last file's contents. */
+    w->is_closing = true;
+    (void)archive_write_free(dc_steal(*a));
+    w->is_closing = false;
+}
+
+void pax_writer_done(struct pax_writer *w)
+{
+    close_archive(w, &w->ascii);
+    close_archive(w, &w->binary);
+}
+
+static bool open_archive(struct pax_writer *w, struct archive **a)
+{
+    *a = archive_write_new();
+    return *a && archive_write_set_format_pax(*a) == ARCHIVE_OK &&
+           (a == &w->ascii ||
+            archive_write_set_options(*a, "hdrcharset=BINARY") == ARCHIVE_OK) &&
+           archive_write_set_bytes_per_block(*a, 0) == ARCHIVE_OK &&
+           archive_write_open(*a, w, NULL, append_output, NULL) == ARCHIVE_OK;
 }
 
 static bool is_ascii(const char *text)
@@ -64,27 +81,25 @@ static bool has_plain_names(struct archive_entry *e)
 }
 
 /* libarchive emits the sparse map on the first data write, so this does an empty one. */
-static int generate_header(struct archive_entry *e, struct dc_buf *header, struct dc_err *err)
+static int generate_header(struct pax_writer *w, struct archive_entry *e, struct dc_buf *header,
+                           struct dc_err *err)
 {
-    struct output out = {.header = header};
-    DC_AUTO(free_writer) struct archive *a = archive_write_new();
+    struct archive **a = has_plain_names(e) ? &w->ascii : &w->binary;
 
-    if (!a)
-        return dc_fail(err, DC_NO_MEMORY, 0, "a tar header");
-    const bool made = archive_write_set_format_pax(a) == ARCHIVE_OK &&
-                      (has_plain_names(e) ||
-                       archive_write_set_options(a, "hdrcharset=BINARY") == ARCHIVE_OK) &&
-                      archive_write_set_bytes_per_block(a, 0) == ARCHIVE_OK &&
-                      archive_write_open(a, &out, NULL, append_output, NULL) == ARCHIVE_OK &&
-                      archive_write_header(a, e) >= ARCHIVE_WARN &&
-                      archive_write_data(a, "", 0) >= 0;
-    const char *text = archive_error_string(a);
-    /* Freeing the writer would emit zeros for the file's contents. */
-    out.is_complete = true;
-    if (made)
-        return 0;
-    return dc_fail(err, archive_errno(a) == ENOMEM ? DC_NO_MEMORY : DC_UNSUPPORTED, 0,
-                   "it cannot be packed: %s", text ? text : "no reason given");
+    w->output = header;
+    const bool made = (*a || open_archive(w, a)) &&
+                      archive_write_header(*a, e) >= ARCHIVE_WARN &&
+                      archive_write_data(*a, "", 0) >= 0;
+    w->output = NULL;
+    if (!made && (!*a || archive_errno(*a) == ENOMEM))
+        (void)dc_fail(err, DC_NO_MEMORY, 0, "a tar header");
+    else if (!made)
+        (void)dc_fail(err, DC_UNSUPPORTED, 0, "it cannot be packed: %s",
+                      archive_error_string(*a) ? archive_error_string(*a) : "no reason given");
+    if (!made || archive_entry_size(e) > REUSE_MAX ||
+        archive_write_finish_entry(*a) != ARCHIVE_OK)
+        close_archive(w, a);
+    return made ? 0 : -1;
 }
 
 /* --- Corrections --- */
@@ -133,8 +148,8 @@ static int set_sparse_map(struct archive_entry *e, const struct sparse_map *map,
     return 0;
 }
 
-int pax_header_write(struct archive_entry *e, const struct sparse_map *map, struct dc_buf *ret,
-                     struct dc_err *err)
+int pax_header_write(struct pax_writer *w, struct archive_entry *e,
+                     const struct sparse_map *map, struct dc_buf *ret, struct dc_err *err)
 {
     dc_autobuf struct dc_buf header = DC_BUF(HEADER_MAX), corrected = DC_BUF(HEADER_MAX);
     struct dc_buf *result = map->allocation == DC_FILE_DENSE ? &header : &corrected;
@@ -142,7 +157,7 @@ int pax_header_write(struct archive_entry *e, const struct sparse_map *map, stru
     /* Without a marker, a reader takes exactly the files with a map for sparse. */
     if (map->allocation != (map->count > 0 ? DC_FILE_SPARSE : DC_FILE_DENSE))
         archive_entry_copy_fflags_text(e, "marker");
-    const int rc = set_sparse_map(e, map, err) == 0 ? generate_header(e, &header, err) : -1;
+    const int rc = set_sparse_map(e, map, err) == 0 ? generate_header(w, e, &header, err) : -1;
     archive_entry_sparse_clear(e);
     if (rc != 0)
         return -1;

@@ -104,15 +104,19 @@ static struct range_reader start_query(struct range_reader r, union fiemap_buffe
     return r;
 }
 
-static bool has_unwritten_extents(struct range_reader r)
+enum layout { LAYOUT_UNKNOWN, LAYOUT_ALL_WRITTEN, LAYOUT_HAS_UNWRITTEN };
+
+static enum layout find_layout(struct range_reader r)
 {
+    uint64_t written = 0;
     struct range range;
 
     while (r.at < r.size && read_range(&r, &range)) {
         if (range.is_unwritten)
-            return true;
+            return LAYOUT_HAS_UNWRITTEN;
+        written += range.end - range.at;
     }
-    return false;
+    return written == r.size ? LAYOUT_ALL_WRITTEN : LAYOUT_UNKNOWN;
 }
 
 /* --- Building the map --- */
@@ -178,14 +182,16 @@ int sparse_map_find(int fd, const struct stat *st, unsigned fs_traits, struct sp
     const uint64_t allocated = (uint64_t)st->st_blocks * 512;
     DC_AUTO(sparse_map_done) struct sparse_map m = {0};
     union fiemap_buffer buffer;
+    const enum layout layout = fs_traits & DC_FS_SEEKS_IN_PAGE_CACHE
+                                   ? find_layout(start_query(file, &buffer, 0))
+                                   : LAYOUT_UNKNOWN;
     /*
      * Only a flush shows which unwritten extents have data. It is slow, so other files get
      * none, and then only lseek(2) is sure to find their data.
      */
-    const bool flushes = (fs_traits & DC_FS_SEEKS_IN_PAGE_CACHE) && allocated > 0 &&
-                         has_unwritten_extents(start_query(file, &buffer, 0));
+    const bool flushes = layout == LAYOUT_HAS_UNWRITTEN;
 
-    for (uint64_t least = HOLE_MIN; file.size > 0; least *= 4) {
+    for (uint64_t least = HOLE_MIN; layout != LAYOUT_ALL_WRITTEN; least *= 4) {
         m.count = 0;
         if (build_map(flushes ? start_query(file, &buffer, FIEMAP_FLAG_SYNC) : file, least, &m,
                       err) != 0)

@@ -21,9 +21,9 @@ struct sparse_map {
 };
 
 /*
- * Maps a regular file on a file system with these DC_FS_* traits. Small holes count as data, as
- * do larger ones in a very fragmented file, to keep the map within a reader's limits. The
- * result does not depend on the page cache.
+ * Maps a regular file that is not empty, on a file system with these DC_FS_* traits. Small
+ * holes count as data, as do larger ones in a very fragmented file, to keep the map within a
+ * reader's limits. The result does not depend on the page cache.
  */
 int sparse_map_find(int fd, const struct stat *st, unsigned fs_traits, struct sparse_map *ret,
                     struct dc_err *err);

@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "archive/pack_entry.h"
-#include "archive/pax_header.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "decant/cleanup.h"
@@ -53,21 +52,22 @@ void tar_entry_close(struct tar_entry *e)
     *e = (struct tar_entry){.fd = -1};
 }
 
-int tar_entry_write_header(struct tar_entry *e, struct dc_err *err)
+int tar_entry_write_header(struct tar_entry *e, struct pax_writer *w, struct dc_err *err)
 {
-    if (pax_header_write(e->entry, &e->map, &e->head, err) != 0)
+    if (pax_header_write(w, e->entry, &e->map, &e->head, err) != 0)
         return -1;
     e->data = sparse_map_get_data_bytes(&e->map, (uint64_t)archive_entry_size(e->entry));
     e->size = e->head.len + dc_align_up(e->data, TAR_ENTRY_BLOCK);
     return 0;
 }
 
-int tar_entry_map_and_write_header(struct tar_entry *e, unsigned fs_traits, struct dc_err *err)
+int tar_entry_map_and_write_header(struct tar_entry *e, struct pax_writer *w,
+                                   unsigned fs_traits, struct dc_err *err)
 {
     if (archive_entry_size(e->entry) > 0 &&
         sparse_map_find(e->fd, &e->stat, fs_traits, &e->map, err) != 0)
         return -1;
-    return tar_entry_write_header(e, err);
+    return tar_entry_write_header(e, w, err);
 }
 
 /* --- Reading an entry --- */

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 
 #include "archive/omitted_items.h"
-#include "archive/sparse_map.h"
+#include "archive/pax_header.h"
 #include "decant/err.h"
 
 #define TAR_ENTRY_BLOCK 512u
@@ -43,9 +43,10 @@ int tar_entry_open(const struct tar_entry_spec *spec, struct tar_entry *ret,
 void tar_entry_close(struct tar_entry *e);
 
 /* Makes an open entry readable, with the `map` that the caller has put into it. */
-int tar_entry_write_header(struct tar_entry *e, struct dc_err *err);
+int tar_entry_write_header(struct tar_entry *e, struct pax_writer *w, struct dc_err *err);
 /* Like tar_entry_write_header(), but first finds the map with sparse_map_find(). */
-int tar_entry_map_and_write_header(struct tar_entry *e, unsigned fs_traits, struct dc_err *err);
+int tar_entry_map_and_write_header(struct tar_entry *e, struct pax_writer *w,
+                                   unsigned fs_traits, struct dc_err *err);
 
 /* Reads len bytes at off. The range must lie within the entry. Thread-safe. */
 int tar_entry_read(const struct tar_entry *e, uint64_t off, char *to, size_t len,

@@ -166,6 +166,7 @@ struct dc_tar_cursor {
     const struct dc_tar_file *tar;
     struct member_reader reader;
     struct member member;
+    struct pax_writer writer; /* Only dc_tar_file_read() uses it. */
     int dir;
     uint32_t dir_member;
     size_t dir_len;
@@ -265,7 +266,7 @@ static int open_member(struct dc_tar_cursor *c, uint32_t i, struct tar_entry *re
     if (tar_entry_open(&spec, ret, err) != 0 ||
         check_version(&c->member, &ret->stat, err) != 0 ||
         member_list_get_map(&c->tar->list, &c->member, &ret->map, err) != 0 ||
-        tar_entry_write_header(ret, err) != 0)
+        tar_entry_write_header(ret, &c->writer, err) != 0)
         return add_path_to_error(f.path, err);
     if (ret->size == f.member.end - f.member.start)
         return 0;
@@ -312,6 +313,7 @@ int dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t
         off += n;
         len -= n;
     }
+    pax_writer_done(&c.writer);
     dc_close_at(&c.dir);
     memset(at, 0, len);
     return rc;

@@ -195,9 +195,6 @@ static int add_entry(void *arg, struct walk_entry *e, struct dc_err *err)
 
     w->dir = e->dir;
     w->path = e->path + strlen(".");
-    if (w->spec->is_in_use && strlen(e->name) > NAME_MAX)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "its name has more than %d bytes; shorten it",
-                       NAME_MAX);
     if (report_progress(w, 0, err) != 0 || add_contents(w, e->name, &e->stat, err) != 0 ||
         (w->spec->reads_attributes && add_attributes(w, e->name, err) != 0))
         return -1;
@@ -213,8 +210,7 @@ int dc_tree_summarise(const struct dc_tree_sum_spec *spec, struct dc_tree_summar
     const struct walk_spec walk = {.root = &root,
                                    .visit = add_entry,
                                    .arg = w,
-                                   .skips_system_entries = spec->skips_system_entries,
-                                   .is_in_use = spec->is_in_use};
+                                   .skips_system_entries = spec->skips_system_entries};
 
     if (!w)
         return dc_fail(err, DC_NO_MEMORY, 0, "checksum the volume");

@@ -18,11 +18,6 @@ struct dc_tree_sum_spec {
     bool reads_attributes;
     /* Skip top-level entries with names that storage systems use, such as .snapshot. */
     bool skips_system_entries;
-    /*
-     * A workload may be changing the tree, which is about to be copied. Skip entries that
-     * vanish, and fail with DC_UNSUPPORTED for a name that is too long to copy.
-     */
-    bool is_in_use;
     /* Called for each entry and read. Return false to abort with DC_CANCELLED. */
     bool (*should_continue)(void *arg, uint64_t bytes_read);
     void *arg;

@@ -92,11 +92,12 @@ size_t __wrap_dc_file_write_at(int fd, const void *data, size_t len, uint64_t of
     return __real_dc_file_write_at(fd, data, len, off);
 }
 
-int __wrap_pax_header_write(struct archive_entry *e, const struct sparse_map *map,
-                            struct dc_buf *ret, struct dc_err *err)
+int __wrap_pax_header_write(struct pax_writer *w, struct archive_entry *e,
+                            const struct sparse_map *map, struct dc_buf *ret,
+                            struct dc_err *err)
 {
     test.headers_of_a += strcmp(archive_entry_pathname(e), "./a") == 0;
-    return __real_pax_header_write(e, map, ret, err);
+    return __real_pax_header_write(w, e, map, ret, err);
 }
 
 DIR *__wrap_fdopendir(int fd)

@@ -2,6 +2,7 @@
 /*
  * unit/archive/test_archive_pack.c - a tree that is packed and unpacked again is the same tree.
  */
+#include <archive.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/posix_acl.h>
@@ -13,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -22,6 +24,7 @@
 
 #include <cmocka.h>
 
+#include "archive/list_entries.h"
 #include "archive/pack.h"
 #include "archive/pax_header.h"
 #include "archive/virtual_tar.h"
@@ -63,6 +66,11 @@ static void size(const char *dir, const char *name, off_t bytes)
     assert_int_equal(truncate(at(dir, name), bytes), 0);
 }
 
+/* Not ASCII, and too long for a ustar header. */
+#define TEN_BYTES   "\xc3\xa9\xc3\xa9\xc3\xa9\xc3\xa9\xc3\xa9"
+#define FORTY_BYTES TEN_BYTES TEN_BYTES TEN_BYTES TEN_BYTES
+#define LONG_NAME   FORTY_BYTES FORTY_BYTES FORTY_BYTES
+
 static void make_files(const char *dir)
 {
     char deep[200];
@@ -75,6 +83,7 @@ static void make_files(const char *dir)
     put(dir, "hole", "", 0, 0);
     size(dir, "hole", 3 * DC_MIB);
     put(dir, "\xff\xfe not text", "z", 1, 0);
+    put(dir, LONG_NAME, "x", 1, DC_MIB);
     memset(deep, 'n', sizeof deep - 1);
     deep[sizeof deep - 1] = '\0';
     put(dir, deep, "long", 4, 0);
@@ -213,7 +222,7 @@ static void check_whole_tree(pack_fn *pack)
     static const char *const names[] = {
         "plain", "empty",     "holes",     "hole",           "\xff\xfe not text",
         "sub",   "sub/inner", "sub/other", "sub/lost+found", "link",
-        "fifo",  "."};
+        "fifo",  ".",         LONG_NAME};
     char dir[FIXTURE_DIR], value[16];
     struct archive_run r = {0};
 
@@ -262,6 +271,48 @@ static void tree_that_changed_after_listing_is_not_served(void **state)
     fixture_remove(dir);
 }
 
+/* The archive keeps its size, and the modification time is set back. */
+static void overwritten_file_is_reported_by_name(void **state)
+{
+    char dir[FIXTURE_DIR], bytes[4096];
+    struct dc_tar_file *t = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    fixture_dir(dir);
+    put(dir, "orders", "hello", 5, 0);
+    const struct stat listed = look(dir, "orders");
+    const struct timespec times[2] = {listed.st_atim, listed.st_mtim};
+    assert_int_equal(dc_tar_file_open(dir, NULL, &watch, &t, &err), 0);
+    /* File times advance only with the kernel's tick. */
+    while (look(dir, "orders").st_ctim.tv_nsec == listed.st_ctim.tv_nsec)
+        put(dir, "orders", "j", 1, 0);
+    assert_int_equal(utimensat(AT_FDCWD, at(dir, "orders"), times, 0), 0);
+    assert_int_equal(dc_tar_file_read(t, 0, bytes, sizeof bytes, &err), -1);
+    assert_int_equal(err.kind, DC_CHANGED);
+    assert_non_null(strstr(err.msg, "./orders: it changed"));
+    dc_tar_file_close(t);
+    fixture_remove(dir);
+}
+
+/* Until a flush, the file system reports the written range as unwritten too. */
+static void unflushed_data_in_preallocated_file_is_stored(void **state)
+{
+    char dir[FIXTURE_DIR];
+    struct archive_run r = {0};
+
+    (void)state;
+    fixture_dir(dir);
+    put(dir, "log", "", 0, 0);
+    dc_autoclose int fd = open(at(dir, "log"), O_WRONLY | O_CLOEXEC);
+    assert_int_equal(posix_fallocate(fd, 0, 4 * DC_MIB), 0);
+    put(dir, "log", "entry", 5, DC_MIB);
+    (void)copy(dir, read_tar_file, &r);
+    same(dir, r.dir, "log");
+    archive_run_done(&r);
+    fixture_remove(dir);
+}
+
 static unsigned scans_for_holes, sparse_headers;
 
 __typeof__(sparse_map_find) __real_sparse_map_find, __wrap_sparse_map_find;
@@ -274,11 +325,12 @@ int __wrap_sparse_map_find(int fd, const struct stat *st, unsigned fs_traits,
     return __real_sparse_map_find(fd, st, fs_traits, ret, err);
 }
 
-int __wrap_pax_header_write(struct archive_entry *e, const struct sparse_map *map,
-                            struct dc_buf *ret, struct dc_err *err)
+int __wrap_pax_header_write(struct pax_writer *w, struct archive_entry *e,
+                            const struct sparse_map *map, struct dc_buf *ret,
+                            struct dc_err *err)
 {
     sparse_headers += map->count > 0;
-    return __real_pax_header_write(e, map, ret, err);
+    return __real_pax_header_write(w, e, map, ret, err);
 }
 
 /* There are more files than stay open, and they are read backwards in unaligned pieces. */
@@ -433,22 +485,29 @@ static void file_that_changes_while_packed_fails_the_stream(void **state)
     assert_int_equal(err.kind, DC_NOT_FOUND);
 }
 
-static void very_fragmented_sparse_file_keeps_its_content(void **state)
+static void assert_copy_does_not_grow(uint64_t extents, uint64_t step)
 {
-    const uint64_t step = 64 * DC_KIB + 4096;
     char dir[FIXTURE_DIR];
     struct archive_run r = {0};
 
-    (void)state;
     fixture_dir(dir);
     put(dir, "f", "", 0, 0);
     dc_autoclose int fd = open(at(dir, "f"), O_WRONLY | O_CLOEXEC);
-    for (uint64_t i = 0; i < 200; i++)
+    for (uint64_t i = 0; i < extents; i++)
         assert_int_equal(pwrite(fd, "p", 1, (off_t)(i * step)), 1);
     (void)copy(dir, pack_stream, &r);
     same(dir, r.dir, "f");
+    /* The file system may need a few blocks for its list of extents. */
+    assert_in_range(look(r.dir, "f").st_blocks, 1, look(dir, "f").st_blocks + 32);
     archive_run_done(&r);
     fixture_remove(dir);
+}
+
+static void fragmented_file_keeps_its_content_and_holes(void **state)
+{
+    (void)state;
+    assert_copy_does_not_grow(200, 64 * DC_KIB + 4096);
+    assert_copy_does_not_grow(200, 16 * DC_KIB);
 }
 
 /* Each level has a file before and after its subdirectory, in any order of names. */
@@ -481,6 +540,45 @@ static void deep_tree_is_packed_with_few_descriptors(void **state)
     fixture_remove(dir);
 }
 
+static bool expect_long_name(void *count, const char *path, uint64_t size)
+{
+    assert_string_equal(path, LONG_NAME);
+    assert_int_equal(size, DC_MIB);
+    ++*(int *)count;
+    return true;
+}
+
+/* libarchive writes these headers as it did for Decant 0.6.0. */
+static void listing_has_the_whole_names_of_old_archives(void **state)
+{
+    static const int filters[] = {ARCHIVE_FILTER_NONE, ARCHIVE_FILTER_GZIP};
+    struct archive_entry *e = archive_entry_new();
+
+    (void)state;
+    archive_entry_set_pathname(e, LONG_NAME);
+    archive_entry_set_mode(e, S_IFREG | 0600);
+    archive_entry_set_size(e, DC_MIB);
+    archive_entry_sparse_add_entry(e, 0, 512);
+    for (size_t i = 0; i < DC_LEN(filters); i++) {
+        dc_autoclose int fd = memfd_create("tar", MFD_CLOEXEC);
+        struct archive *a = archive_write_new();
+        int count = 0;
+
+        assert_true(archive_write_set_format_pax(a) == ARCHIVE_OK &&
+                    archive_write_add_filter(a, filters[i]) == ARCHIVE_OK &&
+                    archive_write_set_options(a, "hdrcharset=BINARY") == ARCHIVE_OK &&
+                    archive_write_open_fd(a, fd) == ARCHIVE_OK);
+        for (int n = 0; n < 2; n++)
+            assert_true(archive_write_header(a, e) == ARCHIVE_OK &&
+                        archive_write_data(a, "x", 1) == 1);
+        assert_int_equal(archive_write_free(a), ARCHIVE_OK);
+        assert_int_equal(
+            dc_archive_list_entries(fd, expect_long_name, &count, &(struct dc_err){0}), 0);
+        assert_int_equal(count, 2);
+    }
+    archive_entry_free(e);
+}
+
 static bool refuse_bytes(void *arg, const void *data, size_t len)
 {
     (void)arg, (void)data, (void)len;
@@ -511,10 +609,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(packed_tree_unpacks_unchanged),
         cmocka_unit_test(tree_that_changed_after_listing_is_not_served),
+        cmocka_unit_test(overwritten_file_is_reported_by_name),
+        cmocka_unit_test(unflushed_data_in_preallocated_file_is_stored),
+        cmocka_unit_test(listing_has_the_whole_names_of_old_archives),
         cmocka_unit_test(oversized_attributes_are_left_out_and_reported),
         cmocka_unit_test(acls_survive_packing),
         cmocka_unit_test(file_that_changes_while_packed_fails_the_stream),
-        cmocka_unit_test(very_fragmented_sparse_file_keeps_its_content),
+        cmocka_unit_test(fragmented_file_keeps_its_content_and_holes),
         cmocka_unit_test(deep_tree_is_packed_with_few_descriptors),
         cmocka_unit_test(packing_can_be_cancelled_at_a_hard_link),
         cmocka_unit_test(file_read_in_pieces_is_scanned_for_holes_once),

@@ -2,6 +2,7 @@
 decant_test(unit archive_access LINK decant_archive)
 decant_test(unit archive_entry_path LINK decant_archive)
 decant_test(unit archive_deferred_dir_meta SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_archive)
+decant_test(unit archive_mounted_data SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_archive)
 decant_test(unit archive_large_trees SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_export)
 foreach(call dc_file_create_spill dc_file_write_at fdopendir pax_header_write sorter_add spool_append spool_in_spill_dir)
     target_link_options(test_archive_large_trees PRIVATE -Wl,--wrap=${call})
@@ -21,3 +22,5 @@ foreach(call calloc fchmod fchmodat fchownat fsetxattr fstatat fstatvfs ftruncat
         mkdirat mknodat openat pthread_create pwrite realloc symlinkat syncfs unlinkat utimensat)
     target_link_options(test_archive_faults PRIVATE -Wl,--wrap=${call})
 endforeach()
+decant_test(unit archive_sparse_map LINK decant_archive)
+target_link_options(test_archive_sparse_map PRIVATE -Wl,--wrap=lseek)

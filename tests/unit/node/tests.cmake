@@ -52,3 +52,4 @@ target_compile_definitions(test_worker PRIVATE DECANT_NODE="$<TARGET_FILE:decant
 add_dependencies(test_worker decant-node)
 set_tests_properties(pipeline/worker PROPERTIES
     ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
+decant_test(unit tree_checksum SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_node)
