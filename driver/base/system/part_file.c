@@ -94,7 +94,7 @@ static void take_plain_name(struct dc_part_file *p)
     const char *name = get_base_name(p->target);
 
     if (!plain || fsetxattr(p->fd, DC_PART_MARKER, name, strlen(name), 0) != 0 ||
-        rename_if_absent(p->path, plain) != 0)
+        !is_marked(p->path, p->target) || rename_if_absent(p->path, plain) != 0)
         return;
     free(p->path);
     p->path = dc_steal(plain);
@@ -195,7 +195,8 @@ int dc_part_file_commit(struct dc_part_file *p, bool replaces, struct dc_err *er
     free(dc_steal(p->path));
     (void)fremovexattr(p->fd, DC_PART_MARKER);
     /* SMB cannot flush a directory, but flushing the file commits the rename on the server. */
-    if (fsync(p->fd) != 0 || flush_parent(p->target) != 0)
+    (void)fsync(p->fd);
+    if (flush_parent(p->target) != 0)
         return dc_fail(err, classify_error(errno), errno, "flush the directory of %s",
                        p->target);
     return 0;

@@ -99,6 +99,12 @@ static void the_file_resumes_stays_sparse_and_is_never_overwritten(void **state)
     (void)snprintf(part, sizeof part, "%s.part", path);
     assert_int_equal(cli_target_open(path, &t, &err), 0);
     assert_int_equal(cli_target_write(&t, "abc", 3, &err), 0);
+    /* Two downloads must not write to one file. */
+    struct cli_target second;
+    assert_int_equal(cli_target_open(path, &second, &err), -1);
+    assert_int_equal(err.kind, DC_BUSY);
+    dc_err_clear(&err);
+    cli_target_close(&second);
     cli_target_close(&t);
     /* A second run resumes the file, and zeros take no space. */
     assert_int_equal(cli_target_open(path, &t, &err), 0);
