@@ -16,6 +16,7 @@
 #include "chain/names.h"
 #include "fill/fill_spec.h"
 #include "fill/journal.h"
+#include "fill/target_directory.h"
 #include "location/source_kinds.h"
 #include "net/host_address.h"
 #include "registry/reference.h"
@@ -228,11 +229,6 @@ static int get_attribute(struct sandbox_requests *r, const char *entry,
 
 /* --- The target --- */
 
-static bool is_backup(const struct dc_source_spec *source)
-{
-    return source->compression || (source->url && dc_chain_is_index(source->url));
-}
-
 /* Returns 0 or an errno value. Ordinary archives may set only ACLs in this way. */
 static int set_attribute(const struct sandbox_requests *r, const char *entry, size_t size)
 {
@@ -240,7 +236,7 @@ static int set_attribute(const struct sandbox_requests *r, const char *entry, si
 
     memcpy(name, r->window->attribute, sizeof name);
     name[sizeof name - 1] = '\0';
-    if (!is_backup(&r->job->spec.source) && attribute_kind_of(name) != ATTRIBUTE_ACL)
+    if (!dc_fill_is_backup(&r->job->spec.source) && attribute_kind_of(name) != ATTRIBUTE_ACL)
         return EPERM;
     return meta_set_privileged(r->job->spec.target_path, entry, name, r->window->value, size);
 }

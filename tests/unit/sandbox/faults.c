@@ -94,6 +94,12 @@ static int ask_for_attributes(const char *path)
     return 0;
 }
 
+static int ask_for_privileged_attribute(const char *path)
+{
+    MUST(dc_broker()->set_attribute(path, "trusted.overlay.opaque", "y", 1) == EPERM);
+    return 0;
+}
+
 static int ask_for_file(const char *path)
 {
     REFUSED(dc_broker()->open_source(path));
@@ -325,15 +331,25 @@ static const struct {
     const char *name;
     int (*run)(const char *what);
 } faults[] = {
-    {"open", open_file},        {"file", reach_file},
-    {"ask", ask_for_file},      {"port", reach_port},
-    {"turn", turn_socket},      {"socket", reach_socket},
-    {"process", reach_process}, {"ring", misuse_ring},
-    {"much", take_too_much},    {"rights", look_at_rights},
-    {"crash", crash},           {"hang", hang},
-    {"message", send_message},  {"leave", leave_directory},
-    {"device", use_device},     {"attributes", ask_for_attributes},
-    {"inlet", misuse_inlet},    {"write", write_in_inspection},
+    {"open", open_file},
+    {"file", reach_file},
+    {"ask", ask_for_file},
+    {"port", reach_port},
+    {"turn", turn_socket},
+    {"socket", reach_socket},
+    {"process", reach_process},
+    {"ring", misuse_ring},
+    {"much", take_too_much},
+    {"rights", look_at_rights},
+    {"crash", crash},
+    {"hang", hang},
+    {"message", send_message},
+    {"leave", leave_directory},
+    {"device", use_device},
+    {"attributes", ask_for_attributes},
+    {"inlet", misuse_inlet},
+    {"write", write_in_inspection},
+    {"privileged", ask_for_privileged_attribute},
 };
 
 __typeof__(dc_source_open) __real_dc_source_open, __wrap_dc_source_open;

@@ -457,7 +457,7 @@ static void missing_directory_is_reported(void **state)
 
 static void child_reaches_nothing_outside_its_directory(void **state)
 {
-    struct dc_fill_spec spec = into_directory(fault_of("attributes", other));
+    struct dc_fill_spec spec;
     struct stat before, after;
 
     (void)state;
@@ -465,8 +465,8 @@ static void child_reaches_nothing_outside_its_directory(void **state)
         skip_without("root");
     assert_int_equal(stat(other, &before), 0);
     assert_stopped(into_directory(fault_of("leave", other)));
-    const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec); /* only backups have them */
-    assert_ends(&r, DC_INTERNAL, "an invalid message");
+    assert_stopped(into_directory(fault_of("privileged", "."))); /* only backups have them */
+    spec = into_directory(fault_of("attributes", other));
     spec.source.compression = "none";
     assert_stopped(spec);
     assert_int_equal(stat(other, &after), 0);
