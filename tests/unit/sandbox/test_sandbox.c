@@ -406,7 +406,7 @@ static struct dc_fill_spec into_directory(struct dc_fill_spec spec)
 static void child_restores_the_attributes_of_a_backup(void **state)
 {
     static const char name[] = "trusted.overlay.opaque";
-    struct dc_fill_spec spec = into_directory(spec_of(DC_SOURCE_FILE, source));
+    struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
     char path[PATH_BYTES], value[8];
     struct t_tar tar = {0};
     struct stat st;
@@ -427,6 +427,8 @@ static void child_restores_the_attributes_of_a_backup(void **state)
     t_tar_end(&tar);
     put_file(source, tar.data, tar.len);
     free(tar.data);
+    assert_int_equal(mkdir(target, 0755), 0); /* A backup needs an empty directory. */
+    spec.target = DC_TARGET_DIRECTORY;
     spec.source.compression = "none";
     spec.device_nodes = spec.verify = true;
     last_child = 0;
