@@ -122,11 +122,14 @@ int dc_tar_entries_save(struct dc_tar_entries *t, int fd, struct dc_err *err)
     uint64_t at = 0;
     size_t len = 0;
 
+    /* XFS allocates ahead of a write that extends a file, which would fill its holes. */
+    if (ftruncate(fd, t->size) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "write the file");
     do {
         if (dc_tar_entries_read(t, &data, &len, &at, err) != 0)
             return -1;
         if (file_content_write(&content, data, len, at) != len)
             return dc_fail(err, DC_DEVICE, errno, "write the file");
     } while (len > 0);
-    return ftruncate(fd, t->size) == 0 ? 0 : dc_fail(err, DC_DEVICE, errno, "write the file");
+    return 0;
 }
