@@ -426,7 +426,8 @@ static struct dc_opt *add_image_opts(struct dc_opt *o, struct copy_settings *s)
                         .arg = "auto|none|gzip|zstd",
                         .help = "Compression of a backup. With any value but auto, the "
                                 "decompressed data is copied unchanged, even if it looks like "
-                                "an image, an archive or compressed data. Default: auto."};
+                                "an image, an archive or compressed data. Default: auto, which "
+                                "follows the record of a backup chain."};
     *o++ = (struct dc_opt){
         .name = "content",
         .kind = DC_OPT_CHOICE,
@@ -437,7 +438,8 @@ static struct dc_opt *add_image_opts(struct dc_opt *o, struct copy_settings *s)
             "which is unpacked into the directory TARGET; or the files under a prefix in a "
             "bucket, in a model or in an OCI artifact, or one file on a web server. Sparse "
             "files of an archive with more than 400,000 data ranges are refused. Default: "
-            "files for hf:// and for a bucket URL that ends with a slash, else image."};
+            "files for hf:// and for a bucket URL that ends with a slash, archive for a backup "
+            "chain and a directory, else image."};
     return o;
 }
 
@@ -540,7 +542,8 @@ static struct dc_opt *add_target_opts(struct dc_opt *o, struct copy_settings *s)
         (struct dc_opt){.name = "verify",
                         .kind = DC_OPT_FLAG,
                         .value = &s->verify,
-                        .help = "Read the target back after writing, and fail if it differs."};
+                        .help = "Read the target back after writing, and fail if it differs. "
+                                "The files of a backup are compared with its table of files."};
     return o;
 }
 

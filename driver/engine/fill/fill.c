@@ -2,7 +2,7 @@
 /*
  * fill/fill.c - the state machine of a fill, driven by an event loop.
  *
- *   start -> read head -> open target -> [read tables] -> write
+ *   start -> read head -> load record -> open target -> [read tables] -> write
  *   write -> drain -> sync -> write        a checkpoint, once a second
  *   write -> drain -> sync -> [verify] -> finish -> done
  *   start -> join -> follow -> drain ...   shares another download (shared_follower.c)
@@ -82,8 +82,9 @@ static void read_progress(const struct dc_fill *f, enum dc_fill_state shown,
     p->connections = f->source.parallel_ranges.running + !readers_are_finished(f);
     p->resumed = f->checkpoint.resumed;
     p->downloads_again = p->resumed > 0 && f->checkpoint.downloads_again;
-    p->verified =
-        f->verify.readback ? dc_readback_bytes(f->verify.readback) : f->verify.verified;
+    p->verified = f->verify.table      ? table_check_get_bytes(f->verify.table)
+                  : f->verify.readback ? dc_readback_bytes(f->verify.readback)
+                                       : f->verify.verified;
     p->restarted = f->checkpoint.restarted;
     p->resumable = f->checkpoint.saved;
     memcpy(p->format, f->source.info.format, sizeof p->format);
@@ -290,7 +291,7 @@ static enum fill_state fill_sync(struct dc_fill *f)
         return FILL_ABORT;
     if (!all)
         return f->sharing.yields ? FILL_START_OVER : FILL_WRITE;
-    return reads_back ? FILL_VERIFY : FILL_FINISH;
+    return reads_back || f->verify.table ? FILL_VERIFY : FILL_FINISH;
 }
 
 static void report_content_sum(struct dc_fill *f)
@@ -331,7 +332,7 @@ static enum fill_state fill_abort(struct dc_fill *f)
     if (fill_prepare_start_over(f))
         return FILL_START_OVER;
     sharing_abandon(f);
-    if (!follower_stop_copy(f))
+    if (!table_check_cancel(f->verify.table) || !follower_stop_copy(f))
         return FILL_ABORT;
     if (f->verify.readback) {
         dc_readback_cancel(f->verify.readback);
@@ -361,8 +362,10 @@ static const struct {
     [FILL_START] = {"start", fill_start, TO(JOIN) | TO(FILES) | TO(READ_HEAD) | TO(ABORT),
                     DC_FILL_OPENING},
     [FILL_FILES] = {"files", fill_files, TO(DONE) | TO(ABORT), DC_FILL_OPENING},
-    [FILL_READ_HEAD] = {"read head", fill_read_head, TO(OPEN_TARGET) | TO(ABORT),
+    [FILL_READ_HEAD] = {"read head", fill_read_head, TO(LOAD_RECORD) | TO(ABORT),
                         DC_FILL_OPENING},
+    [FILL_LOAD_RECORD] = {"load record", fill_load_record, TO(OPEN_TARGET) | TO(ABORT),
+                          DC_FILL_OPENING},
     [FILL_OPEN_TARGET] = {"open target", fill_open_target,
                           TO(READ_TABLES) | TO(WRITE) | TO(ABORT), DC_FILL_OPENING},
     [FILL_READ_TABLES] = {"read tables", fill_read_tables, TO(WRITE) | TO(ABORT),
@@ -411,6 +414,7 @@ static void fill_free(struct dc_fill *f)
     sharing_leave(f);
     catchup_close(&f->sharing.catchup);
     dc_sink_close(f->out.sink);
+    table_check_free(f->verify.table);
     fill_directory_close(f);
     dc_target_close(&f->out.target);
     deferred_zeros_close(&f->out.deferred);

@@ -120,6 +120,7 @@ static int open_sink(struct dc_fill *f)
     options.room_bytes = f->request.spec.volume_bytes;
     options.device_nodes = f->request.spec.device_nodes;
     options.verify = f->request.verifies_files;
+    options.checker = table_check_get_checker(f->verify.table);
     if (strcmp(f->source.info.format, "zip") == 0 || strcmp(f->source.info.inner, "zip") == 0)
         options.unpack = dc_unzip_run;
     options.decoder_bytes =

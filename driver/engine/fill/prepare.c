@@ -3,6 +3,7 @@
  * fill/prepare.c - the steps before the first write.
  *
  *   read head      detect the source's format
+ *   load record    download a backup's table of files, to verify the restore
  *   open target    check that the image fits
  *   read tables    load the allocation tables of a seekable image
  */
@@ -54,13 +55,22 @@ enum fill_state fill_read_head(struct dc_fill *f)
     case DC_PULL_WAIT:
         return FILL_READ_HEAD;
     case DC_PULL_SPAN:
-        return check_descriptor_sum(f) == 0 && check_raw_has_end(f) == 0 ? FILL_OPEN_TARGET
+        return check_descriptor_sum(f) == 0 && check_raw_has_end(f) == 0 ? FILL_LOAD_RECORD
                                                                          : FILL_ABORT;
     case DC_PULL_END:
     case DC_PULL_FAIL:
         break;
     }
     return FILL_ABORT;
+}
+
+enum fill_state fill_load_record(struct dc_fill *f)
+{
+    const enum dc_pull got = table_check_load(f);
+
+    return got == DC_PULL_WAIT  ? FILL_LOAD_RECORD
+           : got == DC_PULL_END ? FILL_OPEN_TARGET
+                                : FILL_ABORT;
 }
 
 /* Records the image's size and version, and chooses the order in which to read it. */

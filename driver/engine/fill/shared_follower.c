@@ -249,6 +249,7 @@ static void reset_fill(struct dc_fill *f)
     fill_source_close(f);
     image_close(f);
     dc_sink_close(f->out.sink);
+    table_check_free(dc_steal(f->verify.table));
     f->out.sink = NULL;
     dc_target_close(&f->out.target);
     catchup_close(&f->sharing.catchup);

@@ -13,6 +13,7 @@
  *   chain_resume.c: the block at which a backup chain resumes
  *   checkpoint.c: saves the journal and resumes from it
  *   target_directory.c: where a backup of files is unpacked
+ *   table_check.c: compares restored files with a backup's table
  *   open_target.c: opens the target and the sink
  *   image_fill.c: reads an image's tables and clusters
  *   read_ranges.c: chooses the next range
@@ -32,6 +33,7 @@
 #include "fill/fill_spec.h"
 #include "fill/journal.h"
 #include "fill/readers.h"
+#include "fill/table_check.h"
 #include "fill/target_directory.h"
 #include "fill/written_map.h"
 #include "net/http.h"
@@ -77,6 +79,7 @@ struct sharing {
 
 struct verification {
     struct dc_readback *readback; /* The read-back in progress, or NULL. */
+    struct table_check *table;    /* NULL unless files are compared with a backup's table. */
     bool done;
     /* Data from an earlier run may have caused the mismatch, so the fill should start over. */
     bool suspects_earlier_run;
@@ -211,6 +214,7 @@ enum fill_state {
     FILL_START,       /* Open the source, or find a download to share. */
     FILL_FILES,       /* Copy a directory tree (files/files_fill.h). */
     FILL_READ_HEAD,   /* Detect the source's format. */
+    FILL_LOAD_RECORD, /* Download a backup's table of files. */
     FILL_OPEN_TARGET, /* Open the target and check its size. */
     FILL_READ_TABLES, /* Load the image's allocation tables. */
     FILL_WRITE,

@@ -11,6 +11,8 @@
 
 /* Reads the source's header and detects its format. */
 enum fill_state fill_read_head(struct dc_fill *f);
+/* Downloads a backup's table, if the restored files are to be compared with it. */
+enum fill_state fill_load_record(struct dc_fill *f);
 /* Opens the target and the sink once the source's format is known. */
 enum fill_state fill_open_target(struct dc_fill *f);
 /* Loads the image's tables, then starts reading its clusters. */

@@ -593,6 +593,13 @@ static int start_verification(struct dc_fill *f)
 
 enum fill_state fill_verify(struct dc_fill *f)
 {
+    if (f->verify.table) {
+        const enum dc_pull got = table_check_compare_tree(f);
+
+        return got == DC_PULL_WAIT  ? FILL_VERIFY
+               : got == DC_PULL_END ? FILL_FINISH
+                                    : FILL_ABORT;
+    }
     if (f->verify.done)
         return FILL_FINISH; /* fill_run() has already handled any error. */
     if (!f->verify.readback && start_verification(f) != 0)

@@ -350,7 +350,7 @@ static const struct {
                       "Show the backups in a bucket, or all backups of a namespace.", NULL,
                       NULL, NULL},
     [BACKUPS_VERIFY] = {"decant backups verify",
-                        "Read every block of a backup, and compare its checksums.", "NAME",
+                        "Read all of a backup, and verify its checksums and files.", "NAME",
                         ONE_BACKUP, add_verify_opts},
     [BACKUPS_FILES] = {"decant backups files", "Show the files in a volume of a backup.",
                        "NAME", ONE_BACKUP, add_files_opts},

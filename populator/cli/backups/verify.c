@@ -23,9 +23,12 @@ struct verification {
     unsigned complete, damaged;
 };
 
-/* Verify all volumes of a backup, and add the number of bytes read to *bytes. */
+/*
+ * Verify all volumes of a backup, and add the number of bytes read to *bytes. Problems with
+ * their tables are added to the array `warnings`, unless it is NULL.
+ */
 static int read_volumes(struct backups_store *store, struct dc_backup *b, uint64_t *bytes,
-                        struct dc_err *err)
+                        json_t *warnings, struct dc_err *err)
 {
     DC_AUTO(backups_manifests_done) struct backups_manifests manifests = {0};
     const json_t *volume;
@@ -35,9 +38,18 @@ static int read_volumes(struct backups_store *store, struct dc_backup *b, uint64
         return dc_fail(err, DC_CORRUPT, 0, "%s", b->problem);
     if (backups_manifests_read(store, b, &manifests, err) != 0)
         return -1;
-    json_array_foreach (manifests.volumes, i, volume)
-        if (backups_volume_verify(store, b, volume, bytes, err) != 0)
+    json_array_foreach (manifests.volumes, i, volume) {
+        struct dc_err problem = {0};
+
+        if (backups_volume_compare(store, b, volume, bytes, &problem, err) != 0)
             return -1;
+        if (problem.kind != DC_OK && warnings &&
+            json_array_append_new(
+                warnings, json_sprintf("only the checksums of volume %s were verified: %s",
+                                       dc_json_text_or_empty(volume, "name"), problem.msg)) !=
+                0)
+            return dc_fail(err, DC_NO_MEMORY, 0, "result");
+    }
     return 0;
 }
 
@@ -73,13 +85,13 @@ static void record_result(struct backups_store *store, struct dc_backup *b,
                         store->command, b->name, err.msg);
 }
 
-int backups_verify_backup(struct backups_store *store, struct dc_backup *b, uint64_t *bytes,
-                          struct dc_err *damage, struct dc_err *err)
+static int verify_and_record(struct backups_store *store, struct dc_backup *b, uint64_t *bytes,
+                             json_t *warnings, struct dc_err *damage, struct dc_err *err)
 {
     if (dc_catalogue_read(&store->catalogue, b, err) != 0 ||
         dc_backup_check_access(b, err) != 0)
         return -1;
-    if (read_volumes(store, b, bytes, damage) != 0 && b->is_newer)
+    if (read_volumes(store, b, bytes, warnings, damage) != 0 && b->is_newer)
         return dc_fail(err, DC_UNSUPPORTED, 0, "%s: " DC_BACKUP_NEWER_TEXT, b->name);
     if (damage->kind != DC_OK && damage->kind != DC_CORRUPT) {
         *err = *damage;
@@ -87,6 +99,12 @@ int backups_verify_backup(struct backups_store *store, struct dc_backup *b, uint
     }
     record_result(store, b, damage);
     return 0;
+}
+
+int backups_verify_backup(struct backups_store *store, struct dc_backup *b, uint64_t *bytes,
+                          struct dc_err *damage, struct dc_err *err)
+{
+    return verify_and_record(store, b, bytes, NULL, damage, err);
 }
 
 static const char *get_result_name(const struct dc_backup *b, bool is_intact)
@@ -98,10 +116,12 @@ static const char *get_result_name(const struct dc_backup *b, bool is_intact)
     return b->state == DC_BACKUP_PARTIAL ? "partial" : b->losses ? "degraded" : "complete";
 }
 
-static void print_verdict(const struct dc_backup *b, uint64_t bytes,
+static void print_verdict(const struct dc_backup *b, uint64_t bytes, const json_t *warnings,
                           const struct dc_err *damage)
 {
     char size[DC_SIZE_TEXT], names[1024];
+    const json_t *warning;
+    size_t i;
 
     if (damage->kind != DC_OK)
         copy_print_line(stdout, "%s is damaged: %s", b->name, damage->msg);
@@ -116,16 +136,19 @@ static void print_verdict(const struct dc_backup *b, uint64_t bytes,
     else
         copy_print_line(stdout, "%s is intact: %s read and compared", b->name,
                         dc_size_text(bytes, size));
+    json_array_foreach (warnings, i, warning)
+        copy_print_line(stdout, "  %s", json_string_value(warning));
     /* The next backup may take hours. Write errors are checked before the command exits. */
     (void)fflush(stdout);
 }
 
 static int verify_backup(struct verification *v, struct dc_backup *b, struct dc_err *err)
 {
+    dc_autojson json_t *warnings = json_array();
     struct dc_err damage = {0};
     uint64_t bytes = 0;
 
-    if (backups_verify_backup(&v->store, b, &bytes, &damage, err) != 0)
+    if (verify_and_record(&v->store, b, &bytes, warnings, &damage, err) != 0)
         return -1;
     const bool intact = damage.kind == DC_OK;
     const char *result = get_result_name(b, intact);
@@ -134,10 +157,11 @@ static int verify_backup(struct verification *v, struct dc_backup *b, struct dc_
     v->complete +=
         strcmp(result, "complete") == 0 && (b->encrypted || !v->store.credentials.key);
     if (v->store.settings->output == CLI_OUTPUT_TEXT)
-        print_verdict(b, bytes, &damage);
-    if (json_array_append_new(v->items, json_pack("{ss ss sI so}", "name", b->name, "state",
-                                                  result, "bytes", (json_int_t)bytes, "problem",
-                                                  copy_text_json(damage.msg))) != 0)
+        print_verdict(b, bytes, warnings, &damage);
+    if (json_array_append_new(v->items,
+                              json_pack("{ss ss sI so sO}", "name", b->name, "state", result,
+                                        "bytes", (json_int_t)bytes, "problem",
+                                        copy_text_json(damage.msg), "warnings", warnings)) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "result");
     return 0;
 }

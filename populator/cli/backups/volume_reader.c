@@ -7,12 +7,15 @@
 
 #include <string.h>
 
+#include "archive/unpack.h"
+#include "base/err.h"
 #include "base/num.h"
 #include "base/text/text.h"
 #include "chain/names.h"
+#include "compare/archive_check.h"
 #include "decode/decode.h"
 #include "filter/filter.h"
-#include "source/source.h"
+#include "source/backup_table.h"
 
 #define BUFFER_BYTES DC_MIB
 #define UNPACK_BYTES (32 * DC_MIB)
@@ -23,8 +26,9 @@ static void ignore_wake(void *arg)
     (void)arg; /* The reader polls again after every event loop iteration. */
 }
 
-int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
-                        const json_t *volume, struct backups_volume *ret, struct dc_err *err)
+static int open_volume(struct backups_store *store, const struct dc_backup *b,
+                       const json_t *volume, enum dc_table_use table_use,
+                       struct backups_volume *ret, struct dc_err *err)
 {
     const struct dc_waker waker = {.wake = ignore_wake};
     struct dc_source_spec spec = store->credentials.spec;
@@ -54,6 +58,7 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
     spec.url = url;
     spec.key = b->encrypted ? spec.key : NULL;
     dc_source_options_default(&options);
+    options.table_use = table_use;
     options.checksum = b->is_pushed ? NULL : ret->checksum;
     if (!url || dc_source_open(store->loop, &spec, &options, waker, &source, err) != 0)
         return -1;
@@ -65,6 +70,12 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
     ret->top = ret->digest ? ret->digest : ret->top;
 
     return 0;
+}
+
+int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
+                        const json_t *volume, struct backups_volume *ret, struct dc_err *err)
+{
+    return open_volume(store, b, volume, DC_TABLE_USE_NONE, ret, err);
 }
 
 void backups_volume_close(struct backups_volume *v)
@@ -174,5 +185,73 @@ int backups_volume_verify(struct backups_store *store, const struct dc_backup *b
         backups_volume_read_rest(&v, err) != 0)
         return dc_wrap(err, "volume %s", dc_json_text_or_empty(volume, "name"));
     *bytes += v.bytes;
+    return 0;
+}
+
+/* --- The table --- */
+
+/* Sets *problem if the volume has no valid table. Fails only if that may change on a retry. */
+static int load_table(struct backups_volume *v, struct dc_table_copy *copy,
+                      bool *ret_lists_files, struct dc_err *problem, struct dc_err *err)
+{
+    const struct dc_backup_table *t = NULL;
+    enum dc_pull got = DC_PULL_SPAN;
+
+    while (v->source->table && !(t = dc_source_find_table(v->source, true)))
+        if (await_bytes(v, DC_PULL_WAIT, err) != 0)
+            return -1;
+    if (!t || t->state == DC_TABLE_MISSING) {
+        (void)dc_fail(problem, DC_NOT_FOUND, 0, "it has no table of files");
+        return 0;
+    }
+    *problem = t->problem;
+    while (t->state == DC_TABLE_PRESENT && got != DC_PULL_END && got != DC_PULL_FAIL) {
+        got = dc_table_copy_load(copy, v->source, problem);
+        if (got == DC_PULL_WAIT && await_bytes(v, got, err) != 0)
+            return -1;
+    }
+    if (got == DC_PULL_END && dc_table_copy_validate(copy, problem) == 0) {
+        *ret_lists_files = t->head.sections[DC_TABLE_FILES].len > 0;
+        if (!*ret_lists_files && t->head.record.kind == DC_BACKUP_FILES)
+            (void)dc_fail(problem, DC_UNSUPPORTED, 0,
+                          "it has too many files for a table to list");
+    }
+    if (problem->kind == DC_OK || problem->kind == DC_EXHAUSTED ||
+        !dc_err_is_temporary(problem))
+        return 0;
+    *err = *problem;
+    return -1;
+}
+
+static int compare_with_table(struct backups_volume *v, const char *key, struct dc_err *problem,
+                              struct dc_err *err)
+{
+    const struct unpack_input input = {.next = backups_volume_read, .arg = v};
+    DC_AUTO(dc_table_copy_done) struct dc_table_copy table;
+    const char *spill_dir = getenv("TMPDIR"), *compression;
+    bool lists_files = false;
+
+    dc_table_copy_init(&table, spill_dir && spill_dir[0] ? spill_dir : NULL, key);
+    /* The table can only be found once the source has delivered data. */
+    if (find_compression(v, &compression, err) != 0 ||
+        load_table(v, &table, &lists_files, problem, err) != 0)
+        return -1;
+    if (!lists_files)
+        return 0;
+    return backups_volume_unpack(v, err) == 0 ? dc_archive_check_run(&table, &input, err) : -1;
+}
+
+int backups_volume_compare(struct backups_store *store, const struct dc_backup *b,
+                           const json_t *volume, uint64_t *bytes, struct dc_err *table_problem,
+                           struct dc_err *err)
+{
+    DC_AUTO(backups_volume_close) struct backups_volume v = {0};
+
+    if (open_volume(store, b, volume, DC_TABLE_USE_WHOLE, &v, err) != 0 ||
+        compare_with_table(&v, b->encrypted ? store->credentials.spec.key : NULL, table_problem,
+                           err) != 0 ||
+        backups_volume_read_rest(&v, err) != 0)
+        return dc_wrap(err, "volume %s", dc_json_text_or_empty(volume, "name"));
+    *bytes += v.source->table ? v.source->pulled : v.bytes;
     return 0;
 }

@@ -11,7 +11,7 @@
 struct backups_volume {
     struct backups_store *store;
     struct dc_stage *top;
-    const struct dc_source *source; /* The first stage, which `top` owns. */
+    struct dc_source *source; /* The first stage, which `top` owns. */
     /*
      * Hashes the stored bytes. NULL for encrypted and pushed backups, which the source stage
      * verifies itself.
@@ -46,3 +46,10 @@ int backups_volume_read_rest(struct backups_volume *v, struct dc_err *err);
 /* Read the whole volume to verify it, and add the number of bytes read to *bytes. */
 int backups_volume_verify(struct backups_store *store, const struct dc_backup *b,
                           const json_t *volume, uint64_t *bytes, struct dc_err *err);
+/*
+ * Like backups_volume_verify(), but also compare the archive's entries with the volume's table.
+ * A table that is missing or unusable is not damage, and is described in *table_problem.
+ */
+int backups_volume_compare(struct backups_store *store, const struct dc_backup *b,
+                           const json_t *volume, uint64_t *bytes, struct dc_err *table_problem,
+                           struct dc_err *err);

@@ -343,7 +343,7 @@ spec:
                       type: boolean
                       description: >-
                         Read the disk or the files back from the volume, and bind the PVC only if they match
-                        what was written.
+                        what was written. The files of a backup are compared with its table of files.
                 checksum:
                   type: string
                   maxLength: 512
