@@ -6,7 +6,7 @@ decant_library(node
         clone/remote_source.c clone/serve_source.c
         fill/bandwidth.c fill/completion_record.c fill/image_root.c fill/loop_threads.c
         fill/multiple_sources.c fill/run_added_space.c fill/run_engine.c
-        fill/run_files.c fill/run_fill.c
+        fill/disk_file_backup.c fill/run_files.c fill/run_fill.c
         fill/run_probe.c fill/shared_downloads.c fill/tree_checksum.c fill/work_directory.c
         jobs/job_status.c jobs/memory_budget.c jobs/run_queue.c jobs/table.c
         service/fills.c service/handovers.c service/probe.c

@@ -10,6 +10,7 @@
 #include "base/crypto/checksum_list.h"
 #include "base/text/text.h"
 #include "base/volume/directory_name.h"
+#include "chain/names.h"
 #include "decant/cleanup.h"
 #include "location/source_kinds.h"
 #include "net/user_header.h"
@@ -350,7 +351,9 @@ int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__Con
         return -1;
     if (msg && msg->connection)
         convert_connection(msg->connection, ret);
-    if (exact && strcmp(exact->format, "raw") == 0)
+    /* "none" is the default, but a chain is always compressed, and records how. */
+    if (exact && strcmp(exact->format, "raw") == 0 &&
+        !(strcmp(exact->compression, "none") == 0 && dc_chain_is_index(ret->url)))
         ret->compression = exact->compression;
     return is_files || has_overrides ? convert_file_options(msg, archive, ret, ret_headers, err)
                                      : 0;

@@ -23,8 +23,9 @@ struct fill_run {
     bool block, archive, preallocate;
     /* Metadata recorded when the source was exported, or NULL. */
     const Decant__V1alpha1__Exact *exact;
-    const Decant__V1alpha1__Files *files; /* Options for importing files, or NULL. */
-    struct dc_directories directories;    /* Empty unless there are several sources. */
+    struct dc_disk_file_backup *disk_file_backup; /* If set, `exact` points into it. */
+    const Decant__V1alpha1__Files *files;         /* Options for importing files, or NULL. */
+    struct dc_directories directories;            /* Empty unless there are several sources. */
     const char *tree;                /* Mount point of the file system to clone, or NULL. */
     struct dc_remote_source *remote; /* The clone source on another node, or NULL. */
     bool remote_tree;         /* `remote` delivers a directory tree rather than a disk. */

@@ -31,6 +31,7 @@
 #include "node/agent.h"
 #include "node/clone/clone.h"
 #include "node/clone/exact_copy.h"
+#include "node/fill/disk_file_backup.h"
 #include "node/fill/fill.h"
 #include "node/fill/run_added_space.h"
 #include "node/fill/run_engine.h"
@@ -271,7 +272,8 @@ static int fill_file(struct fill_run *r, bool resume, struct dc_err *err)
     if (is_blank(r))
         r->spec.source.blank_bytes = r->spec.file_bytes;
     if (dc_run_engine(r, err) == 0)
-        return round_up_file_size(r, path, space.file, err) == 0
+        return dc_disk_file_backup_complete(r, err) == 0 &&
+                       round_up_file_size(r, path, space.file, err) == 0
                    ? finish_file(r, dir, path, err)
                    : -1;
     /* The size of a restored file is not checked in advance, because it may be sparse. */
@@ -742,6 +744,7 @@ static int fill_from_source(struct dc_agent *agent, struct dc_job *job,
         .preallocate = msg->preallocate,
     };
 
+    struct dc_disk_file_backup disk_file_backup = {0};
     char checksum[DC_DIGEST_TEXT];
     dc_autofree char *disk = NULL;
     dc_autoclose int image = -1;
@@ -764,6 +767,7 @@ static int fill_from_source(struct dc_agent *agent, struct dc_job *job,
     if (req->source_volume.driver && find_source_volume(&r, req, &disk, err) != 0)
         return -1;
     if (find_checksum(&r, req, checksum, err) != 0 || find_image(&r, &image, err) != 0 ||
+        dc_disk_file_backup_detect(&disk_file_backup, &r, err) != 0 ||
         choose_loop(&r, err) != 0)
         return -1;
     int rc = dc_source_has_trait(&req->source, DC_TRAIT_UPLOAD)   ? fill_uploads(&r, msg, err)

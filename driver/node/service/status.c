@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
+#include "node/fill/disk_file_backup.h"
 #include "node/service/service.h"
 #include "rpc/fill_error.h"
 #include "rpc/legacy_export.h"
@@ -67,18 +68,6 @@ static bool read_job(struct message_storage *p)
 
 /* --- Volume metadata --- */
 
-static Decant__V1alpha1__FileStat *describe_stat(const struct dc_file_stat *s,
-                                                 Decant__V1alpha1__FileStat *ret)
-{
-    decant__v1alpha1__file_stat__init(ret);
-    ret->uid = s->uid;
-    ret->gid = s->gid;
-    ret->mode = s->mode;
-    ret->mtime = s->mtime_s;
-    ret->mtime_nanoseconds = s->mtime_ns;
-    return ret;
-}
-
 /*
  * Returns the VolumeContent message, or NULL if there is nothing to report. `note` describes
  * what the fill omitted.
@@ -101,8 +90,8 @@ static Decant__V1alpha1__VolumeContent *describe_content(struct message_storage 
     p->content_message.left_out = content->left_out;
     if (content->has_disk_file) {
         decant__v1alpha1__disk_file__init(&p->disk_file);
-        p->disk_file.file = describe_stat(&content->file, &p->file);
-        p->disk_file.directory = describe_stat(&content->directory, &p->directory);
+        p->disk_file.file = dc_describe_file_stat(&content->file, &p->file);
+        p->disk_file.directory = dc_describe_file_stat(&content->directory, &p->directory);
         p->content_message.disk_file = &p->disk_file;
     }
     return &p->content_message;
@@ -191,6 +180,7 @@ static bool describe_fill(struct message_storage *p, Decant__V1alpha1__FillStatu
     struct dc_fill_progress *now = &p->now.progress;
     const struct dc_job *job = p->job;
     struct dc_err ignored = {0}; /* The only possible error is DC_NO_MEMORY. */
+    char note[DC_LEFT_OUT_SIZE];
 
     decant__v1alpha1__fill_status__init(ret);
     ret->fill_id = borrow_text(job->record.fill_id);
@@ -215,7 +205,9 @@ static bool describe_fill(struct message_storage *p, Decant__V1alpha1__FillStatu
         ret->content_sum = now->content_sum;
         if (job->labels)
             ret->labels = job->labels;
-        ret->content = describe_content(p, now->note);
+        (void)snprintf(note, sizeof note, "%s%s%s", now->differences,
+                       now->differences[0] && now->note[0] ? "; " : "", now->note);
+        ret->content = describe_content(p, note);
         return true;
     }
     if (dc_upload_status(p->agent, job->record.fill_id, &p->upload, &ignored) != 0)
