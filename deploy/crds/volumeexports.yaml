@@ -505,6 +505,12 @@ spec:
                       format: date-time
                       description: When a drill last ended with a result for each of its backups.
                     deadline: {type: string, format: date-time, description: When the next complete drill becomes overdue.}
+                    differences:
+                      type: string
+                      maxLength: 1200
+                      description: >-
+                        How the first volume that the last drill could not restore exactly differs from its backup. The
+                        cause is the drill's storage or permissions, and the backup is intact.
                     id: {type: integer, format: int64, description: For internal use. Part of the names of temporary PVCs.}
                     running:
                       type: object

@@ -75,6 +75,8 @@
 #define DC_ANNOTATION_POPULATED \
     DC_PREFIX                   \
     "populated"
+/* What the fill could not store as the source has it, for the Population's status.leftOut. */
+#define DC_ANNOTATION_LEFT_OUT DC_PREFIX "left-out"
 /* A permanent failure, as {"reason", "message", "error"}. */
 #define DC_ANNOTATION_FAILED DC_PREFIX "failed"
 /* The worker pod's checkpoint, from which another pod can resume. */

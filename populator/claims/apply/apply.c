@@ -208,7 +208,7 @@ static int make_temporary_pvc_patch(const struct dc_action_run *run, json_t **re
         if (run->s->handover)
             digest = run->s->handover->digest;
         const struct dc_fill_result result = {dc_text(digest), find_content_sum_to_record(run),
-                                              labels};
+                                              labels, dc_fill_get_left_out(f)};
 
         return dc_temporary_pvc_record_done(temporary_pvc, &result, a->removes_finalizer, ret,
                                             err);

@@ -372,6 +372,8 @@ int dc_temporary_pvc_record_done(const json_t *temporary_pvc,
                    json_string(result->digest[0] ? result->digest : "none asked"));
     if (result->content_sum[0])
         set_annotation(&patch, DC_ANNOTATION_CONTENT_SUM, json_string(result->content_sum));
+    if (result->left_out[0])
+        set_annotation(&patch, DC_ANNOTATION_LEFT_OUT, json_string(result->left_out));
     record_image_labels(&patch, temporary_pvc, result->labels);
     if (releases)
         (void)dc_kube_patch_finalizer_remove(&patch, temporary_pvc, DC_TEMPORARY_PVC_FINALIZER);

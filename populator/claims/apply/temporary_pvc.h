@@ -114,6 +114,7 @@ int dc_temporary_pvc_record_checkpoint(const json_t *temporary_pvc, const char *
 struct dc_fill_result {
     const char *digest, *content_sum; /* Each is "" if unknown. */
     json_t *labels;                   /* Labels for the user's PVC, or NULL. */
+    const char *left_out;             /* "" if nothing was left out. */
 };
 /*
  * Builds a patch that adds the completion marker. With `releases`, it also removes our

@@ -211,6 +211,7 @@ json_t *dc_status_make(const struct dc_status_fields *f)
     put_field(status, f, "attempt", number_or_null((uint64_t)f->facts.attempt));
     put_field(status, f, "digest", text_or_null(f->facts.digest));
     put_field(status, f, "digestInherited", f->facts.is_digest_inherited ? json_true() : NULL);
+    put_field(status, f, "leftOut", text_or_null(dc_text(f->facts.left_out)));
     put_field(status, f, "strategy",
               clones ? json_string(dc_strategy_name(f->facts.strategy)) : NULL);
     put_field(status, f, "strategyReason", clones ? text_or_null(f->facts.why) : NULL);

@@ -18,6 +18,7 @@ extern const struct dc_reconciler dc_population_reconciler;
 /* Status fields that are not part of the report. "" and 0 mean unknown. */
 struct dc_status_facts {
     const char *node, *digest;
+    const char *left_out; /* May be NULL. */
     /* The digest was computed when the cached volume was populated. */
     bool is_digest_inherited;
     enum dc_strategy strategy; /* Set only for a Clone. */

@@ -22,6 +22,7 @@ struct drill {
 /* Only a backup that this drill has restored counts as a success. */
 static enum cli_progress judge_backups(const json_t *export, struct dc_buf *text)
 {
+    const char *differences = dc_json_str(export, "status.drill.differences");
     const int64_t start_s = dc_time_s(export, "status.drill.startTime");
     const json_t *entry;
     size_t i;
@@ -41,6 +42,8 @@ static enum cli_progress judge_backups(const json_t *export, struct dc_buf *text
     json_array_foreach (dc_json_at(export, "status.snapshots"), i, entry)
         if (dc_time_s(entry, "restoreTime") >= start_s)
             (void)dc_buf_addf(text, " %s", dc_json_text_or_empty(entry, "name"));
+    if (differences)
+        (void)dc_buf_addf(text, ". Warning: %s", differences);
     return CLI_DONE;
 }
 

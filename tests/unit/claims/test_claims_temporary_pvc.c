@@ -305,11 +305,12 @@ static void attempts_and_their_results_are_recorded_with_guarded_patches(void **
             true, &over, &err),
         0);
     assert_string_equal(dc_json_str(op(over, "add", NOTE("checkpoint")), "value"), "");
-    const struct dc_fill_result result = {"sha256:ab", "", NULL};
+    const struct dc_fill_result result = {"sha256:ab", "", NULL, "ACLs"};
     assert_int_equal(dc_temporary_pvc_record_done(p, &result, false, &done, &err), 0);
     assert_null(op(done, "remove", "/metadata/finalizers/0"));
     assert_string_equal(dc_json_str(op(done, "test", NOTE("generation")), "value"), "1");
     assert_string_equal(dc_json_str(op(done, "add", NOTE("populated")), "value"), "sha256:ab");
+    assert_string_equal(dc_json_str(op(done, "add", NOTE("left-out")), "value"), "ACLs");
     assert_int_equal(dc_temporary_pvc_record_done(p, &result, true, &freed, &err), 0);
     assert_string_equal(dc_json_str(op(freed, "test", NOTE("generation")), "value"), "1");
     assert_non_null(op(freed, "remove", "/metadata/finalizers/0"));

@@ -40,7 +40,7 @@ void __wrap_dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export,
     assert_true(volume && name[0]);
     while (!dc_json_text_is(facts, "volume", states[ret->state]))
         ret->state++;
-    COPY_TEXT(ret->why, "volume");
+    COPY_TEXT(ret->why, ret->state == DC_EX_DRILL_FILLED ? "differs" : "volume");
     ret->progress_s = dc_json_int(facts, "progress");
 }
 
@@ -74,6 +74,8 @@ static void describe_drill(struct scene *s, const struct dc_ex_drill *d)
               (int)dc_time_s(running, "progressTime"));
     scene_add(s, failure, "failures=%d retry=%d", (int)dc_json_int(failure, "count"),
               (int)dc_time_s(failure, "retryTime"));
+    scene_add(s, dc_json_at(status, "drill.differences"), "(%s)",
+              dc_json_str(status, "drill.differences"));
     scene_add(s, dc_json_at(status, "drill.completionTime"), "complete");
     json_array_foreach (d->list, i, entry)
         scene_add(s, dc_json_at(entry, "drillTime"), "%s:%s", dc_json_str(entry, "name"),
@@ -158,6 +160,10 @@ static void a_drill_starts_when_it_is_due(void **state)
          "True/Restored wake=3600000"},
         {"the next drill is due", STARTED PROVEN "now=7200",
          "True/Restoring backup=b id=7200 older=0 volume=0 load"},
+        {"the last drill found differences", STARTED PROVEN DRILL "differences=ACL",
+         "True/Restored (ACL)"},
+        {"the next drill forgets them", STARTED PROVEN DRILL "differences=ACL now=7200",
+         "True/Restoring backup=b id=7200 older=0 volume=0 load"},
         {"a retry is not due", STARTED PROVEN FAILED "says=denied",
          "False/DrillFailed failures=2 retry=5400"},
         {"a retry is due", STARTED FAILED "now=5400",
@@ -224,6 +230,12 @@ static void only_a_restore_of_every_volume_is_a_success(void **state)
          "True/Restored complete b:restored BackupRestored"},
         {"another volume follows", "volume=filled memory.volumes=[{},{}]",
          "False/Restoring backup=b id=7 older=0 volume=1"},
+        {"the storage causes differences", "volume=filled differs=ACL",
+         "True/Restored (backup b, volume data: ACL) complete b:restored RestoreDiffers "
+         "BackupRestored"},
+        {"an earlier volume differed too",
+         "volume=filled differs=ACL " DRILL "differences=first",
+         "True/Restored (first) complete b:restored RestoreDiffers BackupRestored"},
         {"the memory is of another drill", "volume=filled memory.id=6", CONTINUES " load"},
         {"the memory is of another backup", "volume=filled memory.backup=a", CONTINUES " load"},
         {"an older backup follows", "volume=filled e.spec.drill.olderBackups=1",

@@ -23,7 +23,8 @@
     "pvc.status=null " OWNED("p", "PersistentVolumeClaim", "pvc") "p.kind=Population " \
     "p.status.conditions=[{'type':'Populated','message':'state'}] "
 // clang-format on
-#define FAILS "p.status.error.message=error p.status.error.reason="
+#define REPORTS OWNED("p", "PersistentVolumeClaim", "pvc") "p.kind=Population p.status.phase="
+#define FAILS   "p.status.error.message=error p.status.error.reason="
 #define TAMPERED                                                                          \
     "failed (the Import or the PVC " NAME " was changed, replaced or deleted during the " \
     "drill)"
@@ -45,6 +46,9 @@ static void only_a_pvc_populated_from_the_backup_is_a_success(void **state)
 {
     static const struct scene_case rows[] = {
         {"a populated PVC", "", "restored"},
+        {"its Population lags behind", REPORTS "Rebinding", "running"},
+        {"its Population has succeeded", REPORTS "Succeeded", "restored"},
+        {"the storage has no ACLs", REPORTS "Succeeded p.status.leftOut=ACL", "restored (ACL)"},
         {"no PVC", "pvc=null", "absent"},
         {"no PVC and no Import", "pvc=null i=null", "absent"},
         {"the PV is not cached yet", "pv=null", "running"},
@@ -82,6 +86,8 @@ static void only_an_error_in_the_backup_is_damage(void **state)
         {"an unsupported exact backup", FAILS "Unsupported", "damaged (error)"},
         {"an unsupported backup of an earlier release", FAILS "Unsupported i.spec.exact=null",
          "hindered (state)"},
+        {"the storage corrupts the files", FAILS "DeviceError", "hindered (state)"},
+        {"the volume is too small", FAILS "VolumeTooSmall", "hindered (state)"},
         {"a timeout", FAILS "Timeout", "hindered (state)"},
         {"denied access", FAILS "AccessDenied", "hindered (state)"},
         {"decryption fails", FAILS "AccessDenied i.spec.decryption={}", "damaged (error)"},

@@ -159,6 +159,26 @@ static void record_backup_passed(struct dc_ex_drill *d, struct dc_outcome *out)
     test_next_older_backup(d);
 }
 
+/* Differences that are the backup's fault fail the restore, so these are not damage. */
+static void record_volume_restored(struct dc_ex_drill *d, const char *differences,
+                                   struct dc_outcome *out)
+{
+    const int64_t next = dc_json_int(d->status, "running.volume") + 1;
+    char message[MESSAGE_SIZE];
+
+    if (d->volume.why[0]) {
+        (void)snprintf(message, sizeof message, "backup %.253s, %.900s", get_backup(d),
+                       differences);
+        dc_add_event(out, DC_KUBE_WARNING, "RestoreDiffers", "%s", message);
+        if (!json_object_get(d->status, "differences"))
+            put_field(d, d->status, "differences", json_string(message));
+    }
+    if ((size_t)next == json_array_size(d->memory->volumes))
+        record_backup_passed(d, out);
+    else
+        put_field(d, get_running_drill(d), "volume", json_integer(next));
+}
+
 static void record_backup_failed(struct dc_ex_drill *d, const char *why, struct dc_outcome *out)
 {
     char damage[DAMAGE_SIZE];
@@ -285,7 +305,6 @@ static void observe_backup(struct dc_ex_drill *d)
 
 static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
 {
-    const int64_t next = dc_json_int(d->status, "running.volume") + 1;
     char why[MESSAGE_SIZE];
 
     observe_backup(d);
@@ -301,11 +320,8 @@ static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
         record_backup_failed(d, why, out);
     else if (d->volume.state == DC_EX_DRILL_FAILED)
         abandon_drill(d, why, out);
-    else if (d->volume.state == DC_EX_DRILL_FILLED &&
-             (size_t)next == json_array_size(d->memory->volumes))
-        record_backup_passed(d, out);
     else if (d->volume.state == DC_EX_DRILL_FILLED)
-        put_field(d, get_running_drill(d), "volume", json_integer(next));
+        record_volume_restored(d, why, out);
     else if (has_timed_out(d, out))
         fail_with_timeout(d, out);
     else if ((d->volume.state == DC_EX_DRILL_FILLING ||
@@ -383,6 +399,7 @@ static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome
         const json_t *latest = json_array_get(d->list, json_array_size(d->list) - 1);
 
         put_field(d, d->status, "startTime", dc_ex_format_time(now_s));
+        (void)json_object_del(d->status, "differences");
         if (has_new_request(d))
             put_field(d, d->status, "request", json_incref(json_object_get(spec, "request")));
         begin_backup(d, dc_json_text_or_empty(latest, "name"), 0);

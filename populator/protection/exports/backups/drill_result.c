@@ -91,6 +91,24 @@ static void observe_fill(struct dc_view *v, const json_t *import, const json_t *
     (void)dc_escape_unprintable(message, ret->why, sizeof ret->why);
 }
 
+/* The Population can lag behind the PVC, and lists the differences once it has succeeded. */
+static void observe_differences(struct dc_view *v, const json_t *claim,
+                                struct dc_ex_drill_volume *ret)
+{
+    const json_t *population =
+        dc_view_get(v, DC_KUBE_POPULATION, dc_namespace(claim), dc_name(claim));
+
+    if (!dc_is_owned_by(population, claim)) {
+        ret->state = DC_EX_DRILL_FILLED;
+    } else if (dc_json_text_is(population, "status.phase", "Succeeded")) {
+        ret->state = DC_EX_DRILL_FILLED;
+        (void)dc_escape_unprintable(dc_json_text_or_empty(population, "status.leftOut"),
+                                    ret->why, sizeof ret->why);
+    } else {
+        ret->state = DC_EX_DRILL_FILLING;
+    }
+}
+
 void dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export, const char *name,
                                 const json_t *volume, struct dc_ex_drill_volume *ret)
 {
@@ -110,7 +128,7 @@ void dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export, const c
                        "Kubernetes has bound PVC %s to an existing PV instead of a new one",
                        name);
     } else if (dc_observe_claim_data(v, claim) == DC_DATA_PRESENT) {
-        ret->state = DC_EX_DRILL_FILLED;
+        observe_differences(v, claim, ret);
     } else {
         observe_fill(v, import, claim, ret);
     }

@@ -27,8 +27,9 @@ struct dc_ex_drill_volume {
         DC_EX_DRILL_DAMAGED,
         DC_EX_DRILL_FAILED, /* The restore failed, but not because of the backup. */
     } state;
-    char why[DC_EX_DRILL_TEXT]; /* The error, or what a PVC that is FILLING reports. */
-    int64_t progress_s;         /* When an unfinished PVC last received data, or 0. */
+    /* The error, what a PVC that is FILLING reports, or how a FILLED one differs. */
+    char why[DC_EX_DRILL_TEXT];
+    int64_t progress_s; /* When an unfinished PVC last received data, or 0. */
 };
 
 /* Like dc_recovery_read_volumes(), but adds the "spec" of the drill's Import to each volume. */

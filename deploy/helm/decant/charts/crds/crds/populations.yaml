@@ -59,6 +59,7 @@ spec:
                 filesDone: {type: integer, format: int64, minimum: 0, description: Number of files written. Set only with contentType files.}
                 filesTotal: {type: integer, format: int64, minimum: 0, description: Number of files to write. Set only with contentType files.}
                 filesNotVerified: {type: integer, format: int64, minimum: 0, description: Number of written files for which the source provided no checksum.}
+                leftOut: {type: string, maxLength: 1024, description: "What the volume lacks or stores differently from the source, such as owners or ACLs that its storage does not support."}
                 rate: {type: string, maxLength: 32, description: Current transfer rate.}
                 node: {type: string, maxLength: 253, description: Node on which the volume is populated.}
                 failedWith:
