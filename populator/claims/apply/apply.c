@@ -12,6 +12,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "claims/apply/fill_status.h"
 #include "claims/apply/record_content.h"
 #include "claims/apply/temporary_pvc.h"
 #include "claims/apply/worker_sharing.h"
