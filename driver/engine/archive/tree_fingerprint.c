@@ -68,7 +68,7 @@ static int add_name(void *arg, const char *name, struct dc_err *err)
     char show[ENTRY_PATH_SHOW];
     struct stat st;
 
-    if (!l->path[0] && f->ignored && strcmp(name, f->ignored) == 0)
+    if (!l->path[0] && f->is_foreign && f->is_foreign(f->arg, name))
         return 0;
     if (fstatat(l->fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
         return dc_fail(err, tree_target_error_kind(errno), errno, "stat %s",

@@ -20,8 +20,10 @@ uint64_t tree_fingerprint_add_entry(uint64_t sum, struct tree *t, const char *pa
 
 struct tree_fingerprint {
     uint64_t sum;
-    bool has_root;       /* The root directory has been added. */
-    const char *ignored; /* A further name in the root that does not count, or NULL. */
+    bool has_root; /* The root directory has been added. */
+    /* Optional. Returns true for further names in the root that do not count. */
+    bool (*is_foreign)(const void *arg, const char *name);
+    const void *arg;
 };
 
 /* Adds the entries of the open directory at `path` to the struct tree_fingerprint `arg`. */

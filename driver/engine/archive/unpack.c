@@ -674,7 +674,8 @@ static void choose_replacement(struct unpack *u)
     u->meta.reuses_directories = has_earlier_files;
     if (!has_earlier_files)
         return;
-    u->found.ignored = o->log_name;
+    u->found.is_foreign = o->is_foreign;
+    u->found.arg = o->arg;
     u->deferred.visit = tree_fingerprint_add_directory;
     u->deferred.visit_arg = &u->found;
 }

@@ -414,8 +414,11 @@ int dc_sink_archive_check_nodes(struct dc_sink *k, struct dc_err *err)
         return 0;
     (void)dc_fail(err, DC_UNSUPPORTED, 0, "%llu device %s left out: %s", n,
                   n == 1 ? "node was" : "nodes were", s->counts.skipped_nodes);
+    if (s->options.work_directory)
+        dc_err_append(err, ". Everything else is restored, so another attempt needs an empty "
+                           "directory");
     if (s->options.device_nodes) {
-        dc_err_append(err, "; to create them, run as root with CAP_MKNOD");
+        dc_err_append(err, ". To create them, run as root with CAP_MKNOD");
         return -1;
     }
     return dc_err_set_problem(err, DC_PROBLEM_DEVICE_NODES);

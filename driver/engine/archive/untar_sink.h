@@ -148,7 +148,8 @@ struct dc_archive_options {
      * is open for reading and writing, or -1. Borrowed. The input begins at `from.stream.at`.
      */
     int log;
-    const char *log_name; /* Its name, if it is in the directory. Borrowed. */
+    /* Optional. Returns true if a name in the directory is the log or the like. Gets `arg`. */
+    bool (*is_foreign)(const void *arg, const char *name);
     struct dc_archive_position from;
 };
 /*

@@ -80,6 +80,8 @@ static int check_name(void *arg, const char *name, struct dc_err *err)
                     (l->file && strcmp(name, l->file) == 0) ||
                     (l->work->content == DC_WORK_BACKUP && dc_starts_with(name, l->work->name));
 
+    if (!is_known && l->work->is_own)
+        is_known = l->work->is_own(l->work->arg, name);
     for (size_t i = 0; !is_known && l->more && l->more[i]; i++)
         is_known = strcmp(name, l->more[i]) == 0;
     return is_known || dc_fs_is_system_entry(name) ? 0 : fail_not_empty(l->work, name, err);

@@ -33,6 +33,9 @@ struct dc_work_directory {
     enum dc_work_content content;
     /* If the root's permissions cannot be set, make the entries in it private instead. */
     bool limits_access;
+    /* Optional. Returns true if a further name in the root belongs to the fill. */
+    bool (*is_own)(const void *arg, const char *name);
+    const void *arg;
     int volume; /* The target's root directory. */
     int fd;     /* The open work directory, or -1 outside an attempt. */
     char name[40];

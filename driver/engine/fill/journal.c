@@ -273,6 +273,23 @@ int journal_write_text(const char *path, const char *text, struct dc_err *err)
                                                      : -1;
 }
 
+bool journal_is_at(const char *path, int dir, const char *name)
+{
+    const char *slash = strrchr(path, '/'), *own = slash ? slash + 1 : path;
+    char head[sizeof MAGIC] = "";
+
+    if (strncmp(name, own, strlen(own)) != 0)
+        return false;
+    const bool is_temporary = strcmp(name + strlen(own), ".tmp") == 0;
+    if (!is_temporary && name[strlen(own)])
+        return false;
+    dc_autoclose int fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    const size_t len = dc_file_read_at(fd, head, strlen(MAGIC), 0);
+    return strcmp(head, MAGIC) == 0 || (is_temporary && len == 0 && errno == 0);
+}
+
 int journal_load(const char *path, struct journal *ret, bool *ret_found, struct dc_err *err)
 {
     dc_autofree char *text = NULL;

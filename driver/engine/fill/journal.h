@@ -52,6 +52,11 @@ struct journal {
  */
 int journal_load(const char *path, struct journal *ret, bool *ret_found, struct dc_err *err);
 int journal_save(const char *path, const struct journal *j, struct dc_err *err);
+/*
+ * Returns true if `name` in `dir` has the name and the first line of the journal at `path`, or
+ * is its temporary file. In a sandbox, the paths themselves cannot be compared.
+ */
+bool journal_is_at(const char *path, int dir, const char *name);
 /* Removes the journal. A missing file is not an error. */
 int journal_remove(const char *path, struct dc_err *err);
 void journal_done(struct journal *j); /* Accepts a zeroed struct. */

@@ -45,6 +45,20 @@ static bool has_file(const struct target_directory *d, const char *name)
 
 /* --- Names --- */
 
+/* The user may keep the journal in the target. */
+static bool is_journal(const void *fill, const char *name)
+{
+    const struct dc_fill *f = fill;
+
+    return f->request.spec.journal_path &&
+           journal_is_at(f->request.spec.journal_path, f->out.directory.work.volume, name);
+}
+
+static bool is_foreign(const void *fill, const char *name)
+{
+    return fill_directory_is_foreign(fill, name);
+}
+
 /* No backup can contain a file that is named after its own hash. */
 static int hash_backup(const struct dc_fill *f, char ret[DC_SHA256_HEX], struct dc_err *err)
 {
@@ -123,8 +137,12 @@ static int discard_if_outdated(void *arg, const char *name, struct dc_err *err)
 {
     const struct target_directory *d = arg;
     const char *own = d->work.name;
-    struct target_directory other = {
-        .work = {.content = DC_WORK_BACKUP, .volume = d->work.volume, .fd = -1}, .log = -1};
+    struct target_directory other = {.work = {.content = DC_WORK_BACKUP,
+                                              .is_own = d->work.is_own,
+                                              .arg = d->work.arg,
+                                              .volume = d->work.volume,
+                                              .fd = -1},
+                                     .log = -1};
 
     if (strlen(name) != NAME_LEN || !dc_starts_with(name, PREFIX) ||
         (strncmp(name, own, NAME_LEN - HALF) == 0) ==
@@ -212,8 +230,12 @@ int fill_directory_open(struct dc_fill *f)
     if (!d->has_root) {
         if (tree_open(f->request.spec.target_path, &target, &f->err) != 0)
             return -1;
-        d->work = (struct dc_work_directory){
-            .content = DC_WORK_BACKUP, .limits_access = true, .volume = target.root, .fd = -1};
+        d->work = (struct dc_work_directory){.content = DC_WORK_BACKUP,
+                                             .limits_access = true,
+                                             .is_own = is_journal,
+                                             .arg = f,
+                                             .volume = target.root,
+                                             .fd = -1};
         d->log = -1;
         d->has_root = true;
     }
@@ -237,7 +259,8 @@ int fill_directory_open_sink(struct dc_fill *f, struct dc_archive_options *optio
     options->work_directory = is_staged ? d->work.name : NULL;
     options->measures_shortfall = is_staged || d->log >= 0;
     options->log = d->log;
-    options->log_name = d->layout == DIRECTORY_IN_PLACE ? d->log_name : NULL;
+    options->is_foreign = d->layout == DIRECTORY_IN_PLACE ? is_foreign : NULL;
+    options->arg = f;
     options->from = f->checkpoint.chain.unpacked;
     return dc_sink_archive_open_below(d->work.volume, is_staged ? d->work.name : ".", options,
                                       &f->out.sink, &f->err);
@@ -334,5 +357,6 @@ bool fill_directory_is_foreign(const struct dc_fill *f, const char *name)
     const struct target_directory *d = &f->out.directory;
 
     return dc_fs_is_system_entry(name) ||
-           (d->layout == DIRECTORY_IN_PLACE && strcmp(name, d->log_name) == 0);
+           (d->layout == DIRECTORY_IN_PLACE &&
+            (strcmp(name, d->log_name) == 0 || is_journal(f, name)));
 }
