@@ -296,7 +296,7 @@ OPTION(content, content, CHOICE, "content", "auto|image|archive|files",
        .help = "What the source is: a disk image, a tar or zip archive to extract, or files to "
                "copy unchanged. Default: auto.");
 OPTION(device_nodes, device_nodes, FLAG, "device-nodes", NULL,
-       .help = "With --content archive: also create device nodes and FIFOs. Default: reject an "
+       .help = "With --content archive: also create device nodes. Default: reject an "
                "archive that contains any.");
 
 /* Options for transfers through the gateway. */
