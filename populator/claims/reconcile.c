@@ -78,9 +78,8 @@ static void report_status(const struct dc_action_run *run, const struct dc_actio
         .digest = p->populated[0]
                       ? p->populated
                       : dc_text(dc_json_annotation(s->volume, DC_ANNOTATION_POPULATED)),
-        .left_out = p->populated[0]
-                        ? dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_LEFT_OUT)
-                        : dc_fill_get_left_out(&e->fill),
+        .left_out = dc_json_annotation(p->populated[0] ? s->temporary_pvc : s->volume,
+                                       DC_ANNOTATION_LEFT_OUT),
         .is_digest_inherited =
             dc_temporary_pvc_inherits_digest(s->temporary_pvc) ||
             (!s->temporary_pvc && dc_json_annotation(s->volume, DC_ANNOTATION_INHERITED)),

@@ -311,6 +311,8 @@ static void report_files_that_were_left_out(void)
 
     await_filled(claim, URL);
     sim_within(2 * SIM_SECOND, sim_events(claim, "ContentLeftOut") == 1);
+    sim_await(dc_json_text_is(population_of(claim), "status.phase", "Succeeded"));
+    assert_true(dc_json_text_is(population_of(claim), "status.leftOut", "1 socket"));
 }
 
 static bool has_capability(const json_t *pod, const char *name)

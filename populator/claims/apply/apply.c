@@ -12,7 +12,6 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
-#include "claims/apply/fill_status.h"
 #include "claims/apply/record_content.h"
 #include "claims/apply/temporary_pvc.h"
 #include "claims/apply/worker_sharing.h"
@@ -208,8 +207,9 @@ static int make_temporary_pvc_patch(const struct dc_action_run *run, json_t **re
                                                  : f->digest;
         if (run->s->handover)
             digest = run->s->handover->digest;
+        const char *left_out = f->state == DC_FILL_SUCCEEDED ? dc_text(f->message) : "";
         const struct dc_fill_result result = {dc_text(digest), find_content_sum_to_record(run),
-                                              labels, dc_fill_get_left_out(f)};
+                                              labels, left_out};
 
         return dc_temporary_pvc_record_done(temporary_pvc, &result, a->removes_finalizer, ret,
                                             err);

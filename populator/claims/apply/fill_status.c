@@ -116,11 +116,6 @@ static void store_success(struct dc_claims *c, struct dc_entry *e,
     f->state = DC_FILL_SUCCEEDED;
 }
 
-const char *dc_fill_get_left_out(const struct dc_fill_findings *f)
-{
-    return f->state == DC_FILL_SUCCEEDED ? dc_text(f->message) : "";
-}
-
 void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
                        const Decant__V1alpha1__FillStatus *status)
 {

@@ -37,6 +37,3 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
 void dc_fill_handle_start_result(struct dc_entry *e, const struct dc_err *err);
 /* Records that the agent could not be reached, or rejected a request. */
 void dc_fill_record_error(struct dc_entry *e, const struct dc_err *err);
-
-/* Returns what a successful fill has left out, or "". */
-const char *dc_fill_get_left_out(const struct dc_fill_findings *f);

@@ -445,10 +445,13 @@ bool dc_temporary_pvc_inherits_digest(const json_t *temporary_pvc)
     return digest && strchr(digest, ':') && dc_json_label(temporary_pvc, DC_LABEL_CACHED_IN);
 }
 
-static void copy_checksum_annotations(struct dc_kube_patch *patch, const json_t *temporary_pvc)
+static void copy_result_annotations(struct dc_kube_patch *patch, const json_t *temporary_pvc)
 {
     const char *sum = dc_json_annotation(temporary_pvc, DC_ANNOTATION_CONTENT_SUM);
+    const char *left_out = dc_json_annotation(temporary_pvc, DC_ANNOTATION_LEFT_OUT);
 
+    if (left_out)
+        set_annotation(patch, DC_ANNOTATION_LEFT_OUT, json_string(left_out));
     if (sum)
         set_annotation(patch, DC_ANNOTATION_CONTENT_SUM, json_string(sum));
     if (dc_temporary_pvc_inherits_digest(temporary_pvc))
@@ -576,7 +579,7 @@ int dc_volume_rebind(const json_t *volume, const json_t *temporary_pvc, const js
     transfer_pending_expansion(&patch, volume, temporary_pvc);
     remove_fillable_label(&patch, volume, temporary_pvc);
     set_final_policy(&patch, volume, temporary_pvc, claim, permit);
-    copy_checksum_annotations(&patch, temporary_pvc);
+    copy_result_annotations(&patch, temporary_pvc);
     copy_clone_annotations(&patch, temporary_pvc, claim);
     const char *enlarged = dc_json_annotation(temporary_pvc, DC_ANNOTATION_ENLARGED);
     if (enlarged)
