@@ -167,10 +167,10 @@ int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessag
         dc_probe_run(agent, &p);
     if (p.cancelled)
         return dc_fail(err, DC_CANCELLED, 0, "the inspection of the source was cancelled");
+    if (dc_request_is_archive(req->content_type) && !p.spec.compression)
+        probe_as_archive(&p);
     if (req->source->exact)
         probe_as_exact(&p, req->source->exact, dc_request_is_archive(req->content_type));
-    else if (dc_request_is_archive(req->content_type))
-        probe_as_archive(&p);
     probe_checksum(&p, call, req->checksum_file);
     return fill_response(&p, (Decant__V1alpha1__ProbeSourceResponse *)reply, err);
 }
