@@ -43,7 +43,7 @@ static void the_block_size_follows_the_amount_of_data(void **state)
         {4 * TIB, 4 * TIB, 16 * DC_MIB},
     };
     const struct dc_tree_reader_ops ops = {.read = read_disk};
-    struct dc_tree_reader reader = {&ops};
+    struct dc_tree_reader reader = {.ops = &ops};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
