@@ -16,7 +16,7 @@
 #define URL_MAX         ((size_t)128 * 1024)
 
 const char *const dc_chain_data_endings[] = {".zst",     ".gz",     DC_CHAIN_CHANGES,
-                                             ".zst.age", ".gz.age", DC_CHAIN_CHANGES ".age"};
+                                             ".zst.age", ".gz.age", ".changes.age"};
 
 static bool has_extension(const char *url, size_t end)
 {

@@ -88,7 +88,10 @@ static bool never_stops(void *arg)
 static void reset_bucket(bool has_versions, bool has_locks)
 {
     memory_bucket_done(&t.bucket);
-    t = (struct fixture){.loop = t.loop, .bucket = {has_versions, has_locks, admit_request}};
+    t = (struct fixture){.loop = t.loop,
+                         .bucket = {.has_versions = has_versions,
+                                    .has_locks = has_locks,
+                                    .admit = admit_request}};
 }
 
 static void fail_request(unsigned nth, bool is_killed)
