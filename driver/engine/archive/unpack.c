@@ -231,6 +231,15 @@ static int write_at(const struct file_content *file, const char *p, size_t len, 
     return 0;
 }
 
+/* Takes the bytes written since the last writeback, and returns them, or 0 after a new one. */
+static uint64_t start_writeback(int fd, uint64_t behind)
+{
+    if (behind < WRITE_BEHIND)
+        return behind;
+    (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE); /* The flush reports any error. */
+    return 0;
+}
+
 /* Writes each data extent at its offset, leaving holes in between. */
 static int write_content(struct unpack *u, int fd, uint64_t size, struct dc_err *err)
 {
@@ -265,12 +274,7 @@ static int write_content(struct unpack *u, int fd, uint64_t size, struct dc_err 
         if (checker)
             checker->add_data(checker->arg, p, len, (uint64_t)at);
         unpack_log_add_content(u->input->log, stored, (const char *)p + len);
-        behind += len;
-        if (behind >= WRITE_BEHIND) {
-            /* The final flush reports any error. */
-            (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
-            behind = 0;
-        }
+        behind = start_writeback(fd, behind + len);
     }
     if (rc != ARCHIVE_EOF)
         return reader_fail(u, err);
