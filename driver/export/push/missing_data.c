@@ -8,8 +8,7 @@
 #include <strings.h>
 
 #include "archive/mounted_data.h"
-#include "archive/omitted_items.h"
-#include "base/system/files.h"
+#include "archive/tree_walk.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 
@@ -41,32 +40,29 @@ static int parse_losses(const char *list, struct accepted_losses *ret, struct dc
     return 0;
 }
 
-struct entry_search {
-    int directory;
-    bool is_found;
-};
-
-/* Ends the listing at the first entry that counts. */
-static int note_entry(void *arg, const char *name, struct dc_err *err)
+/* Ends the walk at the first entry that is not a directory. */
+static int find_file(void *arg, struct walk_entry *e, struct dc_err *err)
 {
-    struct entry_search *s = arg;
+    const struct tree *root = arg;
 
-    s->is_found = !dc_is_unused_lost_found(s->directory, name, NULL);
-    return s->is_found ? dc_fail(err, DC_EXISTS, 0, "the directory has an entry") : 0;
+    e->is_entered &= e->stat.st_dev == root->dev;
+    return S_ISDIR(e->stat.st_mode) ? 0 : dc_fail(err, DC_EXISTS, 0, "it is a file");
 }
 
-static int check_not_empty(int directory, const char *path, struct dc_err *err)
+/* Empty directories do not count, since they may be the mount points of missing volumes. */
+static int check_has_files(const char *path, struct dc_err *err)
 {
-    struct entry_search search = {.directory = directory};
+    DC_AUTO(tree_close) struct tree root = {.root = -1, .cached_dir = -1};
+    const struct walk_spec walk = {
+        .root = &root, .visit = find_file, .arg = &root, .is_in_use = true};
+    struct dc_err ended = {0};
 
-    if (dc_dir_each(directory, note_entry, &search, err) != 0 && !search.is_found)
-        return -1;
-    dc_err_clear(err);
-    if (search.is_found)
+    /* The push itself reports a tree that cannot be read. */
+    if (tree_open(path, &root, &ended) != 0 || tree_walk(&walk, &ended) != 0)
         return 0;
     return dc_fail(err, DC_DEVICE, 0,
-                   "%s is empty, so its volume may not be mounted. Push the directory that "
-                   "contains the data, or add --accept-loss " EMPTY_DIRECTORY,
+                   "%s contains no files, so its volume may not be mounted. Push the directory "
+                   "that contains the data, or add --accept-loss " EMPTY_DIRECTORY,
                    path);
 }
 
@@ -98,5 +94,5 @@ int dc_check_missing_data(const char *path, const struct dc_opt_list *accepted,
         return 0;
     if (!losses.mounted_data && check_mounts(path, err) != 0)
         return -1;
-    return losses.empty_directory ? 0 : check_not_empty(directory, path, err);
+    return losses.empty_directory ? 0 : check_has_files(path, err);
 }
