@@ -72,7 +72,7 @@ static const char *const remedies[DC_PROBLEM_COUNT][DC_INTERFACE_COUNT] = {
     [DC_PROBLEM_FILES] =
         {
             [DC_FOR_LOCAL_COMMAND] =
-                "Restore it into an empty directory, with decant copy --content archive",
+                "Create an empty directory with mkdir, and use that as TARGET",
             [DC_FOR_IMPORT_COMMAND] =
                 "To restore it into a Filesystem volume, set --content archive",
             [DC_FOR_IMPORT] =

@@ -368,6 +368,8 @@ enum copy_exit copy_run_inspect(const struct copy_settings *s,
     add_port_to_name(s, &source);
     source.spec.probe_bytes = DC_FILES_PROBE_BYTES;
     probe_source_and_wait(&i, sandbox, &source.spec);
+    if (dc_err_problem(&i.err) == DC_PROBLEM_FILES) /* A directory would accept it. */
+        dc_err_clear(&i.err);
     dc_err_advise(&i.err, DC_FOR_LOCAL_COMMAND);
     enum copy_exit code = copy_exit_code_for_error(&i.err, i.info.format);
     if (!copy_report_inspect(source.name, &i.info, &i.err, code, (enum copy_output)s->output) &&

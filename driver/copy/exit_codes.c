@@ -2,8 +2,13 @@
 /* copy/exit_codes.c - maps errors to exit codes. */
 #include "copy/exit_codes.h"
 
+#include "base/err.h"
+
 enum copy_exit copy_exit_code_for_error(const struct dc_err *err, const char *format)
 {
+    /* The backup is good, but TARGET is of the wrong kind. */
+    if (dc_err_problem(err) == DC_PROBLEM_FILES || dc_err_problem(err) == DC_PROBLEM_DISK)
+        return COPY_EXIT_USAGE;
     switch (err->kind) {
     case DC_OK:
         return COPY_EXIT_OK;

@@ -13,6 +13,7 @@
 #include "archive/xattrs.h"
 #include "base/system/files.h"
 #include "base/system/memory.h"
+#include "chain/backup_names.h"
 #include "chain/names.h"
 #include "fill/fill_spec.h"
 #include "fill/journal.h"
@@ -181,7 +182,8 @@ static int open_source(struct sandbox_requests *r, const char *path)
     if (!has_siblings(r) || strncmp(path, r->source_path, directory) != 0)
         return deny_access();
     if (dc_chain_is_index(r->source_path)) {
-        if (!dc_chain_is_reference(path + directory))
+        if (!dc_chain_is_reference(path + directory) &&
+            strcmp(path + directory, DC_BACKUP_OWNER) != 0)
             return deny_access();
         return makes_links ? open_chain_object(r, path + directory) : open_regular(path);
     }

@@ -50,8 +50,12 @@ static int follow_record(struct pipeline *p, const struct dc_backup_record *r,
         (void)snprintf(info->disk, sizeof info->disk, DC_IMAGE_NAME);
     if (p->mode == PIPELINE_ARCHIVE)
         return follow_to_directory(p, r, err);
-    if (r->kind == DC_BACKUP_FILES && !has_explicit_format(p))
+    if (r->kind == DC_BACKUP_FILES && !has_explicit_format(p)) {
+        info->files = r->entries;
+        info->room_bytes = r->space;
+        info->virtual_bytes = r->size;
         return refuse_files(p, err);
+    }
     if (r->kind == DC_BACKUP_RAW_DISK && !selects_image(p)) {
         p->has_stated_compression = true;
         info->virtual_bytes = p->recorded_bytes = r->size;
@@ -69,8 +73,10 @@ static int allow_detection(struct pipeline *p, const struct dc_backup_table *t,
     /* An interrupted push may have rewritten the marker, so the content has to agree. */
     if (t->is_marked_as_files && strcmp(format, "tar") == 0)
         return refuse_files(p, err);
-    if (t->state != DC_TABLE_UNREADABLE && !t->is_of_version)
+    if (t->state != DC_TABLE_UNREADABLE && !t->is_of_version && !t->is_listed) {
+        p->is_guessed_backup = strcmp(format, "raw") != 0;
         return 0;
+    }
     p->has_stated_compression = strcmp(format, "raw") == 0;
     if (p->has_stated_compression)
         return 0;
@@ -106,9 +112,8 @@ enum dc_pull backup_record_follow(struct pipeline *p, const void *head, size_t l
     if (!p->source->table || p->n_decoders != 1 || p->wrapper)
         return DC_PULL_SPAN;
     dc_format_recognise(head, len, &content);
-    const bool is_ambiguous = p->mode == PIPELINE_IMAGE && !has_explicit_format(p) &&
-                              strcmp(content.format, "raw") != 0;
-    const struct dc_backup_table *t = dc_source_find_table(p->source, is_ambiguous);
+    const bool detects = p->mode == PIPELINE_IMAGE && !has_explicit_format(p);
+    const struct dc_backup_table *t = dc_source_find_table(p->source, detects);
     if (!t)
         return DC_PULL_WAIT;
     return follow_table(p, t, content.format, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;

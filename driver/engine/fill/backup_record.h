@@ -9,8 +9,9 @@
  *   files       refused                unpacked
  *
  * A compression, format or disk name in the spec takes precedence. A backup without a table is
- * detected like any other source. If it may have a table that cannot be read, it is restored to
- * a file or device only if it does not look like any format, so that no record could matter.
+ * detected like any other source. If it may have a table that is lost or unreadable, it is
+ * restored to a file or device only if it does not look like any format, so that no record
+ * could matter.
  */
 #pragma once
 #include "fill/pipeline.h"

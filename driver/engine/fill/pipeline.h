@@ -79,6 +79,7 @@ struct pipeline {
     /* The size of the raw disk according to a backup's record, or 0. */
     uint64_t recorded_bytes;
     struct dc_disk_file_record disk_file;
+    bool is_guessed_backup; /* A backup without a record looks like an image or an archive. */
     struct dc_image_head head; /* The parsed image header. Its `format` is NULL for raw data. */
     bool forward_only;         /* Never seek back, even if the source can. */
     bool local;                /* The source is a local file, so seeks are free. */

@@ -7,6 +7,7 @@
  *   open target    check that the image fits
  *   read tables    load the allocation tables of a seekable image
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/time/clock.h"
@@ -51,6 +52,12 @@ enum fill_state fill_read_head(struct dc_fill *f)
     const enum dc_pull got = pipeline_detect_format(p, &f->source.info, &f->err);
 
     f->report.disk_file = p->disk_file;
+    if (got == DC_PULL_SPAN && p->is_guessed_backup)
+        (void)snprintf(f->report.note, sizeof f->report.note,
+                       "the backup does not record what it is, and was converted because it "
+                       "looks like an image or an archive. If it is a raw disk, restore it "
+                       "again with --compression %s (in an Import, spec.exact)",
+                       f->source.info.format);
     switch (got) {
     case DC_PULL_WAIT:
         return FILL_READ_HEAD;

@@ -156,8 +156,9 @@ enum dc_pull table_check_load(struct dc_fill *f)
     if (!t)
         return DC_PULL_WAIT;
     if (t->state != DC_TABLE_PRESENT)
-        return t->state == DC_TABLE_MISSING ? DC_PULL_END
-                                            : continue_without_table(f, &t->problem);
+        return t->state == DC_TABLE_MISSING && !t->is_listed
+                   ? DC_PULL_END
+                   : continue_without_table(f, &t->problem);
     if (t->head.sections[DC_TABLE_FILES].len == 0) {
         if (t->head.record.kind == DC_BACKUP_FILES)
             report_unused_table(f, "the backup has too many files for a table to list");

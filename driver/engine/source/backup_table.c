@@ -4,8 +4,8 @@
  *
  *   read the head -> compare it with the index -> [read the marker] -> [deliver the table]
  *
- * The marker of a pushed backup is read only if the backup has no usable table. It records
- * whether the backup contains files, and lists its objects. That list tells a missing table
+ * The backup's marker is read only if there is no usable table. It lists the backup's objects,
+ * which tells an older backup from one that has lost its table. It also tells a missing table
  * from a denied one, since S3 answers 403 for both unless the caller may list the bucket.
  */
 #include "source/backup_table.h"
@@ -28,7 +28,8 @@ struct dc_table_download {
     enum step step;
     struct dc_backup_table table;
     char *reference;
-    bool is_denied, has_read_marker;
+    bool is_denied;
+    enum { PUSH_MARKER, OWNER_MARKER, NO_MARKER } next_marker;
     struct dc_source *object; /* The table or the marker, while it is being read. */
     bool has_ended;
     size_t len, delivered;
@@ -179,12 +180,15 @@ static bool needs_marker(const struct dc_table_download *d)
 {
     const enum dc_table_state state = d->table.state;
 
-    return !d->has_read_marker && (state == DC_TABLE_MISSING || state == DC_TABLE_FOREIGN ||
-                                   state == DC_TABLE_UNREADABLE);
+    return d->next_marker != NO_MARKER &&
+           (state == DC_TABLE_MISSING || state == DC_TABLE_FOREIGN ||
+            state == DC_TABLE_UNREADABLE);
 }
 
 static int open_marker(struct dc_table_download *d, struct dc_err *err)
 {
+    if (d->next_marker == OWNER_MARKER)
+        return open_object(d, DC_BACKUP_OWNER, true, err);
     dc_autofree char *name =
         dc_chain_replace_extension(d->access->spec->url, DC_BACKUP_PUSH, err);
 
@@ -214,14 +218,16 @@ static bool read_marker(struct dc_table_download *d)
     if (got == DC_PULL_WAIT)
         return false;
     close_object(d);
-    d->has_read_marker = true;
+    d->next_marker =
+        got == DC_PULL_FAIL && d->next_marker == PUSH_MARKER ? OWNER_MARKER : NO_MARKER;
     if (got == DC_PULL_FAIL && dc_err_is_temporary(&err)) {
         t->state = DC_TABLE_UNAVAILABLE;
         t->problem = err;
     }
+    t->is_listed = got == DC_PULL_END && d->reference && marker_lists_table(d);
     if (got == DC_PULL_END && strstr(d->start, "\nend\n")) {
         t->is_marked_as_files = strstr(d->start, "\ncontent files\n") != NULL;
-        if (d->is_denied && !marker_lists_table(d))
+        if (d->is_denied && !t->is_listed)
             t->state = DC_TABLE_MISSING;
     }
     return true;
@@ -239,7 +245,10 @@ const struct dc_backup_table *dc_source_find_table(struct dc_source *src, bool a
     if (d->step == HAS_HEAD)
         compare_with_index(d);
     d->step = COMPARED_WITH_INDEX;
-    return asks_marker && needs_marker(d) && !read_marker(d) ? NULL : &d->table;
+    while (asks_marker && needs_marker(d))
+        if (!read_marker(d))
+            return NULL;
+    return &d->table;
 }
 
 enum dc_pull dc_source_pull_table(struct dc_source *src, struct dc_span *span,

@@ -24,6 +24,7 @@ struct dc_backup_table {
     struct dc_err problem;     /* Describes any other state. */
     /* The URL selects a version of the index, whose table may have been replaced or deleted. */
     bool is_of_version;
+    bool is_listed; /* Without a table: the backup's marker shows that it had one. */
     /* Without a table: the marker of a pushed backup reports that it contains files. */
     bool is_marked_as_files;
 };
@@ -32,8 +33,8 @@ struct dc_backup_table {
  * Returns the table of a source whose `table` is set, or NULL if the caller has to wait for the
  * source's waker. Call it after the source has delivered data.
  *
- * If there is no usable table, `asks_marker` costs another request. Without it, a table may
- * count as unreadable although it is missing, and `is_marked_as_files` is false.
+ * If there is no usable table, `asks_marker` costs one or two requests. Without it, a table
+ * may count as unreadable although it is missing, and nothing is known from the marker.
  */
 const struct dc_backup_table *dc_source_find_table(struct dc_source *src, bool asks_marker);
 /*

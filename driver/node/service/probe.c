@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "files/files_probe.h"
@@ -167,6 +168,9 @@ int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessag
         dc_probe_run(agent, &p);
     if (p.cancelled)
         return dc_fail(err, DC_CANCELLED, 0, "the inspection of the source was cancelled");
+    /* The controller sizes the restore of a backup in another way than a tree of files. */
+    if (dc_err_problem(&p.err) == DC_PROBLEM_FILES)
+        p.info.files = p.info.room_bytes = p.info.virtual_bytes = 0;
     if (dc_request_is_archive(req->content_type) && !p.spec.compression)
         probe_as_archive(&p);
     if (req->source->exact)
