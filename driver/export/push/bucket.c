@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "base/system/cgroup.h"
 #include "base/text/text.h"
@@ -156,18 +157,28 @@ static int compare_existing_object(struct dc_bucket_push *p, struct dc_err *err)
 /* --- Uploading --- */
 
 /*
- * Encrypted uploads are never resumed, because reusing a file key for possibly different data
- * is unsafe.
+ * Uploaded parts are kept for the next push. If it could not use them, the upload is aborted,
+ * since stores charge for parts. Returns -1.
  */
-static int begin_upload(struct dc_bucket_push *p, struct dc_err *err)
+static int end_failed_upload(struct dc_bucket_push *p, bool was_resumed, struct dc_err *err)
 {
-    return p->to.upload.id && !p->spec->to.key ? 0 : dc_resumable_upload_begin(&p->to, err);
+    struct dc_err overtaken = {0};
+
+    /* A push that has taken over may be using this upload, which may also explain the error. */
+    if (err->kind != DC_CANCELLED && !dc_err_is_temporary(err) &&
+        dc_push_marker_check(&p->marker, &overtaken) != 0 && overtaken.kind == DC_EXISTS) {
+        *err = overtaken;
+        if (p->store->type != &dc_store_directory)
+            return -1;
+    }
+    /* The push that this one has overtaken may have completed the upload first. */
+    p->must_start_again |= was_resumed && err->kind == DC_NOT_FOUND;
+    if (p->to.cannot_resume || p->spec->to.key || err->kind == DC_EXISTS ||
+        (p->spec->abandoned && p->spec->abandoned(p->spec->arg)))
+        dc_resumable_upload_abort(&p->to);
+    return -1;
 }
 
-/*
- * After a failure, uploaded parts are kept for the next push. If it could not use them, the
- * upload is aborted, since stores charge for parts.
- */
 static int push_parts(struct dc_bucket_push *p, struct dc_err *err)
 {
     if (choose_part_size(p, err) != 0 || dc_resumable_upload_find(&p->to, err) != 0 ||
@@ -176,15 +187,14 @@ static int push_parts(struct dc_bucket_push *p, struct dc_err *err)
     find_existing_object(p);
     if (p->existing == DC_COMPARES_OBJECT)
         return compare_existing_object(p, err);
-    if (begin_upload(p, err) != 0)
+    /* Reusing a file key for possibly different data is unsafe. */
+    const bool was_resumed = p->to.upload.id && !p->spec->to.key;
+    if (!was_resumed && dc_resumable_upload_begin(&p->to, err) != 0)
         return -1;
     bool is_checked = false;
     if (process_parts(p, err) != 0 || check_unpublished_file(p, &is_checked, err) != 0 ||
         dc_resumable_upload_complete(&p->to, p->sent.n, &p->object, err) != 0) {
-        if (p->to.cannot_resume || p->spec->to.key || err->kind == DC_EXISTS ||
-            (p->spec->abandoned && p->spec->abandoned(p->spec->arg)))
-            dc_resumable_upload_abort(&p->to);
-        return -1;
+        return end_failed_upload(p, was_resumed, err);
     }
     return check_object(p, is_checked ? DC_READ_BACK_NOTHING : p->spec->read_back, err);
 }

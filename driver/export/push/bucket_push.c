@@ -73,5 +73,7 @@ int dc_push_check_target(const struct dc_bucket_push *p, struct dc_err *err)
         return 0;
     if (dc_standalone_check_target(&p->directory, &has_index, err) != 0)
         return -1;
-    return p->blocks ? dc_replacement_check_index(&p->directory, &p->old, has_index, err) : 0;
+    if (p->blocks && dc_replacement_check_index(&p->directory, &p->old, has_index, err) != 0)
+        return -1;
+    return dc_push_marker_check(&p->marker, err);
 }

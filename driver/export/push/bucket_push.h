@@ -60,7 +60,8 @@ struct dc_bucket_push {
     struct dc_push_marker marker;
     const char *base; /* The base backup's name with symbolic links resolved, or NULL. */
     char base_buffer[DC_CHAIN_NAME + 1];
-    struct dc_err new_chain; /* Why the base backup could not be continued. */
+    struct dc_object base_index; /* The base's index before a standalone push read it. */
+    struct dc_err new_chain;     /* Why the base backup could not be continued. */
     struct dc_push_result result;
 };
 

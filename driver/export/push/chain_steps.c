@@ -37,6 +37,39 @@ static void on_base_verified(void *arg, uint64_t bytes)
     dc_push_report_progress(p);
 }
 
+/* Leaves *ret zeroed if the base has no index, or if no push could replace it. */
+static int find_base_index(const struct dc_bucket_push *p, struct dc_object *ret,
+                           struct dc_err *err)
+{
+    struct dc_store_directory base = p->directory;
+    bool exists;
+
+    if (!p->spec->is_standalone || !p->base || !dc_chain_is_name(p->base))
+        return 0;
+    (void)snprintf(base.path, sizeof base.path, "../%s/", p->base);
+    return dc_directory_find_object(&base, p->store->name, ret, &exists, err);
+}
+
+/*
+ * Call this after writing the ETag list. A push that replaces the base afterwards finds that
+ * list, and keeps the old data.
+ */
+static int check_base_index(const struct dc_bucket_push *p, struct dc_err *err)
+{
+    struct dc_object now = {0};
+
+    if (p->index.n_objects == 1)
+        return 0;
+    if (find_base_index(p, &now, err) != 0)
+        return -1;
+    if (now.size == p->base_index.size && strcmp(now.etag, p->base_index.etag) == 0)
+        return 0;
+    return dc_fail(
+        err, DC_CHANGED, 0,
+        "another command has replaced the base backup %s during the push; push it again",
+        p->base);
+}
+
 int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
 {
     const struct dc_export_cancel_hook watch = {.stopped = dc_push_is_stopped, .arg = p};
@@ -50,6 +83,8 @@ int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
     p->versions = (struct dc_base_versions){.on_verified = on_base_verified, .arg = p};
     p->base = dc_standalone_resolve_base(&p->directory, s->changes_since, p->base_buffer,
                                          &p->new_chain);
+    if (find_base_index(p, &p->base_index, err) != 0)
+        return -1;
     if (p->base && dc_base_index_read(&p->directory, p->base, &p->index, &p->versions,
                                       &p->new_chain, err) != 0)
         return -1;
@@ -149,12 +184,15 @@ static int prepare_records(struct dc_bucket_push *p, const struct dc_buf *index,
 static int remove_leftovers(const struct dc_bucket_push *p, const struct index_records *r,
                             struct dc_err *err)
 {
+    bool is_needed = false;
+
     if (!p->old.exists && !p->marker.earlier)
         return 0;
     if ((p->old.exists &&
-         (dc_push_marker_settle(&p->marker, err) != 0 || write_etags(p, r, err) != 0)) ||
-        dc_replacement_remove_unused(&p->directory, p->marker.text.data, p->blocks, r->index_id,
-                                     err) != 0)
+         (dc_push_marker_settle(&p->marker, err) != 0 || write_etags(p, r, err) != 0 ||
+          dc_standalone_find_late_dependant(&p->directory, &is_needed, err) != 0)) ||
+        (!is_needed && dc_replacement_remove_unused(&p->directory, p->marker.text.data,
+                                                    p->blocks, r->index_id, err) != 0))
         return dc_wrap(err, "the new backup is complete, but the old objects remain");
     return 0;
 }
@@ -170,11 +208,12 @@ int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err)
     dc_part_reader_free(dc_steal(p->reader));
     dc_changed_blocks_free_base(&p->changes);
     /* Verification may have taken hours, in which the old backup may have become a base. */
-    if (p->old.exists && dc_push_check_target(p, err) != 0)
+    if (p->spec->is_standalone && dc_push_check_target(p, err) != 0)
         return -1;
     if (dc_chain_set_version(&p->index, p->index.n_objects - 1, p->object.version, err) != 0 ||
         write_index(p, &text, err) != 0 || write_table(p, &text, w.reads_back, err) != 0 ||
-        prepare_records(p, &text, &records, err) != 0 ||
+        prepare_records(p, &text, &records, err) != 0 || check_base_index(p, err) != 0 ||
+        dc_push_marker_check(&p->marker, err) != 0 ||
         dc_put_text(&p->directory, &text, &w, err) != 0 ||
         remove_leftovers(p, &records, err) != 0)
         return -1;

@@ -20,7 +20,8 @@
 #include "push/write_and_verify.h"
 #include "store/directory/directory.h"
 
-#define NAME_SIZE (DC_CHAIN_NAME + 32)
+#define NAME_SIZE  (DC_CHAIN_NAME + 32)
+#define MARKER_RUN "\nrun "
 
 static int get_volume_len(const char *name)
 {
@@ -124,6 +125,19 @@ static bool references_target(const struct dependant_search *s, const char *text
     return strstr(text, s->path) != NULL;
 }
 
+/* Returns whether o is the object `name` of another directory, and sets *ret to that. */
+static bool locate_neighbour(const struct dependant_search *s, const struct dc_object *o,
+                             const char *name, struct dc_store_directory *ret)
+{
+    const char *slash = strchr(o->name, '/');
+
+    if (!slash || strcmp(slash + 1, name) != 0)
+        return false;
+    *ret = *s->directory;
+    (void)snprintf(ret->path, sizeof ret->path, "../%.*s/", (int)(slash - o->name), o->name);
+    return strcmp(ret->path, s->path) != 0;
+}
+
 /*
  * Fails if o is a sibling backup's index that references the target. Chains only reference
  * their own volume, so other volumes' indexes are skipped. A newer index may reference
@@ -132,16 +146,11 @@ static bool references_target(const struct dependant_search *s, const char *text
 static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     const struct dependant_search *s = arg;
-    const char *slash = strchr(o->name, '/');
-    struct dc_store_directory there = *s->directory;
+    struct dc_store_directory there;
     dc_autofree char *index = NULL, *etags = NULL;
     char name[NAME_SIZE];
 
-    if (!slash || strcmp(slash + 1, s->index) != 0)
-        return 0;
-    const int len = (int)(slash - o->name);
-    (void)snprintf(there.path, sizeof there.path, "../%.*s/", len, o->name);
-    if (strcmp(there.path, s->path) == 0)
+    if (!locate_neighbour(s, o, s->index, &there))
         return 0;
     /* If the index is encrypted, read its ETag list instead. */
     if (dc_directory_read(&there, s->index, &index, err) != 0 ||
@@ -155,11 +164,26 @@ static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *
     return dc_fail(err, DC_EXISTS, 0,
                    "%s cannot be replaced, because backup %.*s depends on it. Push to a new "
                    "directory, and delete old backups with decant backups prune",
-                   dc_directory_object_path(s->directory, s->directory->store->name), len,
-                   o->name);
+                   dc_directory_object_path(s->directory, s->directory->store->name),
+                   (int)strcspn(o->name, "/"), o->name);
 }
 
-static int check_neighbours(struct dependant_search *s, struct dc_err *err)
+/* Fails if o is a sibling's ETag list that references the target, in either of its texts. */
+static int check_etag_list(void *arg, const struct dc_object *o, struct dc_err *err)
+{
+    const struct dependant_search *s = arg;
+    struct dc_store_directory there;
+    dc_autofree char *etags = NULL;
+    char name[NAME_SIZE];
+
+    if (!locate_neighbour(s, o, name_object(s->directory, DC_BACKUP_ETAGS, name), &there))
+        return 0;
+    if (dc_directory_read(&there, name, &etags, err) != 0)
+        return -1;
+    return references_target(s, etags) ? dc_fail(err, DC_EXISTS, 0, "%s needs it", o->name) : 0;
+}
+
+static int check_neighbours(struct dependant_search *s, dc_object_fn *check, struct dc_err *err)
 {
     struct dc_store *store = s->directory->store;
     const char *path = store->path + store->bucket_len;
@@ -169,8 +193,8 @@ static int check_neighbours(struct dependant_search *s, struct dc_err *err)
         return 0;
     const char *slash = memrchr(path, '/', strlen(path) - 1);
     (void)snprintf(s->path, sizeof s->path, "../%s", slash ? slash + 1 : path);
-    if (dc_store_run(&DC_DIRECTORY_CALL(&parent, LIST, "", .deep = true, .levels = 1),
-                     check_neighbour, s, err) == 0)
+    if (dc_store_run(&DC_DIRECTORY_CALL(&parent, LIST, "", .deep = true, .levels = 1), check, s,
+                     err) == 0)
         return 0;
     return err->kind == DC_EXISTS
                ? -1
@@ -236,6 +260,23 @@ static int check_single_object(const struct dc_store_directory *f, const char *i
                    dc_directory_object_path(f, f->store->name), index);
 }
 
+static int check_reserved_name(const struct dc_store_directory *f, struct dc_err *err)
+{
+    static const char *const endings[] = {DC_CHAIN_SECOND DC_CHAIN_ENDING,
+                                          DC_CHAIN_TABLE,
+                                          DC_BACKUP_ETAGS,
+                                          DC_BACKUP_PUSH,
+                                          DC_BACKUP_OWNER,
+                                          DC_BACKUP_VERDICT};
+
+    for (size_t i = 0; i < DC_LEN(endings); i++)
+        if (dc_ends_with(f->store->name, endings[i]))
+            return dc_fail(err, DC_PRECONDITION, 0,
+                           "%s: %s is reserved for the objects of backups. Use another name",
+                           dc_directory_object_path(f, f->store->name), endings[i]);
+    return 0;
+}
+
 int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_replaces,
                                struct dc_err *err)
 {
@@ -246,13 +287,10 @@ int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_rep
     bool exists = false;
 
     *ret_replaces = false;
+    if (check_reserved_name(f, err) != 0)
+        return -1;
     if (get_volume_len(f->store->name) == 0)
         return 0;
-    if (dc_ends_with(f->store->name, DC_CHAIN_SECOND DC_CHAIN_ENDING))
-        return dc_fail(err, DC_PRECONDITION, 0,
-                       "%s: " DC_CHAIN_SECOND " is reserved for the objects of replaced "
-                       "backups. Use another name",
-                       dc_directory_object_path(f, f->store->name));
     if (dc_directory_has_object(f, name_object(f, DC_CHAIN_ENDING, s.index), ret_replaces,
                                 err) != 0)
         return -1;
@@ -268,7 +306,18 @@ int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_rep
         (*ret_replaces && dc_directory_read(f, s.index, &index, err) != 0) ||
         check_format(f, s.index, index, err) != 0)
         return -1;
-    return check_neighbours(&s, err);
+    return check_neighbours(&s, check_neighbour, err);
+}
+
+int dc_standalone_find_late_dependant(const struct dc_store_directory *f, bool *ret,
+                                      struct dc_err *err)
+{
+    *ret =
+        check_neighbours(&(struct dependant_search){.directory = f}, check_etag_list, err) != 0;
+    if (*ret && err->kind != DC_EXISTS)
+        return -1;
+    dc_err_clear(err);
+    return 0;
 }
 
 /* --- The marker --- */
@@ -355,6 +404,7 @@ static int date_and_write_marker(struct dc_push_marker *m, const char *next_id,
     begin_marker(m, &record, &m->text);
     dc_marker_add_line(&m->text, DC_MARKER_CONTENT, m->is_tree ? "files" : "disk");
     dc_marker_add_line(&m->text, DC_MARKER_SOURCE, m->source);
+    dc_marker_add_line(&m->text, MARKER_RUN, m->run);
     return dc_marker_end(&m->text, err) == 0 ? write_marker(m, next_id, err) : -1;
 }
 
@@ -364,12 +414,29 @@ int dc_push_marker_begin(struct dc_push_marker *m, struct dc_err *err)
         (!m->is_owned && read_marker(m->directory, &m->earlier, err) != 0) ||
         (m->old->exists && describe_old_backup(m, err) != 0))
         return -1;
+    (void)snprintf(m->run, sizeof m->run, "%08x%08x", arc4random(), arc4random());
     return date_and_write_marker(m, m->old->exists ? DC_PENDING_UNKNOWN : NULL, err);
+}
+
+/* Credentials that cannot read the marker cannot see other pushes. */
+int dc_push_marker_check(const struct dc_push_marker *m, struct dc_err *err)
+{
+    dc_autofree char *stored = NULL;
+
+    if (!m->run[0] || m->is_owned)
+        return 0;
+    if (read_marker(m->directory, &stored, err) != 0)
+        return -1;
+    if (!stored || strstr(stored, m->run))
+        return 0;
+    return dc_fail(err, DC_EXISTS, 0,
+                   "%s: another push to it has started, and takes over. Run only one at a time",
+                   dc_directory_object_path(m->directory, m->directory->store->name));
 }
 
 int dc_push_marker_prepare(struct dc_push_marker *m, const char *index_id, struct dc_err *err)
 {
-    return date_and_write_marker(m, index_id, err);
+    return dc_push_marker_check(m, err) == 0 ? date_and_write_marker(m, index_id, err) : -1;
 }
 
 int dc_push_marker_settle(const struct dc_push_marker *m, struct dc_err *err)

@@ -15,6 +15,7 @@
 /* Marker key whose value identifies the disk or directory that was pushed. */
 #define DC_MARKER_SOURCE    "\nsource "
 #define DC_PUSH_SOURCE_SIZE 256
+#define DC_PUSH_RUN_SIZE    17
 
 /*
  * Builds the value for DC_MARKER_SOURCE from `id` or, if that is NULL, from this host's name
@@ -38,7 +39,19 @@ const char *dc_standalone_resolve_base(const struct dc_store_directory *f, const
 int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_replaces,
                                struct dc_err *err);
 
-/* The marker of a pushed chain. It is not written if a VolumeExport owns the directory. */
+/*
+ * After the index at the store's URL was replaced, sets *ret if a push that overlapped may have
+ * taken the old backup as its base.
+ */
+int dc_standalone_find_late_dependant(const struct dc_store_directory *f, bool *ret,
+                                      struct dc_err *err);
+
+/*
+ * The marker of a pushed chain. It is not written if a VolumeExport owns the directory.
+ *
+ * Overlapping pushes would write the same data object. Each puts a random ID into the marker,
+ * and publishes its data and its index only while it finds that ID there.
+ */
 struct dc_push_marker {
     const struct dc_store_directory *directory;
     const struct dc_replaced_backup *old;
@@ -49,6 +62,7 @@ struct dc_push_marker {
 
     /* --- Set by dc_push_marker_begin() --- */
     bool is_owned;
+    char run[DC_PUSH_RUN_SIZE];
     char *earlier;      /* The marker that was stored before this push, or NULL. */
     char *current;      /* The text that describes the old backup, or NULL if there is none. */
     struct dc_buf text; /* The text that describes the new backup. */
@@ -56,6 +70,8 @@ struct dc_push_marker {
 
 /* Writes the marker before the upload. An old backup keeps its date and source. */
 int dc_push_marker_begin(struct dc_push_marker *m, struct dc_err *err);
+/* Fails with DC_EXISTS if another push has written the marker since. Accepts a zeroed struct. */
+int dc_push_marker_check(const struct dc_push_marker *m, struct dc_err *err);
 /*
  * For a replacement, makes the new text apply as soon as the index with this ID is stored. The
  * backup gets the current time, so that no earlier test result counts for it.

@@ -4,6 +4,8 @@
  * turn. The bucket is in memory, and is shared by the pushes and the catalogue.
  */
 #include <poll.h>
+#include <pthread.h>
+#include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -57,6 +59,25 @@ static struct fixture {
 
 static char disks[] = "/tmp/decant-replacement-XXXXXX";
 
+/* Two pushes that take turns with each request, after the first has had a head start. */
+static struct race {
+    sem_t turn[2];
+    bool is_running[2];
+    unsigned head_start;
+} race;
+static _Thread_local unsigned racer;
+static _Thread_local struct dc_loop *racer_loop;
+
+static void take_turns(void)
+{
+    if (race.head_start > 0) {
+        race.head_start--;
+    } else if (race.is_running[!racer]) {
+        (void)sem_post(&race.turn[!racer]);
+        (void)sem_wait(&race.turn[racer]);
+    }
+}
+
 /* --- The bucket --- */
 
 int __wrap_dc_store_open(const struct dc_store_access *access, struct dc_store **ret,
@@ -69,6 +90,7 @@ int __wrap_dc_store_open(const struct dc_store_access *access, struct dc_store *
 
 static int admit_request(const struct dc_store_call *c, const char *path, struct dc_err *err)
 {
+    take_turns();
     if (t.before_table && c->op == DC_STORE_WRITE && dc_ends_with(path, DC_CHAIN_TABLE))
         t.before_table();
     if (++t.requests == t.fails_at || (t.is_killed && t.fails_at && t.requests > t.fails_at))
@@ -117,7 +139,7 @@ static struct dc_err try_push(const char *directory, const struct backup *b)
     dc_autofree char *path = dc_asprintf("%s/%s", disks, b->name);
     dc_autofree char *url = dc_asprintf("/%s/disk" DC_CHAIN_ENDING, directory);
     const struct dc_push_spec spec = {
-        .loop = t.loop,
+        .loop = racer_loop ? racer_loop : t.loop,
         .path = path,
         .format = b->is_gzip ? DC_EXPORT_GZIP : DC_EXPORT_ZSTD,
         .to = {.url = url, .key = b->key},
@@ -346,6 +368,85 @@ static void a_push_that_was_overtaken_leaves_the_winner_intact(void **state)
     (void)check_backup(&(struct backup){.name = "base"}, true);
 }
 
+struct racer {
+    const char *directory;
+    struct backup backup;
+    struct dc_err err;
+};
+
+static void *run_second_racer(void *arg)
+{
+    struct racer *r = arg;
+
+    racer = 1;
+    (void)sem_wait(&race.turn[1]);
+    if (dc_loop_new(&racer_loop, &r->err) == 0)
+        r->err = try_push(r->directory, &r->backup);
+    dc_loop_free(racer_loop);
+    race.is_running[1] = false;
+    (void)sem_post(&race.turn[0]);
+    return NULL;
+}
+
+/* Returns false if the first push ends within its head start. */
+static bool run_race(struct racer *first, struct racer *second, unsigned head_start)
+{
+    pthread_t thread;
+
+    race = (struct race){.is_running = {true, true}, .head_start = head_start};
+    assert_int_equal(sem_init(&race.turn[0], 0, 0) | sem_init(&race.turn[1], 0, 0), 0);
+    assert_int_equal(pthread_create(&thread, NULL, run_second_racer, second), 0);
+    first->err = try_push(first->directory, &first->backup);
+    const bool has_overlapped = race.head_start == 0;
+    race.head_start = 0;
+    race.is_running[0] = false;
+    (void)sem_post(&race.turn[1]);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_true(first->err.kind == DC_OK || second->err.kind == DC_OK);
+    return has_overlapped;
+}
+
+static void one_of_two_overlapping_pushes_stores_its_backup(void **state)
+{
+    (void)state;
+    for (unsigned replaces = 0; replaces < 2; replaces++) {
+        unsigned head_start = 0;
+
+        for (bool has_overlapped = true; has_overlapped; head_start++) {
+            struct racer r[] = {{"day", .backup = new}, {"day", .backup.name = "base"}};
+
+            reset_bucket(false, false);
+            if (replaces)
+                push("day", &old);
+            has_overlapped = run_race(&r[0], &r[1], head_start);
+            const bool second_won = r[1].err.kind == DC_OK;
+            const struct dc_err *lost = &r[!second_won].err;
+            assert_true(lost->kind == DC_OK || strstr(lost->msg, "another"));
+            (void)check_backup(&r[second_won].backup, false);
+        }
+        assert_true(head_start > 15);
+    }
+}
+
+static void a_backup_survives_the_overlapping_replacement_of_its_base(void **state)
+{
+    (void)state;
+    for (unsigned first = 0; first < 2; first++) {
+        unsigned head_start = 0;
+
+        for (bool has_overlapped = true; has_overlapped; head_start++) {
+            struct racer r[] = {{"day", .backup = {"new", .base = "a"}}, {"a", .backup = old}};
+
+            reset_bucket(false, false);
+            push("a", &(struct backup){.name = "base"});
+            has_overlapped = run_race(&r[first], &r[!first], head_start);
+            if (r[0].err.kind == DC_OK)
+                check_blocks(&r[0].backup, false);
+        }
+        assert_true(head_start > 15);
+    }
+}
+
 static void overwrite_new_data(void)
 {
     (void)memory_bucket_put(&t.bucket, "/day/disk" DC_CHAIN_SECOND ".zst", "other", 5);
@@ -507,9 +608,11 @@ int main(void)
         {"locks", .old = {.name = "old"}, .new = {"new", .base = "b"}, .has_versions = true,
          .has_locks = true},
     };
-    enum { OTHERS = 7 };
+    enum { OTHERS = 9 };
     struct CMUnitTest tests[OTHERS + DC_LEN(scenarios)] = {
         cmocka_unit_test(a_push_that_was_overtaken_leaves_the_winner_intact),
+        cmocka_unit_test(one_of_two_overlapping_pushes_stores_its_backup),
+        cmocka_unit_test(a_backup_survives_the_overlapping_replacement_of_its_base),
         cmocka_unit_test(data_that_another_push_overwrote_replaces_nothing),
         cmocka_unit_test(a_backup_that_becomes_a_base_meanwhile_is_kept),
         cmocka_unit_test(credentials_that_may_not_delete_can_replace),
