@@ -274,9 +274,9 @@ static void long_lists_go_to_the_spill_directory(void **state)
         spills = 0;
         d = open_volume(&confined);
         dc_export_disk_close(&d);
-        assert_int_equal(spills, 3); /* Members, names and inodes. */
+        assert_int_equal(spills, 4); /* Members, names, inodes and sparse maps. */
         assert_int_equal(pack_volume(&confined, SIZE_MAX, &bytes, &err), 0);
-        assert_int_equal(spills, 3 + 2); /* Inodes and their paths. */
+        assert_int_equal(spills, 4 + 2); /* Inodes and their paths. */
     }
     options.spill_dir = "/nonexistent";
     assert_int_equal(dc_export_disk_open(volume, &confined, &watch, &d, &err), -1);
