@@ -85,12 +85,16 @@ static int to_archive_acl_tag(uint16_t tag)
 
 /*
  * Adds an ACL from its xattr value: a header followed by 8-byte entries
- * (linux/posix_acl_xattr.h).
+ * (linux/posix_acl_xattr.h). libarchive writes IDs above INT_MAX as 0, so an ACL with one is
+ * also stored as an attribute, which acl_to_xattr() prefers.
  */
-static int add_acl(struct archive_entry *e, int type, const char *value, size_t len,
+static int add_acl(struct archive_entry *e, const char *name, const char *value, size_t len,
                    struct dc_err *err)
 {
+    const int type = strcmp(name, ACL_ACCESS) == 0 ? ARCHIVE_ENTRY_ACL_TYPE_ACCESS
+                                                   : ARCHIVE_ENTRY_ACL_TYPE_DEFAULT;
     struct posix_acl_xattr_entry line;
+    bool has_large_id = false;
 
     for (size_t at = sizeof(struct posix_acl_xattr_header); at + sizeof line <= len;
          at += sizeof line) {
@@ -105,7 +109,10 @@ static int add_acl(struct archive_entry *e, int type, const char *value, size_t 
                 e, type, le16toh(line.e_perm) & 7, to_archive_acl_tag(tag),
                 numbered ? (int)le32toh(line.e_id) : -1, NULL) != ARCHIVE_OK)
             return dc_fail(err, DC_NO_MEMORY, 0, "read its ACL");
+        has_large_id |= numbered && le32toh(line.e_id) > INT_MAX;
     }
+    if (has_large_id)
+        archive_entry_xattr_add_entry(e, name, value, len);
     return 0;
 }
 
@@ -137,10 +144,7 @@ static int add_attribute(struct archive_entry *e, int dir, const char *file, con
                                 : dc_fail(err, tree_source_error_kind(errno), errno,
                                           "read its attribute %.64s", name);
     if (kind == ATTRIBUTE_ACL)
-        return add_acl(e,
-                       strcmp(name, ACL_ACCESS) == 0 ? ARCHIVE_ENTRY_ACL_TYPE_ACCESS
-                                                     : ARCHIVE_ENTRY_ACL_TYPE_DEFAULT,
-                       value, (size_t)len, err);
+        return add_acl(e, name, value, (size_t)len, err);
     /*
      * The attribute is stored twice, once in base64, and escaping can triple the length of its
      * name.

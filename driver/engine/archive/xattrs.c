@@ -86,15 +86,49 @@ static int collect_acl_entries(struct archive_entry *e, int type, bool needs_ids
     return 0;
 }
 
+/* Finds an ACL that the entry also has as an attribute, where all IDs are exact. */
+static bool find_acl_attribute(struct archive_entry *e, int type, const void **ret,
+                               size_t *ret_len)
+{
+    const char *wanted = type == ARCHIVE_ENTRY_ACL_TYPE_ACCESS ? ACL_ACCESS : ACL_DEFAULT,
+               *name;
+
+    (void)archive_entry_xattr_reset(e);
+    while (archive_entry_xattr_next(e, &name, ret, ret_len) == ARCHIVE_OK)
+        if (strcmp(name, wanted) == 0 && *ret_len > sizeof(struct posix_acl_xattr_header))
+            return true;
+    return false;
+}
+
+static int collect_attribute_entries(const char *value, size_t len, struct dc_buf *ret,
+                                     struct dc_err *err)
+{
+    struct posix_acl_xattr_entry in;
+
+    for (size_t at = sizeof(struct posix_acl_xattr_header); at + sizeof in <= len;
+         at += sizeof in) {
+        memcpy(&in, value + at, sizeof in);
+        const struct acl_entry line = {le16toh(in.e_tag), (uint16_t)(le16toh(in.e_perm) & 7),
+                                       le32toh(in.e_id)};
+        if (add_acl_bytes(ret, &line, sizeof line, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
 int acl_to_xattr(struct archive_entry *e, int type, bool needs_ids, struct dc_buf *ret,
                  struct dc_err *err)
 {
     const struct posix_acl_xattr_header head = {.a_version = htole32(POSIX_ACL_XATTR_VERSION)};
     dc_autobuf struct dc_buf lines = DC_BUF(ACL_BYTES);
+    const void *value;
+    size_t len;
 
     if (archive_entry_acl_reset(e, type) == 0)
         return 0;
-    if (collect_acl_entries(e, type, needs_ids, &lines, err) != 0)
+    if ((find_acl_attribute(e, type, &value, &len)
+             ? collect_attribute_entries(value, len, &lines, err)
+             : collect_acl_entries(e, type, needs_ids, &lines, err)) != 0)
         return -1;
     size_t n = lines.len / sizeof(struct acl_entry);
     if (n == 0)
