@@ -6,9 +6,11 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/xattr.h>
 
 #include "base/crypto/hash.h"
@@ -19,6 +21,8 @@
 
 /* Leaves room for the suffix even on eCryptfs, whose names have at most 143 bytes. */
 enum { STEM_MAX = 100 };
+/* Linux follows at most this many symbolic links in a path. */
+enum { SYMLINKS_MAX = 40 };
 
 static const char *get_base_name(const char *path)
 {
@@ -53,21 +57,34 @@ static bool is_marked(const char *path, const char *target)
     return len == (ssize_t)strlen(name) && memcmp(value, name, (size_t)len) == 0;
 }
 
-static char *choose_path(const char *target, bool accepts_unmarked)
+char *dc_part_file_find(const char *target)
 {
     dc_autofree char *plain = make_plain_path(target);
-    struct stat st;
 
     if (!plain)
         return NULL;
-    const bool is_usable = accepts_unmarked ? lstat(plain, &st) == 0 || errno != ENAMETOOLONG
-                                            : is_marked(plain, target);
-    return is_usable ? dc_steal(plain) : make_reserved_path(target);
+    return is_marked(plain, target) ? dc_steal(plain) : make_reserved_path(target);
 }
 
-char *dc_part_file_find(const char *target)
+bool dc_path_is_descriptor(const char *path)
 {
-    return choose_path(target, false);
+    dc_autofree char *at = strdup(path);
+    char link[PATH_MAX];
+    struct statfs fs;
+
+    for (int i = 0; at && i < SYMLINKS_MAX; i++) {
+        dc_autoclose int fd = open(at, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+        const ssize_t len = readlink(at, link, sizeof link);
+
+        if (fd < 0 || len <= 0)
+            return false;
+        if (fstatfs(fd, &fs) == 0 && fs.f_type == PROC_SUPER_MAGIC)
+            return true;
+        dc_autofree char *from = dc_steal(at);
+        at = dc_asprintf("%.*s%.*s", link[0] == '/' ? 0 : (int)(get_base_name(from) - from),
+                         from, (int)len, link);
+    }
+    return false;
 }
 
 /* Like rename(), but fails with EEXIST instead of replacing a file. */
@@ -161,12 +178,12 @@ int dc_part_file_open(const char *target, enum dc_part_start start, mode_t mode,
 
     if (!p.target)
         return dc_fail(err, DC_NO_MEMORY, 0, "target");
-    if (open_and_lock(&p, choose_path(target, start == DC_PART_RESUME_ANY), mode, err) != 0 ||
+    if (open_and_lock(&p, dc_part_file_find(target), mode, err) != 0 ||
         (p.existed && start == DC_PART_DISCARD && start_over(&p, mode, err) != 0)) {
         dc_part_file_close(&p, true);
         return -1;
     }
-    if (!p.existed && start != DC_PART_RESUME_ANY)
+    if (!p.existed)
         take_plain_name(&p);
     *ret = p;
     return 0;

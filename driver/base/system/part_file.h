@@ -29,10 +29,13 @@ struct dc_part_file {
 enum dc_part_start {
     DC_PART_DISCARD,
     DC_PART_RESUME,
-    /* Also resume an unmarked TARGET.part. The caller must verify the content at the end. */
-    DC_PART_RESUME_ANY,
 };
 
+/*
+ * Returns whether `path` leads to a link in /proc, as /dev/stdout and /dev/fd/N do. A rename
+ * cannot change the file that such a descriptor has open.
+ */
+bool dc_path_is_descriptor(const char *path);
 /* Returns the path that an earlier run would have left, or NULL if out of memory. Free it. */
 char *dc_part_file_find(const char *target);
 /*

@@ -84,8 +84,8 @@ struct cli_target {
 };
 
 /*
- * Open PATH.part for writing, or standard output if `path` is "-". Fails with DC_EXISTS if
- * `path` exists.
+ * Open the temporary file for `path` (base/system/part_file.h), or standard output if `path` is
+ * "-". Fails with DC_EXISTS if `path` exists.
  */
 int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err);
 /* Close the output file. Accepts a zeroed struct. */

@@ -46,10 +46,14 @@ int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err
                        "cannot download into the directory %s. Set --to to a file, such as "
                        "files.tar.gz or disk.qcow2",
                        path);
+    if (dc_path_is_descriptor(path))
+        return dc_fail(err, DC_DEVICE, 0,
+                       "%s is an open file descriptor. To write to standard output, use --to -",
+                       path);
     if (lstat(path, &st) == 0)
         return dc_fail(err, DC_EXISTS, 0,
                        "%s exists. Delete it, or choose another name for --to", path);
-    if (dc_part_file_open(path, DC_PART_RESUME_ANY, 0666, &ret->part, err) != 0)
+    if (dc_part_file_open(path, DC_PART_RESUME, 0666, &ret->part, err) != 0)
         return -1;
     if (fstat(ret->part.fd, &st) != 0)
         return dc_fail(err, DC_DEVICE, errno, "stat %s", ret->part.path);

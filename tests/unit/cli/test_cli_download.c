@@ -129,6 +129,44 @@ static void the_file_resumes_stays_sparse_and_is_never_overwritten(void **state)
     fixture_remove(dir);
 }
 
+static void leaves_unrelated_part_file_alone(void **state)
+{
+    char dir[FIXTURE_DIR], path[96], part[112];
+    struct cli_target t;
+    struct dc_err err = {0};
+    struct stat st;
+
+    (void)state;
+    fixture_dir(dir);
+    (void)snprintf(path, sizeof path, "%s/disk", dir);
+    (void)snprintf(part, sizeof part, "%s.part", path);
+    assert_int_equal(mknod(part, S_IFREG | 0600, 0), 0);
+    assert_int_equal(truncate(part, 100), 0);
+    /* The second run resumes the first under the other name. */
+    for (unsigned run = 0; run < 2; run++) {
+        assert_int_equal(cli_target_open(path, &t, &err), 0);
+        assert_int_equal(t.size, 3 * run);
+        assert_int_equal(cli_target_write(&t, "abc", 3, &err), 0);
+        if (run == 1)
+            assert_int_equal(cli_target_finish(&t, &err), 0);
+        cli_target_close(&t);
+    }
+    assert_true(stat(path, &st) == 0 && st.st_size == 6);
+    assert_true(stat(part, &st) == 0 && st.st_size == 100);
+    fixture_remove(dir);
+}
+
+static void does_not_advise_deleting_stdout(void **state)
+{
+    struct cli_target t;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(cli_target_open("/dev/stdout", &t, &err), -1);
+    assert_non_null(strstr(err.msg, "use --to -"));
+    cli_target_close(&t);
+}
+
 static bool lacks_noreplace, lacks_links;
 
 __typeof__(renameat2) __real_renameat2, __wrap_renameat2;
@@ -182,6 +220,8 @@ int main(void)
         cmocka_unit_test(the_external_url_is_preferred),
         cmocka_unit_test(the_format_follows_the_file_extension),
         cmocka_unit_test(the_file_resumes_stays_sparse_and_is_never_overwritten),
+        cmocka_unit_test(leaves_unrelated_part_file_alone),
+        cmocka_unit_test(does_not_advise_deleting_stdout),
         cmocka_unit_test(keeps_file_created_meanwhile)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
