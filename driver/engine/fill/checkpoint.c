@@ -100,6 +100,18 @@ static int set_target_identity(struct dc_fill *f, struct dc_err *err)
     return 0;
 }
 
+/* Returns "" unless the target is a file that the caller knows only by its path. */
+static int hash_target_path(const struct dc_fill *f, char ret[DC_SHA256_HEX],
+                            struct dc_err *err)
+{
+    const struct dc_fill_spec *spec = &f->request.spec;
+
+    ret[0] = '\0';
+    if (spec->target != DC_TARGET_FILE || spec->journal_target)
+        return 0;
+    return dc_sha256_hex(spec->target_path, strlen(spec->target_path), ret, err);
+}
+
 enum resume_result { RESUME_OK, RESUME_START_OVER, RESUME_FAILED };
 
 static const struct dc_fill *get_reading_fill(const struct dc_fill *f)
@@ -274,9 +286,11 @@ static uint64_t find_length(const struct dc_target *t)
 static enum resume_result compare_target(const struct dc_fill *f, const struct journal *j,
                                          struct dc_err *err)
 {
+    char path[DC_SHA256_HEX];
     bool same = false;
 
-    if (samples_compare(&j->samples, &f->out.target, &same, err) != 0)
+    if (samples_compare(&j->samples, &f->out.target, &same, err) != 0 ||
+        hash_target_path(f, path, err) != 0)
         return RESUME_FAILED;
     const bool is_renumbered = same && j->sum[0] && !f->request.spec.journal_target;
     /*
@@ -287,6 +301,8 @@ static enum resume_result compare_target(const struct dc_fill *f, const struct j
         return RESUME_START_OVER;
     if (is_renumbered || strcmp(j->target, f->checkpoint.target) == 0)
         return same && find_length(&f->out.target) >= j->length ? RESUME_OK : RESUME_START_OVER;
+    if (path[0] && strcmp(j->target_path, path) == 0)
+        return RESUME_START_OVER; /* The file was deleted, and has been created again. */
     (void)dc_fail(err, DC_PRECONDITION, 0,
                   "the journal %s belongs to another target; remove it to start over, or "
                   "specify another journal",
@@ -435,6 +451,8 @@ int checkpoint_save(struct dc_fill *f, struct dc_err *err)
         return 0;
     if (f->sharing.leader && (f->request.spec.verify || f->request.spec.sums_content))
         return 0; /* A follower gets its content checksum from the leader only at the end. */
+    if (hash_target_path(f, j.target_path, err) != 0)
+        return -1;
     if (f->sharing.leader)
         samples_adopt(&f->checkpoint.samples, &f->sharing.leader->checkpoint.samples,
                       &f->checkpoint.written);

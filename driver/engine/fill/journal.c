@@ -88,16 +88,17 @@ static json_t *journal_to_json(const struct journal *j)
     char samples[SAMPLES_TEXT];
 
     samples_print(&j->samples, samples);
-    return json_pack("{ss ss ss ss sI sI ss* ss* ss* sI ss* ss* sI ss sI ss* ss*}", "source",
-                     j->source, "target", j->target, "validator", j->validator, "format",
-                     j->format, "served", (json_int_t)j->served, "volume",
+    return json_pack("{ss ss ss ss sI sI ss* ss* ss* sI ss* ss* sI ss sI ss* ss* ss*}",
+                     "source", j->source, "target", j->target, "validator", j->validator,
+                     "format", j->format, "served", (json_int_t)j->served, "volume",
                      (json_int_t)(j->bits ? 0 : j->volume), "sum", j->sum[0] ? j->sum : NULL,
                      "durable", j->durable, "digest", j->digest[0] ? j->digest : NULL,
                      "digestAt", (json_int_t)j->digest_at, "digestState", j->digest_state,
                      "bits", j->bits, "bitsVolume", (json_int_t)(j->bits ? j->volume : 0),
                      "samples", samples, "length", (json_int_t)j->length, "validators",
                      j->validators[0] ? j->validators : NULL, "resource",
-                     j->resource[0] ? j->resource : NULL);
+                     j->resource[0] ? j->resource : NULL, "targetPath",
+                     j->target_path[0] ? j->target_path : NULL);
 }
 
 char *journal_print(const struct journal *j, struct dc_err *err)
@@ -180,6 +181,7 @@ static bool journal_from_json(const json_t *root, struct journal *j)
            parse_text_field(root, "digest", j->digest, sizeof j->digest) &&
            parse_text_field(root, "sum", j->sum, sizeof j->sum) &&
            parse_size_field(root, "served", &j->served) &&
+           parse_text_field(root, "targetPath", j->target_path, sizeof j->target_path) &&
            parse_size_field(root, "length", &j->length) &&
            samples_parse(dc_json_text_or_empty(root, "samples"), &j->samples) &&
            parse_size_field(root, "digestAt", &j->digest_at) && parse_durable_ranges(root, j) &&

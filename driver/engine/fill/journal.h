@@ -22,7 +22,9 @@ struct journal {
     char source[DC_SHA256_HEX]; /* Hash of the URL or path. */
     /* Like `source`, but unchanged when a signed URL is renewed. "" in older journals. */
     char resource[DC_SHA256_HEX];
-    char target[256];                 /* Identity of the target, independent of its path. */
+    char target[256]; /* Identity of the target, independent of its path. */
+    /* Hash of the path of a file target. "" for other targets, and in older journals. */
+    char target_path[DC_SHA256_HEX];
     char validator[256];              /* Version of the source. */
     char validators[DC_VERSION_TEXT]; /* The source's ETag and date. "" in older journals. */
     char format[16];                  /* Format of the source. */
