@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "archive/safe_paths.h"
+#include "base/err.h"
 #include "base/error_advice.h"
 #include "base/num.h"
 #include "base/system/file_system.h"
@@ -20,6 +21,7 @@
 #include "decant/cleanup.h"
 #include "fill/state.h"
 #include "location/source_kinds.h"
+#include "source/backup_table.h"
 
 #define PREFIX ".decant-restore-"
 /* The name of a work directory has this many digits for the source, and for its content. */
@@ -221,6 +223,18 @@ static int open_backup(struct dc_fill *f, struct target_directory *d, struct dc_
                : open_staged(f, d, err);
 }
 
+/* These estimates set no limit, since some file systems hold more than they report. */
+static void read_needed_space(struct dc_source *source, struct target_directory *d)
+{
+    const struct dc_backup_table *t =
+        source && source->table ? dc_source_find_table(source, false) : NULL;
+
+    if (!t || t->state != DC_TABLE_PRESENT || t->head.record.kind != DC_BACKUP_FILES)
+        return;
+    d->needed_bytes = t->head.record.space;
+    d->needed_inodes = t->head.record.inodes;
+}
+
 int fill_directory_open(struct dc_fill *f)
 {
     struct target_directory *d = &f->out.directory;
@@ -243,6 +257,7 @@ int fill_directory_open(struct dc_fill *f)
         d->layout = DIRECTORY_MERGED;
         return 0;
     }
+    read_needed_space(f->source.readers[0].pipe.source, d);
     if (open_backup(f, d, &f->err) != 0)
         return -1;
     f->out.touched |= f->checkpoint.resumed > 0;
@@ -313,6 +328,20 @@ void fill_directory_close(struct dc_fill *f)
 }
 
 /* --- Reporting --- */
+
+void fill_directory_explain_no_space(const struct dc_fill *f, struct dc_err *err)
+{
+    const struct target_directory *d = &f->out.directory;
+    char size[DC_SIZE_TEXT];
+
+    if (!dc_err_is_disk_full(err) || d->needed_inodes == 0)
+        return;
+    dc_err_append(err, "; the files of the backup need about %s and %" PRIu64 " inodes",
+                  dc_size_text(d->needed_bytes, size), d->needed_inodes);
+    /* For a PVC, the agent and the controller give the advice. */
+    if (!f->request.spec.journal_target && f->request.spec.volume_bytes == 0)
+        dc_err_append(err, ". Restore it to a file system that has that much free");
+}
 
 void fill_directory_report(const struct dc_fill *f, struct dc_fill_progress *p)
 {

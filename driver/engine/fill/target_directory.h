@@ -40,6 +40,8 @@ struct target_directory {
     char log_name[64];
     bool has_earlier_files; /* In place: the target contains files of an earlier run. */
     bool lacks_room;        /* Use neither a work directory nor a log. */
+    /* What the files need according to the backup's record, or 0 without one. */
+    uint64_t needed_bytes, needed_inodes;
 };
 
 /* Returns whether an archive from this source is a backup or clone. */
@@ -62,6 +64,8 @@ int fill_directory_publish(struct dc_fill *f);
  * which the next fill_directory_open() then leaves out.
  */
 bool fill_directory_give_up_overhead(struct dc_fill *f);
+/* If the file system is full, adds to `err` what the backup needs. */
+void fill_directory_explain_no_space(const struct dc_fill *f, struct dc_err *err);
 /* Adds to a progress report what the target could not store. The sink must be open. */
 void fill_directory_report(const struct dc_fill *f, struct dc_fill_progress *p);
 /* Removes an unpublished work directory, unless there is a journal. Close the sink first. */
