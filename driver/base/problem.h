@@ -18,7 +18,8 @@
     X(ORDINARY_FILE, "OrdinaryFile")   \
     X(DEVICE_NODES, "DeviceNodes")     \
     X(DISK, "BackupOfDisk")            \
-    X(FILES, "BackupOfFiles")
+    X(FILES, "BackupOfFiles")          \
+    X(UNREADABLE, "UnreadableFile")
 
 enum dc_problem {
     DC_PROBLEM_NONE, /* Any other error. Its text may include a remedy. */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "age/age.h"
+#include "base/err.h"
 #include "base/error_advice.h"
 #include "base/num.h"
 #include "base/system/files.h"
@@ -502,7 +503,8 @@ static enum copy_exit get_push_exit_code(const struct dc_err *err)
 {
     enum copy_exit code = copy_exit_code_for_error(err, "raw");
 
-    if (err->kind == DC_DEVICE || err->kind == DC_CHANGED)
+    if (err->kind == DC_DEVICE || err->kind == DC_CHANGED ||
+        dc_err_problem(err) == DC_PROBLEM_UNREADABLE)
         return COPY_EXIT_SOURCE;
     if (err->kind == DC_CORRUPT)
         return COPY_EXIT_IMAGE;

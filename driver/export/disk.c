@@ -12,6 +12,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "archive/safe_paths.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/system/sandbox_broker.h"
@@ -147,14 +148,16 @@ int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
                         const struct dc_export_cancel_hook *watch, struct dc_export_disk *ret,
                         struct dc_err *err)
 {
-    return open_volume(path, opener, false, watch, ret, err);
+    return open_volume(path, opener, false, watch, ret, err) == 0 ? 0
+                                                                  : tree_mark_read_error(err);
 }
 
 int dc_export_disk_open_image(const char *path, const struct dc_tree_opener *opener,
                               const struct dc_export_cancel_hook *watch,
                               struct dc_export_disk *ret, struct dc_err *err)
 {
-    return open_volume(path, opener, true, watch, ret, err);
+    return open_volume(path, opener, true, watch, ret, err) == 0 ? 0
+                                                                 : tree_mark_read_error(err);
 }
 
 void dc_export_disk_close(struct dc_export_disk *d)
@@ -167,7 +170,8 @@ int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, 
                         struct dc_err *err)
 {
     if (d->tree)
-        return d->tree->ops->read(d->tree, off, to, len, err);
+        return d->tree->ops->read(d->tree, off, to, len, err) == 0 ? 0
+                                                                   : tree_mark_read_error(err);
     size_t done = dc_file_read_at(d->fd, to, len, off);
     if (done == len)
         return 0;

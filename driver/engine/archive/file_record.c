@@ -122,8 +122,8 @@ static struct dc_table_entry describe_stat(const struct stat *st)
         .ctime_ns = (uint32_t)st->st_ctim.tv_nsec};
 }
 
-int dc_file_record_open(int dir, const char *name, const char *path, char *buffer,
-                        struct dc_file_record *ret, struct dc_err *err)
+static int open_and_describe(int dir, const char *name, const char *path, char *buffer,
+                             struct dc_file_record *ret, struct dc_err *err)
 {
     ret->fd = -1;
     ret->at = ret->data_end = ret->data = 0;
@@ -137,6 +137,14 @@ int dc_file_record_open(int dir, const char *name, const char *path, char *buffe
     ret->entry.link = ret->link;
     return S_ISLNK(ret->stat.st_mode) ? pack_read_symlink(dir, name, ret->link, err)
                                       : record_attributes(ret, dir, name, buffer, err);
+}
+
+int dc_file_record_open(int dir, const char *name, const char *path, char *buffer,
+                        struct dc_file_record *ret, struct dc_err *err)
+{
+    return open_and_describe(dir, name, path, buffer, ret, err) == 0
+               ? 0
+               : tree_mark_read_error(err);
 }
 
 void dc_file_record_close(struct dc_file_record *r)
@@ -176,9 +184,12 @@ int dc_file_record_read(struct dc_file_record *r, char *buffer, struct dc_err *e
 
     if (len == 0)
         return 0;
-    if (dc_file_read_at(r->fd, buffer, len, r->at) != len)
-        return errno == 0 ? dc_fail(err, DC_CHANGED, 0, "it was truncated while it was read")
-                          : dc_fail(err, tree_source_error_kind(errno), errno, "read it");
+    if (dc_file_read_at(r->fd, buffer, len, r->at) != len) {
+        if (errno == 0)
+            return dc_fail(err, DC_CHANGED, 0, "it was truncated while it was read");
+        (void)dc_fail(err, tree_source_error_kind(errno), errno, "read it");
+        return tree_mark_read_error(err);
+    }
     dc_sum_add(&sum, r->at, buffer, len, DC_RECORD_BLOCK);
     r->entry.content += sum.lo;
     r->at += len;

@@ -76,6 +76,16 @@ int tree_convert_to_source_error(struct dc_err *err)
     return -1;
 }
 
+int tree_mark_read_error(struct dc_err *err)
+{
+    const enum dc_err_kind k = err->kind;
+
+    if (k == DC_DENIED || k == DC_TARGET_DENIED || k == DC_NOT_FOUND || k == DC_REMOTE ||
+        k == DC_BAD_INPUT || k == DC_UNSUPPORTED)
+        (void)dc_err_set_problem(err, DC_PROBLEM_UNREADABLE);
+    return -1;
+}
+
 /* NFSv4 returns EINVAL for an ID that the server cannot map. */
 bool tree_refuses_owner(int sys)
 {

@@ -41,6 +41,11 @@ enum dc_err_kind tree_source_error_kind(int sys);
 /* Converts DC_TARGET_DENIED to DC_DENIED, for a tree that is being read. Returns -1. */
 int tree_convert_to_source_error(struct dc_err *err);
 /*
+ * Sets DC_PROBLEM_UNREADABLE on an error from reading local files, if its kind could also come
+ * from a server. Returns -1.
+ */
+int tree_mark_read_error(struct dc_err *err);
+/*
  * If a write ran out of space although dir's file system has room, the backing storage is full,
  * so this makes the error retryable. Call it before deleting anything.
  */

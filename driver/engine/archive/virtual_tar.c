@@ -209,9 +209,10 @@ static int change_directory(struct dc_tar_cursor *c, uint32_t member, struct dc_
         return -1;
     c->dir_member = member;
     c->dir_len = strlen(c->path);
-    if (tree_open_source_dir(&c->tar->listed, c->path, &c->dir, err) != 0)
-        return add_path_to_error(c->path, err);
-    return 0;
+    if (tree_open_source_dir(&c->tar->listed, c->path, &c->dir, err) == 0)
+        return 0;
+    (void)tree_mark_read_error(err);
+    return add_path_to_error(c->path, err);
 }
 
 int dc_tar_cursor_get(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *ret,
