@@ -9,6 +9,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
+#include "base/system/part_file.h"
 #include "base/text/buf.h"
 #include "chain/names.h"
 #include "decant/cleanup.h"
@@ -45,6 +46,19 @@ static char *resolve_parent(const char *path)
     dc_autofree char *dir = slash ? strndup(path, (size_t)(slash - path) + 1) : strdup(".");
 
     return dir ? realpath(dir, NULL) : NULL;
+}
+
+/* Returns a malloc'ed path that is the same before and after the file is created. */
+static char *resolve_target(const char *path)
+{
+    char *resolved = realpath(path, NULL);
+
+    if (resolved)
+        return resolved;
+    dc_autofree char *dir = resolve_parent(path);
+    const char *slash = strrchr(path, '/');
+    return dir ? dc_asprintf("%s/%s", dir[1] ? dir : "", slash ? slash + 1 : path)
+               : strdup(path);
 }
 
 /*
@@ -101,6 +115,11 @@ static int check_existing_target(const struct copy_settings *s, const struct sta
     if (s->content == COPY_CONTENT_ARCHIVE)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--content archive needs a directory, and TARGET %s is not one",
+                       s->target);
+    if (S_ISREG(st->st_mode) && dc_path_is_descriptor(s->target))
+        return dc_fail(err, DC_DEVICE, 0,
+                       "TARGET %s is an open file descriptor, whose file cannot be replaced; "
+                       "specify the path of the file",
                        s->target);
     if (S_ISREG(st->st_mode) && is_in_dev_directory(s->target))
         return dc_fail(err, DC_DEVICE, 0,
@@ -171,9 +190,7 @@ int copy_target_parse(const struct copy_settings *s, const struct copy_source *s
                                : detect_target_kind(s, &t.kind, err);
     if (rc != 0 || (s->journal && check_journal(s, source, err) != 0))
         return -1;
-    t.path = realpath(s->target, NULL);
-    if (!t.path)
-        t.path = strdup(s->target);
+    t.path = resolve_target(s->target);
     if (!t.path)
         return dc_fail(err, DC_NO_MEMORY, 0, "target");
     *ret = t;
