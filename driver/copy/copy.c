@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/crypto/digest.h"
@@ -13,6 +12,7 @@
 #include "base/time/clock.h"
 #include "copy/arguments.h"
 #include "copy/disk_file.h"
+#include "copy/inherit_access.h"
 #include "copy/options.h"
 #include "copy/progress.h"
 #include "copy/replacement.h"
@@ -145,10 +145,22 @@ static int start_copy(struct copy *c, struct dc_err *err)
                                   err) != 0)
             return -1;
         c->spec.target_path = c->replacement.part.path;
-        if (c->disk_file.directory) /* It stays private until it has its recorded owner. */
-            (void)fchmod(c->replacement.part.fd, S_IRUSR | S_IWUSR);
     }
     return dc_sandboxed_fill_start(c->loop, c->sandbox, &c->spec, &ev, &c->fill, err);
+}
+
+static int commit_file(struct copy *c, struct dc_err *err)
+{
+    struct copy_replacement *file = &c->replacement;
+
+    if (c->disk_file.directory)
+        return copy_disk_file_commit(&c->disk_file, file, err);
+    if (copy_replacement_commit(file, err) != 0)
+        return -1;
+    if (file->is_private)
+        copy_grant_recorded_access(file->part.fd, c->target.path,
+                                   &c->result.progress.disk_file);
+    return 0;
 }
 
 /* Renames a complete file, and removes an incomplete one unless the journal can resume it. */
@@ -159,9 +171,7 @@ static void finish_file(struct copy *c)
     const bool is_complete = r->code == COPY_EXIT_OK;
     const bool was_written = r->progress.touched && r->code != COPY_EXIT_USAGE;
 
-    if (is_complete &&
-        (c->disk_file.directory ? copy_disk_file_commit(&c->disk_file, file, &r->err)
-                                : copy_replacement_commit(file, &r->err)) != 0)
+    if (is_complete && commit_file(c, &r->err) != 0)
         r->code = COPY_EXIT_TARGET;
     r->progress.touched = is_complete && !file->part.path;
     r->needs_space_twice = file->has_old && was_written && r->err.kind == DC_NO_SPACE;

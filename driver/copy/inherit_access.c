@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/inherit_access.c - gives a new file the owner and permissions of the one it replaces. */
+/* copy/inherit_access.c - gives a new file the access of the one it replaces or restores. */
 #include "copy/inherit_access.h"
 
+#include <endian.h>
 #include <errno.h>
+#include <libgen.h>
 #include <linux/limits.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -12,9 +16,12 @@
 #include "base/system/part_file.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
+#include "sink/target.h"
 
 #define POSIX_ACL  "system.posix_acl_access"
 #define OWNER_ONLY ((mode_t)(S_IRUSR | S_IWUSR))
+
+/* --- The access of a replaced file --- */
 
 struct attribute_copy {
     int from, to;
@@ -110,4 +117,59 @@ int copy_inherit_access(int from, int to, bool *ret_is_exact, struct dc_err *err
                        "give the new file the permissions of the target");
     *ret_is_exact = has_rules && has_group && (has_owner || now.st_uid == old.st_uid);
     return 0;
+}
+
+/* --- The access that a backup has recorded --- */
+
+/* Returns the permissions that open() allows a new file: a default ACL overrides the umask. */
+static mode_t get_creation_limit(const char *path)
+{
+    dc_autofree char *copy = strdup(path), *acl = malloc(XATTR_SIZE_MAX);
+    struct posix_acl_xattr_entry e;
+    mode_t group = 0;
+
+    if (!copy || !acl)
+        return S_IRWXU;
+    const ssize_t len =
+        getxattr(dirname(copy), "system.posix_acl_default", acl, XATTR_SIZE_MAX);
+    if (len <= 0) {
+        const mode_t mask = umask(S_IRWXG | S_IRWXO);
+
+        (void)umask(mask);
+        return ACCESSPERMS & ~mask;
+    }
+    /* The mask, if there is one, follows the group and takes its place in the mode. */
+    for (size_t at = sizeof(struct posix_acl_xattr_header); at + sizeof e <= (size_t)len;
+         at += sizeof e) {
+        memcpy(&e, acl + at, sizeof e);
+        if (le16toh(e.e_tag) == ACL_GROUP_OBJ || le16toh(e.e_tag) == ACL_MASK)
+            group = le16toh(e.e_perm);
+    }
+    return S_IRWXU | group << 3;
+}
+
+/* Returns the access to `s` that all users in the group class of the new file had. */
+static mode_t get_group_access(const struct dc_file_stat *s, gid_t gid, bool has_acl)
+{
+    return s->mode & (s->gid == gid && !has_acl ? S_IRWXG : s->mode << 3 & S_IRWXG);
+}
+
+void copy_grant_recorded_access(int fd, const char *path,
+                                const struct dc_disk_file_record *record)
+{
+    const bool has_acl = !is_absent(fgetxattr(fd, POSIX_ACL, NULL, 0));
+    mode_t mode = DC_TARGET_FILE_MODE & get_creation_limit(path);
+    struct stat st;
+
+    if (fstat(fd, &st) != 0)
+        return;
+    if (record->is_recorded) {
+        const bool could_enter =
+            get_group_access(&record->directory, st.st_gid, has_acl) & S_IXGRP;
+
+        mode &= (record->file.mode & S_IRWXU) |
+                (could_enter ? get_group_access(&record->file, st.st_gid, has_acl) : 0);
+    }
+    if ((st.st_mode & ALLPERMS) != mode && fchmod(fd, mode) == 0)
+        (void)fsync(fd);
 }

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "base/system/file_system.h"
+#include "chain/names.h"
 #include "copy/inherit_access.h"
 #include "decant/cleanup.h"
 #include "fill/journal.h"
@@ -160,14 +161,18 @@ int copy_replacement_open(struct copy_replacement *r, const char *path,
 
     r->journal = journal;
     r->has_same_access = true;
-    if (check_unrelated(r, leftover, source, err) != 0 || lock_old_file(r, path, err) != 0 ||
-        dc_part_file_open(path, has_journal(r) ? DC_PART_RESUME : DC_PART_DISCARD,
-                          r->has_old ? S_IRUSR | S_IWUSR : DC_TARGET_FILE_MODE, &r->part,
-                          err) != 0)
+    if (check_unrelated(r, leftover, source, err) != 0 || lock_old_file(r, path, err) != 0)
+        return -1;
+    r->is_private = !r->has_old && source->spec.url && dc_chain_is_index(source->spec.url);
+    if (dc_part_file_open(path, has_journal(r) ? DC_PART_RESUME : DC_PART_DISCARD,
+                          r->has_old || r->is_private ? S_IRUSR | S_IWUSR : DC_TARGET_FILE_MODE,
+                          &r->part, err) != 0)
         return -1;
     r->is_in_journal = r->part.existed;
     if (check_unrelated(r, r->part.path, source, err) != 0)
         return -1;
+    if (r->is_private && r->part.existed) /* It may have the mode of a deleted TARGET. */
+        (void)fchmod(r->part.fd, S_IRUSR | S_IWUSR);
     if (!r->has_old)
         return 0;
     inherit_no_cow(r->old.fd, r->part.fd);

@@ -13,6 +13,8 @@ struct copy_replacement {
     const char *journal;      /* Borrowed. NULL without --journal. */
     bool is_in_journal; /* The journal may describe the new file from the start of this run. */
     bool has_old;
+    /* A backup is restored to a new file. Only its owner has access until it is complete. */
+    bool is_private;
     /* The existing TARGET. Its lock keeps a VM from starting on a file that will be deleted. */
     struct dc_target old;
     bool has_same_access; /* The new file has the owner and permissions of the old one. */
