@@ -53,9 +53,11 @@ struct dc_entry {
     bool import; /* The entry belongs to an Import instead of a PVC. */
     /* The entry has a probe slot, and uses a probe pod or is waiting for one. */
     bool needs_probe_pod;
-    bool needs_worker_pod; /* Direct mode has failed, so a worker pod must write the volume. */
-    bool awaits_zone;      /* The PV is in a zone that has no ready node. */
-    char *ns, *name;       /* NULL until the PVC or Import has been observed. */
+    bool needs_worker_pod;  /* Direct mode has failed, so a worker pod must write the volume. */
+    bool awaits_zone;       /* The PV is in a zone that has no ready node. */
+    bool needs_idle_source; /* The source may be cloned only while nothing can write to it. */
+    bool skips_journal; /* A worker pod found the source mounted without a journal replay. */
+    char *ns, *name;    /* NULL until the PVC or Import has been observed. */
     char *source_name;
     /* The UID of the last temporary PVC, which agents use as the fill's ID. */
     char fill_id[DC_UID_SIZE];
@@ -102,8 +104,6 @@ struct dc_entry {
     /* The UID of the source that this PVC needs a snapshot of, or "". */
     char origin[DC_UID_SIZE];
     struct dc_fallback_findings fallback;
-    bool needs_idle_source; /* The source may be cloned only while nothing can write to it. */
-    bool skips_journal; /* A worker pod found the source mounted without a journal replay. */
 
     struct {
         unsigned requests; /* How often the PVC has requested a cached volume. */

@@ -145,8 +145,8 @@ struct dc_worker_findings {
 /* The fallback state of a Clone. See observe/clone_fallback.h. */
 struct dc_fallback_findings {
     enum dc_refused refused;
-    char *counted_uid; /* The last refused PVC that was counted in classes_tried. */
     unsigned classes_tried;
+    char *counted_uid; /* The last refused PVC that was counted in classes_tried. */
     /*
      * A hash of the driver operation being waited for (0 if none), and the start of the wait.
      */
