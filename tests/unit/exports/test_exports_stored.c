@@ -263,9 +263,9 @@ static void the_manifest_of_a_full_file_system_requests_more_space(void **state)
         const char *request;
     } rows[] = {{20, 0, 0, "64Mi"},
                 {53, 0, 0, "73400320"},
-                {20, 20, 10000, "64Mi"},
-                {20, 53, 10000, "69206016"},
-                {20, 20, 50000, "832569344"}};
+                {20, 63, 16000, "64Mi"},
+                {53, 53, 10000, "73400320"},
+                {53, 20, 50000, "832569344"}};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {

@@ -581,22 +581,21 @@ static void add_losses(struct dc_buf *header, const json_t *export)
 
 /*
  * Enlarges the PVC if needed, because the files of a full file system do not fit into a new one
- * of the same size. Older agents do not count the files, and older releases write small holes
- * as zeros, so the length of the tar archive is the minimum.
+ * of the same size. The counts of the files are a generous estimate, and are used only then:
+ * the original request fits the namespace's quota, and a restore can retry with a larger PV.
  */
 static bool grow_to_fit_files(json_t *claim, const json_t *volume)
 {
     json_t *requests = dc_json_at(claim, "spec.resources.requests");
     const uint64_t tar = (uint64_t)dc_json_int(volume, "size");
+    const uint64_t least = dc_claim_needed_bytes(tar + tar / 16, false);
     const uint64_t needed =
-        dc_claim_fit_files(DC_MAX(dc_json_quantity(requests, "storage"),
-                                  dc_claim_needed_bytes(tar + tar / 16, false)),
-                           (uint64_t)dc_json_int(volume, "neededBytes"),
+        dc_claim_fit_files(least, (uint64_t)dc_json_int(volume, "neededBytes"),
                            (uint64_t)dc_json_int(volume, "neededInodes"));
 
     return !dc_json_text_is(claim, "kind", "PersistentVolumeClaim") ||
            !dc_json_text_is(volume, "content", "archive") ||
-           needed <= dc_json_quantity(requests, "storage") ||
+           least <= dc_json_quantity(requests, "storage") ||
            dc_json_put(requests, "storage", json_sprintf("%" PRIu64, needed));
 }
 
