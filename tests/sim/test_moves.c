@@ -287,6 +287,8 @@ static void warn_of_attributes_that_workers_cannot_see(void)
     sim_await(dc_json_at(get_status(), "warning"));
     assert_int_equal(world.stops, 0);
     await_end("Complete", "trusted.*");
+    assert_int_equal(sim_events(world.move, "MoveReverted"), 0);
+    sim_require_if_calm(sim_events(world.move, "AttributesNotCopied") == 1);
     await_ready_workload();
     start("move: {size: 1Gi}");
     await_end("Complete", "");

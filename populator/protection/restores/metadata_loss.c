@@ -104,10 +104,7 @@ bool dc_wr_warn_of_hidden_attributes(json_t *status, const struct dc_wr_observat
     if (dc_json_at(status, "warning") || accepts_loss(s->restore) ||
         !are_files_moved_by_worker(s, x))
         return true;
-    return dc_json_put(status, "warning",
-                       json_string("worker pods cannot see trusted.* extended attributes, so "
-                                   "the copy lacks any that the files have. The layers of "
-                                   "container images need them"));
+    return dc_json_put(status, "warning", json_string(DC_WR_HIDDEN_ATTRIBUTES));
 }
 
 /* --- Snapshots --- */

@@ -3,6 +3,10 @@
 #pragma once
 #include "restores/restores.h"
 
+#define DC_WR_HIDDEN_ATTRIBUTES                                                             \
+    "worker pods cannot see trusted.* extended attributes, so the copy lacks any that the " \
+    "files have. The layers of container images need them"
+
 /* Both functions need s->view. */
 
 /* Sets s->observed.objection if metadata would be lost, and the user has not accepted that. */
