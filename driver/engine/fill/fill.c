@@ -440,6 +440,7 @@ static void fill_end(struct dc_fill *f)
     if (err.kind == DC_CORRUPT)
         (void)checkpoint_discard(f, &ignored);
     fill_directory_explain_no_space(f, &err);
+    fill_explain_guess(f, &err);
     read_progress(f, states[f->state].shown, &progress);
     fill_free(f);
     ev.done(ev.arg, &progress, &err);

@@ -46,6 +46,18 @@ static int check_raw_has_end(struct dc_fill *f)
                : 0;
 }
 
+#define GUESSED_BACKUP                                                                         \
+    "the backup does not record what it is, and was converted because it looks like an image " \
+    "or an archive. If it is a raw disk, restore it again with --compression %s (in an "       \
+    "Import, spec.exact)"
+
+void fill_explain_guess(const struct dc_fill *f, struct dc_err *err)
+{
+    if (f->source.readers[0].pipe.is_guessed_backup &&
+        (err->kind == DC_CORRUPT || err->kind == DC_UNSUPPORTED))
+        (void)dc_wrap(err, GUESSED_BACKUP ". Converting it failed", f->source.info.format);
+}
+
 enum fill_state fill_read_head(struct dc_fill *f)
 {
     struct pipeline *p = &f->source.readers[0].pipe;
@@ -53,10 +65,7 @@ enum fill_state fill_read_head(struct dc_fill *f)
 
     f->report.disk_file = p->disk_file;
     if (got == DC_PULL_SPAN && p->is_guessed_backup)
-        (void)snprintf(f->report.note, sizeof f->report.note,
-                       "the backup does not record what it is, and was converted because it "
-                       "looks like an image or an archive. If it is a raw disk, restore it "
-                       "again with --compression %s (in an Import, spec.exact)",
+        (void)snprintf(f->report.note, sizeof f->report.note, GUESSED_BACKUP,
                        f->source.info.format);
     switch (got) {
     case DC_PULL_WAIT:

@@ -11,6 +11,8 @@
 
 /* Reads the source's header and detects its format. */
 enum fill_state fill_read_head(struct dc_fill *f);
+/* Adds the remedy to an error that may come from guessing the format of an older backup. */
+void fill_explain_guess(const struct dc_fill *f, struct dc_err *err);
 /* Downloads a backup's table, if the restored files are to be compared with it. */
 enum fill_state fill_load_record(struct dc_fill *f);
 /* Opens the target and the sink once the source's format is known. */
