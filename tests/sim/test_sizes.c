@@ -55,16 +55,21 @@ static void limit_storage(const char *size)
 
 /* --- The manifests of a backup --- */
 
-static const json_t *apply_manifests(const char *name, const char *more)
+static const json_t *import_url(const char *name, const char *url, const char *more)
 {
     sim_create("{kind: Import, metadata: {namespace: " NS
-               ", name: %s}, spec: {http: {url: '" URL "'}, contentType: archive, %s}}",
-               name, more);
+               ", name: %s}, spec: {http: {url: '%s'}, contentType: archive, %s}}",
+               name, url, more);
     return sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
                       ", name: %s}, spec: {storageClassName: fast, " SPEC
                       ", dataSourceRef: {apiGroup: " DC_KUBE_GROUP
                       ", kind: Import, name: %s}}}",
                       name, name);
+}
+
+static const json_t *apply_manifests(const char *name, const char *more)
+{
+    return import_url(name, URL, more);
 }
 
 #define EXACT "exact: {compression: zstd}"
@@ -93,6 +98,16 @@ static void enlarge_for_a_worker_pod(void)
               "{metadata: {annotations: {" DC_KUBE_GROUP "/fill-mode: worker}}}");
     sim_settle();
     enlarge_until_the_backup_fits();
+}
+
+static void enlarge_for_a_pushed_backup(void)
+{
+    sim_set_needed_bytes(2 * DC_GIB);
+    const json_t *claim =
+        import_url("data", "http://backups.example.org/data.decant-chain", "");
+
+    sim_await(has_phase(claim, "Bound"));
+    assert_int_equal(get_capacity("data"), 2 * DC_GIB);
 }
 
 static void give_up_after_some_volumes(void)
@@ -251,6 +266,7 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSH
 static const struct sim_scenario scenarios[] = {
     SCENARIO(enlarge_until_the_backup_fits, 30),
     SCENARIO(enlarge_for_a_worker_pod, 8),
+    SCENARIO(enlarge_for_a_pushed_backup, 1),
     SCENARIO(give_up_after_some_volumes, 1),
     SCENARIO(keep_the_size_of_an_ordinary_import, 1),
     SCENARIO(stay_within_the_quota, 3),

@@ -6,6 +6,7 @@
 
 #include "base/num.h"
 #include "runtime/move_names.h"
+#include "shared/source_spec/backup_source.h"
 #include "shared/volumes/quota.h"
 
 /*
@@ -21,7 +22,7 @@ static bool may_exceed_request(const struct dc_observation *s)
         return false;
     if (dc_observation_is_exact_copy(s))
         return dc_json_annotation(s->claim, DC_ANNOTATION_SOURCE_USAGE) != NULL;
-    return json_object_get(spec, "backup") || json_is_object(json_object_get(spec, "exact"));
+    return dc_import_reads_backup(spec);
 }
 
 /* Returns 0 if the annotation lacks a valid number of that name. */

@@ -10,6 +10,7 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "chain/manifests_header.h"
+#include "chain/names.h"
 #include "kube/object.h"
 #include "recovery/contents.h"
 #include "recovery/volumes.h"
@@ -221,6 +222,16 @@ static void add_own_exports(const json_t *exports, Decant__V1alpha1__FindBackupR
         if (strcmp(latest, to->own_latest) > 0)
             to->own_latest = to_protobuf_string(latest);
     }
+}
+
+bool dc_import_reads_backup(const json_t *spec)
+{
+    static const char *const urls[] = {"http.url", "s3.url", "gcs.url"};
+
+    for (size_t i = 0; i < DC_LEN(urls); i++)
+        if (dc_chain_is_index(dc_json_text_or_empty(spec, urls[i])))
+            return true;
+    return json_object_get(spec, "backup") || json_is_object(json_object_get(spec, "exact"));
 }
 
 bool dc_backup_is_listing(const json_t *import)

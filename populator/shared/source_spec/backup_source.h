@@ -38,6 +38,9 @@ struct dc_backup_request {
     char *siblings[DC_BACKUP_SIBLINGS], *own_exports[DC_BACKUP_EXPORTS];
 };
 
+/* Whether an Import with this spec restores a backup or an export. */
+bool dc_import_reads_backup(const json_t *spec);
+
 /*
  * Whether a WorkloadRestore has created this Import to learn what its backup contains. No other
  * Import of a backup is probed without a PVC.
