@@ -70,7 +70,7 @@ struct dc_push_marker {
 
 /* Writes the marker before the upload. An old backup keeps its date and source. */
 int dc_push_marker_begin(struct dc_push_marker *m, struct dc_err *err);
-/* Fails with DC_EXISTS if another push has written the marker since. Accepts a zeroed struct. */
+/* Fails with DC_EXISTS if another push has rewritten the marker. Accepts a zeroed struct. */
 int dc_push_marker_check(const struct dc_push_marker *m, struct dc_err *err);
 /*
  * For a replacement, makes the new text apply as soon as the index with this ID is stored. The
