@@ -271,6 +271,8 @@ int directory_list_parts(struct dc_store_call *c, struct dc_err *err)
     }
     c->upload->has_sha256 = true;
     c->more = len == whole && c->part < DC_PARTS_MAX;
+    if (len == 0)
+        return 0;
     if (dc_digest_finish(digest, text, err) != 0)
         return -1;
     return dc_multipart_set_part(c->upload, c->part, len, "", text, err);
