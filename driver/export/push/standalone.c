@@ -262,7 +262,7 @@ static int check_single_object(const struct dc_store_directory *f, const char *i
 
 static int check_reserved_name(const struct dc_store_directory *f, struct dc_err *err)
 {
-    static const char *const endings[] = {DC_CHAIN_SECOND DC_CHAIN_ENDING,
+    static const char *const endings[] = {(DC_CHAIN_SECOND DC_CHAIN_ENDING),
                                           DC_CHAIN_TABLE,
                                           DC_BACKUP_ETAGS,
                                           DC_BACKUP_PUSH,
