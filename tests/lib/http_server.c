@@ -8,6 +8,7 @@
 #include <arpa/inet.h>
 #include <assert.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
@@ -110,6 +111,10 @@ static bool read_head(struct connection *c, char head[HEAD_MAX])
 
 static const struct t_reply *next_reply(struct t_server *s, const char *head)
 {
+    static const struct t_reply not_found = {.status = 404};
+
+    if (s->script[0].missing && fnmatch(s->script[0].missing, head, 0) == 0)
+        return &not_found;
     pthread_mutex_lock(&s->lock);
     size_t i = s->n_requests++;
     if (i < MAX_REQUESTS)

@@ -39,6 +39,11 @@ struct t_reply {
      * including headers. Applies only in the first response of a script.
      */
     size_t hold_after;
+    /*
+     * Unless NULL, requests that match this fnmatch(3) pattern get 404, and are not counted. Applies only
+     * in the first response of a script.
+     */
+    const char *missing;
 };
 
 /* Aborts the test on failure. The script must stay valid until t_server_stop(). */

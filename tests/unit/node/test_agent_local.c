@@ -469,6 +469,8 @@ static void blank_is_nothing_else(void **state)
 
 static void archive_is_unpacked_only_into_an_empty_volume(void **state)
 {
+    static char wrong_sum[] =
+        "sha256:0000000000000000000000000000000000000000000000000000000000000000";
     struct t_tar tar = some_tar();
     struct stat st;
     struct local l;
@@ -479,10 +481,10 @@ static void archive_is_unpacked_only_into_an_empty_volume(void **state)
     snprintf(path, sizeof path, "%s/etc/motd", l.volume);
     snprintf(left, sizeof left, "%s/left", l.volume);
     agent_start(&l.f);
-    begin_fill(&l.f, archive(ask(&l, "fill-1", 1, false)));
-    expect_end(&l.f, "fill-1", "Unsupported"); /* it has a fifo */
-    archive(ask(&l, "fill-1", 2, false))->msg.device_nodes = true;
-    l.r.msg.preallocate = true; /* is for disks */
+    archive(ask(&l, "fill-1", 1, false))->msg.checksum = wrong_sum;
+    begin_fill(&l.f, &l.r);
+    expect_end(&l.f, "fill-1", "SourceCorrupt");
+    archive(ask(&l, "fill-1", 2, false))->msg.preallocate = true; /* is for disks */
     begin_fill(&l.f, &l.r);
     expect_end(&l.f, "fill-1", NULL);
     assert_int_equal(stat(path, &st), 0);
@@ -507,6 +509,28 @@ static void archive_is_unpacked_only_into_an_empty_volume(void **state)
 }
 
 /* The volume is a directory in a large file system, as on a share without quotas. */
+static void device_nodes_are_created_only_on_request(void **state)
+{
+    struct t_tar tar = {0};
+    struct local l;
+
+    (void)state;
+    t_tar_add(&tar, &(struct t_tar_entry){.name = "null", .type = '3', .major = 1, .minor = 3});
+    t_tar_end(&tar);
+    up(&l, tar.data, tar.len);
+    agent_start(&l.f);
+    begin_fill(&l.f, archive(ask(&l, "fill-1", 1, false)));
+    expect_end(&l.f, "fill-1", "Unsupported");
+    if (geteuid() == 0) {
+        archive(ask(&l, "fill-1", 2, false))->msg.device_nodes = true;
+        begin_fill(&l.f, &l.r);
+        expect_end(&l.f, "fill-1", NULL);
+        assert_true(holds(&l, "null"));
+    }
+    down(&l);
+    free(tar.data);
+}
+
 static void archive_is_counted_against_the_volume(void **state)
 {
     static const struct {
@@ -728,6 +752,7 @@ int main(void)
         cmocka_unit_test(volumes_are_read_back),
         cmocka_unit_test(blank_is_nothing_else),
         cmocka_unit_test(archive_is_unpacked_only_into_an_empty_volume),
+        cmocka_unit_test(device_nodes_are_created_only_on_request),
         cmocka_unit_test(archive_is_counted_against_the_volume),
         cmocka_unit_test(source_that_is_no_archive_leaves_nothing_behind),
         cmocka_unit_test(probe_checks_the_source_against_the_content_type),

@@ -198,10 +198,14 @@ static size_t interrupt_restore_of_files(bool loses_log)
     const struct t_reply of_index = {.body = index.data, .len = index.len, .etag = RESUME_ETAG};
     const struct t_reply of_object = {
         .body = object.data, .len = object.len, .etag = RESUME_ETAG};
-    struct t_reply script[] = {
-        of_index, of_object, of_index, of_object, loses_log ? of_index : of_object, of_object};
-    script[1].stall = true;
-    script[1].stall_after = object.len - 10000;
+    /* Each try reads the index and the object twice: in its probe, and in the fill. */
+    struct t_reply script[] = {of_index,  of_object, of_index,
+                               of_object, of_index,  of_object,
+                               of_index,  of_object, loses_log ? of_index : of_object,
+                               of_object};
+    script[0].missing = "GET /*.decant-[fpo]*"; /* The table and the markers. */
+    script[3].stall = true;
+    script[3].stall_after = object.len - 10000;
     resume_setup(&w, NULL, 0);
     w.f.plugin.has_tree = true;
     w.web = t_server_start(script, DC_LEN(script));
@@ -217,7 +221,7 @@ static size_t interrupt_restore_of_files(bool loses_log)
     agent_start(&w.f);
     restore_files(&w, 2);
     expect_end(&w.f, "fill-1", NULL);
-    const size_t continued_at = resume_asked(&w, 4);
+    const size_t continued_at = resume_asked(&w, 8);
     for (int i = 0; i < FILES; i++) {
         char path[PATH_MAX];
         struct stat st;
