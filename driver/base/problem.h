@@ -9,17 +9,19 @@
 #pragma once
 
 /* The string codes are stored and sent between processes. */
-#define DC_PROBLEMS(X)                 \
-    X(URL, "WrongURL")                 \
-    X(CREDENTIALS, "WrongCredentials") \
-    X(UNTRUSTED_CA, "UntrustedCA")     \
-    X(CHECKSUM, "WrongChecksum")       \
-    X(ARCHIVE, "ArchiveOfFiles")       \
-    X(ORDINARY_FILE, "OrdinaryFile")   \
-    X(DEVICE_NODES, "DeviceNodes")     \
-    X(DISK, "BackupOfDisk")            \
-    X(FILES, "BackupOfFiles")          \
-    X(UNREADABLE, "UnreadableFile")
+#define DC_PROBLEMS(X)                         \
+    X(URL, "WrongURL")                         \
+    X(CREDENTIALS, "WrongCredentials")         \
+    X(UNTRUSTED_CA, "UntrustedCA")             \
+    X(CHECKSUM, "WrongChecksum")               \
+    X(ARCHIVE, "ArchiveOfFiles")               \
+    X(ORDINARY_FILE, "OrdinaryFile")           \
+    X(DEVICE_NODES, "DeviceNodes")             \
+    X(DISK, "BackupOfDisk")                    \
+    X(FILES, "BackupOfFiles")                  \
+    X(UNREADABLE, "UnreadableFile")            \
+    X(READER_UNREACHABLE, "ReaderUnreachable") \
+    X(READER_DENIED, "ReaderDenied")
 
 enum dc_problem {
     DC_PROBLEM_NONE, /* Any other error. Its text may include a remedy. */
