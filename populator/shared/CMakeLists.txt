@@ -8,6 +8,7 @@ decant_library(shared CONVERSION
         source_spec/source_spec.c source_spec/token_exchange.c source_spec/token_services.c
         volumes/backup_coverage.c volumes/push_waits.c volumes/snapshot_losses.c
         volumes/cache_pvc.c volumes/class_traits.c volumes/clone_source_pvc.c
+        volumes/permitted_routes.c
         volumes/device_clone.c volumes/new_pv_binding.c volumes/node_selection.c volumes/quantity.c volumes/quota.c
         volumes/read_lock.c volumes/retention_change.c volumes/scratch_class.c volumes/temporary_snapshot.c volumes/unreachable_volumes.c
         worker_pod/worker_affinity.c worker_pod/worker_image.c worker_pod/worker_launch.c

@@ -53,10 +53,11 @@ static bool may_need_fence(struct dc_view *view)
     size_t i;
 
     json_array_foreach (classes, i, object)
-        if (dc_class_traits(object, drivers).forbids_duplicates)
+        if (dc_class_traits(object, drivers).safe_duplicates == DC_TRAIT_NO)
             return true;
     json_array_foreach (drivers, i, object)
-        if (dc_former_volume_traits(dc_name(object), false, NULL, drivers).forbids_duplicates)
+        if (dc_former_volume_traits(dc_name(object), false, NULL, drivers).safe_duplicates ==
+            DC_TRAIT_NO)
             return true;
     return false;
 }

@@ -96,7 +96,8 @@ static void add_direct_class(const char *name, const char *driver, struct cli_fi
     dc_autofree char *advice =
         dc_asprintf("test it: kubectl decant doctor --storage-class %s", name);
 
-    if (dc_driver_traits(driver)->serves_agents && !dc_driver_traits(driver)->was_tested)
+    if (dc_driver_traits(driver)->serves_agents &&
+        dc_driver_traits(driver)->safe_direct_mode != DC_TRAIT_YES)
         cli_add_finding(f, CLI_NOTE, "drivers", advice,
                         "class %s: driver %s; direct mode is enabled based on its source code, "
                         "and is untested",

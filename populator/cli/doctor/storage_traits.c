@@ -211,8 +211,8 @@ json_t *cli_describe_traits(const json_t *class, const json_t *csi_drivers)
         make_trait(DC_ANNOTATION_SNAPSHOTS_ATOMIC, t.snapshots_atomic),
         {"slow-restores", format_bool(t.restores_slowly), t.restores_slowly, NULL,
          DC_ANNOTATION_SLOW_RESTORES},
-        {"safe-duplicate-pvs", format_bool(!t.forbids_duplicates), t.forbids_duplicates,
-         t.sources.duplicates, DC_ANNOTATION_SAFE_DUPLICATES},
+        {"safe-duplicate-pvs", format_bool(t.safe_duplicates != DC_TRAIT_NO),
+         t.safe_duplicates == DC_TRAIT_NO, t.sources.duplicates, DC_ANNOTATION_SAFE_DUPLICATES},
     };
 
     for (size_t i = 0; i < DC_LEN(traits); i++)

@@ -8,7 +8,8 @@
  * Profiles agree with CDI v1.66 (pkg/storagecapabilities/storagecapabilities.go), so that a
  * cluster gets the same volumes from both.
  *
- * Agents may call a driver if its source code and manifests show all of the following:
+ * Agents call a driver only after a test or a declaration. It is expected to pass the test
+ * (serves_agents) if its source code and manifests show all of the following:
  *
  *   - It mounts KUBELET/plugins/kubernetes.io/csi with Bidirectional propagation, so that an
  *     agent sees the volumes that it stages and publishes there.
@@ -34,6 +35,8 @@
 
 #define ANY_MODE (DC_RWO | DC_ROX | DC_RWX)
 #define DIRECT   .serves_agents = true, .isolates_volumes = true, .restores_at_once = true
+/* The real driver has been run in direct mode and with worker pods. */
+#define TESTED .safe_direct_mode = DC_TRAIT_YES, .safe_duplicates = DC_TRAIT_YES
 
 /* Snapshots are taken below the file system. */
 #define DISK_SNAPSHOTS                                                      \
@@ -72,22 +75,21 @@
 static const struct dc_storage_traits drivers[] = {
     {"csi.decant.dev", .source = "driver/csi", DISK_SNAPSHOTS, .isolates_volumes = true,
      .clones_end_in_zeros = true, .restores_at_once = true, .snapshots_outlive_volume = true,
-     .profile = {.modes = "OfOb"}},
+     .safe_duplicates = DC_TRAIT_YES, .profile = {.modes = "OfOb"}},
     /*
  * Ceph keeps what it needs to unmap an image below the staging path. An RBD snapshot that
  * is deleted while its clone lives stays in the trash, where ceph-csi neither counts nor
  * flattens it.
  */
     {"rbd.csi.ceph.com", .source = "ceph-csi: internal/rbd", DISK_SNAPSHOTS, DIRECT,
-     .is_prefixed = true, .was_tested = true, .lifetime = DC_OUTLIVES_NODES,
-     .new_space = DC_SPACE_ZEROS, .block_modes = ANY_MODE, .filesystem_modes = DC_RWO | DC_ROX,
-     .encrypts_with_luks = true, .snapshots_outlive_volume = true,
-     .prefers_volume_clones = true,
+     .is_prefixed = true, TESTED, .lifetime = DC_OUTLIVES_NODES, .new_space = DC_SPACE_ZEROS,
+     .block_modes = ANY_MODE, .filesystem_modes = DC_RWO | DC_ROX, .encrypts_with_luks = true,
+     .snapshots_outlive_volume = true, .prefers_volume_clones = true,
      .sources.modes = "ceph-csi: internal/rbd/controllerserver.go",
      .sources.outlive_volume = "ceph-csi: docs/design/proposals/rbd-snap-clone.md",
      .profile = {.modes = "XbObOf", .clone = "csi-clone"}},
     {"cephfs.csi.ceph.com", .source = "ceph-csi: internal/cephfs", DIRECT, .is_prefixed = true,
-     .was_tested = true, .lifetime = DC_OUTLIVES_NODES, .filesystem_modes = ANY_MODE,
+     TESTED, .lifetime = DC_OUTLIVES_NODES, .filesystem_modes = ANY_MODE,
      .snapshots_outlive_volume = true, .restores_slowly = true,
      .snapshots_atomic = DC_TRAIT_YES, .exact_restores = DC_EXACT_WHEN_READ_ONLY,
      .exact_clones = DC_TRAIT_NO, .read_only_views = DC_TRAIT_YES,
@@ -130,12 +132,12 @@ static const struct dc_storage_traits drivers[] = {
      .sources.outlive_volume = "vsphere-csi-driver: DeleteVolume fails while snapshots exist",
      .sources.max_snapshots = "vsphere-csi-driver: DefaultGlobalMaxSnapshotsPerBlockVolume",
      .sources.restores = "vsphere-csi-driver: pkg/csi/service/vanilla/controller.go",
-     .forbids_duplicates = true, .sources.duplicates = "vsphere-csi-driver: csiPVDeleted",
+     .safe_duplicates = DC_TRAIT_NO, .sources.duplicates = "vsphere-csi-driver: csiPVDeleted",
      .profile = {.modes = "ObOf"}},
     /* CreateVolume refuses ReadOnlyMany, but ControllerPublishVolume shares such a volume. */
     {"driver.longhorn.io", .source = "longhorn-manager: csi/controller_server.go",
-     .encrypts_with_luks = true, DISK_SNAPSHOTS, .isolates_volumes = true, .max_snapshots = 250,
-     .restores_same_size = true,
+     .safe_direct_mode = DC_TRAIT_NO, .encrypts_with_luks = true, DISK_SNAPSHOTS,
+     .isolates_volumes = true, .max_snapshots = 250, .restores_same_size = true,
      .sources.outlive_volume = "longhorn-manager: syncVolume deletes them",
      .sources.max_snapshots = "longhorn-manager: MaxSnapshotNum",
      .sources.restores = "longhorn-manager: CreateVolume, verifyDataSourceForVolumeCreation",
@@ -174,16 +176,18 @@ static const struct dc_storage_traits drivers[] = {
     {"io.openebs.csi-mayastor", .source = "mayastor-control-plane: control-plane/csi-driver",
      .thin_parameter = {"thin", "true"}, DISK_SNAPSHOTS, DIRECT, .restores_same_size = true,
      .sources.restores = "mayastor-control-plane: control-plane/agents",
-     .forbids_duplicates = true, .sources.duplicates = "mayastor-control-plane: pvwatcher.rs"},
+     .safe_duplicates = DC_TRAIT_NO,
+     .sources.duplicates = "mayastor-control-plane: pvwatcher.rs"},
     /* Staging does nothing, and publishing binds a directory or a loop device. */
     {"hostpath.csi.k8s.io", .source = "csi-driver-host-path: pkg/hostpath",
      .snapshots_atomic = DC_TRAIT_NO, .exact_restores = DC_LOSSY, .exact_clones = DC_TRAIT_YES,
      .read_only_views = DC_TRAIT_NO, .lost_metadata = "ACLs or extended attributes",
      .sources.exactness = "csi-driver-host-path: snapshots use tar, and clones cp -a", DIRECT,
-     .was_tested = true, .lifetime = DC_LOST_WITH_NODE, .snapshots_outlive_volume = true,
+     TESTED, .lifetime = DC_LOST_WITH_NODE, .snapshots_outlive_volume = true,
      .sources.outlive_volume = "csi-driver-host-path: loadFromSnapshot reads a separate file"},
     /* A snapshot is a tar archive of the live directory, and a clone is made with "cp -a". */
     {"nfs.csi.k8s.io", .source = "csi-driver-nfs: pkg/nfs/controllerserver.go",
+     .safe_direct_mode = DC_TRAIT_NO, .safe_duplicates = DC_TRAIT_YES,
      .snapshots_outlive_volume = true, .snapshots_atomic = DC_TRAIT_NO,
      .exact_restores = DC_LOSSY, .exact_clones = DC_TRAIT_YES, .read_only_views = DC_TRAIT_NO,
      .lost_metadata = "owners, directory modes, ACLs, extended attributes or hard links",
@@ -214,10 +218,11 @@ static const struct dc_storage_traits drivers[] = {
      .block_modes = DC_RWO | DC_ROX, .filesystem_modes = DC_RWO | DC_ROX,
      .sources.modes = "csi-translation-lib: plugins/gce_pd.go", .profile = {.modes = "ObOf"}},
     {"kubernetes.io/vsphere-volume", .source = "as for csi.vsphere.vmware.com",
-     .lifetime = DC_OUTLIVES_NODES, .forbids_duplicates = true},
+     .lifetime = DC_OUTLIVES_NODES, .safe_duplicates = DC_TRAIT_NO},
 
     /* The provisioner reports that it "does not support block volume provisioning". */
-    {"rancher.io/local-path", .lacks_block_volumes = true, .profile = {.modes = "Of"}},
+    {"rancher.io/local-path", .lacks_block_volumes = true, .safe_duplicates = DC_TRAIT_YES,
+     .profile = {.modes = "Of"}},
 
     /* For the remaining drivers, only the StorageProfile defaults are known. */
     {"kubevirt.io.hostpath-provisioner", .profile = {.modes = "Of"}},

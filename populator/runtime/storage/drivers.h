@@ -62,10 +62,10 @@ struct dc_storage_traits {
         const char *duplicates;
     } sources;
 
-    /* Agents can call the driver's node plugin in the same way as kubelet. */
+    /* According to its source code, agents can call the node plugin as kubelet does. */
     bool serves_agents;
-    /* Direct mode has been tested with this driver. */
-    bool was_tested;
+    /* Direct mode works. Only a test or a declaration makes this DC_TRAIT_YES. */
+    enum dc_trait safe_direct_mode;
     /* Each volume gets its own disk, subvolume or directory, in any StorageClass. */
     bool isolates_volumes;
     enum dc_volume_lifetime lifetime;
@@ -87,10 +87,10 @@ struct dc_storage_traits {
     /* A read-only mount replays the journal. If this is unknown, the mount is examined. */
     enum dc_trait replays_journal;
     /*
-     * The driver deletes or unregisters a volume when any PV with its handle is deleted, even
-     * one with the Retain policy.
+     * A volume survives the deletion of a second PV with its handle and the Retain policy. Only
+     * a test or a declaration makes this DC_TRAIT_YES.
      */
-    bool forbids_duplicates;
+    enum dc_trait safe_duplicates;
 
     /* A snapshot that is ready can be restored. */
     enum dc_trait snapshots_restorable;

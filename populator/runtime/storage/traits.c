@@ -46,6 +46,14 @@ unsigned dc_parse_access_modes(const char *list)
     return modes;
 }
 
+static void override_trait(const json_t *object, const char *annotation, enum dc_trait *trait)
+{
+    if (dc_annotation_equals(object, annotation, "true"))
+        *trait = DC_TRAIT_YES;
+    if (dc_annotation_equals(object, annotation, "false"))
+        *trait = DC_TRAIT_NO;
+}
+
 static void override_volumes(const json_t *object, struct dc_storage_traits *t)
 {
     const unsigned modes =
@@ -53,8 +61,8 @@ static void override_volumes(const json_t *object, struct dc_storage_traits *t)
 
     t->detach_stops_writes = dc_get_bool_annotation(object, DC_ANNOTATION_DETACH_STOPS_WRITES,
                                                     t->detach_stops_writes);
-    t->forbids_duplicates =
-        !dc_get_bool_annotation(object, DC_ANNOTATION_SAFE_DUPLICATES, !t->forbids_duplicates);
+    override_trait(object, DC_ANNOTATION_SAFE_DUPLICATES, &t->safe_duplicates);
+    override_trait(object, DC_ANNOTATION_SAFE_DIRECT_MODE, &t->safe_direct_mode);
     if (dc_annotation_equals(object, DC_ANNOTATION_OUTLIVES_NODES, "true"))
         t->lifetime = DC_OUTLIVES_NODES;
     if (dc_annotation_equals(object, DC_ANNOTATION_OUTLIVES_NODES, "false"))
@@ -99,14 +107,6 @@ const char *dc_exactness_name(enum dc_exactness exactness)
                                         [DC_LOSSY] = "false"};
 
     return names[exactness];
-}
-
-static void override_trait(const json_t *object, const char *annotation, enum dc_trait *trait)
-{
-    if (dc_annotation_equals(object, annotation, "true"))
-        *trait = DC_TRAIT_YES;
-    if (dc_annotation_equals(object, annotation, "false"))
-        *trait = DC_TRAIT_NO;
 }
 
 /*
@@ -320,6 +320,56 @@ static const char *find_provisioner(const json_t *volume, const json_t *class)
                : dc_json_text_or_empty(class, "provisioner");
 }
 
+/*
+ * Returns the name of the software that manages a PV's storage, whatever its StorageClass is.
+ * That is "" for a static path or NFS export, and NULL for a type that Decant cannot duplicate.
+ */
+static const char *find_volume_manager(const json_t *volume)
+{
+    static const struct {
+        const char *type, *provisioner;
+    } in_tree[] = {{"awsElasticBlockStore", "kubernetes.io/aws-ebs"},
+                   {"azureDisk", "kubernetes.io/azure-disk"},
+                   {"azureFile", "kubernetes.io/azure-file"},
+                   {"cinder", "kubernetes.io/cinder"},
+                   {"gcePersistentDisk", "kubernetes.io/gce-pd"},
+                   {"portworxVolume", "kubernetes.io/portworx-volume"},
+                   {"vsphereVolume", "kubernetes.io/vsphere-volume"}};
+    const json_t *spec = json_object_get(volume, "spec");
+    const char *provisioner = dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY);
+
+    for (size_t i = 0; i < DC_LEN(in_tree); i++)
+        if (json_object_get(spec, in_tree[i].type))
+            return in_tree[i].provisioner;
+    if (json_object_get(spec, "hostPath") || json_object_get(spec, "local") ||
+        json_object_get(spec, "nfs"))
+        return provisioner ? provisioner : "";
+    return dc_json_str(spec, "csi.driver");
+}
+
+/*
+ * Any PV can reference any StorageClass, and a class can be replaced. So every class can forbid
+ * duplicates, but only the driver's own class, or a class of static PVs, can allow them.
+ */
+static enum dc_trait judge_duplicates(const json_t *volume, const json_t *class,
+                                      const json_t *csi_drivers)
+{
+    const char *manager = find_volume_manager(volume);
+    enum dc_trait declared = DC_TRAIT_UNKNOWN;
+
+    override_trait(class, DC_ANNOTATION_SAFE_DUPLICATES, &declared);
+    if (declared == DC_TRAIT_NO)
+        return DC_TRAIT_NO;
+    if (!manager)
+        return DC_TRAIT_UNKNOWN;
+    if (!manager[0])
+        return DC_TRAIT_YES;
+    const enum dc_trait known =
+        dc_former_volume_traits(manager, false, class, csi_drivers).safe_duplicates;
+
+    return known == DC_TRAIT_UNKNOWN && dc_class_is_static(class) ? declared : known;
+}
+
 struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class,
                                           const json_t *csi_drivers)
 {
@@ -331,6 +381,7 @@ struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *cl
         .is_formatted_disk = is_formatted_disk(volume)};
     struct dc_storage_traits traits = resolve_traits(facts, class, csi_drivers);
 
+    traits.safe_duplicates = judge_duplicates(volume, class, csi_drivers);
     if (traits.lifetime == DC_LIFETIME_UNKNOWN && selects_nodes_by_name(volume))
         traits.lifetime = DC_LOST_WITH_NODE;
     /*

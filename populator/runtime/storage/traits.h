@@ -26,6 +26,7 @@
 #define DC_ANNOTATION_EXACT_CLONES             DC_PREFIX "exact-clones"
 #define DC_ANNOTATION_SLOW_RESTORES            DC_PREFIX "slow-restores"
 #define DC_ANNOTATION_SAFE_DUPLICATES          DC_PREFIX "safe-duplicate-pvs"
+#define DC_ANNOTATION_SAFE_DIRECT_MODE         DC_PREFIX "safe-direct-mode"
 
 /*
  * Returns the traits of a StorageClass. Whether restores are exact, snapshots are atomic, and

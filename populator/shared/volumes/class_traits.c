@@ -13,7 +13,7 @@
 #include "kube/object.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
-#include "shared/agent_client/agent_bundles.h"
+#include "shared/volumes/permitted_routes.h"
 
 /* The default size of a LUKS2 header (DEFAULT_LUKS2_HDR_SIZE in cryptsetup). */
 #define LUKS_HEADER_BYTES (16 * DC_MIB)
@@ -22,12 +22,7 @@ enum dc_fill_mode dc_fill_mode_of(struct dc_view *view,
                                   const struct dc_agent_settings *settings, const char *driver,
                                   const json_t *class)
 {
-    const struct dc_driver_trust trust = {.listed = dc_is_direct_driver(settings, driver),
-                                          .listed_only = settings->listed_only,
-                                          .bundled = dc_get_driver_bundle(view, driver)[0],
-                                          .known = dc_driver_traits(driver)->serves_agents};
-
-    return driver[0] ? dc_class_fill_mode(class, trust) : DC_MODE_WORKER;
+    return dc_get_permitted_mode(view, settings, driver, class, false);
 }
 
 bool dc_driver_has_private_volumes(struct dc_view *view, const char *driver)

@@ -12,6 +12,7 @@
 #include "runtime/storage/traits.h"
 #include "runtime/storage/views.h"
 #include "shared/volumes/new_pv_binding.h"
+#include "shared/volumes/permitted_routes.h"
 
 const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE])
 {
@@ -94,7 +95,7 @@ bool dc_volume_forbids_duplicates(struct dc_view *view, const json_t *volume)
 
     return dc_lookup_volume_traits(view, volume,
                                    dc_class_of(view, original ? original : volume))
-        .forbids_duplicates;
+               .safe_duplicates == DC_TRAIT_NO;
 }
 
 /*
@@ -170,7 +171,7 @@ int dc_second_volume_make(struct dc_view *view, const struct dc_second_volume_sp
         "awsElasticBlockStore", "azureDisk", "azureFile", "cinder", "gcePersistentDisk",
         "portworxVolume", "vsphereVolume"};
 
-    if (dc_volume_forbids_duplicates(view, spec->origin))
+    if (!dc_may_duplicate_volume(view, spec->origin, true))
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the driver of PV %s does not allow a duplicate PV",
                        dc_name(spec->origin));

@@ -69,7 +69,10 @@ const char *dc_second_volume_name(const char *uid, char ret[DC_SECOND_VOLUME_NAM
  */
 const char *dc_second_volume_of(const json_t *volume);
 
-/* Whether deleting a second PV would harm the storage of this PV, which may be a second PV. */
+/*
+ * Whether deleting a second PV is known or declared to harm the storage of this PV, which may
+ * be a second PV. Whether one may be created is a stricter question: see permitted_routes.h.
+ */
 bool dc_volume_forbids_duplicates(struct dc_view *view, const json_t *volume);
 
 /*
@@ -92,7 +95,7 @@ struct dc_second_volume_spec {
     const char *claim;
     const char *label, *value; /* A label that identifies the owner of the new PV. */
 };
-/* Fails with DC_PRECONDITION if the storage forbids duplicates. */
+/* Fails with DC_PRECONDITION unless dc_may_duplicate_volume() permits it. */
 int dc_second_volume_make(struct dc_view *view, const struct dc_second_volume_spec *spec,
                           json_t **ret, struct dc_err *err);
 int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t **ret,

@@ -5,7 +5,8 @@
 #include "runtime/storage/traits.h"
 #include "shared/volumes/clone_source_pvc.h"
 
-#define MAYASTOR        "pv.spec.csi.driver=io.openebs.csi-mayastor "
+#define MAYASTOR \
+    "pv.spec.csi.driver=io.openebs.csi-mayastor class.provisioner=io.openebs.csi-mayastor "
 #define DECLARED(value) "class@" DC_ANNOTATION_SAFE_DUPLICATES "='" value "' "
 #define BASE                                                                           \
     "class.kind=StorageClass pv.kind=PersistentVolume pv.spec.storageClassName=class " \

@@ -97,9 +97,10 @@ static void known_drivers_are_recognised_by_name(void **state)
     assert_true(dc_driver_traits("rook-ceph.rbd.csi.ceph.com")->prefers_volume_clones);
     assert_false(dc_driver_traits("cephfs.csi.ceph.com")->prefers_volume_clones);
     assert_false(dc_driver_traits("csi.unknown.example")->prefers_volume_clones);
-    assert_true(dc_driver_traits("rbd.csi.ceph.com")->was_tested);
-    assert_false(dc_driver_traits("ebs.csi.aws.com")->was_tested);
-    assert_false(dc_driver_traits("csi.unknown.example")->was_tested);
+    assert_int_equal(dc_driver_traits("rbd.csi.ceph.com")->safe_direct_mode, DC_TRAIT_YES);
+    assert_int_equal(dc_driver_traits("ebs.csi.aws.com")->safe_direct_mode, DC_TRAIT_UNKNOWN);
+    assert_int_equal(dc_driver_traits("csi.unknown.example")->safe_direct_mode,
+                     DC_TRAIT_UNKNOWN);
 }
 
 int main(void)

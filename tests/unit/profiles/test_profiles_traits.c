@@ -110,13 +110,15 @@ static void csi_driver_declares_traits_of_its_classes_and_pvs(void **state)
     dc_autojson json_t *volume = json_pack("{s{s{ss}}}", "spec", "csi", "driver", UNKNOWN);
 
     (void)state;
-    assert_false(dc_class_traits(class, NULL).forbids_duplicates);
-    assert_true(dc_class_traits(class, drivers).forbids_duplicates);
-    assert_false(dc_class_traits(other_class, drivers).forbids_duplicates);
+    assert_int_equal(dc_class_traits(class, NULL).safe_duplicates, DC_TRAIT_UNKNOWN);
+    assert_int_equal(dc_class_traits(class, drivers).safe_duplicates, DC_TRAIT_NO);
+    assert_int_equal(dc_class_traits(other_class, drivers).safe_duplicates, DC_TRAIT_UNKNOWN);
     /* A PV keeps its driver's traits when its StorageClass is deleted or replaced. */
-    assert_true(dc_volume_traits(volume, NULL, drivers).forbids_duplicates);
-    assert_true(dc_volume_traits(volume, other_class, drivers).forbids_duplicates);
-    assert_true(dc_former_volume_traits(UNKNOWN, false, NULL, drivers).forbids_duplicates);
+    assert_int_equal(dc_volume_traits(volume, NULL, drivers).safe_duplicates, DC_TRAIT_NO);
+    assert_int_equal(dc_volume_traits(volume, other_class, drivers).safe_duplicates,
+                     DC_TRAIT_NO);
+    assert_int_equal(dc_former_volume_traits(UNKNOWN, false, NULL, drivers).safe_duplicates,
+                     DC_TRAIT_NO);
 }
 
 static void storage_class_overrides_csi_driver(void **state)

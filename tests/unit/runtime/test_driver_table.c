@@ -79,7 +79,8 @@ static void add_volumes(struct dc_buf *page, const struct dc_storage_traits *t)
     add_fact(page, t->lifetime == DC_OUTLIVES_NODES, "Survive their node");
     add_fact(page, t->lifetime == DC_LOST_WITH_NODE, "Node-local");
     add_fact(page, t->detach_stops_writes, "Detaching stops writes");
-    add_fact(page, t->forbids_duplicates, "[No duplicate PVs](storage.md#duplicate-pvs)");
+    add_fact(page, t->safe_duplicates == DC_TRAIT_NO,
+             "[No duplicate PVs](storage.md#duplicate-pvs)");
     add_fact(page, t->new_space == DC_SPACE_ZEROS, "Start as zeros%s",
              t->encrypts_with_luks ? " unless encrypted" : "");
     add_fact(page, t->new_space == DC_SPACE_ERASED, "No old data");

@@ -78,7 +78,7 @@ static bool is_volume_harmed(struct class_test *p, struct dc_err *err)
 
 int class_test_check_duplicate(struct class_test *p, struct dc_err *err)
 {
-    if (dc_class_traits(p->class, p->csi_drivers).forbids_duplicates)
+    if (dc_class_traits(p->class, p->csi_drivers).safe_duplicates == DC_TRAIT_NO)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "Decant creates no duplicate PVs on this storage");
     if (class_test_create_pvc(p, &(struct class_test_pvc){.role = ROLE}, err) != 0 ||
