@@ -542,6 +542,22 @@ spec:
                         uid: {type: string, maxLength: 64, description: UID of the schedule.}
                         number: {type: integer, format: int64, description: Sequence number. Later snapshots have higher numbers.}
                 givenUp: *taken
+                upgradeExceptions:
+                  type: object
+                  description: >-
+                    What a schedule may go on doing because it has succeeded under 0.6.0 or earlier. An exception
+                    ends for good once the schedule has worked without it.
+                  properties:
+                    uid: {type: string, maxLength: 64, description: UID of the object to which the exceptions apply.}
+                    since: {type: string, format: date-time, description: When the storage was recorded.}
+                    storage:
+                      type: array
+                      maxItems: 100
+                      items: {type: string, maxLength: 280}
+                      description: The StorageClasses and static PVs that may be read as before if no reader pod can run.
+                    keptRoute: {type: string, maxLength: 1024, description: Why the last run needed the exception for its storage.}
+                    destination: {type: string, maxLength: 320, description: "The peer that the bucket's host may resolve to although NetworkPolicies deny it, or Untested."}
+                    denial: {type: string, maxLength: 512, description: The error of the last attempt to reach the bucket without the exception.}
                 readError: {type: string, maxLength: 64, description: "The reason why the backups could not be read at the last check, such as DestinationNotFound or SecretNotFound."}
                 writeError:
                   type: object
@@ -774,6 +790,7 @@ spec:
                       node: {type: string, maxLength: 253, description: Node that serves the volume.}
                       agent: {type: string, maxLength: 128, description: Address of the agent or worker pod.}
                       bundle: {type: string, maxLength: 127, description: Name of the bundle (a CSI driver's pods with an embedded agent) that serves the volume. Not set for Decant's own agents.}
+                      keptRoute: {type: string, maxLength: 1024, description: "Why no reader pod could run, if the volume is read under an exception in the schedule's upgradeExceptions."}
                       worker: {type: string, maxLength: 63, description: Name in the certificate of the worker pod.}
                       generation:
                         type: integer

@@ -403,6 +403,20 @@ spec:
                   description: >-
                     The schedule's snapshots fail if a loss is known in advance. Schedules that were recovered, or
                     created with 0.6.0 or earlier, take Degraded snapshots instead.
+                upgradeExceptions:
+                  type: object
+                  description: >-
+                    What a schedule may go on doing because it has succeeded under 0.6.0 or earlier. An exception
+                    ends for good once the schedule has worked without it.
+                  properties:
+                    uid: {type: string, maxLength: 64, description: UID of the object to which the exceptions apply.}
+                    since: {type: string, format: date-time, description: When the storage was recorded.}
+                    storage:
+                      type: array
+                      maxItems: 100
+                      items: {type: string, maxLength: 280}
+                      description: The StorageClasses and static PVs that may be read as before if no reader pod can run.
+                    keptRoute: {type: string, maxLength: 1024, description: Why the last run needed the exception for its storage.}
                 sourceIndications:
                   type: array
                   maxItems: 16
