@@ -186,8 +186,11 @@ static int create_next_worker_object(const struct dc_ex_export *x, struct dc_ex_
                                      struct dc_outcome *out, struct dc_err *err)
 {
     const struct dc_second_volume_request request = {
-        .spec = {volume->volume, x->view->config->volumes_ns, volume->id, DC_LABEL_EXPORT_UID,
-                 dc_uid(x->object)},
+        .spec = {.origin = volume->volume,
+                 .volumes_ns = x->view->config->volumes_ns,
+                 .claim = volume->id,
+                 .label = DC_LABEL_EXPORT_UID,
+                 .value = dc_uid(x->object)},
         .volume = volume->worker.volume,
         .user = volume->claim,
         .labels_claim = true,
