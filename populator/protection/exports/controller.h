@@ -66,6 +66,9 @@ enum dc_ex_step {
     DC_EX_STEP_CHECK_ROLE,
     DC_EX_STEP_SYNC_CREDENTIALS,
     DC_EX_STEP_SYNC,
+    /* Steps that try the bucket without the exception in status.upgradeExceptions. */
+    DC_EX_STEP_TEST_CREDENTIALS,
+    DC_EX_STEP_TEST_DESTINATION,
     /* Steps for extending object locks. */
     DC_EX_STEP_LOCK_CREDENTIALS,
     DC_EX_STEP_LOCK,

@@ -475,6 +475,7 @@ spec:
                       copyUID: {type: string, maxLength: 64, description: UID of the complete copy.}
                       claimUID: {type: string, maxLength: 64, description: UID of the PVC that is copied or replaced.}
                       emptied: {type: boolean, description: The volume has no files although an earlier copy had some.}
+                      keptRoute: {type: string, maxLength: 1024, description: "Why no reader pod could run, if the PVC was read under an exception in the schedule's upgradeExceptions."}
                       contentSum: {type: string, maxLength: 128, description: Checksum of the copy. A restore verifies it.}
                       volumeSnapshotClassName:
                         type: string
