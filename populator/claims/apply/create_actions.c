@@ -355,8 +355,11 @@ static void create_second_volume(struct dc_action_run *run, const json_t *volume
     const char *uid = run->entry->uid;
     char claim[DC_SHARED_SNAPSHOT_NAME_SIZE];
     const struct dc_second_volume_request request = {
-        .spec = {run->s->origin_volume, run->view->config->volumes_ns,
-                 dc_copy_source_name(uid, claim), DC_LABEL_CLAIM_UID, uid},
+        .spec = {.origin = run->s->origin_volume,
+                 .volumes_ns = run->view->config->volumes_ns,
+                 .claim = dc_copy_source_name(uid, claim),
+                 .label = DC_LABEL_CLAIM_UID,
+                 .value = uid},
         .volume = volume,
         .user = run->s->claim};
 

@@ -259,8 +259,11 @@ static void a_duplicate_pv_cannot_delete_the_original_volume(void **state)
               "'nodeAffinity':{'required':{}}}}");
     dc_autojson json_t *volume = NULL, *claim = NULL;
     struct dc_err err = {0};
-    const struct dc_second_volume_spec spec = {origin, "hidden", "source-u-1",
-                                               DC_LABEL_CLAIM_UID, "u-1"};
+    const struct dc_second_volume_spec spec = {.origin = origin,
+                                               .volumes_ns = "hidden",
+                                               .claim = "source-u-1",
+                                               .label = DC_LABEL_CLAIM_UID,
+                                               .value = "u-1"};
     const char *uid;
 
     struct observe_world *w = *state;
