@@ -18,6 +18,7 @@ enum dc_fill_wait {
     DC_WAIT_SOURCE, /* The source is not delivering data. */
     DC_WAIT_TARGET, /* The target has completed no write or flush for several seconds. */
     DC_WAIT_MEMORY, /* Other fills are using the agent's buffer memory. */
+    DC_WAIT_SLOT,   /* The agent runs as many fills as it allows, in all or for a namespace. */
 };
 
 /* The owner, permissions and modification time of a file. */
