@@ -43,9 +43,10 @@ spec:
         "Wait for it, or cancel it with: kubectl delete workloadsnapshot " + params.metadata.name + " -n " +
         request.namespace + " --wait=false"
   validations:
-    # No new pod may use the PVCs.
+    # No new pod may use the PVCs, except the controller's, which the policy decant-readers limits to reading.
     - expression: >-
         request.resource.resource != "pods" || !variables.held ||
+        request.userInfo.username == "system:serviceaccount:decant-system:decant-controller" ||
         !object.spec.?volumes.orValue([]).exists(v, has(v.persistentVolumeClaim) &&
         params.status.volumes.exists(m, v.persistentVolumeClaim.claimName in [m.claimName, m.?copyName.orValue("")]))
       messageExpression: variables.holder + " of this pod. " + variables.remedy
@@ -135,9 +136,10 @@ spec:
         "Wait for it, or cancel it with: kubectl delete workloadrestore " + params.metadata.name + " -n " +
         request.namespace + " --wait=false"
   validations:
-    # No new pod may use the PVCs.
+    # No new pod may use the PVCs, except the controller's, which the policy decant-readers limits to reading.
     - expression: >-
         request.resource.resource != "pods" || !variables.held ||
+        request.userInfo.username == "system:serviceaccount:decant-system:decant-controller" ||
         !object.spec.?volumes.orValue([]).exists(v, has(v.persistentVolumeClaim) &&
         params.status.volumes.exists(m, v.persistentVolumeClaim.claimName in [m.claimName, m.?copyName.orValue("")]))
       messageExpression: variables.holder + " of this pod. " + variables.remedy

@@ -68,7 +68,7 @@ rules:
     resources: [secrets, configmaps]
     verbs: [get]
   # The token of an Upload, in a Secret that is deleted with the Upload. create: also for the controller's
-  # own certificates and those of worker pods. Both: for the certificate in the namespace of a bundle.
+  # own certificates and those of worker and reader pods. Both: for the certificate in the namespace of a bundle.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create, patch]
@@ -92,6 +92,11 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch]
+  # Worker pods in decant-volumes, and reader pods in the namespace of the PVC that they read. The policy
+  # decant-readers allows no others.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [create, delete]
   # Clones from other namespaces: whether the owner allows it.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [referencegrants]
@@ -141,11 +146,11 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [create, delete]
-  # Worker pods, only in this namespace. get: read a pod right before the rebind, because a watch may be
-  # behind, and find out who has a worker's name. The permission for all namespaces covers the watch.
+  # Read a worker pod right before the rebind, because a watch may be behind, and find out who has a worker's
+  # name. The permissions for all namespaces cover the rest.
   - apiGroups: [""]
     resources: [pods]
-    verbs: [get, create, delete]
+    verbs: [get]
   # Why a volume cannot be created or mounted: provisioner and kubelet report it here, where users cannot
   # read it.
   - apiGroups: [""]

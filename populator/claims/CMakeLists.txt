@@ -13,6 +13,7 @@ decant_library(claims CONVERSION
         upkeep/agent_health_checks.c upkeep/autoscaler_guards.c upkeep/bundle_secrets.c
         upkeep/device_proxies.c
         upkeep/device_snapshots.c upkeep/front_class_binding.c upkeep/front_classes.c
-        upkeep/proxy_pvcs.c upkeep/read_locks.c upkeep/uninstall.c upkeep/view_sources.c
+        upkeep/proxy_pvcs.c upkeep/read_locks.c upkeep/reader_pods.c
+        upkeep/uninstall.c upkeep/view_sources.c
     LINK decant_base decant_web decant_net decant_registry decant_plan decant_kube decant_runtime decant_rpc
         decant_shared decant_observe)

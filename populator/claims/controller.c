@@ -28,9 +28,11 @@
 #include "claims/upkeep/front_classes.h"
 #include "claims/upkeep/proxy_pvcs.h"
 #include "claims/upkeep/read_locks.h"
+#include "claims/upkeep/reader_pods.h"
 #include "claims/upkeep/uninstall.h"
 #include "claims/upkeep/view_sources.h"
 #include "observe/placement.h"
+#include "runtime/frame/cached_pod.h"
 #include "runtime/frame/state_metrics.h"
 #include "runtime/process/runtime.h"
 
@@ -116,7 +118,8 @@ static void on_pod_changed(void *context, const json_t *old, const json_t *now)
     const struct dc_runtime_config *config = dc_work_runtime(c->work)->config;
 
     (void)now;
-    if (!dc_may_be_agent(config, old) && !dc_is_worker(config, old))
+    if (!dc_may_be_agent(config, old) && !dc_is_worker(config, old) &&
+        !dc_get_reader_anchor(old))
         return;
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
     dc_agents_close_stale_clients(c->agents, &view);
@@ -268,7 +271,7 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_view_source_reconciler,     &dc_read_lock_reconciler,
     &dc_read_fence_reconciler,      &dc_device_content_reconciler,
     &dc_probe_pod_reconciler,       &dc_reused_volume_reconciler,
-    &dc_replaced_volume_reconciler};
+    &dc_replaced_volume_reconciler, &dc_reader_pod_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

@@ -15,7 +15,6 @@
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "base/text/text.h"
-#include "runtime/certs/cert_secrets.h"
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
 #include "shared/agent_client/job_calls.h"
@@ -164,21 +163,13 @@ static void create_pod(struct dc_view *view, const struct probe_pod *p, const js
 
 static void create_certificate(struct dc_view *view, const json_t *pod, struct dc_outcome *out)
 {
-    DC_AUTO(dc_rotation_done) struct dc_rotation ca = {0};
-    json_t *secret = NULL;
+    char name[DC_WORKER_NAME_SIZE];
+    const struct dc_pod_secret_spec spec = {pod, dc_name(pod),
+                                            dc_worker_name(dc_name(pod), name)};
 
-    if (view->step != STEP_READ_CA || view->answers->answer == DC_KUBE_UNKNOWN) {
-        dc_read(out, DC_KUBE_SECRET, view->config->ns, DC_CA_SECRET);
-        out->step = STEP_READ_CA;
-        return;
-    }
-    if (view->answers->answer == DC_KUBE_DONE)
-        dc_secret_read_ca(&ca, view->answers->body);
-    if (dc_worker_make_probe_secret(pod, &ca, view->config->lifetimes.leaf_s,
-                                    view->wall_ms / 1000, &secret, &out->failure) != 0)
-        return;
-    dc_create(out, DC_KUBE_SECRET, secret);
-    out->step = STEP_CREATE_SECRET;
+    out->step = dc_worker_create_pod_secret(view, &spec, view->step == STEP_READ_CA, out)
+                    ? STEP_CREATE_SECRET
+                    : STEP_READ_CA;
 }
 
 static void handle_call_result(struct dc_view *view, struct probe_pod *p)

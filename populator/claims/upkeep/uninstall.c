@@ -11,6 +11,7 @@
 #include "claims/sources/probe_pods.h"
 #include "claims/upkeep/proxy_pvcs.h"
 #include "claims/upkeep/read_locks.h"
+#include "claims/upkeep/reader_pods.h"
 #include "claims/upkeep/view_sources.h"
 #include "decant/log.h"
 #include "observe/snapshot.h"
@@ -64,6 +65,7 @@ static bool is_idle(struct dc_view *view)
            dc_work_stats(c->work, &dc_used_spare_reconciler).entries == 0 &&
            dc_work_stats(c->work, &dc_read_lock_reconciler).entries == 0 &&
            dc_work_stats(c->work, &dc_probe_pod_reconciler).entries == 0 &&
+           dc_work_stats(c->work, &dc_reader_pod_reconciler).entries == 0 &&
            !dc_work_runtime(c->work)->unreleased &&
            !dc_work_runtime(c->work)->has_undo_finalizers &&
            !dc_has_view_source_finalizers(view) &&

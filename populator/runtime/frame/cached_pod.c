@@ -14,6 +14,7 @@
 #include "kube/parse_object.h"
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
+#include "runtime/reader_names.h"
 
 /*
  * Budget for one pod's PVC names: 256 of up to 64 characters, which is more disks than a node
@@ -21,6 +22,8 @@
  */
 #define NAMES_MAX (16 * DC_KIB)
 #define NAME_COST 64u /* Minimum cost of a name, since each also needs an index row. */
+/* Reader pods are a few KiB. Users can annotate them, but not make them much larger. */
+#define READER_MAX (32 * DC_KIB)
 
 struct pod_parser {
     struct dc_json_span metadata, spec, status;
@@ -242,6 +245,45 @@ static bool may_be_bundled(const struct pod_parser *r)
     return false;
 }
 
+/* --- Reader pods --- */
+
+static bool may_be_reader(const struct pod_parser *r)
+{
+    const struct dc_json_span name = dc_span_member(r->metadata, "name");
+    const size_t length = strlen("\"" DC_READER_PREFIX);
+
+    return name.len > length && memcmp(name.at, "\"" DC_READER_PREFIX, length) == 0 &&
+           dc_span_is(
+               dc_span_member(dc_span_member(r->metadata, "labels"), "app.kubernetes.io/name"),
+               DC_READER_APP) &&
+           r->spec.len <= READER_MAX;
+}
+
+static void add_reader_fields(struct pod_parser *r, json_t *pod)
+{
+    static const char *const keys[] = {"containers", "volumes", "securityContext",
+                                       "imagePullSecrets"};
+
+    copy_member(r, json_object_get(pod, "metadata"), r->metadata, "creationTimestamp");
+    copy_label_or_annotation(r, pod, "annotations", DC_ANNOTATION_READER_REQUEST);
+    copy_label_or_annotation(r, pod, "annotations", DC_ANNOTATION_TEMPLATE);
+    for (size_t i = 0; i < DC_LEN(keys); i++)
+        copy_member(r, json_object_get(pod, "spec"), r->spec, keys[i]);
+    if (r->status.at && r->status.len <= READER_MAX)
+        put_value(r, pod, "status", dc_span_parse(r->status));
+    put_value(r, json_object_get(pod, "spec"), "isReader", json_true());
+}
+
+const char *dc_get_reader_anchor(const json_t *pod)
+{
+    return dc_json_bool(pod, "spec.isReader") &&
+                   json_array_size(dc_json_at(pod, "spec.written")) == 0
+               ? dc_name(pod) + strlen(DC_READER_PREFIX)
+               : NULL;
+}
+
+/* --- Any pod --- */
+
 bool dc_is_whole_pod(const json_t *pod)
 {
     const char *manager = dc_json_label(pod, DC_LABEL_MANAGED_BY);
@@ -274,20 +316,23 @@ int dc_read_pod(const void *arg, struct dc_json_span text, json_t **ret, struct 
     /* Trust labels only in Decant's namespaces, since any user can set them. */
     const struct dc_json_span labels =
         is_ours ? dc_span_member(r.metadata, "labels") : (struct dc_json_span){0};
-    const bool is_bundled = may_be_bundled(&r);
+    const bool is_bundled = may_be_bundled(&r), is_reader = may_be_reader(&r);
     dc_autojson json_t *volumes = read_volumes(&r), *pod = NULL;
 
     if (is_worker(labels)) {
         if (dc_kube_parse(text.at, text.len, &pod, err) != 0)
             return -1;
         r.failed |= !r.spec.at && !dc_json_put(pod, "spec", json_object());
-    } else if (is_ours || is_bundled || !volumes || json_object_size(volumes) > 0) {
+    } else if (is_ours || is_bundled || is_reader || !volumes ||
+               json_object_size(volumes) > 0) {
         r.status = dc_span_member(text, "status");
         pod = read_basic_fields(&r);
         if (is_agent_or_gateway(labels))
             add_server_fields(&r, pod);
         if (is_bundled)
             add_bundled_agent(&r, pod);
+        if (is_reader)
+            add_reader_fields(&r, pod);
     }
     if (pod)
         put_claims(&r, json_object_get(pod, "spec"), volumes);

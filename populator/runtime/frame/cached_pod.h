@@ -6,6 +6,7 @@
  *     a worker pod in Decant's namespaces     everything
  *     any other pod there                     its node, phase and PVCs
  *     an agent, also in a CSI driver's pod    those, plus its address and readiness
+ *     a reader pod                            those, plus its status and how it was created
  *     a user's pod with PVCs                  its node, phase and PVCs
  *     any other pod                           nothing
  *
@@ -33,3 +34,8 @@ extern const struct dc_index dc_pods_by_claim;
 int dc_read_pod(const void *arg, struct dc_json_span text, json_t **ret, struct dc_err *err);
 /* Whether a result of dc_read_pod() is a worker pod, which is cached in full. */
 bool dc_is_whole_pod(const json_t *pod);
+/*
+ * Returns the UID of the anchor that a result of dc_read_pod() reads for, or NULL if it is not a
+ * reader pod. A pod that can write to a PVC is never one, whatever its name and labels.
+ */
+const char *dc_get_reader_anchor(const json_t *pod);

@@ -51,7 +51,8 @@ struct dc_caches {
     uint64_t *marks; /* Dependency hashes of the change that is being reported. */
     size_t n_marks, marks_max;
     unsigned n_indexes;
-    json_t *bundled; /* The set of UIDs of pods that are labelled as bundled agents. */
+    /* The set of UIDs of bundled agents and reader pods, which are indexed in any namespace. */
+    json_t *guests;
     char *gateway_ca;
     json_t *unreachable_nodes;
     void (*etcd_restored)(void *arg, const struct dc_err *err);
@@ -89,16 +90,16 @@ static const struct dc_runtime_config *get_namespaces(const struct dc_caches *c,
 }
 
 /*
- * Remember a pod with a bundled agent. It stays in the set until it is deleted, even without
- * the label, because the indexes contain it.
+ * Remember a reader pod, or one with a bundled agent. It stays in the set until it is deleted, even without
+ * its label, because the indexes contain it.
  */
-static void record_bundled_pod(struct dc_caches *c, const json_t *pod)
+static void record_guest_pod(struct dc_caches *c, const json_t *pod)
 {
-    if (!dc_json_label(pod, DC_LABEL_BUNDLE))
+    if (!dc_json_label(pod, DC_LABEL_BUNDLE) && !dc_get_reader_anchor(pod))
         return;
-    if (!c->bundled)
-        c->bundled = json_object();
-    (void)require_memory(dc_json_put(c->bundled, dc_uid(pod), json_true()) ? c : NULL);
+    if (!c->guests)
+        c->guests = json_object();
+    (void)require_memory(dc_json_put(c->guests, dc_uid(pod), json_true()) ? c : NULL);
 }
 
 static bool is_users_pod(const struct cached_kind *k, const json_t *object)
@@ -107,7 +108,7 @@ static bool is_users_pod(const struct cached_kind *k, const json_t *object)
 
     return ours && strcmp(dc_namespace(object), ours->ns) != 0 &&
            strcmp(dc_namespace(object), ours->volumes_ns) != 0 &&
-           !json_object_get(k->all->bundled, dc_uid(object));
+           !json_object_get(k->all->guests, dc_uid(object));
 }
 
 void *dc_caches_next(struct dc_caches *c, enum dc_kube_kind kind, void *it)
@@ -118,7 +119,7 @@ void *dc_caches_next(struct dc_caches *c, enum dc_kube_kind kind, void *it)
     it = it ? dc_kube_cache_next(cache, it) : dc_kube_cache_first(cache);
     while (it && ours && !dc_kube_cache_is_in_namespace(it, ours->ns) &&
            !dc_kube_cache_is_in_namespace(it, ours->volumes_ns) &&
-           !json_object_get(c->bundled, dc_kube_cache_uid(it)))
+           !json_object_get(c->guests, dc_kube_cache_uid(it)))
         it = dc_kube_cache_next(cache, it);
     return it;
 }
@@ -352,10 +353,10 @@ static void on_changed(void *arg, enum dc_kube_change change, json_t *old, json_
     const json_t *object = change == DC_KUBE_DELETED ? old : now;
 
     if (k->kind == DC_KUBE_POD)
-        record_bundled_pod(k->all, object);
+        record_guest_pod(k->all, object);
     const bool is_users = is_users_pod(k, object);
     if (change == DC_KUBE_DELETED)
-        (void)json_object_del(k->all->bundled, dc_uid(object));
+        (void)json_object_del(k->all->guests, dc_uid(object));
 
     json_decref(dc_steal(k->sorted));
     if (k->kind == DC_KUBE_CRD)
@@ -538,7 +539,7 @@ void dc_caches_free(struct dc_caches *c)
             free_index(index);
         }
     }
-    json_decref(c->bundled);
+    json_decref(c->guests);
     free(c->gateway_ca);
     free(c->marks);
     json_decref(c->unreachable_nodes);

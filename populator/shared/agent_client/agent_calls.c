@@ -11,8 +11,9 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "proto/health.pb-c.h"
 #include "rpc/rpc.h"
-#include "runtime/names.h"
+#include "runtime/reader_names.h"
 
 #define AGENT_TLS_NAME "decant-node"
 
@@ -152,7 +153,9 @@ void dc_format_agent_address(const struct dc_agent_pod *pod, char ret[DC_AGENT_T
  */
 static void format_peer_name(const struct dc_agent_pod *pod, char ret[DC_WORKER_NAME_SIZE])
 {
-    if (pod->temporary_pvc_uid)
+    if (pod->is_reader)
+        (void)snprintf(ret, DC_WORKER_NAME_SIZE, DC_READER_PREFIX "%s", pod->temporary_pvc_uid);
+    else if (pod->temporary_pvc_uid)
         dc_worker_name(pod->temporary_pvc_uid, ret);
     else
         (void)snprintf(ret, DC_WORKER_NAME_SIZE, "%s", AGENT_TLS_NAME);
@@ -336,11 +339,14 @@ int dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod, con
 
     const struct dc_rpc_events rpc = {
         .message = on_message, .done = on_done, .arg = call, .unary = !events->stream};
+    const ProtobufCServiceDescriptor *service = pod->is_reader
+                                                    ? &grpc__health__v1__health__descriptor
+                                                    : &decant__v1alpha1__fills__descriptor;
     agents->running++;
     client->running++;
     dc_loop_timer_disarm(agents->loop, &client->idle);
-    if (dc_rpc_async_start(client->rpc, &decant__v1alpha1__fills__descriptor, method, req,
-                           timeout_ms, &rpc, &call->rpc, err) != 0) {
+    if (dc_rpc_async_start(client->rpc, service, method, req, timeout_ms, &rpc, &call->rpc,
+                           err) != 0) {
         count_finished_call(call);
         call_free(call);
         return -1;
@@ -374,6 +380,7 @@ struct call_job {
     struct dc_agent_call *call; /* NULL unless the call is in progress. */
     char address[64], temporary_pvc_uid[DC_UID_SIZE];
     int port;
+    bool is_reader;
     const char *method;
     uint32_t timeout_ms;
     ProtobufCMessage *request, *reply;
@@ -426,6 +433,7 @@ static int start_job(struct dc_side_job *job, void *context, struct dc_err *err)
     const struct dc_agent_events events = {.message = keep_reply, .done = end_job, .arg = j};
     const struct dc_agent_pod pod = {.address = j->address,
                                      .port = j->port,
+                                     .is_reader = j->is_reader,
                                      .temporary_pvc_uid =
                                          j->temporary_pvc_uid[0] ? j->temporary_pvc_uid : NULL};
 
@@ -463,6 +471,7 @@ void dc_call_agent(struct dc_outcome *out, struct dc_agents *agents,
                                    .timeout_ms = (uint64_t)timeout_ms + JOB_TIMEOUT_MARGIN_MS},
                            .agents = agents,
                            .port = pod->port,
+                           .is_reader = pod->is_reader,
                            .method = method,
                            .timeout_ms = timeout_ms,
                            .request = request};

@@ -52,7 +52,7 @@ struct dc_agent_events {
 };
 
 /*
- * Starts a call to the Fills service. `req` is serialised before this returns. A `timeout_ms`
+ * Starts a call to the Fills service, or to a reader pod's Health service. `req` is serialised before this returns. A `timeout_ms`
  * of 0 means no timeout. `*ret` is valid until done() returns or dc_agent_cancel() is called;
  * pass NULL if you never cancel.
  */

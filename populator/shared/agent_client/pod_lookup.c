@@ -62,11 +62,13 @@ bool dc_agent_pod_ready(const json_t *pod, struct dc_agent_pod *ret)
 bool dc_worker_pod_runs(const json_t *pod, struct dc_agent_pod *ret)
 {
     const json_t *status = dc_find_worker_status(pod);
+    const char *anchor = dc_get_reader_anchor(pod);
     struct dc_agent_pod found = {
         .node = dc_json_text_or_empty(pod, "spec.nodeName"),
         .address = dc_json_text_or_empty(pod, "status.podIP"),
         .port = get_agent_port(pod),
-        .temporary_pvc_uid = dc_json_label(pod, DC_LABEL_TEMPORARY_PVC_UID),
+        .temporary_pvc_uid = anchor ? anchor : dc_json_label(pod, DC_LABEL_TEMPORARY_PVC_UID),
+        .is_reader = anchor != NULL,
         .pod = pod,
     };
 
@@ -200,9 +202,19 @@ static bool has_node(const json_t *pod)
     return dc_json_text_or_empty(pod, "spec.nodeName")[0];
 }
 
+static bool is_scheduled_user(const json_t *pod)
+{
+    return has_node(pod) && !dc_get_reader_anchor(pod);
+}
+
+static bool is_running_user(const json_t *pod)
+{
+    return dc_pod_runs(pod) && !dc_get_reader_anchor(pod);
+}
+
 static bool awaits_node(const json_t *pod)
 {
-    return !has_node(pod) && !dc_json_is_deleting(pod);
+    return !has_node(pod) && !dc_json_is_deleting(pod) && !dc_get_reader_anchor(pod);
 }
 
 /*
@@ -228,7 +240,14 @@ static const json_t *find_pod(struct dc_view *view, const char *ns, const char *
 const json_t *dc_find_pod_using_claim(struct dc_view *view, const char *ns, const char *claim,
                                       bool ended)
 {
-    return find_pod(view, ns, claim, ended ? has_node : dc_pod_runs, "spec.claims");
+    return find_pod(view, ns, claim, ended ? is_scheduled_user : is_running_user,
+                    "spec.claims");
+}
+
+const json_t *dc_find_pod_mounting_claim(struct dc_view *view, const char *ns,
+                                         const char *claim)
+{
+    return find_pod(view, ns, claim, dc_pod_runs, "spec.claims");
 }
 
 const json_t *dc_pod_writing_claim(struct dc_view *view, const char *ns, const char *claim)

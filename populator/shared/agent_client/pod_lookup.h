@@ -20,6 +20,7 @@ struct dc_agent_pod {
      * agent.
      */
     const char *temporary_pvc_uid;
+    bool is_reader; /* A reader pod. `temporary_pvc_uid` is then that of its anchor. */
     const json_t *pod;
 };
 /*
@@ -28,8 +29,8 @@ struct dc_agent_pod {
  */
 bool dc_agent_pod_ready(const json_t *pod, struct dc_agent_pod *ret);
 /*
- * Gets a worker's endpoint. Returns false if its container is not running, or if the pod is
- * terminating or has no address.
+ * Gets the endpoint of a worker or reader pod. Returns false if its container is not running,
+ * or if the pod is terminating or has no address.
  */
 bool dc_worker_pod_runs(const json_t *pod, struct dc_agent_pod *ret);
 /* Recognises a pod of Decant's DaemonSet by its label and namespace. `pod` may be NULL. */
@@ -66,14 +67,17 @@ bool dc_pod_runs(const json_t *pod);
 const char *dc_next_pod_claim(const json_t *pod, size_t *at);
 /*
  * Returns a scheduled pod that uses the PVC, or NULL. With `ended`, finished pods count too,
- * since the kubelet may not have unmounted their volumes yet.
+ * since the kubelet may not have unmounted their volumes yet. Reader pods do not count.
  */
 const json_t *dc_find_pod_using_claim(struct dc_view *view, const char *ns, const char *claim,
                                       bool ended);
+/* Returns a scheduled, unfinished pod that has the PVC, which may be a reader pod, or NULL. */
+const json_t *dc_find_pod_mounting_claim(struct dc_view *view, const char *ns,
+                                         const char *claim);
 /* Returns a scheduled, unfinished pod that can write to the PVC, or NULL. */
 const json_t *dc_pod_writing_claim(struct dc_view *view, const char *ns, const char *claim);
 
-/* Returns an unscheduled pod that uses the PVC, or NULL. */
+/* Returns an unscheduled pod that uses the PVC, or NULL. Reader pods do not count. */
 const json_t *dc_find_unscheduled_pod(struct dc_view *view, const char *ns, const char *claim);
 
 /*

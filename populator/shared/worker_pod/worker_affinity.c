@@ -196,10 +196,16 @@ static bool place_pod(struct dc_view *view, json_t *pod)
     return tolerate_node(spec, node) && (!d.device || avoid_other_readers(pod, d.device));
 }
 
-void dc_worker_create(const struct dc_view *view, json_t *pod, struct dc_outcome *out)
+bool dc_worker_place(const struct dc_view *view, json_t *pod)
 {
     DC_AUTO(dc_view_close) struct dc_view quiet = dc_view_open(view->caches, view->config);
+
+    return place_pod(&quiet, pod);
+}
+
+void dc_worker_create(const struct dc_view *view, json_t *pod, struct dc_outcome *out)
+{
     dc_autojson json_t *placed = pod;
 
-    dc_create(out, DC_KUBE_POD, place_pod(&quiet, placed) ? dc_steal(placed) : NULL);
+    dc_create(out, DC_KUBE_POD, dc_worker_place(view, placed) ? dc_steal(placed) : NULL);
 }

@@ -21,6 +21,7 @@
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "plan/shared_worker.h"
+#include "runtime/certs/cert_secrets.h"
 #include "runtime/certs/certs.h"
 #include "runtime/process/runtime.h"
 #include "runtime/sidecars.h"
@@ -646,19 +647,27 @@ int dc_worker_make_secret(const struct dc_worker_spec *spec, const struct dc_rot
     return make_secret(&secret, ca, now_s, ret, err);
 }
 
-int dc_worker_make_probe_secret(const json_t *pod, const struct dc_rotation *ca,
-                                uint64_t life_s, int64_t now_s, json_t **ret,
-                                struct dc_err *err)
+bool dc_worker_create_pod_secret(struct dc_view *view, const struct dc_pod_secret_spec *spec,
+                                 bool has_read_ca, struct dc_outcome *out)
 {
-    dc_autojson json_t *owners = json_pack("[o]", dc_owner_ref(DC_KUBE_POD, pod, false));
-    char name[DC_WORKER_NAME_SIZE];
+    DC_AUTO(dc_rotation_done) struct dc_rotation ca = {0};
+    dc_autojson json_t *owners = json_pack("[o]", dc_owner_ref(DC_KUBE_POD, spec->pod, false));
     const struct secret_spec secret = {
-        .ns = dc_namespace(pod),
-        .name = dc_name(pod),
+        .ns = dc_namespace(spec->pod),
+        .name = spec->name,
         .owners = owners,
-        .leaf = {dc_worker_name(dc_name(pod), name), true, life_s, NULL}};
+        .leaf = {spec->peer_name, true, view->config->lifetimes.leaf_s, NULL}};
+    json_t *made = NULL;
 
-    return make_secret(&secret, ca, now_s, ret, err);
+    if (!has_read_ca || view->answers->answer == DC_KUBE_UNKNOWN) {
+        dc_read(out, DC_KUBE_SECRET, view->config->ns, DC_CA_SECRET);
+        return false;
+    }
+    if (view->answers->answer == DC_KUBE_DONE)
+        dc_secret_read_ca(&ca, view->answers->body);
+    if (make_secret(&secret, &ca, view->wall_ms / 1000, &made, &out->failure) == 0)
+        dc_create(out, DC_KUBE_SECRET, made);
+    return true;
 }
 
 int dc_temporary_pvc_source(const json_t *temporary_pvc, json_t **ret, struct dc_err *err)

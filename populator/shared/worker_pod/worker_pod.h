@@ -102,10 +102,9 @@ int dc_worker_make_pod(const struct dc_worker_spec *spec, json_t **ret, struct d
  * Returns false if out of memory.
  */
 bool dc_worker_avoid_failed_nodes(json_t *pod, json_t *failed_nodes);
-/*
- * Restricts the pod to nodes that can mount its volumes, and queues its creation. Takes
- * ownership of `pod`.
- */
+/* Restricts the pod to nodes that can mount its volumes. Returns false if out of memory. */
+bool dc_worker_place(const struct dc_view *view, json_t *pod);
+/* Places the pod, and queues its creation. Takes ownership of `pod`. */
 void dc_worker_create(const struct dc_view *view, json_t *pod, struct dc_outcome *out);
 /*
  * Builds the worker's TLS Secret, signed by `ca` from the Secret decant-ca. The result contains
@@ -140,10 +139,18 @@ struct dc_probe_pod_spec {
 /* Like dc_worker_make_pod(). */
 int dc_worker_make_probe_pod(const struct dc_probe_pod_spec *spec, json_t **ret,
                              struct dc_err *err);
-/* Like dc_worker_make_secret(), for a probe pod that exists. The pod owns the Secret. */
-int dc_worker_make_probe_secret(const json_t *pod, const struct dc_rotation *ca,
-                                uint64_t life_s, int64_t now_s, json_t **ret,
-                                struct dc_err *err);
+
+/* The TLS Secret of a probe or reader pod that exists. The pod owns it. */
+struct dc_pod_secret_spec {
+    const json_t *pod;
+    const char *name, *peer_name;
+};
+/*
+ * Queues the read of the CA or, if `has_read_ca`, the creation of the Secret from that response.
+ * Returns true in the second case.
+ */
+bool dc_worker_create_pod_secret(struct dc_view *view, const struct dc_pod_secret_spec *spec,
+                                 bool has_read_ca, struct dc_outcome *out);
 
 /* --- A container image that the node pulls --- */
 

@@ -17,12 +17,12 @@ decant.name: what an object of the manifests is called here. (dict "root" . "obj
 Some names are what the programs, certificates and users go by: Services (DNS), ServiceAccounts
 (decant doctor, policies) and their constraints on OpenShift, the PodTemplate, storage classes, the webhook, which gets its certificates from the
 controller, and Secrets and the Lease, which the controller makes. So are the policies for clones of DataVolumes, for
-moves and for read locks, which the controller reads.
+moves and for read locks, which the controller reads, and that for the image of reader pods, which reads its binding.
 */}}
 {{- define "decant.name" -}}
 {{- $fixed := list "Namespace" "Service" "ServiceAccount" "PodTemplate" "CSIDriver" "StorageClass" "VolumeSnapshotClass" "MutatingWebhookConfiguration" "SecurityContextConstraints" -}}
 {{- $name := .object.metadata.name -}}
-{{- $isRead := and (hasPrefix "ValidatingAdmissionPolicy" .object.kind) (has $name (list "decant-datavolumes" "decant-move-fence" "decant-read-fence")) -}}
+{{- $isRead := and (hasPrefix "ValidatingAdmissionPolicy" .object.kind) (has $name (list "decant-datavolumes" "decant-move-fence" "decant-read-fence" "decant-reader-image")) -}}
 {{- if or $isRead (has .object.kind $fixed) }}{{ $name }}
 {{- else }}{{ include "decant.renamed" (dict "root" .root "name" $name) }}{{ end -}}
 {{- end -}}
@@ -73,6 +73,9 @@ decant.objects: the objects of a file, with their names and what the values say 
   {{- $groups := list -}}
   {{- range $root.Values.discoveryGroups }}{{ $groups = append $groups (dict "apiGroup" "rbac.authorization.k8s.io" "kind" "Group" "name" .) }}{{ end -}}
   {{- $_ := set $object "subjects" $groups -}}
+{{- end -}}
+{{- with dig "annotations" "populator.cdi.kubevirt.io/image" "" $object.metadata -}}
+  {{- $_ := set $object.metadata.annotations "populator.cdi.kubevirt.io/image" (include "decant.image" (dict "root" $root "image" .)) -}}
 {{- end -}}
 {{- $_ := set $object.metadata "name" (include "decant.name" .) -}}
 {{- with $object.roleRef }}{{ $_ := set . "name" (include "decant.renamed" (dict "root" $root "name" .name)) }}{{ end -}}

@@ -156,6 +156,9 @@ spec:
         apiVersions: [v1]
         operations: [CREATE]
         resources: [pods]
+  matchConditions:
+    - name: not-a-reader-pod
+      expression: request.userInfo.username != "system:serviceaccount:decant-system:decant-controller"
   validations:
     - expression: >-
         !object.spec.?volumes.orValue([]).exists(v,

@@ -45,6 +45,10 @@ spec:
         variables.was.metadata.name == "decant-node-tls" &&
         has(variables.was.metadata.ownerReferences) && variables.was.metadata.ownerReferences.exists(o,
         o.kind == "CSIDriver" && o.apiVersion.startsWith("storage.k8s.io/"))
+    - name: ofReader
+      expression: >-
+        request.operation == "CREATE" && has(object.metadata.ownerReferences) && object.metadata.ownerReferences.exists(o,
+        o.kind == "Pod" && o.name.startsWith("decant-reader-") && object.metadata.name.startsWith(o.name + "-"))
     - name: ofOurs
       expression: >-
         request.namespace in ["decant-system", "decant-volumes"] && has(variables.was.metadata.labels) &&
@@ -62,10 +66,12 @@ spec:
     - expression: "!variables.isSecret || object.type in ['Opaque', 'kubernetes.io/tls']"
       message: decant-controller writes Secrets of type Opaque and kubernetes.io/tls only
       reason: Forbidden
-    - expression: "!variables.isSecret || variables.ofUpload || variables.ofExport || variables.ofBundle || variables.ofOurs"
+    - expression: >-
+        !variables.isSecret || variables.ofUpload || variables.ofExport || variables.ofBundle || variables.ofReader ||
+        variables.ofOurs
       message: >-
-        decant-controller writes its own Secrets only: certificates in its namespaces and for bundles, and
-        tokens that belong to an Upload or a VolumeExport
+        decant-controller writes its own Secrets only: certificates in its namespaces, for bundles and for
+        reader pods, and tokens that belong to an Upload or a VolumeExport
       reason: Forbidden
     # A volume without CSI changes hands only if it was made for a claim, or a hidden claim has it, or Decant has
     # populated it and an administrator has freed it. A restore may keep it within its namespace, and later free it.
