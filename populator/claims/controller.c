@@ -35,6 +35,7 @@
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/state_metrics.h"
 #include "runtime/process/runtime.h"
+#include "shared/volumes/unwritten_periods.h"
 
 /* --- Options --- */
 
@@ -104,8 +105,11 @@ static void on_claim_changed(void *context, const json_t *old, const json_t *now
 {
     struct dc_claims *c = context;
 
-    if (!now)
+    if (!now) {
         dc_forget_handover_key(c, dc_uid(old));
+        dc_end_unwritten_period(dc_work_runtime(c->work)->caches, dc_namespace(old),
+                                dc_name(old));
+    }
     if (!c->placements_loaded)
         return;
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
@@ -117,7 +121,7 @@ static void on_pod_changed(void *context, const json_t *old, const json_t *now)
     const struct dc_claims *c = context;
     const struct dc_runtime_config *config = dc_work_runtime(c->work)->config;
 
-    (void)now;
+    dc_record_pod_writes(dc_work_runtime(c->work)->caches, now);
     if (!dc_may_be_agent(config, old) && !dc_is_worker(config, old) &&
         !dc_get_reader_anchor(old))
         return;

@@ -474,6 +474,11 @@ const struct dc_kube_cache *dc_kube_watch_cache(const struct dc_kube_watch *w)
     return w->cache;
 }
 
+bool dc_kube_watch_is_streaming(const struct dc_kube_watch *w)
+{
+    return w->state == WATCH_STREAM && w->stats.connected;
+}
+
 bool dc_kube_watch_synced(const struct dc_kube_watch *w)
 {
     return w->synced;

@@ -107,6 +107,8 @@ void dc_kube_watch_stop(struct dc_kube_watch *watch);
 const struct dc_kube_cache *dc_kube_watch_cache(const struct dc_kube_watch *watch);
 /* Whether the first list has been loaded. Connection failures do not reset this. */
 bool dc_kube_watch_synced(const struct dc_kube_watch *watch);
+/* Whether changes are arriving. If not, the cache may have missed some. */
+bool dc_kube_watch_is_streaming(const struct dc_kube_watch *watch);
 
 /* Whether the cluster serves the kind of an optional watch. True until a list returns 404. */
 bool dc_kube_watch_is_kind_served(const struct dc_kube_watch *watch);

@@ -35,6 +35,17 @@ static const json_t *prepare_clone(void)
     return clone;
 }
 
+/* After a fault, the cache of a PVC may have been discarded, until the next PVC asks for it. */
+static bool is_cache_discarded(void)
+{
+    return !sim_is_calm() && sim_count(DC_KUBE_PVC, HIDDEN) == 0;
+}
+
+static void await_spares(const char *content, size_t n)
+{
+    sim_await(count_spares(content) == n || is_cache_discarded());
+}
+
 void take_spare_of_clone(void)
 {
     const json_t *clone = prepare_clone();
@@ -44,7 +55,8 @@ void take_spare_of_clone(void)
     await_filled(one, "v1");
     await_filled(two, "v1");
     assert_metric("decant_controller_cache_hits_total{kind=\"spare\"} 1");
-    sim_await(count_spares("v1") == 1 && is_waiting_for(denied, "CloneNotGranted"));
+    await_spares("v1", 1);
+    sim_await(is_waiting_for(denied, "CloneNotGranted"));
 
     sim_delete(sim_get(DC_KUBE_REFERENCEGRANT, "images", "app"));
     sim_settle();
@@ -84,8 +96,87 @@ void discard_cache_after_its_source_pvc_is_written(void)
     sim_delete(pod);
     sim_settle();
     await_filled(create_claim("after", clone, ""), "v3");
-    sim_await(count_spares("v3") == 1);
+    await_spares("v3", 1);
 }
+
+/* --- Writes that the controller does not see as they happen --- */
+
+static void run_short_writer(const char *content)
+{
+    const json_t *golden = sim_get(DC_KUBE_PVC, "images", "golden");
+    const json_t *pod = create_user("writer", golden, NULL);
+
+    sim_await(dc_json_text_is(sim_latest(pod), "status.phase", "Running"));
+    sim_set_content(golden, content);
+    sim_delete(pod);
+    sim_await(!sim_get(DC_KUBE_POD, "images", "writer"));
+}
+
+/* Neither a spare nor the cached volume may be used, and the cache fills again. */
+static void await_new_content(const json_t *clone, const json_t *claim)
+{
+    await_filled(claim, "v2");
+    await_filled(create_claim("next", clone, ""), "v2");
+    sim_await(sim_copies("v1") == 1);
+    await_spares("v2", 1);
+}
+
+void discard_cache_of_a_pvc_after_a_restart(void)
+{
+    const json_t *clone = prepare_clone();
+
+    sim_stop_controller();
+    run_short_writer("v2");
+    const json_t *claim = create_claim("disk", clone, "");
+    sim_start_controller(NULL);
+    await_new_content(clone, claim);
+}
+
+void discard_cache_of_a_pvc_after_a_relist(void)
+{
+    const json_t *clone = prepare_clone();
+
+    sim_cut_off(5 * SIM_MINUTE);
+    run_short_writer("v2");
+    await_new_content(clone, create_claim("disk", clone, ""));
+}
+
+/* The pod's creation and deletion arrive together, so no reconcile sees it. */
+void discard_cache_of_a_pvc_after_late_events(void)
+{
+    const json_t *clone = prepare_clone();
+
+    sim_hold_watches(DC_KUBE_POD, true);
+    run_short_writer("v2");
+    sim_hold_watches(DC_KUBE_POD, false);
+    sim_run_for(10 * SIM_SECOND);
+    await_new_content(clone, create_claim("disk", clone, ""));
+}
+
+void keep_cache_of_a_snapshot_after_a_restart(void)
+{
+    sim_create_filled_claim("app", "golden", "v1");
+    sim_create(
+        "{kind: VolumeSnapshot, metadata: {namespace: app, name: golden}, spec: "
+        "{volumeSnapshotClassName: snapshots, source: {persistentVolumeClaimName: golden}}}");
+    const json_t *clone =
+        sim_create("{kind: Clone, metadata: {namespace: app, name: golden}, spec: {source: "
+                   "{kind: VolumeSnapshot, name: golden}, cache: {spares: 1}}}");
+
+    sim_allow_faults(false);
+    await_filled(create_claim("first", clone, ""), "v1");
+    sim_await(count_spares("v1") == 1);
+    sim_settle();
+    sim_stop_controller();
+    sim_start_controller(NULL);
+    sim_settle();
+    assert_int_equal(count_spares("v1"), 1);
+    await_filled(create_claim("second", clone, ""), "v1");
+    sim_settle();
+    assert_metric("decant_controller_cache_hits_total{kind=\"spare\"} 1");
+}
+
+/* --- Golden images --- */
 
 /* The driver restores only at the image's size, so the volume is expanded afterwards. */
 void keep_expansion_of_spare(void)
@@ -103,7 +194,7 @@ void keep_expansion_of_spare(void)
         await_filled(claim, "v1");
         assert_int_equal(dc_json_quantity(sim_latest(claim), "status.capacity.storage"),
                          DC_GIB);
-        sim_await(count_spares("v1") == 1);
+        await_spares("v1", 1);
     }
     assert_metric("decant_controller_cache_hits_total{kind=\"spare\"} 1");
 }
@@ -146,7 +237,7 @@ void keep_spares_of_a_golden_image(void)
     /* Write the source as KubeVirt does. */
     const char *old = get_image();
     create_disk("second", sim_text("source: {pvc: {namespace: app, name: %s}}", old), "v1");
-    sim_await(count_spares("v1") == 1);
+    await_spares("v1", 1);
     assert_metric("decant_controller_cache_hits_total{kind=\"spare\"} 1");
 
     sim_allow_faults(false);

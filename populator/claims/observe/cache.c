@@ -62,6 +62,17 @@ static bool may_clone(struct dc_view *view, const json_t *clone)
            dc_find_clone_permission(view, &wish, NULL);
 }
 
+/*
+ * Whether a pod may have written to the Clone's source without our knowledge. The cache is kept
+ * meanwhile, because a watch that resumes delivers all that has happened.
+ */
+static bool may_miss_writer(const struct dc_view *view, const struct dc_observation *s)
+{
+    return !s->observed.cache.is_cache_pvc &&
+           !dc_json_text_is(s->source, "spec.source.kind", "VolumeSnapshot") &&
+           !dc_caches_are_streaming(view->caches, DC_KUBE_POD);
+}
+
 static bool lacks_platform(const json_t *source)
 {
     return dc_json_at(source, "registry") && !dc_json_at(source, "registry.platform");
@@ -109,7 +120,7 @@ static bool find_version(struct dc_view *view, const struct dc_entry *e,
     char *version = s->cache.key.version;
 
     if (s->observed.cache.of_clone)
-        return s->source && may_clone(view, s->source) &&
+        return s->source && may_clone(view, s->source) && !may_miss_writer(view, s) &&
                dc_cache_hash_clone_source(view, s->source, version);
     const char *architecture = find_architecture(view, s->source);
     if (!architecture) {

@@ -55,6 +55,8 @@ struct dc_caches {
     json_t *guests;
     char *gateway_ca;
     json_t *unreachable_nodes;
+    json_t *pod_history;
+    uint64_t pod_lists; /* The number of lists before `pod_history` began. */
     void (*etcd_restored)(void *arg, const struct dc_err *err);
     void *arg;
 };
@@ -396,6 +398,25 @@ json_t *dc_caches_unreachable_nodes(struct dc_caches *c)
     return c->unreachable_nodes;
 }
 
+json_t *dc_caches_get_pod_history(struct dc_caches *c)
+{
+    struct dc_kube_watch_stats stats = {0};
+
+    if (c->kinds[DC_KUBE_POD].watch)
+        dc_kube_watch_stats(c->kinds[DC_KUBE_POD].watch, &stats);
+    if (!c->pod_history || stats.lists != c->pod_lists) {
+        json_decref(c->pod_history);
+        c->pod_history = json_object();
+        c->pod_lists = stats.lists;
+    }
+    return c->pod_history;
+}
+
+bool dc_caches_are_streaming(const struct dc_caches *c, enum dc_kube_kind kind)
+{
+    return !c->kinds[kind].watch || dc_kube_watch_is_streaming(c->kinds[kind].watch);
+}
+
 const char *dc_caches_gateway_ca(const struct dc_caches *c)
 {
     return c->gateway_ca;
@@ -543,6 +564,7 @@ void dc_caches_free(struct dc_caches *c)
     free(c->gateway_ca);
     free(c->marks);
     json_decref(c->unreachable_nodes);
+    json_decref(c->pod_history);
     free(c);
 }
 

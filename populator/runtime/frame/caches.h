@@ -163,6 +163,15 @@ const char *dc_caches_gateway_ca(const struct dc_caches *caches);
 json_t *dc_caches_unreachable_nodes(struct dc_caches *caches);
 
 /*
+ * Return a JSON object for conclusions that hold only if no pod has been missed, or NULL if out
+ * of memory. It is emptied whenever the pods are listed again, since a list does not show those
+ * that have come and gone. Changes to it trigger no reconcile.
+ */
+json_t *dc_caches_get_pod_history(struct dc_caches *caches);
+/* Whether the kind's watch is delivering changes at this moment. */
+bool dc_caches_are_streaming(const struct dc_caches *caches, enum dc_kube_kind kind);
+
+/*
  * Get or set the memoised result of dc_view_all(), which is dropped when any object changes.
  * NULL if there is none.
  */

@@ -24,6 +24,7 @@
 #include "shared/source_spec/token_services.h"
 #include "shared/volumes/node_selection.h"
 #include "shared/volumes/unreachable_volumes.h"
+#include "shared/volumes/unwritten_periods.h"
 
 bool dc_cache_label_is(const json_t *claim, const char *label, const char *value)
 {
@@ -142,7 +143,11 @@ bool dc_cache_hash_clone_source(struct dc_view *view, const json_t *clone,
     bool is_at_rest = snapshot ? dc_json_bool(origin, "status.readyToUse")
                                : dc_observe_claim_data(view, origin) == DC_DATA_PRESENT &&
                                      !dc_pod_writing_claim(view, ns, dc_name(origin));
-    return is_at_rest && dc_cache_hash_version(dc_uid(origin), "", "", ret);
+    if (!is_at_rest)
+        return false;
+    const char *period = snapshot ? "" : dc_get_unwritten_period(view, origin);
+
+    return period && dc_cache_hash_version(dc_uid(origin), period, "", ret);
 }
 
 bool dc_cache_hash_version(const char *version, const char *digest, const char *architecture,

@@ -61,7 +61,10 @@ struct dc_cache_key {
      * shared.
      */
     char source[DC_CACHE_HASH_SIZE];
-    /* A hash of the version that the server reports, or of the UID of a Clone's source. */
+    /*
+     * A hash of the version that the server reports, or of the UID of a Clone's source and, for
+     * a PVC, its dc_get_unwritten_period().
+     */
     char version[DC_CACHE_HASH_SIZE];
     /* A hash of the PVC's StorageClass, modes and other settings, except for its size. */
     char shape[DC_CACHE_HASH_SIZE];
