@@ -4,8 +4,8 @@
 add_library(simulation STATIC
     core/cel.c core/explore.c core/install.c core/invariants.c core/objects.c core/patch.c core/process.c core/rights.c
     core/rules.c core/schema.c core/server.c core/store.c core/user_data.c core/values.c core/wire.c
-    neighbours/collector.c neighbours/fill_target.c neighbours/handovers.c neighbours/pods.c neighbours/sources.c
-    neighbours/storage.c neighbours/virt_controller.c neighbours/virt_operations.c neighbours/virt_webhook.c
+    neighbours/collector.c neighbours/fill_target.c neighbours/handovers.c neighbours/pods.c neighbours/readers.c
+    neighbours/sources.c neighbours/storage.c neighbours/virt_controller.c neighbours/virt_operations.c neighbours/virt_webhook.c
     neighbours/volume_snapshots.c neighbours/volumes.c)
 target_include_directories(simulation PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(simulation PUBLIC decant_runtime PkgConfig::YAML PkgConfig::CMOCKA)

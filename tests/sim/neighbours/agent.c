@@ -10,6 +10,7 @@
 
 #include "base/err.h"
 #include "base/num.h"
+#include "proto/health.pb-c.h"
 #include "rpc/fill_error.h"
 #include "rpc/rpc.h"
 #include "rpc/rpc_client.h"
@@ -17,6 +18,7 @@
 #include "sim/neighbours/fill_target.h"
 #include "sim/neighbours/handovers.h"
 #include "sim/neighbours/neighbours.h"
+#include "sim/neighbours/readers.h"
 #include "sim/neighbours/sources.h"
 
 #define SYSTEM  "decant-system"
@@ -39,6 +41,7 @@ struct fill {
     const char *content;  /* The content that it writes, or NULL if that has not arrived yet. */
     const char *expected; /* StartFillRequest.content_sum, or NULL. */
     const char *upload;   /* "namespace/name"                               */
+    const char *reader;   /* The UID of the reader pod that it copies from, or NULL. */
     struct sim_source *source;
     struct dc_err err;
     uint64_t change, timer, verified_bytes, capacity_bytes;
@@ -343,6 +346,12 @@ static void run_fill(struct fill *f, const json_t *pod,
     if (from->kind_case == KIND(VOLUME)) {
         content = sim_content_at(
             sim_open_volume(pod, from->volume->volume->volume_handle, f->handle));
+    } else if (from->kind_case == KIND(REMOTE) && from->remote->reader_endpoint[0]) {
+        const json_t *reader = sim_connect_to_reader(from->remote, f->id, &f->err);
+
+        f->reader = sim_uid(reader);
+        f->state = reader ? RUNS : FAILED;
+        content = reader ? sim_content_at(sim_get_read_volume(reader)) : NULL;
     } else if (from->kind_case == KIND(REMOTE)) {
         content = find_served(f->id);
     } else {
@@ -512,7 +521,16 @@ static const json_t *find_server(const struct dc_rpc_client *client)
         if (dc_json_text_is(pod, "status.podIP", client->address) &&
             (!agent || has_agent_certificate(pod)) && dc_json_has_condition(pod, "Ready"))
             return pod;
-    return NULL;
+    return sim_reach_reader(client->address, client->name);
+}
+
+static void serve_reader(struct sim_call *call)
+{
+    Grpc__Health__V1__HealthCheckResponse reply = GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__INIT;
+
+    sim_require(is_same(call->method, "Check"), "%s is sent to a reader pod", call->method);
+    reply.status = GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING;
+    sim_answer(call, &reply.base);
 }
 
 static void serve_call(struct sim_call *call)
@@ -593,7 +611,7 @@ static void deliver_call(void *arg)
                            : reads ? SIM_NO_FAULT
                                    : sim_draw_fault(rpc->method);
     if (fault != SIM_REQUEST_LOST)
-        serve_call(&call);
+        (sim_is_reader(pod) ? serve_reader : serve_call)(&call);
     sim_note("agent at %s: %s %s", rpc->client->address, rpc->method, call.err.msg);
     ProtobufCMessage *reply = (ProtobufCMessage *)(uintptr_t)call.reply;
     if (fault != SIM_NO_FAULT) {
@@ -753,6 +771,15 @@ static void note_change(const struct sim_change *change)
         return;
     end_process(change->before);
     each_fill(f) if (is_same(f->pod, sim_uid(change->before))) f->pod = NULL;
+    each_fill(f)
+    {
+        if (f->state != RUNS || !is_same(f->reader, sim_uid(change->before)))
+            continue;
+        sim_cancel(f->timer);
+        f->state = FAILED;
+        sim_set_reader_lost(&f->err);
+        announce_fill(f);
+    }
 }
 
 static void begin_run(void)

@@ -11,6 +11,7 @@
 #include "runtime/read_lock_names.h"
 #include "sim/core/core.h"
 #include "sim/neighbours/neighbours.h"
+#include "sim/neighbours/readers.h"
 
 #define SELECTED_NODE "volume.kubernetes.io/selected-node"
 #define OWNERS        "metadata.ownerReferences"
@@ -292,6 +293,23 @@ static bool meets_terms(const json_t *node, const json_t *selector)
     return !selector;
 }
 
+/* The scheduler plugin volumerestrictions enforces ReadWriteOncePod. */
+static bool is_taken_by_pod(const json_t *claim)
+{
+    if (!sim_contains(dc_json_at(claim, "spec.accessModes"), "ReadWriteOncePod"))
+        return false;
+    sim_each (pod, DC_KUBE_POD, sim_namespace(claim)) {
+        if (!dc_json_str(pod, "spec.nodeName") ||
+            dc_json_text_is(pod, "status.phase", "Succeeded") ||
+            dc_json_text_is(pod, "status.phase", "Failed"))
+            continue;
+        for (size_t i = 0; i < json_array_size(dc_json_at(pod, "spec.volumes")); i++)
+            if (get_claim_name(pod, i) && strcmp(get_claim_name(pod, i), sim_name(claim)) == 0)
+                return true;
+    }
+    return false;
+}
+
 static bool can_serve_claim(const json_t *node, const json_t *claim)
 {
     const json_t *class =
@@ -299,7 +317,7 @@ static bool can_serve_claim(const json_t *node, const json_t *claim)
     const json_t *volume = sim_get(DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
     const char *selected = dc_json_annotation(claim, SELECTED_NODE);
 
-    if (!claim || dc_json_is_deleting(claim))
+    if (!claim || dc_json_is_deleting(claim) || is_taken_by_pod(claim))
         return false;
     if (volume)
         return meets_terms(node, dc_json_at(volume, "spec.nodeAffinity.required"));
@@ -423,19 +441,39 @@ static void start_pod(const json_t *pod)
     sim_patch_status(pod, "%s", sim_dump(status));
 }
 
+static bool has_secrets(const json_t *pod)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume) {
+        const char *name = dc_json_str(volume, "secret.secretName");
+
+        if (name && !sim_get(DC_KUBE_SECRET, sim_namespace(pod), name))
+            return false;
+    }
+    return true;
+}
+
 static void try_pod(const json_t *pod)
 {
     const json_t *node = sim_get(DC_KUBE_NODE, NULL, dc_json_str(pod, "spec.nodeName"));
     const json_t *container = json_array_get(dc_json_at(pod, "spec.containers"), 0);
+    const char *problem = dc_json_annotation(node, SIM_BROKEN_RUNTIME)
+                              ? "reason: CreateContainerError, message: disk full"
+                          : sim_get_reader_obstacle(pod) == SIM_READERS_LACK_IMAGE
+                              ? "reason: ImagePullBackOff, message: pull access denied"
+                              : NULL;
 
-    if (!dc_json_annotation(node, SIM_BROKEN_RUNTIME))
+    if (sim_is_reader(pod) && !has_secrets(pod))
+        return;
+    if (!problem)
         start_pod(pod);
     else if (!dc_json_at(pod, "status.containerStatuses"))
-        sim_patch_status(
-            pod,
-            "{containerStatuses: [{name: '%s', ready: false, restartCount: 0, state: {waiting: "
-            "{reason: CreateContainerError, message: disk full}}}]}",
-            dc_json_str(container, "name"));
+        sim_patch_status(pod,
+                         "{containerStatuses: [{name: '%s', ready: false, restartCount: 0, "
+                         "state: {waiting: {%s}}}]}",
+                         dc_json_str(container, "name"), problem);
 }
 
 static void run_pods(void)
@@ -449,4 +487,5 @@ static void run_pods(void)
     }
 }
 
-const struct sim_neighbour sim_kubelet = {.name = "kubelet", .act = run_pods};
+const struct sim_neighbour sim_kubelet = {
+    .name = "kubelet", .act = run_pods, .serve = sim_refuse_reader, .begin = sim_reset_readers};
