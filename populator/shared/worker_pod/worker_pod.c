@@ -366,8 +366,9 @@ static bool add_args(json_t *container, const struct dc_worker_spec *spec)
         return add_shared_args(container, spec->block ? "--volumes=" BLOCKS_PATH
                                                       : "--volumes=" VOLUMES_PATH);
     return dc_json_append(container, "args", json_string("--worker")) &&
-           dc_json_append(container, "args",
-                          json_string(spec->serves_source ? "--lend" : volume)) &&
+           ((spec->serves_volume_export && !spec->source_pv) ||
+            dc_json_append(container, "args",
+                           json_string(spec->serves_source ? "--lend" : volume))) &&
            dc_json_append(container, "args", json_sprintf("--fill=%s", id)) &&
            dc_json_append(container, "args", json_string("--tls-dir=" TLS_DIR));
 }

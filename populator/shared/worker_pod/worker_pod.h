@@ -82,7 +82,10 @@ struct dc_worker_spec {
     bool replays_journal;
     bool two_pods;      /* The source is read by a separate pod on another node. */
     bool serves_source; /* This pod serves the source instead of writing the target. */
-    /* The pod serves a VolumeExport, and reads the temporary PVC instead of writing it. */
+    /*
+     * The pod serves a VolumeExport, and reads the temporary PVC instead of writing it. Without
+     * `source_pv`, it has no volume and reads from a reader pod.
+     */
     bool serves_volume_export;
     /*
      * The image to import through the node's container runtime, as "HOST/NAME@DIGEST", or "".
