@@ -29,14 +29,11 @@ static bool has_annotation(const json_t *anchor, const char *key, const char *te
 
 /* --- The request --- */
 
-static char *format_request(const struct dc_reader_request *r)
+static json_t *make_request(const struct dc_reader_request *r)
 {
-    dc_autojson json_t *request =
-        json_pack("{ss ss ss ss sb sb sb}", "namespace", r->ns, "claim", r->claim, "claimUID",
-                  r->claim_uid, "transfer", r->transfer_id, "trial", r->is_trial, "root",
-                  r->needs_root, "replaysJournal", r->replays_journal);
-
-    return request ? dc_json_text(request) : NULL;
+    return json_pack("{ss ss ss ss sb sb sb}", "namespace", r->ns, "claim", r->claim,
+                     "claimUID", r->claim_uid, "transfer", r->transfer_id, "trial", r->is_trial,
+                     "root", r->needs_root, "replaysJournal", r->replays_journal);
 }
 
 bool dc_reader_get_request(struct dc_view *view, const json_t *anchor,
@@ -58,7 +55,8 @@ bool dc_reader_get_request(struct dc_view *view, const json_t *anchor,
 void dc_reader_set_request(struct dc_outcome *out, const json_t *anchor,
                            const struct dc_reader_request *request)
 {
-    dc_autofree char *text = request ? format_request(request) : NULL;
+    dc_autojson json_t *made = request ? make_request(request) : NULL;
+    dc_autofree char *text = made ? dc_json_text(made) : NULL;
 
     out->incomplete |= request && !text;
     dc_merge(out, DC_KUBE_PVC, anchor,
@@ -68,9 +66,11 @@ void dc_reader_set_request(struct dc_outcome *out, const json_t *anchor,
 
 bool dc_reader_is_requested(const json_t *anchor, const struct dc_reader_request *request)
 {
-    dc_autofree char *text = format_request(request);
+    const char *text = dc_json_annotation(anchor, DC_ANNOTATION_READER_REQUEST);
+    dc_autojson json_t *stored = text ? json_loads(text, 0, NULL) : NULL;
+    dc_autojson json_t *wanted = make_request(request);
 
-    return has_annotation(anchor, DC_ANNOTATION_READER_REQUEST, text);
+    return json_equal(stored, wanted);
 }
 
 /* --- The state --- */

@@ -232,7 +232,7 @@ await_permission() { eventually kubectl auth can-i "$2" "$3" --as="$1" -n "$NS" 
 create_quota()
 {
     kubectl create quota "$2" -n "$1" --hard="$3=$4" >/dev/null
-    kubectl wait "quota/$2" -n "$1" --for=jsonpath="{.status.hard.$3}=$4" --timeout=100s >/dev/null
+    kubectl wait "quota/$2" -n "$1" --for=jsonpath="{.status.hard.${3//./\\.}}=$4" --timeout=100s >/dev/null
 }
 
 bound() # NAME: a controller may still have to create it

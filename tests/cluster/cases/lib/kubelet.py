@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What a kubelet does for worker pods, where there is none: their container is a process here, their
+"""What a kubelet does for worker and reader pods, where there is none: their container is a process here, their
 volumes are the drivers' files as loop devices, and the status and the end of a pod are as kubelet
 tells them. An image with "missing" in its name is not there.
 
@@ -21,7 +21,7 @@ import sys
 import time
 from urllib.parse import urlparse
 
-PODS = "/api/v1/namespaces/decant-volumes/pods"
+PODS = "/api/v1/pods?labelSelector=app.kubernetes.io/name+in+(decant-worker,decant-reader)"
 
 
 class Api:
@@ -68,7 +68,8 @@ class Pod:
     def __init__(self, api, options, pod):
         Pod.count += 1
         self.api, self.options, self.pod = api, options, pod
-        self.name = pod["metadata"]["name"]
+        self.namespace = "/api/v1/namespaces/" + pod["metadata"]["namespace"]
+        self.path = f"{self.namespace}/pods/{pod['metadata']['name']}"
         # Pods of other clusters on this machine listen on the same port.
         self.address = f"127.{api.server.port >> 8}.{api.server.port & 255}.{Pod.count}"
         self.home = os.path.join(options.work, pod["metadata"]["uid"])
@@ -83,7 +84,7 @@ class Pod:
         return found if status == 200 else None
 
     def backing_file(self, claim):
-        found = self.get(f"/api/v1/namespaces/decant-volumes/persistentvolumeclaims/{claim}")
+        found = self.get(f"{self.namespace}/persistentvolumeclaims/{claim}")
         name = found and found["status"].get("phase") == "Bound" and found["spec"]["volumeName"]
         volume = name and self.get(f"/api/v1/persistentvolumes/{name}")
         if volume and "local" in volume["spec"]:
@@ -121,8 +122,7 @@ class Pod:
         volumes = {v["name"]: v for v in self.pod["spec"]["volumes"]}
         files = {name: self.backing_file(volume["persistentVolumeClaim"]["claimName"])
                  for name, volume in volumes.items() if "persistentVolumeClaim" in volume}
-        secret = self.get("/api/v1/namespaces/decant-volumes/secrets/" +
-                          volumes["decant-tls"]["secret"]["secretName"])
+        secret = self.get(self.namespace + "/secrets/" + volumes["decant-tls"]["secret"]["secretName"])
         if not all(files.values()) or not secret:
             return False
         container = self.pod["spec"]["containers"][0]
@@ -137,7 +137,7 @@ class Pod:
         devices = [d["name"] for d in container.get("volumeDevices", ())]
         for name, file in files.items():
             target = self.attach(name, file, name in devices)
-            if "--lend" in container["args"]:
+            if {"--lend", "--reader"} & set(container["args"]):
                 self.targets["--volume"] = target
             elif name in OPTIONS:
                 self.targets[OPTIONS[name]] = target
@@ -183,7 +183,7 @@ class Pod:
                       "name": container["name"], "image": container["image"], "imageID": "",
                       "ready": "running" in state, "restartCount": self.restarts, "state": state,
                       "lastState": self.last}], **more}
-        self.api.ask("PATCH", f"{PODS}/{self.name}/status", {"status": status},
+        self.api.ask("PATCH", self.path + "/status", {"status": status},
                      "application/merge-patch+json")
 
     def look(self):
@@ -249,7 +249,7 @@ def main():
     os.chmod(options.work, 0o755)
     try:
         while True:
-            status, found = api.ask("GET", PODS + "?labelSelector=app.kubernetes.io/name!=decant-guard")
+            status, found = api.ask("GET", PODS)
             seen = found.get("items", []) if status == 200 else None
             for pod in seen or []:
                 meta = pod["metadata"]
@@ -264,7 +264,7 @@ def main():
                         mine.stop()
                 elif not os.path.exists(options.hold):
                     mine.stop()
-                    api.ask("DELETE", f"{PODS}/{meta['name']}", {
+                    api.ask("DELETE", mine.path, {
                         "kind": "DeleteOptions", "apiVersion": "v1", "gracePeriodSeconds": 0,
                         "preconditions": {"uid": meta["uid"]}})
             if seen is not None:

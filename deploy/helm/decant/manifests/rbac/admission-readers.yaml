@@ -53,7 +53,7 @@ spec:
         variables.container.ports.all(p, !has(p.hostPort)) &&
         variables.container.command == ["decant-node"] && variables.container.args.all(a, !a.contains(" ")) &&
         variables.container.args.join(" ").matches(
-        "^--reader --listen=0[.]0[.]0[.]0:9443 --tls-dir=/etc/decant/tls --fill=[-0-9a-z]+( --volume=(/source|/dev/decant-source))?$")
+        "^--reader --listen=0[.]0[.]0[.]0:9443 --tls-dir=/etc/decant/tls --fill=[-.0-9a-z]+( --volume=(/source|/dev/decant-source))?$")
       message: a reader pod runs decant-node --reader, without environment variables, probes, hooks or host ports
       reason: Forbidden
     - expression: >-
