@@ -34,6 +34,8 @@
 #define PULL_RETRY_MS 30000u
 /* After so many pods in a row have ended by themselves, the reader counts as blocked. */
 #define CRASHES_MAX 3
+/* A quota counts a deleted pod and its Secret for a moment longer. */
+#define QUOTA_TRIES 4
 
 enum step { STEP_OTHER, STEP_CREATE_POD, STEP_READ_CA, STEP_CREATE_SECRET, STEP_CALL };
 
@@ -128,6 +130,19 @@ static bool adapt_to_refusal(const struct run *r, enum dc_reader_refusal refusal
     return false;
 }
 
+static void add_namespace_key(const json_t *pod, struct dc_keys *ret)
+{
+    if (dc_get_reader_anchor(pod))
+        dc_keys_add(ret, dc_namespace(pod), "");
+}
+
+static bool has_other_readers(const struct run *r)
+{
+    static const struct dc_index by_namespace = {DC_KUBE_POD, add_namespace_key};
+
+    return !r->pod && dc_view_count(r->view, &by_namespace, r->request.ns, "") > 0;
+}
+
 /* Handles the response to a creation. Returns true if this reconcile has nothing else to do. */
 static bool handle_creation(struct run *r)
 {
@@ -149,7 +164,17 @@ static bool handle_creation(struct run *r)
 
     if (adapt_to_refusal(r, refusal))
         return false;
+    if (refusal == DC_READER_OVER_QUOTA && has_other_readers(r)) {
+        r->reader->refusals = 0;
+        back_off(r, QUOTA_TRIES);
+        (void)dc_reader_record_state(
+            r->out, r->anchor, DC_READER_STARTING, NULL,
+            "the namespace's quota has no room until another reader pod has finished");
+        return true;
+    }
     back_off(r, ++r->reader->refusals);
+    if (refusal == DC_READER_OVER_QUOTA && r->reader->refusals < QUOTA_TRIES)
+        return true;
     if (a->answer == DC_KUBE_NOT_FOUND || dc_is_refusal(r->view, a)) {
         dc_reader_explain_refusal(r->request.ns, refusal, a->err.msg, r->message);
         record_blocked(r);

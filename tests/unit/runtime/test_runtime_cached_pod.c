@@ -108,12 +108,49 @@ static void our_own_pods_keep_the_fields_that_controllers_read(void **state)
                       "'conditions':[" READY "]}}");
 }
 
+static bool is_reader(const char *name, const char *app, const char *containers)
+{
+    dc_autofree char *text =
+        dc_asprintf("{'metadata':{'name':'%s','namespace':'team','labels':{"
+                    "'app.kubernetes.io/name':'%s'}},'spec':{'volumes':[{'name':'v',"
+                    "'persistentVolumeClaim':{'claimName':'c'}}],%s}}",
+                    name, app, containers);
+    static const struct dc_runtime_config config = {.ns = "system", .volumes_ns = "volumes"};
+    dc_autojson json_t *pod = NULL;
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_read_pod(&config,
+                                 (struct dc_json_span){swap_quotes(text), strlen(text)}, &pod,
+                                 &err),
+                     0);
+    const char *anchor = dc_get_reader_anchor(pod);
+
+    if (anchor)
+        assert_string_equal(anchor, "a");
+    return anchor != NULL;
+}
+
+#define READS  "[{'volumeMounts':[{'name':'v','readOnly':true}]}]"
+#define WRITES "[{'volumeMounts':[{'name':'v'}]}]"
+
+static void a_pod_that_can_write_is_never_a_reader(void **state)
+{
+    (void)state;
+    assert_true(is_reader("decant-reader-a", "decant-reader", "'containers':" READS));
+    assert_false(is_reader("decant-reader-a", "other", "'containers':" READS));
+    assert_false(is_reader("other", "decant-reader", "'containers':" READS));
+    assert_false(is_reader("decant-reader-a", "decant-reader", "'containers':" WRITES));
+    assert_false(is_reader("decant-reader-a", "decant-reader",
+                           "'containers':" READS ",'ephemeralContainers':" WRITES));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_labels_of_users_pods_are_not_cached),
         cmocka_unit_test(the_cached_pvc_names_of_a_pod_are_limited),
         cmocka_unit_test(our_own_pods_keep_the_fields_that_controllers_read),
+        cmocka_unit_test(a_pod_that_can_write_is_never_a_reader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -56,6 +56,32 @@ seLinuxContext: {type: MustRunAs}
 seccompProfiles: [runtime/default]
 volumes: [configMap, downwardAPI, emptyDir, image, persistentVolumeClaim, projected, secret]
 ---
+# Reader pods, in the namespaces of users. The policy decant-readers limits what the controller can do with this.
+apiVersion: security.openshift.io/v1
+kind: SecurityContextConstraints
+metadata:
+  name: decant-controller
+  labels: {app.kubernetes.io/part-of: decant}
+users: ["system:serviceaccount:decant-system:decant-controller"]
+priority: 0
+allowPrivilegedContainer: false
+allowPrivilegeEscalation: false
+allowHostDirVolumePlugin: false
+allowHostIPC: false
+allowHostNetwork: false
+allowHostPID: false
+allowHostPorts: false
+allowedCapabilities: [DAC_OVERRIDE]
+defaultAddCapabilities: []
+requiredDropCapabilities: [ALL]
+readOnlyRootFilesystem: true
+runAsUser: {type: RunAsAny}
+fsGroup: {type: RunAsAny}
+supplementalGroups: {type: RunAsAny}
+seLinuxContext: {type: MustRunAs}
+seccompProfiles: [runtime/default]
+volumes: [emptyDir, persistentVolumeClaim, secret]
+---
 # The reference CSI driver, if it is installed.
 apiVersion: security.openshift.io/v1
 kind: SecurityContextConstraints

@@ -32,6 +32,9 @@ spec:
             matchLabels: {kubernetes.io/metadata.name: decant-volumes}
           podSelector:
             matchLabels: {app.kubernetes.io/name: decant-worker}
+        - namespaceSelector: {}
+          podSelector:
+            matchLabels: {app.kubernetes.io/name: decant-reader}
       ports:
         - {port: 9443, protocol: TCP}
     # The agents of bundles, whose vendors choose their ports.
