@@ -67,7 +67,7 @@ void allow_worker_pods(void)
 void require_attachments(void)
 {
     sim_delete(sim_get(DC_KUBE_CSIDRIVER, NULL, SIM_DRIVER));
-    sim_create("{kind: CSIDriver, metadata: {name: " SIM_DRIVER
+    sim_create("{kind: CSIDriver, metadata: {name: " SIM_DRIVER ", " SIM_DRIVER_TRAITS
                "}, spec: {attachRequired: true}}");
     sim_settle();
 }

@@ -5,6 +5,10 @@
 #include "sim/sim.h"
 
 #define SIM_DRIVER "csi.example.org"
+/* The annotations of its CSIDriver. Agents call it only if the controller's options list it. */
+#define SIM_DRIVER_TRAITS                                               \
+    "annotations: {" DC_PREFIX "safe-duplicate-pvs: 'true', " DC_PREFIX \
+    "safe-direct-mode: 'false'}"
 /* A class with allowedTopologies creates volumes for the first zone that it lists. */
 #define SIM_ZONE "topology.kubernetes.io/zone"
 /* An annotation of the StorageClass "fast". Decant knows nothing else about the driver. */

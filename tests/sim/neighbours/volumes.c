@@ -517,7 +517,7 @@ static void install_driver(void)
     sweep_ms = 0;
     operations.busy = sim_keep(json_object());
     sim_delay_provisioner(0, 0);
-    sim_create("{kind: CSIDriver, metadata: {name: " SIM_DRIVER
+    sim_create("{kind: CSIDriver, metadata: {name: " SIM_DRIVER ", " SIM_DRIVER_TRAITS
                "}, spec: {attachRequired: false}}\n---\n"
                "{kind: StorageClass, provisioner: " SIM_DRIVER ", metadata: {name: fast, "
                "annotations: {storageclass.kubernetes.io/is-default-class: "

@@ -34,7 +34,8 @@ cloud_begin()
         >"$CLUSTER_DIR/log/decant-csi.cloud.log" 2>&1 &
     SECOND_PIDS+=($!)
     apply <<YAML
-{apiVersion: storage.k8s.io/v1, kind: CSIDriver, metadata: {name: $CLOUD, labels: {case: $NS}}, spec: {attachRequired: true}}
+{apiVersion: storage.k8s.io/v1, kind: CSIDriver, metadata: {name: $CLOUD, labels: {case: $NS},
+    annotations: {$GROUP/safe-duplicate-pvs: 'true'}}, spec: {attachRequired: true}}
 ---
 {apiVersion: snapshot.storage.k8s.io/v1, kind: VolumeSnapshotClass, metadata: {name: cloud, labels: {case: $NS}},
     driver: $CLOUD, deletionPolicy: Delete}

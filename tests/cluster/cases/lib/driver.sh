@@ -23,7 +23,7 @@ foreign_driver()
 ---
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
-metadata: {name: $name}
+metadata: {name: $name, annotations: {$GROUP/safe-duplicate-pvs: 'true'}}
 spec: {attachRequired: $attach, podInfoOnMount: true}
 ---
 apiVersion: storage.k8s.io/v1

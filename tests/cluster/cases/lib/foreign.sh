@@ -52,7 +52,7 @@ foreign_objects()
     cat <<EOF
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
-metadata: {name: $FOREIGN}
+metadata: {name: $FOREIGN, annotations: {$GROUP/safe-duplicate-pvs: 'true'}}
 spec: {attachRequired: true, podInfoOnMount: true}
 ---
 apiVersion: storage.k8s.io/v1

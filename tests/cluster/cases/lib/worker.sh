@@ -10,6 +10,8 @@ WORKER_DRIVER=${WORKER_DRIVER:-worker.decant.dev}
 # The driver's socket, and whether its volumes need VolumeAttachments.
 WORKER_SOCKET=${WORKER_SOCKET:-$CLUSTER_DIR/node-1/kubelet/plugins/$WORKER_DRIVER/csi.sock}
 WORKER_ATTACH=${WORKER_ATTACH:-true}
+# The annotations of its CSIDriver. Set this to the empty string for a driver that declares nothing.
+WORKER_TRAITS=${WORKER_TRAITS-"$GROUP/safe-duplicate-pvs: 'true'"}
 
 # shellcheck disable=SC2119 # use the template unchanged
 # worker_begin OPTION...: starts the driver with these options of decant-csi, and creates the StorageClass
@@ -52,7 +54,7 @@ worker_objects()
     cat <<EOT
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
-metadata: {name: $WORKER_DRIVER}
+metadata: {name: $WORKER_DRIVER, annotations: {$WORKER_TRAITS}}
 spec: {attachRequired: $WORKER_ATTACH, podInfoOnMount: true}
 ---
 apiVersion: storage.k8s.io/v1
