@@ -85,14 +85,16 @@ discard_claims()
 # list_unsafe_duplicates: prints an array of our duplicate PVs whose deletion would make the driver destroy the volume.
 list_unsafe_duplicates()
 {
-    kubectl get pv,storageclasses -o json | jq -c --arg group "$GROUP" --arg ns "$VOLUMES" '
+    kubectl get pv,storageclasses,csidrivers -o json | jq -c --arg group "$GROUP" --arg ns "$VOLUMES" '
+        def declared: .metadata.annotations["\($group)/safe-duplicate-pvs"] // "" | ascii_downcase | select(IN("true", "false"));
         (.items | INDEX("\(.kind)/\(.metadata.name)")) as $all |
         [.items[] | .metadata.annotations["\($group)/twin-of"] as $original |
             select($original and .spec.claimRef.namespace == $ns) |
-            $all["PersistentVolume/\($original)"].spec.storageClassName as $class |
-            ($all["StorageClass/\($class)"].metadata.annotations["\($group)/safe-duplicate-pvs"] // "" | ascii_downcase) as $safe |
-            select($safe == "false" or ($safe != "true" and
-                (.spec.vsphereVolume or (.spec.csi.driver | IN("io.openebs.csi-mayastor", "csi.vsphere.vmware.com")))))]'
+            (if .spec.vsphereVolume then "kubernetes.io/vsphere-volume" else .spec.csi.driver end) as $driver |
+            $all["StorageClass/\($all["PersistentVolume/\($original)"].spec.storageClassName)"] as $class |
+            select((($class | declared | select(. == "false" or $class.provisioner == $driver)) //
+                ($all["CSIDriver/\($driver)"] | declared) //
+                ($driver | IN("io.openebs.csi-mayastor", "csi.vsphere.vmware.com", "kubernetes.io/vsphere-volume") | not | tostring)) == "false")]'
 }
 
 # check_duplicates: a terminating duplicate is deleted as soon as its PVC is.
