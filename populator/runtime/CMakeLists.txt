@@ -11,7 +11,7 @@ decant_library(runtime CONVERSION
         process/program.c process/runtime.c process/settings.c
         schedule/schedule.c schedule/scheduled_snapshot.c
         storage/bundle.c storage/claim_data.c storage/claim_selector.c storage/class_lookup.c storage/destroy.c
-        storage/driver_errors.c storage/driver_variants.c storage/drivers.c
+        storage/driver_errors.c storage/driver_variants.c storage/drivers.c storage/fast_paths.c
         storage/kept_inventory.c storage/kept_volume.c storage/new_claim.c storage/pending_clones.c
         storage/private_storage.c storage/restored_claim.c
         storage/storage_class.c storage/traits.c storage/view_protection.c storage/views.c

@@ -124,7 +124,7 @@ static bool is_in_use(struct dc_view *view, const json_t *volume)
             (!dc_is_kept_duplicate(duplicate) && !dc_json_is_deleting(duplicate)))
             return true;
     return dc_find_attached_node(view, dc_name(volume)) ||
-           dc_find_pod_using_claim(view, ns, claim, false) ||
+           dc_find_pod_mounting_claim(view, ns, claim) ||
            dc_find_unscheduled_pod(view, ns, claim);
 }
 

@@ -8,6 +8,7 @@
 #include "base/time/clock.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
+#include "runtime/storage/fast_paths.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
 
@@ -97,7 +98,7 @@ void cli_warn_about_storage(struct cli_session *s, const json_t *claim)
         needs_test |= w.item[i].needs_test;
     }
     if (needs_test)
-        cli_notify(s, "an administrator can find out with: " CLI_CLASS_TEST_COMMAND,
+        cli_notify(s, "an administrator can find out with: " DC_CLASS_TEST_COMMAND,
                    dc_name(class));
 }
 

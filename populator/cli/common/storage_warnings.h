@@ -7,12 +7,10 @@
 #include "cli/common/cluster_session.h"
 #include "runtime/storage/snapshot_trust.h"
 
-#define CLI_CLASS_TEST_COMMAND "kubectl decant doctor --storage-class %s --record"
-
 struct cli_storage_warnings {
     struct {
         char text[DC_LOSS_TEXT_SIZE];
-        /* Running CLI_CLASS_TEST_COMMAND would show whether the warning applies. */
+        /* Running DC_CLASS_TEST_COMMAND would show whether the warning applies. */
         bool needs_test;
     } item[2];
     size_t n;

@@ -5,7 +5,6 @@
  */
 #include "base/text/text_list.h"
 #include "cli/doctor/check.h"
-#include "runtime/storage/bundle.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +16,7 @@
 #include "cli/common/text_output.h"
 #include "cli/doctor/storage_traits.h"
 #include "kube/object.h"
-#include "runtime/storage/drivers.h"
+#include "runtime/storage/fast_paths.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
 #include "runtime/storage/traits.h"
@@ -29,22 +28,29 @@
 
 /* --- StorageClasses and CSI drivers --- */
 
-static struct dc_driver_trust get_driver_trust(const json_t *deployment, const char *driver)
+/* If the controller's options cannot be read, assume that agents may call the driver. */
+static struct dc_fast_path_facts gather_facts(const struct cli_observation *s,
+                                              const json_t *class)
 {
-    struct dc_driver_trust trust = {.known = dc_driver_traits(driver)->serves_agents};
+    const struct cli_api_call *deployment = &s->object[CLI_DEPLOYMENT];
+    struct dc_fast_path_facts facts = {.driver = dc_json_text_or_empty(class, "provisioner"),
+                                       .class = class,
+                                       .csi_drivers = s->list[CLI_DRIVERS].body,
+                                       .listed = true};
     const json_t *container;
-    dc_autojson json_t *listed = cli_option_values(deployment, OPTION);
     size_t i;
 
-    trust.listed = dc_json_strings_contain(listed, driver);
-    json_array_foreach (dc_json_at(deployment, "spec.template.spec.containers"), i, container) {
-        const json_t *args = json_object_get(container, "args"),
-                     *command = json_object_get(container, "command");
+    if (deployment->answer != DC_KUBE_DONE)
+        return facts;
+    dc_autojson json_t *listed = cli_option_values(deployment->body, OPTION);
 
-        trust.listed_only |= dc_json_strings_contain(args, LISTED_ONLY) ||
-                             dc_json_strings_contain(command, LISTED_ONLY);
-    }
-    return trust;
+    facts.listed = dc_json_strings_contain(listed, facts.driver);
+    json_array_foreach (dc_json_at(deployment->body, "spec.template.spec.containers"), i,
+                        container)
+        facts.listed_only |=
+            dc_json_strings_contain(json_object_get(container, "args"), LISTED_ONLY) ||
+            dc_json_strings_contain(json_object_get(container, "command"), LISTED_ONLY);
+    return facts;
 }
 
 static bool has_driver(const json_t *drivers, const char *name)
@@ -91,36 +97,33 @@ static bool check_worker(const struct cli_observation *s, const char *class, con
     return false;
 }
 
-static void add_direct_class(const char *name, const char *driver, struct cli_findings *f)
+static bool has_agents(const struct cli_observation *s)
 {
-    dc_autofree char *advice =
-        dc_asprintf("test it: kubectl decant doctor --storage-class %s", name);
+    const json_t *pod;
+    size_t i;
 
-    if (dc_driver_traits(driver)->serves_agents &&
-        dc_driver_traits(driver)->safe_direct_mode != DC_TRAIT_YES)
-        cli_add_finding(f, CLI_NOTE, "drivers", advice,
-                        "class %s: driver %s; direct mode is enabled based on its source code, "
-                        "and is untested",
-                        name, driver);
-    else
-        cli_add_finding(f, CLI_OK, "drivers", NULL, "class %s: driver %s", name, driver);
+    json_array_foreach (s->list[CLI_PODS].body, i, pod) {
+        const char *name = dc_json_label(pod, "app.kubernetes.io/name");
+
+        if (name && strcmp(name, "decant-node") == 0)
+            return true;
+    }
+    return false;
 }
 
-/*
- * Whether worker pods populate this StorageClass. If the controller's options cannot be read,
- * assume that agents may call the driver.
- */
-static bool uses_worker_pods(const struct cli_observation *s, const json_t *class)
+/* Untested storage works, so the advice is not a note. */
+static void check_fast_paths(const struct cli_observation *s, const json_t *class,
+                             struct cli_findings *f)
 {
-    const struct cli_api_call *deployment = &s->object[CLI_DEPLOYMENT];
-    const char *driver = dc_json_text_or_empty(class, "provisioner");
-    struct dc_driver_trust trust = {.listed = true};
+    const struct dc_fast_path_facts facts = gather_facts(s, class);
+    const json_t *claim =
+        dc_json_find(s->list[CLI_CLAIMS].body, "spec.storageClassName", dc_name(class));
+    const unsigned wanted = DC_WANTS_DUPLICATES | (has_agents(s) ? DC_WANTS_DIRECT_MODE : 0);
+    struct dc_fast_path_advice advice;
 
-    if (deployment->answer == DC_KUBE_DONE)
-        trust = get_driver_trust(deployment->body, driver);
-    trust.bundled =
-        dc_driver_bundle(dc_json_find(s->list[CLI_DRIVERS].body, "metadata.name", driver))[0];
-    return dc_class_fill_mode(class, trust) == DC_MODE_WORKER;
+    if (dc_advise_on_fast_paths(&facts, wanted, dc_json_str(claim, "metadata.namespace"),
+                                &advice))
+        cli_add_finding(f, CLI_OK, "drivers", advice.command, "%s:", advice.text);
 }
 
 /* Report invalid values of StorageClass annotations, which the controller ignores. */
@@ -190,7 +193,7 @@ static void check_backups(const struct cli_observation *s, const json_t *class,
     const json_t *driver = dc_json_find(s->list[CLI_DRIVERS].body, "metadata.name",
                                         dc_json_text_or_empty(class, "provisioner"));
     const struct cli_storage_warnings w = cli_find_storage_warnings(class, driver, false);
-    dc_autofree char *test = dc_asprintf("test it: " CLI_CLASS_TEST_COMMAND, dc_name(class));
+    dc_autofree char *test = dc_asprintf("test it: " DC_CLASS_TEST_COMMAND, dc_name(class));
 
     for (size_t i = 0; i < w.n; i++)
         cli_add_finding(
@@ -244,9 +247,11 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
             name, driver);
         return false;
     }
-    if (uses_worker_pods(s, class))
+    const struct dc_fast_path_facts facts = gather_facts(s, class);
+
+    if (dc_choose_fill_mode(&facts) == DC_MODE_WORKER)
         return check_worker(s, name, driver, f);
-    add_direct_class(name, driver, f);
+    cli_add_finding(f, CLI_OK, "drivers", NULL, "class %s: driver %s", name, driver);
     return true;
 }
 
@@ -264,6 +269,7 @@ void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f)
         if (!check_class(s, class, f))
             continue;
         good++;
+        check_fast_paths(s, class, f);
         check_zeroing(s, class, f);
         check_backups(s, class, f);
     }

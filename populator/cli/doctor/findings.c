@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/text.h"
 #include "cli/common/text_output.h"
 
 enum { LEVEL = 5, TOPIC = 10, DEPTH = LEVEL + 2 + TOPIC + 2 };
@@ -64,8 +65,10 @@ static void write_finding(const struct cli_finding *x, unsigned columns, struct 
     dc_autofree char *advice = x->advice ? dc_asprintf("-> %s", x->advice) : NULL;
 
     cli_text_wrap(&body, x->text, DEPTH, columns);
+    /* A command with a line break could not be pasted. */
     if (advice)
-        cli_text_wrap(&body, advice, DEPTH, columns);
+        cli_text_wrap(&body, advice, DEPTH,
+                      dc_starts_with(x->advice, "kubectl ") ? 0 : columns);
     if (!body.data || body.failed)
         return;
     (void)dc_buf_addf(out, "%-*s  %-*s  %s", LEVEL, words[x->level], TOPIC, x->topic,

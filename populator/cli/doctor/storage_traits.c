@@ -20,7 +20,7 @@ static const char *const trait_keys[] = {
     DC_ANNOTATION_SNAPSHOTS_ATOMIC,      DC_ANNOTATION_READ_ONLY_VIEWS,
     DC_ANNOTATION_EXACT_CLONES,          DC_ANNOTATION_SLOW_RESTORES,
     DC_ANNOTATION_SAFE_DUPLICATES,       DC_ANNOTATION_ZEROED,
-    DC_ANNOTATION_BACKGROUND_RESTORES};
+    DC_ANNOTATION_BACKGROUND_RESTORES,   DC_ANNOTATION_SAFE_DIRECT_MODE};
 
 /* Describe the valid values of an annotation. Returns NULL if it is already set to one. */
 static const char *describe_expected_value(const json_t *object, const char *key)
@@ -211,8 +211,10 @@ json_t *cli_describe_traits(const json_t *class, const json_t *csi_drivers)
         make_trait(DC_ANNOTATION_SNAPSHOTS_ATOMIC, t.snapshots_atomic),
         {"slow-restores", format_bool(t.restores_slowly), t.restores_slowly, NULL,
          DC_ANNOTATION_SLOW_RESTORES},
-        {"safe-duplicate-pvs", format_bool(t.safe_duplicates != DC_TRAIT_NO),
-         t.safe_duplicates == DC_TRAIT_NO, t.sources.duplicates, DC_ANNOTATION_SAFE_DUPLICATES},
+        make_trait(DC_ANNOTATION_SAFE_DIRECT_MODE, t.safe_direct_mode),
+        {"safe-duplicate-pvs", dc_trait_name(t.safe_duplicates),
+         t.safe_duplicates != DC_TRAIT_UNKNOWN, t.sources.duplicates,
+         DC_ANNOTATION_SAFE_DUPLICATES},
     };
 
     for (size_t i = 0; i < DC_LEN(traits); i++)

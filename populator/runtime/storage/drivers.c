@@ -193,6 +193,8 @@ static const struct dc_storage_traits drivers[] = {
      .lost_metadata = "owners, directory modes, ACLs, extended attributes or hard links",
      .sources.exactness = "csi-driver-nfs: TarUnpack in pkg/nfs/tar.go",
      .profile = {.modes = "Xf"}},
+    {"smb.csi.k8s.io", .source = "csi-driver-smb: pkg/smb/nodeserver.go",
+     .safe_direct_mode = DC_TRAIT_NO},
     {"cinder.csi.openstack.org", .source = "cloud-provider-openstack: pkg/csi/cinder",
      .isolates_volumes = true, .profile = {.modes = "ObOf"}},
     /* CreateVolume runs azcopy, without an option that preserves permissions. */

@@ -57,20 +57,6 @@ bool dc_parameter_is_on(const char *value)
     return value && strcasecmp(value, "false") != 0;
 }
 
-enum dc_fill_mode dc_class_fill_mode(const json_t *class, struct dc_driver_trust driver)
-{
-    if (dc_class_lacks_csi(class) ||
-        dc_annotation_equals(class, DC_ANNOTATION_FILL_MODE, "worker"))
-        return DC_MODE_WORKER;
-    if (driver.listed)
-        return DC_MODE_LISTED;
-    if (driver.listed_only)
-        return DC_MODE_WORKER;
-    if (driver.bundled || dc_annotation_equals(class, DC_ANNOTATION_FILL_MODE, "direct"))
-        return DC_MODE_LISTED;
-    return driver.known ? DC_MODE_KNOWN : DC_MODE_WORKER;
-}
-
 const char *dc_class_fs_type(const json_t *class)
 {
     const char *type = dc_class_parameter(class, "csi.storage.k8s.io/fstype");

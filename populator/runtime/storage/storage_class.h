@@ -80,14 +80,6 @@ enum dc_fill_mode {
     DC_MODE_LISTED, /* An administrator has chosen agents, so there is no fallback. */
 };
 
-struct dc_driver_trust {
-    bool bundled;             /* The driver runs its own agents. */
-    bool listed, listed_only; /* From --direct-driver and --listed-drivers-only. */
-    bool known;               /* The driver is known to work with agents. */
-};
-
-enum dc_fill_mode dc_class_fill_mode(const json_t *class, struct dc_driver_trust driver);
-
 /* --- Classes without CSI --- */
 
 /* Whether the StorageClass has only static PVs. */

@@ -320,11 +320,7 @@ static const char *find_provisioner(const json_t *volume, const json_t *class)
                : dc_json_text_or_empty(class, "provisioner");
 }
 
-/*
- * Returns the name of the software that manages a PV's storage, whatever its StorageClass is.
- * That is "" for a static path or NFS export, and NULL for a type that Decant cannot duplicate.
- */
-static const char *find_volume_manager(const json_t *volume)
+const char *dc_find_volume_manager(const json_t *volume)
 {
     static const struct {
         const char *type, *provisioner;
@@ -354,7 +350,7 @@ static const char *find_volume_manager(const json_t *volume)
 static enum dc_trait judge_duplicates(const json_t *volume, const json_t *class,
                                       const json_t *csi_drivers)
 {
-    const char *manager = find_volume_manager(volume);
+    const char *manager = dc_find_volume_manager(volume);
     enum dc_trait declared = DC_TRAIT_UNKNOWN;
 
     override_trait(class, DC_ANNOTATION_SAFE_DUPLICATES, &declared);

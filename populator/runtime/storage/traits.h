@@ -54,6 +54,11 @@ struct dc_storage_traits dc_lookup_class_traits(struct dc_view *view, const json
 struct dc_storage_traits dc_lookup_volume_traits(struct dc_view *view, const json_t *volume,
                                                  const json_t *class);
 
+/*
+ * Returns the driver or provisioner that manages a PV's storage, whatever its StorageClass is.
+ * That is "" for a static path or NFS export, and NULL for a type that Decant cannot duplicate.
+ */
+const char *dc_find_volume_manager(const json_t *volume);
 /* Returns the CSIDriver of a StorageClass, or NULL. */
 const json_t *dc_find_csi_driver(const json_t *class, const json_t *csi_drivers);
 /* Whether the StorageClass specifies a file system for disks, such as ext4. */

@@ -171,7 +171,7 @@ int dc_second_volume_make(struct dc_view *view, const struct dc_second_volume_sp
         "awsElasticBlockStore", "azureDisk", "azureFile", "cinder", "gcePersistentDisk",
         "portworxVolume", "vsphereVolume"};
 
-    if (!dc_may_duplicate_volume(view, spec->origin, true))
+    if (!dc_may_duplicate_volume(view, spec->origin, spec->is_established))
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the driver of PV %s does not allow a duplicate PV",
                        dc_name(spec->origin));

@@ -94,6 +94,7 @@ struct dc_second_volume_spec {
     /* The name of the new PVC. The PV gets the same name, prefixed with "decant-". */
     const char *claim;
     const char *label, *value; /* A label that identifies the owner of the new PV. */
+    bool is_established;       /* See permitted_routes.h. */
 };
 /* Fails with DC_PRECONDITION unless dc_may_duplicate_volume() permits it. */
 int dc_second_volume_make(struct dc_view *view, const struct dc_second_volume_spec *spec,

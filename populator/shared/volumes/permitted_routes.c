@@ -1,19 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * shared/volumes/permitted_routes.c - combines the traits of a driver with the controller's
- * options.
- */
+/* shared/volumes/permitted_routes.c - applies storage/fast_paths.h to cached objects. */
 #include "shared/volumes/permitted_routes.h"
 
+#include "kube/object.h"
+#include "runtime/storage/fast_paths.h"
 #include "runtime/storage/traits.h"
-#include "shared/agent_client/agent_bundles.h"
+#include "shared/agent_client/pod_lookup.h"
+#include "shared/volumes/node_selection.h"
 
 /* Untested storage is trusted until every reader can do without these routes. */
 #define TRUSTS_UNTESTED true
 
-static bool is_permitted(enum dc_trait is_safe, bool is_established)
+static struct dc_fast_path_facts gather_facts(struct dc_view *view,
+                                              const struct dc_agent_settings *settings,
+                                              const char *driver, const json_t *class)
 {
-    return is_safe == DC_TRAIT_YES || (is_safe == DC_TRAIT_UNKNOWN && is_established);
+    return (struct dc_fast_path_facts){.driver = driver,
+                                       .class = class,
+                                       .csi_drivers = dc_view_all(view, DC_KUBE_CSIDRIVER),
+                                       .listed = dc_is_direct_driver(settings, driver),
+                                       .listed_only = settings->listed_only};
 }
 
 enum dc_fill_mode dc_get_permitted_mode(struct dc_view *view,
@@ -21,20 +27,10 @@ enum dc_fill_mode dc_get_permitted_mode(struct dc_view *view,
                                         const char *driver, const json_t *class,
                                         bool is_established)
 {
-    const struct dc_storage_traits traits =
-        dc_former_volume_traits(driver, false, class, dc_view_all(view, DC_KUBE_CSIDRIVER));
-    const struct dc_driver_trust trust = {
-        .listed = dc_is_direct_driver(settings, driver),
-        .listed_only = settings->listed_only,
-        .bundled = dc_get_driver_bundle(view, driver)[0],
-        .known = is_permitted(traits.safe_direct_mode,
-                              (is_established || TRUSTS_UNTESTED) && traits.serves_agents)};
+    struct dc_fast_path_facts facts = gather_facts(view, settings, driver, class);
 
-    if (!driver[0] || dc_class_fill_mode(class, trust) == DC_MODE_WORKER)
-        return DC_MODE_WORKER;
-    /* The StorageClass of another driver can forbid direct mode, but cannot allow it. */
-    return dc_class_fill_mode(dc_json_text_is(class, "provisioner", driver) ? class : NULL,
-                              trust);
+    facts.is_established = is_established || TRUSTS_UNTESTED;
+    return dc_choose_fill_mode(&facts);
 }
 
 static enum dc_trait get_duplicate_safety(struct dc_view *view, const json_t *volume)
@@ -44,7 +40,8 @@ static enum dc_trait get_duplicate_safety(struct dc_view *view, const json_t *vo
 
 bool dc_may_duplicate_volume(struct dc_view *view, const json_t *volume, bool is_established)
 {
-    return is_permitted(get_duplicate_safety(view, volume), is_established || TRUSTS_UNTESTED);
+    return dc_is_fast_path_permitted(get_duplicate_safety(view, volume),
+                                     is_established || TRUSTS_UNTESTED);
 }
 
 struct dc_permitted_routes dc_get_permitted_routes(struct dc_view *view,
@@ -57,4 +54,49 @@ struct dc_permitted_routes dc_get_permitted_routes(struct dc_view *view,
                                       dc_class_of(view, volume), is_established),
         .duplicate_pv = dc_may_duplicate_volume(view, volume, is_established),
         .read_lock = get_duplicate_safety(view, volume) == DC_TRAIT_NO};
+}
+
+/* --- Advice --- */
+
+static unsigned want_direct_mode(struct dc_view *view)
+{
+    return dc_count_agents(view, DC_OWN_AGENTS, DC_ANY_NODE, false) > 0 ? DC_WANTS_DIRECT_MODE
+                                                                        : 0;
+}
+
+/* Agents do not attach a user's volume, so direct mode helps only if none is needed. */
+static bool advise_on_source(struct dc_view *view, const struct dc_agent_settings *settings,
+                             const json_t *volume, struct dc_fast_path_advice *ret)
+{
+    struct dc_fast_path_facts facts =
+        gather_facts(view, settings, dc_json_text_or_empty(volume, "spec.csi.driver"),
+                     dc_class_of(view, volume));
+
+    facts.volume = volume;
+    return dc_advise_on_fast_paths(
+        &facts,
+        DC_WANTS_DUPLICATES | (dc_attach_needed(view, volume) ? 0 : want_direct_mode(view)),
+        dc_json_str(volume, "spec.claimRef.namespace"), ret);
+}
+
+static bool advise_on_target(struct dc_view *view, const struct dc_agent_settings *settings,
+                             const json_t *claim, struct dc_fast_path_advice *ret)
+{
+    const json_t *class = dc_class_of(view, claim);
+    const struct dc_fast_path_facts facts =
+        gather_facts(view, settings, dc_json_text_or_empty(class, "provisioner"), class);
+
+    return dc_advise_on_fast_paths(&facts, want_direct_mode(view), dc_namespace(claim), ret);
+}
+
+void dc_report_untested_storage(struct dc_view *view, const struct dc_agent_settings *settings,
+                                const json_t *source, const json_t *target,
+                                struct dc_outcome *out)
+{
+    struct dc_fast_path_advice advice;
+
+    if ((source && advise_on_source(view, settings, source, &advice)) ||
+        (target && advise_on_target(view, settings, target, &advice)))
+        dc_add_event(out, DC_KUBE_NORMAL, "FastPathAvailable", "%s: %s", advice.text,
+                     advice.command);
 }

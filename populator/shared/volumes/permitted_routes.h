@@ -10,7 +10,7 @@
  * storage, unless it is known or declared to be unsafe.
  */
 #pragma once
-#include "runtime/frame/view.h"
+#include "runtime/frame/reconciler.h"
 #include "runtime/storage/storage_class.h"
 #include "shared/agent_client/agent_settings.h"
 
@@ -39,3 +39,12 @@ enum dc_fill_mode dc_get_permitted_mode(struct dc_view *view,
 
 /* Returns only `duplicate_pv`. */
 bool dc_may_duplicate_volume(struct dc_view *view, const json_t *volume, bool is_established);
+
+/*
+ * Call this once for each operation that uses pods instead of agents. If a faster route is off
+ * only because the storage is untested, it records an Event with the command that enables it.
+ * `source` is the PV to read, and `target` the PVC to populate. Either may be NULL.
+ */
+void dc_report_untested_storage(struct dc_view *view, const struct dc_agent_settings *settings,
+                                const json_t *source, const json_t *target,
+                                struct dc_outcome *out);

@@ -14,8 +14,13 @@
 
 static void create_and_remove(struct scene *s)
 {
-    const struct dc_second_volume_spec spec = {scene_get(s, "pv"), "decant-volumes", "source-u",
-                                               DC_LABEL_CLAIM_UID, "u"};
+    const struct dc_second_volume_spec spec = {.origin = scene_get(s, "pv"),
+                                               .volumes_ns = "decant-volumes",
+                                               .claim = "source-u",
+                                               .label = DC_LABEL_CLAIM_UID,
+                                               .value = "u",
+                                               .is_established =
+                                                   dc_json_bool(s->objects, "established")};
     dc_autojson json_t *made = NULL;
     dc_autojson json_t *old =
         json_pack("{s{ss ss ss s{ss} s{ss}} s{sO* sO* s{ss}}}", "metadata", "name", "old",

@@ -32,6 +32,7 @@ target_link_options(test_claims_released_volumes PRIVATE
     -Wl,--wrap=dc_query_handover,--wrap=dc_forget_handover_key)
 decant_test(unit claims_renewed_url LINK decant_shared)
 decant_scene_test(claims_duplicates decant_claims)
+decant_scene_test(claims_fast_paths decant_claims)
 decant_scene_test(claims_replaced_volumes decant_claims)
 foreach(function dc_query_handover dc_forget_handover_key dc_find_recording_agents dc_call_agent dc_agent_answer
         dc_agents_notify)

@@ -138,32 +138,49 @@ static void classes_and_node_plugins_are_checked(void **state)
     }
 }
 
-/* Known drivers use direct mode without being listed, unless --listed-drivers-only is set. */
-static void known_drivers_are_direct(void **state)
+#define ON_CLASS(name) "{\"" DC_PREFIX name "\":\"true\"}"
+#define AGENT          "[{\"metadata\":{\"labels\":{\"app.kubernetes.io/name\":\"decant-node\"}}}]"
+#define BY_WORKERS     "class fast: driver topolvm.io, by worker pods"
+
+static void untested_drivers_get_worker_pods_and_one_command(void **state)
 {
     static const struct {
-        const char *args, *says;
-    } options[] = {
-        {"[]", "class fast: driver ebs.csi.aws.com; direct mode is enabled based on its "
-               "source code, and is untested"},
-        {"[\"--listed-drivers-only\"]", "class fast: driver ebs.csi.aws.com, by worker pods"},
+        const char *args, *annotations, *pods, *mode, *untested;
+    } rows[] = {
+        {"[]", "{}", AGENT, BY_WORKERS, "with direct mode and duplicate PVs,"},
+        {"[]", "{}", "[]", BY_WORKERS, "with duplicate PVs,"},
+        {"[]", ON_CLASS("safe-duplicate-pvs"), AGENT, BY_WORKERS, "with direct mode,"},
+        {"[]", ON_CLASS("safe-direct-mode"), AGENT, "class fast: driver topolvm.io",
+         "with duplicate PVs,"},
+        {"[\"--listed-drivers-only\"]", ON_CLASS("safe-direct-mode"), AGENT, BY_WORKERS,
+         "with duplicate PVs,"},
     };
 
     (void)state;
-    for (size_t i = 0; i < DC_LEN(options); i++) {
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct cli_observation s = {.ns = "decant-system"};
         dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
+        dc_autofree char *classes =
+            dc_asprintf("[{\"metadata\":{\"name\":\"fast\",\"annotations\":%s},\"provisioner\":"
+                        "\"topolvm.io\"}]",
+                        rows[i].annotations);
+        dc_autobuf struct dc_buf page = DC_BUF(4096);
 
         s.object[CLI_DEPLOYMENT].body =
             json_pack("{s{s{s{s[{so}]}}}}", "spec", "template", "spec", "containers", "args",
-                      parse_json(options[i].args));
+                      parse_json(rows[i].args));
         s.object[CLI_WORKER_TEMPLATE].body = json_object();
-        set_list(&s, CLI_CLASSES,
-                 "[{\"metadata\":{\"name\":\"fast\"},\"provisioner\":\"ebs.csi.aws.com\"}]");
-        set_list(&s, CLI_DRIVERS, "[{\"metadata\":{\"name\":\"ebs.csi.aws.com\"}}]");
+        set_list(&s, CLI_PODS, rows[i].pods);
+        set_list(&s, CLI_CLASSES, classes);
+        set_list(&s, CLI_DRIVERS, "[{\"metadata\":{\"name\":\"topolvm.io\"}}]");
         cli_check_drivers(&s, f);
-        assert_int_equal(f->n, 2); /* The second one is about zeroing. */
-        assert_string_equal(f->item[0].text, options[i].says);
+        assert_int_equal(f->n, 2);
+        assert_int_equal(cli_findings_count(f, CLI_OK), 2);
+        assert_string_equal(f->item[0].text, rows[i].mode);
+        assert_non_null(strstr(f->item[1].text, rows[i].untested));
+        cli_findings_text(f, 40, &page);
+        assert_non_null(
+            strstr(page.data, "-> kubectl decant doctor --storage-class fast --record\n"));
         cli_findings_done(f);
         for (size_t k = 0; k < CLI_LISTS; k++)
             cli_api_call_done(&s.list[k]);
@@ -257,13 +274,15 @@ static void skipping_zeros_is_recommended_unless_the_class_is_annotated(void **s
     set_list(&s, CLI_DRIVERS,
              "[{\"metadata\":{\"name\":\"ebs.csi.aws.com\"}},"
              "{\"metadata\":{\"name\":\"topolvm.io\"}}]");
+    s.object[CLI_WORKER_TEMPLATE].body = json_object();
     cli_check_drivers(&s, f);
     for (size_t i = 0; i < f->n; i++)
         recommended += strstr(f->item[i].text, "zeroed") != NULL;
     assert_int_equal(recommended, 1);
-    assert_string_equal(f->item[1].advice, "kubectl annotate --overwrite storageclass gp3 "
+    assert_string_equal(f->item[2].advice, "kubectl annotate --overwrite storageclass gp3 "
                                            "populator.cdi.kubevirt.io/zero-beyond-image=false");
     cli_findings_done(f);
+    cli_api_call_done(&s.object[CLI_WORKER_TEMPLATE]);
     for (size_t k = 0; k < CLI_LISTS; k++)
         cli_api_call_done(&s.list[k]);
 }
@@ -460,7 +479,7 @@ int main(void)
         cmocka_unit_test(traits_are_validated_and_attributed),
         cmocka_unit_test(report_shows_whether_a_detach_stops_writes),
         cmocka_unit_test(classes_and_node_plugins_are_checked),
-        cmocka_unit_test(known_drivers_are_direct),
+        cmocka_unit_test(untested_drivers_get_worker_pods_and_one_command),
         cmocka_unit_test(misspelt_annotations_are_reported),
         cmocka_unit_test(ignored_annotations_with_our_prefix_are_reported),
         cmocka_unit_test(skipping_zeros_is_recommended_unless_the_class_is_annotated),

@@ -36,6 +36,43 @@ static void exactness_needs_an_exact_copy(void **state)
     }
 }
 
+static void direct_mode_is_safe_only_if_both_volume_modes_pass(void **state)
+{
+    static const struct {
+        enum dc_err_kind one, other;
+        enum class_test_result result, result_without_upload;
+    } rows[] = {
+        {DC_OK, DC_OK, CLASS_TEST_SAFE, CLASS_TEST_SAFE},
+        {DC_OK, DC_TIMEOUT, CLASS_TEST_UNDECIDED, CLASS_TEST_UNDECIDED},
+        {DC_OK, DC_UNSUPPORTED, CLASS_TEST_SKIPPED, CLASS_TEST_SKIPPED},
+        {DC_OK, DC_CORRUPT, CLASS_TEST_UNSAFE, CLASS_TEST_UNDECIDED},
+        {DC_UNSUPPORTED, DC_CORRUPT, CLASS_TEST_UNSAFE, CLASS_TEST_UNDECIDED},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const enum dc_err_kind one = rows[i].one, other = rows[i].other;
+
+        assert_int_equal(class_test_judge_direct_mode(one, other, true), rows[i].result);
+        assert_int_equal(class_test_judge_direct_mode(other, one, true), rows[i].result);
+        assert_int_equal(class_test_judge_direct_mode(one, other, false),
+                         rows[i].result_without_upload);
+    }
+}
+
+static void a_passed_test_overrides_nothing(void **state)
+{
+    (void)state;
+    for (enum dc_trait known = 0; known <= DC_TRAIT_YES; known++) {
+        assert_int_equal(class_test_judge_safety(known, CLASS_TEST_SAFE),
+                         known == DC_TRAIT_UNKNOWN ? DC_TRAIT_YES : DC_TRAIT_UNKNOWN);
+        assert_int_equal(class_test_judge_safety(known, CLASS_TEST_UNSAFE), DC_TRAIT_NO);
+        assert_int_equal(class_test_judge_safety(known, CLASS_TEST_UNDECIDED),
+                         DC_TRAIT_UNKNOWN);
+        assert_int_equal(class_test_judge_safety(known, CLASS_TEST_SKIPPED), DC_TRAIT_UNKNOWN);
+    }
+}
+
 static void add_trusted_counts(struct scene *s)
 {
     dc_autojson json_t *drivers = scene_list(s, DC_KUBE_CSIDRIVER);
@@ -191,6 +228,8 @@ int main(void)
     };
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(exactness_needs_an_exact_copy),
+        cmocka_unit_test(direct_mode_is_safe_only_if_both_volume_modes_pass),
+        cmocka_unit_test(a_passed_test_overrides_nothing),
         cmocka_unit_test(only_a_measurement_replaces_a_trait_of_the_driver),
     };
 

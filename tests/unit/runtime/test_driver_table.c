@@ -34,6 +34,7 @@ static const struct description {
     {"pd.csi.storage.gke.io", .title = "Google Persistent Disk"},
     {"disk.csi.azure.com", .title = "Azure Disk"},
     {"file.csi.azure.com", .title = "Azure Files"},
+    {"smb.csi.k8s.io", .title = "SMB"},
     {"driver.longhorn.io", .title = "Longhorn with `type: snap`"},
     {"topolvm.io", .advice = "Use thin volumes for snapshots"},
     {"local.csi.openebs.io", .title = "OpenEBS LVM"},
@@ -79,8 +80,9 @@ static void add_volumes(struct dc_buf *page, const struct dc_storage_traits *t)
     add_fact(page, t->lifetime == DC_OUTLIVES_NODES, "Survive their node");
     add_fact(page, t->lifetime == DC_LOST_WITH_NODE, "Node-local");
     add_fact(page, t->detach_stops_writes, "Detaching stops writes");
+    add_fact(page, t->safe_duplicates == DC_TRAIT_YES, "Duplicate PVs are safe");
     add_fact(page, t->safe_duplicates == DC_TRAIT_NO,
-             "[No duplicate PVs](storage.md#duplicate-pvs)");
+             "[Duplicate PVs are harmful](storage.md#duplicate-pvs)");
     add_fact(page, t->new_space == DC_SPACE_ZEROS, "Start as zeros%s",
              t->encrypts_with_luks ? " unless encrypted" : "");
     add_fact(page, t->new_space == DC_SPACE_ERASED, "No old data");
@@ -132,7 +134,10 @@ static void add_settings(struct dc_buf *page, const struct dc_storage_traits *t,
              !has_snapshots || t->exact_restores == DC_LOSSY ||
                  t->snapshots_atomic == DC_TRAIT_NO,
              "Back up with `--stop`");
-    add_fact(page, has_snapshots && t->exact_restores == DC_EXACTNESS_UNKNOWN,
+    add_fact(page,
+             (has_snapshots && t->exact_restores == DC_EXACTNESS_UNKNOWN) ||
+                 t->safe_duplicates == DC_TRAIT_UNKNOWN ||
+                 (t->serves_agents && t->safe_direct_mode == DC_TRAIT_UNKNOWN),
              "[Test and record](../tasks/storage-classes.md#test-a-storageclass)");
 }
 
@@ -150,8 +155,10 @@ static void add_row(struct dc_buf *page, const struct dc_storage_traits *t)
         (void)dc_buf_addf(page, "%s`%s`", d.title ? ": " : "", t->driver);
     /* The manifests list the reference driver with --direct-driver. */
     (void)dc_buf_addf(page, " | %s |",
-                      t->serves_agents || strcmp(t->driver, "csi.decant.dev") == 0 ? "Direct"
-                                                                                   : "Worker");
+                      t->safe_direct_mode == DC_TRAIT_YES ||
+                              strcmp(t->driver, "csi.decant.dev") == 0
+                          ? "Direct"
+                          : "Worker");
     add_volumes(page, t);
     (void)dc_buf_adds(page, " |");
     if (has_snapshots) {

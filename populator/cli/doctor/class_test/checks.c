@@ -171,17 +171,23 @@ static int upload_and_verify(struct class_test *p, const char *role, bool archiv
     return class_test_run_pod(p, role, archive ? "check-tree" : "check-disk", err);
 }
 
+static int create_upload_pvc(struct class_test *p, struct class_test_pvc claim, bool archive,
+                             struct dc_err *err)
+{
+    json_t *upload = json_pack("{s{ss*}}", "spec", "contentType", archive ? "archive" : NULL);
+
+    claim.source = "Upload";
+    return class_test_create_object(p, DC_KUBE_UPLOAD, claim.role, upload, err) == 0
+               ? class_test_create_pvc(p, &claim, err)
+               : -1;
+}
+
 static int populate_by_upload(struct class_test *p, struct class_test_pvc claim, bool archive,
                               struct dc_err *err)
 {
-    claim.source = "Upload";
-    if (class_test_create_object(
-            p, DC_KUBE_UPLOAD, claim.role,
-            json_pack("{s{ss*}}", "spec", "contentType", archive ? "archive" : NULL),
-            err) != 0 ||
-        class_test_create_pvc(p, &claim, err) != 0)
-        return -1;
-    return upload_and_verify(p, claim.role, archive, err);
+    return create_upload_pvc(p, claim, archive, err) == 0
+               ? upload_and_verify(p, claim.role, archive, err)
+               : -1;
 }
 
 static const char *find_fill_mode(struct class_test *p, const char *role)
@@ -226,6 +232,29 @@ static int copy_class(struct class_test *p, const char *role, const char *mode,
     return class_test_create_object(p, DC_KUBE_STORAGECLASS, role, dc_steal(copy), err);
 }
 
+/*
+ * Waits until the controller has chosen an agent as the PVC's writer. The lack of a worker
+ * pod's Event would not show that, since Events can be lost.
+ */
+static int poll_agent_route(struct class_test *p, const char *role, struct dc_err *err)
+{
+    dc_autojson json_t *claim = NULL, *temporary = NULL;
+    char name[CLASS_TEST_NAME_SIZE];
+
+    if (class_test_get_object(p, DC_KUBE_PVC, p->ns, class_test_make_name(p, role, name),
+                              &claim, err) != 0)
+        return 0;
+    (void)snprintf(name, sizeof name, DC_TEMPORARY_PVC_NAME_PREFIX "%s", dc_uid(claim));
+    if (class_test_get_object(p, DC_KUBE_PVC, p->volumes_ns, name, &temporary, err) != 0)
+        return 0;
+    const char *route = dc_json_annotation(temporary, DC_PREFIX "route");
+
+    return route && strstr(route, "/agent/")
+               ? 1
+               : dc_fail(err, DC_UNSUPPORTED, 0,
+                         "the controller's options do not allow direct mode");
+}
+
 static int try_mode(struct class_test *p, const char *mode, bool block, struct dc_err *err)
 {
     const bool has_csi = strcmp(p->populator_class, dc_name(p->class)) == 0;
@@ -239,7 +268,10 @@ static int try_mode(struct class_test *p, const char *mode, bool block, struct d
 
     if ((block && require_block_mode(p, err) != 0) ||
         (has_csi && copy_class(p, role, mode, err) != 0) ||
-        populate_by_upload(p, claim, false, err) != 0)
+        create_upload_pvc(p, claim, false, err) != 0 ||
+        (strcmp(mode, "direct") == 0 &&
+         class_test_await(p, poll_agent_route, role, err) != 0) ||
+        upload_and_verify(p, role, false, err) != 0)
         return -1;
     if (strcmp(find_fill_mode(p, role), mode) != 0)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the controller's options do not allow %s mode",
@@ -268,28 +300,35 @@ static int require_agent(struct class_test *p, struct dc_err *err)
 
 static int try_direct(struct class_test *p, bool block, struct dc_err *err)
 {
-    if (require_csi(p, err) == 0 && require_agent(p, err) == 0 &&
-        try_mode(p, "direct", block, err) == 0)
-        return 0;
-    p->direct_fails = p->direct_fails || err->kind != DC_UNSUPPORTED;
-    return -1;
+    if (dc_class_traits(p->class, p->csi_drivers).safe_direct_mode == DC_TRAIT_NO)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the storage has safe-direct-mode: false");
+    return require_csi(p, err) == 0 && require_agent(p, err) == 0
+               ? try_mode(p, "direct", block, err)
+               : -1;
 }
 
 static int check_direct_block(struct class_test *p, struct dc_err *err)
 {
-    return try_direct(p, true, err);
+    const int rc = try_direct(p, true, err);
+
+    p->direct_block = err->kind;
+    return rc;
 }
 
 static int check_direct_filesystem(struct class_test *p, struct dc_err *err)
 {
     const int rc = try_direct(p, false, err);
+    const enum class_test_result result = class_test_judge_direct_mode(
+        p->lacks_block ? DC_OK : p->direct_block, err->kind, p->has_disk);
 
-    if (p->direct_fails)
+    class_test_conclude_safety(
+        p, DC_ANNOTATION_SAFE_DIRECT_MODE,
+        dc_class_traits(p->class, p->csi_drivers).safe_direct_mode, result,
+        result == CLASS_TEST_SAFE ? "volumes are then populated without a worker pod"
+                                  : "direct mode has failed");
+    if (result == CLASS_TEST_UNSAFE || result == CLASS_TEST_UNDECIDED)
         class_test_advise(p, DC_ANNOTATION_FILL_MODE, "worker",
                           "direct mode was not shown to work");
-    else if (rc == 0 && strcmp(find_fill_mode(p, "disk"), "worker") == 0)
-        class_test_advise(p, DC_ANNOTATION_FILL_MODE, "direct",
-                          "imports then start without a worker pod");
     return rc;
 }
 

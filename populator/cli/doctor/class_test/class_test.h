@@ -43,7 +43,9 @@ struct class_test {
 
     /* Results of earlier checks, which later ones depend on. */
     bool is_private, lacks_block, lacks_snapshots, has_disk;
-    bool direct_fails, attempts_are_separate;
+    bool attempts_are_separate;
+    /* The result of direct mode with a Block volume. */
+    enum dc_err_kind direct_block;
     /* Two volumes, or two attempts for one PVC, were found to use the same storage. */
     bool shares_storage;
     /* The result of restoring the test snapshot named "exact" into a writable volume. */
@@ -234,6 +236,10 @@ void class_test_advise(struct class_test *p, const char *annotation, const char 
 /* Recommends a StorageClass annotation that the test has verified. --record applies it. */
 void class_test_conclude(struct class_test *p, const char *annotation, const char *value,
                          const char *reason);
+/* Concludes what class_test_judge_safety() allows. `known` is the trait's present value. */
+void class_test_conclude_safety(struct class_test *p, const char *annotation,
+                                enum dc_trait known, enum class_test_result result,
+                                const char *reason);
 /* With --record, annotate the StorageClass with all new conclusions at once. */
 int class_test_record(struct class_test *p, struct dc_err *err);
 int class_test_print_report(struct class_test *p, struct dc_err *err);

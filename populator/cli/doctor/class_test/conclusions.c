@@ -45,3 +45,22 @@ bool class_test_may_delete(const json_t *volume, const json_t *class, enum dc_st
     return measured == DC_STORAGE_PRIVATE ||
            dc_volume_is_private(volume, class, dc_class_traits(class, NULL).isolates_volumes);
 }
+
+enum class_test_result class_test_judge_direct_mode(enum dc_err_kind block,
+                                                    enum dc_err_kind filesystem,
+                                                    bool upload_passed)
+{
+    if (block == DC_CORRUPT || filesystem == DC_CORRUPT)
+        return upload_passed ? CLASS_TEST_UNSAFE : CLASS_TEST_UNDECIDED;
+    if (block == DC_UNSUPPORTED || filesystem == DC_UNSUPPORTED)
+        return CLASS_TEST_SKIPPED;
+    return block == DC_OK && filesystem == DC_OK ? CLASS_TEST_SAFE : CLASS_TEST_UNDECIDED;
+}
+
+enum dc_trait class_test_judge_safety(enum dc_trait known, enum class_test_result result)
+{
+    if (result == CLASS_TEST_UNSAFE)
+        return DC_TRAIT_NO;
+    return result == CLASS_TEST_SAFE && known == DC_TRAIT_UNKNOWN ? DC_TRAIT_YES
+                                                                  : DC_TRAIT_UNKNOWN;
+}

@@ -42,3 +42,25 @@ bool class_test_may_trust_lifetime(const json_t *class, const json_t *csi_driver
  * it must be retained. `measured` is what the test has found out about the StorageClass so far.
  */
 bool class_test_may_delete(const json_t *volume, const json_t *class, enum dc_storage measured);
+
+/* The result of testing direct mode or duplicate PVs. */
+enum class_test_result {
+    CLASS_TEST_SKIPPED,
+    CLASS_TEST_UNDECIDED,
+    CLASS_TEST_UNSAFE,
+    CLASS_TEST_SAFE,
+};
+
+/*
+ * Combines the results of direct mode for both volume modes. A failure counts against direct
+ * mode only if the StorageClass has passed the upload check, and so can be populated at all.
+ */
+enum class_test_result class_test_judge_direct_mode(enum dc_err_kind block,
+                                                    enum dc_err_kind filesystem,
+                                                    bool upload_passed);
+
+/*
+ * Returns the value to record for a safety trait, or DC_TRAIT_UNKNOWN for none. A test that
+ * passes never overrides what is known or declared, since the harm may need other conditions.
+ */
+enum dc_trait class_test_judge_safety(enum dc_trait known, enum class_test_result result);

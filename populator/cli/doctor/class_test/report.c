@@ -69,6 +69,16 @@ void class_test_conclude(struct class_test *p, const char *annotation, const cha
     add_setting(p, annotation, value, reason, true);
 }
 
+void class_test_conclude_safety(struct class_test *p, const char *annotation,
+                                enum dc_trait known, enum class_test_result result,
+                                const char *reason)
+{
+    const enum dc_trait value = class_test_judge_safety(known, result);
+
+    if (value != DC_TRAIT_UNKNOWN)
+        class_test_conclude(p, annotation, dc_trait_name(value), reason);
+}
+
 int class_test_record(struct class_test *p, struct dc_err *err)
 {
     dc_autojson json_t *annotations = json_object(), *class = NULL;
