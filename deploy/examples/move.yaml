@@ -10,5 +10,7 @@ spec:
     name: db
   targetReadinessPolicy: StopTarget
   storageClassName: fast
+  # Needed if a pod has to copy the files, since it cannot see trusted.* extended attributes:
+  # acceptedLosses: [MetadataNotPreserved]
   move:
     size: 20Gi

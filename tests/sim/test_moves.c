@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "claims/controller.h"
 #include "restores/old_volumes.h"
 #include "restores/restores.h"
@@ -19,14 +20,15 @@
 #define NS       "app"
 #define CLAIM    "data-db-0"
 #define UNTESTED "acceptedLosses: [UntestedStorage]"
+#define LOSSY    "acceptedLosses: [MetadataNotPreserved]"
 #define TARGET   "target: {kind: StatefulSet, name: db}, targetReadinessPolicy: StopTarget"
 
 static const struct route {
     const char *class, *mode, *spec;
 } routes[] = {
     {"fast", "Block", "storageClassName: late, move: {size: 2Gi}"},
-    {"local", "Filesystem", "storageClassName: fast, move: {size: 512Mi}"},
-    {"local", "Filesystem", "move: {nodeName: node-2}"},
+    {"local", "Filesystem", "storageClassName: fast, move: {size: 512Mi}, " LOSSY},
+    {"local", "Filesystem", "move: {nodeName: node-2}, " LOSSY},
 };
 
 static struct {
@@ -280,32 +282,60 @@ static void move_with_one_stop(void)
     finish();
 }
 
-static void warn_of_attributes_that_workers_cannot_see(void)
+#define BY_WORKER "storageClassName: fast, move: {size: 512Mi}"
+
+static void refuse_to_drop_attributes_that_pods_cannot_see(void)
 {
     prepare(1);
-    start(world.route->spec);
-    sim_await(dc_json_at(get_status(), "warning"));
+    start(BY_WORKER);
+    await_end("LossNotAccepted", "trusted.*");
+    assert_true(dc_ends_with(
+        dc_json_str(json_array_get(dc_json_at(get_status(), "conditions"), 0), "message"),
+        ": kubectl decant move statefulset/db --storage-class fast --size 512Mi --stop "
+        "--accept-loss MetadataNotPreserved -n " NS));
     assert_int_equal(world.stops, 0);
-    await_end("Complete", "trusted.*");
-    assert_int_equal(sim_events(world.move, "MoveReverted"), 0);
-    sim_require_if_calm(sim_events(world.move, "AttributesNotCopied") == 1);
-    await_ready_workload();
-    start("move: {size: 1Gi}");
+    start(world.route->spec);
     await_end("Complete", "");
-    assert_null(dc_json_at(get_status(), "warning"));
     finish();
 }
 
-static void refuse_to_drop_the_attributes_of_container_layers(void)
+static const struct route by_agent = {"late", "Filesystem", "storageClassName: fast, move: {}"};
+
+static void move_files_with_an_agent(void)
+{
+    prepare_route(&by_agent);
+    start(world.route->spec);
+    await_end("Complete", "");
+    finish();
+}
+
+static void refuse_when_a_pod_takes_over_the_copy(void)
+{
+    prepare_route(&by_agent);
+    sim_allow_faults(false);
+    start(world.route->spec);
+    sim_await(has_reached(stopping));
+    sim_stop_controller();
+    sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, "fast"),
+              "{metadata: {annotations: {populator.cdi.kubevirt.io/fill-mode: worker}}}");
+    sim_each (claim, DC_KUBE_PVC, "decant-volumes")
+        sim_delete(claim);
+    sim_start_controller(NULL);
+    sim_allow_faults(true);
+    await_end("LossNotAccepted", "trusted.*");
+    finish();
+    assert_string_equal(sim_uid(get_volume()), sim_uid(world.old));
+}
+
+static void finish_a_move_of_an_earlier_release(void)
 {
     prepare(1);
-    sim_patch(get_set(), "{spec: {template: {spec: {containers: [{name: dind, image: none, "
-                         "securityContext: {privileged: true}, "
-                         "volumeMounts: [{name: data, mountPath: /var/lib/docker}]}]}}}}");
-    start(world.route->spec);
-    await_end("LossNotAccepted", "--accept-loss MetadataNotPreserved");
-    assert_int_equal(world.stops, 0);
-    start(sim_text("%s, acceptedLosses: [MetadataNotPreserved]", world.route->spec));
+    sim_allow_faults(false);
+    start(BY_WORKER);
+    sim_await(dc_json_at(get_status(), "phase"));
+    sim_stop_controller();
+    sim_patch_status(world.move, "{refusesLosses: null}");
+    sim_start_controller(NULL);
     await_end("Complete", "");
     finish();
 }
@@ -414,7 +444,8 @@ static void record_an_undo_as_the_users_choice(void)
 static void restore_a_snapshot_from_before_the_move(void)
 {
     static const struct route shrink = {
-        "late", "Filesystem", "storageClassName: local, move: {size: 512Mi, nodeName: node-2}"};
+        "late", "Filesystem",
+        "storageClassName: local, move: {size: 512Mi, nodeName: node-2}, " LOSSY};
 
     prepare_route(&shrink);
     const char *taken = world.last_write;
@@ -744,8 +775,10 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSH
 
 static const struct sim_scenario scenarios[] = {
     SCENARIO(move_with_one_stop, .max_runs = 30),
-    SCENARIO(warn_of_attributes_that_workers_cannot_see, .max_runs = 1),
-    SCENARIO(refuse_to_drop_the_attributes_of_container_layers, .max_runs = 3),
+    SCENARIO(refuse_to_drop_attributes_that_pods_cannot_see, .max_runs = 3),
+    SCENARIO(move_files_with_an_agent, .max_runs = 1),
+    SCENARIO(refuse_when_a_pod_takes_over_the_copy, .max_runs = 3),
+    SCENARIO(finish_a_move_of_an_earlier_release, .max_runs = 1),
     SCENARIO(protect_the_pvc_until_its_template_matches, .max_runs = 3),
     SCENARIO(keep_a_new_owner, .max_runs = 8),
     SCENARIO(undo_after_a_year, .max_runs = 6),

@@ -201,7 +201,8 @@ static const json_t *run_restore(const char *annotations, const char *spec, cons
     return restore;
 }
 
-#define MOVE     "storageClassName: fast, move: {}"
+#define LOSSY    "acceptedLosses: [MetadataNotPreserved], "
+#define MOVE     LOSSY "storageClassName: fast, move: {}"
 #define MEASURED DC_WR_ANNOTATION_MEASURED_USAGE ": '{\"" CLAIM "\": {\"bytes\": 3154116608}}'"
 
 static void enlarge_the_volume_of_a_move(void)
@@ -229,8 +230,9 @@ static void size_a_measured_move_before_the_stop(void)
 static void keep_the_size_that_the_user_chose(void)
 {
     start_workload();
-    expect_failure(run_restore("", "storageClassName: fast, move: {size: 1536Mi}", "Failed"),
-                   "No space left");
+    expect_failure(
+        run_restore("", LOSSY "storageClassName: fast, move: {size: 1536Mi}", "Failed"),
+        "No space left");
 }
 
 static void enlarge_a_snapshots_copy_and_its_restore(void)

@@ -235,8 +235,9 @@ static void start_operation(enum operation operation)
             "{kind: WorkloadRestore, metadata: {namespace: " NS ", name: r%d}, spec: {%s, "
             "targetReadinessPolicy: StopTarget, stopWorkloads: true, %s}}",
             operation, scenario.workload->target,
-            operation == MOVE ? "move: {nodeName: node-2}"
-                              : sim_text("snapshotName: %s", world.snapshot));
+            operation == MOVE
+                ? "move: {nodeName: node-2}, acceptedLosses: [MetadataNotPreserved]"
+                : sim_text("snapshotName: %s", world.snapshot));
     }
 }
 

@@ -213,10 +213,8 @@ static void watch_target(const struct dc_view *v, const json_t *restore,
             dc_json_text_or_empty(restore, "spec.target.name"));
 }
 
-static const char *get_warning_reason(const json_t *before, const json_t *status)
+static const char *get_warning_reason(const json_t *before)
 {
-    if (dc_json_text_is(status, "warning", DC_WR_HIDDEN_ATTRIBUTES))
-        return "AttributesNotCopied";
     /* Only the warning about a copied VM is in the initial status. */
     return dc_json_at(before, "phase") ? "MoveReverted" : "StateNotCopied";
 }
@@ -245,7 +243,7 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
         dc_add_event(out, DC_KUBE_WARNING, "SourceDegraded",
                      "the snapshot or backup is Degraded; see status.sourceLosses");
     if (dc_json_str(status, "warning") && !dc_json_str(before, "warning"))
-        dc_add_event(out, DC_KUBE_WARNING, get_warning_reason(before, status), "%s",
+        dc_add_event(out, DC_KUBE_WARNING, get_warning_reason(before), "%s",
                      dc_json_str(status, "warning"));
     if (dc_json_str(status, "undo.message") && !dc_json_str(before, "undo.message"))
         dc_add_event(out, DC_KUBE_WARNING, "UndoSkipped",

@@ -2,16 +2,22 @@
 /* restores/metadata_loss.c - refuses a loss of file metadata that the user does not expect. */
 #include "restores/metadata_loss.h"
 
+#include <ctype.h>
+#include <inttypes.h>
 #include <string.h>
 
-#include "base/text/text_list.h"
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/text.h"
 #include "chain/manifests_header.h"
-#include "restores/moved_fields.h"
 #include "runtime/process/runtime.h"
 #include "shared/volumes/snapshot_losses.h"
 
 #define ADVISE_ACCEPTING \
     "To accept that, add --accept-loss " DC_INDICATION_LOSSY " (spec.acceptedLosses)"
+
+/* What the message of a refused move has room for. */
+#define COMMAND_MAX (DC_WS_TEXT_SIZE - 260)
 
 static bool accepts_loss(const json_t *object)
 {
@@ -19,92 +25,106 @@ static bool accepts_loss(const json_t *object)
 }
 
 /*
- * --- Moves by worker pods ---
+ * --- Moves by pods ---
  *
- * Without CAP_SYS_ADMIN, listxattr(2) omits trusted.* and reports no error, so a worker pod
- * cannot tell whether files have such attributes. Setting them takes the same capability.
+ * Without CAP_SYS_ADMIN, listxattr(2) omits trusted.* and reports no error, so a worker or
+ * reader pod cannot tell whether files have such attributes. Setting them takes it too.
  */
 
-static bool are_files_moved_by_worker(const struct dc_wr_observation *s,
-                                      const struct dc_wr_objects *x)
+/* The route can change until the copy is complete. The new PV then shows the last one. */
+static bool is_copied_by_pod(const struct dc_wr_observation *s, const struct dc_wr_objects *x)
 {
     char name[DC_TEMPORARY_PVC_NAME_SIZE];
 
-    return s->observed.is_move && x->copy &&
-           !dc_json_text_is(x->copy, "spec.volumeMode", "Block") &&
+    return dc_json_annotation(x->pv, DC_ANNOTATION_MODE) ||
            dc_json_annotation(dc_view_get(s->view, DC_KUBE_PVC, s->view->config->volumes_ns,
                                           dc_temporary_pvc_name(dc_uid(x->copy), name)),
                               DC_ANNOTATION_MODE);
 }
 
-static bool has_sys_admin(const json_t *container)
-{
-    const json_t *added = dc_json_at(container, "securityContext.capabilities.add");
-
-    return dc_json_bool(container, "securityContext.privileged") ||
-           dc_json_strings_contain(added, "SYS_ADMIN") ||
-           dc_json_strings_contain(added, "CAP_SYS_ADMIN") ||
-           dc_json_strings_contain(added, "ALL");
-}
-
-static bool writes_to_claim(const json_t *workload, const json_t *container, const char *claim)
-{
-    const json_t *volumes = dc_json_at(workload, "spec.template.spec.volumes"), *mount;
-    const char *template = dc_name(dc_wr_find_claim_template(workload, claim));
-    size_t i;
-
-    json_array_foreach (json_object_get(container, "volumeMounts"), i, mount) {
-        const char *name = dc_json_text_or_empty(mount, "name");
-
-        if (!dc_json_bool(mount, "readOnly") &&
-            (strcmp(name, template) == 0 ||
-             dc_json_text_is(dc_json_find(volumes, "name", name),
-                             "persistentVolumeClaim.claimName", claim)))
-            return true;
-    }
-    return false;
-}
-
 /*
- * Returns a container that can set trusted.* attributes on the PVC, or NULL. An init container
- * counts only as a sidecar, because many are privileged just to set owners or sysctls.
+ * Linux has no handler for trusted.* on NFS and SMB: see nfs4_xattr_handlers in
+ * fs/nfs/nfs4proc.c, and cifs_xattr_handlers in fs/smb/client/xattr.c.
  */
-static const json_t *find_privileged_writer(const json_t *workload, const char *claim)
+static bool is_nfs_or_smb(const json_t *pv)
 {
-    const json_t *pod_spec = dc_json_at(workload, "spec.template.spec"), *container;
+    static const char *const drivers[] = {"nfs.csi.k8s.io", "smb.csi.k8s.io", "efs.csi.aws.com",
+                                          "file.csi.azure.com", "filestore.csi.storage.gke.io"};
+    const char *type = dc_json_text_or_empty(pv, "spec.csi.fsType");
+
+    for (size_t i = 0; i < DC_LEN(drivers); i++)
+        if (dc_json_text_is(pv, "spec.csi.driver", drivers[i]))
+            return true;
+    return dc_json_at(pv, "spec.nfs") || dc_json_at(pv, "spec.azureFile") ||
+           dc_starts_with(type, "nfs") || strcmp(type, "cifs") == 0;
+}
+
+static void add_option(struct dc_buf *command, const char *option, const char *value)
+{
+    if (value)
+        (void)dc_buf_addf(command, " --%s %s", option, value);
+}
+
+/* Writes the options that describe the new volumes. Returns false if there are no such. */
+static bool add_destination(struct dc_buf *command, const json_t *spec)
+{
+    const json_t *modes = dc_json_at(spec, "move.accessModes");
+    const char *size = dc_json_str(spec, "move.size");
+    const size_t len = command->len;
+
+    add_option(command, "storage-class", dc_json_str(spec, "storageClassName"));
+    if (size && (strchr(size, '.') || !strchr(size, 'i')))
+        (void)dc_buf_addf(command, " --size %" PRIu64, dc_json_quantity(spec, "move.size"));
+    else
+        add_option(command, "size", size);
+    add_option(command, "node", dc_json_str(spec, "move.nodeName"));
+    add_option(command, "access-mode", json_string_value(json_array_get(modes, 0)));
+    return command->len > len && json_array_size(modes) <= 1;
+}
+
+/* Writes the command that repeats the move and accepts the loss, if there is one that fits. */
+static bool format_command(const json_t *restore, struct dc_buf *command)
+{
+    const json_t *spec = json_object_get(restore, "spec"), *claim;
+    const char *name = dc_json_str(spec, "target.name");
+    enum dc_kube_kind kind;
+    const bool is_workload = dc_wr_get_workload_kind(restore, &kind);
     size_t i;
 
-    json_array_foreach (json_object_get(pod_spec, "containers"), i, container)
-        if (has_sys_admin(container) && writes_to_claim(workload, container, claim))
-            return container;
-    json_array_foreach (json_object_get(pod_spec, "initContainers"), i, container)
-        if (dc_json_text_is(container, "restartPolicy", "Always") && has_sys_admin(container) &&
-            writes_to_claim(workload, container, claim))
-            return container;
-    return NULL;
+    if (!name)
+        return false;
+    (void)dc_buf_adds(command, "kubectl decant move ");
+    for (const char *at = is_workload ? dc_kube_resource(kind)->kind : "pvc"; *at; at++)
+        (void)dc_buf_addf(command, "%c", tolower((unsigned char)*at));
+    (void)dc_buf_addf(command, "/%s", name);
+    json_array_foreach (is_workload ? json_object_get(spec, "claimNames") : NULL, i, claim)
+        add_option(command, "pvc", json_string_value(claim));
+    return add_destination(command, spec) &&
+           dc_buf_addf(command, "%s --accept-loss " DC_INDICATION_LOSSY " -n %s",
+                       dc_json_text_is(spec, "targetReadinessPolicy", "StopTarget") ? " --stop"
+                                                                                    : "",
+                       dc_namespace(restore));
 }
 
-static void check_moved_claim(struct dc_wr_observation *s, const char *claim)
+static void check_moved_claim(struct dc_wr_observation *s, const struct dc_wr_objects *x)
 {
-    const json_t *container = find_privileged_writer(s->workload, claim);
+    dc_autobuf struct dc_buf command = DC_BUF(COMMAND_MAX);
+    const json_t *pv =
+        dc_view_get(s->view, DC_KUBE_PV, NULL, dc_json_str(x->claim, "spec.volumeName"));
 
-    for (size_t i = 0; !container && i < json_array_size(s->related->workloads); i++)
-        container = find_privileged_writer(json_array_get(s->related->workloads, i), claim);
-    if (container)
-        (void)dc_wr_refuse(&s->observed.objection, DC_LOSS_REFUSED,
-                           "the privileged container %s can store trusted.* extended "
-                           "attributes on PVC %s, as container layers need them, and worker "
-                           "pods cannot copy those. " ADVISE_ACCEPTING,
-                           dc_json_text_or_empty(container, "name"), claim);
-}
-
-bool dc_wr_warn_of_hidden_attributes(json_t *status, const struct dc_wr_observation *s,
-                                     const struct dc_wr_objects *x)
-{
-    if (dc_json_at(status, "warning") || accepts_loss(s->restore) ||
-        !are_files_moved_by_worker(s, x))
-        return true;
-    return dc_json_put(status, "warning", json_string(DC_WR_HIDDEN_ATTRIBUTES));
+    if (!x->copy || dc_json_text_is(x->copy, "spec.volumeMode", "Block") || is_nfs_or_smb(pv) ||
+        !is_copied_by_pod(s, x))
+        return;
+    (void)dc_wr_refuse(
+        &s->observed.objection, DC_LOSS_REFUSED,
+        "PVC %.63s was not moved, because a pod has to copy its files, and would "
+        "lose any trusted.* extended attributes. Mainly the layers of container "
+        "images have those" DC_ACCEPT_ADVICE "%s",
+        dc_name(x->claim),
+        format_command(s->restore, &command)
+            ? command.data
+            : "create the WorkloadRestore again with spec.acceptedLosses: "
+              "[" DC_INDICATION_LOSSY "]");
 }
 
 /* --- Snapshots --- */
@@ -128,7 +148,9 @@ void dc_wr_check_metadata_loss(struct dc_wr_observation *s)
     if (s->observed.not_preserved && snapshot && !has_announced_loss(snapshot))
         (void)dc_wr_refuse(&s->observed.objection, DC_LOSS_REFUSED, "%s. " ADVISE_ACCEPTING,
                            s->observed.not_preserved);
+    /* A move that an earlier release has begun is finished. */
+    if (!dc_json_bool(s->restore, "status.refusesLosses"))
+        return;
     for (size_t i = 0; i < s->observed.n_volumes; i++)
-        if (are_files_moved_by_worker(s, &s->objects[i]))
-            check_moved_claim(s, s->volumes[i].name);
+        check_moved_claim(s, &s->objects[i]);
 }

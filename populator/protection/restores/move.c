@@ -353,7 +353,8 @@ bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_w
     json_array_foreach (m.volumes, i, volume)
         if (!used || !prepare_volume(&m, volume) || (f->nodes && !choose_node(&m, volume)))
             return false;
-    if (!dc_stop_add_nodes(status, f->pods))
+    if (!dc_stop_add_nodes(status, f->pods) ||
+        !dc_json_put(status, "refusesLosses", json_true()))
         return false;
     const char *lost = dc_stop_find_lost_node(status, f->nodes);
 

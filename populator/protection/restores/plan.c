@@ -292,7 +292,7 @@ static void fail_before_replacing(const struct dc_wr_observed *o, struct dc_wr_p
     p->phase = DC_WR_FAILED;
     if (deleted)
         set_condition_message(p, NULL, ". PVC %s was deleted, but not by the move", deleted);
-    else
+    else if (!o->is_move || p->reason != o->objection.reason) /* That ends with a command. */
         set_condition_message(p, NULL, "%s", o->is_move ? NOT_MOVED : AS_BEFORE);
 }
 

@@ -4,7 +4,6 @@
 
 #include <string.h>
 
-#include "restores/metadata_loss.h"
 #include "restores/old_volumes.h"
 #include "runtime/condition.h"
 #include "runtime/storage/snapshot_trust.h"
@@ -98,7 +97,6 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
 
         if (!record_new_pv(volume, &s->objects[i], s->observed.replacing) ||
             !dc_wr_update_manifest(volume, s, i) || !record_loss(status, &s->objects[i]) ||
-            !dc_wr_warn_of_hidden_attributes(status, s, &s->objects[i]) ||
             !record_warning(status, s->restore, volume, &s->objects[i]))
             return NULL;
     }

@@ -261,6 +261,7 @@ static void a_permanent_problem_fails_before_anything_is_replaced(void **state)
         {"F", "passed", "ClaimExists FAILS", "solved"},
         {"c", "passed foreign", "TargetExists FAILS", "solved"},
         {"n", "objection", "MixedAges FAILS", "solved"},
+        {"n", "move objection", "MixedAges FAILS", "^cause"},
         {"n", "over-limit", "KeptVolumesLimit FAILS", "solved"},
         {"c", "passed foreign-revision", "Refused FAILS", "solved"},
         {"n", "denied no-role error", "PermissionDenied FAILS", "solved: error"},

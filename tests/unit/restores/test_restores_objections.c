@@ -80,37 +80,47 @@ static const struct scene_case a_lossy_snapshot_must_have_said_so[] = {
     {"nothing is lost", "r.status.notPreserved=null", ""},
 };
 
-#define POD_SPEC "db.spec.template.spec."
-#define CONTAINER \
-    "[{'name':'c','securityContext':{'privileged':true},'volumeMounts':[{'name':'v'}]}] "
-#define SECURITY   POD_SPEC "containers.0.securityContext="
-#define ADDS(name) SECURITY "{'capabilities':{'add':['" name "']}}"
-#define INIT       POD_SPEC "containers=[] " POD_SPEC "initContainers=" CONTAINER
-#define BY_WORKER                                                                            \
-    MOVE "p.kind=PersistentVolumeClaim p.metadata={'name':'prime-copy','namespace':'decant-" \
-         "volumes'} p@" DC_ANNOTATION_MODE "=worker " POD_SPEC "volumes.0.name=v " POD_SPEC  \
-         "containers=" CONTAINER
+#define BY_POD                                                                               \
+    MOVE "r.status.refusesLosses=true r.spec.move={'size':'2Gi'} "                           \
+         "p.kind=PersistentVolumeClaim p.metadata={'name':'prime-copy','namespace':'decant-" \
+         "volumes'} p@" DC_ANNOTATION_MODE "=worker "
+#define BY_AGENT      "p@" DC_ANNOTATION_MODE "=null "
+#define COMMAND(text) "says='kubectl decant move " text "'"
+#define MANIFEST      "says='again with spec.acceptedLosses: [MetadataNotPreserved]'"
+#define LONG_NAME     "'" TEN TEN TEN TEN TEN TEN TEN TEN TEN TEN TEN TEN TEN TEN TEN TEN "'"
+#define TEN           "0123456789"
 
-static const struct scene_case workers_do_not_move_files_with_hidden_attributes[] = {
-    {"a privileged container", "says='container c'", "LossNotAccepted"},
+static const struct scene_case pods_move_files_only_if_the_loss_is_accepted[] = {
+    {"a pod makes the copy", "says=trusted.*", "LossNotAccepted"},
     {"the user accepts the loss", ACCEPTS("r"), ""},
-    {"an ordinary container", SECURITY "{}", ""},
-    {"one with SYS_ADMIN", ADDS("SYS_ADMIN"), "LossNotAccepted"},
-    {"one with all capabilities", ADDS("ALL"), "LossNotAccepted"},
-    {"one with another capability", ADDS("NET_ADMIN"), ""},
-    {"it mounts another volume", POD_SPEC "containers.0.volumeMounts.0.name=w", ""},
-    {"it only reads", POD_SPEC "containers.0.volumeMounts.0.readOnly=true", ""},
-    {"the PVC is from a template",
-     POD_SPEC "volumes=[] db.spec.volumeClaimTemplates=[{'metadata':{'name':'v'}}] " VOLUME
-              "claimName=v-db-0",
-     "LossNotAccepted"},
-    {"an init container", INIT, ""},
-    {"a sidecar", INIT POD_SPEC "initContainers.0.restartPolicy=Always", "LossNotAccepted"},
-    {"the target is the PVC",
-     "r.spec.target={'kind':'PersistentVolumeClaim'} r.spec.stopWorkloads=true",
-     "LossNotAccepted"},
-    {"an agent makes the copy", "p@" DC_ANNOTATION_MODE "=null", ""},
+    {"the user accepts another", "r.spec.acceptedLosses=['LiveFiles']", "LossNotAccepted"},
+    {"an earlier release began the move", "r.status.refusesLosses=null", ""},
+    {"an agent makes the copy", BY_AGENT, ""},
+    {"a pod has finished it", BY_AGENT "new@" DC_ANNOTATION_MODE "=worker", "LossNotAccepted"},
     {"a Block volume", "copy.spec.volumeMode=Block", ""},
+    {"the NFS driver", "old.spec.csi={'driver':'nfs.csi.k8s.io'}", ""},
+    {"the SMB driver", "old.spec.csi={'driver':'smb.csi.k8s.io'}", ""},
+    {"an in-tree NFS volume", "old.spec.nfs={}", ""},
+    {"another driver's share", "old.spec.csi={'driver':'x','fsType':'nfs4'}", ""},
+    {"only the new volume is a share", "new.spec.nfs={}", "LossNotAccepted"},
+
+    {"all options",
+     "r.spec.claimNames=['a','b'] r.spec.storageClassName=fast r.spec.move.nodeName=n "
+     "r.spec.move.accessModes=['ReadWriteMany'] "
+     "r.spec.targetReadinessPolicy=StopTarget " COMMAND(
+         "statefulset/db --pvc a --pvc b --storage-class fast --size 2Gi --node n "
+         "--access-mode ReadWriteMany --stop --accept-loss MetadataNotPreserved -n "),
+     "LossNotAccepted"},
+    {"a PVC, and a decimal size",
+     "r.spec.target={'kind':'PersistentVolumeClaim','name':'data'} r.spec.move.size='1.5k' "
+     "r.spec.targetReadinessPolicy=FailImmediate " COMMAND("pvc/data --size 1500 --accept"),
+     "LossNotAccepted"},
+    {"no command has two access modes", "r.spec.move.accessModes=['a','b'] " MANIFEST,
+     "LossNotAccepted"},
+    {"nor lacks a destination", "r.spec.move={} r.spec.storageClassName=null " MANIFEST,
+     "LossNotAccepted"},
+    {"the command is too long", "r.spec.claimNames=[" LONG_NAME "," LONG_NAME "] " MANIFEST,
+     "LossNotAccepted"},
 };
 
 int main(void)
@@ -120,7 +130,7 @@ int main(void)
                     describe_objection),
         SCENE_TABLE(a_lossy_snapshot_must_have_said_so, RESTORE "r.status.notPreserved=owners ",
                     describe_objection),
-        SCENE_TABLE(workers_do_not_move_files_with_hidden_attributes, RESTORE BY_WORKER,
+        SCENE_TABLE(pods_move_files_only_if_the_loss_is_accepted, RESTORE BY_POD,
                     describe_objection),
     };
 

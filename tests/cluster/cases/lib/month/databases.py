@@ -213,10 +213,13 @@ class DatabaseTeam(Team):
         volume = {"storage_class": self.random.choice(self.storage_classes), "size": self.random.choice(sizes)}
         if self.random.random() < 0.6:
             node = next(other for other in NODES if other != node)
+        # Worker pods copy the files of local-path, and cannot see trusted.* attributes.
+        by_pod = "local-path" in (volume["storage_class"], self.volume["storage_class"])
+        accepted = ["--accept-loss", "MetadataNotPreserved"] if by_pod and self.operations.is_upgraded else []
         rows = self.ledger.get_required()
         with self.gitops.suspend():
             name = self.decant("move", self.workload, "--storage-class", volume["storage_class"], "--size", volume["size"],
-                               "--node", node, "--stop")["name"]
+                               "--node", node, "--stop", *accepted)["name"]
             self.check_move_protected(volume)
             self.undo_point, self.undo_volume = Point(name, rows, now()), self.volume
             self.commit_volume(volume)

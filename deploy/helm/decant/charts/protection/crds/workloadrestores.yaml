@@ -318,6 +318,7 @@ spec:
                         x-kubernetes-preserve-unknown-fields: true
                         description: Metadata and spec of the new PVC, and the field managers of the PVC that it replaces.
                 warning: {type: string, maxLength: 512, description: "Describes state that the copy of a VM does not receive, or what the restore reverts of a move."}
+                refusesLosses: {type: boolean, description: "The move fails if a loss is not in spec.acceptedLosses. Not set if 0.6.0 or earlier has begun it."}
                 claimsNotRestored:
                   type: array
                   maxItems: 256
