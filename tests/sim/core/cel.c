@@ -181,6 +181,8 @@ static bool call_on_text(const char *name, const char *text, const char *argumen
         *ret = find_match(argument, text);
     else if (is_named(name, "startsWith") && argument)
         *ret = json_boolean(strncmp(text, argument, strlen(argument)) == 0);
+    else if (is_named(name, "contains") && argument)
+        *ret = json_boolean(strstr(text, argument));
     else if (is_named(name, "trim"))
         *ret = trim_text(text);
     else if (is_named(name, "lowerAscii"))
@@ -234,6 +236,16 @@ static int compare_numbers(const json_t *a, const json_t *b)
            (json_number_value(a) < json_number_value(b));
 }
 
+static json_t *join_texts(const json_t *list, const char *separator)
+{
+    const char *joined = "";
+
+    for (size_t i = 0; i < json_array_size(list); i++)
+        joined = sim_text("%s%s%s", joined, i > 0 ? separator : "",
+                          json_string_value(json_array_get(list, i)));
+    return json_string(joined);
+}
+
 static const json_t *call_function(struct reader *r, const char *name, const json_t *target,
                                    const json_t *arguments)
 {
@@ -242,10 +254,14 @@ static const json_t *call_function(struct reader *r, const char *name, const jso
 
     if (is_named(name, "orValue"))
         return target ? target : first;
+    if (is_named(name, "dyn"))
+        return target;
     if (!target || !arguments || r->skipping)
         return NULL;
     if (is_named(name, "size"))
         value = json_integer((json_int_t)get_size(target));
+    else if (is_named(name, "join") && json_is_string(first))
+        value = join_texts(target, json_string_value(first));
     else if (is_named(name, "compareTo"))
         value = json_integer(compare_numbers(target, first));
     else if (is_named(name, "isGreaterThan"))
@@ -297,7 +313,7 @@ static const json_t *list_items(struct reader *r, const json_t *range)
 }
 
 /*
- * For filter(), exists() and all(). Parses the predicate once for each item, and once more to
+ * For map(), filter(), exists() and all(). Parses the predicate once for each item, and once more to
  * skip it.
  */
 static const json_t *read_macro(struct reader *r, const char *macro, const json_t *list)
@@ -313,7 +329,9 @@ static const json_t *read_macro(struct reader *r, const char *macro, const json_
         json_object_set(r->variables, name, item);
         const json_t *value = read_expression(r);
 
-        if (json_is_true(value))
+        if (is_named(macro, "map"))
+            json_array_append(passed, (json_t *)value);
+        else if (json_is_true(value))
             json_array_append(passed, item);
         errors += !value;
         r->at = predicate;
@@ -326,7 +344,9 @@ static const json_t *read_macro(struct reader *r, const char *macro, const json_
         return json_false();
     if (!list || errors > 0)
         return NULL;
-    return is_named(macro, "filter") ? passed : json_boolean(is_named(macro, "all"));
+    return is_named(macro, "filter") || is_named(macro, "map")
+               ? passed
+               : json_boolean(is_named(macro, "all"));
 }
 
 /* --- Expressions, from the tightest binding --- */
@@ -341,14 +361,30 @@ static const json_t *read_text(struct reader *r, bool raw)
     return r->skipping ? NULL : hold_value(r, json_stringn(begin, (size_t)(end - begin)));
 }
 
+static const json_t *read_map(struct reader *r)
+{
+    json_t *map = hold_value(r, json_object());
+    bool whole = true;
+
+    for (bool first = true; !accept_token(r, "}"); first = false) {
+        if (!first)
+            expect_token(r, ",");
+        const char *key = json_string_value(read_expression(r));
+
+        expect_token(r, ":");
+        whole &= json_object_set(map, key, (json_t *)read_expression(r)) == 0;
+    }
+    return whole ? map : NULL;
+}
+
 static const json_t *read_primary(struct reader *r)
 {
     char name[NAME_SIZE];
 
     if (accept_token(r, "["))
         return read_list(r, "]");
-    if (accept_token(r, "{}"))
-        return hold_value(r, json_object());
+    if (accept_token(r, "{"))
+        return read_map(r);
     if (accept_token(r, "("))
         return json_array_get(read_list(r, ")"), 0);
     if (r->at[0] == '\'' || r->at[0] == '"')
@@ -377,9 +413,11 @@ static const json_t *read_member(struct reader *r)
         const bool is_optional_key = accept_token(r, "[?");
 
         if (is_optional_key || accept_token(r, "[")) {
-            const char *key = json_string_value(json_array_get(read_list(r, "]"), 0));
+            const json_t *key = json_array_get(read_list(r, "]"), 0);
 
-            value = key ? json_object_get(value, key) : NULL;
+            value = json_is_integer(key)
+                        ? json_array_get(value, (size_t)json_integer_value(key))
+                        : json_object_get(value, json_string_value(key));
             was_optional = is_optional_key;
             continue;
         }
@@ -392,7 +430,8 @@ static const json_t *read_member(struct reader *r)
         if (!accept_token(r, "("))
             value =
                 json_object_get(value, is_named(name, "__namespace__") ? "namespace" : name);
-        else if (is_named(name, "filter") || is_named(name, "exists") || is_named(name, "all"))
+        else if (is_named(name, "map") || is_named(name, "filter") ||
+                 is_named(name, "exists") || is_named(name, "all"))
             value = read_macro(r, name, list_items(r, value));
         else
             value = call_function(r, name, value, read_list(r, ")"));

@@ -200,6 +200,13 @@ static bool is_refused_for_any_params(const json_t *policy, const char *ns, json
     const json_t *selector = dc_json_at(binding, "spec.paramRef.selector");
     const int kind = sim_kind(dc_json_at(policy, "spec.paramKind"));
 
+    /* Bindings are not stored in the server. */
+    if (kind == DC_KUBE_ADMISSIONBINDING) {
+        json_object_set(variables, "params", (json_t *)binding);
+        sim_require(dc_json_text_is(binding, "spec.paramRef.name", sim_name(binding)),
+                    "only a policy's own binding is simulated as its parameter");
+        return is_refused(policy, variables);
+    }
     sim_each (params, kind, sim_kind_info(kind)->namespaced ? ns : NULL) {
         if (selector && !sim_matches(selector, params))
             continue;
@@ -222,8 +229,9 @@ const json_t *sim_admit(const struct sim_request *r, const json_t *object, const
         if (!is_in_force(policy, r, operation))
             continue;
         dc_autojson json_t *variables = json_pack(
-            "{sO sO? s{ss ss s{ss} s{ss}} s{ss s[s]}}", "object", object, "oldObject", old,
-            "request", "operation", operation, "namespace", r->ns ? r->ns : "", "userInfo",
+            "{sO sO? s{ss ss ss sb s{ss} s{ss}} s{ss s[s]}}", "object", object, "oldObject",
+            old, "request", "operation", operation, "namespace", r->ns ? r->ns : "", "name",
+            dc_json_text_or_empty(object, "metadata.name"), "dryRun", r->dry_run, "userInfo",
             "username", r->user, "resource", "resource", sim_kind_info(r->kind)->plural,
             "authorizer", "user", r->user, "groups", "system:authenticated");
 

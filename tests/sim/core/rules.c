@@ -178,6 +178,11 @@ static void default_secret(json_t *secret)
 
 static void default_pod(json_t *pod)
 {
+    json_t *container;
+    size_t i;
+
+    json_array_foreach (dc_json_at(pod, "spec.containers"), i, container)
+        set_default(container, "terminationMessagePath", json_string("/dev/termination-log"));
     set_default(pod, "spec.restartPolicy", json_string("Always"));
     set_default(pod, "spec.terminationGracePeriodSeconds", json_integer(30));
     set_default(pod, "spec.serviceAccountName", json_string("default"));
