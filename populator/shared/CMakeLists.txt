@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(shared CONVERSION
     SOURCES agent_client/agent_bundles.c agent_client/agent_calls.c agent_client/error_json.c
-        agent_client/job_calls.c agent_client/pod_lookup.c agent_client/volume_message.c
+        agent_client/job_calls.c agent_client/pod_lookup.c agent_client/remote_source.c
+        agent_client/volume_message.c
         reader_pod/reader_problems.c reader_pod/reader_request.c reader_pod/reader_spec.c
         source_spec/backup_source.c source_spec/credentials.c source_spec/import_kinds.c
         source_spec/content_record.c
