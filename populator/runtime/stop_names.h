@@ -13,5 +13,5 @@
 #define DC_PREPARED_AWAITS_SOURCE "WaitingForSource"
 /* The CSI driver reports errors that mean that it is still creating the volume. */
 #define DC_PREPARED_AWAITS_DRIVER "DriverWorking"
-/* The API server rejects a dry run of the worker pod, or of the PV and PVC that it reads. */
+/* A dry run of the worker pod or its PV and PVC is rejected, or no reader pod can run. */
 #define DC_PREPARED_REJECTED "DryRunRejected"

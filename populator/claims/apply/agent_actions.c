@@ -5,16 +5,15 @@
  *
  * A copy between nodes takes three steps:
  *
- *     1. Read the CA, and issue a client certificate for the reader.
+ *     1. Read the CA, and issue a client certificate for the writer.
  *     2. Have the agent on the source's node serve the source volume.
  *     3. Have the agent on the target's node fill the PV, using that certificate.
  *
- * In worker mode, two pods take the place of the agents. The certificate contains the fill's ID
+ * In worker mode, two pods take the place of the agents. A reader pod needs no second step. The certificate contains the fill's ID
  * and generation, and gives access only to that source. The CA's key stays in memory only for
  * one signature. After a crash all steps are repeated, and the agents recognise the jobs that
  * are running.
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -34,6 +33,7 @@
 #include "runtime/storage/destroy.h"
 #include "shared/agent_client/error_json.h"
 #include "shared/agent_client/job_calls.h"
+#include "shared/agent_client/remote_source.h"
 #include "shared/agent_client/volume_message.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/source_spec/import_kinds.h"
@@ -52,10 +52,8 @@
 /* The CRD limits checksumFile to 2048 bytes. */
 #define CHECKSUM_SIZE (sizeof DC_CHECKSUM_IN_FILE + 2048)
 
-/* The agents expect this prefix in the name of a reader's certificate. */
-#define READER_PREFIX "decant-copy-"
-/* The maximum lifetime of a reader's certificate. Each retry gets a new certificate. */
-#define READER_LIFE_S (24u * 3600u)
+/* The maximum lifetime of a copy's client certificate. Each retry gets a new one. */
+#define CERTIFICATE_LIFE_S (24u * 3600u)
 
 /* Casts away const for protobuf-c. This is safe because the message is only serialised. */
 static char *cast_away_const(const char *text)
@@ -159,16 +157,6 @@ static void read_ca_secret(struct dc_action_run *run)
 {
     dc_read(run->out, DC_KUBE_SECRET, run->view->config->ns, DC_CA_SECRET);
     run->out->step = DC_STEP_READ_CA;
-}
-
-static void parse_ca_secret(const struct dc_action_run *run, struct dc_rotation *ret)
-{
-    const struct dc_answer *a = &run->view->answers[0];
-
-    if (a->answer != DC_KUBE_DONE)
-        return;
-    dc_secret_read_ca(ret, a->body);
-    dc_secret_wipe(a->body);
 }
 
 /* --- Responses --- */
@@ -497,7 +485,9 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     req.upload_begun = s->observed.temporary_pvc.upload_in_progress;
     req.source = &source.source;
     req.content_type = source.content;
-    req.device_nodes = source.device_nodes;
+    /* A user who can make the reader send device nodes could also create them as root. */
+    req.device_nodes =
+        source.device_nodes || dc_reader_observe(run->view, s->temporary_pvc).is_root;
     req.checksum = get_expected_checksum(run, checksum);
     req.validator = cast_away_const(dc_json_text_or_empty(s->recorded_source, "validator"));
     /*
@@ -538,33 +528,22 @@ static Decant__V1alpha1__VolumeMode get_volume_mode(const json_t *volume)
                : DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
 }
 
-static int issue_reader_certificate(struct dc_action_run *run, struct dc_err *err)
+/* Issues the writer's client certificate from the response to read_ca_secret(). */
+static bool issue_certificate(struct dc_action_run *run)
 {
-    DC_AUTO(dc_rotation_done) struct dc_rotation ca = {0};
-    DC_AUTO(dc_key_pair_done) struct dc_key_pair pair = {0};
-    char name[sizeof READER_PREFIX + DC_UID_SIZE + 24];
-    const struct dc_leaf_spec leaf = {
-        .name = name,
-        .life_s = DC_MIN(run->view->config->lifetimes.leaf_s, (uint64_t)READER_LIFE_S)};
+    const struct dc_answer *a = &run->view->answers[0];
+    json_t *ca = a->answer == DC_KUBE_DONE ? a->body : NULL;
+    struct dc_entry *e = run->entry;
+    const int rc = dc_copy_certificate_issue(
+        run->view, ca, e->fill.temporary_pvc_uid, run->action->generation,
+        DC_MIN(run->view->config->lifetimes.leaf_s, (uint64_t)CERTIFICATE_LIFE_S),
+        &e->last.certificate, &run->out->failure);
 
-    parse_ca_secret(run, &ca);
-    (void)snprintf(name, sizeof name, READER_PREFIX "%s-%" PRId64,
-                   run->entry->fill.temporary_pvc_uid, run->action->generation);
-    if (!ca.ca.now.crt || !ca.ca.now.key ||
-        dc_ca_issue(&ca.ca.now, &leaf, run->view->wall_ms / 1000, &pair, err) != 0)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "cannot issue a certificate for a copy from one node to another: "
-                       "Secret " DC_CA_SECRET
-                       " has no valid CA certificate and key in tls.crt and tls.key");
-    dc_autofree char *bundle = dc_rotation_bundle(&ca);
-    struct dc_reader_certificate *reader = bundle ? malloc(sizeof *reader) : NULL;
-
-    if (!reader)
-        return dc_fail(err, DC_NO_MEMORY, 0, "certificate of a copy");
-    *reader = (struct dc_reader_certificate){.pair = pair, .ca = dc_steal(bundle)};
-    pair = (struct dc_key_pair){0};
-    run->entry->last.reader = reader;
-    return 0;
+    if (ca)
+        dc_secret_wipe(ca);
+    if (rc != 0)
+        dc_secrets_forget(&e->secrets);
+    return rc == 0;
 }
 
 static int start_export(struct dc_action_run *run, struct dc_err *err)
@@ -591,16 +570,16 @@ static int start_export(struct dc_action_run *run, struct dc_err *err)
     return 0;
 }
 
-static void free_reader_certificate_at(struct dc_reader_certificate **certificate)
+static void free_certificate_at(struct dc_copy_certificate **certificate)
 {
-    dc_reader_certificate_free(*certificate);
+    dc_copy_certificate_free(*certificate);
 }
 
 static int start_remote_fill(struct dc_action_run *run, struct dc_err *err)
 {
     Decant__V1alpha1__RemoteSource remote = DECANT__V1ALPHA1__REMOTE_SOURCE__INIT;
-    DC_AUTO(free_reader_certificate_at)
-    struct dc_reader_certificate *reader = dc_steal(run->entry->last.reader);
+    DC_AUTO(free_certificate_at)
+    struct dc_copy_certificate *certificate = dc_steal(run->entry->last.certificate);
     char target[DC_AGENT_TARGET_SIZE], name[DC_WORKER_NAME_SIZE];
     struct dc_agent_pod pod;
 
@@ -610,10 +589,10 @@ static int start_remote_fill(struct dc_action_run *run, struct dc_err *err)
     if (pod.temporary_pvc_uid)
         remote.name = cast_away_const(dc_worker_name(pod.temporary_pvc_uid, name));
     remote.endpoint = target;
-    if (reader) {
-        remote.ca = reader->ca;
-        remote.certificate = reader->pair.crt;
-        remote.private_key = reader->pair.key;
+    if (certificate) {
+        remote.ca = certificate->ca;
+        remote.certificate = certificate->pair.crt;
+        remote.private_key = certificate->pair.key;
     }
     remote.mode = get_volume_mode(run->s->copied);
     return start_fill(run, &remote, err);
@@ -650,9 +629,7 @@ static void copy_from_other_node(struct dc_action_run *run)
     struct dc_err err = answer ? answer->err : (struct dc_err){0};
 
     if (run->step == DC_STEP_READ_CA) {
-        if (issue_reader_certificate(run, &run->out->failure) != 0)
-            dc_secrets_forget(&run->entry->secrets);
-        else if (start_export(run, &err) != 0)
+        if (issue_certificate(run) && start_export(run, &err) != 0)
             fail_export(run, &err);
     } else if (!answer) {
         read_ca_secret(run);
@@ -673,6 +650,23 @@ static void copy_from_other_node(struct dc_action_run *run)
     } else if (start_remote_fill(run, &err) != 0) {
         fail_call(run, &err);
     }
+}
+
+static void copy_from_reader(struct dc_action_run *run, struct dc_err *err)
+{
+    if (run->step != DC_STEP_READ_CA) {
+        read_ca_secret(run);
+        return;
+    }
+    if (!issue_certificate(run))
+        return;
+    DC_AUTO(free_certificate_at)
+    struct dc_copy_certificate *certificate = dc_steal(run->entry->last.certificate);
+    const struct dc_reader_report reader = dc_reader_observe(run->view, run->s->temporary_pvc);
+    struct dc_reader_source source;
+
+    dc_describe_reader_source(&reader, run->s->copied, certificate, &source);
+    (void)start_fill(run, &source.remote, err);
 }
 
 void dc_run_start_fill(struct dc_action_run *run)
@@ -696,6 +690,8 @@ void dc_run_start_fill(struct dc_action_run *run)
     else if (temporary_pvc->strategy == DC_STRATEGY_COPY && !s->copied)
         dc_fail(&err, DC_UNAVAILABLE, 0, "the source PV %s has been deleted",
                 temporary_pvc->copied);
+    else if (temporary_pvc->route.writer == DC_WRITER_WORKER_WITH_READER)
+        copy_from_reader(run, &err);
     else if (!dc_source_is_upload(s) && (temporary_pvc->route.writer == DC_WRITER_TWO_WORKERS ||
                                          s->observed.export.node[0]))
         copy_from_other_node(run);

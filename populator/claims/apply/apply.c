@@ -24,6 +24,7 @@
 #include "observe/proxy_claim.h"
 #include "observe/writer.h"
 #include "runtime/storage/destroy.h"
+#include "shared/agent_client/remote_source.h"
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
 
@@ -390,6 +391,23 @@ static void create_proxy(struct dc_action_run *run)
     dc_create_proxy(run->view, run->s, run->out);
 }
 
+static void request_reader(struct dc_action_run *run)
+{
+    const struct dc_observed *o = &run->s->observed;
+    const enum dc_reader_use use = run->action->reader;
+    const struct dc_reader_request request = {.ns = o->origin.ns,
+                                              .claim = o->origin.name,
+                                              .claim_uid = o->temporary_pvc.origin,
+                                              .transfer_id = o->temporary_pvc.uid,
+                                              .is_trial = use == DC_READS_TRIAL,
+                                              .needs_root = use != DC_READS_VOLUME,
+                                              .replays_journal =
+                                                  o->temporary_pvc.replays_journal};
+
+    dc_reader_set_request(run->out, run->s->temporary_pvc,
+                          use == DC_READS_NOTHING ? NULL : &request);
+}
+
 static void delete_worker(struct dc_action_run *run)
 {
     if (run->s->worker)
@@ -506,6 +524,7 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_UNLOCK_SOURCE] = unlock_source,
     [DC_ACT_DRY_RUN_WORKER] = dc_run_dry_run_worker,
     [DC_ACT_CREATE_WORKER] = dc_run_create_worker,
+    [DC_ACT_REQUEST_READER] = request_reader,
     [DC_ACT_RECORD_WRITER] = record_on_temporary_pvc,
     [DC_ACT_START_FILL] = dc_run_start_fill,
     [DC_ACT_RECORD_CHECKPOINT] = record_on_temporary_pvc,
@@ -555,7 +574,7 @@ static void reset_action_steps(struct dc_action_run *run)
 
     dc_worker_share_failed(run->claims, last->pod_sharers);
     json_decref(dc_steal(last->pod_sharers));
-    dc_reader_certificate_free(dc_steal(last->reader));
+    dc_copy_certificate_free(dc_steal(last->certificate));
 }
 
 /*

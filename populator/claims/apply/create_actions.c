@@ -20,6 +20,7 @@
 #include "observe/clone.h"
 #include "observe/clone_exactness.h"
 #include "observe/proxy_claim.h"
+#include "observe/reader.h"
 #include "observe/snapshot.h"
 #include "observe/writer.h"
 #include "runtime/storage/new_claim.h"
@@ -28,6 +29,7 @@
 #include "shared/source_spec/source_spec.h"
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
+#include "shared/volumes/permitted_routes.h"
 #include "shared/worker_pod/worker_launch.h"
 
 #define MEMBERS_BYTES (DC_CLONE_MEMBERS_MAX * (DC_UID_SIZE + 1))
@@ -107,7 +109,8 @@ static const char *choose_copied_volume(const struct dc_action_run *run,
 {
     const struct dc_observed *o = &run->s->observed;
 
-    if (awaits_source(run) && !dc_writer_is_pod(run->action->route.writer))
+    if (run->action->route.writer == DC_WRITER_WORKER_WITH_READER ||
+        (awaits_source(run) && !dc_writer_is_pod(run->action->route.writer)))
         return o->origin.volume;
     if (awaits_source(run))
         return o->origin.forbids_duplicates ? ""
@@ -138,10 +141,22 @@ static struct dc_temporary_pvc_clone describe_clone(const struct dc_action_run *
         .snapshot = run->entry->snapshot.name,
         .volume = choose_copied_volume(run, alias),
         .awaits_source = awaits_source(run),
+        .kept_route = run->entry->kept_route,
         .origin = o->uid,
         .source_bytes = o->bytes,
         .node = choose_clone_node(o, a->strategy),
     };
+}
+
+static void suggest_faster_route(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const bool reads_pvc =
+        run->action->strategy == DC_STRATEGY_COPY && !s->observed.origin.snapshot;
+
+    if (dc_writer_is_pod(run->action->route.writer) && run->entry->restarts == 0)
+        dc_report_untested_storage(run->view, s->observer->agents,
+                                   reads_pvc ? s->source_volume : NULL, s->claim, run->out);
 }
 
 void dc_run_create_temporary_pvc(struct dc_action_run *run)
@@ -204,6 +219,7 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run)
     if (dc_temporary_pvc_make(&spec, &temporary_pvc, &run->out->failure) != 0)
         return;
     dc_record_content_on_temporary_pvc(run, version, temporary_pvc);
+    suggest_faster_route(run);
     create_claim(run, temporary_pvc, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL,
                  dc_is_scratch_claim(s->claim));
 }
@@ -359,7 +375,8 @@ static void create_second_volume(struct dc_action_run *run, const json_t *volume
                  .volumes_ns = run->view->config->volumes_ns,
                  .claim = dc_copy_source_name(uid, claim),
                  .label = DC_LABEL_CLAIM_UID,
-                 .value = uid},
+                 .value = uid,
+                 .is_established = dc_is_duplicate_established(run->s)},
         .volume = volume,
         .user = run->s->claim};
 
@@ -382,6 +399,7 @@ static void describe_worker(const struct dc_action_run *run,
     const json_t *spec = dc_observation_source_spec(s);
     const struct dc_device_clone_spec device = dc_device_clone_of_copy(run->view, s);
     const char *claim = dc_device_clone_choose(&device, source_claim);
+    const enum dc_writer writer = s->observed.temporary_pvc.route.writer;
 
     *ret = (struct dc_worker_spec){
         .template = s->template,
@@ -396,7 +414,7 @@ static void describe_worker(const struct dc_action_run *run,
         .replays_journal =
             s->observed.temporary_pvc.replays_journal ||
             dc_copy_source_is_temporary(s->copied, run->view->config->volumes_ns),
-        .two_pods = s->observed.temporary_pvc.route.writer == DC_WRITER_TWO_WORKERS,
+        .two_pods = writer == DC_WRITER_TWO_WORKERS || writer == DC_WRITER_WORKER_WITH_READER,
         .serves_source = s->worker != NULL,
         .additional_pvcs = run->entry->last.pod_sharers,
         .failed_nodes = run->entry->replaced,
@@ -453,17 +471,18 @@ void dc_run_dry_run_worker(struct dc_action_run *run)
 {
     char source_claim[DC_DEVICE_CLONE_NAME_SIZE];
     struct dc_outcome *out = run->out;
+    const enum dc_writer writer = run->s->observed.temporary_pvc.route.writer;
     struct dc_worker_spec spec;
 
     describe_worker(run, source_claim, &spec);
     spec.source_pv = run->s->origin_volume;
-    if (!run->s->observed.copy_source.is_deferred) {
+    if (!run->s->observed.copy_source.is_deferred && writer != DC_WRITER_WORKER_WITH_READER) {
         create_second_volume(run, NULL);
         create_second_volume(run, spec.source_pv);
     }
     add_worker_pod(run, &spec);
     spec.serves_source = true;
-    if (spec.two_pods)
+    if (writer == DC_WRITER_TWO_WORKERS)
         add_worker_pod(run, &spec);
     for (size_t i = 0; i < out->n_requests; i++)
         out->requests[i].dry_run = true;

@@ -29,6 +29,7 @@
 #include "shared/volumes/cache_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
 #include "shared/volumes/quantity.h"
+#include "shared/volumes/upgrade_exception.h"
 
 /* Copies the member `key`, if `from` has it. Returns false if out of memory. */
 static bool copy_member(json_t *to, const json_t *from, const char *key)
@@ -63,11 +64,14 @@ static json_t *make_source_annotation(const struct dc_temporary_pvc_spec *spec)
     if (spec->labels && json_object_set(note, "labels", spec->labels) != 0)
         return NULL;
     const struct dc_temporary_pvc_clone *c = spec->clone;
+    const char *prefix =
+        spec->route.writer == DC_WRITER_WORKER_WITH_READER ? DC_READER_VOLUME : "";
+
     if (c &&
         !dc_json_put(
             note, "clone",
-            json_pack("{ss ss ss ss so* so* so*}", "way", dc_strategy_name(c->strategy), "why",
-                      c->why, "volume", c->volume, "origin", c->origin, "replays",
+            json_pack("{ss ss ss+ ss so* so* so*}", "way", dc_strategy_name(c->strategy), "why",
+                      c->why, "volume", prefix, c->volume, "origin", c->origin, "replays",
                       c->replays ? json_true() : NULL, "expands",
                       c->expands ? json_true() : NULL, "bytes",
                       c->source_bytes > 0 ? json_integer((json_int_t)c->source_bytes) : NULL)))
@@ -156,8 +160,9 @@ static bool annotate_clone(json_t *annotations, const struct dc_temporary_pvc_cl
 {
     return !clone ||
            json_object_update_new(
-               annotations, json_pack("{ss* ss*}", DC_ANNOTATION_VIEW_OF, clone->view_of,
-                                      DC_ANNOTATION_NOT_PRESERVED, clone->not_preserved)) == 0;
+               annotations, json_pack("{ss* ss* ss*}", DC_ANNOTATION_VIEW_OF, clone->view_of,
+                                      DC_ANNOTATION_NOT_PRESERVED, clone->not_preserved,
+                                      DC_ANNOTATION_KEPT_ROUTE, clone->kept_route)) == 0;
 }
 
 static json_t *make_annotations(const struct dc_temporary_pvc_spec *spec)
@@ -463,7 +468,14 @@ static void copy_clone_annotations(struct dc_kube_patch *patch, const json_t *te
 {
     const char *loss = dc_json_annotation(temporary_pvc, DC_ANNOTATION_NOT_PRESERVED);
     const char *view_of = dc_json_annotation(temporary_pvc, DC_ANNOTATION_VIEW_OF);
+    const char *kept_route = dc_json_annotation(temporary_pvc, DC_ANNOTATION_KEPT_ROUTE);
+    const char *mode = dc_json_annotation(temporary_pvc, DC_ANNOTATION_MODE);
 
+    if (kept_route)
+        set_annotation(patch, DC_ANNOTATION_KEPT_ROUTE, json_string(kept_route));
+    /* A move has to know whether a pod has copied the files; see restores/metadata_loss.c. */
+    if (mode && dc_find_owner(claim, "WorkloadRestore"))
+        set_annotation(patch, DC_ANNOTATION_MODE, json_string(mode));
     if (loss)
         set_annotation(patch, DC_ANNOTATION_NOT_PRESERVED, json_string(loss));
     if (dc_json_annotation(temporary_pvc, DC_ANNOTATION_EXACT_BACKUP))

@@ -44,7 +44,8 @@ struct dc_temporary_pvc_clone {
     uint64_t source_bytes;
     /* Describes the file metadata that the clone may lose, or NULL. */
     const char *not_preserved;
-    const char *snapshot; /* For a CSI clone: the VolumeSnapshot in the volumes namespace. */
+    const char *kept_route; /* The value of DC_ANNOTATION_KEPT_ROUTE, or NULL. */
+    const char *snapshot;   /* For a CSI clone: the VolumeSnapshot in the volumes namespace. */
     const char *claim;  /* For a CSI clone: the PVC to clone instead of a snapshot, or NULL. */
     const char *volume; /* For a copy: the PV to read. */
     const char *origin; /* The UID of the PVC or VolumeSnapshot that the Clone references. */

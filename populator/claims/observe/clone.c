@@ -17,6 +17,8 @@
 #include "observe/clone_fallback.h"
 #include "observe/clone_grants.h"
 #include "observe/proxy_claim.h"
+#include "observe/reader.h"
+#include "observe/route_record.h"
 #include "observe/snapshot.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/drivers.h"
@@ -306,6 +308,20 @@ static bool is_cdi_clone(const char *clone)
 }
 
 /*
+ * Whether reader pods explain the source's attachments, provided that no other pod uses it. A
+ * copy through a reader has seen none before its first generation, and that of a replaced reader
+ * outlasts the pod.
+ */
+static bool is_attached_for_reader(struct dc_view *view, const struct dc_observation *s)
+{
+    const struct dc_observed *o = &s->observed;
+
+    return (o->temporary_pvc.route.writer == DC_WRITER_WORKER_WITH_READER &&
+            o->temporary_pvc.generation > 0) ||
+           dc_find_pod_mounting_claim(view, o->origin.ns, o->origin.name);
+}
+
+/*
  * Describes the pod or node that is using the source PVC, or returns "". A node with an
  * attachment but no pod counts as a writer, because it may not have flushed its data.
  */
@@ -324,7 +340,9 @@ static const char *describe_source_user(struct dc_view *view, struct dc_observat
                        dc_json_text_or_empty(pod, "metadata.name"));
         return s->user;
     }
-    node = o->volume[0] ? dc_find_attached_node(view, o->volume) : NULL;
+    node = o->volume[0] && !is_attached_for_reader(view, s)
+               ? dc_find_attached_node(view, o->volume)
+               : NULL;
     *ret_writes = node != NULL;
     if (o->exact && dc_json_annotation(s->claim, DC_ANNOTATION_COPY_PAUSED))
         return "its workload";
@@ -403,11 +421,12 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s, const
     o->node =
         s->origin_volume ? dc_find_node_of_volume(view, s->origin_volume, o->snapshot) : "";
     /* If the two drivers are served by different agents, worker pods must copy. */
-    o->direct = strcmp(dc_get_driver_bundle(view, o->driver),
-                       dc_get_driver_bundle(view, s->observed.class.provisioner)) == 0 &&
-                dc_can_use_direct_mode(
-                    s->observer, view, o->driver,
-                    o->snapshot ? s->class : dc_class_of(view, s->origin_volume), "");
+    o->direct =
+        strcmp(dc_get_driver_bundle(view, o->driver),
+               dc_get_driver_bundle(view, s->observed.class.provisioner)) == 0 &&
+        dc_can_use_direct_mode(s->observer, view, o->driver,
+                               o->snapshot ? s->class : dc_class_of(view, s->origin_volume), "",
+                               dc_is_direct_mode_established(s));
     o->attaches = !json_is_false(dc_json_at(
         dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, o->driver), "spec.attachRequired"));
 }
@@ -676,6 +695,8 @@ static void observe_copied_volume(struct dc_view *view, struct dc_observation *s
 {
     struct dc_observed *o = &s->observed;
 
+    if (dc_starts_with(o->temporary_pvc.copied, DC_READER_VOLUME))
+        o->temporary_pvc.copied += strlen(DC_READER_VOLUME);
     if (o->copy_source.is_deferred && o->copy_source.ready)
         o->temporary_pvc.copied = o->copy_source.volume;
     if (o->temporary_pvc.strategy == DC_STRATEGY_COPY && o->temporary_pvc.copied[0])

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text/text_list.h"
+#include "observe/reader.h"
 #include "runtime/cache_names.h"
 #include "runtime/read_lock_names.h"
 #include "runtime/storage/private_storage.h"
@@ -14,6 +15,7 @@
 #include "shared/volumes/class_traits.h"
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
+#include "shared/volumes/permitted_routes.h"
 
 bool dc_belongs_to_export(const json_t *claim)
 {
@@ -65,15 +67,21 @@ static void observe_view(struct dc_view *view, struct dc_observation *s)
                                             .is_protected = state == DC_VIEW_SOURCE_PROTECTED};
 }
 
-static void observe_storage_without_duplicates(struct dc_view *view,
-                                               const struct dc_storage_traits *t,
-                                               struct dc_observation *s)
+static void observe_permitted_routes(struct dc_view *view, const struct dc_storage_traits *t,
+                                     struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
+    const struct dc_permitted_routes routes = dc_get_permitted_routes(
+        view, s->observer->agents, s->source_volume, dc_is_duplicate_established(s));
 
-    dc_view_subscribe(view, DC_READ_FENCE_POLICY);
+    if (routes.duplicate_pv)
+        return;
     o->forbids_duplicates = true;
-    o->lacks_read_fence = s->observer->lacks_read_fence;
+    o->is_untested = !routes.read_lock;
+    if (routes.read_lock) {
+        dc_view_subscribe(view, DC_READ_FENCE_POLICY);
+        o->lacks_read_fence = s->observer->lacks_read_fence;
+    }
     /* A scratch volume has the source's StorageClass, whatever the target's can restore. */
     o->unrestorable = t->snapshots_restorable == DC_TRAIT_NO;
     o->has_exact_scratch =
@@ -132,8 +140,8 @@ void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s)
     o->becomes_view = o->offers_view && o->snapshot && s->observed.claim.read_only &&
                       dc_belongs_to_export(s->claim);
     observe_snapshot_loss(&t, s);
-    if (!o->snapshot && dc_volume_forbids_duplicates(view, s->source_volume))
-        observe_storage_without_duplicates(view, &t, s);
+    if (!o->snapshot)
+        observe_permitted_routes(view, &t, s);
     /* Only a proxy PVC in the source's namespace can be cloned without an alias PV. */
     if (o->forbids_duplicates && !s->observed.class.per_tenant)
         return;

@@ -10,6 +10,7 @@
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "shared/agent_client/remote_source.h"
 
 bool dc_text_set(char **text, const char *value)
 {
@@ -166,20 +167,12 @@ void dc_fill_reset_for_retry(struct dc_fill_findings *f, const char *temporary_p
 
 /* --- The entry --- */
 
-void dc_reader_certificate_free(struct dc_reader_certificate *certificate)
-{
-    if (!certificate)
-        return;
-    dc_key_pair_done(&certificate->pair);
-    free(certificate->ca);
-    free(certificate);
-}
-
 void dc_entry_done(struct dc_entry *e)
 {
     char *const texts[] = {e->ns,
                            e->name,
                            e->source_name,
+                           e->kept_route,
                            e->last.refusal,
                            e->last.rejected,
                            e->last.refused_by,
@@ -193,7 +186,7 @@ void dc_entry_done(struct dc_entry *e)
     for (size_t i = 0; i < DC_LEN(texts); i++)
         free(texts[i]);
     json_decref(e->last.pod_sharers);
-    dc_reader_certificate_free(e->last.reader);
+    dc_copy_certificate_free(e->last.certificate);
     json_decref(e->rejected);
     json_decref(e->replaced);
     free(e->fallback.counted_uid);

@@ -13,16 +13,8 @@
 
 #include "observe/backlog.h"
 #include "observe/findings.h"
-#include "runtime/certs/ca.h"
 
-/* The client certificate for a copy from another node, and the CAs that it trusts. */
-struct dc_reader_certificate {
-    struct dc_key_pair pair;
-    char *ca;
-};
-
-/* `certificate` may be NULL. */
-void dc_reader_certificate_free(struct dc_reader_certificate *certificate);
+struct dc_copy_certificate;
 
 /* The most recently started action. */
 struct dc_last_action {
@@ -42,7 +34,7 @@ struct dc_last_action {
     /* The set of agents (bundle) to which the agent on `release_node` belongs. */
     char *release_bundle;
     json_t *pod_sharers; /* The other temporary PVCs that share the new worker pod. */
-    struct dc_reader_certificate *reader;
+    struct dc_copy_certificate *certificate;
 };
 
 /* Whether an entry has one of the limited probe slots. See claims/sources/probe.h. */
@@ -57,7 +49,10 @@ struct dc_entry {
     bool awaits_zone;       /* The PV is in a zone that has no ready node. */
     bool needs_idle_source; /* The source may be cloned only while nothing can write to it. */
     bool skips_journal; /* A worker pod found the source mounted without a journal replay. */
-    char *ns, *name;    /* NULL until the PVC or Import has been observed. */
+    bool needs_root_reader; /* This attempt has failed because its reader pod was not root. */
+    /* Why no reader pod can run, if the copy keeps its schedule's earlier route. Else NULL. */
+    char *kept_route;
+    char *ns, *name; /* NULL until the PVC or Import has been observed. */
     char *source_name;
     /* The UID of the last temporary PVC, which agents use as the fill's ID. */
     char fill_id[DC_UID_SIZE];

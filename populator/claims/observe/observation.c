@@ -13,7 +13,7 @@
 #include "runtime/storage/restored_claim.h"
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/source_spec/backup_source.h"
-#include "shared/volumes/class_traits.h"
+#include "shared/volumes/permitted_routes.h"
 
 /* --- Direct mode --- */
 
@@ -48,9 +48,11 @@ bool dc_refusals_has(const struct dc_refusals *r, const char *class, uint64_t no
 }
 
 bool dc_can_use_direct_mode(const struct dc_observer *observer, struct dc_view *view,
-                            const char *driver, const json_t *class, const char *node)
+                            const char *driver, const json_t *class, const char *node,
+                            bool is_established)
 {
-    const enum dc_fill_mode mode = dc_fill_mode_of(view, observer->agents, driver, class);
+    const enum dc_fill_mode mode =
+        dc_get_permitted_mode(view, observer->agents, driver, class, is_established);
 
     if (mode != DC_MODE_KNOWN)
         return mode == DC_MODE_LISTED;

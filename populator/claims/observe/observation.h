@@ -86,10 +86,11 @@ void dc_observer_done(struct dc_observer *observer);
 
 /*
  * Whether agents, rather than worker pods, can write this driver's volumes on `node`. "" means
- * any node.
+ * any node. For `is_established`, see shared/volumes/permitted_routes.h.
  */
 bool dc_can_use_direct_mode(const struct dc_observer *observer, struct dc_view *view,
-                            const char *driver, const json_t *class, const char *node);
+                            const char *driver, const json_t *class, const char *node,
+                            bool is_established);
 
 /* One observation of a PVC, which is valid as long as the view. Missing objects are NULL. */
 struct dc_observation {
@@ -148,6 +149,7 @@ struct dc_observation {
     char refusal[512];
     char user[320];
     char why[512];
+    char reader_problem[DC_REPORT_SIZE];
     char made_from[DC_UID_SIZE];
     char secret[256];
     char shared[256];

@@ -19,6 +19,7 @@
 #include "observe/cache.h"
 #include "observe/clone.h"
 #include "observe/growth.h"
+#include "observe/reader.h"
 #include "observe/route_record.h"
 #include "observe/workers_and_agents.h"
 #include "observe/writer.h"
@@ -38,6 +39,7 @@
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
 #include "shared/volumes/node_selection.h"
+#include "shared/volumes/permitted_routes.h"
 #include "shared/worker_pod/worker_pod.h"
 
 static const char *get_annotation(const json_t *object, const char *key)
@@ -194,8 +196,8 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
         dc_class_shares_storage(class, s->shared, sizeof s->shared) &&
         !dc_class_mixes_namespaces(class);
     (void)dc_class_has_per_pvc_secret(class, s->secret, sizeof s->secret);
-    ret->listed =
-        dc_fill_mode_of(view, s->observer->agents, provisioner, class) == DC_MODE_LISTED;
+    ret->listed = dc_get_permitted_mode(view, s->observer->agents, provisioner, class, false) ==
+                  DC_MODE_LISTED;
     const json_t *selected =
         s->placement ? dc_view_get(view, DC_KUBE_NODE, NULL, s->observed.claim.selected_node)
                      : NULL;
@@ -204,7 +206,8 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
         .is_listed = ret->listed,
         .is_available =
             !ret->listed && dc_can_use_direct_mode(s->observer, view, provisioner, class,
-                                                   s->observed.claim.selected_node),
+                                                   s->observed.claim.selected_node,
+                                                   dc_is_direct_mode_established(s)),
         .has_failed = e->needs_worker_pod,
         .node_is_allowed = !selected || dc_placement_allows(s->placement, selected),
         .node_pulls = dc_source_is_pulled_by_node(json_object_get(s->source, "spec")),
@@ -716,9 +719,10 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     if (e->deleting_ms == 0 && dc_json_is_deleting(ret->claim))
         e->deleting_ms = view->now_ms;
     observe_claim(view, e, ret->claim, &o->claim);
+    observe_temporary_pvc(view, ret, e, &o->temporary_pvc);
+    dc_observe_kept_route(view, e, ret);
     observe_class(view, e, ret, &o->class);
     observe_source(view, e, ret);
-    observe_temporary_pvc(view, ret, e, &o->temporary_pvc);
     observe_bundle(view, ret);
     observe_probe_needs(view, ret);
     o->claim.used = is_terminating_but_in_use(view, o->claim.ns, ret->claim);
@@ -747,6 +751,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     dc_observe_attachment_takeover(view, e, ret);
     dc_observe_spares(view, e, ret);
     observe_stored_results(view, e, ret);
+    dc_observe_reader(view, e, ret);
     dc_observe_writer(view, ret);
     dc_observe_growth(view, ret);
     dc_observe_slots(view, ret);

@@ -29,11 +29,16 @@ static const char *const storages[] = {[DC_STORAGE_UNKNOWN] = "unknown",
                                        [DC_STORAGE_SHARED] = "shared",
                                        NULL};
 
+#define READER "reader"
+
 bool dc_route_write(json_t *annotations, struct dc_route route, const char *waiting_node)
 {
+    const bool has_reader = route.writer == DC_WRITER_WORKER_WITH_READER;
+    const char *writer = writers[has_reader ? DC_WRITER_WORKER : route.writer];
+
     if (!dc_json_put(annotations, DC_ANNOTATION_ROUTE,
-                     json_sprintf("%s/%s/%s", supplies[route.supply], writers[route.writer],
-                                  storages[route.storage])))
+                     json_sprintf("%s/%s/%s%s", supplies[route.supply], writer,
+                                  storages[route.storage], has_reader ? "/" READER : "")))
         return false;
     if (!dc_writer_is_pod(route.writer))
         return true;
@@ -41,7 +46,7 @@ bool dc_route_write(json_t *annotations, struct dc_route route, const char *wait
         !dc_json_put(annotations, DC_ANNOTATION_FROM, json_string(waiting_node)))
         return false;
     /* The scheduler chooses a pod's node, so its first generation can be recorded at once. */
-    return dc_json_put(annotations, DC_ANNOTATION_MODE, json_string(writers[route.writer])) &&
+    return dc_json_put(annotations, DC_ANNOTATION_MODE, json_string(writer)) &&
            dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("1"));
 }
 
@@ -67,6 +72,8 @@ static bool parse_route(const char *text, struct dc_route *ret)
         !parse_enum_word(&text, writers, &writer) ||
         !parse_enum_word(&text, storages, &storage))
         return false;
+    if (strcmp(text, READER) == 0)
+        writer = DC_WRITER_WORKER_WITH_READER;
     *ret = (struct dc_route){supply, writer, storage};
     return supply != DC_SUPPLY_UNKNOWN && writer != DC_WRITER_UNKNOWN &&
            (supply == DC_SUPPLY_SPARE) == (writer == DC_WRITER_NONE);

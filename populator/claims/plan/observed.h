@@ -282,6 +282,7 @@ struct dc_observed {
     struct dc_obs_returned returned;
     struct dc_obs_attachment attachment;
     struct dc_obs_worker worker;
+    struct dc_obs_reader reader;
     struct dc_obs_agents agents;
     struct dc_obs_fill fill;
     struct dc_obs_writer writer;

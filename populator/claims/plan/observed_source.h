@@ -167,8 +167,10 @@ struct dc_obs_origin {
     const char *node;
     bool direct;   /* Agents may call the source's CSI driver. */
     bool attaches; /* The source's driver requires a VolumeAttachment. */
-    /* The source is a PVC, and deleting an alias PV would harm its volume. */
+    /* The source is a PVC, and deleting an alias PV may harm its volume. */
     bool forbids_duplicates;
+    /* That harm is not known, so it does not justify a read lock, which denies pods. */
+    bool is_untested;
     /* The admission policy that keeps pods away from a locked PV is not in force. */
     bool lacks_read_fence;
     /* A scratch volume is known to equal the source, and needs no proxy PVC. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/observed_worker.h - the part of observed.h about the worker pod. */
+/* plan/observed_worker.h - the part of observed.h about worker and reader pods. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -57,4 +57,25 @@ struct dc_obs_sharing {
     /* The shared pod makes no progress for this PVC, and is deleted in `split_ms`. */
     bool is_stalled;
     uint64_t split_ms;
+};
+
+/* What a temporary PVC requests of a reader pod. */
+enum dc_reader_use { DC_READS_NOTHING, DC_READS_TRIAL, DC_READS_VOLUME, DC_READS_AS_ROOT };
+
+enum dc_obs_reader_state {
+    DC_OBS_READER_NONE,    /* There is neither a request nor a pod. */
+    DC_OBS_READER_WAITS,   /* The pod is starting or terminating. */
+    DC_OBS_READER_READY,   /* The pod responds, or the trial has passed. */
+    DC_OBS_READER_BLOCKED, /* The pod cannot run until somebody acts. */
+};
+
+/* The reader pod of a copy. See plan_reader.c. */
+struct dc_obs_reader {
+    enum dc_reader_use requested;
+    enum dc_obs_reader_state state;
+    /* Why the pod does not run, as far as the PVC's namespace may know, or "". */
+    const char *message;
+    bool needs_root; /* This attempt has failed because its reader was not root. */
+    /* A workload will be stopped for this copy, which can be exported only by a reader pod. */
+    bool is_needed_for_export;
 };

@@ -21,6 +21,7 @@ static bool write_volume(const struct dc_observed *o, struct dc_action *a)
         [DC_WRITER_AGENT] = plan_write_by_agent,
         [DC_WRITER_WORKER] = plan_write_by_worker,
         [DC_WRITER_TWO_WORKERS] = plan_write_by_worker,
+        [DC_WRITER_WORKER_WITH_READER] = plan_write_by_worker,
         [DC_WRITER_DRIVER] = plan_write_by_driver,
     };
 

@@ -40,6 +40,7 @@
     X(UNLOCK_SOURCE, "release the lock on the source's PV")                                \
     X(DRY_RUN_WORKER, "send the worker pods of a paused copy and their PVs as a dry run")  \
     X(CREATE_WORKER, "create the worker pod, or both pods of a copy, with a certificate")  \
+    X(REQUEST_READER, "set or withdraw the request for a reader pod, as `reader` says")    \
     X(RECORD_WRITER, "record the node of the worker pod, before that pod may write")       \
     X(START_FILL, "start the fill on `node` unless it is running, and watch it")           \
     X(RECORD_CHECKPOINT, "record on the temporary PVC where another pod can resume")       \
@@ -135,6 +136,7 @@ struct dc_action {
     bool upload_in_progress;
     bool writer_stopped;   /* Record that the worker pod has exited or paused its upload. */
     struct dc_route route; /* How a new temporary PVC gets its volume, and who writes it. */
+    enum dc_reader_use reader;
     /* What the action may do to the PV of the temporary PVC. */
     struct dc_permit permit;
     /* For DC_ACT_RECORD_DONE: also remove our finalizer from the temporary PVC. */
@@ -253,6 +255,9 @@ void dc_stall_check(struct dc_stall *stall, const struct dc_observed *o, uint64_
  * so in the driver's clone if it can, and otherwise copies the source.
  */
 bool dc_clone_needs_zeroing(const struct dc_observed *o);
+
+/* Whether a new copy would have no other permitted way to read its source than a reader pod. */
+bool dc_copy_needs_reader(const struct dc_observed *o);
 
 /* Tracks one PVC's problems with the cache. Initialise it with zeros. */
 struct dc_cache_trouble {

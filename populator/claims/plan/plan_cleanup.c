@@ -134,7 +134,7 @@ bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a)
 
 bool plan_stop_writer(const struct dc_observed *o, struct dc_action *a)
 {
-    if (plan_drop_worker(o, a))
+    if (plan_drop_pods(o, a))
         return true;
     if (may_be_writing(o) && plan_cancel_fill(o, a))
         return true;

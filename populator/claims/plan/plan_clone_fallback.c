@@ -51,8 +51,7 @@ static const char *get_problem(const struct dc_observed *o)
 static bool has_own_volume(const struct dc_observed *o)
 {
     return o->origin.requested_strategy != DC_STRATEGY_CSI && o->origin.exists &&
-           !o->origin.snapshot &&
-           !(o->origin.forbids_duplicates && plan_explain_no_direct_read(o));
+           !o->origin.snapshot;
 }
 
 static bool can_copy_own_volume(const struct dc_observed *o)

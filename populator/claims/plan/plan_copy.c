@@ -11,8 +11,8 @@
  * through a scratch volume that is restored from a snapshot. A direct copy is discarded if a
  * pod starts to use its source.
  *
- * If the driver forbids alias PVs, a worker pod always reads a scratch volume. Without usable
- * snapshots, an agent attaches the source under a read lock, or else the copy is refused.
+ * Where alias PVs are not permitted, a worker pod reads a scratch volume. Without usable
+ * snapshots, an agent attaches the source under a read lock, or else a reader pod serves it.
  *
  * An exact copy of a PVC in use gets its volume first, so that provisioning adds nothing to the
  * workload's downtime. Its temporary PVC has generation 0 until the source can be read.
@@ -251,25 +251,10 @@ static bool drop_foreign_copy_source(const struct dc_observed *o, struct dc_acti
     return plan_drop_copy_source(o, a);
 }
 
-static bool refuse_unreadable_source(const struct dc_observed *o, struct dc_action *a)
-{
-    const char *no_scratch = plan_explain_no_scratch_volume(o),
-               *no_agent = plan_explain_no_direct_read(o);
-
-    if (!o->origin.forbids_duplicates || !no_scratch || !no_agent)
-        return false;
-    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
-                "PVC %s cannot be read safely: its driver does not allow a duplicate PV, a "
-                "snapshot cannot be used because %s, and no agent can read it because %s. See "
-                "deploy/docs/reference/storage.md#duplicate-pvs",
-                o->origin.name, no_scratch, no_agent);
-    return plan_drop_clone_objects(o, a);
-}
-
 /* Prepares a source that a worker pod would otherwise read through an alias PV. */
 static bool prepare_without_duplicate(const struct dc_observed *o, struct dc_action *a)
 {
-    if (plan_attaches_source(o))
+    if (plan_attaches_source(o) || dc_copy_needs_reader(o))
         return plan_drop_copy_source(o, a) || (!o->origin.exact && await_unused_source(o, a));
     /* The source may have been written since the snapshot of an earlier attempt. */
     if (o->origin.exact)
@@ -284,7 +269,7 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
     const char *why = plan_why_no_agent_copies(o);
 
     a->route = plan_choose_route(o, DC_STRATEGY_COPY);
-    if (require_scratch_class(o, a) || refuse_unreadable_source(o, a) ||
+    if (require_scratch_class(o, a) ||
         (why ? await_pod_template(o, why, a) : choose_source_node(o, a) || await_agent(o, a)))
         return true;
     if (is_second_volume_obsolete(o))
@@ -309,13 +294,21 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
     return why != NULL;
 }
 
+/* Whether the recorded worker pod mounts an alias PV or a scratch volume. */
+static bool mounts_copy_source(const struct dc_observed *o)
+{
+    const enum dc_writer writer = o->temporary_pvc.route.writer;
+
+    return dc_writer_is_pod(writer) && writer != DC_WRITER_WORKER_WITH_READER;
+}
+
 /* Starts over if an exact copy cannot read its source in the way that it has recorded. */
 static bool change_exact_method(const struct dc_observed *o, struct dc_action *a)
 {
-    const bool is_obsolete =
-        o->copy_source.is_deferred
-            ? plan_explain_no_scratch_volume(o) || plan_attaches_source(o)
-            : o->origin.forbids_duplicates && dc_writer_is_pod(o->temporary_pvc.route.writer);
+    const bool is_obsolete = o->copy_source.is_deferred
+                                 ? !plan_can_read_scratch_volume(o) ||
+                                       plan_attaches_source(o) || dc_copy_needs_reader(o)
+                                 : o->origin.forbids_duplicates && mounts_copy_source(o);
 
     if (!is_obsolete)
         return false;
@@ -371,7 +364,7 @@ bool plan_await_exact_source(const struct dc_observed *o, struct dc_action *a)
     if (plan_has_text(s->user) && o->copy_source.is_deferred && o->shared_snapshot.exists)
         return discard_for_user(o, a);
     if (plan_has_text(s->user)) {
-        if (dry_run_worker(o, a))
+        if (dry_run_worker(o, a) || plan_try_reader(o, a))
             return true;
         a->report.preparation = DC_AWAITS_SOURCE;
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "CloneSourceInUse",
@@ -380,7 +373,7 @@ bool plan_await_exact_source(const struct dc_observed *o, struct dc_action *a)
                     s->name, s->ns, s->user);
         return plan_drop_copy_source(o, a) || plan_choose_action(a, DC_ACT_REST);
     }
-    if (!dc_writer_is_pod(o->temporary_pvc.route.writer))
+    if (!mounts_copy_source(o))
         return false;
     if (o->copy_source.is_outdated)
         return plan_drop_copy_source(o, a);

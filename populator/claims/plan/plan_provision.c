@@ -40,7 +40,7 @@ static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
         plan_add_error(a, p->failed_error, p->failed_cause);
     if (must_protect_files(o))
         return plan_choose_action(a, DC_ACT_RECLAIM_RETAIN);
-    if (plan_drop_worker(o, a) || plan_detach(o, a))
+    if (plan_drop_pods(o, a) || plan_detach(o, a))
         return true;
     return plan_drop_clone_objects(o, a);
 }
@@ -100,7 +100,7 @@ static bool check_bound(const struct dc_observed *o, struct dc_action *a)
                     "PV %s was bound to another PVC (uid %s) while it was being populated",
                     p->volume_name, plan_has_text(v->claim_uid) ? v->claim_uid : "none");
         plan_advise_owner(o, a, "; delete the PVC and create it again");
-        return plan_drop_worker(o, a) || plan_choose_action(a, DC_ACT_REST);
+        return plan_drop_pods(o, a) || plan_choose_action(a, DC_ACT_REST);
     }
     return plan_expand(o, a) || reject_mismatched_volume(o, a);
 }

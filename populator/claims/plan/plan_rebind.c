@@ -120,7 +120,13 @@ static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
     if (o->worker.state != DC_WORKER_NONE) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "WaitingForWorker",
                     "populated; waiting for the worker pod of PV %s to terminate", volume);
-        return plan_drop_worker(o, a);
+        return plan_drop_pods(o, a);
+    }
+    if (o->reader.state != DC_OBS_READER_NONE) {
+        plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "WaitingForWorker",
+                    "populated; waiting for the reader pod in namespace %s to terminate",
+                    o->origin.ns);
+        return plan_drop_pods(o, a);
     }
     /*
      * A worker's attachment may stay for the next pod, unless that needs another access mode.

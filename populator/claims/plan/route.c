@@ -105,21 +105,14 @@ const char *plan_explain_no_snapshot(const struct dc_obs_origin *s)
     return NULL;
 }
 
-const char *plan_explain_no_scratch_volume(const struct dc_observed *o)
+bool plan_can_read_scratch_volume(const struct dc_observed *o)
 {
-    const char *obstacle = plan_explain_no_snapshot(&o->origin);
-
-    if (obstacle)
-        return obstacle;
-    if (!plan_has_text(o->copy_source.class))
-        return "there is no StorageClass with the source's parameters to restore it into";
-    if (o->origin.exact && !o->origin.has_exact_scratch)
-        return "restoring it is not known to give an exact copy";
-    return o->copy_source.is_blocked ? "an earlier attempt for this PVC has left a duplicate PV"
-                                     : NULL;
+    return !plan_explain_no_snapshot(&o->origin) && plan_has_text(o->copy_source.class) &&
+           (!o->origin.exact || o->origin.has_exact_scratch) && !o->copy_source.is_blocked;
 }
 
-const char *plan_explain_no_direct_read(const struct dc_observed *o)
+/* Returns why no agent can read the source's own PV, even under a read lock, or NULL. */
+static const char *explain_no_direct_read(const struct dc_observed *o)
 {
     if (!o->class.direct)
         return "the StorageClass of the copy does not use direct mode "
@@ -137,24 +130,38 @@ bool plan_attaches_source(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
 
-    return s->forbids_duplicates && s->attaches && !plan_explain_no_direct_read(o) &&
-           (plan_explain_no_scratch_volume(o) || s->refused >= DC_REFUSED_SNAPSHOT ||
+    return s->forbids_duplicates && !s->is_untested && s->attaches &&
+           !explain_no_direct_read(o) &&
+           (!plan_can_read_scratch_volume(o) || s->refused >= DC_REFUSED_SNAPSHOT ||
             !o->worker.has_template);
 }
 
 const char *plan_why_no_agent_copies(const struct dc_observed *o)
 {
-    const char *obstacle = plan_explain_no_direct_read(o);
+    const char *obstacle = explain_no_direct_read(o);
 
     if (obstacle || plan_attaches_source(o))
         return obstacle;
     return o->origin.attaches ? "the source's driver requires a VolumeAttachment" : NULL;
 }
 
+/* Only a snapshot can copy a PVC in use, so the driver gets another try meanwhile. */
+bool dc_copy_needs_reader(const struct dc_observed *o)
+{
+    const struct dc_obs_origin *s = &o->origin;
+
+    if (!s->forbids_duplicates || !plan_why_no_agent_copies(o))
+        return false;
+    return !plan_can_read_scratch_volume(o) ||
+           (s->refused >= DC_REFUSED_SNAPSHOT && (s->exact || !plan_has_text(s->user)));
+}
+
 static enum dc_writer choose_copier(const struct dc_observed *o)
 {
     if (!plan_why_no_agent_copies(o))
         return DC_WRITER_AGENT;
+    if (dc_copy_needs_reader(o))
+        return DC_WRITER_WORKER_WITH_READER;
     /*
      * Replaying the journal needs a writable mount, on which fsGroup would change the group of
      * the source's files. A separate pod for reading needs no fsGroup.

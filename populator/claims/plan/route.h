@@ -38,6 +38,8 @@ enum dc_writer {
     DC_WRITER_DRIVER,
     /* The volume is a spare, which contains the data already. */
     DC_WRITER_NONE,
+    /* A worker pod writes what a reader pod in the source's namespace sends. */
+    DC_WRITER_WORKER_WITH_READER,
 };
 
 struct dc_route {
@@ -49,7 +51,8 @@ struct dc_route {
 /* Whether kubelet attaches and mounts the volume for a pod of ours. */
 static inline bool dc_writer_is_pod(enum dc_writer writer)
 {
-    return writer == DC_WRITER_WORKER || writer == DC_WRITER_TWO_WORKERS;
+    return writer == DC_WRITER_WORKER || writer == DC_WRITER_TWO_WORKERS ||
+           writer == DC_WRITER_WORKER_WITH_READER;
 }
 
 struct dc_direct_mode_facts {

@@ -52,10 +52,8 @@ struct dc_route plan_choose_route(const struct dc_observed *o, enum dc_strategy 
 const char *plan_why_no_agent_copies(const struct dc_observed *o);
 /* Returns why a source PVC cannot be copied through a snapshot, or NULL. */
 const char *plan_explain_no_snapshot(const struct dc_obs_origin *s);
-/* Returns why a worker pod cannot read a snapshot in place of an alias PV, or NULL. */
-const char *plan_explain_no_scratch_volume(const struct dc_observed *o);
-/* Returns why no agent can read the source's own PV, even under a read lock, or NULL. */
-const char *plan_explain_no_direct_read(const struct dc_observed *o);
+/* Whether a worker pod can read a restored snapshot in place of an alias PV. */
+bool plan_can_read_scratch_volume(const struct dc_observed *o);
 /* Whether the copy has to attach the source's own PV, under a read lock. */
 bool plan_attaches_source(const struct dc_observed *o);
 /* Selects the node whose agent waits for the first bytes of an upload on a->route. */
@@ -86,6 +84,17 @@ plan_step plan_conclude_fill;
 plan_step plan_record_done;
 /* Reports that the PVC waits for an upload. */
 plan_step plan_report_upload_wait;
+
+/* --- The reader pod --- */
+
+/* Returns false once a trial has passed, or if the copy needs no reader pod. */
+plan_step plan_try_reader;
+/* Requests the reader pod, and waits for it. Returns false to let the worker pod go on. */
+plan_step plan_prepare_reader;
+/* Adds the remedy to the report of a fill that keeps failing to reach its reader pod. */
+void plan_explain_unreachable_reader(const struct dc_observed *o, struct dc_action *a);
+/* Like plan_drop_worker(), but also removes the reader pod. */
+plan_step plan_drop_pods;
 
 /* --- Shared steps --- */
 

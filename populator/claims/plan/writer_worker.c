@@ -142,6 +142,13 @@ static bool replace_unreachable(const struct dc_observed *o, struct dc_action *a
     return plan_drop_worker(o, a);
 }
 
+static const char *describe_transfer(enum dc_writer writer)
+{
+    return writer == DC_WRITER_TWO_WORKERS          ? ", from node to node"
+           : writer == DC_WRITER_WORKER_WITH_READER ? ", through a reader pod"
+                                                    : "";
+}
+
 /* Sends StartFill to a running pod whose fill has not started, or has an unknown state. */
 static bool start_fill(const struct dc_observed *o, struct dc_action *a)
 {
@@ -163,12 +170,11 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
     if (plan_secrets(o, DC_PHASE_Filling, a))
         return true;
     if (f->contact_failures == 0 && o->temporary_pvc.strategy == DC_STRATEGY_COPY)
-        plan_report(
-            a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
-            "copying %s %s to PV %s with a worker pod on node %s (copy%s: %s)",
-            plan_origin_kind(o), o->origin.name, o->temporary_pvc.volume_name, o->worker.node,
-            o->temporary_pvc.route.writer == DC_WRITER_TWO_WORKERS ? ", from node to node" : "",
-            o->temporary_pvc.why);
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
+                    "copying %s %s to PV %s with a worker pod on node %s (copy%s: %s)",
+                    plan_origin_kind(o), o->origin.name, o->temporary_pvc.volume_name,
+                    o->worker.node, describe_transfer(o->temporary_pvc.route.writer),
+                    o->temporary_pvc.why);
     else if (f->contact_failures == 0)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
                     "populating PV %s on node %s", o->temporary_pvc.volume_name,
@@ -242,7 +248,8 @@ static bool checkpoint_due(const struct dc_observed *o, struct dc_action *a)
 bool plan_write_by_worker(const struct dc_observed *o, struct dc_action *a)
 {
     if (restart_to_replay_journal(o, a) || plan_discard_invalid_copy(o, a) ||
-        plan_await_upload_client(o, a) || plan_replace_failing(o, a) || run_worker(o, a))
+        plan_await_upload_client(o, a) || plan_replace_failing(o, a) ||
+        plan_prepare_reader(o, a) || run_worker(o, a))
         return true;
     if (o->fill.state == DC_FILL_RUNNING) {
         if (!plan_report_progress(o, o->worker.node, a) || plan_end_export(o, a))
@@ -251,6 +258,7 @@ bool plan_write_by_worker(const struct dc_observed *o, struct dc_action *a)
                                                           : DC_ACT_REST);
     }
     (void)plan_conclude_fill(o, a);
+    plan_explain_unreachable_reader(o, a);
     /* The temporary PVC keeps its finalizer until the pod is gone. */
     a->removes_finalizer = false;
     a->writer_stopped = o->fill.use == DC_USE_IDLE;

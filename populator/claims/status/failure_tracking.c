@@ -16,7 +16,8 @@ static bool waits_for_user(const struct dc_report *report)
 void dc_failing_update(struct dc_failing *f, const struct dc_report *report,
                        const struct dc_fill_findings *fill, int64_t wall_ms)
 {
-    static const char *const attempts[] = {"Filling", "Probing", "WorkerStarting"};
+    static const char *const attempts[] = {"Filling", "Probing", "ReaderStarting",
+                                           "WorkerStarting"};
     const uint64_t stored = fill->durable_bytes + fill->verified_bytes + fill->written_files;
     const uint64_t progress = stored + fill->pulled_bytes;
 

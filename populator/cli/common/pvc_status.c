@@ -199,10 +199,11 @@ bool cli_claim_eta(const struct cli_claim *c, uint64_t *ret_s)
 static bool is_routine_step(const struct cli_claim *c)
 {
     static const char *const reasons[] = {
-        "Attaching",        "Cloned",           "CloningDevice",    "Expanding",
-        "Filled",           "Populated",        "Probing",          "Provisioning",
-        "Rebinding",        "Restoring",        "Snapshotting",     "WaitForCluster",
-        "WaitForScheduler", "WaitingForDetach", "WaitingForWorker", "WorkerStarting"};
+        "Attaching",      "Cloned",           "CloningDevice",    "Expanding",
+        "Filled",         "Populated",        "Probing",          "Provisioning",
+        "ReaderStarting", "Rebinding",        "Restoring",        "Snapshotting",
+        "WaitForCluster", "WaitForScheduler", "WaitingForDetach", "WaitingForWorker",
+        "WorkerStarting"};
 
     for (size_t i = 0; i < DC_LEN(reasons); i++)
         if (strcmp(c->reason, reasons[i]) == 0)

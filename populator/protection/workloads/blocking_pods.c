@@ -10,6 +10,7 @@
 
 #include "base/num.h"
 #include "base/text/text_list.h"
+#include "runtime/frame/cached_pod.h"
 #include "workloads/run_state.h"
 
 #define NAME_SIZE 320
@@ -19,6 +20,8 @@ bool dc_ws_pod_holds_pvc(const json_t *pod, const char *claim)
     const json_t *volume;
     size_t i;
 
+    if (dc_get_reader_anchor(pod))
+        return false;
     json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume)
         if (dc_json_text_is(volume, "persistentVolumeClaim.claimName", claim) &&
             dc_json_text_or_empty(pod, "spec.nodeName")[0])

@@ -13,6 +13,7 @@
 
 #include "base/num.h"
 #include "kube/object.h"
+#include "runtime/frame/cached_pod.h"
 #include "runtime/names.h"
 
 bool dc_ws_parse_source_kind(const json_t *source, enum dc_kube_kind *ret)
@@ -360,7 +361,7 @@ bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim)
     const json_t *volume;
     size_t i;
 
-    if (dc_ws_pod_has_finished(pod))
+    if (dc_ws_pod_has_finished(pod) || dc_get_reader_anchor(pod))
         return false;
     json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume) {
         const char *name = get_pod_claim_name(volume, dc_name(pod), buffer);

@@ -55,7 +55,10 @@ json_t *dc_ws_declared_source(const json_t *claim);
 /* Returns the PVC's name in an item of a pod's or VM's `volumes`, or NULL. */
 const char *dc_ws_get_claim_name(const json_t *volume);
 
-/* Returns true if the pod uses the named PVC and has not finished. */
+/*
+ * Returns true if the pod uses the named PVC and has not finished. A reader pod does not count: it
+ * cannot write, and is deleted when a pod needs the PVC.
+ */
 bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim);
 
 /*
@@ -77,7 +80,10 @@ static inline bool dc_ws_pod_has_finished(const json_t *pod)
 bool dc_ws_pod_is_active(const json_t *pod);
 /* Returns true for an active pod of the workload, other than a VM's hotplug pods. */
 bool dc_ws_pod_is_replica(const json_t *pod, const json_t *workload);
-/* Returns true if the pod uses the PVC or blocks its deletion. A finished pod blocks it too. */
+/*
+ * Returns true if the pod uses the PVC or blocks its deletion. A finished pod blocks it too. A
+ * reader pod does not, because it is deleted when the PVC is.
+ */
 bool dc_ws_pod_holds_pvc(const json_t *pod, const char *claim);
 /* Returns true if stopping the workload removes the pod. `workload` may be NULL. */
 bool dc_ws_pod_stops_with_workload(const json_t *pod, const json_t *workload);

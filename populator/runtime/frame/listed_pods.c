@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "kube/parse_object.h"
+#include "runtime/frame/cached_pod.h"
+#include "runtime/reader_names.h"
 
 #define PODS_MAX 20000
 
@@ -43,6 +46,21 @@ static bool add_containers(json_t *pod, struct dc_json_span containers)
     return true;
 }
 
+/* Only the full text tells whether a container can write, so the cache's parser decides. */
+static int mark_reader(json_t *pod, struct dc_json_span text, struct dc_err *err)
+{
+    dc_autojson json_t *cached = NULL;
+
+    if (!dc_starts_with(dc_name(pod), DC_READER_PREFIX))
+        return 0;
+    if (dc_read_pod(NULL, text, &cached, err) != 0)
+        return -1;
+    if (dc_get_reader_anchor(cached) &&
+        !dc_json_put(json_object_get(pod, "spec"), "isReader", json_true()))
+        return dc_fail(err, DC_NO_MEMORY, 0, "a reader pod");
+    return 0;
+}
+
 static int read_any_pod(const void *arg, struct dc_json_span text, json_t **ret,
                         struct dc_err *err)
 {
@@ -57,7 +75,7 @@ static int read_any_pod(const void *arg, struct dc_json_span text, json_t **ret,
     memcpy(brief, text.at, len);
     for (size_t i = 0; i < DC_LEN(lists); i++)
         len = empty_array(brief, len, lists[i]);
-    if (dc_kube_parse(brief, len, &pod, err) != 0)
+    if (dc_kube_parse(brief, len, &pod, err) != 0 || mark_reader(pod, text, err) != 0)
         return -1;
     if (!add_containers(pod, get_spec_member(text, "containers")))
         return dc_fail(err, DC_UNAVAILABLE, 0, "cannot parse a pod, or out of memory");

@@ -80,7 +80,7 @@ struct dc_worker_spec {
      * then change file ownership.
      */
     bool replays_journal;
-    bool two_pods;      /* The source is read by a separate pod on another node. */
+    bool two_pods;      /* Another worker pod, or a reader pod, mounts the source. */
     bool serves_source; /* This pod serves the source instead of writing the target. */
     /*
      * The pod serves a VolumeExport, and reads the temporary PVC instead of writing it. Without

@@ -21,16 +21,18 @@ static void direct_mode_needs_a_listed_driver_or_a_known_one_with_an_agent(void 
     struct dc_agent_settings agents = listed;
     struct dc_observer observer = {.agents = &agents};
 
-    assert_true(dc_can_use_direct_mode(&observer, w->view, "csi.example", NULL, ""));
-    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, ""));
+    assert_true(dc_can_use_direct_mode(&observer, w->view, "csi.example", NULL, "", false));
+    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, "", false));
     observe_put(w, DC_KUBE_POD, observed_pod);
-    assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, ""));
-    assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, "node-1"));
-    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, "node-2"));
-    assert_false(dc_can_use_direct_mode(&observer, w->view, "csi.unknown", NULL, "node-1"));
+    assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, "", false));
+    assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, "node-1", false));
+    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, "node-2", false));
+    assert_false(
+        dc_can_use_direct_mode(&observer, w->view, "csi.unknown", NULL, "node-1", false));
     agents.listed_only = true;
-    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, "node-1"));
-    assert_true(dc_can_use_direct_mode(&observer, w->view, "csi.example", NULL, "node-1"));
+    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, "node-1", false));
+    assert_true(
+        dc_can_use_direct_mode(&observer, w->view, "csi.example", NULL, "node-1", false));
 }
 
 static void a_driver_that_rejected_the_agent_loses_direct_mode_for_a_while(void **state)
@@ -42,14 +44,14 @@ static void a_driver_that_rejected_the_agent_loses_direct_mode_for_a_while(void 
 
     observe_put(w, DC_KUBE_POD, observed_pod);
     dc_refusals_add(&observer.refusals, "own", LATER);
-    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, class, ""));
-    assert_true(dc_can_use_direct_mode(&observer, w->view, "csi.example", class,
-                                       "")); /* it is listed */
-    assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, other, ""));
+    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, class, "", false));
+    assert_true(dc_can_use_direct_mode(&observer, w->view, "csi.example", class, "",
+                                       false)); /* it is listed */
+    assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, other, "", false));
     w->view->now_ms = LATER + TEN_MIN - 1;
-    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, class, ""));
+    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, class, "", false));
     w->view->now_ms = LATER + TEN_MIN;
-    assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, class, ""));
+    assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, class, "", false));
 }
 
 /* Each StorageClass takes one slot. When all are in use, the oldest is reused. */

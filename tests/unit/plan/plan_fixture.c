@@ -79,6 +79,7 @@ void at_resolve(struct dc_observed *o)
         .returned = {.volume = ""},
         .attachment = {.node = "", .error = ""},
         .worker = no_worker,
+        .reader.message = "",
         .agents = {.name = "the decant-node DaemonSet",
                    .any_node = "node-1",
                    .new_node = "node-1",
@@ -275,6 +276,10 @@ static void write_row(FILE *out, const struct plan_case *c, const struct dc_acti
     static const char *const supplies[] = {[DC_SUPPLY_PROXY] = "proxy",
                                            [DC_SUPPLY_STATIC] = "static",
                                            [DC_SUPPLY_SPARE] = "spare"};
+    static const char *const pods[] = {[DC_WRITER_WORKER] = "a pod",
+                                       [DC_WRITER_TWO_WORKERS] = "two pods",
+                                       [DC_WRITER_WORKER_WITH_READER] = "a pod and a reader"};
+    static const char *const reader_uses[] = {"nothing", "trial", "volume", "root"};
     static const char *const kept_reasons[] = {[DC_KEPT_MAYBE_USED] = "MaybeUsed",
                                                [DC_KEPT_SHARED] = "Shared",
                                                [DC_KEPT_NOT_EMPTY] = "NotEmpty",
@@ -291,7 +296,9 @@ static void write_row(FILE *out, const struct plan_case *c, const struct dc_acti
     if (a->wait_ms)
         fprintf(out, " wait=%" PRIu64, a->wait_ms);
     if (a->kind == DC_ACT_CREATE_TEMPORARY_PVC && dc_writer_is_pod(a->route.writer))
-        fprintf(out, a->route.writer == DC_WRITER_TWO_WORKERS ? " by two pods" : " by a pod");
+        fprintf(out, " by %s", pods[a->route.writer]);
+    if (a->kind == DC_ACT_REQUEST_READER)
+        fprintf(out, " use=%s", reader_uses[a->reader]);
     if (a->kind == DC_ACT_CREATE_TEMPORARY_PVC && a->bytes)
         fprintf(out, " bytes=%" PRIu64, a->bytes);
     if (a->kind == DC_ACT_CREATE_TEMPORARY_PVC && a->route.supply > DC_SUPPLY_DEFERRED)

@@ -665,14 +665,14 @@ static void at_lock_due(struct dc_observed *o)
     X(attaching_drops_scratch, no_duplicates, DELETE_COPY_SOURCE, NONE, "", THICK; RESTORED) \
     X(used_source_is_not_attached, no_duplicates, REST, Pending, "CloneSourceInUse", THICK; USED) \
     X(exact_attachment_provisions_first, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", THICK; USED; VERIFIED) \
-    X(thick_without_agent_is_refused, no_duplicates, REST, Failed, "CloneRefused", THICK; NO_AGENTS) \
-    X(thick_without_policy_is_refused, no_duplicates, REST, Failed, "CloneRefused", THICK; USED; VERIFIED; o->origin.lacks_read_fence = true) \
-    X(no_scratch_class_is_refused, no_duplicates, REST, Failed, "CloneRefused", NO_AGENTS; o->copy_source.class = "") \
-    X(inexact_scratch_is_refused, no_duplicates, REST, Failed, "CloneRefused", NO_AGENTS; VERIFIED; o->origin.has_exact_scratch = false) \
+    X(thick_without_agent_needs_reader, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", THICK; NO_AGENTS) \
+    X(thick_without_policy_needs_reader, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", THICK; USED; VERIFIED; o->origin.lacks_read_fence = true) \
+    X(no_scratch_class_needs_reader, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", NO_AGENTS; o->copy_source.class = "") \
+    X(inexact_scratch_needs_reader, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", NO_AGENTS; VERIFIED; o->origin.has_exact_scratch = false) \
     X(inexact_scratch_serves_plain_copy, no_duplicates, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.has_exact_scratch = false) \
-    X(blocked_scratch_is_refused, no_duplicates, REST, Failed, "CloneRefused", NO_AGENTS; o->copy_source.is_blocked = true) \
+    X(blocked_scratch_needs_reader, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", NO_AGENTS; o->copy_source.is_blocked = true) \
     X(failed_restore_falls_back_to_source, no_duplicates, DELETE_COPY_SOURCE, Provisioning, "CloneFallback", SNAPPED; FAILING; o->copy_source.exists = true) \
-    X(failed_restore_has_no_fallback, no_duplicates, REST, Provisioning, "Restoring", SNAPPED; FAILING; NO_AGENTS; o->copy_source.exists = true) \
+    X(failed_restore_falls_back_to_reader, no_duplicates, DELETE_COPY_SOURCE, Provisioning, "CloneFallback", SNAPPED; FAILING; NO_AGENTS; o->copy_source.exists = true) \
     X(exact_snapshot_provisions_first, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", VERIFIED) \
     X(exact_drops_old_scratch, no_duplicates, DELETE_COPY_SOURCE, NONE, "", VERIFIED; RESTORED) \
     X(exact_drops_old_snapshot, no_duplicates, DELETE_SNAPSHOT, NONE, "", VERIFIED; SNAPPED) \
@@ -693,8 +693,17 @@ static void at_lock_due(struct dc_observed *o)
     X(failed_restore_needs_no_lock_elsewhere, copy, DELETE_COPY_SOURCE, Provisioning, "CloneFallback", SNAPPED; FAILING; o->copy_source.exists = o->copy_source.awaits_binding = o->copy_source.other_class = true) \
     X(exact_scratch_ignores_proxy_of_target, snapshot_due, CREATE_COPY_SOURCE, Provisioning, "Restoring", SNAPPED; o->proxy.state = DC_PROXY_PENDING) \
     X(exact_restores_away_from_target, snapshot_due, CREATE_COPY_SOURCE, Provisioning, "Restoring", SNAPPED; o->temporary_pvc.selected_node = "node-2"; o->temporary_pvc.route.writer = DC_WRITER_TWO_WORKERS) \
-    X(exact_keeps_snapshot_without_agent, snapshot_due, SHARE_SNAPSHOT, Provisioning, "Snapshotting", NO_AGENTS; o->origin.refused = DC_REFUSED_SNAPSHOT) \
+    X(exact_changes_to_reader_without_agent, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "StartingOver", NO_AGENTS; o->origin.refused = DC_REFUSED_SNAPSHOT) \
     X(exact_keeps_snapshot_without_attachments, snapshot_due, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.attaches = false; o->origin.refused = DC_REFUSED_SNAPSHOT) \
+    X(untested_source_is_not_attached, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", THICK; o->origin.is_untested = true) \
+    X(untested_source_is_snapshotted, no_duplicates, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.is_untested = true) \
+    X(reader_drops_scratch, no_duplicates, DELETE_COPY_SOURCE, NONE, "", THICK; NO_AGENTS; RESTORED) \
+    X(reader_needs_template, no_duplicates, REST, Pending, "DriverNotDirect", THICK; NO_AGENTS; o->worker.has_template = false) \
+    X(reader_awaits_unused_source, no_duplicates, REST, Pending, "CloneSourceInUse", THICK; NO_AGENTS; USED) \
+    X(reader_serves_static_volume, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", THICK; NO_AGENTS; o->class.is_static = true; o->class.fillable_volume = "disk-7") \
+    X(reader_follows_refused_snapshot, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", NO_AGENTS; o->origin.refused = DC_REFUSED_SNAPSHOT) \
+    X(exact_reader_follows_refused_snapshot, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", NO_AGENTS; VERIFIED; USED; o->origin.refused = DC_REFUSED_SNAPSHOT) \
+    X(used_source_is_snapshotted_again, no_duplicates, SHARE_SNAPSHOT, Provisioning, "Snapshotting", NO_AGENTS; USED; o->origin.refused = DC_REFUSED_SNAPSHOT) \
     X(source_is_locked, lock_due, LOCK_SOURCE, Filling, "Attaching", ) \
     X(lock_of_another_reader, lock_due, REST, Filling, "Attaching", LOCK(BUSY)) \
     X(lock_is_attaching, lock_due, REST, Filling, "Attaching", LOCK(ATTACHING)) \

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-set(parts validate import cache clone cloud fallback provision proxy quota enlarge fill worker shared_worker rebind replace cleanup history stall
-    agent_history fencing decision steps world)
+set(parts validate import cache clone cloud fallback provision proxy quota enlarge fill worker reader shared_worker rebind replace cleanup history
+    stall agent_history fencing decision steps world)
 if(DECANT_SANITIZE)
     list(REMOVE_ITEM parts world) # With sanitizers it takes minutes, and the table tests cover the same code.
 endif()

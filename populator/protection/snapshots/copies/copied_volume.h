@@ -23,6 +23,7 @@ struct dc_ws_copy {
     bool is_provisioned; /* The copy has its volume, and waits only for its source. */
     bool is_complete;
     const char *content_sum;
+    const char *kept_route; /* See DC_ANNOTATION_KEPT_ROUTE. */
     /* The copy is empty, but another snapshot shows that the same PVC once contained data. */
     bool has_become_empty;
     const char *failure; /* Why the copy is given up. */

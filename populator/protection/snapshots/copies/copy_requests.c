@@ -110,10 +110,11 @@ bool dc_ws_record_copy(const json_t *status, json_t *volume, const struct dc_ws_
                      json_sprintf("line=%s", dc_json_text_or_empty(volume, "claimUID"))))
         return false;
     return json_object_update_new(
-               volume, json_pack("{so* ss ss* ss*}", "emptied",
+               volume, json_pack("{so* ss ss* ss* ss*}", "emptied",
                                  copy->has_become_empty ? json_true() : NULL, "copyUID",
                                  dc_uid(copy->claim), "contentSum", copy->content_sum,
-                                 "creationTime", dc_json_str(status, "copy.startTime"))) == 0;
+                                 "keptRoute", copy->kept_route, "creationTime",
+                                 dc_json_str(status, "copy.startTime"))) == 0;
 }
 
 void dc_ws_describe_rejection(const struct dc_view *v, const json_t *snapshot,

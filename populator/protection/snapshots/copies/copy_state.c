@@ -9,6 +9,7 @@
 #include "runtime/progress_state.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/claim_data.h"
+#include "shared/volumes/upgrade_exception.h"
 #include "snapshots/expiry.h"
 #include "workloads/paused_copy.h"
 
@@ -97,6 +98,7 @@ static void observe_new_copy(struct dc_view *v, const json_t *snapshot, const js
     else
         observe_population(v, snapshot, copy);
     copy->content_sum = dc_json_annotation(pv, DC_ANNOTATION_CONTENT_SUM);
+    copy->kept_route = dc_json_annotation(pv, DC_ANNOTATION_KEPT_ROUTE);
     copy->has_become_empty =
         is_checksum_of_empty_tree(copy->content_sum) && had_data_in_earlier_snapshot(v, source);
 }
