@@ -143,6 +143,25 @@ static bool will_store(const json_t *export, const json_t *snapshot)
                                                     dc_json_at(export, "status.snapshots"));
 }
 
+/* Return the child of `export` that stores the snapshot, if it cannot read the volumes. */
+static const json_t *find_blocked_upload(const json_t *exports, const json_t *export,
+                                         const char *snapshot)
+{
+    const json_t *upload;
+    size_t i;
+
+    json_array_foreach (exports, i, upload) {
+        const json_t *ready = cli_get_condition(upload, "Ready");
+
+        if (dc_json_text_is(upload, "spec.source.name", snapshot) &&
+            dc_is_owned_by(upload, export) &&
+            (dc_json_text_is(ready, "reason", "ReaderBlocked") ||
+             dc_json_text_is(ready, "reason", "ReaderDenied")))
+            return upload;
+    }
+    return NULL;
+}
+
 enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
                                       const json_t *snapshot, const json_t *exports,
                                       size_t *n_exports, struct dc_buf *text)
@@ -182,14 +201,15 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
         const enum cli_progress taken = get_snapshot_progress(schedule, name, snapshot, text);
         if (taken != CLI_DONE)
             return taken;
-        const bool is_blocked = has_unusable_destination(export, name);
+        const json_t *upload = find_blocked_upload(exports, export, name);
+        const bool is_blocked = upload || has_unusable_destination(export, name);
         const bool is_awaited = will_store(export, snapshot);
         (void)dc_buf_addf(text, "VolumeExport %s %s %s: %s",
                           dc_json_text_or_empty(export, "metadata.name"),
                           is_blocked   ? "cannot store"
                           : is_awaited ? "has not yet stored"
                                        : "has skipped",
-                          name, get_condition_message(export, "Ready"));
+                          name, get_condition_message(upload ? upload : export, "Ready"));
         return is_awaited && !is_blocked ? CLI_WAITS : CLI_FAILED;
     }
     const enum cli_progress all =

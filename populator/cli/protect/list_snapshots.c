@@ -16,9 +16,11 @@
 #include "cli/common/backup_names.h"
 #include "cli/common/cluster_session.h"
 #include "cli/common/text_output.h"
+#include "cli/common/wait.h"
 #include "runtime/schedule/schedule.h"
 #include "shared/volumes/backup_coverage.h"
 #include "shared/volumes/snapshot_losses.h"
+#include "shared/volumes/upgrade_exception.h"
 
 #define NOTE_MAX (1u << 20)
 
@@ -138,6 +140,26 @@ static const char *find_backup_problem(const json_t *export)
     return dc_json_text_is(intact, "status", "False") ? dc_json_str(intact, "message") : NULL;
 }
 
+/* Return the messages about the upgrade exceptions that a schedule needs, or NULL if none. */
+static json_t *list_exceptions(const json_t *schedule)
+{
+    static const char *const types[] = {DC_ROUTE_KEPT, DC_DESTINATION_KEPT};
+    dc_autojson json_t *messages = json_array();
+
+    for (size_t i = 0; i < DC_LEN(types); i++)
+        (void)json_array_append(/* Fails for a condition that is absent. */
+                                messages, json_object_get(cli_get_condition(schedule, types[i]),
+                                                          "message"));
+    return json_array_size(messages) > 0 ? dc_steal(messages) : NULL;
+}
+
+static void write_exceptions(const json_t *messages, struct dc_buf *ret)
+{
+    for (size_t i = 0; i < json_array_size(messages); i++)
+        (void)dc_buf_addf(ret, " (warning: %s)",
+                          json_string_value(json_array_get(messages, i)));
+}
+
 /* Return the names of the export's backups that have a hold, or NULL if there are none. */
 static json_t *list_held_backups(const json_t *export)
 {
@@ -168,14 +190,15 @@ static json_t *find_backups(const json_t *exports, const struct snapshot *s, int
         if (is_backup_of(export, s) &&
             json_array_append_new(
                 backups,
-                json_pack("{ss so so sb ss so* so* ss*}", "name",
+                json_pack("{ss so so sb ss so* so* ss* so*}", "name",
                           dc_json_text_or_empty(export, "metadata.name"), "age_seconds",
                           make_age(find_age(export, "status.lastBackupTime", now_ms)),
                           "data_age_seconds", make_age(find_data_age(export, now_ms)), "ready",
                           dc_json_text_is(ready, "status", "True"), "message",
                           dc_json_text_or_empty(ready, "message"), "drill",
                           describe_drills(export, now_ms), "held", list_held_backups(export),
-                          "problem", find_backup_problem(export))) != 0)
+                          "problem", find_backup_problem(export), "upgrade_exceptions",
+                          list_exceptions(export))) != 0)
             return NULL;
     }
     return dc_steal(backups);
@@ -209,6 +232,7 @@ static void write_backup(const json_t *backup, struct dc_buf *ret)
     write_age(backup, "data_age_seconds", "ready", "none", ret);
     if (dc_json_str(backup, "problem"))
         (void)dc_buf_addf(ret, " (%s)", dc_json_str(backup, "problem"));
+    write_exceptions(json_object_get(backup, "upgrade_exceptions"), ret);
     json_array_foreach (json_object_get(backup, "held"), i, held)
         (void)dc_buf_addf(ret, "%s%s", i == 0 ? ", held in the bucket: " : ", ",
                           json_string_value(held));
@@ -218,15 +242,17 @@ static void write_backup(const json_t *backup, struct dc_buf *ret)
     write_age(drill, "age_seconds", "proven", "never", ret);
 }
 
-static json_t *describe_schedule(const json_t *exports, const struct snapshot *s,
-                                 int64_t now_ms)
+static json_t *describe_schedule(const json_t *object, const json_t *exports,
+                                 const struct snapshot *s, int64_t now_ms)
 {
     dc_autojson json_t *backups = find_backups(exports, s, now_ms);
+    dc_autojson json_t *exceptions = list_exceptions(object);
     dc_autobuf struct dc_buf note = DC_BUF(NOTE_MAX);
     const json_t *backup;
     size_t i;
 
     (void)dc_buf_adds(&note, s->message);
+    write_exceptions(exceptions, &note);
     json_array_foreach (backups, i, backup)
         write_backup(backup, &note);
     return json_string(note.data ? note.data : "");
@@ -305,7 +331,7 @@ void cli_snapshots_table(const struct cli_text *how, const json_t *snapshots,
                             s.is_schedule ? json_string("-")
                                           : json_sprintf("%zu/%zu", s.ready, s.volumes),
                             json_string(get_state_name(&s)),
-                            s.is_schedule ? describe_schedule(exports, &s, now_ms)
+                            s.is_schedule ? describe_schedule(object, exports, &s, now_ms)
                                           : describe_snapshot(object, &s)));
     }
     cli_format_table(how, head, DC_LEN(head), rows, out);
@@ -320,13 +346,14 @@ json_t *cli_snapshots_json(const json_t *snapshots, const json_t *exports, int64
     json_array_foreach (snapshots, i, object) {
         const struct snapshot s = read_snapshot(object, now_ms);
         json_t *item = json_pack(
-            "{ss ss sO so ss sb sI sI ss ss ss* so* so* so*}", "namespace", s.ns, "name",
+            "{ss ss sO so ss sb sI sI ss ss ss* so* so* so* so*}", "namespace", s.ns, "name",
             s.name, "source", dc_json_at(object, "spec.source"), "age_seconds",
             make_age(s.age_s), "phase", s.phase, "ready", s.is_ready, "volumes",
             (json_int_t)s.volumes, "volumes_ready", (json_int_t)s.ready, "reason", s.reason,
             "message", s.message, "schedule", dc_json_str(object, "spec.schedule"), "backups",
             s.is_schedule ? find_backups(exports, &s, now_ms) : NULL, "held",
-            s.is_held ? json_true() : NULL, "losses", dc_losses_to_json(s.losses));
+            s.is_held ? json_true() : NULL, "losses", dc_losses_to_json(s.losses),
+            "upgrade_exceptions", list_exceptions(object));
 
         if (json_array_append_new(items, item) != 0)
             return NULL;

@@ -3,7 +3,7 @@ decant_library(exports CONVERSION
     SOURCES bucket_layout.c controller.c coverage_metrics.c reconcile_helpers.c
         backups/backup_list.c backups/bucket_status.c backups/bucket_sync.c backups/drill.c
         backups/child_waits.c backups/drill_record.c backups/drill_result.c backups/drill_volume.c
-        backups/lock_renewal.c backups/retention_wait.c backups/schedule.c backups/schedule_plan.c
+        backups/exceptions.c backups/lock_renewal.c backups/retention_wait.c backups/schedule.c backups/schedule_plan.c
         backups/sync_request.c backups/ambiguity.c backups/drill_plan.c backups/lock_plan.c
         export/bucket_calls.c export/download.c export/legacy_agent.c export/manifest_header.c
         export/manifests.c export/object_lock.c export/push.c export/push_plan.c

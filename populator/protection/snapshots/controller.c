@@ -7,6 +7,7 @@
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
 #include "shared/volumes/node_selection.h"
+#include "shared/volumes/upgrade_exception.h"
 #include "snapshots/copies/stop.h"
 #include "snapshots/holds.h"
 #include "snapshots/lineage.h"
@@ -35,6 +36,15 @@ static const struct dc_metric not_ready = {
     .name = "decant_workload_not_ready",
     .help = "1 for each snapshot or restore whose workload has not become Ready again, by the "
             "reason of its WorkloadReady condition.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "kind", "name", "reason"},
+    .series_max = SERIES_MAX,
+};
+
+static const struct dc_metric exceptions = {
+    .name = "decant_schedule_upgrade_exception",
+    .help = "1 for each schedule that works only because it did before an upgrade, by its "
+            "condition: RouteKept or DestinationKept.",
     .kind = DC_METRIC_GAUGE,
     .labels = {"namespace", "kind", "name", "reason"},
     .series_max = SERIES_MAX,
@@ -88,6 +98,33 @@ static void measure_readiness(struct dc_view *v, struct dc_family *family,
             1);
 }
 
+static const char *const exception_types[] = {DC_ROUTE_KEPT, DC_DESTINATION_KEPT};
+
+static void index_by_exception(const json_t *schedule, struct dc_keys *ret)
+{
+    for (size_t i = 0; i < DC_LEN(exception_types); i++)
+        if (dc_json_has_condition(schedule, exception_types[i]))
+            dc_keys_add(ret, NULL, exception_types[i]);
+}
+
+static void measure_exceptions(struct dc_view *v, struct dc_family *family,
+                               enum dc_kube_kind kind)
+{
+    const struct dc_index index = {kind, index_by_exception};
+    const json_t *schedule;
+    size_t i;
+
+    for (size_t k = 0; k < DC_LEN(exception_types); k++) {
+        const json_t *all = dc_view_find(v, &index, NULL, exception_types[k]);
+
+        json_array_foreach (all, i, schedule)
+            dc_series_set(dc_series_of(family, dc_namespace(schedule),
+                                       dc_kube_resource(kind)->kind, dc_name(schedule),
+                                       exception_types[k]),
+                          1);
+    }
+}
+
 /*
  * Computes the gauges from each schedule's status, so that a standby controller reports the
  * same values. A schedule without a status appears overdue.
@@ -117,6 +154,9 @@ static void measure_schedules(void *context)
     dc_family_clear(c->not_ready);
     measure_readiness(&v, c->not_ready, DC_KUBE_WORKLOADSNAPSHOT);
     measure_readiness(&v, c->not_ready, DC_KUBE_WORKLOADRESTORE);
+    dc_family_clear(c->exceptions);
+    measure_exceptions(&v, c->exceptions, DC_KUBE_WORKLOADSNAPSHOT);
+    measure_exceptions(&v, c->exceptions, DC_KUBE_VOLUMEEXPORT);
     dc_view_close(&v);
 }
 
@@ -143,6 +183,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     if (dc_metrics_add(rt->metrics->all, &finished, &c->finished, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &restart_deadline, &c->restart_deadline, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &not_ready, &c->not_ready, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &exceptions, &c->exceptions, err) != 0 ||
         dc_metrics_add_all(rt->metrics->all, gauges, DC_WS_GAUGES, c->gauges, err) != 0)
         return -1;
     (void)dc_series_of(c->finished, "succeeded"); /* Export both series with the value 0. */

@@ -20,7 +20,8 @@ enum { DC_WS_LAST_SUCCESS, DC_WS_DEADLINE, DC_WS_SUSPENDED, DC_WS_LAST_FAILED, D
 struct dc_ws_context {
     struct dc_work *work;
     struct dc_ws_runner runner;
-    struct dc_family *finished, *restart_deadline, *not_ready, *gauges[DC_WS_GAUGES];
+    struct dc_family *finished, *restart_deadline, *not_ready, *exceptions,
+        *gauges[DC_WS_GAUGES];
 };
 
 /* A snapshot subscribes to this topic while it waits for another snapshot's hooks. */

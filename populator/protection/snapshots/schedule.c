@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "runtime/frame/restored_objects.h"
 #include "runtime/schedule/scheduled_snapshot.h"
+#include "shared/volumes/upgrade_exception.h"
 #include "snapshots/expiry.h"
 #include "snapshots/loss_policy.h"
 #include "snapshots/schedule_check.h"
@@ -273,6 +274,24 @@ static bool should_skip_past_runs(const json_t *schedule)
 
 /* --- The reconciler --- */
 
+static void report_exceptions(struct dc_view *v, const json_t *schedule, const json_t *members,
+                              struct dc_outcome *out)
+{
+    struct dc_exception_findings findings = {0};
+
+    for (size_t i = json_array_size(members); i-- > 0 && !findings.run;) {
+        const json_t *snapshot = json_array_get(members, i);
+
+        if (dc_json_text_is(snapshot, "status.phase", "Succeeded"))
+            findings.run = snapshot;
+    }
+    findings.volumes = dc_json_at(findings.run, "status.volumes");
+    /* The PVC that is missing may be the one that needs the exception. */
+    if (dc_snapshot_missing_claim(findings.run))
+        findings.run = NULL;
+    dc_report_upgrade_exceptions(v, schedule, &findings, out);
+}
+
 static void report_plan(struct dc_view *v, const json_t *schedule, const json_t *members,
                         struct schedule_state *m, const struct dc_ws_schedule_plan *plan,
                         struct dc_outcome *out)
@@ -288,6 +307,7 @@ static void report_plan(struct dc_view *v, const json_t *schedule, const json_t 
     if (is_manual(schedule))
         out->incomplete |= !dc_json_put(out->status, "manual", json_true());
     dc_set_condition(out, v, schedule, "Scheduled", plan->is_good, plan->reason, plan->message);
+    report_exceptions(v, schedule, members, out);
     if (plan->action == DC_WS_SCHEDULE_TAKE && find_new_request(schedule))
         dc_add_event(out, DC_KUBE_NORMAL, "BackupRequested", "snapshot %s is taken on request",
                      m->starting);

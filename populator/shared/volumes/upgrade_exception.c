@@ -5,12 +5,9 @@
  */
 #include "shared/volumes/upgrade_exception.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "recovery/volumes.h"
-#include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/storage_class.h"
@@ -18,6 +15,8 @@
 /* The limit of the CRDs. */
 #define STORAGE_MAX       100
 #define STORAGE_NAME_SIZE 280
+
+#define MESSAGE_SIZE 1024
 
 /* --- Storage --- */
 
@@ -207,38 +206,88 @@ const char *dc_export_get_kept_peer(const json_t *owner)
     return peer && strcmp(peer, DC_DESTINATION_UNTESTED) != 0 ? peer : NULL;
 }
 
-/* Whether `url` is that of an object in the backup `name`, and cannot leave that prefix. */
-static bool is_in_backup(const json_t *export, const char *name, const char *url)
+/* --- Reporting --- */
+
+static void end_route_exception(json_t *record)
 {
-    dc_autojson json_t *joined =
-        dc_recovery_join_url(dc_json_text_or_empty(export, "spec.destination.s3.url"), name);
-
-    if (!joined)
-        return false;
-    const char *prefix = json_string_value(joined);
-    const size_t len = strcspn(prefix, "#");
-
-    return strncmp(url, prefix, len) == 0 && url[len] == '/' &&
-           url[len + 1 + strcspn(url + len + 1, "/?#")] != '/';
+    (void)json_object_del(record, "storage"); /* Each may be absent. */
+    (void)json_object_del(record, "since");
+    (void)json_object_del(record, "keptRoute");
 }
 
-const char *dc_import_get_kept_peer(struct dc_view *v, const json_t *import)
+static void end_destination_exception(json_t *record)
 {
-    const json_t *owner = dc_find_owner(import, "VolumeExport");
-    char name[DC_SCHEDULED_NAME_SIZE];
+    (void)json_object_del(record, "destination");
+    (void)json_object_del(record, "denial");
+}
 
-    if (!owner)
-        return NULL;
-    const json_t *export =
-        dc_view_get(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(import), dc_json_str(owner, "name"));
-    const json_t *drill = dc_json_at(export, "status.drill");
-    const char *backup = dc_json_str(drill, "running.backup");
+/* An earlier release did not report its route, so its runs end no exception. */
+static bool update_route(json_t *record, const struct dc_exception_findings *f)
+{
+    const json_t *volume;
+    size_t i;
 
-    (void)snprintf(name, sizeof name, DC_DRILL_PREFIX "%.40s-%" PRId64 "-%" PRId64,
-                   dc_uid(export), dc_json_int(drill, "id"),
-                   dc_json_int(drill, "running.volume"));
-    return backup && strcmp(name, dc_name(import)) == 0 &&
-                   is_in_backup(export, backup, dc_json_text_or_empty(import, "spec.s3.url"))
-               ? dc_export_get_kept_peer(export)
-               : NULL;
+    if (!json_object_get(record, "storage"))
+        return true;
+    json_array_foreach (f->volumes, i, volume)
+        if (dc_json_str(volume, "keptRoute"))
+            return json_object_set(record, "keptRoute", json_object_get(volume, "keptRoute")) ==
+                   0;
+    if (dc_time_s(f->run, "metadata.creationTimestamp") > dc_time_s(record, "since"))
+        end_route_exception(record);
+    return true;
+}
+
+static bool update_destination(json_t *record, const struct dc_exception_findings *f)
+{
+    if (f->is_destination_allowed)
+        end_destination_exception(record);
+    if (!f->denied_peer || (!dc_json_text_is(record, "destination", DC_DESTINATION_UNTESTED) &&
+                            !dc_json_text_is(record, "destination", f->denied_peer)))
+        return true;
+    return dc_json_put(record, "destination", json_string(f->denied_peer)) &&
+           dc_json_put(record, "denial", json_string(f->denial));
+}
+
+/* `cause` is NULL if the exception is not needed. */
+static void report_exception(const struct dc_view *v, const json_t *schedule, const char *type,
+                             const char *summary, const char *cause, struct dc_outcome *out)
+{
+    const bool was_needed = dc_json_has_condition(schedule, type);
+    char message[MESSAGE_SIZE];
+
+    if (!cause) {
+        if (was_needed)
+            dc_add_event(out, DC_KUBE_NORMAL, "UpgradeExceptionEnded",
+                         "the exception %s has ended, and cannot be used again", type);
+        return;
+    }
+    (void)snprintf(message, sizeof message,
+                   "this schedule %s, which is allowed only because it did so before the "
+                   "upgrade: %s",
+                   summary, cause);
+    dc_set_condition(out, v, schedule, type, true, type, message);
+    if (!was_needed)
+        dc_add_event(out, DC_KUBE_WARNING, type, "%s", message);
+}
+
+void dc_report_upgrade_exceptions(struct dc_view *v, const json_t *schedule,
+                                  const struct dc_exception_findings *findings,
+                                  struct dc_outcome *out)
+{
+    dc_autojson json_t *record = json_deep_copy(dc_get_upgrade_exceptions(v, schedule));
+    const char *ends = dc_json_annotation(schedule, DC_ANNOTATION_END_EXCEPTIONS);
+
+    if (ends && strcmp(ends, "true") == 0) {
+        end_route_exception(record);
+        end_destination_exception(record);
+    }
+    out->incomplete |= !update_route(record, findings) ||
+                       !update_destination(record, findings) ||
+                       json_object_set(out->status, "upgradeExceptions", record) != 0;
+    report_exception(v, schedule, DC_ROUTE_KEPT, "reads untested storage without a reader pod",
+                     dc_json_str(record, "keptRoute"), out);
+    report_exception(v, schedule, DC_DESTINATION_KEPT,
+                     "uses a destination that NetworkPolicies deny",
+                     dc_json_str(record, "denial"), out);
 }

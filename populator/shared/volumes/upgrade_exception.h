@@ -13,13 +13,20 @@
  * labels and owner references only help to find a schedule: its status must confirm the child.
  */
 #pragma once
-#include "runtime/frame/view.h"
+#include "runtime/frame/reconciler.h"
 
 /*
  * On the PV of a copy whose source was read under the exception: why no reader pod could run.
  * An export reports the same in status.servers[].keptRoute.
  */
 #define DC_ANNOTATION_KEPT_ROUTE "protection.decant.dev/kept-route"
+
+/* On a schedule, with the value "true": ends its exceptions. */
+#define DC_ANNOTATION_END_EXCEPTIONS "protection.decant.dev/end-upgrade-exceptions"
+
+/* The conditions of a schedule that needs an exception. They are absent otherwise. */
+#define DC_ROUTE_KEPT       "RouteKept"
+#define DC_DESTINATION_KEPT "DestinationKept"
 
 /* In the record: the exception for the destination has yet to be tested. */
 #define DC_DESTINATION_UNTESTED "Untested"
@@ -44,5 +51,19 @@ bool dc_clone_keeps_route(struct dc_view *v, const json_t *claim, const json_t *
  * the user may be able to point the host name elsewhere. `owner` is as above.
  */
 const char *dc_export_get_kept_peer(const json_t *owner);
-/* The same for an Import, which has one only if it is part of a schedule's current drill. */
-const char *dc_import_get_kept_peer(struct dc_view *v, const json_t *import);
+
+/* What a schedule has found out about its exceptions. All members may be zero. */
+struct dc_exception_findings {
+    /* The volumes of the latest child that has succeeded, each with an optional keptRoute. */
+    const json_t *volumes;
+    const json_t *run; /* That child, unless it lacks a PVC. */
+    /* The bucket was reached without the exception. */
+    bool is_destination_allowed;
+    /* The peer that NetworkPolicies deny, and the error. */
+    const char *denied_peer, *denial;
+};
+
+/* Adds the updated record and its conditions to out->status, and records events. */
+void dc_report_upgrade_exceptions(struct dc_view *v, const json_t *schedule,
+                                  const struct dc_exception_findings *findings,
+                                  struct dc_outcome *out);

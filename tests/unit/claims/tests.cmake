@@ -38,3 +38,4 @@ foreach(function dc_query_handover dc_forget_handover_key dc_find_recording_agen
         dc_agents_notify)
     target_link_options(test_claims_replaced_volumes PRIVATE -Wl,--wrap=${function})
 endforeach()
+decant_scene_test(upgrade_exception decant_claims)

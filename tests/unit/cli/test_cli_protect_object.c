@@ -172,6 +172,29 @@ static void a_backup_succeeds_only_when_it_is_stored_completely(void **state)
     }
 }
 
+static void a_backup_fails_if_no_reader_pod_can_run(void **state)
+{
+    dc_autojson json_t *schedule =
+        parse_quoted_json("{'metadata':{'name':'db'},'status':{", "");
+    dc_autojson json_t *snapshot = parse_quoted_json(
+        "{'metadata':{'labels':{'protection.decant.dev/schedule':'db'}},'status':{", READY);
+    dc_autojson json_t *exports = json_pack(
+        "[oo]",
+        parse_quoted_json("{'metadata':{'uid':'e'},'spec':{'source':{'kind':'WorkloadSnapshot',"
+                          "'name':'db'},'destination':{}},'status':{",
+                          ""),
+        parse_quoted_json(
+            "{'metadata':{'ownerReferences':[{'uid':'e'}]},"
+            "'spec':{'source':{'name':'s'}},'status':{",
+            "'conditions':[{'type':'Ready','reason':'ReaderBlocked','message':'quota'}]"));
+    dc_autobuf struct dc_buf text = DC_BUF(1024);
+
+    (void)state;
+    assert_int_equal(cli_backup_progress(schedule, "s", snapshot, exports, &(size_t){0}, &text),
+                     CLI_FAILED);
+    assert_non_null(strstr(text.data, "cannot store s: quota"));
+}
+
 static void changing_one_hold_keeps_the_others(void **state)
 {
     dc_autojson json_t *export = parse_quoted_json("{'spec':{", "'holds':['a','b']");
@@ -191,6 +214,7 @@ int main(void)
         cmocka_unit_test(manifests_get_timestamped_names_and_the_options),
         cmocka_unit_test(a_restore_targets_the_workload_or_its_pvcs),
         cmocka_unit_test(a_backup_succeeds_only_when_it_is_stored_completely),
+        cmocka_unit_test(a_backup_fails_if_no_reader_pod_can_run),
         cmocka_unit_test(changing_one_hold_keeps_the_others)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -131,6 +131,16 @@ static void a_schedule_shows_its_backups_and_drills(void **state)
     dc_buf_reset(&page);
     cli_snapshots_table(&(struct cli_text){0}, all, exports, NOW_MS, &page);
     assert_non_null(strstr(page.data, "near: 6 days ago, "));
+
+    assert_true(dc_json_append(json_object_get(json_array_get(all, 0), "status"), "conditions",
+                               json_pack("{ss ss}", "type", "RouteKept", "message", "quota")));
+    assert_true(
+        dc_json_append(near, "conditions",
+                       json_pack("{ss ss}", "type", "DestinationKept", "message", "denied")));
+    dc_buf_reset(&page);
+    cli_snapshots_table(&(struct cli_text){0}, all, exports, NOW_MS, &page);
+    assert_non_null(strstr(page.data, "it failed (warning: quota); "));
+    assert_non_null(strstr(page.data, "near: 6 days ago (warning: denied), "));
 }
 
 static void json_has_ages_in_seconds_or_null(void **state)

@@ -18,6 +18,7 @@
 #include "exports/backups/child_waits.h"
 #include "exports/backups/drill.h"
 #include "exports/backups/drill_record.h"
+#include "exports/backups/exceptions.h"
 #include "exports/backups/lock_renewal.h"
 #include "exports/backups/retention_wait.h"
 #include "exports/backups/sync_request.h"
@@ -667,6 +668,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export,
     dc_ex_set_bucket_conditions(v, export, &s->sync, out);
     dc_ex_report_ambiguity(v, export, s->sync.answered ? s->sync.ambiguity : NULL, out);
     dc_ex_report_application(export, child, out);
+    dc_ex_report_exceptions(v, export, child, out);
     if (o.child == DC_EX_CHILD_DONE || dc_ex_is_bucket_status_stored(export, out->status))
         dc_ex_sync_drop_answer(&s->sync);
     if (waits)
