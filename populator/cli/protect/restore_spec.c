@@ -2,6 +2,8 @@
 /* cli/protect/restore_spec.c - finds the backup, workload and PVCs that a command refers to. */
 #include "cli/protect/operation.h"
 
+#include <string.h>
+
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "catalogue/catalogue.h"
@@ -9,9 +11,21 @@
 #include "cli/common/confirm.h"
 #include "kube/object.h"
 #include "restores/moved_fields.h"
+#include "runtime/reader_names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "workloads/run_state.h"
 #include "workloads/workload.h"
+
+/* Reader pods delay no stop, and have no shell. The controller does not trust this label. */
+static void remove_reader_pods(json_t *pods)
+{
+    for (size_t i = json_array_size(pods); i-- > 0;) {
+        const char *app = dc_json_label(json_array_get(pods, i), "app.kubernetes.io/name");
+
+        if (app && strcmp(app, DC_READER_APP) == 0)
+            (void)json_array_remove(pods, i);
+    }
+}
 
 json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind)
 {
@@ -21,6 +35,8 @@ json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind)
     json_t *objects = NULL;
 
     (void)cli_list(s, &list, &objects, &(struct dc_err){0});
+    if (kind == DC_KUBE_POD)
+        remove_reader_pods(objects);
     return objects;
 }
 
