@@ -124,19 +124,14 @@ static char *truncate_message(const char *message)
     return dc_asprintf("%.*s...", (int)len, message);
 }
 
-/*
- * Convert the message to JSON. If it is not valid UTF-8, replace its non-ASCII bytes so that
- * the Event can still be sent.
- */
-static json_t *build_message(const struct event_slot *s)
+json_t *dc_kube_message_to_json(const char *message)
 {
-    json_t *j = json_string(s->message);
+    json_t *j = json_string(message);
+    dc_autofree char *ascii = j ? NULL : strdup(message);
 
-    if (j)
-        return j;
-    for (char *p = s->message; *p; p++)
+    for (char *p = ascii; p && *p; p++)
         *p = (unsigned char)*p >= 0x80 ? '?' : *p;
-    return json_string(s->message);
+    return ascii ? json_string(ascii) : j;
 }
 
 static void on_event_sent(void *arg, const struct dc_kube_reply *reply)
@@ -185,8 +180,9 @@ static int send_event_count(struct event_slot *s, struct dc_err *err)
     char last[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(s->last_ms, false, last);
-    dc_autojson json_t *body = json_pack("{s:i, s:s, s:o}", "count", (int)s->count,
-                                         "lastTimestamp", last, "message", build_message(s));
+    dc_autojson json_t *body =
+        json_pack("{s:i, s:s, s:o}", "count", (int)s->count, "lastTimestamp", last, "message",
+                  dc_kube_message_to_json(s->message));
     if (!body)
         return dc_fail(err, DC_NO_MEMORY, 0, "Event");
     return slot_send(s, DC_KUBE_MERGE_PATCH, body, err);
@@ -270,9 +266,9 @@ static json_t *build_event(const struct event_slot *s, const json_t *object,
                      "Event", "metadata", metadata, "involvedObject",
                      build_object_reference(object), "type",
                      type == DC_KUBE_WARNING ? "Warning" : "Normal", "reason", reason,
-                     "message", build_message(s), "source", source, "reportingComponent",
-                     e->component, "reportingInstance", e->instance, "firstTimestamp", now,
-                     "lastTimestamp", now, "count", 1);
+                     "message", dc_kube_message_to_json(s->message), "source", source,
+                     "reportingComponent", e->component, "reportingInstance", e->instance,
+                     "firstTimestamp", now, "lastTimestamp", now, "count", 1);
 }
 
 /* --- Recording an Event --- */

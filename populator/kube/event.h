@@ -55,3 +55,8 @@ void dc_kube_events_free(struct dc_kube_events *events);
 int dc_kube_record_event(struct dc_kube_events *events, const json_t *object,
                          enum dc_kube_event_type type, const char *reason, const char *message,
                          struct dc_err *err);
+/*
+ * Convert a message to JSON. If it is not valid UTF-8, as after truncation, its non-ASCII bytes
+ * are replaced.
+ */
+json_t *dc_kube_message_to_json(const char *message);

@@ -60,9 +60,11 @@ struct run {
     char message[DC_READER_MESSAGE_SIZE];
 };
 
+/* The PVC's owner has to act, and cannot see a clone in another namespace. */
 static void record_blocked(const struct run *r)
 {
-    (void)dc_reader_record_state(r->out, r->anchor, DC_READER_BLOCKED, NULL, r->message);
+    if (dc_reader_record_state(r->out, r->anchor, DC_READER_BLOCKED, NULL, r->message))
+        dc_add_warning_about(r->out, r->claim, "ReaderBlocked", r->message);
 }
 
 static bool must_back_off(const struct run *r)
@@ -202,9 +204,11 @@ static void await_start(struct run *r, const struct dc_worker_report *report)
         record_blocked(r);
     } else if (waited_ms >= SLOW_MS) {
         dc_reader_explain_wait(r->pod, report->message, r->message);
-        (void)dc_reader_record_state(
-            r->out, r->anchor, waited_ms < limit_ms ? DC_READER_STARTING : DC_READER_BLOCKED,
-            NULL, r->message);
+        if (waited_ms < limit_ms)
+            (void)dc_reader_record_state(r->out, r->anchor, DC_READER_STARTING, NULL,
+                                         r->message);
+        else
+            record_blocked(r);
     }
 }
 

@@ -102,13 +102,13 @@ void dc_entry_wake(struct dc_entry_head *e)
         queue_entry(e, 0);
 }
 
-static void send_event(const struct dc_turn *t, bool warns, const char *reason,
-                       const char *message)
+static void send_event(const struct dc_turn *t, const json_t *object, bool warns,
+                       const char *reason, const char *message)
 {
     struct dc_err ignored = {0};
 
-    if (t->object)
-        (void)dc_kube_record_event(get_work(t)->runtime->events, t->object,
+    if (object)
+        (void)dc_kube_record_event(get_work(t)->runtime->events, object,
                                    warns ? DC_KUBE_WARNING : DC_KUBE_NORMAL, reason, message,
                                    &ignored);
 }
@@ -127,7 +127,7 @@ static void report_failure(const struct dc_turn *t)
     dc_log_err(DC_LOG_WARN, get_work(t)->controller->name,
                "a reconcile step failed; retrying later", &t->failure, fields);
     if (r->failure_event)
-        send_event(t, true, r->failure_event, t->failure.msg);
+        send_event(t, t->object, true, r->failure_event, t->failure.msg);
     if (!e->last_error)
         e->last_error = malloc(sizeof *e->last_error);
     if (e->last_error)
@@ -427,10 +427,13 @@ static void send_events(const struct dc_turn *t)
     if (hash == t->entry->events_hash || (!hash && (t->out.n_requests > 0 || t->out.job)))
         return;
     t->entry->events_hash = hash;
-    json_array_foreach (t->out.events, i, event)
-        send_event(t, dc_json_text_is(event, "type", "Warning"),
+    json_array_foreach (t->out.events, i, event) {
+        const json_t *other = json_object_get(event, "object");
+
+        send_event(t, other ? other : t->object, dc_json_text_is(event, "type", "Warning"),
                    dc_json_text_or_empty(event, "reason"),
                    dc_json_text_or_empty(event, "message"));
+    }
 }
 
 /* Returns the receiver with which `first` waits for the same list, or NULL. */

@@ -35,7 +35,7 @@ int dc_read_pod(const void *arg, struct dc_json_span text, json_t **ret, struct 
 /* Whether a result of dc_read_pod() is a worker pod, which is cached in full. */
 bool dc_is_whole_pod(const json_t *pod);
 /*
- * Returns the UID of the anchor that a result of dc_read_pod() reads for, or NULL if it is not a
- * reader pod. A pod that can write to a PVC is never one, whatever its name and labels.
+ * Returns the UID of the anchor that a result of dc_read_pod() reads for, or NULL if it is not
+ * a reader pod. A pod that can write to a PVC is never one, whatever its name and labels.
  */
 const char *dc_get_reader_anchor(const json_t *pod);

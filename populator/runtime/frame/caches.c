@@ -92,8 +92,8 @@ static const struct dc_runtime_config *get_namespaces(const struct dc_caches *c,
 }
 
 /*
- * Remember a reader pod, or one with a bundled agent. It stays in the set until it is deleted, even without
- * its label, because the indexes contain it.
+ * Remember a reader pod, or one with a bundled agent. It stays in the set until it is deleted,
+ * even without its label, because the indexes contain it.
  */
 static void record_guest_pod(struct dc_caches *c, const json_t *pod)
 {

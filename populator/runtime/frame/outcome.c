@@ -88,6 +88,15 @@ void dc_add_event(struct dc_outcome *out, enum dc_kube_event_type type, const ch
                       "reason", reason, "message", json_string_nocheck(message))) != 0;
 }
 
+void dc_add_warning_about(struct dc_outcome *out, const json_t *object, const char *reason,
+                          const char *message)
+{
+    dc_add_event(out, DC_KUBE_WARNING, reason, "%s", message);
+    out->incomplete |=
+        !dc_json_put(json_array_get(out->events, json_array_size(out->events) - 1), "object",
+                     json_deep_copy(object));
+}
+
 /* --- Requests and jobs --- */
 
 /* Whether Decant creates the object only for its own use, and recreates it when needed. */

@@ -129,6 +129,9 @@ void dc_set_condition(struct dc_outcome *out, const struct dc_view *v, const jso
  */
 void dc_add_event(struct dc_outcome *out, enum dc_kube_event_type type, const char *reason,
                   const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+/* Like dc_add_event(), for a Warning about another cached object. */
+void dc_add_warning_about(struct dc_outcome *out, const json_t *object, const char *reason,
+                          const char *message);
 
 /*
  * Add an arbitrary API request, copying its strings. `body` replaces request->body, and may be

@@ -52,9 +52,9 @@ struct dc_agent_events {
 };
 
 /*
- * Starts a call to the Fills service, or to a reader pod's Health service. `req` is serialised before this returns. A `timeout_ms`
- * of 0 means no timeout. `*ret` is valid until done() returns or dc_agent_cancel() is called;
- * pass NULL if you never cancel.
+ * Starts a call to the Fills service, or to a reader pod's Health service. `req` is serialised
+ * before this returns. A `timeout_ms` of 0 means no timeout. `*ret` is valid until done()
+ * returns or dc_agent_cancel() is called; pass NULL if you never cancel.
  */
 int dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod, const char *method,
                    const ProtobufCMessage *req, uint32_t timeout_ms,

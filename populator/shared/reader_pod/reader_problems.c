@@ -28,6 +28,9 @@ enum dc_reader_refusal dc_reader_classify_refusal(const char *error)
 void dc_reader_explain_refusal(const char *ns, enum dc_reader_refusal refusal,
                                const char *error, char ret[DC_READER_MESSAGE_SIZE])
 {
+    /* Not our text: skip the pod's name, which differs for each transfer. */
+    const char *quota = strstr(error, "exceeded quota");
+
     if (refusal == DC_READER_POD_SECURITY)
         (void)snprintf(ret, DC_READER_MESSAGE_SIZE,
                        "Pod Security in namespace %s rejects the reader pod, which needs root "
@@ -38,7 +41,7 @@ void dc_reader_explain_refusal(const char *ns, enum dc_reader_refusal refusal,
         (void)snprintf(ret, DC_READER_MESSAGE_SIZE,
                        "namespace %s has no room for a reader pod (%.300s). Raise the quota by "
                        "one pod and one Secret",
-                       ns, strstr(error, "exceeded quota"));
+                       ns, quota);
     else
         (void)snprintf(ret, DC_READER_MESSAGE_SIZE,
                        "namespace %s rejects the reader pod (%.400s). Exempt pods with the "

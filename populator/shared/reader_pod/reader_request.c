@@ -85,8 +85,9 @@ bool dc_reader_record_state(struct dc_outcome *out, const json_t *anchor,
                             enum dc_reader_state state, const json_t *pod, const char *message)
 {
     dc_autojson json_t *record = json_pack(
-        "{ss ss ss ss}", "request", dc_json_annotation(anchor, DC_ANNOTATION_READER_REQUEST),
-        "state", state_names[state], "podUID", dc_uid(pod), "message", message);
+        "{ss ss ss so}", "request", dc_json_annotation(anchor, DC_ANNOTATION_READER_REQUEST),
+        "state", state_names[state], "podUID", dc_uid(pod), "message",
+        dc_kube_message_to_json(message));
     dc_autofree char *text = record ? dc_json_text(record) : NULL;
 
     if (has_annotation(anchor, DC_ANNOTATION_READER_STATE, text))

@@ -149,8 +149,8 @@ struct dc_pod_secret_spec {
     const char *name, *peer_name;
 };
 /*
- * Queues the read of the CA or, if `has_read_ca`, the creation of the Secret from that response.
- * Returns true in the second case.
+ * Queues the read of the CA or, if `has_read_ca`, the creation of the Secret from that
+ * response. Returns true in the second case.
  */
 bool dc_worker_create_pod_secret(struct dc_view *view, const struct dc_pod_secret_spec *spec,
                                  bool has_read_ca, struct dc_outcome *out);
