@@ -115,6 +115,8 @@ static bool summarise_start(const struct scene *s, char ret[TEXT_SIZE])
         return false;
     }
     assert_null(refusal.reason);
+    assert_int_equal(dc_json_bool(status, "refusesLosses"),
+                     dc_json_at(scene_get(s, "r"), "spec.move") != NULL);
     json_array_foreach (json_object_get(status, "volumes"), i, each)
         summarise_volume(s, each, ret);
     json_array_foreach (json_object_get(status, "sourceNodes"), i, each)
