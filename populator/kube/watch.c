@@ -16,6 +16,10 @@
  * So a watch resumes only after a one-object list shows that the server's version is not older
  * than ours.
  *
+ * An open watch may lag, or its connection may be dead. To catch up, it is checked and reopened
+ * with a timeout of one second. It is current once it reaches the version of that check, or the
+ * server ends it without having anything new.
+ *
  * Failures are handled as follows:
  *
  *     connection error, 5xx, 429        back off, then resume from the last resourceVersion
@@ -131,6 +135,7 @@ int dc_kube_watch_record_version(struct dc_kube_watch *w, const json_t *object,
 
     if (!version)
         return 0;
+    w->catch_up.has_advanced |= dc_kube_is_older_version(w->version, version);
     char *copy = strdup(version);
     if (!copy)
         return dc_fail(err, DC_NO_MEMORY, 0, "watch");
@@ -254,6 +259,8 @@ static void finish_list(struct dc_kube_watch *w)
     w->crd_deleted = false;
     w->refused = 0;
     commit_list(w);
+    free(dc_steal(w->catch_up.target));
+    dc_kube_watch_mark_current(w, w->listing_ns / DC_NS_PER_MS);
     dc_kube_watch_enter(w, WATCH_STREAM);
 }
 
@@ -358,7 +365,52 @@ static void start_list(struct dc_kube_watch *w, const char *page)
         dc_kube_watch_abandon_list(w, &err);
 }
 
+/* --- Catching up --- */
+
+void dc_kube_watch_mark_current(struct dc_kube_watch *w, uint64_t since_ms)
+{
+    const bool is_awaited = w->catch_up.wanted_ms > w->catch_up.reached_ms;
+
+    if (since_ms <= w->catch_up.reached_ms)
+        return;
+    w->catch_up.reached_ms = since_ms;
+    if (is_awaited && w->events.on_caught_up)
+        w->events.on_caught_up(w->events.arg);
+}
+
+void dc_kube_watch_compare_target(struct dc_kube_watch *w)
+{
+    if (w->state == WATCH_LIST || !w->catch_up.target ||
+        dc_kube_is_older_version(w->version, w->catch_up.target))
+        return;
+    free(dc_steal(w->catch_up.target));
+    dc_kube_watch_mark_current(w, w->catch_up.check_ms);
+}
+
+bool dc_kube_watch_catch_up(struct dc_kube_watch *w, uint64_t since_ms)
+{
+    if (since_ms <= w->catch_up.reached_ms)
+        return true;
+    w->catch_up.wanted_ms = DC_MAX(w->catch_up.wanted_ms, since_ms);
+    /* In any other state, the next request has the short timeout anyway. */
+    if (w->state == WATCH_STREAM && !w->catch_up.is_short) {
+        dc_kube_stream_close(w);
+        dc_kube_watch_enter(w, WATCH_CHECK);
+    }
+    return false;
+}
+
 /* --- Checking the resourceVersion before resuming --- */
+
+static void resume_stream(struct dc_kube_watch *w, const json_t *list)
+{
+    const char *version = dc_json_str(list, "metadata.resourceVersion");
+
+    /* Without memory for the target, a short watch that has nothing new still suffices. */
+    w->catch_up.target = version ? strdup(version) : NULL;
+    dc_kube_watch_compare_target(w);
+    dc_kube_watch_enter(w, WATCH_STREAM);
+}
 
 static void on_version_check(void *arg, const struct dc_kube_reply *reply)
 {
@@ -371,7 +423,7 @@ static void on_version_check(void *arg, const struct dc_kube_reply *reply)
     else if (reply->answer != DC_KUBE_DONE || away || has_version_regressed(w, reply->body))
         dc_kube_watch_enter(w, WATCH_LIST); /* The list reports any error. */
     else
-        dc_kube_watch_enter(w, WATCH_STREAM);
+        resume_stream(w, reply->body);
 }
 
 static void start_version_check(struct dc_kube_watch *w)
@@ -379,6 +431,8 @@ static void start_version_check(struct dc_kube_watch *w)
     struct dc_kube_request request = w->list;
     struct dc_err err = {0};
 
+    free(dc_steal(w->catch_up.target));
+    w->catch_up.check_ms = dc_clock_ms();
     request.limit = 1;
     request.metadata_only = true;
     if (dc_kube_start(w->kube, &request, on_version_check, w, &w->call, &err) != 0)
@@ -463,6 +517,7 @@ void dc_kube_watch_stop(struct dc_kube_watch *w)
     dc_loop_timer_disarm(w->transport->loop, &w->backoff_timer);
     dc_kube_cache_free(w->cache);
     free(w->version);
+    free(w->catch_up.target);
     free(w->ns);
     free(w->label_selector);
     free(w->field_selector);

@@ -81,6 +81,8 @@ struct dc_kube_watch_events {
      * cache then adopts the older state, and reports every object as changed.
      */
     void (*on_etcd_restore)(void *arg, const struct dc_err *err);
+    /* Optional. Called when a dc_kube_watch_catch_up() that returned false may return true. */
+    void (*on_caught_up)(void *arg);
     /* Optional. Called when the result of dc_kube_watch_is_kind_served() changes. */
     void (*on_served_change)(void *arg);
     /*
@@ -109,6 +111,12 @@ const struct dc_kube_cache *dc_kube_watch_cache(const struct dc_kube_watch *watc
 bool dc_kube_watch_synced(const struct dc_kube_watch *watch);
 /* Whether changes are arriving. If not, the cache may have missed some. */
 bool dc_kube_watch_is_streaming(const struct dc_kube_watch *watch);
+/*
+ * Whether the cache is known to have every change from before `since_ms`, a past value of
+ * dc_clock_ms(). If not, finds out, which takes up to a second unless the server is slow. Must not
+ * be called from the watch's callbacks.
+ */
+bool dc_kube_watch_catch_up(struct dc_kube_watch *watch, uint64_t since_ms);
 
 /* Whether the cluster serves the kind of an optional watch. True until a list returns 404. */
 bool dc_kube_watch_is_kind_served(const struct dc_kube_watch *watch);

@@ -52,6 +52,15 @@ struct dc_kube_watch {
     uint64_t opened_ns, last_data_ns, closed_ns;
     struct dc_loop_timer read_timer, stall_timer;
 
+    /* For dc_kube_watch_catch_up(). Times are from dc_clock_ms(). */
+    struct {
+        uint64_t wanted_ms, reached_ms;
+        uint64_t check_ms; /* When the last check was sent. */
+        char *target;      /* The server's resourceVersion in that check, or NULL. */
+        bool is_short;     /* The open request has a short timeout. */
+        bool has_advanced; /* That request has changed `version`. */
+    } catch_up;
+
     struct dc_kube_watch_stats stats;
 };
 
@@ -69,6 +78,11 @@ void dc_kube_watch_abandon_list(struct dc_kube_watch *w, const struct dc_err *wh
 /* Remember the resourceVersion of an object or list, if it has one. */
 int dc_kube_watch_record_version(struct dc_kube_watch *w, const json_t *object,
                                  struct dc_err *err);
+
+/* Record that all changes before `since_ms` have been reported. */
+void dc_kube_watch_mark_current(struct dc_kube_watch *w, uint64_t since_ms);
+/* Call dc_kube_watch_mark_current() if the watch has reached the version of its last check. */
+void dc_kube_watch_compare_target(struct dc_kube_watch *w);
 
 /* Defined in watch_stream.c. */
 void dc_kube_stream_init(struct dc_kube_watch *w);

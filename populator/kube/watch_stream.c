@@ -23,6 +23,7 @@
 #define WATCH_JITTER_S 240u /* Random extra time, so that not all watches end at once. */
 /* A watch that ends sooner counts as failed, even without an error. */
 #define SHORT_MS   1000
+#define CATCH_UP_S 1u /* The timeoutSeconds of a watch that is to catch up. */
 #define LIST_AFTER 3u /* Relist after this many refused watches in a row. */
 
 /* The next step after reading some events, or after the watch has ended. */
@@ -102,6 +103,7 @@ static enum next_step process_line(struct dc_kube_watch *w, const char *line, si
     w->refused = 0;
     if (apply_event(w, type, object, err) == 0) {
         w->stats.events++;
+        dc_kube_watch_compare_target(w);
         return GO_ON;
     }
     w->stats.skipped++;
@@ -178,6 +180,12 @@ static void handle_stream_end(struct dc_kube_watch *w, enum next_step verdict,
         return;
     }
     dc_kube_stream_close(w);
+    if (w->catch_up.is_short && verdict == GO_ON && err->kind == DC_OK &&
+        lived_ms >= CATCH_UP_S * 1000 / 2) {
+        if (!w->catch_up.has_advanced)
+            dc_kube_watch_mark_current(w, w->catch_up.check_ms);
+        lived_ms = SHORT_MS; /* It has ended as requested. */
+    }
     if (w->refused >= LIST_AFTER)
         next = WATCH_LIST;
     if (lived_ms >= SHORT_MS)
@@ -328,8 +336,13 @@ void dc_kube_stream_open(struct dc_kube_watch *w)
     w->status = 0;
     w->last_data_ns = dc_clock_ns();
     dc_kube_lines_reset(&w->lines);
-    (void)dc_kube_watch_path(&w->list, w->version,
-                             WATCH_MIN_S + arc4random_uniform(WATCH_JITTER_S), &path, &err);
+    w->catch_up.is_short =
+        w->state != WATCH_LIST && w->catch_up.wanted_ms > w->catch_up.reached_ms;
+    w->catch_up.has_advanced = false;
+    (void)dc_kube_watch_path(
+        &w->list, w->version,
+        w->catch_up.is_short ? CATCH_UP_S : WATCH_MIN_S + arc4random_uniform(WATCH_JITTER_S),
+        &path, &err);
     send.path = path;
     if (!path || dc_kube_transport_send(w->transport, &send, &events, &w->req, &err) != 0) {
         if (w->state != WATCH_LIST)

@@ -417,6 +417,19 @@ bool dc_caches_are_streaming(const struct dc_caches *c, enum dc_kube_kind kind)
     return !c->kinds[kind].watch || dc_kube_watch_is_streaming(c->kinds[kind].watch);
 }
 
+bool dc_caches_catch_up(struct dc_caches *c, enum dc_kube_kind kind, uint64_t since_ms)
+{
+    return !c->kinds[kind].watch || dc_kube_watch_catch_up(c->kinds[kind].watch, since_ms);
+}
+
+static void on_caught_up(void *arg)
+{
+    const struct cached_kind *k = arg;
+
+    add_dependency_hash(k->all, dc_dependency_hash(DC_READ_CAUGHT_UP, k->kind, NULL, NULL));
+    notify_listeners(k, NULL, NULL);
+}
+
 const char *dc_caches_gateway_ca(const struct dc_caches *c)
 {
     return c->gateway_ca;
@@ -593,6 +606,7 @@ int dc_caches_watch_kind(struct dc_caches *c, enum dc_kube_kind kind, struct dc_
     const struct dc_kube_watch_events events = {.changed = on_changed,
                                                 .on_error = on_watch_error,
                                                 .on_etcd_restore = on_etcd_restore,
+                                                .on_caught_up = on_caught_up,
                                                 .on_served_change = on_kind_served_change,
                                                 .is_announced = is_crd_known_missing,
                                                 .arg = k};

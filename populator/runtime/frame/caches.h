@@ -60,6 +60,7 @@ enum dc_read {
     DC_READ_KIND,
     DC_READ_TOPIC,
     DC_READ_CA,
+    DC_READ_CAUGHT_UP,
     DC_READ_INDEX
 };
 uint64_t dc_dependency_hash(enum dc_read how, enum dc_kube_kind kind, const char *ns,
@@ -170,6 +171,8 @@ json_t *dc_caches_unreachable_nodes(struct dc_caches *caches);
 json_t *dc_caches_get_pod_history(struct dc_caches *caches);
 /* Whether the kind's watch is delivering changes at this moment. */
 bool dc_caches_are_streaming(const struct dc_caches *caches, enum dc_kube_kind kind);
+/* See dc_kube_watch_catch_up(). */
+bool dc_caches_catch_up(struct dc_caches *caches, enum dc_kube_kind kind, uint64_t since_ms);
 
 /*
  * Get or set the memoised result of dc_view_all(), which is dropped when any object changes.

@@ -134,6 +134,14 @@ void dc_view_subscribe(struct dc_view *v, const char *topic)
     record_dependency(v, dc_dependency_hash(DC_READ_TOPIC, 0, NULL, topic));
 }
 
+bool dc_view_has_pods_since(struct dc_view *v, uint64_t since_ms)
+{
+    if (dc_caches_catch_up(v->caches, DC_KUBE_POD, since_ms))
+        return true;
+    record_dependency(v, dc_dependency_hash(DC_READ_CAUGHT_UP, DC_KUBE_POD, NULL, NULL));
+    return false;
+}
+
 const char *dc_view_gateway_ca(struct dc_view *v)
 {
     record_dependency(v, dc_dependency_hash(DC_READ_CA, 0, NULL, NULL));

@@ -28,6 +28,8 @@ struct dc_http_req {
     bool arrived, cancelled, late;
     bool watch, open;
     uint64_t version; /* A watch has delivered all changes up to this version. */
+    uint64_t ends_at; /* When a watch with a short timeout ends, or 0. */
+    bool awaits_end;  /* `timer` is set only for that end. */
 };
 
 static struct dc_http_req *under_way;
@@ -170,6 +172,7 @@ static void tell_changes(void *arg)
     int kind = req->request.kind;
 
     req->timer = 0;
+    req->awaits_end = false;
     if (held[kind])
         return;
     if (sim_breaks_watch()) {
@@ -190,15 +193,24 @@ static void tell_changes(void *arg)
         if (r->change.kind == kind)
             tell_change(req, &r->change);
     }
-    if (sim_is_custom(kind) && !sim_crd(kind))
+    if ((sim_is_custom(kind) && !sim_crd(kind)) ||
+        (req->ends_at && req->ends_at <= sim_now())) {
         reply_later(req, (struct sim_reply){.status = 200});
+    } else if (req->ends_at) {
+        req->timer = sim_after(req->ends_at - sim_now(), tell_changes, req);
+        req->awaits_end = true;
+    }
 }
 
 static void wake_watches(int kind)
 {
     for (struct dc_http_req *req = under_way; req; req = req->next)
-        if (req->watch && req->open && req->request.kind == kind && !req->timer)
+        if (req->watch && req->open && req->request.kind == kind &&
+            (!req->timer || req->awaits_end)) {
+            sim_cancel(req->timer);
             req->timer = sim_after(sim_lag(kind), tell_changes, req);
+            req->awaits_end = false;
+        }
 }
 
 void sim_wire_changed(const struct sim_change *change)
@@ -227,7 +239,8 @@ static void open_watch(struct dc_http_req *req)
 {
     req->open = true;
     req->events.head(req->events.arg, &(struct dc_http_head){.status = 200});
-    req->timer = req->version < sim_version() ? sim_after(0, tell_changes, req) : 0;
+    req->timer =
+        req->version < sim_version() || req->ends_at ? sim_after(0, tell_changes, req) : 0;
 }
 
 /* --- Arriving --- */
@@ -414,6 +427,8 @@ static void read_query(char *query, struct dc_http_req *req)
             r->limit = (uint32_t)strtoul(value, NULL, 10);
         else if (strcmp(key, "resourceVersion") == 0)
             req->version = strtoull(value, NULL, 10);
+        else if (strcmp(key, "timeoutSeconds") == 0 && strtoul(value, NULL, 10) < 60)
+            req->ends_at = sim_now() + strtoul(value, NULL, 10) * SIM_SECOND;
         req->watch |= strcmp(key, "watch") == 0;
         r->dry_run |= strcmp(key, "dryRun") == 0;
     }

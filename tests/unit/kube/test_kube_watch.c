@@ -553,11 +553,44 @@ static void an_invalid_watch_spec_is_rejected(void **state)
     kube_end(&fx);
 }
 
+/* The first short watch ends at once, as a proxy might end it, and so shows nothing. */
+static void a_silent_watch_catches_up(void **state)
+{
+    const struct t_reply script[] = {
+        LIST("10", "", ITEM("a", "ua", "1")),
+        FOR_EVER,
+        CHECK("12"),
+        {BODY("")},
+        CHECK("12"),
+        {BODY(EVENT("ADDED", ITEM("b", "ub", "11")) EVENT("DELETED", ITEM("b", "ub", "12")))},
+        CHECK("12"),
+        FOR_EVER,
+    };
+    const unsigned never = 0;
+    struct seen s;
+
+    (void)state;
+    start(&s, script, DC_LEN(script), 0);
+    until_requests(2);
+    const uint64_t since_ms = dc_clock_ms();
+
+    for (int tries = 0; !dc_kube_watch_catch_up(s.watch, since_ms); tries++) {
+        assert_true(tries < 12000);
+        (void)kube_reaches(&fx, &never, 1, 5);
+    }
+    assert_string_equal(s.told, "+a1 +b11 -b11 ");
+    until_requests(DC_LEN(script));
+    assert_true(asked(5, "timeoutSeconds=1 ") || asked(5, "timeoutSeconds=1&"));
+    assert_false(asked(7, "timeoutSeconds=1"));
+    stop(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_paged_list_is_followed_by_a_watch),
         cmocka_unit_test(lists_again_when_events_are_lost),
+        cmocka_unit_test(a_silent_watch_catches_up),
         cmocka_unit_test(a_list_without_items_is_accepted),
         cmocka_unit_test(a_failed_list_is_retried),
         cmocka_unit_test(an_expired_list_continues_with_the_servers_token),
