@@ -61,6 +61,15 @@ static int check_source_volume(void *arg, struct dc_err *err)
     return dc_source_volume_check(p->source_volume, err);
 }
 
+static int check_after_confirmation(void *arg, struct dc_err *err)
+{
+    const struct push_run *p = arg;
+
+    if (!dc_job_await_confirmation(p->agent->table, p->job))
+        return dc_fail(err, DC_CANCELLED, 0, "the push was cancelled before it was published");
+    return check_source_volume(arg, err);
+}
+
 static void on_progress(void *arg, const struct dc_push_progress *now)
 {
     struct push_run *p = arg;
@@ -159,6 +168,8 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
     if (spec.content == DC_PUSH_IMAGE && !chain && export->push->requires_all_files &&
         require_sole_image(p, spec.path, err) != 0)
         return -1;
+    if (!chain && export->push->needs_confirmation)
+        spec.check = check_after_confirmation;
     if (!image)
         spec.lock = dc_export_lock_of(
             (chain ? export->chain->destination : export->push->destination)->bucket);

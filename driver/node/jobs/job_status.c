@@ -115,6 +115,27 @@ void dc_job_wait(struct dc_table *t, const struct dc_job *job, unsigned version,
     dc_monitor_unlock(&t->monitor);
 }
 
+bool dc_job_await_confirmation(struct dc_table *t, struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    job->status.awaits_confirmation = true;
+    while (job->status.awaits_confirmation && !job->cancel)
+        (void)dc_monitor_wait_until(&t->monitor, dc_clock_ns() + 60 * DC_NS_PER_S);
+    const bool is_confirmed = !job->status.awaits_confirmation;
+
+    job->status.awaits_confirmation = false;
+    dc_monitor_unlock(&t->monitor);
+    return is_confirmed;
+}
+
+void dc_job_confirm(struct dc_table *t, struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    job->status.awaits_confirmation = false;
+    dc_monitor_wake_all(&t->monitor);
+    dc_monitor_unlock(&t->monitor);
+}
+
 void dc_job_set_progress(struct dc_table *t, struct dc_job *job,
                          const struct dc_fill_progress *progress)
 {

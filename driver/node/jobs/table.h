@@ -99,10 +99,11 @@ struct dc_job_status {
         struct dc_export_progress export; /* Used if the job is a DC_JOB_EXPORT. */
     };
     struct dc_err err; /* The cause in phase FAILED, or the latest detach error in RELEASING. */
-    uint64_t elapsed_ms; /* Time since StartFill. */
-    bool waiting;        /* Queued for a run slot. */
-    unsigned version;    /* Incremented on every change to this struct. */
-    uint64_t change;     /* The table's change number at the last update. */
+    uint64_t elapsed_ms;      /* Time since StartFill. */
+    bool waiting;             /* Queued for a run slot. */
+    bool awaits_confirmation; /* A push has read its volume, and may not publish it yet. */
+    unsigned version;         /* Incremented on every change to this struct. */
+    uint64_t change;          /* The table's change number at the last update. */
 };
 
 struct dc_job {
@@ -243,6 +244,11 @@ bool dc_job_sleep(struct dc_table *t, const struct dc_job *job, uint32_t timeout
 /* Waits until the job's status version differs from `version`, or the timeout expires. */
 void dc_job_wait(struct dc_table *t, const struct dc_job *job, unsigned version,
                  uint32_t timeout_ms);
+
+/* Waits for dc_job_confirm(). Returns false if the job is cancelled first. */
+bool dc_job_await_confirmation(struct dc_table *t, struct dc_job *job);
+/* Has no effect unless the job is waiting for it. */
+void dc_job_confirm(struct dc_table *t, struct dc_job *job);
 
 /* Status setters. Call them from the job's thread or from its fill's event loop. */
 void dc_job_set_progress(struct dc_table *t, struct dc_job *job,

@@ -129,6 +129,10 @@ static int admit_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
         return accept_job(agent, fresh, req, reply, err);
     if (answer == DC_ADMIT_KNOWN)
         rc = set_credentials(other, req, err);
+    if (answer == DC_ADMIT_KNOWN && req->export &&
+        req->export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_PUSH &&
+        req->export->push->is_confirmed)
+        dc_job_confirm(agent->table, other);
     dc_request_free(req);
     if (answer == DC_ADMIT_FAIL)
         return -1;

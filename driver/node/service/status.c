@@ -123,6 +123,7 @@ static void describe_export(struct message_storage *p, Decant__V1alpha1__ExportS
     ret->resumed_bytes = now->resumed;
     ret->verified_bytes = now->verified;
     ret->retries = now->retries;
+    ret->awaits_confirmation = p->now.awaits_confirmation;
     if (!dc_phase_ended(p->now.phase))
         ret->waits_for = now->waits;
     if (now->queue.is_queued) {

@@ -388,18 +388,72 @@ static void worker_serves_an_export_of_its_volume(void **state)
     agent_teardown(&f);
 }
 
+/*
+ * This server accepts every step of an upload. The cluster tests check the stored data with
+ * real stores.
+ */
+static struct t_server *start_store(void)
+{
+    static const char yes[] =
+        "<CompleteMultipartUploadResult><UploadId>1</UploadId></CompleteMultipartUploadResult>";
+    static const struct t_reply stored = {.headers = "Connection: close\r\n",
+                                          .body = yes,
+                                          .len = sizeof yes - 1,
+                                          .etag = "\"1\""};
+
+    return t_server_start(&stored, 1);
+}
+
+static bool is_published(struct t_server *store)
+{
+    for (size_t i = 0; i < t_server_requests(store); i++)
+        if (strstr(t_server_request(store, i), "POST /bucket/key?uploadId="))
+            return true;
+    return false;
+}
+
+static void await_end_of_reading(struct agent_fixture *f, struct request *r)
+{
+    for (bool has_read = false; !has_read; (void)poll(NULL, 0, 2)) {
+        export_status *s = await_export(f, r, PHASE(PUSHING));
+
+        has_read = s->awaits_confirmation;
+        free_export(s);
+    }
+}
+
+/* The first attempt is replaced while it waits. A premature confirmation does not count. */
+static void a_push_is_published_only_after_its_confirmation(void **state)
+{
+    struct t_server *store = start_store();
+    struct agent_fixture f;
+    struct dc_err err = {0};
+    struct request r;
+
+    (void)state;
+    agent_setup(&f);
+    make_disk(&f);
+    prepare_push(&r, store);
+    r.push.needs_confirmation = true;
+    agent_start(&f);
+    await_end_of_reading(&f, &r);
+    r.msg.generation = 2;
+    r.push.is_confirmed = true;
+    free_export(call_export(&f, &r, &err));
+    r.push.is_confirmed = false;
+    await_end_of_reading(&f, &r);
+    assert_false(is_published(store));
+    r.push.is_confirmed = true;
+    free_export(await_export(&f, &r, PHASE(SUCCEEDED)));
+    assert_true(is_published(store));
+    agent_teardown(&f);
+    t_server_stop(store);
+}
+
 /* The next agent reports it too, from the log. */
 static void a_push_reports_its_result(void **state)
 {
-    /*
-     * This server accepts every step of an upload. The cluster tests check the stored data with
-     * real stores.
-     */
-    static const char yes[] =
-        "<CompleteMultipartUploadResult><UploadId>1</UploadId></CompleteMultipartUploadResult>";
-    const struct t_reply stored = {
-        .headers = "Connection: close\r\n", .body = yes, .len = strlen(yes), .etag = "\"1\""};
-    struct t_server *store = t_server_start(&stored, 1);
+    struct t_server *store = start_store();
     struct agent_fixture f;
     struct request r;
 
@@ -617,6 +671,7 @@ int main(void)
         cmocka_unit_test(both_calls_mean_one_export),
         cmocka_unit_test(worker_serves_an_export_of_its_volume),
         cmocka_unit_test(a_push_reports_its_result),
+        cmocka_unit_test(a_push_is_published_only_after_its_confirmation),
         cmocka_unit_test(a_push_has_a_share_of_the_bandwidth),
         cmocka_unit_test(a_queued_push_says_so_and_attaches_nothing),
         cmocka_unit_test(a_refused_push_has_the_fields_of_its_error),
