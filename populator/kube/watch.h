@@ -113,8 +113,8 @@ bool dc_kube_watch_synced(const struct dc_kube_watch *watch);
 bool dc_kube_watch_is_streaming(const struct dc_kube_watch *watch);
 /*
  * Whether the cache is known to have every change from before `since_ms`, a past value of
- * dc_clock_ms(). If not, finds out, which takes up to a second unless the server is slow. Must not
- * be called from the watch's callbacks.
+ * dc_clock_ms(). If not, finds out, which takes up to a second unless the server is slow.
+ * Must not be called from the watch's callbacks.
  */
 bool dc_kube_watch_catch_up(struct dc_kube_watch *watch, uint64_t since_ms);
 

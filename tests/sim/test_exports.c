@@ -84,17 +84,13 @@ static void serves_a_claim(void)
     sim_await(!sim_latest(secret));
 }
 
-/*
- * First the pod exits before a reconcile sees it, and then it runs while the controller is
- * down.
- */
+/* The pod exits before a reconcile sees it. */
 static void notices_a_pod_that_writes_to_the_volume(void)
 {
     const json_t *claim = sim_create_filled_claim("shop", "disk", "monday");
     const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
 
     sim_await(serves(export, "monday"));
-    sim_allow_faults(false); /* A download knows only the pods that a controller has seen. */
     sim_run_for(SIM_MINUTE);
     sim_hold_watches(DC_KUBE_POD, true);
     const json_t *writer = run_writer("disk");
@@ -102,18 +98,6 @@ static void notices_a_pod_that_writes_to_the_volume(void)
     delete_and_await(writer);
     sim_hold_watches(DC_KUBE_POD, false);
     sim_await(serves(export, "tuesday"));
-
-    sim_allow_faults(true);
-    const int64_t generation = get_generation(export);
-    sim_start_controller(NULL);
-    sim_run_for(SIM_MINUTE);
-    assert_int_equal(get_generation(export), generation); /* Downloads continue. */
-    sim_stop_controller();
-    sim_restart_exports(dc_json_str(get_server(export), "node"));
-    sim_start_controller(NULL);
-    /* Only the first response shows that the agent has restarted, and a fault can lose it. */
-    sim_await(serves(export, "tuesday") &&
-              (get_generation(export) > generation || !sim_is_calm()));
 }
 
 static void waits_for_its_token(void)
@@ -437,43 +421,6 @@ static void pushes_without_tls_where_allowed(void)
               export_is(other, "Succeeded", "Pushed"));
 }
 
-static bool holds_pods;
-
-static bool delay_success(const struct sim_request *request, struct sim_reply *ret)
-{
-    if (!holds_pods || !strstr(sim_dump(request->body), "Succeeded"))
-        return false;
-    holds_pods = false;
-    sim_bucket_is.unreachable = "StartExport";
-    sim_hold_watches(DC_KUBE_POD, false);
-    *ret = sim_refusal(409, "Conflict", "the object has been modified");
-    ret->delay_ms = 4 * SIM_SECOND; /* Longer than the delay of a stale watch. */
-    return true;
-}
-
-/*
- * The controller sees the pod after the agent has reported success, but before it writes the
- * status. The next push is delayed.
- */
-static void pushes_again_after_a_writer(void)
-{
-    const json_t *claim = sim_create_filled_claim("shop", "disk", "monday");
-
-    give_login("shop");
-    const json_t *export = create_export("shop", "out", CLAIM, "disk", to_bucket("disk.zst"));
-    sim_await(export_is(export, "Running", "Pushing"));
-    sim_hold_watches(DC_KUBE_POD, true);
-    const json_t *writer = run_writer("disk");
-    sim_set_content(claim, "tuesday");
-    delete_and_await(writer);
-    holds_pods = true;
-    sim_await(!holds_pods);
-    sim_run_for(10 * SIM_SECOND);
-    sim_bucket_is.unreachable = NULL;
-    sim_await(export_is(export, "Succeeded", "Pushed"));
-    assert_string_equal(sim_bucket_read(BUCKET "/disk.zst"), "tuesday");
-}
-
 /* Without the role, nothing is stored in the bucket. */
 static void backs_up_a_workload(void)
 {
@@ -731,7 +678,6 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(pushes_a_claim, .max_runs = 12),
     WITH_AGENTS(abandons_a_deleted_push, .max_runs = 1),
     WITH_AGENTS(pushes_without_tls_where_allowed, .max_runs = 1),
-    WITH_AGENTS(pushes_again_after_a_writer, .serve = delay_success, .max_runs = 1),
     WITH_AGENTS(backs_up_a_workload, .allows = SIM_FORBIDDEN, .max_runs = 24),
     WITH_AGENTS(encrypts_a_workload, .max_runs = 3),
     WITH_AGENTS(released_agents_never_encrypt, .max_runs = 2),

@@ -8,6 +8,7 @@ decant_library(exports CONVERSION
         export/bucket_calls.c export/download.c export/legacy_agent.c export/manifest_header.c
         export/manifests.c export/object_lock.c export/push.c export/push_plan.c
         export/related_manifests.c export/related_objects.c export/status.c
-        reader/agent_calls.c reader/cleanup.c reader/plan.c reader/snapshot_copy.c
+        reader/agent_calls.c reader/cleanup.c reader/plan.c reader/reader_pod.c reader/route.c
+        reader/snapshot_copy.c
         reader/stall_reports.c reader/validity.c reader/volume.c reader/worker_pod.c
     LINK decant_base decant_net decant_kube decant_rpc decant_runtime decant_shared decant_chain decant_snapshots)

@@ -24,7 +24,8 @@ static void list_claims(const json_t *export, struct dc_keys *ret)
 {
     char id[DC_EX_ID_SIZE];
 
-    for (unsigned i = 0; dc_ex_get_server_status(export, i); i++) {
+    /* A worker pod may get its copy of the first volume before the status lists that. */
+    for (unsigned i = 0; i == 0 || dc_ex_get_server_status(export, i); i++) {
         dc_keys_add(ret, dc_namespace(export), dc_ex_claim_name(export, i, id));
         dc_keys_add(ret, dc_namespace(export), DC_ANY_CLAIM);
     }
@@ -43,8 +44,7 @@ static void record_pvc_use(const struct dc_ex_context *c, const json_t *export,
     for (unsigned i = 0; volumes && i < volumes->n; i++)
         if (strcmp(claim, DC_ANY_CLAIM) == 0 ||
             strcmp(dc_ex_claim_name(export, i, id), claim) == 0)
-            volumes->all[i].used =
-                dc_json_int(dc_ex_get_server_status(export, i), "generation");
+            volumes->all[i].may_be_written = true;
     dc_wake(c->work, r, dc_uid(export));
 }
 
@@ -59,7 +59,7 @@ static void on_pod_changed(void *context, const json_t *old, const json_t *now)
     const char *claim;
     size_t at = 0, i;
 
-    if (!dc_work_is_active(c->work))
+    if (!dc_work_is_active(c->work) || dc_get_reader_anchor(pod))
         return;
     struct dc_view v = dc_work_view(c->work);
     if (dc_may_be_agent(v.config, pod) || dc_is_worker(v.config, pod))

@@ -44,6 +44,7 @@ enum dc_ex_step {
     DC_EX_STEP_AUTHORITY,
     DC_EX_STEP_WORKER_SECRET,
     DC_EX_STEP_WORKER,
+    DC_EX_STEP_CLIENT_CERTIFICATE,
     DC_EX_STEP_LIST, /* List an agent's jobs. */
     /* Steps for a download. */
     DC_EX_STEP_READ_TOKEN,

@@ -134,7 +134,7 @@ size_t dc_view_count(struct dc_view *v, const struct dc_index *index, const char
 const char *dc_view_gateway_ca(struct dc_view *v);
 
 /*
- * Whether every change of a pod from before `since_ms`, an earlier value of now_ms, has arrived.
+ * Whether all changes of pods from before `since_ms`, an earlier now_ms, have arrived.
  * If not, the watch catches up, and the object is then reconciled again.
  */
 bool dc_view_has_pods_since(struct dc_view *v, uint64_t since_ms);

@@ -15,8 +15,8 @@ struct dc_copy_certificate {
 };
 
 /*
- * Issues the certificate from `ca_secret`, the Secret DC_CA_SECRET, which may be NULL. Fails with
- * DC_BAD_INPUT if the CA cannot sign.
+ * Issues the certificate from `ca_secret`, the Secret DC_CA_SECRET, which may be NULL. Fails
+ * with DC_BAD_INPUT if the CA cannot sign.
  */
 int dc_copy_certificate_issue(const struct dc_view *view, const json_t *ca_secret,
                               const char *id, int64_t generation, uint64_t life_s,
@@ -29,7 +29,7 @@ struct dc_reader_source {
     Decant__V1alpha1__RemoteSource remote;
     char address[DC_AGENT_TARGET_SIZE];
 };
-/* Describes a READY reader pod that mounts the PV `volume`. The result borrows the arguments. */
+/* Describes a READY reader pod that mounts this PV. The result borrows the arguments. */
 void dc_describe_reader_source(const struct dc_reader_report *reader, const json_t *volume,
                                const struct dc_copy_certificate *certificate,
                                struct dc_reader_source *ret);

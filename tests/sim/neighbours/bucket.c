@@ -18,6 +18,7 @@
 #include "sim/neighbours/bucket_objects.h"
 #include "sim/neighbours/fill_target.h"
 #include "sim/neighbours/neighbours.h"
+#include "sim/neighbours/readers.h"
 
 #define MOST      64u
 #define ATTACH_MS 500u
@@ -30,6 +31,7 @@ struct sim_bucket sim_bucket_is;
 struct job {
     const char *id; /* NULL if this slot is free. */
     const char *pod, *node, *ns;
+    const char *reader; /* The UID of the reader pod, or NULL. */
     int64_t generation;
     Decant__V1alpha1__ExportPhase phase;
     struct dc_err err;
@@ -37,6 +39,7 @@ struct job {
     const char *token;            /* NULL for a push to `url`. */
     const char *url, *base, *key;
     bool chain;
+    bool needs_confirmation, awaits_confirmation;
     int64_t until_s;     /* The end of the lock, or 0. */
     const char *version; /* NULL if unknown. */
     uint64_t timer, advanced_bytes;
@@ -155,6 +158,17 @@ static void lock_push(struct job *j)
         j->version = version_of(object);
 }
 
+static void publish_push(struct job *j)
+{
+    if (j->chain)
+        store_chain(j);
+    else
+        (void)store_volume(j, j->url, NULL);
+    if (j->until_s > 0)
+        lock_push(j);
+    j->phase = PHASE(SUCCEEDED);
+}
+
 static void finish_push(void *arg)
 {
     struct job *j = arg;
@@ -165,13 +179,9 @@ static void finish_push(void *arg)
     }
     if (!is_same(sim_content_at(j->handle), j->content))
         j->content = "torn";
-    if (j->chain)
-        store_chain(j);
-    else
-        (void)store_volume(j, j->url, NULL);
-    if (j->until_s > 0)
-        lock_push(j);
-    j->phase = PHASE(SUCCEEDED);
+    j->awaits_confirmation = j->needs_confirmation;
+    if (!j->awaits_confirmation)
+        publish_push(j);
 }
 
 void sim_advance_pushes(uint64_t bytes)
@@ -244,6 +254,23 @@ static const char *image_of(const Decant__V1alpha1__RegistrySource *to)
     return url;
 }
 
+/* Returns the volume's handle, or NULL after failing the job. */
+static const char *open_volume(struct job *j, const struct sim_call *call,
+                               const Decant__V1alpha1__StartExportRequest *req)
+{
+    sim_require(!req->volume != !req->remote, "%s needs either a volume or a reader", j->id);
+    if (req->volume)
+        return sim_open_volume(call->pod, req->volume->volume_handle, NULL);
+    const json_t *reader = sim_connect_to_reader(req->remote, j->id, &j->err);
+
+    if (!reader) {
+        j->phase = PHASE(FAILED);
+        return NULL;
+    }
+    j->reader = sim_uid(reader);
+    return sim_get_read_volume(reader);
+}
+
 static void begin_job(struct job *j, const struct sim_call *call,
                       const Decant__V1alpha1__StartExportRequest *req)
 {
@@ -253,8 +280,10 @@ static void begin_job(struct job *j, const struct sim_call *call,
                       .node = call->node,
                       .ns = sim_text("%.*s", (int)strcspn(req->claim, "/"), req->claim),
                       .generation = req->generation,
-                      .handle = sim_open_volume(call->pod, req->volume->volume_handle, NULL),
                       .chain = req->action_case == ACTION(CHAIN)};
+    j->handle = open_volume(j, call, req);
+    if (j->phase == PHASE(FAILED))
+        return;
     j->content = sim_content_at(j->handle);
     if (!j->content && sim_bucket_is.allows_missing_volumes) {
         fail_job(j, DC_DEVICE, "the volume does not exist");
@@ -274,6 +303,8 @@ static void begin_job(struct job *j, const struct sim_call *call,
             j->key = key_of(to->bucket);
         }
         assert_int_equal(json_array_append_new(world.pushed, json_string(j->url)), 0);
+        j->needs_confirmation = !j->chain && req->push->needs_confirmation &&
+                                !sim_bucket_is.released && !sim_bucket_is.never_waits;
         j->base = sim_text("%s", j->chain ? req->chain->changes_since : "");
         return;
     }
@@ -297,11 +328,12 @@ static void answer_status(struct sim_call *call, const struct job *j, bool as_fi
     s.export_id = cast_away_const(j->id);
     s.generation = j->generation;
     s.phase = j->phase;
-    s.size = j->phase == PHASE(ATTACHING) ? 0 : DC_MIB;
+    s.size = j->phase == PHASE(ATTACHING) || !j->handle ? 0 : DC_MIB;
     s.read_bytes = s.stored_bytes = j->phase == PHASE(SUCCEEDED) ? s.size : s.size / 2;
     s.stored_bytes += j->advanced_bytes;
     if (sim_bucket_is.denies && j->phase != PHASE(SUCCEEDED))
         s.stored_bytes = 0;
+    s.awaits_confirmation = j->awaits_confirmation && is_attached(j);
     s.error = j->phase == PHASE(FAILED) ? dc_fill_error_new(&j->err) : NULL;
     if (j->phase == PHASE(SERVING) || j->phase == PHASE(SUCCEEDED)) {
         s.digest = cast_away_const(digest_of(j->content));
@@ -328,6 +360,9 @@ static void start_export(struct sim_call *call, const Decant__V1alpha1__StartExp
     if (!j || req->generation > j->generation || j->err.kind == DC_RESTARTED) {
         j = j ? j : find_place();
         begin_job(j, call, req);
+    } else if (j->awaits_confirmation && is_attached(j) && req->push->is_confirmed) {
+        j->awaits_confirmation = false;
+        publish_push(j);
     }
     answer_status(call, j, as_fill);
 }
@@ -446,9 +481,17 @@ static bool serve_call(struct sim_call *call)
 
 static void note_change(const struct sim_change *change)
 {
-    for (size_t i = 0; change->kind == DC_KUBE_POD && !change->after && i < MOST; i++)
-        if (is_same(world.jobs[i].pod, sim_uid(change->before)))
-            fail_job(&world.jobs[i], DC_RESTARTED, "the pod is gone");
+    for (size_t i = 0; change->kind == DC_KUBE_POD && !change->after && i < MOST; i++) {
+        struct job *j = &world.jobs[i];
+
+        if (is_same(j->pod, sim_uid(change->before)))
+            fail_job(j, DC_RESTARTED, "the pod is gone");
+        if (is_same(j->reader, sim_uid(change->before)) && is_attached(j)) {
+            fail_job(j, DC_REMOTE, "");
+            dc_err_clear(&j->err);
+            sim_set_reader_lost(&j->err);
+        }
+    }
 }
 
 static void begin_run(void)

@@ -13,12 +13,13 @@ extern const struct sim_neighbour sim_bucket;
 
 /* The bucket's behaviour, which a scenario may change at any time. */
 struct sim_bucket {
-    uint64_t push_ms;        /* The time to store a volume. Defaults to 5 s. */
-    bool denies;             /* Deny every request. */
-    bool denies_deletes;     /* Deny only deletions. */
-    bool hides;              /* Respond to every read with 404, like a misconfigured proxy. */
-    uint64_t fill_ms;        /* The time to import a volume. Defaults to 3 s. */
-    bool released;           /* The agents are of version 0.1, and export through StartFill. */
+    uint64_t push_ms;    /* The time to store a volume. Defaults to 5 s. */
+    bool denies;         /* Deny every request. */
+    bool denies_deletes; /* Deny only deletions. */
+    bool hides;          /* Respond to every read with 404, like a misconfigured proxy. */
+    uint64_t fill_ms;    /* The time to import a volume. Defaults to 3 s. */
+    bool released;       /* The agents are of version 0.1, and export through StartFill. */
+    bool never_waits; /* The agents ignore PushExport.needs_confirmation, like version 0.6.0. */
     const char *unreachable; /* A method whose calls do not arrive, or NULL. */
     const char *unknown;     /* A method that the agents lack, or NULL. */
     unsigned abandoned;      /* Counts the pushes that were cancelled for good. */

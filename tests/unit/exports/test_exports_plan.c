@@ -331,7 +331,7 @@ static void a_worker_pod_is_replaced_if_the_pvc_may_have_changed(void **state)
     CHECK(o, DC_EX_REPLACE_POD, DC_EX_PENDING, "Starting", "node-1", 3, false);
     o = by_worker(served(), DC_WORKER_NONE, 0);
     CHECK(o, DC_EX_CREATE_WORKER, DC_EX_PENDING, "Starting", "node-1", 3, false);
-    o.volume.served = DC_EX_UNKNOWN; /* No controller was watching the PVC's users. */
+    o.volume.outdated = true; /* No controller was watching the PVC's users. */
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 3, false);
 }
 

@@ -22,12 +22,16 @@ static void plan_push(struct scene *s)
     static const char *const actions[] = {[DC_EX_START] = "start",
                                           [DC_EX_STOP] = "stop",
                                           [DC_EX_UNLOCK] = "unlock",
+                                          [DC_EX_END_READER] = "end-reader",
                                           [DC_EX_DELETE_COPY] = "delete-copy",
                                           [DC_EX_DELETE] = "delete-export",
                                           [DC_EX_READ_CREDENTIALS] = "credentials",
                                           [DC_EX_RESERVE_DIRECTORY] = "reserve",
                                           [DC_EX_STORE_MANIFESTS] = "manifests"};
     struct dc_ex_memory memory = {
+        .confirmation = IS("read")        ? DC_EX_AWAITS_CONFIRMATION
+                        : IS("confirmed") ? DC_EX_CONFIRMED
+                                          : DC_EX_UNCONFIRMED,
         .transfer = {.verifies = IS("verifies"), .done_s = dc_json_int(s->objects, "done")}};
     struct dc_ex_volume v = {
         .memory = &memory,
@@ -44,6 +48,10 @@ static void plan_push(struct scene *s)
                      .agent_ready = true,
                      .served = IS("stopped") ? DC_EX_STOPPED : DC_EX_READABLE,
                      .outdated = IS("written"),
+                     .awaits_pods = IS("lagging"),
+                     .reader.state = IS("reader")   ? DC_READER_READY
+                                     : IS("ending") ? DC_READER_ENDING
+                                                    : DC_READER_NONE,
                      .has_own_copy = IS("copy"),
                      .worker.remains = IS("worker"),
                      .read_lock.state =
@@ -53,6 +61,7 @@ static void plan_push(struct scene *s)
                      .retry_s = dc_json_int(s->objects, "retry")},
     };
     const struct dc_ex_pushing pushing = {.has_credentials = !IS("anonymous"),
+                                          .has_reader = IS("readers"),
                                           .expires_s = IS("expired") ? 1 : DC_EX_NEVER,
                                           .is_workload = IS("workload"),
                                           .needs_directory = IS("unreserved"),
@@ -68,6 +77,9 @@ static void plan_push(struct scene *s)
     SCENE_FLAG(s, v.plan, unknown);
     scene_add(s, strstr(v.plan.message, "partial"), "partial");
     scene_add(s, strstr(v.plan.message, "Degraded"), "degraded");
+    scene_add(s, strstr(v.plan.message, "no pod has"), "checking");
+    scene_add(s, v.plan.wake_s == 101, "soon");
+    scene_add(s, strstr(v.plan.message, "reader pod") && !v.plan.node[0], "released");
     scene_add(s, v.observed.stored_s > 1, "earlier");
 }
 
@@ -76,6 +88,11 @@ static void an_upload_needs_an_unused_pvc_and_a_reserved_prefix(void **state)
     static const struct scene_case rows[] = {
         {"uploading", "", "running Pushing"},
         {"verifying", "verifies=true", "running Verifying"},
+        {"the pods are not all known yet", "read=true lagging=true",
+         "running Pushing checking"},
+        {"the agent awaits its confirmation", "read=true", "running Pushing start"},
+        {"the agent is publishing", "confirmed=true", "running Pushing soon"},
+        {"the agent is reading it back", "confirmed=true verifies=true", "running Verifying"},
         {"no node yet", "node=null", "pending Starting start"},
         {"a lock is left over", "node=null locked=true", "pending Starting unlock"},
         {"a pod uses the PVC", "pod=p", "pending SourceInUse stop"},
@@ -103,6 +120,11 @@ static void success_needs_an_undisturbed_upload_and_the_manifests(void **state)
          UPLOADED "e.status.push.completionTime=1970-01-01T00:00:05Z",
          "SUCCEEDED Pushed earlier"},
         {"the volume was written to", UPLOADED "written=true", "pending Starting start"},
+        {"a pod may have been missed", UPLOADED "lagging=true", "running Pushing checking"},
+        {"the reader pod runs", UPLOADED "node=a reader=true",
+         "running Pushing end-reader released"},
+        {"the reader pod is terminating", UPLOADED "ending=true", "running Pushing released"},
+        {"another volume has a reader pod", ALL_UPLOADED "readers=true", "running Pushing"},
         {"stopped before the end", UPLOADED "done=0", "pending Starting start"},
         {"uploaded but not released", "done=1", "running Pushing"},
         {"the manifests are due", ALL_UPLOADED, "running Pushing manifests"},
@@ -160,7 +182,7 @@ static void observe_copy(struct scene *s)
     SCENE_FLAG(s, x.volumes->observed, bound);
     SCENE_FLAG(s, x.volumes->observed, has_own_copy);
     scene_add(s, strstr(x.volumes->unsupported, "not populated"), "refused");
-    free(memories.all);
+    dc_ex_memories_done(&memories);
 }
 
 static void only_a_pvc_that_the_export_populated_is_its_own(void **state)

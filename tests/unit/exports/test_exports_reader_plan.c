@@ -12,6 +12,7 @@
 
 #define BASE    "node=a asked=95 "
 #define BACKOFF "failure=F retry=101 "
+#define NEXT    "node=null w.generation=2 "
 #define COPY    "node=null snapshot=s unbound=true "
 
 static enum dc_ex_served get_served(const struct scene *s)
@@ -44,6 +45,20 @@ static struct dc_obs_read_lock get_lock(const struct scene *s)
     return lock;
 }
 
+static struct dc_ex_reader get_reader(const struct scene *s)
+{
+    const bool is_wanted = IS("reader");
+
+    return (struct dc_ex_reader){.wanted = is_wanted,
+                                 .is_requested = is_wanted && !IS("r.unrequested"),
+                                 .is_replaced = IS("r.replaced"),
+                                 .state = !is_wanted         ? DC_READER_NONE
+                                          : IS("r.starting") ? DC_READER_STARTING
+                                          : IS("r.blocked")  ? DC_READER_BLOCKED
+                                                             : DC_READER_READY,
+                                 .message = TEXT("r.message")};
+}
+
 static struct dc_ex_observed observe(const struct scene *s)
 {
     return (struct dc_ex_observed){.now_s = 100,
@@ -70,6 +85,7 @@ static struct dc_ex_observed observe(const struct scene *s)
                                    .silence = dc_json_str(s->objects, "silence"),
                                    .served = get_served(s),
                                    .read_lock = get_lock(s),
+                                   .reader = get_reader(s),
                                    .outdated = IS("written"),
                                    .failure = TEXT("failure"),
                                    .failure_text = "",
@@ -193,7 +209,7 @@ static void workers_belong_to_one_generation(void **state)
          "node=none remove-worker"},
         {"the volume was written to", "written=true", "node=none"},
         {"the worker has stopped it", "stopped=true", "node=none"},
-        {"a restart while the pod waits", "restarted=true w.waits=true", "node=none"},
+        {"a restart while the pod waits", "restarted=true w.waits=true", "node=a"},
         {"a restart while the pod runs", "restarted=true", "node=w start unknown wake=96"},
         {"no pod yet", "w.none=true", "node=a create-worker"},
         {"the clone is not ready", "w.none=true w.cloning=true",
@@ -212,6 +228,39 @@ static void workers_belong_to_one_generation(void **state)
 
     (void)state;
     scene_check(BASE "worker=true w.generation=1", rows, DC_LEN(rows), plan);
+}
+
+static void a_generation_has_one_reader_pod(void **state)
+{
+    static const struct scene_case rows[] = {
+        {"both pods run", "", "node=w READABLE wake=105"},
+        {"the reader is lost", "r.starting=true", "node=none"},
+        {"the reader was replaced", "r.replaced=true", "node=none"},
+        {"the worker is lost", "w.none=true", "node=none"},
+        {"the worker is from an earlier generation", "w.generation=0",
+         "node=w READABLE wake=105"},
+        {"the worker starts before the reader is ready",
+         "node=null w.none=true r.starting=true", "node=none create-worker"},
+        {"the worker is ready first", NEXT "r.starting=true", "node=none Starting"},
+        {"the reader is slow", NEXT "r.starting=true r.message=!",
+         "node=none Starting explained"},
+        {"the reader is blocked", NEXT "r.blocked=true r.message=!",
+         "node=none ReaderBlocked explained"},
+        {"the request has changed", NEXT "r.blocked=true r.unrequested=true",
+         "node=none create-worker"},
+        {"both pods are ready", NEXT, "node=w generation=2 start"},
+        {"a failed job leaves its pod usable", "node=null stopped=true",
+         "node=w generation=2 start"},
+        {"a failed job backs off", BACKOFF "node=null stopped=true", "node=none F wake=101"},
+        {"a job that may still run", "node=null", "node=none replace-pod"},
+        {"a worker that does not respond", "node=null stopped=true failure=WorkerUnreachable",
+         "node=none replace-pod"},
+        {"a worker with a volume is not used again", "node=null stopped=true reader=false",
+         "node=none replace-pod"},
+    };
+
+    (void)state;
+    scene_check(BASE "worker=true reader=true w.generation=1", rows, DC_LEN(rows), plan);
 }
 
 static void exports_are_released_before_they_are_deleted(void **state)
@@ -265,6 +314,7 @@ int main(void)
         cmocka_unit_test(a_volume_is_readable_only_after_its_agent_confirms),
         cmocka_unit_test(agents_read_attached_volumes_only_under_a_lock),
         cmocka_unit_test(workers_belong_to_one_generation),
+        cmocka_unit_test(a_generation_has_one_reader_pod),
         cmocka_unit_test(exports_are_released_before_they_are_deleted),
     };
 

@@ -7,12 +7,7 @@
 #include "runtime/storage/views.h"
 
 #define READ_ONLY "pvc.spec.accessModes=['ReadOnlyMany'] "
-#define CLONE(generation) \
-    "device-pvc.kind=PersistentVolumeClaim device-pvc#" DC_LABEL_GENERATION "='" generation "' "
-#define RUNNING                                                                        \
-    "pod.spec.containers=[{'name':'w','ports':[{'name':'fills','containerPort':1}]}] " \
-    "pod#" DC_LABEL_TEMPORARY_PVC_UID "=pvc "                                          \
-    "pod.status={'podIP':'a','containerStatuses':[{'name':'w','state':{'running':{}}}]} "
+#define CLONE     "device-pvc.kind=PersistentVolumeClaim "
 #define ON_LOST_NODE                                                        \
     "lost.kind=PersistentVolume "                                           \
     "lost.spec.claimRef={'uid':'device-pvc','namespace':'decant-volumes'} " \
@@ -77,11 +72,7 @@ static void judge_worker(struct scene *s)
         .worker = {.pod = scene_get(s, "pod"),
                    .claim = scene_get(s, "pvc"),
                    .volume = scene_get(s, "second")},
-        .observed = {.node = dc_json_text_or_empty(s->objects, "node"),
-                     .generation = 2,
-                     .outdated = dc_json_bool(s->objects, "written"),
-                     .served = dc_json_bool(s->objects, "restarted") ? DC_EX_UNKNOWN
-                                                                     : DC_EX_READABLE}};
+        .observed = {.node = dc_json_text_or_empty(s->objects, "node")}};
 
     s->view->config = &config;
     s->view->wall_ms = 1000 * dc_json_int(s->objects, "now");
@@ -107,13 +98,8 @@ static void workers_never_serve_old_data(void **state)
         {"the recorded worker is gone", "pvc=null pod=null node=a", "stale"},
         {"its PVC is being deleted", "pvc" DELETING, "stale"},
         {"its PVC is Lost", "pvc.status.phase=Lost", "stale"},
-        {"a duplicate shows later writes", "written=true", ""},
-        {"a current clone", CLONE("2"), ""},
-        {"a clone from before a write", CLONE("2") "written=true", "stale"},
-        {"a clone from after the write", CLONE("3") "written=true", ""},
-        {"a clone after a restart", CLONE("2") "restarted=true", "stale"},
-        {"a clone whose pod still runs", CLONE("2") RUNNING "restarted=true", ""},
-        {"a clone on a lost node", CLONE("2") ON_LOST_NODE, "stale"},
+        {"a current clone", CLONE, ""},
+        {"a clone on a lost node", CLONE ON_LOST_NODE, "stale"},
     };
 
     (void)state;

@@ -273,24 +273,17 @@ static void start_serving(const struct dc_ex_export *x, struct dc_ex_volume *vol
     dc_ex_start(x, volume, &request, out);
 }
 
-static void handle_serve_response(const struct dc_view *v, const json_t *export,
-                                  struct download_state *s, struct dc_outcome *out)
+static void handle_serve_response(const struct dc_view *v, struct download_state *s,
+                                  struct dc_outcome *out)
 {
     struct dc_ex_memory *m = &s->volumes.all[s->volumes.turn];
-    /*
-     * If a previous controller process started this export and the agent has stopped serving
-     * it, the volume may have been written since.
-     */
-    const bool inherited =
-        m->generation == 0 &&
-        dc_json_text_or_empty(dc_ex_get_server_status(export, s->volumes.turn), "agent")[0];
     Decant__V1alpha1__ExportStatus status;
 
     if (!dc_ex_handle_start_response(v, &s->volumes, true, &status, out) ||
         m->served == DC_EX_STOPPED)
         return;
     if (status.phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SERVING) {
-        m->outdated = inherited;
+        m->outdated = false;
         return;
     }
     m->served = DC_EX_READABLE;
@@ -332,7 +325,7 @@ static void reconcile_download(struct dc_view *v, const json_t *export, void *st
     if (v->step == DC_EX_STEP_READ_TOKEN || v->step == DC_EX_STEP_MAKE_TOKEN)
         handle_token_response(v, s);
     else if (v->step == DC_EX_STEP_START)
-        handle_serve_response(v, export, s, out);
+        handle_serve_response(v, s, out);
     if (dc_ex_handle_step_response(v, export, &s->volumes, out) ||
         !dc_ex_observe(v, export, &s->volumes, &x, out))
         return;
@@ -369,7 +362,7 @@ static bool is_download(const struct dc_runtime_config *config, const json_t *ex
 static void clear_state(void *context, void *state)
 {
     (void)context;
-    free(((struct download_state *)state)->volumes.all);
+    dc_ex_memories_done(&((struct download_state *)state)->volumes);
 }
 
 const struct dc_reconciler dc_ex_serve_reconciler = {

@@ -285,6 +285,9 @@ static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *vo
     r.push.requires_all_files =
         !(dc_losses_from_json(dc_json_at(x->object, "spec.acceptedLosses")) &
           DC_LOSS_FILES_OMITTED);
+    r.push.needs_confirmation = !volume->is_protected;
+    r.push.is_confirmed = volume->observed.confirmation == DC_EX_AWAITS_CONFIRMATION &&
+                          !volume->observed.awaits_pods && volume->observed.node[0];
     dc_ex_lock_message(x->object, &lock, &r.to.http);
     dc_ex_start(x, volume, &r.request, out);
 }
@@ -673,8 +676,10 @@ static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x,
                               .is_workload = dc_ex_stores_workload(export),
                               .all_stored = dc_ex_is_all_stored(export)};
 
-    for (unsigned i = 0; i < x->n; i++)
+    for (unsigned i = 0; i < x->n; i++) {
         dc_ex_observe_transfer(export, i, &x->volumes[i]);
+        p.has_reader = p.has_reader || x->volumes[i].reader.state != DC_READER_NONE;
+    }
     if (p.is_workload) {
         p.needs_directory =
             s->directory < (p.all_stored ? DIRECTORY_FOR_MANIFESTS : DIRECTORY_FOR_VOLUMES);
@@ -752,7 +757,7 @@ static void clear_state(void *context, void *state)
     struct push_state *s = state;
 
     (void)context;
-    free(s->volumes.all);
+    dc_ex_memories_done(&s->volumes);
     dc_ex_application_done(&s->application);
     dc_credentials_done(&s->bucket.credentials);
 }

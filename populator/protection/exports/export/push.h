@@ -14,6 +14,7 @@
 /* State shared by all volumes of a push. Times are Unix seconds. */
 struct dc_ex_pushing {
     bool has_credentials;
+    bool has_reader;   /* Some volume has a reader pod, or a request for one. */
     int64_t expires_s; /* DC_EX_NEVER until the push is complete. */
 
     /* For a WorkloadSnapshot, whose backup is complete only with its manifests. */

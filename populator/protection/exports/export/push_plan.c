@@ -13,10 +13,12 @@
 
 /* The polling interval while an agent uploads a volume. */
 #define POLL_S 3
+/* The same while the agent publishes a confirmed upload. */
+#define PUBLISH_S 1
 
 /*
  * If a pod used the PVC during the upload, the upload may lack its writes and does not count as
- * complete.
+ * complete. Neither does it until all pods of that time are known.
  */
 void dc_ex_observe_transfer(const json_t *export, unsigned index, struct dc_ex_volume *volume)
 {
@@ -24,8 +26,9 @@ void dc_ex_observe_transfer(const json_t *export, unsigned index, struct dc_ex_v
     struct dc_ex_observed *o = &volume->observed;
 
     o->verifies = m->transfer.verifies;
+    o->confirmation = m->confirmation;
     o->stored_s = dc_time_s(dc_ex_transfer(export, index), "completionTime");
-    if (o->stored_s == 0 && o->served == DC_EX_STOPPED && !o->outdated)
+    if (o->stored_s == 0 && o->served == DC_EX_STOPPED && !o->outdated && !o->awaits_pods)
         o->stored_s = m->transfer.done_s;
 }
 
@@ -59,11 +62,26 @@ static bool waits_for_destination(const struct dc_ex_observed *o, const struct d
     return true;
 }
 
+static int64_t get_poll_interval(const struct dc_ex_observed *o)
+{
+    if (o->confirmation == DC_EX_AWAITS_CONFIRMATION)
+        return 0;
+    return o->confirmation == DC_EX_CONFIRMED && !o->verifies ? PUBLISH_S : POLL_S;
+}
+
+static bool waits_for_pods(const struct dc_ex_observed *o, struct dc_ex_plan *plan)
+{
+    if (o->awaits_pods)
+        dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
+                          "checking that no pod has used PVC %s during the upload", o->claim);
+    return o->awaits_pods;
+}
+
 static void plan_transfer(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
                           struct dc_ex_plan *plan)
 {
-    if (dc_ex_waits_for_claim(o, plan) || waits_for_destination(o, p, plan) ||
-        !dc_ex_plan_attach(o, POLL_S, plan))
+    if (dc_ex_waits_for_claim(o, plan) || waits_for_pods(o, plan) ||
+        waits_for_destination(o, p, plan) || !dc_ex_plan_attach(o, get_poll_interval(o), plan))
         return;
     if (o->verifies)
         dc_ex_plan_report(plan, DC_EX_RUNNING, "Verifying",
@@ -71,6 +89,19 @@ static void plan_transfer(const struct dc_ex_observed *o, const struct dc_ex_pus
     else
         dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
                           "the volume is being stored at its destination");
+}
+
+/*
+ * The user's PVC is free once the export has succeeded. The worker's PVC is kept until its
+ * reader pod is gone, because that pod is found through it.
+ */
+static void end_reader(const struct dc_ex_observed *o, struct dc_ex_plan *plan)
+{
+    dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
+                      "PVC %s is stored; waiting for its reader pod to terminate", o->claim);
+    plan->node = "";
+    if (o->reader.state != DC_READER_ENDING)
+        plan->action = DC_EX_END_READER;
 }
 
 /* Plans for a volume that is uploaded while the manifests are not yet. */
@@ -118,8 +149,10 @@ void dc_ex_plan_push(const struct dc_ex_observed *o, const struct dc_ex_pushing 
     dc_ex_plan_begin(o, ret);
     if (o->stored_s == 0)
         plan_transfer(o, p, ret);
+    else if (o->reader.state != DC_READER_NONE)
+        end_reader(o, ret);
     else if (p->is_workload && p->complete_s == 0)
-        plan_manifests(o, p, is_first && p->all_stored, ret);
+        plan_manifests(o, p, is_first && p->all_stored && !p->has_reader, ret);
     else
         plan_end(o, p, ret);
     dc_ex_plan_read_lock(o, ret);

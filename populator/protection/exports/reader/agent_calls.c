@@ -8,9 +8,11 @@
  */
 #include <stdio.h>
 
+#include "base/problem.h"
 #include "exports/bucket_layout.h"
 #include "exports/export/legacy_agent.h"
 #include "exports/reader/volume.h"
+#include "rpc/fill_error.h"
 #include "shared/agent_client/job_calls.h"
 #include "shared/agent_client/volume_message.h"
 #include "shared/volumes/new_pv_binding.h"
@@ -45,15 +47,25 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
                               dc_json_str(volume->volume, "spec.csi.driver")),
         .pod = volume->agent.pod};
     struct dc_volume_message message = {0};
+    struct dc_reader_source reader;
     char claim[DC_CLAIM_TEXT_SIZE];
 
-    if (dc_volume_message(&objects, &message, &out->failure) != 0)
+    if (volume->route == DC_EX_BY_READER) {
+        volume->memory->is_legacy_agent = false;
+        if (!dc_ex_prepare_connection(x->view, volume, out))
+            return;
+        dc_describe_reader_source(&volume->reader, volume->volume,
+                                  volume->memory->reader.certificate, &reader);
+        request->remote = &reader.remote;
+    } else if (dc_volume_message(&objects, &message, &out->failure) == 0) {
+        request->volume = &message.volume;
+    } else {
         return;
+    }
     request->export_id = volume->id;
     request->generation = volume->plan.generation;
     request->claim = dc_ex_cast_away_const(
         dc_claim_text(dc_namespace(x->object), volume->observed.claim, claim));
-    request->volume = &message.volume;
     if (!volume->observed.node[0]) { /* The new attempt may use a different agent. */
         volume->memory->is_legacy_agent = false;
         volume->memory->silent_s = 0;
@@ -89,6 +101,51 @@ static void record_unreachable_agent(const struct dc_view *v, struct dc_ex_memor
     (void)snprintf(m->silence, sizeof m->silence, "%.255s", is_long ? err->msg : "");
 }
 
+static void record_failed_job(const struct dc_view *v, const Decant__V1alpha1__FillError *error,
+                              bool serves, struct dc_ex_memory *m)
+{
+    const char *reason = serves ? error->reason : dc_ex_push_reason(error->reason);
+    struct dc_err err = {0};
+
+    dc_fill_error_read(error, &err);
+    m->served = DC_EX_STOPPED;
+    if (dc_ex_handle_reader_failure(v, &err, m))
+        return;
+    m->refused = m->refused || error->refused_by[0];
+    if (dc_err_problem(&err) == DC_PROBLEM_NO_SANDBOX) {
+        m->lacks_sandbox = true;
+        reason = "DirectModeFailed";
+    }
+    dc_ex_record_failure(&m->failure, v, reason, error->message);
+    if (m->failure.count % TRIES_PER_NODE == 0 && !m->has_stored)
+        memcpy(m->failed_node, m->node, sizeof m->failed_node);
+}
+
+/* `status` is NULL if the call has failed, after which the job may have begun again. */
+static void record_end_of_reading(const struct dc_view *v,
+                                  const Decant__V1alpha1__ExportStatus *status,
+                                  int64_t generation, struct dc_ex_memory *m)
+{
+    if (!status || m->generation != generation ||
+        status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_ATTACHING ||
+        status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED) {
+        m->confirmation = DC_EX_UNCONFIRMED;
+        m->read_ms = 0;
+    }
+    if (!status)
+        return;
+    if (status->awaits_confirmation) {
+        if (m->confirmation != DC_EX_AWAITS_CONFIRMATION)
+            m->read_ms = v->now_ms;
+        m->confirmation = DC_EX_AWAITS_CONFIRMATION;
+    } else if (m->confirmation == DC_EX_AWAITS_CONFIRMATION) {
+        m->confirmation = DC_EX_CONFIRMED;
+    } else if (m->read_ms == 0 &&
+               status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED) {
+        m->read_ms = v->now_ms; /* Agents up to 0.6.0 do not wait. */
+    }
+}
+
 bool dc_ex_handle_start_response(const struct dc_view *v, struct dc_ex_memories *memories,
                                  bool serves, Decant__V1alpha1__ExportStatus *ret,
                                  struct dc_outcome *out)
@@ -98,7 +155,9 @@ bool dc_ex_handle_start_response(const struct dc_view *v, struct dc_ex_memories 
     const ProtobufCMessage *reply = answer ? answer->reply : NULL;
 
     if (!reply) {
-        if (answer && answer->err.kind == DC_UNSUPPORTED && !m->is_legacy_agent)
+        record_end_of_reading(v, NULL, memories->generation, m);
+        if (answer && answer->err.kind == DC_UNSUPPORTED && !m->is_legacy_agent &&
+            m->route != DC_EX_BY_READER)
             m->is_legacy_agent = true;
         else if (answer)
             record_unreachable_agent(v, memories, &answer->err, out);
@@ -113,20 +172,18 @@ bool dc_ex_handle_start_response(const struct dc_view *v, struct dc_ex_memories 
     if (ret->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_ATTACHING || ret->waits_for[0] ||
         m->served != DC_EX_STARTING || m->generation != memories->generation)
         m->attaching_s = dc_ex_now(v);
+    record_end_of_reading(v, ret, memories->generation, m);
     m->generation = memories->generation;
     m->served = DC_EX_STARTING;
     m->asked_s = dc_ex_now(v);
     m->silent_s = 0;
     m->has_stored |= ret->stored_bytes > 0;
-    if (ret->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED || !ret->error)
-        return true;
-    m->served = DC_EX_STOPPED;
-    m->refused = m->refused || ret->error->refused_by[0];
-    dc_ex_record_failure(&m->failure, v,
-                         serves ? ret->error->reason : dc_ex_push_reason(ret->error->reason),
-                         ret->error->message);
-    if (m->failure.count % TRIES_PER_NODE == 0 && !m->has_stored)
-        memcpy(m->failed_node, m->node, sizeof m->failed_node);
+    if (ret->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED && ret->error) {
+        record_failed_job(v, ret->error, serves, m);
+    } else if (m->route == DC_EX_BY_READER && ret->size > 0) {
+        m->reader.failed_connections = 0;
+        m->reader.problem[0] = '\0';
+    }
     return true;
 }
 

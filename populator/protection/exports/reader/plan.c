@@ -7,6 +7,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #define ATTACH_S 1   /* The polling interval while an agent attaches the volume. */
 #define LOCK_S   30  /* How often to check for the admission policy while attaching. */
@@ -195,14 +196,37 @@ static bool keep_attached(const struct dc_ex_observed *o, int64_t poll_s, struct
 /* --- Worker pods --- */
 
 /*
- * Returns true if the export needs a new generation. A lost pod is replaced within the same
- * generation, unless it was lost before this controller started, when nothing was watching for
- * writers.
+ * Returns true if the export needs a new generation. A lost worker pod is replaced within the
+ * same generation, unless it was connected to a reader pod.
  */
 static bool ends_generation(const struct dc_ex_observed *o)
 {
-    return o->node[0] && (o->outdated || o->served == DC_EX_STOPPED ||
-                          (o->served == DC_EX_UNKNOWN && o->worker.state != DC_WORKER_RUNS));
+    const bool is_disconnected =
+        o->reader.wanted && (o->reader.state != DC_READER_READY || o->reader.is_replaced ||
+                             o->worker.state != DC_WORKER_RUNS);
+
+    return o->node[0] && (o->outdated || o->served == DC_EX_STOPPED || is_disconnected);
+}
+
+/* A worker pod without a volume can begin another generation once its job has ended. */
+static bool is_for_generation(const struct dc_ex_observed *o, int64_t generation)
+{
+    return o->worker.generation == generation ||
+           (o->reader.wanted && (o->node[0] || (o->served == DC_EX_STOPPED &&
+                                                strcmp(o->failure, "WorkerUnreachable") != 0)));
+}
+
+static bool waits_for_reader(const struct dc_ex_observed *o, struct dc_ex_plan *p)
+{
+    if (!o->reader.wanted)
+        return false;
+    if (dc_ex_waits_for_retry(o, p))
+        return true;
+    if (o->reader.state == DC_READER_READY)
+        return false;
+    dc_ex_plan_report(p, DC_EX_PENDING, "Starting", "waiting for the reader pod of PVC %s%s%s",
+                      o->claim, o->reader.message[0] ? ": " : "", o->reader.message);
+    return true;
 }
 
 static bool run_worker(const struct dc_ex_observed *o, int64_t poll_s, struct dc_ex_plan *p)
@@ -215,7 +239,9 @@ static bool run_worker(const struct dc_ex_observed *o, int64_t poll_s, struct dc
         dc_ex_plan_release(o, p);
     } else if (ends_generation(o)) {
         p->node = "";
-    } else if (w->state == DC_WORKER_NONE) {
+    } else if (o->reader.is_requested && o->reader.state == DC_READER_BLOCKED) {
+        dc_ex_plan_report(p, DC_EX_PENDING, "ReaderBlocked", "%s", o->reader.message);
+    } else if (w->state == DC_WORKER_NONE || (o->reader.wanted && !o->reader.is_requested)) {
         if (w->awaits_clone)
             dc_ex_plan_report(
                 p, DC_EX_PENDING, "Starting",
@@ -226,7 +252,8 @@ static bool run_worker(const struct dc_ex_observed *o, int64_t poll_s, struct dc
         if (!dc_ex_waits_for_retry(o, p))
             dc_ex_plan_report(p, DC_EX_PENDING, "Starting",
                               "waiting for the previous worker pod to terminate");
-    } else if (w->generation != generation || w->outdated || w->state == DC_WORKER_ENDED) {
+    } else if (!is_for_generation(o, generation) || w->outdated ||
+               w->state == DC_WORKER_ENDED) {
         (void)dc_ex_waits_for_retry(o, p); /* Keep reporting the last failure. */
         p->action = DC_EX_REPLACE_POD;
     } else if (w->state == DC_WORKER_WAITS) {
@@ -236,7 +263,7 @@ static bool run_worker(const struct dc_ex_observed *o, int64_t poll_s, struct dc
     } else if (o->node[0]) {
         readable = keep_attached(o, poll_s, p);
         p->node = w->node;
-    } else {
+    } else if (!waits_for_reader(o, p)) {
         p->node = w->node;
         p->generation = generation;
         p->action = DC_EX_START;

@@ -5,7 +5,8 @@
  *
  * Once the PVC is bound and unused, a node is chosen and recorded in the status. Its agent
  * attaches, reads and detaches the volume. If no agent can read it, a worker pod does (see
- * worker_pod.c), and the scheduler chooses the node.
+ * worker_pod.c), and the scheduler chooses the node. The worker may in turn read from a reader
+ * pod (see reader_pod.c).
  *
  * Whenever the volume may have been written, it is exported again with a higher generation, so
  * that a download never mixes old and new data.
@@ -16,6 +17,7 @@
 
 #include "exports/controller.h"
 #include "plan/observed_volume.h"
+#include "shared/reader_pod/reader_request.h"
 #include "shared/worker_pod/worker_pod.h"
 
 #define DC_EX_TEXT_SIZE 640
@@ -26,6 +28,13 @@ enum dc_ex_served {
     DC_EX_STARTING, /* The agent is attaching the volume. */
     DC_EX_READABLE, /* The agent reads the volume, or has queued its push. */
     DC_EX_STOPPED,  /* The agent has released the volume. */
+};
+
+/* An upload of a user's PVC is published only after the controller has confirmed it. */
+enum dc_ex_confirmation {
+    DC_EX_UNCONFIRMED,
+    DC_EX_AWAITS_CONFIRMATION,
+    DC_EX_CONFIRMED,
 };
 
 /* The state of a volume's worker pod, with its PVC and PV. */
@@ -41,6 +50,15 @@ struct dc_ex_worker {
     const char *node;   /* The pod's node. */
     /* Why the pod is not running, or "". */
     const char *reason, *message;
+};
+
+/* The state of the reader pod from which the worker reads. */
+struct dc_ex_reader {
+    bool wanted;
+    bool is_requested; /* The worker's PVC has the current request. */
+    bool is_replaced;  /* This generation began with another pod. */
+    enum dc_reader_state state;
+    const char *message; /* Why the pod is not ready, or "". */
 };
 
 /*
@@ -75,6 +93,7 @@ struct dc_ex_observed {
     bool node_gone;      /* `node` is permanently unavailable. */
     const char *silence; /* The error if the agent has been unreachable for a while, or NULL. */
     struct dc_ex_worker worker;
+    struct dc_ex_reader reader;
     struct dc_obs_read_lock read_lock;
     enum dc_ex_served served;
     int64_t asked_s; /* When the agent last reported its state. */
@@ -82,7 +101,10 @@ struct dc_ex_observed {
     bool outdated;
 
     /* Only for exports with a destination. */
-    bool verifies;    /* The upload is complete and is being read back. */
+    bool verifies; /* The upload is complete and is being read back. */
+    /* The agent has read the volume, but the watch of pods has not reached that time yet. */
+    bool awaits_pods;
+    enum dc_ex_confirmation confirmation;
     int64_t stored_s; /* When the upload finished, or 0. */
 
     /* The failure of the last attempt. */
@@ -97,9 +119,10 @@ enum dc_ex_action {
     DC_EX_STOP,
     DC_EX_LOCK, /* Lock the PV, to have it attached for the agent. */
     DC_EX_UNLOCK,
-    DC_EX_CREATE_WORKER, /* Create the worker's next missing object. */
+    DC_EX_CREATE_WORKER, /* Create the worker's next missing object, or request its reader. */
     DC_EX_REPLACE_POD,   /* Delete only the worker pod. */
     DC_EX_REMOVE_WORKER, /* Delete the worker's next remaining object. */
+    DC_EX_END_READER,    /* Withdraw the request for the reader pod. */
     DC_EX_DELETE_COPY,   /* Delete the temporary PVC. */
     DC_EX_DELETE,        /* Delete the VolumeExport. */
     /* Only for downloads. */

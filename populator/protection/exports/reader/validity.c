@@ -63,20 +63,10 @@ static bool is_certificate_expiring(const struct dc_view *v, const json_t *claim
            (int64_t)(v->config->lifetimes.leaf_s * 3 / 4);
 }
 
-/*
- * The clone was lost with its node, or the PVC may have been written since the clone was
- * served.
- */
-static bool is_clone_outdated(struct dc_view *v, const struct dc_ex_volume *volume)
+static bool is_clone_lost(struct dc_view *v, const json_t *claim)
 {
-    const struct dc_ex_observed *o = &volume->observed;
-    const json_t *clone = dc_device_clone_find(v, volume->worker.claim);
-    const bool unwatched =
-        o->served == DC_EX_UNKNOWN && dc_worker_state_of(volume->worker.pod) != DC_WORKER_RUNS;
-
-    if (dc_volume_is_lost_with_node(v, dc_new_volume_find(v, clone)))
-        return true;
-    return clone && dc_worker_generation(clone) <= o->generation && (o->outdated || unwatched);
+    return dc_volume_is_lost_with_node(v,
+                                       dc_new_volume_find(v, dc_device_clone_find(v, claim)));
 }
 
 bool dc_ex_is_worker_stale(struct dc_view *v, const struct dc_ex_volume *volume)
@@ -94,7 +84,7 @@ bool dc_ex_is_worker_stale(struct dc_view *v, const struct dc_ex_volume *volume)
     if (!claim)
         return volume->worker.pod || volume->observed.node[0];
     return dc_json_is_deleting(claim) || dc_json_text_is(claim, "status.phase", "Lost") ||
-           is_certificate_expiring(v, claim) || is_clone_outdated(v, volume);
+           is_certificate_expiring(v, claim) || is_clone_lost(v, claim);
 }
 
 const char *dc_ex_get_export_uid(const struct dc_runtime_config *config, const json_t *object)

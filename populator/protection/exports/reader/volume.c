@@ -11,103 +11,15 @@
 
 #include "base/num.h"
 #include "exports/bucket_layout.h"
+#include "exports/reader/route.h"
 #include "exports/reader/validity.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
-#include "runtime/storage/storage_class.h"
-#include "shared/source_spec/credentials.h"
-#include "shared/volumes/class_traits.h"
-#include "shared/volumes/clone_source_pvc.h"
-#include "shared/volumes/device_clone.h"
 #include "shared/volumes/node_selection.h"
 #include "shared/volumes/read_lock.h"
+#include "shared/volumes/unwritten_periods.h"
 
 /* --- The PVC --- */
-
-static enum dc_fill_mode get_mode(struct dc_view *v, const json_t *volume)
-{
-    const struct dc_ex_context *c = v->context;
-
-    return dc_fill_mode_of(v, c->settings, dc_json_text_or_empty(volume, "spec.csi.driver"),
-                           dc_class_of(v, volume));
-}
-
-/* Returns why the driver needs a worker pod, or NULL if a node agent can read the volume. */
-static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *volume)
-{
-    const enum dc_fill_mode mode = get_mode(v, volume->volume);
-    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
-
-    if (mode == DC_MODE_WORKER)
-        return "is not enabled for direct mode";
-    if (mode == DC_MODE_KNOWN && volume->memory->refused)
-        return "has rejected the node agent";
-    if (dc_attach_needed(v, volume->volume) && !volume->forbids_duplicates)
-        return "requires VolumeAttachments";
-    return dc_add_volume_secret_refs(volume->volume, true, needs, 0) > 0 ? "needs Secrets"
-                                                                         : NULL;
-}
-
-static const char *explain_no_snapshot(struct dc_view *v, const struct dc_ex_volume *volume)
-{
-    return dc_worker_template(v) ? dc_device_clone_explain_no_snapshot(v, volume->volume)
-                                 : "there is no PodTemplate " DC_WORKER_TEMPLATE
-                                   " to read a snapshot";
-}
-
-/* Returns why no agent can read a volume whose driver forbids duplicate PVs, or NULL. */
-static const char *explain_no_agent(struct dc_view *v, const struct dc_ex_volume *volume)
-{
-    const struct dc_ex_context *c = v->context;
-    const char *driver = dc_json_text_or_empty(volume->volume, "spec.csi.driver");
-    const char *obstacle = find_obstacle(v, volume);
-    const struct dc_node_requirements needs = {.driver = driver,
-                                               .bundle = dc_get_driver_bundle(v, driver),
-                                               .volume = volume->volume,
-                                               .after = ""};
-
-    if (obstacle)
-        return obstacle;
-    if (dc_attach_needed(v, volume->volume) && dc_work_runtime(c->work)->lacks_read_fence)
-        return "needs the missing admission policy " DC_READ_FENCE_POLICY;
-    /* Without a snapshot to fall back to, the export waits for an agent. */
-    return dc_choose_node(v, &needs)[0] || explain_no_snapshot(v, volume) ? NULL
-                                                                          : "has no agent";
-}
-
-/*
- * Attaching a volume for an agent keeps pods away from it, so a user's PVC is better read
- * through a snapshot. No pod needs a PVC that is itself a copy.
- */
-static void choose_reader_without_duplicate(struct dc_view *v, struct dc_ex_volume *volume)
-{
-    const char *no_agent = explain_no_agent(v, volume),
-               *no_snapshot = explain_no_snapshot(v, volume);
-    const bool prefers_snapshot = dc_attach_needed(v, volume->volume) && !volume->snapshot[0] &&
-                                  !volume->copy_name && !volume->memory->snapshot_failed;
-
-    volume->observed.worker.wanted = !no_snapshot && (no_agent || prefers_snapshot);
-    if (no_agent && no_snapshot)
-        (void)snprintf(
-            volume->unsupported, sizeof volume->unsupported,
-            "its driver does not allow a duplicate PV, %s, and no agent can read it because "
-            "the driver %s. See deploy/docs/reference/storage.md#duplicate-pvs",
-            no_snapshot, no_agent);
-}
-
-/* Decides between a node agent and a worker pod. */
-static void observe_driver(struct dc_view *v, struct dc_ex_volume *volume)
-{
-    const char *driver = dc_json_str(volume->volume, "spec.csi.driver");
-    const char *obstacle = find_obstacle(v, volume);
-
-    volume->observed.worker.wanted = obstacle != NULL;
-    if (obstacle && !dc_worker_template(v))
-        (void)snprintf(volume->unsupported, sizeof volume->unsupported,
-                       "its driver %.64s %s, and there is no PodTemplate " DC_WORKER_TEMPLATE
-                       " for a worker pod: an administrator has to install it",
-                       driver ? driver : "without CSI", obstacle);
-}
 
 static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *volume)
 {
@@ -132,11 +44,6 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
         dc_ex_observe_fill(x->view, volume);
     if (!o->bound)
         return;
-    volume->forbids_duplicates = dc_volume_forbids_duplicates(x->view, volume->volume);
-    if (volume->forbids_duplicates)
-        choose_reader_without_duplicate(x->view, volume);
-    else
-        observe_driver(x->view, volume);
     if (copies && !dc_ex_is_filled_copy(volume))
         (void)snprintf(volume->unsupported, sizeof volume->unsupported,
                        "it has a volume that was not populated from the snapshot; delete the "
@@ -144,7 +51,7 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
     o->user = dc_name(dc_find_pod_using_claim(x->view, ns, o->claim, false));
 }
 
-/* --- Choosing the reader --- */
+/* --- The job --- */
 
 static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex_volume *volume)
 {
@@ -158,38 +65,22 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
     o->agents = dc_describe_agents(v, volume->bundle);
     o->generation = dc_json_int(server, "generation");
     o->served = m->generation == o->generation ? m->served : DC_EX_UNKNOWN;
-    o->outdated = m->generation == o->generation &&
-                  (m->outdated || m->used == o->generation || o->is_broken_view);
+    o->outdated = m->generation == o->generation && m->outdated;
     o->silence = m->silent_s != 0 && m->silence[0] ? m->silence : NULL;
-    /* Do not switch between agent and worker pod once reading has begun. */
-    if (o->node[0])
-        o->worker.wanted = dc_json_str(server, "worker") != NULL;
-    dc_ex_observe_worker(v, volume);
-    if (o->worker.wanted)
-        return;
+}
+
+static void observe_agent(struct dc_view *v, struct dc_ex_volume *volume)
+{
+    const char *driver = dc_json_text_or_empty(volume->volume, "spec.csi.driver");
+    struct dc_ex_observed *o = &volume->observed;
+
     if (o->node[0]) {
         o->agent_ready = dc_find_agent_on_node(v, volume->bundle, o->node, &volume->agent);
         o->node_gone = dc_node_is_gone(dc_view_get(v, DC_KUBE_NODE, NULL, o->node)) ||
                        dc_bundle_is_retired(v, volume->bundle, driver);
-        return;
-    }
-    if (!o->bound || o->unsupported[0])
-        return;
-    const struct dc_node_requirements needs = {.driver = driver,
-                                               .bundle = volume->bundle,
-                                               .volume = volume->volume,
-                                               .after = m->failed_node,
-                                               .spread = m->failed_node[0] ? NULL : volume->id};
-    o->choice = dc_choose_node(v, &needs);
-    /*
-     * As with imports, fall back to a worker pod unless the driver is explicitly configured for
-     * direct mode.
-     */
-    o->worker.wanted = !o->choice[0] && !volume->forbids_duplicates &&
-                       get_mode(v, volume->volume) != DC_MODE_LISTED && dc_worker_template(v);
-    /* A chosen agent is always ready. */
-    if (o->choice[0])
+    } else if (o->choice[0]) { /* A chosen agent is always ready. */
         (void)dc_find_agent_on_node(v, volume->bundle, o->choice, &volume->agent);
+    }
 }
 
 static void observe_read_lock(struct dc_view *v, struct dc_ex_volume *volume)
@@ -204,6 +95,46 @@ static void observe_read_lock(struct dc_view *v, struct dc_ex_volume *volume)
     if (o->read_lock.state == DC_READ_LOCK_ATTACHING &&
         dc_work_runtime(c->work)->lacks_read_fence)
         o->outdated = true;
+}
+
+/* --- Writes --- */
+
+/* Returns true after a restart, or if the watch has had a gap since the last reconcile. */
+static bool may_have_missed_pod(struct dc_view *v, const struct dc_ex_volume *volume)
+{
+    struct dc_ex_memory *m = volume->memory;
+    const char *period = dc_get_unwritten_period(v, volume->claim);
+
+    if (!period || strcmp(period, m->period) == 0)
+        return false;
+    (void)snprintf(m->period, sizeof m->period, "%s", period);
+    return !volume->is_protected;
+}
+
+/*
+ * Ends the generation if the volume may have changed. Data from a snapshot mount that lost its
+ * source volume stays invalid too, even after the PVC has been replaced.
+ */
+static void observe_writes(struct dc_view *v, struct dc_ex_volume *volume)
+{
+    const struct dc_ex_context *c = v->context;
+    struct dc_ex_memory *m = volume->memory;
+    struct dc_ex_observed *o = &volume->observed;
+
+    volume->is_protected =
+        dc_ex_reads_copy(volume) || (o->read_lock.state == DC_READ_LOCK_ATTACHED &&
+                                     !dc_work_runtime(c->work)->lacks_read_fence);
+    if (o->bound && !o->user[0] && may_have_missed_pod(v, volume))
+        m->may_be_written = true;
+    if (m->may_be_written || o->is_broken_view) {
+        m->may_be_written = false;
+        m->used = o->generation;
+        m->doubts_worker = volume->route != DC_EX_BY_READER;
+        m->transfer.done_s = 0;
+    }
+    o->outdated = o->outdated || (m->used > 0 && m->used == o->generation);
+    o->awaits_pods = !volume->is_protected && !o->outdated && m->generation == o->generation &&
+                     m->read_ms > 0 && !dc_view_has_pods_since(v, m->read_ms);
 }
 
 /* --- All volumes --- */
@@ -226,6 +157,7 @@ static void observe_volume(const struct dc_ex_export *x, unsigned index)
 {
     struct dc_ex_volume *volume = &x->volumes[index];
     struct dc_ex_memory *m = &x->memories->all[index];
+    const json_t *server = dc_ex_get_server_status(x->object, index);
 
     identify_volume(x, index, volume);
     volume->memory = m;
@@ -243,14 +175,22 @@ static void observe_volume(const struct dc_ex_export *x, unsigned index)
                                                .retry_s = m->failure.retry_s};
     (void)dc_ex_volume_id(x->object, index, volume->id);
     observe_claim(x, volume);
-    observe_server(x->view, dc_ex_get_server_status(x->object, index), volume);
+    observe_server(x->view, server, volume);
+    dc_ex_find_worker_objects(x->view, volume);
+    dc_ex_observe_route(x, server, volume);
+    dc_ex_observe_reader(x->view, volume);
     observe_read_lock(x->view, volume);
-    /*
-     * Data from a snapshot mount that lost its source volume stays invalid, even after the PVC
-     * has been replaced.
-     */
-    if (volume->observed.is_broken_view)
-        m->used = volume->observed.generation;
+    observe_writes(x->view, volume);
+    dc_ex_observe_worker(x->view, volume);
+    if (!volume->observed.worker.wanted)
+        observe_agent(x->view, volume);
+}
+
+void dc_ex_memories_done(struct dc_ex_memories *memories)
+{
+    for (unsigned i = 0; i < memories->n; i++)
+        dc_copy_certificate_free(memories->all[i].reader.certificate);
+    free(memories->all);
 }
 
 bool dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
@@ -262,16 +202,9 @@ bool dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memorie
     if (n == 0)
         n = DC_MAX(json_array_size(dc_json_at(snapshot, "status.volumes")), 1u);
     if (memories->n != n) {
-        free(memories->all);
+        dc_ex_memories_done(memories);
         *memories = (struct dc_ex_memories){.all = calloc(n, sizeof *memories->all)};
         memories->n = memories->all ? (unsigned)n : 0;
-        /*
-         * Restart a push in progress: a pod may have written to the PVC while the controller
-         * was down.
-         */
-        if (memories->all && dc_ex_has_pvc_source(export) && dc_ex_destination(export))
-            memories->all[0].used =
-                dc_json_int(dc_ex_get_server_status(export, 0), "generation");
     }
     *ret = (struct dc_ex_export){.view = v,
                                  .object = export,
@@ -349,6 +282,8 @@ void dc_ex_apply_action(const struct dc_ex_export *x, struct dc_ex_volume *volum
         dc_ex_create_worker(x, volume, out);
     else if (action == DC_EX_REPLACE_POD || action == DC_EX_REMOVE_WORKER)
         dc_ex_delete_worker(x->view, volume, out);
+    else if (action == DC_EX_END_READER)
+        dc_reader_set_request(out, volume->worker.claim, NULL);
     else if (action == DC_EX_DELETE_COPY)
         dc_destroy(out, DC_KUBE_PVC, volume->claim, dc_owned_copy(x->object));
     else if (action == DC_EX_DELETE)
@@ -362,6 +297,7 @@ bool dc_ex_handle_step_response(struct dc_view *v, const json_t *export,
         return false;
     struct dc_ex_failure *failure = &memories->all[memories->turn].failure;
     const struct dc_answer *refusal = dc_ex_find_refusal(v);
+    char id[DC_EX_ID_SIZE];
 
     switch (v->step) {
     case DC_EX_STEP_COPY:
@@ -374,6 +310,10 @@ bool dc_ex_handle_step_response(struct dc_view *v, const json_t *export,
     case DC_EX_STEP_WORKER:
         if (refusal)
             dc_ex_record_failure(failure, v, "WorkerRefused", refusal->err.msg);
+        return false;
+    case DC_EX_STEP_CLIENT_CERTIFICATE:
+        dc_ex_issue_client_certificate(v, dc_ex_volume_id(export, memories->turn, id),
+                                       &memories->all[memories->turn]);
         return false;
     case DC_EX_STEP_STOP:
         return dc_ex_handle_stop_response(v, export, memories, out);

@@ -12,16 +12,50 @@
 #include "exports/bucket_layout.h"
 #include "exports/reader/plan.h"
 #include "shared/agent_client/agent_bundles.h"
+#include "shared/agent_client/remote_source.h"
+
+/* How a volume is read. All routes after the agent's have a worker pod. */
+enum dc_ex_route {
+    DC_EX_NO_ROUTE,
+    DC_EX_BY_AGENT,
+    DC_EX_BY_DUPLICATE, /* The worker mounts a second PV for the same storage. */
+    DC_EX_BY_SNAPSHOT,  /* The worker mounts a restored snapshot. */
+    DC_EX_BY_READER,    /* The worker connects to a reader pod. */
+};
 
 /* --- State kept between reconciles --- */
+
+struct dc_ex_reader_memory {
+    bool needs_root;
+    unsigned failed_connections;   /* In a row. */
+    char problem[DC_EX_TEXT_SIZE]; /* Why reader pods do not work, or "". */
+
+    /* The generation that the remaining fields describe. */
+    int64_t generation;
+    char pod_uid[DC_UID_SIZE];
+    bool is_root;
+    struct dc_copy_certificate *certificate; /* Owned. NULL until it is issued. */
+};
 
 /* One volume's state that is not stored in the API server. */
 struct dc_ex_memory {
     enum dc_ex_served served; /* The agent's state for `generation`. */
     int64_t generation, asked_s;
-    int64_t used; /* The generation during which a pod used the PVC. */
     bool outdated;
-    bool refused; /* The CSI driver refused the node agent. */
+    enum dc_ex_route route; /* The route of the last attempt. */
+    struct dc_ex_reader_memory reader;
+
+    char period[24];     /* The last result of dc_get_unwritten_period(). */
+    bool may_be_written; /* A pod has used the PVC since the last reconcile. */
+    int64_t used;        /* The last generation during which a pod may have used the PVC. */
+    /* The worker's pod, clone or snapshot may predate a write. */
+    bool doubts_worker;
+    enum dc_ex_confirmation confirmation;
+    /* When the agent reported that it has read the whole volume (monotonic), or 0. */
+    uint64_t read_ms;
+
+    bool lacks_sandbox; /* The agent has refused the job, because it has no sandbox. */
+    bool refused;       /* The CSI driver refused the node agent. */
     bool
         snapshot_failed; /* The CSI driver did not take or restore the snapshot for a worker. */
     bool is_legacy_agent; /* The agent is version 0.1 and lacks StartExport. */
@@ -69,6 +103,7 @@ struct dc_ex_memories {
     int64_t generation;
     bool by_worker;
 };
+void dc_ex_memories_done(struct dc_ex_memories *memories);
 
 /* --- State during one reconcile --- */
 
@@ -87,8 +122,12 @@ struct dc_ex_volume {
     enum { DC_EX_NO_DELAY, DC_EX_QUEUED, DC_EX_SLOW_ATTACH, DC_EX_BLOCKED } delay;
 
     const json_t *claim, *volume;
-    bool forbids_duplicates;   /* A worker pod must read a snapshot instead of a second PV. */
-    const char *bundle;        /* The agent's bundle (the CSI driver that embeds it), or "". */
+    enum dc_ex_route route;
+    /* Why no reader pod can run, if a schedule's exception permits the route; or NULL. */
+    const char *kept_route;
+    struct dc_reader_report reader;
+    bool is_protected;  /* No pod writes to the PVC, even while nobody watches the pods. */
+    const char *bundle; /* The agent's bundle (the CSI driver that embeds it), or "". */
     struct dc_agent_pod agent; /* The agent on observed.node or the worker pod, if ready. */
     struct {
         const json_t *pod, *claim, *volume;
@@ -100,6 +139,12 @@ struct dc_ex_volume {
     } copy;                         /* Set while the temporary PVC has yet to be created. */
     char unsupported[384], snapshot[300], obstacle[DC_EX_TEXT_SIZE];
 };
+
+/* Whether the PVC is a temporary copy that Decant has created, and that no workload uses. */
+static inline bool dc_ex_reads_copy(const struct dc_ex_volume *volume)
+{
+    return volume->snapshot[0] || volume->copy_name;
+}
 
 struct dc_ex_export {
     struct dc_view *view;
@@ -144,10 +189,9 @@ int64_t dc_ex_get_copy_progress_time(struct dc_view *v, const json_t *export);
 void dc_ex_copy_snapshot(const struct dc_ex_export *x, const struct dc_ex_volume *volume,
                          struct dc_outcome *out);
 
-/*
- * Observes the worker pod; call after observing the PVC and the status. The volume stays with
- * the worker while any of its objects exists.
- */
+/* Finds the worker's pod, PVC, PV and reader pod, from which the route follows. */
+void dc_ex_find_worker_objects(struct dc_view *v, struct dc_ex_volume *volume);
+/* Observes the state of those objects, once everything else is known. */
 void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume);
 void dc_ex_create_worker(const struct dc_ex_export *x, struct dc_ex_volume *volume,
                          struct dc_outcome *out);
@@ -157,6 +201,22 @@ void dc_ex_remove_worker_object(struct dc_view *v, enum dc_kube_kind kind, const
 /* Carries out DC_EX_REPLACE_POD and DC_EX_REMOVE_WORKER. */
 void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume,
                          struct dc_outcome *out);
+
+/* Observes the reader pod, once the route is known. */
+void dc_ex_observe_reader(struct dc_view *v, struct dc_ex_volume *volume);
+void dc_ex_request_reader(struct dc_view *v, const struct dc_ex_volume *volume,
+                          struct dc_outcome *out);
+/*
+ * Returns true if the worker has a client certificate for the planned generation. Otherwise
+ * begins the step whose response dc_ex_issue_client_certificate() handles.
+ */
+bool dc_ex_prepare_connection(const struct dc_view *v, struct dc_ex_volume *volume,
+                              struct dc_outcome *out);
+void dc_ex_issue_client_certificate(const struct dc_view *v, const char *id,
+                                    struct dc_ex_memory *m);
+/* Records a job's error and returns true, if the reader pod has caused it. */
+bool dc_ex_handle_reader_failure(const struct dc_view *v, const struct dc_err *err,
+                                 struct dc_ex_memory *m);
 
 /*
  * Sends StartExport. The caller sets the request's action, and this function fills in the rest.

@@ -8,23 +8,24 @@
  * order and deleted in reverse. They are named after the volume's ID and labelled with
  * DC_LABEL_EXPORT_UID.
  *
- * If the driver forbids a second PV, the PVC is a placeholder, and the pod reads a restored
- * snapshot (see shared/volumes/device_clone.h).
+ * Where a second PV is not permitted, the PVC is a placeholder, and the pod reads a restored
+ * snapshot (see shared/volumes/device_clone.h) or from a reader pod (see reader_pod.c).
  */
 #include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "exports/bucket_layout.h"
+#include "exports/reader/route.h"
 #include "exports/reader/validity.h"
 #include "plan/plan.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
-#include "runtime/storage/drivers.h"
 #include "runtime/storage/new_claim.h"
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/device_clone.h"
 #include "shared/volumes/new_pv_binding.h"
+#include "shared/volumes/permitted_routes.h"
 #include "shared/worker_pod/worker_launch.h"
 
 /* How often to check whether cloning a block device has timed out. */
@@ -54,7 +55,7 @@ static void observe_pod(struct dc_view *v, struct dc_ex_volume *volume)
 
     dc_inspect_worker(v, pod, dc_worker_template(v), report);
     w->state = report->state;
-    w->outdated = report->outdated;
+    w->outdated = report->outdated || volume->memory->doubts_worker;
     w->reason = is_awaiting_binding(report) ? "" : report->reason;
     w->message = report->message;
     w->deleting = dc_json_is_deleting(pod);
@@ -63,7 +64,7 @@ static void observe_pod(struct dc_view *v, struct dc_ex_volume *volume)
     volume->observed.agent_ready = dc_worker_pod_runs(pod, &volume->agent);
 }
 
-void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
+void dc_ex_find_worker_objects(struct dc_view *v, struct dc_ex_volume *volume)
 {
     struct dc_ex_worker *w = &volume->observed.worker;
     char second[sizeof DC_SECOND_VOLUME_PREFIX + DC_EX_ID_SIZE];
@@ -74,41 +75,35 @@ void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
     volume->worker.volume = dc_view_get(v, DC_KUBE_PV, NULL, second);
     if (dc_is_kept_duplicate(volume->worker.volume))
         volume->worker.volume = NULL;
-    const bool is_placeholder = dc_placeholder_get_origin(volume->worker.claim) != NULL;
-    const bool yields_to_agent = is_placeholder && !w->wanted && !volume->worker.pod;
+    volume->reader = dc_reader_observe(v, volume->worker.claim);
     const json_t *const all[] = {volume->worker.pod, volume->worker.claim,
                                  volume->worker.volume};
 
-    w->state = DC_WORKER_NONE;
-    w->node = w->reason = w->message = "";
     for (size_t i = 0; i < DC_LEN(all); i++) {
-        w->wanted = w->wanted || all[i];
         w->remains = w->remains || all[i];
         w->removable = w->removable || (all[i] && !dc_json_is_deleting(all[i]));
     }
-    w->stale = yields_to_agent || (w->wanted && dc_ex_is_worker_stale(v, volume));
-    const json_t *clone = dc_device_clone_find(v, volume->worker.claim);
+}
 
-    w->awaits_clone =
-        (clone || is_placeholder) && !dc_json_text_is(clone, "status.phase", "Bound");
+void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
+{
+    const json_t *clone = dc_device_clone_find(v, volume->worker.claim);
+    const bool has_copy = clone || dc_device_snapshot_find(v, volume->worker.claim);
+    struct dc_ex_worker *w = &volume->observed.worker;
+    struct dc_ex_memory *m = volume->memory;
+
+    m->doubts_worker = m->doubts_worker && (has_copy || volume->worker.pod);
+    w->state = DC_WORKER_NONE;
+    w->node = w->reason = w->message = "";
+    w->stale = w->stale || (m->doubts_worker && has_copy) ||
+               (w->wanted && dc_ex_is_worker_stale(v, volume));
+    w->awaits_clone = (clone || volume->route == DC_EX_BY_SNAPSHOT) &&
+                      !dc_json_text_is(clone, "status.phase", "Bound");
     if (volume->worker.pod)
         observe_pod(v, volume);
 }
 
 /* --- Creating --- */
-
-/*
- * A temporary volume can be mounted writable. A user's volume is mounted writable only if its
- * journal would otherwise not be replayed.
- */
-static bool needs_writable(const struct dc_ex_volume *volume)
-{
-    return (volume->snapshot[0] && !dc_is_read_only(volume->volume)) ||
-           dc_placeholder_get_origin(volume->worker.claim) ||
-           dc_driver_traits(dc_json_text_or_empty(volume->volume, "spec.csi.driver"))
-                   ->replays_journal == DC_TRAIT_NO ||
-           strcmp(volume->observed.failure, dc_err_reason(DC_NOT_REPLAYED)) == 0;
-}
 
 /* After a failed request, the launch begins again. */
 static enum dc_launch_step get_completed_step(const struct dc_view *v)
@@ -122,21 +117,23 @@ static enum dc_launch_step get_completed_step(const struct dc_view *v)
     return v->step == DC_EX_STEP_WORKER_SECRET ? DC_LAUNCH_CREATE_SECRET : DC_LAUNCH_NONE;
 }
 
-/* claim is the name of the PVC that the pod mounts. */
+/* `claim` is the name of the PVC that the pod mounts, or NULL if it has a reader pod. */
 static int create_pod(struct dc_view *v, struct dc_ex_volume *volume, const char *claim,
                       struct dc_outcome *out, struct dc_err *err)
 {
     static const int steps[] = {[DC_LAUNCH_READ_AUTHORITY] = DC_EX_STEP_AUTHORITY,
                                 [DC_LAUNCH_CREATE_SECRET] = DC_EX_STEP_WORKER_SECRET,
                                 [DC_LAUNCH_CREATE_POD] = DC_EX_STEP_WORKER};
-    const struct dc_worker_spec spec = {.template = dc_worker_template(v),
-                                        .temporary_pvc = volume->worker.claim,
-                                        .generation = get_next_generation(&volume->observed),
-                                        .source_pv = volume->volume,
-                                        .source_claim = claim,
-                                        .replays_journal = needs_writable(volume),
-                                        .serves_source = true,
-                                        .serves_volume_export = true};
+    const struct dc_worker_spec spec = {
+        .template = dc_worker_template(v),
+        .temporary_pvc = volume->worker.claim,
+        .generation = get_next_generation(&volume->observed),
+        .source_pv = claim ? volume->volume : NULL,
+        .source_claim = claim,
+        .replays_journal =
+            claim && (volume->route == DC_EX_BY_SNAPSHOT || dc_ex_needs_journal_replay(volume)),
+        .serves_source = true,
+        .serves_volume_export = true};
     const enum dc_launch_step step =
         dc_launch_worker(v, &spec, get_completed_step(v), out, err);
 
@@ -149,8 +146,8 @@ static int create_pod(struct dc_view *v, struct dc_ex_volume *volume, const char
 }
 
 /* Creates the worker pod, after first cloning the block device if that is needed. */
-static int create_reader(struct dc_view *v, struct dc_ex_volume *volume, struct dc_outcome *out,
-                         struct dc_err *err)
+static int create_pod_with_volume(struct dc_view *v, struct dc_ex_volume *volume,
+                                  struct dc_outcome *out, struct dc_err *err)
 {
     const bool is_placeholder = dc_placeholder_get_origin(volume->worker.claim) != NULL;
     /* A temporary PVC needs no clone, because no user pod will share its device. */
@@ -190,15 +187,21 @@ static int create_next_worker_object(const struct dc_ex_export *x, struct dc_ex_
                  .volumes_ns = x->view->config->volumes_ns,
                  .claim = volume->id,
                  .label = DC_LABEL_EXPORT_UID,
-                 .value = dc_uid(x->object)},
+                 .value = dc_uid(x->object),
+                 .is_established =
+                     volume->kept_route || volume->memory->route == DC_EX_BY_DUPLICATE},
         .volume = volume->worker.volume,
         .user = volume->claim,
         .labels_claim = true,
-        .is_placeholder = volume->forbids_duplicates && !volume->worker.volume};
+        .is_placeholder = volume->route != DC_EX_BY_DUPLICATE};
 
+    if (volume->worker.claim && !volume->observed.reader.wanted)
+        return create_pod_with_volume(x->view, volume, out, err);
+    if (volume->observed.reader.is_requested)
+        return create_pod(x->view, volume, NULL, out, err);
     if (volume->worker.claim)
-        return create_reader(x->view, volume, out, err);
-    if (dc_launch_second_volume(x->view, &request, out, err) != 0)
+        dc_ex_request_reader(x->view, volume, out);
+    else if (dc_launch_second_volume(x->view, &request, out, err) != 0)
         return -1;
     out->step = DC_EX_STEP_WORKER;
     return 0;
@@ -207,8 +210,11 @@ static int create_next_worker_object(const struct dc_ex_export *x, struct dc_ex_
 void dc_ex_create_worker(const struct dc_ex_export *x, struct dc_ex_volume *volume,
                          struct dc_outcome *out)
 {
+    const struct dc_ex_context *c = x->view->context;
     struct dc_err err = {0};
 
+    if (!volume->observed.worker.remains && volume->observed.generation == 0)
+        dc_report_untested_storage(x->view, c->settings, volume->volume, NULL, out);
     if (create_next_worker_object(x, volume, out, &err) != 0)
         dc_ex_fail_step(&volume->memory->failure, x->view, "WorkerRefused", err.msg, out);
 }

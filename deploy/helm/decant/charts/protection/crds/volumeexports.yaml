@@ -556,6 +556,7 @@ spec:
                       items: {type: string, maxLength: 280}
                       description: The StorageClasses and static PVs that may be read as before if no reader pod can run.
                     keptRoute: {type: string, maxLength: 1024, description: Why the last run needed the exception for its storage.}
+                    route: {type: string, maxLength: 32, description: "How the volume was last read: Agent, DuplicatePV, Snapshot or ReaderPod."}
                     destination: {type: string, maxLength: 320, description: "The peer that the bucket's host may resolve to although NetworkPolicies deny it, or Untested."}
                     denial: {type: string, maxLength: 512, description: The error of the last attempt to reach the bucket without the exception.}
                 readError: {type: string, maxLength: 64, description: "The reason why the backups could not be read at the last check, such as DestinationNotFound or SecretNotFound."}
@@ -791,6 +792,7 @@ spec:
                       agent: {type: string, maxLength: 128, description: Address of the agent or worker pod.}
                       bundle: {type: string, maxLength: 127, description: Name of the bundle (a CSI driver's pods with an embedded agent) that serves the volume. Not set for Decant's own agents.}
                       keptRoute: {type: string, maxLength: 1024, description: "Why no reader pod could run, if the volume is read under an exception in the schedule's upgradeExceptions."}
+                      route: {type: string, maxLength: 32, description: "How the volume was last read: Agent, DuplicatePV, Snapshot or ReaderPod."}
                       worker: {type: string, maxLength: 63, description: Name in the certificate of the worker pod.}
                       generation:
                         type: integer
