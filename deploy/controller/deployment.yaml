@@ -30,6 +30,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 65532
         runAsGroup: 65532
+        fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
       # On two nodes, if there are two.
       topologySpreadConstraints:
@@ -54,11 +55,15 @@ spec:
             - --upload-url=https://decant-gateway.decant-system.svc
             # Metrics and health, for kubelet and Prometheus: see deploy/docs/tasks/operations.md.
             - --http=[::]:9809
+            # Metrics that name namespaces and their objects, for authorised scrapers.
+            - --https=[::]:9811
+            - --https-cert-dir=/etc/decant/metrics-cert
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
           ports:
             - {name: http, containerPort: 9809}
+            - {name: https, containerPort: 9811}
           # So that the readiness probe starts as soon as possible.
           startupProbe:
             httpGet: {path: /healthz, port: http}
@@ -82,3 +87,9 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: metrics-cert, mountPath: /etc/decant/metrics-cert, readOnly: true}
+      volumes:
+        # Optional, because the leader creates this Secret.
+        - name: metrics-cert
+          secret: {secretName: decant-metrics-tls, defaultMode: 0440, optional: true}

@@ -22,7 +22,7 @@ manifests()
         kubectl kustomize "$DEPLOY/cdi/virtctl"
         echo ---
         kubectl kustomize "$DEPLOY/vmexport"
-        for file in "$DEPLOY"/monitoring/{podmonitor,rules}.yaml "$DEPLOY"/openshift/constraints.yaml \
+        for file in "$DEPLOY"/monitoring/{named-metrics,podmonitor,rules}.yaml "$DEPLOY"/openshift/constraints.yaml \
             "$DEPLOY"/optional/{drains-wait,egress,front-classes,gateway-ingress,gateway-tlsroute}.yaml \
             "$DEPLOY"/optional/{host-directories,snapshotclass,volumepopulators}.yaml; do
             echo ---

@@ -59,6 +59,14 @@ spec:
             runbook_url: deploy/docs/reference/alerts.md#decantagentsunreachable
             summary: 'The controller cannot reach the agents on {{ $value }} nodes'
             description: Their pods are Ready. Run kubectl decant doctor to see the nodes and the errors.
+        - alert: DecantAgentsWithoutSandbox
+          expr: max(decant_controller_problems{reason="agent_without_sandbox"}) > 0
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantagentswithoutsandbox
+            summary: 'The agents on {{ $value }} nodes cannot start their sandbox'
+            description: They leave their jobs to worker pods. Run kubectl decant doctor to see the missing features.
         - alert: DecantGatewayDown
           expr: max(decant_controller_problems{reason="no_gateway"}) > 0
           for: 5m
@@ -220,6 +228,18 @@ spec:
             runbook_url: deploy/docs/reference/alerts.md#decantsnapshotfailed
             summary: 'The latest snapshot of {{ $labels.namespace }}/{{ $labels.name }} has failed'
             description: kubectl decant status -n {{ $labels.namespace }} says why.
+        - alert: DecantScheduleUsesUpgradeException
+          expr: max by (namespace, kind, name, reason) (decant_schedule_upgrade_exception) > 0
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantscheduleusesupgradeexception
+            summary: >-
+              {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} works only because it did before an
+              upgrade ({{ $labels.reason }})
+            description: >-
+              Read that condition of the schedule, and allow or end the exception. See
+              deploy/docs/tasks/upgrade-exceptions.md.
         - alert: DecantControllerBehind
           expr: max(decant_controller_queue_oldest_seconds) > 5
           for: 5m
@@ -324,3 +344,139 @@ spec:
             description: >-
               For an hour, new disks have been clones of an old version, or there is none. kubectl decant images -n
               {{ $labels.ns }} says why.
+    # Each alert on named metrics has a counterpart here, with the same name and severity. It fires from a total, and
+    # only while the named metric is not scraped. Its "for" is at least two minutes, because the scrapes are separate.
+    - name: decant-totals
+      rules:
+        - alert: DecantBackupOverdue
+          expr: >-
+            max(decant_controller_affected_objects{problem="backup_overdue"}) > 0
+            unless on () decant_backup_deadline_timestamp_seconds
+          for: 10m
+          labels: {severity: critical, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupoverdue
+            summary: 'The backups of {{ $value }} VolumeExports are overdue'
+            description: kubectl decant status -A shows which.
+        - alert: DecantBackupDamaged
+          expr: >-
+            max(decant_controller_affected_objects{problem="backup_damaged"}) > 0
+            unless on () decant_backup_damaged
+          for: 2m
+          labels: {severity: critical, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupdamaged
+            summary: '{{ $value }} VolumeExports have backups that cannot be restored'
+            description: kubectl decant status -A shows which.
+        - alert: DecantBackupDegraded
+          expr: >-
+            max(decant_controller_affected_objects{problem="backup_degraded"}) > 0
+            unless on () decant_backup_degraded
+          for: 30m
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupdegraded
+            summary: 'The latest backups of {{ $value }} VolumeExports are Degraded'
+            description: kubectl decant status -A shows which.
+        - alert: DecantBackupAmbiguous
+          expr: >-
+            max(decant_controller_affected_objects{problem="backup_ambiguous"}) > 0
+            unless on () decant_backup_ambiguous
+          for: 30m
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupambiguous
+            summary: 'A lost PVC would not get the latest backup of {{ $value }} VolumeExports'
+            description: kubectl decant status -A shows which.
+        - alert: DecantBackupLost
+          expr: >-
+            max(decant_controller_affected_objects{problem="backup_lost"}) > 0
+            unless on () decant_backup_lost
+          for: 2m
+          labels: {severity: critical, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackuplost
+            summary: 'Backups of {{ $value }} VolumeExports have vanished from the bucket'
+            description: kubectl decant status -A shows which.
+        - alert: DecantBackupUnreadable
+          expr: >-
+            max(decant_controller_affected_objects{problem="backup_unreadable"}) > 0
+            unless on () decant_backup_unreadable
+          for: 2m
+          labels: {severity: critical, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupunreadable
+            summary: '{{ $value }} VolumeExports have backups that cannot be opened'
+            description: kubectl decant status -A shows which.
+        - alert: DecantDrillOverdue
+          expr: >-
+            max(decant_controller_affected_objects{problem="drill_overdue"}) > 0
+            unless on () decant_backup_drill_deadline_timestamp_seconds
+          for: 10m
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantdrilloverdue
+            summary: 'The drills of {{ $value }} VolumeExports are overdue'
+            description: kubectl decant status -A shows which.
+        - alert: DecantSnapshotOverdue
+          expr: >-
+            max(decant_controller_affected_objects{problem="snapshot_overdue"}) > 0
+            unless on () decant_snapshot_schedule_deadline_timestamp_seconds
+          for: 10m
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantsnapshotoverdue
+            summary: 'The snapshots of {{ $value }} schedules are overdue'
+            description: kubectl decant status -A shows which.
+        - alert: DecantSnapshotFailed
+          expr: >-
+            max(decant_controller_affected_objects{problem="snapshot_failed"}) > 0
+            unless on () decant_snapshot_schedule_last_failed
+          for: 30m
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantsnapshotfailed
+            summary: 'The latest snapshots of {{ $value }} schedules have failed'
+            description: kubectl decant status -A shows which.
+        - alert: DecantWorkloadNotReady
+          expr: >-
+            (max(decant_controller_affected_objects{problem="workload_failing"}) > 0 or
+            max(decant_controller_affected_objects{problem="workload_not_ready"}) > 0 and
+            max(decant_controller_affected_objects{problem="workload_not_ready"} offset 30m) > 0)
+            unless on () decant_workload_not_ready
+          for: 2m
+          labels: {severity: critical, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantworkloadnotready
+            summary: '{{ $value }} workloads that Decant stopped are not Ready again'
+            description: kubectl decant status -A shows which.
+        - alert: DecantKeptVolumesPileUp
+          expr: >-
+            max(decant_controller_affected_objects{problem=~"many_kept_volumes|many_kept_bytes"}) > 0
+            unless on () decant_namespace_kept_volumes
+          for: 2d
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantkeptvolumespileup
+            summary: 'Kept PVs pile up in at least {{ $value }} namespaces'
+            description: kubectl decant status -A shows which.
+        - alert: DecantImageOutdated
+          expr: >-
+            max(decant_controller_affected_objects{problem="image_outdated"}) > 0
+            unless on () kubevirt_cdi_dataimportcron_outdated
+          for: 1h
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantimageoutdated
+            summary: '{{ $value }} golden images are outdated'
+            description: kubectl decant images -A shows which.
+        - alert: DecantScheduleUsesUpgradeException
+          expr: >-
+            max(decant_controller_affected_objects{problem="upgrade_exception"}) > 0
+            unless on () decant_schedule_upgrade_exception
+          for: 15m
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantscheduleusesupgradeexception
+            summary: 'Schedules depend on {{ $value }} upgrade exceptions'
+            description: See deploy/docs/tasks/upgrade-exceptions.md.

@@ -204,6 +204,7 @@ rules:
       - decant-node-tls
       - decant-gateway-tls
       - decant-upload-tls
+      - decant-metrics-tls
     verbs: [list, watch, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -216,6 +217,36 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
   name: decant-controller
+subjects:
+  - kind: ServiceAccount
+    name: decant-controller
+    namespace: decant-system
+---
+# Authorisation of the scrapers that ask for the named metrics. The case `metrics` of tests/cluster/cases tests it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: decant-controller-metrics
+  labels: {app.kubernetes.io/part-of: decant}
+rules:
+  # Whose token a scraper has sent.
+  - apiGroups: [authentication.k8s.io]
+    resources: [tokenreviews]
+    verbs: [create]
+  # Whether that user may get /metrics.
+  - apiGroups: [authorization.k8s.io]
+    resources: [subjectaccessreviews]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: decant-controller-metrics
+  labels: {app.kubernetes.io/part-of: decant}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: decant-controller-metrics
 subjects:
   - kind: ServiceAccount
     name: decant-controller

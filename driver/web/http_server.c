@@ -8,6 +8,10 @@
  *
  * libmicrohttpd's timeout restarts with every byte, so a slow client could hold a connection
  * forever. This file therefore enforces an absolute deadline.
+ *
+ * A libmicrohttpd daemon keeps its certificate for life. A new certificate gets a new daemon,
+ * which takes over when the open connections have ended. New ones wait in the listen queue
+ * meanwhile.
  */
 #include "web/http_server.h"
 
@@ -15,20 +19,25 @@
 #include <assert.h>
 #include <errno.h>
 #include <microhttpd.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "base/num.h"
 #include "base/system/thread.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "decant/err.h"
+#include "decant/log.h"
+#include "web/certificate_files.h"
 
 /* --- A listening TCP socket for "ADDRESS:PORT" --- */
 
@@ -175,6 +184,14 @@ static int web_listen(const char *endpoint, int *ret_fd, int *ret_port, struct d
 
 #define PLAIN "text/plain; charset=utf-8"
 
+/* The strings belong to the connection. */
+struct request {
+    const char *path, *method;
+    /* Only with TLS: the bearer token or NULL, and the client's address. */
+    const char *token;
+    char client[INET6_ADDRSTRLEN];
+};
+
 struct reply {
     unsigned status;
     const char *type, *allow;
@@ -215,19 +232,26 @@ static void run_route(const struct dc_web_route *route, struct reply *r)
     dc_buf_addf(&r->body, "%s\n", err.msg);
 }
 
-static void reply_to_request(const struct dc_web_route *routes, const char *path,
-                             const char *method, struct reply *r)
+static bool authorize_request(const struct dc_web_tls *tls, const struct request *q,
+                              struct reply *r)
 {
-    const struct dc_web_route *route = find_route(routes, path);
+    r->status = (unsigned)tls->authorize(tls->arg, q->token, q->client, &r->body);
+    return r->status == MHD_HTTP_OK;
+}
+
+static void reply_to_request(const struct dc_web_route *routes, const struct dc_web_tls *tls,
+                             const struct request *q, struct reply *r)
+{
+    const struct dc_web_route *route = find_route(routes, q->path);
 
     if (!route) {
         r->status = MHD_HTTP_NOT_FOUND;
         list_paths(routes, &r->body);
-    } else if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
+    } else if (strcmp(q->method, "GET") != 0 && strcmp(q->method, "HEAD") != 0) {
         r->status = MHD_HTTP_METHOD_NOT_ALLOWED;
         r->allow = "GET, HEAD";
         dc_buf_adds(&r->body, "This server supports only GET and HEAD.\n");
-    } else {
+    } else if (!tls || authorize_request(tls, q, r)) {
         run_route(route, r);
     }
 }
@@ -240,6 +264,9 @@ static bool add_headers(struct MHD_Response *response, const struct reply *r)
                MHD_YES &&
            MHD_add_response_header(response, "X-Content-Type-Options", "nosniff") == MHD_YES &&
            MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close") == MHD_YES &&
+           (r->status != MHD_HTTP_UNAUTHORIZED ||
+            MHD_add_response_header(response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer") ==
+                MHD_YES) &&
            (!r->allow ||
             MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, r->allow) == MHD_YES);
 }
@@ -248,12 +275,13 @@ static bool add_headers(struct MHD_Response *response, const struct reply *r)
  * Builds the response, which the caller destroys. Returns NULL if out of memory. Runs on either
  * thread.
  */
-static struct MHD_Response *build_response(const struct dc_web_route *routes, const char *path,
-                                           const char *method, unsigned *ret_status)
+static struct MHD_Response *build_response(const struct dc_web_route *routes,
+                                           const struct dc_web_tls *tls,
+                                           const struct request *q, unsigned *ret_status)
 {
     struct reply r = {.type = PLAIN, .body = DC_BUF(DC_WEB_BODY_MAX)};
 
-    reply_to_request(routes, path, method, &r);
+    reply_to_request(routes, tls, q, &r);
     size_t len = r.body.len;
     dc_autofree char *body = dc_buf_steal(&r.body);
     struct MHD_Response *response =
@@ -296,18 +324,28 @@ struct connection {
     uint64_t deadline_ns;
 };
 
+#define TLS_VERSIONS "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
+
+struct daemon {
+    struct MHD_Daemon *handle; /* NULL if not running. */
+    struct dc_web_certificate certificate;
+};
+
 struct dc_web {
     const struct dc_web_route *routes;
+    const struct dc_web_tls *tls; /* NULL for plain HTTP. */
     int listen_fd, port;
     int stop_fd; /* eventfd that stops the server thread. */
     int done_fd; /* eventfd that signals a finished background response. */
-    struct MHD_Daemon *daemon;
     struct dc_threads background;
     struct dc_channel tasks;
     pthread_t thread;
     bool runs;
 
     /* Used only by the server thread. */
+    struct daemon daemon;
+    struct daemon next_daemon; /* Has a new certificate, and waits to take over. */
+    struct dc_web_certificate_files files;
     struct connection connections[CONNECTIONS_MAX];
     unsigned n_connections;
     uint64_t pause_until_ns; /* Accept no connections before this time. */
@@ -322,7 +360,7 @@ struct dc_web {
 struct task {
     struct dc_link link;
     struct MHD_Connection *conn;
-    const char *path, *method;     /* Owned by the connection. */
+    struct request request;
     struct MHD_Response *response; /* NULL if out of memory or shutting down. */
     unsigned status;
 };
@@ -338,7 +376,7 @@ static void answer_tasks(void *arg, unsigned index)
 
         if (dc_channel_get_state(&web->tasks) == DC_CHANNEL_OPEN)
             task->response =
-                build_response(web->routes, task->path, task->method, &task->status);
+                build_response(web->routes, web->tls, &task->request, &task->status);
         MHD_resume_connection(task->conn);
         (void)eventfd_write(web->done_fd, 1); /* The counter cannot overflow. */
     }
@@ -401,14 +439,33 @@ static enum MHD_Result queue_answer(struct MHD_Connection *conn, unsigned status
     return response ? MHD_queue_response(conn, status, response) : MHD_NO;
 }
 
+/* RFC 6750, section 2.1. */
+static void identify_client(struct MHD_Connection *conn, struct request *q)
+{
+    static const char scheme[] = "Bearer ";
+    const char *header =
+        MHD_lookup_connection_value(conn, MHD_HEADER_KIND, MHD_HTTP_HEADER_AUTHORIZATION);
+    const struct sockaddr *from =
+        MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
+    const socklen_t len =
+        from->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
+
+    if (header && strncasecmp(header, scheme, sizeof scheme - 1) == 0)
+        q->token = header + sizeof scheme - 1;
+    if (getnameinfo(from, len, q->client, sizeof q->client, NULL, 0, NI_NUMERICHOST) != 0)
+        q->client[0] = '\0';
+}
+
 static enum MHD_Result answer_later(struct dc_web *web, struct MHD_Connection *conn,
-                                    const char *path, const char *method, void **state)
+                                    const struct request *q, void **state)
 {
     struct task *task = calloc(1, sizeof *task);
 
     if (!task)
         return MHD_NO;
-    *task = (struct task){.conn = conn, .path = path, .method = method};
+    *task = (struct task){.conn = conn, .request = *q};
+    if (web->tls)
+        identify_client(conn, &task->request);
     *state = task;
     MHD_suspend_connection(conn);
     (void)dc_channel_put(&web->tasks, &task->link);
@@ -419,6 +476,7 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const 
                                   const char *method, const char *version, const char *upload,
                                   size_t *upload_len, void **state)
 {
+    const struct request q = {.path = path, .method = method};
     const struct task *task = *state;
     struct dc_web *web = arg;
     unsigned status = 0;
@@ -427,9 +485,9 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const 
     (void)version, (void)upload, (void)upload_len;
     if (task)
         return queue_answer(conn, task->status, task->response);
-    if (route_may_block(web->routes, path))
-        return answer_later(web, conn, path, method, state);
-    struct MHD_Response *response = build_response(web->routes, path, method, &status);
+    if (web->tls || route_may_block(web->routes, path))
+        return answer_later(web, conn, &q, state);
+    struct MHD_Response *response = build_response(web->routes, NULL, &q, &status);
     enum MHD_Result queued = queue_answer(conn, status, response);
     if (response)
         MHD_destroy_response(response);
@@ -448,25 +506,83 @@ static void on_completed(void *arg, struct MHD_Connection *conn, void **state,
     *state = NULL;
 }
 
-static void accept_connection(struct dc_web *web)
-{
-    struct sockaddr_storage from = {0};
-    socklen_t len = sizeof from;
-    int fd =
-        accept4(web->listen_fd, (struct sockaddr *)&from, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+/* --- Daemons --- */
 
-    /* On failure, libmicrohttpd closes `fd`. */
-    if (fd >= 0)
-        (void)MHD_add_connection(web->daemon, fd, (struct sockaddr *)&from, len);
-    else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)
-        web->pause_until_ns = dc_clock_ns() + PAUSE_NS;
+/* Returns false if out of memory, or if the daemon's certificate is invalid. */
+static bool start_daemon(struct dc_web *web, struct daemon *d)
+{
+    const struct MHD_OptionItem plain[] = {{MHD_OPTION_END, 0, NULL}};
+    const struct MHD_OptionItem tls[] = {
+        {MHD_OPTION_HTTPS_MEM_CERT, 0, d->certificate.crt},
+        {MHD_OPTION_HTTPS_MEM_KEY, 0, d->certificate.key},
+        {MHD_OPTION_HTTPS_PRIORITIES, 0, (char[]){TLS_VERSIONS}},
+        {MHD_OPTION_END, 0, NULL}};
+
+    d->handle = MHD_start_daemon(
+        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME |
+            (web->tls ? MHD_USE_TLS : 0u),
+        0, NULL, NULL, on_request, web, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
+        MHD_OPTION_PER_IP_CONNECTION_LIMIT, CONNECTIONS_PER_IP,
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HEADERS_BYTES,
+        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)(DEADLINE_NS / DC_NS_PER_S),
+        MHD_OPTION_NOTIFY_CONNECTION, on_connection_event, web, MHD_OPTION_NOTIFY_COMPLETED,
+        on_completed, NULL, MHD_OPTION_ARRAY, web->tls ? tls : plain, MHD_OPTION_END);
+    return d->handle != NULL;
+}
+
+static void stop_daemon(struct daemon *d)
+{
+    if (d->handle)
+        MHD_stop_daemon(d->handle);
+    d->handle = NULL;
+    dc_web_certificate_done(&d->certificate);
+}
+
+/* If the files cannot be used, the previous certificate stays in use. */
+static void start_next_daemon(struct dc_web *web)
+{
+    if (!dc_web_read_changed_certificate(&web->files, &web->next_daemon.certificate) ||
+        start_daemon(web, &web->next_daemon))
+        return;
+    dc_log(DC_LOG_WARN, "web", "tls.crt and tls.key are not a certificate and its private key",
+           {"directory", web->files.dir});
+    stop_daemon(&web->next_daemon);
+}
+
+static void switch_to_next_daemon(struct dc_web *web)
+{
+    stop_daemon(&web->daemon);
+    web->daemon = web->next_daemon;
+    web->next_daemon = (struct daemon){0};
 }
 
 /* --- The server thread --- */
 
+static void accept_connection(struct dc_web *web)
+{
+    struct sockaddr_storage from = {0};
+    socklen_t len = sizeof from;
+
+    if (web->tls)
+        start_next_daemon(web);
+    if (web->next_daemon.handle)
+        return;
+    int fd =
+        accept4(web->listen_fd, (struct sockaddr *)&from, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+    /* On failure, libmicrohttpd closes `fd`. */
+    if (fd >= 0 && web->daemon.handle)
+        (void)MHD_add_connection(web->daemon.handle, fd, (struct sockaddr *)&from, len);
+    else if (fd >= 0)
+        (void)close(fd); /* There is no certificate yet. */
+    else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)
+        web->pause_until_ns = dc_clock_ns() + PAUSE_NS;
+}
+
 static bool is_accepting(const struct dc_web *web, uint64_t now)
 {
-    return web->n_connections < CONNECTIONS_MAX && now >= web->pause_until_ns;
+    return web->n_connections < CONNECTIONS_MAX && now >= web->pause_until_ns &&
+           !web->next_daemon.handle;
 }
 
 /* Returns the poll(2) timeout until the next deadline, or -1 if there is none. */
@@ -478,28 +594,36 @@ static int get_poll_timeout(const struct dc_web *web, uint64_t now)
     for (unsigned i = 0; i < CONNECTIONS_MAX; i++)
         if (web->connections[i].fd >= 0)
             next = DC_MIN(next, web->connections[i].deadline_ns);
-    if (MHD_get_timeout(web->daemon, &own) == MHD_YES && own < DEADLINE_NS / DC_NS_PER_MS)
+    if (web->daemon.handle && MHD_get_timeout(web->daemon.handle, &own) == MHD_YES &&
+        own < DEADLINE_NS / DC_NS_PER_MS)
         next = DC_MIN(next, now + own * DC_NS_PER_MS);
     if (next == UINT64_MAX)
         return -1;
     return next <= now ? 0 : (int)((next - now) / DC_NS_PER_MS) + 1;
 }
 
+/* Returns -1 if the daemon is not running. */
+static int get_daemon_fd(const struct daemon *d)
+{
+    return d->handle ? MHD_get_daemon_info(d->handle, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd : -1;
+}
+
 static void *web_main(void *arg)
 {
     struct dc_web *web = arg;
-    const union MHD_DaemonInfo *info =
-        MHD_get_daemon_info(web->daemon, MHD_DAEMON_INFO_EPOLL_FD);
     enum { BELL, DONE, LIBRARY, LISTEN, N };
     struct pollfd fds[N] = {{.fd = web->stop_fd, .events = POLLIN},
                             {.fd = web->done_fd, .events = POLLIN},
-                            {.fd = info->epoll_fd, .events = POLLIN},
+                            {.events = POLLIN},
                             {.events = POLLIN}};
     eventfd_t answers;
 
     while (!(fds[BELL].revents & POLLIN)) {
         uint64_t now = dc_clock_ns();
 
+        if (web->next_daemon.handle && web->n_connections == 0)
+            switch_to_next_daemon(web);
+        fds[LIBRARY].fd = get_daemon_fd(&web->daemon);
         fds[LISTEN].fd = is_accepting(web, now) ? web->listen_fd : -1; /* poll() ignores -1. */
         if (poll(fds, N, get_poll_timeout(web, now)) < 0)
             continue; /* Interrupted, so `revents` is stale. */
@@ -508,7 +632,8 @@ static void *web_main(void *arg)
         if (fds[LISTEN].revents)
             accept_connection(web);
         expire_connections(web);
-        (void)MHD_run(web->daemon); /* It closes any connection that fails. */
+        if (web->daemon.handle)
+            (void)MHD_run(web->daemon.handle); /* It closes any connection that fails. */
     }
     return NULL;
 }
@@ -532,14 +657,16 @@ static void web_stop_at(struct dc_web **web)
     dc_web_stop(*web);
 }
 
-int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct dc_web **ret,
-                 struct dc_err *err)
+static int start_server(const char *endpoint, const struct dc_web_route *routes,
+                        const struct dc_web_tls *tls, struct dc_web **ret, struct dc_err *err)
 {
     DC_AUTO(web_stop_at) struct dc_web *web = calloc(1, sizeof *web);
 
     if (!web)
         return dc_fail(err, DC_NO_MEMORY, 0, "HTTP endpoint");
     web->routes = routes;
+    web->tls = tls;
+    web->files.dir = tls ? tls->cert_dir : NULL;
     dc_channel_init(&web->tasks);
     web->listen_fd = -1;
     for (unsigned i = 0; i < CONNECTIONS_MAX; i++)
@@ -550,15 +677,7 @@ int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct
         return dc_fail(err, DC_UNAVAILABLE, errno, "eventfd of the HTTP endpoint");
     if (web_listen(endpoint, &web->listen_fd, &web->port, err) != 0)
         return -1;
-    web->daemon = MHD_start_daemon(
-        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
-        on_request, web, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
-        MHD_OPTION_PER_IP_CONNECTION_LIMIT, CONNECTIONS_PER_IP,
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HEADERS_BYTES,
-        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)(DEADLINE_NS / DC_NS_PER_S),
-        MHD_OPTION_NOTIFY_CONNECTION, on_connection_event, web, MHD_OPTION_NOTIFY_COMPLETED,
-        on_completed, NULL, MHD_OPTION_END);
-    if (!web->daemon)
+    if (!tls && !start_daemon(web, &web->daemon))
         return dc_fail(err, DC_NO_MEMORY, 0, "HTTP server at %s", endpoint);
     web->background = (struct dc_threads){.run = answer_tasks, .arg = web};
     int rc = dc_threads_start(&web->background, 1);
@@ -568,6 +687,21 @@ int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct
         return -1;
     *ret = dc_steal(web);
     return 0;
+}
+
+int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct dc_web **ret,
+                 struct dc_err *err)
+{
+    return start_server(endpoint, routes, NULL, ret, err);
+}
+
+int dc_web_start_tls(const char *endpoint, const struct dc_web_route *routes,
+                     const struct dc_web_tls *tls, struct dc_web **ret, struct dc_err *err)
+{
+    if (MHD_is_feature_supported(MHD_FEATURE_TLS) != MHD_YES)
+        return dc_fail(err, DC_UNAVAILABLE, 0,
+                       "listen on %s: libmicrohttpd was built without TLS", endpoint);
+    return start_server(endpoint, routes, tls, ret, err);
 }
 
 int dc_web_port(const struct dc_web *web)
@@ -587,8 +721,8 @@ void dc_web_stop(struct dc_web *web)
     dc_channel_end(&web->tasks);
     dc_threads_join(&web->background);
     dc_channel_done(&web->tasks);
-    if (web->daemon)
-        MHD_stop_daemon(web->daemon);
+    stop_daemon(&web->daemon);
+    stop_daemon(&web->next_daemon);
     dc_close_at(&web->listen_fd);
     dc_close_at(&web->stop_fd);
     dc_close_at(&web->done_fd);

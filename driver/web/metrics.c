@@ -11,6 +11,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/text/text.h"
+#include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "web/prometheus_text.h"
@@ -29,6 +30,14 @@ const uint64_t dc_long_bounds[DC_LONG_BOUNDS] = {
 const uint64_t dc_short_bounds[DC_SHORT_BOUNDS] = {
     MS,       5 * MS / 2, 5 * MS, 10 * MS,   25 * MS, 50 * MS, 100 * MS,
     250 * MS, 500 * MS,   S,      5 * S / 2, 5 * S,   10 * S,  30 * S};
+
+/*
+ * The labels that anybody may see. Add one only if all its values come from a fixed list in the
+ * source code.
+ */
+static const char *const open_labels[] = {
+    "action", "code",    "door",   "engine",   "how",    "kind",  "method", "part", "peer",
+    "phase",  "problem", "reason", "resource", "result", "state", "status", "verb", "version"};
 
 /* Sanitised label values, each followed by a NUL. */
 struct label_values {
@@ -51,6 +60,7 @@ struct dc_family {
     struct dc_metrics *owner;
     const struct dc_metric *metric;
     unsigned n_labels;
+    bool is_named;
 
     /* Protected by `owner->lock`. */
     struct dc_series *series; /* In creation order. */
@@ -179,6 +189,14 @@ static int check_bounds(const struct dc_metric *what, struct dc_err *err)
     return 0;
 }
 
+static bool has_only_open_labels(const struct dc_metric *what)
+{
+    for (const char *const *label = what->labels; *label; label++)
+        if (!dc_strings_contain(open_labels, DC_LEN(open_labels), *label))
+            return false;
+    return true;
+}
+
 static void add_label_value(struct label_values *v, const char *value)
 {
     char *sanitised = v->text + v->len;
@@ -232,8 +250,11 @@ int dc_metrics_add(struct dc_metrics *m, const struct dc_metric *what, struct dc
     struct dc_family *f = calloc(1, sizeof *f + n_slots * sizeof(struct dc_series *));
     if (!f)
         return dc_fail(err, DC_NO_MEMORY, 0, "metric %s", what->name);
-    *f = (struct dc_family){
-        .owner = m, .metric = what, .n_labels = n_labels, .n_slots = n_slots};
+    *f = (struct dc_family){.owner = m,
+                            .metric = what,
+                            .n_labels = n_labels,
+                            .is_named = !has_only_open_labels(what),
+                            .n_slots = n_slots};
     struct label_values other = {0};
     for (unsigned i = 0; i < n_labels; i++)
         add_label_value(&other, "other");
@@ -279,19 +300,28 @@ static struct dc_series *get_overflow_series(struct dc_family *f)
     return f->other;
 }
 
+/* Returns the series with these label values, or NULL. Requires the registry's lock. */
+static struct dc_series *find_series(const struct dc_family *f,
+                                     const struct label_values *wanted)
+{
+    for (struct dc_series *s = f->slots[wanted->hash % f->n_slots]; s; s = s->next_in_slot)
+        if (has_values(s, wanted))
+            return s;
+    return f->overflowed && has_values(f->other, wanted) ? f->other : NULL;
+}
+
 /*
  * Finds or creates the series with the label values of `wanted`. Requires the registry's lock.
  */
-static struct dc_series *series_find(struct dc_family *f, const struct label_values *wanted)
+static struct dc_series *find_or_add_series(struct dc_family *f,
+                                            const struct label_values *wanted)
 {
     unsigned max = f->metric->series_max ? f->metric->series_max : SERIES_MAX;
     struct dc_series **slot = &f->slots[wanted->hash % f->n_slots];
+    struct dc_series *found = find_series(f, wanted);
 
-    for (struct dc_series *s = *slot; s; s = s->next_in_slot)
-        if (has_values(s, wanted))
-            return s;
-    if (f->overflowed && has_values(f->other, wanted))
-        return f->other;
+    if (found)
+        return found;
     struct dc_series *fresh = f->n_series < max ? series_new(f->metric, wanted) : NULL;
     if (!fresh)
         return get_overflow_series(f);
@@ -308,7 +338,7 @@ struct dc_series *dc_series_get(struct dc_family *f, const char *const *values)
     for (unsigned i = 0; i < f->n_labels; i++)
         add_label_value(&wanted, values[i]);
     pthread_mutex_lock(&f->owner->lock);
-    struct dc_series *s = series_find(f, &wanted);
+    struct dc_series *s = find_or_add_series(f, &wanted);
     pthread_mutex_unlock(&f->owner->lock);
     return s;
 }
@@ -357,12 +387,56 @@ void dc_series_observe(struct dc_series *s, uint64_t n)
     atomic_fetch_add_explicit(&s->n, n, memory_order_relaxed);
 }
 
-/* --- Text output --- */
+/* --- Counting series --- */
 
 static uint64_t load_value(const _Atomic uint64_t *n)
 {
     return atomic_load_explicit(n, memory_order_relaxed);
 }
+
+static const struct dc_family *find_family(const struct dc_metrics *m, const char *name)
+{
+    const struct dc_family *f = m->families;
+
+    while (f && strcmp(f->metric->name, name) != 0)
+        f = f->next;
+    return f;
+}
+
+/* `unless` is the family of filter->unless_metric, or NULL. */
+static bool matches_filter(const struct dc_series *s, const struct dc_series_filter *filter,
+                           const struct dc_family *unless)
+{
+    struct label_values labels = {0};
+    const char *last = "";
+
+    if (load_value(&s->n) < filter->least || load_value(&s->n) > filter->most)
+        return false;
+    for (size_t at = 0; at < s->values_len; at += strlen(last) + 1) {
+        last = s->values + at;
+        add_label_value(&labels, last);
+    }
+    if (filter->unless_last_label && strcmp(last, filter->unless_last_label) == 0)
+        return false;
+    const struct dc_series *exception = unless ? find_series(unless, &labels) : NULL;
+    return !exception || load_value(&exception->n) == 0;
+}
+
+uint64_t dc_metrics_count_series(struct dc_metrics *m, const struct dc_series_filter *filter)
+{
+    uint64_t n = 0;
+
+    pthread_mutex_lock(&m->lock);
+    const struct dc_family *f = find_family(m, filter->metric);
+    const struct dc_family *unless =
+        filter->unless_metric ? find_family(m, filter->unless_metric) : NULL;
+    for (const struct dc_series *s = f ? f->series : NULL; s; s = s->next)
+        n += matches_filter(s, filter, unless);
+    pthread_mutex_unlock(&m->lock);
+    return n;
+}
+
+/* --- Text output --- */
 
 #define NO_BOUND UINT_MAX
 
@@ -439,10 +513,21 @@ static void write_family(struct dc_buf *out, const struct dc_family *f)
     }
 }
 
-void dc_metrics_write(struct dc_metrics *m, struct dc_buf *out)
+static void write_families(struct dc_metrics *m, bool named, struct dc_buf *out)
 {
     pthread_mutex_lock(&m->lock);
     for (const struct dc_family *f = m->families; f; f = f->next)
-        write_family(out, f);
+        if (f->is_named == named)
+            write_family(out, f);
     pthread_mutex_unlock(&m->lock);
+}
+
+void dc_metrics_write(struct dc_metrics *m, struct dc_buf *out)
+{
+    write_families(m, false, out);
+}
+
+void dc_metrics_write_named(struct dc_metrics *m, struct dc_buf *out)
+{
+    write_families(m, true, out);
 }

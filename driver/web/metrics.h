@@ -9,6 +9,10 @@
  * Values are integers and are scaled only for output, without rounding. With `decimals` set to
  * 9, nanoseconds are shown as seconds.
  *
+ * A family is *open* if each of its labels is one of the few in metrics.c that never identify a
+ * user's object, such as "reason". Every other family is *named*, and dc_metrics_write() leaves
+ * it out. A new label is therefore confidential by default.
+ *
  * All functions are thread-safe, and updating a series takes no lock. Families and series live
  * as long as the registry, unless dc_family_clear() is called.
  */
@@ -96,6 +100,20 @@ void dc_series_add(struct dc_series *s, uint64_t n);     /* For counters. */
 void dc_series_set(struct dc_series *s, uint64_t n);     /* For gauges. */
 void dc_series_observe(struct dc_series *s, uint64_t n); /* For histograms. */
 
+/* Selects series of a counter or gauge. */
+struct dc_series_filter {
+    const char *metric;
+    uint64_t least, most; /* The inclusive range of values. */
+    /* Optional. Skip a series if the one with the same labels in this metric is not 0. */
+    const char *unless_metric;
+    /* Optional. Skip the series whose last label has this value. */
+    const char *unless_last_label;
+};
+/* Returns the number of matching series, which is 0 if the metric is not registered. */
+uint64_t dc_metrics_count_series(struct dc_metrics *m, const struct dc_series_filter *filter);
+
 #define DC_METRICS_TYPE "text/plain; version=0.0.4; charset=utf-8"
-/* Appends all metrics to `out`, omitting families without series. */
+/* Appends the open metrics to `out`, omitting families without series. */
 void dc_metrics_write(struct dc_metrics *m, struct dc_buf *out);
+/* Appends the named metrics instead. Only an authorised client may get them. */
+void dc_metrics_write_named(struct dc_metrics *m, struct dc_buf *out);

@@ -16,6 +16,7 @@
 #include "gateway/peer_health.h"
 #include "gateway/request.h"
 #include "kube/client.h"
+#include "kube/review.h"
 
 #define CALL_TIMEOUT_MS 10000u
 /* Only StorageClasses are listed, and they must fit in one page. */
@@ -193,35 +194,12 @@ static json_t *post_review(struct dc_gw_api_client *r, enum dc_kube_kind kind, j
     return a.body;
 }
 
-static json_t *review_token(const char *token)
-{
-    return json_pack("{ss ss s{ss}}", "apiVersion", "authentication.k8s.io/v1", "kind",
-                     "TokenReview", "spec", "token", token);
-}
-
-/*
- * Builds a SubjectAccessReview. It includes the user's groups and extra attributes, which
- * authorizers may need.
- */
 static json_t *review_access(const json_t *user, const struct dc_gw_permission *right)
 {
-    dc_autojson json_t *spec =
-        json_pack("{s{ss ss ss ss* ss ss*}}", "resourceAttributes", "namespace", right->ns,
-                  "verb", right->verb, "group", right->group, "version", right->version,
-                  "resource", right->resource, "name", right->name);
-    static const char *const same[] = {"uid", "groups", "extra"};
-
-    if (!spec || json_object_set_new(spec, "user",
-                                     json_string(dc_json_text_or_empty(user, "username"))) != 0)
-        return NULL;
-    for (size_t i = 0; i < DC_LEN(same); i++) {
-        json_t *value = json_object_get(user, same[i]);
-
-        if (value && json_object_set(spec, same[i], value) != 0)
-            return NULL;
-    }
-    return json_pack("{ss ss sO}", "apiVersion", "authorization.k8s.io/v1", "kind",
-                     "SubjectAccessReview", "spec", spec);
+    return dc_kube_make_access_review(
+        user, json_pack("{s{ss ss ss ss* ss ss*}}", "resourceAttributes", "namespace",
+                        right->ns, "verb", right->verb, "group", right->group, "version",
+                        right->version, "resource", right->resource, "name", right->name));
 }
 
 enum dc_gw_review dc_gw_check_permission(struct dc_gw_api_client *r, const json_t *user,
@@ -246,7 +224,8 @@ enum dc_gw_review dc_gw_review(struct dc_gw_api_client *r, const char *token,
         (void)dc_fail(err, DC_BAD_INPUT, 0, "%s: expected namespace/name", upload);
         return DC_GW_REVIEW_FAILED;
     }
-    dc_autojson json_t *who = post_review(r, DC_KUBE_TOKENREVIEW, review_token(token), err);
+    dc_autojson json_t *who =
+        post_review(r, DC_KUBE_TOKENREVIEW, dc_kube_make_token_review(token), err);
     if (!who)
         return DC_GW_REVIEW_FAILED;
     if (!dc_json_bool(who, "status.authenticated")) {

@@ -7,8 +7,9 @@ decant_library(runtime CONVERSION
         frame/apply_outcome.c frame/cache_settings.c frame/cached_pod.c frame/caches.c
         frame/health.c frame/outcome.c frame/restored_objects.c frame/state_metrics.c
         frame/list_slots.c frame/listed_pods.c frame/shared_list.c frame/view.c frame/work_queue.c
-        process/controllers.c process/http.c process/leader.c process/metrics.c
-        process/program.c process/runtime.c process/settings.c
+        process/controllers.c process/http.c process/leader.c process/loop_call.c process/metrics.c
+        process/metric_totals.c process/program.c process/review_cache.c process/runtime.c
+        process/scraper_access.c process/settings.c
         schedule/schedule.c schedule/scheduled_snapshot.c
         storage/bundle.c storage/claim_data.c storage/claim_selector.c storage/class_lookup.c storage/destroy.c
         storage/driver_errors.c storage/driver_variants.c storage/drivers.c storage/fast_paths.c

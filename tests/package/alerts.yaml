@@ -237,3 +237,160 @@ tests:
       - expr: count by (name) (ALERTS{alertstate="firing", alertname=~"DecantWorkloadNotReady|DecantSnapshotFailed"})
         eval_time: 35m
         exp_samples: [{labels: '{name="slow"}', value: 1}, {labels: '{name="refused"}', value: 1}]
+  - name: totals alert once while the named metrics are not scraped
+    interval: 1m
+    input_series:
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_overdue"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_damaged"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_degraded"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_ambiguous"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_lost"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_unreadable"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="drill_overdue"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="snapshot_overdue"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="snapshot_failed"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="image_outdated"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="workload_failing"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="workload_not_ready"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="b",problem="backup_lost"}', values: '1x70'}
+    promql_expr_test:
+      - expr: count by (alertname, scope) (ALERTS{alertstate="firing", alertname!="DecantNobodyLeads"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count by (alertname, scope) (ALERTS{alertstate="firing", alertname!="DecantNobodyLeads"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="DecantBackupOverdue", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantBackupDamaged", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantBackupDegraded", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantBackupAmbiguous", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantBackupLost", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantBackupUnreadable", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantDrillOverdue", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantSnapshotOverdue", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantSnapshotFailed", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantWorkloadNotReady", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantImageOutdated", scope="cluster"}', value: 1}
+  - name: totals do not double the named alerts, and take over when that scrape fails
+    interval: 1m
+    input_series:
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_overdue"}', values: '1x140'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_damaged"}', values: '1x140'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_degraded"}', values: '1x140'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_ambiguous"}', values: '1x140'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_lost"}', values: '1x140'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_unreadable"}', values: '1x140'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="drill_overdue"}', values: '1x140'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="snapshot_overdue"}', values: '1x140'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="snapshot_failed"}', values: '1x140'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="image_outdated"}', values: '1x140'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="workload_failing"}', values: '1x140'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="workload_not_ready"}', values: '1x140'}
+      - {series: 'decant_backup_deadline_timestamp_seconds{namespace="shop",name="db"}', values: '1x66 stale'}
+      - {series: 'decant_backup_damaged{namespace="shop",name="db"}', values: '1x66 stale'}
+      - {series: 'decant_backup_degraded{namespace="shop",name="db"}', values: '1x66 stale'}
+      - {series: 'decant_backup_ambiguous{namespace="shop",name="db"}', values: '1x66 stale'}
+      - {series: 'decant_backup_lost{namespace="shop",name="db"}', values: '1x66 stale'}
+      - {series: 'decant_backup_unreadable{namespace="shop",name="db"}', values: '1x66 stale'}
+      - {series: 'decant_backup_drill_deadline_timestamp_seconds{namespace="shop",name="db"}', values: '1x66 stale'}
+      - {series: 'decant_snapshot_schedule_deadline_timestamp_seconds{namespace="shop",name="db"}', values: '1x66 stale'}
+      - {series: 'decant_snapshot_schedule_last_failed{namespace="shop",name="db"}', values: '1x66 stale'}
+      - {series: 'decant_workload_not_ready{namespace="shop",name="db"}', values: '1x66 stale'}
+      - {series: 'kubevirt_cdi_dataimportcron_outdated{namespace="shop",name="db"}', values: '1x66 stale'}
+    promql_expr_test:
+      - expr: count by (alertname, scope) (ALERTS{alertstate="firing", alertname!="DecantNobodyLeads"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="DecantBackupOverdue"}', value: 1}
+          - {labels: '{alertname="DecantBackupDamaged"}', value: 1}
+          - {labels: '{alertname="DecantBackupDegraded"}', value: 1}
+          - {labels: '{alertname="DecantBackupAmbiguous"}', value: 1}
+          - {labels: '{alertname="DecantBackupLost"}', value: 1}
+          - {labels: '{alertname="DecantBackupUnreadable"}', value: 1}
+          - {labels: '{alertname="DecantDrillOverdue"}', value: 1}
+          - {labels: '{alertname="DecantSnapshotOverdue"}', value: 1}
+          - {labels: '{alertname="DecantSnapshotFailed"}', value: 1}
+          - {labels: '{alertname="DecantWorkloadNotReady"}', value: 1}
+          - {labels: '{alertname="DecantImageOutdated"}', value: 1}
+      - expr: count by (alertname, scope) (ALERTS{alertstate="firing", alertname!="DecantNobodyLeads"})
+        eval_time: 135m
+        exp_samples:
+          - {labels: '{alertname="DecantBackupOverdue", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantBackupDamaged", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantBackupDegraded", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantBackupAmbiguous", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantBackupLost", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantBackupUnreadable", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantDrillOverdue", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantSnapshotOverdue", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantSnapshotFailed", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantWorkloadNotReady", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantImageOutdated", scope="cluster"}', value: 1}
+  - name: totals of 0 are silent, and pods get half an hour to start
+    interval: 1m
+    input_series:
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_overdue"}', values: '0x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_damaged"}', values: '0x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_degraded"}', values: '0x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_ambiguous"}', values: '0x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_lost"}', values: '0x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_unreadable"}', values: '0x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="drill_overdue"}', values: '0x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="snapshot_overdue"}', values: '0x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="snapshot_failed"}', values: '0x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="image_outdated"}', values: '0x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="workload_failing"}', values: '0x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="workload_not_ready"}', values: '0x34 1x35'}
+    promql_expr_test:
+      - expr: count by (alertname, scope) (ALERTS{alertstate="firing", alertname!="DecantNobodyLeads"})
+        eval_time: 64m
+        exp_samples: []
+      - expr: count by (alertname, scope) (ALERTS{alertstate="firing", alertname!="DecantNobodyLeads"})
+        eval_time: 69m
+        exp_samples:
+          - {labels: '{alertname="DecantWorkloadNotReady", scope="cluster"}', value: 1}
+  - name: the total of kept volumes alerts without the named metrics
+    interval: 4m
+    input_series:
+      - {series: 'decant_controller_affected_objects{pod="a",problem="many_kept_bytes"}', values: '1x730'}
+    promql_expr_test:
+      - expr: count by (alertname, scope) (ALERTS{alertstate="firing", alertname!="DecantNobodyLeads"})
+        eval_time: 47h
+        exp_samples: []
+      - expr: count by (alertname, scope) (ALERTS{alertstate="firing", alertname!="DecantNobodyLeads"})
+        eval_time: 2890m
+        exp_samples:
+          - {labels: '{alertname="DecantKeptVolumesPileUp", scope="cluster"}', value: 1}
+  - name: the total of kept volumes does not double the named alert
+    interval: 4m
+    input_series:
+      - {series: 'decant_controller_affected_objects{pod="a",problem="many_kept_volumes"}', values: '1x730'}
+      - {series: 'decant_namespace_kept_volumes{namespace="shop"}', values: '10x730'}
+    promql_expr_test:
+      - expr: count by (alertname, scope) (ALERTS{alertstate="firing", alertname!="DecantNobodyLeads"})
+        eval_time: 2890m
+        exp_samples:
+          - {labels: '{alertname="DecantKeptVolumesPileUp"}', value: 1}
+  - name: agents lack their sandbox
+    interval: 1m
+    input_series:
+      - {series: 'decant_controller_problems{reason="agent_without_sandbox"}', values: '2x20'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: DecantAgentsWithoutSandbox, exp_alerts: []}
+    promql_expr_test:
+      - expr: count by (alertname, scope) (ALERTS{alertstate="firing", alertname!="DecantNobodyLeads"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="DecantAgentsWithoutSandbox"}', value: 1}
+  - name: a schedule works under an upgrade exception
+    interval: 1m
+    input_series:
+      - {series: 'decant_controller_affected_objects{problem="upgrade_exception"}', values: '1x45'}
+      - {series: 'decant_schedule_upgrade_exception{namespace="shop",name="db",reason="RouteKept"}', values: '1x21 stale'}
+    promql_expr_test:
+      - expr: count by (name, scope) (ALERTS{alertstate="firing", alertname="DecantScheduleUsesUpgradeException"})
+        eval_time: 20m
+        exp_samples: [{labels: '{name="db"}', value: 1}]
+      - expr: count by (name, scope) (ALERTS{alertstate="firing", alertname="DecantScheduleUsesUpgradeException"})
+        eval_time: 45m
+        exp_samples: [{labels: '{scope="cluster"}', value: 1}]

@@ -181,5 +181,6 @@ networkPolicy:
   egress: false # Allow the outgoing connections that Decant needs, and no others; see deploy/optional/egress.yaml.
 
 monitoring:
-  enabled: false # Install a PodMonitor and alerts. Needs the CRDs of the Prometheus operator.
+  enabled: false # Install PodMonitors and alerts. Needs the CRDs of the Prometheus operator.
+  namedMetrics: true # Also scrape the metrics that name namespaces and PVCs, with a ServiceAccount token that may get /metrics.
   manualUrl: "" # URL at which you serve deploy/docs, for the alerts' runbook links.

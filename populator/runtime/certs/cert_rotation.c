@@ -31,6 +31,7 @@ static const struct {
     [DC_LEAF_NODE] = {"decant-node", true},
     [DC_LEAF_GATEWAY] = {"decant-gateway", false},
     [DC_LEAF_PUBLIC] = {"decant-upload", true},
+    [DC_LEAF_METRICS] = {"decant-metrics", true},
 };
 
 static int parse_time(const char *option, const char *text, uint64_t *ret_s, struct dc_err *err)
@@ -104,6 +105,7 @@ const char *dc_rotation_name(enum dc_rotation_step step)
         [DC_ROTATION_LEAF_NODE] = "LEAF_NODE",
         [DC_ROTATION_LEAF_GATEWAY] = "LEAF_GATEWAY",
         [DC_ROTATION_LEAF_PUBLIC] = "LEAF_PUBLIC",
+        [DC_ROTATION_LEAF_METRICS] = "LEAF_METRICS",
     };
     return names[step];
 }
@@ -210,25 +212,44 @@ static enum dc_rotation_step choose_ca_step(const struct dc_rotation *r,
     return DC_ROTATION_ANNOUNCE;
 }
 
+static bool must_issue_leaf(const struct dc_rotation *r, enum dc_leaf i)
+{
+    return r->leaf[i].owner != DC_OWNER_OTHER &&
+           (i != DC_LEAF_METRICS || r->needs_metrics_leaf);
+}
+
+/*
+ * If an administrator supplies the controller's and the agents' certificates, no CA is created
+ * or rotated. An existing one still issues the certificate for the metrics.
+ */
+static enum dc_rotation_step choose_step_with_supplied_leaves(
+    const struct dc_rotation *r, const struct dc_lifetimes *lifetimes, int64_t now_s,
+    int64_t *ret_due_s)
+{
+    struct dc_cert_facts ca;
+    int64_t at = INT64_MAX;
+
+    if (must_issue_leaf(r, DC_LEAF_METRICS) && is_usable_ca(&r->ca.now, now_s, &ca))
+        at = get_leaf_renewal_time_s(r, DC_LEAF_METRICS, lifetimes, &ca, now_s);
+    if (at <= now_s)
+        return DC_ROTATION_LEAF_METRICS;
+    *ret_due_s = at;
+    return DC_ROTATION_REST;
+}
+
 enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
                                        const struct dc_lifetimes *lifetimes, int64_t now_s,
                                        int64_t *ret_due_s)
 {
     static const enum dc_rotation_step leaf_steps[DC_LEAVES] = {
         DC_ROTATION_LEAF_CONTROLLER, DC_ROTATION_LEAF_NODE, DC_ROTATION_LEAF_GATEWAY,
-        DC_ROTATION_LEAF_PUBLIC};
+        DC_ROTATION_LEAF_PUBLIC, DC_ROTATION_LEAF_METRICS};
     struct dc_cert_facts ca;
     int64_t due = INT64_MAX, at;
 
     if (r->leaf[DC_LEAF_CONTROLLER].owner == DC_OWNER_OTHER &&
-        r->leaf[DC_LEAF_NODE].owner == DC_OWNER_OTHER) {
-        /*
-         * No CA is needed if an administrator supplies the controller's and the agents'
-         * certificates.
-         */
-        *ret_due_s = INT64_MAX;
-        return DC_ROTATION_REST;
-    }
+        r->leaf[DC_LEAF_NODE].owner == DC_OWNER_OTHER)
+        return choose_step_with_supplied_leaves(r, lifetimes, now_s, ret_due_s);
     if (!is_usable_ca(&r->ca.now, now_s, &ca)) {
         if (r->ca.owner == DC_OWNER_OTHER)
             return DC_ROTATION_STUCK;
@@ -236,7 +257,7 @@ enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
         return is_usable_ca(&r->ca.next, now_s, &ca) ? DC_ROTATION_SWITCH : DC_ROTATION_MAKE;
     }
     for (size_t i = 0; i < DC_LEAVES; i++) {
-        if (r->leaf[i].owner == DC_OWNER_OTHER)
+        if (!must_issue_leaf(r, (enum dc_leaf)i))
             continue;
         at = get_leaf_renewal_time_s(r, (enum dc_leaf)i, lifetimes, &ca, now_s);
         if (at <= now_s)
@@ -344,6 +365,8 @@ int dc_rotation_apply_step(struct dc_rotation *r, enum dc_rotation_step step,
         return issue_leaf(r, DC_LEAF_GATEWAY, lifetimes, now_s, err);
     case DC_ROTATION_LEAF_PUBLIC:
         return issue_leaf(r, DC_LEAF_PUBLIC, lifetimes, now_s, err);
+    case DC_ROTATION_LEAF_METRICS:
+        return issue_leaf(r, DC_LEAF_METRICS, lifetimes, now_s, err);
     }
     return dc_fail(err, DC_INTERNAL, 0, "step %d", (int)step);
 }

@@ -28,9 +28,17 @@ enum dc_owner { DC_OWNER_NOBODY, DC_OWNER_US, DC_OWNER_OTHER };
 
 /*
  * The leaf certificates. DC_LEAF_PUBLIC is the one that decant-gateway presents to users'
- * clients, unless an administrator supplies another.
+ * clients, unless an administrator supplies another. The controller presents DC_LEAF_METRICS to
+ * scrapers.
  */
-enum dc_leaf { DC_LEAF_CONTROLLER, DC_LEAF_NODE, DC_LEAF_GATEWAY, DC_LEAF_PUBLIC, DC_LEAVES };
+enum dc_leaf {
+    DC_LEAF_CONTROLLER,
+    DC_LEAF_NODE,
+    DC_LEAF_GATEWAY,
+    DC_LEAF_PUBLIC,
+    DC_LEAF_METRICS,
+    DC_LEAVES
+};
 
 /* The contents of the certificate Secrets. Strings are owned, and NULL if missing. */
 struct dc_rotation {
@@ -48,6 +56,7 @@ struct dc_rotation {
     } leaf[DC_LEAVES];
     /* Subject alternative names of the gateway's public certificate; borrowed. */
     const char *public_names;
+    bool needs_metrics_leaf;
 };
 /* Wipe the keys, free all strings and zero the struct. */
 void dc_rotation_done(struct dc_rotation *r);
@@ -80,6 +89,7 @@ enum dc_rotation_step {
     DC_ROTATION_LEAF_NODE,
     DC_ROTATION_LEAF_GATEWAY,
     DC_ROTATION_LEAF_PUBLIC,
+    DC_ROTATION_LEAF_METRICS,
 };
 /* Return the step's name, such as "ANNOUNCE". */
 const char *dc_rotation_name(enum dc_rotation_step step);

@@ -26,11 +26,11 @@
 /* Retry delay after a failure, such as an API server outage. */
 #define RETRY_MS 5000
 
-enum { CA, CONTROLLER, NODE, GATEWAY, PUBLIC, SECRETS };
+enum { CA, CONTROLLER, NODE, GATEWAY, PUBLIC, METRICS, SECRETS };
 
-static const char *const names[SECRETS] = {DC_CA_SECRET, "decant-controller-tls",
-                                           DC_AGENT_SECRET, "decant-gateway-tls",
-                                           "decant-upload-tls"};
+static const char *const names[SECRETS] = {DC_CA_SECRET,        "decant-controller-tls",
+                                           DC_AGENT_SECRET,     "decant-gateway-tls",
+                                           "decant-upload-tls", "decant-metrics-tls"};
 
 struct dc_certs {
     struct dc_certs_spec spec;
@@ -62,11 +62,18 @@ static int64_t now_s(void)
 
 static void read_secrets(struct dc_certs *c);
 
+/* Return how many of the Secrets, from the first one on, are maintained. */
+static unsigned count_secrets(const struct dc_certs *c)
+{
+    return c->spec.serves_metrics ? SECRETS : METRICS;
+}
+
 static enum dc_leaf get_current_leaf(const struct dc_certs *c)
 {
     return c->at == NODE      ? DC_LEAF_NODE
            : c->at == GATEWAY ? DC_LEAF_GATEWAY
            : c->at == PUBLIC  ? DC_LEAF_PUBLIC
+           : c->at == METRICS ? DC_LEAF_METRICS
                               : DC_LEAF_CONTROLLER;
 }
 
@@ -167,7 +174,7 @@ static bool is_watched(const struct dc_certs *c)
 {
     struct dc_kube_watch_stats stats;
 
-    for (size_t i = 0; i < SECRETS; i++) {
+    for (size_t i = 0; i < count_secrets(c); i++) {
         if (!c->watch[i])
             return false;
         dc_kube_watch_stats(c->watch[i], &stats);
@@ -194,7 +201,10 @@ static void inspect_certificates(struct dc_certs *c)
 
 struct dc_cert_counts dc_certs_count_unhealthy(const struct dc_certs *c)
 {
-    const size_t leaves = c->spec.public_names ? DC_LEAVES : DC_LEAF_PUBLIC;
+    /*
+     * Scrapers report a bad certificate for the metrics themselves, as a target that is down.
+     */
+    const size_t leaves = c->spec.public_names ? DC_LEAF_METRICS : DC_LEAF_PUBLIC;
     struct dc_cert_counts n = {0};
 
     for (const struct dc_cert_facts *f = c->facts; c->settled && f < c->facts + leaves; f++) {
@@ -299,6 +309,7 @@ static void decide_step(struct dc_certs *c)
     struct dc_err err = {0};
 
     c->state.public_names = c->spec.public_names;
+    c->state.needs_metrics_leaf = c->spec.serves_metrics;
     c->step = dc_rotation_next(&c->state, &c->spec.lifetimes, now, &due);
     if (c->step == DC_ROTATION_REST) {
         warn_of_mixed_owners(c);
@@ -309,6 +320,7 @@ static void decide_step(struct dc_certs *c)
             : c->step == DC_ROTATION_LEAF_NODE     ? NODE
             : c->step == DC_ROTATION_LEAF_GATEWAY  ? GATEWAY
             : c->step == DC_ROTATION_LEAF_PUBLIC   ? PUBLIC
+            : c->step == DC_ROTATION_LEAF_METRICS  ? METRICS
                                                    : CA;
     if (dc_rotation_apply_step(&c->state, c->step, &c->spec.lifetimes, now, &err) != 0)
         report_failure(c, &err);
@@ -338,7 +350,7 @@ static void on_read(void *arg, const struct dc_kube_reply *reply)
         keep_object(c, reply->body);
     }
     c->at++;
-    if (c->at < SECRETS)
+    if (c->at < count_secrets(c))
         read_secret(c);
     else
         decide_step(c);
@@ -432,7 +444,7 @@ int dc_certs_new(const struct dc_certs_spec *spec, struct dc_certs **ret, struct
 
 void dc_certs_start_rotation(struct dc_certs *c)
 {
-    for (size_t i = 0; c->spec.watches && i < SECRETS; i++)
+    for (size_t i = 0; c->spec.watches && i < count_secrets(c); i++)
         if (!c->watch[i])
             watch_secret(c, i);
     if (!c->call && !c->timer.armed)

@@ -2,7 +2,7 @@
 /*
  * runtime/certs/certs.h - maintains the TLS certificates of the controller, agents and gateway.
  *
- * The leader keeps five Secrets up to date, as cert_rotation.h decides, and loads the
+ * The leader keeps these Secrets up to date, as cert_rotation.h decides, and loads the
  * controller's identity from them:
  *
  *     decant-ca              the CA: tls.crt, tls.key, next.crt, next.key, previous.crt
@@ -10,8 +10,9 @@
  *     decant-node-tls        the same for the agents, which mount it
  *     decant-gateway-tls     the same for decant-gateway's calls to agents
  *     decant-upload-tls      the certificate that the gateway presents to users
+ *     decant-metrics-tls     with --https: the controller's certificate for scrapers
  *
- * Each round reads all five, writes them one by one with a resourceVersion precondition until
+ * Each round reads them all, writes them one by one with a resourceVersion precondition until
  * no step is due, and wipes the keys. The next round starts when a Secret changes or a step is
  * due.
  *
@@ -42,6 +43,7 @@ struct dc_certs_spec {
      * NULL.
      */
     const char *public_names;
+    bool serves_metrics;              /* Also maintain decant-metrics-tls. */
     struct dc_rpc_identity *identity; /* Receives the controller's certificate and key. */
     /*
      * Optional. Called once, when the identity has been loaded or the failure has been logged.

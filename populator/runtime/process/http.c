@@ -8,78 +8,54 @@
  */
 #include "runtime/process/http.h"
 
+#include <pthread.h>
 #include <stdlib.h>
 
 #include "base/num.h"
-#include "base/system/thread.h"
-#include "base/time/clock.h"
 #include "decant/cleanup.h"
+#include "runtime/process/loop_call.h"
+#include "runtime/process/scraper_access.h"
 #include "web/http_server.h"
 #include "web/metrics.h"
 
 #define HANG_MS 1000u /* The event loop counts as stuck if one iteration takes this long. */
-/*
- * Maximum event loop iterations to drain a pending update at shutdown. One is normally enough.
- */
-#define LAST_TURNS 8
 
 enum { OK = 200, UNAVAILABLE = 503 };
 
 struct dc_runtime_http {
     struct dc_runtime *runtime;
     struct dc_controllers *controllers;
-    struct dc_web *web;
-    struct dc_web_route routes[4];
-    struct dc_loop_work work; /* Posted to the event loop to request a metrics update. */
-    struct dc_monitor lock;
-    bool asked, stopping; /* Protected by `lock`. */
+    struct dc_web *web, *tls_web;
+    struct dc_web_route routes[4], tls_routes[2];
+    struct dc_web_tls tls;
+    struct dc_scraper_access *access;
+    struct dc_loop_call update;
+    /*
+     * Held from the update of the metrics until they are written, because an update for the
+     * other server would empty gauges meanwhile.
+     */
+    pthread_mutex_t scrape;
 };
 
 /* --- On the loop's thread --- */
 
-static void measure_all(struct dc_runtime_http *h)
+static void update_metrics(struct dc_loop_call *call)
 {
+    struct dc_runtime_http *h = dc_container_of(call, struct dc_runtime_http, update);
     struct dc_kube_stats api;
 
     dc_controllers_measure(h->controllers);
     dc_caches_measure(h->runtime->caches, h->runtime->metrics);
     dc_kube_stats(h->runtime->kube, &api);
     dc_runtime_metrics_update(h->runtime->metrics, &api, dc_leader_leads(&h->runtime->leader));
+    dc_loop_call_finish(call);
 }
 
-static void update_state(struct dc_loop_work *w)
-{
-    struct dc_runtime_http *h = dc_container_of(w, struct dc_runtime_http, work);
-
-    measure_all(h);
-    dc_monitor_lock(&h->lock);
-    h->asked = false;
-    dc_monitor_wake_all(&h->lock);
-    dc_monitor_unlock(&h->lock);
-}
-
-/* --- On the server's thread --- */
+/* --- On the servers' threads --- */
 
 static bool is_hanging(const struct dc_runtime_http *h)
 {
     return dc_loop_busy_ms(h->runtime->loop) >= HANG_MS;
-}
-
-/* Have the event loop update the metrics. Returns false on timeout or shutdown. */
-static bool request_metrics_update(struct dc_runtime_http *h)
-{
-    const uint64_t until_ns = dc_clock_ns() + HANG_MS * DC_NS_PER_MS;
-
-    dc_monitor_lock(&h->lock);
-    if (!h->asked && !h->stopping) {
-        h->asked = true;
-        dc_loop_post(h->runtime->loop, &h->work);
-    }
-    while (h->asked && !h->stopping && dc_monitor_wait_until(&h->lock, until_ns))
-        continue;
-    bool heard = !h->asked && !h->stopping;
-    dc_monitor_unlock(&h->lock);
-    return heard;
 }
 
 static int finish_health_response(struct dc_buf *ret)
@@ -90,15 +66,30 @@ static int finish_health_response(struct dc_buf *ret)
     return OK;
 }
 
-static int serve_metrics(void *arg, struct dc_buf *ret, struct dc_err *err)
+static int write_metrics(struct dc_runtime_http *h, bool named, struct dc_buf *ret,
+                         struct dc_err *err)
 {
-    struct dc_runtime_http *h = arg;
-
-    if (is_hanging(h) || !request_metrics_update(h))
+    pthread_mutex_lock(&h->scrape);
+    const bool is_updated = !is_hanging(h) && dc_loop_call_run(&h->update, HANG_MS);
+    if (is_updated && named)
+        dc_metrics_write_named(h->runtime->metrics->all, ret);
+    else if (is_updated)
+        dc_runtime_metrics_write(h->runtime->metrics, ret);
+    pthread_mutex_unlock(&h->scrape);
+    if (!is_updated)
         return dc_fail(err, DC_TIMEOUT, 0, "the event loop has not responded within %u ms",
                        HANG_MS);
-    dc_runtime_metrics_write(h->runtime->metrics, ret);
     return OK;
+}
+
+static int serve_open_metrics(void *arg, struct dc_buf *ret, struct dc_err *err)
+{
+    return write_metrics(arg, false, ret, err);
+}
+
+static int serve_named_metrics(void *arg, struct dc_buf *ret, struct dc_err *err)
+{
+    return write_metrics(arg, true, ret, err);
 }
 
 static int serve_healthz(void *arg, struct dc_buf *ret, struct dc_err *err)
@@ -125,10 +116,14 @@ static int serve_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
 
 /* --- Starting and stopping --- */
 
-static void http_free(struct dc_runtime_http *h)
+static int start_tls_server(struct dc_runtime_http *h, struct dc_err *err)
 {
-    dc_monitor_done(&h->lock);
-    free(h);
+    const struct dc_runtime *rt = h->runtime;
+
+    if (dc_scraper_access_new(rt->loop, rt->kube, &h->access, err) != 0)
+        return -1;
+    h->tls = (struct dc_web_tls){rt->config->https_cert_dir, dc_authorize_scraper, h->access};
+    return dc_web_start_tls(rt->config->https, h->tls_routes, &h->tls, &h->tls_web, err);
 }
 
 int dc_runtime_http_start(const char *endpoint, struct dc_runtime *rt,
@@ -142,18 +137,22 @@ int dc_runtime_http_start(const char *endpoint, struct dc_runtime *rt,
     *h = (struct dc_runtime_http){
         .runtime = rt,
         .controllers = controllers,
-        .work.run = update_state,
-        .routes = {{"/metrics", "Prometheus metrics", DC_METRICS_TYPE, serve_metrics, h,
+        .routes = {{"/metrics", "Prometheus metrics", DC_METRICS_TYPE, serve_open_metrics, h,
                     .may_block = true},
                    {"/healthz", "200 unless a restart would help", NULL, serve_healthz, h,
                     false},
                    {"/readyz", "200 while it is the leader or ready to take over", NULL,
                     serve_readyz, h, false},
                    {0}},
+        .tls_routes = {{"/metrics", "Prometheus metrics that name namespaces or their objects",
+                        DC_METRICS_TYPE, serve_named_metrics, h, .may_block = true},
+                       {0}},
     };
-    dc_monitor_init(&h->lock);
-    if (dc_web_start(endpoint, h->routes, &h->web, err) != 0) {
-        http_free(h);
+    pthread_mutex_init(&h->scrape, NULL);
+    dc_loop_call_init(&h->update, rt->loop, update_metrics);
+    if ((endpoint && dc_web_start(endpoint, h->routes, &h->web, err) != 0) ||
+        (rt->config->https && start_tls_server(h, err) != 0)) {
+        dc_runtime_http_stop(h);
         return -1;
     }
     *ret = h;
@@ -165,21 +164,21 @@ int dc_runtime_http_port(const struct dc_runtime_http *h)
     return dc_web_port(h->web);
 }
 
+int dc_runtime_https_port(const struct dc_runtime_http *h)
+{
+    return dc_web_port(h->tls_web);
+}
+
 void dc_runtime_http_stop(struct dc_runtime_http *h)
 {
-    struct dc_err ignored = {0};
-
     if (!h)
         return;
-    dc_monitor_lock(&h->lock);
-    h->stopping = true; /* Post no further metrics updates. */
-    dc_monitor_wake_all(&h->lock);
-    dc_monitor_unlock(&h->lock);
+    dc_loop_call_cancel(&h->update);
+    dc_scraper_access_cancel(h->access);
     dc_web_stop(h->web);
-    /* Run any update that is still queued on the event loop, before freeing it. */
-    for (int i = 0; h->asked && i < LAST_TURNS; i++)
-        if (dc_loop_step(h->runtime->loop, 0, &ignored) != 0)
-            dc_err_clear(&ignored);
-    if (!h->asked)
-        http_free(h);
+    dc_web_stop(h->tls_web);
+    dc_scraper_access_free(h->access);
+    pthread_mutex_destroy(&h->scrape);
+    if (dc_loop_call_done(&h->update))
+        free(h);
 }

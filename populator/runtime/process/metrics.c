@@ -8,6 +8,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
+#include "runtime/process/metric_totals.h"
 
 /* There are more than 64 combinations of verb, resource and status code. */
 #define API_SERIES 256
@@ -41,6 +42,12 @@ static const struct dc_metric families[DC_RUNTIME_FAMILIES] = {
          .help = "Unfinished objects: progressing, waiting for a user, or stuck.",
          .kind = DC_METRIC_GAUGE,
          .labels = {"kind", "state"}},
+    [DC_RUNTIME_AFFECTED] =
+        {.name = "decant_controller_affected_objects",
+         .help =
+             "Objects in all namespaces that have a problem, which the named metrics identify.",
+         .kind = DC_METRIC_GAUGE,
+         .labels = {"problem"}},
     [DC_RUNTIME_LEADING] =
         {.name = "decant_controller_leading",
          .help = "1 while this controller is the leader, 0 while another one is.",
@@ -137,5 +144,7 @@ void dc_runtime_metrics_update(struct dc_runtime_metrics *m, const struct dc_kub
 void dc_runtime_metrics_write(struct dc_runtime_metrics *m, struct dc_buf *out)
 {
     dc_process_metrics_update(&m->process);
+    dc_update_metric_totals(m->all, m->family[DC_RUNTIME_AFFECTED],
+                            (uint64_t)dc_clock_wall_ms() / 1000);
     dc_metrics_write(m->all, out);
 }

@@ -24,6 +24,7 @@ enum dc_runtime_family {
     DC_RUNTIME_WATCH_CONNECTED,
     DC_RUNTIME_LEADING,
     DC_RUNTIME_OBJECTS,
+    DC_RUNTIME_AFFECTED, /* See metric_totals.h. */
     DC_RUNTIME_FAMILIES,
 };
 
@@ -61,5 +62,8 @@ void dc_runtime_metrics_watch(struct dc_runtime_metrics *m, enum dc_kube_kind ki
 void dc_runtime_metrics_update(struct dc_runtime_metrics *m, const struct dc_kube_stats *api,
                                bool leads);
 
-/* Format the metrics for Prometheus. May be called from any thread, but only one at a time. */
+/*
+ * Format the open metrics for Prometheus. May be called from any thread, but only one at a
+ * time.
+ */
 void dc_runtime_metrics_write(struct dc_runtime_metrics *m, struct dc_buf *out);

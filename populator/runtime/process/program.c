@@ -71,11 +71,11 @@ static int run_controllers(const struct dc_settings *s, struct dc_runtime *rt,
             dc_caches_disable_kind(rt->caches, kind);
     int rc = dc_controllers_start(rt, entries, &s->disabled, &controllers, err);
 
-    if (rc == 0 && s->http)
+    if (rc == 0 && (s->http || s->config.https))
         rc = dc_runtime_http_start(s->http, rt, controllers, &http, err);
     if (rc == 0) {
         dc_log(DC_LOG_INFO, "control", "started", {"server", rt->config->server},
-               {"http", s->http}, {"version", DECANT_VERSION},
+               {"http", s->http}, {"https", s->config.https}, {"version", DECANT_VERSION},
                {"built_without", dc_list_missing_features()});
         rc = run_loop(rt, stop, err);
     }

@@ -89,6 +89,7 @@ static int start_certs(struct dc_runtime *rt, struct dc_err *err)
         .lifetimes = rt->config->lifetimes,
         .watches = true,
         .public_names = rt->public_names,
+        .serves_metrics = rt->config->https != NULL,
         .identity = rt->identity,
         .on_public_ca = on_public_ca,
         .arg = rt->caches,

@@ -29,6 +29,8 @@ struct dc_runtime_config {
     const char *volumes_ns; /* Namespace of temporary PVCs and worker pods. */
     /* Directory with an administrator's certificates, or NULL to generate them; see certs.h. */
     const char *tls_dir;
+    /* Address for the named metrics, or NULL, and the directory with its certificate. */
+    const char *https, *https_cert_dir;
     struct dc_lifetimes lifetimes; /* Lifetimes of generated certificates. */
     const char *instance;          /* Unique name of this process. */
     const char *upload_url;        /* URL of decant-gateway, or NULL if not configured. */

@@ -15,7 +15,7 @@
 #include "runtime/storage/new_claim.h"
 
 /* Room for the process-wide options and those of four controllers. */
-enum { OPTIONS = 22 + 4 * DC_CONTROLLER_OPTIONS };
+enum { OPTIONS = 24 + 4 * DC_CONTROLLER_OPTIONS };
 
 static struct dc_opt *add_general_options(struct dc_opt *o, struct dc_settings *s)
 {
@@ -51,18 +51,42 @@ static struct dc_opt *add_general_options(struct dc_opt *o, struct dc_settings *
                            .max = 300,
                            .help = "How long a Lease stays valid after the leader last renewed "
                                    "it; then another controller takes over. Default: 15."};
-    *o++ = (struct dc_opt){
-        .name = "http",
-        .kind = DC_OPT_STRING,
-        .value = &s->http,
-        .arg = "ADDR:PORT",
-        .help = "Address for /metrics, /healthz and /readyz, such as 0.0.0.0:9809 or "
-                "[::]:9809. Plain HTTP without authentication. Default: not served."};
     *o++ = (struct dc_opt){.name = "log-level",
                            .kind = DC_OPT_STRING,
                            .value = &s->log_level,
                            .arg = "LEVEL",
                            .help = "debug, info, warn or error. Default: info."};
+    return o;
+}
+
+static struct dc_opt *add_endpoint_options(struct dc_opt *o, struct dc_settings *s)
+{
+    *o++ = (struct dc_opt){
+        .name = "http",
+        .kind = DC_OPT_STRING,
+        .value = &s->http,
+        .arg = "ADDR:PORT",
+        .help =
+            "Address for /metrics, /healthz and /readyz, such as 0.0.0.0:9809 or "
+            "[::]:9809. Plain HTTP without authentication, and without the metrics that name "
+            "namespaces or their objects. Default: not served."};
+    *o++ = (struct dc_opt){
+        .name = "https",
+        .kind = DC_OPT_STRING,
+        .value = &s->config.https,
+        .arg = "ADDR:PORT",
+        .help =
+            "Address for the metrics that name namespaces or their objects. Clients need TLS, "
+            "and a bearer token that may get the non-resource URL /metrics. Default: not "
+            "served."};
+    *o++ = (struct dc_opt){
+        .name = "https-cert-dir",
+        .kind = DC_OPT_STRING,
+        .value = &s->config.https_cert_dir,
+        .arg = "DIR",
+        .help = "Directory with tls.crt and tls.key for --https, read again when they change. "
+                "Mount the Secret decant-metrics-tls there, which the controller creates. "
+                "Default: none."};
     return o;
 }
 
@@ -199,8 +223,8 @@ static enum dc_opts_result parse_options(struct dc_settings *s, const char *summ
     struct dc_opt opts[OPTIONS + 1] = {0}, *end = opts;
     const struct dc_program program = {.name = DC_CONTROLLER, .summary = summary, .opts = opts};
 
-    end = add_controller_options(add_certificate_options(add_general_options(end, s), s), s,
-                                 entries);
+    end = add_endpoint_options(add_general_options(end, s), s);
+    end = add_controller_options(add_certificate_options(end, s), s, entries);
     end = add_copy_options(end, s);
     end = add_limit_option(end, s);
     for (const struct dc_controller_entry *e = entries; e->controller; e++) {
@@ -263,6 +287,8 @@ static int check_options(struct dc_settings *s, const struct dc_controller_entry
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--log-level %s: expected debug, info, warn or error", s->log_level);
     dc_log_set_threshold((enum dc_log_level)level);
+    if (s->config.https && !s->config.https_cert_dir)
+        return dc_fail(err, DC_BAD_INPUT, 0, "--https requires --https-cert-dir");
     if (dc_lifetimes_parse(s->certificate_life, s->authority_life, &s->config.lifetimes, err) !=
             0 ||
         check_copied_keys("--copy-label", &s->config.copy_labels, err) != 0 ||

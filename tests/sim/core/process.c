@@ -141,6 +141,7 @@ const char *sim_metrics(void)
     sim_await(process.runtime);
     dc_controllers_measure(process.controllers);
     dc_runtime_metrics_write(process.runtime->metrics, &page);
+    dc_metrics_write_named(process.runtime->metrics->all, &page);
     return sim_text("%s", page.data);
 }
 

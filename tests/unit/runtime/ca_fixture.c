@@ -35,10 +35,11 @@ bool ca_verified(const char *bundle, const char *crt, enum ca_role role, int64_t
 
         X509_VERIFY_PARAM_set_time(param, (time_t)at_s);
         (void)X509_VERIFY_PARAM_set_flags(param, X509_V_FLAG_X509_STRICT);
-        (void)X509_VERIFY_PARAM_set_purpose(param, role == CA_SERVER ? X509_PURPOSE_SSL_SERVER
+        (void)X509_VERIFY_PARAM_set_purpose(param, role != CA_CLIENT ? X509_PURPOSE_SSL_SERVER
                                                                      : X509_PURPOSE_SSL_CLIENT);
-        if (role == CA_SERVER)
-            (void)X509_VERIFY_PARAM_set1_host(param, "decant-node", 0);
+        if (role != CA_CLIENT)
+            (void)X509_VERIFY_PARAM_set1_host(
+                param, role == CA_SERVER ? "decant-node" : "decant-metrics", 0);
         ok = X509_verify_cert(ctx) == 1;
     }
     X509_free(leaf);

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum ca_role { CA_SERVER, CA_CLIENT };
+enum ca_role { CA_SERVER, CA_CLIENT, CA_METRICS_SERVER };
 
 /* Whether `openssl verify` accepts `crt` for this role and time, with the CAs in `bundle`. */
 bool ca_openssl_verifies(const char *bundle, const char *crt, enum ca_role role, int64_t at_s);

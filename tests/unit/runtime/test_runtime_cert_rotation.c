@@ -97,7 +97,7 @@ struct version {
     int64_t from_s; /* visible since */
     char *bundle[DC_LEAVES], *crt[DC_LEAVES];
 };
-#define VERSIONS 64
+#define VERSIONS 96
 
 static void remember(struct version *v, size_t *n, const struct dc_rotation *r, int64_t now_s)
 {
@@ -124,6 +124,9 @@ static size_t oldest_used(const struct version *v, size_t n, int64_t now_s)
 
 static void trusts(const struct version *v, size_t controller, size_t agent, int64_t now_s)
 {
+    /* A scraper's copy of the bundle lags like an agent's. */
+    assert_true(ca_verified(v[agent].bundle[DC_LEAF_METRICS],
+                            v[controller].crt[DC_LEAF_METRICS], CA_METRICS_SERVER, now_s));
     if (!ca_verified(v[controller].bundle[DC_LEAF_CONTROLLER], v[agent].crt[DC_LEAF_NODE],
                      CA_SERVER, now_s))
         fail_msg("at %+ld: the controller of version %zu refuses the agent of %zu",
@@ -159,7 +162,7 @@ static void forget(struct version *v, size_t n)
 static void through_the_years(uint32_t seed)
 {
     struct version v[VERSIONS] = {0};
-    struct dc_rotation r = {0};
+    struct dc_rotation r = {.needs_metrics_leaf = true};
     unsigned seen = 0;
     size_t n = 0, authorities = 0;
     int64_t now = START, due = 0;
@@ -184,7 +187,8 @@ static void through_the_years(uint32_t seed)
         now += pause_s;
     }
     assert_int_equal(seen, BIT(ANNOUNCE) | BIT(SWITCH) | BIT(RETIRE) | BIT(LEAF_CONTROLLER) |
-                               BIT(LEAF_NODE) | BIT(LEAF_GATEWAY) | BIT(LEAF_PUBLIC));
+                               BIT(LEAF_NODE) | BIT(LEAF_GATEWAY) | BIT(LEAF_PUBLIC) |
+                               BIT(LEAF_METRICS));
     assert_int_equal(authorities, 1);
     forget(v, n);
     dc_rotation_done(&r);
@@ -417,6 +421,26 @@ static void a_new_gateway_url_renews_only_the_public_certificate(void **state)
     dc_rotation_done(&r);
 }
 
+static void the_metrics_certificate_is_issued_beside_supplied_ones(void **state)
+{
+    struct dc_rotation r = {0};
+    unsigned steps;
+
+    (void)state;
+    r.leaf[DC_LEAF_CONTROLLER].owner = r.leaf[DC_LEAF_NODE].owner = DC_OWNER_OTHER;
+    r.needs_metrics_leaf = true;
+    assert_int_equal(step_at(&r, START), DC_ROTATION_REST);
+    must_do(&r, DC_ROTATION_MAKE, START);
+    r.ca.owner = DC_OWNER_OTHER;
+    run(&r, START, &steps);
+    assert_int_equal(steps, BIT(LEAF_METRICS));
+    assert_true(dc_cert_has_names(r.leaf[DC_LEAF_METRICS].pair.crt, "DNS:decant-metrics"));
+    assert_int_equal(step_at(&r, START + 61 * DAY), DC_ROTATION_LEAF_METRICS);
+    r.leaf[DC_LEAF_METRICS].owner = DC_OWNER_OTHER;
+    assert_int_equal(step_at(&r, START + 61 * DAY), DC_ROTATION_REST);
+    dc_rotation_done(&r);
+}
+
 static void lifetime_options_are_parsed_or_rejected(void **state)
 {
     static const struct {
@@ -465,6 +489,7 @@ int main(void)
         cmocka_unit_test(an_expiring_external_ca_causes_no_renewal_loop),
         cmocka_unit_test(shorter_lifetimes_take_effect_immediately),
         cmocka_unit_test(a_new_gateway_url_renews_only_the_public_certificate),
+        cmocka_unit_test(the_metrics_certificate_is_issued_beside_supplied_ones),
         cmocka_unit_test(lifetime_options_are_parsed_or_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -102,11 +102,60 @@ static void watches_of_one_kind_share_one_series(void **state)
     dc_runtime_metrics_free(m);
 }
 
+#define GAUGE(name_, ...)                                                                \
+    {                                                                                    \
+        .name = (name_), .help = "h", .kind = DC_METRIC_GAUGE, .labels = { __VA_ARGS__ } \
+    }
+#define TOTAL(problem, n) "decant_controller_affected_objects{problem=\"" problem "\"} " #n
+
+static void totals_count_the_named_series_with_a_problem(void **state)
+{
+    enum { DEADLINE, SUSPENDED, NOT_READY, KEPT, DAMAGED, N };
+    static const struct dc_metric named[N] = {
+        GAUGE("decant_snapshot_schedule_deadline_timestamp_seconds", "namespace", "name"),
+        GAUGE("decant_snapshot_schedule_suspended", "namespace", "name"),
+        GAUGE("decant_workload_not_ready", "namespace", "reason"),
+        GAUGE("decant_namespace_kept_volumes", "namespace"),
+        GAUGE("decant_backup_damaged", "namespace", "name")};
+    const uint64_t now_s = (uint64_t)dc_clock_wall_ms() / 1000;
+    dc_autobuf struct dc_buf page = DC_BUF(1 << 20);
+    struct dc_runtime_metrics *m = begin();
+    struct dc_family *f[N];
+    struct dc_err err = {0};
+
+    (void)state;
+    expect(m, TOTAL("backup_damaged", 0));
+    assert_int_equal(dc_metrics_add_all(m->all, named, N, f, &err), 0);
+    dc_series_set(dc_series_of(f[DEADLINE], "merger", "late"), now_s - 1);
+    dc_series_set(dc_series_of(f[SUSPENDED], "merger", "late"), 0);
+    dc_series_set(dc_series_of(f[DEADLINE], "merger", "without-status"), 0);
+    dc_series_set(dc_series_of(f[DEADLINE], "merger", "in-time"), now_s + 86400);
+    dc_series_set(dc_series_of(f[DEADLINE], "merger", "suspended"), 1);
+    dc_series_set(dc_series_of(f[SUSPENDED], "merger", "suspended"), 1);
+    dc_series_set(dc_series_of(f[NOT_READY], "merger", "PodsStarting"), 1);
+    dc_series_set(dc_series_of(f[NOT_READY], "merger", "PodsFailing"), 1);
+    dc_series_set(dc_series_of(f[KEPT], "merger"), 10);
+    dc_series_set(dc_series_of(f[KEPT], "other-team"), 9);
+    dc_series_set(dc_series_of(f[DAMAGED], "merger", "a"), 3);
+    dc_series_set(dc_series_of(f[DAMAGED], "merger", "b"), 0);
+    expect(m, TOTAL("snapshot_overdue", 2));
+    expect(m, TOTAL("workload_not_ready", 2));
+    expect(m, TOTAL("workload_failing", 1));
+    expect(m, TOTAL("many_kept_volumes", 1));
+    expect(m, TOTAL("backup_damaged", 1));
+    dc_runtime_metrics_write(m, &page);
+    assert_null(strstr(page.data, "merger"));
+    dc_family_clear(f[DAMAGED]);
+    expect(m, TOTAL("backup_damaged", 0));
+    dc_runtime_metrics_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(api_requests_are_counted_by_verb_and_status),
         cmocka_unit_test(the_first_start_of_a_watch_is_not_a_restart),
+        cmocka_unit_test(totals_count_the_named_series_with_a_problem),
         cmocka_unit_test(watches_of_one_kind_share_one_series),
     };
 

@@ -9,7 +9,12 @@ endforeach()
 decant_test(unit runtime_certs LINK decant_runtime PkgConfig::OPENSSL
     SOURCES ca_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
         ${PROJECT_SOURCE_DIR}/tests/unit/kube/kube_fixture.c)
-foreach(module runtime_metrics runtime_settings)
+decant_test(unit runtime_scraper_access LINK decant_runtime
+    SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
+        ${PROJECT_SOURCE_DIR}/tests/unit/kube/kube_fixture.c)
+set_tests_properties(unit/runtime_scraper_access PROPERTIES
+    ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
+foreach(module runtime_metrics runtime_review_cache runtime_settings)
     decant_test(unit ${module} LINK decant_runtime)
 endforeach()
 

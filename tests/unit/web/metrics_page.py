@@ -78,7 +78,7 @@ def check_hostile(families):
 def is_per_object(name):
     """The controller has these only while there is an object to report."""
     return name.startswith(("decant_backup_", "decant_namespace_", "decant_pvc_", "decant_snapshot_schedule_",
-                            "decant_workload_not_ready"))
+                            "decant_schedule_", "decant_workload_not_ready"))
 
 
 def program_of(name):

@@ -33,7 +33,7 @@ static const struct dc_metric seconds = {
     .name = "test_seconds",
     .help = "How long.",
     .kind = DC_METRIC_HISTOGRAM,
-    .labels = {"way"},
+    .labels = {"kind"},
     .bounds = bounds,
     .n_bounds = DC_LEN(bounds),
     .decimals = 9,
@@ -93,12 +93,12 @@ static void page_shows_counters_gauges_and_histograms(void **state)
                    "test_level 1.5\n"
                    "# HELP test_seconds How long.\n"
                    "# TYPE test_seconds histogram\n"
-                   "test_seconds_bucket{way=\"up\",le=\"0.5\"} 1\n"
-                   "test_seconds_bucket{way=\"up\",le=\"1\"} 2\n"
-                   "test_seconds_bucket{way=\"up\",le=\"2.5\"} 3\n"
-                   "test_seconds_bucket{way=\"up\",le=\"+Inf\"} 4\n"
-                   "test_seconds_sum{way=\"up\"} 6.000000002\n"
-                   "test_seconds_count{way=\"up\"} 4\n");
+                   "test_seconds_bucket{kind=\"up\",le=\"0.5\"} 1\n"
+                   "test_seconds_bucket{kind=\"up\",le=\"1\"} 2\n"
+                   "test_seconds_bucket{kind=\"up\",le=\"2.5\"} 3\n"
+                   "test_seconds_bucket{kind=\"up\",le=\"+Inf\"} 4\n"
+                   "test_seconds_sum{kind=\"up\"} 6.000000002\n"
+                   "test_seconds_count{kind=\"up\"} 4\n");
     dc_metrics_free(m);
 }
 
@@ -166,7 +166,7 @@ static void cleared_series_make_room_for_new_ones(void **state)
     static const struct dc_metric ages = {.name = "test_age",
                                           .help = "An age.",
                                           .kind = DC_METRIC_GAUGE,
-                                          .labels = {"name"},
+                                          .labels = {"state"},
                                           .series_max = 1};
     struct dc_metrics *m = registry();
     struct dc_family *f = add(m, &ages);
@@ -182,7 +182,26 @@ static void cleared_series_make_room_for_new_ones(void **state)
     }
     dc_series_set(dc_series_of(f, "new"), 3);
     expect_page(m,
-                "# HELP test_age An age.\n# TYPE test_age gauge\ntest_age{name=\"new\"} 3\n");
+                "# HELP test_age An age.\n# TYPE test_age gauge\ntest_age{state=\"new\"} 3\n");
+    dc_metrics_free(m);
+}
+
+static void a_family_with_an_unknown_label_is_not_on_the_open_page(void **state)
+{
+    static const struct dc_metric owners = {.name = "test_owners",
+                                            .help = "Owners.",
+                                            .kind = DC_METRIC_GAUGE,
+                                            .labels = {"reason", "team"}};
+    dc_autobuf struct dc_buf named = DC_BUF(1 << 20);
+    struct dc_metrics *m = registry();
+
+    (void)state;
+    add(m, &level);
+    dc_series_set(dc_series_of(add(m, &owners), "Lost", "merger"), 1);
+    expect_page(m, "# HELP test_level A level.\n# TYPE test_level gauge\ntest_level 0\n");
+    dc_metrics_write_named(m, &named);
+    assert_string_equal(named.data, "# HELP test_owners Owners.\n# TYPE test_owners gauge\n"
+                                    "test_owners{reason=\"Lost\",team=\"merger\"} 1\n");
     dc_metrics_free(m);
 }
 
@@ -254,7 +273,7 @@ static void concurrent_updates_are_all_counted(void **state)
         snprintf(want, sizeof want, "{method=\"m\",code=\"%d\"} %d\n", i, THREADS * TURNS / 5);
         assert_non_null(strstr(out.data, want));
     }
-    snprintf(want, sizeof want, "test_seconds_count{way=\"w\"} %d\n", THREADS * TURNS);
+    snprintf(want, sizeof want, "test_seconds_count{kind=\"w\"} %d\n", THREADS * TURNS);
     assert_non_null(strstr(out.data, want));
     dc_metrics_free(m);
 }
@@ -354,6 +373,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(page_shows_counters_gauges_and_histograms),
         cmocka_unit_test(invalid_metric_definitions_are_refused),
         cmocka_unit_test(excess_series_are_counted_as_other),
+        cmocka_unit_test(a_family_with_an_unknown_label_is_not_on_the_open_page),
         cmocka_unit_test(cleared_series_make_room_for_new_ones),
         cmocka_unit_test(values_are_counted_despite_failed_allocations),
         cmocka_unit_test(concurrent_updates_are_all_counted),

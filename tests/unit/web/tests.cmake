@@ -8,7 +8,9 @@ foreach(module metrics node_metrics claims_metrics)
     target_link_options(test_${module} PRIVATE
         -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
 endforeach()
-set_tests_properties(unit/http_server PROPERTIES
+decant_test(unit https_server LINK decant_web PkgConfig::OPENSSL PkgConfig::CURL
+    SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c)
+set_tests_properties(unit/http_server unit/https_server PROPERTIES
     ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
 target_link_options(test_http_server PRIVATE -Wl,--wrap=dc_clock_ns -Wl,--wrap=socket)
 

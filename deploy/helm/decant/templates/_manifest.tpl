@@ -16,11 +16,11 @@ defaults.yaml or the subcharts' CRDs: deploy/helm/sync copies them, and a linter
 decant.name: what an object of the manifests is called here. (dict "root" . "object" OBJECT)
 Some names are what the programs, certificates and users go by: Services (DNS), ServiceAccounts
 (decant doctor, policies) and their constraints on OpenShift, the PodTemplate, storage classes, the webhook, which gets its certificates from the
-controller, and Secrets and the Lease, which the controller makes. So are the policies for clones of DataVolumes, for
+controller, Secrets, and the Lease, which the controller makes. So are the policies for clones of DataVolumes, for
 moves and for read locks, which the controller reads, and that for the image of reader pods, which reads its binding.
 */}}
 {{- define "decant.name" -}}
-{{- $fixed := list "Namespace" "Service" "ServiceAccount" "PodTemplate" "CSIDriver" "StorageClass" "VolumeSnapshotClass" "MutatingWebhookConfiguration" "SecurityContextConstraints" -}}
+{{- $fixed := list "Namespace" "Service" "ServiceAccount" "Secret" "PodTemplate" "CSIDriver" "StorageClass" "VolumeSnapshotClass" "MutatingWebhookConfiguration" "SecurityContextConstraints" -}}
 {{- $name := .object.metadata.name -}}
 {{- $isRead := and (hasPrefix "ValidatingAdmissionPolicy" .object.kind) (has $name (list "decant-datavolumes" "decant-move-fence" "decant-read-fence" "decant-reader-image")) -}}
 {{- if or $isRead (has .object.kind $fixed) }}{{ $name }}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Scrapes controller, agents and gateway, by their container port named http.
+# Scrapes controller, agents and gateway, by their container port named http. These metrics name no object of a team.
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
@@ -16,7 +16,6 @@ spec:
     - port: http
       path: /metrics
       interval: 30s
-      honorLabels: true # namespace is that of a backup, not of the pod
       relabelings:
         - sourceLabels: [__meta_kubernetes_pod_node_name]
           targetLabel: node

@@ -2,7 +2,7 @@
 # Who may connect to Decant's pods. Kubelet's probes come from the node itself, which network plugins let
 # through. Outgoing connections are not limited here: see deploy/optional/egress.yaml.
 #
-# To reserve the metrics for one Prometheus, add a "from" to the rules of the http ports.
+# To reserve the metrics for one Prometheus, add a "from" to the rules of the http and https ports.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -40,6 +40,8 @@ spec:
   ingress:
     - ports:
         - {port: http, protocol: TCP}
+        # The controller itself authorises these clients.
+        - {port: https, protocol: TCP}
 ---
 # Worker pods.
 apiVersion: networking.k8s.io/v1
