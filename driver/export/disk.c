@@ -17,6 +17,7 @@
 #include "base/system/files.h"
 #include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
+#include "export/remote_disk.h"
 
 /* --- Deciding whether a directory is a disk or a file tree --- */
 
@@ -144,10 +145,30 @@ static int open_volume(const char *path, const struct dc_tree_opener *opener,
     return 0;
 }
 
+/* Whoever has opened the other end of the channel has chosen between disk.img and the tree. */
+static int open_remote(struct dc_volume_channel *channel, struct dc_export_disk *ret,
+                       struct dc_err *err)
+{
+    struct dc_volume_info info;
+    struct dc_remote_disk *remote;
+
+    if (dc_remote_disk_open(channel, &info, &remote, err) != 0)
+        return -1;
+    *ret =
+        (struct dc_export_disk){.fd = -1,
+                                .remote = remote,
+                                .tree = info.is_tree ? dc_remote_disk_get_tree(remote) : NULL,
+                                .size = info.size,
+                                .content = info.content};
+    return 0;
+}
+
 int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
                         const struct dc_export_cancel_hook *watch, struct dc_export_disk *ret,
                         struct dc_err *err)
 {
+    if (opener && opener->remote)
+        return open_remote(opener->remote, ret, err);
     return open_volume(path, opener, false, watch, ret, err) == 0 ? 0
                                                                   : tree_mark_read_error(err);
 }
@@ -156,6 +177,8 @@ int dc_export_disk_open_image(const char *path, const struct dc_tree_opener *ope
                               const struct dc_export_cancel_hook *watch,
                               struct dc_export_disk *ret, struct dc_err *err)
 {
+    if (opener && opener->remote)
+        return open_remote(opener->remote, ret, err);
     return open_volume(path, opener, true, watch, ret, err) == 0 ? 0
                                                                  : tree_mark_read_error(err);
 }
@@ -163,12 +186,17 @@ int dc_export_disk_open_image(const char *path, const struct dc_tree_opener *ope
 void dc_export_disk_close(struct dc_export_disk *d)
 {
     dc_close_at(&d->fd);
+    if (d->remote)
+        d->tree = NULL;
     dc_tree_reader_close_at(&d->tree);
+    dc_remote_disk_close(dc_steal(d->remote));
 }
 
 int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, size_t len,
                         struct dc_err *err)
 {
+    if (d->remote)
+        return dc_remote_disk_read(d->remote, off, to, len, err);
     if (d->tree)
         return d->tree->ops->read(d->tree, off, to, len, err) == 0 ? 0
                                                                    : tree_mark_read_error(err);
@@ -184,6 +212,8 @@ int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, 
 
 uint64_t dc_export_disk_hole_length(const struct dc_export_disk *d, uint64_t off)
 {
+    if (d->remote)
+        return dc_remote_disk_count_zeros(d->remote, off);
     off_t data = d->regular ? lseek(d->fd, (off_t)off, SEEK_DATA) : (off_t)off;
 
     if (data < 0) /* ENXIO means that the hole extends to the end of the file. */
@@ -195,6 +225,8 @@ int dc_export_disk_check_unchanged(const struct dc_export_disk *d, struct dc_err
 {
     struct stat st;
 
+    if (d->remote)
+        return dc_remote_disk_check(d->remote, err);
     if (d->tree)
         return d->tree->ops->check(d->tree, err);
     if (!d->regular)

@@ -16,8 +16,9 @@
 #include "export/tree_reader.h"
 
 struct dc_export_disk {
-    int fd;                      /* -1 for a directory tree. */
-    struct dc_tree_reader *tree; /* NULL unless the source is a directory tree. */
+    int fd;                        /* -1 for a directory tree or a remote volume. */
+    struct dc_remote_disk *remote; /* NULL unless the volume is read through a channel. */
+    struct dc_tree_reader *tree;   /* NULL unless the source is a directory tree. */
     uint64_t size;
     bool regular;          /* The source is a regular file, so it has holes and an mtime. */
     struct timespec mtime; /* The file's mtime when it was opened. */

@@ -59,6 +59,8 @@ struct dc_tree_opener {
     const void *arg;
     /* Without open(), where a long list of files goes. NULL means $TMPDIR or /var/tmp. */
     const char *spill_dir;
+    /* If set, export/disk.h reads the volume through this channel, and ignores its path. */
+    struct dc_volume_channel *remote;
 };
 
 /* Opens a reader. A NULL opener is the same as a zeroed one. */

@@ -3,7 +3,8 @@ decant_library(node
     SOURCES address_policy.c agent.c disk_image.c driver_cache.c features.c http.c job_threads.c metrics.c
         request.c run_job.c source_volume.c volume.c
         clone/exact_copy.c clone/exact_verdict.c clone/tree_scan.c
-        clone/remote_source.c clone/serve_source.c
+        clone/copy_stream.c clone/remote_source.c clone/serve_source.c clone/volume_client.c
+        clone/zero_units.c reader/lost_found.c reader/reader.c
         fill/bandwidth.c fill/completion_record.c fill/image_root.c fill/loop_threads.c
         fill/multiple_sources.c fill/run_added_space.c fill/run_engine.c
         fill/disk_file_backup.c fill/run_files.c fill/run_fill.c
@@ -18,7 +19,7 @@ decant_library(node
     LINK decant_web decant_net decant_sandbox decant_fill decant_archive decant_export decant_attach decant_rpc)
 decant_feature(PROTECTION decant_node
     SOURCES export/push.c export/serve.c service/bucket_objects.c tasks/backups.c tasks/bucket_objects.c
-        tasks/sync_backups.c
+        tasks/sync_backups.c export/remote_volume.c reader/content.c
     LINK decant_catalogue)
 decant_feature_table(features.c tasks/tasks.c)
 

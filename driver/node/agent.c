@@ -24,9 +24,6 @@
 #define WORKERS 256
 #define QUEUE   128
 
-/* The common name in the controller's certificate. */
-#define CONTROLLER "decant-controller"
-
 /*
  * The common name in the gateway's certificate. The gateway may only upload and read exports.
  */
@@ -96,7 +93,8 @@ static int start_server(struct dc_agent *agent, const struct dc_agent_config *co
         };
     const struct dc_rpc_server_config rpc = {
         .endpoint = config->endpoint,
-        .tls = {.dir = config->tls_dir, .peer_name = config->tls_dir ? CONTROLLER : NULL},
+        .tls = {.dir = config->tls_dir,
+                .peer_name = config->tls_dir ? DC_CONTROLLER_NAME : NULL},
         .guests = guests,
         .n_guests = DC_LEN(guests),
         .services = agent->services,
@@ -129,9 +127,8 @@ static int configure_local_volumes(struct dc_agent *agent, const struct dc_agent
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "a worker with several volumes cannot have a source, or be limited to one fill");
-    if (!volume && (source || agent->local_fill))
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s is specified without a volume",
-                       source ? "a source" : "a fill");
+    if (!volume && source)
+        return dc_fail(err, DC_BAD_INPUT, 0, "a source is specified without a volume");
     if (!volume)
         return 0;
     if (strlen(volume) >= DC_NODE_STR_MAX || (source && strlen(source) >= DC_NODE_STR_MAX))
@@ -175,7 +172,7 @@ static int make_table(struct dc_agent *agent, const struct dc_agent_config *conf
         return -1;
     agent->table->metrics = agent->metrics;
     agent->table->memory.bytes = dc_budget_from_cgroup_limit(dc_cgroup_find_memory_bytes(""));
-    agent->table->single_fill = agent->local_volume && !agent->local_many;
+    agent->table->single_fill = dc_agent_is_worker(agent) && !agent->local_many;
     if (config->fills_max > 0)
         agent->table->running_max = config->fills_max;
     else if (agent->local_many)
@@ -192,7 +189,7 @@ static int check_sandboxing(struct dc_agent *agent, struct dc_err *err)
         return -1;
     dc_node_metrics_sandboxing(agent->metrics, agent->missing_sandbox_features);
     /* If allocating the pre-started child fails, each job starts its own. */
-    if (!agent->local_volume)
+    if (!dc_agent_is_worker(agent))
         agent->sandboxing.spare = dc_sandboxed_spare_new(agent->sandboxing.program);
     return 0;
 }

@@ -21,6 +21,9 @@
 #include "rpc/rpc.h"
 #include "sandbox/sandbox.h"
 
+/* The common name in the controller's certificate. */
+#define DC_CONTROLLER_NAME "decant-controller"
+
 /* Maximum number of idle CSI driver connections to cache. Each running fill has its own. */
 #define DC_DRIVERS_IDLE 8
 struct dc_driver_cache {
@@ -77,6 +80,12 @@ struct dc_agent {
     _Atomic unsigned watchers, all_watchers;
     _Atomic uint64_t checkpoint_ns; /* When a large checkpoint was last reported, or 0. */
 };
+
+/* A worker pod that exports from a reader pod has no volume. */
+static inline bool dc_agent_is_worker(const struct dc_agent *agent)
+{
+    return agent->local_volume || agent->local_fill;
+}
 
 /*
  * Like dc_agent_start(), with a sandbox mode, for programs that call dc_sandboxed_main(). Fails

@@ -2,6 +2,7 @@
 /* node/features.c - the table of the agent's optional features. */
 #include "node/features.h"
 
+#include "node/reader/content.h"
 #include "node/service/service.h"
 
 const struct dc_agent_features dc_agent_features = {
@@ -10,6 +11,7 @@ const struct dc_agent_features dc_agent_features = {
     .serve_export = dc_export_serve,
     .push_export = dc_export_push,
     .serve_object = dc_node_serve_object,
+    .reader_content = &dc_reader_content_ops,
 #else
     NULL,
 #endif

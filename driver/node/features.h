@@ -6,7 +6,7 @@
 
 /*
  * The feature "protection": exports and backups. All members are NULL in a build without it.
- * See export/export.h and service/service.h.
+ * See export/export.h, service/service.h and reader/content.h.
  */
 struct dc_agent_features {
     const struct dc_rpc_method *(*get_export_methods)(void);
@@ -17,6 +17,7 @@ struct dc_agent_features {
                        const struct dc_source_volume *volume, struct dc_err *err);
     int (*serve_object)(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                         ProtobufCMessage *reply, struct dc_err *err);
+    const struct dc_reader_content_ops *reader_content;
 };
 
 extern const struct dc_agent_features dc_agent_features;

@@ -3,7 +3,7 @@
  * node/main.c - decant-node: options, signals, startup and shutdown.
  *
  * Exit codes:
- *   0  an agent was stopped by a signal, or a worker's work has succeeded or was released
+ *   0  an agent or reader was stopped, or a worker's work has succeeded or was released
  *   1  could not start
  *   2  invalid options
  *   3  a worker was stopped before its work had succeeded; the journal is kept
@@ -29,6 +29,7 @@
 #include "node/agent.h"
 #include "node/fill/fill.h"
 #include "node/jobs/table.h"
+#include "node/reader/reader.h"
 #include "node/tasks/tasks.h"
 #include "rpc/rpc.h"
 
@@ -41,7 +42,7 @@
 /* Delay between startup attempts with --sidecar. */
 #define RETRY_S 5
 
-enum { OPTIONS = 24 };
+enum { OPTIONS = 25 };
 enum { EXIT_FAILED = 1, EXIT_USAGE = 2, EXIT_INTERRUPTED = 3 };
 
 struct settings {
@@ -50,19 +51,20 @@ struct settings {
     struct dc_opt_list allow, deny, node;
     const char *denied[2 * DC_OPT_LIST_MAX + 2]; /* `deny` plus the node's addresses. */
     unsigned sandboxing;                         /* An enum dc_sandboxing. */
-    bool worker, sidecar;
+    bool worker, reader, sidecar;
     const char *volumes;
     const char *log_level;
 };
 
 static struct dc_opt *add_node_options(struct dc_opt *o, struct settings *s)
 {
-    *o++ = (struct dc_opt){.name = "node-name",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->agent.node_name,
-                           .arg = "NAME",
-                           .required = true,
-                           .help = "Name of this node in Kubernetes, used in the log."};
+    *o++ =
+        (struct dc_opt){.name = "node-name",
+                        .kind = DC_OPT_STRING,
+                        .value = &s->agent.node_name,
+                        .arg = "NAME",
+                        .help = "Name of this node in Kubernetes, used in the log. Required, "
+                                "except with --reader."};
     *o++ = (struct dc_opt){.name = "listen",
                            .kind = DC_OPT_STRING,
                            .value = &s->agent.endpoint,
@@ -178,21 +180,28 @@ static struct dc_opt *add_limit_options(struct dc_opt *o, struct settings *s)
     return o;
 }
 
-static struct dc_opt *add_other_options(struct dc_opt *o, struct settings *s)
+static struct dc_opt *add_pod_options(struct dc_opt *o, struct settings *s)
 {
-    *o++ =
-        (struct dc_opt){.name = "worker",
-                        .kind = DC_OPT_FLAG,
-                        .value = &s->worker,
-                        .help = "Run as a worker pod: populate the volume in --volume, then "
-                                "exit. The exit code is 0 if its work has succeeded or was "
-                                "released, and 3 if it was stopped before that. Default: off."};
+    *o++ = (struct dc_opt){.name = "worker",
+                           .kind = DC_OPT_FLAG,
+                           .value = &s->worker,
+                           .help = "Run as a worker pod: populate the volume in --volume, then "
+                                   "exit. The exit code is 0 if its work has succeeded or was "
+                                   "released, and 3 if it was stopped before that. With --fill "
+                                   "and no volume, export from a reader pod. Default: off."};
+    *o++ = (struct dc_opt){
+        .name = "reader",
+        .kind = DC_OPT_FLAG,
+        .value = &s->reader,
+        .help = "Run as a reader pod: serve --volume, read-only, to the transfer in --fill. "
+                "Without --volume, answer only health checks. Of the other options, only "
+                "--listen, --tls-dir and --log-level apply. Default: off."};
     *o++ = (struct dc_opt){.name = "volume",
                            .kind = DC_OPT_STRING,
                            .value = &s->agent.local_volume,
                            .arg = "PATH",
-                           .help = "With --worker: the volume to populate, a block device or a "
-                                   "directory. Default: none."};
+                           .help = "With --worker or --reader: the volume to populate or "
+                                   "serve, a block device or a directory. Default: none."};
     *o++ = (struct dc_opt){.name = "volumes",
                            .kind = DC_OPT_STRING,
                            .value = &s->volumes,
@@ -220,12 +229,18 @@ static struct dc_opt *add_other_options(struct dc_opt *o, struct settings *s)
                            .value = &s->agent.local_lends,
                            .help = "With --worker: serve --volume to a worker on another node, "
                                    "which copies it, instead of populating it. Default: off."};
-    *o++ = (struct dc_opt){.name = "fill",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->agent.local_fill,
-                           .arg = "ID",
-                           .help = "With --worker: ID of the only fill to accept. Default: the "
-                                   "first one that is requested."};
+    *o++ =
+        (struct dc_opt){.name = "fill",
+                        .kind = DC_OPT_STRING,
+                        .value = &s->agent.local_fill,
+                        .arg = "ID",
+                        .help = "With --worker or --reader: ID of the only transfer to accept. "
+                                "Default for a worker: the first one that is requested."};
+    return o;
+}
+
+static struct dc_opt *add_other_options(struct dc_opt *o, struct settings *s)
+{
     *o++ = (struct dc_opt){
         .name = "confinement",
         .kind = DC_OPT_CHOICE,
@@ -263,12 +278,26 @@ static enum dc_opts_result parse_options(struct settings *s, int argc, char **ar
                                        .summary = "populates volumes on a node",
                                        .opts = opts,
                                        .sections = sections};
-    const struct dc_opt *end =
-        add_other_options(add_limit_options(add_node_options(opts, s), s), s);
+    const struct dc_opt *end = add_other_options(
+        add_pod_options(add_limit_options(add_node_options(opts, s), s), s), s);
 
     assert(end == opts + OPTIONS);
     (void)end;
     return dc_opts_parse(&program, argc, argv);
+}
+
+static bool check_reader_options(const struct settings *s)
+{
+    const char *mistake = s->worker || s->sidecar || s->volumes || s->agent.local_source ||
+                                  s->agent.local_image || s->agent.local_lends
+                              ? "cannot be combined with the options of a worker or sidecar"
+                          : !s->agent.local_fill || !dc_fill_id_valid(s->agent.local_fill)
+                              ? "needs --fill ID, the transfer to serve"
+                              : NULL;
+
+    if (mistake)
+        (void)fprintf(stderr, "decant-node: --reader %s\n", mistake);
+    return !mistake;
 }
 
 static bool check_options(struct settings *s)
@@ -279,6 +308,12 @@ static bool check_options(struct settings *s)
                       s->log_level);
         return false;
     }
+    if (s->reader)
+        return check_reader_options(s);
+    if (!s->agent.node_name) {
+        (void)fprintf(stderr, "decant-node: --node-name NAME is required\n");
+        return false;
+    }
     if (s->agent.local_volume && s->volumes) {
         (void)fprintf(stderr, "decant-node: --volume and --volumes cannot be combined\n");
         return false;
@@ -287,11 +322,12 @@ static bool check_options(struct settings *s)
         s->agent.local_volume = s->volumes;
         s->agent.local_many = true;
     }
-    if (s->worker != (s->agent.local_volume != NULL)) {
+    if (s->agent.local_volume ? !s->worker : s->worker && !s->agent.local_fill) {
         (void)fprintf(
             stderr, "decant-node: %s\n",
             s->worker
-                ? "--worker needs --volume PATH, the volume to populate"
+                ? "--worker needs --volume PATH, the volume to populate, or --fill ID to "
+                  "export from a reader pod"
                 : "--volume is for a --worker; an agent gets its volumes from the controller");
         return false;
     }
@@ -458,6 +494,33 @@ static int run_agent(const struct settings *s, const sigset_t *signals)
     return code;
 }
 
+/* Has nothing to save, so it exits without waiting for calls, which storage may block. */
+static int run_reader(const struct settings *s, const sigset_t *signals)
+{
+    const struct dc_reader_config config = {.endpoint = s->agent.endpoint,
+                                            .tls_dir = s->agent.tls_dir,
+                                            .fill_id = s->agent.local_fill,
+                                            .volume = s->agent.local_volume};
+    struct dc_err err = {0};
+    char port[16];
+    int number;
+
+    if (await_certificates(config.tls_dir, signals) != 0)
+        return 0;
+    if (dc_reader_start(&config, &number, &err) != 0) {
+        dc_log_err(DC_LOG_ERROR, "node", "cannot start", &err, NULL);
+        return EXIT_FAILED;
+    }
+    dc_rpc_release_startup_memory();
+    (void)snprintf(port, sizeof port, "%d", number);
+    dc_log(DC_LOG_INFO, "node", "serving", {"fill", config.fill_id}, {"port", port},
+           {"volume", config.volume}, {"version", DECANT_VERSION});
+    while (sigwaitinfo(signals, NULL) < 0)
+        continue;
+    dc_log(DC_LOG_INFO, "node", "stopped");
+    _exit(0);
+}
+
 int main(int argc, char **argv)
 {
     struct settings s = {
@@ -489,12 +552,15 @@ int main(int argc, char **argv)
     s.agent.deny = s.denied;
 
     dc_block_stop_signals(&signals);
-    if (s.sandboxing != DC_SANDBOXING_OFF)
+    /* Long lists of files go there, and a reader pod can write nowhere else. */
+    if (s.reader)
+        (void)setenv("TMPDIR", "/tmp", 0);
+    else if (s.sandboxing != DC_SANDBOXING_OFF)
         s.agent.confined_program = find_child_program();
 
     dc_rpc_keep_memory();
     dc_rpc_init();
-    int rc = run_agent(&s, &signals);
+    int rc = s.reader ? run_reader(&s, &signals) : run_agent(&s, &signals);
     dc_rpc_exit();
     return rc;
 }

@@ -424,21 +424,33 @@ static int check_source_volume(const Decant__V1alpha1__StartFillRequest *req, bo
     return 0;
 }
 
+/* `which` is the field name, for error messages. */
+static int check_remote_source(const char *which, const Decant__V1alpha1__RemoteSource *remote,
+                               struct dc_err *err)
+{
+    if (!remote->endpoint[0] == !remote->reader_endpoint[0])
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s.endpoint: expected the address of the agent that has the source, or "
+                       "else reader_endpoint",
+                       which);
+    if (remote->reader_endpoint[0] && !remote->name[0])
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s.name: expected the name in the reader pod's certificate", which);
+    if (remote->mode != DECANT__V1ALPHA1__VOLUME_MODE__BLOCK &&
+        remote->mode != DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM)
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s.mode %d: expected BLOCK or FILESYSTEM", which,
+                       (int)remote->mode);
+    return 0;
+}
+
 static int check_remote(const Decant__V1alpha1__StartFillRequest *req, struct dc_err *err)
 {
     const Decant__V1alpha1__Source *s = req->source;
 
     if (!s || s->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_REMOTE)
         return 0;
-    if (!s->remote->endpoint[0])
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "source.remote.endpoint: expected the address of the agent that has the source");
-    if (s->remote->mode != DECANT__V1ALPHA1__VOLUME_MODE__BLOCK &&
-        s->remote->mode != DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "source.remote.mode %d: expected BLOCK or FILESYSTEM",
-                       (int)s->remote->mode);
+    if (check_remote_source("source.remote", s->remote, err) != 0)
+        return -1;
     if (req->checksum[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "checksum: not supported when a volume is copied; remove it");
@@ -558,13 +570,23 @@ static int check_serve(const Decant__V1alpha1__ServeExport *serve, struct dc_err
     return 0;
 }
 
+static int check_exported_volume(const Decant__V1alpha1__StartExportRequest *req, bool local,
+                                 struct dc_err *err)
+{
+    if (!req->remote)
+        return check_volume("volume", req->volume, local, err);
+    if (req->volume || !req->remote->reader_endpoint[0])
+        return dc_fail(err, DC_BAD_INPUT, 0, "remote: expected reader_endpoint, and no volume");
+    return check_remote_source("remote", req->remote, err);
+}
+
 static int check_export(const Decant__V1alpha1__StartExportRequest *req, bool local,
                         struct dc_err *err)
 {
     const Decant__V1alpha1__Destination *to = get_destination(req);
 
     if (check_identity("export_id", req->export_id, req->generation, req->claim, err) != 0 ||
-        check_volume("volume", req->volume, local, err) != 0)
+        check_exported_volume(req, local, err) != 0)
         return -1;
     if (req->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE)
         return check_serve(req->serve, err);
@@ -698,7 +720,7 @@ static int convert_export(struct dc_request *r, struct dc_err *err)
     r->id = r->export->export_id;
     r->generation = r->export->generation;
     r->claim = r->export->claim;
-    if (convert_source_volume(r, r->export->volume, err) != 0)
+    if (r->export->volume && convert_source_volume(r, r->export->volume, err) != 0)
         return -1;
     if (!to)
         return 0;

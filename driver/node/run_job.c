@@ -205,6 +205,8 @@ static int attach_volumes(struct job_run *r, struct dc_err *err)
 {
     const struct dc_csi_volume *source = &r->req->source_volume;
 
+    if (r->req->export && r->req->export->remote)
+        return 0;
     if (r->agent->local_volume)
         return source->driver
                    ? dc_source_volume_open_local(&r->source_volume, r->job, source, err)

@@ -187,7 +187,7 @@ static bool parse_sectors_written(const char *line, uint64_t *ret)
     return dc_parse_u64(word, ret);
 }
 
-static uint64_t read_sectors_written(int device)
+uint64_t dc_read_sectors_written(int device)
 {
     char path[64], line[256] = "";
     uint64_t n;
@@ -219,7 +219,7 @@ int dc_source_volume_attach(struct dc_source_volume *o, const struct dc_csi_volu
     unlock_shared_volume(o, dc_csi_needs_driver(&o->attach_state.progress));
     if (rc != 0)
         return dc_wrap(err, "attach source volume %s", rec->volume_id);
-    o->sectors_written = read_sectors_written(o->device);
+    o->sectors_written = dc_read_sectors_written(o->device);
     return 0;
 }
 
@@ -235,14 +235,14 @@ int dc_source_volume_open_local(struct dc_source_volume *o, struct dc_job *job,
     o->device = open(path, O_RDONLY | O_CLOEXEC);
     if (o->device < 0)
         return dc_fail(err, DC_DEVICE, errno, "open source volume %s", path);
-    o->sectors_written = read_sectors_written(o->device);
+    o->sectors_written = dc_read_sectors_written(o->device);
     return 0;
 }
 
 int dc_source_volume_check(const struct dc_source_volume *o, struct dc_err *err)
 {
     if (!o->job || o->sectors_written == UINT64_MAX ||
-        o->sectors_written == read_sectors_written(o->device))
+        o->sectors_written == dc_read_sectors_written(o->device))
         return 0;
     if (o->job->kind == DC_JOB_EXPORT)
         return dc_fail(err, DC_CHANGED, 0, "volume %s was modified while it was exported",

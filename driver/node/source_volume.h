@@ -60,6 +60,9 @@ int dc_source_volume_detach(struct dc_source_volume *o, struct dc_err *err);
 /* Unregisters the job and releases the resources in `o`. Call this last. */
 void dc_source_volume_end(struct dc_source_volume *o);
 
+/* Returns how many sectors were written to an open block device, or UINT64_MAX if unknown. */
+uint64_t dc_read_sectors_written(int device);
+
 /*
  * Returns the path of disk.img in `dir`, which the caller frees. Fails with DC_UNSUPPORTED if
  * that file is missing or is not the only one.

@@ -34,6 +34,7 @@ struct sandbox_job {
     /* Switch users, but keep the file system UID, which file servers check. */
     bool keeps_fsuid;
     bool reads_directory; /* The task's volume is a directory. */
+    bool has_channel;     /* The task reads its volume from a socket. */
     bool debug;
     pid_t parent;
 

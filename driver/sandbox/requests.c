@@ -173,6 +173,8 @@ static int open_source(struct sandbox_requests *r, const char *path)
     const bool makes_links = sandbox_job_has_directory(r->job);
     struct dc_err ignored = {0};
 
+    if (r->job->has_channel)
+        return fcntl(*r->task.call->channel, F_DUPFD_CLOEXEC, 0);
     if (!r->source_path)
         return deny_access();
     const char *slash = strrchr(r->source_path, '/');
@@ -339,7 +341,7 @@ static bool is_request_allowed(const struct sandbox_requests *r, uint32_t type)
     case SANDBOX_RESERVE_MEMORY:
         return r->memory;
     case SANDBOX_OPEN_SPILL:
-        return fills || r->job->reads_directory;
+        return fills || r->job->reads_directory || r->job->has_channel;
     case SANDBOX_OPEN_TARGET:
     case SANDBOX_OPEN_RING:
     case SANDBOX_SYNC_NAME:

@@ -82,6 +82,9 @@ static const unsigned engine_syscalls[] = {OLD_OR(SYS_epoll_wait, SYS_epoll_pwai
 static const unsigned fill_syscalls[] = {SYS_pwrite64,  SYS_fsync,     SYS_fdatasync,
                                          SYS_ftruncate, SYS_fallocate, SYS_fstatfs};
 
+/* Needed by a task that keeps the table of a remote volume's files in a spill file. */
+static const unsigned spill_syscalls[] = {SYS_pwrite64};
+
 /* Needed by libcurl and libnbd to use the sockets that the parent has connected. */
 static const unsigned network_syscalls[] = {SYS_recvfrom,    OLD_OR(SYS_poll, SYS_ppoll),
                                             SYS_shutdown,    SYS_getsockname,
@@ -330,6 +333,7 @@ bool sandbox_filter_syscalls(const struct sandbox_job *job)
     add_calls(&f, sanitizer_syscalls, IS_SANITIZED ? DC_LEN(sanitizer_syscalls) : 0);
     add_calls(&f, engine_syscalls, reads_tree ? 0 : DC_LEN(engine_syscalls));
     add_calls(&f, fill_syscalls, fills ? DC_LEN(fill_syscalls) : 0);
+    add_calls(&f, spill_syscalls, job->has_channel ? DC_LEN(spill_syscalls) : 0);
     add_calls(&f, directory_read_syscalls,
               sandbox_job_opens_files(job) ? DC_LEN(directory_read_syscalls) : 0);
     add_calls(&f, directory_write_syscalls,

@@ -82,7 +82,8 @@ static int dispatch_task(const struct dc_sandbox_options *options, const struct 
     if (!dc_source_has_trait(&call->server, DC_TRAIT_NETWORK) && !call->parses_volume)
         return task->run(call, output, w->err);
     job.reads_directory = call->volume && stat(call->volume, &st) == 0 && S_ISDIR(st.st_mode);
-    if (job.reads_directory)
+    job.has_channel = call->channel != NULL;
+    if (job.reads_directory || job.has_channel)
         job.spec.spill_dir = dc_spill_dir_or_default(call->spill_dir);
     if (sandbox_start_job(&begun, &alone, &job, &c, w->err) != 0)
         return -1;

@@ -22,8 +22,13 @@
 struct dc_task_call {
     struct dc_loop *loop; /* dc_task_run() runs this loop until the task ends. */
     struct dc_source_spec server;
-    const char *volume;    /* Path of a device, file or directory to read, or NULL. */
-    bool parses_volume;    /* Sandbox the task even if it does not use the network. */
+    const char *volume; /* Path of a device, file or directory to read, or NULL. */
+    bool parses_volume; /* Sandbox the task even if it does not use the network. */
+    /*
+     * A socket to read the volume from, in place of `volume`, or NULL. A sandboxed task gets it
+     * from dc_broker_open_source().
+     */
+    const int *channel;
     uint64_t memory_bytes; /* Buffer limit, or 0 for the default of a fill. */
     /* Where a long list of the volume's files goes. NULL means $TMPDIR or /var/tmp. */
     const char *spill_dir;

@@ -82,7 +82,10 @@ struct dc_agent_config {
      */
     bool local_many;
 
-    /* The ID of the only fill to accept for `local_volume`. NULL accepts the first one. */
+    /*
+     * The ID of the only fill to accept for `local_volume`. NULL accepts the first one. Without
+     * `local_volume`, the agent accepts only an export with this ID from a reader pod.
+     */
     const char *local_fill;
 
     /* The number of threads that write to volumes. Each runs many fills. The default is 2. */

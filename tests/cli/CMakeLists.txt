@@ -53,6 +53,18 @@ add_test(NAME pipeline/cli-store-profiles CONFIGURATIONS prepared COMMAND ${CMAK
     $<TARGET_FILE:decant> $<TARGET_FILE:test_store_contract>)
 set_tests_properties(pipeline/cli-stores pipeline/cli-directory pipeline/cli-store-profiles PROPERTIES LABELS pipeline TIMEOUT 900)
 
+foreach(program transfer faulty_reader)
+    add_executable(${program} ${program}.c)
+    target_link_libraries(${program} decant_node)
+    set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+endforeach()
+foreach(script reader-pod reader-pod-faults)
+    add_test(NAME pipeline/cli-${script} CONFIGURATIONS prepared COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script}
+        $<TARGET_FILE:decant> $<TARGET_FILE:decant-node> $<TARGET_FILE:transfer> $<TARGET_FILE:faulty_reader>)
+    set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900 COST 60
+        ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
+endforeach()
+
 add_executable(signed_request signed_request.c)
 target_link_libraries(signed_request decant_net)
 set_target_properties(signed_request PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

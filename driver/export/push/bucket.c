@@ -232,8 +232,9 @@ static int open_push(struct dc_bucket_push *p, struct dc_err *err)
         return -1;
     p->directory = dc_store_get_directory(p->store);
     p->to = (struct dc_resumable_upload){.directory = &p->directory, .name = p->store->name};
-    if (dc_disk_file_open(s->path, s->spill_dir, s->format, s->content, &watch, &p->file,
-                          err) != 0 ||
+    const struct dc_tree_opener opener = {.spill_dir = s->spill_dir, .remote = s->remote};
+    if (dc_disk_file_open(s->path, &opener, s->format, s->content, &watch, &p->file, err) !=
+            0 ||
         dc_disk_file_start_compressors(&p->file, count_threads(s), err) != 0 ||
         dc_lock_begin(&p->directory, &s->lock, err) != 0)
         return -1;

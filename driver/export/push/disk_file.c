@@ -32,16 +32,16 @@ size_t dc_piece_cursor_read(struct dc_piece_cursor *c, void *to, size_t cap)
     return len;
 }
 
-int dc_disk_file_open(const char *path, const char *spill_dir, enum dc_export_format format,
-                      enum dc_push_content content, const struct dc_export_cancel_hook *watch,
-                      struct dc_disk_file *ret, struct dc_err *err)
+int dc_disk_file_open(const char *path, const struct dc_tree_opener *opener,
+                      enum dc_export_format format, enum dc_push_content content,
+                      const struct dc_export_cancel_hook *watch, struct dc_disk_file *ret,
+                      struct dc_err *err)
 {
-    const struct dc_tree_opener opener = {.spill_dir = spill_dir};
     struct dc_disk_file f = {.format = format};
 
     if (dc_exported_init(&f.disk, err) != 0 ||
         (content == DC_PUSH_IMAGE ? dc_export_disk_open_image : dc_export_disk_open)(
-            path, &opener, watch, &f.disk.disk, err) != 0)
+            path, opener, watch, &f.disk.disk, err) != 0)
         return -1;
     if (strcmp(path, ".") == 0) /* A sandboxed process sees its source as ".". */
         path = "the source";

@@ -33,9 +33,10 @@ struct dc_disk_file {
  * Opens path as dc_export_disk_open() does. Fails with DC_PRECONDITION if a disk format is
  * requested for a file tree, or vice versa.
  */
-int dc_disk_file_open(const char *path, const char *spill_dir, enum dc_export_format format,
-                      enum dc_push_content content, const struct dc_export_cancel_hook *watch,
-                      struct dc_disk_file *ret, struct dc_err *err);
+int dc_disk_file_open(const char *path, const struct dc_tree_opener *opener,
+                      enum dc_export_format format, enum dc_push_content content,
+                      const struct dc_export_cancel_hook *watch, struct dc_disk_file *ret,
+                      struct dc_err *err);
 /*
  * Must be called before a compressed format is read, and does nothing for the others. f must
  * not move afterwards.

@@ -179,7 +179,7 @@ static uint64_t count_hole_pieces(const struct dc_piece_queue *q)
 {
     const struct dc_export_disk *disk = &q->compressors->disk->disk;
 
-    if (!disk->regular)
+    if (disk->tree)
         return 0;
     const uint64_t hole = dc_export_disk_hole_length(disk, q->next * DC_PACKING_PIECE);
     const uint64_t end = DC_MIN(q->next + hole / DC_PACKING_PIECE, q->end);

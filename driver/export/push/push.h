@@ -49,6 +49,10 @@ enum dc_read_back_mode {
 struct dc_push_spec {
     struct dc_loop *loop; /* Must not serve anything latency-sensitive. */
     const char *path;     /* a disk, or a directory with disk.img or a tree of files */
+    /* If set, the volume is read through this channel, and `path` only names it in errors. */
+    struct dc_volume_channel *remote;
+    /* For dc_push(), in place of `remote`: the client's socket of a struct dc_volume_relay. */
+    const int *remote_socket;
     /* Where a long list of files goes. NULL means $TMPDIR or /var/tmp. */
     const char *spill_dir;
     enum dc_export_format format;

@@ -109,10 +109,11 @@ static int disk_layer_open(const struct dc_push_spec *spec,
                            const struct dc_export_cancel_hook *watch, struct dc_disk_layer *ret,
                            struct dc_err *err)
 {
+    const struct dc_tree_opener opener = {.spill_dir = spec->spill_dir, .remote = spec->remote};
     struct dc_disk_layer l = {.name = spec->disk_name};
 
-    if (dc_disk_file_open(spec->path, spec->spill_dir, spec->format, spec->content, watch,
-                          &l.file, err) != 0)
+    if (dc_disk_file_open(spec->path, &opener, spec->format, spec->content, watch, &l.file,
+                          err) != 0)
         return -1;
     l.plain = malloc(DC_PACKING_PIECE);
     l.packed = malloc(DC_PACKING_MAX);

@@ -5,12 +5,16 @@
  */
 #include "push/sandboxed_push.h"
 
+#include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/system/sandbox_broker.h"
 #include "base/text/buf.h"
 #include "chain/names.h"
+#include "decant/cleanup.h"
+#include "export/call_socket.h"
 #include "export/exported_file.h"
 #include "location/source_kinds.h"
 #include "push/standalone.h"
@@ -25,7 +29,7 @@ struct push_parameters {
     struct dc_object_lock lock;
     unsigned connections, max_tries;
     enum dc_read_back_mode read_back;
-    bool continues, is_standalone;
+    bool continues, is_standalone, is_remote;
     char disk_name[32], source_id[DC_PUSH_SOURCE_SIZE];
     /* One spare byte, so that a truncated name is still rejected as too long. */
     char changes_since[DC_CHAIN_NAME + 2];
@@ -86,12 +90,14 @@ static void send_progress(void *arg, const struct dc_push_progress *p)
     (void)ask_parent(c, &c->told);
 }
 
-static int run_push(const struct dc_task_call *call, struct dc_buf *output, struct dc_err *err)
+static int push_volume(const struct dc_task_call *call, struct dc_volume_channel *remote,
+                       struct dc_buf *output, struct dc_err *err)
 {
     const struct push_parameters *o = call->input;
     struct child_end c = {.call = call, .told.what = REPORT_PROGRESS};
     struct dc_push_spec spec = {.loop = call->loop,
-                                .path = call->volume,
+                                .path = remote ? "the volume" : call->volume,
+                                .remote = remote,
                                 .spill_dir = call->spill_dir,
                                 .format = o->format,
                                 .content = o->content,
@@ -119,6 +125,22 @@ static int run_push(const struct dc_task_call *call, struct dc_buf *output, stru
                        : dc_push_to_bucket(&spec, &result, err);
 
     (void)dc_buf_add(output, &result, sizeof result);
+    return rc;
+}
+
+static int run_push(const struct dc_task_call *call, struct dc_buf *output, struct dc_err *err)
+{
+    const struct push_parameters *o = call->input;
+    struct dc_relay_client client;
+
+    if (!o->is_remote)
+        return push_volume(call, NULL, output, err);
+    dc_autoclose int from_parent = call->channel ? -1 : dc_broker_open_source("", 0);
+    if (!call->channel && from_parent < 0)
+        return dc_fail(err, DC_INTERNAL, errno, "open the connection to the volume");
+    dc_relay_client_init(&client, call->channel ? *call->channel : from_parent);
+    const int rc = push_volume(call, &client.channel, output, err);
+    dc_relay_client_done(&client);
     return rc;
 }
 
@@ -199,6 +221,7 @@ int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec 
                                     .content = spec->content,
                                     .disk_kind = spec->disk_kind,
                                     .is_standalone = spec->is_standalone,
+                                    .is_remote = spec->remote_socket != NULL,
                                     .lock = spec->lock,
                                     .connections = spec->connections,
                                     .max_tries = spec->max_tries,
@@ -207,6 +230,7 @@ int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec 
     struct dc_task_call call = {.loop = spec->loop,
                                 .server = spec->to,
                                 .volume = spec->path,
+                                .channel = spec->remote_socket,
                                 .spill_dir = options->spill_dir,
                                 .memory_bytes = spec->memory_bytes,
                                 .input = &order,

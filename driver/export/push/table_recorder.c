@@ -3,13 +3,19 @@
 #include "push/table_recorder.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "archive/entry_path.h"
+#include "export/remote_disk.h"
 
 /* ext4 keeps a shorter target of a symbolic link in the inode. */
 #define INLINE_LINK 60u
+/* The size of a tar header, which every entry has. */
+#define TAR_HEADER 512u
+/* How far beyond a block the records of a remote tree are requested, to save calls. */
+#define RECORDS_AHEAD (8 * DC_MIB)
 
 static int add_page(void *arg, const void *data, size_t len, struct dc_err *err)
 {
@@ -35,6 +41,11 @@ int dc_table_recorder_init(struct dc_table_recorder *r, const struct dc_export_d
         return -1;
     if (!disk->tree)
         return 0;
+    if (disk->remote) {
+        r->remote = dc_remote_disk_get_channel(disk->remote);
+        r->buffer = malloc(DC_VOLUME_CALL_MAX);
+        return r->buffer ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "table of files");
+    }
     r->files = dc_tar_file_count(disk->tree->tar);
     r->buffer = malloc(DC_RECORD_BUFFER);
     return r->buffer ? dc_tar_cursor_new(disk->tree->tar, &r->cursor, err)
@@ -51,6 +62,25 @@ void dc_table_recorder_done(struct dc_table_recorder *r)
     free(r->buffer);
     *r = (struct dc_table_recorder){0};
 }
+
+static int add_entry(struct dc_table_recorder *r, const struct dc_table_entry *e,
+                     uint64_t space, struct dc_err *err)
+{
+    if (r->records) {
+        dc_table_add_entry(r->records, e);
+        dc_table_add_number(r->records, space);
+        if (r->records->failed)
+            return dc_fail(err, DC_NO_MEMORY, 0, "table of files");
+    } else if (dc_table_writer_add_entry(r->writer, e, err) != 0) {
+        return -1;
+    }
+    r->record.entries++;
+    r->record.inodes += !e->is_hard_link;
+    r->record.space += space;
+    return 0;
+}
+
+/* --- Local files --- */
 
 /* Turns "." into "", and "./a" into "a". */
 static const char *get_relative_path(const char *path)
@@ -100,11 +130,8 @@ static int add_file(struct dc_table_recorder *r, struct dc_err *err)
     if (r->file.fd >= 0 && fstat(r->file.fd, &r->file.stat) != 0)
         return dc_fail(err, DC_DEVICE, errno, "stat a file of the volume");
     if (dc_tar_cursor_check_unchanged(r->cursor, &r->file.stat, err) != 0 ||
-        dc_table_writer_add_entry(r->writer, &r->file.entry, err) != 0)
+        add_entry(r, &r->file.entry, estimate_space(r), err) != 0)
         return -1;
-    r->record.entries++;
-    r->record.inodes += !r->file.entry.is_hard_link;
-    r->record.space += estimate_space(r);
     dc_file_record_close(&r->file);
     r->is_open = false;
     return 0;
@@ -126,14 +153,17 @@ static int read_file(struct dc_table_recorder *r, uint64_t end,
     return 0;
 }
 
-int dc_table_recorder_end_block(struct dc_table_recorder *r, uint64_t end,
-                                const struct dc_export_cancel_hook *watch, struct dc_err *err)
+static bool is_reply_full(const struct dc_table_recorder *r)
+{
+    return r->records && r->records->len > DC_VOLUME_CALL_MAX - 2 * DC_TABLE_ENTRY_MAX;
+}
+
+static int record_local_files(struct dc_table_recorder *r, uint64_t end,
+                              const struct dc_export_cancel_hook *watch, struct dc_err *err)
 {
     char shown[ENTRY_PATH_SHOW];
 
-    dc_table_writer_add_block(r->writer, end - r->block_start);
-    r->block_start = end;
-    while (r->record.entries < r->files) {
+    while (r->record.entries < r->files && !is_reply_full(r)) {
         if (dc_export_check_cancelled(watch, err) != 0 ||
             (!r->is_open &&
              dc_tar_cursor_get(r->cursor, r->record.entries, &r->listed, err) != 0))
@@ -148,4 +178,86 @@ int dc_table_recorder_end_block(struct dc_table_recorder *r, uint64_t end,
             return -1;
     }
     return 0;
+}
+
+int dc_table_recorder_write_records(struct dc_table_recorder *r, uint64_t first, uint64_t end,
+                                    const struct dc_export_cancel_hook *watch,
+                                    struct dc_buf *to, bool *ret_is_partial, struct dc_err *err)
+{
+    if (r->is_open && first != r->record.entries) {
+        dc_file_record_close(&r->file);
+        r->is_open = false;
+    }
+    r->record.entries = first;
+    r->records = to;
+    const int rc = record_local_files(r, end, watch, err);
+    *ret_is_partial = rc != 0 || is_reply_full(r);
+    r->records = NULL;
+    if (rc != 0 && err->kind != DC_CANCELLED)
+        return -1;
+    dc_err_clear(err);
+    return 0;
+}
+
+/* --- Remote files --- */
+
+/* The archive's size limits the number of entries, and its file system their space. */
+static bool is_valid_record(const struct dc_table_recorder *r, const struct dc_table_entry *e,
+                            uint64_t space)
+{
+    return e->archive_bytes >= TAR_HEADER &&
+           e->archive_bytes <= r->record.size - r->recorded_end &&
+           space <= INT64_MAX - r->record.space &&
+           (r->record.entries == 0 ? !e->path[0]
+                                   : dc_table_compare_paths(r->last_path, e->path) < 0);
+}
+
+static int add_records(struct dc_table_recorder *r, size_t len, struct dc_err *err)
+{
+    for (const char *at = r->buffer, *end = at + len; at < end;) {
+        struct dc_table_entry e;
+        uint64_t space;
+
+        if (!dc_table_take_entry(&at, end, &e) || !dc_table_take_number(&at, end, &space) ||
+            !is_valid_record(r, &e, space))
+            return dc_fail_invalid_reply("table of files", err);
+        if (add_entry(r, &e, space, err) != 0)
+            return -1;
+        r->recorded_end += e.archive_bytes;
+        (void)snprintf(r->last_path, sizeof r->last_path, "%s", e.path);
+    }
+    return 0;
+}
+
+static int record_remote_files(struct dc_table_recorder *r, uint64_t end,
+                               const struct dc_export_cancel_hook *watch, struct dc_err *err)
+{
+    struct dc_volume_call call = {.operation = DC_VOLUME_RECORD,
+                                  .limit = DC_MIN(end + RECORDS_AHEAD, r->record.size),
+                                  .cap = DC_VOLUME_CALL_MAX};
+    struct dc_volume_reply reply;
+
+    if (end <= r->requested_end)
+        return 0;
+    do {
+        call.off = r->record.entries;
+        if (dc_export_check_cancelled(watch, err) != 0 ||
+            r->remote->call(r->remote, &call, r->buffer, &reply, err) != 0 ||
+            add_records(r, reply.len, err) != 0)
+            return -1;
+    } while (reply.is_partial);
+    r->requested_end = call.limit;
+    if (call.limit == r->record.size && (reply.total == 0 || reply.total != r->record.entries))
+        return dc_fail_invalid_reply("number of files", err);
+    return 0;
+}
+
+/* --- Blocks --- */
+
+int dc_table_recorder_end_block(struct dc_table_recorder *r, uint64_t end,
+                                const struct dc_export_cancel_hook *watch, struct dc_err *err)
+{
+    dc_table_writer_add_block(r->writer, end - r->block_start);
+    r->block_start = end;
+    return (r->remote ? record_remote_files : record_local_files)(r, end, watch, err);
 }

@@ -5,6 +5,9 @@
  *
  * Each file is read once more, independently of the archive. The recorder follows the push
  * closely, so that it finds the data in the page cache.
+ *
+ * The files of a remote volume are read where they are, and arrive as records: an entry of the
+ * table, and a number with the space that it takes.
  */
 #pragma once
 #include "archive/file_record.h"
@@ -27,6 +30,12 @@ struct dc_table_recorder {
     bool is_open;
     struct dc_listed_file listed;
     struct dc_file_record file;
+    /* While dc_table_recorder_write_records() runs, entries go here instead of the table. */
+    struct dc_buf *records;
+    /* For a remote tree. `buffer` then holds a reply. */
+    struct dc_volume_channel *remote;
+    uint64_t requested_end, recorded_end; /* Offsets in the archive. */
+    char last_path[PATH_MAX];
 };
 
 /* `disk` is borrowed, and r must not move. `kind` is ignored for a file tree. */
@@ -41,3 +50,13 @@ void dc_table_recorder_done(struct dc_table_recorder *r); /* Accepts a zeroed st
  */
 int dc_table_recorder_end_block(struct dc_table_recorder *r, uint64_t end,
                                 const struct dc_export_cancel_hook *watch, struct dc_err *err);
+
+/*
+ * Serves a DC_VOLUME_RECORD call from a local tree: appends the records of the files from
+ * number `first` that end before `end`. Sets *ret_is_partial if it stops earlier, because
+ * `watch` says so or a reply is full. The next call continues from there, even within a file.
+ */
+int dc_table_recorder_write_records(struct dc_table_recorder *r, uint64_t first, uint64_t end,
+                                    const struct dc_export_cancel_hook *watch,
+                                    struct dc_buf *to, bool *ret_is_partial,
+                                    struct dc_err *err);

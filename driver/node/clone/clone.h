@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * node/clone/clone.h - clones between nodes: one agent serves the source volume and another
- * reads it.
+ * reads it. A reader pod (node/reader/reader.h) can take the place of the first.
  *
  * Serving is a job with the same ID and generation as the remote fill, and uses the usual
  * journal, fencing and restart logic. The reader presents a certificate that the controller
@@ -20,12 +20,14 @@
 #include "node/fill/tree_checksum.h"
 #include "proto/decant.pb-c.h"
 
-/* The controller issues reader certificates with the name "decant-copy-FILL_ID-GENERATION". */
+/* The controller issues client certificates with the name "decant-copy-FILL_ID-GENERATION". */
 #define DC_READER_PREFIX "decant-copy-"
 
 /* Maximum data bytes in one response: half of the gRPC message limit. */
 #define DC_READ_VOLUME_MAX  (512u * 1024)
 #define DC_READ_VOLUME_DATA 5u /* Field number of ReadVolumeResponse.data. */
+/* The largest disk or archive that a reader pod may report. Its data map takes 256 MiB. */
+#define DC_READER_SIZE_MAX (UINT64_C(64) << 40)
 
 struct dc_clone_source;
 
@@ -39,6 +41,14 @@ void dc_clone_sources_done(struct dc_clone_sources *all); /* Call after all jobs
 /* The methods of decant.v1alpha1.Volumes. */
 struct dc_rpc_method;
 const struct dc_rpc_method *dc_clone_source_methods(void);
+
+/*
+ * Checks that the caller's certificate was issued for the request's fill and generation. Must
+ * run before anything about the fill is revealed.
+ */
+struct dc_rpc_call;
+int dc_check_volume_caller(const struct dc_rpc_call *call,
+                           const Decant__V1alpha1__ReadVolumeRequest *req, struct dc_err *err);
 
 /* --- remote_source.c: reading a clone's source volume from another node --- */
 
@@ -56,13 +66,15 @@ struct dc_job;
 struct dc_remote_source;
 
 /*
- * Connects and waits until the remote volume is readable. `from` must outlive `*ret`. Fails
- * with DC_CANCELLED if the job is cancelled.
+ * Connects and waits until the remote volume is readable, as an archive if `is_tree` is set.
+ * `from` must outlive `*ret`. Fails with DC_CANCELLED if the job is cancelled.
  */
 int dc_remote_source_open(struct dc_agent *agent, struct dc_job *job,
-                          const Decant__V1alpha1__RemoteSource *from,
+                          const Decant__V1alpha1__RemoteSource *from, bool is_tree,
                           struct dc_remote_source **ret, struct dc_err *err);
 void dc_remote_source_close(struct dc_remote_source *r); /* Accepts NULL. */
+/* Returns what a reader pod cannot read and leaves out, or "". */
+const char *dc_remote_source_get_left_out(const struct dc_remote_source *r);
 
 /*
  * These start a scan of the source's files on the remote agent, and wait for the resulting

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/clone/remote_source.c - reads the source of a clone from another node's agent, and
- * passes it to the engine.
+ * node/clone/remote_source.c - reads the source of a clone from another node's agent or from a
+ * reader pod, and passes it to the engine.
  */
 #include <pthread.h>
 #include <stdatomic.h>
@@ -10,215 +10,89 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/system/thread.h"
+#include "base/crypto/digest.h"
+#include "base/num.h"
+#include "base/text/buf.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
+#include "export/volume_call.h"
 #include "node/agent.h"
 #include "node/clone/clone.h"
-#include "rpc/transfer.h"
+#include "node/clone/volume_client.h"
 #include "source/push_source.h"
-
-/* The name in node agents' certificates. Worker pods have individual names. */
-#define AGENT "decant-node"
 
 /* Size of the buffer for data that was received but not yet written. */
 #define BUFFER_BYTES (2u << 20)
-/* How long and how often to retry an unreachable agent before the attempt fails. */
-#define UNREACHABLE_TIMEOUT_NS (10 * DC_NS_PER_S)
-#define RETRY_INTERVAL_NS      (200 * DC_NS_PER_MS)
-#define IDLE_NS                (10 * DC_NS_PER_MS)
-#define READY_MS               200u
+/* How long running calls may take to finish cleanly after the engine has ended. */
+#define GRACE_NS (10 * DC_NS_PER_S)
+#define IDLE_NS  (10 * DC_NS_PER_MS)
+#define READY_MS 200u
 /*
  * Number of calls in flight: one being read and encrypted, one in transit, one being decrypted.
  */
 #define READ_AHEAD_CALLS 3
 
+typedef Decant__V1alpha1__ReadVolumeRequest request;
 typedef Decant__V1alpha1__ReadVolumeResponse response;
 
-/* One ReadVolume call. Protected by the source's monitor. */
-struct read_call {
-    struct dc_remote_source *source;
-    bool runs;
-    struct dc_rpc_async *rpc;
-    struct dc_err err;
-    response *got; /* The response once the call has ended, or NULL. */
-};
-
 struct dc_remote_source {
-    struct dc_agent *agent;
-    struct dc_job *job;
-    struct dc_rpc_client *client;
-    struct dc_rpc_identity *identity;
+    struct dc_volume_client client;
+    bool is_tree;
     uint64_t total;
     char validator[256];
+    char left_out[DC_LEFT_OUT_SIZE];
     struct dc_push_source *push_source;
     pthread_t thread;
-    /* When the engine run ended. Nonzero only while the reader thread is being stopped. */
-    _Atomic uint64_t ended_ns;
-    struct dc_monitor monitor;
-    struct read_call ahead[READ_AHEAD_CALLS];
+    atomic_bool has_engine_ended;
+    struct dc_volume_read ahead[READ_AHEAD_CALLS];
     Decant__V1alpha1__TreeScan scan;
-    bool is_scanning; /* ReadVolume calls ask for the result of `scan` instead of data. */
 };
 
-static void sleep_ns(uint64_t ns)
+static request make_request(const struct dc_remote_source *r, uint64_t offset)
 {
-    const struct timespec ts = {.tv_nsec = (long)ns}; /* `ns` is below one second. */
+    request req = DECANT__V1ALPHA1__READ_VOLUME_REQUEST__INIT;
 
-    (void)nanosleep(&ts, NULL);
+    req.offset = offset;
+    req.target_mode = r->is_tree ? DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM
+                                 : DECANT__V1ALPHA1__VOLUME_MODE__BLOCK;
+    return req;
 }
 
-/* --- ReadVolume calls --- */
-
-static void on_response(void *arg, ProtobufCMessage *msg)
+static int read_at(struct dc_remote_source *r, uint64_t offset, response **ret,
+                   struct dc_err *err)
 {
-    ((struct read_call *)arg)->got = (response *)msg;
-}
+    const request req = make_request(r, offset);
 
-static void on_call_done(void *arg, const struct dc_err *err)
-{
-    struct read_call *c = arg;
-    struct dc_monitor *monitor = &c->source->monitor;
-
-    if (err->kind != DC_OK && c->got)
-        protobuf_c_message_free_unpacked(&dc_steal(c->got)->base, NULL);
-    dc_monitor_lock(monitor);
-    c->err = *err;
-    c->runs = false;
-    dc_monitor_wake_all(monitor);
-    dc_monitor_unlock(monitor);
-}
-
-/* Starts a ReadVolume call unless `c` is in use. A NULL `offset` requests the next range. */
-static void start_call(struct dc_remote_source *r, struct read_call *c, const uint64_t *offset)
-{
-    const struct dc_rpc_events events = {.message = on_response,
-                                         .done = on_call_done,
-                                         .arg = c,
-                                         .large = DC_READ_VOLUME_DATA,
-                                         .unary = true};
-    Decant__V1alpha1__ReadVolumeRequest req = DECANT__V1ALPHA1__READ_VOLUME_REQUEST__INIT;
-    struct dc_err err = {0};
-
-    dc_monitor_lock(&r->monitor);
-    const bool is_free = !c->runs && !c->got;
-    dc_monitor_unlock(&r->monitor);
-    if (!is_free)
-        return;
-    dc_rpc_async_free(c->rpc);
-    *c = (struct read_call){.source = r, .runs = true};
-    req.fill_id = r->job->record.fill_id;
-    req.generation = r->job->record.generation;
-    req.offset = offset ? *offset : 0;
-    req.follows = !offset;
-    req.scan = r->is_scanning ? &r->scan : NULL;
-    if (dc_rpc_async_start(r->client, &decant__v1alpha1__volumes__descriptor, "ReadVolume",
-                           &req.base, DC_RPC_TRANSFER_MS, &events, &c->rpc, &err) != 0)
-        on_call_done(c, &err);
-}
-
-/*
- * Returns true if the job is cancelled or the engine ended more than UNREACHABLE_TIMEOUT_NS
- * ago. The delay lets pending calls finish cleanly.
- */
-static bool are_calls_unwanted(struct dc_remote_source *r)
-{
-    const uint64_t ended_ns = atomic_load(&r->ended_ns);
-
-    return (ended_ns > 0 && dc_clock_ns() - ended_ns > UNREACHABLE_TIMEOUT_NS) ||
-           dc_job_cancelled(r->agent->table, r->job);
-}
-
-/*
- * Waits briefly for a call to end, and cancels all calls if they are no longer needed. The
- * caller holds the monitor.
- */
-static void await_calls(struct dc_remote_source *r)
-{
-    if (dc_monitor_wait_until(&r->monitor, dc_clock_ns() + RETRY_INTERVAL_NS))
-        return;
-    dc_monitor_unlock(&r->monitor);
-    for (struct read_call *c = r->ahead; c < r->ahead + READ_AHEAD_CALLS; c++)
-        if (c->rpc && are_calls_unwanted(r))
-            dc_rpc_async_cancel(c->rpc);
-    dc_monitor_lock(&r->monitor);
-}
-
-/* Reads the range at `offset` synchronously. No other call may be running. */
-static int request_range(struct dc_remote_source *r, uint64_t offset, response **ret,
-                         struct dc_err *err)
-{
-    struct read_call *c = r->ahead;
-
-    start_call(r, c, &offset);
-    dc_monitor_lock(&r->monitor);
-    while (c->runs)
-        await_calls(r);
-    dc_monitor_unlock(&r->monitor);
-    *ret = dc_steal(c->got);
-    if (*ret)
-        return 0;
-    *err = c->err;
-    return err->kind == DC_OK ? dc_fail(err, DC_INTERNAL, 0, "ReadVolume returned no data")
-                              : -1;
-}
-
-/* Returns true if the error means that the remote agent is temporarily unreachable or busy. */
-static bool is_unreachable(const struct dc_err *err)
-{
-    return err->kind == DC_UNAVAILABLE || err->kind == DC_TIMEOUT || err->kind == DC_BUSY;
-}
-
-static bool should_stop_reading(struct dc_remote_source *r)
-{
-    struct dc_push_source_state s = {0};
-
-    if (r->push_source)
-        dc_push_source_get_state(r->push_source, &s);
-    return s.closed || atomic_load(&r->ended_ns) > 0 ||
-           dc_job_cancelled(r->agent->table, r->job);
-}
-
-/*
- * Reads at `offset`, retrying while the remote volume is being attached or its agent is briefly
- * unreachable. Returns NULL on failure.
- */
-static response *read_with_retries(struct dc_remote_source *r, uint64_t offset,
-                                   struct dc_err *err)
-{
-    uint64_t heard = dc_clock_ns();
-
-    while (!should_stop_reading(r)) {
-        response *got = NULL;
-
-        if (request_range(r, offset, &got, err) == 0 && got->ready)
-            return got;
-        if (got) {
-            protobuf_c_message_free_unpacked(&got->base, NULL);
-            heard = dc_clock_ns();
-            continue; /* The server has already waited, so retry immediately. */
-        }
-        if (!is_unreachable(err) || dc_clock_ns() - heard > UNREACHABLE_TIMEOUT_NS) {
-            (void)dc_wrap(err, "read the volume from the agent on its node");
-            return NULL;
-        }
-        dc_err_clear(err);
-        sleep_ns(RETRY_INTERVAL_NS);
-    }
-    (void)dc_fail(err, DC_CANCELLED, 0, "the fill was cancelled");
-    return NULL;
+    return dc_volume_client_await(&r->client, &req, ret, err);
 }
 
 /* --- Read-ahead. A failed call is repeated by offset, which reports the error. --- */
 
-/* Takes the completed response for `offset`, if any. The caller holds the monitor. */
-static response *find_read_ahead(struct dc_remote_source *r, uint64_t offset, bool *ret_runs)
+static void start_read_ahead(struct dc_remote_source *r)
 {
-    *ret_runs = false;
-    for (struct read_call *c = r->ahead; c < r->ahead + READ_AHEAD_CALLS; c++) {
-        *ret_runs |= c->runs;
-        if (!c->runs && c->got && c->got->ready && c->got->offset == offset)
+    request req = make_request(r, 0);
+
+    req.follows = true;
+    dc_monitor_lock(&r->client.monitor);
+    for (struct dc_volume_read *c = r->ahead; c < r->ahead + READ_AHEAD_CALLS; c++)
+        if (!c->runs && !c->got)
+            dc_volume_read_start(&r->client, c, &req);
+    dc_monitor_unlock(&r->client.monitor);
+}
+
+/*
+ * Takes the completed response for `offset`, if any. Otherwise sets `*ret_running` to a call
+ * that may still bring it, or NULL. The caller holds the monitor.
+ */
+static response *find_read_ahead(struct dc_remote_source *r, uint64_t offset,
+                                 struct dc_volume_read **ret_running)
+{
+    *ret_running = NULL;
+    for (struct dc_volume_read *c = r->ahead; c < r->ahead + READ_AHEAD_CALLS; c++) {
+        if (c->runs)
+            *ret_running = c;
+        else if (c->got && c->got->ready && c->got->offset == offset)
             return dc_steal(c->got);
     }
     return NULL;
@@ -230,14 +104,13 @@ static response *find_read_ahead(struct dc_remote_source *r, uint64_t offset, bo
  */
 static void drop_read_ahead(struct dc_remote_source *r)
 {
-    dc_monitor_lock(&r->monitor);
-    for (struct read_call *c = r->ahead; c < r->ahead + READ_AHEAD_CALLS; c++) {
+    dc_monitor_lock(&r->client.monitor);
+    for (struct dc_volume_read *c = r->ahead; c < r->ahead + READ_AHEAD_CALLS; c++) {
         while (c->runs)
-            await_calls(r);
-        if (c->got)
-            protobuf_c_message_free_unpacked(&dc_steal(c->got)->base, NULL);
+            dc_volume_read_wait(c);
+        dc_volume_read_done(c);
     }
-    dc_monitor_unlock(&r->monitor);
+    dc_monitor_unlock(&r->client.monitor);
 }
 
 /*
@@ -246,13 +119,13 @@ static void drop_read_ahead(struct dc_remote_source *r)
  */
 static response *take_read_ahead(struct dc_remote_source *r, uint64_t offset)
 {
+    struct dc_volume_read *running;
     response *got;
-    bool runs;
 
-    dc_monitor_lock(&r->monitor);
-    while (!(got = find_read_ahead(r, offset, &runs)) && runs)
-        await_calls(r);
-    dc_monitor_unlock(&r->monitor);
+    dc_monitor_lock(&r->client.monitor);
+    while (!(got = find_read_ahead(r, offset, &running)) && running)
+        dc_volume_read_wait(running);
+    dc_monitor_unlock(&r->client.monitor);
     if (!got)
         drop_read_ahead(r);
     return got;
@@ -260,12 +133,32 @@ static response *take_read_ahead(struct dc_remote_source *r, uint64_t offset)
 
 /* --- Reader thread --- */
 
-static int check_source_unchanged(const struct dc_remote_source *r, const response *got,
-                                  struct dc_err *err)
+/*
+ * A disk has a size, which limits what a reader pod can make us write. An archive has none, so
+ * it must not contain runs of zeros, which would cost the sender nothing.
+ */
+static bool is_valid_range(const struct dc_remote_source *r, uint64_t offset,
+                           const response *got)
 {
-    if (got->total == r->total && strcmp(got->validator, r->validator) == 0)
-        return 0;
-    return dc_fail(err, DC_CHANGED, 0, "the source volume was replaced during the copy");
+    uint64_t len, end;
+
+    if (got->offset != offset || !dc_add(got->zeros, got->data.len, &len) ||
+        !dc_add(offset, len, &end) || (len == 0 && !got->last))
+        return false;
+    if (r->is_tree)
+        return got->total == 0 && got->zeros == 0;
+    return got->total > 0 && got->total <= DC_READER_SIZE_MAX &&
+           (got->last ? end == got->total : end <= got->total);
+}
+
+static int check_response(const struct dc_remote_source *r, uint64_t offset,
+                          const response *got, struct dc_err *err)
+{
+    if (got->total != r->total || strcmp(got->validator, r->validator) != 0)
+        return dc_fail(err, DC_CHANGED, 0, "the source volume was replaced during the copy");
+    if (r->client.is_reader_pod && !is_valid_range(r, offset, got))
+        return dc_fail_invalid_reply("range of the volume", err);
+    return 0;
 }
 
 /* Feeds `data` to the push source. Stops early if the engine seeks or closes the source. */
@@ -307,16 +200,13 @@ static int put_range(struct dc_remote_source *r, uint64_t offset, const response
 
 static int copy_range(struct dc_remote_source *r, uint64_t offset, struct dc_err *err)
 {
-    response *got = take_read_ahead(r, offset);
+    DC_AUTO(dc_volume_response_free_at) response *got = take_read_ahead(r, offset);
 
-    if (!got)
-        got = read_with_retries(r, offset, err);
-    if (!got)
+    if (!got && read_at(r, offset, &got, err) != 0)
         return -1;
-    for (size_t i = 0; got->can_follow && !got->last && i < READ_AHEAD_CALLS; i++)
-        start_call(r, &r->ahead[i], NULL);
-    int rc = check_source_unchanged(r, got, err) == 0 ? put_range(r, offset, got, err) : -1;
-    protobuf_c_message_free_unpacked(&got->base, NULL);
+    if (got->can_follow && !got->last)
+        start_read_ahead(r);
+    int rc = check_response(r, offset, got, err) == 0 ? put_range(r, offset, got, err) : -1;
     if (rc == 0 || err->kind != DC_PRECONDITION)
         return rc;
     dc_err_clear(err); /* The engine has moved to another offset. */
@@ -332,10 +222,10 @@ static void *run_reader(void *arg)
     do {
         dc_push_source_wait_ready(r->push_source, READY_MS);
         dc_push_source_get_state(r->push_source, &s);
-        if (s.closed || atomic_load(&r->ended_ns) > 0)
+        if (s.closed || r->has_engine_ended)
             break;
         if (s.ended)
-            sleep_ns(IDLE_NS);
+            (void)nanosleep(&(struct timespec){.tv_nsec = IDLE_NS}, NULL);
     } while (!s.ready || s.ended || copy_range(r, s.wanted, &err) == 0);
     if (err.kind != DC_OK)
         dc_push_source_fail(r->push_source, &err);
@@ -347,16 +237,13 @@ static void *run_reader(void *arg)
 
 int dc_remote_source_start_scan(struct dc_remote_source *r, bool reads_data, struct dc_err *err)
 {
-    response *got = NULL;
+    DC_AUTO(dc_volume_response_free_at) response *got = NULL;
+    request req = make_request(r, 0);
 
-    r->is_scanning = true;
     r->scan.number++;
     r->scan.reads_data = reads_data;
-    if (request_range(r, 0, &got, err) == 0)
-        protobuf_c_message_free_unpacked(&got->base, NULL);
-    else if (is_unreachable(err))
-        dc_err_clear(err); /* dc_remote_source_await_scan() repeats the request. */
-    return err->kind == DC_OK ? 0 : -1;
+    req.scan = &r->scan;
+    return dc_volume_client_call(&r->client, &req, &got, err);
 }
 
 static int read_summary(const Decant__V1alpha1__TreeSummary *summary,
@@ -376,42 +263,27 @@ static int read_summary(const Decant__V1alpha1__TreeSummary *summary,
 int dc_remote_source_await_scan(struct dc_remote_source *r, struct dc_tree_summary *ret,
                                 struct dc_err *err)
 {
-    response *got = read_with_retries(r, 0, err);
+    DC_AUTO(dc_volume_response_free_at) response *got = NULL;
+    request req = make_request(r, 0);
 
-    if (!got)
+    req.scan = &r->scan;
+    if (dc_volume_client_await(&r->client, &req, &got, err) != 0)
         return -1;
-    const int rc = read_summary(got->summary, ret, err);
-    protobuf_c_message_free_unpacked(&got->base, NULL);
-    return rc;
+    return read_summary(got->summary, ret, err);
 }
 
 /* --- Open and close --- */
 
-static int connect_to_agent(struct dc_remote_source *r,
-                            const Decant__V1alpha1__RemoteSource *from, struct dc_err *err)
-{
-    struct dc_rpc_tls tls = {.peer_name = from->name[0] ? from->name : AGENT};
-
-    if (from->certificate[0]) {
-        if (dc_rpc_identity_new(&r->identity, err) != 0 ||
-            dc_rpc_identity_set(r->identity, from->ca, from->certificate, from->private_key,
-                                err) != 0)
-            return dc_wrap(err, "the certificate for reading the volume");
-        tls.identity = r->identity;
-    }
-    return dc_rpc_client_new(from->endpoint, tls.identity ? &tls : NULL, &r->client, err);
-}
-
 static int read_volume_info(struct dc_remote_source *r, struct dc_err *err)
 {
-    response *got = read_with_retries(r, 0, err);
+    DC_AUTO(dc_volume_response_free_at) response *got = NULL;
 
-    if (!got)
+    if (read_at(r, 0, &got, err) != 0)
         return -1;
     r->total = got->total;
     (void)snprintf(r->validator, sizeof r->validator, "%s", got->validator);
-    protobuf_c_message_free_unpacked(&got->base, NULL);
-    return 0;
+    dc_volume_response_get_left_out(got, r->left_out);
+    return check_response(r, 0, got, err);
 }
 
 static void close_at(struct dc_remote_source **r)
@@ -420,21 +292,23 @@ static void close_at(struct dc_remote_source **r)
 }
 
 int dc_remote_source_open(struct dc_agent *agent, struct dc_job *job,
-                          const Decant__V1alpha1__RemoteSource *from,
+                          const Decant__V1alpha1__RemoteSource *from, bool is_tree,
                           struct dc_remote_source **ret, struct dc_err *err)
 {
     DC_AUTO(close_at) struct dc_remote_source *r = calloc(1, sizeof *r);
 
     if (!r)
         return dc_fail(err, DC_NO_MEMORY, 0, "the volume on another node");
-    dc_monitor_init(&r->monitor);
-    r->agent = agent;
-    r->job = job;
+    r->is_tree = is_tree;
     decant__v1alpha1__tree_scan__init(&r->scan);
-    if (connect_to_agent(r, from, err) != 0 || read_volume_info(r, err) != 0)
+    if (dc_volume_client_init(&r->client, agent, job, from, err) != 0 ||
+        read_volume_info(r, err) != 0)
         return -1;
-    dc_log(DC_LOG_INFO, "node", "copying from another node", {"fill", job->record.fill_id},
-           {"claim", job->record.claim}, {"from", from->endpoint});
+    const bool is_pod = r->client.is_reader_pod;
+    dc_log(DC_LOG_INFO, "node",
+           is_pod ? "copying from a reader pod" : "copying from another node",
+           {"fill", job->record.fill_id}, {"claim", job->record.claim},
+           {"from", is_pod ? from->reader_endpoint : from->endpoint});
     *ret = dc_steal(r);
     return 0;
 }
@@ -443,23 +317,41 @@ void dc_remote_source_close(struct dc_remote_source *r)
 {
     if (!r)
         return;
-    for (size_t i = 0; i < READ_AHEAD_CALLS; i++)
-        dc_rpc_async_free(r->ahead[i].rpc);
-    dc_rpc_client_free(r->client);
-    dc_rpc_identity_free(r->identity);
-    dc_monitor_done(&r->monitor);
+    dc_volume_client_done(&r->client);
     free(r);
+}
+
+const char *dc_remote_source_get_left_out(const struct dc_remote_source *r)
+{
+    return r->left_out;
+}
+
+/*
+ * A block device may have been written between two reader pods without any trace, so a fill
+ * resumes only with the same instance. The hash keeps the pod's text out of the journal.
+ */
+static int make_validator(const struct dc_remote_source *r, char ret[DC_SHA256_HEX],
+                          struct dc_err *err)
+{
+    dc_autofree char *text = dc_asprintf("%s %s", r->client.instance, r->validator);
+
+    return text ? dc_sha256_hex(text, strlen(text), ret, err)
+                : dc_fail(err, DC_NO_MEMORY, 0, "the volume of a reader pod");
 }
 
 int dc_remote_source_begin(struct dc_remote_source *r, struct dc_push_source **ret,
                            struct dc_err *err)
 {
+    char validator[DC_SHA256_HEX];
     const struct dc_push_source_start start = {
-        .buffer_bytes = BUFFER_BYTES, .total = r->total, .validator = r->validator};
+        .buffer_bytes = BUFFER_BYTES,
+        .total = r->total,
+        .validator = r->client.is_reader_pod ? validator : r->validator};
 
-    if (dc_push_source_new(&start, &r->push_source, err) != 0)
+    if (make_validator(r, validator, err) != 0 ||
+        dc_push_source_new(&start, &r->push_source, err) != 0)
         return -1;
-    r->is_scanning = false;
+    r->has_engine_ended = false;
     int rc = pthread_create(&r->thread, NULL, run_reader, r);
     if (rc != 0) {
         dc_push_source_free(dc_steal(r->push_source));
@@ -471,8 +363,9 @@ int dc_remote_source_begin(struct dc_remote_source *r, struct dc_push_source **r
 
 void dc_remote_source_end(struct dc_remote_source *r)
 {
-    atomic_store(&r->ended_ns, dc_clock_ns());
+    r->has_engine_ended = true;
+    dc_volume_client_stop(&r->client, GRACE_NS);
     pthread_join(r->thread, NULL);
-    atomic_store(&r->ended_ns, 0);
+    dc_volume_client_resume(&r->client);
     dc_push_source_free(dc_steal(r->push_source));
 }

@@ -6,7 +6,7 @@
  *   push, chain:  StartExport -> queued -> attached -> stored -> detached -> SUCCEEDED
  *
  * An export uses the same journal, generations and restart logic as a fill, but does not count
- * against the limit on concurrent fills.
+ * against the limit on concurrent fills. It attaches nothing if it reads from a reader pod.
  */
 #pragma once
 #include "base/num.h"

@@ -16,10 +16,12 @@
 #include "chain/losses.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
+#include "export/call_socket.h"
 #include "export/disk.h"
 #include "location/source_kinds.h"
 #include "node/agent.h"
 #include "node/export/export.h"
+#include "node/export/remote_volume.h"
 #include "node/tasks/tasks.h"
 #include "node/volume.h"
 #include "push/push.h"
@@ -31,6 +33,7 @@ struct push_run {
     struct dc_agent *agent;
     struct dc_job *job;
     const struct dc_source_volume *source_volume;
+    struct dc_remote_volume *remote; /* NULL unless a reader pod has the volume. */
     struct dc_loop *loop;
     struct dc_bandwidth_share bandwidth;
     struct dc_export_progress progress;
@@ -58,7 +61,8 @@ static int check_source_volume(void *arg, struct dc_err *err)
 {
     const struct push_run *p = arg;
 
-    return dc_source_volume_check(p->source_volume, err);
+    return p->remote ? dc_remote_volume_check(p->remote, err)
+                     : dc_source_volume_check(p->source_volume, err);
 }
 
 static int check_after_confirmation(void *arg, struct dc_err *err)
@@ -115,9 +119,11 @@ static bool is_reading_stopped(void *arg, struct dc_err *err)
 static int require_sole_image(struct push_run *p, const char *path, struct dc_err *err)
 {
     const struct dc_export_cancel_hook watch = {.stopped = is_reading_stopped, .arg = p};
+    struct dc_tree_opener opener = p->agent->tree_opener;
     struct dc_export_disk disk;
 
-    if (dc_export_disk_open_image(path, &p->agent->tree_opener, &watch, &disk, err) != 0)
+    opener.remote = dc_remote_volume_get_channel(p->remote);
+    if (dc_export_disk_open_image(path, &opener, &watch, &disk, err) != 0)
         return -1;
     const bool omits_files =
         !disk.tree &&
@@ -125,6 +131,42 @@ static int require_sole_image(struct push_run *p, const char *path, struct dc_er
 
     dc_export_disk_close(&disk);
     return omits_files ? dc_fail(err, DC_NOT_EMPTY, 0, "%s", disk.content.left_out) : 0;
+}
+
+/* The sandboxed process does not learn why a read has failed, so the error comes from here. */
+static int push_remote_volume(struct push_run *p, struct dc_push_spec spec,
+                              struct dc_push_result *ret, struct dc_err *err)
+{
+    struct dc_volume_relay server;
+
+    if (dc_volume_relay_start(&server, dc_remote_volume_get_channel(p->remote), err) != 0)
+        return -1;
+    spec.path = NULL;
+    spec.remote_socket = &server.client_fd;
+    const int rc = dc_push(&p->agent->sandboxing, &spec, ret, err);
+    dc_remote_volume_stop(p->remote);
+    dc_volume_relay_stop(&server);
+    if (rc != 0 && server.failure.kind != DC_OK &&
+        (server.failure.kind != DC_CANCELLED || is_stopped(p)))
+        *err = server.failure;
+    return rc;
+}
+
+static int report_result(struct push_run *p, const struct dc_push_result *result,
+                         const char *since, struct dc_err *err)
+{
+    if (result->full_backup_reason[0])
+        dc_log(DC_LOG_WARN, "node",
+               "stored a full backup, because the chain cannot be continued",
+               {"fill", p->job->record.fill_id}, {"since", since},
+               {"error", result->full_backup_reason});
+    p->progress.tree = result->tree;
+    p->progress.needed_bytes = result->record.space;
+    p->progress.needed_inodes = result->record.inodes;
+    memcpy(p->progress.digest, result->digest, sizeof result->digest);
+    (void)snprintf(p->progress.version, sizeof p->progress.version, "%s", result->version);
+    dc_job_export_progress(p->agent->table, p->job, &p->progress);
+    return dc_job_set_content(p->agent->table, p->job, &result->content, err);
 }
 
 static int run_push(struct push_run *p, const struct dc_request *req, struct dc_err *err)
@@ -165,6 +207,10 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
     /* These formats can hold a disk, but not a directory tree. */
     if (image || spec.format == DC_EXPORT_QCOW2)
         spec.content = DC_PUSH_IMAGE;
+    if (export->remote &&
+        dc_remote_volume_open(p->agent, p->job, export->remote, spec.content == DC_PUSH_IMAGE,
+                              &p->remote, err) != 0)
+        return -1;
     if (spec.content == DC_PUSH_IMAGE && !chain && export->push->requires_all_files &&
         require_sole_image(p, spec.path, err) != 0)
         return -1;
@@ -175,22 +221,10 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
             (chain ? export->chain->destination : export->push->destination)->bucket);
     dc_address_policy_apply(&p->agent->policy, &spec.to);
     spec.connections = dc_bandwidth_join_push(&p->agent->bandwidth, &p->bandwidth);
-    const int rc = dc_push(&p->agent->sandboxing, &spec, &result, err);
+    const int rc = p->remote ? push_remote_volume(p, spec, &result, err)
+                             : dc_push(&p->agent->sandboxing, &spec, &result, err);
     dc_bandwidth_leave(&p->agent->bandwidth, &p->bandwidth);
-    if (rc != 0)
-        return -1;
-    if (result.full_backup_reason[0])
-        dc_log(DC_LOG_WARN, "node",
-               "stored a full backup, because the chain cannot be continued",
-               {"fill", p->job->record.fill_id}, {"since", since},
-               {"error", result.full_backup_reason});
-    p->progress.tree = result.tree;
-    p->progress.needed_bytes = result.record.space;
-    p->progress.needed_inodes = result.record.inodes;
-    memcpy(p->progress.digest, result.digest, sizeof result.digest);
-    (void)snprintf(p->progress.version, sizeof p->progress.version, "%s", result.version);
-    dc_job_export_progress(p->agent->table, p->job, &p->progress);
-    return dc_job_set_content(p->agent->table, p->job, &result.content, err);
+    return rc == 0 ? report_result(p, &result, since, err) : -1;
 }
 
 int dc_export_push(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
@@ -202,6 +236,7 @@ int dc_export_push(struct dc_agent *agent, struct dc_job *job, const struct dc_r
     if (dc_loop_new(&p.loop, err) != 0)
         return -1;
     const int rc = run_push(&p, req, err);
+    dc_remote_volume_close_at(&p.remote);
     dc_loop_free(p.loop);
     return rc;
 }

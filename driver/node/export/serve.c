@@ -17,6 +17,7 @@
 #include "export/exported_file.h"
 #include "node/agent.h"
 #include "node/export/export.h"
+#include "node/export/remote_volume.h"
 
 /* Interval for checking whether the disk was modified or another digest is needed. */
 #define POLL_MS 1000u
@@ -25,6 +26,7 @@ struct dc_served_export {
     struct dc_agent *agent;
     struct dc_job *job;
     const struct dc_source_volume *volume;
+    struct dc_remote_volume *remote; /* NULL unless a reader pod has the volume. */
     const Decant__V1alpha1__ServeExport *serve;
     struct dc_exported_disk exported;
     char etag[DC_SHA256_HEX]; /* Base of the ETag. Responses append the format. */
@@ -159,36 +161,53 @@ static int serve_until_stopped(struct dc_served_export *e, struct dc_err *err)
 static int make_etag(struct dc_served_export *e, struct dc_err *err)
 {
     const struct dc_export_disk *disk = &e->exported.disk;
-    dc_autofree char *text = dc_asprintf("%s %s %" PRIu64 " %" PRId64 ".%ld",
-                                         e->job->record.fill_id, e->serve->version, disk->size,
-                                         disk->regular ? (int64_t)disk->mtime.tv_sec : 0,
-                                         disk->regular ? disk->mtime.tv_nsec : 0);
+    const int64_t seconds = disk->regular ? disk->mtime.tv_sec : disk->content.file.mtime_s;
+    const long ns = disk->regular ? disk->mtime.tv_nsec : (long)disk->content.file.mtime_ns;
+    dc_autofree char *text = dc_asprintf(
+        "%s %s %" PRIu64 " %" PRId64 ".%ld%s", e->job->record.fill_id, e->serve->version,
+        disk->size, seconds, ns, e->remote ? dc_remote_volume_get_instance(e->remote) : "");
 
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "an export");
     return dc_sha256_hex(text, strlen(text), e->etag, err);
 }
 
+static int serve_volume(struct dc_served_export *e, struct dc_err *err)
+{
+    struct dc_agent *agent = e->agent;
+    struct dc_job *job = e->job;
+    const struct dc_export_cancel_hook watch = {is_stopped, e};
+    struct dc_tree_opener opener = agent->tree_opener;
+
+    opener.remote = dc_remote_volume_get_channel(e->remote);
+    if (dc_exported_open(job->record.source_volume.paths.target, &opener, &watch, &e->exported,
+                         err) != 0)
+        return -1;
+    if (make_etag(e, err) == 0 &&
+        dc_job_set_content(agent->table, job, &e->exported.disk.content, err) == 0) {
+        add_export(&agent->served_exports, e);
+        report_state(e);
+        dc_job_set_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+        (void)serve_until_stopped(e, err);
+        if (e->remote)
+            dc_remote_volume_stop(e->remote);
+        remove_export(&agent->served_exports, e);
+    }
+    dc_exported_close(&e->exported);
+    return -1;
+}
+
 int dc_export_serve(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
                     const struct dc_source_volume *volume, struct dc_err *err)
 {
+    const Decant__V1alpha1__RemoteSource *from = req->export->remote;
     struct dc_served_export e = {
         .agent = agent, .job = job, .volume = volume, .serve = req->export->serve};
-    const struct dc_export_cancel_hook watch = {is_stopped, &e};
 
     e.wanted[DC_EXPORT_RAW] = true;
-    if (dc_exported_open(job->record.source_volume.paths.target, &agent->tree_opener, &watch,
-                         &e.exported, err) != 0)
-        return -1;
-    if (make_etag(&e, err) == 0 &&
-        dc_job_set_content(agent->table, job, &e.exported.disk.content, err) == 0) {
-        add_export(&agent->served_exports, &e);
-        report_state(&e);
-        dc_job_set_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
-        (void)serve_until_stopped(&e, err);
-        remove_export(&agent->served_exports, &e);
-    }
-    dc_exported_close(&e.exported);
+    if (!from || dc_remote_volume_open(agent, job, from, false, &e.remote, err) == 0)
+        (void)serve_volume(&e, err);
+    dc_remote_volume_close_at(&e.remote);
     return -1;
 }
 

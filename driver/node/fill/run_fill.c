@@ -376,7 +376,6 @@ static int copy_tree(struct fill_run *r, struct dc_err *err)
 static int copy_remote_tree(struct fill_run *r, struct dc_err *err)
 {
     r->spec.source.compression = "none";
-    r->spec.device_nodes = r->spec.outside_links = true;
     return fill_tree(r, false, err);
 }
 
@@ -544,15 +543,36 @@ static int fill_uploads(struct fill_run *r, const Decant__V1alpha1__StartFillReq
     return rc;
 }
 
+static void report_unread_files(struct fill_run *r, const char *left_out)
+{
+    struct dc_job_status v;
+
+    dc_job_get_status(r->agent->table, r->job, &v);
+    const size_t len = strlen(v.progress.note);
+    (void)snprintf(v.progress.note + len, sizeof v.progress.note - len, "%s%.200s",
+                   len > 0 ? "; " : "", left_out);
+    dc_job_set_progress(r->agent->table, r->job, &v.progress);
+}
+
 static int fill_remote(struct fill_run *r, const Decant__V1alpha1__StartFillRequest *msg,
                        struct dc_err *err)
 {
     const Decant__V1alpha1__RemoteSource *from = msg->source->remote;
 
     r->remote_tree = !r->block && from->mode == DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
-    if (dc_remote_source_open(r->agent, r->job, from, &r->remote, err) != 0)
+    /*
+     * A reader pod is untrusted, so it gets the limits of an Import. An exact copy of files
+     * watches the free space instead, since it must be possible for any source.
+     */
+    if (!from->reader_endpoint[0])
+        r->spec.device_nodes = true;
+    else if (!r->compares_trees)
+        r->spec.volume_bytes = DC_MAX(r->capacity, msg->volume->provisioned_bytes);
+    if (dc_remote_source_open(r->agent, r->job, from, r->remote_tree, &r->remote, err) != 0)
         return -1;
     int rc = run_fill(r, err);
+    if (rc == 0 && dc_remote_source_get_left_out(r->remote)[0])
+        report_unread_files(r, dc_remote_source_get_left_out(r->remote));
     dc_remote_source_close(r->remote);
     return rc;
 }

@@ -167,12 +167,17 @@ static int record_local_source(const struct dc_agent *agent, const struct dc_req
                       agent->local_source_block, err);
 }
 
+static void record_no_target(struct dc_journal_record *ret)
+{
+    (void)snprintf(ret->driver, sizeof ret->driver, "%s", DC_NO_TARGET_DRIVER);
+    (void)snprintf(ret->volume_id, sizeof ret->volume_id, "%s", ret->fill_id);
+}
+
 /* Builds the journal record for a worker pod that serves its already attached volume. */
 static int build_serving_record(const struct dc_agent *agent, const struct dc_request *req,
                                 struct dc_journal_record *ret, struct dc_err *err)
 {
-    (void)snprintf(ret->driver, sizeof ret->driver, "%s", DC_NO_TARGET_DRIVER);
-    (void)snprintf(ret->volume_id, sizeof ret->volume_id, "%s", ret->fill_id);
+    record_no_target(ret);
     (void)snprintf(ret->source_volume.volume_id, sizeof ret->source_volume.volume_id, "%s",
                    agent->local_volume);
     (void)snprintf(ret->source_volume.paths.target, sizeof ret->source_volume.paths.target,
@@ -213,6 +218,15 @@ static int build_local_record(const struct dc_agent *agent, const struct dc_requ
     if (agent->local_fill && strcmp(agent->local_fill, ret->fill_id) != 0)
         return dc_fail(err, DC_EXISTS, 0, "this worker only runs fill %s, not %s",
                        agent->local_fill, ret->fill_id);
+    if (!agent->local_volume != (req->export && req->export->remote))
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       agent->local_volume
+                           ? "this worker has a volume, and does not export from a reader pod"
+                           : "this worker has no volume, and only exports from a reader pod");
+    if (!agent->local_volume) {
+        record_no_target(ret);
+        return 0;
+    }
     if (agent->local_serves == (req->kind == DC_JOB_FILL))
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        agent->local_serves
@@ -233,7 +247,7 @@ static int build_journal_record(const struct dc_agent *agent, const struct dc_re
     *ret = (struct dc_journal_record){.generation = req->generation};
     (void)snprintf(ret->fill_id, sizeof ret->fill_id, "%s", req->id);
     (void)snprintf(ret->claim, sizeof ret->claim, "%s", req->claim);
-    if (agent->local_volume)
+    if (dc_agent_is_worker(agent))
         return build_local_record(agent, req, ret, err);
     /*
      * Jobs without a target volume get a unique placeholder, so that they conflict with no
@@ -303,7 +317,7 @@ static int start_export(struct dc_agent *agent, struct dc_rpc_call *call,
 
     if (dc_require_feature(DC_FEATURE_PROTECTION, "exporting a volume", err) != 0)
         return dc_fail_known_method(err);
-    if (dc_request_new_export(msg, agent->local_volume, &req, err) != 0)
+    if (dc_request_new_export(msg, dc_agent_is_worker(agent), &req, err) != 0)
         return -1;
     return start_job(agent, call, req, reply, err);
 }
@@ -331,7 +345,7 @@ static int on_start_fill(void *service, struct dc_rpc_call *call, const Protobuf
             return dc_wrap(err, "StartFill");
         return start_export(agent, call, &export.request, reply, err);
     }
-    if (dc_request_new(fill, agent->local_volume, &req, err) != 0)
+    if (dc_request_new(fill, dc_agent_is_worker(agent), &req, err) != 0)
         return -1;
     dc_address_policy_apply(&agent->policy, &req->source);
     return start_job(agent, call, req, reply, err);
