@@ -146,7 +146,7 @@ spec:
                     The Populated condition reports whether the PVC is populated, or what it is waiting for.
                     Reconciling is present while work is in progress, and Stalled after a failure. Prepared is True while an
                     exact Clone waits only for its source. It is False while the CSI driver is still creating the
-                    volume (DriverWorking), or if the worker pod would be rejected (DryRunRejected).
+                    volume (DriverWorking), or if a worker or reader pod cannot run (DryRunRejected).
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]

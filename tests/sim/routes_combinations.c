@@ -31,9 +31,9 @@ static const struct storage storages[] = {
 
 static const char *const supplies[] = {"provisioned", "deferred", "tenant",
                                        "front",       "static",   "spare"};
-static const char *const writers[WRITERS] = {"agent",          "bundle",        "two-agents",
-                                             "worker",         "shared-worker", "two-workers",
-                                             "driver-restore", "driver-clone"};
+static const char *const writers[WRITERS] = {"agent",  "bundle",         "two-agents",
+                                             "worker", "shared-worker",  "two-workers",
+                                             "reader", "driver-restore", "driver-clone"};
 static const char *const sources[SOURCES] = {
     "http", "upload", "pvc", "pvc-in-use", "snapshot", "export-pvc", "export-snapshot"};
 static const char *const incidents[INCIDENTS] = {
@@ -49,7 +49,8 @@ bool has_trait(const struct combination *c, enum storage_trait trait)
 
 bool uses_workers(const struct combination *c)
 {
-    return c->writer == WORKER || c->writer == SHARED_WORKER || c->writer == TWO_WORKERS;
+    return c->writer == WORKER || c->writer == SHARED_WORKER || c->writer == TWO_WORKERS ||
+           c->writer == WORKER_WITH_READER;
 }
 
 bool uses_driver(const struct combination *c)
@@ -81,7 +82,7 @@ static bool is_legal_supply(const struct combination *c)
         return uses_workers(c) && c->retain;
     case SPARE:
         return (c->source == HTTP || c->source == PVC) &&
-               (c->writer == AGENT || c->writer == WORKER);
+               (c->writer == AGENT || c->writer == WORKER || c->writer == WORKER_WITH_READER);
     case TENANT:
         break;
     }
@@ -98,6 +99,8 @@ static bool is_legal_writer(const struct combination *c)
     case TWO_AGENTS:
     case TWO_WORKERS:
         return c->source == PVC;
+    case WORKER_WITH_READER:
+        return from_claim;
     case DRIVER_RESTORE:
         return !has_trait(c, TARGET_ONLY) &&
                (c->source == SNAPSHOT || (from_claim && c->storage->supply != TENANT));

@@ -11,6 +11,7 @@
 #include "claims/controller.h"
 #include "exports/controller.h"
 #include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 #include "sim/etcd.h"
 #include "sim/exports_fixture.h"
 #include "sim/neighbours/backup_tool.h"
@@ -105,15 +106,18 @@ static void observe_change(const struct sim_change *change)
         run.seen.writers |= 1u << DRIVER_CLONE;
 }
 
-static enum writer identify_writer(const json_t *pod, bool reads_remotely)
+static enum writer identify_writer(const json_t *pod,
+                                   const Decant__V1alpha1__StartFillRequest *fill)
 {
     const json_t *volume;
     size_t i, claims = 0;
 
     json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume)
         claims += dc_json_at(volume, "persistentVolumeClaim") != NULL;
-    if (reads_remotely)
-        return claims > 0 ? TWO_WORKERS : TWO_AGENTS;
+    if (fill && fill->source->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_REMOTE)
+        return fill->source->remote->reader_endpoint[0] ? WORKER_WITH_READER
+               : claims > 0                             ? TWO_WORKERS
+                                                        : TWO_AGENTS;
     if (claims > 0)
         return claims > 1 && c->source == HTTP ? SHARED_WORKER : WORKER;
     return dc_json_label(pod, DC_LABEL_BUNDLE) ? BUNDLE : AGENT;
@@ -130,9 +134,7 @@ static void observe_call(const struct sim_call *call)
     if (fill && !fill->volume)
         return;
     reach_stage(WRITING);
-    run.seen.writers |=
-        1u << identify_writer(call->pod, fill && fill->source->kind_case ==
-                                                     DECANT__V1ALPHA1__SOURCE__KIND_REMOTE);
+    run.seen.writers |= 1u << identify_writer(call->pod, fill);
 }
 
 /* --- The cluster --- */
@@ -166,6 +168,13 @@ static void create_static_volumes(void)
             "");
 }
 
+static void leave_only_reader_pods(void)
+{
+    sim_each (class, DC_KUBE_STORAGECLASS, NULL)
+        sim_patch(class, "{metadata: {annotations: {" DC_ANNOTATION_SAFE_DUPLICATES
+                         ": 'false', " DC_ANNOTATION_SNAPSHOTS_RESTORABLE ": 'false'}}}");
+}
+
 static void prepare_cluster(void)
 {
     allow_worker_pods();
@@ -173,6 +182,8 @@ static void prepare_cluster(void)
     if (strstr(c->storage->parameters, "lazyCopies"))
         require_attachments();
     create_class();
+    if (c->writer == WORKER_WITH_READER)
+        leave_only_reader_pods();
     if (has_supply(STATIC))
         create_static_volumes();
     if (has_trait(c, ENCRYPTED))

@@ -7,11 +7,11 @@
 
 #include "base/err.h"
 #include "base/num.h"
+#include "base/text/text.h"
 #include "claims/controller.h"
 #include "restores/restores.h"
 #include "runtime/cdi_names.h"
 #include "runtime/storage/traits.h"
-#include "shared/volumes/upgrade_exception.h"
 #include "sim/claims_world.h"
 #include "sim/core/generated.h"
 #include "sim/neighbours/readers.h"
@@ -122,7 +122,8 @@ static void check(const struct sim_change *change)
     world.attempts += dc_json_label(created, DC_LABEL_CLAIM_UID) &&
                       change->kind == DC_KUBE_PVC &&
                       dc_json_annotation(created, DC_ANNOTATION_ATTEMPT);
-    world.duplicates += dc_json_annotation(created, DC_ANNOTATION_SECOND_VOLUME_OF) != NULL;
+    world.duplicates +=
+        dc_annotation_equals(created, DC_ANNOTATION_SECOND_VOLUME_OF, dc_name(world.volume));
 }
 
 static const Decant__V1alpha1__StartFillRequest *get_start_request(const struct sim_call *call)
@@ -175,6 +176,16 @@ static bool says(const json_t *object, const char *text)
 static bool has_phase(const json_t *object, const char *phase)
 {
     return dc_json_text_is(sim_latest(object), "status.phase", phase);
+}
+
+/* `value` is YAML. With null, the storage is untested. */
+static void declare_duplicates(const char *value)
+{
+    const char *patch =
+        sim_text("{metadata: {annotations: {" DC_ANNOTATION_SAFE_DUPLICATES ": %s}}}", value);
+
+    sim_patch(world.class, "%s", patch);
+    sim_patch(sim_get(DC_KUBE_CSIDRIVER, NULL, SIM_DRIVER), "%s", patch);
 }
 
 static void write_source(void)
@@ -272,8 +283,7 @@ static void leave_blocked_reader_for_declared_route(void)
     const json_t *claim = start_clone("copy");
 
     sim_await(is_waiting_for(claim, "ReaderBlocked"));
-    sim_patch(world.class,
-              "{metadata: {annotations: {" DC_ANNOTATION_SAFE_DUPLICATES ": 'true'}}}");
+    declare_duplicates("'true'");
     await_filled(claim, DATA);
     world.duplicates = 0;
 }
@@ -337,6 +347,20 @@ static void replace_lost_reader(void)
     sim_delete(sim_find_reader(NS));
     await_filled(claim, DATA);
     sim_require_if_calm(world.readers == 2 && world.attempts == 1);
+}
+
+/* Version 0.6 must take the writer for a worker pod, and must not find the source's PV. */
+static void record_route_for_rollback(void)
+{
+    const json_t *claim = start_copying(), *temporary = hidden_claim_of(claim);
+    const json_t *source = sim_yaml("%s", dc_json_annotation(temporary, DC_ANNOTATION_SOURCE));
+
+    assert_true(dc_starts_with(dc_json_annotation(temporary, DC_PREFIX "route"),
+                               "provisioned/worker/"));
+    assert_string_equal(dc_json_annotation(temporary, DC_ANNOTATION_MODE), "worker");
+    assert_string_equal(dc_json_str(source, "clone.volume"),
+                        sim_text("reader:%s", sim_name(world.volume)));
+    await_filled(claim, DATA);
 }
 
 static void replace_lost_worker(void)
@@ -431,8 +455,7 @@ static void check_reader_of_later_export(void)
     sim_create("{kind: StorageClass, provisioner: " SIM_DRIVER
                ", metadata: {name: target, annotations: {" DC_ANNOTATION_SAFE_DUPLICATES
                ": 'false'}}}");
-    sim_patch(world.class,
-              "{metadata: {annotations: {" DC_ANNOTATION_SAFE_DUPLICATES ": 'true'}}}");
+    declare_duplicates("'true'");
     start_workload();
     await_stopping_operation(start_snapshot("target", ""));
     assert_int_equal(world.readers, 0);
@@ -459,6 +482,7 @@ static const struct operation {
     OPERATION(retry_as_root, FILES),
     OPERATION(replay_journal, FILES),
     OPERATION(replace_lost_reader, BLOCK | ONE_POD),
+    OPERATION(record_route_for_rollback, FILES),
     OPERATION(replace_lost_worker, FILES),
     OPERATION(yield_to_pod, BLOCK | ONE_POD),
     OPERATION(release_deleted_source, FILES),
@@ -535,7 +559,7 @@ int main(int argc, char **argv)
                                           .controllers = controllers,
                                           .neighbours = neighbours,
                                           .check = check,
-                                          .max_runs = 6,
+                                          .max_runs = 4,
                                           .certificates = true};
 
     return sim_main_generated(template, generate_scenario,

@@ -25,8 +25,8 @@
 #define REFUSAL "does not allow a duplicate PV"
 
 /* How the user's volume has to be read. */
-enum method { SNAPSHOT = 1, LOCK = 2, LOCK_AFTER_FAILURE = 4, REFUSED = 8 };
-#define ANY (SNAPSHOT | LOCK | LOCK_AFTER_FAILURE | REFUSED)
+enum method { SNAPSHOT = 1, LOCK = 2, LOCK_AFTER_FAILURE = 4, READER = 8 };
+#define ANY (SNAPSHOT | LOCK | LOCK_AFTER_FAILURE | READER)
 
 static const struct storage {
     const char *name, *annotations, *parameters;
@@ -40,8 +40,8 @@ static const struct storage {
     {"thick-on-one-node", THICK, "restores: refused, defaultNode: node-1", true, true, LOCK},
     {"failing-snapshots", "", "snapshots: 'false'", true, true, LOCK_AFTER_FAILURE},
     {"failing-restores", "", "restores: refused", true, true, LOCK_AFTER_FAILURE},
-    {"thick-without-agents", THICK, "restores: refused", false, true, REFUSED},
-    {"thick-without-policy", THICK, "restores: refused", true, false, REFUSED},
+    {"thick-without-agents", THICK, "restores: refused", false, true, READER},
+    {"thick-without-policy", THICK, "restores: refused", true, false, READER},
 };
 
 static struct {
@@ -117,7 +117,7 @@ static void check(const struct sim_change *change)
 
 static bool is_refused(void)
 {
-    return current.storage->method == REFUSED;
+    return current.storage->method == READER;
 }
 
 static void check_method(void)
@@ -136,11 +136,6 @@ static const json_t *start_clone(const char *name, const char *spec)
 
 static void await_clone(const json_t *claim)
 {
-    if (is_refused()) {
-        sim_await(is_waiting_for(claim, "CloneRefused"));
-        assert_non_null(strstr(sim_dump(population_of(claim)), REFUSAL));
-        return;
-    }
     sim_await(is_bound(claim));
     assert_string_equal(sim_content(claim), world.content);
 }
@@ -190,17 +185,12 @@ static void write_source(void)
     sim_set_content(world.claim, world.content);
 }
 
-/* The workload writes until it stops. A refused operation must not have stopped it. */
+/* The workload writes until it stops. */
 static void await_stopping_operation(const json_t *operation)
 {
-    if (!is_refused()) {
-        sim_await(world.stops > 0);
-        write_source();
-    }
-    sim_await(dc_json_text_is(sim_latest(operation), "status.phase",
-                              is_refused() ? "Failed" : "Succeeded"));
-    assert_int_equal(strstr(sim_dump(sim_latest(operation)), REFUSAL) != NULL, is_refused());
-    assert_int_equal(world.stops == 0, is_refused());
+    sim_await(world.stops > 0);
+    write_source();
+    sim_await(dc_json_text_is(sim_latest(operation), "status.phase", "Succeeded"));
     await_workload();
 }
 
@@ -268,7 +258,8 @@ static const json_t *start_move(void)
     start_workload();
     return sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
                       ", name: move}, spec: {target: {apiGroup: apps, kind: StatefulSet, name: "
-                      "db}, targetReadinessPolicy: StopTarget, storageClassName: late, move: "
+                      "db}, targetReadinessPolicy: StopTarget, storageClassName: late, "
+                      "acceptedLosses: [MetadataNotPreserved], move: "
                       "{nodeName: node-2}}}");
 }
 
@@ -353,12 +344,13 @@ static void cancel_copy(void)
     sim_delete(claim);
 }
 
-static void refuse_the_copy_when_the_admission_policy_is_removed(void)
+static void use_a_reader_when_the_admission_policy_is_removed(void)
 {
     sim_delete(sim_get(DC_KUBE_ADMISSIONBINDING, NULL, DC_READ_FENCE_POLICY));
     const json_t *export = start_download(), *claim = start_clone("copy", "");
 
-    sim_await(export_says(export, REFUSAL) && is_waiting_for(claim, "CloneRefused"));
+    sim_await(export_says(export, REFUSAL));
+    await_clone(claim);
     assert_int_equal(world.attachments, 0);
 }
 
@@ -519,7 +511,7 @@ static const struct operation {
     OPERATION(clone_where_csi_clones_are_preferred, ANY),
     OPERATION(export_pvc, ANY),
     OPERATION(download_pvc, SNAPSHOT | LOCK),
-    OPERATION(back_up_stopped_workload, SNAPSHOT | LOCK | REFUSED),
+    OPERATION(back_up_stopped_workload, SNAPSHOT | LOCK | READER),
     OPERATION(move_workload, ANY),
     OPERATION(import_through_cache, ANY),
     OPERATION(readers_of_one_volume_take_turns, LOCK),
@@ -527,15 +519,15 @@ static const struct operation {
     OPERATION(await_pod_that_the_cache_lacks, LOCK),
     OPERATION(leave_volume_to_pod_that_bypasses_the_policy, LOCK),
     OPERATION(cancel_copy, SNAPSHOT | LOCK),
-    OPERATION(refuse_the_copy_when_the_admission_policy_is_removed, LOCK),
+    OPERATION(use_a_reader_when_the_admission_policy_is_removed, LOCK),
     OPERATION(uninstall_during_copy, LOCK),
     OPERATION(cancel_export_before_its_snapshot_is_bound, SNAPSHOT),
     OPERATION(retake_snapshot_of_exact_copy_after_a_write, SNAPSHOT),
-    OPERATION(upgrade_before_copy, SNAPSHOT | LOCK | REFUSED),
+    OPERATION(upgrade_before_copy, SNAPSHOT | LOCK | READER),
     OPERATION(upgrade_during_copy, SNAPSHOT | LOCK),
     OPERATION(upgrade_during_export, SNAPSHOT | LOCK),
     OPERATION(upgrade_after_export_is_deleted, LOCK),
-    OPERATION(upgrade_before_move_stops, SNAPSHOT | LOCK | REFUSED),
+    OPERATION(upgrade_before_move_stops, SNAPSHOT | LOCK | READER),
     OPERATION(upgrade_during_cleanup, LOCK),
 };
 

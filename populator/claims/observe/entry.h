@@ -49,7 +49,6 @@ struct dc_entry {
     bool awaits_zone;       /* The PV is in a zone that has no ready node. */
     bool needs_idle_source; /* The source may be cloned only while nothing can write to it. */
     bool skips_journal; /* A worker pod found the source mounted without a journal replay. */
-    bool needs_root_reader; /* This attempt has failed because its reader pod was not root. */
     /* Why no reader pod can run, if the copy keeps its schedule's earlier route. Else NULL. */
     char *kept_route;
     char *ns, *name; /* NULL until the PVC or Import has been observed. */

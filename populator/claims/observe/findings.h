@@ -74,6 +74,7 @@ uint64_t dc_probe_fresh_ms(const struct dc_probe_findings *p, uint64_t now_ms);
  */
 struct dc_fill_findings {
     enum dc_obs_fill_state state;
+    unsigned contact_failures;
     char temporary_pvc_uid[DC_UID_SIZE];
     int64_t generation;
     uint64_t total_bytes, durable_bytes; /* Bytes in the volume. The total is 0 if unknown. */
@@ -104,7 +105,6 @@ struct dc_fill_findings {
     unsigned repeats;
     uint64_t repeated_failure; /* A hash of how the previous try failed. */
     struct dc_cause cause;
-    unsigned contact_failures;
     uint64_t at_ms;
     char *checkpoint;         /* A worker pod's latest checkpoint, or NULL. */
     bool unsaved;             /* The checkpoint has not been saved on the temporary PVC yet. */
@@ -138,6 +138,7 @@ struct dc_fill_findings {
 /* Tracks a PVC's worker pod. */
 struct dc_worker_findings {
     bool exists, has_passed_dry_run;
+    bool needs_root_reader; /* This attempt has failed because its reader pod was not root. */
     uint64_t terminating_uid_hash; /* A hash of the terminating pod's UID. */
     uint64_t overdue_ms, ended_ms;
 };

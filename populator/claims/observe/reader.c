@@ -156,7 +156,7 @@ void dc_observe_reader(struct dc_view *view, struct dc_entry *e, struct dc_obser
     o->reader = (struct dc_obs_reader){.message = ""};
     observe_further_users(view, s);
     if (!o->temporary_pvc.ours || o->temporary_pvc.strategy != DC_STRATEGY_COPY) {
-        e->needs_root_reader = false;
+        e->worker.needs_root_reader = false;
         return;
     }
     const struct dc_reader_report report = dc_reader_observe(view, s->temporary_pvc);
@@ -164,10 +164,10 @@ void dc_observe_reader(struct dc_view *view, struct dc_entry *e, struct dc_obser
     /* The worker pod has dropped what it had read, so the same volume can be written again. */
     if (o->temporary_pvc.route.writer == DC_WRITER_WORKER_WITH_READER)
         o->fill.changed = false;
-    e->needs_root_reader |= has_failed_without_root(&o->fill, &report);
+    e->worker.needs_root_reader |= has_failed_without_root(&o->fill, &report);
     o->reader = (struct dc_obs_reader){.requested = get_requested_use(view, s->temporary_pvc),
                                        .state = states[report.state],
                                        .message = choose_message(&report, s),
-                                       .needs_root = e->needs_root_reader,
+                                       .needs_root = e->worker.needs_root_reader,
                                        .is_needed_for_export = is_needed_for_export(view, s)};
 }

@@ -136,6 +136,7 @@ struct dc_action {
     bool upload_in_progress;
     bool writer_stopped;   /* Record that the worker pod has exited or paused its upload. */
     struct dc_route route; /* How a new temporary PVC gets its volume, and who writes it. */
+    /* For DC_ACT_REQUEST_READER. The default, DC_READS_NOTHING, withdraws the request. */
     enum dc_reader_use reader;
     /* What the action may do to the PV of the temporary PVC. */
     struct dc_permit permit;

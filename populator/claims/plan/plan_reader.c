@@ -20,18 +20,6 @@ static bool request_reader(enum dc_reader_use use, struct dc_action *a)
     return plan_choose_action(a, DC_ACT_REQUEST_READER);
 }
 
-static bool withdraw_request(const struct dc_observed *o, struct dc_action *a)
-{
-    return o->reader.requested != DC_READS_NOTHING && request_reader(DC_READS_NOTHING, a);
-}
-
-/* The reader goes first, because a user's pod or a deleted PVC may be waiting for it. */
-bool plan_drop_pods(const struct dc_observed *o, struct dc_action *a)
-{
-    return withdraw_request(o, a) || plan_drop_worker(o, a) ||
-           (o->reader.state != DC_OBS_READER_NONE && plan_choose_action(a, DC_ACT_REST));
-}
-
 /* --- Waiting for the pod --- */
 
 static void report_wait(const struct dc_observed *o, enum dc_phase phase, struct dc_action *a)
@@ -64,7 +52,7 @@ static bool leave_blocked_reader(const struct dc_observed *o, struct dc_action *
 bool plan_try_reader(const struct dc_observed *o, struct dc_action *a)
 {
     if (!has_reader_route(o) && !o->reader.is_needed_for_export)
-        return withdraw_request(o, a);
+        return plan_withdraw_reader(o, a);
     if (has_reader_route(o) && leave_blocked_reader(o, a))
         return true;
     if (o->reader.requested == DC_READS_TRIAL && o->reader.state == DC_OBS_READER_READY)

@@ -93,6 +93,8 @@ plan_step plan_try_reader;
 plan_step plan_prepare_reader;
 /* Adds the remedy to the report of a fill that keeps failing to reach its reader pod. */
 void plan_explain_unreachable_reader(const struct dc_observed *o, struct dc_action *a);
+/* Withdraws the request for a reader pod, if there is one. */
+plan_step plan_withdraw_reader;
 /* Like plan_drop_worker(), but also removes the reader pod. */
 plan_step plan_drop_pods;
 

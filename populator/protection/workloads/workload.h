@@ -56,8 +56,8 @@ json_t *dc_ws_declared_source(const json_t *claim);
 const char *dc_ws_get_claim_name(const json_t *volume);
 
 /*
- * Returns true if the pod uses the named PVC and has not finished. A reader pod does not count: it
- * cannot write, and is deleted when a pod needs the PVC.
+ * Returns true if the pod uses the named PVC and has not finished. A reader pod does not count:
+ * it cannot write, and is deleted when a pod needs the PVC.
  */
 bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim);
 

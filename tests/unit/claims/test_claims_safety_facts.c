@@ -100,6 +100,8 @@ static void storage_is_private_only_on_evidence(void **state)
     (void)state;
     EXPECT(ROUTE(PROXY, TWO_WORKERS, SHARED),
            RECORD(DC_ANNOTATION_ROUTE, "proxy/workers/shared"));
+    EXPECT(ROUTE(STATIC, WORKER_WITH_READER, SHARED),
+           RECORD(DC_ANNOTATION_ROUTE, "static/worker/shared/reader"));
     EXPECT(ROUTE(DEFERRED, WORKER, UNKNOWN),
            RECORD(DC_ANNOTATION_ROUTE, "deferred/worker/unknown"));
     EXPECT(ROUTE(PROVISIONED, DRIVER, SHARED),

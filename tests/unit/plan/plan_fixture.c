@@ -79,7 +79,6 @@ void at_resolve(struct dc_observed *o)
         .returned = {.volume = ""},
         .attachment = {.node = "", .error = ""},
         .worker = no_worker,
-        .reader.message = "",
         .agents = {.name = "the decant-node DaemonSet",
                    .any_node = "node-1",
                    .new_node = "node-1",

@@ -32,6 +32,7 @@ static void at_ready(struct dc_observed *o)
     o->temporary_pvc.strategy = DC_STRATEGY_COPY;
     o->temporary_pvc.why = "because";
     o->temporary_pvc.route.writer = DC_WRITER_WORKER_WITH_READER;
+    o->reader.message = "";
     READER(VOLUME, READY);
 }
 

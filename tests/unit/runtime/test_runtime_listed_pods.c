@@ -59,6 +59,27 @@ static void pods_without_a_pvc_are_skipped(void **state)
     expect_pod(&dc_pods_with_claims, ephemeral, ephemeral);
 }
 
+#define READER(name, label, spec)                                                      \
+    "{'metadata':{'name':'" name "','labels':{'app.kubernetes.io/name':'" label "'}}," \
+    "'spec':{" spec "}}"
+#define CLAIM(read_only)                                                                    \
+    "'volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'c','readOnly':" read_only \
+    "}}]"
+
+static void only_a_pod_that_cannot_write_is_a_reader(void **state)
+{
+    static const char *const others[] = {
+        READER("decant-reader-1", "decant-reader", CLAIM("false")),
+        READER("decant-reader-1", "web", CLAIM("true")),
+        READER("web", "decant-reader", CLAIM("true"))};
+
+    (void)state;
+    expect_pod(&dc_pods_with_claims, READER("decant-reader-1", "decant-reader", CLAIM("true")),
+               READER("decant-reader-1", "decant-reader", CLAIM("true") ",'isReader':true"));
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        expect_pod(&dc_pods_with_claims, others[i], others[i]);
+}
+
 static void a_partial_list_is_no_list(void **state)
 {
     dc_autojson json_t *body = json_pack("{s[] s{}}", "items", "metadata");
@@ -78,6 +99,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(containers_keep_their_name_and_resources),
         cmocka_unit_test(pods_without_a_pvc_are_skipped),
+        cmocka_unit_test(only_a_pod_that_cannot_write_is_a_reader),
         cmocka_unit_test(a_partial_list_is_no_list),
     };
 
