@@ -17,6 +17,7 @@ enum copy_exit copy_exit_code_for_error(const struct dc_err *err, const char *fo
         return format[0] ? COPY_EXIT_IMAGE : COPY_EXIT_SOURCE;
     case DC_NOT_FOUND:
     case DC_DENIED:
+    case DC_NETWORK_DENIED:
     case DC_REMOTE:
     case DC_UNAVAILABLE:
     case DC_CHANGED:

@@ -10,7 +10,7 @@ decant_library(node
         fill/disk_file_backup.c fill/run_files.c fill/run_fill.c
         fill/run_probe.c fill/shared_downloads.c fill/tree_checksum.c fill/work_directory.c
         jobs/job_status.c jobs/memory_budget.c jobs/run_queue.c jobs/table.c
-        service/fills.c service/handovers.c service/probe.c
+        service/connections.c service/fills.c service/handovers.c service/probe.c
         service/status.c service/watch.c
         state/fill_log.c state/handover_log.c state/journal.c state/restart_records.c
         state/worker_checkpoint.c

@@ -94,15 +94,16 @@ int dc_address_policy_init(struct dc_address_policy *p, const char *const *allow
 
     if (check_addresses("allow", allow, err) != 0 || check_addresses("deny", deny, err) != 0)
         return -1;
-    if (n + DC_LEN(denied_by_default) > DC_ADDRESSES_MAX)
+    if (n + DC_LEN(denied_by_default) >= DC_ADDRESSES_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "%zu addresses to deny: at most %zu are supported",
-                       n, (size_t)DC_ADDRESSES_MAX - DC_LEN(denied_by_default));
-    const char **all = calloc(n + DC_LEN(denied_by_default) + 1, sizeof *all);
+                       n, (size_t)DC_ADDRESSES_MAX - DC_LEN(denied_by_default) - 1);
+    const char **all = calloc(n + DC_LEN(denied_by_default) + 2, sizeof *all);
     if (!all)
         return dc_fail(err, DC_NO_MEMORY, 0, "addresses to deny");
-    memcpy(all, denied_by_default, sizeof denied_by_default);
+    all[0] = DC_ADDRESSES_POLICIES;
+    memcpy(all + 1, denied_by_default, sizeof denied_by_default);
     if (n > 0)
-        memcpy(all + DC_LEN(denied_by_default), deny, n * sizeof *all);
+        memcpy(all + 1 + DC_LEN(denied_by_default), deny, n * sizeof *all);
     *p = (struct dc_address_policy){.allow = allow, .deny = all};
     return 0;
 }
@@ -116,5 +117,15 @@ void dc_address_policy_done(struct dc_address_policy *p)
 void dc_address_policy_apply(const struct dc_address_policy *p, struct dc_source_spec *spec)
 {
     spec->allow = p->allow;
-    spec->deny = p->deny;
+    spec->deny = dc_addresses_list_policies(spec->deny) ? p->deny : p->deny + 1;
+}
+
+void dc_address_policy_set_namespace(const char *ns, struct dc_source_spec *spec)
+{
+    static const char *const policies[] = {DC_ADDRESSES_POLICIES, NULL};
+
+    if (!ns[0])
+        return;
+    spec->service_namespace = ns;
+    spec->deny = policies;
 }

@@ -14,7 +14,8 @@ void dc_address_policy_deny_node(const char *const *node, const char *const *den
 
 struct dc_address_policy {
     const char *const *allow;
-    const char **deny; /* The built-in ranges plus the configured ones. */
+    /* DC_ADDRESSES_POLICIES, followed by the built-in ranges and the configured ones. */
+    const char **deny;
 };
 
 /*
@@ -26,3 +27,8 @@ int dc_address_policy_init(struct dc_address_policy *p, const char *const *allow
 void dc_address_policy_done(struct dc_address_policy *p);
 /* Points the allow and deny lists of `spec` at those of `p`, which must outlive `spec`. */
 void dc_address_policy_apply(const struct dc_address_policy *p, struct dc_source_spec *spec);
+/*
+ * Subjects `spec` to the NetworkPolicies for the namespace `ns`, which is borrowed. Does
+ * nothing if that is "". Call it before dc_address_policy_apply().
+ */
+void dc_address_policy_set_namespace(const char *ns, struct dc_source_spec *spec);

@@ -14,6 +14,7 @@
 #include "decant/cleanup.h"
 #include "location/source_kinds.h"
 #include "net/user_header.h"
+#include "node/address_policy.h"
 #include "node/state/journal.h"
 #include "node/upload/upload_priv.h"
 #include "registry/reference.h"
@@ -351,6 +352,10 @@ int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__Con
         return -1;
     if (msg && msg->connection)
         convert_connection(msg->connection, ret);
+    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_HTTP)
+        dc_address_policy_set_namespace(msg->http->policy_namespace, ret);
+    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY)
+        dc_address_policy_set_namespace(msg->registry->policy_namespace, ret);
     /* "none" is the default, but a chain is always compressed, and records how. */
     if (exact && strcmp(exact->format, "raw") == 0 &&
         !(strcmp(exact->compression, "none") == 0 && dc_chain_is_index(ret->url)))
@@ -731,6 +736,10 @@ static int convert_export(struct dc_request *r, struct dc_err *err)
                  : convert_registry_source(false, to->registry, &r->destination, err);
     r->destination.service_namespace = null_if_empty(to->service_namespace);
     r->destination.insecure = to->insecure_skip_verify;
+    dc_address_policy_set_namespace(to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET
+                                        ? to->bucket->policy_namespace
+                                        : to->registry->policy_namespace,
+                                    &r->destination);
     return rc == 0 ? 0 : dc_wrap(err, "StartExport: destination");
 }
 

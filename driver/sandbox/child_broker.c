@@ -240,6 +240,15 @@ static bool is_host_address(bool gateway, int family, const uint8_t *address)
     return answer.yes;
 }
 
+static int check_connection(const struct sockaddr *to, struct dc_err *err)
+{
+    struct sandbox_message m = {.type = SANDBOX_CHECK_CONNECTION};
+
+    memcpy(&m.address, to,
+           to->sa_family == AF_INET ? sizeof m.address.ip.v4 : sizeof m.address.ip.v6);
+    return send_request(&m, err);
+}
+
 /* The result can be cached, because a child has one source and so `of_curl` never changes. */
 static const char *get_authorities(bool of_curl)
 {
@@ -416,6 +425,7 @@ const struct dc_broker sandbox_broker = {
     .write_journal = write_journal,
     .remove_journal = remove_journal,
     .is_host_address = is_host_address,
+    .check_connection = check_connection,
     .get_default_cas = get_authorities,
 };
 

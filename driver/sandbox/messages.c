@@ -126,7 +126,8 @@ static bool check_field(char *field, size_t size, enum field_kind kind)
  */
 bool sandbox_is_allowed_error_kind(uint32_t kind)
 {
-    return (kind <= DC_TIMEOUT && kind != DC_FENCED) || kind == DC_TARGET_DENIED;
+    return (kind <= DC_TIMEOUT && kind != DC_FENCED) || kind == DC_TARGET_DENIED ||
+           kind == DC_NETWORK_DENIED;
 }
 
 static bool is_engine_error(const struct sandbox_error *e)

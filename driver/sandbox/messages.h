@@ -74,6 +74,7 @@ enum sandbox_type {
     SANDBOX_CONNECT, /* Returns a socket that is connecting to `address`. */
     /* Asks whether `address` is local or, if `number` is nonzero, a gateway. */
     SANDBOX_IS_HOST_ADDRESS,
+    SANDBOX_CHECK_CONNECTION, /* Asks whether NetworkPolicies allow `address`. */
     /* Returns the CA certificates: libcurl's if `number` is nonzero, otherwise OpenSSL's. */
     SANDBOX_OPEN_CA_BUNDLE,
     SANDBOX_FIND_DISK, /* Returns a memfd with the path of the disk in a mounted image. */

@@ -154,7 +154,7 @@ struct sandbox_network *sandbox_network_new(const struct dc_source_spec *source)
     n->users = 1;
     if (is_web)
         load_proxies(n, source);
-    if (dc_addresses_new(source->allow, source->deny, &n->policy, &ignored) == 0 &&
+    if (dc_addresses_new_for_source(source, &n->policy, &ignored) == 0 &&
         (is_web || dc_location_parse(source, &n->server, &ignored) == 0))
         return n;
     sandbox_network_free(n);
@@ -163,11 +163,26 @@ struct sandbox_network *sandbox_network_new(const struct dc_source_spec *source)
 
 /* --- Connections --- */
 
+int sandbox_network_check_policies(struct sandbox_network *n, const union sandbox_address *to,
+                                   struct dc_err *err)
+{
+    return n ? dc_addresses_check_policies(n->policy, &to->ip.any, err)
+             : dc_fail(err, DC_DENIED, 0, "this source may open no connection");
+}
+
+static bool is_allowed(struct sandbox_network *n, const union sandbox_address *to)
+{
+    struct dc_err ignored = {0};
+    const char *rule;
+
+    return is_proxy(n, &to->ip) || (dc_addresses_allow(n->policy, &to->ip.any, &rule) &&
+                                    sandbox_network_check_policies(n, to, &ignored) == 0);
+}
+
 /* Returns the length of the socket address if the child may connect to it, otherwise 0. */
 static socklen_t admit_address(struct sandbox_network *n, const union sandbox_address *to)
 {
     const sa_family_t family = to->ip.any.sa_family;
-    const char *rule;
 
     if (!n)
         return 0;
@@ -176,8 +191,7 @@ static socklen_t admit_address(struct sandbox_network *n, const union sandbox_ad
                        strcmp(to->path.sun_path, n->server.socket) == 0
                    ? sizeof to->path
                    : 0;
-    if ((family != AF_INET && family != AF_INET6) ||
-        !(dc_addresses_allow(n->policy, &to->ip.any, &rule) || is_proxy(n, &to->ip)))
+    if ((family != AF_INET && family != AF_INET6) || !is_allowed(n, to))
         return 0;
     return family == AF_INET ? sizeof to->ip.v4 : sizeof to->ip.v6;
 }

@@ -31,3 +31,6 @@ int sandbox_network_connect(struct sandbox_network *n, const union sandbox_addre
  * `of_curl` is set, otherwise OpenSSL's.
  */
 int sandbox_open_ca_bundle(bool of_curl);
+/* Like dc_addresses_check_policies(). */
+int sandbox_network_check_policies(struct sandbox_network *n, const union sandbox_address *to,
+                                   struct dc_err *err);

@@ -320,6 +320,7 @@ static bool is_request_allowed(const struct sandbox_requests *r, uint32_t type)
     case SANDBOX_RESOLVE:
     case SANDBOX_CONNECT:
     case SANDBOX_IS_HOST_ADDRESS:
+    case SANDBOX_CHECK_CONNECTION:
     case SANDBOX_OPEN_CA_BUNDLE:
         return true;
     case SANDBOX_FIND_DISK:
@@ -421,6 +422,9 @@ static int do_request(struct sandbox_requests *r, const struct sandbox_message *
         return sandbox_network_connect(r->network, &m->address);
     case SANDBOX_IS_HOST_ADDRESS:
         answer->yes = !r->network || is_host_address(m);
+        return -1;
+    case SANDBOX_CHECK_CONNECTION:
+        (void)sandbox_network_check_policies(r->network, &m->address, err);
         return -1;
     case SANDBOX_OPEN_CA_BUNDLE:
         return r->network ? sandbox_open_ca_bundle(m->number != 0) : deny_access();

@@ -18,30 +18,31 @@ DC_API_BEGIN
  *
  * The status codes are those of google.golang.org/grpc/codes.
  */
-#define DC_ERR_KINDS(X)                            \
-    X(BAD_INPUT, 3, false, "InvalidSource")        \
-    X(NOT_FOUND, 5, false, "SourceNotFound")       \
-    X(EXISTS, 6, false, "AlreadyExists")           \
-    X(DENIED, 7, false, "AccessDenied")            \
-    X(NO_MEMORY, 8, true, "OutOfMemory")           \
-    X(EXHAUSTED, 8, true, "ResourceExhausted")     \
-    X(FENCED, 9, false, "Fenced")                  \
-    X(PRECONDITION, 9, true, "NotPossibleNow")     \
-    X(BUSY, 10, true, "Busy")                      \
-    X(NO_SPACE, 11, false, "VolumeTooSmall")       \
-    X(UNSUPPORTED, 12, false, "Unsupported")       \
-    X(INTERNAL, 13, true, "InternalError")         \
-    X(DEVICE, 13, true, "DeviceError")             \
-    X(REMOTE, 14, true, "SourceUnreachable")       \
-    X(UNAVAILABLE, 14, true, "Unavailable")        \
-    X(CORRUPT, 15, false, "SourceCorrupt")         \
-    X(CHANGED, 10, true, "SourceChanged")          \
-    X(CANCELLED, 1, false, "Cancelled")            \
-    X(TIMEOUT, 4, true, "Timeout")                 \
-    X(RESTARTED, 14, true, "AgentRestarted")       \
-    X(NOT_REPLAYED, 9, true, "JournalNotReplayed") \
-    X(NOT_EMPTY, 9, false, "VolumeNotEmpty")       \
-    X(TARGET_DENIED, 7, false, "VolumeAccessDenied")
+#define DC_ERR_KINDS(X)                              \
+    X(BAD_INPUT, 3, false, "InvalidSource")          \
+    X(NOT_FOUND, 5, false, "SourceNotFound")         \
+    X(EXISTS, 6, false, "AlreadyExists")             \
+    X(DENIED, 7, false, "AccessDenied")              \
+    X(NO_MEMORY, 8, true, "OutOfMemory")             \
+    X(EXHAUSTED, 8, true, "ResourceExhausted")       \
+    X(FENCED, 9, false, "Fenced")                    \
+    X(PRECONDITION, 9, true, "NotPossibleNow")       \
+    X(BUSY, 10, true, "Busy")                        \
+    X(NO_SPACE, 11, false, "VolumeTooSmall")         \
+    X(UNSUPPORTED, 12, false, "Unsupported")         \
+    X(INTERNAL, 13, true, "InternalError")           \
+    X(DEVICE, 13, true, "DeviceError")               \
+    X(REMOTE, 14, true, "SourceUnreachable")         \
+    X(UNAVAILABLE, 14, true, "Unavailable")          \
+    X(CORRUPT, 15, false, "SourceCorrupt")           \
+    X(CHANGED, 10, true, "SourceChanged")            \
+    X(CANCELLED, 1, false, "Cancelled")              \
+    X(TIMEOUT, 4, true, "Timeout")                   \
+    X(RESTARTED, 14, true, "AgentRestarted")         \
+    X(NOT_REPLAYED, 9, true, "JournalNotReplayed")   \
+    X(NOT_EMPTY, 9, false, "VolumeNotEmpty")         \
+    X(TARGET_DENIED, 7, false, "VolumeAccessDenied") \
+    X(NETWORK_DENIED, 7, true, "NetworkPolicyDenied")
 
 /* The category of an error. Later versions may add kinds; treat those like DC_INTERNAL. */
 enum dc_err_kind {

@@ -60,6 +60,8 @@ struct dc_broker {
      * gateways.
      */
     bool (*is_host_address)(bool gateway, int family, const uint8_t *address);
+    /* Runs dc_addresses_check_policies() in the parent. */
+    int (*check_connection)(const struct sockaddr *to, struct dc_err *err);
     /*
      * Returns the default CA bundle of libcurl (of_curl) or OpenSSL as PEM, or NULL if there is
      * none. The string is never freed.

@@ -134,11 +134,11 @@ static int connect_host(const struct nbd_socket *c, struct dc_err *err)
         char text[DC_ADDRESS_TEXT];
 
         dc_err_clear(err);
-        if (dc_addresses_allow(c->policy, a->ai_addr, &rule))
-            fd = connect_to(c, a->ai_addr, a->ai_addrlen, err);
-        else
+        if (!dc_addresses_allow(c->policy, a->ai_addr, &rule))
             (void)dc_fail(err, DC_DENIED, 0, "%s has the address %s, which is denied by %s",
                           c->url.host, dc_address_text(a->ai_addr, text), rule);
+        else if (dc_addresses_check_policies(c->policy, a->ai_addr, err) == 0)
+            fd = connect_to(c, a->ai_addr, a->ai_addrlen, err);
     }
     freeaddrinfo(list);
     return fd;
@@ -288,12 +288,14 @@ int nbd_socket_open(struct dc_loop *loop, const struct nbd_socket_spec *spec,
     c->url.tls = spec->url->tls;
     if (spec->url->host && !strchr(spec->url->host, ':'))
         (void)dc_service_name(spec->url->host, spec->service_namespace, c->service);
+    const struct dc_source_spec rules = {
+        .allow = spec->allow, .deny = spec->deny, .service_namespace = spec->service_namespace};
     bool copied = dc_copy_text(spec->url->host, &c->url.host) &&
                   dc_copy_text(spec->url->port, &c->url.port) &&
                   dc_copy_text(spec->url->socket, &c->url.socket) &&
                   dc_copy_text(spec->ca_pem, &c->ca_pem);
     int rc = copied && c->result_event >= 0
-                 ? dc_addresses_new(spec->allow, spec->deny, &c->policy, err)
+                 ? dc_addresses_new_for_source(&rules, &c->policy, err)
                  : dc_fail(err, DC_NO_MEMORY, 0, "connection");
     if (rc == 0)
         rc = dc_loop_fd_add(loop, &c->watch, err);

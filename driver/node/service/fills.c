@@ -512,6 +512,8 @@ const struct dc_rpc_method *dc_node_methods(void)
         {.name = "StartExport", .unary = on_start_export},
         {.name = "WatchFill", .stream = dc_node_watch},
         {.name = "WatchFills", .stream = dc_node_watch_all},
+        {.name = "WatchConnections", .stream = dc_node_watch_connections},
+        {.name = "AnswerConnection", .unary = dc_node_answer_connection, .quick = true},
         {.name = "ListFills", .unary = on_list},
         {.name = "CancelFill", .unary = on_cancel},
         {.name = "ReleaseFill", .unary = on_release},

@@ -4,14 +4,19 @@
 #include "node/agent.h"
 
 /*
- * Returns the method table. The handlers below are in watch.c, probe.c, handovers.c and
- * bucket_objects.c.
+ * Returns the method table. The handlers below are in watch.c, connections.c, probe.c,
+ * handovers.c and bucket_objects.c.
  */
 const struct dc_rpc_method *dc_node_methods(void);
 int dc_node_watch(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                   struct dc_err *err);
 int dc_node_watch_all(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                       struct dc_err *err);
+int dc_node_watch_connections(void *service, struct dc_rpc_call *call,
+                              const ProtobufCMessage *msg, struct dc_err *err);
+int dc_node_answer_connection(void *service, struct dc_rpc_call *call,
+                              const ProtobufCMessage *msg, ProtobufCMessage *reply,
+                              struct dc_err *err);
 int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                   ProtobufCMessage *reply, struct dc_err *err);
 int dc_node_record_handover(void *service, struct dc_rpc_call *call,

@@ -17,6 +17,8 @@
 #include "base/num.h"
 #include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
+#include "decant/source.h"
+#include "net/connection_checks.h"
 #include "net/host_address.h"
 
 /* --- Addresses of this host --- */
@@ -96,81 +98,31 @@ bool dc_is_gateway_address(int family, const uint8_t *address)
 
 /* --- CIDR blocks --- */
 
-/* An IP address in network byte order. IPv4 uses the first four bytes. */
-struct address {
-    int family;
-    uint8_t bytes[16];
-};
-
 struct address_block {
-    /* If set, this function matches addresses instead of `at` and `bits`. */
+    /* If set, this function matches addresses instead of `cidr`. */
     bool (*matches)(int family, const uint8_t *address);
-    struct address at;
-    unsigned bits;
+    struct dc_cidr cidr;
     char text[DC_ADDRESS_TEXT]; /* The original entry, for messages. */
 };
 
 struct dc_addresses {
     struct address_block *allow, *deny;
     size_t n_allow, n_deny;
+    /* Lacks only the address and the port. NULL unless NetworkPolicies apply. */
+    struct dc_connection_question *question;
 };
-
-/* RFC 4291 section 2.5.5.2: ::ffff:a.b.c.d is the IPv4 address a.b.c.d. */
-static const uint8_t mapped_prefix[12] = {[10] = 0xff, [11] = 0xff};
-
-static bool is_mapped(const struct address *a)
-{
-    return a->family == AF_INET6 && memcmp(a->bytes, mapped_prefix, sizeof mapped_prefix) == 0;
-}
-
-static struct address unmap_ipv4(const struct address *a)
-{
-    struct address v4 = {.family = AF_INET};
-
-    if (!is_mapped(a))
-        return *a;
-    memcpy(v4.bytes, a->bytes + sizeof mapped_prefix, 4);
-    return v4;
-}
-
-static bool read_address(const char *text, struct address *ret)
-{
-    *ret = (struct address){.family = strchr(text, ':') ? AF_INET6 : AF_INET};
-    return inet_pton(ret->family, text, ret->bytes) == 1;
-}
 
 static bool parse_block(const char *text, struct address_block *ret)
 {
-    struct address_block b = {0};
-    char address[DC_ADDRESS_TEXT];
-    const char *slash = strchr(text, '/');
-    size_t len = slash ? (size_t)(slash - text) : strlen(text);
-    uint64_t bits = 0;
-
-    if (strlen(text) >= sizeof b.text)
+    if (strlen(text) >= sizeof ret->text)
         return false;
-    memcpy(b.text, text, strlen(text) + 1);
-    b.matches = strcmp(text, DC_ADDRESSES_MACHINE) == 0   ? dc_is_host_address
-                : strcmp(text, DC_ADDRESSES_GATEWAY) == 0 ? dc_is_gateway_address
-                                                          : NULL;
-    if (b.matches) {
-        *ret = b;
-        return true;
-    }
-    memcpy(address, text, len);
-    address[len] = '\0';
-    if (!read_address(address, &b.at))
-        return false;
-    unsigned most = b.at.family == AF_INET ? 32 : 128;
-    if (slash && (!dc_parse_u64(slash + 1, &bits) || bits > most))
-        return false;
-    b.bits = slash ? (unsigned)bits : most;
-    if (is_mapped(&b.at) && b.bits >= 96) {
-        b.at = unmap_ipv4(&b.at);
-        b.bits -= 96;
-    }
-    *ret = b;
-    return true;
+    memcpy(ret->text, text, strlen(text) + 1);
+    ret->matches = strcmp(text, DC_ADDRESSES_MACHINE) == 0   ? dc_is_host_address
+                   : strcmp(text, DC_ADDRESSES_GATEWAY) == 0 ? dc_is_gateway_address
+                                                             : NULL;
+    /* The block for NetworkPolicies stays empty. */
+    return ret->matches || strcmp(text, DC_ADDRESSES_POLICIES) == 0 ||
+           dc_cidr_parse(text, &ret->cidr);
 }
 
 static int parse_list(const char *const *list, const char *name, struct address_block **ret,
@@ -222,31 +174,56 @@ int dc_addresses_new(const char *const *allow, const char *const *deny,
     return 0;
 }
 
+bool dc_addresses_list_policies(const char *const *deny)
+{
+    while (deny && *deny && strcmp(*deny, DC_ADDRESSES_POLICIES) != 0)
+        deny++;
+    return deny && *deny;
+}
+
+int dc_addresses_new_for_source(const struct dc_source_spec *spec, struct dc_addresses **ret,
+                                struct dc_err *err)
+{
+    DC_AUTO(addresses_free_at) struct dc_addresses *a = NULL;
+
+    if (dc_addresses_new(spec->allow, spec->deny, &a, err) != 0)
+        return -1;
+    if (dc_addresses_list_policies(spec->deny)) {
+        struct dc_connection_question *q = a->question = calloc(1, sizeof *q);
+
+        if (!q)
+            return dc_fail(err, DC_NO_MEMORY, 0, "list of addresses");
+        (void)snprintf(q->ns, sizeof q->ns, "%s",
+                       spec->service_namespace ? spec->service_namespace : "");
+        /* Other URLs may contain secrets, and no verdict depends on them. */
+        if (spec->url && strncmp(spec->url, "s3", 2) == 0)
+            (void)snprintf(q->url, sizeof q->url, "%.*s", (int)strcspn(spec->url, "?#"),
+                           spec->url);
+    }
+    *ret = dc_steal(a);
+    return 0;
+}
+
 void dc_addresses_free(struct dc_addresses *a)
 {
     if (!a)
         return;
     free(a->allow);
     free(a->deny);
+    free(a->question);
     free(a);
 }
 
-static bool is_in_block(const struct address *a, const struct address_block *b)
+static bool is_in_block(const struct dc_cidr *a, const struct address_block *b)
 {
-    unsigned whole = b->bits / 8, rest = b->bits % 8;
-
     if (b->matches && dc_broker())
         return dc_broker()->is_host_address(b->matches == dc_is_gateway_address, a->family,
                                             a->bytes);
-    if (b->matches)
-        return b->matches(a->family, a->bytes);
-    if (a->family != b->at.family || memcmp(a->bytes, b->at.bytes, whole) != 0)
-        return false;
-    return rest == 0 || ((a->bytes[whole] ^ b->at.bytes[whole]) >> (8 - rest)) == 0;
+    return b->matches ? b->matches(a->family, a->bytes) : dc_cidr_contains(&b->cidr, a);
 }
 
 static const struct address_block *find_block(const struct address_block *blocks, size_t n,
-                                              const struct address *a)
+                                              const struct dc_cidr *a)
 {
     for (size_t i = 0; i < n; i++) {
         if (is_in_block(a, &blocks[i]))
@@ -256,7 +233,7 @@ static const struct address_block *find_block(const struct address_block *blocks
 }
 
 static const struct address_block *find_refusing_block(const struct dc_addresses *p,
-                                                       const struct address *a)
+                                                       const struct dc_cidr *a)
 {
     const struct address_block *by = find_block(p->deny, p->n_deny, a);
 
@@ -267,37 +244,17 @@ static const struct address_block *find_refusing_block(const struct dc_addresses
  * If a is 0.0.0.0 or ::, sets *ret to the loopback address that it connects to and returns
  * true.
  */
-static bool map_unspecified_to_loopback(const struct address *a, struct address *ret)
+static bool map_unspecified_to_loopback(const struct dc_cidr *a, struct dc_cidr *ret)
 {
     static const uint8_t none[16] = {0};
 
     if (memcmp(a->bytes, none, sizeof none) != 0)
         return false;
-    *ret = (struct address){.family = a->family};
+    *ret = *a;
     if (a->family == AF_INET)
         ret->bytes[0] = 127;
     ret->bytes[a->family == AF_INET ? 3 : 15] = 1;
     return true;
-}
-
-static bool address_of(const struct sockaddr *to, struct address *ret)
-{
-    *ret = (struct address){.family = to->sa_family};
-    if (to->sa_family == AF_INET) {
-        struct sockaddr_in v4;
-
-        memcpy(&v4, to, sizeof v4);
-        memcpy(ret->bytes, &v4.sin_addr, 4);
-        return true;
-    }
-    if (to->sa_family == AF_INET6) {
-        struct sockaddr_in6 v6;
-
-        memcpy(&v6, to, sizeof v6);
-        memcpy(ret->bytes, &v6.sin6_addr, 16);
-        return true;
-    }
-    return false;
 }
 
 bool dc_addresses_has_deny_rules(const struct dc_addresses *a)
@@ -320,22 +277,22 @@ bool dc_addresses_same(const struct dc_addresses *a, const struct dc_addresses *
     if (!dc_addresses_has_deny_rules(a) || !dc_addresses_has_deny_rules(b))
         return dc_addresses_has_deny_rules(a) == dc_addresses_has_deny_rules(b);
     return are_blocks_equal(a->allow, a->n_allow, b->allow, b->n_allow) &&
-           are_blocks_equal(a->deny, a->n_deny, b->deny, b->n_deny);
+           are_blocks_equal(a->deny, a->n_deny, b->deny, b->n_deny) &&
+           (!a->question || !b->question || strcmp(a->question->ns, b->question->ns) == 0);
 }
 
 bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
                         const char **ret_rule)
 {
-    struct address at, loopback;
+    struct dc_cidr at, loopback;
     const struct address_block *by = NULL;
 
     if (!dc_addresses_has_deny_rules(a))
         return true;
-    if (!address_of(to, &at)) {
+    if (!dc_cidr_from_socket(to, &at, NULL)) {
         *ret_rule = "neither IPv4 nor IPv6";
         return false;
     }
-    at = unmap_ipv4(&at);
     by = find_refusing_block(a, &at);
     if (!by && map_unspecified_to_loopback(&at, &loopback))
         by = find_refusing_block(a, &loopback);
@@ -344,11 +301,26 @@ bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
     return !by;
 }
 
+int dc_addresses_check_policies(const struct dc_addresses *a, const struct sockaddr *to,
+                                struct dc_err *err)
+{
+    struct dc_cidr at;
+
+    if (!a || !a->question)
+        return 0;
+    if (dc_broker())
+        return dc_broker()->check_connection(to, err);
+    struct dc_connection_question question = *a->question;
+
+    if (!dc_cidr_from_socket(to, &at, &question.port))
+        return dc_fail(err, DC_BAD_INPUT, 0, "the address is neither IPv4 nor IPv6");
+    (void)dc_cidr_format_address(&at, question.address);
+    return dc_connection_check(&question, err);
+}
+
 const char *dc_address_text(const struct sockaddr *to, char ret[DC_ADDRESS_TEXT])
 {
-    struct address at;
-
-    if (!address_of(to, &at) || !inet_ntop(at.family, at.bytes, ret, DC_ADDRESS_TEXT))
+    if (!inet_ntop(to->sa_family, get_address_bytes(to), ret, DC_ADDRESS_TEXT))
         memcpy(ret, "an unknown address", sizeof "an unknown address");
     return ret;
 }

@@ -6,8 +6,10 @@
 #include <sys/socket.h>
 
 #include "decant/err.h"
+#include "net/cidr.h"
 
 struct dc_addresses;
+struct dc_source_spec;
 
 /*
  * Special list entries that match this host's current addresses or gateways. They are evaluated
@@ -15,9 +17,14 @@ struct dc_addresses;
  */
 #define DC_ADDRESSES_MACHINE "this machine's interfaces"
 #define DC_ADDRESSES_GATEWAY "this machine's gateways"
+/*
+ * In a source's deny list: the NetworkPolicies for its service_namespace apply too, whatever
+ * the allow list contains. See dc_addresses_check_policies().
+ */
+#define DC_ADDRESSES_POLICIES "what NetworkPolicies deny"
+bool dc_addresses_list_policies(const char *const *deny);
 
 #define DC_ADDRESSES_MAX 256 /* Maximum entries per list, ample for a hand-written policy. */
-#define DC_ADDRESS_TEXT  64
 
 /*
  * Creates a policy from two NULL-terminated lists, either of which may be NULL. An entry is a
@@ -27,6 +34,9 @@ struct dc_addresses;
  */
 int dc_addresses_new(const char *const *allow, const char *const *deny,
                      struct dc_addresses **ret, struct dc_err *err);
+/* The same for the lists of a source, including DC_ADDRESSES_POLICIES. */
+int dc_addresses_new_for_source(const struct dc_source_spec *spec, struct dc_addresses **ret,
+                                struct dc_err *err);
 void dc_addresses_free(struct dc_addresses *a); /* NULL is allowed */
 
 /*
@@ -39,6 +49,13 @@ void dc_addresses_free(struct dc_addresses *a); /* NULL is allowed */
  */
 bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
                         const char **ret_rule);
+
+/*
+ * If NetworkPolicies apply, checks an address that dc_addresses_allow() has accepted. Blocks
+ * and fails like dc_connection_check().
+ */
+int dc_addresses_check_policies(const struct dc_addresses *a, const struct sockaddr *to,
+                                struct dc_err *err);
 
 /* Returns whether the policy has any deny entries. */
 bool dc_addresses_has_deny_rules(const struct dc_addresses *a);

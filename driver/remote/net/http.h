@@ -35,9 +35,10 @@ unsigned dc_http_count_threads(uint64_t memory_bytes, uint64_t *ret_bytes);
  */
 void dc_http_allow_threads(struct dc_http *http, unsigned threads,
                            struct dc_memory_account *account);
+struct dc_source_spec;
 /*
- * Restricts the addresses that the pool may connect to. See dc_addresses_new() for the list
- * syntax. Each resolved address is checked when its socket is opened, including after
+ * Restricts the addresses that the pool may connect to, by the lists in `spec`; see
+ * address_policy.h. Each resolved address is checked when its socket is opened, including after
  * redirects. A request fails with DC_DENIED if all of the host's addresses are refused.
  *
  * A proxy resolves names itself, so the name is first resolved locally too. If any address is
@@ -47,9 +48,8 @@ void dc_http_allow_threads(struct dc_http *http, unsigned threads,
  * Call this before the first request. Later calls must pass the same lists, because open
  * connections are not rechecked. Changed or invalid lists fail with DC_BAD_INPUT.
  */
-int dc_http_restrict_addresses(struct dc_http *http, const char *const *allow,
-                               const char *const *deny, struct dc_err *err);
-struct dc_source_spec;
+int dc_http_restrict_addresses(struct dc_http *http, const struct dc_source_spec *spec,
+                               struct dc_err *err);
 /*
  * Applies a source's network settings: its address lists (see dc_http_restrict_addresses()),
  * and its proxies and proxy CA for requests with `use_proxy_env`. Call this before the first

@@ -193,9 +193,8 @@ struct dc_http_req {
     bool cross_origin;  /* A redirect left the origin that the credentials belong to. */
     unsigned redirects, max_redirects;
 
-    /* An address of the current host that the policy denied (or ""), and the matching rule. */
-    char refused[DC_ADDRESS_TEXT];
-    const char *refused_by;
+    /* Why the policy has refused an address of the current host, or DC_OK. */
+    struct dc_err refusal;
     bool tried;       /* A connection to an allowed address was attempted. */
     uint64_t dropped; /* Bytes discarded from a redirect's body. */
 

@@ -66,12 +66,12 @@ void dc_rate_spend(struct dc_rate *r, uint64_t bytes)
 
 /* --- Addresses --- */
 
-int dc_http_restrict_addresses(struct dc_http *http, const char *const *allow,
-                               const char *const *deny, struct dc_err *err)
+int dc_http_restrict_addresses(struct dc_http *http, const struct dc_source_spec *spec,
+                               struct dc_err *err)
 {
     struct dc_addresses *now = NULL;
 
-    if (dc_addresses_new(allow, deny, &now, err) != 0)
+    if (dc_addresses_new_for_source(spec, &now, err) != 0)
         return -1;
     if (http->used && !dc_addresses_same(http->addresses, now)) {
         dc_addresses_free(now);
@@ -83,18 +83,33 @@ int dc_http_restrict_addresses(struct dc_http *http, const char *const *allow,
     return 0;
 }
 
+static int check_address(const struct dc_http_req *req, const struct sockaddr *to,
+                         struct dc_err *err)
+{
+    char text[DC_ADDRESS_TEXT];
+    const char *rule = NULL;
+
+    if (!dc_addresses_allow(req->http->addresses, to, &rule))
+        return dc_fail(err, DC_DENIED, 0,
+                       "%s resolves to the address %s, which is refused (%s); use another url, "
+                       "or allow the address with --allow-address (decant copy, decant-node)",
+                       req->url.name, dc_address_text(to, text), rule);
+    if (dc_addresses_check_policies(req->http->addresses, to, err) != 0)
+        return dc_wrap(err, "%.100s", req->url.origin);
+    return 0;
+}
+
 /* Called by curl for each resolved address that it tries. Enforces the address policy. */
 static curl_socket_t on_open_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *to)
 {
     struct dc_http_req *req = arg;
-    const char *rule = NULL;
+    struct dc_err refusal = {0};
 
     (void)purpose;
     /* The policy applies to a source's host, not to an explicitly configured proxy. */
     bool to_proxy = req->proxy && !req->resolve_only;
-    if (!to_proxy && !dc_addresses_allow(req->http->addresses, &to->addr, &rule)) {
-        (void)dc_address_text(&to->addr, req->refused);
-        req->refused_by = rule;
+    if (!to_proxy && check_address(req, &to->addr, &refusal) != 0) {
+        req->refusal = refusal;
         return CURL_SOCKET_BAD;
     }
     if (req->resolve_only)
@@ -127,12 +142,9 @@ CURLcode http_limits_setup(struct dc_http_req *req)
 
 bool http_limits_refused(struct dc_http_req *req, struct dc_err *err)
 {
-    if (!req->refused[0] || req->tried)
+    if (req->refusal.kind == DC_OK || req->tried)
         return false;
-    (void)dc_fail(err, DC_DENIED, 0,
-                  "%s resolves to the address %s, which is refused (%s); use another url, or "
-                  "allow the address with --allow-address (decant copy, decant-node)",
-                  req->url.name, req->refused, req->refused_by);
+    *err = req->refusal;
     return true;
 }
 

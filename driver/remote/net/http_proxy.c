@@ -84,7 +84,7 @@ static int take_proxy_ca(struct dc_http *http, const char *pem, struct dc_err *e
 int dc_http_apply_network_settings(struct dc_http *http, const struct dc_source_spec *spec,
                                    struct dc_err *err)
 {
-    if (dc_http_restrict_addresses(http, spec->allow, spec->deny, err) != 0 ||
+    if (dc_http_restrict_addresses(http, spec, err) != 0 ||
         take_proxy_ca(http, spec->proxy_ca_pem, err) != 0 ||
         (!http->proxies_read && dc_proxies_from_spec(spec, &http->proxies, err) != 0))
         return -1;

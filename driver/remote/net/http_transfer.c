@@ -164,7 +164,8 @@ static int follow_redirect(struct dc_http_req *req, struct dc_err *err)
     req->url = next;
     req->redirects++;
     req->dropped = 0;
-    req->detail[0] = req->refused[0] = '\0';
+    req->detail[0] = '\0';
+    dc_err_clear(&req->refusal);
     req->tried = false;
     http_head_done(&req->head);
     return http_setup_url(req, err);

@@ -12,6 +12,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "decant/source.h"
 #include "lib/http_server.h"
 #include "net/http.h"
 
@@ -94,7 +95,8 @@ static void rules(struct client *c, const char *allow, const char *deny)
 {
     const char *const a[] = {allow, NULL}, *const d[] = {deny, NULL};
 
-    if (dc_http_restrict_addresses(c->http, a, d, &c->err) != 0)
+    if (dc_http_restrict_addresses(c->http, &(struct dc_source_spec){.allow = a, .deny = d},
+                                   &c->err) != 0)
         fail_msg("%s", c->err.msg);
 }
 
@@ -186,8 +188,12 @@ static void lists_do_not_change(void **state)
         fetch_start(c, t_server_url(s, "/x"), &f);
         fetch_wait(c, &f);
         assert_int_equal(f.err.kind, DC_OK);
-        assert_int_equal(dc_http_restrict_addresses(c->http, NULL, deny, &c->err), 0);
-        assert_int_equal(dc_http_restrict_addresses(c->http, NULL, other, &c->err), -1);
+        assert_int_equal(dc_http_restrict_addresses(
+                             c->http, &(struct dc_source_spec){.deny = deny}, &c->err),
+                         0);
+        assert_int_equal(dc_http_restrict_addresses(
+                             c->http, &(struct dc_source_spec){.deny = other}, &c->err),
+                         -1);
         assert_int_equal(c->err.kind, DC_BAD_INPUT);
         dc_err_clear(&c->err);
     }
