@@ -55,6 +55,17 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [list, watch]
+  # Imports and exports reach an address in the cluster only if NetworkPolicies allow that to the user's pods.
+  # The other kinds show which pods are behind an address, and are read only if there are policies.
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies, servicecidrs]
+    verbs: [list, watch]
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [list, watch]
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list, watch]
   # A PVC that is restored from a backup may get a larger PV than it requests, but only within these limits.
   # A quota on a StorageClass also limits the PVCs of its front class, which Kubernetes does not count.
   - apiGroups: [""]

@@ -35,6 +35,7 @@
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/state_metrics.h"
 #include "runtime/process/runtime.h"
+#include "shared/agent_client/connection_watches.h"
 #include "shared/volumes/unwritten_periods.h"
 
 /* --- Options --- */
@@ -205,7 +206,8 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     if (!c->observer.proxy_errors || !rt->unused_spares)
         return dc_fail(err, DC_NO_MEMORY, 0, "volume populator");
     if (dc_claims_metrics_new(rt->metrics, &c->metrics, err) != 0 ||
-        dc_agents_new(rt->loop, &tls, &c->agents, err) != 0)
+        dc_agents_new(rt->loop, &tls, &c->agents, err) != 0 ||
+        dc_connection_watches_start(c->agents, rt, err) != 0)
         return -1;
     dc_agents_watch_failures(c->agents, dc_check_agent_soon, c);
     return 0;
@@ -222,6 +224,7 @@ static void close_context(void *context)
     dc_forget_all_handover_keys(c);
     json_decref(dc_steal(dc_work_runtime(c->work)->unused_spares));
     dc_fill_streams_free(c);
+    dc_connection_watches_stop(c->agents);
     dc_agents_free(c->agents);
     dc_token_exchanges_done(&c->credentials);
     dc_observer_done(&c->observer);

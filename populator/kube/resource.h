@@ -56,6 +56,8 @@
     X(DAEMONSET, "apps", "v1", "daemonsets", "DaemonSet", true)                                \
     X(REVISION, "apps", "v1", "controllerrevisions", "ControllerRevision", true)               \
     X(NETWORKPOLICY, "networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy", true)      \
+    X(SERVICECIDR, "networking.k8s.io", "v1", "servicecidrs", "ServiceCIDR", false)            \
+    X(ENDPOINTSLICE, "discovery.k8s.io", "v1", "endpointslices", "EndpointSlice", true)        \
     X(REFERENCEGRANT, "gateway.networking.k8s.io", "v1beta1", "referencegrants",               \
       "ReferenceGrant", true)                                                                  \
     X(SNAPSHOT, DC_SNAPSHOT_GROUP, "v1", "volumesnapshots", "VolumeSnapshot", true)            \

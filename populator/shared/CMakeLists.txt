@@ -4,6 +4,9 @@ decant_library(shared CONVERSION
         agent_client/job_calls.c agent_client/pod_lookup.c agent_client/remote_source.c
         agent_client/volume_message.c
         reader_pod/reader_problems.c reader_pod/reader_request.c reader_pod/reader_spec.c
+        agent_client/call_job.c agent_client/connection_watches.c
+        network/allowed_peers.c network/connection_verdict.c network/network.c network/network_cache.c
+        network/network_policy.c network/network_records.c
         source_spec/backup_source.c source_spec/credentials.c source_spec/import_kinds.c
         source_spec/content_record.c
         source_spec/renewed_url.c

@@ -179,6 +179,7 @@ csi:
 networkPolicy:
   enabled: true # Create NetworkPolicies for Decant's pods; see deploy/operations/network.yaml.
   egress: false # Allow the outgoing connections that Decant needs, and no others; see deploy/optional/egress.yaml.
+  allowClusterAddresses: [] # Services (`minio.storage`) or CIDR blocks that all Imports and exports may reach, even if NetworkPolicies deny that to their namespace.
 
 monitoring:
   enabled: false # Install PodMonitors and alerts. Needs the CRDs of the Prometheus operator.

@@ -15,6 +15,7 @@
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
+#include "shared/agent_client/connection_watches.h"
 #include "shared/volumes/backup_coverage.h"
 #include "shared/volumes/node_selection.h"
 
@@ -271,7 +272,7 @@ static void measure_schedules(void *context)
 static int open_context(void *context, struct dc_work *work, const void *settings,
                         struct dc_err *err)
 {
-    const struct dc_runtime *rt = dc_work_runtime(work);
+    struct dc_runtime *rt = dc_work_runtime(work);
     const struct dc_rpc_tls tls = dc_runtime_tls(rt);
     struct dc_ex_context *c = context;
 
@@ -292,13 +293,16 @@ static int open_context(void *context, struct dc_work *work, const void *setting
         dc_metrics_add(rt->metrics->all, &unreadable, &c->unreadable, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &deadlines, &c->deadlines, err) != 0)
         return -1;
-    return dc_agents_new(rt->loop, &tls, &c->agents, err);
+    if (dc_agents_new(rt->loop, &tls, &c->agents, err) != 0)
+        return -1;
+    return dc_connection_watches_start(c->agents, rt, err);
 }
 
 static void close_context(void *context)
 {
     struct dc_ex_context *c = context;
 
+    dc_connection_watches_stop(c->agents);
     dc_agents_free(c->agents);
     dc_token_exchanges_done(&c->credentials);
 }

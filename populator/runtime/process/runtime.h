@@ -39,6 +39,8 @@ struct dc_runtime_config {
     bool release; /* --release-claims: prepare for uninstalling, and then exit. */
     /* Keys to copy from a user's PVC to the PVCs created for it; see new_claim.h. */
     struct dc_opt_list copy_labels, copy_annotations;
+    /* What jobs may reach regardless of NetworkPolicies; see shared/network/allowed_peers.h. */
+    struct dc_opt_list allowed_peers;
 };
 
 struct dc_runtime {
@@ -61,6 +63,8 @@ struct dc_runtime {
     bool lacks_read_fence;
     /* UIDs of the spare PVCs that the cache may delete. Owned by the populator controller. */
     json_t *unused_spares;
+    /* Owned by the controllers that call agents; see shared/network/network.h. */
+    struct dc_network *network;
     _Atomic bool ending; /* A shutdown has been requested. */
     /* The error that stopped the event loop, or DC_OK for a normal shutdown. */
     struct dc_err end;

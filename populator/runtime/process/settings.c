@@ -15,7 +15,7 @@
 #include "runtime/storage/new_claim.h"
 
 /* Room for the process-wide options and those of four controllers. */
-enum { OPTIONS = 24 + 4 * DC_CONTROLLER_OPTIONS };
+enum { OPTIONS = 25 + 4 * DC_CONTROLLER_OPTIONS };
 
 static struct dc_opt *add_general_options(struct dc_opt *o, struct dc_settings *s)
 {
@@ -118,7 +118,7 @@ static struct dc_opt *add_certificate_options(struct dc_opt *o, struct dc_settin
     return o;
 }
 
-static struct dc_opt *add_limit_option(struct dc_opt *o, struct dc_settings *s)
+static struct dc_opt *add_limit_options(struct dc_opt *o, struct dc_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "kept-volumes-limit",
@@ -129,6 +129,14 @@ static struct dc_opt *add_limit_option(struct dc_opt *o, struct dc_settings *s)
         .help = "Limit on the total size of the PVs that Decant keeps for one namespace. A "
                 "restore or move that would exceed it is refused. 0: no limit besides the "
                 "ResourceQuota. Default: the ResourceQuota, or else 5 PVs for each PVC."};
+    *o++ = (struct dc_opt){
+        .name = "allow-cluster-address",
+        .kind = DC_OPT_LIST,
+        .value = &s->config.allowed_peers,
+        .arg = "SERVICE.NAMESPACE|CIDR",
+        .help =
+            "Service or addresses that the Imports and exports of all namespaces may reach, "
+            "even if NetworkPolicies deny that to their pods. May be repeated. Default: none."};
     return o;
 }
 
@@ -226,7 +234,7 @@ static enum dc_opts_result parse_options(struct dc_settings *s, const char *summ
     end = add_endpoint_options(add_general_options(end, s), s);
     end = add_controller_options(add_certificate_options(end, s), s, entries);
     end = add_copy_options(end, s);
-    end = add_limit_option(end, s);
+    end = add_limit_options(end, s);
     for (const struct dc_controller_entry *e = entries; e->controller; e++) {
         assert(end + DC_CONTROLLER_OPTIONS <= opts + OPTIONS);
         if (e->controller->add_options)

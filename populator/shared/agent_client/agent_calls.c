@@ -48,6 +48,7 @@ struct dc_agents {
     unsigned running;  /* Calls whose completion the event loop has not processed yet. */
     void (*failed)(void *arg, const char *target);
     void *failed_arg;
+    struct dc_connection_watches *connection_watches;
 };
 
 /*
@@ -88,6 +89,22 @@ void dc_agents_watch_failures(struct dc_agents *agents,
 {
     agents->failed = failed;
     agents->failed_arg = arg;
+}
+
+void dc_agents_set_connection_watches(struct dc_agents *agents,
+                                      struct dc_connection_watches *watches)
+{
+    agents->connection_watches = watches;
+}
+
+struct dc_connection_watches *dc_agents_get_connection_watches(const struct dc_agents *agents)
+{
+    return agents->connection_watches;
+}
+
+struct dc_loop *dc_agents_get_loop(const struct dc_agents *agents)
+{
+    return agents->loop;
 }
 
 static void client_free(struct client *c)
@@ -168,6 +185,14 @@ static bool client_matches_pod(const struct client *c, const struct dc_agent_pod
     dc_format_agent_address(pod, target);
     format_peer_name(pod, name);
     return strcmp(target, c->target) == 0 && strcmp(name, c->name) == 0;
+}
+
+unsigned dc_agents_count_calls(const struct dc_agents *agents, const struct dc_agent_pod *pod)
+{
+    for (const struct client *c = agents->clients; c; c = c->next)
+        if (client_matches_pod(c, pod))
+            return c->running;
+    return 0;
 }
 
 static struct client *get_or_create_client(struct dc_agents *agents,
@@ -370,120 +395,4 @@ void *dc_agent_cancel(struct dc_agent_call *call)
     call->cancelled = true;
     dc_rpc_async_cancel(call->rpc);
     return call->events.arg;
-}
-
-/* --- Calls that run as a background job of a reconcile --- */
-
-struct call_job {
-    struct dc_side_job job; /* Must be the first member. */
-    struct dc_agents *agents;
-    struct dc_agent_call *call; /* NULL unless the call is in progress. */
-    char address[64], temporary_pvc_uid[DC_UID_SIZE];
-    int port;
-    bool is_reader;
-    const char *method;
-    uint32_t timeout_ms;
-    ProtobufCMessage *request, *reply;
-    struct dc_agent_answer answer;
-};
-
-/* Returns a deep copy of a message, or NULL if out of memory. */
-static ProtobufCMessage *copy_message(const ProtobufCMessage *msg)
-{
-    size_t size = protobuf_c_message_get_packed_size(msg);
-    dc_autofree uint8_t *packed = malloc(size + 1);
-
-    if (!packed)
-        return NULL;
-    (void)protobuf_c_message_pack(msg, packed);
-    ProtobufCMessage *copy = protobuf_c_message_unpack(msg->descriptor, NULL, size, packed);
-    explicit_bzero(packed, size); /* Requests contain credentials. */
-    return copy;
-}
-
-static void keep_reply(void *arg, const ProtobufCMessage *msg)
-{
-    struct call_job *j = arg;
-
-    protobuf_c_message_free_unpacked(j->reply, NULL);
-    j->reply = copy_message(msg);
-}
-
-static void end_job(void *arg, const struct dc_err *err)
-{
-    struct call_job *j = arg;
-
-    j->call = NULL;
-    j->answer.err = *err;
-    if (err->kind == DC_OK && !j->reply)
-        dc_fail(&j->answer.err, DC_NO_MEMORY, 0, "an answer of an agent");
-    j->answer.reply = j->answer.err.kind == DC_OK ? j->reply : NULL;
-    dc_job_done(&j->job, NULL);
-}
-
-/*
- * The job's timeout is this much longer than the call's, so that a gRPC timeout arrives as a
- * normal result.
- */
-#define JOB_TIMEOUT_MARGIN_MS 60000u
-
-static int start_job(struct dc_side_job *job, void *context, struct dc_err *err)
-{
-    struct call_job *j = (struct call_job *)job;
-    const struct dc_agent_events events = {.message = keep_reply, .done = end_job, .arg = j};
-    const struct dc_agent_pod pod = {.address = j->address,
-                                     .port = j->port,
-                                     .is_reader = j->is_reader,
-                                     .temporary_pvc_uid =
-                                         j->temporary_pvc_uid[0] ? j->temporary_pvc_uid : NULL};
-
-    (void)context;
-    int rc = dc_agents_call(j->agents, &pod, j->method, j->request, j->timeout_ms, &events,
-                            &j->call, err);
-    protobuf_c_message_free_unpacked(dc_steal(j->request), NULL);
-    return rc;
-}
-
-static void clear_job(struct dc_side_job *job)
-{
-    struct call_job *j = (struct call_job *)job;
-
-    if (j->call)
-        (void)dc_agent_cancel(j->call);
-    protobuf_c_message_free_unpacked(j->request, NULL);
-    protobuf_c_message_free_unpacked(j->reply, NULL);
-}
-
-void dc_call_agent(struct dc_outcome *out, struct dc_agents *agents,
-                   const struct dc_agent_pod *pod, const char *method,
-                   const ProtobufCMessage *req, uint32_t timeout_ms)
-{
-    struct call_job *j = calloc(1, sizeof *j);
-    ProtobufCMessage *request = j ? copy_message(req) : NULL;
-
-    if (!request) {
-        free(j);
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "call of an agent");
-        return;
-    }
-    *j = (struct call_job){.job = {.start = start_job,
-                                   .clear = clear_job,
-                                   .timeout_ms = (uint64_t)timeout_ms + JOB_TIMEOUT_MARGIN_MS},
-                           .agents = agents,
-                           .port = pod->port,
-                           .is_reader = pod->is_reader,
-                           .method = method,
-                           .timeout_ms = timeout_ms,
-                           .request = request};
-    (void)snprintf(j->address, sizeof j->address, "%s", pod->address);
-    (void)snprintf(j->temporary_pvc_uid, sizeof j->temporary_pvc_uid, "%s",
-                   pod->temporary_pvc_uid ? pod->temporary_pvc_uid : "");
-    dc_start_job(out, &j->job);
-}
-
-const struct dc_agent_answer *dc_agent_answer(const struct dc_view *view)
-{
-    const struct dc_side_job *job = view->job;
-
-    return job && job->start == start_job ? &((const struct call_job *)job)->answer : NULL;
 }

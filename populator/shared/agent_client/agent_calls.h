@@ -18,6 +18,7 @@
 
 struct dc_agents;
 struct dc_agent_call;
+struct dc_connection_watches;
 
 /*
  * Creates the pool of gRPC clients. `tls` holds the controller's certificate, and its strings
@@ -86,11 +87,21 @@ void dc_agents_close_stale_clients(struct dc_agents *agents, struct dc_view *vie
 bool dc_agents_acquire_call_slot(struct dc_agents *agents, const struct dc_view *view,
                                  uint64_t *turn_ms, struct dc_outcome *out);
 
-/* --- Calls that run as a background job of a reconcile --- */
+/* For connection_watches.c and call_job.c. */
+void dc_agents_set_connection_watches(struct dc_agents *agents,
+                                      struct dc_connection_watches *watches);
+struct dc_connection_watches *dc_agents_get_connection_watches(const struct dc_agents *agents);
+struct dc_loop *dc_agents_get_loop(const struct dc_agents *agents);
+unsigned dc_agents_count_calls(const struct dc_agents *agents, const struct dc_agent_pod *pod);
+
+/* --- call_job.c: calls that run as a background job of a reconcile --- */
 
 /*
  * Queues a call whose result the next reconcile gets from dc_agent_answer(). `req` and `pod`
  * are copied, `method` must be static, and `timeout_ms` must be below 10 minutes.
+ *
+ * Use this for every request with a source or a destination, because it applies NetworkPolicies.
+ * Such a call fails with DC_UNAVAILABLE if that is not possible yet.
  */
 void dc_call_agent(struct dc_outcome *out, struct dc_agents *agents,
                    const struct dc_agent_pod *pod, const char *method,

@@ -480,6 +480,7 @@ static void build_registry_message(const json_t *registry, const struct dc_crede
     (void)dc_reference_source_url(url, &choice, allows_plain_http(plain, url), m->image,
                                   &checked);
     m->registry.image = m->image;
+    m->registry.policy_namespace = empty_if_null(plain ? plain->ns : NULL);
     m->registry.user = empty_if_null(c->user);
     m->registry.password = empty_if_null(c->password);
     m->registry.ca_bundle = empty_if_null(c->ca_pem);
@@ -632,6 +633,7 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
         m->http.single_request_url = m->http.url;
         m->http.url = empty_if_null(NULL);
     }
+    m->http.policy_namespace = empty_if_null(plain ? plain->ns : NULL);
     m->http.user = empty_if_null(c->user);
     m->http.password = empty_if_null(c->password);
     m->http.login_expires = c->expires_s;

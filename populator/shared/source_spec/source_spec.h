@@ -89,7 +89,11 @@ struct dc_server_settings {
      * The CDIConfig, or NULL. It mirrors the CDI object, which only administrators can modify.
      */
     const json_t *config;
-    const char *ns; /* The namespace in which host names without dots are Services, or NULL. */
+    /*
+     * The user's namespace, whose NetworkPolicies apply, and in which host names without dots
+     * are Services.
+     */
+    const char *ns;
 };
 /* Builds the Source message for a validated spec. `plain` may be NULL. */
 void dc_source_message(const json_t *spec, const struct dc_credentials *c,

@@ -57,7 +57,7 @@ struct dc_rpc_async {
     const char *method, *pod;
     ProtobufCMessage *request;
     uint64_t timer;
-    bool ended, watches;
+    bool ended, watches, watches_connections;
     struct dc_rpc_async *next;
 };
 
@@ -607,6 +607,14 @@ static void deliver_call(void *arg)
         begin_watch(rpc);
         return;
     }
+    if (pod && !world.released && is_same(rpc->method, "WatchConnections")) {
+        const Decant__V1alpha1__ConnectionQuestion none =
+            DECANT__V1ALPHA1__CONNECTION_QUESTION__INIT;
+
+        rpc->watches_connections = true;
+        rpc->events.message(rpc->events.arg, copy_message(&none.base));
+        return;
+    }
     enum sim_fault fault = !pod    ? SIM_REQUEST_LOST
                            : reads ? SIM_NO_FAULT
                                    : sim_draw_fault(rpc->method);
@@ -693,6 +701,17 @@ void __wrap_dc_rpc_async_cancel(struct dc_rpc_async *call)
 void __wrap_dc_rpc_async_free(struct dc_rpc_async *call)
 {
     (void)call;
+}
+
+bool sim_ask_about_connection(const Decant__V1alpha1__ConnectionQuestion *question)
+{
+    struct dc_rpc_async *call = world.calls;
+
+    while (call && (call->ended || !call->watches_connections))
+        call = call->next;
+    if (call && question)
+        call->events.message(call->events.arg, copy_message(&question->base));
+    return call != NULL;
 }
 
 void sim_serve_calls(bool (*serve)(struct sim_call *call))

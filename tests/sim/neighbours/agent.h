@@ -84,3 +84,8 @@ void sim_serve_calls(bool (*serve)(struct sim_call *call));
 /* `watch` sees each call before it is served. */
 void sim_watch_calls(void (*watch)(const struct sim_call *call));
 void sim_answer(struct sim_call *call, const ProtobufCMessage *reply); /* Copies the reply. */
+/*
+ * Sends the question, unless it is NULL, on an open WatchConnections stream. Returns false if
+ * there is none. The scenario has to serve AnswerConnection.
+ */
+bool sim_ask_about_connection(const Decant__V1alpha1__ConnectionQuestion *question);

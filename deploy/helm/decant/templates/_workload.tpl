@@ -65,6 +65,7 @@ decant.arguments: the program's options, in JSON.
 {{- end -}}
 {{- if eq .program "decant-controller" -}}
   {{- range $disabled }}{{ $args = append $args (printf "--disable-feature=%s" .) }}{{ end -}}
+  {{- range $root.Values.networkPolicy.allowClusterAddresses }}{{ $args = append $args (printf "--allow-cluster-address=%s" .) }}{{ end -}}
   {{- with $root.Values.keptVolumes }}{{ with .namespaceLimit }}{{ $args = append $args (printf "--kept-volumes-limit=%s" .) }}{{ end }}{{ end -}}
 {{- end -}}
 {{- with .cache -}}
