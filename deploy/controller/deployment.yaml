@@ -48,7 +48,7 @@ spec:
           args:
             - --namespace=decant-system
             - --volumes-namespace=decant-volumes
-            # One line for each CSI driver in direct mode that is not known to allow it.
+            # One line for each CSI driver in direct mode that is neither tested nor declared.
             - --direct-driver=csi.decant.dev
             # Where clients reach decant-gateway. This is its Service inside the cluster; `kubectl decant
             # upload` also works from outside.

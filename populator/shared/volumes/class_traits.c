@@ -13,17 +13,9 @@
 #include "kube/object.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
-#include "shared/volumes/permitted_routes.h"
 
 /* The default size of a LUKS2 header (DEFAULT_LUKS2_HDR_SIZE in cryptsetup). */
 #define LUKS_HEADER_BYTES (16 * DC_MIB)
-
-enum dc_fill_mode dc_fill_mode_of(struct dc_view *view,
-                                  const struct dc_agent_settings *settings, const char *driver,
-                                  const json_t *class)
-{
-    return dc_get_permitted_mode(view, settings, driver, class, false);
-}
 
 bool dc_driver_has_private_volumes(struct dc_view *view, const char *driver)
 {

@@ -9,12 +9,7 @@
 #include <stdint.h>
 
 #include "runtime/frame/view.h"
-#include "shared/agent_client/agent_settings.h"
-
 #include "runtime/storage/storage_class.h"
-enum dc_fill_mode dc_fill_mode_of(struct dc_view *view,
-                                  const struct dc_agent_settings *settings, const char *driver,
-                                  const json_t *class);
 
 /*
  * Whether the driver is known to give each volume its own storage, or its CSIDriver declares

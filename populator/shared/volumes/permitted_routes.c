@@ -8,9 +8,6 @@
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/volumes/node_selection.h"
 
-/* Untested storage is trusted until every reader can do without these routes. */
-#define TRUSTS_UNTESTED true
-
 static struct dc_fast_path_facts gather_facts(struct dc_view *view,
                                               const struct dc_agent_settings *settings,
                                               const char *driver, const json_t *class)
@@ -29,7 +26,7 @@ enum dc_fill_mode dc_get_permitted_mode(struct dc_view *view,
 {
     struct dc_fast_path_facts facts = gather_facts(view, settings, driver, class);
 
-    facts.is_established = is_established || TRUSTS_UNTESTED;
+    facts.is_established = is_established;
     return dc_choose_fill_mode(&facts);
 }
 
@@ -40,8 +37,7 @@ static enum dc_trait get_duplicate_safety(struct dc_view *view, const json_t *vo
 
 bool dc_may_duplicate_volume(struct dc_view *view, const json_t *volume, bool is_established)
 {
-    return dc_is_fast_path_permitted(get_duplicate_safety(view, volume),
-                                     is_established || TRUSTS_UNTESTED);
+    return dc_is_fast_path_permitted(get_duplicate_safety(view, volume), is_established);
 }
 
 struct dc_permitted_routes dc_get_permitted_routes(struct dc_view *view,

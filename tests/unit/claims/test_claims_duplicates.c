@@ -39,10 +39,13 @@ static void create_and_remove(struct scene *s)
     scene_add(s, true, s->out.requests[0].verb == DC_KUBE_DELETE ? "deleted" : "kept");
 }
 
-static void known_drivers_forbid_duplicates_with_any_class(void **state)
+static void only_duplicates_that_are_known_to_be_harmful_are_kept(void **state)
 {
     static const struct scene_case rows[] = {
-        {"an unknown driver", "", "created deleted"},
+        {"an untested driver", "", "refused deleted"},
+        {"an established route on it", "established=true", "created deleted"},
+        {"an established route on Mayastor", MAYASTOR "established=true", "refused kept"},
+        {"a tested driver", "pv.spec.csi.driver=nfs.csi.k8s.io", "created deleted"},
         {"Mayastor", MAYASTOR, "refused kept"},
         {"Mayastor without a StorageClass", MAYASTOR "pv.spec.storageClassName=null",
          "refused kept"},
@@ -51,7 +54,7 @@ static void known_drivers_forbid_duplicates_with_any_class(void **state)
         {"an in-tree vSphere volume", "pv.spec={'vsphereVolume':{'volumePath':'a.vmdk'}}",
          "refused kept"},
         {"another in-tree volume", "pv.spec={'gcePersistentDisk':{'pdName':'a'}}",
-         "created deleted"},
+         "refused deleted"},
     };
 
     (void)state;
@@ -73,7 +76,7 @@ static void the_class_of_the_original_overrides_the_driver(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(known_drivers_forbid_duplicates_with_any_class),
+        cmocka_unit_test(only_duplicates_that_are_known_to_be_harmful_are_kept),
         cmocka_unit_test(the_class_of_the_original_overrides_the_driver),
     };
 

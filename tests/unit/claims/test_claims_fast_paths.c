@@ -111,6 +111,8 @@ static const struct scene_case the_class_of_another_driver_can_only_forbid[] = {
      "worker harmful"},
     {"a class of static PVs allows duplicates on Mayastor",
      MAYASTOR STATIC_CLASS DUPLICATES("class", "true"), "worker harmful"},
+    {"a provisioner without CSI whose name could be a driver's",
+     PROVISIONED("hostPath", "paths") MODE("direct"), "worker"},
     {"a class without CSI", "listed=true " STATIC_CLASS, "worker"},
 };
 
@@ -131,7 +133,7 @@ static void add_command(struct scene *s)
     const struct dc_fast_path_facts f = gather_facts(s, drivers);
     const unsigned wanted =
         DC_WANTS_DUPLICATES | (dc_json_bool(s->objects, "noAgents") ? 0 : DC_WANTS_DIRECT_MODE);
-    struct dc_fast_path_advice advice;
+    struct dc_fast_path_advice advice = {.command = "unset"};
 
     if (!dc_advise_on_fast_paths(&f, wanted, dc_json_str(f.volume, "spec.claimRef.namespace"),
                                  &advice))
