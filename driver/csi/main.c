@@ -332,6 +332,7 @@ int main(int argc, char **argv)
         .summary = "CSI driver whose volumes are sparse files on one node",
         .opts = opts};
 
+    (void)dc_disable_core_dumps();
     (void)add_test_options(add_options(opts, &s), &s);
     enum dc_opts_result answer = dc_opts_parse(&program, argc, argv);
     if (answer != DC_OPTS_RUN)

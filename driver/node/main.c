@@ -435,7 +435,7 @@ static const char *find_child_program(void)
     dc_autoclose int fd = open(path, O_PATH | O_CLOEXEC);
     if (fd < 0)
         return NULL;
-    (void)snprintf(held, sizeof held, "/proc/%d/fd/%d", (int)getpid(), fd);
+    (void)snprintf(held, sizeof held, DC_OWN_DESCRIPTORS "%d", fd);
     if (dc_sandbox_check(&options, &missing, &err) != 0 || missing & 1u << DC_SANDBOX_PROCESS) {
         dc_log(
             DC_LOG_WARN, "node",
@@ -533,6 +533,7 @@ int main(int argc, char **argv)
     };
     sigset_t signals;
 
+    (void)dc_disable_core_dumps();
     dc_sandboxed_main(argc, argv, dc_agent_tasks);
     switch (parse_options(&s, argc, argv)) {
     case DC_OPTS_EXIT_OK:

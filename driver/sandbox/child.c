@@ -369,6 +369,7 @@ static _Noreturn void run_child(bool is_spare, const struct dc_task *const *task
     struct sandbox_job *job = &c.jobs[0].job;
     struct dc_err err = {0};
 
+    (void)close(SANDBOX_FD_PROGRAM);
     if (is_spare)
         await_job(c.jobs);
     else

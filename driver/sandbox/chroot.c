@@ -13,10 +13,12 @@
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/program/startup.h"
 #include "decant/cleanup.h"
 
 uint64_t sandbox_get_capabilities(void)
@@ -28,10 +30,13 @@ uint64_t sandbox_get_capabilities(void)
     return (uint64_t)sets[1].effective << 32 | sets[0].effective;
 }
 
-static void write_proc_file(const char *path, const char *text)
+void sandbox_write_proc_file(const char *path, const char *text)
 {
+    /* Only root may open these files while the process is not dumpable. See proc(5). */
+    (void)prctl(PR_SET_DUMPABLE, 1L, 0L, 0L, 0L);
     dc_autoclose int fd = open(path, O_WRONLY | O_CLOEXEC);
 
+    (void)dc_disable_core_dumps();
     if (fd >= 0)
         (void)!write(fd, text, strlen(text));
 }
@@ -49,9 +54,9 @@ static bool enter_user_namespace(void)
     (void)snprintf(group, sizeof group, "%u %u 1", getegid(), getegid());
     if (unshare(CLONE_NEWUSER) != 0)
         return false;
-    write_proc_file("/proc/self/uid_map", user);
-    write_proc_file("/proc/self/setgroups", "deny");
-    write_proc_file("/proc/self/gid_map", group);
+    sandbox_write_proc_file("/proc/self/uid_map", user);
+    sandbox_write_proc_file("/proc/self/setgroups", "deny");
+    sandbox_write_proc_file("/proc/self/gid_map", group);
     return true;
 }
 

@@ -18,6 +18,7 @@
 #include <sys/syscall.h>
 
 #include "base/num.h"
+#include "base/program/startup.h"
 #include "base/system/cgroup.h"
 #include "sandbox/messages.h"
 #include "sandbox/sandbox.h"
@@ -75,19 +76,6 @@ static void limit_stacks_and_arenas(void)
     (void)pthread_attr_destroy(&attr);
 }
 
-/*
- * Makes the OOM killer choose this process before its parent. Raising the score needs no
- * privileges. See proc(5).
- */
-static void offer_to_oom_killer(void)
-{
-    static const char first[] = "1000";
-    dc_autoclose int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-
-    if (fd >= 0)
-        (void)!write(fd, first, strlen(first));
-}
-
 /* Limits memory with RLIMIT_AS, because RLIMIT_DATA does not count shared mappings. */
 static bool set_limits(const struct sandbox_job *job)
 {
@@ -100,9 +88,10 @@ static bool set_limits(const struct sandbox_job *job)
                           (job->shares_download ? SPACE_FOLLOWER * SANDBOX_JOBS_MAX : 0);
 
     limit_stacks_and_arenas();
-    offer_to_oom_killer();
+    /* The OOM killer is to choose this process before its parent. That needs no privileges. */
+    sandbox_write_proc_file("/proc/self/oom_score_adj", "1000");
     (void)dc_count_processors(); /* Read the CPU quota while /sys is still accessible. */
-    return lower_limit(RLIMIT_CORE, 0) && lower_limit(RLIMIT_NOFILE, DESCRIPTORS) && used > 0 &&
+    return lower_limit(RLIMIT_NOFILE, DESCRIPTORS) && used > 0 &&
            lower_limit(RLIMIT_AS, used + more);
 }
 
@@ -156,16 +145,13 @@ static uint32_t get_needed_capabilities(const struct sandbox_job *job)
     return for_files | 1u << CAP_SETFCAP | (job->spec.device_nodes ? 1u << CAP_MKNOD : 0);
 }
 
-/*
- * Also makes the process non-dumpable, so that others with the same user ID cannot read the
- * source's credentials.
- */
+/* Disables core dumps again, because a change of the user may have enabled them (prctl(2)). */
 static bool drop_capabilities(uint32_t kept)
 {
     const bool dropped = set_capabilities(kept);
 
-    return prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0 &&
-           prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L) == 0 && dropped;
+    return dc_disable_core_dumps() && prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0 &&
+           dropped;
 }
 
 /* --- Landlock --- */

@@ -17,3 +17,5 @@ bool sandbox_enter_chroot(const struct sandbox_job *job);
 uint64_t sandbox_get_capabilities(void);
 /* Installs the seccomp filter. This must be the last step. */
 bool sandbox_filter_syscalls(const struct sandbox_job *job);
+/* Writes to a file in /proc/self, and ignores errors. */
+void sandbox_write_proc_file(const char *path, const char *text);

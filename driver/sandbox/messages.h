@@ -46,6 +46,8 @@ enum {
     SANDBOX_FD_RING, /* The io_uring. Inherited, because Linux cannot pass one over a socket. */
     SANDBOX_FD_JOB,
     SANDBOX_FDS,
+    /* The child's executable, if it was started from a descriptor. The child closes it. */
+    SANDBOX_FD_PROGRAM = SANDBOX_FDS,
 };
 
 enum sandbox_type {

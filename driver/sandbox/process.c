@@ -14,9 +14,11 @@
 
 #include "base/num.h"
 #include "base/system/executable_path.h"
+#include "base/text/text.h"
 #include "decant/log.h"
 #include "location/source_kinds.h"
 #include "sandbox/messages.h"
+#include "sandbox/sandbox.h"
 #include "source/source.h"
 
 #define NAME "decant-confined"
@@ -74,6 +76,33 @@ static sigset_t get_blocked_signals(void)
     return stops;
 }
 
+/* Duplicates `fd` above the range of the child's fixed descriptors. */
+static int dup_above_fixed_fds(int fd)
+{
+    return fcntl(fd, F_DUPFD_CLOEXEC, SANDBOX_FDS);
+}
+
+/*
+ * Passes a copy of the program's descriptor, if its path refers to one. The child cannot use
+ * /proc/PID/fd of a parent that is not dumpable. Returns the first descriptor to close.
+ */
+static int pass_program(const char **program, char path[32], posix_spawn_file_actions_t *files,
+                        int *ret_copy)
+{
+    uint64_t fd;
+
+    if (!dc_starts_with(*program, DC_OWN_DESCRIPTORS) ||
+        !dc_parse_u64(*program + strlen(DC_OWN_DESCRIPTORS), &fd))
+        return SANDBOX_FDS;
+    *ret_copy = dup_above_fixed_fds((int)fd);
+    /* If this fails, so does starting the program. */
+    const int rc = posix_spawn_file_actions_adddup2(files, *ret_copy, SANDBOX_FD_PROGRAM);
+
+    (void)snprintf(path, 32, DC_OWN_DESCRIPTORS "%d", SANDBOX_FD_PROGRAM);
+    *program = path;
+    return rc == 0 ? SANDBOX_FD_PROGRAM + 1 : SANDBOX_FDS;
+}
+
 /*
  * `fds[i]` becomes the child's descriptor i, and must be at least SANDBOX_FDS. Returns 0 or an
  * errno value.
@@ -87,6 +116,8 @@ static int spawn_child(const char *program, const struct sandbox_job *job,
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
     const sigset_t stops = get_blocked_signals();
+    dc_autoclose int program_fd = -1;
+    char path[32];
     size_t n = 0;
     int rc = 0;
 
@@ -102,18 +133,12 @@ static int spawn_child(const char *program, const struct sandbox_job *job,
     for (int i = 0; rc == 0 && i < SANDBOX_FDS; i++)
         rc = posix_spawn_file_actions_adddup2(&files, fds[i], i);
     if (rc == 0)
-        rc = posix_spawn_file_actions_addclosefrom_np(&files, SANDBOX_FDS);
+        rc = posix_spawn_file_actions_addclosefrom_np(&files, pass_program(&program, path, &files, &program_fd));
     if (rc == 0)
         rc = posix_spawn(ret, program, &files, &attr, args, variables);
     (void)posix_spawn_file_actions_destroy(&files);
     (void)posix_spawnattr_destroy(&attr);
     return rc;
-}
-
-/* Duplicates `fd` above the range of the child's fixed descriptors. */
-static int dup_above_fixed_fds(int fd)
-{
-    return fcntl(fd, F_DUPFD_CLOEXEC, SANDBOX_FDS);
 }
 
 static bool open_channel(int *ret_parents, int *ret_childs)

@@ -81,11 +81,13 @@ struct dc_sandboxed_group {
 struct dc_sandboxed_spare *dc_sandboxed_spare_new(const char *program);
 void dc_sandboxed_spare_free(struct dc_sandboxed_spare *spare);
 
+#define DC_OWN_DESCRIPTORS "/proc/self/fd/"
+
 struct dc_sandbox_options {
     enum dc_sandboxing mode;
     /*
      * Executable for the child, or NULL for this program. It must have the same version and
-     * call dc_sandboxed_main().
+     * call dc_sandboxed_main(). The path may be in DC_OWN_DESCRIPTORS.
      */
     const char *program;
     struct dc_sandboxed_group *group; /* May be NULL. */

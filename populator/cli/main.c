@@ -185,6 +185,7 @@ int main(int argc, char **argv)
     const struct dc_program *command = NULL;
     struct program p;
 
+    (void)dc_disable_core_dumps();
     dc_sandboxed_main(argc, argv, cli_sandbox_tasks);
     reserve_standard_streams();
     dc_disable_openssl_atexit();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* controller/main.c - main() of decant-controller, with the table of its controllers. */
+#include "base/program/startup.h"
 #include "cache/controller.h"
 #include "claims/controller.h"
 #include "controller/unserved_objects.h"
@@ -52,6 +53,7 @@ int main(int argc, char **argv)
         {0},
     };
 
+    (void)dc_disable_core_dumps();
     claims.shared_caches = &cache.shared;
     return dc_run_controllers("populates PVCs from Imports, Clones and Uploads", controllers,
                               argc, argv);

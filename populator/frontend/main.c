@@ -174,6 +174,7 @@ int main(int argc, char **argv)
                                  .log_level = "info"};
     sigset_t signals;
 
+    (void)dc_disable_core_dumps();
     switch (parse_options(&s, argc, argv)) {
     case DC_OPTS_EXIT_OK:
         return 0;

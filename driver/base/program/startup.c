@@ -4,6 +4,18 @@
 
 #include <openssl/crypto.h>
 #include <pthread.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+
+/*
+ * RLIMIT_CORE does not apply if core_pattern is a pipe (core(5)). It is set for the programs
+ * that this one runs, because execve(2) makes a process dumpable again.
+ */
+bool dc_disable_core_dumps(void)
+{
+    (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+    return prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L) == 0;
+}
 
 void dc_block_stop_signals(sigset_t *ret)
 {

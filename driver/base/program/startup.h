@@ -2,6 +2,17 @@
 /* base/program/startup.h - process setup that must happen before the first thread starts. */
 #pragma once
 #include <signal.h>
+#include <stdbool.h>
+
+/*
+ * Keeps the process from dumping core, because its memory holds credentials. Also keeps
+ * processes without CAP_SYS_PTRACE from tracing it or reading its memory, and gives its files
+ * in /proc to root.
+ *
+ * Call this first in main(), and again after changing the user. Library code must not call it.
+ * Returns false if the kernel refuses.
+ */
+bool dc_disable_core_dumps(void);
 
 /*
  * Blocks SIGTERM and SIGINT, and ignores SIGPIPE. Call this before starting threads, so that

@@ -197,6 +197,7 @@ int main(int argc, char **argv)
         .summary = "Plugin for Velero, which starts it to back up and restore populated PVCs",
         .opts = opts};
 
+    (void)dc_disable_core_dumps();
     /*
      * When Velero starts us, the arguments are its own and vary by version, so do not parse
      * them.
