@@ -185,9 +185,10 @@ static int make_table(struct dc_agent *agent, const struct dc_agent_config *conf
  */
 static int check_sandboxing(struct dc_agent *agent, struct dc_err *err)
 {
-    if (dc_sandbox_check(&agent->sandboxing, &agent->missing_sandbox_features, err) != 0)
+    unsigned missing;
+
+    if (dc_sandbox_check(&agent->sandboxing, &missing, err) != 0)
         return -1;
-    dc_node_metrics_sandboxing(agent->metrics, agent->missing_sandbox_features);
     /* If allocating the pre-started child fails, each job starts its own. */
     if (!dc_agent_is_worker(agent))
         agent->sandboxing.spare = dc_sandboxed_spare_new(agent->sandboxing.program);
@@ -204,8 +205,7 @@ static int serve_http(struct dc_agent *agent, const struct dc_agent_config *conf
     if (!config->http_endpoint)
         return 0;
     return dc_node_http_start(config->http_endpoint, agent->kubelet_dir, agent->table,
-                              agent->writers, agent->metrics, agent->sandboxing.mode,
-                              agent->missing_sandbox_features, &agent->http, err);
+                              agent->writers, agent->metrics, agent->sandboxing.mode, &agent->http, err);
 }
 
 static void agent_stop_at(struct dc_agent **agent)

@@ -62,8 +62,6 @@ struct dc_agent {
     /* Sandbox options for all jobs, with `group` unset. */
     struct dc_sandbox_options sandboxing;
     struct dc_tree_opener tree_opener; /* Opens directory trees for reading in the sandbox. */
-    /* Bit mask of unavailable sandbox features, from dc_sandbox_check(). */
-    unsigned missing_sandbox_features;
     uint32_t stop_ms;
     uint64_t fill_memory; /* Buffer limit per fill in bytes, or 0 for the default. */
     int lock_fd;          /* Holds the lock on `state_dir`. */

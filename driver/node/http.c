@@ -28,7 +28,6 @@ struct dc_node_http {
     struct dc_node_metrics *metrics;
     struct dc_web *web;
     enum dc_sandboxing sandboxing;
-    unsigned missing_parts;
     _Atomic bool ready;
     /* Since when every check has found the job table locked, or 0 if it was last free. */
     _Atomic uint64_t locked_since_ns;
@@ -100,13 +99,19 @@ static int answer_sandboxing(void *arg, struct dc_buf *ret, struct dc_err *err)
 {
     static const char *const modes[] = {[DC_SANDBOXING_AUTO] = "auto",
                                         [DC_SANDBOXING_REQUIRED] = "required",
-                                        [DC_SANDBOXING_OFF] = "off"};
+                                        [DC_SANDBOXING_OFF] = "off",
+                                        [DC_SANDBOXING_ESSENTIAL] = "auto"};
     const struct dc_node_http *h = arg;
+    const unsigned missing = dc_sandbox_get_missing();
+    const bool refuses = h->sandboxing != DC_SANDBOXING_OFF &&
+                         h->sandboxing != DC_SANDBOXING_AUTO &&
+                         (missing & DC_SANDBOX_ESSENTIAL_PARTS);
     char parts[DC_SANDBOX_PARTS_TEXT];
 
     (void)err;
-    dc_buf_addf(ret, "{\"mode\": \"%s\", \"missing\": \"%s\"}\n", modes[h->sandboxing],
-                dc_sandbox_format_features(h->missing_parts, parts));
+    dc_buf_addf(ret, "{\"mode\": \"%s\", \"missing\": \"%s\"%s}\n", modes[h->sandboxing],
+                dc_sandbox_format_features(missing, parts),
+                refuses ? ", \"refuses\": true" : "");
     return OK;
 }
 
@@ -141,8 +146,8 @@ static int answer_drivers(void *arg, struct dc_buf *ret, struct dc_err *err)
 
 int dc_node_http_start(const char *endpoint, const char *kubelet_dir, struct dc_table *table,
                        struct dc_loop_threads *writers, struct dc_node_metrics *m,
-                       enum dc_sandboxing sandboxing, unsigned missing_parts,
-                       struct dc_node_http **ret, struct dc_err *err)
+                       enum dc_sandboxing sandboxing, struct dc_node_http **ret,
+                       struct dc_err *err)
 {
     dc_autofree struct dc_node_http *h = calloc(1, sizeof *h);
 
@@ -154,7 +159,6 @@ int dc_node_http_start(const char *endpoint, const char *kubelet_dir, struct dc_
         .writers = writers,
         .metrics = m,
         .sandboxing = sandboxing,
-        .missing_parts = missing_parts,
         .routes = {{"/metrics", "Prometheus metrics", DC_METRICS_TYPE, answer_metrics, h,
                     .may_block = true},
                    {"/healthz", "200 unless a restart would help", NULL, answer_healthz, h,

@@ -21,8 +21,8 @@ struct dc_node_http;
  */
 int dc_node_http_start(const char *endpoint, const char *kubelet_dir, struct dc_table *table,
                        struct dc_loop_threads *writers, struct dc_node_metrics *metrics,
-                       enum dc_sandboxing sandboxing, unsigned missing_parts,
-                       struct dc_node_http **ret, struct dc_err *err);
+                       enum dc_sandboxing sandboxing, struct dc_node_http **ret,
+                       struct dc_err *err);
 /* Makes /readyz succeed until the agent stops. Accepts NULL. */
 void dc_node_http_ready(struct dc_node_http *h);
 int dc_node_http_port(const struct dc_node_http *h); /* Returns 0 if `h` is NULL. */

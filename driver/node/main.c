@@ -247,7 +247,8 @@ static struct dc_opt *add_other_options(struct dc_opt *o, struct settings *s)
         .value = &s->sandboxing,
         .arg = DC_SANDBOXING_WORDS,
         .help = "Read and parse each image, archive and tree of files in a child process that "
-                "can reach only its source and its volume. auto uses what the kernel allows; "
+                "can reach only its source and its volume. auto uses what the kernel allows, "
+                "but an agent leaves the job to a worker pod unless it has a child process with seccomp; "
                 "required refuses to start, or fails the transfer, if a sandbox feature is "
                 "unavailable. Default: auto."};
     *o++ = (struct dc_opt){.name = "log-level",
@@ -553,6 +554,8 @@ int main(int argc, char **argv)
     s.agent.deny = s.denied;
 
     dc_block_stop_signals(&signals);
+    if (s.sandboxing == DC_SANDBOXING_AUTO && !s.worker && !s.reader)
+        s.sandboxing = DC_SANDBOXING_ESSENTIAL;
     /* Long lists of files go there, and a reader pod can write nowhere else. */
     if (s.reader)
         (void)setenv("TMPDIR", "/tmp", 0);

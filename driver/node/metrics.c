@@ -259,12 +259,6 @@ void dc_node_metrics_ended(struct dc_node_metrics *m, enum dc_err_kind how, uint
         dc_series_observe(m->fill_seconds, elapsed_ms * DC_NS_PER_MS);
 }
 
-void dc_node_metrics_sandboxing(struct dc_node_metrics *m, unsigned missing)
-{
-    for (unsigned i = 0; m && i < DC_LEN(m->part); i++)
-        dc_series_set(m->part[i], !(missing & 1u << i));
-}
-
 /*
  * Returns the canonical name of a gRPC status code, as documented in
  * google.golang.org/grpc/codes.
@@ -352,6 +346,8 @@ int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct 
 
     for (size_t i = 0; i < N_PHASES; i++)
         dc_series_set(m->phase[i], n[i]);
+    for (unsigned i = 0; i < DC_LEN(m->part); i++)
+        dc_series_set(m->part[i], !(dc_sandbox_get_missing() & 1u << i));
     dc_series_set(m->waiting, n[P_WAITING]);
     dc_series_set(m->fills_max, max);
     dc_series_set(dc_series_of(m->family[CONNECTIONS]), connections);

@@ -31,8 +31,6 @@ void dc_node_metrics_pushed(struct dc_node_metrics *m, const struct dc_export_pr
 /* Counts a fill that ended with result `how`, `elapsed_ms` after StartFill. */
 void dc_node_metrics_ended(struct dc_node_metrics *m, enum dc_err_kind how,
                            uint64_t elapsed_ms);
-/* Records which sandbox features are in use. `missing` is the mask from dc_sandbox_check(). */
-void dc_node_metrics_sandboxing(struct dc_node_metrics *m, unsigned missing);
 /*
  * Callback for dc_csi_node_watch(), with a struct dc_node_metrics as `arg`. It takes a lock, so
  * do not call it with the job table locked.

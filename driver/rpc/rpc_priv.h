@@ -114,6 +114,7 @@ struct dc_rpc_details {
     char reason[64];
     bool ours; /* The domain is DC_RPC_DOMAIN. */
     enum dc_remedy remedy;
+    enum dc_problem problem;
     int http_status;
     bool checksum_differs;
 };

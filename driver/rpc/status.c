@@ -17,6 +17,7 @@
 #define TYPE_PREFIX "type.googleapis.com/"
 
 #define KEY_REMEDY           "remedy"
+#define KEY_PROBLEM          "problem"
 #define KEY_HTTP_STATUS      "httpStatus"
 #define KEY_CHECKSUM_DIFFERS "checksumDiffers"
 
@@ -64,7 +65,7 @@ grpc_slice dc_rpc_details_pack(const struct dc_err *err, const char *reason)
     Google__Rpc__ErrorInfo info = GOOGLE__RPC__ERROR_INFO__INIT;
     Google__Protobuf__Any any = GOOGLE__PROTOBUF__ANY__INIT;
     Google__Protobuf__Any *details[] = {&any};
-    Google__Rpc__ErrorInfo__MetadataEntry entries[3], *metadata[3];
+    Google__Rpc__ErrorInfo__MetadataEntry entries[4], *metadata[4];
     char type[64], message[sizeof err->msg], http_status[12];
 
     (void)snprintf(message, sizeof message, "%.*s", (int)get_valid_utf8_length(err->msg),
@@ -74,6 +75,8 @@ grpc_slice dc_rpc_details_pack(const struct dc_err *err, const char *reason)
     add_metadata(&info, entries, KEY_REMEDY, dc_remedy_code(dc_err_remedy(err)));
     if (dc_err_http_status(err) != 0)
         add_metadata(&info, entries, KEY_HTTP_STATUS, http_status);
+    if (dc_err_problem(err) != DC_PROBLEM_NONE)
+        add_metadata(&info, entries, KEY_PROBLEM, dc_problem_code(dc_err_problem(err)));
     if (dc_err_checksum_differs(err))
         add_metadata(&info, entries, KEY_CHECKSUM_DIFFERS, "true");
     (void)snprintf(type, sizeof type, TYPE_PREFIX "%s", info.base.descriptor->name);
@@ -124,6 +127,7 @@ static bool read_info(const Google__Protobuf__Any *any, struct dc_rpc_details *r
         (void)snprintf(ret->reason, sizeof ret->reason, "%s", info->reason);
     if (ret->ours) {
         ret->remedy = dc_remedy_from_code(get_metadata(info, KEY_REMEDY));
+        ret->problem = dc_problem_from_code(get_metadata(info, KEY_PROBLEM));
         ret->http_status = (int)strtol(get_metadata(info, KEY_HTTP_STATUS), NULL, 10);
         ret->checksum_differs = strcmp(get_metadata(info, KEY_CHECKSUM_DIFFERS), "true") == 0;
     }
@@ -257,5 +261,6 @@ int dc_rpc_end_read(const struct dc_rpc_end *end, const char *method,
         (void)dc_err_set_checksum_differs(err);
     if (details.remedy != dc_err_remedy(err))
         (void)dc_err_set_remedy(err, details.remedy);
+    (void)dc_err_set_problem(err, details.problem);
     return dc_err_set_http_status(err, details.http_status);
 }

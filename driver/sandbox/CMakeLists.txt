@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(sandbox
-    SOURCES ca_bundle.c chroot.c drop_privileges.c job.c messages.c network.c process.c
+    SOURCES ca_bundle.c chroot.c drop_privileges.c features.c job.c messages.c network.c process.c
         push_source_proxy.c requests.c sandbox.c seccomp_filter.c spare_process.c supervisor.c
         task.c tree_reader_proxy.c
     LINK decant_export decant_fill)

@@ -388,7 +388,7 @@ static _Noreturn void run_child(bool is_spare, const struct dc_task *const *task
         (void)tree_convert_to_source_error(&err);
     if (job->kind == SANDBOX_READ_TREE)
         sandbox_serve_tree(&err);
-    if (can_work && job->kind != SANDBOX_CHECK && !(missing && job->required) &&
+    if (can_work && job->kind != SANDBOX_CHECK && !(missing & job->required) &&
         start_first_job(&c, &err) == 0)
         (void)dc_loop_run(c.loop, &err);
     fail_job(c.jobs, &err);

@@ -23,8 +23,8 @@ struct sandbox_job {
     uint32_t version; /* DC_VERSION_NUMBER. Must be the first member in every version. */
     enum sandbox_job_kind kind;
     struct dc_fill_spec spec; /* A probe uses only `spec.source`. */
-    bool required;            /* Read no input unless all sandbox features are available. */
-    bool has_credentials;     /* The first command will be a struct sandbox_credentials. */
+    unsigned required;    /* Read no input if a sandbox feature in this mask is unavailable. */
+    bool has_credentials; /* The first command will be a struct sandbox_credentials. */
     /* Ask the parent before large allocations. See base/system/memory.h. */
     bool asks_for_memory;
     /* The probe also reports the source's version, and reads one byte of a file source. */

@@ -133,7 +133,8 @@ static int spawn_child(const char *program, const struct sandbox_job *job,
     for (int i = 0; rc == 0 && i < SANDBOX_FDS; i++)
         rc = posix_spawn_file_actions_adddup2(&files, fds[i], i);
     if (rc == 0)
-        rc = posix_spawn_file_actions_addclosefrom_np(&files, pass_program(&program, path, &files, &program_fd));
+        rc = posix_spawn_file_actions_addclosefrom_np(
+            &files, pass_program(&program, path, &files, &program_fd));
     if (rc == 0)
         rc = posix_spawn(ret, program, &files, &attr, args, variables);
     (void)posix_spawn_file_actions_destroy(&files);
@@ -370,6 +371,11 @@ bool sandbox_process_reap(struct sandbox_process *p, bool waits)
     return got != 0;
 }
 
+bool sandbox_process_was_killed(const struct sandbox_process *p)
+{
+    return WIFSIGNALED(p->status) && WTERMSIG(p->status) == SIGKILL;
+}
+
 void sandbox_process_explain_exit(const struct sandbox_process *p, const char *input,
                                   struct dc_err *err)
 {
@@ -378,7 +384,7 @@ void sandbox_process_explain_exit(const struct sandbox_process *p, const char *i
             err, DC_INTERNAL, 0,
             "the process that parses %s exited with code %d and no result; see the log", input,
             WEXITSTATUS(p->status));
-    else if (WTERMSIG(p->status) == SIGKILL)
+    else if (sandbox_process_was_killed(p))
         (void)dc_fail(err, DC_INTERNAL, 0,
                       "the process that parses %s was killed, perhaps for lack of memory",
                       input);

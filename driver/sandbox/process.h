@@ -57,3 +57,5 @@ void sandbox_process_explain_exit(const struct sandbox_process *p, const char *i
                                   struct dc_err *err);
 /* Kills and reaps the child if necessary, and closes its descriptors. */
 void sandbox_process_done(struct sandbox_process *p);
+/* Whether SIGKILL has ended the reaped child, as it does when memory runs out. */
+bool sandbox_process_was_killed(const struct sandbox_process *p);

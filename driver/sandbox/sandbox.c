@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/vfs.h>
 
+#include "base/err.h"
 #include "base/system/file_system.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
@@ -115,7 +116,7 @@ static bool can_share(const struct sandbox_job *job)
 static int choose_and_start(struct dc_sandboxed *c, const struct dc_sandbox_options *options,
                             struct sandbox_job *job, struct dc_err *err)
 {
-    job->required = options->mode == DC_SANDBOXING_REQUIRED;
+    job->required = sandbox_get_required_parts(options->mode);
     job->debug = dc_log_threshold() == DC_LOG_DEBUG;
     job->parent = getpid();
     job->asks_for_memory = job->spec.source.memory != NULL;
@@ -216,7 +217,7 @@ static void on_checked(void *arg, const struct dc_source_info *info, const struc
     dc_loop_stop(check->loop);
 }
 
-int dc_sandbox_check(const struct dc_sandbox_options *options, unsigned *ret_missing,
+static int run_check(const struct dc_sandbox_options *options, unsigned *ret_missing,
                      struct dc_err *err)
 {
     struct sandbox_job job = {.kind = SANDBOX_CHECK, .spec.source.kind = DC_SOURCE_FILE};
@@ -238,4 +239,30 @@ int dc_sandbox_check(const struct dc_sandbox_options *options, unsigned *ret_mis
     }
     dc_loop_free(check.loop);
     return err->kind == DC_OK ? 0 : -1;
+}
+
+int dc_sandbox_check(const struct dc_sandbox_options *options, unsigned *ret_missing,
+                     struct dc_err *err)
+{
+    const int rc = run_check(options, ret_missing, err);
+
+    sandbox_set_missing(*ret_missing);
+    if (options->mode != DC_SANDBOXING_ESSENTIAL ||
+        dc_err_problem(err) != DC_PROBLEM_NO_SANDBOX)
+        return rc;
+    dc_log_err(DC_LOG_WARN, "confine", "the agent leaves its jobs to worker pods", err, NULL);
+    dc_err_clear(err);
+    return 0;
+}
+
+unsigned dc_sandbox_find_refusal(const struct dc_sandbox_options *options)
+{
+    const unsigned needed =
+        sandbox_get_required_parts(options->mode) & DC_SANDBOX_ESSENTIAL_PARTS;
+    struct dc_err ignored = {0};
+    unsigned missing = dc_sandbox_get_missing();
+
+    if (missing & needed)
+        (void)dc_sandbox_check(options, &missing, &ignored);
+    return missing & needed;
 }

@@ -32,6 +32,11 @@ enum dc_sandboxing {
     /* Use all features, or fail with DC_INTERNAL before reading any input. */
     DC_SANDBOXING_REQUIRED,
     DC_SANDBOXING_OFF, /* Run in this process. */
+    /*
+     * Like AUTO, but require DC_SANDBOX_ESSENTIAL_PARTS. This is what "auto" means for a node
+     * agent, which is privileged and serves all tenants.
+     */
+    DC_SANDBOXING_ESSENTIAL,
 };
 #define DC_SANDBOXING_WORDS "auto|required|off"
 
@@ -54,6 +59,9 @@ enum dc_sandbox_part {
 #undef DC_SANDBOX_PART_
         DC_SANDBOX_PARTS_N
 };
+
+/* A job that requires these and lacks one fails with DC_PROBLEM_NO_SANDBOX. */
+#define DC_SANDBOX_ESSENTIAL_PARTS (1u << DC_SANDBOX_PROCESS | 1u << DC_SANDBOX_SECCOMP)
 
 /*
  * Writes the comma-separated names of the features in bit mask `parts` to `ret`, and returns
@@ -133,11 +141,21 @@ struct dc_tree_opener dc_sandbox_get_tree_opener(const struct dc_sandbox_options
 
 /*
  * Starts a test child and sets `*ret_missing` to the bit mask of unavailable features. Fails
- * with DC_INTERNAL if the mode requires one of them. A missing DIRECTORY feature fails only the
- * fills that need it.
+ * with DC_INTERNAL if the mode is REQUIRED and one is missing. A missing DIRECTORY feature
+ * fails only the fills that need it.
  */
 int dc_sandbox_check(const struct dc_sandbox_options *options, unsigned *ret_missing,
                      struct dc_err *err);
+/*
+ * Returns the features that the last dc_sandbox_check() of this process did not find, and the
+ * essential ones that a job has lacked since. Thread-safe.
+ */
+unsigned dc_sandbox_get_missing(void);
+/*
+ * Returns the missing features because of which jobs are refused. If there are any, checks
+ * first whether they have come back.
+ */
+unsigned dc_sandbox_find_refusal(const struct dc_sandbox_options *options);
 
 struct dc_task;
 

@@ -14,13 +14,11 @@
 #include "sandbox/supervisor.h"
 
 #include <errno.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
 
 #include "base/num.h"
-#include "decant/log.h"
 #include "location/source_kinds.h"
 #include "location/spec_fields.h"
 #include "net/loop.h"
@@ -46,6 +44,7 @@ struct sandbox_supervisor {
     /* Replenished after a second or when the child ends, so as not to slow the job's start. */
     struct dc_sandboxed_spare *spare;
     enum child_state state;
+    bool was_ready;
     const char *input; /* What the child parses, for error messages. */
     struct sandbox_process process;
     struct sandbox_network *network;
@@ -61,53 +60,6 @@ struct sandbox_supervisor {
     unsigned n_jobs;   /* Number of jobs added so far. */
     struct dc_err err; /* Why the parent terminated the child. */
 };
-
-/* --- Missing sandbox features --- */
-
-const char *dc_sandbox_format_features(unsigned parts, char ret[DC_SANDBOX_PARTS_TEXT])
-{
-#define X(name, word) word,
-    static const char *const words[] = {DC_SANDBOX_PARTS(X)};
-#undef X
-    int len = 0;
-
-    ret[0] = '\0';
-    for (unsigned i = 0; i < DC_LEN(words); i++) {
-        if (parts & 1u << i)
-            len += snprintf(ret + len, DC_SANDBOX_PARTS_TEXT - (size_t)len, "%s%s",
-                            len ? "," : "", words[i]);
-    }
-    return ret;
-}
-
-int sandbox_check_missing_features(const struct sandbox_job *job, unsigned missing,
-                                   struct dc_err *err)
-{
-    static atomic_uint logged;
-    char parts[DC_SANDBOX_PARTS_TEXT];
-
-    if (job->kind == SANDBOX_CHECK)
-        missing &= ~(1u << DC_SANDBOX_DIRECTORY);
-    if (missing && job->required)
-        return dc_fail(err, DC_INTERNAL, 0,
-                       "the sandbox is required, but these features are unavailable: %s; "
-                       "enable them, or use --confinement=auto",
-                       dc_sandbox_format_features(missing, parts));
-    if (missing & ~atomic_fetch_or(&logged, missing))
-        dc_log(DC_LOG_INFO, "confine",
-               "some sandbox features are unavailable, so images are parsed without them",
-               {"missing", dc_sandbox_format_features(missing, parts)});
-    return 0;
-}
-
-int sandbox_check_in_process_fallback(const struct sandbox_job *job, struct dc_err *err)
-{
-    if (err->kind != DC_UNSUPPORTED)
-        return -1;
-    dc_debug("confine", "%s", err->msg);
-    dc_err_clear(err);
-    return sandbox_check_missing_features(job, SANDBOX_ALL_PARTS, err);
-}
 
 /* --- Jobs --- */
 
@@ -205,6 +157,8 @@ static void finish_child(struct sandbox_supervisor *s)
         continue;
     if (why.kind == DC_OK)
         sandbox_process_explain_exit(&s->process, s->input, &why);
+    if (!s->was_ready && !sandbox_process_was_killed(&s->process))
+        sandbox_explain_failed_start(&s->jobs[0]->job, &why);
     memcpy(jobs, s->jobs, sizeof jobs);
     free_supervisor(s);
     for (unsigned i = 0; i < SANDBOX_JOBS_MAX; i++) {
@@ -268,6 +222,7 @@ static void handle_ready(struct sandbox_supervisor *s, struct dc_sandboxed *firs
                          unsigned missing)
 {
     s->state = RUNNING;
+    s->was_ready = true;
     if (first->missing)
         *first->missing = missing;
     if (sandbox_check_missing_features(&first->job, missing, &s->err) != 0)

@@ -2,10 +2,9 @@
 /* sandbox/supervisor.h - supervises jobs in child processes until their done() callback. */
 #pragma once
 #include "net/loop.h"
+#include "sandbox/features.h"
 #include "sandbox/requests.h"
 #include "sandbox/sandbox.h"
-
-#define SANDBOX_ALL_PARTS ((1u << DC_SANDBOX_PARTS_N) - 1)
 
 struct dc_sandboxed {
     struct dc_loop *loop;
@@ -58,15 +57,3 @@ void sandbox_send_limits(struct dc_sandboxed *c, uint64_t bytes_per_s, unsigned 
 void sandbox_send_cancel(struct dc_sandboxed *c);
 /* Kills the child of a probe, check or task, and frees `c` without calling done(). */
 void sandbox_abandon(struct dc_sandboxed *c);
-
-/*
- * Logs missing sandbox features, once per process. Fails with DC_INTERNAL if the job requires
- * them.
- */
-int sandbox_check_missing_features(const struct sandbox_job *job, unsigned missing,
-                                   struct dc_err *err);
-/*
- * Call after starting a child has failed with `*err`. Clears the error and returns 0 if
- * children are unsupported here and the job may run in this process.
- */
-int sandbox_check_in_process_fallback(const struct sandbox_job *job, struct dc_err *err);

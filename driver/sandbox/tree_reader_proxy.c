@@ -372,7 +372,7 @@ static int open_reader(const void *arg, const char *directory, struct dc_tree_re
     const struct sandbox_job job = {
         .kind = SANDBOX_READ_TREE,
         .spec = {.source.kind = DC_SOURCE_FILE, .target_path = directory},
-        .required = options->mode == DC_SANDBOXING_REQUIRED,
+        .required = sandbox_get_required_parts(options->mode),
         .debug = dc_log_threshold() == DC_LOG_DEBUG,
         .parent = getpid()};
 

@@ -15,6 +15,7 @@
 #include "node/volume.h"
 #include "rpc/fill_error.h"
 #include "rpc/legacy_export.h"
+#include "rpc/msg.h"
 
 #define FILL_ID_HINT "expected 1 to %d letters, digits, '-', '_' or '.', not starting with '.'"
 
@@ -486,12 +487,17 @@ static int on_list(void *service, struct dc_rpc_call *call, const ProtobufCMessa
 {
     struct dc_agent *agent = service;
     dc_autofree struct dc_job **jobs = calloc(DC_TABLE_MAX, sizeof *jobs);
+    Decant__V1alpha1__ListFillsResponse *r = (Decant__V1alpha1__ListFillsResponse *)reply;
+    char parts[DC_SANDBOX_PARTS_TEXT];
 
     (void)call, (void)msg;
     if (!jobs)
         return dc_fail(err, DC_NO_MEMORY, 0, "list");
+    (void)dc_sandbox_format_features(dc_sandbox_find_refusal(&agent->sandboxing), parts);
+    if (dc_msg_text(&r->missing_sandbox, parts, err) != 0)
+        return -1;
     size_t n = dc_table_list(agent->table, jobs, DC_TABLE_MAX);
-    int rc = list_jobs(agent, jobs, n, (Decant__V1alpha1__ListFillsResponse *)reply, err);
+    int rc = list_jobs(agent, jobs, n, r, err);
     for (size_t i = 0; i < n; i++)
         dc_job_unref(agent->table, jobs[i]);
     return rc;

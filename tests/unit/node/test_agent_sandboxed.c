@@ -11,8 +11,10 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "decant/agent.h"
@@ -308,6 +310,70 @@ static void runs_the_program_that_is_named(void **state)
     end_test(&w);
 }
 
+static void *call_agent(struct agent_fixture *f, const char *method,
+                        const ProtobufCMessage *req, struct dc_err *err)
+{
+    ProtobufCMessage *msg = NULL;
+
+    (void)dc_rpc_call(f->client, &decant__v1alpha1__fills__descriptor, method, req, 60000, &msg,
+                      NULL, err);
+    return msg;
+}
+
+static void expect_missing_sandbox(struct agent_fixture *f, const char *missing)
+{
+    const Decant__V1alpha1__ListFillsRequest req = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
+    Decant__V1alpha1__ListFillsResponse *list =
+        call_agent(f, "ListFills", &req.base, &(struct dc_err){0});
+
+    assert_string_equal(list->missing_sandbox, missing);
+    protobuf_c_message_free_unpacked(&list->base, NULL);
+}
+
+/* The child's program vanishes, then fails before it is ready, and then works again. */
+static void refuses_to_parse_while_the_sandbox_is_broken(void **state)
+{
+    Decant__V1alpha1__ProbeSourceRequest probe = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
+    Decant__V1alpha1__LoadObjectRequest load = DECANT__V1ALPHA1__LOAD_OBJECT_REQUEST__INIT;
+    struct resume_fixture w;
+    struct dc_err err = {0};
+    char program[96];
+
+    (void)state;
+    resume_setup(&w, image, IMAGE_BYTES);
+    (void)snprintf(program, sizeof program, "%s/child", w.f.dir);
+    assert_int_equal(symlink(DECANT, program), 0);
+    w.f.confined_program = program;
+    start_confined(&w, DC_SANDBOXING_ESSENTIAL);
+    expect_missing_sandbox(&w.f, "");
+    assert_int_equal(unlink(program), 0);
+
+    resume_begin(&w, 1, false);
+    expect_end(&w.f, "fill-1", "InternalError");
+    Decant__V1alpha1__FillStatus *status = call_list_one(&w.f, "fill-1");
+    assert_string_equal(status->error->problem, "NoSandbox");
+    free_status(status);
+    expect_missing_sandbox(&w.f, "process,seccomp");
+    probe.source = load.from = &w.r.source;
+    Decant__V1alpha1__ProbeSourceResponse *p =
+        call_agent(&w.f, "ProbeSource", &probe.base, &err);
+    assert_string_equal(p->refusal->problem, "NoSandbox");
+    protobuf_c_message_free_unpacked(&p->base, NULL);
+
+    assert_int_equal(symlink("/bin/false", program), 0);
+    w.r.http.url = (char[]){"s3+http://127.0.0.1:1/bucket/key"};
+    assert_null(call_agent(&w.f, "LoadObject", &load.base, &err));
+    assert_int_equal(dc_err_problem(&err), DC_PROBLEM_NO_SANDBOX);
+
+    assert_true(unlink(program) == 0 && symlink(DECANT, program) == 0);
+    expect_missing_sandbox(&w.f, "");
+    resume_begin(&w, 2, false);
+    expect_end(&w.f, "fill-1", NULL);
+    /* The library leaves the settings of its host alone. */
+    assert_int_equal(prctl(PR_GET_DUMPABLE, 0L, 0L, 0L, 0L), 1);
+    end_test(&w);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -318,6 +384,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(sandboxed_probe_describes_the_source),
         cmocka_unit_test(reads_a_checksum_file_in_a_child),
         cmocka_unit_test(runs_the_program_that_is_named),
+        cmocka_unit_test(refuses_to_parse_while_the_sandbox_is_broken),
         cmocka_unit_test(unpacks_an_archive_in_a_child),
     };
 
