@@ -10,6 +10,8 @@
 
 #include <string.h>
 
+#define RESERVE_SHARE 8
+
 bool dc_same_namespace(const char *claim, const char *other)
 {
     size_t len = strcspn(claim, "/");
@@ -20,4 +22,11 @@ bool dc_same_namespace(const char *claim, const char *other)
 bool dc_fair_share_allows(unsigned own, unsigned all, unsigned max)
 {
     return all < max && own < max - all;
+}
+
+bool dc_reserve_allows(unsigned own, unsigned all, unsigned max)
+{
+    const unsigned reserve = (max + RESERVE_SHARE - 1) / RESERVE_SHARE;
+
+    return all + reserve < max || dc_fair_share_allows(own, all, max);
 }

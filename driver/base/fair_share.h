@@ -6,7 +6,10 @@
 #pragma once
 #include <stdbool.h>
 
-/* Returns whether two PVCs, given as "namespace/name", are in the same namespace. */
+/* The size of a namespace's name, with the terminator. */
+#define DC_TENANT_SIZE 64
+
+/* Returns whether both are in the same namespace. Each is "namespace/name" or "namespace". */
 bool dc_same_namespace(const char *claim, const char *other);
 /*
  * Returns whether a namespace may take another slot when it holds `own` slots and `all` of
@@ -14,3 +17,8 @@ bool dc_same_namespace(const char *claim, const char *other);
  * gets half and two get a third each, which leaves room for newcomers.
  */
 bool dc_fair_share_allows(unsigned own, unsigned all, unsigned max);
+/*
+ * Like dc_fair_share_allows(), but that rule applies only to the last eighth of the slots. Use
+ * it where a namespace that is alone should get nearly all of them.
+ */
+bool dc_reserve_allows(unsigned own, unsigned all, unsigned max);

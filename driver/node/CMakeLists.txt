@@ -9,7 +9,7 @@ decant_library(node
         fill/multiple_sources.c fill/run_added_space.c fill/run_engine.c
         fill/disk_file_backup.c fill/run_files.c fill/run_fill.c
         fill/run_probe.c fill/shared_downloads.c fill/tree_checksum.c fill/work_directory.c
-        jobs/job_status.c jobs/memory_budget.c jobs/run_queue.c jobs/table.c
+        jobs/call_slots.c jobs/job_status.c jobs/memory_budget.c jobs/run_queue.c jobs/table.c
         service/connections.c service/fills.c service/handovers.c service/probe.c
         service/status.c service/watch.c
         state/fill_log.c state/handover_log.c state/journal.c state/restart_records.c

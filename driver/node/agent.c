@@ -172,6 +172,7 @@ static int make_table(struct dc_agent *agent, const struct dc_agent_config *conf
         return -1;
     agent->table->metrics = agent->metrics;
     agent->table->memory.bytes = dc_budget_from_cgroup_limit(dc_cgroup_find_memory_bytes(""));
+    agent->table->memory.single_tenant = dc_agent_is_worker(agent);
     agent->table->single_fill = dc_agent_is_worker(agent) && !agent->local_many;
     if (config->fills_max > 0)
         agent->table->running_max = config->fills_max;
@@ -205,7 +206,8 @@ static int serve_http(struct dc_agent *agent, const struct dc_agent_config *conf
     if (!config->http_endpoint)
         return 0;
     return dc_node_http_start(config->http_endpoint, agent->kubelet_dir, agent->table,
-                              agent->writers, agent->metrics, agent->sandboxing.mode, &agent->http, err);
+                              agent->writers, agent->metrics, agent->sandboxing.mode,
+                              &agent->http, err);
 }
 
 static void agent_stop_at(struct dc_agent **agent)

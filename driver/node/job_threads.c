@@ -139,7 +139,7 @@ static void estimate_memory(struct dc_agent *agent, struct dc_job *job,
     if (req->source.single_request)
         dc_job_reservation_raise_estimate(
             &job->memory, agent->fill_memory > 0 ? agent->fill_memory : ENGINE_MAX_BYTES);
-    job->memory.claim = job->record.claim;
+    job->memory.tenant = job->tenant;
     job->memory.is_upload = job->upload;
     dc_monitor_unlock(&t->monitor);
 }
@@ -149,8 +149,8 @@ static void estimate_push_memory(struct dc_table *t, struct dc_job *job)
     dc_monitor_lock(&t->monitor);
     dc_job_reservation_init(&job->memory, &t->memory, DC_PUSH_OVERHEAD_BYTES,
                             DC_PUSH_BUFFER_BYTES);
-    job->memory.claim = job->record.claim;
-    job->memory.is_push = true;
+    job->memory.tenant = job->tenant;
+    job->memory.kind = DC_FOR_PUSH;
     dc_monitor_unlock(&t->monitor);
 }
 

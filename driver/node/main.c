@@ -127,7 +127,8 @@ static struct dc_opt *add_limit_options(struct dc_opt *o, struct settings *s)
                            .min = 1,
                            .max = DC_TABLE_RUNNING_MAX,
                            .help = "Maximum number of volumes to populate at the same time; "
-                                   "the others are queued. Default: 64."};
+                                   "the others are queued. One namespace leaves an eighth of "
+                                   "them to others. Default: 64."};
     *o++ = (struct dc_opt){.name = "fill-memory",
                            .kind = DC_OPT_SIZE,
                            .value = &s->agent.fill_memory,
@@ -145,7 +146,8 @@ static struct dc_opt *add_limit_options(struct dc_opt *o, struct settings *s)
         .arg = "BYTES",
         .help =
             "Bandwidth limit for all downloads and pushes of this agent together, in bytes per "
-            "second, such as 100Mi. Running transfers share it evenly. Default: no limit."};
+            "second, such as 100Mi. It is divided evenly among namespaces, and then among "
+            "their transfers. Default: no limit."};
     *o++ = (struct dc_opt){
         .name = "connections",
         .kind = DC_OPT_U64,
@@ -248,7 +250,8 @@ static struct dc_opt *add_other_options(struct dc_opt *o, struct settings *s)
         .arg = DC_SANDBOXING_WORDS,
         .help = "Read and parse each image, archive and tree of files in a child process that "
                 "can reach only its source and its volume. auto uses what the kernel allows, "
-                "but an agent leaves the job to a worker pod unless it has a child process with seccomp; "
+                "but an agent leaves the job to a worker pod unless it has a child process "
+                "with seccomp; "
                 "required refuses to start, or fails the transfer, if a sandbox feature is "
                 "unavailable. Default: auto."};
     *o++ = (struct dc_opt){.name = "log-level",

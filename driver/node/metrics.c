@@ -30,6 +30,7 @@ enum family {
     RETRIES,
     SHARED,
     WAITING,
+    SHARE_LIMITED,
     FILLS_MAX,
     CONNECTIONS,
     PULLING,
@@ -69,6 +70,11 @@ static const struct dc_metric families[N_FAMILIES] = {
     [WAITING] = {.name = "decant_node_waiting_fills",
                  .help = "Fills that are queued.",
                  .kind = DC_METRIC_GAUGE},
+    [SHARE_LIMITED] =
+        {.name = "decant_node_share_limited_fills",
+         .help =
+             "Fills that are queued because their namespace has used its share of the slots.",
+         .kind = DC_METRIC_GAUGE},
     [FILLS_MAX] = {.name = "decant_node_fills_max",
                    .help = "Maximum number of concurrent fills.",
                    .kind = DC_METRIC_GAUGE},
@@ -330,12 +336,15 @@ static bool lock_table_with_timeout(struct dc_table *t)
 int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct dc_buf *out,
                           struct dc_err *err)
 {
-    uint64_t n[N_PHASES] = {0}, connections = 0, pulling = 0;
+    uint64_t n[N_PHASES] = {0}, connections = 0, pulling = 0, limited = 0;
 
     if (!lock_table_with_timeout(t))
         return dc_fail(err, DC_TIMEOUT, 0, "the job table is not responding");
     for (const struct dc_job *job = t->jobs; job; job = job->next) {
         n[get_phase_label(job)]++;
+        limited += get_phase_label(job) == P_WAITING && job->kind == DC_JOB_FILL &&
+                   job->status.progress.waits_for == DC_WAIT_SLOT &&
+                   t->n_running < t->running_max;
         pulling +=
             get_phase_label(job) == P_WRITING && job->kind == DC_JOB_FILL && !job->upload;
         if (get_phase_label(job) == P_WRITING && job->kind != DC_JOB_EXPORT)
@@ -349,6 +358,7 @@ int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct 
     for (unsigned i = 0; i < DC_LEN(m->part); i++)
         dc_series_set(m->part[i], !(dc_sandbox_get_missing() & 1u << i));
     dc_series_set(m->waiting, n[P_WAITING]);
+    dc_series_set(dc_series_of(m->family[SHARE_LIMITED]), limited);
     dc_series_set(m->fills_max, max);
     dc_series_set(dc_series_of(m->family[CONNECTIONS]), connections);
     dc_series_set(dc_series_of(m->family[PULLING]), pulling);

@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/num.h"
@@ -152,7 +153,7 @@ static bool deliver_decompressed(struct qcow2_packed *p, uint32_t block, struct 
  * the same offsets as the image file.
  */
 
-struct qcow2_spill;
+#define SPACE_CHECK_BYTES DC_MIB
 
 struct qcow2_spill {
     struct dc_stage st;
@@ -254,6 +255,18 @@ static void qcow2_spill_free(struct qcow2_spill *s)
         spill_close(&s->st);
 }
 
+/*
+ * Whether the file has used its share of a nearly full file system. The last GiB is left to
+ * files that are smaller, so that large ones cannot keep other imports from running.
+ */
+static bool has_used_its_share(const struct qcow2_spill *s)
+{
+    struct statfs fs;
+
+    return fstatfs(s->fd, &fs) == 0 && fs.f_blocks > 0 &&
+           (uint64_t)fs.f_bavail * (uint64_t)fs.f_frsize < DC_MIN(s->used / 4, DC_GIB);
+}
+
 /* Stores data in the spill file. Fails with DC_EXHAUSTED above the size limit. */
 static int qcow2_spill_add(struct qcow2_spill *s, uint64_t off, const void *data, size_t len,
                            struct dc_err *err)
@@ -266,8 +279,12 @@ static int qcow2_spill_add(struct qcow2_spill *s, uint64_t off, const void *data
             "streaming this qcow2 image needs more than %" PRIu64
             " bytes of temporary space in %s, because of the order of its clusters; %s",
             s->max, s->dir, s->advice);
+    const bool is_check_due = (s->used + len) / SPACE_CHECK_BYTES > s->used / SPACE_CHECK_BYTES;
+
     s->used += len;
-    if (dc_file_write_at(s->fd, data, len, off) == len)
+    if (is_check_due && has_used_its_share(s))
+        errno = ENOSPC;
+    else if (dc_file_write_at(s->fd, data, len, off) == len)
         return 0;
     if (errno == ENOSPC || errno == EDQUOT)
         return dc_fail(err, dc_file_error_kind(errno), 0,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* node/fill/bandwidth.c - divides the bandwidth and the connections of the agent. */
 #include "base/num.h"
+#include "location/struct_fields.h"
 #include "net/connection_tuner.h"
 #include "node/fill/fill.h"
 
@@ -105,18 +106,49 @@ uint64_t dc_bandwidth_compute_fair_share(uint64_t total, const uint64_t *own, si
     return DC_MAX(level, (uint64_t)1);
 }
 
+/* The limits of namespaces, each being the sum of its transfers' limits, or 0 for none. */
+struct tenant_limits {
+    const char *name[MEMBERS_MAX];
+    uint64_t limit[MEMBERS_MAX];
+    size_t n;
+};
+
+static void add_to_tenant(struct tenant_limits *all, const struct dc_bandwidth_share *m)
+{
+    size_t i = 0;
+
+    while (i < all->n && !dc_is_same_text(all->name[i], m->tenant))
+        i++;
+    if (i == all->n) {
+        all->name[all->n++] = m->tenant;
+        all->limit[i] = m->own_limit;
+    } else if (all->limit[i] == 0 || m->own_limit == 0 ||
+               __builtin_add_overflow(all->limit[i], m->own_limit, &all->limit[i])) {
+        all->limit[i] = 0;
+    }
+}
+
 uint64_t dc_bandwidth_get_share(struct dc_bandwidth *l, const struct dc_bandwidth_share *m)
 {
+    struct tenant_limits tenants;
     uint64_t own[MEMBERS_MAX];
-    size_t n = 0;
+    size_t n = 0, n_own = 0;
 
     if (l->total == 0)
         return m->own_limit;
+    tenants.n = 0;
     pthread_mutex_lock(&l->lock);
-    for (const struct dc_bandwidth_share *at = l->first; at && n < MEMBERS_MAX; at = at->next)
-        own[n++] = at->own_limit;
+    for (const struct dc_bandwidth_share *at = l->first; at && n++ < MEMBERS_MAX;
+         at = at->next) {
+        add_to_tenant(&tenants, at);
+        if (dc_is_same_text(at->tenant, m->tenant))
+            own[n_own++] = at->own_limit;
+    }
     pthread_mutex_unlock(&l->lock);
-    uint64_t level = dc_bandwidth_compute_fair_share(l->total, own, n);
+    const uint64_t of_tenant =
+        dc_bandwidth_compute_fair_share(l->total, tenants.limit, tenants.n);
+    const uint64_t level = dc_bandwidth_compute_fair_share(of_tenant, own, n_own);
+
     return m->own_limit > 0 ? DC_MIN(m->own_limit, level) : level;
 }
 

@@ -73,12 +73,13 @@ bool dc_loop_task_is_done(struct dc_loop_task *task, bool cancel);
 /* --- bandwidth.c: sharing the agent's bandwidth and connections evenly --- */
 
 /*
- * A fill with a lower limit than its share leaves the remainder to the others. These functions
- * are thread-safe.
+ * The bandwidth is divided among namespaces, and then among their transfers. Those with a lower
+ * limit than their share leave the remainder to the others. These functions are thread-safe.
  */
 
 /* One download or push. The caller owns it and must not move it between join and leave. */
 struct dc_bandwidth_share {
+    const char *tenant;        /* The transfer's namespace. May be NULL. */
     uint64_t own_limit;        /* This download's limit in bytes per second, or 0 for none. */
     unsigned push_connections; /* Connections reserved by a push. 0 for a download. */
     struct dc_bandwidth_share *next, *prev;

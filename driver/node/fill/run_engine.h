@@ -11,7 +11,6 @@
 #define TARGET_NAME_SIZE 256
 
 struct fill_run {
-    const char *tenant; /* "NAMESPACE" or "NAMESPACE/PVC". */
     struct dc_agent *agent;
     struct dc_job *job;
     struct dc_loop_task task;

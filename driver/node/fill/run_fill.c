@@ -475,9 +475,7 @@ static int choose_loop(struct fill_run *r, struct dc_err *err)
         return 0;
     }
     /* A child process can access all its fills' volumes, so namespaces never share one. */
-    const char *claim = agent->sandboxing.mode == DC_SANDBOXING_OFF ? "" : r->tenant;
-    char ns[DC_NODE_STR_MAX];
-    (void)snprintf(ns, sizeof ns, "%.*s", (int)strcspn(claim, "/"), claim);
+    const char *ns = agent->sandboxing.mode == DC_SANDBOXING_OFF ? "" : r->job->tenant;
     if (dc_shared_download_enter(&agent->shared_downloads, ns, &r->spec, agent->writers,
                                  &r->download, err) != 0)
         return -1;
@@ -736,7 +734,6 @@ static int fill_from_source(struct dc_agent *agent, struct dc_job *job,
     bool blank = dc_source_has_trait(&req->source, DC_TRAIT_ZEROS);
     dc_autofree char *journal = dc_progress_path(agent->state_dir, job->record.fill_id);
     struct fill_run r = {
-        .tenant = msg->tenant[0] ? msg->tenant : msg->claim,
         .agent = agent,
         .job = job,
         .spec = {.id = job->record.fill_id,
@@ -753,7 +750,7 @@ static int fill_from_source(struct dc_agent *agent, struct dc_job *job,
                  .memory_bytes = agent->fill_memory,
                  .fast_unpack = is_only_running_fill(agent),
                  .spill_dir = agent->spill_dir},
-        .bandwidth.own_limit = msg->bytes_per_s,
+        .bandwidth = {.tenant = job->tenant, .own_limit = msg->bytes_per_s},
         .archive = dc_request_is_archive(msg->content_type),
         .stays_empty = blank && msg->source->blank->without_disk,
         .exact = msg->source->exact,

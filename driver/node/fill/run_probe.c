@@ -78,6 +78,8 @@ void dc_probe_run(struct dc_agent *agent, struct dc_probe_run *p)
         return;
     }
     dc_job_reservation_init(&hold, &agent->table->memory, estimate_memory(&p->spec), 0);
+    hold.kind = DC_FOR_PROBE;
+    hold.tenant = p->tenant && p->tenant[0] ? p->tenant : NULL;
     p->spec.memory = dc_job_reservation_get_account(&hold);
     for (bool again = true; again;) {
         dc_err_clear(&p->err);

@@ -9,6 +9,7 @@
 struct dc_probe_run {
     /* Inputs, set by the caller. All other fields start as zero. */
     struct dc_source_spec spec;
+    const char *tenant; /* The namespace that the probe is for. NULL or "" if it is unknown. */
     bool asks_version;
     bool is_part_of_fill; /* The probe is part of a fill, which has already reserved memory. */
     bool (*is_stopped)(void *arg); /* Called with the job table locked. */

@@ -11,6 +11,8 @@
 /* One sixteenth of the limit is left for RPCs, queued jobs, sockets and dirty pages. */
 #define SLACK_SHARE   16
 #define RESERVE_SHARE 4
+/* A namespace with several jobs leaves an eighth of the budget to others. */
+#define FOREIGN_SHARE 8
 
 uint64_t dc_budget_from_cgroup_limit(uint64_t limit)
 {
@@ -19,12 +21,17 @@ uint64_t dc_budget_from_cgroup_limit(uint64_t limit)
     return limit - DC_MIN(own, limit / 4);
 }
 
+static bool is_same_tenant(const struct dc_job_reservation *h,
+                           const struct dc_job_reservation *other)
+{
+    return h->tenant && other->tenant && dc_same_namespace(h->tenant, other->tenant);
+}
+
 bool dc_job_reservation_is_first_in_namespace(const struct dc_job_reservation *h)
 {
     for (const struct dc_job_reservation *other = LIST_FIRST(&h->budget->holds); other;
          other = LIST_NEXT(other, link)) {
-        if (other != h && other->claim && other->is_push == h->is_push &&
-            dc_same_namespace(other->claim, h->claim))
+        if (other != h && other->kind == h->kind && is_same_tenant(other, h))
             return false;
     }
     return true;
@@ -39,11 +46,26 @@ bool dc_job_reservation_allows_push(const struct dc_job_reservation *h)
 
     for (const struct dc_job_reservation *other = LIST_FIRST(&b->holds); other;
          other = LIST_NEXT(other, link)) {
-        all += other->is_push;
-        own += other->is_push && dc_same_namespace(other->claim, h->claim);
+        all += other->kind == DC_FOR_PUSH;
+        own += other->kind == DC_FOR_PUSH && is_same_tenant(other, h);
     }
     return all == 0 || dc_fair_share_allows(
                            own, all, (unsigned)DC_MIN(fit, (uint64_t)DC_RUNNING_PUSHES_MAX));
+}
+
+static bool may_use_reserve(const struct dc_job_reservation *h, uint64_t bytes)
+{
+    const struct dc_budget *b = h->budget;
+    uint64_t own = 0;
+
+    if (!h->tenant || (b->single_tenant && h->kind == DC_FOR_PROBE))
+        return true;
+    if (!(h->is_upload && h->held > 0) && !dc_job_reservation_is_first_in_namespace(h))
+        return false;
+    for (const struct dc_job_reservation *other = LIST_FIRST(&b->holds); other;
+         other = LIST_NEXT(other, link))
+        own += other != h && is_same_tenant(other, h) ? other->held : 0;
+    return own == 0 || b->single_tenant || own + bytes <= b->bytes - b->bytes / FOREIGN_SHARE;
 }
 
 static bool can_grant(const struct dc_job_reservation *h, uint64_t bytes)
@@ -55,8 +77,7 @@ static bool can_grant(const struct dc_job_reservation *h, uint64_t bytes)
     const uint64_t all = b->held - h->held + bytes;
     if (all > b->bytes)
         return false;
-    return all <= b->bytes - b->bytes / RESERVE_SHARE || !h->claim ||
-           (h->is_upload && h->held > 0) || dc_job_reservation_is_first_in_namespace(h);
+    return all <= b->bytes - b->bytes / RESERVE_SHARE || may_use_reserve(h, bytes);
 }
 
 /* If the limit is below the estimate, one job at a time may still try to run. */

@@ -7,8 +7,9 @@
  * needs. If refused, it stops, releases everything and waits for the full amount. Nothing waits
  * while holding memory, so there is no deadlock.
  *
- * The last quarter of the budget is kept for the first fill and the first push of each
- * namespace, and for work that should not wait: probes and uploads in progress.
+ * The last quarter of the budget is kept for the first fill, push and probe of each namespace,
+ * and for uploads in progress, which cannot wait. Even those of one namespace leave half of that
+ * quarter to others, unless a single job needs it.
  *
  * A push can run for days. Pushes therefore leave a quarter of the budget to fills, and those
  * of one namespace leave room for another's.
@@ -27,14 +28,17 @@ struct dc_budget {
     struct dc_monitor *monitor;
     uint64_t bytes; /* Total budget, or 0 for no limit. */
     uint64_t held;
+    /* All jobs have the same tenant, as in a worker pod, so nothing is kept for others. */
+    bool single_tenant;
     LIST_HEAD(, dc_job_reservation) holds;
 };
 
 struct dc_job_reservation {
     struct dc_memory_account account; /* The engine requests memory through this. */
     struct dc_budget *budget;
-    const char *claim; /* The job's PVC as "NAMESPACE/NAME". NULL for a probe. */
-    bool is_upload, is_push;
+    const char *tenant; /* The job's namespace. NULL for a probe whose namespace is unknown. */
+    enum { DC_FOR_FILL, DC_FOR_PUSH, DC_FOR_PROBE } kind;
+    bool is_upload;
     uint64_t overhead; /* Overhead in bytes, on top of what the engine requests. */
     uint64_t wanted;   /* Bytes needed to start. Raised when an engine request is refused. */
     uint64_t held;
@@ -64,7 +68,7 @@ struct dc_memory_account *dc_job_reservation_get_account(struct dc_job_reservati
 bool dc_job_reservation_fits(const struct dc_job_reservation *h);
 /* Returns true if the running pushes leave room for the push `h`, if there is enough memory. */
 bool dc_job_reservation_allows_push(const struct dc_job_reservation *h);
-/* Returns true if no other fill (for a push, no other push) of the namespace holds memory. */
+/* Returns true if no other job of the same kind and namespace holds memory. */
 bool dc_job_reservation_is_first_in_namespace(const struct dc_job_reservation *h);
 /* Returns true if `h` needs more memory than it holds, and could get it when other jobs end. */
 bool dc_job_reservation_needs_more(const struct dc_job_reservation *h);

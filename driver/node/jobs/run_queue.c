@@ -4,7 +4,8 @@
  *
  * Each queued fill has a round number: the current round, or one more than the last fill of its
  * namespace. The lowest round runs first, so a namespace with one fill does not wait behind all
- * fills of another.
+ * fills of another. A slow fill can keep its slot for days, so the last slots are reserved for
+ * namespaces that have few (dc_reserve_allows()).
  *
  * A fill also needs memory (see node/jobs/memory_budget.h). Smaller fills do not overtake one
  * that waits for memory, which would starve it, but the first fill of another namespace may.
@@ -19,6 +20,7 @@
 #include "node/jobs/run_queue.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/fair_share.h"
 #include "base/num.h"
@@ -34,8 +36,7 @@ void dc_table_queue(struct dc_table *t, struct dc_job *job, struct dc_request *r
 
 static bool is_same_queue(const struct dc_job *job, const struct dc_job *other)
 {
-    return job->lane == other->lane &&
-           dc_same_namespace(job->record.claim, other->record.claim);
+    return job->lane == other->lane && strcmp(job->tenant, other->tenant) == 0;
 }
 
 void dc_run_queue_add(struct dc_table *t, struct dc_job *job)
@@ -62,13 +63,49 @@ static bool wants_to_run(const struct dc_job *job)
     return job->wants_run_slot || (job->status.waiting && job->req && !job->cancel);
 }
 
+/* Returns true if a namespace that has `own` of `all` used run slots may take another. */
+static bool allows_slot(const struct dc_table *t, unsigned own, unsigned all)
+{
+    return dc_reserve_allows(t->memory.single_tenant ? 0 : own, all, t->running_max);
+}
+
+/* The fills that have a run slot. Listed once, because the queue can be much longer. */
+struct running_fills {
+    const struct dc_job *job[DC_TABLE_RUNNING_MAX];
+    unsigned n;
+};
+
+static struct running_fills list_running_fills(const struct dc_table *t)
+{
+    struct running_fills running = {0};
+
+    for (const struct dc_job *job = t->jobs; job; job = job->next)
+        if (job->has_run_slot && running.n < DC_LEN(running.job))
+            running.job[running.n++] = job;
+    return running;
+}
+
+static bool has_free_slot(const struct dc_table *t, const struct running_fills *running,
+                          const struct dc_job *fill)
+{
+    unsigned own = 0;
+
+    /* Count only if the result depends on it. */
+    if (allows_slot(t, running->n, running->n) || !allows_slot(t, 0, running->n))
+        return running->n < t->running_max;
+    for (unsigned i = 0; i < running->n; i++)
+        own += is_same_queue(running->job[i], fill);
+    return allows_slot(t, own, running->n);
+}
+
 /* Returns true if only memory and the order of the queue can keep the job from running. */
-static bool may_run(const struct dc_table *t, const struct dc_job *job)
+static bool may_run(const struct dc_table *t, const struct running_fills *running,
+                    const struct dc_job *job)
 {
     if (!wants_to_run(job))
         return false;
     return job->lane == DC_LANE_PUSHES ? dc_job_reservation_allows_push(&job->memory)
-                                       : t->n_running < t->running_max;
+                                       : has_free_slot(t, running, job);
 }
 
 /*
@@ -90,10 +127,11 @@ static bool may_overtake(const struct dc_job *job, const struct dc_job *first)
 static struct dc_job *find_next(const struct dc_table *t, const struct dc_job *blocked)
 {
     struct dc_job *first[DC_LANES] = {0}, *oldest = NULL;
+    const struct running_fills running = list_running_fills(t);
 
     for (struct dc_job *job = t->jobs; job; job = job->next)
-        if ((!first[job->lane] || job->round <= first[job->lane]->round) && may_run(t, job) &&
-            (!blocked || may_overtake(job, blocked)))
+        if ((!first[job->lane] || job->round <= first[job->lane]->round) &&
+            may_run(t, &running, job) && (!blocked || may_overtake(job, blocked)))
             oldest = first[job->lane] = job;
     return oldest;
 }
@@ -124,7 +162,7 @@ static void describe_push_wait(const struct dc_table *t, const struct dc_job *pu
     uint64_t progress_ns = t->lanes[DC_LANE_PUSHES].progress_ns;
 
     ret->queue.is_queued = true;
-    ret->queue.lacks_memory = may_run(t, push);
+    ret->queue.lacks_memory = dc_job_reservation_allows_push(&push->memory);
     if (ret->queue.lacks_memory) {
         describe_memory_wait(t, ret->waits, sizeof ret->waits);
         progress_ns = DC_MAX(progress_ns, t->lanes[DC_LANE_FILLS].progress_ns);
@@ -146,34 +184,54 @@ void dc_table_describe_push_wait(struct dc_table *t, const struct dc_job *job,
     dc_monitor_unlock(&t->monitor);
 }
 
-static void show_memory_wait(struct dc_table *t, struct dc_job *job, bool waits)
+/* Reports what a queued fill waits for. DC_WAIT_SOURCE ends that report. */
+static void show_wait(struct dc_table *t, struct dc_job *job, enum dc_fill_wait wait)
 {
     struct dc_fill_progress *p = &job->status.progress;
+    const bool was_shown = p->waits_for == DC_WAIT_MEMORY || p->waits_for == DC_WAIT_SLOT;
 
-    if (job->lane != DC_LANE_FILLS || waits == (p->waits_for == DC_WAIT_MEMORY))
+    if (job->lane != DC_LANE_FILLS || wait == (was_shown ? p->waits_for : DC_WAIT_SOURCE))
         return;
-    p->waits_for = waits ? DC_WAIT_MEMORY : DC_WAIT_SOURCE;
+    p->waits_for = wait;
     p->waits[0] = '\0';
-    if (waits)
+    if (wait == DC_WAIT_MEMORY)
         describe_memory_wait(t, p->waits, sizeof p->waits);
+    else if (wait == DC_WAIT_SLOT)
+        (void)snprintf(p->waits, sizeof p->waits,
+                       "the agent is running as many transfers as it allows, in total or for "
+                       "this namespace; this one starts when others end");
     dc_job_changed(t, job, true);
 }
 
-/* Returns true if there are enough run slots for all queued fills. */
-static bool has_enough_slots(const struct dc_table *t)
+static void show_waits(struct dc_table *t)
 {
-    unsigned wanted = t->n_running;
+    const struct running_fills running = list_running_fills(t);
 
-    for (const struct dc_job *job = t->jobs; job; job = job->next)
-        wanted += job->lane == DC_LANE_FILLS && (job->wants_run_slot || job->status.waiting);
-    return wanted <= t->running_max;
+    for (struct dc_job *job = t->jobs; job; job = job->next)
+        if (job->lane == DC_LANE_FILLS && wants_to_run(job))
+            show_wait(t, job, has_free_slot(t, &running, job) ? DC_WAIT_MEMORY : DC_WAIT_SLOT);
+}
+
+/* Returns true if `fill` gets a run slot even after all other queued fills. */
+static bool has_enough_slots(const struct dc_table *t, const struct dc_job *fill)
+{
+    unsigned all = 0, own = 0;
+
+    for (const struct dc_job *job = t->jobs; job; job = job->next) {
+        const bool counts = job != fill && job->lane == DC_LANE_FILLS &&
+                            (job->has_run_slot || job->wants_run_slot || job->status.waiting);
+
+        all += counts;
+        own += counts && is_same_queue(job, fill);
+    }
+    return allows_slot(t, own, all);
 }
 
 bool dc_table_lacks_run_slot(struct dc_table *t, const struct dc_job *job)
 {
     dc_monitor_lock(&t->monitor);
-    bool lacks = job->status.waiting &&
-                 (!has_enough_slots(t) || job->status.progress.waits_for == DC_WAIT_MEMORY);
+    bool lacks = job->status.waiting && (!has_enough_slots(t, job) ||
+                                         job->status.progress.waits_for == DC_WAIT_MEMORY);
     dc_monitor_unlock(&t->monitor);
     return lacks;
 }
@@ -191,7 +249,7 @@ static void dequeue_job(struct dc_table *t, struct dc_job *job)
 static void take_run_slot(struct dc_table *t, struct dc_job *job)
 {
     dc_job_reservation_set(&job->memory, DC_MAX(job->memory.wanted, job->memory.held));
-    show_memory_wait(t, job, false);
+    show_wait(t, job, DC_WAIT_SOURCE);
     job->has_run_slot = job->lane == DC_LANE_FILLS;
     job->wants_run_slot = false;
     t->n_running += job->has_run_slot;
@@ -213,9 +271,7 @@ struct dc_job *dc_run_queue_assign_slots(struct dc_table *t)
         dequeue_job(t, job);
         return job;
     }
-    for (job = t->jobs; job; job = job->next)
-        if (job->lane == DC_LANE_FILLS && may_run(t, job))
-            show_memory_wait(t, job, true);
+    show_waits(t);
     return NULL;
 }
 
@@ -296,8 +352,7 @@ int dc_table_reacquire_run_slot(struct dc_table *t, struct dc_job *job, uint32_t
         dc_run_queue_add(t, job);
         job->wants_run_slot = true;
     }
-    if (!job->has_run_slot && t->n_running < t->running_max &&
-        (has_enough_slots(t) || find_job_that_fits(t) == job))
+    if (!job->has_run_slot && (has_enough_slots(t, job) || find_job_that_fits(t) == job))
         take_run_slot(t, job);
     while (!job->has_run_slot && !job->cancel && dc_monitor_wait_until(&t->monitor, until))
         continue;

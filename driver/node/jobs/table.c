@@ -116,6 +116,13 @@ void dc_table_free(struct dc_table *t)
     free(t);
 }
 
+void dc_job_set_tenant(struct dc_job *job, const char *tenant)
+{
+    if (tenant[0])
+        (void)snprintf(job->tenant, sizeof job->tenant, "%.*s", (int)strcspn(tenant, "/"),
+                       tenant);
+}
+
 struct dc_job *dc_job_new(const struct dc_journal_record *record)
 {
     struct dc_job *job = calloc(1, sizeof *job);
@@ -123,6 +130,7 @@ struct dc_job *dc_job_new(const struct dc_journal_record *record)
     if (!job)
         return NULL;
     job->record = *record;
+    dc_job_set_tenant(job, record->claim);
     job->refs = 1;
     job->since_ns = dc_clock_ns();
     job->status.phase = DECANT__V1ALPHA1__FILL_PHASE__ATTACHING;
@@ -267,7 +275,7 @@ static int check_queue_limits(const struct dc_table *t, const struct dc_job *fre
                                     : job->status.waiting && job->lane == fresh->lane;
 
         all += counts;
-        own += counts && dc_same_namespace(job->record.claim, fresh->record.claim);
+        own += counts && strcmp(job->tenant, fresh->tenant) == 0;
     }
     if (fresh->upload && !dc_fair_share_allows(own, all, DC_TABLE_UPLOADS_MAX))
         return dc_fail(err, DC_BUSY, 0,
@@ -600,7 +608,7 @@ bool dc_job_add_waiter(struct dc_table *t, struct dc_job *job)
     dc_monitor_lock(&t->monitor);
     for (const struct dc_job *other = t->jobs; other; other = other->next) {
         all += other->n_waiters;
-        if (other->n_waiters > 0 && dc_same_namespace(other->record.claim, job->record.claim))
+        if (other->n_waiters > 0 && strcmp(other->tenant, job->tenant) == 0)
             own += other->n_waiters;
     }
     bool may = dc_fair_share_allows(own, all, DC_TABLE_AWAITED_MAX);

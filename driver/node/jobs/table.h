@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/crypto/digest.h"
+#include "base/fair_share.h"
 #include "base/system/thread.h"
 #include "base/volume/directory_name.h"
 #include "base/volume/volume_content.h"
@@ -111,6 +112,11 @@ struct dc_job {
      * Constant after dc_table_admit(), except that the job's thread updates the attach state.
      */
     struct dc_journal_record record;
+    /*
+     * The namespace against whose shares the job counts. For a cached volume, that is not the
+     * namespace of its PVC.
+     */
+    char tenant[DC_TENANT_SIZE];
     enum dc_job_kind kind;
     enum dc_lane lane;
     /*
@@ -167,6 +173,7 @@ struct dc_table {
     } lanes[DC_LANES];
     /* Numbers of the last change, and of the last one that watchers must get immediately. */
     uint64_t change, urgent_change;
+    LIST_HEAD(, dc_call_slot) calls; /* See call_slots.h. */
     struct dc_node_metrics *metrics; /* May be NULL. Set before adding the first job. */
 };
 
@@ -175,6 +182,8 @@ void dc_table_free(struct dc_table *t); /* Call after all jobs have ended. Accep
 
 /* Creates a job with one reference, without adding it to the table. NULL if out of memory. */
 struct dc_job *dc_job_new(const struct dc_journal_record *record);
+/* Sets the tenant, unless `tenant` is empty. The default is the namespace of the PVC. */
+void dc_job_set_tenant(struct dc_job *job, const char *tenant);
 struct dc_job *dc_job_ref(struct dc_table *t, struct dc_job *job);
 void dc_job_unref(struct dc_table *t, struct dc_job *job);
 

@@ -10,11 +10,15 @@
 #include "decant/loop.h"
 #include "node/address_policy.h"
 #include "node/agent.h"
+#include "node/jobs/call_slots.h"
 #include "node/request.h"
 #include "node/service/service.h"
 #include "node/tasks/tasks.h"
 #include "rpc/rpc.h"
 #include "sandbox/task.h"
+
+/* Long enough for a burst of calls to a healthy server. A waiting call holds a stream too. */
+#define SLOT_WAIT_MS 2000u
 
 struct call_context {
     struct dc_agent *agent;
@@ -43,7 +47,13 @@ int dc_node_serve_object(void *service, struct dc_rpc_call *call, const Protobuf
         dc_loop_new(&task.loop, err) != 0)
         return dc_fail_known_method(err);
     dc_address_policy_apply(&a.agent->policy, &task.server);
-    const int rc = dc_objects_call(&a.agent->sandboxing, task, msg, reply, err);
+    struct dc_call_slot slot = {.tenant = object->tenant};
+    int rc = dc_call_slot_acquire(a.agent->table, &slot, SLOT_WAIT_MS, err);
+
+    if (rc == 0) {
+        rc = dc_objects_call(&a.agent->sandboxing, task, msg, reply, err);
+        dc_call_slot_release(a.agent->table, &slot);
+    }
     dc_loop_free(task.loop);
     return rc == 0 ? 0 : dc_fail_known_method(err);
 }

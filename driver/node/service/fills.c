@@ -298,6 +298,7 @@ static int start_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
         dc_request_free(req);
         return err->kind != DC_OK ? -1 : dc_fail(err, DC_NO_MEMORY, 0, "fill");
     }
+    dc_job_set_tenant(fresh, req->msg ? req->msg->tenant : "");
     fresh->kind = req->kind;
     if (req->export &&
         req->export->action_case != DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE)

@@ -160,6 +160,7 @@ int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessag
         return dc_fail(err, DC_BAD_INPUT, 0, "a volume is inspected when it is attached");
     if (dc_source_has_trait(&p.spec, DC_TRAIT_ZEROS))
         return answer_blank((Decant__V1alpha1__ProbeSourceResponse *)reply, err);
+    p.tenant = req->source->tenant;
     p.spec.probe_bytes = req->reads_layers ? DC_FILES_PROBE_BYTES : 0;
     dc_address_policy_apply(&agent->policy, &p.spec);
     if (dc_has_directories(req->source->files))

@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/crypto/hash.h"
 #include "base/crypto/checksum_list.h"
 #include "base/num.h"
 #include "claims/apply/apply.h"
@@ -361,6 +362,7 @@ void dc_run_probe(struct dc_action_run *run)
     if (run->awaits_shared_listing)
         return;
     run->needs_probe_slot = true;
+    e->tenant_hash = dc_hash_text(dc_text(run->s->source_ns));
     e->probe.is_of_backup = run->s->observed.source.backup.wanted;
     struct dc_probes *probes = e->import ? &run->claims->import_probes : &run->claims->probes;
     const bool uses_pod = !run->action->node[0];

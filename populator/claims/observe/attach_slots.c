@@ -72,8 +72,10 @@ void dc_observe_slots(const struct dc_view *view, struct dc_observation *s)
                *place = o->temporary_pvc.node;
     const char *scope = is_pooled ? "pool" : "node";
     const uint64_t all = dc_tally_group(scope, "", driver),
-                   failing = dc_tally_group(scope, "failing", driver);
-    const struct dc_tally_groups groups = {{all, is_failing(o) ? failing : 0}};
+                   failing = dc_tally_group(scope, "failing", driver),
+                   tenant = dc_tally_group(is_pooled ? "pool tenant" : "node tenant",
+                                           s->source_ns, driver);
+    const struct dc_tally_groups groups = {{all, is_failing(o) ? failing : tenant}};
 
     if (reserved[0] && (is_pooled || strcmp(reserved, place) == 0)) {
         dc_tally_put(tally, o->claim.uid, reserved, &groups);
@@ -95,9 +97,12 @@ void dc_observe_slots(const struct dc_view *view, struct dc_observation *s)
     const size_t excused =
         ours > 0 ? DC_MIN((size_t)dc_tally_count(tally, failing, place), ours - 1) : 0;
 
-    o->attachment.is_queued =
-        !has_slot && !dc_plan_grants_slot(&o->claim, slots.limit, ours - excused,
-                                          slots.used - slots.used_by_us + excused);
+    const struct dc_slot_counts counts = {.limit = slots.limit,
+                                          .ours = ours - excused,
+                                          .others = slots.used - slots.used_by_us + excused,
+                                          .of_tenant = dc_tally_count(tally, tenant, place)};
+
+    o->attachment.is_queued = !has_slot && !dc_plan_grants_slot(&o->claim, counts);
     if (!o->attachment.is_queued)
         dc_tally_put(tally, o->claim.uid, place, &groups);
 }

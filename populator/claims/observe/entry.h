@@ -63,6 +63,8 @@ struct dc_entry {
 
     struct dc_probe_findings probe;
     enum dc_probe_turn probe_turn;
+    /* A hash of the source's namespace, by which probe slots are shared. */
+    uint64_t tenant_hash;
     uint32_t probe_deadline_ms; /* The timeout of the running probe, or 0. */
     TAILQ_ENTRY(dc_entry) probe_link;
     /* A file listing that several entries share. See claims/sources/shared_listings.h. */

@@ -210,12 +210,12 @@ const char *dc_action_name(enum dc_action_kind kind);
 /* Returns a name such as "Filling", or "" for DC_PHASE_NONE. */
 const char *dc_phase_name(enum dc_phase phase);
 
-/*
- * Whether a fill may take another of a node's `limit` attach slots. A limit of 0 means
- * unlimited.
- */
-bool dc_plan_grants_slot(const struct dc_obs_claim *claim, size_t limit, size_t ours,
-                         size_t others);
+/* A node's attach slots. A limit of 0 means unlimited. `ours` includes `of_tenant`. */
+struct dc_slot_counts {
+    size_t limit, ours, others, of_tenant;
+};
+/* Whether a fill may take another attach slot. */
+bool dc_plan_grants_slot(const struct dc_obs_claim *claim, struct dc_slot_counts n);
 
 /*
  * Whether a failure with this reason is temporary. `retryable` is the flag from the agent's

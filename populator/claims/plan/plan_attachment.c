@@ -19,15 +19,18 @@
 /*
  * Fills take at most half of the slots and leave one free, but one fill can always proceed. For
  * a PVC that a pod waits for, the scheduler has set a slot aside.
+ *
+ * One namespace's slow fills can hold that half for days, so another quarter is for the first
+ * fill of each namespace.
  */
-bool dc_plan_grants_slot(const struct dc_obs_claim *claim, size_t limit, size_t ours,
-                         size_t others)
+bool dc_plan_grants_slot(const struct dc_obs_claim *claim, struct dc_slot_counts n)
 {
-    if (limit == 0 || ours == 0)
+    if (n.limit == 0 || n.ours == 0)
         return true;
     if (plan_has_text(claim->selected_node))
-        return ours + others < limit;
-    return ours < limit / 2 && ours + others + 1 < limit;
+        return n.ours + n.others < n.limit;
+    return n.ours < (n.of_tenant > 0 ? n.limit / 2 : n.limit - n.limit / 4) &&
+           n.ours + n.others + 1 < n.limit;
 }
 
 bool plan_await_slot(const struct dc_observed *o, struct dc_action *a)

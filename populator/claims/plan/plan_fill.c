@@ -12,6 +12,9 @@ static void report_wait(const struct dc_obs_fill *f, struct dc_action *a)
     if (f->waits_for == DC_WAIT_MEMORY)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "WaitingForMemory", "waiting: %s",
                     f->download_waits);
+    else if (f->waits_for == DC_WAIT_SLOT)
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "WaitingForSlot", "waiting: %s",
+                    f->download_waits);
     else if (f->waits_for == DC_WAIT_TARGET)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "WaitingForStorage", "waiting: %s",
                     f->download_waits);

@@ -40,7 +40,7 @@ static bool has_free_probe_slot(const struct dc_probes *p, const struct dc_entry
     TAILQ_FOREACH(other, &p->running, probe_link)
     {
         all++;
-        own += strcmp(other->ns, e->ns) == 0;
+        own += other->tenant_hash == e->tenant_hash;
     }
     return dc_fair_share_allows(own, all, p->max);
 }
@@ -76,16 +76,17 @@ bool dc_probes_acquire_slot(struct dc_probes *p, struct dc_entry *e)
 
 struct dc_entry *dc_probes_next(struct dc_probes *p)
 {
-    const char *full = ""; /* Skips runs of entries from a namespace that has no free slot. */
+    /* Skips runs of entries from a namespace that has no free slot. */
+    const struct dc_entry *full = NULL;
     struct dc_entry *e;
 
     TAILQ_FOREACH(e, &p->waiting, probe_link)
     {
-        if (strcmp(e->ns, full) != 0 && has_free_probe_slot(p, e)) {
+        if ((!full || full->tenant_hash != e->tenant_hash) && has_free_probe_slot(p, e)) {
             assign_slot(p, e);
             return e;
         }
-        full = e->ns;
+        full = e;
     }
     return NULL;
 }
@@ -101,7 +102,7 @@ uint32_t dc_probes_choose_deadline(const struct dc_probes *p, struct dc_entry *e
         if (other->probe_deadline_ms != LONG_DEADLINE_MS)
             continue;
         all++;
-        own += strcmp(other->ns, e->ns) == 0;
+        own += other->tenant_hash == e->tenant_hash;
     }
     if (dc_fair_share_allows(own, all, p->max / 2))
         e->probe_deadline_ms = LONG_DEADLINE_MS;

@@ -589,6 +589,7 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
     size_t i;
 
     decant__v1alpha1__source__init(&m->source);
+    m->source.tenant = empty_if_null(plain ? plain->ns : NULL);
     m->content = dc_json_text_is(spec, "contentType", "archive")
                      ? DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE
                      : DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT;

@@ -227,17 +227,16 @@ static void slow_sources_do_not_block_probes_of_other_namespaces(void **state)
 {
     enum { GREEDY = 200, OTHERS = 3, HALF = DC_PROBES_MAX / 2 };
     static struct dc_entry greedy[GREEDY], others[OTHERS];
-    static char a[] = "a", b[] = "b";
     struct dc_probes probes;
 
     (void)state;
     dc_probes_init(&probes, DC_PROBES_MAX);
     for (size_t i = 0; i < GREEDY; i++) {
-        greedy[i].ns = a;
+        greedy[i].tenant_hash = 1;
         assert_int_equal(dc_probes_acquire_slot(&probes, &greedy[i]), i < HALF);
     }
     for (size_t i = 0; i < OTHERS; i++) {
-        others[i].ns = b;
+        others[i].tenant_hash = 2;
         assert_true(dc_probes_acquire_slot(&probes, &others[i]));
     }
     assert_null(dc_probes_next(&probes));

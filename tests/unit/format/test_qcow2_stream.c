@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <sys/vfs.h>
+
 #include <cmocka.h>
 
 #include "base/num.h"
@@ -159,6 +161,38 @@ static void data_before_its_tables_is_spilled(void **state)
     t_qcow2_free(&q);
 }
 
+static fsblkcnt_t free_kib; /* 0 means as much as there is. */
+
+int __real_fstatfs(int fd, struct statfs *fs);
+int __wrap_fstatfs(int fd, struct statfs *fs);
+int __wrap_fstatfs(int fd, struct statfs *fs)
+{
+    if (free_kib == 0)
+        return __real_fstatfs(fd, fs);
+    *fs = (struct statfs){.f_blocks = 1 << 20, .f_frsize = 1024, .f_bavail = free_kib};
+    return 0;
+}
+
+static void large_spill_file_leaves_the_last_space_to_small_ones(void **state)
+{
+    struct t_qcow2 small, large;
+    struct dc_err err;
+
+    (void)state;
+    in_order(&small);
+    in_order(&large);
+    uint64_t l1 = t_qcow2_alloc(&large, 1);
+    memcpy(large.file + l1, large.file + large.l1, CLUSTER);
+    t_qcow2_put64(&large, 40, l1);
+    free_kib = 100;
+    assert_int_equal(reads(&small, 0, 0, &err), 0);
+    assert_int_equal(reads(&large, 0, 0, &err), -1);
+    assert_non_null(strstr(err.msg, "has no space left"));
+    free_kib = 0;
+    t_qcow2_free(&small);
+    t_qcow2_free(&large);
+}
+
 static void l1_table_may_come_last(void **state)
 {
     struct t_qcow2 q;
@@ -245,6 +279,7 @@ int main(void)
         cmocka_unit_test(scattered_clusters_after_their_tables_are_not_spilled),
         cmocka_unit_test(data_before_its_tables_is_spilled),
         cmocka_unit_test(l1_table_may_come_last),
+        cmocka_unit_test(large_spill_file_leaves_the_last_space_to_small_ones),
         cmocka_unit_test(cluster_referenced_twice_is_refused),
         cmocka_unit_test(truncated_stream_is_refused),
         cmocka_unit_test(missing_temporary_directory_is_reported),

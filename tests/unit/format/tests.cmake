@@ -11,6 +11,7 @@ decant_test(unit image_read SOURCES ${qcow2_lib} LINK stages_of_tests decant_for
 decant_test(unit flat_images SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/flat_make.c
     ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c LINK stages_of_tests decant_format)
 decant_test(unit qcow2_stream SOURCES ${qcow2_lib} LINK stages_of_tests decant_format)
+target_link_options(test_qcow2_stream PRIVATE -Wl,--wrap=fstatfs) # Pretends that the disk is nearly full.
 decant_test(unit vmdk_header SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/vmdk_make.c
     LINK stages_of_tests decant_format)
 decant_test(unit vmdk_descriptor LINK stages_of_tests decant_format)

@@ -108,6 +108,36 @@ static void fills_beyond_the_limit_wait_in_order(void **state)
     t_server_stop(web);
 }
 
+/* All PVCs are in one namespace, as those of cached volumes are. */
+static void stalled_fills_of_one_tenant_do_not_delay_another(void **state)
+{
+    struct t_reply stuck = {.body = image, .len = IMAGE_BYTES, .stall = true};
+    struct t_reply good = {.body = image, .len = IMAGE_BYTES};
+    struct t_server *slow = t_server_start(&stuck, 1), *web = t_server_start(&good, 1);
+    struct agent_fixture f;
+    struct fill_request r;
+
+    (void)state;
+    agent_setup(&f);
+    f.fills_max = 2;
+    agent_start(&f);
+    begin(&f, 11, 1, t_server_url(slow, "/x"));
+    begin(&f, 12, 1, t_server_url(slow, "/y"));
+    fill_request(&r, "fill-1", 1, false, t_server_url(web, "/x"));
+    r.msg.tenant = text("other");
+    begin_fill(&f, &r);
+    expect_end(&f, "fill-1", NULL);
+    Decant__V1alpha1__FillStatus *status = call_list_one(&f, "fill-12");
+    assert_true(status->waiting);
+    assert_int_equal(status->waits_for, DECANT__V1ALPHA1__FILL_WAIT__FOR_SLOT);
+    free_status(status);
+    cancel(&f, "fill-12", 1);
+    cancel(&f, "fill-11", 1);
+    agent_teardown(&f);
+    t_server_stop(slow);
+    t_server_stop(web);
+}
+
 /* Waiting fills end at once with the agent, and the next agent reports them all. */
 static void waiting_fills_end_when_the_agent_stops(void **state)
 {
@@ -305,6 +335,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(fills_beyond_the_limit_wait_in_order),
+        cmocka_unit_test(stalled_fills_of_one_tenant_do_not_delay_another),
         cmocka_unit_test(waiting_fills_end_when_the_agent_stops),
         cmocka_unit_test(many_simultaneous_fills_all_complete),
         cmocka_unit_test(upload_takes_a_slot_only_when_data_arrives),

@@ -70,6 +70,29 @@ static void shares_change_as_fills_join_and_leave(void **state)
     dc_bandwidth_done(&l);
 }
 
+static void namespaces_get_equal_shares(void **state)
+{
+    struct dc_bandwidth_share many[5],
+        b = {.tenant = "b"},
+        slow[2] = {{.tenant = "c", .own_limit = 4}, {.tenant = "c", .own_limit = 6}};
+    struct dc_bandwidth l;
+
+    (void)state;
+    dc_bandwidth_init(&l, 110, 0);
+    for (size_t i = 0; i < DC_LEN(many); i++) {
+        many[i] = (struct dc_bandwidth_share){.tenant = "a"};
+        dc_bandwidth_join(&l, &many[i]);
+    }
+    assert_int_equal(dc_bandwidth_get_share(&l, &many[0]), 22);
+    dc_bandwidth_join(&l, &b);
+    dc_bandwidth_join(&l, &slow[0]);
+    dc_bandwidth_join(&l, &slow[1]);
+    assert_int_equal(dc_bandwidth_get_share(&l, &b), 50);
+    assert_int_equal(dc_bandwidth_get_share(&l, &many[0]), 10);
+    assert_int_equal(dc_bandwidth_get_share(&l, &slow[1]), 6);
+    dc_bandwidth_done(&l);
+}
+
 static void only_own_limits_apply_without_a_total(void **state)
 {
     struct dc_bandwidth_share a = {0}, b = {.own_limit = 10};
@@ -117,6 +140,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(fair_share_respects_individual_limits),
         cmocka_unit_test(shares_change_as_fills_join_and_leave),
+        cmocka_unit_test(namespaces_get_equal_shares),
         cmocka_unit_test(only_own_limits_apply_without_a_total),
         cmocka_unit_test(connections_are_divided_among_fills_and_pushes),
     };

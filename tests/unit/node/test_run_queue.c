@@ -11,6 +11,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "node/jobs/call_slots.h"
 #include "node/jobs/run_queue.h"
 
 /* A StartFill of generation 1 whose volume has the fill's name. A name with "push" is a push. */
@@ -81,6 +82,7 @@ static void jobs_run_in_the_order_of_queueing(void **state)
     (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     t->running_max = 2;
+    t->memory.single_tenant = true;
     for (size_t i = 0; i < DC_LEN(names); i++)
         admit(t, names[i], DC_ADMIT_NEW);
     expect_turn(t, DC_QUEUE_ACTION_NONE, NULL); /* nothing has a request yet */
@@ -243,6 +245,7 @@ static void new_uploads_do_not_wait_while_slots_are_free(void **state)
     (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     t->running_max = 2;
+    t->memory.single_tenant = true;
     admit(t, "up", DC_ADMIT_NEW);
     queue(t, "up");
     struct dc_job *up = dc_table_find(t, "up");
@@ -348,8 +351,8 @@ static struct dc_job *queue_wanting(struct dc_table *t, const char *fill, uint64
     struct dc_job *job = dc_table_find(t, fill);
 
     dc_job_reservation_init(&job->memory, &t->memory, 0, bytes);
-    job->memory.claim = job->record.claim;
-    job->memory.is_push = job->lane == DC_LANE_PUSHES;
+    job->memory.tenant = job->tenant;
+    job->memory.kind = job->lane == DC_LANE_PUSHES ? DC_FOR_PUSH : DC_FOR_FILL;
     queue(t, fill);
     dc_job_unref(t, job);
     return job;
@@ -416,6 +419,117 @@ static void reservation_leaves_half_of_the_budget(void **state)
     assert_int_equal(hold.wanted, 35);
     dc_job_reservation_raise_estimate(&hold, 200);
     assert_int_equal(hold.wanted, 50);
+}
+
+/* --- The shares of namespaces --- */
+
+/* Returns how many of them start. The PVCs are in one namespace, as cached volumes are. */
+static unsigned queue_fills(struct dc_table *t, const char *tenant, unsigned n)
+{
+    unsigned started = 0;
+    struct dc_job *job;
+    char name[32];
+
+    for (unsigned i = 0; i < n; i++) {
+        snprintf(name, sizeof name, "%s%u", tenant, i);
+        dc_job_set_tenant(queue_wanting(t, name, 0), tenant);
+    }
+    for (; dc_table_dequeue_job(t, &job) == DC_QUEUE_ACTION_RUN; started++)
+        dc_job_unref(t, job);
+    return started;
+}
+
+static void one_namespace_leaves_slots_for_others(void **state)
+{
+    static const struct {
+        unsigned max, started[3];
+    } rows[] = {
+        {64, {56, 4, 2}}, {9, {7, 1, 1}}, {4, {3, 1, 0}}, {2, {1, 1, 0}}, {1, {1, 0, 0}}};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_table *t = new_table_with_memory();
+
+        t->running_max = rows[i].max;
+        assert_int_equal(queue_fills(t, "a", 70), rows[i].started[0]);
+        struct dc_job *last = dc_table_find(t, "a69");
+        assert_int_equal(last->status.progress.waits_for, DC_WAIT_SLOT);
+        assert_true(dc_table_lacks_run_slot(t, last));
+        dc_job_unref(t, last);
+        assert_int_equal(queue_fills(t, "b", 70), rows[i].started[1]);
+        assert_int_equal(queue_fills(t, "c", 70), rows[i].started[2]);
+        dc_table_free(t);
+    }
+}
+
+static void a_paused_upload_cannot_take_a_reserved_slot(void **state)
+{
+    struct dc_table *t = new_table_with_memory();
+    struct dc_err err = {0};
+
+    (void)state;
+    t->running_max = 2;
+    struct dc_job *up = queue_wanting(t, "a/up", 0);
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/up");
+    dc_table_release_run_slot(t, up);
+    assert_int_equal(queue_fills(t, "a", 1), 1);
+    assert_int_equal(dc_table_reacquire_run_slot(t, up, 0, &err), -1);
+    assert_int_equal(queue_fills(t, "b", 1), 1);
+    dc_table_free(t);
+}
+
+static bool start_probe(struct dc_table *t, struct dc_job_reservation *h, const char *tenant)
+{
+    dc_job_reservation_init(h, &t->memory, 5, 0);
+    h->kind = DC_FOR_PROBE;
+    h->tenant = tenant;
+    if (!dc_job_reservation_fits(h))
+        return false;
+    dc_job_reservation_set(h, h->wanted);
+    return true;
+}
+
+static void probes_and_uploads_leave_memory_for_another_namespace(void **state)
+{
+    struct dc_table *t = new_table_with_memory();
+    struct dc_job *upload = queue_wanting(t, "a/up", 5);
+    struct dc_memory_account *account = dc_job_reservation_get_account(&upload->memory);
+    struct dc_job_reservation probes[3];
+
+    (void)state;
+    upload->memory.is_upload = true;
+    queue_wanting(t, "a/1", 70);
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/up");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/1");
+    assert_true(start_probe(t, &probes[0], "a"));
+    assert_false(start_probe(t, &probes[1], "a"));
+    assert_true(account->may_use(account, 13));
+    assert_false(account->may_use(account, 14));
+    assert_true(start_probe(t, &probes[2], "b"));
+    queue_wanting(t, "b/1", 7);
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "b/1");
+    dc_table_free(t);
+}
+
+static void stalled_bucket_calls_leave_slots_for_others(void **state)
+{
+    struct dc_call_slot slots[DC_CALL_SLOTS / 2], more = {.tenant = "a"},
+                                                  other = {.tenant = "b"};
+    struct dc_table *t = new_table_with_memory();
+    struct dc_err err = {0};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(slots); i++) {
+        slots[i].tenant = "a";
+        assert_int_equal(dc_call_slot_acquire(t, &slots[i], 0, &err), 0);
+    }
+    assert_int_equal(dc_call_slot_acquire(t, &more, 1, &err), -1);
+    assert_int_equal(err.kind, DC_BUSY);
+    dc_err_clear(&err);
+    assert_int_equal(dc_call_slot_acquire(t, &other, 0, &err), 0);
+    dc_call_slot_release(t, &slots[0]);
+    assert_int_equal(dc_call_slot_acquire(t, &more, 0, &err), 0);
+    dc_table_free(t);
 }
 
 /* --- Pushes --- */
@@ -554,6 +668,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(jobs_run_in_the_order_of_queueing),
         cmocka_unit_test(namespaces_take_turns),
+        cmocka_unit_test(one_namespace_leaves_slots_for_others),
+        cmocka_unit_test(a_paused_upload_cannot_take_a_reserved_slot),
+        cmocka_unit_test(probes_and_uploads_leave_memory_for_another_namespace),
+        cmocka_unit_test(stalled_bucket_calls_leave_slots_for_others),
         cmocka_unit_test(cancelled_fill_does_not_use_its_namespaces_turn),
         cmocka_unit_test(upload_without_data_takes_no_slot),
         cmocka_unit_test(new_uploads_do_not_wait_while_slots_are_free),

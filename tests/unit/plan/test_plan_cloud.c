@@ -112,13 +112,18 @@ static void populating_uses_only_a_share_of_the_attach_slots(void **state)
                               awaited = {.selected_node = "node-1"};
 
     (void)state;
-    assert_true(dc_plan_grants_slot(&unused, 0, 100, 100));
-    assert_true(dc_plan_grants_slot(&unused, 4, 0, 3));
-    assert_true(dc_plan_grants_slot(&unused, 4, 1, 1));
-    assert_false(dc_plan_grants_slot(&unused, 4, 1, 2));
-    assert_false(dc_plan_grants_slot(&unused, 4, 2, 0));
-    assert_true(dc_plan_grants_slot(&awaited, 4, 2, 1));
-    assert_false(dc_plan_grants_slot(&awaited, 4, 2, 2));
+    assert_true(dc_plan_grants_slot(&unused, (struct dc_slot_counts){0, 100, 100, 100}));
+    assert_true(dc_plan_grants_slot(&unused, (struct dc_slot_counts){4, 0, 3, 0}));
+    assert_true(dc_plan_grants_slot(&unused, (struct dc_slot_counts){4, 1, 1, 1}));
+    assert_false(dc_plan_grants_slot(&unused, (struct dc_slot_counts){4, 1, 2, 1}));
+    assert_false(dc_plan_grants_slot(&unused, (struct dc_slot_counts){4, 2, 0, 2}));
+    assert_true(dc_plan_grants_slot(&awaited, (struct dc_slot_counts){4, 2, 1, 2}));
+    assert_false(dc_plan_grants_slot(&awaited, (struct dc_slot_counts){4, 2, 2, 2}));
+    /* The first fill of another namespace. */
+    assert_true(dc_plan_grants_slot(&unused, (struct dc_slot_counts){16, 11, 0, 0}));
+    assert_false(dc_plan_grants_slot(&unused, (struct dc_slot_counts){16, 12, 0, 0}));
+    assert_false(dc_plan_grants_slot(&unused, (struct dc_slot_counts){16, 8, 0, 1}));
+    assert_false(dc_plan_grants_slot(&unused, (struct dc_slot_counts){16, 8, 7, 0}));
 }
 
 int main(void)
