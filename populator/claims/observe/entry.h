@@ -46,6 +46,7 @@ struct dc_entry {
     /* The entry has a probe slot, and uses a probe pod or is waiting for one. */
     bool needs_probe_pod;
     bool needs_worker_pod;  /* Direct mode has failed, so a worker pod must write the volume. */
+    bool avoids_agents;     /* An agent has refused a probe or a fill, for lack of a sandbox. */
     bool awaits_zone;       /* The PV is in a zone that has no ready node. */
     bool needs_idle_source; /* The source may be cloned only while nothing can write to it. */
     bool skips_journal; /* A worker pod found the source mounted without a journal replay. */

@@ -21,6 +21,7 @@
 #include "observe/growth.h"
 #include "observe/reader.h"
 #include "observe/route_record.h"
+#include "observe/sandbox.h"
 #include "observe/workers_and_agents.h"
 #include "observe/writer.h"
 #include "runtime/source_version.h"
@@ -722,6 +723,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     observe_temporary_pvc(view, ret, e, &o->temporary_pvc);
     dc_observe_kept_route(view, e, ret);
     observe_class(view, e, ret, &o->class);
+    const bool avoids_agents = dc_observe_sandbox(view, e, ret);
     observe_source(view, e, ret);
     observe_bundle(view, ret);
     observe_probe_needs(view, ret);
@@ -748,6 +750,8 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     observe_returned_volume(view, e, ret);
     dc_observe_worker(view, e, ret);
     dc_observe_nodes(view, e, ret);
+    if (avoids_agents)
+        o->agents.any_node = "";
     dc_observe_attachment_takeover(view, e, ret);
     dc_observe_spares(view, e, ret);
     observe_stored_results(view, e, ret);
@@ -786,11 +790,12 @@ int dc_observe_import(struct dc_view *view, struct dc_entry *e, const char *afte
         dc_source_is_single_request(json_object_get(import, "spec"));
     ret->observed.source.backup.wanted = dc_json_at(import, "spec.backup") != NULL;
     ret->observed.has_node_restrictions = any.placement != NULL;
-    ret->observed.agents.any_node = dc_choose_node(view, &any);
+    const bool avoids_agents = dc_must_avoid_agents(view, e, ret, any.bundle, "");
+    ret->observed.agents.any_node = avoids_agents ? "" : dc_choose_node(view, &any);
     /* Wait for agents that are restarting, because workers may be denied other addresses. */
-    ret->observed.probe_pod.is_allowed = !ret->observed.agents.any_node[0] &&
-                                         dc_count_all_agents(view, false) == 0 &&
-                                         dc_worker_template(view);
+    ret->observed.probe_pod.is_allowed =
+        !ret->observed.agents.any_node[0] &&
+        (avoids_agents || dc_count_all_agents(view, false) == 0) && dc_worker_template(view);
     observe_stored_results(view, e, ret);
     return 0;
 }

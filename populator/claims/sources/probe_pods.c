@@ -1,60 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * claims/sources/probe_pods.c - the reconciler of probe pods.
- *
- * It creates the pod, creates the pod's certificate, and calls the pod until it responds. The
- * pod comes first because it owns the certificate's Secret, which the controller may not
- * delete. Each pod has a new name, so one that is stuck on a lost node blocks nothing.
- */
+/* claims/sources/probe_pods.c - keeps a call pod for as long as probes need it. */
 #include "claims/sources/probe_pods.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "base/crypto/hash.h"
 #include "base/num.h"
-#include "base/text/text.h"
-#include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
-#include "shared/agent_client/job_calls.h"
-#include "shared/volumes/node_selection.h"
-#include "shared/worker_pod/worker_launch.h"
+#include "shared/worker_pod/call_pod.h"
 
 #define NAME_PREFIX "probe-"
-
-/* Long enough for one pod to serve a poll, the DataVolume that follows, and its PVC. */
-#define IDLE_MS 15000u
-/* The interval at which the reconciler checks whether the probes have ended. */
-#define POLL_MS 1000u
-/* A new pod may miss its Secret, or not listen yet. That is not reported for this long. */
-#define GRACE_MS 10000u
-/* A pod that has not responded is replaced after this time, preferably on another node. */
-#define START_MS 600000u
-/*
- * A pod's certificate is not renewed. The pod is replaced between probes when it is older than
- * the first limit, and in any case at the second, which leaves an hour for a listing.
- */
-#define RENEWAL_AGE_MS 1800000
-#define MAX_AGE_MS     7200000
-
-enum { STEP_NONE, STEP_CREATE_POD, STEP_READ_CA, STEP_CREATE_SECRET, STEP_CALL };
-
-enum probe_pod_stage { LACKS_CERTIFICATE, STARTING, READY };
-
-struct probe_pod {
-    char uid[DC_UID_SIZE]; /* The pod that `stage` and `stage_ms` describe. */
-    enum probe_pod_stage stage;
-    uint64_t stage_ms; /* When the stage began. */
-    uint64_t used_ms;  /* When an entry last needed the pod, or 0. */
-    uint64_t retry_ms; /* When the next pod may be created, or the next call be sent. */
-    unsigned failed_pods, failed_calls;
-    char *failed_node;  /* The node that the next pod should avoid, or NULL. */
-    const char *reason; /* A static event reason, or NULL if nothing is wrong. */
-    char message[512];
-};
-
-/* --- Requests from Imports and PVCs --- */
 
 void dc_observe_probe_pod(const struct dc_action_run *run, struct dc_obs_probe_pod *ret)
 {
@@ -62,7 +16,8 @@ void dc_observe_probe_pod(const struct dc_action_run *run, struct dc_obs_probe_p
 
     if (!ret->is_allowed || run->s->observed.agents.any_node[0] || run->s->temporary_pvc)
         return;
-    const struct probe_pod *p = dc_work_state(run->claims->work, &dc_probe_pod_reconciler, ns);
+    const struct dc_call_pod *p =
+        dc_work_state(run->claims->work, &dc_probe_pod_reconciler, ns);
 
     dc_view_subscribe(run->view, ns);
     ret->reason = p ? p->reason : NULL;
@@ -72,7 +27,7 @@ void dc_observe_probe_pod(const struct dc_action_run *run, struct dc_obs_probe_p
 bool dc_acquire_probe_pod(const struct dc_action_run *run, struct dc_agent_pod *ret)
 {
     const char *ns = run->s->source_ns;
-    struct probe_pod *p = dc_wake_or_add(run->claims->work, &dc_probe_pod_reconciler, ns);
+    struct dc_call_pod *p = dc_wake_or_add(run->claims->work, &dc_probe_pod_reconciler, ns);
     struct dc_entry *e = run->entry;
 
     if (!p) {
@@ -80,11 +35,9 @@ bool dc_acquire_probe_pod(const struct dc_action_run *run, struct dc_agent_pod *
         return false;
     }
     e->needs_probe_pod = true;
-    p->used_ms = run->view->now_ms;
     if (e->probe.state == DC_PROBE_FAILED && p->failed_pods == 0)
-        (void)dc_text_set(&p->failed_node, dc_text(e->probe.node));
-    return p->stage == READY &&
-           dc_worker_pod_runs(dc_view_by_uid(run->view, DC_KUBE_POD, p->uid), ret);
+        dc_call_pod_avoid_node(p, e->probe.node);
+    return dc_call_pod_acquire(run->view, p, ret);
 }
 
 static bool is_needed_by_probe_in(struct dc_view *view, const struct dc_probes *probes)
@@ -101,272 +54,34 @@ static bool is_needed_by_probe_in(struct dc_view *view, const struct dc_probes *
     return false;
 }
 
-/* Whether a probe is running in the pod, or is waiting for it. */
-static bool is_in_use(struct dc_view *view)
-{
-    const struct dc_claims *c = view->context;
-
-    return is_needed_by_probe_in(view, &c->probes) ||
-           is_needed_by_probe_in(view, &c->import_probes);
-}
-
-static void report_problem(const struct dc_view *view, struct probe_pod *p, const char *reason,
-                           const char *message)
-{
-    const struct dc_claims *c = view->context;
-
-    if (p->reason == reason && strncmp(p->message, message, sizeof p->message - 1) == 0)
-        return;
-    p->reason = reason;
-    (void)snprintf(p->message, sizeof p->message, "%.511s", message);
-    dc_wake_topic(c->work, view->key);
-}
-
-static void set_stage(const struct dc_view *view, struct probe_pod *p,
-                      enum probe_pod_stage stage)
-{
-    const struct dc_claims *c = view->context;
-
-    p->stage = stage;
-    p->stage_ms = view->now_ms;
-    p->failed_calls = 0;
-    if (stage != READY)
-        return;
-    p->failed_pods = 0;
-    p->reason = NULL;
-    dc_wake_topic(c->work, view->key);
-}
-
-/* --- Starting a pod --- */
-
-static void create_pod(struct dc_view *view, const struct probe_pod *p, const json_t *template,
-                       struct dc_outcome *out)
-{
-    dc_autojson json_t *failed_nodes = json_pack("{ss*}", "last", p->failed_node);
-    dc_autojson json_t *pod = NULL;
-    char name[DC_UID_SIZE];
-    const struct dc_probe_pod_spec spec = {
-        .template = template,
-        .name = name,
-        .volumes_ns = view->config->volumes_ns,
-        .source_ns = view->key,
-        .owner = dc_view_get(view, DC_KUBE_NAMESPACE, NULL, view->config->volumes_ns)};
-
-    (void)snprintf(name, sizeof name, NAME_PREFIX "%016" PRIx64 "-%" PRIx32,
-                   dc_hash_text(view->key), (uint32_t)view->wall_ms);
-    if (dc_worker_make_probe_pod(&spec, &pod, &out->failure) != 0)
-        return;
-    out->incomplete |= !dc_worker_avoid_failed_nodes(pod, failed_nodes);
-    dc_worker_create(view, dc_steal(pod), out);
-    out->step = STEP_CREATE_POD;
-}
-
-static void create_certificate(struct dc_view *view, const json_t *pod, struct dc_outcome *out)
-{
-    char name[DC_WORKER_NAME_SIZE];
-    const struct dc_pod_secret_spec spec = {pod, dc_name(pod),
-                                            dc_worker_name(dc_name(pod), name)};
-
-    out->step = dc_worker_create_pod_secret(view, &spec, view->step == STEP_READ_CA, out)
-                    ? STEP_CREATE_SECRET
-                    : STEP_READ_CA;
-}
-
-static void handle_call_result(struct dc_view *view, struct probe_pod *p)
-{
-    const struct dc_agent_answer *answer = dc_agent_answer(view);
-
-    if (answer && answer->reply) {
-        set_stage(view, p, READY);
-        return;
-    }
-    p->retry_ms = view->now_ms + dc_plan_backoff_ms(++p->failed_calls, view->jitter) / 4;
-    if (answer && p->failed_calls > 2 && view->now_ms - p->stage_ms >= GRACE_MS)
-        report_problem(view, p, "WorkerUnreachable", answer->err.msg);
-}
-
-static void handle_response(struct dc_view *view, struct probe_pod *p)
-{
-    const struct dc_answer *a = view->answers;
-
-    if (view->step == STEP_CALL) {
-        handle_call_result(view, p);
-    } else if (view->step != STEP_CREATE_POD && view->step != STEP_CREATE_SECRET) {
-        return;
-    } else if (a->answer != DC_KUBE_DONE && a->answer != DC_KUBE_EXISTS) {
-        if (a->answer == DC_KUBE_NOT_FOUND || dc_is_refusal(view, a))
-            report_problem(view, p, "WorkerRefused", a->err.msg);
-    } else if (view->step == STEP_CREATE_SECRET) {
-        set_stage(view, p, STARTING);
-    }
-}
-
-static bool must_back_off(const struct dc_view *view, const struct probe_pod *p,
-                          struct dc_outcome *out)
-{
-    if (view->now_ms >= p->retry_ms)
-        return false;
-    dc_wake_in(out, p->retry_ms - view->now_ms);
-    return true;
-}
-
-static void await_pod(struct dc_view *view, struct probe_pod *p, const json_t *pod,
-                      const struct dc_worker_report *report, struct dc_outcome *out)
-{
-    const struct dc_claims *c = view->context;
-    const uint64_t waited_ms = view->now_ms - p->stage_ms;
-    struct dc_agent_pod callee;
-
-    if (dc_worker_pod_runs(pod, &callee)) {
-        if (must_back_off(view, p, out))
-            return;
-        dc_call_list_jobs((struct dc_job_call){c->agents, &callee, out});
-        out->step = STEP_CALL;
-    } else if (waited_ms < GRACE_MS && strcmp(report->reason, "WorkerNotStarted") == 0) {
-        dc_wake_in(out, GRACE_MS - waited_ms);
-    } else if (report->reason[0]) {
-        report_problem(view, p, report->reason, report->message);
-    }
-}
-
-/* --- Replacing a pod --- */
-
-static void delete_pod(struct probe_pod *p, const json_t *pod, struct dc_outcome *out)
-{
-    /* Send no further probes to it while the request is in flight. */
-    if (strcmp(p->uid, dc_uid(pod)) == 0)
-        p->uid[0] = '\0';
-    dc_delete(out, DC_KUBE_POD, pod);
-}
-
-static bool is_due_for_renewal(struct dc_view *view, const struct probe_pod *p,
-                               const json_t *pod, const json_t *template)
-{
-    const int64_t age_ms = view->wall_ms - dc_time_s(pod, "metadata.creationTimestamp") * 1000;
-
-    if (p->stage == READY && is_in_use(view))
-        return age_ms > MAX_AGE_MS;
-    return age_ms > RENEWAL_AGE_MS || dc_worker_is_outdated(pod, template);
-}
-
-/* Returns true if the pod will not work, and reports why. */
-static bool detect_failure(struct dc_view *view, struct probe_pod *p, const json_t *pod,
-                           const struct dc_worker_report *report)
-{
-    const char *node = dc_json_str(pod, "spec.nodeName");
-
-    if (report->state == DC_WORKER_ENDED)
-        report_problem(view, p, report->reason, report->message);
-    else if (node && dc_node_is_down(dc_view_get(view, DC_KUBE_NODE, NULL, node)))
-        report_problem(view, p, "WorkerUnreachable", "its node is not ready");
-    else if (p->stage == READY || view->now_ms - p->stage_ms < START_MS)
-        return false;
-    else if (!p->reason)
-        report_problem(view, p, "WorkerNotStarted", "it has not started in time");
-    return true;
-}
-
-static void maintain_pod(struct dc_view *view, struct probe_pod *p, const json_t *pod,
-                         const json_t *template, struct dc_outcome *out)
-{
-    struct dc_worker_report report;
-
-    dc_inspect_worker(view, pod, template, &report);
-    if (strcmp(p->uid, dc_uid(pod)) != 0) {
-        (void)snprintf(p->uid, sizeof p->uid, "%s", dc_uid(pod));
-        set_stage(view, p, LACKS_CERTIFICATE);
-    }
-    if (p->stage == READY && report.state != DC_WORKER_RUNS)
-        set_stage(view, p, STARTING);
-
-    if (detect_failure(view, p, pod, &report)) {
-        (void)dc_text_set(&p->failed_node, dc_json_text_or_empty(pod, "spec.nodeName"));
-        p->retry_ms = view->now_ms + dc_plan_backoff_ms(++p->failed_pods, view->jitter);
-        delete_pod(p, pod, out);
-    } else if (is_due_for_renewal(view, p, pod, template)) {
-        delete_pod(p, pod, out);
-    } else if (p->stage == LACKS_CERTIFICATE) {
-        create_certificate(view, pod, out);
-    } else if (p->stage == STARTING) {
-        await_pod(view, p, pod, &report, out);
-    }
-}
-
-/* --- The reconciler --- */
-
-/* Returns the namespace that a live probe pod serves, or NULL for any other pod. */
-static const char *get_source_namespace(const json_t *pod)
-{
-    return dc_starts_with(dc_name(pod), NAME_PREFIX) && !dc_json_is_deleting(pod)
-               ? dc_json_label(pod, DC_LABEL_CLAIM_NS)
-               : NULL;
-}
-
-static void add_namespace_key(const json_t *pod, struct dc_keys *ret)
-{
-    dc_keys_add(ret, dc_namespace(pod), get_source_namespace(pod));
-}
-
 static void reconcile_probe_pod(struct dc_view *view, const json_t *object, void *state,
                                 struct dc_outcome *out)
 {
-    static const struct dc_index by_namespace = {DC_KUBE_POD, add_namespace_key};
-    const json_t *pods = dc_view_find(view, &by_namespace, view->config->volumes_ns, view->key);
-    const json_t *pod = json_array_get(pods, 0);
-    const json_t *template = dc_worker_template_for(view, NULL);
-    struct probe_pod *p = state;
+    const struct dc_claims *c = view->context;
+    const struct dc_call_pod_user user = {NAME_PREFIX, c->work, c->agents,
+                                          is_needed_by_probe_in(view, &c->probes) ||
+                                              is_needed_by_probe_in(view, &c->import_probes)};
 
     (void)object;
-    handle_response(view, p);
-    if (p->used_ms == 0 || is_in_use(view))
-        p->used_ms = view->now_ms;
-    if (!template || view->config->release || view->now_ms - p->used_ms >= IDLE_MS) {
-        if (pod)
-            delete_pod(p, pod, out);
-        out->forget = !pod;
-        return;
-    }
-    dc_wake_in(out, POLL_MS);
-    if (json_array_size(pods) > 1) /* The response to a creation was lost. */
-        delete_pod(p, json_array_get(pods, 1), out);
-    else if (pod)
-        maintain_pod(view, p, pod, template, out);
-    else if (is_in_use(view) && !must_back_off(view, p, out))
-        create_pod(view, p, template, out);
-    if (out->failure.kind != DC_OK)
-        report_problem(view, p, "WorkerRefused", out->failure.msg);
-}
-
-static bool select_nothing(const struct dc_runtime_config *config, const json_t *pod)
-{
-    (void)config;
-    (void)pod;
-    return false;
+    dc_call_pod_reconcile(view, state, user, out);
 }
 
 static void add_pod_owner(const struct dc_runtime_config *config, const json_t *pod,
                           struct dc_keys *ret)
 {
-    if (dc_is_worker(config, pod))
-        dc_keys_add(ret, NULL, get_source_namespace(pod));
-}
-
-static void clear_probe_pod(void *context, void *state)
-{
-    (void)context;
-    free(((struct probe_pod *)state)->failed_node);
+    dc_call_pod_add_owner(config, pod, NAME_PREFIX, ret);
 }
 
 static const struct dc_owned owned[] = {{DC_KUBE_POD, add_pod_owner}};
 
 const struct dc_reconciler dc_probe_pod_reconciler = {
     .kind = DC_KUBE_POD,
-    .selects = select_nothing,
+    .selects = dc_call_pod_select_nothing,
     .outlives = true,
     .owned = owned,
     .n_owned = DC_LEN(owned),
     .log_key = "ns",
-    .state_size = sizeof(struct probe_pod),
-    .clear = clear_probe_pod,
+    .state_size = sizeof(struct dc_call_pod),
+    .clear = dc_call_pod_clear,
     .reconcile = reconcile_probe_pod,
 };

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/sources/probe_pods.h - runs the worker pods that probe sources when there is no agent.
- *
- * A probe pod has no volume. It serves the Imports and PVCs of one namespace, so that it never
- * sees another tenant's credentials. It is created on demand and deleted when it is idle.
+ * claims/sources/probe_pods.h - runs the worker pods that probe sources when no agent can.
+ * See shared/worker_pod/call_pod.h.
  */
 #pragma once
 #include "claims/apply/apply.h"

@@ -142,6 +142,7 @@ static void create_series(struct dc_claims_metrics *m, struct dc_family *retried
     };
     static const char *const outages[DC_OUTAGES] = {
         [DC_OUTAGE_AGENT] = "agent_unreachable",
+        [DC_OUTAGE_SANDBOX] = "agent_without_sandbox",
         [DC_OUTAGE_GATEWAY] = "no_gateway",
         [DC_OUTAGE_NAMESPACE] = "no_volumes_namespace",
         [DC_OUTAGE_INVALID_CERT] = "certificate_invalid",

@@ -61,6 +61,7 @@ void dc_claims_metrics_shared_pod(struct dc_claims_metrics *m, size_t claims);
 #define DC_PHASE_COUNT (DC_PHASE_Failed + 1)
 enum dc_outage {
     DC_OUTAGE_AGENT,
+    DC_OUTAGE_SANDBOX,
     DC_OUTAGE_GATEWAY,
     DC_OUTAGE_NAMESPACE,
     DC_OUTAGE_INVALID_CERT,

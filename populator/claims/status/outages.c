@@ -35,6 +35,7 @@ void dc_count_outages(const struct dc_claims *c, size_t ret[DC_OUTAGES])
     if (!dc_work_is_active(c->work))
         return;
     ret[DC_OUTAGE_AGENT] = json_object_size(dc_caches_unreachable_nodes(view.caches));
+    ret[DC_OUTAGE_SANDBOX] = json_object_size(dc_caches_unsandboxed_nodes(view.caches));
     ret[DC_OUTAGE_GATEWAY] = view.config->upload_url && !has_ready_gateway(&view);
     ret[DC_OUTAGE_NAMESPACE] = lacks_volumes_namespace(&view);
     if (!certs)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/upkeep/agent_health_checks.c - calls ListFills, reports agents that do not respond,
- * and cancels orphaned fills.
+ * claims/upkeep/agent_health_checks.c - calls ListFills, reports agents that do not respond or
+ * have no sandbox, and cancels orphaned fills.
  */
 #include "claims/upkeep/agent_health_checks.h"
 
@@ -20,6 +20,7 @@ struct agent {
     uint64_t checked_ms, due_ms, turn_ms;
     unsigned failures;
     char *unreachable_node; /* The agent's key in dc_caches_unreachable_nodes(), or NULL. */
+    char *unsandboxed_node; /* The agent's key in dc_caches_unsandboxed_nodes(), or NULL. */
     json_t *orphans;        /* Maps the ID of each orphaned fill to its generation. */
 };
 
@@ -32,6 +33,35 @@ static void forget_failures(void *context, void *state)
                           dc_text(a->unreachable_node));
     free(dc_steal(a->unreachable_node));
     a->failures = 0;
+}
+
+static void forget_missing_sandbox(const struct dc_claims *c, struct agent *a)
+{
+    (void)json_object_del(dc_caches_unsandboxed_nodes(dc_work_runtime(c->work)->caches),
+                          dc_text(a->unsandboxed_node));
+    free(dc_steal(a->unsandboxed_node));
+}
+
+static void forget_agent(void *context, void *state)
+{
+    forget_failures(context, state);
+    forget_missing_sandbox(context, state);
+}
+
+static void record_sandbox(const struct dc_view *view, const char *node, struct agent *a,
+                           const char *missing, struct dc_outcome *out)
+{
+    if (!missing[0]) {
+        forget_missing_sandbox(view->context, a);
+        return;
+    }
+    out->incomplete |=
+        !dc_text_set(&a->unsandboxed_node, node) ||
+        !dc_json_put(dc_caches_unsandboxed_nodes(view->caches), node, json_true());
+    dc_add_event(out, DC_KUBE_WARNING, "SandboxUnavailable",
+                 "the agent on node %s cannot sandbox untrusted data (missing: %.80s), so it "
+                 "leaves its jobs to worker pods",
+                 node, missing);
 }
 
 static void record_check_failure(const struct dc_view *view, const char *node, struct agent *a,
@@ -76,11 +106,14 @@ static void handle_check_result(struct dc_view *view, const char *node, struct a
     uint64_t wait_ms = c->settings->agent_check_s * 1000;
 
     if (answer && answer->reply) {
+        const Decant__V1alpha1__ListFillsResponse *list = (const void *)answer->reply;
+
         if (a->unreachable_node)
             dc_add_event(out, DC_KUBE_NORMAL, "AgentReachable",
                          "the agent on node %s responds again", node);
         forget_failures(view->context, a);
-        a->orphans = find_orphans(view, (const void *)answer->reply);
+        a->orphans = find_orphans(view, list);
+        record_sandbox(view, node, a, list->missing_sandbox, out);
     } else if (answer || view->last_error) {
         record_check_failure(view, node, a, answer ? &answer->err : view->last_error, out);
         wait_ms = DC_MIN(wait_ms, (uint64_t)RETRY_MS);
@@ -97,7 +130,7 @@ static void reconcile_agent(struct dc_view *view, const json_t *pod, void *state
     struct dc_agent_pod agent;
 
     if (!dc_is_agent(view, pod) || !dc_agent_pod_ready(pod, &agent)) {
-        forget_failures(view->context, a);
+        forget_agent(view->context, a);
         return;
     }
     out->finished = true;
@@ -151,7 +184,7 @@ const struct dc_reconciler dc_agent_check_reconciler = {
     .kind = DC_KUBE_POD,
     .selects = dc_may_be_ready_agent,
     .state_size = sizeof(struct agent),
-    .clear = forget_failures,
+    .clear = forget_agent,
     .reconcile = reconcile_agent,
     .act = cancel_orphans,
 };

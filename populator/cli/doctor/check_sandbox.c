@@ -39,7 +39,7 @@ struct group {
     const char *node, *detail;
 };
 
-enum { COMPLETE_SANDBOX, PARTIAL_SANDBOX, NO_SANDBOX, NO_RESPONSE, GROUPS };
+enum { COMPLETE_SANDBOX, PARTIAL_SANDBOX, REFUSING, NO_SANDBOX, NO_RESPONSE, GROUPS };
 
 static void add_agent(struct group groups[GROUPS], const json_t *pod,
                       const struct cli_api_call *q)
@@ -53,6 +53,9 @@ static void add_agent(struct group groups[GROUPS], const json_t *pod,
     /* Agents of version 0.1.0 do not serve /confinement. */
     if (q->answer == DC_KUBE_NOT_FOUND || dc_json_text_is(q->body, "mode", "off")) {
         g = &groups[NO_SANDBOX];
+    } else if (missing && dc_json_bool(q->body, "refuses")) {
+        g = &groups[REFUSING];
+        detail = missing;
     } else if (missing) {
         g = &groups[missing[0] ? PARTIAL_SANDBOX : COMPLETE_SANDBOX];
         detail = missing;
@@ -86,6 +89,12 @@ void cli_check_sandboxing(const struct cli_observation *s, struct cli_findings *
                         "%zu of %zu agents lack parts of the sandbox; on node %s: %.80s",
                         groups[PARTIAL_SANDBOX].n, n, groups[PARTIAL_SANDBOX].node,
                         groups[PARTIAL_SANDBOX].detail);
+    if (groups[REFUSING].n > 0)
+        cli_add_finding(f, CLI_WRONG, TOPIC,
+                        "see deploy/docs/reference/sandbox.md for what each part requires",
+                        "%zu of %zu agents have no sandbox, and leave their jobs to worker "
+                        "pods; missing on node %s: %.80s",
+                        groups[REFUSING].n, n, groups[REFUSING].node, groups[REFUSING].detail);
     if (groups[NO_SANDBOX].n > 0)
         cli_add_finding(f, CLI_NOTE, TOPIC,
                         "upgrade them, or remove --confinement=off; see " PAGE,

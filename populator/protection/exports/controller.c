@@ -11,6 +11,7 @@
 #include "exports/backups/schedule.h"
 #include "exports/bucket_layout.h"
 #include "exports/coverage_metrics.h"
+#include "exports/export/bucket_pods.h"
 #include "exports/reader/volume.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/restored_objects.h"
@@ -309,9 +310,13 @@ static void close_context(void *context)
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_VOLUMEEXPORT};
 
-static const struct dc_reconciler *const reconcilers[] = {
-    &dc_ex_serve_reconciler,    &dc_ex_push_reconciler,   &dc_ex_schedule_reconciler,
-    &dc_ex_leftover_reconciler, &dc_ex_orphan_reconciler, &dc_export_guard};
+static const struct dc_reconciler *const reconcilers[] = {&dc_ex_serve_reconciler,
+                                                          &dc_ex_push_reconciler,
+                                                          &dc_ex_schedule_reconciler,
+                                                          &dc_ex_leftover_reconciler,
+                                                          &dc_ex_orphan_reconciler,
+                                                          &dc_ex_bucket_pod_reconciler,
+                                                          &dc_export_guard};
 
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_POD, .changed = on_pod_changed},
@@ -321,6 +326,7 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_STORAGECLASS},
     {.kind = DC_KUBE_PODTEMPLATE},
     {.kind = DC_KUBE_CDICONFIG},
+    {.kind = DC_KUBE_NAMESPACE, .sync_optional = true},
     {.kind = DC_KUBE_EVENT, .sync_optional = true},
     {.kind = DC_KUBE_CLONE},
     {.kind = DC_KUBE_IMPORT},

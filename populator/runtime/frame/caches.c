@@ -54,7 +54,7 @@ struct dc_caches {
     /* The set of UIDs of bundled agents and reader pods, which are indexed in any namespace. */
     json_t *guests;
     char *gateway_ca;
-    json_t *unreachable_nodes;
+    json_t *unreachable_nodes, *unsandboxed_nodes;
     json_t *pod_history;
     uint64_t pod_lists; /* The number of lists before `pod_history` began. */
     void (*etcd_restored)(void *arg, const struct dc_err *err);
@@ -398,6 +398,13 @@ json_t *dc_caches_unreachable_nodes(struct dc_caches *c)
     return c->unreachable_nodes;
 }
 
+json_t *dc_caches_unsandboxed_nodes(struct dc_caches *c)
+{
+    if (!c->unsandboxed_nodes)
+        c->unsandboxed_nodes = json_object();
+    return c->unsandboxed_nodes;
+}
+
 json_t *dc_caches_get_pod_history(struct dc_caches *c)
 {
     struct dc_kube_watch_stats stats = {0};
@@ -577,6 +584,7 @@ void dc_caches_free(struct dc_caches *c)
     free(c->gateway_ca);
     free(c->marks);
     json_decref(c->unreachable_nodes);
+    json_decref(c->unsandboxed_nodes);
     json_decref(c->pod_history);
     free(c);
 }

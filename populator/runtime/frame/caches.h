@@ -162,6 +162,8 @@ const char *dc_caches_gateway_ca(const struct dc_caches *caches);
  * it trigger no reconcile.
  */
 json_t *dc_caches_unreachable_nodes(struct dc_caches *caches);
+/* The same for nodes whose agent refuses to parse anything, because it has no sandbox. */
+json_t *dc_caches_unsandboxed_nodes(struct dc_caches *caches);
 
 /*
  * Return a JSON object for conclusions that hold only if no pod has been missed, or NULL if out

@@ -90,8 +90,9 @@ static const struct health_rule exports[] = {
     {CURRENT, .unmet = "Ready", REASONS("OnSchedule", "Expired")},
     {IN_PROGRESS, .unmet = "Ready",
      REASONS("Starting", "Copying", "Pushing", "Verifying", "Queued", "WaitingForMemory",
-             "WaitingForDestination", "Recovering", "SourceNotFound", "SourceNotBound",
-             "SourceNotReady", "SourceInUse", "SecretNotFound", "TokenNotFound", AGENT_WAITS)},
+             "WaitingForDestination", "DirectModeFailed", "Recovering", "SourceNotFound",
+             "SourceNotBound", "SourceNotReady", "SourceInUse", "SecretNotFound",
+             "TokenNotFound", AGENT_WAITS)},
     {FAILED, .unmet = "Ready"},
     {0},
 };

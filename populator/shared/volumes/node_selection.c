@@ -105,6 +105,11 @@ bool dc_agent_is_unreachable(const struct dc_view *view, const char *node)
     return json_object_get(dc_caches_unreachable_nodes(view->caches), node) != NULL;
 }
 
+bool dc_agent_lacks_sandbox(const struct dc_view *view, const char *node)
+{
+    return json_object_get(dc_caches_unsandboxed_nodes(view->caches), node) != NULL;
+}
+
 /*
  * Returns whether `placement` tolerates the taint. An empty key or effect matches all
  * (Kubernetes v1.36, k8s.io/api/core/v1/toleration.go).
@@ -430,12 +435,13 @@ static struct dc_node_rank rank_candidate(const struct dc_view *view,
                                           const struct dc_node_requirements *needs,
                                           const json_t *node, bool has_agent)
 {
-    const bool responds = has_agent && !dc_agent_is_unreachable(view, dc_name(node));
+    const bool works = has_agent && !dc_agent_is_unreachable(view, dc_name(node)) &&
+                       !dc_agent_lacks_sandbox(view, dc_name(node));
 
     if (needs->rank)
-        return needs->rank(needs->arg, node, responds);
+        return needs->rank(needs->arg, node, works);
     return (struct dc_node_rank){
-        {dc_node_availability(node, needs->placement), has_agent && !responds}};
+        {dc_node_availability(node, needs->placement), has_agent && !works}};
 }
 
 static void add_any_node_key(const json_t *object, struct dc_keys *ret)

@@ -69,7 +69,7 @@ static struct {
     bool (*serve)(struct sim_call *call);
     void (*watch)(const struct sim_call *call);
     json_t *probes; /* Maps each node to the number of probes started there. */
-    bool released, allows_used_volumes;
+    bool released, allows_used_volumes, lacks_sandbox;
     unsigned bundled; /* The number of bundled pods so far. */
     uint64_t changes, needed_bytes;
 } world;
@@ -96,6 +96,20 @@ static ProtobufCMessage *copy_message(const ProtobufCMessage *msg)
 void sim_answer(struct sim_call *call, const ProtobufCMessage *reply)
 {
     call->reply = copy_message(reply);
+}
+
+void sim_set_agents_sandboxed(bool are)
+{
+    world.lacks_sandbox = !are;
+}
+
+/* As driver/sandbox/features.c. Worker pods parse even without a sandbox. */
+static int check_sandbox(const json_t *pod, struct dc_err *err)
+{
+    if (!world.lacks_sandbox || dc_json_label(pod, DC_LABEL_TEMPORARY_PVC_UID))
+        return 0;
+    return dc_with_problem(err, NO_SANDBOX,
+                           dc_fail(err, DC_INTERNAL, 0, "the agent has no seccomp"));
 }
 
 /* --- Probes --- */
@@ -136,7 +150,7 @@ static void probe_source(struct sim_call *call)
     struct sim_source *source = sim_find_source(req->source);
     struct dc_err err = {0};
 
-    if (sim_request_source(source, &err) == 0) {
+    if (check_sandbox(call->pod, &err) == 0 && sim_request_source(source, &err) == 0) {
         reply.format = (char *)(uintptr_t) "raw";
         reply.served_bytes = reply.virtual_bytes = source->bytes;
         reply.validator = (char *)(uintptr_t)source->content;
@@ -325,6 +339,10 @@ static void run_fill(struct fill *f, const json_t *pod,
         take_volume(f, sim_open_volume(pod, req->volume->volume_handle, NULL),
                     from->kind_case == KIND(ADDED_SPACE));
     }
+    if (req->volume && check_sandbox(pod, &f->err) != 0) {
+        f->state = FAILED;
+        return;
+    }
     if (from->kind_case == KIND(ADDED_SPACE)) {
         f->content = sim_content_at(f->handle);
         if (sim_can_zero_added_space(f->handle, from->added_space->source_bytes,
@@ -464,6 +482,8 @@ static void list_fills(struct sim_call *call)
     Decant__V1alpha1__FillStatus *all[MOST];
 
     reply.fills = all;
+    if (check_sandbox(call->pod, &(struct dc_err){0}) != 0)
+        reply.missing_sandbox = (char *)(uintptr_t) "seccomp";
     each_fill(f) if (f->state != FORGOTTEN && is_same(f->pod, sim_uid(call->pod)))
         all[reply.n_fills++] = make_status(f);
     sim_answer(call, &reply.base);
@@ -533,6 +553,12 @@ static void serve_reader(struct sim_call *call)
     sim_answer(call, &reply.base);
 }
 
+static bool is_bucket_call(const char *method)
+{
+    return strstr(method, "Object") || strstr(method, "Folder") || strstr(method, "Backup") ||
+           strstr(method, "Locks");
+}
+
 static void serve_call(struct sim_call *call)
 {
     static const struct {
@@ -546,6 +572,8 @@ static void serve_call(struct sim_call *call)
 
     if (world.watch)
         world.watch(call);
+    if (is_bucket_call(call->method) && check_sandbox(call->pod, &call->err) != 0)
+        return;
     if (world.serve && world.serve(call))
         return;
     for (size_t i = 0; i < DC_LEN(methods); i++) {

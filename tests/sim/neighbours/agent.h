@@ -52,6 +52,8 @@ void sim_restart_agent(const char *node);
  * Secret.
  */
 void sim_create_bundle(const char *ns);
+/* Without a sandbox, agents refuse probes, calls to buckets, and fills that have a volume. */
+void sim_set_agents_sandboxed(bool are);
 /* Makes all agents behave like version 0.1, whose errors have no structured fields. */
 void sim_use_released_agents(void);
 /*

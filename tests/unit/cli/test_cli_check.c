@@ -674,6 +674,8 @@ static void agents_are_grouped_by_their_sandbox(void **state)
          9808},
         {AGENT("d", "--fills=2", "True"), "", 9808},
         {AGENT("e", "--confinement=required", "True"), NULL, 9808},
+        {AGENT("g", "--fills=2", "True"),
+         "{\"mode\":\"auto\",\"missing\":\"seccomp\",\"refuses\":true}", 9808},
         {AGENT("f", "--confinement=auto", "False"), NULL, 0},
     };
     struct cli_api_call answers[DC_LEN(agents)] = {0};
@@ -695,15 +697,17 @@ static void agents_are_grouped_by_their_sandbox(void **state)
             set_failure(&answers[i], DC_KUBE_DENIED, DC_DENIED);
     }
     cli_check_sandboxing(&s, &f);
-    assert_int_equal(f.n, 4);
-    assert_int_equal(cli_findings_count(&f, CLI_WRONG), 0);
-    assert_string_equal(f.item[0].text, "1 of 5 agents use the complete sandbox");
+    assert_int_equal(f.n, 5);
+    assert_int_equal(cli_findings_count(&f, CLI_WRONG), 1);
+    assert_string_equal(f.item[0].text, "1 of 6 agents use the complete sandbox");
     assert_string_equal(f.item[1].text,
-                        "1 of 5 agents lack parts of the sandbox; on node b: landlock");
-    assert_string_equal(f.item[2].text,
-                        "2 of 5 agents parse images in their own privileged process");
+                        "1 of 6 agents lack parts of the sandbox; on node b: landlock");
+    assert_string_equal(f.item[2].text, "1 of 6 agents have no sandbox, and leave their jobs "
+                                        "to worker pods; missing on node g: seccomp");
     assert_string_equal(f.item[3].text,
-                        "1 of 5 agents could not be queried; on node e: the server's word");
+                        "2 of 6 agents parse images in their own privileged process");
+    assert_string_equal(f.item[4].text,
+                        "1 of 6 agents could not be queried; on node e: the server's word");
     cli_findings_done(&f);
     for (size_t i = 0; i < DC_LEN(answers); i++)
         cli_api_call_done(&answers[i]);

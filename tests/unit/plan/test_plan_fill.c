@@ -21,6 +21,20 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
                                          .at_ms = AT_MS};
 }
 
+#define NO_SANDBOX(what) o->what.cause.problem = DC_PROBLEM_NO_SANDBOX
+
+static void refuse_probe(struct dc_observed *o)
+{
+    o->probe = (struct dc_obs_probe){.state = DC_PROBE_FAILED,
+                                     .reason = "InternalError",
+                                     .message = "no seccomp",
+                                     .node = "node-1",
+                                     .cause.problem = DC_PROBLEM_NO_SANDBOX,
+                                     .retryable = true,
+                                     .tries = 1,
+                                     .at_ms = AT_MS};
+}
+
 #define CASES(X)                                                                               \
     X(choose, bound, RECORD_FILL, NONE, "", )                                                  \
     X(no_generation, fill, RECORD_FILL, NONE, "", o->temporary_pvc.generation = 0)             \
@@ -236,6 +250,23 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
     X(lacks_memory, running, REST, Filling, "WaitingForMemory",                                \
       o->fill.download_waits = "other fills hold it";                                          \
       o->fill.waits_for = DC_WAIT_MEMORY)                                                      \
+    X(lacks_slot, running, REST, Filling, "WaitingForSlot",                                    \
+      o->fill.download_waits = "other fills hold them";                                        \
+      o->fill.waits_for = DC_WAIT_SLOT)                                                        \
+    X(no_sandbox, failed, DELETE_TEMPORARY_PVC, Pending, "DirectModeFailed", NO_SANDBOX(fill); \
+      o->class.listed = o->worker.has_template = true)                                         \
+    X(no_sandbox_earlier, running, REST, Filling, "Filling", NO_SANDBOX(fill);                 \
+      o->worker.has_template = true)                                                           \
+    X(no_sandbox_no_template, failed, REST, Filling, "WorkerTemplateMissing",                  \
+      NO_SANDBOX(fill))                                                                        \
+    X(no_sandbox_to_probe, resolve, REST, Resolving, "WorkerTemplateMissing", refuse_probe(o)) \
+    X(no_sandbox_a_pod_probes, resolve, REST, Resolving, "InternalError", refuse_probe(o);     \
+      o->class.lacks_sandbox = o->worker.has_template = true)                                  \
+    X(no_sandbox_source_fixed, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",    \
+      NO_SANDBOX(probe);                                                                       \
+      o->class.lacks_sandbox = true)                                                           \
+    X(no_sandbox_known, unlisted, CREATE_TEMPORARY_PVC, Provisioning, "DirectModeFailed",      \
+      o->class.lacks_sandbox = o->worker.has_template = true)                                  \
     X(volume_hangs, running, REST, Filling, "WaitingForStorage",                               \
       o->fill.download_waits = "no write completes";                                           \
       o->fill.waits_for = DC_WAIT_TARGET)                                                      \

@@ -9,13 +9,16 @@
 #include <string.h>
 
 #include "age/age.h"
+#include "base/err.h"
 #include "base/num.h"
 #include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "chain/backup_names.h"
 #include "exports/bucket_layout.h"
+#include "exports/export/bucket_pods.h"
 #include "exports/export/object_lock.h"
 #include "shared/agent_client/agent_bundles.h"
+#include "shared/worker_pod/worker_pod.h"
 
 /* Long enough to store and read back a megabyte, or to delete the objects of 256 volumes. */
 #define CALL_MS 120000u
@@ -24,6 +27,8 @@
  * volumes.
  */
 #define LONG_CALL_MS 1800000u
+/* After this time, an export asks an agent again that had no sandbox. */
+#define POD_S 600
 
 const char *dc_ex_push_reason(const char *reason)
 {
@@ -144,13 +149,31 @@ void dc_ex_handle_credentials_response(const struct dc_view *v, const json_t *ex
 
 /* --- Calls --- */
 
+static bool choose_callee(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
+                          uint32_t timeout_ms, struct dc_agent_pod *ret,
+                          struct dc_ex_failure *failure, struct dc_outcome *out)
+{
+    const json_t *agents = dc_ready_agents(v, dc_choose_any_bundle(v));
+
+    bucket->has_called_pod = dc_ex_now(v) < bucket->pod_until_s && dc_worker_template(v);
+    if (bucket->has_called_pod)
+        return dc_ex_acquire_bucket_pod(v, dc_namespace(export), timeout_ms, ret, failure, out);
+    if (dc_agent_pod_ready(
+            json_array_get(agents, bucket->agent % DC_MAX(json_array_size(agents), 1u)), ret))
+        return true;
+    dc_ex_fail_step(failure, v, "NoAgent",
+                    "no decant-node agent is ready: check the decant-node DaemonSet", out);
+    return false;
+}
+
 void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
                           const struct dc_ex_object_call *call, struct dc_ex_failure *failure,
                           struct dc_outcome *out)
 {
     const struct dc_ex_context *c = v->context;
     dc_autojson json_t *to = dc_ex_object_destination(dc_ex_destination(export), call->object);
-    const json_t *agents = dc_ready_agents(v, dc_choose_any_bundle(v));
+    const uint32_t timeout_ms =
+        call->step == DC_EX_STEP_SYNC || call->step == DC_EX_STEP_LOCK ? LONG_CALL_MS : CALL_MS;
     Decant__V1alpha1__ObjectLock lock;
     struct dc_source_message source;
     struct dc_agent_pod agent;
@@ -159,13 +182,8 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
         return;
     }
-    if (!dc_agent_pod_ready(
-            json_array_get(agents, bucket->agent % DC_MAX(json_array_size(agents), 1u)),
-            &agent)) {
-        dc_ex_fail_step(failure, v, "NoAgent",
-                        "no decant-node agent is ready: check the decant-node DaemonSet", out);
+    if (!choose_callee(v, export, bucket, timeout_ms, &agent, failure, out))
         return;
-    }
     /* Markers are not encrypted. Send the key only with calls that need it. */
     if (call->step != DC_EX_STEP_MANIFESTS && call->step != DC_EX_STEP_LOCKED_MANIFESTS &&
         call->step != DC_EX_STEP_SYNC && call->step != DC_EX_STEP_DRILL_LOAD)
@@ -175,9 +193,7 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
     dc_ex_lock_message(export, &lock, &source.http);
     *call->where = &source.source;
     out->step = (int)call->step;
-    dc_call_agent(out, c->agents, &agent, call->method, call->request,
-                  call->step == DC_EX_STEP_SYNC || call->step == DC_EX_STEP_LOCK ? LONG_CALL_MS
-                                                                                 : CALL_MS);
+    dc_call_agent(out, c->agents, &agent, call->method, call->request, timeout_ms);
     *call->where = NULL;
 }
 
@@ -186,6 +202,9 @@ const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bu
 {
     const struct dc_agent_answer *answer = dc_agent_answer(v);
 
+    if (bucket->has_called_pod)
+        dc_ex_release_bucket_pod(v,
+                                 dc_namespace(dc_view_by_uid(v, DC_KUBE_VOLUMEEXPORT, v->key)));
     if (!answer && v->last_error) /* The call could not be sent. */
         dc_ex_record_failure(failure, v, dc_err_reason(v->last_error->kind),
                              v->last_error->msg);
@@ -199,6 +218,11 @@ const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bu
     if (answer->reply)
         return answer->reply;
     bucket->agent++;
+    if (dc_err_problem(err) == DC_PROBLEM_NO_SANDBOX && !bucket->has_called_pod &&
+        dc_worker_template(v)) {
+        bucket->pod_until_s = dc_ex_now(v) + POD_S;
+        return NULL;
+    }
     if (is_outdated &&
         bucket->outdated < dc_count_agents(v, dc_choose_any_bundle(v), DC_ANY_NODE, true))
         return NULL;

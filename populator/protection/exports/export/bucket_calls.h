@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * exports/export/bucket_calls.h - a destination's credentials, and bucket operations that need
- * no volume and can run on any node agent.
+ * no volume and can run on any node agent, or else in a worker pod.
  *
  * spec.destination specifies a bucket or registry in the same way as an Import, with the same
  * Secrets.
@@ -26,6 +26,9 @@ struct dc_ex_bucket {
     bool has_credentials; /* The credentials are loaded, and nothing has failed since. */
     unsigned agent;       /* The index of the ready agent to call. */
     unsigned outdated; /* The number of consecutive agents that did not implement the method. */
+    /* Until when calls go to a worker pod, because an agent had no sandbox (Unix seconds). */
+    int64_t pod_until_s;
+    bool has_called_pod; /* The call in progress went to that pod. */
 };
 
 /*
