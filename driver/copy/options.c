@@ -495,8 +495,8 @@ static struct dc_opt *add_file_opts(struct dc_opt *o, struct copy_settings *s)
         .kind = DC_OPT_STRING,
         .value = &s->file_mode,
         .arg = "MODE",
-        .help =
-            "Permissions of the copied files, in octal. Default: as in an archive, else 0644."};
+        .help = "Permissions of the copied files, in octal. Default: as in an archive, else "
+                "0644, but private files of a container image stay private."};
     *o++ = (struct dc_opt){
         .name = "directory-mode",
         .kind = DC_OPT_STRING,

@@ -459,7 +459,8 @@ static int extract_layer_entry(struct unpack *u, struct archive_entry *e, struct
     struct dc_layer_entry chosen = {.path = path,
                                     .link = link ? to : NULL,
                                     .size = (uint64_t)archive_entry_size(e),
-                                    .mode = archive_entry_mode(e)};
+                                    .mode = archive_entry_mode(e),
+                                    .gid = (uint32_t)archive_entry_gid(e)};
 
     if (entry_path_clean(name, path, err) != 0)
         return -1;

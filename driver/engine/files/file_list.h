@@ -99,6 +99,10 @@ int file_list_add_archive(struct file_list *l, const char *name, const char *dig
                           uint64_t bytes, struct dc_err *err);
 /* Returns true if an exclude pattern matches the layer's name. */
 bool file_list_excludes_archive(const struct file_list *l, const char *name);
+static inline bool file_list_has_patterns(const struct file_list *l)
+{
+    return (l->include && l->include[0]) || (l->exclude && l->exclude[0]);
+}
 /* Returns true if the include and exclude patterns select `name`. */
 bool file_list_selects(const struct file_list *l, const char *name);
 /* Fails with DC_NOT_FOUND if no file is selected or if any pattern matched nothing. */

@@ -32,11 +32,13 @@ static int parse_owner(const char *text, uid_t *ret_uid, gid_t *ret_gid, struct 
  */
 int file_meta_parse(const struct dc_fill_spec *spec, struct file_meta *ret, struct dc_err *err)
 {
-    *ret = (struct file_meta){.uid = (uid_t)-1,
-                              .gid = (gid_t)-1,
-                              .file_mode = spec->file_mode ? spec->file_mode : 0644,
-                              .directory_mode =
-                                  spec->directory_mode ? spec->directory_mode : 0755};
+    *ret = (struct file_meta){
+        .uid = (uid_t)-1,
+        .gid = (gid_t)-1,
+        .file_mode = spec->file_mode ? spec->file_mode : 0644,
+        .directory_mode = spec->directory_mode ? spec->directory_mode : 0755,
+        .keeps_private_files = spec->file_mode == 0,
+        .keeps_private_directories = spec->file_mode == 0 && spec->directory_mode == 0};
     if (ret->file_mode > 0777)
         return dc_fail(err, DC_BAD_INPUT, 0, "the file mode is %04o; expected 0777 at most",
                        spec->file_mode);

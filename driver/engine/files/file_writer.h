@@ -24,6 +24,8 @@ struct file_meta {
     uid_t uid; /* -1 leaves the owner unchanged. */
     gid_t gid;
     mode_t file_mode, directory_mode;
+    /* The user's modes do not override those of a container image's private entries. */
+    bool keeps_private_files, keeps_private_directories;
 };
 
 struct dc_fill_spec;

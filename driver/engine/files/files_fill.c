@@ -236,8 +236,11 @@ static int compute_fill_id(const struct dc_files_fill *f, const char *url, const
 {
     const struct file_meta *m = &f->staging.meta;
     dc_autofree char *text =
-        dc_asprintf("%s\n%s %u %u %o %o", url, content, (unsigned)m->uid, (unsigned)m->gid,
-                    (unsigned)m->file_mode, (unsigned)m->directory_mode);
+        dc_asprintf("%s\n%s %u %u %o %o%s", url, content, (unsigned)m->uid, (unsigned)m->gid,
+                    (unsigned)m->file_mode, (unsigned)m->directory_mode,
+                    f->listing.list.is_image && m->keeps_private_files
+                        ? (m->keeps_private_directories ? " private" : " private files")
+                        : "");
 
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "journal");

@@ -3,6 +3,7 @@
 #include "files/layer_entries.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -35,16 +36,21 @@ int layer_entries_end(struct layer_entries *l, struct dc_err *err)
                                                       : -1;
 }
 
-static int check_depth(const char *path, struct dc_err *err)
+static bool is_too_deep(const char *path)
 {
     unsigned depth = 0;
 
     for (; *path; path++)
         depth += *path == '/';
-    return depth < LAYER_DEPTH_MAX
-               ? 0
-               : dc_fail(err, DC_UNSUPPORTED, 0,
-                         "its path is too deep; limit: %d path components", LAYER_DEPTH_MAX);
+    return depth >= LAYER_DEPTH_MAX;
+}
+
+bool layer_entry_get_mode(const struct file_entry *e, mode_t *ret)
+{
+    if (e->kind != FILE_DIRECTORY || !e->version[0])
+        return false;
+    *ret = (mode_t)strtoul(e->version, NULL, 8);
+    return true;
 }
 
 static int add_whiteout(struct layer_entries *l, const char *path, const char *name,
@@ -58,6 +64,23 @@ static int add_whiteout(struct layer_entries *l, const char *path, const char *n
     return file_list_add(&l->deleted, &e, err);
 }
 
+/*
+ * Returns `usual` if everybody may read the entry in its image, and otherwise removes what the
+ * image does not grant. The group's permissions are dropped if the entry would get group 0
+ * instead of its own, because most containers run with that group.
+ */
+static mode_t restrict_mode(const struct layer_entries *l, const struct dc_layer_entry *e,
+                            mode_t usual, bool is_directory)
+{
+    const mode_t public = is_directory ? S_IROTH | S_IXOTH : S_IROTH;
+    const mode_t for_owner = is_directory ? S_IRWXU : S_IRUSR;
+    const bool keeps_group = e->gid == 0 || l->meta->gid != (gid_t)-1;
+
+    if ((e->mode & public) == public)
+        return usual;
+    return usual & (e->mode | for_owner) & (keeps_group ? 0777 : 0707);
+}
+
 static int accept_file(struct layer_entries *l, struct dc_layer_entry *e, struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
@@ -69,7 +92,10 @@ static int accept_file(struct layer_entries *l, struct dc_layer_entry *e, struct
                        entry_path_show(e->link, show));
     if (!e->link && !S_ISREG(e->mode) && !S_ISLNK(e->mode))
         return dc_fail(err, DC_UNSUPPORTED, 0, "a device node, FIFO or socket; exclude it");
-    e->mode = file_meta_mode(l->meta, e->mode & S_IXUSR);
+    const mode_t usual = file_meta_mode(l->meta, e->mode & S_IXUSR);
+
+    e->mode =
+        l->is_image && l->meta->keeps_private_files ? restrict_mode(l, e, usual, false) : usual;
     e->uid = l->meta->uid;
     e->gid = l->meta->gid;
     e->is_selected = true;
@@ -82,10 +108,10 @@ int layer_entries_choose(void *arg, struct dc_layer_entry *e, struct dc_err *err
     struct layer_entries *l = arg;
     const bool is_directory = !e->link && S_ISDIR(e->mode);
     const uint64_t before = l->taken.entries;
-    char path[PATH_MAX + 1];
+    char path[PATH_MAX + 1], mode[8] = "";
     const struct file_entry entry = {.kind = is_directory ? FILE_DIRECTORY : FILE_REGULAR,
                                      .path = path,
-                                     .version = "",
+                                     .version = mode,
                                      .digest = ""};
     size_t parent = 0;
     const char *name = entry_path_basename(e->path, &parent);
@@ -94,12 +120,18 @@ int layer_entries_choose(void *arg, struct dc_layer_entry *e, struct dc_err *err
         return 0;
     if (l->is_image && strncmp(name, WHITEOUT, strlen(WHITEOUT)) == 0)
         return add_whiteout(l, e->path, name + strlen(WHITEOUT), err);
+    /* No selected file can be below a directory that is too deep. */
+    if (is_directory && l->is_image && l->meta->keeps_private_directories &&
+        !is_too_deep(e->path))
+        (void)snprintf(mode, sizeof mode, "%o",
+                       (unsigned)restrict_mode(l, e, l->meta->directory_mode, true));
     (void)snprintf(path, sizeof path, "%s%s", e->path, is_directory ? "/" : "");
     if (file_list_add(&l->taken, &entry, err) != 0)
         return -1;
     if (l->taken.entries == before)
         return l->is_image ? file_list_add(&l->deleted, &entry, err) : 0;
-    if (check_depth(e->path, err) != 0)
-        return -1;
+    if (is_too_deep(e->path))
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "its path is too deep; limit: %d path components", LAYER_DEPTH_MAX);
     return is_directory ? 0 : accept_file(l, e, err);
 }

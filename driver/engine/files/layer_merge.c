@@ -202,3 +202,51 @@ int layer_merge_move(int dir, const char *name, struct tree *to, struct dc_err *
         return 0; /* An earlier run has already moved everything. */
     return move_directory(dir, name, (struct moved_dir){.to = to, .path = path}, err);
 }
+
+/* --- Pruning --- */
+
+struct pruned_dir {
+    int fd;
+    const struct tree *tree;
+    const struct file_list *list;
+    char *path; /* Shared by all recursion levels. It has PATH_MAX + 1 bytes. */
+    size_t len; /* Length of this directory's path, with its trailing slash. */
+};
+
+static int prune_name(void *arg, const char *name, struct dc_err *err)
+{
+    const struct pruned_dir *d = arg;
+    struct pruned_dir below = *d;
+    dc_autoclose int fd = -1;
+    struct stat st;
+
+    if (fstatat(d->fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISDIR(st.st_mode))
+        return 0;
+    below.len += (size_t)snprintf(d->path + d->len, PATH_MAX + 1 - d->len, "%s/", name);
+    if (below.len > PATH_MAX)
+        return dc_fail(err, DC_CHANGED, 0, "the unpacked files of a layer were renamed");
+    const bool is_selected = file_list_selects(d->list, d->path);
+    if (open_directory(d->fd, name, &fd, err) != 0)
+        return -1;
+    below.fd = fd;
+    if (dc_dir_each(fd, prune_name, &below, err) != 0)
+        return -1;
+    dc_close_at(&fd);
+    if (is_selected)
+        return 0;
+    if (unlinkat(d->fd, name, AT_REMOVEDIR) == 0)
+        return tree_flush_directory(d->tree, d->fd, err);
+    return errno == ENOTEMPTY || errno == EEXIST ? 0
+                                                 : dc_fail(err, tree_target_error_kind(errno),
+                                                           errno, "remove an empty directory");
+}
+
+int layer_merge_prune(const struct tree *t, const struct file_list *list, struct dc_err *err)
+{
+    char path[PATH_MAX + 1];
+
+    if (!file_list_has_patterns(list))
+        return 0;
+    return dc_dir_each(t->root, prune_name, &(struct pruned_dir){t->root, t, list, path, 0},
+                       err);
+}

@@ -46,3 +46,5 @@ int layer_merge_remove_conflict(struct layer_merge *m, const char *path, bool fo
  * directory. Conflicts must be cleared and the destination directories created first.
  */
 int layer_merge_move(int dir, const char *name, struct tree *to, struct dc_err *err);
+/* Removes the directories that are empty and that the patterns of `list` do not select. */
+int layer_merge_prune(const struct tree *t, const struct file_list *list, struct dc_err *err);

@@ -18,8 +18,9 @@
 #include "files/layer_merge.h"
 #include "files/name_conflicts.h"
 
-#define TREE     "tree"
-#define REPLACED "replaced"
+#define TREE          "tree"
+#define REPLACED      "replaced"
+#define NEW_DIRECTORY "new"
 /* A low estimate of any file system's overhead per file or directory. */
 #define ENTRY_BYTES 512u
 
@@ -183,11 +184,45 @@ static int empty_directory(struct staging *s, struct dc_err *err)
     return dc_dir_sync(s->dir, err) == 0 ? tree_clear(s->dir, NULL, err) : -1;
 }
 
+static bool keeps_image_modes(const struct staging *s)
+{
+    return s->list->is_image && s->meta.keeps_private_directories;
+}
+
+/*
+ * Creates a directory unless it exists, in which case it keeps the mode that a layer gave it. It
+ * is prepared elsewhere, so that a crash cannot leave it with the wrong owner or mode.
+ */
+static int make_missing_directory(struct staging *s, const char *path, struct dc_err *err)
+{
+    DC_AUTO(tree_close) struct tree made = {.root = -1, .cached_dir = -1};
+    const char *name = NULL;
+    struct stat st;
+    int dir = -1;
+
+    if (tree_make_parent(&s->tree, path, &dir, &name, err) != 0)
+        return -1;
+    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0)
+        return 0;
+    if (open_subdirectory(s, NEW_DIRECTORY, &made, err) != 0 ||
+        file_meta_apply(&s->meta, made.root, s->meta.directory_mode, err) != 0 ||
+        tree_flush_entry(&s->tree, made.root, err) != 0)
+        return -1;
+    tree_close(&made); /* SMB cannot rename an open directory. */
+    return renameat(s->dir, NEW_DIRECTORY, dir, name) == 0
+               ? 0
+               : dc_fail(err, tree_target_error_kind(errno), errno, "create it");
+}
+
 static int make_directory(struct staging *s, const char *path, struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
     dc_autoclose int fd = -1;
 
+    if (keeps_image_modes(s))
+        return make_missing_directory(s, path, err) == 0
+                   ? 0
+                   : dc_wrap(err, "folder %s", entry_path_show(path, show));
     if (tree_make_dir(&s->tree, path, err) != 0 ||
         tree_open_dir(&s->tree, path, &fd, err) != 0 ||
         file_meta_apply(&s->meta, fd, s->meta.directory_mode, err) != 0 ||
@@ -470,11 +505,10 @@ int staging_clear_layer(struct staging *s, struct dc_err *err)
 static bool is_worth_copying(const struct staging *s, uint64_t bytes)
 {
     const struct file_list *l = s->list;
-    const bool has_patterns = (l->include && l->include[0]) || (l->exclude && l->exclude[0]);
     const uint64_t used = s->point.layers.n > 0 ? s->point.layers.bytes : l->bytes;
 
     return bytes > STAGING_STREAM_MAX &&
-           count_free_bytes(s, used) > (has_patterns ? bytes : 2 * bytes);
+           count_free_bytes(s, used) > (file_list_has_patterns(l) ? bytes : 2 * bytes);
 }
 
 int staging_begin_layer(struct staging *s, struct dc_err *err)
@@ -510,6 +544,38 @@ static int remove_conflicts(struct list_walk *w, const struct file_entry *e, str
     return e->kind == FILE_DIRECTORY
                ? 0
                : layer_merge_remove_conflict(w->merge, e->path, false, err);
+}
+
+/*
+ * Gives a directory its mode from the image. A private one is created even if the patterns do not
+ * select it, because a later layer may put selected files into it.
+ */
+static int set_directory_mode(struct list_walk *w, const struct file_entry *e,
+                              struct dc_err *err)
+{
+    struct staging *s = w->s;
+    char show[ENTRY_PATH_SHOW];
+    dc_autoclose int fd = -1;
+    struct stat st;
+    mode_t mode;
+
+    if (!layer_entry_get_mode(e, &mode))
+        return 0;
+    const bool is_private = mode != s->meta.directory_mode;
+    if (is_private && make_directories(w, e, err) != 0)
+        return -1;
+    if (tree_open_dir(&s->tree, e->path, &fd, err) != 0) {
+        if (is_private || err->kind != DC_BAD_INPUT)
+            return -1;
+        dc_err_clear(err); /* It is not selected, and has no selected files yet. */
+        return 0;
+    }
+    if (fstat(fd, &st) == 0 && (st.st_mode & 0777) == mode)
+        return 0;
+    if (file_meta_apply(&s->meta, fd, mode, err) != 0 ||
+        tree_flush_entry(&s->tree, fd, err) != 0)
+        return dc_wrap(err, "folder %s", entry_path_show(e->path, show));
+    return 0;
 }
 
 static int save_layer(struct staging *s, const struct file_list *taken, struct dc_err *err)
@@ -556,11 +622,14 @@ int staging_accept_layer(struct staging *s, struct layer_entries *layer, struct 
     struct layer_merge merge = {
         .to = &s->tree, .replaces = s->list->is_image, .aside = replaced.root};
     walk = (struct list_walk){.s = s, .list = &layer->deleted, .merge = &merge};
-    if (walk_list(&walk, delete_entry, err) != 0)
+    if (walk_list(&walk, delete_entry, err) != 0 ||
+        walk_list(&walk, set_directory_mode, err) != 0)
         return -1;
-    walk.list = &layer->taken;
-    return walk_list(&walk, remove_conflicts, err) == 0 ? save_layer(s, &layer->taken, err)
-                                                        : -1;
+    walk = (struct list_walk){.s = s, .list = &layer->taken, .merge = &merge};
+    if (walk_list(&walk, remove_conflicts, err) != 0)
+        return -1;
+    return walk_list(&walk, set_directory_mode, err) == 0 ? save_layer(s, &layer->taken, err)
+                                                          : -1;
 }
 
 /* --- Publishing and discarding --- */
@@ -594,6 +663,9 @@ int staging_discard(struct staging *s, struct dc_err *err)
 
 int staging_publish(struct staging *s, struct dc_err *err)
 {
+    if (!s->point.complete && keeps_image_modes(s) &&
+        layer_merge_prune(&s->tree, s->list, err) != 0)
+        return -1;
     s->point.complete = true;
     s->point.next = s->list->length;
     s->point.n_begun = 0;

@@ -8,6 +8,7 @@
  *   .decant-files/layer/      one archive's files, moved to tree/ once it is verified
  *   .decant-files/blob        a copy of that archive, if it is large and there is room
  *   .decant-files/replaced/   entries that the archive removes, kept until that is journaled
+ *   .decant-files/new/        a directory on its way into tree/
  *
  * As a result, no file appears before all are complete, versions never mix, a fill can resume
  * wherever the target is mounted, and nothing outside this directory is ever deleted.

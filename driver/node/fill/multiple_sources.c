@@ -158,8 +158,12 @@ int dc_directories_hash_inputs(const struct dc_directories *f, const struct dc_f
 
     (void)dc_buf_addf(&text, "%s %s %o %o\n", version ? version : "",
                       spec->owner ? spec->owner : "", spec->file_mode, spec->directory_mode);
-    for (size_t i = 0; i < f->n; i++)
+    for (size_t i = 0; i < f->n; i++) {
         add_source(&text, &f->item[i].source);
+        /* Do not keep a folder that an agent up to 0.6.0 has made world-readable. */
+        if (spec->file_mode == 0 && dc_starts_with(f->item[i].source.url, "docker://"))
+            (void)dc_buf_adds(&text, "private");
+    }
     if (f->n == 0) {
         add_source(&text, &spec->source);
         add_texts(&text, (const char *[]){spec->source.endpoint, NULL});

@@ -80,3 +80,8 @@ bool dc_import_has_layers(const json_t *spec)
 {
     return has_files(spec, true);
 }
+
+bool dc_import_keeps_image_modes(const json_t *spec)
+{
+    return dc_import_has_layers(spec) && dc_json_int(spec, "files.fileMode") == 0;
+}

@@ -56,3 +56,5 @@ bool dc_import_has_listing(const json_t *spec);
  * registry.
  */
 bool dc_import_has_layers(const json_t *spec);
+/* Whether the Import may have files of a container image that are not world-readable. */
+bool dc_import_keeps_image_modes(const json_t *spec);

@@ -123,6 +123,9 @@ bool dc_cache_hash_source(const json_t *source, bool shared, char ret[DC_CACHE_H
     const char *key;
 
     (void)json_object_del(spec, "cache");
+    /* Releases up to 0.6.0 cached such files as world-readable. */
+    if (dc_import_keeps_image_modes(spec) && !dc_json_put(spec, "keepsImageModes", json_true()))
+        json_decref(dc_steal(spec));
     json_object_foreach (spec, key, member)
         if (shared && json_object_get(member, "secretRef"))
             (void)json_object_set_new(member, "secretRef", json_true());

@@ -4,9 +4,12 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
+#include "base/crypto/digest.h"
 #include "base/num.h"
 #include "shared/volumes/cache_pvc.h"
 
@@ -50,10 +53,39 @@ static void credentials_that_can_only_list_get_no_cached_files(void **state)
     assert_true(is_shared(json_pack("{s{ss}}", "s3", "secretRef", "x")));
 }
 
+/* The expected hash of each spec is the one under which version 0.6.0 cached it. */
+static void image_files_cached_with_the_old_modes_are_not_found(void **state)
+{
+    static const struct {
+        const char *spec;
+        bool is_found;
+    } rows[] = {
+        {"{\"contentType\":\"files\",\"registry\":{}}", false},
+        {"{\"contentType\":\"files\",\"folders\":[{\"s3\":{}},{\"registry\":{}}]}", false},
+        {"{\"contentType\":\"files\",\"files\":{\"fileMode\":420},\"registry\":{}}", true},
+        {"{\"contentType\":\"files\",\"s3\":{}}", true},
+        {"{\"registry\":{}}", true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *import =
+            json_pack("{so}", "spec", json_loads(rows[i].spec, 0, NULL));
+        char text[128], old[DC_SHA256_HEX], now[DC_CACHE_HASH_SIZE];
+
+        (void)snprintf(text, sizeof text, "[\"\",%s]", rows[i].spec);
+        assert_int_equal(dc_sha256_hex(text, strlen(text), old, &(struct dc_err){0}), 0);
+        assert_true(dc_json_put(json_object_get(import, "spec"), "cache", json_object()));
+        assert_true(dc_cache_hash_source(import, true, now));
+        assert_int_equal(strncmp(old, now, strlen(now)) == 0, rows[i].is_found);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(credentials_that_can_only_list_get_no_cached_files)};
+        cmocka_unit_test(credentials_that_can_only_list_get_no_cached_files),
+        cmocka_unit_test(image_files_cached_with_the_old_modes_are_not_found)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
