@@ -101,6 +101,9 @@ static bool send_head(struct dc_gw_request *r, const struct download *d, int sta
                 status == 206 ? "206 Partial Content" : "200 OK",
                 d->reader.is_listing ? "text/html; charset=utf-8" : "application/octet-stream",
                 length, d->reader.etag);
+    /* A user who controls a reader pod can send any page, and all users share our origin. */
+    if (d->reader.is_listing)
+        dc_buf_adds(&b, "Content-Security-Policy: default-src 'none'; form-action 'none'\r\n");
     add_digest(&b, d->reader.digest);
     dc_buf_adds(&b, "\r\n");
     mg_disable_connection_keep_alive(r->conn);
