@@ -8,7 +8,8 @@
  */
 #define DC_READER_PREFIX "decant-reader-"
 /* The value of the label app.kubernetes.io/name, and the name of the container. */
-#define DC_READER_APP "decant-reader"
+#define DC_READER_APP  "decant-reader"
+#define DC_READER_PORT 9443
 
 /* On an anchor, and repeated on its pod: which PVC to read, and how. */
 #define DC_ANNOTATION_READER_REQUEST DC_PREFIX "reader-request"

@@ -3,7 +3,7 @@ decant_library(shared CONVERSION
     SOURCES agent_client/agent_bundles.c agent_client/agent_calls.c agent_client/error_json.c
         agent_client/job_calls.c agent_client/pod_lookup.c agent_client/remote_source.c
         agent_client/volume_message.c
-        reader_pod/reader_problems.c reader_pod/reader_request.c reader_pod/reader_spec.c
+        reader_pod/reader_network.c reader_pod/reader_problems.c reader_pod/reader_request.c reader_pod/reader_spec.c
         agent_client/call_job.c agent_client/connection_watches.c
         network/allowed_peers.c network/connection_verdict.c network/network.c network/network_cache.c
         network/network_policy.c network/network_records.c

@@ -18,6 +18,8 @@
 #include "runtime/cdi_names.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/process/runtime.h"
+#include "shared/network/network.h"
+#include "shared/reader_pod/reader_network.h"
 #include "shared/reader_pod/reader_problems.h"
 #include "shared/reader_pod/reader_spec.h"
 #include "shared/worker_pod/worker_pod.h"
@@ -26,6 +28,7 @@
 /* A new pod needs a moment to listen, and its network a moment to be set up. */
 #define CALL_RETRY_MS  100u
 #define UNREACHABLE_MS 15000u
+#define POLICY_POLL_MS 5000u
 /* When a pod that has not started is mentioned, and when it counts as blocked. */
 #define SLOW_MS          30000u
 #define UNSCHEDULABLE_MS 120000u
@@ -244,6 +247,32 @@ static void call_pod(const struct run *r)
     r->out->step = STEP_CALL;
 }
 
+/* Policies that change during a transfer make the worker pod fail, so they need no check. */
+static void announce_pod(struct run *r)
+{
+    const struct dc_claims *c = r->view->context;
+    struct dc_network *network = dc_work_runtime(c->work)->network;
+    struct dc_err ignored = {0};
+
+    if (dc_reader_observe(r->view, r->anchor).state == DC_READER_READY)
+        return;
+    const enum dc_network_state state = dc_network_prepare(network, &ignored);
+
+    if (state == DC_NETWORK_LOADING) {
+        dc_wake_in(r->out, CALL_RETRY_MS);
+    } else if (state == DC_NETWORK_RESTRICTED &&
+               dc_reader_admits_only_controller(dc_network_get(network), r->view->config,
+                                                r->template, r->request.ns)) {
+        dc_reader_explain_silence(r->view->config, r->request.ns, r->message);
+        record_blocked(r);
+        dc_wake_in(r->out, POLICY_POLL_MS);
+    } else {
+        (void)dc_reader_record_state(r->out, r->anchor,
+                                     r->request.is_trial ? DC_READER_PASSED : DC_READER_READY,
+                                     r->pod, "");
+    }
+}
+
 static void replace_ended_pod(struct run *r, const struct dc_worker_report *report)
 {
     /* Evictions and pods that have served for a while are ordinary losses. */
@@ -283,9 +312,7 @@ static void maintain_pod(struct run *r)
     else if (reader->stage != ANSWERS)
         call_pod(r);
     else
-        (void)dc_reader_record_state(r->out, r->anchor,
-                                     r->request.is_trial ? DC_READER_PASSED : DC_READER_READY,
-                                     r->pod, "");
+        announce_pod(r);
 }
 
 /* --- The reconciler --- */

@@ -70,6 +70,11 @@ enum dc_network_state dc_network_prepare(struct dc_network *n, struct dc_err *er
     return dc_network_cache_prepare(n->cache, err);
 }
 
+const struct dc_cluster_network *dc_network_get(const struct dc_network *n)
+{
+    return dc_network_cache_get(n->cache);
+}
+
 /* --- The exceptions of schedules --- */
 
 static bool has_port(const char *source_url, uint16_t port)

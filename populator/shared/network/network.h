@@ -22,6 +22,8 @@ void dc_network_release(struct dc_runtime *rt);
 
 /* See dc_network_cache_prepare(). */
 enum dc_network_state dc_network_prepare(struct dc_network *network, struct dc_err *err);
+/* See dc_network_cache_get(). */
+const struct dc_cluster_network *dc_network_get(const struct dc_network *network);
 void dc_network_judge(struct dc_network *network, const struct dc_connection_question *question,
                       struct dc_connection_judgement *ret);
 

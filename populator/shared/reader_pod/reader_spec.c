@@ -21,7 +21,6 @@
 #define TLS_DIR      "/etc/decant/tls"
 #define SOURCE_BLOCK "/dev/decant-source"
 #define SOURCE_PATH  "/source"
-#define PORT         9443
 #define REQUIRED     "requiredDuringSchedulingIgnoredDuringExecution"
 
 /* Copies a member if `from` has it. Returns false if out of memory. */
@@ -55,10 +54,10 @@ static json_t *make_container(const struct dc_reader_spec *spec)
     dc_autojson json_t *container = json_pack(
         "{ss s[s] s[sos+o] s[{ss si}] s[{ss ss sb} {ss ss}] s{sb sb s{s[s] so*}}}", "name",
         DC_READER_APP, "command", "decant-node", "args", "--reader",
-        json_sprintf("--listen=0.0.0.0:%d", PORT), "--tls-dir=", TLS_DIR,
+        json_sprintf("--listen=0.0.0.0:%d", DC_READER_PORT), "--tls-dir=", TLS_DIR,
         json_sprintf("--fill=%s", spec->request->transfer_id), "ports", "name", "fills",
-        "containerPort", PORT, "volumeMounts", "name", TLS_VOLUME, "mountPath", TLS_DIR,
-        "readOnly", true, "name", "decant-tmp", "mountPath", "/tmp", "securityContext",
+        "containerPort", DC_READER_PORT, "volumeMounts", "name", TLS_VOLUME, "mountPath",
+        TLS_DIR, "readOnly", true, "name", "decant-tmp", "mountPath", "/tmp", "securityContext",
         "allowPrivilegeEscalation", false, "readOnlyRootFilesystem", true, "capabilities",
         "drop", "ALL", "add", reads_files ? json_pack("[s]", "DAC_OVERRIDE") : NULL);
 
