@@ -73,8 +73,6 @@ int dc_remote_source_open(struct dc_agent *agent, struct dc_job *job,
                           const Decant__V1alpha1__RemoteSource *from, bool is_tree,
                           struct dc_remote_source **ret, struct dc_err *err);
 void dc_remote_source_close(struct dc_remote_source *r); /* Accepts NULL. */
-/* Returns what a reader pod cannot read and leaves out, or "". */
-const char *dc_remote_source_get_left_out(const struct dc_remote_source *r);
 
 /*
  * These start a scan of the source's files on the remote agent, and wait for the resulting

@@ -41,7 +41,6 @@ struct dc_remote_source {
     bool is_tree;
     uint64_t total;
     char validator[256];
-    char left_out[DC_LEFT_OUT_SIZE];
     struct dc_push_source *push_source;
     pthread_t thread;
     atomic_bool has_engine_ended;
@@ -282,7 +281,6 @@ static int read_volume_info(struct dc_remote_source *r, struct dc_err *err)
         return -1;
     r->total = got->total;
     (void)snprintf(r->validator, sizeof r->validator, "%s", got->validator);
-    dc_volume_response_get_left_out(got, r->left_out);
     return check_response(r, 0, got, err);
 }
 
@@ -319,11 +317,6 @@ void dc_remote_source_close(struct dc_remote_source *r)
         return;
     dc_volume_client_done(&r->client);
     free(r);
-}
-
-const char *dc_remote_source_get_left_out(const struct dc_remote_source *r)
-{
-    return r->left_out;
 }
 
 /*

@@ -35,19 +35,6 @@ void dc_volume_response_free_at(response **r)
         protobuf_c_message_free_unpacked(&dc_steal(*r)->base, NULL);
 }
 
-void dc_volume_response_get_left_out(const response *r, char ret[DC_LEFT_OUT_SIZE])
-{
-    const size_t len =
-        r->content ? DC_MIN(r->content->left_out.len, (size_t)DC_LEFT_OUT_SIZE - 1) : 0;
-
-    for (size_t i = 0; i < len; i++) {
-        const uint8_t c = r->content->left_out.data[i];
-
-        ret[i] = (char)(c >= ' ' && c < 0x7f ? c : '?');
-    }
-    ret[len] = '\0';
-}
-
 /* --- What a reader pod may say --- */
 
 /*

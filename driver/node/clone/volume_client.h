@@ -9,7 +9,6 @@
  */
 #pragma once
 #include "base/system/thread.h"
-#include "base/volume/volume_content.h"
 #include "decant/err.h"
 #include "proto/decant.pb-c.h"
 
@@ -60,9 +59,6 @@ int dc_volume_client_await(struct dc_volume_client *c,
 
 /* Frees `*r`, if it is not NULL, and sets it to NULL. */
 void dc_volume_response_free_at(Decant__V1alpha1__ReadVolumeResponse **r);
-/* Copies what a reader pod omits, as printable ASCII. */
-void dc_volume_response_get_left_out(const Decant__V1alpha1__ReadVolumeResponse *r,
-                                     char ret[DC_LEFT_OUT_SIZE]);
 
 /* --- Read-ahead, without retries. The caller holds the client's monitor. --- */
 

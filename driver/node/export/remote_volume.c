@@ -293,6 +293,20 @@ static bool take_stat(const Decant__V1alpha1__FileStat *from, struct dc_file_sta
     return true;
 }
 
+/* The text goes into manifests, so only printable ASCII is kept. */
+static void take_left_out(const response *r, char ret[DC_LEFT_OUT_SIZE])
+{
+    const size_t len =
+        r->content ? DC_MIN(r->content->left_out.len, (size_t)DC_LEFT_OUT_SIZE - 1) : 0;
+
+    for (size_t i = 0; i < len; i++) {
+        const uint8_t c = r->content->left_out.data[i];
+
+        ret[i] = (char)(c >= ' ' && c < 0x7f ? c : '?');
+    }
+    ret[len] = '\0';
+}
+
 static int take_info(const response *got, bool is_block, struct dc_volume_info *ret,
                      struct dc_err *err)
 {
@@ -304,7 +318,7 @@ static int take_info(const response *got, bool is_block, struct dc_volume_info *
     ret->is_tree = got->content && got->content->tree;
     ret->content.known = true;
     ret->content.has_disk_file = file != NULL;
-    dc_volume_response_get_left_out(got, ret->content.left_out);
+    take_left_out(got, ret->content.left_out);
     /* The volume is exactly one of a device, a disk.img and a tree. */
     if (ret->size == 0 || is_block + ret->content.has_disk_file + ret->is_tree != 1 ||
         (file && (!take_stat(file->file, &ret->content.file) ||

@@ -541,17 +541,6 @@ static int fill_uploads(struct fill_run *r, const Decant__V1alpha1__StartFillReq
     return rc;
 }
 
-static void report_unread_files(struct fill_run *r, const char *left_out)
-{
-    struct dc_job_status v;
-
-    dc_job_get_status(r->agent->table, r->job, &v);
-    const size_t len = strlen(v.progress.note);
-    (void)snprintf(v.progress.note + len, sizeof v.progress.note - len, "%s%.200s",
-                   len > 0 ? "; " : "", left_out);
-    dc_job_set_progress(r->agent->table, r->job, &v.progress);
-}
-
 static int fill_remote(struct fill_run *r, const Decant__V1alpha1__StartFillRequest *msg,
                        struct dc_err *err)
 {
@@ -569,8 +558,6 @@ static int fill_remote(struct fill_run *r, const Decant__V1alpha1__StartFillRequ
     if (dc_remote_source_open(r->agent, r->job, from, r->remote_tree, &r->remote, err) != 0)
         return -1;
     int rc = run_fill(r, err);
-    if (rc == 0 && dc_remote_source_get_left_out(r->remote)[0])
-        report_unread_files(r, dc_remote_source_get_left_out(r->remote));
     dc_remote_source_close(r->remote);
     return rc;
 }

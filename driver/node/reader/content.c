@@ -6,6 +6,7 @@
 #include "node/reader/content.h"
 
 #include <endian.h>
+#include <string.h>
 
 #include "base/num.h"
 #include "base/system/thread.h"
@@ -17,6 +18,7 @@
 #include "node/clone/clone.h"
 #include "node/fill/disk_file_backup.h"
 #include "push/table_recorder.h"
+#include "rpc/msg.h"
 
 #define OPERATION(name) DECANT__V1ALPHA1__CONTENT_OPERATION__CONTENT_##name
 
@@ -118,6 +120,18 @@ static int open_content(const char *path, const Decant__V1alpha1__ContentRequest
 
 /* --- Operations. The reply's `data` has room for a chunk. --- */
 
+/* Creates the reply's `content`, with this `left_out`. */
+static int add_content(response *reply, const char *left_out, struct dc_err *err)
+{
+    reply->content = dc_msg_new(&decant__v1alpha1__content_response__descriptor);
+    if (reply->content)
+        reply->content->left_out.data = (uint8_t *)strdup(left_out);
+    if (!reply->content || !reply->content->left_out.data)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    reply->content->left_out.len = strlen(left_out);
+    return 0;
+}
+
 static Decant__V1alpha1__FileStat *copy_stat(const struct dc_file_stat *from)
 {
     Decant__V1alpha1__FileStat *to = malloc(sizeof *to);
@@ -128,7 +142,7 @@ static Decant__V1alpha1__FileStat *copy_stat(const struct dc_file_stat *from)
 static int describe_disk(const struct dc_export_disk *disk, response *reply, struct dc_err *err)
 {
     reply->total = disk->size;
-    if (dc_reader_reply_left_out(reply, disk->content.left_out, err) != 0)
+    if (add_content(reply, disk->content.left_out, err) != 0)
         return -1;
     reply->content->tree = disk->tree != NULL;
     if (!disk->content.has_disk_file)
@@ -189,7 +203,7 @@ static int read_file(struct dc_tree_reader *tree, const request *req, response *
         return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
     if (tree->ops->read_file(tree, path, req->offset, reply->data.data,
                              (size_t)DC_MIN(req->content->length, CHUNK), &f, err) != 0 ||
-        dc_reader_reply_left_out(reply, "", err) != 0)
+        add_content(reply, "", err) != 0)
         return -1;
     reply->total = f.size;
     reply->data.len = (size_t)f.len;
@@ -219,7 +233,7 @@ static int read_cuts(struct dc_reader_content *c, const request *req, response *
         reply->data.len += size;
     }
     reply->total = n * size;
-    if (dc_reader_reply_left_out(reply, "", err) != 0)
+    if (add_content(reply, "", err) != 0)
         return -1;
     reply->content->block_pieces = c->cuts.block_pieces;
     return 0;

@@ -2,6 +2,7 @@
 /* node/reader/lost_found.c - finds out whether an unreadable lost+found may contain files. */
 #include "node/reader/lost_found.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
@@ -38,7 +39,7 @@ static bool has_no_other_inodes(int dir)
     return fs.f_files - fs.f_ffree == LOST_FOUND_INODE + (has_disk ? 1u : 0u);
 }
 
-void dc_describe_unread_lost_found(const char *volume, char ret[DC_LEFT_OUT_SIZE])
+int dc_check_lost_found(const char *volume, struct dc_err *err)
 {
     dc_autoclose int dir = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     struct dc_left_out left = {0};
@@ -46,5 +47,7 @@ void dc_describe_unread_lost_found(const char *volume, char ret[DC_LEFT_OUT_SIZE
     /* If the volume cannot be opened, reading it reports that. */
     if (dir >= 0 && !has_no_other_inodes(dir))
         (void)dc_is_unused_lost_found(dir, "lost+found", &left);
-    dc_left_out_text(&left, ret);
+    return left.of[DC_LEFT_DIRECTORY].count == 0
+               ? 0
+               : dc_fail(err, DC_DENIED, EACCES, "open lost+found, which may contain files");
 }

@@ -4,10 +4,7 @@
  * as another user cannot list it.
  */
 #pragma once
-#include "base/volume/volume_content.h"
+#include "decant/err.h"
 
-/*
- * Describes the omission of lost+found if the volume has one that cannot be read and may
- * contain files. Otherwise returns "".
- */
-void dc_describe_unread_lost_found(const char *volume, char ret[DC_LEFT_OUT_SIZE]);
+/* Fails with DC_DENIED if the volume has an unreadable lost+found that may contain files. */
+int dc_check_lost_found(const char *volume, struct dc_err *err);

@@ -22,7 +22,6 @@
 #include "node/reader/content.h"
 #include "node/reader/lost_found.h"
 #include "node/volume.h"
-#include "rpc/msg.h"
 
 /* Each running call takes about 1 MiB. Waiting calls have only their small request. */
 #define WORKERS     8
@@ -38,7 +37,6 @@ struct session {
     int device;         /* -1 for a directory. */
     uint64_t sectors_written;
     struct dc_copy_stream *copy;
-    char left_out[DC_LEFT_OUT_SIZE]; /* What the copy omits. */
     struct dc_reader_content *content;
 };
 
@@ -82,13 +80,16 @@ static int open_volume(const struct reader *r, const request *req, struct sessio
     if (r->is_block && s->device < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s", path);
     s->sectors_written = dc_read_sectors_written(s->device);
+    /* A copy into a Block volume takes only disk.img, whoever reads it. */
+    if (!r->is_block &&
+        (req->content || req->target_mode == DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM) &&
+        dc_check_lost_found(path, err) != 0)
+        return -1;
     if (req->content) {
         if (dc_require_feature(DC_FEATURE_PROTECTION, "exporting a volume", err) != 0)
             return -1;
         return dc_agent_features.reader_content->open(path, req->content, &s->content, err);
     }
-    if (!r->is_block && req->target_mode == DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM)
-        dc_describe_unread_lost_found(path, s->left_out);
     return dc_copy_stream_open(path, r->is_block, req->target_mode, NULL, &s->copy, err);
 }
 
@@ -135,13 +136,6 @@ static void leave_session(struct reader *r)
 
 static int serve_copy(struct reader *r, const request *req, response *reply, struct dc_err *err)
 {
-    const char *left_out = r->session.left_out;
-
-    /* Only an exact copy is scanned. Its source may be deleted afterwards. */
-    if (req->scan && left_out[0])
-        return dc_fail(err, DC_DENIED, EACCES, "lost+found");
-    if (left_out[0] && dc_reader_reply_left_out(reply, left_out, err) != 0)
-        return -1;
     pthread_mutex_lock(&r->copy_lock);
     const int rc = dc_copy_stream_serve(r->session.copy, req, reply, err);
     pthread_mutex_unlock(&r->copy_lock);
