@@ -35,6 +35,7 @@ static const struct storage {
     {SNAPSHOT, "snapshot", "Snapshot", DUPLICATES("'false'") SNAPSHOTS},
     {READER, "reader", "ReaderPod", DUPLICATES("'false'") NO_SNAPSHOTS},
     {LOCK, "lock", "Agent", DUPLICATES("'false'") NO_SNAPSHOTS},
+    {UNTESTED, "untested", "ReaderPod", NO_SNAPSHOTS},
 };
 
 static struct {
@@ -339,13 +340,19 @@ static void write_during_restart(void)
 }
 
 /* The bucket's double also checks that no ETag is served with two contents. */
-static void download_again_after_restart(void)
+static void download_again_after(void (*write_unseen)(void))
 {
     const json_t *export = start_download();
 
-    write_during_restart();
+    write_unseen();
+    assert_false(serves(export, "monday"));
     sim_await(serves(export, "tuesday"));
     sim_delete(export);
+}
+
+static void download_again_after_restart(void)
+{
+    download_again_after(write_during_restart);
 }
 
 /* A late watch delivers the pod's events afterwards. */
@@ -370,11 +377,7 @@ static void write_during_broken_watch(void)
 
 static void download_again_after_broken_watch(void)
 {
-    const json_t *export = start_download();
-
-    write_during_broken_watch();
-    sim_await(serves(export, "tuesday"));
-    sim_delete(export);
+    download_again_after(write_during_broken_watch);
 }
 
 /* The agent finishes reading during the gap. */

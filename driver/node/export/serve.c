@@ -389,6 +389,10 @@ static int on_read(void *service, struct dc_rpc_call *call, const ProtobufCMessa
         return check_export_starting(agent, a.req->fill_id, err);
     Decant__V1alpha1__ReadExportResponse *r = (Decant__V1alpha1__ReadExportResponse *)reply;
     int rc = serve_read(&a, r, err);
+    if (rc == 0 && !dc_job_has_lease(agent->table, a.e->job))
+        rc = dc_fail(err, DC_UNAVAILABLE, 0,
+                     "the export is paused until decant-controller can check again that no pod "
+                     "writes to the volume");
     release_export(a.all, a.e);
     if (rc == 0 && r->data.len > 0)
         dc_rpc_reply_bytes(call, DATA_FIELD, &r->data);

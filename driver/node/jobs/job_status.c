@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "base/time/clock.h"
 #include "node/jobs/table.h"
 #include "node/metrics.h"
@@ -134,6 +135,23 @@ void dc_job_confirm(struct dc_table *t, struct dc_job *job)
     job->status.awaits_confirmation = false;
     dc_monitor_wake_all(&t->monitor);
     dc_monitor_unlock(&t->monitor);
+}
+
+void dc_job_renew_lease(struct dc_table *t, struct dc_job *job, uint32_t lease_ms)
+{
+    const uint64_t end_ns = dc_clock_ns() + lease_ms * DC_NS_PER_MS;
+
+    dc_monitor_lock(&t->monitor);
+    job->lease_end_ns = lease_ms > 0 ? DC_MAX(job->lease_end_ns, end_ns) : 0;
+    dc_monitor_unlock(&t->monitor);
+}
+
+bool dc_job_has_lease(struct dc_table *t, const struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    const bool has_lease = job->lease_end_ns == 0 || dc_clock_ns() < job->lease_end_ns;
+    dc_monitor_unlock(&t->monitor);
+    return has_lease;
 }
 
 void dc_job_set_progress(struct dc_table *t, struct dc_job *job,

@@ -144,6 +144,7 @@ struct dc_job {
     struct dc_volume_content *content; /* Metadata of an exported volume, or NULL. Owned. */
     struct dc_job_reservation memory;  /* Held while a fill or push runs. */
     uint64_t since_ns;
+    uint64_t lease_end_ns;  /* See ServeExport.lease_ms. */
     bool cancel, abandoned; /* `abandoned` means that there will be no further attempt. */
     bool visible;           /* The controller has not yet released this recovered job. */
     bool has_run_slot;      /* Holds a run slot. */
@@ -258,6 +259,10 @@ void dc_job_wait(struct dc_table *t, const struct dc_job *job, unsigned version,
 bool dc_job_await_confirmation(struct dc_table *t, struct dc_job *job);
 /* Has no effect unless the job is waiting for it. */
 void dc_job_confirm(struct dc_table *t, struct dc_job *job);
+
+/* Never shortens the lease. 0 removes its limit. */
+void dc_job_renew_lease(struct dc_table *t, struct dc_job *job, uint32_t lease_ms);
+bool dc_job_has_lease(struct dc_table *t, const struct dc_job *job);
 
 /* Status setters. Call them from the job's thread or from its fill's event loop. */
 void dc_job_set_progress(struct dc_table *t, struct dc_job *job,

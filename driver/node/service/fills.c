@@ -108,6 +108,17 @@ static int set_credentials(struct dc_job *job, const struct dc_request *req, str
     return 0;
 }
 
+/* Applies the fields that may change while StartExport is repeated. */
+static void update_export(struct dc_agent *agent, struct dc_job *job,
+                          const Decant__V1alpha1__StartExportRequest *export)
+{
+    if (export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE)
+        dc_job_renew_lease(agent->table, job, export->serve->lease_ms);
+    else if (export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_PUSH &&
+             export->push->is_confirmed)
+        dc_job_confirm(agent->table, job);
+}
+
 /* Takes ownership of `req`, even on failure. */
 static int admit_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc_job *fresh,
                      struct dc_request *req, ProtobufCMessage *reply, struct dc_err *err)
@@ -130,10 +141,8 @@ static int admit_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
         return accept_job(agent, fresh, req, reply, err);
     if (answer == DC_ADMIT_KNOWN)
         rc = set_credentials(other, req, err);
-    if (answer == DC_ADMIT_KNOWN && req->export &&
-        req->export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_PUSH &&
-        req->export->push->is_confirmed)
-        dc_job_confirm(agent->table, other);
+    if (answer == DC_ADMIT_KNOWN && req->export)
+        update_export(agent, other, req->export);
     dc_request_free(req);
     if (answer == DC_ADMIT_FAIL)
         return -1;
@@ -300,6 +309,8 @@ static int start_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
     }
     dc_job_set_tenant(fresh, req->msg ? req->msg->tenant : "");
     fresh->kind = req->kind;
+    if (req->export)
+        update_export(agent, fresh, req->export);
     if (req->export &&
         req->export->action_case != DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE)
         fresh->lane = DC_LANE_PUSHES;

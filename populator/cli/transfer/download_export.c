@@ -312,7 +312,9 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
         return CLI_FAILED;
     }
     const json_t *ready = cli_get_condition(export, "Ready");
-    if (dc_json_text_is(ready, "reason", "Unsupported")) {
+    if (dc_json_text_is(ready, "reason", "Unsupported") ||
+        dc_json_text_is(ready, "reason", "ReaderBlocked") ||
+        dc_json_text_is(ready, "reason", "ReaderDenied")) {
         e->refused = true;
         (void)dc_fail(err, DC_PRECONDITION, 0, "%s", dc_json_text_or_empty(ready, "message"));
         return CLI_FAILED;

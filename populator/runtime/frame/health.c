@@ -92,7 +92,7 @@ static const struct health_rule exports[] = {
      REASONS("Starting", "Copying", "Pushing", "Verifying", "Queued", "WaitingForMemory",
              "WaitingForDestination", "DirectModeFailed", "Recovering", "SourceNotFound",
              "SourceNotBound", "SourceNotReady", "SourceInUse", "SecretNotFound",
-             "TokenNotFound", AGENT_WAITS)},
+             "TokenNotFound", "ReaderUnreachable", AGENT_WAITS)},
     {FAILED, .unmet = "Ready"},
     {0},
 };

@@ -43,6 +43,7 @@ struct job {
     int64_t until_s;     /* The end of the lock, or 0. */
     const char *version; /* NULL if unknown. */
     uint64_t timer, advanced_bytes;
+    uint64_t lease_end; /* Of a download, or 0 for none. */
 };
 
 static struct {
@@ -83,7 +84,8 @@ size_t sim_attached_exports(void)
 const char *sim_served(const char *id)
 {
     for (size_t i = 0; i < MOST; i++)
-        if (is_same(world.jobs[i].id, id) && world.jobs[i].phase == PHASE(SERVING))
+        if (is_same(world.jobs[i].id, id) && world.jobs[i].phase == PHASE(SERVING) &&
+            (world.jobs[i].lease_end == 0 || sim_now() < world.jobs[i].lease_end))
             return world.jobs[i].content;
     return NULL;
 }
@@ -364,6 +366,10 @@ static void start_export(struct sim_call *call, const Decant__V1alpha1__StartExp
         j->awaits_confirmation = false;
         publish_push(j);
     }
+    if (req->action_case == ACTION(SERVE))
+        j->lease_end = req->serve->lease_ms > 0
+                           ? DC_MAX(j->lease_end, sim_now() + req->serve->lease_ms)
+                           : 0;
     answer_status(call, j, as_fill);
 }
 

@@ -321,6 +321,28 @@ static void stopping_the_agent_detaches_its_exports(void **state)
     agent_teardown(&f);
 }
 
+static void a_download_pauses_when_its_lease_ends(void **state)
+{
+    struct agent_fixture f;
+    struct request r;
+
+    (void)state;
+    agent_setup(&f);
+    make_disk(&f);
+    agent_start(&f);
+    prepare_serve(&r);
+    r.serve.lease_ms = 1;
+    free_export(await_export(&f, &r, PHASE(SERVING)));
+    for (uint64_t until = dc_clock_ms() + 60000;
+         read_at(&f, "secret", "raw", 0, NULL) != DC_UNAVAILABLE;)
+        assert_true(dc_clock_ms() < until);
+    r.serve.lease_ms = 3600000;
+    free_export(await_export(&f, &r, PHASE(SERVING)));
+    assert_int_equal(read_at(&f, "secret", "raw", 0, NULL), DC_OK);
+    stop_export(&f, 1);
+    agent_teardown(&f);
+}
+
 static void check_served(struct agent_fixture *f)
 {
     struct request r;
@@ -666,6 +688,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(export_is_served_only_with_its_token),
         cmocka_unit_test(export_without_a_token_is_not_public),
+        cmocka_unit_test(a_download_pauses_when_its_lease_ends),
         cmocka_unit_test(modified_disk_ends_the_export),
         cmocka_unit_test(stopping_the_agent_detaches_its_exports),
         cmocka_unit_test(both_calls_mean_one_export),

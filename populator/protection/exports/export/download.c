@@ -22,6 +22,8 @@
 #define KEEP_S 3600
 /* How often to check that the agent is still serving. */
 #define POLL_S 10
+/* How long the agent serves a user's PVC without hearing from the controller. */
+#define LEASE_MS 30000u
 /* How often to reread the token, since Secrets are not watched. */
 #define TOKEN_S     30
 #define TOKEN_BYTES 20
@@ -258,6 +260,17 @@ static int64_t get_next_token_read_time(const struct download_state *s, int64_t 
 
 /* --- The agent --- */
 
+/* A controller that cannot see pods does not extend the lease. */
+static uint32_t choose_lease(const struct dc_view *v, const struct dc_ex_volume *volume)
+{
+    if (volume->is_protected)
+        return 0;
+    return dc_caches_are_streaming(v->caches, DC_KUBE_POD) ||
+                   volume->observed.served != DC_EX_READABLE
+               ? LEASE_MS
+               : 1;
+}
+
 static void start_serving(const struct dc_ex_export *x, struct dc_ex_volume *volume,
                           struct download_state *s, struct dc_outcome *out)
 {
@@ -268,6 +281,7 @@ static void start_serving(const struct dc_ex_export *x, struct dc_ex_volume *vol
     (void)snprintf(version, sizeof version, "%" PRId64, volume->plan.generation);
     serve.version = version;
     serve.token_digest = s->digest;
+    serve.lease_ms = choose_lease(x->view, volume);
     request.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE;
     request.serve = &serve;
     dc_ex_start(x, volume, &request, out);
