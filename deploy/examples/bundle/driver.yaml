@@ -9,7 +9,10 @@ metadata:
 ---
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
-metadata: {name: csi.vendor.example}
+metadata:
+  name: csi.vendor.example
+  # Declare this only if your driver passes the duplicate-pv check of `decant doctor --storage-class`.
+  annotations: {populator.cdi.kubevirt.io/safe-duplicate-pvs: "true"}
 spec: {attachRequired: false, podInfoOnMount: true}
 ---
 apiVersion: storage.k8s.io/v1

@@ -20,7 +20,7 @@ fullnameOverride: "" # Names them FULLNAME-controller and so on; takes precedenc
 # Namespace of the temporary PVCs. Users must have no permissions there.
 volumesNamespace: decant-volumes
 
-# CSI drivers whose volumes the node agents populate in direct mode, in addition to those that are known to allow it.
+# CSI drivers whose volumes the node agents populate in direct mode, in addition to those that are tested or declared.
 directDrivers:
   - csi.decant.dev
 

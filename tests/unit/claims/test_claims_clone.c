@@ -249,14 +249,14 @@ static void the_pvc_that_a_copy_reads_is_recognised_as_ours(void **state)
 
 static void a_duplicate_pv_cannot_delete_the_original_volume(void **state)
 {
-    dc_autojson json_t *origin =
-        parse("{'metadata':{'name':'v','annotations':{'pv.kubernetes.io/"
-              "provisioned-by':'d'}},'spec':{"
-              "'accessModes':['ReadWriteOncePod','ReadOnlyMany'],'capacity':{'storage':'7Gi'},"
-              "'persistentVolumeReclaimPolicy':'Delete','storageClassName':'fast','volumeMode':"
-              "'Block',"
-              "'claimRef':{'uid':'theirs'},'csi':{'driver':'d','volumeHandle':'h'},"
-              "'nodeAffinity':{'required':{}}}}");
+    dc_autojson json_t *origin = parse(
+        "{'metadata':{'name':'v','annotations':{'pv.kubernetes.io/"
+        "provisioned-by':'d'}},'spec':{"
+        "'accessModes':['ReadWriteOncePod','ReadOnlyMany'],'capacity':{'storage':'7Gi'},"
+        "'persistentVolumeReclaimPolicy':'Delete','storageClassName':'fast','volumeMode':"
+        "'Block',"
+        "'claimRef':{'uid':'theirs'},'csi':{'driver':'csi.decant.dev','volumeHandle':'h'},"
+        "'nodeAffinity':{'required':{}}}}");
     dc_autojson json_t *volume = NULL, *claim = NULL;
     struct dc_err err = {0};
     const struct dc_second_volume_spec spec = {.origin = origin,
