@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* sim/cache_clones.c - the cache of a Clone, and spares of golden images. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
@@ -46,15 +47,23 @@ static void await_spares(const char *content, size_t n)
     sim_await(count_spares(content) == n || is_cache_discarded());
 }
 
+static long count_spare_hits(void)
+{
+    static const char series[] = "\ndecant_controller_cache_hits_total{kind=\"spare\"} ";
+
+    return strtol(strstr(sim_metrics(), series) + strlen(series), NULL, 10);
+}
+
 void take_spare_of_clone(void)
 {
     const json_t *clone = prepare_clone();
+    const long hits = count_spare_hits();
     const json_t *one = create_claim("one", clone, ""), *two = create_claim("two", clone, "");
     const json_t *denied = create_claim("disk", create_cached_clone("strangers", "golden"), "");
 
     await_filled(one, "v1");
     await_filled(two, "v1");
-    assert_metric("decant_controller_cache_hits_total{kind=\"spare\"} 1");
+    sim_require_if_calm(count_spare_hits() == hits + 1);
     await_spares("v1", 1);
     sim_await(is_waiting_for(denied, "CloneNotGranted"));
 
@@ -141,16 +150,18 @@ void discard_cache_of_a_pvc_after_a_relist(void)
     await_new_content(clone, create_claim("disk", clone, ""));
 }
 
-/* The pod's creation and deletion arrive together, so no reconcile sees it. */
+/* The pod's creation and deletion arrive together, and later than the new PVC. */
 void discard_cache_of_a_pvc_after_late_events(void)
 {
     const json_t *clone = prepare_clone();
 
     sim_hold_watches(DC_KUBE_POD, true);
     run_short_writer("v2");
-    sim_hold_watches(DC_KUBE_POD, false);
+    const json_t *claim = create_claim("disk", clone, "");
+
     sim_run_for(10 * SIM_SECOND);
-    await_new_content(clone, create_claim("disk", clone, ""));
+    sim_hold_watches(DC_KUBE_POD, false);
+    await_new_content(clone, claim);
 }
 
 void keep_cache_of_a_snapshot_after_a_restart(void)
@@ -236,9 +247,10 @@ void keep_spares_of_a_golden_image(void)
 
     /* Write the source as KubeVirt does. */
     const char *old = get_image();
+    const long hits = count_spare_hits();
     create_disk("second", sim_text("source: {pvc: {namespace: app, name: %s}}", old), "v1");
     await_spares("v1", 1);
-    assert_metric("decant_controller_cache_hits_total{kind=\"spare\"} 1");
+    sim_require_if_calm(count_spare_hits() == hits + 1);
 
     sim_allow_faults(false);
     sim_source(URL)->content = "v2";

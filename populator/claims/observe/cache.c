@@ -62,17 +62,6 @@ static bool may_clone(struct dc_view *view, const json_t *clone)
            dc_find_clone_permission(view, &wish, NULL);
 }
 
-/*
- * Whether a pod may have written to the Clone's source without our knowledge. The cache is kept
- * meanwhile, because a watch that resumes delivers all that has happened.
- */
-static bool may_miss_writer(const struct dc_view *view, const struct dc_observation *s)
-{
-    return !s->observed.cache.is_cache_pvc &&
-           !dc_json_text_is(s->source, "spec.source.kind", "VolumeSnapshot") &&
-           !dc_caches_are_streaming(view->caches, DC_KUBE_POD);
-}
-
 static bool lacks_platform(const json_t *source)
 {
     return dc_json_at(source, "registry") && !dc_json_at(source, "registry.platform");
@@ -120,7 +109,7 @@ static bool find_version(struct dc_view *view, const struct dc_entry *e,
     char *version = s->cache.key.version;
 
     if (s->observed.cache.of_clone)
-        return s->source && may_clone(view, s->source) && !may_miss_writer(view, s) &&
+        return s->source && may_clone(view, s->source) &&
                dc_cache_hash_clone_source(view, s->source, version);
     const char *architecture = find_architecture(view, s->source);
     if (!architecture) {
@@ -468,6 +457,27 @@ static void check_freshness(const struct dc_view *view, struct dc_entry *e,
         c->stale = true;
 }
 
+/*
+ * A PVC's cache is current only if no pod has written to it, and the watch of pods may lag or be
+ * dead. So wait until that has caught up with the time when the new PVC was first seen.
+ */
+static void await_pod_watch(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
+{
+    struct dc_obs_cache *c = &s->observed.cache;
+
+    if (!c->of_clone || c->is_cache_pvc ||
+        dc_json_text_is(s->source, "spec.source.kind", "VolumeSnapshot"))
+        return;
+    if (e->cache.asked_ms == 0)
+        e->cache.asked_ms = view->now_ms;
+    if (dc_view_has_pods_since(view, e->cache.asked_ms) || c->state != DC_CACHED_READY)
+        return;
+    c->awaits_pod_watch = true;
+    wait_until_timeout(view, view->wall_ms - (int64_t)(view->now_ms - e->cache.asked_ms),
+                       "a pod may have written to the source while pods could not be watched",
+                       c);
+}
+
 static void observe_matching_cache(struct dc_view *view, struct dc_entry *e,
                                    struct dc_observation *s)
 {
@@ -492,6 +502,7 @@ static void observe_matching_cache(struct dc_view *view, struct dc_entry *e,
         reject_cache_of_old_namespace(view, s);
     if (!c->of_clone)
         check_freshness(view, e, s);
+    await_pod_watch(view, e, s);
     if (c->state != DC_CACHED_READY)
         return;
     s->cache.first = s->cache.claim;

@@ -41,6 +41,8 @@ struct dc_obs_cache {
      * How much longer to wait in DC_CACHED_PENDING, or 0 if the cache PVC has its own timeouts.
      */
     uint64_t wait_ms;
+    /* The volume is ready, but may be outdated by a pod that has not been reported yet. */
+    bool awaits_pod_watch;
     /* The API server's error that is blocking the cached volume, or NULL. */
     const char *refusal;
     bool gone;    /* The cached volume that is being cloned is gone or terminating. */

@@ -47,6 +47,11 @@ static bool await_cached(const struct dc_observed *o, struct dc_action *a)
                 "cloned from it",
                 o->claim.source_kind, o->claim.source_name,
                 o->cache.local ? " on the PVC's node" : "");
+    if (o->cache.awaits_pod_watch)
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "WaitingForCache",
+                    "checking that no pod has written to the source of Clone %s since it was "
+                    "cached",
+                    o->claim.source_name);
     if (o->cache.refusal)
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "WaitingForCache",
                     "waiting for the cache of %s %s; the source is read directly if the cache "
