@@ -308,6 +308,7 @@ static void hide_the_cause_from_another_namespace(void)
 
     sim_await(is_waiting_for(claim, "ReaderBlocked"));
     assert_false(says(population_of(claim), current.variant->remedy));
+    sim_require_if_calm(sim_events(world.claim, "ReaderBlocked") > 0);
     sim_obstruct_readers(NS, SIM_READERS_RUN);
     await_filled(claim, DATA);
 }
@@ -462,6 +463,75 @@ static void check_reader_of_later_export(void)
     world.duplicates = 0;
 }
 
+/* --- The upgrade, before which untested storage was treated as if it were declared safe --- */
+
+static void upgrade(void)
+{
+    sim_stop_controller();
+    declare_duplicates("null");
+    sim_start_controller(NULL);
+}
+
+static void check_duplicate_was_read(void)
+{
+    assert_int_equal(world.readers, 0);
+    assert_int_not_equal(world.duplicates, 0);
+    world.duplicates = 0;
+}
+
+static void finish_clone_on_its_route(void)
+{
+    declare_duplicates("'true'");
+    const json_t *claim = start_copying();
+
+    upgrade();
+    await_filled(claim, DATA);
+    check_duplicate_was_read();
+}
+
+/* The duplicate PV does not exist yet, but the temporary PVC has recorded it. */
+static void finish_move_on_its_route(void)
+{
+    declare_duplicates("'true'");
+    start_workload();
+    const json_t *move = start_move();
+
+    sim_await(world.attempts > 0);
+    upgrade();
+    await_stopping_operation(move);
+    check_duplicate_was_read();
+}
+
+static const json_t *find_run(const json_t *schedule)
+{
+    sim_each (snapshot, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        if (dc_json_text_is(snapshot, "status.schedule.uid", sim_uid(schedule)))
+            return snapshot;
+    return NULL;
+}
+
+static void keep_route_of_schedule_only_if_blocked(void)
+{
+    start_workload();
+    const json_t *schedule = start_snapshot("own", "schedule: '0 1 5 1 *'");
+
+    sim_await(has_phase(schedule, "Scheduled"));
+    sim_patch_status(
+        schedule, "{upgradeExceptions: {uid: '%s', since: '%s', storage: [StorageClass/own]}}",
+        sim_uid(schedule), sim_timestamp());
+    upgrade();
+    sim_within(2 * SIM_HOUR, has_phase(find_run(schedule), "Succeeded"));
+    const json_t *volume = json_array_get(dc_json_at(find_run(schedule), "status.volumes"), 0);
+
+    if (!current.variant->remedy) {
+        assert_null(json_object_get(volume, "keptRoute"));
+        return;
+    }
+    assert_non_null(
+        strstr(dc_json_text_or_empty(volume, "keptRoute"), current.variant->remedy));
+    check_duplicate_was_read();
+}
+
 #define OPERATION(function, variants) \
     {                                 \
 #function, function, variants \
@@ -492,6 +562,9 @@ static const struct operation {
     OPERATION(move_beside_another_reader, FILES | ONE_POD),
     OPERATION(snapshot_stopped_workload, RUNS | OBSTRUCTED),
     OPERATION(check_reader_of_later_export, FILES | RESTRICTED),
+    OPERATION(finish_clone_on_its_route, BLOCK),
+    OPERATION(finish_move_on_its_route, FILES),
+    OPERATION(keep_route_of_schedule_only_if_blocked, FILES | OBSTRUCTED),
 };
 
 /* --- Generating the scenarios --- */

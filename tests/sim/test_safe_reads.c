@@ -18,11 +18,10 @@
 #include "sim/exports_fixture.h"
 #include "snapshots/controller.h"
 
-#define NS      "app"
-#define DATA    "orders"
-#define PVC     "PersistentVolumeClaim"
-#define THICK   DC_ANNOTATION_SNAPSHOTS_RESTORABLE ": 'false'"
-#define REFUSAL "does not allow a duplicate PV"
+#define NS    "app"
+#define DATA  "orders"
+#define PVC   "PersistentVolumeClaim"
+#define THICK DC_ANNOTATION_SNAPSHOTS_RESTORABLE ": 'false'"
 
 /* How the user's volume has to be read. */
 enum method { SNAPSHOT = 1, LOCK = 2, LOCK_AFTER_FAILURE = 4, READER = 8 };
@@ -114,11 +113,6 @@ static void check(const struct sim_change *change)
 }
 
 /* --- Steps --- */
-
-static bool is_refused(void)
-{
-    return current.storage->method == READER;
-}
 
 static void check_method(void)
 {
@@ -222,8 +216,7 @@ static void export_pvc(void)
 {
     const json_t *export = create_export(NS, "push", PVC, "data", to_bucket("data"));
 
-    sim_await(is_refused() ? export_says(export, REFUSAL)
-                           : export_is(export, "Succeeded", "Pushed"));
+    sim_await(export_is(export, "Succeeded", "Pushed"));
     check_method();
 }
 
@@ -244,8 +237,6 @@ static void back_up_stopped_workload(void)
     await_stopping_operation(sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS
                                         ", name: db}, spec: {source: {apiGroup: apps, kind: "
                                         "StatefulSet, name: db}, copy: {consistency: Stop}}}"));
-    if (is_refused())
-        return;
     const json_t *export = create_export(NS, "backup", WORKLOAD, "db", to_bucket("db"));
 
     sim_await(export_is(export, "Succeeded", "Pushed"));
@@ -349,8 +340,9 @@ static void use_a_reader_when_the_admission_policy_is_removed(void)
     sim_delete(sim_get(DC_KUBE_ADMISSIONBINDING, NULL, DC_READ_FENCE_POLICY));
     const json_t *export = start_download(), *claim = start_clone("copy", "");
 
-    sim_await(export_says(export, REFUSAL));
+    await_download(export);
     await_clone(claim);
+    sim_delete(export);
     assert_int_equal(world.attachments, 0);
 }
 

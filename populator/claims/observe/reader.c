@@ -130,9 +130,9 @@ static const char *choose_message(const struct dc_reader_report *report,
     if (report->state != DC_READER_BLOCKED)
         return "";
     (void)snprintf(s->reader_problem, sizeof s->reader_problem,
-                   "the reader pod of PVC %s cannot run in namespace %s. An administrator can "
-                   "see the cause and the remedy with: kubectl describe pvc -n %s %s",
-                   o->name, o->ns, dc_namespace(s->temporary_pvc), dc_name(s->temporary_pvc));
+                   "the source's reader pod cannot run in namespace %s. That namespace's owner "
+                   "can see the cause and the remedy with: kubectl describe pvc %s -n %s",
+                   o->ns, o->name, o->ns);
     return s->reader_problem;
 }
 

@@ -46,8 +46,11 @@ bool plan_withdraw_reader(const struct dc_observed *o, struct dc_action *a)
 /* The reader goes first, because a user's pod or a deleted PVC may be waiting for it. */
 bool plan_drop_pods(const struct dc_observed *o, struct dc_action *a)
 {
-    return plan_withdraw_reader(o, a) || plan_drop_worker(o, a) ||
-           (o->reader.state != DC_OBS_READER_NONE && plan_choose_action(a, DC_ACT_REST));
+    if (plan_withdraw_reader(o, a) || plan_drop_worker(o, a))
+        return true;
+    if (o->reader.state == DC_OBS_READER_NONE)
+        return false;
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 bool plan_drop_copy_source(const struct dc_observed *o, struct dc_action *a)

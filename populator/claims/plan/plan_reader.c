@@ -125,8 +125,17 @@ bool plan_prepare_reader(const struct dc_observed *o, struct dc_action *a)
     return o->fill.state == DC_FILL_UNKNOWN && await_reader(o, a);
 }
 
-void plan_explain_unreachable_reader(const struct dc_observed *o, struct dc_action *a)
+void plan_explain_reader_failure(const struct dc_observed *o, struct dc_action *a)
 {
+    if (o->fill.cause.problem == DC_PROBLEM_READER_DENIED) {
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, o->fill.reason,
+                    "the source's storage denies access even to root: %.300s. Let root read "
+                    "it, on NFS with no_root_squash",
+                    o->fill.message);
+        plan_advise_owner(o, a, ", then run: kubectl decant retry %s -n %s", o->claim.name,
+                          o->claim.ns);
+        plan_add_error(a, o->fill.message, o->fill.cause);
+    }
     /* After one such failure, the reader may merely have been replaced. */
     if (o->fill.cause.problem == DC_PROBLEM_READER_UNREACHABLE && o->writer.repeats > 1)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "ReaderBlocked",

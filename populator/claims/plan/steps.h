@@ -93,8 +93,8 @@ plan_step plan_report_upload_wait;
 plan_step plan_try_reader;
 /* Requests the reader pod, and waits for it. Returns false to let the worker pod go on. */
 plan_step plan_prepare_reader;
-/* Adds the remedy to the report of a fill that keeps failing to reach its reader pod. */
-void plan_explain_unreachable_reader(const struct dc_observed *o, struct dc_action *a);
+/* Adds the remedy to the report of a fill that has failed because of its reader pod. */
+void plan_explain_reader_failure(const struct dc_observed *o, struct dc_action *a);
 /* Withdraws the request for a reader pod, if there is one. */
 plan_step plan_withdraw_reader;
 /* Like plan_drop_worker(), but also removes the reader pod. */

@@ -258,7 +258,7 @@ bool plan_write_by_worker(const struct dc_observed *o, struct dc_action *a)
                                                           : DC_ACT_REST);
     }
     (void)plan_conclude_fill(o, a);
-    plan_explain_unreachable_reader(o, a);
+    plan_explain_reader_failure(o, a);
     /* The temporary PVC keeps its finalizer until the pod is gone. */
     a->removes_finalizer = false;
     a->writer_stopped = o->fill.use == DC_USE_IDLE;

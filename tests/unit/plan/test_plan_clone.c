@@ -673,6 +673,7 @@ static void at_lock_due(struct dc_observed *o)
     X(blocked_scratch_needs_reader, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", NO_AGENTS; o->copy_source.is_blocked = true) \
     X(failed_restore_falls_back_to_source, no_duplicates, DELETE_COPY_SOURCE, Provisioning, "CloneFallback", SNAPPED; FAILING; o->copy_source.exists = true) \
     X(failed_restore_falls_back_to_reader, no_duplicates, DELETE_COPY_SOURCE, Provisioning, "CloneFallback", SNAPPED; FAILING; NO_AGENTS; o->copy_source.exists = true) \
+    X(failed_restore_awaits_unused_source, no_duplicates, REST, Provisioning, "CloneSourceInUse", SNAPPED; FAILING; USED; o->copy_source.exists = true) \
     X(exact_snapshot_provisions_first, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", VERIFIED) \
     X(exact_drops_old_scratch, no_duplicates, DELETE_COPY_SOURCE, NONE, "", VERIFIED; RESTORED) \
     X(exact_drops_old_snapshot, no_duplicates, DELETE_SNAPSHOT, NONE, "", VERIFIED; SNAPPED) \
@@ -686,6 +687,7 @@ static void at_lock_due(struct dc_observed *o)
     X(exact_scratch_is_returned, snapshot_due, DELETE_COPY_SOURCE, Provisioning, "VolumeNotNew", o->copy_source.exists = o->copy_source.returned = true) \
     X(exact_scratch_is_discarded_on_use, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "CloneSourceInUse", RESTORED; USED; o->temporary_pvc.generation = 1) \
     X(exact_loses_snapshots, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "StartingOver", THICK; NO_AGENTS) \
+    X(exact_changes_to_agent, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "StartingOver", THICK; o->origin.attaches = false) \
     X(exact_changes_to_attachment, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->origin.refused = DC_REFUSED_SNAPSHOT) \
     X(exact_expects_forbidden_duplicate, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->copy_source.is_deferred = false) \
     X(exact_attachment_awaits_stop, copied, REST, Provisioning, "CloneSourceInUse", forbid_duplicates(o); VERIFIED; USED; SNAPPED) \

@@ -149,12 +149,26 @@ static void a_change_of_route_is_recorded(void **state)
     assert_true(a.gives_up);
 }
 
+static void a_denied_root_reader_keeps_its_error(void **state)
+{
+    struct dc_observed observed, *o = &observed;
+    struct dc_action a;
+
+    (void)state;
+    at_copying(o);
+    DENIED;
+    dc_plan_next(o, &a);
+    assert_non_null(a.report.error);
+    assert_string_equal(a.report.error, "file x");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reader_decisions_match_the_golden_file),
         cmocka_unit_test(a_paused_copy_is_prepared_only_after_its_trial),
         cmocka_unit_test(a_change_of_route_is_recorded),
+        cmocka_unit_test(a_denied_root_reader_keeps_its_error),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
