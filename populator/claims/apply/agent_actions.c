@@ -9,10 +9,10 @@
  *     2. Have the agent on the source's node serve the source volume.
  *     3. Have the agent on the target's node fill the PV, using that certificate.
  *
- * In worker mode, two pods take the place of the agents. A reader pod needs no second step. The certificate contains the fill's ID
- * and generation, and gives access only to that source. The CA's key stays in memory only for
- * one signature. After a crash all steps are repeated, and the agents recognise the jobs that
- * are running.
+ * In worker mode, two pods take the place of the agents. A reader pod needs no second step. The
+ * certificate contains the fill's ID and generation, and gives access only to that source. The
+ * CA's key stays in memory only for one signature. After a crash all steps are repeated, and
+ * the agents recognise the jobs that are running.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -309,8 +309,8 @@ static bool is_cdi_clone(const char *clone)
 
 /*
  * Whether reader pods explain the source's attachments, provided that no other pod uses it. A
- * copy through a reader has seen none before its first generation, and that of a replaced reader
- * outlasts the pod.
+ * copy through a reader has seen none before its first generation, and that of a replaced
+ * reader outlasts the pod.
  */
 static bool is_attached_for_reader(struct dc_view *view, const struct dc_observation *s)
 {

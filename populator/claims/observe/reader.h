@@ -4,8 +4,8 @@
 #include "observe/observation.h"
 
 /*
- * Remembers that the copy keeps the route of version 0.6, if its trial is blocked and it belongs
- * to a schedule with that exception. Call it before the permitted routes are observed.
+ * Remembers that the copy keeps the route of version 0.6, if its trial is blocked and it
+ * belongs to a schedule with that exception. Call it before the permitted routes are observed.
  */
 void dc_observe_kept_route(struct dc_view *view, struct dc_entry *e,
                            const struct dc_observation *s);

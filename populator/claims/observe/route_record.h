@@ -5,10 +5,10 @@
  *
  * The annotation's value is "SUPPLY/WRITER/STORAGE", for example "provisioned/agent/private".
  *
- * A copy through a reader pod adds "/reader" to the route of a worker pod, and DC_READER_VOLUME to
- * the name of the PV that it copies. After a rollback, version 0.6 ignores the first, and finds no
- * such PV, so it deletes the worker pod and starts over. It would take an unknown writer for an
- * agent, and write the volume twice.
+ * A copy through a reader pod adds "/reader" to the route of a worker pod, and DC_READER_VOLUME
+ * to the name of the PV that it copies. After a rollback, version 0.6 ignores the first, and
+ * finds no such PV, so it deletes the worker pod and starts over. It would take an unknown
+ * writer for an agent, and write the volume twice.
  */
 #pragma once
 #include "observe/observation.h"

@@ -5,7 +5,7 @@
  * The plan only requests the pod on the temporary PVC; see shared/reader_pod/reader_request.h.
  *
  *     an exact copy that waits for its source: trial -> prepared
- *     create the worker pod -> request the reader -> both run -> copy -> both are gone -> rebind
+ *     create the worker pod -> request the reader -> copy -> both are gone -> rebind
  */
 #include "plan/steps.h"
 

@@ -10,8 +10,6 @@
 
 #include "base/err.h"
 #include "base/num.h"
-#include "proto/health.pb-c.h"
-#include "rpc/fill_error.h"
 #include "rpc/rpc.h"
 #include "rpc/rpc_client.h"
 #include "runtime/names.h"
@@ -68,7 +66,6 @@ static struct {
     struct dc_rpc_async *calls;
     bool (*serve)(struct sim_call *call);
     void (*watch)(const struct sim_call *call);
-    json_t *probes; /* Maps each node to the number of probes started there. */
     bool released, allows_used_volumes, lacks_sandbox;
     unsigned bundled; /* The number of bundled pods so far. */
     uint64_t changes, needed_bytes;
@@ -112,60 +109,12 @@ static int check_sandbox(const json_t *pod, struct dc_err *err)
                            dc_fail(err, DC_INTERNAL, 0, "the agent has no seccomp"));
 }
 
-/* --- Probes --- */
-
-static Decant__V1alpha1__FillError *make_error(const struct dc_err *err)
-{
-    Decant__V1alpha1__FillError *error = dc_fill_error_new(err);
-
-    assert_non_null(error);
-    if (world.released) {
-        error->remedy[0] = '\0';
-        error->http_status = 0;
-        error->checksum_differs = false;
-    }
-    return error;
-}
-
-/* As driver/engine/files/files_probe.c. */
-static void probe_layers(struct sim_source *source, bool reads,
-                         Decant__V1alpha1__ProbeSourceResponse *reply)
-{
-    struct dc_err err = {0};
-
-    source->layer_reads += reads;
-    reply->format = (char *)(uintptr_t) "files";
-    reply->files = reads;
-    reply->virtual_bytes = reads ? source->bytes : 0;
-    reply->room_bytes = reads ? 94 * DC_GIB : 0;
-    (void)dc_fail(&err, DC_BAD_INPUT, 0, "the name is not a path");
-    if (reads && source->has_bad_name)
-        reply->refusal = make_error(&err);
-}
-
 static void probe_source(struct sim_call *call)
 {
-    const Decant__V1alpha1__ProbeSourceRequest *req = (const void *)call->request;
-    Decant__V1alpha1__ProbeSourceResponse reply = DECANT__V1ALPHA1__PROBE_SOURCE_RESPONSE__INIT;
-    struct sim_source *source = sim_find_source(req->source);
     struct dc_err err = {0};
 
-    if (check_sandbox(call->pod, &err) == 0 && sim_request_source(source, &err) == 0) {
-        reply.format = (char *)(uintptr_t) "raw";
-        reply.served_bytes = reply.virtual_bytes = source->bytes;
-        reply.validator = (char *)(uintptr_t)source->content;
-        if (req->asks_version && !source->unversioned && !world.released)
-            reply.version = reply.validator;
-        reply.files = source->files;
-        if (source->variant)
-            reply.variant = (char *)(uintptr_t)source->variant;
-        if (source->has_layers)
-            probe_layers(source, req->reads_layers, &reply);
-    } else {
-        reply.refusal = make_error(&err);
-    }
-    sim_answer(call, &reply.base);
-    protobuf_c_message_free_unpacked((ProtobufCMessage *)reply.refusal, NULL);
+    (void)check_sandbox(call->pod, &err);
+    sim_answer_probe(call, world.released, &err);
 }
 
 /* --- Fills --- */
@@ -185,7 +134,7 @@ static Decant__V1alpha1__FillStatus *make_status(const struct fill *f)
     s.image_bytes = f->content ? DC_MIB : 0;
     s.durable_bytes = f->state == SUCCEEDED ? s.image_bytes : s.image_bytes / 2;
     s.verified_bytes = f->verified_bytes;
-    s.error = f->state == FAILED ? make_error(&f->err) : NULL;
+    s.error = f->state == FAILED ? sim_make_fill_error(&f->err, world.released) : NULL;
     if (f->state == SUCCEEDED && f->source && f->source->labels)
         s.labels = (char *)(uintptr_t)f->source->labels;
     if (f->state == SUCCEEDED && f->source && f->source->digest)
@@ -544,15 +493,6 @@ static const json_t *find_server(const struct dc_rpc_client *client)
     return sim_reach_reader(client->address, client->name);
 }
 
-static void serve_reader(struct sim_call *call)
-{
-    Grpc__Health__V1__HealthCheckResponse reply = GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__INIT;
-
-    sim_require(is_same(call->method, "Check"), "%s is sent to a reader pod", call->method);
-    reply.status = GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING;
-    sim_answer(call, &reply.base);
-}
-
 static bool is_bucket_call(const char *method)
 {
     return strstr(method, "Object") || strstr(method, "Folder") || strstr(method, "Backup") ||
@@ -589,11 +529,6 @@ static void serve_call(struct sim_call *call)
         (void)dc_fail(&call->err, DC_UNSUPPORTED, 0, "unknown method %s", call->method);
 }
 
-unsigned sim_probes_on(const char *node)
-{
-    return (unsigned)json_integer_value(json_object_get(world.probes, node));
-}
-
 /* Returns how long the source delays the response. */
 static uint64_t begin_probe(const struct dc_rpc_async *call)
 {
@@ -601,11 +536,7 @@ static uint64_t begin_probe(const struct dc_rpc_async *call)
 
     if (!node || !is_same(call->method, "ProbeSource"))
         return 0;
-    struct sim_source *source =
-        sim_find_source(((const Decant__V1alpha1__ProbeSourceRequest *)call->request)->source);
-    source->probes++;
-    assert_true(dc_json_put(world.probes, node, json_integer(sim_probes_on(node) + 1)));
-    return source->probe_ms;
+    return sim_begin_probe(node, call->request);
 }
 
 static void begin_watch(struct dc_rpc_async *call)
@@ -646,8 +577,10 @@ static void deliver_call(void *arg)
     enum sim_fault fault = !pod    ? SIM_REQUEST_LOST
                            : reads ? SIM_NO_FAULT
                                    : sim_draw_fault(rpc->method);
-    if (fault != SIM_REQUEST_LOST)
-        (sim_is_reader(pod) ? serve_reader : serve_call)(&call);
+    if (fault != SIM_REQUEST_LOST && sim_is_reader(pod))
+        sim_answer(&call, sim_serve_reader(rpc->method));
+    else if (fault != SIM_REQUEST_LOST)
+        serve_call(&call);
     sim_note("agent at %s: %s %s", rpc->client->address, rpc->method, call.err.msg);
     ProtobufCMessage *reply = (ProtobufCMessage *)(uintptr_t)call.reply;
     if (fault != SIM_NO_FAULT) {
@@ -833,7 +766,6 @@ static void begin_run(void)
 {
     memset(&world, 0, sizeof world);
     world.uploads = sim_keep(json_object());
-    world.probes = sim_keep(json_object());
     sim_erase_handovers();
     sim_erase_sources();
     for (int i = 1; i <= 2; i++) {

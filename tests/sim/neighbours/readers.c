@@ -6,6 +6,7 @@
 
 #include "base/err.h"
 #include "base/text/text.h"
+#include "proto/health.pb-c.h"
 #include "sim/neighbours/neighbours.h"
 
 static struct {
@@ -98,6 +99,16 @@ const json_t *sim_reach_reader(const char *address, const char *name)
             sim_get_reader_obstacle(pod) != SIM_READERS_UNREACHABLE)
             return pod;
     return NULL;
+}
+
+const ProtobufCMessage *sim_serve_reader(const char *method)
+{
+    static Grpc__Health__V1__HealthCheckResponse reply =
+        GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__INIT;
+
+    sim_require(strcmp(method, "Check") == 0, "%s is sent to a reader pod", method);
+    reply.status = GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING;
+    return &reply.base;
 }
 
 void sim_set_reader_lost(struct dc_err *err)

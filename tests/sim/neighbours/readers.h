@@ -42,3 +42,5 @@ void sim_reset_readers(void);
 bool sim_refuse_reader(const struct sim_request *request, struct sim_reply *ret);
 /* Returns the running reader pod with this address and certificate name, or NULL. */
 const json_t *sim_reach_reader(const char *address, const char *name);
+/* Returns the response to a call of the controller, which may only check the pod's health. */
+const ProtobufCMessage *sim_serve_reader(const char *method);
