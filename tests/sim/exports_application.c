@@ -277,9 +277,9 @@ void keeps_the_first_manifests(void)
                              "ConfigMap lost: it does not exist"));
 }
 
-static void forbid_listing_services(void)
+static void forbid_listing_services(const char *role_name)
 {
-    const json_t *role = sim_get(SIM_CLUSTERROLE, NULL, "decant-protection");
+    const json_t *role = sim_get(SIM_CLUSTERROLE, NULL, role_name);
     json_t *rules = sim_keep(json_array()), *rule;
     size_t i;
 
@@ -305,7 +305,8 @@ void continues_without_objects_that_it_cannot_include(void)
     free(filler);
     create_application();
     sim_create_json(huge);
-    forbid_listing_services();
+    forbid_listing_services("decant-protection");
+    forbid_listing_services("decant-controller");
     sim_delete(sim_get(SIM_CLUSTERROLEBINDING, NULL, "decant-datavolumes"));
     sim_patch(sim_get(SIM_CLUSTERROLE, NULL, "decant-exports"),
               "{rules: [{apiGroups: ['', populator.cdi.kubevirt.io, protection.decant.dev], "
