@@ -50,7 +50,7 @@ static struct dc_opt *add_options(struct dc_opt *o, void *settings)
         .value = &s->agents.direct_drivers,
         .arg = "NAME",
         .help = "CSI driver whose node plugin the agents may call directly, in addition to "
-                "those that are known to allow it. Volumes of other drivers are populated by "
+                "those that are tested or declared. Volumes of other drivers are populated by "
                 "worker pods. May be repeated. Default: none."};
     *o++ = (struct dc_opt){
         .name = "listed-drivers-only",
