@@ -749,9 +749,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     dc_observe_clone(view, e, ret);
     observe_returned_volume(view, e, ret);
     dc_observe_worker(view, e, ret);
-    dc_observe_nodes(view, e, ret);
-    if (avoids_agents)
-        o->agents.any_node = "";
+    dc_observe_nodes(view, e, ret, avoids_agents);
     dc_observe_attachment_takeover(view, e, ret);
     dc_observe_spares(view, e, ret);
     observe_stored_results(view, e, ret);

@@ -363,10 +363,13 @@ static void observe_agents(struct dc_view *view, const struct dc_entry *e,
     ret->zone_is_empty = !ret->suitable_node[0] && dc_volume_awaits_node(view, s->volume);
 }
 
-void dc_observe_nodes(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
+void dc_observe_nodes(struct dc_view *view, struct dc_entry *e, struct dc_observation *s,
+                      bool avoids_agents)
 {
     dc_placements_update_fill(s);
     observe_agents(view, e, s, &s->observed.agents);
+    if (avoids_agents)
+        s->observed.agents.any_node = "";
     observe_new_node(view, e, s);
     observe_export(view, e, s, &s->observed.export);
     s->observed.worker.down =

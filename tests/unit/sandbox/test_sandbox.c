@@ -621,24 +621,9 @@ static void landlock_applies_without_seccomp(void **state)
         assert_stopped(fault_of("open", other));
 }
 
-static void agent_parses_nothing_without_seccomp(void **state)
-{
-    const struct dc_sandbox_options agent = {.mode = DC_SANDBOXING_ESSENTIAL};
-    const struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
-
-    (void)state;
-    assert_int_equal(setenv(FAULT_NO_SECCOMP, "1", 1), 0);
-    const struct run r = run_fill(DC_SANDBOXING_ESSENTIAL, &spec);
-    assert_ends(&r, DC_INTERNAL, "missing: seccomp");
-    assert_int_equal(access(target, F_OK), -1);
-    assert_int_equal(dc_sandbox_find_refusal(&agent), 1u << DC_SANDBOX_SECCOMP);
-    assert_int_equal(unsetenv(FAULT_NO_SECCOMP), 0);
-    assert_int_equal(dc_sandbox_find_refusal(&agent), 0);
-}
-
 static void fill_runs_in_process_if_no_child_can_exist(void **state)
 {
-    struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
+    const struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
 
     (void)state;
     spawn_fails = ENOENT;
@@ -651,18 +636,6 @@ static void fill_runs_in_process_if_no_child_can_exist(void **state)
     r = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_ends(&r, DC_INTERNAL, "as a sandboxed process");
     assert_fills(DC_SANDBOXING_OFF, &spec);
-
-    /* No kind and no field of a source lets its parsers run in this process. */
-    spec.source.service_namespace = "team";
-    for (spec.source.kind = 0; dc_source_has_trait(&spec.source, ~0u); spec.source.kind++) {
-        if (dc_source_has_trait(&spec.source, DC_TRAIT_ZEROS | DC_TRAIT_VOLUME))
-            continue;
-        r = run_fill(DC_SANDBOXING_AUTO, &spec);
-        assert_ends(&r, DC_INTERNAL, "as a sandboxed process");
-    }
-    assert_true(spec.source.kind > DC_SOURCE_FILES);
-    r = run_fill(DC_SANDBOXING_AUTO, &spec);
-    assert_ends(&r, DC_UNSUPPORTED, "unknown source kind");
 }
 
 /* --- A child that goes wrong --- */
@@ -779,7 +752,6 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         TEST(strict_filter_ends_the_child),
         TEST(landlock_applies_without_seccomp),
-        TEST(agent_parses_nothing_without_seccomp),
         TEST(fill_runs_in_process_if_no_child_can_exist),
         TEST(sandboxed_fill_works_with_each_engine),
         TEST(probe_runs_in_a_sandbox),

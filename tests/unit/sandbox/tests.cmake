@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module sandbox shared_child spare)
+foreach(module sandbox sandbox_features shared_child spare)
     decant_test(unit ${module} SOURCES faults.c run.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
         ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c
         LINK decant_sandbox sandboxed_child)
