@@ -16,7 +16,7 @@
 #include "decant/err.h"
 #include "export/tree_file.h"
 
-/* The most data in one reply. */
+/* The most data in one reply, and in one ReadVolumeResponse. */
 #define DC_VOLUME_CALL_MAX (512u * 1024)
 
 enum dc_volume_operation {

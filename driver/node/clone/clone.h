@@ -17,6 +17,7 @@
 #include "base/system/thread.h"
 #include "decant/err.h"
 #include "decant/source.h"
+#include "export/volume_call.h"
 #include "node/fill/tree_checksum.h"
 #include "proto/decant.pb-c.h"
 
@@ -24,7 +25,7 @@
 #define DC_READER_PREFIX "decant-copy-"
 
 /* Maximum data bytes in one response: half of the gRPC message limit. */
-#define DC_READ_VOLUME_MAX  (512u * 1024)
+#define DC_READ_VOLUME_MAX  DC_VOLUME_CALL_MAX
 #define DC_READ_VOLUME_DATA 5u /* Field number of ReadVolumeResponse.data. */
 /* The largest disk or archive that a reader pod may report. Its data map takes 256 MiB. */
 #define DC_READER_SIZE_MAX (UINT64_C(64) << 40)

@@ -199,7 +199,7 @@ static int read_tree(struct dc_copy_stream *s, uint64_t offset,
 static int write_summary(const struct dc_tree_summary *summary,
                          Decant__V1alpha1__ReadVolumeResponse *r, struct dc_err *err)
 {
-    dc_autofree uint64_t *sums = malloc(sizeof summary->sums);
+    dc_autofree uint64_t *sums = calloc(DC_TREE_ASPECTS, 2 * sizeof *sums);
 
     r->summary = sums ? malloc(sizeof *r->summary) : NULL;
     if (!r->summary)

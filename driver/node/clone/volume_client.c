@@ -4,6 +4,7 @@
  */
 #include "node/clone/volume_client.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -142,8 +143,8 @@ void dc_volume_read_wait(struct dc_volume_read *read)
     (void)dc_monitor_wait_until(&c->monitor, now + RETRY_INTERVAL_NS);
 }
 
-static int call_once(struct dc_volume_client *c, const request *req, response **ret,
-                     struct dc_err *err)
+/* Returns NULL on failure. */
+static response *call_once(struct dc_volume_client *c, const request *req, struct dc_err *err)
 {
     DC_AUTO(dc_volume_read_done) struct dc_volume_read read = {0};
 
@@ -153,8 +154,7 @@ static int call_once(struct dc_volume_client *c, const request *req, response **
         dc_volume_read_wait(&read);
     dc_monitor_unlock(&c->monitor);
     *err = read.err;
-    *ret = dc_steal(read.got);
-    return *ret ? 0 : -1;
+    return dc_steal(read.got);
 }
 
 /* --- Retries --- */
@@ -197,7 +197,8 @@ int dc_volume_client_call(struct dc_volume_client *c, const request *req, respon
     const uint64_t begun_ns = dc_clock_ns();
 
     while (!is_stopped(c)) {
-        if (call_once(c, req, ret, err) == 0) {
+        *ret = call_once(c, req, err);
+        if (*ret) {
             if (!(*ret)->ready && (*ret)->data.len == 0)
                 sleep_until(begun_ns + NOT_READY_NS);
             return 0;
@@ -215,10 +216,15 @@ int dc_volume_client_call(struct dc_volume_client *c, const request *req, respon
 int dc_volume_client_await(struct dc_volume_client *c, const request *req, response **ret,
                            struct dc_err *err)
 {
-    while (dc_volume_client_call(c, req, ret, err) == 0) {
-        if ((*ret)->ready)
+    response *got = NULL;
+
+    while (dc_volume_client_call(c, req, &got, err) == 0) {
+        assert(got);
+        if (got->ready) {
+            *ret = got;
             return 0;
-        dc_volume_response_free_at(ret);
+        }
+        dc_volume_response_free_at(&got);
     }
     return -1;
 }

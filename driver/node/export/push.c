@@ -169,6 +169,18 @@ static int report_result(struct push_run *p, const struct dc_push_result *result
     return dc_job_set_content(p->agent->table, p->job, &result->content, err);
 }
 
+static int check_format(const char *format, enum dc_export_format parsed, bool image,
+                        struct dc_err *err)
+{
+    if (parsed == DC_EXPORT_FORMATS)
+        return dc_fail(err, DC_BAD_INPUT, 0, "format %.20s: expected raw, qcow2, gzip or zstd",
+                       format);
+    if (image && parsed != DC_EXPORT_RAW && parsed != DC_EXPORT_QCOW2)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "format %s: a container image has a raw or qcow2 disk", format);
+    return 0;
+}
+
 static int run_push(struct push_run *p, const struct dc_request *req, struct dc_err *err)
 {
     const Decant__V1alpha1__StartExportRequest *export = req->export;
@@ -197,12 +209,8 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
                                 .arg = p};
     struct dc_push_result result;
 
-    if (spec.format == DC_EXPORT_FORMATS)
-        return dc_fail(err, DC_BAD_INPUT, 0, "format %.20s: expected raw, qcow2, gzip or zstd",
-                       format);
-    if (image && spec.format != DC_EXPORT_RAW && spec.format != DC_EXPORT_QCOW2)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "format %s: a container image has a raw or qcow2 disk", format);
+    if (check_format(format, spec.format, image, err) != 0)
+        return -1;
     spec.disk_name = spec.format == DC_EXPORT_RAW ? "disk.img" : "disk.qcow2";
     /* These formats can hold a disk, but not a directory tree. */
     if (image || spec.format == DC_EXPORT_QCOW2)

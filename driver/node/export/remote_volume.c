@@ -20,7 +20,7 @@
 
 #define OPERATION(name) DECANT__V1ALPHA1__CONTENT_OPERATION__CONTENT_##name
 
-#define CHUNK ((uint64_t)DC_READ_VOLUME_MAX)
+#define CHUNK ((uint64_t)DC_VOLUME_CALL_MAX)
 /* 12 MiB, half of which may be read ahead: enough for four sequential readers. */
 #define CHUNKS     24
 #define READ_AHEAD 3

@@ -15,18 +15,15 @@
 #include "decant/cleanup.h"
 #include "export/disk.h"
 #include "export/volume_call.h"
-#include "node/clone/clone.h"
 #include "node/fill/disk_file_backup.h"
 #include "push/table_recorder.h"
 #include "rpc/msg.h"
 
 #define OPERATION(name) DECANT__V1ALPHA1__CONTENT_OPERATION__CONTENT_##name
 
-#define CHUNK ((uint64_t)DC_READ_VOLUME_MAX)
+#define CHUNK ((uint64_t)DC_VOLUME_CALL_MAX)
 /* How long one call may wait or work before it answers. Shorter than the client's timeout. */
 #define CALL_NS (DC_NS_PER_S / 2)
-
-_Static_assert(DC_READ_VOLUME_MAX == DC_VOLUME_CALL_MAX, "a response becomes one reply");
 
 typedef Decant__V1alpha1__ReadVolumeRequest request;
 typedef Decant__V1alpha1__ReadVolumeResponse response;

@@ -316,7 +316,7 @@ static int start_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
         fresh->lane = DC_LANE_PUSHES;
     fresh->upload =
         req->kind == DC_JOB_FILL && dc_source_has_trait(&req->source, DC_TRAIT_UPLOAD);
-    fresh->attach_later = req->kind == DC_JOB_FILL && req->msg->attach_later;
+    fresh->attach_later = req->kind == DC_JOB_FILL && req->msg && req->msg->attach_later;
     int rc = admit_job(agent, call, fresh, req, reply, err);
     dc_job_unref(agent->table, fresh);
     return rc;
