@@ -267,6 +267,9 @@ static void refuse_probe(struct dc_observed *o)
       o->class.lacks_sandbox = true)                                                           \
     X(no_sandbox_known, unlisted, CREATE_TEMPORARY_PVC, Provisioning, "DirectModeFailed",      \
       o->class.lacks_sandbox = o->worker.has_template = true)                                  \
+    X(no_sandbox_no_volume, unlisted, REST, Pending, "NoMarkedVolume",                         \
+      o->class.lacks_sandbox = o->worker.has_template = o->class.is_static = true;             \
+      o->class.fillable_volume = "")                                                           \
     X(volume_hangs, running, REST, Filling, "WaitingForStorage",                               \
       o->fill.download_waits = "no write completes";                                           \
       o->fill.waits_for = DC_WAIT_TARGET)                                                      \
@@ -404,6 +407,7 @@ static const struct {
     {DC_NOT_REPLAYED, NULL},
     {DC_NOT_EMPTY, "Once the storage is fixed"},
     {DC_TARGET_DENIED, "Once the storage is fixed"},
+    {DC_NETWORK_DENIED, NULL},
 };
 
 static void check_decision(const struct dc_observed *o, const char *correct)
