@@ -80,12 +80,14 @@ static struct check *find_or_add_check(const struct dc_connection_question *ques
     const bool is_new = !c;
 
     c = c ? c : unused;
-    if (c)
+    if (c) {
         TAILQ_REMOVE(&checks.all, c, link);
-    else if ((c = malloc(sizeof *c)))
+    } else {
+        c = malloc(sizeof *c);
+        if (!c)
+            return NULL;
         checks.count++;
-    else
-        return NULL;
+    }
     if (is_new)
         *c = (struct check){.question = *question};
     TAILQ_INSERT_TAIL(&checks.all, c, link);

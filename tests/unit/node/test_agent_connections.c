@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+#include <time.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
@@ -22,6 +22,11 @@
 #define REFUSAL       "a NetworkPolicy denies this"
 
 static char image[1 << 20];
+
+static void nap(void)
+{
+    nanosleep(&(struct timespec){.tv_nsec = 2000000}, NULL);
+}
 
 /* Plays the controller, which denies one port. */
 struct controller {
@@ -54,7 +59,7 @@ static void *answer_questions(void *arg)
 {
     struct controller *c = arg;
 
-    for (size_t next = 1; !c->has_ended; (void)usleep(1000)) {
+    for (size_t next = 1; !c->has_ended; nap()) {
         if (next >= c->n_questions)
             continue;
         const Decant__V1alpha1__ConnectionQuestion *q = c->questions[next++];
@@ -91,7 +96,7 @@ static void start_controller(struct controller *c, struct agent_fixture *f,
                                         &events, &c->watch, &err),
                      0);
     while (c->n_questions == 0 && !c->has_ended)
-        (void)usleep(1000);
+        nap();
     assert_false(c->has_ended);
     assert_int_equal(pthread_create(&c->thread, NULL, answer_questions, c), 0);
 }
@@ -228,7 +233,7 @@ static void only_external_addresses_stay_allowed_without_an_answer(void **state)
     get_verdict(&pod, DC_CONNECTION_ALLOWED);
     for (const uint64_t end_ms = dc_clock_ms() + 60000; dc_connection_check(&pod, &err) == 0;) {
         assert_true(dc_clock_ms() < end_ms);
-        (void)usleep(10000);
+        nap();
     }
     assert_int_equal(err.kind, DC_REMOTE);
     dc_err_clear(&err);
