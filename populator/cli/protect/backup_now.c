@@ -143,7 +143,7 @@ static bool will_store(const json_t *export, const json_t *snapshot)
                                                     dc_json_at(export, "status.snapshots"));
 }
 
-/* Return the child of `export` that stores the snapshot, if it cannot read the volumes. */
+/* Return the child of `export` that stores the snapshot, if a policy or quota blocks it. */
 static const json_t *find_blocked_upload(const json_t *exports, const json_t *export,
                                          const char *snapshot)
 {
@@ -156,7 +156,8 @@ static const json_t *find_blocked_upload(const json_t *exports, const json_t *ex
         if (dc_json_text_is(upload, "spec.source.name", snapshot) &&
             dc_is_owned_by(upload, export) &&
             (dc_json_text_is(ready, "reason", "ReaderBlocked") ||
-             dc_json_text_is(ready, "reason", "ReaderDenied")))
+             dc_json_text_is(ready, "reason", "ReaderDenied") ||
+             dc_json_text_is(ready, "reason", dc_err_reason(DC_NETWORK_DENIED))))
             return upload;
     }
     return NULL;

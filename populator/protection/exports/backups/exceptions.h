@@ -9,6 +9,22 @@
 #pragma once
 #include "exports/export/bucket_calls.h"
 
+struct dc_ex_destination_test {
+    int64_t next_s;
+    bool has_succeeded;
+    char denied_peer[320], denial[512]; /* From the last test that was denied, or "". */
+    struct dc_ex_failure failure;
+};
+
+/* Starts a test if one is due, and returns true if it did. */
+bool dc_ex_test_destination(struct dc_view *v, const json_t *export,
+                            struct dc_ex_destination_test *test, struct dc_ex_bucket *bucket,
+                            struct dc_outcome *out);
+/* Returns false if the response belongs to another step. */
+bool dc_ex_handle_destination_test(struct dc_view *v, const json_t *export,
+                                   struct dc_ex_destination_test *test,
+                                   struct dc_ex_bucket *bucket);
+
 /* Adds the exceptions to out->status. `child` may be NULL. */
 void dc_ex_report_exceptions(struct dc_view *v, const json_t *export, const json_t *child,
-                             struct dc_outcome *out);
+                             const struct dc_ex_destination_test *test, struct dc_outcome *out);

@@ -59,6 +59,7 @@ struct scheduled_export_state {
     char rival[DC_UID_SIZE], replaced[DC_UID_SIZE];
 
     struct dc_ex_renewal renewal;
+    struct dc_ex_destination_test destination_test;
 
     /* Before the first backup, dry runs check the permissions that a backup needs. */
     enum { CHECKS_CHILD, CHECKS_CLONE, ROLE_CHECKED } role_check;
@@ -555,7 +556,8 @@ static void handle_response(struct dc_view *v, const json_t *export,
 {
     if (dc_ex_sync_handle_response(v, export, &s->sync, &s->bucket, out) ||
         dc_ex_drill_handle_response(v, export, &s->drill, &s->bucket) ||
-        dc_ex_renewal_handle_response(v, export, &s->renewal, &s->bucket))
+        dc_ex_renewal_handle_response(v, export, &s->renewal, &s->bucket) ||
+        dc_ex_handle_destination_test(v, export, &s->destination_test, &s->bucket))
         return;
     if (v->step == DC_EX_STEP_CREDENTIALS)
         dc_ex_handle_credentials_response(v, export, &s->bucket, &s->failure);
@@ -668,10 +670,10 @@ static void follow_schedule(struct dc_view *v, const json_t *export,
     dc_ex_set_bucket_conditions(v, export, &s->sync, out);
     dc_ex_report_ambiguity(v, export, s->sync.answered ? s->sync.ambiguity : NULL, out);
     dc_ex_report_application(export, child, out);
-    dc_ex_report_exceptions(v, export, child, out);
+    dc_ex_report_exceptions(v, export, child, &s->destination_test, out);
     if (o.child == DC_EX_CHILD_DONE || dc_ex_is_bucket_status_stored(export, out->status))
         dc_ex_sync_drop_answer(&s->sync);
-    if (waits)
+    if (waits || dc_ex_test_destination(v, export, &s->destination_test, &s->bucket, out))
         return;
     apply_action(v, export, child, s, &plan, out);
     /*
