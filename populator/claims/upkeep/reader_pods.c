@@ -2,10 +2,10 @@
 /*
  * claims/upkeep/reader_pods.c - keeps one reader pod for each anchor with a request.
  *
- *     create the pod -> create its Secret -> wait until it runs -> call it -> READY
+ *     check NetworkPolicies -> create the pod and its Secret -> wait -> call it -> READY
  *
- * The call shows that the namespace's NetworkPolicies let Decant in. Whatever stops the pod is
- * recorded on the anchor as BLOCKED, until the pod is ready or something else stops it.
+ * The call also finds the restrictions that a network plugin has in kinds of its own. Whatever
+ * stops the pod is recorded on the anchor as BLOCKED, until it is ready.
  */
 #include "claims/upkeep/reader_pods.h"
 
@@ -28,7 +28,7 @@
 /* A new pod needs a moment to listen, and its network a moment to be set up. */
 #define CALL_RETRY_MS  100u
 #define UNREACHABLE_MS 15000u
-#define POLICY_POLL_MS 5000u
+#define POLICY_POLL_MS 3000u
 /* When a pod that has not started is mentioned, and when it counts as blocked. */
 #define SLOW_MS          30000u
 #define UNSCHEDULABLE_MS 120000u
@@ -94,6 +94,28 @@ static bool reads_as_root(const struct run *r)
                            !dc_json_text_is(r->claim, "spec.volumeMode", "Block");
 
     return r->request.needs_root || (!has_image && !r->reader->root_is_denied);
+}
+
+/* If the policies cannot be read, the call to the pod has to do. */
+static bool await_network_policies(struct run *r)
+{
+    const struct dc_claims *c = r->view->context;
+    struct dc_network *network = dc_work_runtime(c->work)->network;
+    struct dc_err ignored = {0};
+    const enum dc_network_state state = dc_network_prepare(network, &ignored);
+
+    if (state == DC_NETWORK_LOADING) {
+        dc_wake_in(r->out, CALL_RETRY_MS);
+        return true;
+    }
+    if (state != DC_NETWORK_RESTRICTED ||
+        dc_reader_is_reachable(dc_network_get(network), r->view->config, r->template,
+                               r->request.ns))
+        return false;
+    dc_reader_explain_silence(r->view->config, r->request.ns, r->message);
+    record_blocked(r);
+    dc_wake_in(r->out, POLICY_POLL_MS);
+    return true;
 }
 
 static void create_pod(const struct run *r)
@@ -247,32 +269,6 @@ static void call_pod(const struct run *r)
     r->out->step = STEP_CALL;
 }
 
-/* Policies that change during a transfer make the worker pod fail, so they need no check. */
-static void announce_pod(struct run *r)
-{
-    const struct dc_claims *c = r->view->context;
-    struct dc_network *network = dc_work_runtime(c->work)->network;
-    struct dc_err ignored = {0};
-
-    if (dc_reader_observe(r->view, r->anchor).state == DC_READER_READY)
-        return;
-    const enum dc_network_state state = dc_network_prepare(network, &ignored);
-
-    if (state == DC_NETWORK_LOADING) {
-        dc_wake_in(r->out, CALL_RETRY_MS);
-    } else if (state == DC_NETWORK_RESTRICTED &&
-               dc_reader_admits_only_controller(dc_network_get(network), r->view->config,
-                                                r->template, r->request.ns)) {
-        dc_reader_explain_silence(r->view->config, r->request.ns, r->message);
-        record_blocked(r);
-        dc_wake_in(r->out, POLICY_POLL_MS);
-    } else {
-        (void)dc_reader_record_state(r->out, r->anchor,
-                                     r->request.is_trial ? DC_READER_PASSED : DC_READER_READY,
-                                     r->pod, "");
-    }
-}
-
 static void replace_ended_pod(struct run *r, const struct dc_worker_report *report)
 {
     /* Evictions and pods that have served for a while are ordinary losses. */
@@ -312,7 +308,9 @@ static void maintain_pod(struct run *r)
     else if (reader->stage != ANSWERS)
         call_pod(r);
     else
-        announce_pod(r);
+        (void)dc_reader_record_state(r->out, r->anchor,
+                                     r->request.is_trial ? DC_READER_PASSED : DC_READER_READY,
+                                     r->pod, "");
 }
 
 /* --- The reconciler --- */
@@ -355,7 +353,7 @@ static void reconcile_reader(struct dc_view *view, const json_t *object, void *s
             "a reader pod needs the PodTemplate decant-worker, which does not exist. "
             "Apply deploy/worker (Helm: set worker.enabled=true)");
         record_blocked(&r);
-    } else if (!must_back_off(&r)) {
+    } else if (!must_back_off(&r) && !await_network_policies(&r)) {
         create_pod(&r);
     }
 }

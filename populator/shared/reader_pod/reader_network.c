@@ -32,9 +32,9 @@ static bool is_admitted(const struct dc_cluster_network *cluster, const char *ns
     return dc_policies_allow_ingress(&client, reader, DC_READER_PORT);
 }
 
-bool dc_reader_admits_only_controller(const struct dc_cluster_network *cluster,
-                                      const struct dc_runtime_config *config,
-                                      const json_t *template, const char *ns)
+bool dc_reader_is_reachable(const struct dc_cluster_network *cluster,
+                            const struct dc_runtime_config *config, const json_t *template,
+                            const char *ns)
 {
     dc_autojson json_t *policies = cluster->find(cluster->arg, DC_KUBE_NETWORKPOLICY, ns);
     dc_autojson json_t *labels = make_labels(template, DC_READER_APP);
@@ -46,5 +46,5 @@ bool dc_reader_admits_only_controller(const struct dc_cluster_network *cluster,
         .ns = ns, .policies = policies, .labels = labels, .ports = ports};
 
     return is_admitted(cluster, config->ns, controller, &reader) &&
-           !is_admitted(cluster, config->volumes_ns, worker, &reader);
+           is_admitted(cluster, config->volumes_ns, worker, &reader);
 }
