@@ -82,7 +82,8 @@ static bool leave_undecided(struct check *c)
     return false;
 }
 
-static bool deny_connection(struct check *c, enum dc_policy_result why)
+/* A rule has to specify `target_port`, the port after translation. */
+static bool deny_connection(struct check *c, enum dc_policy_result why, unsigned target_port)
 {
     const char *ns = c->connection->ns;
     const unsigned port = c->connection->port;
@@ -93,13 +94,15 @@ static bool deny_connection(struct check *c, enum dc_policy_result why)
     if (why == DC_POLICY_DENIES_EGRESS)
         (void)snprintf(message, size,
                        "the NetworkPolicies of namespace %s let none of its pods connect to "
-                       "port %u of %s. Add an egress rule for the server's pods and their port",
-                       ns, port, c->address);
+                       "port %u of %s. Add an egress rule for port %u of the server's pods",
+                       ns, port, c->address, target_port);
     else if (why == DC_POLICY_DENIES_INGRESS)
-        (void)snprintf(message, size,
-                       "NetworkPolicies admit no pod of namespace %s to port %u of %s. Ask the "
-                       "server's owner to add an ingress rule for this namespace",
-                       ns, port, c->address);
+        (void)snprintf(
+            message, size,
+            "NetworkPolicies admit no pod of namespace %s to port %u of %s. Ask the "
+            "server's owner to add an ingress rule for this namespace and port %u of "
+            "the server's pods",
+            ns, port, c->address, target_port);
     else
         (void)snprintf(message, size,
                        "the NetworkPolicies or labels for port %u of %s are too complex to "
@@ -134,7 +137,7 @@ static bool check_policies(struct check *c, const struct dc_policy_end *to, uint
     c->steps += STEPS_PER_ENDPOINT;
     const enum dc_policy_result result = dc_policies_judge_any_pod(&from, to, port, &c->steps);
 
-    return result == DC_POLICY_ALLOWS || deny_connection(c, result);
+    return result == DC_POLICY_ALLOWS || deny_connection(c, result, port);
 }
 
 static bool check_pod(struct check *c, const json_t *pod, const struct dc_cidr *address,
@@ -143,7 +146,7 @@ static bool check_pod(struct check *c, const json_t *pod, const struct dc_cidr *
     if (has_no_policies(c, dc_namespace(pod)))
         return true;
     if (dc_json_bool(pod, "oversized"))
-        return deny_connection(c, DC_POLICY_TOO_COMPLEX);
+        return deny_connection(c, DC_POLICY_TOO_COMPLEX, port);
     /* Without their labels, the namespaces could match selectors that exclude them. */
     if (json_array_size(c->own.records) == 0 || json_array_size(c->other.records) == 0)
         return leave_undecided(c);
