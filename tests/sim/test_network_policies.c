@@ -238,6 +238,37 @@ static void a_schedule_keeps_only_its_own_destination(void)
     await_filled(claim, URL);
 }
 
+/* The URL implies port 443, which the Service translates. */
+static void a_schedule_keeps_a_service_on_the_default_port(void)
+{
+    static const char test[] = "s3+https://10.96.7.7/vault/shop/" DC_NETWORK_TEST_OBJECT,
+                      own[] = "s3+https://10.96.7.7/vault/shop/db-1/data.zst";
+
+    prepare_backups("app");
+    isolate_store();
+    run_pod("store", "minio", "10.1.0.5");
+    sim_create("{kind: Service, metadata: {namespace: store, name: s3}, spec: {clusterIPs: "
+               "[10.96.7.7], ports: [{port: 443, targetPort: 9000}]}}");
+    sim_create("{kind: EndpointSlice, metadata: {namespace: store, name: s3, labels: "
+               "{kubernetes.io/service-name: s3}}, ports: [{port: 9000}], endpoints: "
+               "[{addresses: [10.1.0.5], targetRef: {kind: Pod}}]}");
+    const json_t *export =
+        create_export("app", "db", WORKLOAD, "db",
+                      "destination: {s3: {url: 'https://10.96.7.7/vault/shop'}}");
+    sim_run_for(SIM_MINUTE);
+    const json_t *claim = start_long_import();
+
+    sim_patch_status(export, "{upgradeExceptions: {uid: %s, destination: Untested}}",
+                     sim_uid(export));
+    assert_int_equal(ask_for_url(own, "10.96.7.7", 443), VERDICT(DENIED));
+    assert_int_equal(ask_for_url(test, "10.96.7.7", 443), VERDICT(DENIED));
+    assert_string_equal(dc_network_get_denied_peer(sim_runtime(), export), "store/s3");
+    sim_patch_status(export, "{upgradeExceptions: {destination: store/s3}}");
+    sim_run_for(SIM_SECOND);
+    assert_int_equal(ask_for_url(own, "10.96.7.7", 443), VERDICT(ALLOWED));
+    await_filled(claim, URL);
+}
+
 static struct dc_claims_settings settings = {
     .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
 static const struct dc_controller_entry controllers[] = {{&dc_claims_controller, &settings},
@@ -256,6 +287,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(an_old_agent_finishes_its_job_and_gets_no_other, 1), .calm_only = true},
     {SCENARIO(sends_no_job_until_it_can_answer, 1), .calm_only = true, .allows = SIM_FORBIDDEN},
     {SCENARIO(a_schedule_keeps_only_its_own_destination, 1), .calm_only = true},
+    {SCENARIO(a_schedule_keeps_a_service_on_the_default_port, 1), .calm_only = true},
 };
 
 SIM_MAIN(scenarios)
