@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/test_export_routes.c - exports through reader pods, and exports on every route whose PVC
- * is written while the controller cannot see it. Scenarios are named ROUTE.SCENARIO.
+ * sim/test_export_routes.c - exports through reader pods, and exports and clones on every route
+ * whose PVC is written while the controller cannot see it. Scenarios are named ROUTE.SCENARIO.
  */
 #include <stdio.h>
 
@@ -177,6 +177,17 @@ static void read_private_files_as_root(void)
 {
     sim_patch(claim, "{metadata: {annotations: {" DC_ANNOTATION_CDI_CONTENT ": kubevirt}}}");
     sim_add_private_file(claim);
+    const json_t *export = create_push();
+
+    await_pushed(export, "monday");
+    assert_true(get_generation(export) > 1);
+    sim_require_if_calm(sim_requests(DC_KUBE_CREATE, DC_KUBE_POD) == 3);
+}
+
+/* The second reader has the volume writable, but must not count as a pod that writes. */
+static void replay_journal(void)
+{
+    sim_bucket_is.skips_journal = true;
     const json_t *export = create_push();
 
     await_pushed(export, "monday");
@@ -456,6 +467,77 @@ static void continue_backup_of_snapshot(void)
     continue_after_restart(export);
 }
 
+/* --- Clones --- */
+
+static const json_t *start_copy(const char *options, const char *mode)
+{
+    const json_t *clone =
+        sim_create("{kind: Clone, metadata: {namespace: " NS
+                   ", name: copy}, spec: {source: {kind: " PVC ", name: %s}, %s}}",
+                   sim_name(claim), options);
+    const json_t *copy = create_claim("copy", clone, sim_text("volumeMode: %s", mode));
+
+    sim_await(is_filling(copy));
+    /* With a fault, the copy could end before the write. */
+    sim_allow_faults(false);
+    return copy;
+}
+
+static const json_t *start_plain_copy(void)
+{
+    return start_copy("strategy: copy", "Filesystem");
+}
+
+/* The fill succeeds during the gap, with what it read before the write. */
+static void clone_again_after(const json_t *copy, void (*write_unseen)(void))
+{
+    write_unseen();
+    sim_allow_faults(true);
+    await_filled(copy, "tuesday");
+    sim_delete(copy);
+}
+
+static void clone_again_after_restart(void)
+{
+    clone_again_after(start_plain_copy(), write_during_restart);
+}
+
+static void clone_again_after_delay(void)
+{
+    clone_again_after(start_plain_copy(), write_during_delay);
+}
+
+static void clone_again_after_broken_watch(void)
+{
+    clone_again_after(start_plain_copy(), write_during_broken_watch);
+}
+
+/* A disk is read back, but is not compared with its source. */
+static void clone_exact_disk_again_after_restart(void)
+{
+    clone_again_after(start_copy("exact: true", "Block"), write_during_restart);
+}
+
+static void keep_copy_after_restart(const json_t *copy)
+{
+    const char *volume = sim_text("%s", dc_json_str(hidden_claim_of(copy), "spec.volumeName"));
+
+    sim_start_controller(NULL);
+    await_filled(copy, "monday");
+    assert_string_equal(dc_json_str(sim_latest(copy), "spec.volumeName"), volume);
+    sim_delete(copy);
+}
+
+static void continue_protected_clone(void)
+{
+    keep_copy_after_restart(start_plain_copy());
+}
+
+static void continue_exact_clone_of_files(void)
+{
+    keep_copy_after_restart(start_copy("exact: true", "Filesystem"));
+}
+
 #define OPERATION(function, routes) \
     {                               \
 #function, function, routes \
@@ -471,6 +553,7 @@ static const struct operation {
     OPERATION(back_up_snapshot, READER),
     OPERATION(replace_lost_pods, READER),
     OPERATION(read_private_files_as_root, READER),
+    OPERATION(replay_journal, READER),
     OPERATION(release_deleted_pvc, READER),
     OPERATION(clean_up_after_deleted_export, READER),
     OPERATION(yield_read_write_once_pod, READER),
@@ -491,6 +574,12 @@ static const struct operation {
     OPERATION(continue_fenced_download, LOCK),
     OPERATION(continue_fenced_push, LOCK),
     OPERATION(continue_backup_of_snapshot, AGENT | READER),
+    OPERATION(clone_again_after_restart, AGENT | DUPLICATE | READER),
+    OPERATION(clone_again_after_delay, AGENT | DUPLICATE | READER),
+    OPERATION(clone_again_after_broken_watch, AGENT | DUPLICATE | READER),
+    OPERATION(clone_exact_disk_again_after_restart, AGENT | READER),
+    OPERATION(continue_protected_clone, SNAPSHOT | LOCK),
+    OPERATION(continue_exact_clone_of_files, AGENT | READER),
 };
 
 /* --- Generating the scenarios --- */

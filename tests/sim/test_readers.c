@@ -424,6 +424,26 @@ static void move_workload(void)
     assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "data")), world.content);
 }
 
+static void continue_after_restart(const json_t *operation)
+{
+    sim_await(sim_running_fills() > 0);
+    sim_start_controller(NULL);
+    sim_await(has_phase(operation, "Succeeded"));
+    sim_require_if_calm(world.attempts == 1);
+}
+
+static void continue_move_after_restart(void)
+{
+    start_workload();
+    continue_after_restart(start_move());
+}
+
+static void continue_snapshot_after_restart(void)
+{
+    start_workload();
+    continue_after_restart(start_snapshot("fast", ""));
+}
+
 /* The clone has waited for the workload, and starts its reader when the move stops that. */
 static void move_beside_another_reader(void)
 {
@@ -559,6 +579,8 @@ static const struct operation {
     OPERATION(delete_target, BLOCK),
     OPERATION(delete_temporary_pvc, FILES),
     OPERATION(move_workload, RUNS | OBSTRUCTED),
+    OPERATION(continue_move_after_restart, BLOCK),
+    OPERATION(continue_snapshot_after_restart, BLOCK),
     OPERATION(move_beside_another_reader, FILES | ONE_POD),
     OPERATION(snapshot_stopped_workload, RUNS | OBSTRUCTED),
     OPERATION(check_reader_of_later_export, FILES | RESTRICTED),

@@ -92,7 +92,7 @@ void dc_report_slow_zeroing(const struct dc_action_run *run)
     const struct dc_observation *s = run->s;
     struct dc_fill_findings *f = &run->entry->fill;
 
-    if (s->observed.fill.state != DC_FILL_RUNNING || f->tail.is_reported ||
+    if (s->observed.fill.state != DC_FILL_RUNNING || f->has_reported_slow_tail ||
         f->total_bytes == 0 || (f->durable_bytes <= f->total_bytes && !is_blank(s)) ||
         !can_skip_zeroing_after_image(s))
         return;
@@ -102,7 +102,7 @@ void dc_report_slow_zeroing(const struct dc_action_run *run)
 
     if (minutes <= 1)
         return;
-    f->tail.is_reported = true;
+    f->has_reported_slow_tail = true;
     if (!s->class || dc_class_exempts_tail(s->class))
         dc_add_event(run->out, DC_KUBE_NORMAL, "SlowZeroing",
                      "zeroing the rest of the volume takes about %" PRIu64 " minutes", minutes);

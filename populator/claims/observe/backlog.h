@@ -34,9 +34,9 @@
 /* The backlog state of one PVC. Initialise it with zeros. */
 struct dc_backlog_claim {
     enum { DC_TIDY_UNASKED, DC_TIDY_WAITS, DC_TIDY_RUNS } tidy;
-    uint64_t since_ms; /* When the PVC's cleanup was first postponed. */
-    TAILQ_ENTRY(dc_backlog_claim) link;
     enum dc_phase waits_in; /* DC_PHASE_NONE unless the PVC is waiting for Kubernetes. */
+    uint64_t since_ms;      /* When the PVC's cleanup was first postponed. */
+    TAILQ_ENTRY(dc_backlog_claim) link;
 };
 
 /* Initialise this struct with zeros. */

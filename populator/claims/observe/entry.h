@@ -64,9 +64,9 @@ struct dc_entry {
 
     struct dc_probe_findings probe;
     enum dc_probe_turn probe_turn;
+    uint32_t probe_deadline_ms; /* The timeout of the running probe, or 0. */
     /* A hash of the source's namespace, by which probe slots are shared. */
     uint64_t tenant_hash;
-    uint32_t probe_deadline_ms; /* The timeout of the running probe, or 0. */
     TAILQ_ENTRY(dc_entry) probe_link;
     /* A file listing that several entries share. See claims/sources/shared_listings.h. */
     struct {
@@ -101,6 +101,11 @@ struct dc_entry {
     /* The UID of the source that this PVC needs a snapshot of, or "". */
     char origin[DC_UID_SIZE];
     struct dc_fallback_findings fallback;
+    /* A copy of a live PVC. See observe/source_writes.c. */
+    struct {
+        uint64_t period_hash; /* The period in which the copy began, or 0 if unknown. */
+        uint64_t done_ms;     /* When its fill was first seen to have succeeded, or 0. */
+    } copy;
 
     struct {
         unsigned requests; /* How often the PVC has requested a cached volume. */

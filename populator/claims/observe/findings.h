@@ -88,7 +88,6 @@ struct dc_fill_findings {
     /* The progress of zeroing the space after the image. See claims/apply/zeroing.h. */
     struct {
         uint64_t since_ms, from_bytes;
-        bool is_reported;
     } tail;
     char reason[64], format[32];
     char *digest, *message;
@@ -99,6 +98,8 @@ struct dc_fill_findings {
     char *labels, *content_sum;
     char *refused_by; /* The CSI driver that denied the agent access to a volume. */
     bool retryable, volume_missing;
+    bool has_reported_slow_tail;
+    bool export_over; /* The agent on the source's node has released the source volume. */
     /*
      * How many tries in a row, up to the previous one, failed in the same way without progress.
      */
@@ -114,12 +115,15 @@ struct dc_fill_findings {
     uint64_t best_durable_bytes; /* The most durable bytes that any earlier try has reached. */
     uint64_t begun_ms;           /* When this controller first requested the fill. */
     uint64_t renew_ms;           /* When the agent needs new credentials, or 0 for never. */
+    bool starting;               /* StartFill is in flight. */
+    /* The agent has not mentioned this fill since the stream's current call began. */
+    bool is_unreported;
     /* Whether the writer accepts an upload, and whether it has received nothing yet. */
     bool upload_ready, upload_empty;
     enum dc_volume_use use;
     char *upload_problem; /* Why the last upload was rejected. */
     char *download_waits; /* A message that explains why the fill is paused, and until when. */
-    bool export_over;     /* The agent on the source's node has released the source volume. */
+    enum dc_fill_wait waits_for; /* The resource that a stalled fill is waiting for. */
     unsigned export_lost;
     uint64_t export_ms; /* When stopping the job on the source's node last failed. */
     char *export_message;
@@ -129,10 +133,6 @@ struct dc_fill_findings {
     struct dc_fill_stream *stream;
     struct dc_entry *stream_next, *stream_prev;
     uint64_t change; /* The sequence number of the last status. Older ones are ignored. */
-    bool starting;   /* StartFill is in flight. */
-    /* The agent has not mentioned this fill since the stream's current call began. */
-    bool is_unreported;
-    enum dc_fill_wait waits_for; /* The resource that a stalled fill is waiting for. */
 };
 
 /* Tracks a PVC's worker pod. */
@@ -146,13 +146,13 @@ struct dc_worker_findings {
 /* The fallback state of a Clone. See observe/clone_fallback.h. */
 struct dc_fallback_findings {
     enum dc_refused refused;
-    unsigned classes_tried;
+    uint16_t classes_tried;
+    bool failed;       /* The driver has reported a failure of the awaited operation. */
     char *counted_uid; /* The last refused PVC that was counted in classes_tried. */
     /*
      * A hash of the driver operation being waited for (0 if none), and the start of the wait.
      */
     uint64_t awaited, since_ms;
-    bool failed; /* The driver has reported a failure of the awaited operation. */
 };
 
 /* Frees and resets the result of a probe. */

@@ -22,6 +22,7 @@
 #include "observe/reader.h"
 #include "observe/route_record.h"
 #include "observe/sandbox.h"
+#include "observe/source_writes.h"
 #include "observe/workers_and_agents.h"
 #include "observe/writer.h"
 #include "runtime/source_version.h"
@@ -755,6 +756,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     observe_stored_results(view, e, ret);
     dc_observe_reader(view, e, ret);
     dc_observe_writer(view, ret);
+    dc_observe_source_writes(view, e, ret);
     dc_observe_growth(view, ret);
     dc_observe_slots(view, ret);
     if (o->temporary_pvc.uid[0])

@@ -97,6 +97,14 @@ struct dc_obs_driver_wait {
     const char *problem; /* The driver's last error message. */
 };
 
+/* Whether a pod may have written to a PVC since its copy began. */
+enum dc_source_writes {
+    DC_WRITES_NONE,
+    /* The fill has succeeded, but the watch has yet to deliver all pods of that time. */
+    DC_WRITES_UNCONFIRMED,
+    DC_WRITES_POSSIBLE,
+};
+
 /*
  * The PVC or VolumeSnapshot that a Clone references. The other fields are valid only if `clone`
  * is set.
@@ -175,6 +183,7 @@ struct dc_obs_origin {
     bool lacks_read_fence;
     /* A scratch volume is known to equal the source, and needs no proxy PVC. */
     bool has_exact_scratch;
+    enum dc_source_writes writes;
     const char *user; /* Who is using the source PVC, such as "pod web-0", or "". */
     /*
      * Something can write to the source, and this is a CDI clone, which requires an idle

@@ -9,7 +9,7 @@
  * An unused source PVC is read directly. A worker pod can mount only PVCs in the volumes
  * namespace, so it gets an alias PV for the same storage. A snapshot, or a PVC in use, is read
  * through a scratch volume that is restored from a snapshot. A direct copy is discarded if a
- * pod starts to use its source.
+ * pod starts to use its source, or may have done so while the controller could not see it.
  *
  * Where alias PVs are not permitted, a worker pod reads a scratch volume. Without usable
  * snapshots, an agent attaches the source under a read lock, or else a reader pod serves it.
@@ -396,12 +396,12 @@ bool plan_require_read_fence(const struct dc_observed *o, struct dc_action *a)
     return plan_start_over(o, a);
 }
 
-bool plan_discard_invalid_copy(const struct dc_observed *o, struct dc_action *a)
+static bool discard_unfinished_copy(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
     const char *read = o->temporary_pvc.copied;
 
-    if (o->temporary_pvc.strategy != DC_STRATEGY_COPY || o->fill.state == DC_FILL_SUCCEEDED)
+    if (o->fill.state == DC_FILL_SUCCEEDED)
         return false;
     if (o->copy_source.stranded) {
         plan_report(
@@ -427,4 +427,30 @@ bool plan_discard_invalid_copy(const struct dc_observed *o, struct dc_action *a)
     if (!plan_has_text(s->user))
         return false;
     return discard_for_user(o, a);
+}
+
+/* This also applies to a fill that has succeeded, since nobody knows when the pod wrote. */
+static bool rule_out_writes(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_origin *s = &o->origin;
+
+    if (s->writes == DC_WRITES_NONE || o->writer.given_up)
+        return false;
+    if (s->writes == DC_WRITES_UNCONFIRMED) {
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",
+                    "checking that no pod has written to PVC %s during the copy", s->name);
+        return plan_choose_action(a, DC_ACT_REST);
+    }
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
+                "starting over, because a pod may have written to PVC %s in namespace %s "
+                "during the copy, for example while the controller was not running",
+                s->name, s->ns);
+    a->gives_up = true;
+    return plan_discard(o, a);
+}
+
+bool plan_discard_invalid_copy(const struct dc_observed *o, struct dc_action *a)
+{
+    return o->temporary_pvc.strategy == DC_STRATEGY_COPY &&
+           (discard_unfinished_copy(o, a) || rule_out_writes(o, a));
 }

@@ -269,6 +269,14 @@ static const char *open_volume(struct job *j, const struct sim_call *call,
         j->phase = PHASE(FAILED);
         return NULL;
     }
+    const json_t *source =
+        dc_json_find(dc_json_at(reader, "spec.volumes"), "name", "decant-source");
+
+    if (sim_bucket_is.skips_journal && dc_json_bool(source, "persistentVolumeClaim.readOnly")) {
+        (void)dc_fail(&j->err, DC_NOT_REPLAYED, 0, "the journal was not replayed");
+        j->phase = PHASE(FAILED);
+        return NULL;
+    }
     j->reader = sim_uid(reader);
     return sim_get_read_volume(reader);
 }

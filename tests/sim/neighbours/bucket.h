@@ -25,6 +25,8 @@ struct sim_bucket {
     unsigned abandoned;      /* Counts the pushes that were cancelled for good. */
     /* An export of a deleted volume fails, instead of failing the run. */
     bool allows_missing_volumes;
+    /* The driver ignores the journal of a volume that a reader pod requests read-only. */
+    bool skips_journal;
     bool has_no_locks;
     bool hides_holds;    /* The credentials do not allow reading legal holds. */
     const char *refused; /* An object that cannot be read, or NULL. */

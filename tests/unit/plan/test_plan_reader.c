@@ -62,6 +62,10 @@ static void at_paused(struct dc_observed *o)
     X(trial_has_passed, paused, REST, Provisioning, "CloneSourceInUse", READER(TRIAL, READY)) \
     X(other_reader_is_no_trial, paused, REQUEST_READER, Provisioning, "ReaderStarting", READER(VOLUME, READY)) \
     X(blocked_trial_changes_route, paused, REQUEST_READER, Pending, "StartingOver", BLOCKED(TRIAL); DECLARED) \
+    X(unwatched_copy_starts_over, copying, REQUEST_READER, Pending, "StartingOver", o->origin.writes = DC_WRITES_POSSIBLE) \
+    X(unwatched_success_starts_over, copying, REQUEST_READER, Pending, "StartingOver", o->origin.writes = DC_WRITES_POSSIBLE; o->fill.state = DC_FILL_SUCCEEDED) \
+    X(success_awaits_pods, copying, REST, Filling, "Filling", o->origin.writes = DC_WRITES_UNCONFIRMED; o->fill.state = DC_FILL_SUCCEEDED) \
+    X(abandoned_copy_awaits_no_pods, copying, REQUEST_READER, Pending, "StartingOver", o->origin.writes = DC_WRITES_UNCONFIRMED; o->fill.state = DC_FILL_SUCCEEDED; o->writer.given_up = true) \
     X(change_of_route_is_completed, paused, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->writer.given_up = true) \
     X(passed_trial_keeps_route, paused, REST, Provisioning, "CloneSourceInUse", READER(TRIAL, READY); DECLARED) \
     X(later_export_gets_trial, paused, REQUEST_READER, Provisioning, "ReaderStarting", FOR_EXPORT) \
@@ -162,9 +166,23 @@ static void a_denied_root_reader_keeps_its_error(void **state)
     assert_string_equal(a.report.error, "file x");
 }
 
+/* Deleting the worker pod could otherwise make the attempt look as if it had read nothing. */
+static void possible_writes_are_recorded(void **state)
+{
+    struct dc_observed o;
+    struct dc_action a;
+
+    (void)state;
+    at_copying(&o);
+    o.origin.writes = DC_WRITES_POSSIBLE;
+    dc_plan_next(&o, &a);
+    assert_true(a.gives_up);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(possible_writes_are_recorded),
         cmocka_unit_test(reader_decisions_match_the_golden_file),
         cmocka_unit_test(a_paused_copy_is_prepared_only_after_its_trial),
         cmocka_unit_test(a_change_of_route_is_recorded),

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * observe/source_writes.c - requires a copy of a live PVC to begin and end in the same period.
+ * See shared/volumes/unwritten_periods.h.
+ *
+ * The writer's own check cannot replace this. It counts the writes to a block device on its own
+ * node, and only during one try.
+ */
+#include "observe/source_writes.h"
+
+#include <string.h>
+
+#include "base/crypto/hash.h"
+#include "observe/clone.h"
+#include "observe/writer.h"
+#include "shared/agent_client/pod_lookup.h"
+#include "shared/volumes/device_clone.h"
+#include "shared/volumes/unwritten_periods.h"
+
+/* A move or a snapshot with consistency Stop keeps pods away until its copy is complete. */
+static bool is_fenced(const struct dc_observation *s)
+{
+    const json_t *owners = dc_json_at(s->claim, "metadata.ownerReferences");
+
+    return dc_json_find(owners, "kind", "WorkloadRestore") ||
+           dc_json_find(owners, "kind", "WorkloadSnapshot");
+}
+
+/* Only files are compared with the source at the end. A disk is merely read back. */
+static bool is_covered_by_exactness(const struct dc_observation *s)
+{
+    const struct dc_observed *o = &s->observed;
+
+    return o->origin.exact && (is_fenced(s) || (!o->origin.block && !o->claim.block));
+}
+
+static bool reads_restored_volume(struct dc_view *view, const struct dc_observation *s)
+{
+    const struct dc_obs_copy_source *t = &s->observed.copy_source;
+    const struct dc_device_clone_spec device = dc_device_clone_of_copy(view, s);
+
+    if (!t->ready || strcmp(t->volume, s->observed.temporary_pvc.copied) != 0)
+        return false;
+    /* If the device's clone came too late, the worker pod has mounted the duplicate PV. */
+    return !t->second_volume_of[0] ||
+           (dc_device_clone_next(&device) == DC_DEVICE_CLONE_READY &&
+            !dc_find_pod_mounting_claim(view, view->config->volumes_ns,
+                                        dc_name(s->copy_source)));
+}
+
+/*
+ * The first generation reads only after the source is attached. Later ones resume, and a pod
+ * may have come before their lock.
+ */
+static bool is_locked(const struct dc_observed *o)
+{
+    return !o->origin.lacks_read_fence &&
+           (o->read_lock.state == DC_READ_LOCK_ATTACHED ||
+            (o->read_lock.state == DC_READ_LOCK_ATTACHING && o->temporary_pvc.generation == 1));
+}
+
+/* A worker pod's node is recorded before its fill starts. */
+static bool may_have_begun(const struct dc_observation *s)
+{
+    const struct dc_obs_temporary_pvc *p = &s->observed.temporary_pvc;
+
+    if (!p->ours || p->generation < 1 || p->phase == DC_TEMPORARY_PVC_PENDING)
+        return false;
+    return !dc_writer_is_pod(p->route.writer) || p->generation > 1 || s->worker ||
+           s->export_pod || dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_WRITER_NODE);
+}
+
+/* Returns 0 if the source has no period, because it is gone or a pod can write to it. */
+static uint64_t hash_current_period(struct dc_view *view, const struct dc_observation *s)
+{
+    if (!s->origin || dc_pod_writing_claim(view, dc_namespace(s->origin), dc_name(s->origin)))
+        return 0;
+    const char *period = dc_get_unwritten_period(view, s->origin);
+
+    return period ? dc_hash_text(period) : 0;
+}
+
+void dc_observe_source_writes(struct dc_view *view, struct dc_entry *e,
+                              struct dc_observation *s)
+{
+    struct dc_observed *o = &s->observed;
+
+    if (!o->origin.clone || o->origin.snapshot || s->cache.clone ||
+        o->temporary_pvc.strategy == DC_STRATEGY_CSI || o->temporary_pvc.populated[0] ||
+        is_covered_by_exactness(s))
+        return;
+    const uint64_t period = hash_current_period(view, s);
+
+    if (o->fill.state != DC_FILL_SUCCEEDED)
+        e->copy.done_ms = 0;
+    else if (e->copy.done_ms == 0)
+        e->copy.done_ms = view->now_ms;
+    if (!may_have_begun(s) || is_locked(o)) {
+        e->copy.period_hash = period;
+        return;
+    }
+    if (reads_restored_volume(view, s))
+        return;
+    if (period == 0 || period != e->copy.period_hash)
+        o->origin.writes = DC_WRITES_POSSIBLE;
+    else if (e->copy.done_ms > 0 && !dc_view_has_pods_since(view, e->copy.done_ms))
+        o->origin.writes = DC_WRITES_UNCONFIRMED;
+}
