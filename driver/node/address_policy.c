@@ -114,18 +114,21 @@ void dc_address_policy_done(struct dc_address_policy *p)
     *p = (struct dc_address_policy){0};
 }
 
+/* The deny list of a spec with a namespace, until dc_address_policy_apply() extends it. */
+static const char *const only_policies[] = {DC_ADDRESSES_POLICIES, NULL};
+
 void dc_address_policy_apply(const struct dc_address_policy *p, struct dc_source_spec *spec)
 {
+    const bool has_policies = spec->deny == only_policies || spec->deny == p->deny;
+
     spec->allow = p->allow;
-    spec->deny = dc_addresses_list_policies(spec->deny) ? p->deny : p->deny + 1;
+    spec->deny = has_policies ? p->deny : p->deny + 1;
 }
 
 void dc_address_policy_set_namespace(const char *ns, struct dc_source_spec *spec)
 {
-    static const char *const policies[] = {DC_ADDRESSES_POLICIES, NULL};
-
     if (!ns[0])
         return;
     spec->service_namespace = ns;
-    spec->deny = policies;
+    spec->deny = only_policies;
 }

@@ -174,7 +174,7 @@ int dc_addresses_new(const char *const *allow, const char *const *deny,
     return 0;
 }
 
-bool dc_addresses_list_policies(const char *const *deny)
+static bool lists_policies(const char *const *deny)
 {
     while (deny && *deny && strcmp(*deny, DC_ADDRESSES_POLICIES) != 0)
         deny++;
@@ -188,7 +188,7 @@ int dc_addresses_new_for_source(const struct dc_source_spec *spec, struct dc_add
 
     if (dc_addresses_new(spec->allow, spec->deny, &a, err) != 0)
         return -1;
-    if (dc_addresses_list_policies(spec->deny)) {
+    if (lists_policies(spec->deny)) {
         struct dc_connection_question *q = a->question = calloc(1, sizeof *q);
 
         if (!q)

@@ -22,7 +22,6 @@ struct dc_source_spec;
  * the allow list contains. See dc_addresses_check_policies().
  */
 #define DC_ADDRESSES_POLICIES "what NetworkPolicies deny"
-bool dc_addresses_list_policies(const char *const *deny);
 
 #define DC_ADDRESSES_MAX 256 /* Maximum entries per list, ample for a hand-written policy. */
 

@@ -51,5 +51,5 @@ void dc_connection_watch_end(void);
  */
 bool dc_connection_await_question(uint64_t *id, uint32_t timeout_ms,
                                   struct dc_connection_question *ret);
-/* `message` explains a verdict that does not allow the connection. An unknown `id` is ignored. */
+/* `message` explains why a connection is not allowed. An unknown `id` is ignored. */
 void dc_connection_answer(uint64_t id, enum dc_connection_verdict verdict, const char *message);

@@ -100,7 +100,7 @@ unsigned dc_agents_count_calls(const struct dc_agents *agents, const struct dc_a
  * Queues a call whose result the next reconcile gets from dc_agent_answer(). `req` and `pod`
  * are copied, `method` must be static, and `timeout_ms` must be below 10 minutes.
  *
- * Use this for every request with a source or a destination, because it applies NetworkPolicies.
+ * Use this for every request with a source or a destination, since it applies NetworkPolicies.
  * Such a call fails with DC_UNAVAILABLE if that is not possible yet.
  */
 void dc_call_agent(struct dc_outcome *out, struct dc_agents *agents,

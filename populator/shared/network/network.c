@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* shared/network/network.c - adds the schedules' exceptions to a question, and counts verdicts. */
+/* shared/network/network.c - applies the schedules' exceptions, and counts verdicts. */
 #include "shared/network/network.h"
 
 #include <stdio.h>

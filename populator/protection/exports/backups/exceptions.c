@@ -44,8 +44,8 @@ static void record_result(struct dc_view *v, const json_t *export,
     const char *peer = dc_network_get_denied_peer(dc_work_runtime(c->work), export);
 
     /*
-     * Even the object store's refusal shows that it can be reached. But after a denial, DC_DENIED
-     * may be the agent's own refusal of the host's next address.
+     * Even the object store's refusal shows that it can be reached. But after a denial,
+     * DC_DENIED may be the agent's own refusal of the host's next address.
      */
     if ((answer && answer->reply) || error == DC_NOT_FOUND || (error == DC_DENIED && !peer)) {
         test->has_succeeded = true;
