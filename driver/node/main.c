@@ -237,7 +237,7 @@ static struct dc_opt *add_pod_options(struct dc_opt *o, struct settings *s)
                         .value = &s->agent.local_fill,
                         .arg = "ID",
                         .help = "With --worker or --reader: ID of the only transfer to accept. "
-                                "Default for a worker: the first one that is requested."};
+                                "Default: for a worker, the first one that is requested."};
     return o;
 }
 
