@@ -58,13 +58,12 @@ struct settings {
 
 static struct dc_opt *add_node_options(struct dc_opt *o, struct settings *s)
 {
-    *o++ =
-        (struct dc_opt){.name = "node-name",
-                        .kind = DC_OPT_STRING,
-                        .value = &s->agent.node_name,
-                        .arg = "NAME",
-                        .help = "Name of this node in Kubernetes, used in the log. Default: "
-                                "none, which only --reader accepts."};
+    *o++ = (struct dc_opt){.name = "node-name",
+                           .kind = DC_OPT_STRING,
+                           .value = &s->agent.node_name,
+                           .arg = "NAME",
+                           .help = "Name of this node in Kubernetes, used in the log. Default: "
+                                   "none, which only --reader accepts."};
     *o++ = (struct dc_opt){.name = "listen",
                            .kind = DC_OPT_STRING,
                            .value = &s->agent.endpoint,

@@ -42,5 +42,7 @@ void layer_entries_done(struct layer_entries *l);
 int layer_entries_choose(void *arg, struct dc_layer_entry *e, struct dc_err *err);
 /* Finishes both lists, so that they can be read. */
 int layer_entries_end(struct layer_entries *l, struct dc_err *err);
-/* Gets the mode of a directory in either list. Returns false if the image does not decide it. */
+/*
+ * Gets the mode of a directory in either list. Returns false if the image does not decide it.
+ */
 bool layer_entry_get_mode(const struct file_entry *e, mode_t *ret);

@@ -190,8 +190,8 @@ static bool keeps_image_modes(const struct staging *s)
 }
 
 /*
- * Creates a directory unless it exists, in which case it keeps the mode that a layer gave it. It
- * is prepared elsewhere, so that a crash cannot leave it with the wrong owner or mode.
+ * Creates a directory unless it exists, in which case it keeps the mode that a layer gave it.
+ * It is prepared elsewhere, so that a crash cannot leave it with the wrong owner or mode.
  */
 static int make_missing_directory(struct staging *s, const char *path, struct dc_err *err)
 {
@@ -547,8 +547,8 @@ static int remove_conflicts(struct list_walk *w, const struct file_entry *e, str
 }
 
 /*
- * Gives a directory its mode from the image. A private one is created even if the patterns do not
- * select it, because a later layer may put selected files into it.
+ * Gives a directory its mode from the image. A private one is created even if the patterns do
+ * not select it, because a later layer may put selected files into it.
  */
 static int set_directory_mode(struct list_walk *w, const struct file_entry *e,
                               struct dc_err *err)

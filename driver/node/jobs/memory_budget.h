@@ -8,8 +8,8 @@
  * while holding memory, so there is no deadlock.
  *
  * The last quarter of the budget is kept for the first fill, push and probe of each namespace,
- * and for uploads in progress, which cannot wait. Even those of one namespace leave half of that
- * quarter to others, unless a single job needs it.
+ * and for uploads in progress, which cannot wait. Even those of one namespace leave half of
+ * that quarter to others, unless a single job needs it.
  *
  * A push can run for days. Pushes therefore leave a quarter of the budget to fills, and those
  * of one namespace leave room for another's.

@@ -458,8 +458,8 @@ static void check_freshness(const struct dc_view *view, struct dc_entry *e,
 }
 
 /*
- * A PVC's cache is current only if no pod has written to it, and the watch of pods may lag or be
- * dead. So wait until that has caught up with the time when the new PVC was first seen.
+ * A PVC's cache is current only if no pod has written to it, and the watch of pods may lag or
+ * be dead. So wait until that has caught up with the time when the new PVC was first seen.
  */
 static void await_pod_watch(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
