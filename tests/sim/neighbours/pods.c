@@ -34,6 +34,19 @@ static bool may_hold_stop(const char *ns)
     return sim_count(DC_KUBE_WORKLOADRESTORE, ns) > 0;
 }
 
+/* The API server generates the name before it evaluates validating policies. */
+static const json_t *add_generated_name(const json_t *object)
+{
+    const char *prefix = dc_json_str(object, "metadata.generateName");
+
+    if (!prefix)
+        return object;
+    json_t *named = sim_keep(json_deep_copy(object));
+
+    sim_put(named, "metadata.name", json_sprintf("%sxxxxx", prefix));
+    return named;
+}
+
 const json_t *sim_try_create(const json_t *object)
 {
     const struct sim_request request = {.user = "neighbour",
@@ -43,7 +56,8 @@ const json_t *sim_try_create(const json_t *object)
 
     /* Only stops and read locks deny these objects, and evaluating policies is slow. */
     if (dc_json_is_deleting(sim_get(DC_KUBE_NAMESPACE, NULL, request.ns)) ||
-        ((may_hold_stop(request.ns) || has_read_lock()) && sim_admit(&request, object, NULL)))
+        ((may_hold_stop(request.ns) || has_read_lock()) &&
+         sim_admit(&request, add_generated_name(object), NULL)))
         return NULL;
     return sim_create_json(object);
 }
