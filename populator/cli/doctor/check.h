@@ -3,8 +3,8 @@
  * cli/doctor/check.h - the checks of decant doctor, which turn the observed state of a cluster
  * into findings.
  *
- * Only cli_check_leftovers() does I/O. Each check of a mandatory component reports at least one
- * finding.
+ * Only the checks that take a session do I/O. Each check of a mandatory component reports at
+ * least one finding.
  */
 #pragma once
 #include <stdbool.h>
@@ -199,6 +199,8 @@ void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings
 void cli_check_own_kept_volumes(struct cli_session *session, struct cli_findings *f);
 /* Report unreachable agents, failing gateways, and stuck objects other than PVCs. */
 void cli_check_stuck_objects(const struct cli_observation *s, struct cli_findings *f);
+
+void cli_check_upgrade_exceptions(struct cli_session *session, struct cli_findings *f);
 
 /* On a cluster without Decant, report harmful leftovers of an earlier installation. */
 void cli_check_leftovers(struct cli_session *session, struct cli_findings *f);

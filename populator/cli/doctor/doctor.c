@@ -441,6 +441,7 @@ static enum copy_exit examine_cluster(struct cli_session *session,
     if (observe_cluster(session, &s, err) != 0)
         return COPY_EXIT_CLUSTER;
     run_checks(&s, f);
+    cli_check_upgrade_exceptions(session, f);
     return report_findings(session, &s, f, err);
 }
 
