@@ -9,6 +9,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "rpc/fill_error.h"
 #include "runtime/names.h"
 #include "sim/exports_fixture.h"
 
@@ -464,6 +465,16 @@ void stores_an_instance_type(void)
         sim_name(revision));
 }
 
+/* Every attempt fails, also one that starts over after a restart of the controller. */
+static void refuse_to_omit_files(Decant__V1alpha1__ExportStatus *status)
+{
+    struct dc_err err = {0};
+
+    (void)dc_fail(&err, DC_NOT_EMPTY, 0, "files beside disk.img (1): other.key");
+    status->error = dc_fill_error_new(&err);
+    status->phase = DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED;
+}
+
 /* Agents up to 0.6.0 omit the files, and report that with their success. */
 static void report_omitted_files(Decant__V1alpha1__ExportStatus *status)
 {
@@ -484,7 +495,7 @@ void omits_files_only_if_that_is_accepted(void)
         create_export(NS, "out", "PersistentVolumeClaim", "disk", to_bucket("disk.qcow2"));
 
     sim_await(export_is(export, "Running", "Pushing"));
-    sim_end_push("disk.qcow2", DC_NOT_EMPTY);
+    sim_bucket_is.describing_push = refuse_to_omit_files;
     sim_await(export_is(export, "Pending", "FilesOmitted"));
     assert_true(export_says(export, "kubectl patch volumeexport out -n shop"));
 

@@ -254,12 +254,16 @@ static void share_snapshot_of_cache(void)
 static void read_in_tree_disk(void)
 {
     allow_worker_pods();
+    sim_create("{kind: StorageClass, metadata: {name: tested, annotations: "
+               "{" DC_ANNOTATION_SAFE_DUPLICATES
+               ": 'true'}}, provisioner: kubernetes.io/aws-ebs}");
     const json_t *own = sim_create(
         "{kind: PersistentVolume, metadata: {name: gp2}, spec: {capacity: {storage: 1Gi}, "
-        "accessModes: [ReadWriteOnce], awsElasticBlockStore: {volumeID: vol-1}}}");
+        "storageClassName: tested, accessModes: [ReadWriteOnce], awsElasticBlockStore: "
+        "{volumeID: vol-1}}}");
 
     sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: app, name: data}, spec: "
-               "{storageClassName: '', "
+               "{storageClassName: tested, "
                "volumeName: gp2, accessModes: [ReadWriteOnce], resources: {requests: {storage: "
                "1Gi}}}}");
     sim_pause(&sim_scheduler, true); /* Simulated workers cannot open such a disk. */

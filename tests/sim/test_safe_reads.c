@@ -390,7 +390,10 @@ static void retake_snapshot_of_exact_copy_after_a_write(void)
 
 /* --- What 0.5.0 has in flight at an upgrade --- */
 
-/* With duplicates declared safe, the controller creates the same objects as 0.5.0. */
+/*
+ * With duplicates declared safe, the controller creates the same objects as 0.5.0. Faults wait
+ * for the upgrade: after a crash this version starts over, and would trust that declaration.
+ */
 static void allow_duplicates(bool is_allowed)
 {
     sim_stop_controller();
@@ -398,6 +401,7 @@ static void allow_duplicates(bool is_allowed)
               "{metadata: {annotations: {" DC_ANNOTATION_SAFE_DUPLICATES ": '%s'}}}",
               is_allowed ? "true" : "false");
     world.allows_duplicates = is_allowed;
+    sim_allow_faults(!is_allowed);
     sim_start_controller(NULL);
 }
 

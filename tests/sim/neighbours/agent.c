@@ -276,6 +276,15 @@ static const char *find_served(const char *id)
     return NULL;
 }
 
+static const char *read_from_reader(struct fill *f, const Decant__V1alpha1__RemoteSource *from)
+{
+    const json_t *reader = sim_connect_to_reader(from, f->id, &f->err);
+
+    f->reader = sim_uid(reader);
+    f->state = reader ? RUNS : FAILED;
+    return reader ? sim_content_at(sim_get_read_volume(reader)) : NULL;
+}
+
 static void run_fill(struct fill *f, const json_t *pod,
                      const Decant__V1alpha1__StartFillRequest *req)
 {
@@ -314,11 +323,7 @@ static void run_fill(struct fill *f, const json_t *pod,
         content = sim_content_at(
             sim_open_volume(pod, from->volume->volume->volume_handle, f->handle));
     } else if (from->kind_case == KIND(REMOTE) && from->remote->reader_endpoint[0]) {
-        const json_t *reader = sim_connect_to_reader(from->remote, f->id, &f->err);
-
-        f->reader = sim_uid(reader);
-        f->state = reader ? RUNS : FAILED;
-        content = reader ? sim_content_at(sim_get_read_volume(reader)) : NULL;
+        content = read_from_reader(f, from->remote);
     } else if (from->kind_case == KIND(REMOTE)) {
         content = find_served(f->id);
     } else {
@@ -335,10 +340,7 @@ static void run_fill(struct fill *f, const json_t *pod,
         begin_writing(f, content);
 }
 
-/*
- * Returns the latest fill, even a forgotten one, because its generation still fences older
- * ones.
- */
+/* Returns the latest fill, even a forgotten one, whose generation still fences older ones. */
 static struct fill *find_fill(const json_t *pod, const char *id)
 {
     struct fill *found = NULL;

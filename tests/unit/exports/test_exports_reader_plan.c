@@ -189,6 +189,8 @@ static void a_volume_is_readable_only_after_its_agent_confirms(void **state)
         {"the agent is not ready", "unready=true", "node=a AgentLost"},
         {"the volume was written to", "written=true", "node=a stop"},
         {"the agent is unreachable", "silence=!", "node=a start AgentUnreachable explained"},
+        {"it has to stop, and is unreachable", "silence=! written=true",
+         "node=a stop AgentUnreachable explained"},
         {"no agent is available", "node=null", "node=none NoAgent"},
         {"a node is chosen", "node=null choice=b retry=101", "node=b generation=2 start"},
         {"a failure backs off", BACKOFF "node=null choice=b", "node=none F wake=101"},

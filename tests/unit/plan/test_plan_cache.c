@@ -82,6 +82,7 @@ static void at_taking(struct dc_observed *o)
     X(asks_source_first, empty, PROBE, Resolving, "Probing", o->cache.stale = true) \
     X(asked_enough, empty, CREATE_TEMPORARY_PVC, Provisioning, "NotCached", o->cache.may_ask = false) \
     X(waits, empty, REST, Provisioning, "WaitingForCache", STATE(PENDING); o->cache.stale = true; o->cache.wait_ms = 7) \
+    X(waits_for_pod_watch, empty, REST, Provisioning, "WaitingForCache", STATE(PENDING); o->cache.awaits_pod_watch = true) \
     X(waits_beside_refusal, empty, REST, Provisioning, "WaitingForCache", STATE(PENDING); o->cache.refusal = "exceeded quota") \
     X(lists_source_first, empty, PROBE, Resolving, "Probing", o->cache.stale = o->source.lists = true) \
     X(unusable, empty, CREATE_TEMPORARY_PVC, Provisioning, "NotCached", STATE(UNUSABLE)) \

@@ -5,6 +5,7 @@
 #include "runtime/cache_names.h"
 #include "runtime/move_names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
+#include "shared/volumes/upgrade_exception.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/copies/stop.h"
 
@@ -41,6 +42,7 @@ static void observe_copy(struct scene *s)
     SCENE_FLAG(s, copy, is_provisioned);
     SCENE_FLAG(s, copy, is_complete);
     SCENE_FLAG(s, copy, has_become_empty);
+    SCENE_FLAG(s, copy, kept_route);
     SCENE_FLAG(s, copy, failure);
     scene_add(s, copy.wait_ms > 0, "%u", (unsigned)copy.wait_ms);
 }
@@ -84,6 +86,8 @@ static void only_our_exact_copy_counts(void **state)
 {
     static const struct scene_case rows[] = {
         {"a complete copy", "", "claim is_complete"},
+        {"read under an upgrade exception", "pv@" DC_ANNOTATION_KEPT_ROUTE "=quota",
+         "claim is_complete kept_route"},
         {"no copy", "c=null", ""},
         {"bound before the copying began", "s.status=null", "claim failure"},
         {"bound although it is paused", PAUSED, "claim is_paused failure"},

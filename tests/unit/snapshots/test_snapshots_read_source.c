@@ -291,6 +291,7 @@ static const struct scene_case every_pod_that_can_write_is_found[] = {
     {"it is not scheduled", "pod.spec.nodeName=null", IN_USE},
     {"it has succeeded", "pod.status.phase=Succeeded", "blocks-deletion"},
     {"it has failed without a node", "pod.status.phase=Failed pod.spec.nodeName=null", ""},
+    {"a reader pod", "pod.spec.isReader=true pod.metadata.name=decant-reader-a", ""},
     {"another PVC", "pod.spec.volumes.0.persistentVolumeClaim.claimName=logs", ""},
     {"an ephemeral volume", "pod.spec.volumes=[{'name':'data','ephemeral':{}}]", IN_USE},
     {"a volume without a PVC", "pod.spec.volumes=[{'name':'data','emptyDir':{}}]", ""},

@@ -80,17 +80,25 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
     dc_volume_message_done(&message);
 }
 
+/* Returns true once calls have been failing for a while. */
+static bool record_silence(const struct dc_view *v, struct dc_ex_memory *m,
+                           const struct dc_err *err)
+{
+    if (m->silent_s == 0)
+        m->silent_s = dc_ex_now(v);
+    const bool is_long = dc_ex_now(v) - m->silent_s >= SILENT_S;
+
+    (void)snprintf(m->silence, sizeof m->silence, "%.255s", is_long ? err->msg : "");
+    return is_long;
+}
+
 static void record_unreachable_agent(const struct dc_view *v, struct dc_ex_memories *memories,
                                      const struct dc_err *err, struct dc_outcome *out)
 {
     struct dc_ex_memory *m = &memories->all[memories->turn];
+    const bool is_lost = record_silence(v, m, err) && memories->by_worker;
 
     out->failure = *err;
-    if (m->silent_s == 0)
-        m->silent_s = dc_ex_now(v);
-    const bool is_long = dc_ex_now(v) - m->silent_s >= SILENT_S;
-    const bool is_lost = is_long && memories->by_worker;
-
     if (is_lost || !dc_err_retryable(err->kind)) {
         m->generation = memories->generation;
         m->served = DC_EX_STOPPED;
@@ -98,7 +106,6 @@ static void record_unreachable_agent(const struct dc_view *v, struct dc_ex_memor
         dc_ex_record_failure(
             &m->failure, v, is_lost ? "WorkerUnreachable" : dc_err_reason(err->kind), err->msg);
     }
-    (void)snprintf(m->silence, sizeof m->silence, "%.255s", is_long ? err->msg : "");
 }
 
 static void record_failed_job(const struct dc_view *v, const Decant__V1alpha1__FillError *error,
@@ -236,6 +243,8 @@ bool dc_ex_handle_stop_response(struct dc_view *v, const json_t *export,
 
     if (answer)
         out->failure = answer->err;
+    if (answer && !answer->reply && !memories->by_worker)
+        (void)record_silence(v, m, &answer->err);
     if (!answer || !answer->reply)
         return false;
     m->generation = memories->generation;

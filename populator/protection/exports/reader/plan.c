@@ -173,15 +173,12 @@ static bool keep_attached(const struct dc_ex_observed *o, int64_t poll_s, struct
                           o->node);
         return false;
     }
-    if (o->outdated) {
-        p->action = DC_EX_STOP;
-        return false;
-    }
-    if (o->silence) {
+    if (o->silence)
         dc_ex_plan_report(p, DC_EX_PENDING, "AgentUnreachable",
                           "the decant-node agent on node %s does not respond: %s", o->node,
                           o->silence);
-        p->action = DC_EX_START;
+    if (o->outdated || o->silence) {
+        p->action = o->outdated ? DC_EX_STOP : DC_EX_START;
         return false;
     }
     /* After a controller restart, the agent may already be serving the volume. */
