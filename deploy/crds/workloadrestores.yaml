@@ -223,13 +223,15 @@ spec:
                   description: Current phase of the restore.
                 startTime: {type: string, format: date-time, description: When the restore started.}
                 dataTime: {type: string, format: date-time, description: When the restored data was captured. Not set for a move.}
-                stopTime: {type: string, format: date-time, description: When the restore stopped the target.}
+                stopTime: {type: string, format: date-time, description: When the restore last stopped pods.}
                 restoreTime: {type: string, format: date-time, description: When the restore completed.}
                 operation:
                   type: string
                   enum: [Move, RestoreVolumes]
                   description: Set if only volumes are replaced, and not the target's definition. An undo inherits it.
-                fenced: {type: boolean, description: True while an admission policy denies new pods that use the PVCs and scaling up.}
+                fenced: {type: boolean, description: True while an admission policy denies new pods that use the PVCs of the current group.}
+                group: {type: integer, format: int64, minimum: 0, description: "The group of PVCs that a move is working on. Those before it are moved. Default: 0."}
+                deletesPods: {type: boolean, description: True if a move deletes the pods because a PodDisruptionBudget can never allow their eviction.}
                 sourceNodes:
                   type: array
                   items: {type: string, maxLength: 253}
@@ -246,7 +248,7 @@ spec:
                   description: The losses of the snapshot or backup, if it is Degraded. They do not prevent the restore.
                 replacing:
                   type: boolean
-                  description: True once all data is copied and Decant has started to replace the old PVCs.
+                  description: True once the data is copied and Decant has started to replace the old PVCs of the current group.
                 undo:
                   type: object
                   description: The snapshot of the old PVCs. Not set if there is no data to replace.
@@ -271,7 +273,7 @@ spec:
                   description: >-
                     Set if the StatefulSet had persistentVolumeClaimRetentionPolicy.whenScaled: Delete. Decant
                     changes the policy to Retain while the StatefulSet is stopped.
-                replicas: {type: integer, format: int64, minimum: 0, description: Number of replicas before the target was stopped.}
+                replicas: {type: integer, format: int64, minimum: 0, description: Number of replicas to start if the restore has scaled or halted the target.}
                 runStrategy: {type: string, maxLength: 64, description: Run strategy of the VM before it was stopped.}
                 readyReplicas: {type: integer, format: int64, minimum: 0, description: Number of Ready pods before the target was stopped.}
                 startWarning: {type: string, maxLength: 1024, description: Why the stopped pods may fail to start again.}
@@ -283,7 +285,7 @@ spec:
                     type: object
                     required: [kind, name, uid, replicas]
                     properties:
-                      kind: {type: string, maxLength: 64}
+                      kind: {type: string, maxLength: 320}
                       name: {type: string, maxLength: 253}
                       uid: {type: string, maxLength: 64}
                       generation: {type: integer, format: int64}
@@ -299,6 +301,8 @@ spec:
                     required: [claimName, copyName]
                     properties:
                       claimName: {type: string, maxLength: 253, description: Name of the PVC.}
+                      group: {type: integer, format: int64, minimum: 0, description: "PVCs whose pods stop together have the same number. Default: 0."}
+                      podRevision: {type: string, maxLength: 253, description: The revision at which the PVC's pod has to come back.}
                       originalName: {type: string, maxLength: 253, description: "Name of the PVC in the snapshot or backup, if it differs."}
                       copyName: {type: string, maxLength: 253, description: Name of the temporary PVC into which the data is copied first.}
                       volumeSnapshotName: {type: string, maxLength: 253, description: Name of the VolumeSnapshot that provides the data.}

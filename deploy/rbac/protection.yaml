@@ -94,7 +94,7 @@ rules:
     resourceNames: [decant-move-fence]
     verbs: [get]
   # A restore in a namespace that is being deleted ends, and leaves no volume behind. patch: an annotation lists the kept PVs
-  # for users, who may not list PVs. The policy decant-namespaces denies any other change.
+  # for users, who may not list PVs, and a label turns the fence of a stop on. The policy decant-namespaces denies any other change.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, patch]
@@ -180,7 +180,22 @@ rules:
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [imports]
     verbs: [create, delete]
-  # The workload is stopped meanwhile, gets the definition that it had, and is started again.
+  # The pods that use the PVCs are evicted, within their budgets. The policy decant-reader-identity lets the controller
+  # delete pods only where it may evict them.
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    verbs: [create]
+  - apiGroups: [policy]
+    resources: [poddisruptionbudgets]
+    verbs: [list]
+  # The templates of the pods are tested before a stop. patch: an annotation makes a ReplicaSet create its pods at once.
+  - apiGroups: [apps]
+    resources: [replicasets]
+    verbs: [list, patch]
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
+  # A workload is scaled to zero while it gets back the definition that it had.
   - apiGroups: [apps]
     resources: [statefulsets, deployments]
     verbs: [create, patch]

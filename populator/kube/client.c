@@ -330,7 +330,8 @@ static void http_done(void *arg, int status, const struct dc_err *err)
         call_finish_unknown(call, status, &large);
         return;
     }
-    if (dc_kube_status_is_retryable(status, call->retry_after_s)) {
+    if (dc_kube_status_is_retryable(status, call->retry_after_s) &&
+        !dc_kube_is_eviction(&call->summary)) {
         uint64_t wait_ms = dc_kube_backoff_ms(call->tries) + call->retry_after_s * 1000ull;
 
         if (schedule_retry(call, wait_ms))

@@ -75,8 +75,8 @@ enum dc_kube_answer {
     DC_KUBE_NOT_FOUND, /* 404: the object does not exist, or its CRD is not installed. */
     DC_KUBE_EXISTS,    /* 409 AlreadyExists */
     /*
-     * 409 Conflict, or a failed `test` or missing path in a JSON Patch. Another writer came
-     * first, so read the object again before retrying.
+     * 409 Conflict, a failed `test` or missing path in a JSON Patch, or a refused eviction.
+     * Another writer came first, so read the object again before retrying.
      */
     DC_KUBE_CONFLICT,
     DC_KUBE_DENIED,  /* 401 or 403, including rejection by admission or a quota. */

@@ -54,6 +54,8 @@
     X(DEPLOYMENT, "apps", "v1", "deployments", "Deployment", true)                             \
     X(STATEFULSET, "apps", "v1", "statefulsets", "StatefulSet", true)                          \
     X(DAEMONSET, "apps", "v1", "daemonsets", "DaemonSet", true)                                \
+    X(REPLICASET, "apps", "v1", "replicasets", "ReplicaSet", true)                             \
+    X(BUDGET, "policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget", true)             \
     X(REVISION, "apps", "v1", "controllerrevisions", "ControllerRevision", true)               \
     X(NETWORKPOLICY, "networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy", true)      \
     X(SERVICECIDR, "networking.k8s.io", "v1", "servicecidrs", "ServiceCIDR", false)            \

@@ -55,6 +55,11 @@ static bool is_failed_test(const struct dc_kube_request_summary *asked, int http
            !dc_json_str(body, "details.kind");
 }
 
+bool dc_kube_is_eviction(const struct dc_kube_request_summary *asked)
+{
+    return asked->ref.subresource && strcmp(asked->ref.subresource, "eviction") == 0;
+}
+
 enum dc_kube_answer dc_kube_classify_response(const struct dc_kube_request_summary *asked,
                                               int http, const json_t *body)
 {
@@ -71,6 +76,8 @@ enum dc_kube_answer dc_kube_classify_response(const struct dc_kube_request_summa
                                                                 : DC_KUBE_CONFLICT;
     case 410:
         return DC_KUBE_EXPIRED;
+    case 429:
+        return dc_kube_is_eviction(asked) ? DC_KUBE_CONFLICT : DC_KUBE_UNKNOWN;
     case 400:
     case 405:
     case 406:

@@ -20,6 +20,9 @@ struct dc_kube_request_summary {
 
 const char *dc_kube_verb_name(enum dc_kube_verb verb);
 
+/* A PodDisruptionBudget refuses an eviction with 429, and the caller decides when to retry. */
+bool dc_kube_is_eviction(const struct dc_kube_request_summary *asked);
+
 /* Classify a response by its HTTP status and its Status object, which may be NULL. */
 enum dc_kube_answer dc_kube_classify_response(const struct dc_kube_request_summary *asked,
                                               int http, const json_t *body);

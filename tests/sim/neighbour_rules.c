@@ -317,7 +317,7 @@ static void a_deployment_manages_its_pods(const struct rule_place *at)
         at->ns);
 
     sim_await(dc_json_int(sim_latest(deployment), "status.replicas") == 2);
-    const json_t *set = sim_next(SIM_REPLICASET, at->ns, NULL);
+    const json_t *set = sim_next(DC_KUBE_REPLICASET, at->ns, NULL);
     assert_true(sim_is_owned_by(set, deployment));
     assert_true(sim_is_owned_by(sim_next(DC_KUBE_POD, at->ns, NULL), set));
     sim_patch(deployment, "{spec: {replicas: 0}}");

@@ -29,9 +29,11 @@
 #include "runtime/progress_state.h"
 #include "runtime/schedule/schedule.h"
 #include "shared/volumes/node_selection.h"
+#include "workloads/fence.h"
 #include "workloads/field_managers.h"
 #include "workloads/paused_copy.h"
 #include "workloads/readiness.h"
+#include "workloads/restart_trial.h"
 #include "workloads/turns.h"
 
 /*
@@ -40,6 +42,8 @@
  */
 #define TARGET_FIRST_MS 2000
 #define TARGET_LAST_MS  120000
+/* The interval at which a restore that waits for a check reads everything again. */
+#define CHECKS_MS 5000
 /* The retry delay after a conflict with a concurrent change. */
 #define CONFLICT_RETRY_MS 1000
 /*
@@ -62,6 +66,8 @@ struct restore_state {
     /* The results of the first round of reads, kept during the second. */
     struct dc_wr_related related;
     struct dc_wr_memory memory;
+    struct dc_fence fence;
+    struct dc_restart_trial trial;
     enum dc_wr_action action; /* The action in progress. */
     size_t n_surplus;         /* The result of dc_wr_add_requests() for `action`. */
     uint64_t stopped_ms;      /* When the workload was last stopped. */
@@ -73,6 +79,7 @@ struct restore_state {
      */
     uint64_t cached, target;
     bool waits; /* The last read found nothing to do. */
+    bool awaits_checks;
     /*
      * The polling interval for the workload (0 disables polling), and the time of the next
      * poll.
@@ -195,15 +202,20 @@ static void begin_read(const json_t *restore, uint64_t cached, struct restore_st
     dc_wr_read_namespace(out, restore);
 }
 
+/* A check may also wait for objects other than the target, such as a PodDisruptionBudget. */
 static void watch_target(const struct dc_view *v, const json_t *restore,
                          struct restore_state *s, struct dc_outcome *out)
 {
-    enum dc_kube_kind kind;
+    enum dc_kube_kind kind = DC_KUBE_STATEFULSET;
 
-    if (s->target_ms == 0 || !dc_wr_get_workload_kind(restore, &kind))
+    if (s->target_ms == 0 || !(s->awaits_checks || dc_wr_get_workload_kind(restore, &kind)))
         return;
     if (v->now_ms < s->target_due_ms) {
         dc_wake_in(out, s->target_due_ms - v->now_ms);
+        return;
+    }
+    if (s->awaits_checks) {
+        begin_read(restore, s->cached, s, out);
         return;
     }
     s->target_ms = DC_MIN(2 * s->target_ms, (uint64_t)TARGET_LAST_MS);
@@ -354,7 +366,8 @@ static void begin_wait(const struct dc_view *v, const struct dc_wr_observation *
     s->memory.refusal[0] = '\0';
     s->waits = true;
     s->target = hash_version(0, seen->workload);
-    s->target_ms = plan->polls ? TARGET_FIRST_MS : 0;
+    s->awaits_checks = seen->observed.checks.result == DC_STOP_WAIT;
+    s->target_ms = !plan->polls ? 0 : s->awaits_checks ? CHECKS_MS : TARGET_FIRST_MS;
     s->target_due_ms = v->now_ms + s->target_ms;
 }
 
@@ -373,7 +386,15 @@ static void continue_restore(struct dc_view *v, const json_t *restore,
     seen.view = v;
     out->incomplete |= !dc_wr_check_swap(&seen) || !dc_wr_check_ages(&seen);
     dc_wr_check_metadata_loss(&seen);
+    dc_restart_trial_judge(&s->trial, &seen.observed.checks);
+    if (s->fence.problem[0])
+        (void)dc_wr_refuse(&seen.observed.objection, "Refused", "%s", s->fence.problem);
     dc_wr_plan_next(&seen.observed, &plan);
+    if (!dc_restart_trial_permits(&seen.stop, plan.fenced && !seen.observed.fenced, &s->trial,
+                                  out))
+        return;
+    if (plan.stopped && !seen.observed.stopped)
+        s->memory.stops = s->releases = 0;
     if (s->releases < DC_FIELD_RELEASES_MAX)
         dc_wr_release_fields(out, &seen, &plan);
     if (out->n_requests > 0) {
@@ -454,7 +475,7 @@ static bool handle_read_responses(struct dc_view *v, const json_t *restore,
         if (v->answers[i].answer == DC_KUBE_UNKNOWN)
             return false;
     if ((v->step == READ_REFERENCED
-             ? dc_wr_store_referenced_responses(&related, v, &out->failure)
+             ? dc_wr_store_referenced_responses(&related, restore, v, &out->failure)
              : dc_wr_store_namespace_responses(&related, restore, v, &out->failure)) != 0)
         return true;
 
@@ -660,6 +681,11 @@ static void reconcile_restore(struct dc_view *v, const json_t *restore, void *st
         s->waits = false;
     if (v->step == ACTED && record_responses(v, s, out))
         return;
+    dc_restart_trial_record(v, &s->trial);
+    if (!dc_fence_sync(v, restore, &s->fence, out)) {
+        s->waits = false;
+        return;
+    }
     if ((v->step == READ_NAMESPACE || v->step == READ_REFERENCED) &&
         handle_read_responses(v, restore, s, out))
         return;
@@ -726,7 +752,7 @@ static const struct dc_reconciler *const reconcilers[] = {&restores,
                                                           &dc_wr_protected_owners_reconciler,
                                                           &dc_wr_earlier_restore_reconciler,
                                                           &dc_wr_undo_snapshot_reconciler,
-
+                                                          &dc_fence_namespace_reconciler,
                                                           &dc_wr_abandoned_volume_reconciler,
                                                           &dc_wr_backup_exclusion_reconciler,
                                                           &dc_restore_readiness_reconciler,
@@ -735,6 +761,7 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_WORKLOADSNAPSHOT},
     {.kind = DC_KUBE_PVC},
     {.kind = DC_KUBE_PV},
+    {.kind = DC_KUBE_NAMESPACE},
     {.kind = DC_KUBE_STORAGECLASS},
     {.kind = DC_KUBE_POD},
     {.kind = DC_KUBE_CLONE},

@@ -301,7 +301,8 @@ bool dc_wr_update_manifest(json_t *volume, const struct dc_wr_observation *s, si
     const struct dc_wr_volume *v = &s->volumes[i];
     json_t *claim = json_object_get(volume, "claim");
 
-    if (s->observed.phase != DC_WR_IN_PROGRESS || v->claim.is == DC_WR_NEW_CLAIM)
+    if (s->observed.phase != DC_WR_IN_PROGRESS || v->claim.is == DC_WR_NEW_CLAIM ||
+        v->turn == DC_GROUP_DONE)
         return true;
     if (!record_provisioning(claim, s, x))
         return false;

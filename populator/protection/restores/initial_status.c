@@ -518,6 +518,17 @@ static bool add_workload(json_t *status, const struct name_mapping *n,
             json_object_set(status, "missing", (json_t *)(uintptr_t)f->missing) == 0);
 }
 
+/* The lists of workloads are read only if the restore may stop the users of its PVCs. */
+static bool add_users(json_t *status, const json_t *restore, const struct dc_wr_findings *f)
+{
+    dc_autojson json_t *candidates =
+        dc_stop_list_candidates(f->workload, f->stateful_sets, f->deployments);
+
+    return candidates &&
+           (!f->stateful_sets || dc_stop_add_users(status, candidates, f->claims, f->pods)) &&
+           (!dc_json_at(restore, "spec.move") || dc_group_assign(status, candidates, f->pods));
+}
+
 static bool check_other_pods(const json_t *status, const json_t *restore,
                              const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
@@ -542,10 +553,8 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
     struct name_mapping n;
 
     if (!status || !find_names(restore, f, &n, r) || !add_volumes(status, restore, &n, f, r) ||
-        !dc_stop_add_users(status, "StatefulSet", f->stateful_sets, f->claims) ||
-        !dc_stop_add_users(status, "Deployment", f->deployments, f->claims) ||
-        !check_lock(restore, status, f, r) || !dc_wr_check_repeat(status, restore, f, r) ||
-        !check_volume_modes(status, f, r))
+        !add_users(status, restore, f) || !check_lock(restore, status, f, r) ||
+        !dc_wr_check_repeat(status, restore, f, r) || !check_volume_modes(status, f, r))
         return NULL;
     if (dc_json_at(restore, "spec.move") && !dc_wr_prepare_move(status, restore, f, r))
         return NULL;

@@ -52,29 +52,17 @@ static bool lets_pod_choose_node(const json_t *class)
 
 /* --- The old PVC --- */
 
-/* The items of a list lack their kind. */
-static bool add_listed_object(json_t *all, const char *kind, const json_t *items)
-{
-    const json_t *item;
-    size_t i;
-
-    json_array_foreach (items, i, item)
-        if (json_array_append_new(all, json_pack("{ss sO}", "kind", kind, "metadata",
-                                                 json_object_get(item, "metadata"))) != 0)
-            return false;
-    return true;
-}
-
 bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
                               const struct dc_wr_findings *f, struct dc_stop_verdict *ret)
 {
-    dc_autojson json_t *begun = json_deep_copy(restore), *workloads = json_array();
+    dc_autojson json_t *begun = json_deep_copy(restore);
+    dc_autojson json_t *workloads =
+        dc_stop_list_candidates(NULL, f->stateful_sets, f->deployments);
     const struct dc_stop stop = {
         .operation = begun, .target = f->workload, .workloads = workloads, .pods = f->pods};
 
-    if (!dc_json_put(begun, "status", json_pack("O", status)) ||
-        !add_listed_object(workloads, "StatefulSet", f->stateful_sets) ||
-        !add_listed_object(workloads, "Deployment", f->deployments))
+    if (!dc_json_put(begun, "status", json_pack("O", status)) || !workloads ||
+        !dc_stop_add_foreign_workloads(status, workloads))
         return false;
     dc_stop_check_pods(&stop, &(struct dc_swap){.old_claims = f->claims}, ret);
     return true;

@@ -10,6 +10,7 @@
 #include "restores/objects.h"
 #include "runtime/names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
+#include "workloads/replica_checks.h"
 
 /* --- Pods --- */
 
@@ -26,6 +27,8 @@ static bool is_blocking_pod(const json_t *pod, const struct dc_wr_observation *s
     for (i = 0; i < s->observed.n_volumes; i++) {
         const struct dc_wr_volume *v = &s->volumes[i];
 
+        if (v->turn != DC_GROUP_CURRENT)
+            continue;
         if ((v->claim.is == DC_WR_OLD && dc_ws_pod_holds_pvc(pod, v->name)) ||
             (v->copy.exists && dc_ws_pod_holds_pvc(pod, dc_name(s->objects[i].copy))))
             return true;
@@ -107,7 +110,11 @@ static void observe_workload(struct dc_wr_observation *s)
         .target = o->workload == DC_WR_DIFFERENT || o->workload == DC_WR_RESTORED ? s->workload
                                                                                   : NULL,
         .workloads = s->related->workloads,
+        .related = s->related->stop_objects,
         .pods = s->related->pods,
+        .restores_template = !dc_json_at(s->restore, "status.operation") &&
+                             (o->workload == DC_WR_DIFFERENT ||
+                              !dc_workload_runs_its_template(s->workload, s->related->pods)),
         .stays_down = strcmp(o->reason, DC_WR_VOLUME_LOST) == 0};
     o->state = dc_stop_observe(&s->stop);
 }
@@ -251,7 +258,8 @@ void dc_wr_observe(const json_t *restore, const struct dc_wr_related *related,
         .replacing = dc_json_bool(status, "replacing"),
         .is_move = dc_json_at(restore, "spec.move") != NULL,
         .fenced = dc_json_bool(status, "fenced"),
-        .can_fence = json_object_get(status, "fenced") != NULL,
+        .has_moved_groups = dc_group_get_current(status) > 0,
+        .has_next_group = dc_group_has_next(status),
         .lost_node = dc_stop_find_lost_node(status, related->nodes),
         .not_preserved = dc_json_str(status, "notPreserved"),
         .conflict = {dc_name(rival), rival && dc_lock_has_precedence(rival, restore),

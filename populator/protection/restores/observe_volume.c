@@ -136,13 +136,19 @@ static const char *check_backup(const json_t *restore, const json_t *pv)
     return "";
 }
 
+static enum dc_group_turn get_turn(const struct dc_wr_observation *s, const json_t *volume)
+{
+    return dc_group_get_turn(json_object_get(s->restore, "status"), volume);
+}
+
 /* Returns why the copy of a move must not replace the old PVC, or NULL. */
 static const char *check_move(const struct dc_wr_observation *s, const struct dc_wr_objects *x,
                               const json_t *pv)
 {
     if (!s->observed.is_move || !x->copy)
         return NULL;
-    if (!s->observed.fenced && !dc_copy_is_paused(x->copy))
+    if (!(s->observed.fenced && get_turn(s, x->volume) == DC_GROUP_CURRENT) &&
+        !dc_copy_is_paused(x->copy))
         return "its copy was resumed while pods could still write to it";
     if (is_bound(x->copy) && is_used_by_pod(s, dc_name(x->claim)))
         return "a pod has used it since it was copied";
@@ -390,6 +396,7 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
     };
     *v = (struct dc_wr_volume){
         .name = name,
+        .turn = get_turn(s, volume),
         .copy = {.exists = is_own_copy(s->restore, x->copy),
                  .deleting = dc_json_is_deleting(x->copy),
                  .bound = is_bound(x->copy),

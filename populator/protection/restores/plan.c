@@ -14,6 +14,9 @@
 #define AS_BEFORE                                                                              \
     ". The workload and its PVCs are unchanged; create the restore again when the problem is " \
     "solved"
+#define PARTLY_MOVED                                                                           \
+    ". Some PVCs are moved, and the others are unchanged. Repeat the move to continue it, or " \
+    "undo it"
 #define NOT_MOVED                                                                              \
     ". The workload and its PVCs are unchanged. Do not delete them; repeat the move when the " \
     "problem is solved"
@@ -182,6 +185,8 @@ static bool report_volume_problem(const struct dc_wr_observed *o, const struct d
     bool deleted = dc_wr_is_volume_lost(v) || (v->is_pv_recorded && !v->is_reused &&
                                                (!v->copy.exists || v->copy.deleting));
 
+    if (v->turn == DC_GROUP_DONE)
+        return false;
     if (v->copy.problem[0] || deleted)
         set_condition_message(
             p, v->copy.rejected ? "Refused" : "CopyFailed", "PVC %s cannot be %s: %s", v->name,
@@ -206,7 +211,7 @@ static bool needs_stop(const struct dc_wr_observed *o)
 static bool has_resumed_copy(const struct dc_wr_observed *o)
 {
     for (size_t i = 0; i < o->n_volumes; i++)
-        if (!o->volumes[i].copy.paused)
+        if (o->volumes[i].turn == DC_GROUP_CURRENT && !o->volumes[i].copy.paused)
             return o->fenced;
     return false;
 }
@@ -280,7 +285,8 @@ static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_w
 static const char *find_deleted_pvc(const struct dc_wr_observed *o)
 {
     for (size_t i = 0; i < o->n_volumes; i++)
-        if (o->volumes[i].claim.is == DC_WR_NO_CLAIM || o->volumes[i].claim.deleting)
+        if (o->volumes[i].turn != DC_GROUP_DONE &&
+            (o->volumes[i].claim.is == DC_WR_NO_CLAIM || o->volumes[i].claim.deleting))
             return o->volumes[i].name;
     return NULL;
 }
@@ -292,6 +298,8 @@ static void fail_before_replacing(const struct dc_wr_observed *o, struct dc_wr_p
     p->phase = DC_WR_FAILED;
     if (deleted)
         set_condition_message(p, NULL, ". PVC %s was deleted, but not by the move", deleted);
+    else if (o->has_moved_groups)
+        set_condition_message(p, NULL, PARTLY_MOVED);
     else if (!o->is_move || p->reason != o->objection.reason) /* That ends with a command. */
         set_condition_message(p, NULL, "%s", o->is_move ? NOT_MOVED : AS_BEFORE);
 }
@@ -334,8 +342,8 @@ static bool plan_stop(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     if (needs_stop(o) && o->memory->stops < DC_WR_STOPS_MAX) {
         /* The fence comes first, so that the checks see every pod that can start. */
-        p->fenced = o->can_fence;
-        if (p->fenced == o->fenced) {
+        p->fenced = true;
+        if (o->fenced) {
             p->action = DC_WR_STOP;
             p->stopped = true;
         }
@@ -349,7 +357,7 @@ static bool plan_stop(const struct dc_wr_observed *o, struct dc_wr_plan *p)
             "once a minute");
     } else if (o->blocking_pod[0]) {
         wait_for_pod(o, o->unrelated_pod[0] ? o->unrelated_pod : o->blocking_pod, p);
-    } else if (o->state.runs) {
+    } else if (o->state.runs && !o->may_stop) {
         p->polls = true;
         set_condition_message(
             p, "TargetRuns",
@@ -398,8 +406,8 @@ static bool plan_undo(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     p->undo = DC_WR_UNDO_TAKING;
     if (o->undo.problem[0] && o->undo.required) {
         p->phase = DC_WR_FAILED;
-        set_condition_message(p, "UndoFailed", "an undo snapshot is required, but %s" AS_BEFORE,
-                              o->undo.problem);
+        set_condition_message(p, "UndoFailed", "an undo snapshot is required, but %s%s",
+                              o->undo.problem, o->has_moved_groups ? PARTLY_MOVED : AS_BEFORE);
     } else if (o->undo.problem[0]) {
         p->undo = DC_WR_UNDO_SKIPPED;
     } else if (!o->undo.outdated) {
@@ -408,6 +416,28 @@ static bool plan_undo(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         p->polls = true;
     }
     return true;
+}
+
+/*
+ * A PVC that has been deleted keeps its PV only for as long as a pod uses it. So the pods stop
+ * after the restore has begun to replace the PVCs, which retains the old PVs first.
+ */
+static bool has_terminating_claim(const struct dc_wr_observed *o)
+{
+    for (size_t i = 0; i < o->n_volumes; i++)
+        if (o->volumes[i].claim.is == DC_WR_OLD && o->volumes[i].claim.deleting)
+            return !o->is_move && o->state.needs_stop;
+    return false;
+}
+
+/* Returns false when the pods are gone, or must not be stopped yet. */
+static bool plan_stop_before_replacing(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    if (has_terminating_claim(o) ||
+        (needs_stop(o) && !o->stopped && o->memory->verdict != DC_WR_PASSED))
+        return false;
+    return (needs_stop(o) && o->checks.result == DC_STOP_REFUSE && plan_checks(o, p)) ||
+           plan_stop(o, p);
 }
 
 /*
@@ -426,8 +456,8 @@ static void plan_replacement(const struct dc_wr_observed *o, struct dc_wr_plan *
         wait_for_deletion(p);
     } else if (o->unrelated_pod[0] && !o->stopped) {
         wait_for_pod(o, o->unrelated_pod, p);
-    } else if (((passed || o->stopped || !needs_stop(o)) && plan_stop(o, p)) ||
-               plan_checks(o, p) || (!needs_stop(o) && plan_undo(o, p))) {
+    } else if (plan_stop_before_replacing(o, p) || plan_checks(o, p) ||
+               ((!needs_stop(o) || has_terminating_claim(o)) && plan_undo(o, p))) {
         return;
     } else if (!passed) {
         p->action = DC_WR_DRY_RUN;
@@ -450,6 +480,18 @@ static void plan_replacement(const struct dc_wr_observed *o, struct dc_wr_plan *
 static bool needs_start(const struct dc_wr_observed *o)
 {
     return o->stopped && o->state.needs_start;
+}
+
+/* Lifts the fence and starts the workloads. Returns false once the stop is over. */
+static bool plan_start(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    p->fenced = false;
+    if (needs_start(o)) {
+        p->action = DC_WR_START;
+        return true;
+    }
+    p->stopped = false;
+    return false;
 }
 
 /*
@@ -519,6 +561,8 @@ static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     } else if (action != DC_WR_NO_ACTION) {
         p->action = action;
         p->stopped = o->stopped && action <= DC_WR_START;
+        /* No pod may start on the restored data with the previous definition. */
+        p->fenced = o->fenced && action < DC_WR_START && !refused;
         set_condition_message(
             p, "Definition",
             "all volumes are restored; restoring the definition of the workload");
@@ -534,7 +578,7 @@ static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 static bool are_copies_provisioned(const struct dc_wr_observed *o)
 {
     for (size_t i = 0; i < o->n_volumes; i++)
-        if (!o->volumes[i].copy.provisioned)
+        if (o->volumes[i].turn != DC_GROUP_DONE && !o->volumes[i].copy.provisioned)
             return false;
     return true;
 }
@@ -551,11 +595,14 @@ static void plan_copies(const struct dc_wr_observed *o, enum dc_wr_step step,
 {
     report_copying(o, p);
     p->polls = true;
-    if (are_checks_due(o) && plan_checks(o, p)) {
+    if (o->stopped && !o->fenced) {
+        (void)plan_start(o, p);
+    } else if (are_checks_due(o) && plan_checks(o, p)) {
         p->fenced = false;
     } else if (!has_copies(o) && o->memory->verdict != DC_WR_PASSED) {
         p->action = DC_WR_DRY_RUN;
-    } else if (!is_waiting(step)) {
+    } else if (!is_waiting(step) && !(o->fenced && needs_stop(o))) {
+        /* A copy resumes after the evictions, because a refused one lifts the fence again. */
         p->action = DC_WR_STEP;
     } else if (o->fenced) {
         (void)plan_stop(o, p);
@@ -578,6 +625,9 @@ static void plan_claims(const struct dc_wr_observed *o, enum dc_wr_step step,
             "be restored and others not, so the workload stays stopped; repeat the restore "
             "with --again (spec.replaceClaimUIDs), and then start the workload",
             lost->name);
+    } else if (step == DC_WR_DONE && o->has_next_group) {
+        p->advances_group = !plan_start(o, p) && !o->fenced;
+        p->replacing = !p->advances_group;
     } else if (step == DC_WR_DONE) {
         p->fenced = false;
         plan_workload(o, p);
@@ -648,6 +698,23 @@ static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         report_api_error(o, p);
 }
 
+/* Takes the current group out of the undo snapshot. Returns false when that is done. */
+static bool revert_undo(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    if (!o->has_moved_groups) {
+        if (!o->namespace_deleting && drop_undo(o, p))
+            return true;
+        p->undo = DC_WR_UNDO_NONE;
+        return false;
+    }
+    if (p->undo == DC_WR_UNDO_TAKING)
+        p->undo = DC_WR_UNDO_READY;
+    if (o->namespace_deleting || !o->undo.lists_unmoved_claim || o->memory->undo_refusal[0])
+        return false;
+    p->action = DC_WR_TAKE_UNDO;
+    return true;
+}
+
 /*
  * Rolls back a restore that failed, or that was deleted before it replaced anything. In a
  * terminating namespace only the PVs are cleaned up, because the permissions for the rest are
@@ -661,14 +728,10 @@ static void plan_rollback(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 
     p->step = find_step(o);
     p->fenced = false;
-    if (!o->replacing && !o->namespace_deleting && drop_undo(o, p))
+    if (!o->replacing && revert_undo(o, p))
         return;
-    if (!o->replacing)
-        p->undo = DC_WR_UNDO_NONE;
-    if (!o->namespace_deleting && needs_start(o)) {
-        p->action = DC_WR_START;
+    if (!o->namespace_deleting && plan_start(o, p))
         return;
-    }
     p->stopped = false;
     if (p->step != DC_WR_DONE)
         p->action = DC_WR_STEP;

@@ -9,9 +9,10 @@
  *    old PVC, and create a PVC of the same name.
  * 5. Restore the workload's definition, and start the workload if it was running.
  *
- * A move copies the old PVCs themselves. Its copies are paused until all have a volume. It then
- * fences the PVCs, resumes the copies and stops the workload. An undo skips step 1, because it
- * reuses existing PVs.
+ * A move copies the old PVCs themselves. Its copies are paused until all have a volume. Then,
+ * for one group after the other (workloads/groups.h), it fences the PVCs, stops their pods,
+ * resumes the copies, and takes steps 3 to 5. An undo skips step 1, because it reuses existing
+ * PVs.
  *
  * Every step is visible in the cluster, so a restarted controller can resume. The PV is
  * reserved before the old PVC is deleted, so the next PVC of that name gets the restored data,
@@ -23,13 +24,14 @@
 #include <stdint.h>
 
 #include "snapshots/initial_status.h"
+#include "workloads/groups.h"
 #include "workloads/stop_checks.h"
 
 /*
  * If a workload is running again after this many stops, assume that another controller restarts
  * it.
  */
-#define DC_WR_STOPS_MAX 3
+#define DC_WR_STOPS_MAX 5
 
 /* The only failure reason that leaves the workload stopped. */
 #define DC_WR_VOLUME_LOST "VolumeLost"
@@ -50,6 +52,7 @@ enum dc_wr_claim {
 /* The observed state of one volume. Strings are borrowed, and "" when absent. */
 struct dc_wr_volume {
     const char *name; /* The name of the final PVC. */
+    enum dc_group_turn turn;
     struct {
         bool exists, deleting, bound;
         bool lacks_source;   /* The Clone or Import does not exist. */
@@ -188,10 +191,10 @@ struct dc_wr_observed {
     bool namespace_deleting;
     bool replacing;
     bool is_move;
-    /* An admission policy holds the stop. For a move, it also reserves the PVCs' names. */
+    /* The groups before the current one are moved, and whether another follows it. */
+    bool has_moved_groups, has_next_group;
+    /* The status asks for the fence, which keeps pods away and reserves the PVCs' names. */
     bool fenced;
-    /* The status has that field, which an earlier release or an outdated CRD leaves out. */
-    bool can_fence;
     struct dc_stop_verdict checks;
     /* Why the namespace may not keep the old PVs, or "". Always "" after the stop. */
     char limit_problem[DC_WS_TEXT_SIZE];
@@ -234,6 +237,8 @@ struct dc_wr_observed {
          */
         bool wanted, required;
         bool exists, deleting, ready;
+        /* It lists a PVC that a failed or cancelled move has not replaced after all. */
+        bool lists_unmoved_claim;
         bool outdated; /* The snapshot consists of VolumeSnapshots, as in release 0.4.0. */
         const char *name;
         const char *problem; /* Why no usable undo snapshot can be taken, or "". */
@@ -269,6 +274,7 @@ struct dc_wr_plan {
     bool polls; /* With DC_WR_NO_ACTION, poll the workload while waiting. */
     enum dc_wr_phase phase;
     bool replacing, stopped, fenced, queued;
+    bool advances_group;
     enum dc_wr_undo undo;
     const char *reason; /* The reason for the Complete condition. */
     char message[4 * DC_WS_TEXT_SIZE];

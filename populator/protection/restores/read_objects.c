@@ -137,7 +137,6 @@ int dc_wr_store_namespace_responses(struct dc_wr_related *related, const json_t 
 enum purpose {
     VOLUME,
     CLAIM_METADATA,
-    WORKLOAD,
     REVISION,
     UNDO_SNAPSHOT,
     FENCE_POLICY,
@@ -291,10 +290,6 @@ void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore
         return;
     }
     read_volumes(out, restore, related);
-    dc_stop_foreach_record (json_object_get(restore, "status"), record)
-        read_named(out, related, WORKLOAD,
-                   (struct dc_kube_ref){dc_stop_get_kind(restore, record), ref.ns,
-                                        dc_json_str(record, "name"), NULL});
     for (size_t i = 0; i < DC_WS_MATCHERS; i++) {
         ref.name =
             dc_json_str(json_array_get(dc_json_at(restore, "status.revisions"), i), "name");
@@ -306,6 +301,7 @@ void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore
     ref.kind = DC_KUBE_WORKLOADSNAPSHOT;
     ref.name = dc_json_str(restore, "status.undo.snapshotName");
     read_named(out, related, UNDO_SNAPSHOT, ref);
+    dc_stop_read_objects(restore, out);
 }
 
 static bool add_by_name(json_t **map, json_t *object)
@@ -333,9 +329,6 @@ static bool store_object(struct dc_wr_related *related, enum purpose purpose, js
         return add_by_name(&related->revisions, object);
     if (purpose == UNDO_SNAPSHOT)
         return add_by_name(&related->undo_snapshots, object);
-    /* A StatefulSet and a Deployment can have the same name. */
-    if (purpose == WORKLOAD)
-        return append_object(&related->workloads, object);
     related->has_fence_policy = true;
     return true;
 }
@@ -349,12 +342,18 @@ static json_t *get_all_items(const struct dc_answer *a)
 }
 
 /* A referenced object counts as missing only after a 404, not when access is denied. */
-int dc_wr_store_referenced_responses(struct dc_wr_related *related, const struct dc_view *v,
-                                     struct dc_err *err)
+int dc_wr_store_referenced_responses(struct dc_wr_related *related, const json_t *restore,
+                                     const struct dc_view *v, struct dc_err *err)
 {
+    const size_t n = DC_MIN(v->n_answers, related->n_reads);
     bool stored = true;
 
-    for (size_t i = 0; stored && i < DC_MIN(v->n_answers, related->n_reads); i++) {
+    related->workloads = json_array();
+    related->stop_objects = json_array();
+    if (dc_stop_store_objects(restore, v->answers + n, v->n_answers - n, related->workloads,
+                              related->stop_objects, err) != 0)
+        return -1;
+    for (size_t i = 0; stored && i < n; i++) {
         const struct dc_answer *a = &v->answers[i];
         const struct dc_wr_read *read = &related->reads[i];
 
@@ -384,6 +383,7 @@ void dc_wr_related_done(struct dc_wr_related *related)
     json_decref(related->undo_snapshots);
     json_decref(related->claim_metadata);
     json_decref(related->workloads);
+    json_decref(related->stop_objects);
     json_decref(related->missing_references);
     json_decref(related->pending_volumes);
     json_decref(related->services);

@@ -212,13 +212,24 @@ static void dry_run_volume(struct dc_outcome *out, const struct dc_wr_observatio
     add_data_volume(out, s, i);
 }
 
-static void add_dry_run(struct dc_outcome *out, const struct dc_wr_observation *s, bool copied)
+/* The first dry run covers all groups, and each later one the current group. */
+static bool is_in_dry_run(const struct dc_wr_volume *v, bool copied)
 {
+    return v->turn == DC_GROUP_CURRENT || (v->turn == DC_GROUP_LATER && !copied);
+}
+
+/* Returns the number of final PVCs, whose requests come last. */
+static size_t add_dry_run(struct dc_outcome *out, const struct dc_wr_observation *s,
+                          bool copied)
+{
+    size_t n = 0;
+
     add_definition(out, s);
     for (size_t i = 0; i < s->observed.n_volumes; i++)
-        dry_run_volume(out, s, i, copied);
+        if (is_in_dry_run(&s->volumes[i], copied))
+            dry_run_volume(out, s, i, copied);
     if (s->observed.may_stop)
-        dc_stop_scale_down(&s->stop, out);
+        dc_stop_workloads(&s->stop, out);
     if (s->observed.is_move && s->observed.undo.wanted && !s->undo)
         add_undo_snapshot(out, s);
     add_revisions(out, s, true);
@@ -227,21 +238,28 @@ static void add_dry_run(struct dc_outcome *out, const struct dc_wr_observation *
      * These names may still be in use. The dry run is useful anyway, because the API server
      * reports AlreadyExists only after all other checks pass.
      */
-    for (size_t i = 0; i < s->observed.n_volumes; i++)
+    for (size_t i = 0; i < s->observed.n_volumes; i++) {
+        if (!is_in_dry_run(&s->volumes[i], copied))
+            continue;
+        n++;
         add_step_requests(out, s, i, DC_WR_CREATE);
+    }
     for (size_t i = 0; i < out->n_requests; i++)
         out->requests[i].dry_run = true;
+    return n;
 }
 
 size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation *s,
                           const struct dc_wr_plan *plan)
 {
+    size_t n_final = 0;
+
     if (plan->action == DC_WR_DRY_RUN)
-        add_dry_run(out, s, plan->step == DC_WR_COMPLETE);
+        n_final = add_dry_run(out, s, plan->step == DC_WR_COMPLETE);
     else if (plan->action == DC_WR_STOP)
-        dc_stop_scale_down(&s->stop, out);
+        dc_stop_workloads(&s->stop, out);
     else if (plan->action == DC_WR_START)
-        dc_stop_scale_up(&s->stop, out);
+        dc_stop_start_workloads(&s->stop, out);
     else if (plan->action == DC_WR_CREATE_WORKLOAD || plan->action == DC_WR_UPDATE_WORKLOAD)
         add_definition(out, s);
     else if (plan->action == DC_WR_CREATE_REVISIONS || plan->action == DC_WR_OWN_REVISIONS)
@@ -255,6 +273,5 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
     else
         for (size_t i = 0; i < s->observed.n_volumes; i++)
             add_volume_requests(out, s, i, plan);
-    return plan->action == DC_WR_DRY_RUN && plan->step == DC_WR_COMPLETE ? s->observed.n_volumes
-                                                                         : 0;
+    return plan->step == DC_WR_COMPLETE ? n_final : 0;
 }

@@ -31,15 +31,15 @@ struct dc_wr_related {
     json_t *volumes, *revisions, *undo_snapshots;
     /* The metadata of PVCs including managedFields, by name. */
     json_t *claim_metadata;
-    /* An array of the workloads that status.workloads lists. */
-    json_t *workloads;
+    /* The arrays `workloads` and `related` of struct dc_stop. */
+    json_t *workloads, *stop_objects;
     /* An array of the entries of the snapshot's status.references that do not exist. */
     json_t *missing_references;
     /* Arrays of all such objects in the namespace, if a new restore creates a workload. */
     json_t *services, *network_policies;
     bool has_fence_policy;
 
-    /* The requests of the second round, in the order of their responses. */
+    /* The requests of the second round, in order. Those of the stop follow them. */
     struct dc_wr_read *reads;
     size_t n_reads;
 
@@ -179,7 +179,7 @@ int dc_wr_store_namespace_responses(struct dc_wr_related *related, const json_t 
 /* Requests the objects referenced by the results of the first round, if any. */
 void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore,
                                    struct dc_wr_related *related);
-int dc_wr_store_referenced_responses(struct dc_wr_related *related, const struct dc_view *v,
-                                     struct dc_err *err);
+int dc_wr_store_referenced_responses(struct dc_wr_related *related, const json_t *restore,
+                                     const struct dc_view *v, struct dc_err *err);
 /* Frees what `related` owns, and zeroes it. */
 void dc_wr_related_done(struct dc_wr_related *related);

@@ -63,7 +63,7 @@ static bool is_from_exact_backup(const struct dc_wr_observation *s)
 static bool record_stop(json_t *status, const struct dc_wr_observation *s,
                         const struct dc_wr_plan *plan, const char *now)
 {
-    if (plan->action == DC_WR_STOP && !dc_stop_record_when_scaled(status, &s->stop))
+    if (plan->action == DC_WR_STOP && !dc_stop_record_changes(status, &s->stop))
         return false;
     if (!dc_wr_has_recorded_uids(s->restore) || plan->stopped == s->observed.stopped)
         return true;
@@ -108,7 +108,9 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
         !dc_json_put(status, "phase", json_string(dc_wr_phase_name(plan->phase))) ||
         (plan->fenced != s->observed.fenced &&
          !dc_json_put(status, "fenced", json_boolean(plan->fenced))) ||
-        (plan->replacing && !dc_json_put(status, "replacing", json_true())) ||
+        (plan->replacing != s->observed.replacing &&
+         !dc_json_put(status, "replacing", json_boolean(plan->replacing))) ||
+        (plan->advances_group && !dc_group_advance(status)) ||
         (complete && !json_object_get(status, "restoreTime") &&
          !dc_json_put(status, "restoreTime", json_string(now))) ||
         !dc_condition_put(status, "Complete", complete ? "True" : "False", plan->reason,

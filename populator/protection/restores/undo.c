@@ -31,7 +31,7 @@ static bool is_changed_by_restore(const struct dc_wr_observation *s, const json_
         return false;
     for (size_t i = 0; i < s->observed.n_volumes; i++)
         if (s->objects[i].claim == claim)
-            return s->objects[i].old_pv != NULL;
+            return s->objects[i].old_pv && s->volumes[i].turn == DC_GROUP_CURRENT;
     return dc_wr_is_outdated_state_pvc(s->restore, claim);
 }
 
@@ -44,6 +44,26 @@ static bool omits_pvc(const struct dc_wr_observation *s, const json_t *snapshot)
     json_array_foreach (s->related->claims, i, claim)
         if (is_changed_by_restore(s, claim) &&
             !dc_json_find(dc_json_at(snapshot, "status.volumes"), "claimName", dc_name(claim)))
+            return true;
+    return false;
+}
+
+/* Whether an entry of the undo snapshot's status.volumes belongs to a group that is moved. */
+static bool is_moved(const struct dc_wr_observation *s, const json_t *entry)
+{
+    for (size_t i = 0; i < s->observed.n_volumes; i++)
+        if (dc_json_text_is(entry, "claimName", s->volumes[i].name))
+            return s->volumes[i].turn == DC_GROUP_DONE;
+    return false;
+}
+
+static bool lists_unmoved_claim(const struct dc_wr_observation *s)
+{
+    const json_t *entry;
+    size_t i;
+
+    json_array_foreach (dc_json_at(s->undo, "status.volumes"), i, entry)
+        if (!is_moved(s, entry))
             return true;
     return false;
 }
@@ -113,6 +133,7 @@ void dc_wr_observe_undo(struct dc_wr_observation *s)
     o->undo.outdated = s->undo && !dc_json_at(s->undo, "spec.undo");
     o->undo.ready = dc_json_bool(s->undo, "status.readyToUse") && !o->undo.outdated &&
                     !omits_pvc(s, s->undo);
+    o->undo.lists_unmoved_claim = lists_unmoved_claim(s);
     o->undo.name = s->undo_name;
     o->undo.problem = s->undo_problem;
     find_problem(s, get_snapshot_by_name(s), s->undo_problem);
@@ -128,7 +149,9 @@ static json_t *make_source(const struct dc_wr_observation *s)
     size_t i;
 
     json_array_foreach (s->related->claims, i, claim)
-        if (is_changed_by_restore(s, claim) &&
+        if ((is_changed_by_restore(s, claim) ||
+             (s->observed.is_move && dc_json_find(dc_json_at(s->restore, "status.volumes"),
+                                                  "claimName", dc_name(claim)))) &&
             !dc_json_append(source, "names", json_string(dc_name(claim))))
             return NULL;
     return dc_steal(source);
@@ -180,11 +203,14 @@ json_t *dc_wr_build_undo_status(const struct dc_wr_observation *s, const char *n
     dc_autojson json_t *status =
         json_pack("{ss sb ss ss s[o]}", "phase", "Succeeded", "readyToUse", true, "startTime",
                   now, "creationTime", now, "conditions", ready);
-    const json_t *claim;
+    const json_t *claim, *entry;
     size_t i;
 
+    json_array_foreach (dc_json_at(s->undo, "status.volumes"), i, entry)
+        if (is_moved(s, entry) && !dc_json_append(status, "volumes", json_deep_copy(entry)))
+            return NULL;
     json_array_foreach (s->related->claims, i, claim)
-        if (is_changed_by_restore(s, claim) &&
+        if (is_changed_by_restore(s, claim) && !dc_wr_is_rolling_back(&s->observed) &&
             !dc_json_append(status, "volumes", record_volume(s, claim)))
             return NULL;
     if (s->workload && !dc_json_put(status, "workload", dc_ws_record_workload(s->workload)))

@@ -4,7 +4,7 @@
 
 bool dc_wr_is_volume_lost(const struct dc_wr_volume *v)
 {
-    return v->is_pv_recorded && !v->volume.exists;
+    return v->is_pv_recorded && !v->volume.exists && v->turn != DC_GROUP_DONE;
 }
 
 const struct dc_wr_volume *dc_wr_find_lost_volume(const struct dc_wr_observed *o)
@@ -76,8 +76,14 @@ enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
 
     if (v->claim.is == DC_WR_CLAIM_UNKNOWN)
         return DC_WR_STEP_UNKNOWN;
+    if (v->turn == DC_GROUP_DONE)
+        return DC_WR_DONE;
     if (dc_wr_is_rolling_back(o))
         return choose_rollback_step(v);
+    if (v->turn == DC_GROUP_LATER)
+        return o->fenced || o->replacing || (v->copy.exists && !v->copy.lacks_source)
+                   ? DC_WR_DONE
+                   : DC_WR_COPY;
     /* If a new PV is lost, the restore cannot complete, so keep the remaining old PVCs. */
     if (o->replacing && (dc_wr_is_volume_lost(v) || (intact && dc_wr_find_lost_volume(o))))
         return DC_WR_DONE;

@@ -232,6 +232,7 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_POPULATION},
     {.kind = DC_KUBE_POD},
     {.kind = DC_KUBE_NODE, .matters = dc_node_change_is_relevant},
+    {.kind = DC_KUBE_NAMESPACE},
     {.kind = DC_KUBE_STORAGECLASS},
     {.kind = DC_KUBE_CSIDRIVER},
     {.kind = DC_KUBE_WORKLOADRESTORE, .matters = has_other_phase},

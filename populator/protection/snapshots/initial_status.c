@@ -574,7 +574,8 @@ json_t *dc_ws_build_initial_status(const json_t *snapshot, const struct dc_ws_vo
         !add_hooks_and_indications(status, snapshot, f))
         return NULL;
     if (!add_references(status, f->workload) ||
-        (dc_json_at(snapshot, "spec.copy") && !dc_ws_record_workloads(status, f, refusal)))
+        (dc_json_at(snapshot, "spec.copy") &&
+         !dc_ws_record_workloads(status, snapshot, f, refusal)))
         return NULL;
     if (f->workload && (!dc_json_put(status, "sourceUID", json_string(dc_uid(f->workload))) ||
                         !dc_json_put(status, "workload", dc_ws_record_workload(f->workload))))

@@ -19,6 +19,7 @@
 #include "snapshots/loss_policy.h"
 #include "snapshots/objects.h"
 #include "snapshots/storage_indications.h"
+#include "workloads/groups.h"
 #include "workloads/paused_copy.h"
 
 /* The default of spec.readyTimeoutSeconds: some storage copies terabytes first. */
@@ -237,6 +238,15 @@ static void observe_volumes(struct dc_view *v, const json_t *snapshot, struct ob
     }
 }
 
+/* Whether volume i may be captured. A rolling snapshot captures one group at a time. */
+static bool is_due(const struct observation *s, size_t i)
+{
+    const json_t *status = json_object_get(s->snapshot, "status");
+
+    return dc_group_get_turn(status, json_array_get(json_object_get(status, "volumes"), i)) ==
+           DC_GROUP_CURRENT;
+}
+
 /* Replaces the state of the volumes that are copied, and adds that of the stopped workloads. */
 static void observe_copies(struct dc_view *v, const struct snapshot_state *m,
                            struct observation *s, struct dc_outcome *out)
@@ -268,7 +278,7 @@ static void observe_copies(struct dc_view *v, const struct snapshot_state *m,
                                               .cut = copy->is_complete,
                                               .ready = copy->is_complete,
                                               .error = ""};
-        o->copy.has_paused_copy |= copy->is_paused;
+        o->copy.has_paused_copy |= copy->is_paused && is_due(s, i);
         dc_wake_in(out, copy->wait_ms);
         if (copy->is_complete && copy->has_become_empty)
             dc_add_event(out, DC_KUBE_WARNING, "VolumeEmptied",
@@ -597,7 +607,7 @@ static void change_volumes(struct dc_view *v, const struct observation *s, bool 
 
         if (s->volumes[i].is_copy)
             create_or_delete_copy(v, s, i, create, out);
-        else if (create && !s->is_name_taken[i])
+        else if (create && !s->is_name_taken[i] && is_due(s, i))
             dc_create(out, DC_KUBE_SNAPSHOT,
                       dc_ws_build_volume_snapshot(s->snapshot, json_array_get(volumes, i)));
         else if (!create && own && !dc_json_is_deleting(own))
@@ -610,7 +620,7 @@ static void advance_copies(struct dc_view *v, const struct observation *s,
 {
     out->step = DC_WS_CHANGING_VOLUMES;
     for (size_t i = 0; i < s->observed.n_volumes; i++)
-        if (action == DC_WS_RESUME && s->copies[i].is_paused)
+        if (action == DC_WS_RESUME && s->copies[i].is_paused && is_due(s, i))
             dc_copy_resume(s->copies[i].claim, out);
         else if (s->volumes[i].is_copy)
             create_or_delete_copy(v, s, i, true, out);

@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "runtime/frame/cached_pod.h"
+#include "runtime/schedule/schedule.h"
 #include "workloads/run_state.h"
 
 #define NAME_SIZE 320
@@ -30,8 +31,8 @@ bool dc_ws_pod_holds_pvc(const json_t *pod, const char *claim)
 }
 
 /*
- * A ReplicaSet's name is the Deployment's name plus the template hash. Scaling down does not
- * delete finished pods, so they count only if their deletion has begun.
+ * A ReplicaSet's name is the Deployment's name plus the template hash. It does not delete its
+ * finished pods, so they count only if their deletion has begun.
  */
 static bool belongs_to_deployment(const json_t *pod, const json_t *deployment)
 {
@@ -66,6 +67,25 @@ bool dc_ws_pod_stops_with_workload(const json_t *pod, const json_t *workload)
                         dc_json_text_or_empty(workload, "metadata.uid")) != NULL;
 }
 
+/*
+ * A pod that is not restarted runs to completion, as in a Job or workflow. A DaemonSet would
+ * bring back its latest template, and the other kinds stand for static pods and VMs.
+ */
+const json_t *dc_ws_find_replacing_controller(const json_t *pod)
+{
+    static const char *const others[] = {"DaemonSet", "Node", "Pod", "VirtualMachineInstance"};
+    const json_t *owner;
+    size_t i;
+
+    if (!dc_json_text_is(pod, "spec.restartPolicy", "Always"))
+        return NULL;
+    json_array_foreach (dc_json_at(pod, "metadata.ownerReferences"), i, owner)
+        if (dc_json_bool(owner, "controller") &&
+            !dc_strings_contain(others, DC_LEN(others), dc_json_text_or_empty(owner, "kind")))
+            return owner;
+    return NULL;
+}
+
 bool dc_ws_pod_is_active(const json_t *pod)
 {
     return !dc_ws_pod_has_finished(pod) && !dc_json_is_deleting(pod);
@@ -75,6 +95,14 @@ bool dc_ws_pod_is_replica(const json_t *pod, const json_t *workload)
 {
     return dc_ws_pod_is_active(pod) && dc_ws_pod_stops_with_workload(pod, workload) &&
            (!dc_workload_is_vm(workload) || dc_json_annotation(pod, DC_WS_ANNOTATION_DOMAIN));
+}
+
+int64_t dc_ws_get_readiness_time(const json_t *pod)
+{
+    const json_t *ready = dc_json_find(dc_json_at(pod, "status.conditions"), "type", "Ready");
+
+    return DC_MAX(dc_time_s(ready, "lastTransitionTime"),
+                  dc_time_s(pod, "metadata.creationTimestamp"));
 }
 
 /* Between restarts, some kubelets report the last exit instead of CrashLoopBackOff. */

@@ -110,7 +110,7 @@ static bool conflicts_with_anti_affinity(const struct dc_placement *p, const jso
     bool can_run = false;
     size_t i;
 
-    if (!dc_stop_find_owner(p->stop, other))
+    if (!dc_stop_will_end_pod(p->stop, other))
         return dc_placement_is_repelled(spec, ns, node, other, find_node(p, other));
     json_array_foreach (p->nodes, i, each) {
         if (!fits_node(p, other, each))

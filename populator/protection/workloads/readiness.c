@@ -9,13 +9,12 @@
 #include "runtime/frame/cached_pod.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/stop_names.h"
+#include "workloads/groups.h"
 #include "workloads/lock.h"
 #include "workloads/run_state.h"
 #include "workloads/stop.h"
 #include "workloads/workload.h"
 
-/* A younger pod may be waiting for a new node, or crashing until its database is up. */
-#define FAILING_S 120
 /*
  * A container without a readiness probe is Ready until it crashes, so the pods must stay Ready
  * for a while. The longer time applies if a container has restarted.
@@ -48,7 +47,7 @@ struct findings {
     int64_t now_s, since_s;
     /* How many pods should be Ready, and how many of those are not. */
     int64_t wanted, missing;
-    int64_t restarts;
+    int64_t restarts, min_ready_s;
     struct readiness_problem problem;
 };
 
@@ -93,7 +92,7 @@ static struct readiness_problem observe_pod(const json_t *pod, struct findings *
 
     observe_containers(dc_json_at(pod, "status.initContainerStatuses"), f, &p);
     observe_containers(dc_json_at(pod, "status.containerStatuses"), f, &p);
-    if (f->now_s < dc_time_s(pod, "metadata.creationTimestamp") + FAILING_S)
+    if (f->now_s < dc_time_s(pod, "metadata.creationTimestamp") + DC_WS_FAILING_S)
         p.reason = NULL;
     return p;
 }
@@ -103,7 +102,8 @@ static void observe_workload(const struct dc_stop *stop, const json_t *workload,
                              struct findings *f)
 {
     struct readiness_problem problem = {0};
-    int64_t healthy = 0;
+    const int64_t ready = dc_stop_count_ready_pods(stop, workload);
+    int64_t healthy = 0, changed_s = f->since_s;
     const json_t *pod;
     size_t i;
 
@@ -112,32 +112,43 @@ static void observe_workload(const struct dc_stop *stop, const json_t *workload,
             continue;
         const struct readiness_problem own = observe_pod(pod, f);
 
+        changed_s = DC_MAX(changed_s, dc_ws_get_readiness_time(pod));
         if (own.reason)
             problem = own;
         else
             healthy++;
     }
-    if (!problem.reason && healthy == 0 && f->now_s >= f->since_s + FAILING_S)
+    /* A StatefulSet may create each pod only once the previous one is available. */
+    if (!problem.reason && healthy == ready &&
+        f->now_s >= changed_s + dc_json_int(workload, "spec.minReadySeconds") + DC_WS_FAILING_S)
         problem = (struct readiness_problem){"NoPods", dc_json_text_or_empty(workload, "kind"),
                                              dc_name(workload), "check its events"};
     if (problem.reason && healthy < wanted)
         f->problem = problem;
     f->wanted += wanted;
-    f->missing += wanted - DC_MIN(wanted, dc_stop_count_ready_pods(stop, workload));
+    f->missing += wanted - DC_MIN(wanted, ready);
 }
 
-/*
- * Workloads are matched by name, because users recreate a StatefulSet after a move. The Status
- * object of a 404 has no replicas.
- */
-static void observe_workloads(const struct dc_view *v, const struct dc_stop *stop,
-                              struct findings *f)
+/* Workloads are matched by name, because users recreate a StatefulSet after a move. */
+static const json_t *find_workload(const struct dc_stop *stop, const json_t *reference)
 {
-    const struct dc_answer *answer = v->answers;
+    const json_t *workload;
+    size_t i;
 
+    json_array_foreach (stop->workloads, i, workload)
+        if (dc_json_text_is(reference, "name", dc_name(workload)) &&
+            dc_json_text_is(reference, "kind", dc_json_text_or_empty(workload, "kind")))
+            return workload;
+    return NULL;
+}
+
+static void observe_workloads(const struct dc_stop *stop, struct findings *f)
+{
     dc_stop_foreach_record (dc_stop_get_status(stop), record) {
-        const json_t *workload = answer++->body;
+        const json_t *workload =
+            find_workload(stop, dc_stop_get_reference(stop->operation, record));
 
+        f->min_ready_s = DC_MAX(f->min_ready_s, dc_json_int(workload, "spec.minReadySeconds"));
         observe_workload(
             stop, workload,
             DC_MIN(dc_json_int(record, "readyReplicas"), dc_workload_count_replicas(workload)),
@@ -153,7 +164,8 @@ static void observe_workloads(const struct dc_view *v, const struct dc_stop *sto
 /* Says what has happened to the data. The result may point into `buffer`. */
 static const char *describe_volume_state(const json_t *operation, char buffer[TEXT_SIZE])
 {
-    if (!dc_json_bool(operation, "status.replacing"))
+    if (!dc_json_bool(operation, "status.replacing") &&
+        dc_json_int(operation, "status.group") == 0)
         return "Decant has not changed its volumes";
     if (!dc_json_text_is(operation, "status.undo.phase", "Ready"))
         return "Its volumes are restored, and there is no undo snapshot";
@@ -179,11 +191,16 @@ static void report_problem(const struct dc_view *v, const json_t *operation,
 }
 
 static void await_stable_pods(const struct dc_view *v, const json_t *operation,
-                              int64_t restarts, struct readiness_state *m,
+                              const struct findings *f, struct readiness_state *m,
                               struct dc_outcome *out)
 {
+    const int64_t usual_ms = f->restarts > 0 ? STABLE_RESTARTED_MS : STABLE_MS;
+    /* Like a rolling update, the next group waits for minReadySeconds. */
+    const bool continues = dc_json_text_is(operation, "status.phase", "InProgress") &&
+                           dc_group_get_current(json_object_get(operation, "status")) > 0;
+
     if (m->stable_ms == 0)
-        m->stable_ms = v->wall_ms + (restarts > 0 ? STABLE_RESTARTED_MS : STABLE_MS);
+        m->stable_ms = v->wall_ms + DC_MAX(usual_ms, continues ? f->min_ready_s * 1000 : 0);
     if (v->wall_ms < m->stable_ms)
         dc_wake_in(out, (uint64_t)(m->stable_ms - v->wall_ms));
     else
@@ -205,7 +222,7 @@ static void report_findings(const struct dc_view *v, const json_t *operation,
     if (!is_ready)
         m->stable_ms = 0;
     if (is_ready) {
-        await_stable_pods(v, operation, f->restarts, m, out);
+        await_stable_pods(v, operation, f, m, out);
     } else if (f->problem.reason) {
         report_problem(v, operation, &f->problem, out);
     } else if (f->wanted == 0 &&
@@ -263,7 +280,7 @@ static void reconcile_readiness(struct dc_view *v, const json_t *operation, void
         read_when_due(v, operation, m, out);
         return;
     }
-    observe_workloads(v, &stop, &f);
+    observe_workloads(&stop, &f);
     dc_wake_in(
         out, (uint64_t)DC_MIN(POLL_MIN_MS + DC_MAX(f.now_s - f.since_s, 0) * 100, POLL_MAX_MS));
     report_findings(v, operation, &f, m, out);

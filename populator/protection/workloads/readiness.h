@@ -3,8 +3,8 @@
  * workloads/readiness.h - follows the workloads that an operation has started again, until as
  * many pods are Ready as before the stop.
  *
- * It writes only the condition WorkloadReady, on which neither the operation's phase nor its
- * lock depends. The condition is Unknown while pods start, however slowly. It is False from the
+ * It writes only the condition WorkloadReady, on which only the operation's next group
+ * depends. The condition is Unknown while pods start, however slowly. It is False from the
  * time that a pod keeps failing until the workloads run. True is final.
  */
 #pragma once

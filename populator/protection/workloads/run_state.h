@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * workloads/run_state.h - stops a StatefulSet, Deployment or VM, and starts it again.
+ * workloads/run_state.h - halts a VM or scales a workload to zero, and starts it again.
  *
  * The caller takes the lock in lock.h, and stores a record of how the workload runs in its own
  * status before it stops the workload. The record has the fields "replicas", "runStrategy" and

@@ -1,17 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * workloads/stop.h - stops the workloads of an operation, and starts them again (I25). An
- * operation is a WorkloadRestore, or a WorkloadSnapshot with spec.copy. Each takes these steps:
+ * workloads/stop.h - stops the pods of an operation, and brings them back (I25, I30). An
+ * operation is a WorkloadRestore, or a WorkloadSnapshot with spec.copy. It takes the lock
+ * (lock.h), and prepares the volumes while the workloads run (paused_copy.h). Then, for each
+ * group of PVCs (groups.h):
  *
- * 1. Take the lock (lock.h), and prepare the volumes while the workloads run (paused_copy.h).
- * 2. Pass the checks (stop_checks.h), of which the last is a turn on the node (turns.h).
- * 3. Store the result of dc_stop_begin(). deploy/rbac/admission-stops.yaml holds the stop.
- * 4. Scale down, wait for the pods to end, copy or replace the volumes, and scale up.
+ * 1. Pass the checks (stop_checks.h) and the dry run of the pods (restart_trial.h).
+ * 2. Raise the fence (fence.h), and store the result of dc_stop_begin().
+ * 3. Remove the pods, wait for them to end, and copy or replace the volumes.
+ * 4. Lift the fence, and start the workloads.
  * 5. Store the result of dc_stop_end(). readiness.h follows the pods from there.
  *
- * The status has a record (see run_state.h) of each workload. A snapshot has them in
- * copy.workloads, and a restore of PVCs in workloads. If a restore's target is a workload, the
- * status itself is its record. Functions that change a status return false if out of memory.
+ * Pods are evicted, and their workload's spec stays as it is. Only a VM is halted instead, and
+ * only a workload whose pod template is being restored is scaled to zero (run_state.h).
+ *
+ * The status has a record of each workload. A snapshot has them in copy.workloads, and a
+ * restore of PVCs in workloads. If a restore's target is a workload, the status itself is its
+ * record. During a stop, a record has replicas only if its workload was halted or scaled.
+ * Functions that change a status return false if out of memory.
  */
 #pragma once
 #include "runtime/frame/reconciler.h"
@@ -23,15 +29,30 @@ struct dc_stop {
     const json_t *target;
     /* An array of the workloads that the status lists, without those that are gone. */
     const json_t *workloads;
+    /* An array of the other objects that dc_stop_read_objects() requests, with their kinds. */
+    const json_t *related;
     /* An array of the pods in the namespace. */
     const json_t *pods;
-    /* The volumes are unusable, so starting restores only whenScaled. */
+    /* The target's pods have to come back from another template than they run. */
+    bool restores_template;
+    /* The volumes are unusable, so a workload that was scaled or halted stays so. */
     bool stays_down;
 };
 
 static inline const json_t *dc_stop_get_status(const struct dc_stop *stop)
 {
     return json_object_get(stop->operation, "status");
+}
+
+/* True for a restore or undo, which may be the only way to repair a workload. */
+static inline bool dc_stop_replaces_data(const json_t *operation)
+{
+    return dc_json_at(operation, "spec.target") && !dc_json_at(operation, "spec.move");
+}
+
+static inline bool dc_stop_is_permitted(const json_t *operation)
+{
+    return !dc_json_text_is(operation, "spec.targetReadinessPolicy", "FailImmediate");
 }
 
 /* --- stop_records.c: the two status formats --- */
@@ -50,18 +71,34 @@ static inline bool dc_stop_is_target(const json_t *record)
     return !json_object_get(record, "uid");
 }
 
+/*
+ * Whether a record or workload is a controller of which Decant knows only the pods, such as an
+ * operator's resource. Its kind has the form KIND.GROUP.
+ */
+bool dc_stop_is_foreign(const json_t *record);
 /* Returns the object with the "kind" and "name" of a record's workload. */
 const json_t *dc_stop_get_reference(const json_t *operation, const json_t *record);
 enum dc_kube_kind dc_stop_get_kind(const json_t *operation, const json_t *record);
-/* Returns the Unix time at which the operation began to stop its workloads, or 0. */
+/* Returns the Unix time at which the operation began its latest stop, or 0. */
 int64_t dc_stop_get_time(const json_t *operation);
-/* Whether admission policies keep pods away from the operation's PVCs. */
+/* Whether the status asks for the fence. */
 bool dc_stop_is_held(const json_t *operation);
 
-bool dc_stop_add_workload(json_t *status, const char *kind, const json_t *workload);
-/* Adds those of `workloads` that use a PVC in status.volumes. `claims` lists existing PVCs. */
-bool dc_stop_add_users(json_t *status, const char *kind, const json_t *workloads,
-                       const json_t *claims);
+/*
+ * Returns a new array of `workload` or, if that is NULL, of the items of both lists with their
+ * kinds. Returns NULL if out of memory.
+ */
+json_t *dc_stop_list_candidates(const json_t *workload, const json_t *stateful_sets,
+                                const json_t *deployments);
+bool dc_stop_add_workload(json_t *status, const json_t *workload);
+/*
+ * Adds the candidates that use a PVC in status.volumes, and the controllers of the other pods
+ * that do. `claims` lists existing PVCs.
+ */
+bool dc_stop_add_users(json_t *status, const json_t *candidates, const json_t *claims,
+                       const json_t *pods);
+/* Appends an object to `workloads` for each foreign record, so that its pods have an owner. */
+bool dc_stop_add_foreign_workloads(const json_t *status, json_t *workloads);
 
 /* Adds the nodes on which `pods` use the PVCs. */
 bool dc_stop_add_nodes(json_t *status, const json_t *pods);
@@ -70,26 +107,46 @@ const char *dc_stop_get_node(const json_t *status, size_t i);
 /* Returns a recorded node that is down, so that its pods may still write, or NULL. */
 const char *dc_stop_find_lost_node(const json_t *status, const json_t *nodes);
 
-/* --- stop.c: the workloads and their pods --- */
+/* --- stop_reads.c: reading from the API server --- */
 
-/* Adds a GET request for each recorded workload, and then a LIST of the pods. */
+/* Adds the requests for dc_stop.workloads and dc_stop.related. It omits a restore's target. */
+void dc_stop_read_objects(const json_t *operation, struct dc_outcome *out);
+/* Appends the `n` responses to those requests to the two arrays. */
+int dc_stop_store_objects(const json_t *operation, const struct dc_answer *answers, size_t n,
+                          json_t *workloads, json_t *related, struct dc_err *err);
+/* Adds the requests of dc_stop_read_objects(), and those for the target and the pods. */
 void dc_stop_read(const json_t *operation, struct dc_outcome *out);
-/* Sets stop->workloads and stop->pods from the responses, unless those are errors. */
+/* Sets stop->workloads, related and pods from the responses, unless those are errors. */
 void dc_stop_take_responses(struct dc_view *v, struct dc_stop *stop);
+/* Returns the entry of stop->related with this kind and name, or NULL. */
+const json_t *dc_stop_find_related(const struct dc_stop *stop, enum dc_kube_kind kind,
+                                   const char *name);
+
+/* --- stop_pods.c: which pods stop --- */
 
 /* Returns the record's workload, or NULL if it was deleted. */
 const json_t *dc_stop_find_workload(const struct dc_stop *stop, const json_t *record);
-/* Returns the workload whose stop removes the pod, or NULL. */
+/* Returns the recorded workload to which the pod belongs, or NULL. */
 const json_t *dc_stop_find_owner(const struct dc_stop *stop, const json_t *pod);
 int64_t dc_stop_count_ready_pods(const struct dc_stop *stop, const json_t *workload);
 
+/* Whether the stop halts the record's workload or scales it to zero. */
+bool dc_stop_changes_spec(const struct dc_stop *stop, const json_t *record);
+/* Whether the pod goes away for the current group, and whether for that or a later one. */
+bool dc_stop_ends_pod(const struct dc_stop *stop, const json_t *pod);
+bool dc_stop_will_end_pod(const struct dc_stop *stop, const json_t *pod);
+/* Whether the operation itself has yet to evict or delete the pod for the current group. */
+bool dc_stop_must_remove_pod(const struct dc_stop *stop, const json_t *pod);
+
+/* --- stop.c: stopping and starting --- */
+
 /* Each flag is set if it applies to any of the workloads. */
 struct dc_stop_state {
-    /* dc_stop_scale_down() has replicas to remove. */
+    /* The stop has not begun, or dc_stop_workloads() has something left to do. */
     bool needs_stop;
     /* A workload is running, or will start automatically. */
     bool runs;
-    /* A workload has fewer replicas than recorded, or lacks its whenScaled: Delete. */
+    /* dc_stop_start_workloads() has something left to do. */
     bool needs_start;
     /* A StatefulSet has whenScaled: Delete. */
     bool deletes_claims;
@@ -97,7 +154,7 @@ struct dc_stop_state {
     bool deletes_claims_again;
     /* A workload's generation is not the recorded one. */
     bool has_changed;
-    /* The name of a workload that has started since it was recorded or stopped, or NULL. */
+    /* The name of a halted or scaled workload that has been started since, or NULL. */
     const char *restarted;
     /* How long the pods may take to terminate. */
     int64_t grace_s;
@@ -107,9 +164,11 @@ struct dc_stop_state dc_stop_observe(const struct dc_stop *stop);
 /* Sets status.stopped, and records how the workloads run. `warning` may be "". */
 bool dc_stop_begin(json_t *status, const struct dc_stop *stop, const char *warning,
                    const char *now);
-/* Records whenScaled: Delete. The result must be stored before each dc_stop_scale_down(). */
-bool dc_stop_record_when_scaled(json_t *status, const struct dc_stop *stop);
-void dc_stop_scale_down(const struct dc_stop *stop, struct dc_outcome *out);
-void dc_stop_scale_up(const struct dc_stop *stop, struct dc_outcome *out);
+/* Records what dc_stop_workloads() will change. The result must be stored before each call. */
+bool dc_stop_record_changes(json_t *status, const struct dc_stop *stop);
+/* Call only while the fence is up, or for a dry run. */
+void dc_stop_workloads(const struct dc_stop *stop, struct dc_outcome *out);
+/* Call only once the fence is down. */
+void dc_stop_start_workloads(const struct dc_stop *stop, struct dc_outcome *out);
 /* Clears status.stopped, and adds the condition WorkloadReady if any pod was Ready. */
 bool dc_stop_end(json_t *status, const char *now);

@@ -11,7 +11,10 @@
 #include "runtime/names.h"
 #include "shared/volumes/node_selection.h"
 #include "shared/volumes/quota.h"
+#include "workloads/budgets.h"
+#include "workloads/groups.h"
 #include "workloads/placement.h"
+#include "workloads/replica_checks.h"
 #include "workloads/run_state.h"
 #include "workloads/turns.h"
 #include "workloads/workload.h"
@@ -23,32 +26,23 @@ struct check_context {
     struct dc_stop_verdict *verdict;
 };
 
-/* Of two equally severe results, the later counts. */
-__attribute__((format(printf, 4, 5))) static void report_problem(const struct check_context *c,
-                                                                 enum dc_stop_result result,
-                                                                 const char *reason,
-                                                                 const char *fmt, ...)
+void dc_stop_report(struct dc_stop_verdict *verdict, enum dc_stop_result result,
+                    const char *reason, const char *fmt, ...)
 {
     va_list args;
 
-    if (result < c->verdict->result)
+    if (result < verdict->result)
         return;
-    c->verdict->result = result;
-    c->verdict->reason = reason;
+    verdict->result = result;
+    verdict->reason = reason;
     va_start(args, fmt);
-    (void)vsnprintf(c->verdict->message, sizeof c->verdict->message, fmt, args);
+    (void)vsnprintf(verdict->message, sizeof verdict->message, fmt, args);
     va_end(args);
 }
 
-/* True for a restore or undo, which may be the only way to repair a workload. */
 static bool replaces_data(const struct check_context *c)
 {
-    return c->swap && !dc_json_at(c->stop->operation, "spec.move");
-}
-
-static bool may_stop(const struct dc_stop *stop)
-{
-    return !dc_json_text_is(stop->operation, "spec.targetReadinessPolicy", "FailImmediate");
+    return dc_stop_replaces_data(c->stop->operation);
 }
 
 /* --- Other pods --- */
@@ -62,6 +56,8 @@ static const char *find_blocked_claim(const struct check_context *c, const json_
     json_array_foreach (dc_json_at(c->stop->operation, "status.volumes"), i, volume) {
         const char *name = dc_json_text_or_empty(volume, "claimName");
 
+        if (dc_group_get_turn(dc_stop_get_status(c->stop), volume) == DC_GROUP_DONE)
+            continue;
         if (c->swap ? dc_ws_pod_holds_pvc(pod, name) &&
                           dc_json_find(c->swap->old_claims, "metadata.name", name)
                     : dc_ws_pod_uses_pvc(pod, name))
@@ -74,19 +70,25 @@ static void report_other_pod(const struct check_context *c, const json_t *pod,
                              const char *claim)
 {
     if (dc_json_is_deleting(pod) || dc_find_owner(pod, "Job"))
-        report_problem(c, DC_STOP_WAIT, NULL,
+        dc_stop_report(c->verdict, DC_STOP_WAIT, NULL,
                        "waiting for pod %s, which uses PVC %s, to finish", dc_name(pod), claim);
-    else if (replaces_data(c) && may_stop(c->stop))
-        report_problem(
-            c, DC_STOP_WAIT, NULL,
+    else if (replaces_data(c) && dc_stop_is_permitted(c->stop->operation))
+        dc_stop_report(
+            c->verdict, DC_STOP_WAIT, NULL,
             "waiting for pod %s, which uses PVC %s, to terminate. It does not stop with the "
             "target: delete it, or stop its workload",
             dc_name(pod), claim);
+    else if (!dc_ws_find_replacing_controller(pod))
+        dc_stop_report(
+            c->verdict, DC_STOP_REFUSE, c->swap ? "SourceInUse" : "InUse",
+            "pod %s uses PVC %s, and might not come back as it is if Decant stopped it. Stop "
+            "it yourself first",
+            dc_name(pod), claim);
     else
-        report_problem(
-            c, DC_STOP_REFUSE, c->swap ? "SourceInUse" : "InUse",
+        dc_stop_report(
+            c->verdict, DC_STOP_REFUSE, c->swap ? "SourceInUse" : "InUse",
             "pod %s uses PVC %s, and would not stop with the target. Stop it first or, to stop "
-            "all StatefulSets and Deployments that use the PVC, specify the PVC with --stop",
+            "all pods that use the PVC, specify the PVC with --stop",
             dc_name(pod), claim);
 }
 
@@ -112,11 +114,48 @@ void dc_stop_check_pods(const struct dc_stop *stop, const struct dc_swap *swap,
             finished[len] = '\0';
     }
     if (finished[0])
-        report_problem(
-            &c, DC_STOP_WAIT, NULL,
+        dc_stop_report(
+            ret, DC_STOP_WAIT, NULL,
             "finished pods keep Kubernetes from deleting the old PVCs. Delete them with "
             "`kubectl delete pod -n %s%s`",
             dc_namespace(stop->operation), finished);
+}
+
+/* --- The pods that stop --- */
+
+/* A restore retains the PVs that it replaces before it removes such a pod. */
+static void check_terminating_claims(const struct check_context *c, const json_t *pod)
+{
+    const json_t *replaced = dc_json_at(c->stop->operation, "status.volumes"), *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume) {
+        const char *name = dc_ws_get_claim_name(volume);
+
+        if (dc_json_is_deleting(dc_view_get(c->view, DC_KUBE_PVC, dc_namespace(pod), name)) &&
+            !(replaces_data(c) && dc_json_find(replaced, "claimName", name)))
+            dc_stop_report(c->verdict, DC_STOP_REFUSE, "ClaimTerminating",
+                           "PVC %s has been deleted, and its data exists only as long as pod "
+                           "%s does. Copy what you need, and then delete the pod yourself",
+                           name, dc_name(pod));
+    }
+}
+
+/* These checks are repeated under the fence, until the pods have been removed. */
+static void check_removal(const struct check_context *c)
+{
+    const json_t *section = dc_stop_get_section(dc_stop_get_status(c->stop)), *pod;
+    const char *budget = dc_budgets_judge(c->stop).awaited;
+    size_t i;
+
+    json_array_foreach (c->stop->pods, i, pod)
+        if (!dc_json_is_deleting(pod) && dc_json_str(pod, "spec.nodeName") &&
+            dc_stop_will_end_pod(c->stop, pod))
+            check_terminating_claims(c, pod);
+    if (budget && !(dc_json_bool(c->stop->operation, "status.stopped") &&
+                    dc_json_bool(section, "deletesPods")))
+        dc_stop_report(c->verdict, DC_STOP_WAIT, NULL,
+                       "waiting until PodDisruptionBudget %s allows an eviction", budget);
 }
 
 /* --- Deleting the old PVCs, and creating the new ones --- */
@@ -163,14 +202,14 @@ static void check_finalizers(const struct check_context *c)
         const char *snapshot = find_unfinished_snapshot(c, claim);
 
         if (snapshot)
-            report_problem(
-                c, DC_STOP_WAIT, NULL,
+            dc_stop_report(
+                c->verdict, DC_STOP_WAIT, NULL,
                 "waiting for VolumeSnapshot %s, which blocks the deletion of PVC %s until it "
                 "is ready. If it has failed, delete it",
                 snapshot, dc_name(claim));
         else
-            report_problem(
-                c, DC_STOP_WAIT, NULL,
+            dc_stop_report(
+                c->verdict, DC_STOP_WAIT, NULL,
                 "waiting for the finalizer %s, which could block the deletion of PVC %s. If "
                 "it is permanent, remove it or stop the workload yourself",
                 finalizer, dc_name(claim));
@@ -187,7 +226,7 @@ static void check_quotas(const struct check_context *c)
     struct dc_err err = {0};
 
     if (dc_check_quotas_for_changes(quotas, &changes, &err) != 0)
-        report_problem(c, DC_STOP_REFUSE, "Refused", "%s", err.msg);
+        dc_stop_report(c->verdict, DC_STOP_REFUSE, "Refused", "%s", err.msg);
 }
 
 /* --- Starting again --- */
@@ -249,8 +288,8 @@ static void warn_of_fs_group(const struct check_context *c, const json_t *pod)
         if (dc_ws_pod_uses_pvc(pod, dc_name(claim)) &&
             applies_fs_group(c, json_object_get(c->swap->volumes, dc_name(claim))) &&
             !applies_fs_group(c, find_current_volume(c, dc_name(claim))))
-            report_problem(
-                c, DC_STOP_PROCEED, NULL,
+            dc_stop_report(
+                c->verdict, DC_STOP_PROCEED, NULL,
                 "the pod's fsGroup begins to apply to PVC %s, so the kubelet makes its files "
                 "group-writable. Some programs, such as PostgreSQL, then refuse to start",
                 dc_name(claim));
@@ -264,17 +303,17 @@ static void check_other_nodes(const struct check_context *c, const struct dc_pla
     const char *unchecked = dc_placement_find_unchecked(pod);
 
     if (!node)
-        report_problem(
-            c, DC_STOP_REFUSE, "Unschedulable",
+        dc_stop_report(
+            c->verdict, DC_STOP_REFUSE, "Unschedulable",
             "pod %s could not start again, because no node can reach all of its volumes",
             dc_name(pod));
     else if (obstacle)
-        report_problem(
-            c, DC_STOP_REFUSE, "Unschedulable",
+        dc_stop_report(
+            c->verdict, DC_STOP_REFUSE, "Unschedulable",
             "pod %s could not start again on any node that reaches its volumes: node %s %s",
             dc_name(pod), dc_name(node), obstacle);
     else if (unchecked)
-        report_problem(c, DC_STOP_PROCEED, NULL,
+        dc_stop_report(c->verdict, DC_STOP_PROCEED, NULL,
                        "pod %s has to start on another node, and Decant does not check its %s",
                        dc_name(pod), unchecked);
 }
@@ -285,7 +324,8 @@ static bool must_start_again(const struct check_context *c, const json_t *pod)
     const json_t *node =
         dc_view_get(c->view, DC_KUBE_NODE, NULL, dc_json_str(pod, "spec.nodeName"));
 
-    if (!dc_ws_pod_is_replica(pod, workload) || dc_node_is_down(node))
+    if (!dc_ws_pod_is_replica(pod, workload) || !dc_stop_will_end_pod(c->stop, pod) ||
+        dc_node_is_down(node))
         return false;
     return !replaces_data(c) ||
            dc_stop_count_ready_pods(c->stop, workload) >= dc_workload_count_replicas(workload);
@@ -314,7 +354,7 @@ static void check_turn(const struct check_context *c)
         return;
     if (c->verdict->result == DC_STOP_WAIT && dc_turn_is_queued(c->stop->operation))
         c->verdict->result = DC_STOP_QUEUE;
-    report_problem(c, DC_STOP_QUEUE, NULL,
+    dc_stop_report(c->verdict, DC_STOP_QUEUE, NULL,
                    "waiting for other copies on the same node, to keep the downtime short");
 }
 
@@ -323,13 +363,20 @@ void dc_stop_check(struct dc_view *v, const struct dc_stop *stop, const struct d
 {
     const struct check_context c = {v, stop, swap, ret};
     const bool has_stopped = dc_json_bool(stop->operation, "status.stopped");
-    const bool will_stop = !has_stopped && dc_stop_observe(stop).runs && may_stop(stop);
+    const bool may_stop = dc_stop_is_permitted(stop->operation);
+    const bool will_stop = !has_stopped && dc_stop_observe(stop).runs && may_stop;
 
     dc_stop_check_pods(stop, swap, ret);
+    if (!has_stopped && !dc_check_returned_pods(stop, ret))
+        return;
+    if (may_stop)
+        check_removal(&c);
     if (swap)
         check_quotas(&c);
     if (swap && (will_stop || has_stopped))
         check_finalizers(&c);
+    if (will_stop && !replaces_data(&c))
+        dc_check_replicas(stop, v->wall_ms / 1000, ret);
     if (will_stop) {
         check_restart(&c);
         check_turn(&c);

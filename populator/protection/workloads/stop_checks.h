@@ -12,7 +12,7 @@ struct dc_stop_verdict {
     enum dc_stop_result {
         DC_STOP_PROCEED,
         DC_STOP_QUEUE, /* Wait for a turn; see turns.h. */
-        DC_STOP_WAIT,  /* Something else still uses the PVCs. */
+        DC_STOP_WAIT,  /* The cause may end by itself. */
         DC_STOP_REFUSE,
     } result;
     /* A static reason for a refusal, or else NULL. */
@@ -20,6 +20,12 @@ struct dc_stop_verdict {
     /* With DC_STOP_PROCEED, a warning or "". Otherwise, the cause and its remedy. */
     char message[DC_STOP_TEXT_SIZE];
 };
+
+/* Records a problem. Of two equally severe results, the later counts. */
+__attribute__((format(printf, 4, 5))) void dc_stop_report(struct dc_stop_verdict *verdict,
+                                                          enum dc_stop_result result,
+                                                          const char *reason, const char *fmt,
+                                                          ...);
 
 /* What a restore will replace. */
 struct dc_swap {

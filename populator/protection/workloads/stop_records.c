@@ -2,6 +2,9 @@
 /* workloads/stop_records.c - the workloads and nodes in the status of a snapshot or restore. */
 #include "workloads/stop.h"
 
+#include <string.h>
+
+#include "base/num.h"
 #include "base/text/text_list.h"
 #include "runtime/schedule/schedule.h"
 #include "shared/volumes/node_selection.h"
@@ -27,6 +30,11 @@ json_t *dc_stop_get_next_record(const json_t *status, const json_t *previous)
         if (record == previous)
             break;
     return json_array_get(list, i + 1);
+}
+
+bool dc_stop_is_foreign(const json_t *record)
+{
+    return strchr(dc_json_text_or_empty(record, "kind"), '.') != NULL;
 }
 
 const json_t *dc_stop_get_reference(const json_t *operation, const json_t *record)
@@ -56,18 +64,43 @@ bool dc_stop_is_held(const json_t *operation)
 
 /* --- Workloads --- */
 
-bool dc_stop_add_workload(json_t *status, const char *kind, const json_t *workload)
+/* The items of a list lack their kind. */
+static bool add_candidates(json_t *all, const char *kind, const json_t *items)
 {
-    dc_autojson json_t *record = json_pack(
-        "{ss ss ss sI si}", "kind", kind, "name", dc_name(workload), "uid", dc_uid(workload),
-        "generation", (json_int_t)dc_json_int(workload, "metadata.generation"), "replicas", 0);
+    json_t *item;
+    size_t i;
 
-    if (dc_json_is_deleting(workload))
-        return true;
-    if (dc_workload_is_running(workload) && !(dc_workload_record_run_state(record, workload) &&
-                                              dc_workload_record_when_scaled(record, workload)))
-        return false;
-    return dc_json_append(dc_stop_get_section(status), "workloads", dc_steal(record));
+    json_array_foreach (items, i, item) {
+        dc_autojson json_t *copy = json_copy(item);
+
+        if (!dc_json_put(copy, "kind", json_string(kind)) || json_array_append(all, copy) != 0)
+            return false;
+    }
+    return true;
+}
+
+json_t *dc_stop_list_candidates(const json_t *workload, const json_t *stateful_sets,
+                                const json_t *deployments)
+{
+    if (workload)
+        return json_pack("[O]", workload);
+    dc_autojson json_t *all = json_array();
+
+    return add_candidates(all, "StatefulSet", stateful_sets) &&
+                   add_candidates(all, "Deployment", deployments)
+               ? dc_steal(all)
+               : NULL;
+}
+
+bool dc_stop_add_workload(json_t *status, const json_t *workload)
+{
+    return dc_json_is_deleting(workload) ||
+           dc_json_append(dc_stop_get_section(status), "workloads",
+                          json_pack("{sO ss ss sI si}", "kind",
+                                    json_object_get(workload, "kind"), "name",
+                                    dc_name(workload), "uid", dc_uid(workload), "generation",
+                                    (json_int_t)dc_json_int(workload, "metadata.generation"),
+                                    "replicas", 0));
 }
 
 static bool has_any_claim(const json_t *status, const json_t *names)
@@ -85,21 +118,84 @@ static bool has_any_claim(const json_t *status, const json_t *names)
  * A running StatefulSet does not use the PVCs of replicas that were scaled away. A stopped one
  * may come back with any of them.
  */
-bool dc_stop_add_users(json_t *status, const char *kind, const json_t *workloads,
-                       const json_t *claims)
+static bool add_if_user(json_t *status, const json_t *workload, const json_t *claims)
 {
-    dc_autojson json_t *source = json_pack("{ss}", "kind", kind);
-    const json_t *workload;
+    dc_autojson json_t *source = json_pack("{sO}", "kind", json_object_get(workload, "kind"));
+    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+
+    return source &&
+           dc_ws_find_volumes(source, workload,
+                              dc_workload_is_running(workload) ? NULL : claims, &used) &&
+           (!has_any_claim(status, used.claims) || dc_stop_add_workload(status, workload));
+}
+
+static bool uses_any_claim(const json_t *status, const json_t *pod)
+{
+    const json_t *volume;
     size_t i;
 
-    json_array_foreach (workloads, i, workload) {
-        DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    json_array_foreach (json_object_get(status, "volumes"), i, volume)
+        if (dc_ws_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
+            return true;
+    return false;
+}
 
-        if (!source ||
-            !dc_ws_find_volumes(source, workload,
-                                dc_workload_is_running(workload) ? NULL : claims, &used) ||
-            (has_any_claim(status, used.claims) &&
-             !dc_stop_add_workload(status, kind, workload)))
+static bool has_recorded_owner(const json_t *status, const json_t *candidates,
+                               const json_t *pod)
+{
+    dc_stop_foreach_record (status, record) {
+        const char *uid = dc_json_text_or_empty(record, "uid");
+
+        if (dc_json_find(dc_json_at(pod, "metadata.ownerReferences"), "uid", uid) ||
+            dc_ws_pod_stops_with_workload(pod, dc_json_find(candidates, "metadata.uid", uid)))
+            return true;
+    }
+    return false;
+}
+
+static bool add_foreign_owner(json_t *status, const json_t *owner)
+{
+    const char *version = dc_json_text_or_empty(owner, "apiVersion");
+    json_t *kind = json_sprintf("%s.%.*s", dc_json_text_or_empty(owner, "kind"),
+                                (int)strcspn(version, "/"), version);
+
+    return dc_json_append(dc_stop_get_section(status), "workloads",
+                          json_pack("{so ss ss si}", "kind", kind, "name",
+                                    dc_json_text_or_empty(owner, "name"), "uid",
+                                    dc_json_text_or_empty(owner, "uid"), "replicas", 0));
+}
+
+bool dc_stop_add_users(json_t *status, const json_t *candidates, const json_t *claims,
+                       const json_t *pods)
+{
+    const json_t *each;
+    size_t i;
+
+    json_array_foreach (candidates, i, each)
+        if (!add_if_user(status, each, claims))
+            return false;
+    json_array_foreach (pods, i, each) {
+        const json_t *owner = dc_ws_find_replacing_controller(each);
+
+        if (owner && uses_any_claim(status, each) &&
+            !has_recorded_owner(status, candidates, each) && !add_foreign_owner(status, owner))
+            return false;
+    }
+    return true;
+}
+
+/* Its scale is unknown, so it counts as wanting all pods that it had. */
+bool dc_stop_add_foreign_workloads(const json_t *status, json_t *workloads)
+{
+    dc_stop_foreach_record (status, record) {
+        if (!dc_stop_is_foreign(record))
+            continue;
+        json_t *metadata = json_pack("{sO sO}", "name", json_object_get(record, "name"), "uid",
+                                     json_object_get(record, "uid"));
+
+        if (json_array_append_new(
+                workloads, json_pack("{sO so s{si}}", "kind", json_object_get(record, "kind"),
+                                     "metadata", metadata, "spec", "replicas", INT32_MAX)) != 0)
             return false;
     }
     return true;

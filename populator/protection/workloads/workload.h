@@ -87,6 +87,15 @@ bool dc_ws_pod_is_replica(const json_t *pod, const json_t *workload);
 bool dc_ws_pod_holds_pvc(const json_t *pod, const char *claim);
 /* Returns true if stopping the workload removes the pod. `workload` may be NULL. */
 bool dc_ws_pod_stops_with_workload(const json_t *pod, const json_t *workload);
+/*
+ * Returns the owner reference of a controller that is expected to replace the pod after an
+ * eviction, or NULL.
+ */
+const json_t *dc_ws_find_replacing_controller(const json_t *pod);
+/* A pod that has been unready for less time may be waiting for a node, or for its database. */
+#define DC_WS_FAILING_S 120
+/* Returns the Unix time since which the pod has been Ready, or not Ready. */
+int64_t dc_ws_get_readiness_time(const json_t *pod);
 /* Returns why a container cannot run, given its status, or NULL. */
 const char *dc_ws_find_container_problem(const json_t *container);
 

@@ -18,7 +18,7 @@
 static bool is_workload(int kind)
 {
     return kind == DC_KUBE_DEPLOYMENT || kind == DC_KUBE_STATEFULSET ||
-           kind == DC_KUBE_DAEMONSET || kind == SIM_REPLICASET;
+           kind == DC_KUBE_DAEMONSET || kind == DC_KUBE_REPLICASET;
 }
 
 bool sim_has_status(int kind)

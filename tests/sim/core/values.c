@@ -198,7 +198,6 @@ static const struct sim_kind kinds[SIM_KINDS] = {
     [SIM_ROLEBINDING] = KIND(RBAC, "v1", "rolebindings", "RoleBinding", true),
     [SIM_CLUSTERROLEBINDING] =
         KIND(RBAC, "v1", "clusterrolebindings", "ClusterRoleBinding", false),
-    [SIM_REPLICASET] = KIND("apps", "v1", "replicasets", "ReplicaSet", true),
     [SIM_GROUPSNAPSHOTCONTENT] = KIND(DC_GROUP_SNAPSHOTS, "v1", "volumegroupsnapshotcontents",
                                       "VolumeGroupSnapshotContent", false),
 };

@@ -88,7 +88,7 @@ static void report_replicas(const json_t *workload, int64_t replicas, int64_t re
 static void sync_deployment(const json_t *deployment)
 {
     const char *name = sim_text("%s-%.8s", sim_name(deployment), sim_uid(deployment));
-    const json_t *set = sim_get(SIM_REPLICASET, sim_namespace(deployment), name);
+    const json_t *set = sim_get(DC_KUBE_REPLICASET, sim_namespace(deployment), name);
 
     if (dc_json_is_deleting(deployment))
         return;
@@ -274,7 +274,7 @@ static void sync_workloads(void)
 {
     sim_each (deployment, DC_KUBE_DEPLOYMENT, NULL)
         sync_deployment(deployment);
-    sim_each (set, SIM_REPLICASET, NULL)
+    sim_each (set, DC_KUBE_REPLICASET, NULL)
         sync_replica_set(set);
     sim_each (set, DC_KUBE_STATEFULSET, NULL)
         sync_stateful_set(set);

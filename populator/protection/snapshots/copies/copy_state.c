@@ -11,6 +11,7 @@
 #include "runtime/storage/claim_data.h"
 #include "shared/volumes/upgrade_exception.h"
 #include "snapshots/expiry.h"
+#include "workloads/groups.h"
 #include "workloads/paused_copy.h"
 
 /* A PVC that was created again from the same Clone would contain later data. */
@@ -103,6 +104,14 @@ static void observe_new_copy(struct dc_view *v, const json_t *snapshot, const js
         is_checksum_of_empty_tree(copy->content_sum) && had_data_in_earlier_snapshot(v, source);
 }
 
+static bool may_have_resumed(const json_t *status, const json_t *volume)
+{
+    const enum dc_group_turn turn = dc_group_get_turn(status, volume);
+
+    return turn == DC_GROUP_DONE ||
+           (turn == DC_GROUP_CURRENT && dc_json_str(status, "copy.startTime"));
+}
+
 struct dc_ws_copy dc_ws_observe_copy(struct dc_view *v, const json_t *snapshot,
                                      const json_t *volume)
 {
@@ -114,7 +123,7 @@ struct dc_ws_copy dc_ws_observe_copy(struct dc_view *v, const json_t *snapshot,
     if (!is_own_claim(snapshot, volume, copy.claim))
         return (struct dc_ws_copy){.failure = "an unrelated PVC has the name of its copy"};
     copy.is_paused = dc_copy_is_paused(copy.claim);
-    if (!dc_json_str(snapshot, "status.copy.startTime") &&
+    if (!may_have_resumed(json_object_get(snapshot, "status"), volume) &&
         (!copy.is_paused || dc_json_str(copy.claim, "spec.volumeName")))
         copy.failure = "its copy was resumed while pods could still write to it";
     else if (dc_json_str(volume, "copyUID"))

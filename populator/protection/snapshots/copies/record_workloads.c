@@ -4,11 +4,12 @@
 
 #include <stdio.h>
 
+#include "workloads/groups.h"
 #include "workloads/run_state.h"
 #include "workloads/stop.h"
 
-bool dc_ws_record_workloads(json_t *status, const struct dc_ws_findings *f,
-                            struct dc_ws_refusal *refusal)
+bool dc_ws_record_workloads(json_t *status, const json_t *snapshot,
+                            const struct dc_ws_findings *f, struct dc_ws_refusal *refusal)
 {
     if (dc_workload_is_running(f->workload) &&
         dc_json_text_is(f->workload, "spec.runStrategy", "Manual")) {
@@ -23,12 +24,13 @@ bool dc_ws_record_workloads(json_t *status, const struct dc_ws_findings *f,
                      json_pack("{ss ss}", "phase", "Checking", "message",
                                "preparing to stop the workload")))
         return false;
-    if (!dc_stop_add_nodes(status, f->pods))
-        return false;
-    if (!f->workload)
-        return dc_stop_add_users(status, "StatefulSet", f->stateful_sets, f->claims) &&
-               dc_stop_add_users(status, "Deployment", f->deployments, f->claims);
-    return dc_json_text_is(f->workload, "kind", "Pod") ||
-           dc_stop_add_workload(status, dc_json_text_or_empty(f->workload, "kind"),
-                                f->workload);
+    const json_t *named = dc_json_text_is(f->workload, "kind", "Pod") ? NULL : f->workload;
+    dc_autojson json_t *candidates =
+        dc_stop_list_candidates(named, f->stateful_sets, f->deployments);
+
+    return candidates && dc_stop_add_nodes(status, f->pods) &&
+           (named ? dc_stop_add_workload(status, named)
+                  : dc_stop_add_users(status, candidates, f->claims, f->pods)) &&
+           (!dc_json_bool(snapshot, "spec.copy.rolling") ||
+            dc_group_assign(status, candidates, f->pods));
 }

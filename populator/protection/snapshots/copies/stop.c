@@ -14,8 +14,11 @@
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/copies/destination_check.h"
 #include "snapshots/copies/stop_plan.h"
+#include "workloads/fence.h"
 #include "workloads/field_managers.h"
+#include "workloads/groups.h"
 #include "workloads/lock.h"
+#include "workloads/restart_trial.h"
 #include "workloads/stopped.h"
 #include "workloads/turns.h"
 
@@ -29,6 +32,8 @@ struct stop_state {
     bool passed_dry_run;
     unsigned releases; /* How often release_fields() has added requests. */
     char rejection[DC_WS_TEXT_SIZE];
+    struct dc_fence fence;
+    struct dc_restart_trial trial;
 };
 
 /* --- Facts --- */
@@ -88,18 +93,26 @@ static void observe_caches(struct dc_view *v, struct dc_ws_stop_facts *f)
         return;
     dc_ws_check_destinations(v, f->snapshot, &f->verdict);
     json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, each)
-        if (dc_ws_is_copied(each) && !dc_ws_observe_copy(v, f->snapshot, each).is_provisioned)
+        if (dc_ws_is_copied(each) &&
+            dc_group_get_turn(dc_stop_get_status(&f->stop), each) != DC_GROUP_DONE &&
+            !dc_ws_observe_copy(v, f->snapshot, each).is_provisioned)
             f->are_copies_provisioned = false;
 }
 
 /* --- Applying the plan --- */
+
+/* Applies to a snapshot with status.stopped. */
+static bool ends_stop(const struct dc_ws_stop_plan *plan)
+{
+    return plan->phase == DC_WS_COPY_FINISHED || plan->phase == DC_WS_COPY_PROVISIONING;
+}
 
 /* A pod may go to another node while the copies are being provisioned. */
 static bool record_stop(json_t *status, const struct dc_view *v,
                         const struct dc_ws_stop_facts *f, const struct dc_ws_stop_plan *plan)
 {
     if (dc_json_bool(status, "stopped"))
-        return plan->phase != DC_WS_COPY_FINISHED || dc_stop_end(status, v->now);
+        return !ends_stop(plan) || dc_stop_end(status, v->now);
     return dc_stop_add_nodes(status, f->stop.pods) &&
            dc_turn_set_queued(status, plan->is_queued, v->wall_ms) &&
            (plan->phase == DC_WS_COPY_STOPPING
@@ -112,35 +125,38 @@ static json_t *build_status(const struct dc_view *v, const struct dc_ws_stop_fac
 {
     dc_autojson json_t *status = json_deep_copy(json_object_get(f->snapshot, "status"));
     json_t *copy = json_object_get(status, "copy");
-    const char *time_field = plan->phase == DC_WS_COPY_COPYING    ? "startTime"
-                             : plan->phase == DC_WS_COPY_FINISHED ? "endTime"
-                                                                  : NULL;
+    const bool has_ended = plan->phase == DC_WS_COPY_FINISHED || plan->advances_group;
+    const bool starts_copying =
+        plan->phase == DC_WS_COPY_COPYING && !json_object_get(copy, "startTime");
     /* The cause of a failure is kept. */
     const bool has_message = plan->message[0] && !json_object_get(copy, "failure");
 
     if (!dc_json_put(copy, "phase", json_string(dc_ws_copy_phase_name(plan->phase))) ||
         !record_stop(status, v, f, plan) ||
-        (time_field && !json_object_get(copy, time_field) &&
-         !dc_json_put(copy, time_field, json_string(v->now))) ||
+        (starts_copying && !dc_json_put(copy, "startTime", json_string(v->now))) ||
+        (has_ended && !dc_json_put(copy, "endTime", json_string(v->now))) ||
+        (plan->advances_group && !dc_group_advance(status)) ||
         (has_message && !dc_json_put(copy, "message", json_string(plan->message))) ||
         (plan->failure && !dc_json_put(copy, "failure", json_string(plan->failure))))
         return NULL;
+    if (plan->advances_group)
+        (void)json_object_del(copy, "startTime");
     if (plan->phase == DC_WS_COPY_FINISHED && !json_object_get(copy, "failure"))
         (void)json_object_del(copy, "message");
     return dc_steal(status);
 }
 
-static void add_phase_event(const struct dc_ws_stop_facts *f, enum dc_ws_copy_phase phase,
-                            struct dc_outcome *out)
+static void add_phase_event(const struct dc_ws_stop_facts *f,
+                            const struct dc_ws_stop_plan *plan, struct dc_outcome *out)
 {
     if (!dc_json_at(f->snapshot, "status.copy.workloads"))
         return;
-    if (phase == DC_WS_COPY_STOPPING)
+    if (plan->phase == DC_WS_COPY_STOPPING)
         dc_add_event(out, DC_KUBE_NORMAL, "WorkloadStopping",
-                     "stopping the workloads in status.copy.workloads");
-    else if (phase == DC_WS_COPY_FINISHED && dc_json_bool(f->snapshot, "status.stopped"))
+                     "stopping the pods that use the PVCs");
+    else if (ends_stop(plan) && dc_json_bool(f->snapshot, "status.stopped"))
         dc_add_event(out, DC_KUBE_NORMAL, "WorkloadStarted",
-                     "the workloads were scaled up again after %lld s",
+                     "the pods may start again after %lld s",
                      (long long)(f->now_s - dc_time_s(f->snapshot, "status.copy.stopTime")));
 }
 
@@ -150,7 +166,7 @@ static void send_dry_run(struct dc_view *v, const struct dc_ws_stop_facts *f,
     const json_t *volume;
     size_t i;
 
-    dc_stop_scale_down(&f->stop, out);
+    dc_stop_workloads(&f->stop, out);
     json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, volume) {
         /* A snapshot that has begun again may already have its copies. */
         if (!dc_ws_is_copied(volume) ||
@@ -197,11 +213,11 @@ static void apply_action(struct dc_view *v, const struct dc_ws_stop_facts *f,
         break;
     case DC_WS_STOP_WORKLOADS:
         out->step = WRITING;
-        dc_stop_scale_down(&f->stop, out);
+        dc_stop_workloads(&f->stop, out);
         break;
     case DC_WS_START_WORKLOADS:
         out->step = WRITING;
-        dc_stop_scale_up(&f->stop, out);
+        dc_stop_start_workloads(&f->stop, out);
         break;
     case DC_WS_STOP_REMOVE_FINALIZER:
         out->finalizer = DC_FINALIZER_REMOVE;
@@ -233,18 +249,29 @@ static void reconcile_stop(struct dc_view *v, const json_t *snapshot, void *stat
         dc_stop_take_responses(v, &f.stop);
     if (v->step == CHECKING || v->step == WRITING)
         record_responses(v, snapshot, m);
+    dc_restart_trial_record(v, &m->trial);
+    if (!dc_fence_sync(v, snapshot, &m->fence, out))
+        return;
     f.passed_dry_run = m->passed_dry_run;
-    f.rejection = m->rejection[0] ? m->rejection : NULL;
+    f.rejection = m->fence.problem[0] ? m->fence.problem
+                  : m->rejection[0]   ? m->rejection
+                                      : NULL;
     observe_caches(v, &f);
+    dc_restart_trial_judge(&m->trial, &f.verdict);
     dc_ws_plan_stop(&f, &plan);
     if (plan.phase == DC_WS_COPY_FINISHED && release_fields(&f, m, out))
+        return;
+    if (f.stop.pods && !dc_restart_trial_permits(&f.stop,
+                                                 plan.phase == DC_WS_COPY_STOPPING &&
+                                                     !dc_json_bool(snapshot, "status.stopped"),
+                                                 &m->trial, out))
         return;
 
     const bool advances = plan.phase != dc_ws_get_copy_phase(snapshot);
     if (advances || plan.message[0])
         dc_set_status(out, build_status(v, &f, &plan));
     if (advances)
-        add_phase_event(&f, plan.phase, out);
+        add_phase_event(&f, &plan, out);
     apply_action(v, &f, plan.action, m, out);
 }
 

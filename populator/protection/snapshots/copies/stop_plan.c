@@ -7,6 +7,7 @@
 
 #include "base/num.h"
 #include "runtime/schedule/schedule.h"
+#include "workloads/groups.h"
 #include "workloads/lock.h"
 #include "workloads/turns.h"
 
@@ -50,7 +51,7 @@ static bool uses_snapshot_deadline(const json_t *snapshot)
            (is_earlier ? DC_WS_COPY_STOPPING : DC_WS_COPY_PROVISIONING);
 }
 
-/* The wait for a turn does not count. */
+/* Each group has its own time. The wait for a turn does not count. */
 int64_t dc_ws_get_stop_deadline(const json_t *snapshot)
 {
     const int64_t limit_s =
@@ -59,12 +60,32 @@ int64_t dc_ws_get_stop_deadline(const json_t *snapshot)
 
     if (dc_json_bool(snapshot, "status.stopped"))
         return dc_stop_get_time(snapshot) + limit_s;
-    return DC_MAX(dc_time_s(snapshot, "metadata.creationTimestamp"),
-                  dc_turn_get_time(snapshot)) +
-           limit_s + (dc_turn_is_queued(snapshot) ? DC_TURN_WAIT_MAX_S : 0);
+    const int64_t since_s = DC_MAX(dc_time_s(snapshot, "metadata.creationTimestamp"),
+                                   dc_time_s(snapshot, "status.copy.endTime"));
+
+    return DC_MAX(since_s, dc_turn_get_time(snapshot)) + limit_s +
+           (dc_turn_is_queued(snapshot) ? DC_TURN_WAIT_MAX_S : 0);
 }
 
-/* --- Pods --- */
+/* --- The current group --- */
+
+static bool is_current(const json_t *snapshot, const json_t *volume)
+{
+    return dc_group_get_turn(json_object_get(snapshot, "status"), volume) == DC_GROUP_CURRENT;
+}
+
+static bool is_group_captured(const json_t *snapshot)
+{
+    const json_t *status = json_object_get(snapshot, "status"), *volume;
+    size_t i;
+
+    if (!dc_group_has_next(status))
+        return dc_json_str(status, "creationTime") != NULL;
+    json_array_foreach (json_object_get(status, "volumes"), i, volume)
+        if (is_current(snapshot, volume) && !dc_json_str(volume, "creationTime"))
+            return false;
+    return true;
+}
 
 /* A finished pod counts only if it was created after the copying began. */
 static bool may_write(const json_t *pod, const json_t *snapshot)
@@ -77,7 +98,8 @@ static bool may_write(const json_t *pod, const json_t *snapshot)
     json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume) {
         const char *claim = dc_json_text_or_empty(volume, "claimName");
 
-        if (is_new ? dc_ws_pod_holds_pvc(pod, claim) : dc_ws_pod_uses_pvc(pod, claim))
+        if (is_current(snapshot, volume) &&
+            (is_new ? dc_ws_pod_holds_pvc(pod, claim) : dc_ws_pod_uses_pvc(pod, claim)))
             return true;
     }
     return false;
@@ -151,7 +173,9 @@ static void plan_provisioning(const struct dc_ws_stop_facts *f, struct dc_ws_sto
 
 static void plan_checks(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
 {
-    if (p->phase == DC_WS_COPY_WAITING || dc_stop_observe(&f->stop).has_changed)
+    const bool is_first = dc_group_get_current(dc_stop_get_status(&f->stop)) == 0;
+
+    if (p->phase == DC_WS_COPY_WAITING || (is_first && dc_stop_observe(&f->stop).has_changed))
         p->action = DC_WS_STOP_BEGIN_AGAIN;
     else if (f->verdict.result == DC_STOP_REFUSE)
         set_progress(p, f->verdict.reason, "%s", f->verdict.message);
@@ -170,13 +194,15 @@ static void plan_stopped(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pla
 
     if (state.restarted) {
         set_progress(p, "TargetRestarted",
-                     "%s was started again before its volumes were copied. Pause the operator, "
-                     "autoscaler or GitOps tool that scales it",
+                     "%s was started again before its volumes were copied. Pause the operator "
+                     "or GitOps tool that starts it",
                      state.restarted);
-    } else if (state.needs_stop && f->verdict.result != DC_STOP_PROCEED) {
-        /* Another pod was created just before the stop was held. */
+    } else if (state.needs_stop && p->phase == DC_WS_COPY_STOPPING &&
+               f->verdict.result != DC_STOP_PROCEED) {
+        /* Something changed just before the fence was up. No fence stands during a wait. */
+        p->phase = DC_WS_COPY_STARTING;
         set_progress(p, f->verdict.reason, "%s", f->verdict.message);
-    } else if (state.needs_stop) {
+    } else if (state.needs_stop && (p->phase == DC_WS_COPY_STOPPING || !pod)) {
         p->action = DC_WS_STOP_WORKLOADS;
     } else if (pod && p->phase == DC_WS_COPY_STOPPING) {
         set_progress(p, NULL, "waiting for pod %s to terminate", pod);
@@ -185,7 +211,7 @@ static void plan_stopped(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pla
                      "pod %s used the PVCs while they were being copied. Take the snapshot at "
                      "another time",
                      pod);
-    } else if (dc_json_str(f->snapshot, "status.creationTime")) {
+    } else if (is_group_captured(f->snapshot)) {
         p->phase = DC_WS_COPY_STARTING;
         set_progress(p, NULL, "starting the workload");
     } else {
@@ -232,6 +258,19 @@ static void plan_progress(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pl
         plan_checks(f, p);
 }
 
+static void plan_next_stop(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
+{
+    const json_t *status = json_object_get(f->snapshot, "status");
+    const bool is_captured = is_group_captured(f->snapshot);
+
+    if (dc_json_at(status, "copy.failure") || (is_captured && !dc_group_has_next(status))) {
+        p->phase = DC_WS_COPY_FINISHED;
+    } else {
+        p->phase = DC_WS_COPY_PROVISIONING;
+        p->advances_group = is_captured;
+    }
+}
+
 /* Starting has no deadline, and is retried until it succeeds. */
 static void plan_start(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
 {
@@ -240,7 +279,7 @@ static void plan_start(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan 
     else if (dc_stop_observe(&f->stop).needs_start)
         p->action = DC_WS_START_WORKLOADS;
     else
-        p->phase = DC_WS_COPY_FINISHED;
+        plan_next_stop(f, p);
     if (f->rejection)
         set_progress(p, NULL, "the workload cannot be started: %s", f->rejection);
 }

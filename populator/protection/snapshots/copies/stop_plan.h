@@ -4,7 +4,8 @@
  * workloads/stop.h, and enforces its deadlines. Pure functions.
  *
  * Each phase is stored in status.copy before its requests are sent. Once status.stopped is set,
- * every path leads through Starting: success, failure, a deadline and deletion.
+ * every path leads through Starting: success, failure, a deadline and deletion. From there, the
+ * snapshot returns to Provisioning if it has another group, or if it has to wait after all.
  */
 #pragma once
 #include "snapshots/initial_status.h"
@@ -36,7 +37,7 @@ struct dc_ws_stop_facts {
     const json_t *conflict;
     /* A node that ran one of the pods, and is not Ready. */
     const char *lost_node;
-    /* Why the API server rejected the last writes. */
+    /* Why the API server rejected the last writes, or the fence could not be raised. */
     const char *rejection;
     bool passed_dry_run;
     bool are_copies_provisioned;
@@ -61,6 +62,7 @@ struct dc_ws_stop_plan {
     enum dc_ws_stop_action action;
     enum dc_ws_copy_phase phase;
     bool is_queued;
+    bool advances_group;
     const char *failure;           /* The reason for which the snapshot fails, or NULL. */
     char message[DC_WS_TEXT_SIZE]; /* "" leaves the message unchanged. */
 };

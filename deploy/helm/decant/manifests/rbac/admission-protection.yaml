@@ -132,6 +132,12 @@ spec:
         authorizer.group("apps").resource("deployments").namespace(request.namespace).check("patch").allowed()
       message: spec.copy stops workloads, which requires the permission to patch them in this namespace
       reason: Forbidden
+    # Pods of an operator are stopped too.
+    - expression: >-
+        object.spec.source.kind in ["StatefulSet", "Deployment", "VirtualMachine"] ||
+        authorizer.group("").resource("pods").namespace(request.namespace).check("delete").allowed()
+      message: spec.copy stops the pods that use the PVCs, which requires the permission to delete pods in this namespace
+      reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -214,8 +220,9 @@ spec:
     - expression: >-
         !object.spec.?stopWorkloads.orValue(false) ||
         authorizer.group("apps").resource("statefulsets").namespace(request.namespace).check("patch").allowed() &&
-        authorizer.group("apps").resource("deployments").namespace(request.namespace).check("patch").allowed()
-      message: spec.stopWorkloads stops the workloads that use the PVCs, which requires the permission to patch them in this namespace
+        authorizer.group("apps").resource("deployments").namespace(request.namespace).check("patch").allowed() &&
+        authorizer.group("").resource("pods").namespace(request.namespace).check("delete").allowed()
+      message: spec.stopWorkloads stops the workloads that use the PVCs, which requires the permission to patch them and to delete pods in this namespace
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -454,16 +461,19 @@ spec:
   variables:
     - {name: new, expression: "object.metadata.?annotations.orValue({})"}
     - {name: old, expression: "oldObject.metadata.?annotations.orValue({})"}
+    - {name: newLabels, expression: "object.metadata.?labels.orValue({})"}
+    - {name: oldLabels, expression: "oldObject.metadata.?labels.orValue({})"}
   validations:
     - expression: >-
-        object.metadata.?labels == oldObject.metadata.?labels &&
+        [variables.newLabels, variables.oldLabels].all(labels, labels.all(key,
+        key == "populator.cdi.kubevirt.io/stopping" || variables.newLabels[?key] == variables.oldLabels[?key])) &&
         object.metadata.?finalizers == oldObject.metadata.?finalizers &&
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
         [variables.new, variables.old].all(annotations, annotations.all(key,
         key in ["populator.cdi.kubevirt.io/kept-volumes", "populator.cdi.kubevirt.io/kept-usage",
         "populator.cdi.kubevirt.io/protected-owners"] ||
         variables.new[?key] == variables.old[?key]))
-      message: decant-controller changes only the annotations of a Namespace that describe its kept PVs and protected PVCs
+      message: decant-controller changes only the annotations and the label of a Namespace that describe its kept PVs, protected PVCs and stops
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -136,7 +136,7 @@ spec:
   validationActions: [Deny]
 ---
 # Fences let the controller's pods through, and the controller recognises them by name. So nobody else may use such a name
-# or change what such a pod runs, and the controller may delete no other pod.
+# or change what such a pod runs, and the controller may delete other pods only where it may evict them.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -175,8 +175,9 @@ spec:
       message: a reader pod cannot be changed. You can delete it, and Decant then creates another one
       reason: Forbidden
     - expression: >-
-        request.operation != "DELETE" || !variables.isController || variables.readers[0] || request.namespace == "decant-volumes"
-      message: outside decant-volumes, decant-controller deletes only reader pods
+        request.operation != "DELETE" || !variables.isController || variables.readers[0] || request.namespace == "decant-volumes" ||
+        authorizer.group("").resource("pods").subresource("eviction").namespace(request.namespace).check("create").allowed()
+      message: decant-controller needs the role decant-restores in this namespace to delete a pod other than a reader pod
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

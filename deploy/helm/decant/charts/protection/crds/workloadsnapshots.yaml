@@ -141,8 +141,7 @@ spec:
                   type: object
                   description: >-
                     Stop the workload while its volumes are captured, and copy each volume that has no exact CSI
-                    snapshots into a new PVC. If the source is PVCs, the StatefulSets and Deployments that use them
-                    are stopped.
+                    snapshots into a new PVC. Only the pods that use the PVCs are stopped.
                   required: [consistency]
                   properties:
                     consistency: {type: string, enum: [Stop], description: Stop captures the volumes as the stopped pods left them.}
@@ -157,7 +156,12 @@ spec:
                       minimum: 1
                       maximum: 86400
                       default: 1800
-                      description: Maximum downtime. When it elapses, the workload is started and the snapshot fails.
+                      description: Maximum downtime of each pod. When it elapses, the workload is started and the snapshot fails.
+                    rolling:
+                      type: boolean
+                      description: >-
+                        Stop one replica at a time, within its PodDisruptionBudget. Each volume is then captured at a
+                        different time. Default: all replicas stop together.
                     keep:
                       type: boolean
                       description: Keep the copies of a scheduled snapshot after it has been stored in a bucket.
@@ -346,7 +350,9 @@ spec:
                       description: Stored means that the snapshot is in a bucket, and that its copies are deleted.
                     failure: {type: string, maxLength: 64, description: The reason for which the snapshot was given up.}
                     message: {type: string, maxLength: 1024, description: The current step or the cause of the failure.}
-                    stopTime: {type: string, format: date-time, description: When the workloads were stopped.}
+                    group: {type: integer, format: int64, minimum: 0, description: "The group of PVCs that a rolling snapshot is working on. Default: 0."}
+                    deletesPods: {type: boolean, description: True if the pods are deleted because a PodDisruptionBudget can never allow their eviction.}
+                    stopTime: {type: string, format: date-time, description: When pods were last stopped.}
                     startTime: {type: string, format: date-time, description: When the copying began.}
                     endTime: {type: string, format: date-time, description: When the workloads were started again.}
                     workloads:
@@ -357,7 +363,7 @@ spec:
                         type: object
                         required: [kind, name, uid, replicas]
                         properties:
-                          kind: {type: string, maxLength: 64}
+                          kind: {type: string, maxLength: 320}
                           name: {type: string, maxLength: 253}
                           uid: {type: string, maxLength: 64}
                           generation: {type: integer, format: int64}
@@ -473,6 +479,8 @@ spec:
                       volumeSnapshotName: {type: string, maxLength: 253, description: Name of the PVC's VolumeSnapshot.}
                       copyName: {type: string, maxLength: 253, description: The PVC that contains a copy of the volume. Set instead of volumeSnapshotName.}
                       copyUID: {type: string, maxLength: 64, description: UID of the complete copy.}
+                      group: {type: integer, format: int64, minimum: 0, description: "PVCs whose pods stop together have the same number. Default: 0."}
+                      podRevision: {type: string, maxLength: 253, description: The revision at which the PVC's pod has to come back.}
                       claimUID: {type: string, maxLength: 64, description: UID of the PVC that is copied or replaced.}
                       emptied: {type: boolean, description: The volume has no files although an earlier copy had some.}
                       keptRoute: {type: string, maxLength: 1024, description: "Why no reader pod could run, if the PVC was read under an exception in the schedule's upgradeExceptions."}

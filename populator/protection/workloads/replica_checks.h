@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * workloads/replica_checks.h - predicts whether the evicted pods of a StatefulSet come back as
+ * they were. A ReplicaSet needs no such check, because it has one template and no order.
+ */
+#pragma once
+#include "workloads/stop_checks.h"
+
+void dc_check_replicas(const struct dc_stop *stop, int64_t now_s, struct dc_stop_verdict *ret);
+
+/*
+ * Checks that the pods of the operation's previous stop are back. Returns false if it has added
+ * a problem to the verdict.
+ */
+bool dc_check_returned_pods(const struct dc_stop *stop, struct dc_stop_verdict *ret);
+
+/* Whether every pod of a StatefulSet or Deployment was created from its present template. */
+bool dc_workload_runs_its_template(const json_t *workload, const json_t *pods);
