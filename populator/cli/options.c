@@ -50,14 +50,15 @@ static const struct dc_manual_row examples[] = {
     {"kubectl decant images -A", "List the golden images of all namespaces."},
     {"kubectl decant snapshot statefulset/db -n shop", "Take a snapshot of a workload."},
     {"kubectl decant snapshot pvc/site --stop",
-     "Copy a PVC whose storage has no snapshots, while its workload is stopped."},
+     "Copy a PVC whose storage has no snapshots, while its pods are stopped."},
     {"kubectl decant snapshots -n shop", "List the snapshots in a namespace."},
     {"kubectl decant restore db-20260131-120000 --stop -n shop",
      "Roll a workload back to a snapshot or backup."},
     {"kubectl decant restore site-20260131-120000 --to pvc/site-old",
      "Restore a copy beside the live PVC."},
     {"kubectl decant move statefulset/db --storage-class fast --stop",
-     "Move a workload's volumes to another StorageClass."},
+     "Move a workload's volumes to another StorageClass, one replica at a time. After a "
+     "failure, the same command moves the remaining ones."},
     {"kubectl decant move pvc/site --size 2Gi --stop",
      "Resize a PVC whose storage cannot expand volumes."},
     {"kubectl decant undo move-db-20260131-120000 --stop",
@@ -71,6 +72,8 @@ static const struct dc_manual_row examples[] = {
      "Back up a PVC once."},
     {"kubectl decant backup sts/db --to s3://vault/db --secret login --stop",
      "Back up a StatefulSet whose storage has no snapshots."},
+    {"kubectl decant schedule db --rolling",
+     "Make a schedule with --stop take one replica at a time, while the others keep serving."},
     {"kubectl decant backup db -n shop",
      "Run a schedule, and wait until the bucket has the backup."},
     {"kubectl decant hold backup/db-20260131-120000",
@@ -166,8 +169,12 @@ OPTION(to_workload, target, STRING, "to", "KIND/NAME",
        .help = "Workload or PVC to restore. A new name creates a copy, which is not started. "
                "Default: the source of the snapshot or backup.");
 OPTION(stop, stop, FLAG, "stop", NULL,
-       .help = "If the workload is running, stop it as late as possible, and start it "
-               "again afterwards. Default: fail.");
+       .help = "Stop the pods or the VM that use the PVCs, as late as possible and all "
+               "together. They start again afterwards. Default: fail if any is running.");
+OPTION(stop_to_move, stop, FLAG, "stop", NULL,
+       .help = "Evict the pods that use the PVCs, one replica at a time and within their "
+               "PodDisruptionBudget. If the budget can never allow that, delete them. "
+               "Default: fail if any is running.");
 OPTION(undo, undo, CHOICE, "undo", "if-possible|required|never",
        .help = "Whether to keep the replaced volumes for a day, for `decant undo`. "
                "Default: if-possible.");
@@ -200,11 +207,16 @@ OPTION(related, include, LIST, "include", "KINDS",
 OPTION(unrelated, exclude, LIST, "exclude", "KINDS",
        .help = "Do not back up these kinds of objects.");
 OPTION(stop_to_copy, stop, FLAG, "stop", NULL,
-       .help = "Stop the workload, copy its volumes locally, and start it again. Required for "
-               "storage without CSI snapshots, such as local-path.");
+       .help = "Stop the pods or the VM that use the PVCs, copy the volumes locally, and let "
+               "them start again. Required for storage without CSI snapshots, such as "
+               "local-path.");
+OPTION(rolling, rolling, CHOICE, "rolling", "unchanged|true|false", .implied = "true",
+       .help = "With --stop: stop one replica at a time, within its PodDisruptionBudget. The "
+               "volumes are then captured at different times. A schedule keeps this setting "
+               "until you specify --rolling=false. Default: all replicas stop together.");
 OPTION(stop_timeout, stop_timeout_s, DURATION, "stop-timeout", "DURATION", .min = 1,
        .max = 86400,
-       .help = "With --stop: give up and start the workload after this time. Default: 30m.");
+       .help = "With --stop: give up if a pod has been stopped for this long. Default: 30m.");
 OPTION(copy_class, storage_class, STRING, "storage-class", "CLASS",
        .help = "With --stop: StorageClass of the copies. Default: that of each PVC.");
 OPTION(accept_loss, accepted_losses, LIST, "accept-loss", "NAMES",
@@ -354,7 +366,7 @@ OPTION(format, format, CHOICE, "format",
     WORD(object, "KIND/NAME",                                                          \
          .help = "vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME, pvc/NAME, or " \
                  "namespace/NAME for all PVCs.")
-#define STOPPING &stop_to_copy, &stop_timeout, &copy_class
+#define STOPPING &stop_to_copy, &rolling, &stop_timeout, &copy_class
 
 static const struct command {
     const char *name, *summary;
@@ -417,7 +429,7 @@ static const struct command {
      cli_move,
      WORD(object, "TYPE/NAME",
           .help = "pvc/NAME, statefulset/NAME, deployment/NAME or vm/NAME."),
-     .options = {&new_class, &new_size, &new_node, &new_access_mode, &claims, &stop,
+     .options = {&new_class, &new_size, &new_node, &new_access_mode, &claims, &stop_to_move,
                  &accept_loss, &name, &dry_run, WAITING, &ns, CLUSTER}},
     {"decant undo", "Bring back the data that a restore or move replaced.", cli_undo,
      WORD(object, "RESTORE", .help = "WorkloadRestore to undo."),

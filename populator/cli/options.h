@@ -34,7 +34,8 @@ struct cli_settings {
     uint64_t undo_timeout_s;
     unsigned undo; /* An enum cli_undo, for decant restore. */
     uint64_t stop_timeout_s;
-    bool release; /* Option of decant hold. */
+    unsigned rolling; /* An enum cli_rolling. */
+    bool release;     /* Option of decant hold. */
     /* Options mainly of decant upload and decant download. */
     const char *file, *storage_class, *checksum, *url, *gateway_ns, *ca_file;
     uint64_t size; /* In bytes, or 0 if not given. */
@@ -74,6 +75,7 @@ enum cli_format {
     CLI_FORMAT_MANIFESTS,
 };
 enum cli_undo { CLI_UNDO_IF_POSSIBLE, CLI_UNDO_REQUIRED, CLI_UNDO_NEVER };
+enum cli_rolling { CLI_ROLLING_UNCHANGED, CLI_ROLLING_ON, CLI_ROLLING_OFF };
 enum cli_mode { CLI_MODE_AUTO, CLI_MODE_BLOCK, CLI_MODE_FILESYSTEM };
 enum cli_content {
     CLI_CONTENT_AUTO,

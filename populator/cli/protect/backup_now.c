@@ -267,7 +267,9 @@ static int is_request_unfinished(struct request *r, const json_t *schedule, bool
     /* The snapshot would ignore what has changed since. */
     if (dc_losses_from_json(dc_json_at(snapshot, "spec.acceptedLosses")) !=
             dc_losses_from_json(dc_json_at(schedule, "spec.acceptedLosses")) ||
-        !dc_json_at(snapshot, "spec.copy") != !dc_json_at(schedule, "spec.copy"))
+        !dc_json_at(snapshot, "spec.copy") != !dc_json_at(schedule, "spec.copy") ||
+        dc_json_bool(snapshot, "spec.copy.rolling") !=
+            dc_json_bool(schedule, "spec.copy.rolling"))
         return 0;
     const enum cli_progress progress =
         cli_backup_progress(schedule, name, snapshot, exports, &(size_t){0}, &text);
@@ -337,8 +339,9 @@ static int request_backup(struct request *r, struct dc_err *err)
                            "kubectl decant snapshots %s",
                            r->schedule, r->session.kubectl_options);
         if (i == 0 && dc_json_at(schedule, "spec.copy") && !r->settings->stop)
-            cli_notify(&r->session, "schedule %s stops its workload for the backup",
-                       r->schedule);
+            cli_notify(
+                &r->session, "schedule %s stops its workload for the backup%s", r->schedule,
+                dc_json_bool(schedule, "spec.copy.rolling") ? ", one replica at a time" : "");
         (void)snprintf(r->previous_request, sizeof r->previous_request, "%s",
                        dc_json_text_or_empty(schedule, "status.lastRequest.name"));
         if (join_request(r, schedule, &has_joined, err) != 0)
@@ -550,6 +553,7 @@ static const char *find_setup_option(const struct cli_settings *o)
         bool is_given;
     } options[] = {
         {"--stop", o->stop},
+        {"--rolling", o->rolling != CLI_ROLLING_UNCHANGED},
         {"--stop-timeout", o->stop_timeout_s > 0},
         {"--storage-class", o->storage_class != NULL},
         {"--secret", o->secret != NULL},

@@ -43,8 +43,8 @@ static bool changes_related_kinds(const struct cli_settings *o)
 
 static bool changes_settings(const struct cli_settings *o)
 {
-    return o->cron || o->time_zone || o->keep > 0 || changes_related_kinds(o) || o->stop ||
-           o->accepted_losses.n > 0;
+    return o->cron || o->time_zone || o->keep > 0 || changes_related_kinds(o) ||
+           cli_sets_copy(o) || o->accepted_losses.n > 0;
 }
 
 bool cli_is_schedule_change(const struct cli_settings *o)
@@ -65,7 +65,7 @@ static int check_options(const struct cli_settings *o, struct dc_err *err)
             "changed. Remove the schedule with --remove, and set up a new one. " SET_UP_HINT);
     if (o->dry_run)
         return dc_fail(err, DC_BAD_INPUT, 0, "--dry-run applies only to a new schedule");
-    if (cli_check_copy_options(o, err) != 0)
+    if (!cli_sets_copy(o) && cli_check_copy_options(o, err) != 0)
         return -1;
     if (!o->suspend && !o->resume && !o->remove && !changes_settings(o))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -185,7 +185,9 @@ static int check_cluster(struct change *c, struct dc_err *err)
             "schedule %s is stored in several buckets, so this change is "
             "ambiguous. Edit one of its VolumeExports: kubectl edit volumeexport %s %s",
             c->name, dc_name(export), c->session->kubectl_options);
-    if (cli_check_related_kinds(o, &traits, err) != 0) {
+    if (cli_check_related_kinds(o, &traits, err) != 0 ||
+        (cli_sets_copy(o) && !dc_json_at(c->schedule, "spec.copy") &&
+         cli_check_copy_options(o, err) != 0)) {
         c->code = COPY_EXIT_USAGE;
         return -1;
     }
@@ -193,7 +195,9 @@ static int check_cluster(struct change *c, struct dc_err *err)
         cli_require_role(c->session, "decant-exports", "create", DC_KUBE_VOLUMEEXPORT, err) !=
             0)
         return -1;
-    return o->stop ? cli_check_stop(c->session, json_object_get(c->schedule, "spec"), err) : 0;
+    return cli_sets_copy(o)
+               ? cli_check_stop(c->session, json_object_get(c->schedule, "spec"), err)
+               : 0;
 }
 
 /* Waits until the controller has seen the change. */
@@ -384,7 +388,7 @@ static int change_schedule(struct change *c, struct dc_err *err)
     dc_autojson json_t *patch =
         json_pack("{s{so* so* so*}}", "spec", "snapshotsToKeep",
                   json_array_size(c->exports) > 0 ? NULL : make_keep(o), "copy",
-                  o->stop ? cli_make_copy(o) : NULL, "suspend",
+                  cli_sets_copy(o) ? cli_make_copy(o) : NULL, "suspend",
                   o->suspend || o->resume ? json_boolean(o->suspend) : NULL);
 
     if (!patch)

@@ -129,15 +129,17 @@ void cli_report_losses(const struct cli_session *s, const char *name, const json
             "to accept that from now on, run: kubectl decant schedule %s --accept-loss %s %s",
             schedule, names, s->kubectl_options);
     else
-        cli_notify(s,
-                   "to take a snapshot that accepts that, run: kubectl decant snapshot %s/%s%s "
-                   "--accept-loss %s %s",
-                   source ? dc_json_text_or_empty(snapshot, "spec.source.kind") : "namespace",
-                   source ? source : s->ns, dc_json_at(snapshot, "spec.copy") ? " --stop" : "",
-                   dc_losses_format(losses | dc_losses_from_json(
-                                                 dc_json_at(snapshot, "spec.acceptedLosses")),
-                                    names),
-                   s->kubectl_options);
+        cli_notify(
+            s,
+            "to take a snapshot that accepts that, run: kubectl decant snapshot %s/%s%s%s "
+            "--accept-loss %s %s",
+            source ? dc_json_text_or_empty(snapshot, "spec.source.kind") : "namespace",
+            source ? source : s->ns, dc_json_at(snapshot, "spec.copy") ? " --stop" : "",
+            dc_json_bool(snapshot, "spec.copy.rolling") ? " --rolling" : "",
+            dc_losses_format(
+                losses | dc_losses_from_json(dc_json_at(snapshot, "spec.acceptedLosses")),
+                names),
+            s->kubectl_options);
 }
 
 /* Reports a snapshot that has succeeded, but lacks some of what was asked for. */
@@ -345,11 +347,11 @@ static char *describe_command(const struct cli_settings *o)
     for (size_t i = 0; i < o->claims.n; i++)
         ok &= dc_json_put(claims, o->claims.item[i], json_true());
     dc_autojson json_t *command = json_pack(
-        "{ss sO sO sO* sb sb ss* ss* sI si si}", "command", o->command, "arguments", arguments,
-        "pvc", claims, "acceptLoss", json_object_get(accepted, "acceptedLosses"), "stop",
-        o->stop, "allowMixed", o->allow_mixed, "storageClass", o->storage_class, "node",
-        o->node, "size", (json_int_t)o->size, "accessMode", (int)o->new_access_mode, "undo",
-        (int)o->undo);
+        "{ss sO sO sO* sb so* sb ss* ss* sI si si}", "command", o->command, "arguments",
+        arguments, "pvc", claims, "acceptLoss", json_object_get(accepted, "acceptedLosses"),
+        "stop", o->stop, "rolling", o->rolling == CLI_ROLLING_ON ? json_true() : NULL,
+        "allowMixed", o->allow_mixed, "storageClass", o->storage_class, "node", o->node, "size",
+        (json_int_t)o->size, "accessMode", (int)o->new_access_mode, "undo", (int)o->undo);
 
     return ok && command ? json_dumps(command, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
 }

@@ -243,13 +243,24 @@ static bool can_set_limit(const struct schedule *c, enum dc_kube_kind kind)
     return kind == DC_KUBE_VOLUMEEXPORT && c->manual;
 }
 
+/* --stop without --rolling asks for volumes that match each other (I29). */
+static bool changes_rolling(const struct cli_settings *o, const json_t *stored)
+{
+    return o->stop &&
+           dc_json_bool(stored, "spec.copy.rolling") != (o->rolling == CLI_ROLLING_ON);
+}
+
 /*
  * Whether to add --stop to an existing schedule, as is needed after a move to storage without
- * snapshots. One that runs by itself would then cause downtime that nobody has asked for.
+ * snapshots, or to change --rolling. One that runs by itself would then cause downtime that
+ * nobody has asked for.
  */
-static bool can_add_stop(const struct schedule *c, const json_t *stored)
+static bool can_change_stop(const struct schedule *c, const json_t *stored)
 {
-    return c->session->settings->stop && is_manual(stored) && !dc_json_at(stored, "spec.copy");
+    const struct cli_settings *o = c->session->settings;
+
+    return o->stop && is_manual(stored) &&
+           (!dc_json_at(stored, "spec.copy") || changes_rolling(o, stored));
 }
 
 /* The fields of the spec that the options would change. */
@@ -274,7 +285,11 @@ static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
     if (m.kind == DC_KUBE_VOLUMEEXPORT && !cli_has_related_kinds(c->session->settings, stored))
         (void)json_object_set_new(changes, "include", json_true());
     (void)json_object_del(changes, "acceptedLosses");
-    if (can_add_stop(c, stored))
+    if (m.kind == DC_KUBE_WORKLOADSNAPSHOT && changes_rolling(c->session->settings, stored))
+        (void)json_object_set_new(
+            changes, "copy",
+            json_pack("{sb}", "rolling", c->session->settings->rolling == CLI_ROLLING_ON));
+    if (can_change_stop(c, stored))
         (void)json_object_del(changes, "copy");
     if (can_set_limit(c, m.kind))
         (void)json_object_del(changes, "snapshotsToKeep");
@@ -308,6 +323,9 @@ static void append_change_options(const struct cli_settings *o, const json_t *ch
         dc_err_append(err, " --exclude %s", o->exclude.item[i]);
     if (json_object_get(changes, "copy"))
         dc_err_append(err, " --stop");
+    if (dc_json_at(changes, "copy.rolling"))
+        dc_err_append(err, " --rolling%s",
+                      dc_json_bool(changes, "copy.rolling") ? "" : "=false");
     if (json_object_get(changes, "copy") && o->stop_timeout_s > 0)
         dc_err_append(err, " --stop-timeout %" PRIu64 "s", o->stop_timeout_s);
     if (json_object_get(changes, "copy") && o->storage_class)
@@ -456,7 +474,10 @@ static int update_existing(struct schedule *c, const json_t *schedule, const jso
     struct cli_settings changes = *o;
 
     changes.include.n = changes.exclude.n = 0;
-    changes.stop = can_add_stop(c, schedule);
+    changes.stop = can_change_stop(c, schedule);
+    changes.rolling = CLI_ROLLING_UNCHANGED;
+    if (changes.stop && changes_rolling(o, schedule))
+        changes.rolling = o->rolling == CLI_ROLLING_ON ? CLI_ROLLING_ON : CLI_ROLLING_OFF;
     if (!c->manual || !o->cron)
         changes.cron = changes.time_zone = NULL;
     if (!c->manual || !export)
@@ -466,8 +487,8 @@ static int update_existing(struct schedule *c, const json_t *schedule, const jso
     if (changes.stop)
         cli_notify(
             c->session,
-            "schedule %s will also stop the workload and copy its volumes for later backups",
-            c->name);
+            "schedule %s will also stop the pods %s and copy their volumes for later backups",
+            c->name, o->rolling == CLI_ROLLING_ON ? "one replica at a time" : "together");
     return 0;
 }
 

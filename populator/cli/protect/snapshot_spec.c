@@ -7,6 +7,7 @@
 #include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
 #include "cli/protect/space_checks.h"
+#include "kube/object.h"
 
 int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
 {
@@ -28,17 +29,23 @@ int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
 
 int cli_check_copy_options(const struct cli_settings *s, struct dc_err *err)
 {
-    if (s->stop || (!s->storage_class && s->stop_timeout_s == 0))
+    if (s->stop)
+        return 0;
+    if (s->rolling != CLI_ROLLING_UNCHANGED)
+        return dc_fail(err, DC_BAD_INPUT, 0, "--rolling requires --stop");
+    if (!s->storage_class && s->stop_timeout_s == 0)
         return 0;
     return dc_fail(err, DC_BAD_INPUT, 0, "--storage-class and --stop-timeout require --stop");
 }
 
 json_t *cli_make_copy(const struct cli_settings *s)
 {
-    return json_pack("{ss ss* so*}", "consistency", "Stop", "storageClassName",
-                     s->storage_class, "timeoutSeconds",
-                     s->stop_timeout_s > 0 ? json_integer((json_int_t)s->stop_timeout_s)
-                                           : NULL);
+    return json_pack(
+        "{ss ss* so* so*}", "consistency", "Stop", "storageClassName", s->storage_class,
+        "timeoutSeconds",
+        s->stop_timeout_s > 0 ? json_integer((json_int_t)s->stop_timeout_s) : NULL, "rolling",
+        s->rolling != CLI_ROLLING_UNCHANGED ? json_boolean(s->rolling == CLI_ROLLING_ON)
+                                            : NULL);
 }
 
 int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc_err *err)
@@ -57,12 +64,43 @@ int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc
 
     if (!spec || (s->stop && !dc_json_put(spec, "copy", cli_make_copy(s))))
         return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadSnapshot");
+    /* Only a change to a schedule has to spell out the default. */
+    if (s->rolling == CLI_ROLLING_OFF)
+        (void)json_object_del(json_object_get(spec, "copy"), "rolling");
     *ret = dc_steal(spec);
     return 0;
 }
 
+/* An outdated CRD would drop the field, and all replicas would then stop together. */
+static int check_rolling_support(struct cli_session *s, const json_t *spec, struct dc_err *err)
+{
+    dc_autojson json_t *stored = NULL;
+    dc_autojson json_t *probe =
+        dc_object_new(DC_KUBE_WORKLOADSNAPSHOT, s->ns, "decant-version-check",
+                      json_pack("{s{sO so}}", "spec", "source", json_object_get(spec, "source"),
+                                "copy", cli_make_copy(s->settings)));
+    const struct dc_kube_request create = {
+        .verb = DC_KUBE_CREATE,
+        .ref = {.kind = DC_KUBE_WORKLOADSNAPSHOT, .ns = s->ns},
+        .body = probe,
+        .dry_run = true};
+
+    if (!probe)
+        return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadSnapshot");
+    if (cli_send_request(s, &create, &stored, err) != DC_KUBE_DONE)
+        return -1;
+    return dc_json_bool(stored, "spec.copy.rolling")
+               ? 0
+               : dc_fail(
+                     err, DC_UNSUPPORTED, 0,
+                     "--rolling needs a newer WorkloadSnapshot CRD. Ask an administrator to "
+                     "upgrade Decant");
+}
+
 int cli_check_copies(struct cli_session *s, const json_t *spec, struct dc_err *err)
 {
+    if (s->settings->rolling == CLI_ROLLING_ON && check_rolling_support(s, spec, err) != 0)
+        return -1;
     if (s->settings->storage_class &&
         cli_require_class(s, s->settings->storage_class, err) != 0)
         return -1;
@@ -78,7 +116,7 @@ int cli_check_stop(struct cli_session *s, const json_t *spec, struct dc_err *err
 {
     struct dc_err found = {0};
 
-    if (!s->settings->stop || s->settings->dry_run)
+    if (!cli_sets_copy(s->settings) || s->settings->dry_run)
         return 0;
     (void)cli_check_copies(s, spec, err);
     (void)cli_require_stop_role(s, &found);

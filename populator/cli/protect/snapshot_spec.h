@@ -8,12 +8,19 @@
  * DC_BAD_INPUT.
  */
 int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc_err *err);
-/* Check that there is storage for the copies that --stop takes. */
+/* Check that there is storage for the copies that --stop takes, and that --rolling is known. */
 int cli_check_copies(struct cli_session *s, const json_t *spec, struct dc_err *err);
 /* Check that Decant may stop workloads in the namespace. */
 int cli_require_stop_role(struct cli_session *s, struct dc_err *err);
-/* With --stop, run both of these checks. */
+/* If the options set spec.copy, run both of these checks. */
 int cli_check_stop(struct cli_session *s, const json_t *spec, struct dc_err *err);
+
+/* --rolling alone changes a schedule that already has spec.copy. */
+static inline bool cli_sets_copy(const struct cli_settings *s)
+{
+    return s->stop || s->rolling != CLI_ROLLING_UNCHANGED;
+}
+
 /* Fail if an option is given that requires --stop. */
 int cli_check_copy_options(const struct cli_settings *s, struct dc_err *err);
 /* Return spec.copy for --stop and its options. */
