@@ -2,8 +2,8 @@
 # Runs controllers against a simulated API server; see sim.h. Each *.cmake file here adds one test program.
 
 add_library(simulation STATIC
-    core/cel.c core/explore.c core/install.c core/invariants.c core/objects.c core/patch.c core/process.c core/rights.c
-    core/rules.c core/schema.c core/server.c core/store.c core/user_data.c core/values.c core/wire.c
+    core/admission.c core/cel.c core/eviction.c core/explore.c core/install.c core/invariants.c core/objects.c core/patch.c
+    core/process.c core/rights.c core/rules.c core/schema.c core/server.c core/store.c core/user_data.c core/values.c core/wire.c
     neighbours/collector.c neighbours/fill_target.c neighbours/handovers.c neighbours/pods.c neighbours/readers.c
     neighbours/sources.c neighbours/storage.c neighbours/virt_controller.c neighbours/virt_operations.c neighbours/virt_webhook.c
     neighbours/volume_snapshots.c neighbours/volumes.c)

@@ -198,6 +198,8 @@ void sim_hold_watches(int kind, bool hold);
 void sim_cut_off(uint64_t ms);
 /* Removes a CRD and its objects from the cluster, or installs it again. */
 void sim_install_kind(int kind, bool installed);
+/* Likewise for a ValidatingAdmissionPolicy of deploy/, by its name. */
+void sim_install_policy(const char *name, bool installed);
 
 _Noreturn void sim_fail(const char *format, ...) SIM_PRINTF(1);
 #define sim_require(condition, ...) ((condition) ? (void)0 : sim_fail(__VA_ARGS__))
@@ -245,7 +247,7 @@ void sim_wake(const struct sim_neighbour *neighbour, uint64_t ms);
 enum sim_allowance {
     SIM_FORBIDDEN = 1 << 0,    /* A request that its roles or admission policies forbid. */
     SIM_INVALID = 1 << 1,      /* An invalid request, or a field that a schema drops. */
-    SIM_BLIND_DELETE = 1 << 2, /* A delete without a UID precondition. */
+    SIM_BLIND_DELETE = 1 << 2, /* A delete or eviction without a UID precondition. */
     SIM_HOT_LOOP = 1 << 3,     /* More than 100 requests about one object in 10 s. */
     SIM_POLLING = 1 << 4,      /* Repeating a list or a no-op write while idle after run(). */
     /*

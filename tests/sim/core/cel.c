@@ -14,6 +14,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "base/text/text.h"
 #include "sim/core/core.h"
 
 #define NAME_SIZE    64
@@ -145,6 +146,16 @@ static json_t *lower_text(const char *text)
     return json_string(lower);
 }
 
+static json_t *split_text(const char *text, const char *separator)
+{
+    json_t *parts = json_array();
+
+    for (const char *end; (end = strstr(text, separator)); text = end + strlen(separator))
+        json_array_append_new(parts, json_stringn(text, (size_t)(end - text)));
+    json_array_append_new(parts, json_string(text));
+    return parts;
+}
+
 static json_t *find_host(const char *url)
 {
     const char *host = strstr(url, "://") ? strstr(url, "://") + 3 : "";
@@ -181,8 +192,12 @@ static bool call_on_text(const char *name, const char *text, const char *argumen
         *ret = find_match(argument, text);
     else if (is_named(name, "startsWith") && argument)
         *ret = json_boolean(strncmp(text, argument, strlen(argument)) == 0);
+    else if (is_named(name, "endsWith") && argument)
+        *ret = json_boolean(dc_ends_with(text, argument));
     else if (is_named(name, "contains") && argument)
         *ret = json_boolean(strstr(text, argument));
+    else if (is_named(name, "split") && argument)
+        *ret = split_text(text, argument);
     else if (is_named(name, "trim"))
         *ret = trim_text(text);
     else if (is_named(name, "lowerAscii"))
@@ -254,6 +269,8 @@ static const json_t *call_function(struct reader *r, const char *name, const jso
 
     if (is_named(name, "orValue"))
         return target ? target : first;
+    if (is_named(name, "hasValue"))
+        return json_boolean(target);
     if (is_named(name, "dyn"))
         return target;
     if (!target || !arguments || r->skipping)
@@ -264,6 +281,10 @@ static const json_t *call_function(struct reader *r, const char *name, const jso
         value = join_texts(target, json_string_value(first));
     else if (is_named(name, "compareTo"))
         value = json_integer(compare_numbers(target, first));
+    else if (is_named(name, "add"))
+        value = json_integer(json_integer_value(target) + json_integer_value(first));
+    else if (is_named(name, "sub"))
+        value = json_integer(json_integer_value(target) - json_integer_value(first));
     else if (is_named(name, "isGreaterThan"))
         value = json_boolean(compare_numbers(target, first) > 0);
     else if (is_named(name, "string") && json_is_integer(target))

@@ -4,7 +4,7 @@
  * through
  *
  *     process.c (its loop) -> wire.c -> rights.c
- *         -> server.c (patch.c, rules.c, schema.c, cel.c) -> store.c
+ *         -> server.c (patch.c, rules.c, schema.c, admission.c, cel.c, eviction.c) -> store.c
  *
  * Each change goes from store.c to the watches in wire.c, and through explore.c to the
  * neighbours and the invariant checks.
@@ -82,14 +82,23 @@ const char *sim_check_schema(const json_t *crd, const json_t *object, const json
 json_t *sim_evaluate(const char *expression, json_t *variables);
 bool sim_matches_pattern(const char *pattern, const char *text);
 
-/* --- rights.c --- */
+/* --- admission.c --- */
 
+void sim_admission_begin(void);
 /* A ValidatingAdmissionPolicy or its binding, which is in force without being in the store. */
 void sim_add_policy(const json_t *object);
-/* Returns {policy, message} if a policy refuses the request, or NULL. old is NULL for a new object. */
+/*
+ * Returns {policy, message} if a policy refuses the request, or NULL. `old` is NULL for a
+ * creation, and `object` for a deletion.
+ */
 const json_t *sim_admit(const struct sim_request *request, const json_t *object,
                         const json_t *old);
 
+/* --- rights.c --- */
+
+/* Whether the list at `key` of an RBAC or admission rule contains the value, or "*". */
+bool sim_rule_covers(const json_t *rule, const char *key, const char *value);
+const char *sim_name_resource(const char *plural, const char *subresource);
 bool sim_may(const struct sim_request *request, const char *verb);
 const char *sim_verb_name(enum dc_kube_verb verb);
 struct sim_reply sim_review_access(const json_t *review);
@@ -99,6 +108,11 @@ struct sim_reply sim_review_access(const json_t *review);
 void sim_server_begin(void);
 /* Like sim_send(), but without authorization. *ret_dropped is a field that the schema lacks. */
 struct sim_reply sim_serve(const struct sim_request *request, const char **ret_dropped);
+
+/* --- eviction.c --- */
+
+bool sim_budget_covers(const json_t *budget, const json_t *pod);
+struct sim_reply sim_serve_eviction(const struct sim_request *request, const json_t *pod);
 
 /* --- wire.c --- */
 

@@ -75,11 +75,14 @@ static void count_repeat(const char *key)
 void sim_check_request(const struct sim_request *r, const struct sim_reply *reply, bool changed)
 {
     const char *key = sim_describe(r);
+    const bool is_eviction = strcmp(or_empty(r->subresource), "eviction") == 0;
 
     if (r->verb == DC_KUBE_CREATE && !r->name && !sim_name(r->body))
         key = sim_text("%s %s", key, sim_dump(r->body));
     count_request(key);
-    if (r->verb == DC_KUBE_DELETE && !r->dry_run && !dc_json_str(r->body, "preconditions.uid"))
+    const json_t *options = is_eviction ? dc_json_at(r->body, "deleteOptions") : r->body;
+    if ((r->verb == DC_KUBE_DELETE || is_eviction) && !r->dry_run &&
+        !dc_json_str(options, "preconditions.uid"))
         sim_violate(SIM_BLIND_DELETE, "%s names no UID", key);
     if (!reply)
         return;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/core/rights.c - authorization, by the roles and bindings in the store and the admission
- * policies of deploy/. Based on plugin/pkg/auth/authorizer/rbac in Kubernetes, and
- * pkg/admission/plugin/policy/validating in k8s.io/apiserver.
+ * sim/core/rights.c - authorization, by the roles and bindings in the store. Based on
+ * plugin/pkg/auth/authorizer/rbac in Kubernetes.
  */
 #include <string.h>
 
@@ -28,7 +27,7 @@ const char *sim_verb_name(enum dc_kube_verb verb)
     return names[verb];
 }
 
-static bool rule_covers(const json_t *rule, const char *key, const char *value)
+bool sim_rule_covers(const json_t *rule, const char *key, const char *value)
 {
     const json_t *list = json_object_get(rule, key);
 
@@ -43,8 +42,9 @@ static bool role_allows(const json_t *role, const struct question *q)
     json_array_foreach (json_object_get(role, "rules"), i, rule) {
         const json_t *names = json_object_get(rule, "resourceNames");
 
-        if (rule_covers(rule, "resources", q->resource) &&
-            rule_covers(rule, "verbs", q->verb) && rule_covers(rule, "apiGroups", q->group) &&
+        if (sim_rule_covers(rule, "resources", q->resource) &&
+            sim_rule_covers(rule, "verbs", q->verb) &&
+            sim_rule_covers(rule, "apiGroups", q->group) &&
             (!names || sim_contains(names, q->name)))
             return true;
     }
@@ -92,7 +92,7 @@ static bool is_allowed(const struct question *q)
     return sim_contains(q->groups, "system:masters");
 }
 
-static const char *name_resource(const char *plural, const char *subresource)
+const char *sim_name_resource(const char *plural, const char *subresource)
 {
     return subresource && subresource[0] ? sim_text("%s/%s", plural, subresource) : plural;
 }
@@ -109,7 +109,7 @@ bool sim_may(const struct sim_request *request, const char *verb)
                          kind->group,
                          request->ns,
                          request->name,
-                         name_resource(kind->plural, request->subresource)};
+                         sim_name_resource(kind->plural, request->subresource)};
 
     if (named) { /* A LIST for one name is authorized for that name. */
         named += strlen("metadata.name=");
@@ -128,116 +128,11 @@ struct sim_reply sim_review_access(const json_t *review)
         .group = dc_json_text_or_empty(asked, "group"),
         .ns = dc_json_str(asked, "namespace"),
         .name = dc_json_str(asked, "name"),
-        .resource = name_resource(dc_json_text_or_empty(asked, "resource"),
-                                  dc_json_str(asked, "subresource")),
+        .resource = sim_name_resource(dc_json_text_or_empty(asked, "resource"),
+                                      dc_json_str(asked, "subresource")),
     };
     json_t *answer = sim_keep(json_deep_copy(review));
 
     sim_put(answer, "status.allowed", json_boolean(is_allowed(&q)));
     return (struct sim_reply){.status = 201, .body = answer};
-}
-
-/* --- Admission policies --- */
-
-static json_t *policies; /* Includes their bindings, which only select parameters. */
-
-void sim_add_policy(const json_t *object)
-{
-    if (!policies)
-        policies = json_array();
-    json_array_append(policies, (json_t *)object);
-}
-
-static bool is_in_force(const json_t *policy, const struct sim_request *r,
-                        const char *operation)
-{
-    const struct sim_kind *kind = sim_kind_info(r->kind);
-    const json_t *binding = dc_json_find(policies, "spec.policyName", sim_name(policy));
-    json_t *rule;
-    size_t i;
-
-    json_array_foreach (dc_json_at(policy, "spec.matchConstraints.resourceRules"), i, rule)
-        if (rule_covers(rule, "resources", name_resource(kind->plural, r->subresource)) &&
-            rule_covers(rule, "apiGroups", kind->group) &&
-            rule_covers(rule, "operations", operation))
-            return sim_contains(dc_json_at(binding, "spec.validationActions"), "Deny");
-    return false;
-}
-
-/* The message of the validation that fails is added to the variables. */
-static bool is_refused(const json_t *policy, json_t *variables)
-{
-    bool strict = !dc_json_text_is(policy, "spec.failurePolicy", "Ignore");
-    json_t *item, *own = json_object();
-    size_t i;
-
-    json_object_set_new(variables, "variables", own);
-    json_array_foreach (dc_json_at(policy, "spec.matchConditions"), i, item) {
-        const json_t *value = sim_evaluate(dc_json_str(item, "expression"), variables);
-
-        if (!json_is_true(value))
-            return !value && strict;
-    }
-    json_array_foreach (dc_json_at(policy, "spec.variables"), i, item)
-        json_object_set(own, dc_json_str(item, "name"),
-                        sim_evaluate(dc_json_str(item, "expression"), variables));
-    json_array_foreach (dc_json_at(policy, "spec.validations"), i, item) {
-        const json_t *value = sim_evaluate(dc_json_str(item, "expression"), variables);
-
-        if (value ? !json_is_true(value) : strict) {
-            json_object_set(variables, "message", json_object_get(item, "message"));
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_refused_for_any_params(const json_t *policy, const char *ns, json_t *variables)
-{
-    if (!dc_json_at(policy, "spec.paramKind"))
-        return is_refused(policy, variables);
-    const json_t *binding = dc_json_find(policies, "spec.policyName", sim_name(policy));
-    const json_t *selector = dc_json_at(binding, "spec.paramRef.selector");
-    const int kind = sim_kind(dc_json_at(policy, "spec.paramKind"));
-
-    /* Bindings are not stored in the server. */
-    if (kind == DC_KUBE_ADMISSIONBINDING) {
-        json_object_set(variables, "params", (json_t *)binding);
-        sim_require(dc_json_text_is(binding, "spec.paramRef.name", sim_name(binding)),
-                    "only a policy's own binding is simulated as its parameter");
-        return is_refused(policy, variables);
-    }
-    sim_each (params, kind, sim_kind_info(kind)->namespaced ? ns : NULL) {
-        if (selector && !sim_matches(selector, params))
-            continue;
-        json_object_set(variables, "params", (json_t *)params);
-        if (is_refused(policy, variables))
-            return true;
-    }
-    return false;
-}
-
-const json_t *sim_admit(const struct sim_request *r, const json_t *object, const json_t *old)
-{
-    const char *operation = old ? "UPDATE" : "CREATE";
-    json_t *policy;
-    size_t i;
-
-    if (!r->user)
-        return NULL;
-    json_array_foreach (policies, i, policy) {
-        if (!is_in_force(policy, r, operation))
-            continue;
-        dc_autojson json_t *variables = json_pack(
-            "{sO sO? s{ss ss ss sb s{ss} s{ss}} s{ss s[s]}}", "object", object, "oldObject",
-            old, "request", "operation", operation, "namespace", r->ns ? r->ns : "", "name",
-            dc_json_text_or_empty(object, "metadata.name"), "dryRun", r->dry_run, "userInfo",
-            "username", r->user, "resource", "resource", sim_kind_info(r->kind)->plural,
-            "authorizer", "user", r->user, "groups", "system:authenticated");
-
-        if (is_refused_for_any_params(policy, r->ns, variables))
-            return sim_keep(json_pack("{sO sO*}", "policy", policy, "message",
-                                      json_object_get(variables, "message")));
-    }
-    return NULL;
 }

@@ -28,13 +28,14 @@ bool sim_has_status(int kind)
                           "subresources.status");
     return is_workload(kind) || kind == DC_KUBE_PVC || kind == DC_KUBE_PV ||
            kind == DC_KUBE_POD || kind == DC_KUBE_NODE || kind == DC_KUBE_NAMESPACE ||
-           kind == DC_KUBE_VOLUMEATTACHMENT;
+           kind == DC_KUBE_VOLUMEATTACHMENT || kind == DC_KUBE_BUDGET;
 }
 
 bool sim_has_generation(int kind)
 {
     return kind == DC_KUBE_ADMISSIONPOLICY || kind == DC_KUBE_ADMISSIONBINDING ||
-           sim_is_custom(kind) || is_workload(kind) || kind == DC_KUBE_POD;
+           sim_is_custom(kind) || is_workload(kind) || kind == DC_KUBE_POD ||
+           kind == DC_KUBE_BUDGET;
 }
 
 /* --- Defaults --- */

@@ -22,6 +22,7 @@ static json_t *unread_pages;
 void sim_server_begin(void)
 {
     unread_pages = sim_keep(json_array());
+    sim_admission_begin();
 }
 
 /* --- Responses --- */
@@ -535,6 +536,9 @@ static struct sim_reply delete_object(const struct sim_request *r, const json_t 
     if ((uid && !dc_json_text_is(old, "metadata.uid", uid)) ||
         (version && !dc_json_text_is(old, VERSION, version)))
         return refuse_conflict(r, "a precondition failed");
+    const json_t *denial = sim_admit(r, NULL, old);
+    if (denial)
+        return refuse_by_policy(r, denial);
     if (policy && r->kind != DC_KUBE_EVENT)
         set_policy(object, policy);
     mark_deleted(r, object, old);
@@ -569,6 +573,8 @@ static struct sim_reply serve_object(const struct sim_request *r, const json_t *
         return make_token(r);
     if (is_subresource(r, DC_KUBE_POD, "binding"))
         return bind_pod(r, old);
+    if (is_subresource(r, DC_KUBE_POD, "eviction"))
+        return sim_serve_eviction(r, old);
     if (is_subresource(r, DC_KUBE_DEPLOYMENT, "scale") ||
         is_subresource(r, DC_KUBE_STATEFULSET, "scale"))
         return serve_scale(r, old);

@@ -56,6 +56,8 @@ bool sim_is_at_snapshot_limit(const char *volume);
 extern const struct sim_neighbour sim_workloads;
 /* Returns NULL if the namespace is terminating, or an admission policy denies the object. */
 const json_t *sim_try_create(const json_t *object);
+/* Returns false if an admission policy denies the deletion. */
+bool sim_try_delete(const json_t *object);
 /*
  * Chooses nodes for pods and their WaitForFirstConsumer PVCs. It creates the nodes "node-1" and
  * "node-2" with their CSINodes.

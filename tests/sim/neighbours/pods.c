@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "runtime/read_lock_names.h"
+#include "runtime/stop_names.h"
 #include "sim/core/core.h"
 #include "sim/neighbours/neighbours.h"
 #include "sim/neighbours/readers.h"
@@ -26,14 +27,6 @@ static bool has_read_lock(void)
     return false;
 }
 
-static bool may_hold_stop(const char *ns)
-{
-    sim_each (snapshot, DC_KUBE_WORKLOADSNAPSHOT, ns)
-        if (dc_json_bool(snapshot, "status.stopped"))
-            return true;
-    return sim_count(DC_KUBE_WORKLOADRESTORE, ns) > 0;
-}
-
 /* The API server generates the name before it evaluates validating policies. */
 static const json_t *add_generated_name(const json_t *object)
 {
@@ -47,19 +40,35 @@ static const json_t *add_generated_name(const json_t *object)
     return named;
 }
 
+static bool is_denied(const json_t *object, const json_t *old)
+{
+    const json_t *either = object ? object : old;
+    const struct sim_request request = {.user = "neighbour",
+                                        .verb = object ? DC_KUBE_CREATE : DC_KUBE_DELETE,
+                                        .kind = sim_kind(either),
+                                        .ns = sim_namespace(either)};
+
+    return sim_admit(&request, object, old) != NULL;
+}
+
 const json_t *sim_try_create(const json_t *object)
 {
-    const struct sim_request request = {.user = "neighbour",
-                                        .verb = DC_KUBE_CREATE,
-                                        .kind = sim_kind(object),
-                                        .ns = sim_namespace(object)};
+    const json_t *ns = sim_get(DC_KUBE_NAMESPACE, NULL, sim_namespace(object));
 
     /* Only stops and read locks deny these objects, and evaluating policies is slow. */
-    if (dc_json_is_deleting(sim_get(DC_KUBE_NAMESPACE, NULL, request.ns)) ||
-        ((may_hold_stop(request.ns) || has_read_lock()) &&
-         sim_admit(&request, add_generated_name(object), NULL)))
+    if (dc_json_is_deleting(ns) || ((dc_json_label(ns, DC_LABEL_STOPPING) || has_read_lock()) &&
+                                    is_denied(add_generated_name(object), NULL)))
         return NULL;
     return sim_create_json(object);
+}
+
+bool sim_try_delete(const json_t *object)
+{
+    object = sim_latest(object);
+    if (object && is_denied(NULL, object))
+        return false;
+    sim_delete(object);
+    return true;
 }
 
 static json_t *make_pod(const json_t *owner)
