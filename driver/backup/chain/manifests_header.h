@@ -48,6 +48,12 @@
     "its volumes were captured at different moments while in use, and may not match each " \
     "other"
 
+/* Flags a backup whose replicas were stopped in turn. That was asked for, so it is no loss. */
+#define DC_INDICATION_ROLLING "Rolling"
+#define DC_ROLLING_TEXT                                                                     \
+    "its replicas were stopped one at a time, so their volumes were captured at different " \
+    "times"
+
 /*
  * Verifies the checksum and sets *ret to the first document. Fails with DC_CORRUPT without
  * quoting the text.
