@@ -212,6 +212,7 @@ static int write_summary(const struct dc_tree_summary *summary,
     r->summary->sums = dc_steal(sums);
     r->summary->entries = summary->entries;
     r->summary->bytes = summary->bytes;
+    r->summary->disk_holes = summary->disk_holes;
     r->ready = true;
     return 0;
 }

@@ -74,6 +74,7 @@ int dc_exact_copy_check_space(struct fill_run *r, struct dc_tree_summary *ret_be
         return dc_fail(err, DC_DEVICE, errno, "read the free space of the volume");
     const struct dc_copy_space space = {
         .needed = ret_before->bytes,
+        .disk_holes = ret_before->disk_holes,
         .requested = r->capacity,
         .shrinks = r->shrinks,
         .total = (uint64_t)fs.f_blocks * fs.f_frsize,
@@ -83,7 +84,7 @@ int dc_exact_copy_check_space(struct fill_run *r, struct dc_tree_summary *ret_be
     r->min_available_bytes = dc_get_min_available_bytes(&space);
     if (dc_judge_copy_space(&space, err) == 0)
         return 0;
-    report_needed_space(r, space.needed);
+    report_needed_space(r, space.needed + (r->shrinks ? space.disk_holes : 0));
     return -1;
 }
 

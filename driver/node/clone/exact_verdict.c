@@ -40,6 +40,23 @@ uint64_t dc_get_min_available_bytes(const struct dc_copy_space *space)
     return is_shared_disk(space) ? get_reserve(space) / 4 * 3 : 0;
 }
 
+/* A guest expects to fill its disk, so a volume must not shrink below that. */
+static int judge_disk_image(const struct dc_copy_space *space, struct dc_err *err)
+{
+    const bool has_own_disk = space->total > 0 && !is_shared_disk(space);
+    const uint64_t room =
+        has_own_disk ? DC_MIN(space->requested, space->free) : space->requested;
+    char holes[DC_SIZE_TEXT], left[DC_SIZE_TEXT];
+
+    if (!space->shrinks || space->needed > room || space->disk_holes <= room - space->needed)
+        return 0;
+    return dc_fail(
+        err, DC_NO_SPACE, 0,
+        "a VM can write another %s to its disk.img, but the smaller volume would have "
+        "%s left",
+        dc_size_text(space->disk_holes, holes), dc_size_text(room - space->needed, left));
+}
+
 int dc_judge_copy_space(const struct dc_copy_space *space, struct dc_err *err)
 {
     char needed[DC_SIZE_TEXT], available[DC_SIZE_TEXT];
@@ -52,6 +69,8 @@ int dc_judge_copy_space(const struct dc_copy_space *space, struct dc_err *err)
         return dc_fail(err, DC_NO_SPACE, 0, "the files need %s, but the PVC requests %s",
                        dc_size_text(space->needed, needed),
                        dc_size_text(space->requested, available));
+    if (judge_disk_image(space, err) != 0)
+        return -1;
     if (space->total == 0 || space->needed <= get_usable_bytes(space))
         return 0;
     (void)dc_fail(err, DC_NO_SPACE, 0, "the files need %s, but the %s has room for %s",

@@ -8,11 +8,12 @@
 /* All sizes are in bytes. */
 struct dc_copy_space {
     uint64_t needed;
-    uint64_t requested; /* The size of the new PVC. */
-    bool shrinks;       /* The new PVC is smaller than its source. */
-    uint64_t total;     /* The size of the target's file system, or 0 if it reports none. */
-    uint64_t free;      /* What this process can write. */
-    uint64_t available; /* What users other than root can write. */
+    uint64_t requested;  /* The size of the new PVC. */
+    bool shrinks;        /* The new PVC is smaller than its source. */
+    uint64_t total;      /* The size of the target's file system, or 0 if it reports none. */
+    uint64_t free;       /* What this process can write. */
+    uint64_t available;  /* What users other than root can write. */
+    uint64_t disk_holes; /* What a VM can still write to a sparse disk.img. */
 };
 
 /* Fails with DC_NO_SPACE unless the files fit. */

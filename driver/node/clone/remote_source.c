@@ -254,6 +254,7 @@ static int read_summary(const Decant__V1alpha1__TreeSummary *summary,
             "the agent on the source's node is too old to verify a copy; upgrade it");
     ret->entries = summary->entries;
     ret->bytes = summary->bytes;
+    ret->disk_holes = summary->disk_holes;
     for (size_t i = 0; i < DC_TREE_ASPECTS; i++)
         ret->sums[i] = (struct dc_sum){summary->sums[2 * i], summary->sums[2 * i + 1]};
     return 0;

@@ -145,6 +145,9 @@ static void add_metadata(struct walk *w, const struct stat *st)
     if (S_ISREG(st->st_mode))
         w->summary.bytes += DC_MIN(allocated, dc_align_up((uint64_t)st->st_size, BLOCK)) /
                             DC_MAX(st->st_nlink, 1u);
+    if (S_ISREG(st->st_mode) && strcmp(w->path, "/" DC_IMAGE_NAME) == 0)
+        w->summary.disk_holes =
+            (uint64_t)st->st_size - DC_MIN(allocated, (uint64_t)st->st_size);
     hash_numbers(w, DC_TREE_OWNERS, st->st_uid, st->st_gid);
     hash_numbers(w, DC_TREE_TIMES, (uint64_t)st->st_mtime, 0);
     /*

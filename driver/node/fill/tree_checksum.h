@@ -39,7 +39,8 @@ enum dc_tree_aspect {
 
 struct dc_tree_summary {
     uint64_t entries;
-    uint64_t bytes; /* The space that regular files take. */
+    uint64_t bytes;      /* The space that regular files take. */
+    uint64_t disk_holes; /* The space that a sparse disk.img does not take yet. */
     struct dc_sum sums[DC_TREE_ASPECTS];
 };
 

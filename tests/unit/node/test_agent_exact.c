@@ -124,6 +124,7 @@ struct copy_case {
     unsigned gib_taken;
     uint64_t capacity;
     bool shrinks;
+    bool has_sparse_disk;
     bool has_outside_link; /* No copy can have such a hard link. */
     const char *reason;
 };
@@ -139,6 +140,7 @@ static void copy_tree(const struct copy_case *c, bool is_remote)
     up(&to, "", 0);
     create_tree(from.volume);
     assert_true(!c->has_outside_link || link("sparse", "../outside") == 0);
+    assert_true(!c->has_sparse_disk || truncate("disk.img", DC_MIB) == 0);
     assert_int_equal(chdir("/"), 0);
     from.f.local_lends = true;
     to.f.local_source = is_remote ? NULL : from.volume;
@@ -178,6 +180,11 @@ static void exact_copy_checks_space_and_links(void **state)
         {.name = "the files do not fit into a smaller volume",
          .capacity = 200000,
          .shrinks = true,
+         .reason = "VolumeTooSmall"},
+        {.name = "a smaller volume lacks room for the holes of disk.img",
+         .capacity = 400000,
+         .shrinks = true,
+         .has_sparse_disk = true,
          .reason = "VolumeTooSmall"},
         {.name = "the capacity is ignored unless the volume shrinks", .capacity = 200000},
         {.name = "just enough free space is left", .capacity = CAPACITY, .gib_taken = 42},

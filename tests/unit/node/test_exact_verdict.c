@@ -29,25 +29,36 @@ static void only_a_shared_disk_is_watched(void **state)
 static void copy_is_refused_without_enough_space(void **state)
 {
     static const struct {
-        /* The fields are needed, requested, shrinks, total, free and available. */
+        /* The fields are needed, requested, shrinks, total, free, available, disk_holes. */
         struct dc_copy_space space;
         const char *refusal;
     } cases[] = {
-        {{100, 100, true, 200, 200, 0}, NULL},
-        {{101, 100, true, 200, 200, 0}, "the PVC requests"},
-        {{101, 100, false, 200, 200, 0}, NULL},
-        {{150, 200, false, 200, 150, 0}, NULL},
-        {{151, 200, false, 200, 150, 0}, "the new volume has room"},
-        {{151, 200, false, 0, 0, 0}, NULL},
-        {{GIB(1), GIB(1), false, GIB(2), GIB(1), GIB(1)}, NULL},
-        {{GIB(1), GIB(1), false, GIB(2) + 1, GIB(1), GIB(1)}, "shares with others"},
-        {{GIB(40), GIB(1), false, GIB(100), GIB(55), GIB(50)}, NULL},
-        {{GIB(40) + 1, GIB(1), false, GIB(100), GIB(55), GIB(50)}, "shares with others"},
-        {{GIB(1), GIB(1), false, GIB(100), GIB(7), GIB(2)}, NULL},
-        {{GIB(1) + 1, GIB(1), false, GIB(100), GIB(7), GIB(2)}, "shares with others"},
+        {{100, 100, true, 200, 200, 0, 0}, NULL},
+        {{101, 100, true, 200, 200, 0, 0}, "the PVC requests"},
+        {{101, 100, false, 200, 200, 0, 0}, NULL},
+        {{150, 200, false, 200, 150, 0, 0}, NULL},
+        {{151, 200, false, 200, 150, 0, 0}, "the new volume has room"},
+        {{151, 200, false, 0, 0, 0, 0}, NULL},
+        {{GIB(1), GIB(1), false, GIB(2), GIB(1), GIB(1), 0}, NULL},
+        {{GIB(1), GIB(1), false, GIB(2) + 1, GIB(1), GIB(1), 0}, "shares with others"},
+        {{GIB(40), GIB(1), false, GIB(100), GIB(55), GIB(50), 0}, NULL},
+        {{GIB(40) + 1, GIB(1), false, GIB(100), GIB(55), GIB(50), 0}, "shares with others"},
+        {{GIB(1), GIB(1), false, GIB(100), GIB(7), GIB(2), 0}, NULL},
+        {{GIB(1) + 1, GIB(1), false, GIB(100), GIB(7), GIB(2), 0}, "shares with others"},
         /* The PVC requests more than the node's whole disk. */
-        {{GIB(80), GIB(500), false, GIB(100), GIB(89), GIB(84)}, NULL},
-        {{GIB(80), GIB(500), false, GIB(100), GIB(89) - 1, GIB(84)}, "shares with others"},
+        {{GIB(80), GIB(500), false, GIB(100), GIB(89), GIB(84), 0}, NULL},
+        {{GIB(80), GIB(500), false, GIB(100), GIB(89) - 1, GIB(84), 0}, "shares with others"},
+        /* A sparse disk.img counts in full, but only if the volume shrinks. */
+        {{10, 100, true, 200, 200, 0, 90}, NULL},
+        {{10, 100, true, 200, 200, 0, 91}, "disk.img"},
+        {{10, 100, false, 200, 200, 0, 500}, NULL},
+        {{10, 100, true, 100, 90, 0, 80}, NULL},
+        {{10, 100, true, 100, 90, 0, 81}, "disk.img"},
+        {{91, 100, true, 100, 90, 0, 1}, "the new volume has room"},
+        {{90, 100, true, 100, 90, 0, 1}, "disk.img"},
+        {{10, 100, true, 0, 0, 0, 90}, NULL},
+        {{10, 100, true, 0, 0, 0, 91}, "disk.img"},
+        {{10, GIB(8), true, GIB(100), GIB(7), GIB(2), GIB(7)}, NULL},
     };
 
     (void)state;
