@@ -170,6 +170,7 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_DATAVOLUME},
     {.kind = DC_KUBE_VOLUMEEXPORT, .sync_optional = true},
     {.kind = DC_KUBE_WORKLOADSNAPSHOT, .sync_optional = true},
+    {.kind = DC_KUBE_WORKLOADRESTORE, .sync_optional = true},
     {.kind = DC_KUBE_ADMISSIONPOLICY},
     {.kind = DC_KUBE_ADMISSIONBINDING},
     {.kind = DC_KUBE_CRD, .sync_optional = true},

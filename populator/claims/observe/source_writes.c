@@ -17,21 +17,30 @@
 #include "shared/volumes/device_clone.h"
 #include "shared/volumes/unwritten_periods.h"
 
-/* A move or a snapshot with consistency Stop keeps pods away until its copy is complete. */
-static bool is_fenced(const struct dc_observation *s)
+/* Users can forge an owner reference, so the owner's status has to list the PVC. */
+static bool is_copy_of_operation(struct dc_view *view, const json_t *claim,
+                                 enum dc_kube_kind kind)
 {
-    const json_t *owners = dc_json_at(s->claim, "metadata.ownerReferences");
+    const json_t *owner = dc_find_owner(claim, dc_kube_resource(kind)->kind);
+    const json_t *operation =
+        dc_view_get(view, kind, dc_namespace(claim), dc_json_str(owner, "name"));
 
-    return dc_json_find(owners, "kind", "WorkloadRestore") ||
-           dc_json_find(owners, "kind", "WorkloadSnapshot");
+    return dc_json_find(dc_json_at(operation, "status.volumes"), "copyName", dc_name(claim));
+}
+
+/* A move or a snapshot with consistency Stop keeps pods away until its copy is complete. */
+static bool is_fenced(struct dc_view *view, const struct dc_observation *s)
+{
+    return is_copy_of_operation(view, s->claim, DC_KUBE_WORKLOADRESTORE) ||
+           is_copy_of_operation(view, s->claim, DC_KUBE_WORKLOADSNAPSHOT);
 }
 
 /* Only files are compared with the source at the end. A disk is merely read back. */
-static bool is_covered_by_exactness(const struct dc_observation *s)
+static bool is_covered_by_exactness(struct dc_view *view, const struct dc_observation *s)
 {
     const struct dc_observed *o = &s->observed;
 
-    return o->origin.exact && (is_fenced(s) || (!o->origin.block && !o->claim.block));
+    return o->origin.exact && (is_fenced(view, s) || (!o->origin.block && !o->claim.block));
 }
 
 static bool reads_restored_volume(struct dc_view *view, const struct dc_observation *s)
@@ -87,7 +96,7 @@ void dc_observe_source_writes(struct dc_view *view, struct dc_entry *e,
 
     if (!o->origin.clone || o->origin.snapshot || s->cache.clone ||
         o->temporary_pvc.strategy == DC_STRATEGY_CSI || o->temporary_pvc.populated[0] ||
-        is_covered_by_exactness(s))
+        is_covered_by_exactness(view, s))
         return;
     const uint64_t period = hash_current_period(view, s);
 

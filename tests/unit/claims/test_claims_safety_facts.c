@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The facts about fencing, routes and PVs that the plan's safety rules rely on. */
 #include "observe/route_record.h"
+#include "observe/source_writes.h"
 #include "observe/writer.h"
 #include "observe_fixture.h"
 #include "runtime/storage/kept_volume.h"
@@ -188,12 +189,44 @@ static void a_static_volume_is_reused_only_after_our_own_attempt(void **state)
     EXPECT(!o->volume.reusable, RELEASED_BY("ns", "prime-u-1", "p-0"));
 }
 
+/* Judges an exact copy of a disk that is in progress, although its source has no period. */
+static bool may_source_be_written(struct observe_world *w, struct dc_observation *s)
+{
+    struct dc_entry entry = {0};
+
+    s->observed.origin.clone = s->observed.origin.exact = s->observed.origin.block = true;
+    dc_observe_source_writes(w->view, &entry, s);
+    return s->observed.origin.writes == DC_WRITES_POSSIBLE;
+}
+
+#define OWNED_BY(kind)                          \
+    observe_merge(w, DC_KUBE_PVC, "ns", "disk", \
+                  "{'metadata':{'ownerReferences':[{'kind':'" kind "','name':'op'}]}}")
+#define OPERATION(kind, copy)                                                \
+    view_put_text(w->view, kind,                                             \
+                  "{'metadata':{'namespace':'ns','name':'op','uid':'op-1'}," \
+                  "'status':{'volumes':[{'copyName':'" copy "'}]}}")
+
+static void only_a_copy_that_its_operation_lists_is_fenced(void **state)
+{
+    (void)state;
+    EXPECT(may_source_be_written(w, &s), (void)o);
+    EXPECT(may_source_be_written(w, &s), (void)o, OWNED_BY("WorkloadRestore"));
+    EXPECT(may_source_be_written(w, &s), (void)o, OWNED_BY("WorkloadRestore"),
+           OPERATION(DC_KUBE_WORKLOADRESTORE, "other"));
+    EXPECT(!may_source_be_written(w, &s), (void)o, OWNED_BY("WorkloadRestore"),
+           OPERATION(DC_KUBE_WORKLOADRESTORE, "disk"));
+    EXPECT(!may_source_be_written(w, &s), (void)o, OWNED_BY("WorkloadSnapshot"),
+           OPERATION(DC_KUBE_WORKLOADSNAPSHOT, "disk"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lost_writer_is_fenced_only_by_an_exclusive_disk),
         cmocka_unit_test(only_current_reports_count),
         cmocka_unit_test(a_static_volume_is_reused_only_after_our_own_attempt),
+        cmocka_unit_test(only_a_copy_that_its_operation_lists_is_fenced),
         cmocka_unit_test(an_attached_disk_is_private),
         cmocka_unit_test(storage_is_private_only_on_evidence),
         cmocka_unit_test(a_volume_is_ours_and_populated_only_on_evidence),
