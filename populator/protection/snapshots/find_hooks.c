@@ -14,6 +14,7 @@
 #include "base/num.h"
 #include "kube/object.h"
 #include "snapshots/storage_indications.h"
+#include "workloads/vm_checks.h"
 #include "workloads/workload.h"
 
 /* --- Pods --- */
@@ -161,8 +162,11 @@ bool dc_ws_add_vm_hooks(json_t *status, const json_t *vm, const json_t *instance
 {
     char text[DC_WS_TEXT_SIZE];
 
-    if (!instance)
-        return add_source_indication(status, "Stopped",
+    /* The disks of a VM that is off may be in use elsewhere, such as in a rescue VM. */
+    if (!dc_vm_instance_is_active(instance))
+        return dc_json_find(json_object_get(status, "sourceIndications"), "indication",
+                            "Online") ||
+               add_source_indication(status, "Stopped",
                                      "the VM was off, so its data is consistent");
     if (dc_json_has_condition(instance, "Paused")) {
         (void)snprintf(text, sizeof text,

@@ -65,10 +65,12 @@ void dc_ws_read_source(struct dc_view *v, const json_t *snapshot,
                     .limit = OBJECTS_MAX,
                     .label_selector = labels.data,
                     .field_selector = kind == DC_KUBE_PVC && name ? field : NULL},
+        /* The launcher pod that owns a hotplug pod need not have a PVC. */
         [PODS] = {.verb = DC_KUBE_LIST,
                   .ref = {DC_KUBE_POD, ns, NULL, NULL},
                   .limit = OBJECTS_MAX,
-                  .reader = &dc_pods_with_claims},
+                  .reader =
+                      kind == DC_KUBE_VIRTUALMACHINE ? &dc_all_pods : &dc_pods_with_claims},
         [CLASSES] = {.verb = DC_KUBE_LIST, .ref = {DC_KUBE_SNAPSHOTCLASS, NULL, NULL, NULL}},
         [GROUP_CLASSES] = {.verb = DC_KUBE_LIST,
                            .ref = {DC_KUBE_GROUPSNAPSHOTCLASS, NULL, NULL, NULL}},

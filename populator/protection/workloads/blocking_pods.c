@@ -47,20 +47,12 @@ static bool belongs_to_deployment(const json_t *pod, const json_t *deployment)
     return dc_json_text_is(set, "name", expected);
 }
 
-static bool belongs_to_vm(const json_t *pod, const json_t *vm)
-{
-    dc_autojson json_t *pods = json_pack("[O]", pod);
-    dc_autojson json_t *others = pods ? dc_ws_exclude_vm_pods(pods, vm) : NULL;
-
-    return others && json_array_size(others) == 0;
-}
-
 bool dc_ws_pod_stops_with_workload(const json_t *pod, const json_t *workload)
 {
     if (!workload)
         return false;
     if (dc_workload_is_vm(workload))
-        return belongs_to_vm(pod, workload);
+        return dc_ws_is_launcher_pod(pod, workload);
     if (dc_json_text_is(workload, "kind", "Deployment"))
         return belongs_to_deployment(pod, workload);
     return dc_json_find(dc_json_at(pod, "metadata.ownerReferences"), "uid",
@@ -93,8 +85,7 @@ bool dc_ws_pod_is_active(const json_t *pod)
 
 bool dc_ws_pod_is_replica(const json_t *pod, const json_t *workload)
 {
-    return dc_ws_pod_is_active(pod) && dc_ws_pod_stops_with_workload(pod, workload) &&
-           (!dc_workload_is_vm(workload) || dc_json_annotation(pod, DC_WS_ANNOTATION_DOMAIN));
+    return dc_ws_pod_is_active(pod) && dc_ws_pod_stops_with_workload(pod, workload);
 }
 
 int64_t dc_ws_get_readiness_time(const json_t *pod)

@@ -15,6 +15,7 @@
 #include "kube/object.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/names.h"
+#include "runtime/storage/storage_class.h"
 
 bool dc_ws_parse_source_kind(const json_t *source, enum dc_kube_kind *ret)
 {
@@ -375,23 +376,33 @@ bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim)
 #define LABEL_APP    "kubevirt.io"
 #define HOTPLUG_PODS "hotplug-disk" /* Pods that attach volumes to a running VM. */
 
-static bool belongs_to_vm(const json_t *pod, const char *vm)
+bool dc_ws_is_launcher_pod(const json_t *pod, const json_t *vm)
 {
-    const char *domain = dc_json_annotation(pod, DC_WS_ANNOTATION_DOMAIN);
+    return vm && dc_annotation_equals(pod, DC_WS_ANNOTATION_DOMAIN, dc_name(vm));
+}
+
+/* See RenderHotplugAttachmentPodTemplate() in pkg/virt-controller/services/template.go. */
+const json_t *dc_ws_resolve_hotplug_pod(const json_t *pod, const json_t *pods)
+{
     const char *app = dc_json_label(pod, LABEL_APP);
 
-    return (domain && strcmp(domain, vm) == 0) || (app && strcmp(app, HOTPLUG_PODS) == 0);
+    if (!app || strcmp(app, HOTPLUG_PODS) != 0)
+        return pod;
+    const json_t *launcher = dc_json_find(
+        pods, "metadata.uid", dc_json_text_or_empty(dc_find_owner(pod, "Pod"), "uid"));
+
+    return launcher ? launcher : pod;
 }
 
 json_t *dc_ws_exclude_vm_pods(const json_t *pods, const json_t *vm)
 {
-    const char *name = dc_name(vm);
     dc_autojson json_t *others = json_array();
     json_t *pod;
     size_t i;
 
     json_array_foreach (pods, i, pod)
-        if ((!vm || !belongs_to_vm(pod, name)) && json_array_append(others, pod) != 0)
+        if (!dc_ws_is_launcher_pod(dc_ws_resolve_hotplug_pod(pod, pods), vm) &&
+            json_array_append(others, pod) != 0)
             return NULL;
     return dc_steal(others);
 }

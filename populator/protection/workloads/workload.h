@@ -61,8 +61,13 @@ const char *dc_ws_get_claim_name(const json_t *volume);
  */
 bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim);
 
+/* `vm` may be NULL. */
+bool dc_ws_is_launcher_pod(const json_t *pod, const json_t *vm);
+/* Returns the launcher pod in `pods` that owns a hotplug pod, or else `pod` itself. */
+const json_t *dc_ws_resolve_hotplug_pod(const json_t *pod, const json_t *pods);
+
 /*
- * Returns a new array of the pods without the VM's launcher pods and any hotplug pods, since a
+ * Returns a new array of the pods without the VM's launcher pods and hotplug pods, since a
  * VM is not frozen through pod hooks. Keeps all pods if `vm` is NULL. Returns NULL if out
  * of memory.
  */
@@ -85,7 +90,10 @@ bool dc_ws_pod_is_replica(const json_t *pod, const json_t *workload);
  * reader pod does not, because it is deleted when the PVC is.
  */
 bool dc_ws_pod_holds_pvc(const json_t *pod, const char *claim);
-/* Returns true if stopping the workload removes the pod. `workload` may be NULL. */
+/*
+ * Returns true if stopping the workload removes the pod. `workload` may be NULL. For a hotplug
+ * pod, pass the result of dc_ws_resolve_hotplug_pod().
+ */
 bool dc_ws_pod_stops_with_workload(const json_t *pod, const json_t *workload);
 /*
  * Returns the owner reference of a controller that is expected to replace the pod after an

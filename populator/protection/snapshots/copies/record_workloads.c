@@ -5,19 +5,17 @@
 #include <stdio.h>
 
 #include "workloads/groups.h"
-#include "workloads/run_state.h"
-#include "workloads/stop.h"
+#include "workloads/vm_checks.h"
 
 bool dc_ws_record_workloads(json_t *status, const json_t *snapshot,
                             const struct dc_ws_findings *f, struct dc_ws_refusal *refusal)
 {
-    if (dc_workload_is_running(f->workload) &&
-        dc_json_text_is(f->workload, "spec.runStrategy", "Manual")) {
-        refusal->reason = "InUse";
-        (void)snprintf(refusal->message, sizeof refusal->message,
-                       "VirtualMachine %s has the run strategy Manual, so Decant could not "
-                       "start it again. Stop the VM first",
-                       dc_name(f->workload));
+    struct dc_stop_verdict verdict = {0};
+
+    dc_check_vm_state(f->workload, f->instance, &verdict);
+    if (verdict.result == DC_STOP_REFUSE) {
+        refusal->reason = verdict.reason;
+        (void)snprintf(refusal->message, sizeof refusal->message, "%s", verdict.message);
         return false;
     }
     if (!dc_json_put(status, "copy",
