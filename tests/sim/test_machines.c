@@ -390,6 +390,7 @@ static void restore_a_clone_with_every_kind_of_disk(void)
     sim_create_filled_claim(NS, "base", "first");
     sim_create_filled_claim(NS, "plugged", "first");
     bind_role(NS, "decant-restores", "namespace: decant-system, name: decant-controller");
+    sim_create_instancetype(NULL, "small");
     const json_t *original = sim_create(
         "{kind: VirtualMachine, metadata: {namespace: " NS
         ", name: original}, spec: {runStrategy: Manual, instancetype: {name: small}, "

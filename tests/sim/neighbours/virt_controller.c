@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/neighbours/virt_controller.c - the disk handling of KubeVirt's VM controller. Comments
+ * sim/neighbours/virt_controller.c - the disks and run states of KubeVirt's VM controller. Comments
  * refer to KubeVirt 1.9: vm.go is in pkg/virt-controller/watch/vm, and dv.go and pvc.go are in
  * pkg/storage/types.
  */
 #include <string.h>
 
+#include <openssl/evp.h>
+
 #include "sim/neighbours/kubevirt.h"
 
 #define ACCOUNT   "kubevirt-controller"
+#define USER      "system:serviceaccount:kubevirt:" ACCOUNT
 #define FINALIZER "kubevirt.io/virtualMachineControllerFinalize"
 
 /*
@@ -25,6 +28,15 @@ static void install_role(void)
                "[{kind: ServiceAccount, namespace: kubevirt, name: " ACCOUNT "}]}");
 }
 
+/* KubeVirt's instance types and preferences, by "NAMESPACE/NAME". The value is a UID. */
+static json_t *types;
+
+static void begin_run(void)
+{
+    types = sim_keep(json_object());
+    install_role();
+}
+
 static const char *make_owner(const json_t *owner)
 {
     return sim_text("[{apiVersion: kubevirt.io/v1, kind: %s, name: %s, uid: %s, controller: "
@@ -38,7 +50,7 @@ static const char *make_owner(const json_t *owner)
  */
 static void try_create(int kind, const json_t *object)
 {
-    (void)sim_send(&(struct sim_request){.user = "system:serviceaccount:kubevirt:" ACCOUNT,
+    (void)sim_send(&(struct sim_request){.user = USER,
                                          .verb = DC_KUBE_CREATE,
                                          .kind = kind,
                                          .ns = sim_namespace(object),
@@ -144,11 +156,16 @@ static void create_datavolume(const json_t *machine, const json_t *template)
         try_create(DC_KUBE_DATAVOLUME, dv);
 }
 
-/* Whether the DataVolume is populated or waits for its first consumer. */
+/* Whether a launcher pod may use the DataVolume (pvc.go, VolumeReadyToAttachToNode). */
 static bool is_usable(const json_t *dv)
 {
     return dc_json_text_is(dv, "status.phase", "Succeeded") ||
            dc_json_text_is(dv, "status.phase", "PendingPopulation");
+}
+
+static bool awaits_consumer(const json_t *dv)
+{
+    return dc_json_text_is(dv, "status.phase", "WaitForFirstConsumer");
 }
 
 /*
@@ -169,16 +186,19 @@ static bool sync_datavolumes(const json_t *machine)
             create_datavolume(machine, template);
         else if (!dc_json_at(dv, "metadata.ownerReferences") && !dc_json_is_deleting(dv))
             sim_patch(dv, "{metadata: {ownerReferences: %s}}", make_owner(machine));
-        ready = ready && is_usable(dv);
+        ready = ready && (is_usable(dv) || awaits_consumer(dv));
     }
     return ready;
 }
 
 /* --- TPM and UEFI state: pkg/storage/backend-storage --- */
 
-static bool needs_state(const json_t *instance)
+/* backend-storage.go, IsBackendStorageNeeded. The VMI gets the tracking state from its VM. */
+static bool needs_state(const json_t *vm, const json_t *instance)
 {
-    return dc_json_bool(instance, "spec.domain.devices.tpm.persistent") ||
+    return dc_json_text_is(vm, "status.changedBlockTracking.state", "Initializing") ||
+           dc_json_text_is(vm, "status.changedBlockTracking.state", "Enabled") ||
+           dc_json_bool(instance, "spec.domain.devices.tpm.persistent") ||
            dc_json_bool(instance, "spec.domain.firmware.bootloader.efi.persistent");
 }
 
@@ -235,30 +255,100 @@ const json_t *sim_get_vm_claim(const json_t *vm, const char *volume)
                    get_claim_name(dc_json_find(volumes, "name", volume)));
 }
 
-/* --- Instance types and preferences: pkg/instancetype/revision --- */
+/* --- Instance types and preferences: pkg/instancetype/revision/store.go --- */
 
-/* Returns false while the VM references a ControllerRevision that does not exist. */
-static bool sync_revision(const json_t *vm, const char *matcher)
+void sim_create_instancetype(const char *ns, const char *name)
+{
+    (void)json_object_set_new(types, sim_text("%s/%s", ns ? ns : "", name),
+                              json_sprintf("type%zu", json_object_size(types)));
+    sim_wake(&sim_virt_controller, 1);
+}
+
+/* Returns the name of the new revision, or NULL if the type does not exist. */
+static const char *store_revision(const json_t *vm, const json_t *wanted, const char *kind)
+{
+    const char *type = dc_json_str(wanted, "name");
+    const char *uid = json_string_value(json_object_get(
+        types, sim_text("%s/%s", strstr(kind, "Cluster") ? "" : sim_namespace(vm), type)));
+
+    if (!uid)
+        return NULL;
+    const char *name = sim_text("%s-%s-v1beta1-%s-1", sim_name(vm), type, uid);
+
+    if (!sim_get(DC_KUBE_REVISION, sim_namespace(vm), name))
+        sim_create(
+            "{kind: ControllerRevision, metadata: {namespace: %s, name: %s, "
+            "ownerReferences: %s, labels: {instancetype.kubevirt.io/object-name: %s, "
+            "instancetype.kubevirt.io/object-kind: %s}}, revision: 0, data: {apiVersion: "
+            "instancetype.kubevirt.io/v1beta1, kind: %s, metadata: {name: %s, uid: %s}}}",
+            sim_namespace(vm), name, make_owner(vm), type, kind, kind, type, uid);
+    return name;
+}
+
+/*
+ * The status keeps its revision until the matcher's name or kind changes, or the spec pins
+ * another (syncStatusWithMatcher). Returns false while the type or the revision is missing.
+ */
+static bool sync_revision(const json_t *vm, const char *matcher, const char *default_kind)
 {
     const json_t *wanted = json_object_get(json_object_get(vm, "spec"), matcher);
-    const char *name = dc_json_str(wanted, "revisionName"), *type = dc_json_str(wanted, "name");
+    const json_t *known = dc_json_at(vm, sim_text("status.%sRef", matcher));
+    const char *kind = dc_json_str(wanted, "kind") ? dc_json_str(wanted, "kind") : default_kind;
+    const char *name = dc_json_str(wanted, "revisionName");
+    const bool is_same =
+        sim_equal(wanted, known, "name") && dc_json_text_is(known, "kind", kind);
 
     if (!wanted)
         return true;
-    if (!name) {
-        name = sim_text("%s-%s-%s", sim_name(vm), type, matcher);
-        if (!sim_get(DC_KUBE_REVISION, sim_namespace(vm), name))
-            sim_create(
-                "{kind: ControllerRevision, metadata: {namespace: %s, name: %s, "
-                "ownerReferences: %s}, revision: 0, "
-                "data: {apiVersion: instancetype.kubevirt.io/v1beta1, metadata: {name: %s}}}",
-                sim_namespace(vm), name, make_owner(vm), type);
-    }
-    if (!dc_json_text_is(vm, sim_text("status.%sRef.controllerRevisionRef.name", matcher),
-                         name))
-        sim_patch_status(vm, "{%sRef: {name: %s, controllerRevisionRef: {name: %s}}}", matcher,
-                         type, name);
+    if (!name)
+        name = is_same ? dc_json_str(known, "controllerRevisionRef.name")
+                       : store_revision(vm, wanted, kind);
+    if (!name)
+        return false;
+    if (!is_same || !dc_json_text_is(known, "controllerRevisionRef.name", name))
+        sim_patch_status(vm, "{%sRef: {name: %s, kind: %s, controllerRevisionRef: {name: %s}}}",
+                         matcher, dc_json_str(wanted, "name"), kind, name);
     return sim_get(DC_KUBE_REVISION, sim_namespace(vm), name) != NULL;
+}
+
+/* --- The firmware UUID: firmware.go, beside vm.go --- */
+
+#define FIRMWARE_UUID "spec.template.spec.domain.firmware.uuid"
+
+/* Without one in the spec, it is a version 5 UUID of the name (CalculateLegacyUUID). */
+const char *sim_get_vm_uuid(const json_t *vm)
+{
+    const char *own = dc_json_str(sim_latest(vm), FIRMWARE_UUID), *text = "";
+    const char *input = sim_text(
+        "\x6a\x1a\x24\xa1\x40\x61\x46\x07\x8b\xf4\xa3\x96\x3d\x0c\x58\x95%s", sim_name(vm));
+    unsigned char sum[EVP_MAX_MD_SIZE];
+
+    if (own)
+        return own;
+    assert_true(EVP_Digest(input, strlen(input), sum, NULL, EVP_sha1(), NULL));
+    sum[6] = (sum[6] & 0x0f) | 0x50;
+    sum[8] = (sum[8] & 0x3f) | 0x80;
+    for (size_t i = 0; i < 16; i++)
+        text = sim_text("%s%s%02x", text, i >= 4 && i <= 10 && i % 2 == 0 ? "-" : "", sum[i]);
+    return text;
+}
+
+/* Admission policies apply, so this waits for the end of a snapshot. */
+static void try_patch(const json_t *vm, const json_t *patch)
+{
+    (void)sim_send(&(struct sim_request){.user = USER,
+                                         .verb = DC_KUBE_MERGE_PATCH,
+                                         .kind = DC_KUBE_VIRTUALMACHINE,
+                                         .ns = sim_namespace(vm),
+                                         .name = sim_name(vm),
+                                         .body = patch});
+}
+
+static void sync_firmware(const json_t *vm)
+{
+    if (!dc_json_str(vm, FIRMWARE_UUID))
+        try_patch(vm, sim_yaml("{spec: {template: {spec: {domain: {firmware: {uuid: '%s'}}}}}}",
+                               sim_get_vm_uuid(vm)));
 }
 
 /* --- Instances --- */
@@ -296,6 +386,12 @@ const json_t *sim_find_launcher(const json_t *vm)
     return oldest;
 }
 
+static bool is_hotplugged(const json_t *volume)
+{
+    return dc_json_bool(volume, "dataVolume.hotpluggable") ||
+           dc_json_bool(volume, "persistentVolumeClaim.hotpluggable");
+}
+
 static void add_pod_volume(json_t *volumes, const char *name, const char *claim)
 {
     (void)json_array_append(
@@ -312,9 +408,7 @@ static json_t *list_pod_volumes(const json_t *instance, bool hotplugged)
     json_array_foreach (dc_json_at(instance, "spec.volumes"), i, volume) {
         const char *claim = get_claim_name(volume);
 
-        if (!claim ||
-            hotplugged != (dc_json_bool(volume, "dataVolume.hotpluggable") ||
-                           dc_json_bool(volume, "persistentVolumeClaim.hotpluggable")))
+        if (!claim || hotplugged != is_hotplugged(volume))
             continue;
         if (!can_attach(sim_namespace(instance), claim))
             return NULL;
@@ -366,11 +460,13 @@ static void sync_instance(const json_t *vm, const json_t *instance)
         sim_patch_status(instance, "{phase: Failed}");
     else if (!pod)
         sim_create_launcher(instance, sim_text("virt-launcher-%s", sim_name(vm)),
-                            needs_state(instance) ? provide_state(vm) : NULL);
+                            needs_state(vm, instance) ? provide_state(vm) : NULL);
     else if (has_started)
         attach_hotplugged_disks(instance, pod);
     else if (dc_json_text_is(pod, "status.phase", "Running"))
         sim_patch_status(instance, "{phase: Running}");
+    if (!has_started && dc_json_text_is(instance, "spec.startStrategy", "Paused"))
+        sim_set_vm_condition(instance, "Paused", true);
 }
 
 /* --- Run strategies: vm.go, syncRunStrategy --- */
@@ -387,11 +483,19 @@ static bool has_strategy(const json_t *vm, const char *strategy)
     return strcmp(get_strategy(vm), strategy) == 0;
 }
 
+/* Only the first request counts (hasStartRequest and hasStopRequestForVMI). */
+static const json_t *get_request(const json_t *vm, const char *action)
+{
+    const json_t *first = json_array_get(dc_json_at(vm, "status.stateChangeRequests"), 0);
+
+    return dc_json_text_is(first, "action", action) ? first : NULL;
+}
+
 static bool should_start(const json_t *vm)
 {
-    if (dc_json_find(dc_json_at(vm, "status.stateChangeRequests"), "action", "Start"))
-        return !has_strategy(vm, "Halted");
-    return has_strategy(vm, "Always") || has_strategy(vm, "Once") ||
+    if (has_strategy(vm, "Halted") || dc_json_has_condition(vm, "ManualRecoveryRequired"))
+        return false;
+    return get_request(vm, "Start") || has_strategy(vm, "Always") || has_strategy(vm, "Once") ||
            (has_strategy(vm, "RerunOnFailure") &&
             !dc_json_text_is(vm, "status.runStrategy", "RerunOnFailure"));
 }
@@ -399,19 +503,24 @@ static bool should_start(const json_t *vm)
 static bool should_stop(const json_t *vm, const json_t *instance)
 {
     return dc_json_is_deleting(vm) || has_strategy(vm, "Halted") ||
+           (dc_json_text_is(get_request(vm, "Stop"), "uid", sim_uid(instance)) &&
+            !has_strategy(vm, "Once")) ||
            (has_finished(instance) &&
             (has_strategy(vm, "Always") || has_strategy(vm, "RerunOnFailure")));
 }
 
+/* vm.go, startVMI. */
 static void start_instance(const json_t *vm)
 {
-    try_create(DC_KUBE_MACHINEINSTANCE,
-               sim_yaml("{apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, metadata: "
-                        "{namespace: %s, name: %s, ownerReferences: %s}, spec: %s}",
-                        sim_namespace(vm), sim_name(vm), make_owner(vm),
-                        sim_dump(dc_json_at(vm, "spec.template.spec"))));
-    if (dc_json_at(vm, "status.stateChangeRequests"))
-        sim_patch_status(vm, "{stateChangeRequests: null}");
+    json_t *instance =
+        sim_yaml("{apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, metadata: "
+                 "{namespace: %s, name: %s, ownerReferences: %s}, spec: %s}",
+                 sim_namespace(vm), sim_name(vm), make_owner(vm),
+                 sim_dump(dc_json_at(vm, "spec.template.spec")));
+
+    sim_put(instance, "spec.domain.firmware.uuid", json_string(sim_get_vm_uuid(vm)));
+    sim_set_vm_condition(vm, "RestartRequired", false);
+    try_create(DC_KUBE_MACHINEINSTANCE, instance);
 }
 
 /* The VMI stays until its pods have gone (pkg/virt-controller/watch/vmi/lifecycle.go). */
@@ -423,16 +532,117 @@ static void stop_instance(const json_t *vm, const json_t *instance)
     sim_delete_with(instance, DC_KUBE_FOREGROUND);
 }
 
+static bool is_active(const json_t *instance)
+{
+    return instance && !dc_json_is_deleting(instance) && !has_finished(instance);
+}
+
+/* vm.go, isTrimFirstChangeRequestNeeded. */
+static void trim_requests(const json_t *vm, const json_t *instance)
+{
+    const json_t *stop = get_request(vm, "Stop");
+
+    if (stop ? instance && dc_json_text_is(stop, "uid", sim_uid(instance))
+             : !get_request(vm, "Start") || !is_active(instance))
+        return;
+    json_t *rest = sim_keep(json_deep_copy(dc_json_at(vm, "status.stateChangeRequests")));
+
+    (void)json_array_remove(rest, 0);
+    sim_patch_status(vm, "{stateChangeRequests: %s}",
+                     sim_dump(json_array_size(rest) ? rest : NULL));
+}
+
+/* --- Conditions --- */
+
+void sim_set_vm_condition(const json_t *object, const char *type, bool is_true)
+{
+    json_t *conditions = sim_keep(json_array()), *each;
+    size_t i;
+
+    object = sim_latest(object);
+    if (dc_json_has_condition(object, type) == is_true)
+        return;
+    json_array_foreach (dc_json_at(object, "status.conditions"), i, each)
+        if (!dc_json_text_is(each, "type", type))
+            (void)json_array_append(conditions, each);
+    if (is_true)
+        (void)json_array_append(conditions, sim_yaml("{type: %s, status: 'True'}", type));
+    sim_patch_status(object, "{conditions: %s}", sim_dump(conditions));
+}
+
+static json_t *strip_live_fields(const json_t *spec)
+{
+    json_t *copy = sim_keep(json_deep_copy(spec)), *volumes = json_object_get(copy, "volumes");
+
+    for (size_t i = json_array_size(volumes); i > 0; i--)
+        if (is_hotplugged(json_array_get(volumes, i - 1)))
+            (void)json_array_remove(volumes, i - 1);
+    return copy;
+}
+
+/* vm.go, syncRestartRequired. The only live updates here are hotplug and volume migration. */
+static void sync_restart_required(const json_t *vm, const json_t *instance)
+{
+    json_t *wanted = strip_live_fields(dc_json_at(vm, "spec.template.spec"));
+
+    sim_put(wanted, "domain.firmware.uuid", json_string(sim_get_vm_uuid(vm)));
+    sim_set_vm_condition(
+        vm, "RestartRequired",
+        !json_equal(wanted, strip_live_fields(json_object_get(instance, "spec"))));
+}
+
+/* vm.go, syncVolumeMigration. */
+static void sync_volume_migration(const json_t *vm, const json_t *instance)
+{
+    const json_t *migrated = dc_json_at(
+                     vm, "status.volumeUpdateState.volumeMigrationState.migratedVolumes"),
+                 *each;
+    bool is_reverted = true;
+    size_t i;
+
+    json_array_foreach (migrated, i, each) {
+        const char *claim =
+            get_claim_name(dc_json_find(dc_json_at(vm, "spec.template.spec.volumes"), "name",
+                                        dc_json_str(each, "volumeName")));
+
+        is_reverted &= !claim || dc_json_text_is(each, "sourcePVCInfo.claimName", claim);
+    }
+    if (!migrated)
+        return;
+    if (is_reverted || !dc_json_text_is(vm, "spec.updateVolumesStrategy", "Migration")) {
+        sim_patch_status(vm, "{volumeUpdateState: {volumeMigrationState: null}}");
+        sim_set_vm_condition(vm, "VolumesChange", false);
+        sim_set_vm_condition(vm, "ManualRecoveryRequired", false);
+    } else if ((!instance || has_finished(instance)) &&
+               dc_json_has_condition(vm, "VolumesChange")) {
+        sim_set_vm_condition(vm, "ManualRecoveryRequired", true);
+    }
+}
+
+/* vm.go, sync and updateStatus. */
 static void sync_machine(const json_t *vm, const json_t *instance)
 {
-    const bool ready = sync_revision(vm, "instancetype") && sync_revision(vm, "preference") &&
+    const bool ready = sync_revision(vm, "instancetype", "VirtualMachineClusterInstancetype") &&
+                       sync_revision(vm, "preference", "VirtualMachineClusterPreference") &&
                        sync_datavolumes(vm);
 
-    if (!instance && ready && should_start(vm))
+    sync_volume_migration(vm, instance);
+    if (!instance && ready && should_start(sim_latest(vm)))
         start_instance(vm);
-    if (instance && !dc_json_is_deleting(instance) && !has_finished(instance))
+    else if (!instance && has_strategy(vm, "Halted") && get_request(vm, "Start"))
+        try_patch(vm,
+                  sim_yaml(dc_json_at(vm, "spec.running") ? "{spec: {running: true}}"
+                                                          : "{spec: {runStrategy: Always}}"));
+    if (is_active(instance)) {
         sync_instance(vm, instance);
-    if (ready && !dc_json_text_is(vm, "status.runStrategy", get_strategy(vm)))
+        sync_restart_required(vm, instance);
+    }
+    if (ready)
+        sync_firmware(vm);
+    trim_requests(vm, instance);
+    /* The status has no run strategy until the VM has had a VMI. */
+    if ((instance || dc_json_at(vm, "status.runStrategy")) &&
+        !dc_json_text_is(vm, "status.runStrategy", get_strategy(vm)))
         sim_patch_status(vm, "{runStrategy: %s}", get_strategy(vm));
     if (dc_json_bool(vm, "status.created") != (instance != NULL))
         sim_patch_status(vm, "{created: %s}", instance ? "true" : "null");
@@ -457,22 +667,23 @@ static const char *choose_status(const json_t *machine)
 {
     const char *ns = sim_namespace(machine);
     const json_t *pod = sim_find_launcher(machine), *volume;
+    const json_t *instance = sim_get(DC_KUBE_MACHINEINSTANCE, ns, sim_name(machine));
     bool provisions = false;
     size_t i;
 
     if (dc_json_text_is(pod, "status.phase", "Running"))
-        return "Running";
+        return dc_json_has_condition(instance, "Paused") ? "Paused" : "Running";
     json_array_foreach (dc_json_at(machine, "spec.template.spec.volumes"), i, volume) {
         const char *name = dc_json_str(volume, "dataVolume.name");
         const json_t *dv = name ? sim_get(DC_KUBE_DATAVOLUME, ns, name) : NULL;
 
         if (has_error(dv))
             return "DataVolumeError";
-        provisions = provisions || (dv && !is_usable(dv));
+        provisions = provisions || (dv && !is_usable(dv) && !awaits_consumer(dv));
     }
     if (provisions)
         return "Provisioning";
-    return sim_get(DC_KUBE_MACHINEINSTANCE, ns, sim_name(machine)) ? "Starting" : "Stopped";
+    return instance && !has_finished(instance) ? "Starting" : "Stopped";
 }
 
 static void sync_machines(void)
@@ -494,7 +705,5 @@ static void sync_machines(void)
     }
 }
 
-const struct sim_neighbour sim_virt_controller = {.name = "virt-controller",
-                                                  .begin = install_role,
-                                                  .act = sync_machines,
-                                                  .serve = sim_validate_vm};
+const struct sim_neighbour sim_virt_controller = {
+    .name = "virt-controller", .begin = begin_run, .act = sync_machines, .serve = sim_admit_vm};

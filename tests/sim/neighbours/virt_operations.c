@@ -32,6 +32,15 @@ static void set_claim(json_t *volumes, const char *volume, const json_t *claim)
             json_string(sim_name(claim)));
 }
 
+void sim_power_off_vm(const json_t *vm)
+{
+    const json_t *pod = sim_find_launcher(vm);
+
+    sim_patch_status(sim_get(DC_KUBE_MACHINEINSTANCE, sim_namespace(vm), sim_name(vm)),
+                     "{phase: Succeeded}");
+    sim_patch_status(pod, "{phase: Succeeded, conditions: null}");
+}
+
 /* --- Migration: pkg/virt-controller/watch/migration and volume-migration --- */
 
 /* The VM and the VMI reference the new PVC before it has any data. */
@@ -51,11 +60,17 @@ static const json_t *begin_volume_migration(const json_t *vm, const json_t *inst
               sim_dump(volumes));
     sim_patch_status(instance, "%s", record);
     sim_patch(instance, "{spec: {volumes: %s}}", sim_dump(volumes));
-    sim_patch_status(vm,
-                     "{volumeUpdateState: {volumeMigrationState: %s}, conditions: [{type: "
-                     "VolumesChange, status: 'True'}]}",
-                     record);
+    sim_patch_status(vm, "{volumeUpdateState: {volumeMigrationState: %s}}", record);
+    sim_set_vm_condition(vm, "VolumesChange", true);
     return claim;
+}
+
+/* pkg/storage/backend-storage, CreatePVCForMigrationTarget. */
+static const json_t *provide_target_state(const json_t *vm, const json_t *old, const char *id)
+{
+    if (!old || sim_contains(dc_json_at(old, "spec.accessModes"), "ReadWriteMany"))
+        return old;
+    return sim_create_state_claim(vm, sim_text(MIGRATION_LABEL ": %s", id));
 }
 
 void sim_migrate_vm(const json_t *vm, const char *volume, void (*halfway)(void))
@@ -67,8 +82,7 @@ void sim_migrate_vm(const json_t *vm, const char *volume, void (*halfway)(void))
     const json_t *old_state = sim_get_vm_claim(vm, SIM_STATE_VOLUME);
     const json_t *old_disk = volume ? sim_get_vm_claim(vm, volume) : NULL;
     const json_t *disk = volume ? begin_volume_migration(vm, instance, volume, id) : NULL;
-    const json_t *state =
-        old_state ? sim_create_state_claim(vm, sim_text(MIGRATION_LABEL ": %s", id)) : NULL;
+    const json_t *state = provide_target_state(vm, old_state, id);
 
     sim_create_launcher(sim_latest(instance), target, state);
     sim_await(dc_json_text_is(sim_get(DC_KUBE_POD, ns, target), "status.phase", "Running"));
@@ -76,9 +90,11 @@ void sim_migrate_vm(const json_t *vm, const char *volume, void (*halfway)(void))
     if (halfway)
         halfway();
     sim_run_for(10 * SIM_SECOND);
+    if (!is_in_phase(instance, "Running") || dc_json_is_deleting(sim_latest(instance)))
+        return;
     sim_patch_status(instance, "{migrationState: {completed: true}, migratedVolumes: null}");
     sim_patch_status(source, "{phase: Succeeded}");
-    if (state) {
+    if (state != old_state) {
         sim_set_content(sim_latest(state), sim_content(old_state));
         sim_patch(state,
                   "{metadata: {labels: {" MIGRATION_LABEL ": null, " SIM_STATE_LABEL ": %s}}}",
@@ -87,7 +103,7 @@ void sim_migrate_vm(const json_t *vm, const char *volume, void (*halfway)(void))
     }
     if (disk) {
         sim_set_content(sim_latest(disk), sim_content(old_disk));
-        sim_patch_status(vm, "{conditions: null}");
+        sim_set_vm_condition(vm, "VolumesChange", false);
         sim_delete(old_disk); /* KubeVirt leaves this to the user. */
     }
 }
@@ -187,6 +203,7 @@ void sim_restore_vm(const json_t *snapshot, const char *target, enum sim_restore
         sim_patch_status(sim_patch(vm, "{spec: %s}", sim_dump(spec)),
                          "{restoreInProgress: null}");
     else
-        sim_create("{kind: VirtualMachine, metadata: {namespace: %s, name: %s}, spec: %s}",
-                   sim_namespace(source), target, sim_dump(spec));
+        sim_create_vm(
+            sim_yaml("{kind: VirtualMachine, metadata: {namespace: %s, name: %s}, spec: %s}",
+                     sim_namespace(source), target, sim_dump(spec)));
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/neighbours/virt_webhook.c - rejects the controller's changes to a VM as KubeVirt 1.9 does.
- * The rules are from vms-admitter.go in pkg/virt-api, pkg/storage/admitters, and
+ * sim/neighbours/virt_webhook.c - admits the controller's changes to a VM as KubeVirt 1.9 does.
+ * The rules are from vm-mutator.go and vms-admitter.go in pkg/virt-api, pkg/storage/admitters, and
  * pkg/instancetype/webhooks/vm.
  */
 #include "sim/neighbours/kubevirt.h"
@@ -51,7 +51,35 @@ static const char *check_update(const json_t *old, const json_t *vm)
     return NULL;
 }
 
-bool sim_validate_vm(const struct sim_request *request, struct sim_reply *ret)
+/* vm-mutator.go, setFirmwareDefaultsIfEmpty. It applies only to a new VM. */
+static json_t *add_firmware_defaults(const json_t *vm)
+{
+    static const char *const fields[] = {"spec.template.spec.domain.firmware.uuid",
+                                         "spec.template.spec.domain.firmware.serial"};
+    json_t *copy = sim_keep(json_deep_copy(vm));
+
+    for (size_t i = 0; i < 2; i++)
+        if (!dc_json_str(copy, fields[i]))
+            sim_put(copy, fields[i],
+                    json_sprintf("%08x-0000-4000-8000-%012llx", sim_random(UINT32_MAX),
+                                 (unsigned long long)sim_now()));
+    return copy;
+}
+
+const json_t *sim_create_vm(const json_t *vm)
+{
+    return sim_create_json(add_firmware_defaults(vm));
+}
+
+static struct sim_reply create_with_defaults(const struct sim_request *request)
+{
+    struct sim_request mutated = *request;
+
+    mutated.body = add_firmware_defaults(request->body);
+    return sim_send(&mutated);
+}
+
+bool sim_admit_vm(const struct sim_request *request, struct sim_reply *ret)
 {
     struct sim_request trial = *request;
 
@@ -68,5 +96,7 @@ bool sim_validate_vm(const struct sim_request *request, struct sim_reply *ret)
     if (problem)
         *ret = sim_refusal(422, "Invalid",
                            "KubeVirt's admission webhook denied the request: %s", problem);
-    return problem != NULL;
+    else if (request->verb == DC_KUBE_CREATE)
+        *ret = create_with_defaults(request);
+    return problem || request->verb == DC_KUBE_CREATE;
 }
