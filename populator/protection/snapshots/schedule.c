@@ -19,6 +19,7 @@
 #include "snapshots/schedule_check.h"
 #include "snapshots/schedule_plan.h"
 #include "snapshots/snapshot_limit.h"
+#include "workloads/groups.h"
 
 /* Values of view->step. */
 enum { STARTING = DC_WS_READING_VOLUMES + 1, REMOVING };
@@ -272,6 +273,22 @@ static bool should_skip_past_runs(const json_t *schedule)
     return !is_manual(schedule) && (would_stop || dc_json_bool(schedule, "status.manual"));
 }
 
+/*
+ * Returns how long a snapshot may take. A rolling one has that time for each of its groups,
+ * whose number only the snapshots know.
+ */
+static int64_t find_allowed_duration(const json_t *schedule, const json_t *members)
+{
+    const json_t *member;
+    int64_t groups = 1;
+    size_t i;
+
+    json_array_foreach (dc_json_bool(schedule, "spec.copy.rolling") ? members : NULL, i, member)
+        groups = DC_MAX(groups, dc_group_count(json_object_get(member, "status")));
+    return groups * (dc_json_int(schedule, "spec.deadlineSeconds") +
+                     dc_json_int(schedule, "spec.copy.timeoutSeconds"));
+}
+
 /* --- The reconciler --- */
 
 static void report_exceptions(struct dc_view *v, const json_t *schedule, const json_t *members,
@@ -373,8 +390,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     struct dc_ws_scheduled o = {.now_s = v->wall_ms / 1000,
                                 .created_s = created_s,
                                 .last_s = last_s > 0 ? last_s : created_s,
-                                .deadline_s = dc_json_int(schedule, "spec.deadlineSeconds") +
-                                              dc_json_int(schedule, "spec.copy.timeoutSeconds"),
+                                .deadline_s = find_allowed_duration(schedule, members),
                                 .problem = problem.msg,
                                 .suspended = dc_json_bool(schedule, "spec.suspend"),
                                 .taken = taken,

@@ -32,7 +32,7 @@ enum dc_ws_starting {
 struct dc_ws_scheduled {
     int64_t now_s, created_s;
     int64_t last_s; /* When the last snapshot was due, or else when the schedule was created. */
-    int64_t deadline_s; /* spec.deadlineSeconds. */
+    int64_t deadline_s; /* How long a snapshot may take. */
     struct dc_schedule schedule;
     const char *problem;  /* Why the schedule is invalid, or "". */
     const char *obstacle; /* Why the first snapshot would fail or be incomplete, or NULL. */

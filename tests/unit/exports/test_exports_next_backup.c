@@ -207,6 +207,9 @@ static void the_deadline_allows_for_the_slowest_recent_backup(void **state)
         /* The data is from the day before its upload ended. */
         {"the capture time counts",
          TIME(1, capture, 19) "e.status.snapshots.1.completionTime=1970-01-02T20:00:00Z", "30"},
+        {"the stops of a rolling snapshot count",
+         TIME(1, capture, 17) TIME(1, start, 19) "db.spec.copy.rolling=true", "36"},
+        {"those of other snapshots do not", TIME(1, capture, 17) TIME(1, start, 19), "32"},
         /* Without a complete backup in the list, the last recorded one counts. */
         {"no backup is listed",
          "e.status.snapshots=[] e.status.lastBackupTime=1970-01-02T10:00:00Z", "54"},

@@ -383,16 +383,19 @@ int64_t dc_ex_known_deadline(const json_t *export)
 
 /*
  * Returns the longest duration among the recent backups, looking back far enough to include a
- * full one.
+ * full one. The stops of a rolling snapshot may take longer than its upload, so they count.
  */
-static int64_t get_longest_backup_duration(const json_t *export, const json_t *list)
+static int64_t get_longest_backup_duration(const json_t *export, const json_t *list,
+                                           const json_t *schedule)
 {
+    const char *start =
+        dc_json_bool(schedule, "spec.copy.rolling") ? "captureTime" : "startTime";
     const size_t n = json_array_size(list);
     int64_t longest_s = 0;
 
     for (size_t i = n - DC_MIN(n, get_max_chain_length(export)); i < n; i++) {
         const json_t *entry = json_array_get(list, i);
-        const int64_t start_s = dc_time_s(entry, "startTime");
+        const int64_t start_s = dc_time_s(entry, start);
 
         if (start_s > 0)
             longest_s = DC_MAX(longest_s, dc_time_s(entry, "completionTime") - start_s);
@@ -410,6 +413,6 @@ int64_t dc_ex_deadline(const json_t *export, const json_t *list, const json_t *s
     const int64_t overdue_s = dc_schedule_overdue(&cron, since_s, GRACE_MIN_S);
     return overdue_s == DC_SCHEDULE_NEVER
                ? dc_ex_known_deadline(export)
-               : overdue_s +
-                     DC_MIN(2 * get_longest_backup_duration(export, list), STORING_MAX_S);
+               : overdue_s + DC_MIN(2 * get_longest_backup_duration(export, list, schedule),
+                                    STORING_MAX_S);
 }
