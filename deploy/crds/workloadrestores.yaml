@@ -241,6 +241,14 @@ spec:
                   x-kubernetes-preserve-unknown-fields: true
                   description: Spec of the Imports that read the backup.
                 notPreserved: {type: string, maxLength: 512, description: "File metadata that the storage's snapshots may lose. If set, the undo snapshot does not expire."}
+                alreadyMoved:
+                  type: array
+                  maxItems: 256
+                  items: {type: string, maxLength: 253}
+                  description: >-
+                    The PVCs that a move leaves alone because an earlier one has moved them to the same destination.
+                    The undo snapshot of that move keeps their old volumes.
+                sourceRolling: {type: boolean, description: True if the snapshot or backup captured the restored volumes one replica at a time.}
                 sourceLosses:
                   type: array
                   maxItems: 16

@@ -438,6 +438,7 @@ spec:
                           Online: pods without hooks were using the volumes. Hooks: hooks ran in the pods.
                           HooksNotAllowed, PreHookFailed, PostHookFailed, QuiesceTimeout: the hooks did not run as
                           configured. GuestAgent, NoGuestAgent, Paused: the state of the VM. Stopped: the workload was stopped.
+                          Rolling: its replicas were stopped one at a time, so the volumes are from different times.
                           MetadataNotPreserved, UntestedStorage: a restore loses file metadata, or may lose it.
                           LiveFiles: the driver copied files that were in use. NotRestorable: the storage cannot
                           restore its snapshots.

@@ -104,6 +104,16 @@ static bool add_missing_volumes(json_t *contents, const char *manifests)
     return dc_json_put(contents, "missingVolumes", json_stringn(names, strcspn(names, "\n")));
 }
 
+/* Each PVC records the indications of its snapshot. */
+static bool add_rolling(json_t *contents, const json_t *volumes)
+{
+    dc_autojson json_t *original =
+        dc_recovery_original(json_object_get(json_array_get(volumes, 0), "claim"));
+
+    return !strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_ROLLING) ||
+           dc_json_put(contents, "rolling", json_true());
+}
+
 int dc_recovery_list_contents(const char *manifests, json_t **ret, struct dc_err *err)
 {
     dc_autojson json_t *documents = NULL, *volumes = NULL, *contents = json_object();
@@ -113,6 +123,8 @@ int dc_recovery_list_contents(const char *manifests, json_t **ret, struct dc_err
     if (dc_recovery_parse_manifests(manifests, strlen(manifests), &documents, err) != 0 ||
         dc_recovery_find_volumes(documents, &volumes, err) != 0)
         return -1;
+    if (!add_rolling(contents, volumes))
+        return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
     json_array_foreach (volumes, i, volume)
         if (!dc_json_append(contents, "volumes",
                             describe_volume(json_object_get(volume, "claim"))))

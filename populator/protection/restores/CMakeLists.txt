@@ -2,7 +2,7 @@
 decant_library(restores CONVERSION
     SOURCES backup_contents.c backup_exclusion.c backup_listing.c metadata_loss.c
         applied_manifests.c copy_labels.c mixed_ages.c moved_fields.c
-        protected_owners.c repeats.c
+        move_command.c protected_owners.c repeats.c
         controller.c initial_status.c move.c objects.c observe.c
         observe_volume.c old_volumes.c plan.c read_objects.c requests.c sources.c status.c
         strip_metadata.c undo.c undo_snapshots.c uninstall.c vm.c vm_revisions.c vm_storage.c

@@ -2,14 +2,13 @@
 /* restores/metadata_loss.c - refuses a loss of file metadata that the user does not expect. */
 #include "restores/metadata_loss.h"
 
-#include <ctype.h>
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/text/text.h"
 #include "chain/manifests_header.h"
+#include "restores/move_command.h"
 #include "runtime/process/runtime.h"
 #include "shared/volumes/snapshot_losses.h"
 
@@ -59,53 +58,6 @@ static bool is_nfs_or_smb(const json_t *pv)
            dc_starts_with(type, "nfs") || strcmp(type, "cifs") == 0;
 }
 
-static void add_option(struct dc_buf *command, const char *option, const char *value)
-{
-    if (value)
-        (void)dc_buf_addf(command, " --%s %s", option, value);
-}
-
-/* Writes the options that describe the new volumes. Returns false if there are no such. */
-static bool add_destination(struct dc_buf *command, const json_t *spec)
-{
-    const json_t *modes = dc_json_at(spec, "move.accessModes");
-    const char *size = dc_json_str(spec, "move.size");
-    const size_t len = command->len;
-
-    add_option(command, "storage-class", dc_json_str(spec, "storageClassName"));
-    if (size && (strchr(size, '.') || !strchr(size, 'i')))
-        (void)dc_buf_addf(command, " --size %" PRIu64, dc_json_quantity(spec, "move.size"));
-    else
-        add_option(command, "size", size);
-    add_option(command, "node", dc_json_str(spec, "move.nodeName"));
-    add_option(command, "access-mode", json_string_value(json_array_get(modes, 0)));
-    return command->len > len && json_array_size(modes) <= 1;
-}
-
-/* Writes the command that repeats the move and accepts the loss, if there is one that fits. */
-static bool format_command(const json_t *restore, struct dc_buf *command)
-{
-    const json_t *spec = json_object_get(restore, "spec"), *claim;
-    const char *name = dc_json_str(spec, "target.name");
-    enum dc_kube_kind kind;
-    const bool is_workload = dc_wr_get_workload_kind(restore, &kind);
-    size_t i;
-
-    if (!name)
-        return false;
-    (void)dc_buf_adds(command, "kubectl decant move ");
-    for (const char *at = is_workload ? dc_kube_resource(kind)->kind : "pvc"; *at; at++)
-        (void)dc_buf_addf(command, "%c", tolower((unsigned char)*at));
-    (void)dc_buf_addf(command, "/%s", name);
-    json_array_foreach (is_workload ? json_object_get(spec, "claimNames") : NULL, i, claim)
-        add_option(command, "pvc", json_string_value(claim));
-    return add_destination(command, spec) &&
-           dc_buf_addf(command, "%s --accept-loss " DC_INDICATION_LOSSY " -n %s",
-                       dc_json_text_is(spec, "targetReadinessPolicy", "StopTarget") ? " --stop"
-                                                                                    : "",
-                       dc_namespace(restore));
-}
-
 static void check_moved_claim(struct dc_wr_observation *s, const struct dc_wr_objects *x)
 {
     dc_autobuf struct dc_buf command = DC_BUF(COMMAND_MAX);
@@ -121,7 +73,8 @@ static void check_moved_claim(struct dc_wr_observation *s, const struct dc_wr_ob
         "lose any trusted.* extended attributes. Mainly the layers of container "
         "images have those" DC_ACCEPT_ADVICE "%s",
         dc_name(x->claim),
-        format_command(s->restore, &command)
+        dc_wr_format_move_command(s->restore, DC_LOSS_METADATA, &command) &&
+                dc_buf_addf(&command, " -n %s", dc_namespace(s->restore))
             ? command.data
             : "create the WorkloadRestore again with spec.acceptedLosses: "
               "[" DC_INDICATION_LOSSY "]");

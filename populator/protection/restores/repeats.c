@@ -8,12 +8,20 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/text/text.h"
 #include "base/text/text_list.h"
 #include "base/time/retention.h"
+#include "runtime/names.h"
+#include "shared/volumes/node_selection.h"
 
 #define SOURCE_SIZE 254
 /* The longest list. The status has one for each volume, so the oldest sources are dropped. */
 #define SOURCES_SIZE 1024
+
+/* The prefixes of a move's source. The second is for a PVC that was at the destination. */
+#define MOVE        "move-"
+#define MOVE_AGAIN  "move-again-"
+#define HASH_DIGITS 16
 
 /* --- Sources --- */
 
@@ -33,6 +41,13 @@ static uint64_t hash_move(const json_t *restore)
     return hash;
 }
 
+static const char *identify_move(const json_t *restore, const char *prefix,
+                                 char ret[SOURCE_SIZE])
+{
+    (void)snprintf(ret, SOURCE_SIZE, "%s%0*" PRIx64, prefix, HASH_DIGITS, hash_move(restore));
+    return ret;
+}
+
 /*
  * A backup has the name of its snapshot, which ends with a time. Other names can be used again
  * for other data, so the UID identifies such a snapshot.
@@ -44,10 +59,8 @@ static const char *identify_source(const json_t *restore, const json_t *snapshot
 
     if (backup)
         return backup;
-    if (dc_json_at(restore, "spec.move")) {
-        (void)snprintf(ret, SOURCE_SIZE, "move-%016" PRIx64, hash_move(restore));
-        return ret;
-    }
+    if (dc_json_at(restore, "spec.move"))
+        return identify_move(restore, MOVE, ret);
     const char *name = dc_json_text_or_empty(restore, "spec.snapshotName");
 
     return dc_retention_parse_name_time(name) != 0 ? name : dc_uid(snapshot);
@@ -82,6 +95,132 @@ static bool has_source(const json_t *pv, const char *source)
     return false;
 }
 
+static bool begins_with_move(const char *list, const char *prefix)
+{
+    return dc_starts_with(list, prefix) && strcspn(list, ",") == strlen(prefix) + HASH_DIGITS;
+}
+
+/* --- How far a move has come --- */
+
+enum move_state {
+    NOT_MOVED,
+    MOVED_BY_OTHER,
+    /* A move with the same name and destination has moved it, or has copied it again. */
+    MOVED_BY_SAME,
+    COPIED_AGAIN_BY_SAME,
+    MOVE_STATES
+};
+
+static bool matches_destination(const json_t *spec, const json_t *claim)
+{
+    const json_t *class = json_object_get(spec, "storageClassName");
+    const json_t *modes = dc_json_at(spec, "move.accessModes");
+    const char *node = dc_json_annotation(claim, DC_ANNOTATION_SELECTED_NODE);
+
+    return (!class || json_equal(class, dc_json_at(claim, "spec.storageClassName"))) &&
+           (!modes || json_equal(modes, dc_json_at(claim, "spec.accessModes"))) &&
+           (!dc_json_at(spec, "move.size") ||
+            dc_json_quantity(spec, "move.size") ==
+                dc_json_quantity(claim, "spec.resources.requests.storage")) &&
+           (!dc_json_at(spec, "move.nodeName") ||
+            dc_json_text_is(spec, "move.nodeName", node ? node : ""));
+}
+
+/* Users can edit the annotation with the node, so the PV has to agree (I11). */
+static bool fits_chosen_node(const json_t *restore, const json_t *pv,
+                             const struct dc_wr_findings *f)
+{
+    const json_t *node = dc_json_find(f->nodes, "metadata.name",
+                                      dc_json_text_or_empty(restore, "spec.move.nodeName"));
+
+    return !node || dc_volume_fits_node(pv, node);
+}
+
+/* A user of `decant move` may be unable to read PVs, so the PVC serves for its own checks. */
+static enum move_state get_move_state(const json_t *restore, const json_t *volume,
+                                      const struct dc_wr_findings *f)
+{
+    const char *name = dc_json_text_or_empty(volume, "claimName");
+    const json_t *claim = dc_json_find(f->claims, "metadata.name", name);
+    const json_t *pv = dc_wr_find_volume_of(f, name);
+    char source[SOURCE_SIZE];
+
+    if (has_source(pv, identify_move(restore, MOVE_AGAIN, source)))
+        return COPIED_AGAIN_BY_SAME;
+    if (has_source(pv, identify_move(restore, MOVE, source)))
+        return MOVED_BY_SAME;
+    if (!matches_destination(json_object_get(restore, "spec"), claim) ||
+        !dc_json_text_is(claim, "status.phase", "Bound"))
+        return NOT_MOVED;
+    if (!pv)
+        return dc_wr_was_swapped(claim) ? MOVED_BY_OTHER : NOT_MOVED;
+    return (begins_with_move(get_sources(pv), MOVE) ||
+            begins_with_move(get_sources(pv), MOVE_AGAIN)) &&
+                   fits_chosen_node(restore, pv, f)
+               ? MOVED_BY_OTHER
+               : NOT_MOVED;
+}
+
+/*
+ * Returns the state of the PVCs that are left to move, or MOVE_STATES if the move continues no
+ * other. A move that had only PVCs older than the remaining ones was complete: the workload has
+ * grown since, and the same manifest must not run again.
+ */
+static enum move_state find_remaining_state(const json_t *restore, const json_t *volumes,
+                                            const struct dc_wr_findings *f)
+{
+    const char *oldest[MOVE_STATES] = {0}, *last_own = NULL;
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume) {
+        const enum move_state state = get_move_state(restore, volume, f);
+        const char *created =
+            dc_json_text_or_empty(dc_json_find(f->claims, "metadata.name",
+                                               dc_json_text_or_empty(volume, "claimName")),
+                                  "metadata.creationTimestamp");
+
+        if (!oldest[state] || strcmp(created, oldest[state]) < 0)
+            oldest[state] = created;
+        if (state >= MOVED_BY_SAME && (!last_own || strcmp(created, last_own) > 0))
+            last_own = created;
+    }
+    const enum move_state remaining =
+        oldest[NOT_MOVED] || !oldest[COPIED_AGAIN_BY_SAME] ? NOT_MOVED : MOVED_BY_OTHER;
+
+    return oldest[remaining] && (!last_own || strcmp(oldest[remaining], last_own) <= 0)
+               ? remaining
+               : MOVE_STATES;
+}
+
+bool dc_wr_omit_moved_claims(json_t *status, const json_t *restore,
+                             const struct dc_wr_findings *f)
+{
+    json_t *volumes = json_object_get(status, "volumes");
+    const enum move_state remaining = dc_json_at(restore, "spec.move")
+                                          ? find_remaining_state(restore, volumes, f)
+                                          : MOVE_STATES;
+
+    for (size_t i = 0; remaining != MOVE_STATES && i < json_array_size(volumes);) {
+        const json_t *volume = json_array_get(volumes, i);
+
+        if (get_move_state(restore, volume, f) == remaining)
+            i++;
+        else if (!dc_json_append(status, "alreadyMoved",
+                                 json_incref(json_object_get(volume, "claimName"))) ||
+                 json_array_remove(volumes, i) != 0)
+            return false;
+    }
+    return true;
+}
+
+/* --- Recording the sources --- */
+
+bool dc_wr_is_copied_again(const json_t *volume)
+{
+    return begins_with_move(dc_json_text_or_empty(volume, "restoredFrom"), MOVE_AGAIN);
+}
+
 bool dc_wr_record_sources(json_t *volume, const json_t *restore, const json_t *taken,
                           const struct dc_wr_findings *f)
 {
@@ -91,7 +230,10 @@ bool dc_wr_record_sources(json_t *volume, const json_t *restore, const json_t *t
         get_sources(old ? json_object_get(f->volumes, old)
                         : dc_wr_find_volume_of(f, dc_json_text_or_empty(volume, "claimName")));
     char buffer[SOURCE_SIZE], text[SOURCES_SIZE];
-    const char *source = identify_source(restore, f->snapshot, buffer);
+    const char *source =
+        dc_json_at(restore, "spec.move") && get_move_state(restore, volume, f) == MOVED_BY_OTHER
+            ? identify_move(restore, MOVE_AGAIN, buffer)
+            : identify_source(restore, f->snapshot, buffer);
     size_t used = (size_t)snprintf(text, sizeof text, "%s", source);
 
     if (dc_json_bool(volume, "reused"))
@@ -124,17 +266,25 @@ static bool refuse_repeat(const json_t *restore, const json_t *volume, struct dc
                         claim, dc_json_text_or_empty(volume, "replacedUID"));
 }
 
+static bool has_received_source(const json_t *restore, const json_t *volume,
+                                const struct dc_wr_findings *f)
+{
+    char buffer[SOURCE_SIZE];
+
+    if (dc_json_at(restore, "spec.move"))
+        return get_move_state(restore, volume, f) >= MOVED_BY_SAME;
+    return has_source(dc_wr_find_volume_of(f, dc_json_text_or_empty(volume, "claimName")),
+                      identify_source(restore, f->snapshot, buffer));
+}
+
 bool dc_wr_check_repeat(const json_t *status, const json_t *restore,
                         const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
-    char buffer[SOURCE_SIZE];
-    const char *source = identify_source(restore, f->snapshot, buffer);
     const json_t *volume;
     size_t i;
 
     json_array_foreach (json_object_get(status, "volumes"), i, volume)
-        if (has_source(dc_wr_find_volume_of(f, dc_json_text_or_empty(volume, "claimName")),
-                       source) &&
+        if (has_received_source(restore, volume, f) &&
             !dc_json_strings_contain(dc_json_at(restore, "spec.replaceClaimUIDs"),
                                      dc_json_text_or_empty(volume, "replacedUID")))
             return refuse_repeat(restore, volume, r);

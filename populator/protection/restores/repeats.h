@@ -5,6 +5,9 @@
  * A repeated command, or a manifest that a GitOps tool recreates, looks like a new request. So
  * each new PV lists its source and those of the PVs before it. An undo brings back the old PV
  * with the old list.
+ *
+ * The lists also show how far a move has come, so that repeating one that has ended between two
+ * replicas continues it, even if its WorkloadRestore is gone.
  */
 #pragma once
 #include "restores/sources.h"
@@ -16,6 +19,14 @@
  */
 bool dc_wr_record_sources(json_t *volume, const json_t *restore, const json_t *taken,
                           const struct dc_wr_findings *f);
+/* Whether the move of `volume`, an entry of status.volumes, only repeats an earlier one. */
+bool dc_wr_is_copied_again(const json_t *volume);
+/*
+ * If a new move continues an earlier one, takes the PVCs that are moved out of status.volumes,
+ * and lists them in status.alreadyMoved. Returns false if out of memory.
+ */
+bool dc_wr_omit_moved_claims(json_t *status, const json_t *restore,
+                             const struct dc_wr_findings *f);
 /* Refuses a new restore whose source one of its PVCs has received before. */
 bool dc_wr_check_repeat(const json_t *status, const json_t *restore,
                         const struct dc_wr_findings *f, struct dc_ws_refusal *r);

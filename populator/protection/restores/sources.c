@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/text/text_list.h"
+#include "chain/manifests_header.h"
 #include "restores/old_volumes.h"
 #include "runtime/content_names.h"
 #include "runtime/storage/snapshot_trust.h"
@@ -224,4 +225,12 @@ bool dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f)
             return dc_json_put(status, "notPreserved", json_string(loss));
     }
     return true;
+}
+
+bool dc_wr_add_rolling_notice(json_t *status, const struct dc_wr_findings *f)
+{
+    return json_array_size(json_object_get(status, "volumes")) < 2 ||
+           !dc_json_find(dc_json_at(f->snapshot, "status.sourceIndications"), "indication",
+                         DC_INDICATION_ROLLING) ||
+           dc_json_put(status, "sourceRolling", json_true());
 }

@@ -53,6 +53,7 @@ static void list_contents(struct scene *s)
               dc_json_str(revision, "data.size"));
     scene_add(s, dc_json_at(contents, "missingVolumes"), "lacks=%s",
               dc_json_str(contents, "missingVolumes"));
+    scene_add(s, dc_json_bool(contents, "rolling"), "rolling");
 }
 
 static const struct scene_case the_contents_are_those_of_the_snapshot[] = {
@@ -74,6 +75,10 @@ static const struct scene_case the_contents_are_those_of_the_snapshot[] = {
      "s.status.excludedVolumes=[{'name':'logs'}] e.status.push.missingVolumes=['logs']",
      "lacks=logs"},
     {"it lacks only a hostPath", "s.status.excludedVolumes=[{'name':'host'}]", ""},
+    {"its replicas stopped together", "s.status.sourceIndications=[{'indication':'Stopped'}]",
+     ""},
+    {"they stopped in turn", "s.status.sourceIndications=[{'indication':'Rolling'}]",
+     "rolling"},
 };
 
 int main(void)
