@@ -64,7 +64,8 @@ decant_feature(PROTECTION decant_cli
         backups/verify.c backups/volume_export.c backups/volume_reader.c
         protect/backup_now.c protect/change_schedule.c protect/hold.c protect/list_snapshots.c protect/move.c
         protect/expiring_snapshots.c
-        protect/move_edits.c protect/move_warnings.c protect/operation.c protect/restore_changes.c
+        protect/move_edits.c protect/move_in_parts.c
+        protect/move_warnings.c protect/operation.c protect/restore_changes.c
         protect/restore_spec.c protect/schedule.c protect/schedule_options.c protect/snapshot_and_restore.c
         protect/snapshot_spec.c protect/space_checks.c
         status/list_protection.c

@@ -109,9 +109,8 @@ void cli_advise_stopped_copy(const struct cli_session *s, const struct cli_copy_
 
     /* The name must be new, because a restore would replace an existing PVC. */
     (void)snprintf(name, sizeof name, "%.40s-%" PRId64, a->claim, dc_clock_wall_ms() / 1000);
-    cli_notify(
-        s, "to let Decant stop the workload, copy PVC %s and start the workload again, %srun:",
-        a->claim, a->waiting_name ? "interrupt this command and " : "");
+    cli_notify(s, "to let Decant stop the pods of PVC %s while it copies the volume, %srun:",
+               a->claim, a->waiting_name ? "interrupt this command and " : "");
     if (a->waiting_name)
         fprintf(stderr, "  kubectl delete %s %s %s\n", a->waiting_kind, a->waiting_name,
                 options);

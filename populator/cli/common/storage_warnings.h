@@ -37,7 +37,7 @@ struct cli_copy_advice {
     const char *waiting_kind, *waiting_name;
 };
 
-/* Prints the commands that stop the workload, copy its PVC, and start it again. */
+/* Prints the commands that copy a PVC while its pods are stopped. */
 void cli_advise_stopped_copy(const struct cli_session *s, const struct cli_copy_advice *a);
 
 /* Like dc_class_may_keep_copies(), but reads the CSIDriver. */

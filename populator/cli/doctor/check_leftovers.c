@@ -11,6 +11,7 @@
 #include "cli/doctor/class_test/class_test.h"
 #include "kube/object.h"
 #include "runtime/cdi_names.h"
+#include "runtime/stop_names.h"
 
 #define TOPIC "leftovers"
 
@@ -70,9 +71,27 @@ static void check_finalizers(struct cli_session *session, enum dc_kube_kind kind
                         n);
 }
 
+/* The fence's policies fail closed in such a namespace once their CRDs are gone. */
+static void check_stop_labels(struct cli_session *session, struct cli_findings *f)
+{
+    const struct dc_kube_request list = {.ref.kind = DC_KUBE_NAMESPACE,
+                                         .label_selector = DC_LABEL_STOPPING,
+                                         .metadata_only = true};
+    dc_autojson json_t *namespaces = NULL;
+
+    (void)cli_list(session, &list, &namespaces, &(struct dc_err){0});
+    if (json_array_size(namespaces) > 0)
+        cli_add_finding(
+            f, CLI_WRONG, TOPIC,
+            "kubectl label namespaces -l " DC_LABEL_STOPPING " " DC_LABEL_STOPPING "-",
+            "the label of an unfinished stop can block new pods in namespace %s (%zu in total)",
+            dc_name(json_array_get(namespaces, 0)), json_array_size(namespaces));
+}
+
 void cli_check_leftovers(struct cli_session *session, struct cli_findings *f)
 {
     check_webhook_and_api_service(session, f);
+    check_stop_labels(session, f);
     check_finalizers(session, DC_KUBE_PVC, f);
     check_finalizers(session, DC_KUBE_DATAVOLUME, f);
     check_finalizers(session, DC_KUBE_WORKLOADSNAPSHOT, f);

@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "catalogue/catalogue.h"
+#include "chain/manifests_header.h"
 #include "cli/common/backup_names.h"
 #include "cli/common/object_name.h"
 #include "cli/protect/change_schedule.h"
@@ -221,6 +222,9 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
                               ? "backup %s is stored"
                               : "snapshot %s is ready; no VolumeExport stores it in a bucket",
                           name);
+    if (all == CLI_DONE && dc_json_find(dc_json_at(snapshot, "status.sourceIndications"),
+                                        "indication", DC_INDICATION_ROLLING))
+        (void)dc_buf_adds(text, "; " DC_ROLLING_TEXT);
     if (left_out)
         (void)dc_buf_addf(text, ". Left out of %s", left_out);
     return all;
@@ -239,6 +243,7 @@ struct request {
     char snapshot[DC_SCHEDULED_NAME_SIZE];
     size_t n_exports; /* How many VolumeExports are known to store the schedule. */
     bool has_printed_warning;
+    int64_t announced_groups;
 };
 
 static enum dc_kube_answer read_snapshot(struct request *r, const char *name, json_t **ret,
@@ -493,6 +498,7 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
     dc_err_clear(err);
     if (cli_list(&r->session, &list, &exports, err) != DC_KUBE_DONE)
         return -1;
+    cli_announce_group(&r->session, snapshot, &r->announced_groups);
     cli_warn_once(&r->session, snapshot, "status.startWarning", &r->has_printed_warning);
     *ret = cli_backup_progress(schedule, r->snapshot, snapshot, exports, &r->n_exports, text);
     if (*ret == CLI_WAITS) {

@@ -13,6 +13,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "chain/manifests_header.h"
 #include "cli/common/backup_names.h"
 #include "cli/common/cluster_session.h"
 #include "cli/common/text_output.h"
@@ -260,6 +261,12 @@ static json_t *describe_schedule(const json_t *object, const json_t *exports,
 
 /* --- Single snapshots --- */
 
+static bool is_rolling(const json_t *snapshot)
+{
+    return dc_json_find(dc_json_at(snapshot, "status.sourceIndications"), "indication",
+                        DC_INDICATION_ROLLING);
+}
+
 /*
  * Return the message of a warning in status.sourceIndications, or else that of the first entry.
  */
@@ -272,7 +279,9 @@ static const char *find_indication(const json_t *object)
 
     for (size_t i = 0; i < DC_LEN(warnings) && !found; i++)
         found = dc_json_find(all, "indication", warnings[i]);
-    return dc_json_text_or_empty(found ? found : json_array_get(all, 0), "message");
+    if (!found && !is_rolling(object))
+        found = json_array_get(all, 0);
+    return dc_json_text_or_empty(found, "message");
 }
 
 /* Return the text below a snapshot's row: its error, or else any caveat about its data. */
@@ -287,7 +296,11 @@ static json_t *describe_snapshot(const json_t *object, const struct snapshot *s)
                             dc_json_text_or_empty(thaw, "name"),
                             dc_json_text_or_empty(thaw, "message"));
     if (!s->is_ready || dc_json_at(object, "status.losses"))
-        return json_string(s->message);
+        text = s->message;
+    if (is_rolling(object) && dc_json_text_is(object, "status.phase", "Succeeded"))
+        return json_sprintf("%s%s" DC_ROLLING_TEXT, text, text[0] ? "; " : "");
+    if (text == s->message)
+        return json_string(text);
     if (text[0] && dc_json_bool(group, "used"))
         return json_sprintf("%s; all volumes were captured at the same time", text);
     if (text[0] && dc_json_text_is(group, "reason", "GroupSnapshotFailed"))
@@ -346,14 +359,15 @@ json_t *cli_snapshots_json(const json_t *snapshots, const json_t *exports, int64
     json_array_foreach (snapshots, i, object) {
         const struct snapshot s = read_snapshot(object, now_ms);
         json_t *item = json_pack(
-            "{ss ss sO so ss sb sI sI ss ss ss* so* so* so* so*}", "namespace", s.ns, "name",
-            s.name, "source", dc_json_at(object, "spec.source"), "age_seconds",
+            "{ss ss sO so ss sb sI sI ss ss ss* so* so* so* so* so*}", "namespace", s.ns,
+            "name", s.name, "source", dc_json_at(object, "spec.source"), "age_seconds",
             make_age(s.age_s), "phase", s.phase, "ready", s.is_ready, "volumes",
             (json_int_t)s.volumes, "volumes_ready", (json_int_t)s.ready, "reason", s.reason,
             "message", s.message, "schedule", dc_json_str(object, "spec.schedule"), "backups",
             s.is_schedule ? find_backups(exports, &s, now_ms) : NULL, "held",
             s.is_held ? json_true() : NULL, "losses", dc_losses_to_json(s.losses),
-            "upgrade_exceptions", list_exceptions(object));
+            "upgrade_exceptions", list_exceptions(object), "rolling",
+            is_rolling(object) ? json_true() : NULL);
 
         if (json_array_append_new(items, item) != 0)
             return NULL;

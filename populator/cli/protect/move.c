@@ -11,10 +11,12 @@
 #include "cli/common/confirm.h"
 #include "cli/common/preflight.h"
 #include "cli/protect/move_edits.h"
+#include "cli/protect/move_in_parts.h"
 #include "cli/protect/move_warnings.h"
 #include "cli/protect/operation.h"
 #include "cli/protect/space_checks.h"
 #include "kube/object.h"
+#include "runtime/names.h"
 #include "shared/volumes/quantity.h"
 #include "shared/volumes/quota.h"
 
@@ -95,7 +97,7 @@ static int check_quotas(struct cli_session *s, const json_t *status, struct dc_e
                                        err);
 }
 
-/* Whether the command repeats a move that has finished. A PVC does not show its node. */
+/* Whether the command repeats a move that has finished. */
 static bool is_already_moved(const struct cli_settings *o, const json_t *status,
                              const json_t *claims)
 {
@@ -105,13 +107,14 @@ static bool is_already_moved(const struct cli_settings *o, const json_t *status,
     json_array_foreach (json_object_get(status, "volumes"), i, volume) {
         const json_t *old =
             dc_json_find(claims, "metadata.name", dc_json_str(volume, "claimName"));
+        const char *node = dc_json_annotation(old, DC_ANNOTATION_SELECTED_NODE);
 
-        if (!dc_wr_was_swapped(old) ||
+        if (!dc_wr_was_swapped(old) || (o->node && (!node || strcmp(node, o->node) != 0)) ||
             !dc_wr_are_moved_fields_equal(json_object_get(volume, "claim"), old) ||
             (o->size > 0 && dc_json_quantity(old, "status.capacity.storage") > o->size))
             return false;
     }
-    return !o->node;
+    return true;
 }
 
 /* `nodes` is NULL if the user may not list them. The controller then checks the name. */
@@ -162,10 +165,10 @@ static json_t *plan_move(struct cli_session *s, const json_t *move,
             status = dc_wr_build_initial_status(stopping, &checked, "", &refusal);
         /* Decant cannot stop every user of a PVC, such as a bare pod. */
         if (!is_refused_as_running(&refusal))
-            (void)dc_fail(
-                &found, DC_PRECONDITION, 0,
-                "%s is in use. Add --stop to stop the workload while its data is copied",
-                s->settings->object);
+            (void)dc_fail(&found, DC_PRECONDITION, 0,
+                          "%s is in use. Add --stop to stop each of its pods while that pod's "
+                          "data is copied",
+                          s->settings->object);
         (void)cli_collect_failure(s, &found, err);
     }
     if (!status)
@@ -185,7 +188,8 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
     const json_t *volume;
     size_t i;
 
-    if (cli_list(s, &list, &claims, err) != DC_KUBE_DONE ||
+    if (cli_await_ending_moves(s, move, err) != 0 ||
+        cli_list(s, &list, &claims, err) != DC_KUBE_DONE ||
         (dc_wr_get_workload_kind(move, &kind) &&
          cli_get(s, kind, dc_json_str(move, "spec.target.name"), &workload, err) !=
              DC_KUBE_DONE))
@@ -225,7 +229,8 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
             classes);
     }
     cli_warn_about_move(s, move, status, &f);
-    if (cli_operation_create(p, json_incref(move), ret_failed, err) != 0)
+    if (cli_remove_failed_move(s, move, err) != 0 ||
+        cli_operation_create(p, json_incref(move), ret_failed, err) != 0)
         return -1;
     if (!*ret_failed || p->has_succeeded)
         cli_print_move_edits(stderr, move, status, &f, p->has_succeeded, s->kubectl_options);
@@ -266,8 +271,10 @@ static int parse_target(const struct cli_settings *o, json_t **ret, struct dc_er
 
 enum copy_exit cli_move(const struct cli_settings *settings)
 {
-    struct cli_operation p = {
-        .settings = settings, .kind = DC_KUBE_WORKLOADRESTORE, .condition = "Complete"};
+    struct cli_operation p = {.settings = settings,
+                              .kind = DC_KUBE_WORKLOADRESTORE,
+                              .condition = "Complete",
+                              .is_move = true};
     dc_autojson json_t *target = NULL;
     struct dc_err err = {0};
     bool failed = false;

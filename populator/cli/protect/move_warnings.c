@@ -9,6 +9,8 @@
 #include "runtime/storage/storage_class.h"
 #include "runtime/storage/traits.h"
 #include "shared/volumes/node_selection.h"
+#include "workloads/groups.h"
+#include "workloads/workload.h"
 
 #define CLASS "claim.spec.storageClassName"
 
@@ -21,6 +23,50 @@ static void warn_about_pods(const struct cli_session *s, const json_t *move,
 
     if (dc_wr_check_pods_of_move(status, move, f, &verdict) && verdict.result == DC_STOP_WAIT)
         cli_notify(s, "warning: the move cannot begin yet: %s", verdict.message);
+}
+
+static bool uses_group(const json_t *pod, const json_t *status, int64_t group)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (json_object_get(status, "volumes"), i, volume)
+        if (dc_json_int(volume, "group") == group &&
+            dc_ws_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
+            return true;
+    return false;
+}
+
+/* Lists the pods in the order in which they stop. Those of Jobs are awaited instead. */
+static void print_stopping_pods(const struct cli_session *s, const json_t *status,
+                                const json_t *pods)
+{
+    dc_autobuf struct dc_buf names = DC_BUF(1500);
+    const json_t *pod;
+    size_t i;
+
+    for (int64_t group = 0; group < dc_group_count(status); group++) {
+        const char *separator = names.len > 0 ? ", then " : "";
+
+        json_array_foreach (pods, i, pod) {
+            if (!dc_ws_find_replacing_controller(pod) || !uses_group(pod, status, group))
+                continue;
+            (void)dc_buf_addf(&names, "%s%s", separator, dc_name(pod));
+            separator = " and ";
+        }
+    }
+    if (names.len > 0)
+        cli_notify(s, "these pods will stop: %s%s", names.data,
+                   names.failed ? ", and more" : "");
+}
+
+static void print_omitted_claims(const struct cli_session *s, const json_t *status)
+{
+    const json_t *name;
+    size_t i;
+
+    json_array_foreach (json_object_get(status, "alreadyMoved"), i, name)
+        cli_notify(s, "PVC %s has already been moved there", json_string_value(name));
 }
 
 /* --- Schedules --- */
@@ -133,6 +179,8 @@ static void warn_about_snapshot(struct cli_session *s, const json_t *snapshot,
 void cli_warn_about_move(struct cli_session *s, const json_t *move, const json_t *status,
                          const struct dc_wr_findings *f)
 {
+    print_omitted_claims(s, status);
+    print_stopping_pods(s, status, f->pods);
     warn_about_pods(s, move, status, f);
     if (!s->settings->storage_class)
         return;

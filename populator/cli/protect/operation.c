@@ -14,11 +14,13 @@
 #include "cli/common/preflight.h"
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
+#include "cli/protect/move_in_parts.h"
 #include "kube/object.h"
 #include "runtime/move_names.h"
 #include "runtime/progress_state.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "shared/volumes/snapshot_losses.h"
+#include "workloads/groups.h"
 #include "workloads/readiness.h"
 #include "workloads/workload.h"
 
@@ -47,6 +49,25 @@ void cli_warn_once(const struct cli_session *s, const json_t *operation, const c
     *printed = true;
 }
 
+void cli_announce_group(const struct cli_session *s, const json_t *operation,
+                        int64_t *announced)
+{
+    const json_t *status = json_object_get(operation, "status"), *volume;
+    const int64_t number = dc_group_get_current(status) + 1, count = dc_group_count(status);
+    dc_autobuf struct dc_buf names = DC_BUF(1000);
+    size_t i;
+
+    if (count == 1 || number <= *announced || !dc_json_text_is(status, "phase", "InProgress"))
+        return;
+    *announced = number;
+    json_array_foreach (json_object_get(status, "volumes"), i, volume)
+        if (dc_group_get_turn(status, volume) == DC_GROUP_CURRENT)
+            (void)dc_buf_addf(&names, "%s%s", names.len > 0 ? ", " : "",
+                              dc_json_text_or_empty(volume, "claimName"));
+    cli_notify(s, "group %lld of %lld: PVC %s", (long long)number, (long long)count,
+               names.data ? names.data : "");
+}
+
 static int print_object(const struct cli_operation *p, const json_t *object,
                         const json_t *condition, struct dc_err *err)
 {
@@ -73,8 +94,7 @@ static void describe_undo(const struct cli_operation *p, const json_t *restore)
 {
     const char *options = p->session.kubectl_options;
 
-    if (!dc_json_text_is(restore, "status.undo.phase", "Ready") ||
-        p->settings->output != CLI_OUTPUT_TEXT)
+    if (!dc_json_text_is(restore, "status.undo.phase", "Ready"))
         return;
     cli_notify(&p->session,
                "to go back to the old volumes, run: kubectl decant undo %s --stop %s", p->name,
@@ -96,7 +116,7 @@ static void describe_moved_claims(const struct cli_operation *p, const json_t *r
         const char *fields =
             dc_json_annotation(json_object_get(volume, "claim"), DC_WR_ANNOTATION_MOVED);
 
-        if (fields && fields[0] && p->settings->output == CLI_OUTPUT_TEXT)
+        if (fields && fields[0])
             cli_notify(&p->session,
                        "deleting PVC %s is denied, also to Helm and GitOps tools, until you "
                        "apply a manifest that matches its %s",
@@ -157,7 +177,7 @@ static bool report_if_deficient(const struct cli_operation *p, const json_t *sna
     return missing || losses != 0;
 }
 
-/* Shows the progress of a restore's copies, if any has begun. */
+/* Shows the progress of the copies of a restore's current group, if any has begun. */
 static void describe_restore(struct cli_session *s, const json_t *restore,
                              const json_t *condition, struct dc_buf *state)
 {
@@ -172,6 +192,8 @@ static void describe_restore(struct cli_session *s, const json_t *restore,
         const json_t *population = dc_json_find(populations, "metadata.name",
                                                 dc_json_text_or_empty(volume, "copyName"));
 
+        if (dc_group_get_turn(json_object_get(restore, "status"), volume) != DC_GROUP_CURRENT)
+            continue;
         done += dc_json_int(population, "status.bytesDone");
         total += dc_json_int(population, "status.bytesTotal");
     }
@@ -179,6 +201,23 @@ static void describe_restore(struct cli_session *s, const json_t *restore,
         cli_describe_transfer(s, (uint64_t)done, (uint64_t)total, state);
     else
         cli_describe_step(state, dc_json_text_or_empty(condition, "message"));
+}
+
+/* Prints the ways forward and back after a restore or move. */
+static void advise_on_restore(struct cli_operation *p, const json_t *restore,
+                              enum cli_progress restart)
+{
+    if (p->settings->output != CLI_OUTPUT_TEXT)
+        return;
+    dc_autojson json_t *earlier = cli_find_earlier_parts(&p->session, restore);
+
+    if (!p->has_succeeded)
+        cli_report_partial_move(&p->session, restore);
+    else if (restart == CLI_DONE)
+        describe_undo(p, restore);
+    cli_advise_on_earlier_parts(&p->session, earlier);
+    if (p->has_succeeded && restart == CLI_DONE)
+        describe_moved_claims(p, restore);
 }
 
 /* Follows the workload of an operation that has ended with the condition `result`. */
@@ -207,10 +246,9 @@ static enum cli_progress follow_workload(struct cli_operation *p, const json_t *
     if (progress == CLI_FAILED) {
         cli_notify(&p->session, "%s", summary);
         result = dc_readiness_find_unmet(object);
-    } else if (p->has_succeeded && p->kind == DC_KUBE_WORKLOADRESTORE) {
-        describe_undo(p, object);
-        describe_moved_claims(p, object);
     }
+    if (p->kind == DC_KUBE_WORKLOADRESTORE)
+        advise_on_restore(p, object, progress);
     if (print_object(p, object, result, err) != 0 || !p->has_succeeded)
         return CLI_FAILED;
     return p->kind == DC_KUBE_WORKLOADSNAPSHOT && report_if_deficient(p, object) ? CLI_FAILED
@@ -224,6 +262,7 @@ static void announce_changes(struct cli_operation *p, const json_t *object)
         cli_print_restore_changes(&p->session, object);
         p->has_printed_changes = true;
     }
+    cli_announce_group(&p->session, object, &p->announced_groups);
     cli_warn_once(&p->session, object, "status.startWarning", &p->has_printed_start_warning);
 }
 
@@ -260,7 +299,9 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
     if (!object) {
         (void)dc_fail(err, DC_NOT_FOUND, 0, "%s %s was deleted%s",
                       dc_kube_resource(p->kind)->kind, p->name,
-                      p->kind == DC_KUBE_WORKLOADRESTORE
+                      p->is_move ? ", which cancels it. PVCs that it has moved stay there. To "
+                                   "move the others, repeat the command"
+                      : p->kind == DC_KUBE_WORKLOADRESTORE
                           ? ", which cancels it unless it had begun to replace the volumes"
                           : "");
         return CLI_FAILED;
@@ -301,8 +342,9 @@ static void set_interrupt_message(struct cli_operation *p, const char *name)
         "%s:\n  kubectl delete %s %s %s\n",
         r->kind, name, is_restore ? ", and will replace the target's volumes" : "",
         get_status_kind(p), name, options,
-        is_restore ? "Until it starts to replace the volumes, you can cancel it with"
-                   : "To cancel it",
+        p->is_move   ? "To cancel it, which does not undo the PVCs that it has moved"
+        : is_restore ? "Until it starts to replace the volumes, you can cancel it with"
+                     : "To cancel it",
         r->plural, name, options);
 }
 
@@ -499,6 +541,7 @@ static bool report_existing(struct cli_operation *p, const char *name, struct dc
                        "snapshots %s",
                        name, s->kubectl_options) != 0;
     (void)snprintf(p->name, sizeof p->name, "%s", name);
+    p->is_move = dc_json_at(object, "spec.move") != NULL;
     set_interrupt_message(p, name);
     return cli_report_progress(s, check_object, p, name, err) == CLI_FAILED;
 }

@@ -16,6 +16,9 @@ struct cli_operation {
     json_t *joined;
     /* The operation itself has succeeded, even if its workload does not start. */
     bool has_succeeded;
+    bool is_move;
+    /* See cli_announce_group(). */
+    int64_t announced_groups;
 };
 
 /*
@@ -26,6 +29,13 @@ enum cli_progress cli_get_restart_progress(const json_t *operation, const char *
 /* Print the text at `path` as a warning, unless it is absent or *printed is already set. */
 void cli_warn_once(const struct cli_session *s, const json_t *operation, const char *path,
                    bool *printed);
+
+/*
+ * If a move or snapshot takes several groups of PVCs in turn, print the one that it is at,
+ * unless that is among the *announced ones.
+ */
+void cli_announce_group(const struct cli_session *s, const json_t *operation,
+                        int64_t *announced);
 
 /* An earlier controller records no losses, and a later one may know more than this program. */
 unsigned cli_get_snapshot_losses(const json_t *snapshot);
@@ -68,8 +78,8 @@ json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind);
 bool cli_select_claims(json_t *spec, const struct dc_opt_list *names);
 /*
  * If the spec targets PVCs that a single workload uses, target that workload and select the
- * PVCs. Otherwise, --stop sets spec.stopWorkloads if any workload uses them. Returns false
- * if out of memory.
+ * PVCs. Otherwise, --stop sets spec.stopWorkloads if any workload or operator uses them.
+ * Returns false if out of memory.
  */
 bool cli_target_workload(struct cli_session *s, json_t *spec);
 /*

@@ -4,6 +4,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "chain/manifests_header.h"
 #include "cli/common/text_output.h"
 #include "kube/object.h"
 #include "shared/volumes/snapshot_losses.h"
@@ -61,6 +62,8 @@ void cli_print_restore_changes(const struct cli_session *s, const json_t *restor
 
     print_data_age(s, status);
     print_source_losses(s, status);
+    if (dc_json_bool(status, "sourceRolling"))
+        cli_notify(s, "that data is from a rolling snapshot: " DC_ROLLING_TEXT);
     json_array_foreach (json_object_get(status, "volumes"), i, volume)
         print_volume(s, volume);
     print_workload(s, status);

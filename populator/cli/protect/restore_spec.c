@@ -64,16 +64,19 @@ bool cli_select_claims(json_t *spec, const struct dc_opt_list *names)
 
 /* --- What the user allows --- */
 
-/* Only the controller knows a backup's PVCs, so any PVC that a restore has created counts. */
+/*
+ * Only the controller knows which PVCs a backup replaces, even with --pvc, so any PVC that a
+ * restore has created counts.
+ */
 static bool may_be_replaced(const json_t *spec, const json_t *snapshot, const json_t *claim)
 {
     const json_t *chosen = json_object_get(spec, "claimNames");
 
-    if (chosen)
-        return dc_json_strings_contain(chosen, dc_name(claim));
+    if (dc_json_strings_contain(chosen, dc_name(claim)))
+        return true;
     if (snapshot)
-        return dc_json_find(dc_json_at(snapshot, "status.volumes"), "claimName",
-                            dc_name(claim));
+        return !chosen && dc_json_find(dc_json_at(snapshot, "status.volumes"), "claimName",
+                                       dc_name(claim));
     return dc_wr_was_swapped(claim);
 }
 
@@ -115,21 +118,43 @@ static json_t *list_target_claims(const json_t *spec)
     return name ? json_pack("[s]", name) : json_incref(json_object_get(spec, "claimNames"));
 }
 
+static void remove_pods_of(json_t *pods, json_t *workload, const char *kind)
+{
+    /* The items of a list have no kind. */
+    (void)dc_json_put(workload, "kind", json_string(kind));
+    for (size_t i = json_array_size(pods); i-- > 0;)
+        if (dc_ws_pod_stops_with_workload(json_array_get(pods, i), workload))
+            (void)json_array_remove(pods, i);
+}
+
+/* Counts the uses of the PVCs by pods that a controller, such as an operator, brings back. */
+static size_t count_uses_by_pods(const json_t *pods, const json_t *names)
+{
+    const json_t *pod, *name;
+    size_t i, k, n = 0;
+
+    json_array_foreach (pods, i, pod)
+        json_array_foreach (dc_ws_find_replacing_controller(pod) ? names : NULL, k, name)
+            n += dc_ws_pod_uses_pvc(pod, json_string_value(name));
+    return n;
+}
+
 /*
- * Append a target to `users` for each workload that uses one of the PVCs. Returns how often the
- * PVCs are used, or SIZE_MAX if out of memory.
+ * Append a target to `users` for each workload that uses one of the PVCs, and null if the pods
+ * of other controllers do. Returns how often the PVCs are used, or SIZE_MAX if out of memory.
  */
 static size_t find_users(struct cli_session *s, const json_t *names, json_t *users)
 {
     static const enum dc_kube_kind kinds[] = {DC_KUBE_STATEFULSET, DC_KUBE_DEPLOYMENT,
                                               DC_KUBE_VIRTUALMACHINE};
-    dc_autojson json_t *claims = cli_try_list(s, DC_KUBE_PVC);
+    dc_autojson json_t *claims = cli_try_list(s, DC_KUBE_PVC),
+                       *pods = cli_try_list(s, DC_KUBE_POD);
     size_t n_used = 0;
 
     for (size_t k = 0; json_array_size(names) > 0 && k < DC_LEN(kinds); k++) {
         const struct dc_kube_resource *r = dc_kube_resource(kinds[k]);
         dc_autojson json_t *workloads = cli_try_list(s, kinds[k]);
-        const json_t *workload;
+        json_t *workload;
         size_t i;
 
         json_array_foreach (workloads, i, workload) {
@@ -141,9 +166,13 @@ static size_t find_users(struct cli_session *s, const json_t *names, json_t *use
             n_used += n;
             if (n > 0 && json_array_append(users, target) != 0)
                 return SIZE_MAX;
+            remove_pods_of(pods, workload, r->kind);
         }
     }
-    return n_used;
+    const size_t n_other = count_uses_by_pods(pods, names);
+
+    return n_other > 0 && json_array_append_new(users, json_null()) != 0 ? SIZE_MAX
+                                                                         : n_used + n_other;
 }
 
 static bool targets_claims(const json_t *spec)
@@ -164,7 +193,8 @@ static bool choose_workloads(struct cli_session *s, json_t *spec, bool may_retar
 
     if (n_used == SIZE_MAX)
         return false;
-    if (may_retarget && json_array_size(users) == 1 && n_used == json_array_size(names))
+    if (may_retarget && json_array_size(users) == 1 &&
+        !json_is_null(json_array_get(users, 0)) && n_used == json_array_size(names))
         return json_object_set(spec, "claimNames", names) == 0 &&
                json_object_set(spec, "target", json_array_get(users, 0)) == 0;
     return n_used == 0 || !s->settings->stop || dc_json_put(spec, "stopWorkloads", json_true());

@@ -17,6 +17,7 @@
 #include "cli/common/confirm.h"
 #include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
+#include "cli/protect/move_in_parts.h"
 #include "cli/protect/operation.h"
 #include "cli/protect/snapshot_spec.h"
 #include "copy/report.h"
@@ -258,6 +259,28 @@ static bool advise_on_earlier_undo(struct cli_session *s, const char *name, cons
 }
 
 /*
+ * Print how to undo the earlier parts of a move. If the move has replaced nothing itself, and
+ * has taken the name of such a part, return that part's undo snapshot instead.
+ */
+static json_t *choose_earlier_part(struct cli_session *s, const json_t *restore)
+{
+    dc_autojson json_t *parts = cli_find_earlier_parts(s, restore);
+    json_t *chosen = NULL;
+
+    for (size_t i = json_array_size(parts); i-- > 0 && !chosen;) {
+        if (dc_json_at(restore, "status.undo") ||
+            !dc_json_text_is(restore, "status.phase", "Failed") ||
+            !dc_json_text_is(json_array_get(parts, i), "spec.undo.restoreName",
+                             dc_name(restore)))
+            continue;
+        chosen = json_incref(json_array_get(parts, i));
+        (void)json_array_remove(parts, i);
+    }
+    cli_advise_on_earlier_parts(s, parts);
+    return chosen;
+}
+
+/*
  * Return the WorkloadSnapshot that a restore took of the data it replaced, or NULL with `err`
  * set.
  */
@@ -275,6 +298,18 @@ static json_t *find_undo_snapshot(struct cli_operation *p, struct dc_err *err)
                       p->session.kubectl_options);
     if (!restore)
         return NULL;
+    if (dc_json_at(restore, "spec.move") &&
+        dc_json_text_is(restore, "status.phase", "InProgress")) {
+        (void)dc_fail(
+            err, DC_PRECONDITION, 0,
+            "WorkloadRestore %s is still moving PVCs. To cancel it first, run: kubectl "
+            "delete workloadrestore %s %s",
+            name, name, p->session.kubectl_options);
+        return NULL;
+    }
+    snapshot = choose_earlier_part(&p->session, restore);
+    if (snapshot)
+        return snapshot;
     if (!dc_json_text_is(restore, "status.undo.phase", "Ready")) {
         const char *why = dc_json_str(restore, "status.undo.message");
 
