@@ -60,11 +60,26 @@ bool dc_kube_is_eviction(const struct dc_kube_request_summary *asked)
     return asked->ref.subresource && strcmp(asked->ref.subresource, "eviction") == 0;
 }
 
+/*
+ * Not our text: admission fails closed with 403 or 422 while an API server that has just started
+ * loads its policies and their parameters. See apiserver/pkg/admission/plugin/policy, v1.36.
+ */
+static bool is_admission_starting(const json_t *body)
+{
+    const char *message = dc_json_text_or_empty(body, "message");
+
+    return strstr(message, "not yet ready to handle request") ||
+           strstr(message, "failed to find resource referenced by paramKind") ||
+           strstr(message, "not yet synced to use for admission");
+}
+
 enum dc_kube_answer dc_kube_classify_response(const struct dc_kube_request_summary *asked,
                                               int http, const json_t *body)
 {
     if (http >= 200 && http < 300)
         return DC_KUBE_DONE;
+    if (is_admission_starting(body))
+        return DC_KUBE_UNKNOWN;
     switch (http) {
     case 401:
     case 403:

@@ -10,17 +10,25 @@
 #include "workloads/run_state.h"
 #include "workloads/workload.h"
 
-/* The pods of the current group that one budget selects. */
+/* The unfinished pods that one budget selects. */
 struct covered_pods {
-    int64_t all, ready, unready;
-    /* The most pods that any of their workloads lacks. */
+    /* Those of the current group that need its permission, and how many of them are Ready. */
+    int64_t evicted, ready;
+    int64_t others;
+    /* The most pods that a workload of the evicted ones lacks. */
     int64_t missing;
+    bool has_unready_other;
 };
+
+static bool is_budget(const json_t *object)
+{
+    return dc_json_text_is(object, "kind", dc_kube_resource(DC_KUBE_BUDGET)->kind);
+}
 
 static bool covers_pod(const json_t *budget, const json_t *pod)
 {
-    return dc_json_text_is(budget, "kind", dc_kube_resource(DC_KUBE_BUDGET)->kind) &&
-           dc_selector_matches(dc_json_at(budget, "spec.selector"), pod);
+    return dc_selector_matches(dc_json_at(budget, "spec.selector"), pod) &&
+           !dc_ws_pod_has_finished(pod);
 }
 
 static int64_t count_missing_pods(const struct dc_stop *stop, const json_t *workload)
@@ -30,14 +38,14 @@ static int64_t count_missing_pods(const struct dc_stop *stop, const json_t *work
     size_t i;
 
     json_array_foreach (stop->pods, i, pod)
-        n -= dc_ws_pod_stops_with_workload(pod, workload);
+        n -= dc_ws_pod_stops_with_workload(pod, workload) && !dc_ws_pod_has_finished(pod);
     return n;
 }
 
-/* Budgets do not apply to pods that are pending or have finished. */
+/* Budgets do not apply to pending pods, and those of a stopped workload are deleted. */
 static bool needs_permission(const struct dc_stop *stop, const json_t *pod)
 {
-    return !dc_json_text_is(pod, "status.phase", "Pending") && !dc_ws_pod_has_finished(pod) &&
+    return !dc_json_text_is(pod, "status.phase", "Pending") &&
            dc_stop_must_remove_pod(stop, pod) &&
            dc_workload_is_running(dc_stop_find_owner(stop, pod));
 }
@@ -45,37 +53,70 @@ static bool needs_permission(const struct dc_stop *stop, const json_t *pod)
 static struct covered_pods count_pods(const struct dc_stop *stop, const json_t *budget)
 {
     struct covered_pods n = {0};
-    const json_t *pod;
+    const json_t *pod, *counted = NULL;
     size_t i;
 
     json_array_foreach (stop->pods, i, pod) {
-        if (!covers_pod(budget, pod) || !needs_permission(stop, pod))
+        if (!covers_pod(budget, pod))
             continue;
-        n.all++;
+        if (!needs_permission(stop, pod)) {
+            n.others++;
+            n.has_unready_other |=
+                dc_json_is_deleting(pod) || !dc_json_has_condition(pod, "Ready");
+            continue;
+        }
+        const json_t *workload = dc_stop_find_owner(stop, pod);
+
+        n.evicted++;
         n.ready += dc_json_has_condition(pod, "Ready");
-        n.missing = DC_MAX(n.missing, count_missing_pods(stop, dc_stop_find_owner(stop, pod)));
+        if (workload != counted)
+            n.missing = DC_MAX(n.missing, count_missing_pods(stop, workload));
+        counted = workload;
     }
-    n.unready = n.all - n.ready;
     return n;
 }
 
-/* With a number in minAvailable, status.expectedPods counts only the pods that exist. */
+/*
+ * With a number in minAvailable, status.expectedPods counts only the pods that existed at the
+ * last sync. A budget that requires no healthy pod refuses unready pods nevertheless.
+ */
 static bool can_ever_allow(const json_t *budget, const struct covered_pods *n)
 {
-    const int64_t expected =
-        dc_json_int(budget, "status.expectedPods") +
-        (json_is_integer(dc_json_at(budget, "spec.minAvailable")) ? n->missing : 0);
+    const int64_t desired = dc_json_int(budget, "status.desiredHealthy");
 
-    return n->all <= expected - dc_json_int(budget, "status.desiredHealthy");
+    if (desired == 0)
+        return n->evicted <= dc_json_int(budget, "status.disruptionsAllowed");
+    if (json_is_integer(dc_json_at(budget, "spec.minAvailable")))
+        return n->others + n->missing >= desired;
+    return dc_json_int(budget, "status.expectedPods") - n->evicted >= desired;
 }
 
 static bool allows_now(const json_t *budget, const struct covered_pods *n)
 {
     return n->ready <= dc_json_int(budget, "status.disruptionsAllowed") &&
-           (n->unready == 0 ||
+           (n->ready == n->evicted ||
             dc_json_text_is(budget, "spec.unhealthyPodEvictionPolicy", "AlwaysAllow") ||
             dc_json_int(budget, "status.currentHealthy") >=
                 dc_json_int(budget, "status.desiredHealthy"));
+}
+
+enum budget_answer { ALLOWS, ALLOWS_LATER, NEVER_ALLOWS };
+
+static enum budget_answer ask_budget(const struct dc_stop *stop, const json_t *budget)
+{
+    const struct covered_pods n = count_pods(stop, budget);
+
+    if (n.evicted == 0)
+        return ALLOWS;
+    /* Kubernetes cannot compute the budget if the pods' owner has no scale subresource. */
+    if (dc_json_find(dc_json_at(budget, "status.conditions"), "reason", "SyncFailed"))
+        return n.has_unready_other ? ALLOWS_LATER : NEVER_ALLOWS;
+    if (dc_json_int(budget, "status.observedGeneration") <
+        dc_json_int(budget, "metadata.generation"))
+        return ALLOWS_LATER;
+    if (!can_ever_allow(budget, &n))
+        return NEVER_ALLOWS;
+    return allows_now(budget, &n) ? ALLOWS : ALLOWS_LATER;
 }
 
 /* The API server refuses every eviction of such a pod. */
@@ -87,9 +128,11 @@ static bool has_pod_with_several_budgets(const struct dc_stop *stop)
     json_array_foreach (stop->pods, i, pod) {
         size_t n = 0;
 
+        if (!needs_permission(stop, pod))
+            continue;
         json_array_foreach (stop->related, k, budget)
-            n += covers_pod(budget, pod);
-        if (n > 1 && needs_permission(stop, pod))
+            n += is_budget(budget) && covers_pod(budget, pod);
+        if (n > 1)
             return true;
     }
     return false;
@@ -102,15 +145,10 @@ struct dc_budget_verdict dc_budgets_judge(const struct dc_stop *stop)
     size_t i;
 
     json_array_foreach (stop->related, i, budget) {
-        const struct covered_pods n = count_pods(stop, budget);
-        const bool is_current = dc_json_int(budget, "status.observedGeneration") >=
-                                dc_json_int(budget, "metadata.generation");
+        const enum budget_answer answer = is_budget(budget) ? ask_budget(stop, budget) : ALLOWS;
 
-        if (n.all == 0)
-            continue;
-        if (is_current && !can_ever_allow(budget, &n))
-            verdict.prevent_eviction = true;
-        else if (!is_current || !allows_now(budget, &n))
+        verdict.prevent_eviction |= answer == NEVER_ALLOWS;
+        if (answer == ALLOWS_LATER)
             verdict.awaited = dc_name(budget);
     }
     return verdict;

@@ -13,6 +13,8 @@
 /* An API server that has restarted may need 30 s to find the kind of a policy's parameter. */
 #define TIMEOUT_MS   90000
 #define PROBE_GAP_MS 200
+/* A longer wait is reported. */
+#define SILENCE_MS 2000
 /* A label that cannot be removed does little harm, so it must not keep an operation forever. */
 #define REMOVALS_MAX 5
 
@@ -28,6 +30,11 @@ static bool is_snapshot(const json_t *operation)
 static enum dc_kube_kind get_kind(const json_t *operation)
 {
     return is_snapshot(operation) ? DC_KUBE_WORKLOADSNAPSHOT : DC_KUBE_WORKLOADRESTORE;
+}
+
+static const char *get_policy_name(const json_t *operation)
+{
+    return is_snapshot(operation) ? "decant-snapshot-fence" : "decant-move-fence";
 }
 
 /* Corresponds to the variable `held` of the policies. */
@@ -148,10 +155,10 @@ static void give_up(struct dc_view *v, const json_t *operation, struct dc_fence 
                        v->last_error->msg);
     else
         (void)snprintf(f->problem, sizeof f->problem,
-                       "the admission policy decant-%s-fence is missing or outdated, so new "
+                       "the admission policy %s is missing or outdated, so new "
                        "pods could use the PVCs. Ask an administrator to apply Decant's "
                        "manifests again",
-                       is_snapshot(operation) ? "snapshot" : "move");
+                       get_policy_name(operation));
 }
 
 static void confirm_fence(struct dc_view *v, const json_t *operation, struct dc_fence *f,
@@ -161,7 +168,13 @@ static void confirm_fence(struct dc_view *v, const json_t *operation, struct dc_
         f->deadline_ms = v->now_ms + TIMEOUT_MS;
     if (v->now_ms >= f->deadline_ms) {
         give_up(v, operation, f);
-    } else if (f->wanted && !(f->has_labelled_namespace && has_labels(v, operation))) {
+        return;
+    }
+    if (v->now_ms >= f->deadline_ms - TIMEOUT_MS + SILENCE_MS)
+        dc_add_event(out, DC_KUBE_NORMAL, "WaitingForFence",
+                     "waiting until the admission policy %s %s new pods",
+                     get_policy_name(operation), f->wanted ? "denies" : "admits");
+    if (f->wanted && !(f->has_labelled_namespace && has_labels(v, operation))) {
         f->request = DC_FENCE_LABELS;
         add_labels(operation, out);
     } else if (v->now_ms < f->next_probe_ms) {

@@ -86,7 +86,10 @@ static bool join_claims_of(struct partition *p, const char *kind, const json_t *
 static bool join_replicas(struct partition *p, const json_t *workload)
 {
     const int64_t start = dc_json_int(workload, "spec.ordinals.start");
-    const int64_t n = DC_MIN(dc_workload_count_replicas(workload), (int64_t)DC_WS_VOLUMES);
+    /* Without volumeClaimTemplates, all replicas use the same PVCs. */
+    const int64_t n =
+        DC_MIN(dc_workload_count_replicas(workload),
+               dc_json_at(workload, "spec.volumeClaimTemplates") ? DC_WS_VOLUMES : 1);
 
     for (int64_t i = 0; i < n; i++) {
         json_t *spec = json_pack("{si s{sI} sO* sO*}", "replicas", 1, "ordinals", "start",
@@ -126,8 +129,9 @@ bool dc_group_assign(json_t *status, const json_t *workloads, const json_t *pods
     json_int_t next = 0;
     size_t i;
 
+    /* An operation waits for a Job, which must not make it stop all replicas at once. */
     json_array_foreach (pods, i, each)
-        if (dc_ws_pod_is_active(each) && !join_claims_of(&p, "Pod", each))
+        if (dc_ws_find_replacing_controller(each) && !join_claims_of(&p, "Pod", each))
             return false;
     json_array_foreach (workloads, i, each) {
         /* All PVCs of a VM, including its state, stop together. */

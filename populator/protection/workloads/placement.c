@@ -16,7 +16,8 @@
 
 const char *dc_placement_check_node(const json_t *spec, const json_t *pod, const json_t *node)
 {
-    const bool bypasses_scheduler = dc_json_str(spec, "nodeName") != NULL;
+    const bool bypasses_scheduler =
+        dc_json_str(spec, "nodeName") && spec != json_object_get(pod, "spec");
 
     if (dc_node_is_down(node))
         return "is not Ready";
@@ -31,15 +32,19 @@ const char *dc_placement_check_node(const json_t *spec, const json_t *pod, const
                : "has a taint that the pod does not tolerate";
 }
 
-/* Returns the pod spec in the template from which the replacement will be created. */
+/*
+ * Returns the pod spec in the template from which the replacement will be created or, for an
+ * operator's pod, its own spec.
+ */
 static const json_t *get_replacement_pod_spec(const struct dc_placement *p, const json_t *pod)
 {
     const json_t *status = dc_stop_get_status(p->stop);
     const bool restores_template = p->stop->target && !json_object_get(status, "operation");
+    const json_t *workload = restores_template ? json_object_get(status, "workload")
+                                               : dc_stop_find_owner(p->stop, pod);
 
-    return dc_json_at(restores_template ? json_object_get(status, "workload")
-                                        : dc_stop_find_owner(p->stop, pod),
-                      "spec.template.spec");
+    return dc_stop_is_foreign(workload) ? json_object_get(pod, "spec")
+                                        : dc_json_at(workload, "spec.template.spec");
 }
 
 static bool reaches_volumes(const struct dc_placement *p, const json_t *pod, const json_t *node)

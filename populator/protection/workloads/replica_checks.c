@@ -12,6 +12,7 @@
 #include "runtime/condition.h"
 #include "runtime/stop_names.h"
 #include "workloads/groups.h"
+#include "workloads/run_state.h"
 #include "workloads/workload.h"
 
 #define NOT_AS_IT_WAS "WouldChange"
@@ -28,12 +29,17 @@ static bool is_failing(const json_t *pod, int64_t now_s)
     const json_t *container;
     size_t i;
 
-    if (!dc_ws_pod_is_active(pod) || dc_json_has_condition(pod, "Ready"))
+    if (!pod || !dc_ws_pod_is_active(pod) || dc_json_has_condition(pod, "Ready"))
         return false;
     json_array_foreach (dc_json_at(pod, "status.containerStatuses"), i, container)
         if (dc_ws_find_container_problem(container))
             return true;
     return now_s >= dc_ws_get_readiness_time(pod) + DC_WS_FAILING_S;
+}
+
+static bool has_stopped(const struct dc_stop *stop)
+{
+    return dc_json_bool(stop->operation, "status.stopped");
 }
 
 /* --- The revision --- */
@@ -101,7 +107,7 @@ bool dc_workload_runs_its_template(const json_t *workload, const json_t *pods)
     return !dc_json_bool(workload, "spec.paused");
 }
 
-/* --- The order --- */
+/* --- The order of a StatefulSet. A ReplicaSet has one template, and no order. --- */
 
 /* The first replica that is missing or not Ready. Later ones are not created meanwhile. */
 struct obstacle {
@@ -122,22 +128,77 @@ static struct obstacle find_obstacle(const struct dc_stop *stop, const json_t *s
     }
 }
 
-static void check_order(const json_t *set, const json_t *pod, const struct obstacle *o,
-                        int64_t now_s, struct dc_stop_verdict *ret)
+/* During a stop, the obstacle may be a pod that the operation has removed itself. */
+static void check_order(const struct dc_stop *stop, const json_t *set, const json_t *pod,
+                        const struct obstacle *o, int64_t now_s, struct dc_stop_verdict *ret)
 {
     if (dc_json_text_is(set, "spec.podManagementPolicy", "Parallel") ||
         get_ordinal(pod) <= o->ordinal || !dc_json_has_condition(pod, "Ready"))
         return;
-    if (o->pod && is_failing(o->pod, now_s))
+    if (is_failing(o->pod, now_s))
         dc_stop_report(ret, DC_STOP_REFUSE, NOT_AS_IT_WAS,
                        "pod %s would not come back, because StatefulSet %s creates its pods in "
                        "order, and %s is not Ready. Repair that pod first",
                        dc_name(pod), dc_name(set), dc_name(o->pod));
-    else
+    else if (!has_stopped(stop))
         dc_stop_report(ret, DC_STOP_WAIT, NULL,
                        "waiting for pod %s-%lld to be Ready, because pod %s would not come "
                        "back before that",
                        dc_name(set), (long long)o->ordinal, dc_name(pod));
+}
+
+/* --- The other replicas --- */
+
+struct peers {
+    /* A Ready pod that would stop, and a pod that is down and does not stop with it. */
+    const json_t *serving, *down;
+    int64_t missing;
+};
+
+/* A move may repair the replica that is down, whereas a snapshot would be refused halfway. */
+static struct peers find_peers(const struct dc_stop *stop, const json_t *workload,
+                               int64_t now_s)
+{
+    const bool looks_ahead = !has_stopped(stop) && !dc_json_at(stop->operation, "spec.move") &&
+                             dc_group_has_next(dc_stop_get_status(stop));
+    struct peers p = {.missing = dc_json_text_is(workload, "kind", "StatefulSet")
+                                     ? dc_workload_count_replicas(workload)
+                                     : 0};
+    const json_t *pod;
+    size_t i;
+
+    json_array_foreach (stop->pods, i, pod) {
+        if (!dc_ws_pod_is_replica(pod, workload))
+            continue;
+        const bool ends = dc_stop_ends_pod(stop, pod);
+
+        p.missing--;
+        if (!dc_json_has_condition(pod, "Ready")) {
+            if ((looks_ahead || !ends) && !is_failing(p.down, now_s))
+                p.down = pod;
+        } else if (looks_ahead ? dc_stop_will_end_pod(stop, pod) : ends) {
+            p.serving = pod;
+        }
+    }
+    return p;
+}
+
+/* As in a rolling update, no Ready replica stops while another one is down. */
+static void check_peers(const struct dc_stop *stop, const json_t *workload, int64_t now_s,
+                        struct dc_stop_verdict *ret)
+{
+    const struct peers p = find_peers(stop, workload, now_s);
+
+    if (!p.serving)
+        return;
+    if (is_failing(p.down, now_s))
+        dc_stop_report(ret, DC_STOP_REFUSE, DC_REPLICA_NOT_READY,
+                       "pod %s is not Ready, so pod %s was left running. Repair that pod first",
+                       dc_name(p.down), dc_name(p.serving));
+    else if (p.down || (p.missing > 0 && !has_stopped(stop)))
+        dc_stop_report(ret, DC_STOP_WAIT, NULL,
+                       "waiting until all replicas of %s are Ready, before pod %s stops",
+                       dc_name(workload), dc_name(p.serving));
 }
 
 /* --- Entry points --- */
@@ -150,9 +211,11 @@ static void check_set(const struct dc_stop *stop, const json_t *set, int64_t now
     size_t i;
 
     json_array_foreach (stop->pods, i, pod) {
-        if (!dc_ws_pod_is_replica(pod, set) || !dc_stop_will_end_pod(stop, pod))
+        if (!dc_ws_pod_is_replica(pod, set) ||
+            !(has_stopped(stop) ? dc_stop_ends_pod(stop, pod)
+                                : dc_stop_will_end_pod(stop, pod)))
             continue;
-        check_order(set, pod, &obstacle, now_s, ret);
+        check_order(stop, set, pod, &obstacle, now_s, ret);
         if (dc_json_at(set, "status.observedGeneration") &&
             dc_json_int(set, "status.observedGeneration") <
                 dc_json_int(set, "metadata.generation"))
@@ -166,9 +229,16 @@ static void check_set(const struct dc_stop *stop, const json_t *set, int64_t now
 
 void dc_check_replicas(const struct dc_stop *stop, int64_t now_s, struct dc_stop_verdict *ret)
 {
+    const bool takes_turns = dc_json_at(stop->operation, "spec.move") ||
+                             dc_json_bool(stop->operation, "spec.copy.rolling");
+
     dc_stop_foreach_record (dc_stop_get_status(stop), record) {
         const json_t *workload = dc_stop_find_workload(stop, record);
 
+        if (!dc_workload_is_running(workload) || dc_stop_changes_spec(stop, record))
+            continue;
+        if (takes_turns)
+            check_peers(stop, workload, now_s, ret);
         if (dc_json_text_is(workload, "kind", "StatefulSet"))
             check_set(stop, workload, now_s, ret);
     }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * workloads/replica_checks.h - predicts whether the evicted pods of a StatefulSet come back as
- * they were. A ReplicaSet needs no such check, because it has one template and no order.
+ * workloads/replica_checks.h - predicts whether evicted pods come back as they were, and whether
+ * the other replicas serve meanwhile.
  */
 #pragma once
 #include "workloads/stop_checks.h"
 
+/* Once the stop has begun, this checks only the pods that have yet to be evicted. */
 void dc_check_replicas(const struct dc_stop *stop, int64_t now_s, struct dc_stop_verdict *ret);
 
 /*

@@ -6,12 +6,16 @@
 #include "workloads/restart_trial.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "runtime/stop_names.h"
 #include "workloads/run_state.h"
 #include "workloads/workload.h"
+
+#define QUANTITY_SIZE 32
 
 /* --- The pods --- */
 
@@ -70,7 +74,7 @@ static json_t *build_pod(const struct dc_stop *stop, const json_t *pod, const js
     static const char *const added_later[] = {"nodeName", "ephemeralContainers", "priority",
                                               "preemptionPolicy", "overhead"};
     const bool is_pod = dc_json_text_is(template, "kind", "Pod");
-    dc_autojson json_t *spec = json_copy(json_object_get(template, "spec"));
+    dc_autojson json_t *spec = json_deep_copy(json_object_get(template, "spec"));
 
     for (size_t i = 0; is_pod && i < DC_LEN(added_later); i++)
         (void)json_object_del(spec, added_later[i]); /* May be absent. */
@@ -87,7 +91,7 @@ static json_t *build_pod(const struct dc_stop *stop, const json_t *pod, const js
 /* The kubelet only warns of a missing pull secret, and admission checks the ServiceAccount. */
 static void read_references(const json_t *pod, struct dc_outcome *out)
 {
-    dc_autojson json_t *spec = json_copy(json_object_get(pod, "spec"));
+    dc_autojson json_t *spec = json_deep_copy(json_object_get(pod, "spec"));
     const json_t *reference;
     size_t i;
 
@@ -167,15 +171,20 @@ bool dc_restart_trial_permits(const struct dc_stop *stop, bool begins_stop,
 /* --- The responses --- */
 
 /* Parses the value of the next "resource=quantity" at *list, and advances it. */
-static uint64_t parse_next_quantity(const char **list)
+static double parse_next_quantity(const char **list)
 {
     const char *value = *list + strcspn(*list, "=");
+    char text[QUANTITY_SIZE];
+    uint64_t whole = 0;
 
     value += *value == '=';
     *list = value + strcspn(value, ",");
-    dc_autojson json_t *pair = json_pack("{ss%}", "value", value, (size_t)(*list - value));
-
-    return dc_json_quantity(pair, "value");
+    (void)snprintf(text, sizeof text, "%.*s", (int)(*list - value), value);
+    /* dc_parse_quantity() would round a fraction of a CPU up. */
+    if (dc_ends_with(text, "m"))
+        return strtod(text, NULL) / 1000;
+    (void)dc_parse_quantity(text, &whole);
+    return (double)whole;
 }
 
 /*

@@ -56,49 +56,43 @@ static bool is_marked(const struct dc_stop *stop, const json_t *object)
     return dc_annotation_equals(object, DC_ANNOTATION_STOPPED_BY, dc_name(stop->operation));
 }
 
-static bool needs_mark(const struct dc_stop *stop, const json_t *object)
+static bool is_workload_or_its_set(const json_t *object, const json_t *workload)
 {
-    if (is_marked(stop, object) || dc_json_int(object, "spec.replicas") == 0)
-        return false;
-    dc_stop_foreach_record (dc_stop_get_status(stop), record) {
-        const json_t *workload = dc_stop_find_workload(stop, record);
-
-        if (workload &&
-            (dc_json_is_same_object(object, workload) || dc_is_owned_by(object, workload)))
-            return !dc_stop_changes_spec(stop, record);
-    }
-    return false;
+    return dc_json_is_same_object(object, workload) || dc_is_owned_by(object, workload);
 }
 
-/* Returns whether any object is to be changed, and adds the requests unless `out` is NULL. */
-static bool mark_objects(const struct dc_stop *stop, const json_t *objects,
-                         enum dc_kube_kind kind, bool adds, struct dc_outcome *out)
+static bool needs_mark(const struct dc_stop *stop, const json_t *object)
 {
-    const json_t *object;
-    bool is_due = false;
-    size_t i;
+    const json_t *record = dc_stop_find_record(stop, object, is_workload_or_its_set);
 
-    json_array_foreach (objects, i, object) {
-        if (!dc_json_text_is(object, "kind", dc_kube_resource(kind)->kind) ||
-            !(adds ? needs_mark(stop, object) : is_marked(stop, object)))
-            continue;
-        is_due = true;
-        if (out)
-            dc_merge(out, kind, object,
-                     json_pack("{s{s{ss?}}}", "metadata", "annotations",
-                               DC_ANNOTATION_STOPPED_BY,
-                               adds ? dc_name(stop->operation) : NULL));
-    }
-    return is_due;
+    return record && !dc_stop_changes_spec(stop, record) && !is_marked(stop, object) &&
+           dc_json_int(object, "spec.replicas") > 0;
+}
+
+/* Returns whether the object is to be changed, and adds the request unless `out` is NULL. */
+static bool mark_object(const struct dc_stop *stop, const json_t *object,
+                        enum dc_kube_kind kind, bool adds, struct dc_outcome *out)
+{
+    if (!dc_json_text_is(object, "kind", dc_kube_resource(kind)->kind) ||
+        !(adds ? needs_mark(stop, object) : is_marked(stop, object)))
+        return false;
+    if (out)
+        dc_merge(out, kind, object,
+                 json_pack("{s{s{ss?}}}", "metadata", "annotations", DC_ANNOTATION_STOPPED_BY,
+                           adds ? dc_name(stop->operation) : NULL));
+    return true;
 }
 
 static bool mark_controllers(const struct dc_stop *stop, bool adds, struct dc_outcome *out)
 {
-    dc_autojson json_t *targets = json_pack("[O*]", stop->target);
-    bool is_due = mark_objects(stop, targets, DC_KUBE_STATEFULSET, adds, out);
+    bool is_due = mark_object(stop, stop->target, DC_KUBE_STATEFULSET, adds, out);
+    const json_t *object;
+    size_t i;
 
-    is_due |= mark_objects(stop, stop->workloads, DC_KUBE_STATEFULSET, adds, out);
-    is_due |= mark_objects(stop, stop->related, DC_KUBE_REPLICASET, adds, out);
+    json_array_foreach (stop->workloads, i, object)
+        is_due |= mark_object(stop, object, DC_KUBE_STATEFULSET, adds, out);
+    json_array_foreach (stop->related, i, object)
+        is_due |= mark_object(stop, object, DC_KUBE_REPLICASET, adds, out);
     return is_due;
 }
 

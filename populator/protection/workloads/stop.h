@@ -84,6 +84,8 @@ int64_t dc_stop_get_time(const json_t *operation);
 /* Whether the status asks for the fence. */
 bool dc_stop_is_held(const json_t *operation);
 
+/* Appends the items of a list to `all`, with the kind that they lack. */
+bool dc_stop_append_items(json_t *all, const char *kind, const json_t *items);
 /*
  * Returns a new array of `workload` or, if that is NULL, of the items of both lists with their
  * kinds. Returns NULL if out of memory.
@@ -126,6 +128,10 @@ const json_t *dc_stop_find_related(const struct dc_stop *stop, enum dc_kube_kind
 
 /* Returns the record's workload, or NULL if it was deleted. */
 const json_t *dc_stop_find_workload(const struct dc_stop *stop, const json_t *record);
+/* Returns the record of the workload for which `belongs_to` is true, or NULL. */
+const json_t *dc_stop_find_record(const struct dc_stop *stop, const json_t *object,
+                                  bool (*belongs_to)(const json_t *object,
+                                                     const json_t *workload));
 /* Returns the recorded workload to which the pod belongs, or NULL. */
 const json_t *dc_stop_find_owner(const struct dc_stop *stop, const json_t *pod);
 int64_t dc_stop_count_ready_pods(const struct dc_stop *stop, const json_t *workload);

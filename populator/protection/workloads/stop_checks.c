@@ -17,6 +17,7 @@
 #include "workloads/replica_checks.h"
 #include "workloads/run_state.h"
 #include "workloads/turns.h"
+#include "workloads/vm_checks.h"
 #include "workloads/workload.h"
 
 struct check_context {
@@ -124,38 +125,75 @@ void dc_stop_check_pods(const struct dc_stop *stop, const struct dc_swap *swap,
 /* --- The pods that stop --- */
 
 /* A restore retains the PVs that it replaces before it removes such a pod. */
-static void check_terminating_claims(const struct check_context *c, const json_t *pod)
+static void check_terminating_claim(const struct check_context *c, const json_t *pod,
+                                    const char *name)
 {
-    const json_t *replaced = dc_json_at(c->stop->operation, "status.volumes"), *volume;
+    if (dc_json_is_deleting(dc_view_get(c->view, DC_KUBE_PVC, dc_namespace(pod), name)) &&
+        !(replaces_data(c) &&
+          dc_json_find(dc_json_at(c->stop->operation, "status.volumes"), "claimName", name)))
+        dc_stop_report(c->verdict, DC_STOP_REFUSE, "ClaimTerminating",
+                       "PVC %s has been deleted, and its data exists only as long as pod %s "
+                       "does. Copy what you need, and then delete the pod yourself",
+                       name, dc_name(pod));
+}
+
+static void check_ephemeral_claim(const struct check_context *c, const json_t *pod,
+                                  const json_t *volume)
+{
+    char name[DC_WS_SOURCE_SIZE];
+
+    (void)snprintf(name, sizeof name, "%s-%s", dc_name(pod),
+                   dc_json_text_or_empty(volume, "name"));
+    if (dc_json_find(dc_json_at(c->stop->operation, "status.volumes"), "claimName", name))
+        dc_stop_report(c->verdict, DC_STOP_REFUSE, c->swap ? "SourceInUse" : "InUse",
+                       "PVC %s is an ephemeral volume, which Kubernetes would delete with pod "
+                       "%s. Choose only the other PVCs",
+                       name, dc_name(pod));
+}
+
+/* Finds the data that would be destroyed together with the pod. */
+static void check_claims_of(const struct check_context *c, const json_t *pod)
+{
+    const json_t *volume;
     size_t i;
 
-    json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume) {
-        const char *name = dc_ws_get_claim_name(volume);
+    json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume)
+        if (json_object_get(volume, "ephemeral"))
+            check_ephemeral_claim(c, pod, volume);
+        else
+            check_terminating_claim(c, pod, dc_ws_get_claim_name(volume));
+}
 
-        if (dc_json_is_deleting(dc_view_get(c->view, DC_KUBE_PVC, dc_namespace(pod), name)) &&
-            !(replaces_data(c) && dc_json_find(replaced, "claimName", name)))
-            dc_stop_report(c->verdict, DC_STOP_REFUSE, "ClaimTerminating",
-                           "PVC %s has been deleted, and its data exists only as long as pod "
-                           "%s does. Copy what you need, and then delete the pod yourself",
-                           name, dc_name(pod));
-    }
+static void check_budgets(const struct check_context *c, bool has_stopped)
+{
+    if (has_stopped &&
+        dc_json_bool(dc_stop_get_section(dc_stop_get_status(c->stop)), "deletesPods"))
+        return;
+    const struct dc_budget_verdict budgets = dc_budgets_judge(c->stop);
+
+    if (budgets.awaited)
+        dc_stop_report(c->verdict, DC_STOP_WAIT, NULL,
+                       "waiting until PodDisruptionBudget %s allows an eviction",
+                       budgets.awaited);
+    else if (budgets.prevent_eviction && has_stopped)
+        dc_stop_report(c->verdict, DC_STOP_WAIT, NULL,
+                       "waiting to stop the pods again, because a PodDisruptionBudget has "
+                       "changed");
 }
 
 /* These checks are repeated under the fence, until the pods have been removed. */
-static void check_removal(const struct check_context *c)
+static void check_removal(const struct check_context *c, bool has_stopped)
 {
-    const json_t *section = dc_stop_get_section(dc_stop_get_status(c->stop)), *pod;
-    const char *budget = dc_budgets_judge(c->stop).awaited;
+    const json_t *pod;
     size_t i;
 
     json_array_foreach (c->stop->pods, i, pod)
         if (!dc_json_is_deleting(pod) && dc_json_str(pod, "spec.nodeName") &&
-            dc_stop_will_end_pod(c->stop, pod))
-            check_terminating_claims(c, pod);
-    if (budget && !(dc_json_bool(c->stop->operation, "status.stopped") &&
-                    dc_json_bool(section, "deletesPods")))
-        dc_stop_report(c->verdict, DC_STOP_WAIT, NULL,
-                       "waiting until PodDisruptionBudget %s allows an eviction", budget);
+            dc_stop_will_end_pod(c->stop, pod) && !dc_vm_pod_is_superseded(pod, c->stop->pods))
+            check_claims_of(c, pod);
+    check_budgets(c, has_stopped);
+    if (!replaces_data(c))
+        dc_check_replicas(c->stop, c->view->wall_ms / 1000, c->verdict);
 }
 
 /* --- Deleting the old PVCs, and creating the new ones --- */
@@ -369,14 +407,13 @@ void dc_stop_check(struct dc_view *v, const struct dc_stop *stop, const struct d
     dc_stop_check_pods(stop, swap, ret);
     if (!has_stopped && !dc_check_returned_pods(stop, ret))
         return;
+    dc_check_vms(v, stop, ret);
     if (may_stop)
-        check_removal(&c);
+        check_removal(&c, has_stopped);
     if (swap)
         check_quotas(&c);
     if (swap && (will_stop || has_stopped))
         check_finalizers(&c);
-    if (will_stop && !replaces_data(&c))
-        dc_check_replicas(stop, v->wall_ms / 1000, ret);
     if (will_stop) {
         check_restart(&c);
         check_turn(&c);

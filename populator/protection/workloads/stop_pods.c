@@ -16,12 +16,28 @@ const json_t *dc_stop_find_workload(const struct dc_stop *stop, const json_t *re
     return dc_json_is_deleting(workload) ? NULL : workload;
 }
 
+/* This runs for every pod, so it passes over the workloads only once. */
+const json_t *dc_stop_find_record(const struct dc_stop *stop, const json_t *object,
+                                  bool (*belongs_to)(const json_t *object,
+                                                     const json_t *workload))
+{
+    const json_t *status = dc_stop_get_status(stop), *workload;
+    const json_t *first = dc_stop_get_next_record(status, NULL);
+    size_t i;
+
+    if (dc_stop_is_target(first))
+        return belongs_to(object, stop->target) ? first : NULL;
+    json_array_foreach (stop->workloads, i, workload)
+        if (belongs_to(object, workload) && !dc_json_is_deleting(workload))
+            return dc_json_find(json_object_get(dc_stop_get_section(status), "workloads"),
+                                "uid", dc_uid(workload));
+    return NULL;
+}
+
 static const json_t *find_record(const struct dc_stop *stop, const json_t *pod)
 {
-    dc_stop_foreach_record (dc_stop_get_status(stop), record)
-        if (dc_ws_pod_stops_with_workload(pod, dc_stop_find_workload(stop, record)))
-            return record;
-    return NULL;
+    return dc_stop_find_record(stop, dc_ws_resolve_hotplug_pod(pod, stop->pods),
+                               dc_ws_pod_stops_with_workload);
 }
 
 const json_t *dc_stop_find_owner(const struct dc_stop *stop, const json_t *pod)

@@ -2,14 +2,18 @@
 /* workloads/stop_reads.c - reads the objects behind a stop. None of their kinds is watched. */
 #include "workloads/stop.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/text/text.h"
 #include "kube/parse_object.h"
+#include "kube/response_status.h"
 #include "runtime/frame/listed_pods.h"
 #include "runtime/stop_names.h"
+#include "workloads/vm_checks.h"
 
 #define OBJECTS_MAX 20000
+#define KIND_SIZE   64
 
 /* --- Requests --- */
 
@@ -134,31 +138,17 @@ void dc_stop_read(const json_t *operation, struct dc_outcome *out)
 
 /* --- Responses --- */
 
-/* The items of a list lack their kind. */
-static bool store_items(json_t *related, const json_t *list)
-{
-    const char *kind = dc_json_text_or_empty(list, "kind");
-    json_t *item;
-    size_t i;
-
-    json_array_foreach (json_object_get(list, "items"), i, item) {
-        dc_autojson json_t *copy = json_copy(item);
-
-        if (!dc_json_put(copy, "kind", json_stringn(kind, strlen(kind) - strlen("List"))) ||
-            json_array_append(related, copy) != 0)
-            return false;
-    }
-    return true;
-}
-
 static bool store_object(json_t *workloads, json_t *related, json_t *body)
 {
-    const char *kind = dc_json_text_or_empty(body, "kind");
+    char kind[KIND_SIZE];
 
-    if (dc_ends_with(kind, "List"))
-        return store_items(related, body);
-    return json_array_append(strcmp(kind, "VirtualMachineInstance") == 0 ? related : workloads,
-                             body) == 0;
+    (void)snprintf(kind, sizeof kind, "%s", dc_json_text_or_empty(body, "kind"));
+    if (!dc_ends_with(kind, "List"))
+        return json_array_append(strcmp(kind, "VirtualMachineInstance") == 0 ? related
+                                                                             : workloads,
+                                 body) == 0;
+    kind[strlen(kind) - strlen("List")] = '\0';
+    return dc_stop_append_items(related, kind, json_object_get(body, "items"));
 }
 
 /*
@@ -167,7 +157,7 @@ static bool store_object(json_t *workloads, json_t *related, json_t *body)
  */
 static bool is_denied_list(const struct dc_answer *a)
 {
-    return a->answer == DC_KUBE_DENIED && !dc_json_str(a->body, "details.name");
+    return dc_kube_status_is_rbac_denial(a->body) && !dc_json_str(a->body, "details.name");
 }
 
 int dc_stop_store_objects(const json_t *operation, const struct dc_answer *answers, size_t n,
@@ -175,6 +165,8 @@ int dc_stop_store_objects(const json_t *operation, const struct dc_answer *answe
 {
     bool is_stored =
         dc_stop_add_foreign_workloads(json_object_get(operation, "status"), workloads);
+    json_t *workload;
+    size_t i;
 
     for (const struct dc_answer *a = answers; is_stored && a < answers + n; a++) {
         if (a->answer == DC_KUBE_DONE) {
@@ -184,6 +176,8 @@ int dc_stop_store_objects(const json_t *operation, const struct dc_answer *answe
             return -1;
         }
     }
+    json_array_foreach (workloads, i, workload)
+        dc_vm_apply_instance(workload, related);
     return is_stored ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "objects of the API server");
 }
 

@@ -64,16 +64,15 @@ bool dc_stop_is_held(const json_t *operation)
 
 /* --- Workloads --- */
 
-/* The items of a list lack their kind. */
-static bool add_candidates(json_t *all, const char *kind, const json_t *items)
+bool dc_stop_append_items(json_t *all, const char *kind, const json_t *items)
 {
     json_t *item;
     size_t i;
 
     json_array_foreach (items, i, item) {
-        dc_autojson json_t *copy = json_copy(item);
+        dc_autojson json_t *copy = json_pack("{ss}", "kind", kind);
 
-        if (!dc_json_put(copy, "kind", json_string(kind)) || json_array_append(all, copy) != 0)
+        if (json_object_update(copy, item) != 0 || json_array_append(all, copy) != 0)
             return false;
     }
     return true;
@@ -86,8 +85,8 @@ json_t *dc_stop_list_candidates(const json_t *workload, const json_t *stateful_s
         return json_pack("[O]", workload);
     dc_autojson json_t *all = json_array();
 
-    return add_candidates(all, "StatefulSet", stateful_sets) &&
-                   add_candidates(all, "Deployment", deployments)
+    return dc_stop_append_items(all, "StatefulSet", stateful_sets) &&
+                   dc_stop_append_items(all, "Deployment", deployments)
                ? dc_steal(all)
                : NULL;
 }
@@ -140,17 +139,15 @@ static bool uses_any_claim(const json_t *status, const json_t *pod)
     return false;
 }
 
-static bool has_recorded_owner(const json_t *status, const json_t *candidates,
-                               const json_t *pod)
+static const json_t *find_candidate(const json_t *candidates, const json_t *pod)
 {
-    dc_stop_foreach_record (status, record) {
-        const char *uid = dc_json_text_or_empty(record, "uid");
+    const json_t *workload;
+    size_t i;
 
-        if (dc_json_find(dc_json_at(pod, "metadata.ownerReferences"), "uid", uid) ||
-            dc_ws_pod_stops_with_workload(pod, dc_json_find(candidates, "metadata.uid", uid)))
-            return true;
-    }
-    return false;
+    json_array_foreach (candidates, i, workload)
+        if (dc_ws_pod_stops_with_workload(pod, workload))
+            return workload;
+    return NULL;
 }
 
 static bool add_foreign_owner(json_t *status, const json_t *owner)
@@ -165,6 +162,21 @@ static bool add_foreign_owner(json_t *status, const json_t *owner)
                                     dc_json_text_or_empty(owner, "uid"), "replicas", 0));
 }
 
+/* A pod of an earlier revision may use a PVC that its workload's template does not. */
+static bool add_owner_of(json_t *status, const json_t *candidates, const json_t *pod)
+{
+    const json_t *owner = dc_ws_find_replacing_controller(pod);
+
+    if (!owner || !uses_any_claim(status, pod))
+        return true;
+    const json_t *workload = find_candidate(candidates, pod);
+
+    if (dc_json_find(json_object_get(dc_stop_get_section(status), "workloads"), "uid",
+                     workload ? dc_uid(workload) : dc_json_text_or_empty(owner, "uid")))
+        return true;
+    return workload ? dc_stop_add_workload(status, workload) : add_foreign_owner(status, owner);
+}
+
 bool dc_stop_add_users(json_t *status, const json_t *candidates, const json_t *claims,
                        const json_t *pods)
 {
@@ -174,13 +186,9 @@ bool dc_stop_add_users(json_t *status, const json_t *candidates, const json_t *c
     json_array_foreach (candidates, i, each)
         if (!add_if_user(status, each, claims))
             return false;
-    json_array_foreach (pods, i, each) {
-        const json_t *owner = dc_ws_find_replacing_controller(each);
-
-        if (owner && uses_any_claim(status, each) &&
-            !has_recorded_owner(status, candidates, each) && !add_foreign_owner(status, owner))
+    json_array_foreach (pods, i, each)
+        if (!add_owner_of(status, candidates, each))
             return false;
-    }
     return true;
 }
 
@@ -216,16 +224,14 @@ static bool add_node(json_t *status, const char *node)
 
 bool dc_stop_add_nodes(json_t *status, const json_t *pods)
 {
-    const json_t *pod, *volume;
-    size_t i, k;
+    const json_t *pod;
+    size_t i;
 
     json_array_foreach (pods, i, pod) {
         const char *node = dc_json_str(pod, "spec.nodeName");
 
-        json_array_foreach (json_object_get(status, "volumes"), k, volume)
-            if (node && dc_ws_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")) &&
-                !add_node(status, node))
-                return false;
+        if (node && uses_any_claim(status, pod) && !add_node(status, node))
+            return false;
     }
     return true;
 }

@@ -143,6 +143,21 @@ static void a_request_is_retried_when_the_server_asks_for_it(void **state)
     kube_end(&fx);
 }
 
+static void a_refused_eviction_is_left_to_the_caller(void **state)
+{
+    static const struct t_reply script[] = {{.status = 429}, {BODY("{}")}};
+    dc_autojson json_t *body = json_object();
+    const struct dc_kube_request eviction = {
+        .verb = DC_KUBE_CREATE, .ref = {DC_KUBE_POD, "n", "p", "eviction"}, .body = body};
+    (void)state;
+
+    kube_begin(&fx, script, DC_LEN(script));
+    assert_int_equal(ask(&eviction).answer, DC_KUBE_CONFLICT);
+    assert_non_null(
+        strstr(t_server_request(fx.server, 0), "POST /api/v1/namespaces/n/pods/p/eviction"));
+    kube_end(&fx);
+}
+
 struct told {
     unsigned n;
     int status[4];
@@ -374,6 +389,7 @@ int main(void)
         cmocka_unit_test(a_refusal_in_plain_text_is_quoted),
         cmocka_unit_test(a_request_is_retried_when_the_server_asks_for_it),
         cmocka_unit_test(every_attempt_is_reported_to_the_observer),
+        cmocka_unit_test(a_refused_eviction_is_left_to_the_caller),
         cmocka_unit_test(retries_end_at_the_deadline),
         cmocka_unit_test(an_invalid_response_has_an_unknown_result),
         cmocka_unit_test(a_refused_connection_has_an_unknown_result),

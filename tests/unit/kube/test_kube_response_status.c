@@ -59,6 +59,21 @@ static const struct row {
      DC_DENIED, "n/c: claims cannot use this class"},
     {403, false, STATUS("Forbidden", "exceeded quota: q", "{}"), DC_KUBE_DENIED, DC_DENIED,
      "n/c: exceeded quota: q"},
+    {403, false, STATUS("Forbidden", "c is forbidden: not yet ready to handle request", "{}"),
+     DC_KUBE_UNKNOWN, DC_UNAVAILABLE, "not yet ready"},
+    {422, false,
+     STATUS("Invalid",
+            "failed to configure policy: failed to find resource referenced by paramKind",
+            "{}"),
+     DC_KUBE_UNKNOWN, DC_UNAVAILABLE, "paramKind"},
+    {422, false,
+     STATUS(
+         "Invalid",
+         "failed to configure binding: paramKind kind `x` not yet synced to use for admission",
+         "{}"),
+     DC_KUBE_UNKNOWN, DC_UNAVAILABLE, "paramKind"},
+    {422, false, STATUS("Invalid", "failed to configure binding: no params found", "{}"),
+     DC_KUBE_INVALID, DC_BAD_INPUT, "no params"},
     {401, false, STATUS("Unauthorized", "Unauthorized", "{}"), DC_KUBE_DENIED, DC_DENIED,
      "check whether the token"},
     {410, false, STATUS("Expired", "too old", "{}"), DC_KUBE_EXPIRED, DC_CHANGED, "too old"},
@@ -122,8 +137,12 @@ static void only_a_404_means_absent_and_only_a_2xx_means_done(void **state)
                   {"410", DC_KUBE_EXPIRED},
                   {"400 405 406 413 415 422", DC_KUBE_INVALID}};
     const struct dc_kube_request_summary asked = {.verb = "get"};
+    const struct dc_kube_request_summary eviction = {.ref.subresource = "eviction"};
+    const struct dc_kube_request_summary scale = {.ref.subresource = "scale"};
 
     (void)state;
+    assert_int_equal(dc_kube_classify_response(&eviction, 429, NULL), DC_KUBE_CONFLICT);
+    assert_int_equal(dc_kube_classify_response(&scale, 429, NULL), DC_KUBE_UNKNOWN);
     for (int status = 100; status < 600; status++) {
         enum dc_kube_answer expected = status / 100 == 2 ? DC_KUBE_DONE : DC_KUBE_UNKNOWN;
         dc_autofree char *text = dc_asprintf("%d", status);

@@ -179,6 +179,10 @@ static void plan_checks(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan
         p->action = DC_WS_STOP_BEGIN_AGAIN;
     else if (f->verdict.result == DC_STOP_REFUSE)
         set_progress(p, f->verdict.reason, "%s", f->verdict.message);
+    else if (f->verdict.is_outdated && f->verdict.result == DC_STOP_WAIT)
+        wait_before_stop(f, p); /* Without provisioning, because a Clone keeps its source. */
+    else if (f->verdict.is_outdated)
+        p->action = DC_WS_STOP_BEGIN_AGAIN;
     else if (!dc_kube_has_finalizer(f->snapshot, DC_WS_START_FINALIZER))
         p->action = DC_WS_STOP_ADD_FINALIZER;
     else if (!f->passed_dry_run && p->phase == DC_WS_COPY_CHECKING)
