@@ -1,3 +1,3 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_sim(readers LINK decant_claims decant_restores SOURCES claims_world.c neighbours/agent.c
+decant_sim(readers LINK decant_claims decant_restores SOURCES claims_world.c stops.c neighbours/agent.c
     WRAP dc_rpc_client_new dc_rpc_client_free dc_rpc_async_start dc_rpc_async_cancel dc_rpc_async_free)

@@ -10,7 +10,9 @@
 #include "exports/controller.h"
 #include "restores/restores.h"
 #include "runtime/schedule/schedule.h"
+#include "runtime/stop_names.h"
 #include "sim/exports_fixture.h"
+#include "sim/stops.h"
 #include "snapshots/controller.h"
 #include "snapshots/copies/stop_plan.h"
 #include "workloads/run_state.h"
@@ -45,14 +47,6 @@ static void write_both(const char *content)
     sim_set_content(get_claim("logs-db-0"), content);
 }
 
-static const json_t *allow_stops(void)
-{
-    return sim_create("{kind: RoleBinding, metadata: {namespace: " NS
-                      ", name: restores}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: "
-                      "ClusterRole, name: decant-restores}, subjects: [{kind: ServiceAccount, "
-                      "namespace: decant-system, name: decant-controller}]}");
-}
-
 static const char *make_template(const char *name, bool is_local)
 {
     return sim_text("{metadata: {name: %s}, spec: {storageClassName: %s, accessModes: "
@@ -73,7 +67,7 @@ static void prepare(enum storage storage)
                "{containers: [{name: c, image: none}]}}, volumeClaimTemplates: [%s, %s]}}",
                make_template("data", storage != CSI_WITHOUT_SNAPSHOTS),
                make_template("logs", storage == LOCAL_PATH));
-    allow_stops();
+    sim_allow_stops(NS);
     sim_await(is_running());
     if (storage != MIXED)
         sim_delete(sim_get(DC_KUBE_SNAPSHOTCLASS, NULL, "snapshots"));
@@ -105,6 +99,7 @@ static void await_workload(void)
 {
     sim_await(is_running() && dc_json_text_is(get_set(), DC_WHEN_SCALED, "Delete"));
     assert_int_equal(dc_json_int(get_set(), "spec.replicas"), 1);
+    sim_await_no_trace_of_stops(NS);
 }
 
 static void expect_end(const json_t *snapshot, const char *reason)
@@ -179,6 +174,7 @@ static void check(const struct sim_change *change)
     sim_require(data && logs && data[0] && strcmp(data, logs) == 0,
                 "wrong content: the volumes are not from the same moment");
     sim_require(!dc_json_at(change->after, "status.workload") ||
+                    dc_json_text_is(change->after, "spec.source.kind", "Pod") ||
                     dc_workload_is_running(dc_json_at(change->after, "status.workload")),
                 "the snapshot has recorded a stopped workload");
 }
@@ -209,29 +205,51 @@ static void deletion(const json_t *snapshot)
     sim_await(!sim_latest(snapshot));
 }
 
-static void scale_up(const json_t *snapshot)
+static bool try_to_patch_set(const char *patch)
 {
-    sim_patch(get_set(), "{spec: {replicas: 1}}");
-    await_end(snapshot);
+    return is_admitted((struct sim_request){.verb = DC_KUBE_MERGE_PATCH,
+                                            .kind = DC_KUBE_STATEFULSET,
+                                            .name = "db",
+                                            .body = sim_yaml("%s", patch)});
 }
 
 /* A GitOps tool reverts whenScaled, but leaves the replicas alone. */
 static void revert_when_scaled(void)
 {
-    (void)is_admitted((struct sim_request){
-        .verb = DC_KUBE_MERGE_PATCH,
-        .kind = DC_KUBE_STATEFULSET,
-        .name = "db",
-        .body =
-            sim_yaml("{spec: {persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}}")});
+    (void)try_to_patch_set(
+        "{spec: {persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}}");
     assert_true(dc_json_int(get_set(), "spec.replicas") == 1 ||
                 dc_json_text_is(get_set(), DC_WHEN_SCALED, "Retain"));
 }
 
 static void sync_from_git(const json_t *snapshot)
 {
+    assert_true(try_to_patch_set("{metadata: {annotations: null}, spec: {replicas: 1}}"));
+    expect_end(snapshot, "Ready");
+}
+
+/* Release 0.6.0 has brought the snapshot this far. */
+static void take_over_from_release(const json_t *snapshot)
+{
+    sim_stop_controller();
+    sim_record_stop_as_released(snapshot);
+    sim_scale_recorded_workloads(snapshot);
+    sim_start_controller(NULL);
+}
+
+static void upgrade(const json_t *snapshot)
+{
+    take_over_from_release(snapshot);
+    sim_await_fence(snapshot);
     revert_when_scaled();
     expect_end(snapshot, "Ready");
+}
+
+static void upgrade_and_scale_up(const json_t *snapshot)
+{
+    take_over_from_release(snapshot);
+    sim_allow_pods_during_copies();
+    sim_patch(get_set(), "{spec: {replicas: 1}}");
 }
 
 /* A Job comes and goes while the controller is down. */
@@ -270,7 +288,7 @@ static void role_revoked(const json_t *snapshot)
     (void)snapshot;
     sim_delete(sim_get(SIM_ROLEBINDING, NS, "restores"));
     sim_run_for(5 * SIM_MINUTE);
-    allow_stops();
+    sim_allow_stops(NS);
 }
 
 /* Whatever happens, the workload runs again, and nothing outlives the snapshot. */
@@ -283,7 +301,7 @@ static void run_incident(void (*incident)(const json_t *snapshot), enum dc_ws_co
 
     sim_await(dc_ws_get_copy_phase(sim_latest(snapshot)) >= phase);
     if (phase == DC_WS_COPY_STOPPING)
-        sim_await(dc_json_int(get_set(), "spec.replicas") == 0);
+        sim_await(!is_running());
     if (phase == DC_WS_COPY_COPYING)
         sim_await(sim_running_fills() > 0);
     incident(sim_latest(snapshot));
@@ -297,11 +315,14 @@ static void run_incident(void (*incident)(const json_t *snapshot), enum dc_ws_co
 }
 
 /* clang-format off */
+#define STOPPED_PHASES(X, incident, allowed) \
+    X(incident, STOPPING, allowed) X(incident, COPYING, allowed) X(incident, STARTING, allowed)
 #define PHASES(X, incident, allowed) \
     X(incident, CHECKING, allowed) X(incident, PROVISIONING, allowed) \
-    X(incident, STOPPING, allowed) X(incident, COPYING, allowed) X(incident, STARTING, allowed)
+    STOPPED_PHASES(X, incident, allowed)
 #define INCIDENTS(X) \
-    PHASES(X, crash, 0) PHASES(X, outage, 0) PHASES(X, deletion, 0) PHASES(X, scale_up, 0) \
+    PHASES(X, crash, 0) PHASES(X, outage, 0) PHASES(X, deletion, 0) \
+    STOPPED_PHASES(X, upgrade, 0) STOPPED_PHASES(X, upgrade_and_scale_up, 0) \
     PHASES(X, sync_from_git, 0) PHASES(X, unseen_writer, 0) PHASES(X, unfenced_writer, 0) \
     PHASES(X, second_snapshot, 0) PHASES(X, role_revoked, SIM_FORBIDDEN)
 /* clang-format on */
@@ -363,7 +384,11 @@ static void refuse_before_stopping(void)
     assert_true(may_create(sim_yaml("%s}}", manifest)));
     assert_false(may_create(sim_yaml("%s, " COPY "}}", manifest)));
     expect_end(create_snapshot("quota", SET), "NotAllowed");
-    expect_end(create_snapshot("pod", "source: {kind: Pod, name: db-0}, " COPY), "InUse");
+    const json_t *bare = sim_create_json(make_pod("data-db-0"));
+
+    expect_end(create_snapshot("pod", "source: {kind: Pod, name: job}, " COPY), "InUse");
+    sim_delete(bare);
+    sim_await(!sim_latest(bare));
     expect_end(create_snapshot("class", "source: {kind: StatefulSet, name: db}, copy: "
                                         "{consistency: Stop, storageClassName: typo}"),
                "CopyFailed");
@@ -413,8 +438,8 @@ static void give_up_a_slow_copy(void)
     sim_await(!is_running());
     sim_pause(&sim_scheduler, true);
     sim_await(strstr(sim_metrics(), "\ndecant_workload_restart_deadline_timestamp_seconds 17"));
-    sim_await(dc_json_int(get_set(), "spec.replicas") == 0);
-    sim_within(21 * SIM_MINUTE, dc_json_int(get_set(), "spec.replicas") == 1);
+    sim_await(!sim_get(DC_KUBE_POD, NS, "db-0"));
+    sim_within(21 * SIM_MINUTE, sim_get(DC_KUBE_POD, NS, "db-0"));
     await_end(snapshot);
     assert_true(dc_json_text_is(sim_latest(snapshot), "status.phase", "Failed"));
     sim_await(strstr(sim_metrics(), "\ndecant_workload_restart_deadline_timestamp_seconds 0"));
@@ -484,10 +509,11 @@ static void snapshot_during_stop(const char *name, const json_t *pod)
 {
     const json_t *spec = json_object_get(get_set(), "spec");
 
-    sim_await(dc_json_int(get_set(), "spec.replicas") == 0);
+    sim_await(!is_running());
     const json_t *recorded = take_plain_snapshot(name);
 
-    sim_require(json_equal(json_object_get(recorded, "spec"), spec),
+    sim_require(json_equal(json_object_get(recorded, "spec"), spec) &&
+                    !dc_json_annotation(recorded, DC_ANNOTATION_STOPPED_BY),
                 "the snapshot has recorded a stopped workload");
     sim_patch(pod, "{metadata: {finalizers: null}}");
     await_workload();
@@ -502,11 +528,23 @@ static const json_t *hold_pod(void)
     return pod;
 }
 
+/* A restore of an earlier snapshot then has to scale the StatefulSet to zero. */
+static void change_template(void)
+{
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
+
+    sim_patch(get_set(), "{spec: {template: {metadata: {labels: {version: later}}}}}");
+    sim_delete(pod);
+    sim_await(!sim_latest(pod) && is_running());
+    sim_settle();
+}
+
 static void snapshot_a_stopped_workload(void)
 {
     prepare(MIXED);
     create_snapshot("monday", SET);
     snapshot_during_stop("during-copy", hold_pod());
+    change_template();
     create_restore("back");
     snapshot_during_stop("during-restore", hold_pod());
     sim_patch(get_set(), "{spec: {replicas: 0, persistentVolumeClaimRetentionPolicy: "
@@ -523,7 +561,7 @@ static void report_a_restore_that_hangs(void)
     expect_end(create_snapshot("monday", SET), "Ready");
     const json_t *pod = hold_pod(), *restore = create_restore("back");
 
-    sim_await(dc_json_int(get_set(), "spec.replicas") == 0);
+    sim_await(!is_running());
     const long long stop_s = dc_time_s(sim_latest(restore), "status.stopTime");
 
     assert_true(stop_s > dc_time_s(sim_latest(restore), "status.startTime"));
@@ -538,6 +576,7 @@ static void sync_from_git_after_a_restore_fails(void)
 {
     prepare(LOCAL_PATH);
     expect_end(create_snapshot("monday", SET), "Ready");
+    change_template();
     const json_t *pod = hold_pod(), *restore = create_restore("back");
 
     sim_await(dc_json_text_is(sim_latest(restore), "status.phase", "Failed"));
@@ -562,7 +601,18 @@ static void stop_all_users_of_the_pvcs(void)
     sim_settle();
     expect_end(create_snapshot("only-db", SET), "InUse");
     expect_end(create_snapshot("both", ALL_PVCS), "Ready");
-    assert_int_equal(dc_json_int(sim_latest(web), "spec.replicas"), 2);
+    sim_await(dc_json_has_condition(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, "both"),
+                                    DC_WORKLOAD_READY));
+    sim_await(dc_json_int(sim_latest(web), "status.readyReplicas") == 2);
+}
+
+static void stop_the_pod_that_is_the_source(void)
+{
+    prepare(LOCAL_PATH);
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
+
+    expect_end(create_snapshot("pod", "source: {kind: Pod, name: db-0}, " COPY), "Ready");
+    assert_null(sim_latest(pod));
 }
 
 static void stop_a_vm(void)
@@ -727,6 +777,7 @@ static void wait_for_the_next_run_after_an_edit(void)
 static bool is_explored(const struct sim_request *request)
 {
     return request->kind == DC_KUBE_WORKLOADSNAPSHOT || request->kind == DC_KUBE_STATEFULSET ||
+           request->kind == DC_KUBE_NAMESPACE ||
            (request->verb == DC_KUBE_CREATE && request->ns && strcmp(request->ns, NS) == 0);
 }
 
@@ -739,7 +790,8 @@ static const struct dc_controller_entry controllers[] = {
     {&dc_exports_controller, &claims.agents},
     {0}};
 static const struct sim_neighbour *const neighbours[] = {
-    SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS, &sim_agent, &sim_bucket, &sim_virt_controller, NULL};
+    SIM_STORAGE, SIM_SNAPSHOTS,        SIM_PODS,           &sim_agent,
+    &sim_bucket, &sim_virt_controller, &sim_stop_observer, NULL};
 
 #define SCENARIO(function, ...)                                                         \
     {                                                                                   \
@@ -762,6 +814,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(snapshot_a_stopped_workload, .max_runs = 3),
     SCENARIO(report_a_restore_that_hangs, .max_runs = 3),
     SCENARIO(sync_from_git_after_a_restore_fails, .max_runs = 1),
+    SCENARIO(stop_the_pod_that_is_the_source, .max_runs = 1),
     SCENARIO(stop_a_vm, .max_runs = 3),
     SCENARIO(keep_running_without_a_volume, .max_runs = 3),
     SCENARIO(change_the_workload_while_provisioning, .max_runs = 3),

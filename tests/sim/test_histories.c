@@ -16,6 +16,7 @@
 #include "sim/core/core.h"
 #include "sim/exports_fixture.h"
 #include "sim/neighbours/kubevirt.h"
+#include "sim/stops.h"
 #include "snapshots/controller.h"
 
 #define NS           "shop"
@@ -48,12 +49,17 @@ static void create_vm(void)
     set_vm_running(true);
 }
 
-static void scale_to(unsigned replicas)
+static void await_replicas(unsigned replicas)
 {
-    sim_patch(world.workload, "{spec: {replicas: %u}}", replicas);
     sim_await(sim_count(DC_KUBE_POD, NS) == replicas);
     sim_each (pod, DC_KUBE_POD, NS)
         sim_await(dc_json_text_is(sim_latest(pod), "status.phase", "Running"));
+}
+
+static void scale_to(unsigned replicas)
+{
+    sim_patch(world.workload, "{spec: {replicas: %u}}", replicas);
+    await_replicas(replicas);
 }
 
 static void create_statefulset(void)
@@ -213,7 +219,8 @@ static void run_workload_restore(const char *source)
                                        source);
 
     sim_await(dc_json_text_is(sim_latest(restore), "status.phase", "Succeeded"));
-    scale_to(2);
+    sim_await_no_trace_of_stops(NS);
+    await_replicas(2);
 }
 
 static void restore_with_decant(void)
@@ -307,11 +314,7 @@ static void run_combination(void)
     world = (struct world){.ended = sim_keep(json_array())};
     sim_allow_faults(false);
     prepare_backups(NS);
-    sim_create("{kind: RoleBinding, metadata: {namespace: " NS
-               ", name: restores}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: "
-               "ClusterRole, name: decant-restores}, "
-               "subjects: [{kind: ServiceAccount, namespace: decant-system, name: "
-               "decant-controller}]}");
+    sim_allow_stops(NS);
     sim_create("{kind: ValidatingAdmissionPolicyBinding, metadata: {name: " DC_WR_FENCE_POLICY
                "}}");
     if (replacement->create_workload != create_grouped_statefulset)
@@ -350,9 +353,15 @@ static const struct dc_controller_entry controllers[] = {
     {&dc_snapshots_controller, NULL},
     {&dc_restores_controller, NULL},
     {0}};
-static const struct sim_neighbour *const neighbours[] = {
-    SIM_STORAGE, SIM_SNAPSHOTS,          SIM_PODS, &sim_virt_controller, &sim_agent,
-    &sim_bucket, &sim_group_snapshotter, NULL};
+static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE,
+                                                         SIM_SNAPSHOTS,
+                                                         SIM_PODS,
+                                                         &sim_virt_controller,
+                                                         &sim_agent,
+                                                         &sim_bucket,
+                                                         &sim_group_snapshotter,
+                                                         &sim_stop_observer,
+                                                         NULL};
 
 int main(int argc, char **argv)
 {

@@ -15,7 +15,9 @@
 #include "runtime/storage/kept_volume.h"
 #include "sim/neighbours/agent.h"
 #include "sim/neighbours/neighbours.h"
+#include "sim/stops.h"
 #include "snapshots/controller.h"
+#include "workloads/run_state.h"
 
 #define NS       "app"
 #define CLAIM    "data-db-0"
@@ -96,10 +98,7 @@ static void prepare_route(const struct route *route)
     sim_create_file("deploy/worker/podtemplate.yaml");
     sim_create("{kind: StorageClass, metadata: {name: local}, provisioner: " SIM_LOCAL_PATH
                ", volumeBindingMode: WaitForFirstConsumer}");
-    sim_create("{kind: RoleBinding, metadata: {namespace: " NS
-               ", name: restores}, roleRef: {kind: ClusterRole, name: decant-restores}, "
-               "subjects: [{kind: ServiceAccount, namespace: decant-system, name: "
-               "decant-controller}]}");
+    sim_allow_stops(NS);
     sim_create("{kind: StatefulSet, metadata: {namespace: " NS
                ", name: db}, spec: {replicas: 1, persistentVolumeClaimRetentionPolicy: "
                "{whenScaled: Delete}, "
@@ -164,6 +163,9 @@ static void free_old_volumes(void)
 static void finish(void)
 {
     await_pod();
+    sim_await_no_trace_of_stops(NS);
+    assert_int_equal(dc_json_int(get_set(), "spec.replicas"), 1);
+    assert_true(dc_json_text_is(get_set(), DC_WHEN_SCALED, "Delete"));
     free_old_volumes();
     assert_string_equal(sim_content(get_claim()), world.last_write);
     assert_false(dc_volume_is_retained(get_volume()));
@@ -204,9 +206,18 @@ static void job_runs(void)
         sim_delete(pod);
 }
 
-static void workload_restarts(void)
+/* A GitOps tool replaces the StatefulSet, whose controller then tries to create the pod. */
+static void workload_is_applied(void)
 {
-    sim_patch(get_set(), "{spec: {replicas: 1}}");
+    sim_patch(get_set(), "{metadata: {annotations: null}, spec: {replicas: 1, "
+                         "persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}}");
+}
+
+/* Release 0.6.0 has brought the move this far. */
+static void decant_is_upgraded(void)
+{
+    sim_record_stop_as_released(world.move);
+    sim_scale_recorded_workloads(world.move);
 }
 
 static void pvc_is_applied(void)
@@ -249,14 +260,16 @@ static void run_generated(size_t route, void (*incident)(void), enum stage stage
 }
 
 /* The route changes with both the stage and the incident's number. */
-#define EACH_STAGE(X, n, incident) \
-    X(n, incident, provisioning)   \
-    X(n, incident, stopping)       \
+#define EACH_STOPPED_STAGE(X, n, incident) \
+    X(n, incident, stopping)               \
     X(n, incident, copying) X(n, incident, copied) X(n, incident, swapping)
-#define EACH_COMBINATION(X)             \
-    EACH_STAGE(X, 0, job_runs)          \
-    EACH_STAGE(X, 1, workload_restarts) \
-    EACH_STAGE(X, 2, move_is_deleted)   \
+#define EACH_STAGE(X, n, incident) \
+    X(n, incident, provisioning) EACH_STOPPED_STAGE(X, n, incident)
+#define EACH_COMBINATION(X)                      \
+    EACH_STAGE(X, 0, job_runs)                   \
+    EACH_STAGE(X, 1, workload_is_applied)        \
+    EACH_STOPPED_STAGE(X, 2, decant_is_upgraded) \
+    EACH_STAGE(X, 2, move_is_deleted)            \
     EACH_STAGE(X, 3, helpers_are_deleted) X(0, pvc_is_applied, swapping)
 #define DEFINE(n, incident, stage)                     \
     static void incident##_when_##stage(void)          \
@@ -717,7 +730,7 @@ static void copy_an_unused_pvc_only_behind_the_fence(void)
     sim_await(has_reached(copying));
     assert_true(dc_json_bool(get_status(), "fenced"));
     await_end("Complete", "moved");
-    workload_restarts();
+    workload_is_applied();
     finish();
 }
 
@@ -763,8 +776,8 @@ static const struct dc_controller_entry controllers[] = {{&dc_claims_controller,
                                                          {&dc_snapshots_controller, NULL},
                                                          {&dc_uninstall_controller, NULL},
                                                          {0}};
-static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS,
-                                                         &sim_agent, NULL};
+static const struct sim_neighbour *const neighbours[] = {
+    SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS, &sim_agent, &sim_stop_observer, NULL};
 
 #define SCENARIO(function, ...)                                                      \
     {                                                                                \

@@ -15,6 +15,7 @@
 #include "sim/claims_world.h"
 #include "sim/core/generated.h"
 #include "sim/neighbours/readers.h"
+#include "sim/stops.h"
 #include "snapshots/controller.h"
 
 #define NS   "app"
@@ -113,8 +114,7 @@ static void check(const struct sim_change *change)
 
     if (change->kind == DC_KUBE_PV && change->before && change->after)
         check_rebind(change->before, change->after);
-    if (change->kind == DC_KUBE_STATEFULSET && change->after)
-        world.stops += dc_json_int(change->after, "spec.replicas") == 0;
+    world.stops += sim_stops_pod(change) && strcmp(sim_name(change->before), "db-0") == 0;
     if (change->kind == DC_KUBE_POD && sim_is_reader(created) && sim_get_read_volume(created)) {
         world.readers++;
         world.root_readers += is_root(created);
@@ -196,10 +196,7 @@ static void write_source(void)
 
 static void start_workload(void)
 {
-    sim_create(
-        "{kind: RoleBinding, metadata: {namespace: " NS
-        ", name: restores}, roleRef: {kind: ClusterRole, name: decant-restores}, subjects: "
-        "[{kind: ServiceAccount, namespace: decant-system, name: decant-controller}]}");
+    sim_allow_stops(NS);
     sim_create("{kind: StatefulSet, metadata: {namespace: " NS
                ", name: db}, spec: {replicas: 1, selector: {matchLabels: {app: db}}, template: "
                "{metadata: {labels: {app: db}}, spec: {containers: [{name: c, image: none}], "
@@ -634,8 +631,8 @@ static const struct dc_controller_entry controllers[] = {{&dc_claims_controller,
                                                          {&dc_snapshots_controller, NULL},
                                                          {&dc_restores_controller, NULL},
                                                          {0}};
-static const struct sim_neighbour *const neighbours[] = {&detacher, SIM_STORAGE, SIM_PODS,
-                                                         &sim_agent, NULL};
+static const struct sim_neighbour *const neighbours[] = {
+    &detacher, SIM_STORAGE, SIM_PODS, &sim_agent, &sim_stop_observer, NULL};
 
 static bool generate_scenario(size_t number, char name[SIM_NAME_SIZE])
 {

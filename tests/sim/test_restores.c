@@ -13,12 +13,16 @@
 #include "runtime/storage/kept_volume.h"
 #include "sim/neighbours/agent.h"
 #include "sim/neighbours/neighbours.h"
+#include "sim/stops.h"
 #include "snapshots/controller.h"
 
 #define NS   "app"
 #define DB   "target: {kind: StatefulSet, name: db}"
 #define STOP DB ", targetReadinessPolicy: StopTarget"
 #define SLOW "tests.decant.dev/slow"
+/* Changes of the pod template. */
+#define LATER   "{metadata: {labels: {version: later}}}"
+#define PATIENT "{spec: {terminationGracePeriodSeconds: 300}}"
 
 static struct {
     bool replaces;     /* A restore has passed its point of no return. */
@@ -76,13 +80,11 @@ static void write_all(unsigned replicas, const char *prefix)
     }
 }
 
-static void allow_restores(void)
+/* A restore then has another pod template to bring back, so it scales the StatefulSet. */
+static void roll_out(const char *change)
 {
-    sim_create("{kind: RoleBinding, metadata: {namespace: " NS
-               ", name: restores}, roleRef: {apiGroup: rbac.authorization.k8s.io, "
-               "kind: ClusterRole, name: decant-restores}, subjects: [{kind: ServiceAccount, "
-               "namespace: decant-system, "
-               "name: decant-controller}]}");
+    sim_patch(get_set(), "{spec: {template: %s}}", change);
+    sim_settle();
 }
 
 /* The snapshot has `taken` replicas, and the StatefulSet has `running` afterwards. */
@@ -108,7 +110,7 @@ static void prepare_without_role(unsigned taken, unsigned running, const char *w
 static void prepare(unsigned taken, unsigned running, const char *when_scaled)
 {
     prepare_without_role(taken, running, when_scaled);
-    allow_restores();
+    sim_allow_stops(NS);
 }
 
 static const json_t *create_restore(const char *name, const char *spec)
@@ -162,6 +164,7 @@ static void await_volumes(size_t n)
         if (dc_json_at(snapshot, "spec.undo"))
             sim_delete(snapshot);
     sim_await(sim_count(DC_KUBE_PVC, NULL) == n && sim_count(DC_KUBE_PV, NULL) == n);
+    sim_await_no_trace_of_stops(NS);
 }
 
 /* --- Invariants --- */
@@ -233,7 +236,7 @@ static void crash_at_each_write(void)
 static void restore_in_place(void)
 {
     prepare(2, 2, "Retain");
-    sim_patch(get_set(), "{spec: {template: {metadata: {labels: {version: later}}}}}");
+    roll_out(LATER);
 
     const json_t *restore = create_restore("back", STOP);
     await_end(restore, "Succeeded", "Complete", "the workload is restored");
@@ -274,7 +277,7 @@ static void restore_twice_at_once(void)
 static void give_up_after_the_stop(void)
 {
     prepare(1, 2, "Delete");
-    sim_patch(get_set(), "{spec: {template: {spec: {terminationGracePeriodSeconds: 300}}}}");
+    roll_out(PATIENT);
 
     const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
     sim_set_finalizer(pod, SLOW, true);
@@ -299,14 +302,16 @@ static void give_up_after_the_stop(void)
 static void restart_if_a_pod_does_not_end(void)
 {
     prepare(1, 2, "Delete");
-    sim_patch(get_set(), "{spec: {template: {spec: {terminationGracePeriodSeconds: 300}}}}");
+    roll_out(PATIENT);
 
     const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
     sim_set_finalizer(pod, SLOW, true);
 
     const json_t *restore = create_restore("back", STOP ", allowMixed: true");
-    sim_run_for(14 * SIM_MINUTE);
+    /* Both pods have their grace period at the same time. */
+    sim_run_for(9 * SIM_MINUTE);
     assert_true(says(restore, "InProgress", "InUse", "pod db-0"));
+    sim_within(2 * SIM_MINUTE, has_ended(restore));
     await_end(restore, "Failed", "SourceInUse", "pod db-0");
     sim_await(runs(1));
     sim_set_finalizer(pod, SLOW, false);
@@ -391,7 +396,7 @@ static void report_what_blocks_the_restore(void)
                              "target: {kind: StatefulSet, name: copy}, storageClassName: fsat");
     sim_within(2 * SIM_SECOND,
                says(restore, "InProgress", "Copying", "--clusterrole=decant-restores"));
-    allow_restores();
+    sim_allow_stops(NS);
     sim_within(SIM_MINUTE, says(restore, "InProgress", "Copying", "fsat"));
     sim_delete(restore);
     sim_await(!sim_latest(restore));
@@ -507,7 +512,7 @@ static void undo_and_expect(const json_t *restore, const char *target, const cha
 static void undo_a_restore(void)
 {
     prepare(1, 1, "Delete");
-    sim_patch(get_set(), "{spec: {template: {metadata: {labels: {version: later}}}}}");
+    roll_out(LATER);
 
     const json_t *restore = create_restore("back", STOP);
     await_end(restore, "Succeeded", "Complete", "");
@@ -648,7 +653,9 @@ static void keep_writes_after_the_undo(void)
     sim_await(dc_json_bool(sim_latest(restore), "status.replacing"));
     sim_stop_controller();
     /* A restore that an earlier release began does not block new pods. */
+    sim_record_stop_as_released(restore);
     sim_patch_status(restore, "{fenced: null}");
+    sim_patch(get_set(), "{spec: {replicas: 0}}");
     sim_patch(get_set(), "{spec: {replicas: 1}}");
     write_all(1, "last");
     sim_start_controller(NULL);
@@ -786,8 +793,8 @@ static const struct dc_controller_entry controllers[] = {{&dc_claims_controller,
                                                          {&dc_snapshots_controller, NULL},
                                                          {&dc_restores_controller, NULL},
                                                          {0}};
-static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS,
-                                                         &sim_agent, NULL};
+static const struct sim_neighbour *const neighbours[] = {
+    SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS, &sim_agent, &sim_stop_observer, NULL};
 
 #define SCENARIO(function, ...)                                                  \
     {                                                                            \

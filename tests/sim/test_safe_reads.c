@@ -16,6 +16,7 @@
 #include "sim/claims_world.h"
 #include "sim/core/generated.h"
 #include "sim/exports_fixture.h"
+#include "sim/stops.h"
 #include "snapshots/controller.h"
 
 #define NS    "app"
@@ -106,8 +107,7 @@ static void check(const struct sim_change *change)
                     "I26: the duplicate PV %s is created", sim_name(change->after));
     if (change->kind == DC_KUBE_VOLUMEATTACHMENT && is_source_attachment(change->after))
         check_attachment(change);
-    if (change->kind == DC_KUBE_STATEFULSET && change->after)
-        world.stops += dc_json_int(change->after, "spec.replicas") == 0;
+    world.stops += sim_stops_pod(change) && strcmp(sim_name(change->before), "db-0") == 0;
     sim_require(!is_source_attached() || is_locked(),
                 "I26: pods are allowed while the source is attached");
 }
@@ -163,10 +163,7 @@ static void await_workload(void)
 
 static void start_workload(void)
 {
-    sim_create(
-        "{kind: RoleBinding, metadata: {namespace: " NS
-        ", name: restores}, roleRef: {kind: ClusterRole, name: decant-restores}, subjects: "
-        "[{kind: ServiceAccount, namespace: decant-system, name: decant-controller}]}");
+    sim_allow_stops(NS);
     sim_create("{kind: StatefulSet, metadata: {namespace: " NS
                ", name: db}, spec: {replicas: 1, selector: {matchLabels: {app: db}}, template: "
                "{metadata: {labels: {app: db}}, spec: " POD_SPEC "}}}");
@@ -597,7 +594,8 @@ static const struct dc_controller_entry controllers[] = {
     {&dc_restores_controller, NULL},          {0}};
 static const struct sim_neighbour resetter = {.name = "resetter", .begin = reset_world};
 static const struct sim_neighbour *const neighbours[] = {
-    &resetter, SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS, &sim_agent, &sim_bucket, &attacher, NULL};
+    &resetter,   SIM_STORAGE, SIM_SNAPSHOTS,      SIM_PODS, &sim_agent,
+    &sim_bucket, &attacher,   &sim_stop_observer, NULL};
 
 /* The volume modes alternate, so that each operation and each storage gets both. */
 static bool generate_scenario(size_t number, char name[SIM_NAME_SIZE])

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * sim/test_stops.c - every operation that stops a workload, with every kind of workload and
- * every disturbance (I25). The scenarios are named OPERATION.WORKLOAD.DISTURBANCE.
+ * every disturbance (I25, I30). The scenarios are named OPERATION.WORKLOAD.DISTURBANCE.
  *
  * After each, the workload runs or the status says why not, and nothing was stopped for a failure
- * that was knowable. The volumes are on node-1, from local-path. A move takes them to node-2.
+ * that was knowable. The workloads are as they were, and only the pods of the PVCs were replaced.
+ * The volumes are on node-1, from local-path. A move takes them to node-2.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -16,31 +17,17 @@
 #include "sim/core/generated.h"
 #include "sim/neighbours/agent.h"
 #include "sim/neighbours/neighbours.h"
+#include "sim/stop_workloads.h"
+#include "sim/stops.h"
 #include "snapshots/controller.h"
 
-#define NS        "app"
-#define CLAIM     "data-db-0"
 #define FINALIZER "example.org/hold"
 #define COPY      "copy: {consistency: Stop}"
-#define ON_NODE_1 "volume.kubernetes.io/selected-node: node-1"
-#define CLAIM_SPEC                                                                             \
-    "{storageClassName: local, accessModes: [ReadWriteOnce], resources: {requests: {storage: " \
-    "1Gi}}}"
 
 enum operation { SNAPSHOT = 1, SCHEDULE = 2, MOVE = 4, RESTORE = 8, UNDO = 16 };
 #define COPIES (SNAPSHOT | SCHEDULE | MOVE)
 #define SWAPS  (MOVE | RESTORE | UNDO)
 #define ALL    (COPIES | SWAPS)
-
-struct workload {
-    const char *name;
-    void (*create)(void);
-    /* The spec.source of a snapshot, and the fields that select the same PVCs in a restore. */
-    const char *source, *target;
-    int kind; /* The kind of the workload "db". */
-    unsigned pods;
-    bool has_cron_job;
-};
 
 static struct {
     enum operation operation;
@@ -52,97 +39,11 @@ static struct {
     const json_t *object; /* The operation under test. */
     const char *snapshot; /* What a restore or undo restores. */
     unsigned stops;
-    bool runs_cron_job;
+    bool runs_cron_job, is_scaled, rejects_replicas;
     int rejected_kind;
 } world;
 
 /* --- Workloads --- */
-
-static const char *format_pod_spec(const char *claim)
-{
-    return sim_text("{containers: [{name: c, image: none}], volumes: [{name: d, "
-                    "persistentVolumeClaim: {claimName: %s}}]}",
-                    claim);
-}
-
-static void create_claim(const char *name)
-{
-    sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
-               ", name: %s, annotations: {" ON_NODE_1 "}}, spec: " CLAIM_SPEC "}",
-               name);
-}
-
-static void create_deployment(const char *name, const char *claim)
-{
-    sim_create("{kind: Deployment, metadata: {namespace: " NS
-               ", name: %s}, spec: {replicas: 1, "
-               "selector: {matchLabels: {app: %s}}, template: {metadata: {labels: {app: %s}}, "
-               "spec: %s}}}",
-               name, name, name, format_pod_spec(claim));
-}
-
-static void create_stateful_set(void)
-{
-    sim_create(
-        "{kind: StatefulSet, metadata: {namespace: " NS ", name: db}, spec: {replicas: 1, "
-        "persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}, selector: {matchLabels: "
-        "{app: db}}, template: {metadata: {labels: {app: db}}, spec: {containers: [{name: c, "
-        "image: none}]}}, volumeClaimTemplates: [{metadata: {name: data}, spec: " CLAIM_SPEC
-        "}]}}");
-}
-
-static void create_two_deployments(void)
-{
-    create_claim(CLAIM);
-    create_deployment("db", CLAIM);
-    create_deployment("web", CLAIM);
-}
-
-/* The two workloads have the same name. */
-static void create_namespace(void)
-{
-    create_stateful_set();
-    create_claim("uploads");
-    create_deployment("db", "uploads");
-}
-
-static void create_vm(void)
-{
-    create_claim(CLAIM);
-    sim_create("{kind: VirtualMachine, metadata: {namespace: " NS
-               ", name: db}, spec: {runStrategy: "
-               "Always, template: {spec: {domain: {devices: {disks: [{name: d}]}}, volumes: "
-               "[{name: d, "
-               "persistentVolumeClaim: {claimName: " CLAIM "}}]}}}}");
-}
-
-#define BOTH(reference) reference, "target: " reference
-static const struct workload workloads[] = {
-    {"statefulset", create_stateful_set, BOTH("{kind: StatefulSet, name: db}"),
-     DC_KUBE_STATEFULSET, 1, false},
-    {"deployments", create_two_deployments,
-     BOTH("{kind: PersistentVolumeClaim, name: " CLAIM "}"), DC_KUBE_DEPLOYMENT, 2, false},
-    {"cronjob", create_two_deployments, BOTH("{kind: PersistentVolumeClaim, name: " CLAIM "}"),
-     DC_KUBE_DEPLOYMENT, 2, true},
-    {"namespace", create_namespace, "{kind: PersistentVolumeClaim, selector: {}}",
-     "target: {kind: PersistentVolumeClaim}, claimNames: [" CLAIM ", uploads]",
-     DC_KUBE_STATEFULSET, 2, false},
-    {"vm", create_vm, BOTH("{kind: VirtualMachine, name: db}"), DC_KUBE_VIRTUALMACHINE, 1,
-     false},
-};
-
-static const json_t *make_job_pod(const char *name)
-{
-    return sim_yaml("{kind: Pod, metadata: {namespace: " NS ", name: %s, ownerReferences: "
-                    "[{apiVersion: batch/v1, kind: Job, name: job, uid: job}]}, spec: %s}",
-                    name, format_pod_spec(CLAIM));
-}
-
-/* Returns NULL if the pod is denied. */
-static const json_t *start_job(const char *name)
-{
-    return sim_try_create(make_job_pod(name));
-}
 
 /* Its pod runs for 20 seconds of every minute. */
 static void run_cron_job(void *arg)
@@ -157,25 +58,13 @@ static void run_cron_job(void *arg)
         sim_after((pod ? 40 : 20) * SIM_SECOND, run_cron_job, arg);
 }
 
-static bool is_running_replica(const json_t *pod)
-{
-    return dc_json_text_is(pod, "status.phase", "Running") && !dc_json_is_deleting(pod) &&
-           dc_json_at(pod, "metadata.labels") && strcmp(sim_namespace(pod), NS) == 0;
-}
-
-static unsigned count_running(void)
-{
-    unsigned n = 0;
-
-    sim_each (pod, DC_KUBE_POD, NS)
-        n += is_running_replica(pod);
-    return n;
-}
-
 static void count_stops(const struct sim_change *change)
 {
     world.stops += change->kind == DC_KUBE_POD && is_running_replica(change->before) &&
                    !is_running_replica(change->after);
+    sim_require(world.is_scaled || !sim_stops_pod(change) ||
+                    strcmp(sim_name(change->before), BYSTANDER) != 0,
+                "I30: a pod that uses none of the PVCs is stopped");
 }
 
 static const json_t *get_claim(void)
@@ -286,9 +175,10 @@ static void expect_wait(const char *text)
     sim_require(world.stops == 0, "I25: the workload is down while the operation waits");
 }
 
-static void await_stop(void)
+/* The PVC CLAIM is in the last group. */
+static void await_last_stop(void)
 {
-    sim_await(world.stops > 0);
+    sim_await(world.stops == scenario.workload->pods);
 }
 
 static void allow(const char *role, const char *subject)
@@ -388,7 +278,9 @@ static void broken_workload_on_tainted_node(void)
 
 static bool reject_kind(const struct sim_request *request, struct sim_reply *ret)
 {
-    if (request->verb != DC_KUBE_CREATE || request->kind != world.rejected_kind)
+    if (request->verb != DC_KUBE_CREATE || request->kind != world.rejected_kind ||
+        (request->kind == DC_KUBE_POD &&
+         (strcmp(request->ns, NS) == 0) != world.rejects_replicas))
         return false;
     *ret = sim_refusal(403, "Forbidden", "violates a limit");
     return true;
@@ -404,6 +296,20 @@ static void refuse_kind(int kind)
 static void rejected_worker(void)
 {
     refuse_kind(DC_KUBE_POD);
+}
+
+static void rejected_replica(void)
+{
+    world.rejects_replicas = true;
+    refuse_kind(DC_KUBE_POD);
+}
+
+static void missing_policy(void)
+{
+    sim_install_policy(
+        scenario.operation & SWAPS ? "decant-move-fence" : "decant-snapshot-fence", false);
+    start();
+    expect_refusal("is missing or outdated");
 }
 
 static void rejected_directory(void)
@@ -560,39 +466,59 @@ static void other_backups_on_the_node(void)
     start();
     sim_await(are_copies_done());
     await_readiness();
+    sim_await_no_trace_of_stops(NS);
+    for (size_t i = 0; i < DC_LEN(names); i++)
+        sim_delete(sim_get(DC_KUBE_DEPLOYMENT, NS, names[i]));
 }
 
 /* --- While the stop is held --- */
 
+static bool is_vm(void)
+{
+    return scenario.workload->kind == DC_KUBE_VIRTUALMACHINE;
+}
+
+static bool is_allowed(struct sim_request request)
+{
+    request.user = "operator";
+    request.ns = NS;
+    return sim_send(&request).status == 200;
+}
+
 static bool try_to_start(const char *subresource)
 {
-    const bool is_vm = scenario.workload->kind == DC_KUBE_VIRTUALMACHINE;
+    return is_allowed((struct sim_request){
+        .verb = DC_KUBE_MERGE_PATCH,
+        .kind = scenario.workload->kind,
+        .name = "db",
+        .subresource = is_vm() ? NULL : subresource,
+        .body = sim_yaml(is_vm() ? "{spec: {runStrategy: Always}}" : "{spec: {replicas: 1}}")});
+}
 
-    return sim_send(
-               &(struct sim_request){.user = "operator",
-                                     .verb = DC_KUBE_MERGE_PATCH,
-                                     .kind = scenario.workload->kind,
-                                     .ns = NS,
-                                     .name = "db",
-                                     .subresource = is_vm ? NULL : subresource,
-                                     .body = sim_yaml(is_vm ? "{spec: {runStrategy: Always}}"
-                                                            : "{spec: {replicas: 1}}")})
-               .status == 200;
+static bool may_delete_claim(void)
+{
+    return is_allowed((struct sim_request){
+        .verb = DC_KUBE_DELETE, .kind = DC_KUBE_PVC, .name = CLAIM, .dry_run = true});
 }
 
 static void stop_controller_during_the_stop(void)
 {
     start();
-    sim_await(count_running() == 0);
+    await_last_stop();
     sim_stop_controller();
 }
 
 static void operator_and_job(void)
 {
+    assert_true(may_delete_claim());
     stop_controller_during_the_stop();
-    assert_false(try_to_start(NULL));
-    assert_false(try_to_start("scale"));
+    const unsigned running = count_running();
+
+    assert_false(is_vm() && try_to_start(NULL));
+    assert_false(may_delete_claim());
     assert_null(start_job("job"));
+    sim_run_for(SIM_MINUTE);
+    assert_int_equal(count_running(), running);
     sim_start_controller(NULL);
     expect_success();
 }
@@ -601,8 +527,8 @@ static void cancellation_without_controller(void)
 {
     stop_controller_during_the_stop();
     sim_delete(world.object);
-    assert_true(try_to_start("scale"));
-    sim_await(count_running() > 0);
+    assert_true(!is_vm() || try_to_start(NULL));
+    sim_await(count_running() == scenario.workload->pods);
     sim_set_content(get_claim(), "written");
     sim_start_controller(NULL);
     sim_await(!get_object());
@@ -620,10 +546,59 @@ static void finalizer_during_the_stop(void)
     sim_set_finalizer(get_claim(), FINALIZER, false);
 }
 
-/* Removes what release 0.5.0 did not write. */
-static void upgrade_during_the_stop(void)
+/* --- Stops that an earlier release has begun --- */
+
+static void hand_over_to_release(void)
 {
-    stop_controller_during_the_stop();
+    sim_stop_controller();
+    sim_record_stop_as_released(world.object);
+    world.is_scaled = true;
+    world.runs_cron_job = false;
+}
+
+static void record_stop_as_released(void)
+{
+    start();
+    sim_await(dc_json_bool(get_object(), "status.stopped"));
+    hand_over_to_release();
+}
+
+static void upgrade_before_scaling_down(void)
+{
+    record_stop_as_released();
+    sim_start_controller(NULL);
+    expect_success();
+}
+
+static void upgrade_after_scaling_down(void)
+{
+    record_stop_as_released();
+    sim_scale_recorded_workloads(world.object);
+    sim_start_controller(NULL);
+    sim_await_fence(world.object);
+    assert_false(!is_vm() && (try_to_start(NULL) || try_to_start("scale")));
+    assert_null(start_job("job"));
+    expect_success();
+}
+
+static void upgrade_before_scaling_up(void)
+{
+    start();
+    await_last_stop();
+    sim_await(!dc_stop_is_held(get_object()));
+    hand_over_to_release();
+    sim_scale_recorded_workloads(world.object);
+    sim_await(count_running() == 0);
+    world.stops = scenario.workload->pods;
+    sim_start_controller(NULL);
+    expect_success();
+}
+
+/* Removes what release 0.5.0 did not write. */
+static void upgrade_without_readiness(void)
+{
+    record_stop_as_released();
+    sim_scale_recorded_workloads(world.object);
     json_t *status = sim_keep(json_deep_copy(json_object_get(get_object(), "status")));
 
     dc_stop_foreach_record (status, record)
@@ -633,7 +608,6 @@ static void upgrade_during_the_stop(void)
     if (scenario.operation & (RESTORE | UNDO))
         json_object_set(status, "fenced", json_null());
     sim_patch_status(world.object, "%s", sim_dump(status));
-    world.runs_cron_job = false;
     sim_start_controller(NULL);
     await_phase("Succeeded");
     assert_null(find_condition(DC_WORKLOAD_READY));
@@ -644,14 +618,15 @@ static void upgrade_during_the_stop(void)
 static void keep_pods_from_starting(const char *status)
 {
     start();
-    await_stop();
+    await_last_stop();
     sim_await(!dc_stop_is_held(get_object()));
     world.runs_cron_job = false;
     sim_pause(&sim_kubelet, true);
     await_phase("Succeeded");
-    sim_await(sim_count(DC_KUBE_POD, NS) == scenario.workload->pods);
+    sim_await(count_replicas() == scenario.workload->pods);
     sim_each (pod, DC_KUBE_POD, NS)
-        sim_patch_status(pod, "%s", status);
+        if (dc_json_text_is(pod, "status.phase", "Pending"))
+            sim_patch_status(pod, "%s", status);
 }
 
 static void expect_failed_start(const char *reason)
@@ -713,6 +688,8 @@ static const struct {
     DISTURBANCE(cordoned_source, MOVE),
     DISTURBANCE(broken_workload_on_tainted_node, RESTORE | UNDO),
     DISTURBANCE(rejected_worker, COPIES),
+    DISTURBANCE(rejected_replica, COPIES),
+    DISTURBANCE(missing_policy, ALL),
     DISTURBANCE(rejected_directory, COPIES),
     DISTURBANCE(rejected_final_pvc, UNDO),
     DISTURBANCE(exhausted_quota, SWAPS),
@@ -727,7 +704,10 @@ static const struct {
     DISTURBANCE(operator_and_job, ALL),
     DISTURBANCE(cancellation_without_controller, ALL),
     DISTURBANCE(finalizer_during_the_stop, SWAPS),
-    DISTURBANCE(upgrade_during_the_stop, ALL),
+    DISTURBANCE(upgrade_before_scaling_down, SNAPSHOT | MOVE | RESTORE),
+    DISTURBANCE(upgrade_after_scaling_down, ALL),
+    DISTURBANCE(upgrade_before_scaling_up, SNAPSHOT | MOVE | RESTORE),
+    DISTURBANCE(upgrade_without_readiness, SNAPSHOT | MOVE | RESTORE),
     DISTURBANCE(crash_loop, ALL),
     DISTURBANCE(full_node, ALL),
     DISTURBANCE(slow_start, ALL),
@@ -739,13 +719,16 @@ static bool is_sample;
 static void run_combination(void)
 {
     prepare();
+    const json_t *before = describe_workloads();
+    const json_t *bystander = sim_get(DC_KUBE_PVC, NS, "data-" BYSTANDER);
+
     scenario.disturb();
     world.runs_cron_job = false;
     sim_delete(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, "yearly"));
     sim_await(count_running() >= scenario.workload->pods);
-    sim_each (set, DC_KUBE_STATEFULSET, NS)
-        sim_await(dc_json_text_is(
-            sim_latest(set), "spec.persistentVolumeClaimRetentionPolicy.whenScaled", "Delete"));
+    sim_await_no_trace_of_stops(NS);
+    sim_await(json_equal(describe_workloads(), before));
+    assert_true(!bystander || strcmp(sim_content(sim_latest(bystander)), "earlier") == 0);
 }
 
 /* A sample gives each pair of operation and disturbance one workload, chosen by its seed. */
@@ -761,9 +744,12 @@ static bool generate(size_t number, char name[SIM_NAME_SIZE])
     if (is_sample &&
         (operation + disturbance + sim_get_sample_seed()) % DC_LEN(workloads) != workload)
         return false;
+    /* Decant cannot build the pod of a VM for a dry run. */
+    if (scenario.disturb == rejected_replica && is_vm())
+        return false;
     /* Decant does not move the disks of a running VM. */
     return (disturbances[disturbance].operations & scenario.operation) &&
-           !(scenario.operation == MOVE && scenario.workload->kind == DC_KUBE_VIRTUALMACHINE);
+           !(scenario.operation == MOVE && is_vm());
 }
 
 int main(int argc, char **argv)
@@ -773,8 +759,8 @@ int main(int argc, char **argv)
                                                              {&dc_restores_controller, NULL},
                                                              {&dc_snapshots_controller, NULL},
                                                              {0}};
-    static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_PODS, &sim_agent,
-                                                             &sim_virt_controller, NULL};
+    static const struct sim_neighbour *const neighbours[] = {
+        SIM_STORAGE, SIM_PODS, &sim_agent, &sim_virt_controller, &sim_stop_observer, NULL};
     const struct sim_scenario base = {.controllers = controllers,
                                       .neighbours = neighbours,
                                       .run = run_combination,
