@@ -3,10 +3,11 @@
 
 add_library(simulation STATIC
     core/admission.c core/cel.c core/eviction.c core/explore.c core/install.c core/invariants.c core/objects.c core/patch.c
-    core/process.c core/rights.c core/rules.c core/schema.c core/server.c core/store.c core/user_data.c core/values.c core/wire.c
-    neighbours/collector.c neighbours/fill_target.c neighbours/handovers.c neighbours/pods.c neighbours/readers.c
-    neighbours/sources.c neighbours/storage.c neighbours/virt_controller.c neighbours/virt_operations.c neighbours/virt_webhook.c
-    neighbours/volume_snapshots.c neighbours/volumes.c)
+    core/process.c core/rights.c core/rules.c core/schema.c core/server.c core/store.c core/user_data.c core/values.c
+    core/wire.c neighbours/budgets.c neighbours/collector.c neighbours/deployments.c neighbours/fill_target.c
+    neighbours/handovers.c neighbours/kubelet.c neighbours/readers.c neighbours/scheduler.c neighbours/sources.c
+    neighbours/stateful_sets.c neighbours/storage.c neighbours/virt_controller.c neighbours/virt_operations.c
+    neighbours/virt_webhook.c neighbours/volume_snapshots.c neighbours/volumes.c neighbours/workloads.c)
 target_include_directories(simulation PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(simulation PUBLIC decant_runtime PkgConfig::YAML PkgConfig::CMOCKA)
 target_compile_definitions(simulation PRIVATE DECANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
@@ -41,7 +42,7 @@ decant_sim(example LINK decant_datasources)
 decant_sim(explorer SOURCES ../lib/dir_fixture.c)
 
 # tests/cluster/kube links this too, and uses only the simulation's values.c and objects.c.
-add_library(simulation_rules STATIC server_rules.c neighbour_rules.c)
+add_library(simulation_rules STATIC server_rules.c neighbour_rules.c workload_rules.c)
 target_link_libraries(simulation_rules PUBLIC simulation)
 decant_sim(rules LINK simulation_rules)
 

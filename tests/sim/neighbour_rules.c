@@ -5,8 +5,6 @@
  */
 #include "sim/rules.h"
 
-#define CONTAINERS "containers: [{name: c, image: none}]"
-
 static bool is_in_phase(const json_t *object, const char *phase)
 {
     return dc_json_text_is(sim_latest(object), "status.phase", phase);
@@ -278,53 +276,6 @@ static void snapshots_are_taken_restored_and_deleted(const struct rule_place *at
     sim_await(dc_json_str(sim_latest(failed), "status.error.message"));
 }
 
-/* --- Workloads --- */
-
-static void a_statefulset_manages_its_pods_and_pvcs(const struct rule_place *at)
-{
-    const json_t *set = sim_create(
-        "{kind: StatefulSet, metadata: {namespace: %s, name: s}, spec: {replicas: 2, "
-        "podManagementPolicy: Parallel, "
-        "selector: {matchLabels: {k: v}}, template: {metadata: {labels: {k: v}}, spec: "
-        "{" CONTAINERS "}}, "
-        "persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete, whenScaled: Delete}, "
-        "volumeClaimTemplates: [{metadata: {name: d}, spec: {storageClassName: none, "
-        "accessModes: [ReadWriteOnce], "
-        "resources: {requests: {storage: 16Mi}}}}]}}",
-        at->ns);
-
-    sim_await(sim_is_owned_by(sim_get(DC_KUBE_PVC, at->ns, "d-s-0"), set) &&
-              sim_is_owned_by(sim_get(DC_KUBE_PVC, at->ns, "d-s-1"), set));
-    const json_t *claim = sim_get(DC_KUBE_PVC, at->ns, "d-s-0"),
-                 *pod = sim_get(DC_KUBE_POD, at->ns, "s-0");
-    assert_text(claim, "metadata.labels.k", "v");
-    sim_delete(pod);
-    sim_await(!sim_latest(pod) && sim_get(DC_KUBE_POD, at->ns, "s-0"));
-    sim_patch(set, "{spec: {replicas: 1}}");
-    sim_await(!sim_get(DC_KUBE_PVC, at->ns, "d-s-1"));
-    assert_non_null(sim_latest(claim));
-    sim_delete(set);
-    sim_await(!sim_latest(claim));
-}
-
-static void a_deployment_manages_its_pods(const struct rule_place *at)
-{
-    const json_t *deployment = sim_create(
-        "{kind: Deployment, metadata: {namespace: %s, name: d}, spec: {replicas: 2, selector: "
-        "{matchLabels: {k: v}}, "
-        "template: {metadata: {labels: {k: v}}, spec: {nodeSelector: {k: none}, " CONTAINERS
-        "}}}}",
-        at->ns);
-
-    sim_await(dc_json_int(sim_latest(deployment), "status.replicas") == 2);
-    const json_t *set = sim_next(DC_KUBE_REPLICASET, at->ns, NULL);
-    assert_true(sim_is_owned_by(set, deployment));
-    assert_true(sim_is_owned_by(sim_next(DC_KUBE_POD, at->ns, NULL), set));
-    sim_patch(deployment, "{spec: {replicas: 0}}");
-    sim_await(!sim_next(DC_KUBE_POD, at->ns, NULL) &&
-              dc_json_int(sim_latest(deployment), "status.observedGeneration") >= 2);
-}
-
 const struct rule neighbour_rules[] = {
     RULE(background_deletion_collects_dependents),
     RULE(an_owner_in_another_namespace_does_not_count),
@@ -336,7 +287,5 @@ const struct rule neighbour_rules[] = {
     RULE(an_available_pv_is_bound_despite_a_data_source),
     RULE(provisioning_waits_for_the_first_consumer),
     RULE(snapshots_are_taken_restored_and_deleted),
-    RULE(a_statefulset_manages_its_pods_and_pvcs),
-    RULE(a_deployment_manages_its_pods),
     {0},
 };

@@ -22,7 +22,7 @@ struct rule {
 #define RULE(function) {#function, function}
 // clang-format on
 
-extern const struct rule server_rules[], neighbour_rules[];
+extern const struct rule server_rules[], neighbour_rules[], workload_rules[];
 
 #define assert_text(object, path, text) \
     assert_string_equal(dc_json_text_or_empty(object, path), text)

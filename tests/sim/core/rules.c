@@ -13,6 +13,7 @@
 #define LOWER           "abcdefghijklmnopqrstuvwxyz0123456789"
 #define LETTERS         LOWER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define ANNOTATIONS_MAX (256 * 1024)
+#define STRATEGY        "spec.updateStrategy"
 #define STORAGE         "spec.resources.requests.storage"
 
 static bool is_workload(int kind)
@@ -198,6 +199,12 @@ static void default_workload(int kind, json_t *workload)
     if (kind != DC_KUBE_STATEFULSET)
         return;
     set_default(workload, "spec.podManagementPolicy", json_string("OrderedReady"));
+    if (!dc_json_at(workload, STRATEGY ".type")) {
+        sim_put(workload, STRATEGY ".type", json_string("RollingUpdate"));
+        set_default(workload, STRATEGY ".rollingUpdate", json_object());
+    }
+    if (dc_json_at(workload, STRATEGY ".rollingUpdate"))
+        set_default(workload, STRATEGY ".rollingUpdate.partition", json_integer(0));
     set_default(workload, "spec.persistentVolumeClaimRetentionPolicy.whenDeleted",
                 json_string("Retain"));
     set_default(workload, "spec.persistentVolumeClaimRetentionPolicy.whenScaled",
@@ -407,6 +414,10 @@ static const char *check_workload(const json_t *workload, const json_t *old)
         return "spec.template.metadata.labels: the selector does not match them";
     if (dc_json_int(workload, "spec.replicas") < 0)
         return "spec.replicas: must be greater than or equal to 0";
+    if (dc_json_text_is(workload, "kind", "StatefulSet") &&
+        dc_json_text_is(workload, STRATEGY ".type", "OnDelete") &&
+        dc_json_at(workload, STRATEGY ".rollingUpdate"))
+        return STRATEGY ".rollingUpdate: only allowed for updateStrategy 'RollingUpdate'";
     return UNCHANGED(workload, old, "spec.selector", "spec.serviceName",
                      "spec.volumeClaimTemplates", "spec.podManagementPolicy");
 }

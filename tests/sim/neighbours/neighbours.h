@@ -52,6 +52,8 @@ extern const struct sim_neighbour sim_group_snapshotter;
 bool sim_is_at_snapshot_limit(const char *volume);
 /*
  * Creates the pods of Deployments (through ReplicaSets), and the pods and PVCs of StatefulSets.
+ * It rolls out changed templates, backs off while a pod is denied, and computes the status of
+ * PodDisruptionBudgets.
  */
 extern const struct sim_neighbour sim_workloads;
 /* Returns NULL if the namespace is terminating, or an admission policy denies the object. */
@@ -65,6 +67,11 @@ bool sim_try_delete(const json_t *object);
 extern const struct sim_neighbour sim_scheduler;
 /* Starts scheduled pods whose PVCs are bound, and terminates deleted pods. */
 extern const struct sim_neighbour sim_kubelet;
+/*
+ * A pod is in CrashLoopBackOff while this function returns true for it, which is checked after
+ * every change. NULL lets all pods recover.
+ */
+void sim_crash_pods(bool (*crashes)(const json_t *pod));
 /* The annotation of a Node on which no container starts. */
 #define SIM_BROKEN_RUNTIME "sim/broken-runtime"
 /*
