@@ -12,7 +12,7 @@
 #   group          The number of the group of PVCs that is fenced.
 #   records        How the workload in the request ran before the stop, or an empty list for any other workload.
 #   keepsClaims    The workloads have yet to be started.
-#   reservesNames  Only the operation may create its PVCs.
+#   reservesNames  Only a restore may create the PVCs.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -70,7 +70,7 @@ spec:
     - expression: >-
         request.resource.resource != "persistentvolumeclaims" || request.operation != "CREATE" ||
         !variables.held || !variables.reservesNames ||
-        object.metadata.?labels[?"protection.decant.dev/restore-uid"].orValue("") == params.metadata.uid ||
+        variables.isController && object.metadata.?labels[?"protection.decant.dev/restore-uid"].hasValue() ||
         !variables.volumes.exists(m, m.claimName == object.metadata.name)
       messageExpression: variables.holder + " of this name. " + variables.remedy
       message: Decant is replacing the PVC of this name
@@ -179,6 +179,7 @@ spec:
         "WorkloadRestore " + params.metadata.name + (has(params.spec.move) ? " is moving" : " is restoring") + " the PVC"
     - name: remedy
       expression: >-
+        params.status.phase == "Failed" ? "It has failed, and its status says how to continue" :
         variables.replacing ? "Wait until it has ended" :
         "Wait for it, or cancel it with: kubectl delete workloadrestore " + params.metadata.name + " -n " +
         request.namespace + " --wait=false"
@@ -195,7 +196,7 @@ spec:
     - expression: >-
         request.resource.resource != "persistentvolumeclaims" || request.operation != "CREATE" ||
         !variables.held || !variables.reservesNames ||
-        object.metadata.?labels[?"protection.decant.dev/restore-uid"].orValue("") == params.metadata.uid ||
+        variables.isController && object.metadata.?labels[?"protection.decant.dev/restore-uid"].hasValue() ||
         !variables.volumes.exists(m, m.claimName == object.metadata.name)
       messageExpression: variables.holder + " of this name. " + variables.remedy
       message: Decant is replacing the PVC of this name

@@ -7,5 +7,6 @@ decant_library(restores CONVERSION
         observe_volume.c old_volumes.c plan.c read_objects.c requests.c sources.c status.c
         strip_metadata.c undo.c undo_snapshots.c uninstall.c vm.c vm_revisions.c vm_storage.c
         final_pvc.c kept_limit.c kept_volume_reports.c swap_checks.c volume_steps.c
+        changes.c messages.c
     LINK decant_base decant_web decant_net decant_kube decant_runtime decant_snapshots
         decant_shared decant_workloads)

@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/crypto/hash.h"
 #include "base/num.h"
 #include "kube/response_status.h"
 #include "restores/backup.h"
@@ -22,7 +21,6 @@
 #include "restores/repeats.h"
 #include "restores/restores.h"
 #include "runtime/condition.h"
-#include "runtime/frame/cached_pod.h"
 #include "runtime/frame/health.h"
 #include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
@@ -42,7 +40,7 @@
  */
 #define TARGET_FIRST_MS 2000
 #define TARGET_LAST_MS  120000
-/* The interval at which a restore that waits for a check reads everything again. */
+/* The interval at which a move that waits for a check reads everything again. */
 #define CHECKS_MS 5000
 /* The retry delay after a conflict with a concurrent change. */
 #define CONFLICT_RETRY_MS 1000
@@ -53,7 +51,7 @@
 #define STOP_AGAIN_MS 60000
 /* How long a new restore waits for a RoleBinding that is applied together with it. */
 #define ROLE_WAIT_S 20
-/* How long a move waits for other pods and finalizers before it has stopped anything. */
+/* How long a move waits for its checks while none of its pods is stopped. */
 #define MOVE_WAIT_MS 1800000
 
 enum restore_step { WOKEN, READ_NAMESPACE, READ_REFERENCED, READ_TARGET, ACTED };
@@ -89,109 +87,6 @@ struct restore_state {
 
 /* --- When to read --- */
 
-static uint64_t hash_version(uint64_t hash, const json_t *object)
-{
-    return dc_hash_add_field(dc_hash_add_field(hash, dc_uid(object)),
-                             dc_json_text_or_empty(object, "metadata.resourceVersion"));
-}
-
-/*
- * Hashes a Population's state, ignoring progress messages. They change constantly and do not
- * appear in the restore's status.
- */
-static uint64_t hash_population(uint64_t hash, const json_t *population)
-{
-    const json_t *condition =
-        dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
-    const char *phase = dc_json_text_or_empty(population, "status.phase");
-    const char *message = dc_json_text_or_empty(condition, "message");
-    const char *error = dc_json_text_or_empty(population, "status.lastError");
-    const bool progresses = strcmp(phase, "Filling") == 0 && strcmp(message, error) != 0;
-
-    return dc_hash_add_field(dc_hash_add_field(dc_hash_add_field(hash, phase), error),
-                             progresses ? "" : message);
-}
-
-/* Returns the PV that the populator has provisioned for a copy and not yet bound, or NULL. */
-static const json_t *find_pending_volume(struct dc_view *v, const char *ns, const char *copy)
-{
-    char name[DC_TEMPORARY_PVC_NAME_SIZE];
-    const json_t *holder =
-        dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
-                    dc_temporary_pvc_name(dc_uid(dc_view_get(v, DC_KUBE_PVC, ns, copy)), name));
-
-    return dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(holder, "spec.volumeName"));
-}
-
-static uint64_t hash_volume(uint64_t hash, struct dc_view *v, const char *ns,
-                            const json_t *volume)
-{
-    const char *copy = dc_json_str(volume, "copyName"),
-               *claim = dc_json_str(volume, "claimName");
-    const char *const pvs[] = {
-        dc_json_str(volume, "volumeName"),
-        dc_json_str(dc_view_get(v, DC_KUBE_PVC, ns, copy), "spec.volumeName"),
-        dc_json_str(dc_view_get(v, DC_KUBE_PVC, ns, claim), "spec.volumeName")};
-
-    for (size_t i = 0; i < DC_LEN(pvs); i++)
-        hash = hash_version(hash, dc_view_get(v, DC_KUBE_PV, NULL, pvs[i]));
-    hash = hash_version(hash, dc_view_get(v, DC_KUBE_CLONE, ns, copy));
-    hash = hash_version(hash, dc_view_get(v, DC_KUBE_IMPORT, ns, copy));
-    hash = hash_version(hash, dc_view_get(v, DC_KUBE_DATAVOLUME, ns, claim));
-    return hash_population(hash, dc_view_get(v, DC_KUBE_POPULATION, ns, copy));
-}
-
-static uint64_t hash_pods(uint64_t hash, struct dc_view *v, const char *ns, const char *claim)
-{
-    const json_t *pods = dc_view_find(v, &dc_pods_by_claim, ns, claim), *pod;
-    size_t i;
-
-    json_array_foreach (pods, i, pod)
-        hash = dc_hash_add_field(dc_hash_add_field(dc_hash_add_field(hash, dc_uid(pod)),
-                                                   dc_json_text_or_empty(pod, "status.phase")),
-                                 dc_json_text_or_empty(pod, "spec.nodeName"));
-    return hash;
-}
-
-static const json_t *get_cached_listing(struct dc_view *v, const json_t *restore)
-{
-    char name[DC_WR_LISTING_NAME_SIZE];
-
-    return dc_json_at(restore, "status.phase")
-               ? NULL
-               : dc_view_get(v, DC_KUBE_IMPORT, dc_namespace(restore),
-                             dc_wr_format_listing_name(restore, name));
-}
-
-/* Hashes every cached object whose change could let a waiting restore continue. */
-static uint64_t hash_caches(struct dc_view *v, const json_t *restore)
-{
-    const char *ns = dc_namespace(restore);
-    const json_t *restores = dc_view_in_namespace(v, DC_KUBE_WORKLOADRESTORE, ns);
-    const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, ns);
-    const json_t *each;
-    uint64_t hash = hash_version(0, dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, ns,
-                                                dc_json_str(restore, "spec.snapshotName")));
-    size_t i;
-
-    hash = hash_version(hash, dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, ns,
-                                          dc_json_str(restore, "status.undo.snapshotName")));
-    hash =
-        hash_version(hash, dc_lock_find_cached_conflict(v, restore, DC_KUBE_WORKLOADSNAPSHOT));
-    hash = hash_version(hash, get_cached_listing(v, restore));
-    json_array_foreach (restores, i, each)
-        hash = hash_version(hash, each);
-    json_array_foreach (claims, i, each)
-        hash = hash_pods(hash_version(hash, each), v, ns, dc_name(each));
-    json_array_foreach (dc_json_at(restore, "status.sourceNodes"), i, each)
-        hash += dc_node_is_down(dc_view_get(v, DC_KUBE_NODE, NULL, json_string_value(each)));
-    hash += dc_turn_must_wait(v, restore);
-    hash = hash_pods(hash, v, ns, DC_ANY_CLAIM);
-    json_array_foreach (dc_json_at(restore, "status.volumes"), i, each)
-        hash = hash_volume(hash, v, ns, each);
-    return hash;
-}
-
 static void begin_read(const json_t *restore, uint64_t cached, struct restore_state *s,
                        struct dc_outcome *out)
 {
@@ -202,7 +97,7 @@ static void begin_read(const json_t *restore, uint64_t cached, struct restore_st
     dc_wr_read_namespace(out, restore);
 }
 
-/* A check may also wait for objects other than the target, such as a PodDisruptionBudget. */
+/* A move also waits for objects that are not watched, such as a PodDisruptionBudget. */
 static void watch_target(const struct dc_view *v, const json_t *restore,
                          struct restore_state *s, struct dc_outcome *out)
 {
@@ -365,8 +260,8 @@ static void begin_wait(const struct dc_view *v, const struct dc_wr_observation *
     s->memory.verdict = DC_WR_UNTRIED;
     s->memory.refusal[0] = '\0';
     s->waits = true;
-    s->target = hash_version(0, seen->workload);
-    s->awaits_checks = seen->observed.checks.result == DC_STOP_WAIT;
+    s->target = dc_wr_hash_version(0, seen->workload);
+    s->awaits_checks = seen->observed.is_move && seen->observed.checks.result == DC_STOP_WAIT;
     s->target_ms = !plan->polls ? 0 : s->awaits_checks ? CHECKS_MS : TARGET_FIRST_MS;
     s->target_due_ms = v->now_ms + s->target_ms;
 }
@@ -389,18 +284,19 @@ static void continue_restore(struct dc_view *v, const json_t *restore,
     dc_restart_trial_judge(&s->trial, &seen.observed.checks);
     if (s->fence.problem[0])
         (void)dc_wr_refuse(&seen.observed.objection, "Refused", "%s", s->fence.problem);
+    if (!seen.observed.stopped)
+        s->memory.stops = 0;
     dc_wr_plan_next(&seen.observed, &plan);
     if (!dc_restart_trial_permits(&seen.stop, plan.fenced && !seen.observed.fenced, &s->trial,
                                   out))
         return;
-    if (plan.stopped && !seen.observed.stopped)
-        s->memory.stops = s->releases = 0;
     if (s->releases < DC_FIELD_RELEASES_MAX)
         dc_wr_release_fields(out, &seen, &plan);
     if (out->n_requests > 0) {
         s->releases++;
         return;
     }
+    s->releases = 0;
     s->grace_s = seen.observed.state.grace_s;
     if (s->memory.has_stuck_copy && strcmp(plan.reason, "Copying") == 0)
         plan.reason = "CopyStalled";
@@ -425,6 +321,17 @@ static void continue_restore(struct dc_view *v, const json_t *restore,
         if (out->n_requests == 0)
             dc_wake_in(out, CONFLICT_RETRY_MS);
     }
+}
+
+/* Returns the PV that the populator has provisioned for a copy and not yet bound, or NULL. */
+static const json_t *find_pending_volume(struct dc_view *v, const char *ns, const char *copy)
+{
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
+    const json_t *holder =
+        dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
+                    dc_temporary_pvc_name(dc_uid(dc_view_get(v, DC_KUBE_PVC, ns, copy)), name));
+
+    return dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(holder, "spec.volumeName"));
 }
 
 static bool add_cached_objects(struct dc_view *v, const json_t *restore,
@@ -484,7 +391,7 @@ static bool handle_read_responses(struct dc_view *v, const json_t *restore,
      * triggers another reconcile.
      */
     listed = dc_wr_find_by_name(related.restores, dc_name(restore));
-    if (hash_version(0, listed) != hash_version(0, restore))
+    if (dc_wr_hash_version(0, listed) != dc_wr_hash_version(0, restore))
         return !dc_kube_is_older_version(dc_json_str(listed, "metadata.resourceVersion"),
                                          dc_json_str(restore, "metadata.resourceVersion"));
     if (v->step == READ_NAMESPACE)
@@ -506,11 +413,13 @@ static bool handle_read_responses(struct dc_view *v, const json_t *restore,
 
 /*
  * Returns true if the request lost a race, so that reading again is enough. A 404 without an
- * object name is different: it means that the kind is not installed.
+ * object name is different: it means that the kind is not installed. So is the 429 with which a
+ * budget or a webhook refuses an eviction.
  */
 static bool has_lost_race(const struct dc_answer *reply)
 {
-    return reply->answer == DC_KUBE_EXISTS || reply->answer == DC_KUBE_CONFLICT ||
+    return reply->answer == DC_KUBE_EXISTS ||
+           (reply->answer == DC_KUBE_CONFLICT && dc_json_int(reply->body, "code") != 429) ||
            (reply->answer == DC_KUBE_NOT_FOUND && dc_json_str(reply->body, "details.name"));
 }
 
@@ -572,10 +481,14 @@ static void record_success(const struct dc_view *v, struct restore_state *s)
  * Records a rejected request for the undo snapshot separately, because it need not fail the
  * restore.
  */
-static void record_undo_response(const struct dc_answer *reply, struct dc_wr_memory *m)
+static void record_undo_response(struct dc_view *v, struct dc_wr_memory *m)
 {
+    const struct dc_answer *reply = v->answers;
+
     if (reply->answer == DC_KUBE_DENIED || reply->answer == DC_KUBE_INVALID)
         (void)snprintf(m->undo_refusal, sizeof m->undo_refusal, "%s", reply->err.msg);
+    else if (reply->answer == DC_KUBE_UNKNOWN)
+        record_rejection(v, m, reply);
 }
 
 /*
@@ -591,7 +504,7 @@ static bool record_responses(struct dc_view *v, struct restore_state *s, struct 
     s->memory.verdict = DC_WR_UNTRIED;
     s->memory.role = DC_WR_ROLE_UNKNOWN;
     if (s->action == DC_WR_TAKE_UNDO || s->action == DC_WR_DROP_UNDO) {
-        record_undo_response(v->answers, &s->memory);
+        record_undo_response(v, &s->memory);
         return false;
     }
     for (size_t i = 0; i < v->n_answers && s->memory.verdict != DC_WR_INVALID; i++) {
@@ -626,7 +539,7 @@ static bool is_restore_active(const struct dc_runtime_config *config, const json
 static void watch_stuck_copies(struct dc_view *v, const json_t *restore,
                                struct restore_state *s, struct dc_outcome *out)
 {
-    bool is_stuck = dc_wr_get_listing_error(get_cached_listing(v, restore)) &&
+    bool is_stuck = dc_wr_get_listing_error(dc_wr_get_cached_listing(v, restore)) &&
                     dc_is_overdue(out, v, "backup", DC_STUCK_MS);
     const json_t *volume;
     size_t i;
@@ -647,37 +560,46 @@ static void watch_stuck_copies(struct dc_view *v, const json_t *restore,
     s->memory.has_stuck_copy = is_stuck;
 }
 
-static void watch_stuck_pod(const struct dc_view *v, const json_t *restore,
-                            struct restore_state *s, struct dc_outcome *out)
+static bool has_reason(const json_t *restore, const char *reason)
+{
+    return dc_json_find(dc_json_at(restore, "status.conditions"), "reason", reason) != NULL;
+}
+
+/* Under the fence, everything but the copy and the swap itself has to end in time (I16). */
+static void watch_deadline(const struct dc_view *v, const json_t *restore,
+                           struct restore_state *s, struct dc_outcome *out)
 {
     const bool is_down = dc_json_bool(restore, "status.stopped") || dc_stop_is_held(restore);
-    const bool is_stuck =
-        (is_down || dc_json_at(restore, "spec.move")) &&
-        dc_json_find(dc_json_at(restore, "status.conditions"), "reason", "InUse") &&
-        dc_is_overdue(out, v, "pod",
+    const bool is_limited = has_reason(restore, "InUse")
+                                ? is_down || dc_json_at(restore, "spec.move")
+                                : is_down && (has_reason(restore, "Stopping") ||
+                                              has_reason(restore, "Snapshotting"));
+    const bool is_overdue =
+        is_limited &&
+        dc_is_overdue(out, v, "stop",
                       is_down ? DC_STUCK_MS + (uint64_t)s->grace_s * 1000 : MOVE_WAIT_MS);
 
-    if (is_stuck != s->memory.has_stuck_pod)
+    if (is_overdue != s->memory.is_overdue)
         s->waits = false;
-    s->memory.has_stuck_pod = is_stuck;
+    s->memory.is_overdue = is_overdue;
 }
 
 static void reconcile_restore(struct dc_view *v, const json_t *restore, void *state,
                               struct dc_outcome *out)
 {
-    const uint64_t cached = hash_caches(v, restore);
+    const uint64_t cached = dc_wr_hash_caches(v, restore);
     struct restore_state *s = state;
 
     watch_stuck_copies(v, restore, s, out);
-    watch_stuck_pod(v, restore, s, out);
+    watch_deadline(v, restore, s, out);
     if (dc_json_bool(restore, "status.replacing") && s->memory.stops >= DC_WR_STOPS_MAX &&
         v->now_ms - s->stopped_ms > STOP_AGAIN_MS) {
         s->memory.stops = DC_WR_STOPS_MAX - 1;
         s->waits = false;
     }
     if (v->step == READ_TARGET &&
-        s->target !=
-            hash_version(0, v->answers[0].answer == DC_KUBE_DONE ? v->answers[0].body : NULL))
+        s->target != dc_wr_hash_version(
+                         0, v->answers[0].answer == DC_KUBE_DONE ? v->answers[0].body : NULL))
         s->waits = false;
     if (v->step == ACTED && record_responses(v, s, out))
         return;

@@ -306,11 +306,15 @@ bool dc_wr_update_manifest(json_t *volume, const struct dc_wr_observation *s, si
         return true;
     if (!record_provisioning(claim, s, x))
         return false;
-    if (v->claim.is == DC_WR_OLD && (s->observed.replacing || !v->claim.deleting))
-        return record_owners(claim, s, x->claim) && record_managers(claim, s, x->claim) &&
-               record_request(claim, s, x);
+    if (v->claim.is != DC_WR_OLD)
+        return record_owners(claim, s, s->observed.replacing ? claim : NULL);
     /* If the PVC is deleted before the swap, the cause may be that its owners are gone. */
-    return record_owners(claim, s, s->observed.replacing ? claim : NULL);
+    const bool keeps_owners =
+        !v->claim.deleting ||
+        (s->observed.replacing && dc_json_at(claim, "metadata.ownerReferences"));
+
+    return record_owners(claim, s, keeps_owners ? x->claim : NULL) &&
+           record_managers(claim, s, x->claim) && record_request(claim, s, x);
 }
 
 /* --- The PVC --- */
@@ -346,7 +350,8 @@ void dc_wr_release_fields(struct dc_outcome *out, const struct dc_wr_observation
     const struct dc_wr_observed *o = &s->observed;
     const bool succeeds = plan->phase == DC_WR_SUCCEEDED && o->phase == DC_WR_IN_PROGRESS;
 
-    if (o->namespace_deleting || !(succeeds || (o->stopped && !plan->stopped)))
+    if (o->namespace_deleting ||
+        !(succeeds || plan->advances_group || (o->stopped && !plan->stopped)))
         return;
     dc_stop_release_fields(&s->stop, out);
     for (size_t i = 0; i < o->n_volumes; i++)

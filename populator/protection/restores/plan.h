@@ -14,6 +14,9 @@
  * resumes the copies, and takes steps 3 to 5. An undo skips step 1, because it reuses existing
  * PVs.
  *
+ * A PVC that somebody has deleted keeps its PV only for as long as a pod uses it. If a restore
+ * replaces such a PVC, it stops the workloads in step 4, once the old PVs are retained.
+ *
  * Every step is visible in the cluster, so a restarted controller can resume. The PV is
  * reserved before the old PVC is deleted, so the next PVC of that name gets the restored data,
  * whoever creates it.
@@ -175,8 +178,8 @@ struct dc_wr_memory {
         DC_WR_ROLE_MISSING,
     } role;
     bool has_stuck_copy;
-    /* A pod or finalizer has kept the workload down, or a move waiting, for too long. */
-    bool has_stuck_pod;
+    /* The fence has been up, or a move has waited for its checks, for too long. */
+    bool is_overdue;
     /* The error from creating or deleting the undo snapshot, or "". */
     char undo_refusal[DC_WS_TEXT_SIZE];
 };
@@ -191,8 +194,8 @@ struct dc_wr_observed {
     bool namespace_deleting;
     bool replacing;
     bool is_move;
-    /* The groups before the current one are moved, and whether another follows it. */
-    bool has_moved_groups, has_next_group;
+    /* The current group, counted from 0. The groups before it are moved. */
+    int64_t group, n_groups;
     /* The status asks for the fence, which keeps pods away and reserves the PVCs' names. */
     bool fenced;
     struct dc_stop_verdict checks;
@@ -289,9 +292,11 @@ bool dc_wr_is_rolling_back(const struct dc_wr_observed *o);
 
 /* Returns the next step for o->volumes[i]. */
 enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i);
+/*
+ * Returns the earliest step that some volume can carry out. If all are waiting, returns the
+ * earliest waiting step.
+ */
+enum dc_wr_step dc_wr_find_step(const struct dc_wr_observed *o);
+bool dc_wr_is_waiting_step(enum dc_wr_step step);
 /* Decides the next action and status. *ret borrows strings from `o`. */
 void dc_wr_plan_next(const struct dc_wr_observed *o, struct dc_wr_plan *ret);
-
-/* Returns the value for status.phase, such as "InProgress", or "" for a new restore. */
-const char *dc_wr_phase_name(enum dc_wr_phase phase);
-enum dc_wr_phase dc_wr_parse_phase(const char *name);

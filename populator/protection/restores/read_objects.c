@@ -12,6 +12,7 @@
 #include "restores/objects.h"
 #include "restores/restores.h"
 #include "runtime/frame/listed_pods.h"
+#include "workloads/vm_checks.h"
 #include "workloads/workload.h"
 
 /*
@@ -230,6 +231,8 @@ static void read_volumes(struct dc_outcome *out, const json_t *restore,
             dc_wr_find_by_name(claims, dc_json_text_or_empty(volume, "claimName"));
         const char *name = dc_wr_get_new_pv_name(volume, claims);
 
+        if (dc_group_get_turn(json_object_get(restore, "status"), volume) == DC_GROUP_DONE)
+            continue;
         read_volume(out, related, name);
         if (name || dc_json_at(restore, "spec.move"))
             read_volume(out, related, dc_json_str(old, "spec.volumeName"));
@@ -278,6 +281,10 @@ static void read_for_new_restore(struct dc_outcome *out, const json_t *restore,
         read_named(
             out, related, FENCE_POLICY,
             (struct dc_kube_ref){DC_KUBE_ADMISSIONBINDING, NULL, DC_WR_FENCE_POLICY, NULL});
+    /* This comes last, because its response is stored with the objects of the stop. */
+    if (dc_workload_is_vm(related->workload))
+        dc_read(out, DC_KUBE_MACHINEINSTANCE, dc_namespace(restore),
+                dc_name(related->workload));
 }
 
 void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore,
@@ -353,6 +360,7 @@ int dc_wr_store_referenced_responses(struct dc_wr_related *related, const json_t
     if (dc_stop_store_objects(restore, v->answers + n, v->n_answers - n, related->workloads,
                               related->stop_objects, err) != 0)
         return -1;
+    dc_vm_apply_instance(related->workload, related->stop_objects);
     for (size_t i = 0; stored && i < n; i++) {
         const struct dc_answer *a = &v->answers[i];
         const struct dc_wr_read *read = &related->reads[i];

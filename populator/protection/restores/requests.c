@@ -32,17 +32,6 @@ static struct dc_evidence build_deletion_evidence(const json_t *restore)
 
 /* --- Volumes --- */
 
-/* Deletes the PVC only if it is unchanged, because it may have been bound since it was read. */
-static void delete_old_claim(struct dc_outcome *out, const json_t *restore,
-                             const struct dc_wr_objects *x)
-{
-    /* A restore that an earlier release began has recorded only the PVC's name. */
-    const char *uid = dc_wr_has_recorded_uids(restore) ? dc_json_str(x->volume, "replacedUID")
-                                                       : dc_uid(x->claim);
-
-    dc_destroy_unchanged(out, DC_KUBE_PVC, x->claim, dc_user_order(restore, uid));
-}
-
 static json_t *make_volume_patch(const json_t *restore, const struct dc_wr_objects *x,
                                  enum dc_wr_step step)
 {
@@ -79,7 +68,9 @@ static void add_step_requests(struct dc_outcome *out, const struct dc_wr_observa
         add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_DATAVOLUME, x->data_volume),
                     dc_wr_data_volume_patch(x->data_volume));
     } else if (step == DC_WR_DELETE_OLD) {
-        delete_old_claim(out, s->restore, x);
+        /* The PVC must be unchanged, because it may have been bound since it was read. */
+        dc_destroy_unchanged(out, DC_KUBE_PVC, x->claim,
+                             dc_user_order(s->restore, dc_json_str(x->volume, "replacedUID")));
     } else if (step == DC_WR_DELETE_COPY) {
         dc_destroy_unchanged(out, DC_KUBE_PVC, x->copy, build_deletion_evidence(s->restore));
     } else if (step == DC_WR_CREATE) {

@@ -87,7 +87,7 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
 
 /*
  * Returns true if the status records the UIDs of the replaced objects and whether the workload
- * was stopped. A restore begun by an earlier release does not, and matches objects by name.
+ * was stopped. If an earlier release has not, objects match by name until the status has them.
  */
 bool dc_wr_has_recorded_uids(const json_t *restore);
 
@@ -104,6 +104,15 @@ const char *dc_wr_get_new_pv_name(const json_t *volume, const json_t *claims);
 /* Returns the object with this name in an array (borrowed), or NULL. */
 const json_t *dc_wr_find_by_name(const json_t *objects, const char *name);
 
+/* --- changes.c: noticing that a waiting restore has to read its objects again --- */
+
+/* Adds the UID and resourceVersion of `object`, which may be NULL. */
+uint64_t dc_wr_hash_version(uint64_t hash, const json_t *object);
+/* Hashes every cached object whose change could let a waiting restore continue. */
+uint64_t dc_wr_hash_caches(struct dc_view *v, const json_t *restore);
+/* Returns the Import that lists the backup of a restore that has not begun, or NULL. */
+const json_t *dc_wr_get_cached_listing(struct dc_view *v, const json_t *restore);
+
 /* --- final_pvc.c --- */
 
 /*
@@ -112,7 +121,7 @@ const json_t *dc_wr_find_by_name(const json_t *objects, const char *name);
  */
 bool dc_wr_update_manifest(json_t *volume, const struct dc_wr_observation *s, size_t i);
 /*
- * If the plan ends the stop or completes the restore, adds the requests that release the fields
+ * If the plan ends a stop, a group or the restore, adds the requests that release the fields
  * of the workloads and new PVCs; see workloads/field_managers.h.
  */
 void dc_wr_release_fields(struct dc_outcome *out, const struct dc_wr_observation *s,
@@ -143,6 +152,10 @@ bool dc_wr_set_undo_status(json_t *status, const struct dc_wr_observation *s,
                            const struct dc_wr_plan *plan, const char *now);
 
 /* --- status.c --- */
+
+/* Returns the value for status.phase, such as "InProgress", or "" for a new restore. */
+const char *dc_wr_phase_name(enum dc_wr_phase phase);
+enum dc_wr_phase dc_wr_parse_phase(const char *name);
 
 /*
  * Builds the status for a plan. It is stored before the plan's action is taken. Returns NULL if

@@ -10,6 +10,26 @@
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
 
+static const char *const phases[] = {
+    [DC_WR_NEW] = "",
+    [DC_WR_IN_PROGRESS] = "InProgress",
+    [DC_WR_SUCCEEDED] = "Succeeded",
+    [DC_WR_FAILED] = "Failed",
+};
+
+const char *dc_wr_phase_name(enum dc_wr_phase phase)
+{
+    return phases[phase];
+}
+
+enum dc_wr_phase dc_wr_parse_phase(const char *name)
+{
+    for (enum dc_wr_phase phase = DC_WR_FAILED; phase != DC_WR_NEW; phase--)
+        if (strcmp(phases[phase], name) == 0)
+            return phase;
+    return DC_WR_NEW;
+}
+
 /*
  * Records the new PV and its final reclaim policy. The new PV inherits Retain from the PV that
  * it replaces, unless Decant has set that policy.
@@ -57,6 +77,23 @@ static bool is_from_exact_backup(const struct dc_wr_observation *s)
 }
 
 /*
+ * Completes the status of a restore that an early release began. That release recorded no UIDs,
+ * and its finalizer meant that the workload may have been scaled down.
+ */
+static bool record_uids(json_t *status, const struct dc_wr_observation *s)
+{
+    for (size_t i = 0; i < s->observed.n_volumes; i++)
+        if (s->volumes[i].claim.is == DC_WR_OLD &&
+            !dc_json_put(json_array_get(json_object_get(status, "volumes"), i), "replacedUID",
+                         json_string(dc_uid(s->objects[i].claim))))
+            return false;
+    return (!s->workload ||
+            dc_json_put(status, "targetUID", json_string(dc_uid(s->workload)))) &&
+           dc_json_put(status, "stopped",
+                       json_boolean(s->observed.stopped && !s->observed.state.runs));
+}
+
+/*
  * Records the workload's run state at the time it is stopped. The state at the start of the
  * restore may be hours old.
  */
@@ -76,7 +113,7 @@ static bool record_stop(json_t *status, const struct dc_wr_observation *s,
 
 static bool record_unrestored_pvcs(json_t *status, const struct dc_wr_observation *s)
 {
-    if (s->observed.phase != DC_WR_IN_PROGRESS || !dc_wr_has_recorded_uids(s->restore))
+    if (s->observed.phase != DC_WR_IN_PROGRESS)
         return true;
     (void)json_object_del(status, "claimsNotRestored"); /* May be absent. */
     return json_array_size(s->not_restored) == 0 ||
@@ -90,6 +127,8 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
     dc_autojson json_t *status = json_deep_copy(before);
     bool complete = plan->phase == DC_WR_SUCCEEDED;
 
+    if (s->observed.phase == DC_WR_IN_PROGRESS && !dc_wr_has_recorded_uids(s->restore))
+        return record_uids(status, s) ? dc_steal(status) : NULL;
     if (is_from_exact_backup(s))
         (void)json_object_del(status, "notPreserved"); /* May be absent. */
     for (size_t i = 0; i < s->observed.n_volumes; i++) {

@@ -31,7 +31,9 @@ bool dc_wr_check_swap(struct dc_wr_observation *s)
         const struct dc_wr_objects *x = &s->objects[i];
         const struct dc_wr_volume *v = &s->volumes[i];
 
-        if (v->claim.is == DC_WR_NEW_CLAIM || v->turn == DC_GROUP_DONE)
+        /* Pods that are down do not wait for an obstacle of a later group. */
+        if (v->claim.is == DC_WR_NEW_CLAIM || v->turn == DC_GROUP_DONE ||
+            (v->turn == DC_GROUP_LATER && s->observed.stopped))
             continue;
         if ((v->claim.is == DC_WR_OLD && !append_claim(old_claims, x->claim)) ||
             (x->copy && !append_claim(copies, x->copy)) ||

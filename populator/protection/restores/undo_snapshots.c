@@ -164,6 +164,14 @@ static const json_t *list_linked_volumes(struct dc_view *v, const json_t *undo)
     return dc_view_find(v, &by_undo, NULL, dc_uid(undo));
 }
 
+/* A move that fails between two groups leaves every PVC with its data. */
+static bool has_failed_swap(const json_t *restore)
+{
+    return dc_json_text_is(restore, "status.phase", "Failed") &&
+           (dc_json_bool(restore, "status.replacing") ||
+            dc_json_int(restore, "status.group") == 0);
+}
+
 /*
  * A restore of etcd can hide that an undo has put the old PVs back into use, and the user then
  * needs to repeat it. After a failed swap, the workload may have no other volumes.
@@ -178,7 +186,7 @@ static bool must_keep_old_volumes(struct dc_view *v, const json_t *undo)
             return true;
     return dc_json_bool(undo, "spec.hold") ||
            dc_json_annotation(undo, DC_ANNOTATION_ETCD_RESTORED) ||
-           dc_json_text_is(find_restore(v, undo), "status.phase", "Failed");
+           has_failed_swap(find_restore(v, undo));
 }
 
 /*

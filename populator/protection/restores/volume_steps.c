@@ -2,6 +2,8 @@
 /* restores/volume_steps.c - decides the next step in replacing one PVC, or in rolling back. */
 #include "restores/plan.h"
 
+#include "base/num.h"
+
 bool dc_wr_is_volume_lost(const struct dc_wr_volume *v)
 {
     return v->is_pv_recorded && !v->volume.exists && v->turn != DC_GROUP_DONE;
@@ -86,7 +88,7 @@ enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
                    : DC_WR_COPY;
     /* If a new PV is lost, the restore cannot complete, so keep the remaining old PVCs. */
     if (o->replacing && (dc_wr_is_volume_lost(v) || (intact && dc_wr_find_lost_volume(o))))
-        return DC_WR_DONE;
+        return v->claim.deleting && v->claim.endangers_data ? DC_WR_KEEP_FOR_UNDO : DC_WR_DONE;
     if (v->claim.is == DC_WR_NEW_CLAIM && o->replacing)
         return finish_claim(v);
     if (v->copy.paused && o->fenced)
@@ -98,4 +100,25 @@ enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
     if (!v->volume.kept && v->claim.is != DC_WR_NEW_CLAIM)
         return DC_WR_RETAIN_NEW_PV;
     return o->replacing ? replace_claim(v) : DC_WR_COMPLETE;
+}
+
+bool dc_wr_is_waiting_step(enum dc_wr_step step)
+{
+    return step == DC_WR_WAIT_FOR_COPY || step == DC_WR_WAIT_FOR_OLD ||
+           step == DC_WR_WAIT_FOR_VOLUME || step == DC_WR_WAIT_FOR_CLAIM ||
+           step == DC_WR_WAIT_FOR_FOREIGN || step == DC_WR_RECORD_PV;
+}
+
+enum dc_wr_step dc_wr_find_step(const struct dc_wr_observed *o)
+{
+    enum dc_wr_step first = DC_WR_DONE, active = DC_WR_DONE;
+
+    for (size_t i = 0; i < o->n_volumes; i++) {
+        enum dc_wr_step step = dc_wr_next_step(o, i);
+
+        first = DC_MIN(first, step);
+        if (!dc_wr_is_waiting_step(step) && step != DC_WR_COMPLETE)
+            active = DC_MIN(active, step);
+    }
+    return active != DC_WR_DONE ? active : first;
 }

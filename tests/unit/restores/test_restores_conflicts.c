@@ -114,7 +114,8 @@ static void store_response(struct scene *s)
     s->view->answers = &response;
     s->view->n_answers = 1;
     scene_add(s, dc_wr_store_namespace_responses(&related, NULL, s->view, &first) == 0, "list");
-    scene_add(s, dc_wr_store_referenced_responses(&related, s->view, &second) == 0, "get");
+    scene_add(s, dc_wr_store_referenced_responses(&related, restore, s->view, &second) == 0,
+              "get");
 }
 
 #define NO_ITEMS "items=[] "

@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
-#include "restores/plan.h"
+#include "restores/restores.h"
 
 /* `facts` is a list of words, and `ending` is the end of the condition's message. */
 struct row {
@@ -79,7 +79,7 @@ static struct dc_wr_memory make_memory(const char *facts)
                              .role = IS("no-role")       ? DC_WR_ROLE_MISSING
                                      : IS("awaits-role") ? DC_WR_ROLE_AWAITED
                                                          : DC_WR_ROLE_UNKNOWN,
-                             .has_stuck_pod = IS("overdue"),
+                             .is_overdue = IS("overdue"),
                              .stops = IS("restarted") ? DC_WR_STOPS_MAX : 0};
 
     (void)snprintf(m.refusal, sizeof m.refusal, "%s", TEXT("error"));
@@ -124,7 +124,6 @@ static struct dc_wr_observed make_facts(const char *facts)
                   .needs_start = IS("ran"),
                   .deletes_claims = IS("scale-deletes"),
                   .deletes_claims_again = IS("scale-deletes-again")},
-        .can_fence = IS("move") || IS("can-fence"),
         .checks = {IS("refused")  ? DC_STOP_REFUSE
                    : IS("waits")  ? DC_STOP_WAIT
                    : IS("queued") ? DC_STOP_QUEUE
@@ -291,15 +290,17 @@ static void replacing_needs_a_dry_run_and_unused_pvcs(void **state)
         {"c", "passed restarted", "Replacing REPLACES", "bound to the PVCs"},
         {"c", "passed going", "TargetDeleting polls", "finalizers"},
         {"c", "runs undo exists", "Copying try", "allowed"},
-        {"c", "runs passed", "Stopping stop stopped", "stopped"},
-        {"c", "runs stopped", "Stopping stop stopped", "stopped"},
+        {"c", "runs passed", "Stopping fenced", "stopped"},
+        {"c", "runs stopped", "Stopping stopped fenced", "stopped"},
+        {"c", "runs stopped fenced", "Stopping stop stopped fenced", "stopped"},
         {"c", "runs may-not-stop", "TargetRuns FAILS", "(--stop)" UNCHANGED},
         {"c", "pod", "InUse polls", "delete it" CANCEL},
         {"c", "fenced pod unrelated", "InUse polls", "its workload" CANCEL},
         {"c", "passed runs pod unrelated", "InUse polls", "its workload" CANCEL},
-        {"c", "stopped runs pod unrelated", "Stopping stop stopped", "stopped"},
+        {"c", "stopped fenced runs pod unrelated", "Stopping stop stopped fenced", "stopped"},
         {"c", "passed pod scale-deletes", "InUse polls", "delete it" CANCEL},
-        {"c", "passed pod scale-deletes-again", "Stopping stop stopped", "stopped"},
+        {"c", "passed fenced pod scale-deletes-again", "Stopping stop stopped fenced",
+         "stopped"},
         {"c", "passed scale-deletes-again", "Replacing REPLACES", "bound to the PVCs"},
     };
 
@@ -320,12 +321,14 @@ static void replacing_needs_the_undo_snapshot(void **state)
         {"c", "passed taking", "Replacing REPLACES no-undo", "bound to the PVCs"},
         {"c", "passed undo taking ready problem", "Snapshotting skipped", "undone"},
         {"c", "passed undo taking ready problem required", "UndoFailed FAILS", "solved"},
-        {"c", "passed undo skipped exists", "Same drop", "same"},
+        {"c", "passed undo skipped exists", "Snapshotting drop",
+         "^WorkloadSnapshot u is being deleted"},
         {"c", "passed undo skipped exists undo-going", "Replacing REPLACES",
          "bound to the PVCs"},
         {"c", "passed undo skipped exists undo-refused", "Replacing REPLACES",
          "bound to the PVCs"},
-        {"c", "passed undo taking exists ready scaled", "Stopping stop stopped", "stopped"},
+        {"c", "passed undo taking exists ready scaled fenced", "Stopping stop stopped fenced",
+         "stopped"},
     };
 
     (void)state;
@@ -351,7 +354,7 @@ static void an_old_pvc_is_not_deleted_while_it_is_used(void **state)
         {"o", "replacing", "Replacing polls",
          "A: waiting for Kubernetes to delete the old PVC"},
         {"f", "replacing", "ClaimExists polls", "let the restore continue"},
-        {"f", "replacing runs", "Stopping stop stopped", "stopped"},
+        {"f", "replacing runs fenced", "Stopping stop stopped fenced", "stopped"},
     };
 
     (void)state;
@@ -427,11 +430,10 @@ static void nothing_stops_or_is_replaced_until_the_checks_pass(void **state)
     static const struct row rows[] = {
         {"c", "passed runs refused", "Checked FAILS", "^cause" UNCHANGED},
         {"c", "passed runs waits", "InUse polls", "^cause"},
-        {"c", "passed runs can-fence", "Stopping fenced", "stopped"},
-        {"c", "passed runs can-fence fenced", "Stopping stop stopped fenced", "stopped"},
-        {"c", "passed runs can-fence fenced waits", "InUse polls", "^cause"},
-        {"c", "runs can-fence fenced", "Copying try", "allowed"},
-        {"c", "stopped runs waits", "Stopping stop stopped", "stopped"},
+        {"c", "passed runs fenced", "Stopping stop stopped fenced", "stopped"},
+        {"c", "passed runs fenced waits", "InUse polls", "^cause"},
+        {"c", "runs fenced", "Copying try", "allowed"},
+        {"c", "stopped fenced runs waits", "Stopping stop stopped fenced", "stopped"},
         {"c", "passed stopped fenced waits", "InUse stopped polls fenced", "^cause"},
         {"c", "stopped waits overdue", "SourceInUse FAILS stopped", "cause" UNCHANGED},
         {"c", "stopped denied error", "Refused FAILS stopped", "error" UNCHANGED},
@@ -442,8 +444,9 @@ static void nothing_stops_or_is_replaced_until_the_checks_pass(void **state)
         {"W", "move runs queued", "Copying polls queued", "^cause"},
         {"W", "move runs waits pod unrelated", "InUse polls", "^cause"},
         {"P", "move runs fenced waits", "InUse polls", "^cause"},
-        {"W", "move runs fenced", "Copying step polls fenced", "copied"},
-        {"Wp", "move runs fenced waits", "Copying step polls fenced", "copied"},
+        {"W", "move runs fenced", "Stopping stop stopped polls fenced", "stopped"},
+        {"W", "move stopped fenced", "Stopping step stopped polls fenced", "stopped"},
+        {"Wp", "move stopped fenced waits", "Stopping step stopped polls fenced", "stopped"},
         {"c", "move fenced waits", "InUse polls fenced", "^cause"},
     };
 

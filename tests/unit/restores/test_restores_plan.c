@@ -31,11 +31,11 @@ struct world {
     bool template_restored;
     int64_t replicas, wanted;
     bool copy_fails;
-    bool stopped, lifted;  /* in the status */
-    bool deletes_claims;   /* whenScaled: Delete */
-    bool abandoned;        /* the namespace is being deleted */
-    bool refuses_template; /* The API server rejects the pod template. */
-    bool restarts;         /* an operator scales it up again */
+    bool stopped, fenced, lifted; /* in the status */
+    bool deletes_claims;          /* whenScaled: Delete */
+    bool abandoned;               /* the namespace is being deleted */
+    bool refuses_template;        /* The API server rejects the pod template. */
+    bool restarts;                /* an operator scales it up again */
     struct dc_wr_memory memory;
 };
 
@@ -95,6 +95,7 @@ static void observe(const struct world *w, struct dc_wr_volume volumes[VOLUMES],
                   .deletes_claims_again = w->deletes_claims && w->lifted},
         .may_stop = true,
         .stopped = w->stopped,
+        .fenced = w->fenced,
         .namespace_deleting = w->abandoned,
         .memory = &w->memory,
         .conflict = {.name = ""},
@@ -111,12 +112,13 @@ static void observe(const struct world *w, struct dc_wr_volume volumes[VOLUMES],
 /* Returns false if the status is unchanged. */
 static bool write_status(struct world *w, const struct dc_wr_plan *p)
 {
-    bool changed =
-        p->phase != w->phase || (p->replacing && !w->replacing) || p->stopped != w->stopped;
+    bool changed = p->phase != w->phase || (p->replacing && !w->replacing) ||
+                   p->stopped != w->stopped || p->fenced != w->fenced;
 
     if (p->replacing && !w->replacing)
         assert_int_equal(w->memory.verdict, DC_WR_PASSED);
     w->stopped = p->stopped;
+    w->fenced = p->fenced;
     w->lifted = w->lifted || (p->action == DC_WR_STOP && w->deletes_claims);
 
     for (size_t i = 0; i < VOLUMES; i++) {
@@ -164,11 +166,12 @@ static void act_on_workload(struct world *w, const struct dc_wr_plan *p)
                                                      : DC_WR_UNTRIED;
     if (p->action == DC_WR_STOP) {
         /* Otherwise a controller that dies now would not restart the workload. */
-        assert_true(w->stopped);
+        assert_true(w->stopped && w->fenced);
         w->replicas = 0;
         w->deletes_claims = false;
         w->memory.stops++;
     } else if (p->action == DC_WR_START) {
+        assert_false(w->fenced);
         w->replicas = w->wanted;
         w->deletes_claims = w->lifted;
     } else if (p->action == DC_WR_UPDATE_WORKLOAD) {
@@ -256,7 +259,7 @@ static void expect_end(const struct world *w, bool restored)
         assert_int_equal(v->pv, restored); /* nothing is left of a copy */
     }
     assert_int_equal(w->replicas, 3);
-    assert_false(w->held || w->stopped);
+    assert_false(w->held || w->stopped || w->fenced);
 }
 
 /* --- Tests --- */

@@ -17,6 +17,7 @@
 #define RUNNING       "r.status.stopped=false db.spec.replicas=2 "
 #define REPLACED      REPLACING REBOUND "new.spec." POLICY "Delete "
 #define OWN_POD       POD "pod.metadata.ownerReferences=[{'uid':'db'}] "
+#define FENCED        "r.status.fenced=true "
 #define OLD_RELEASE   "r.status.stopped=null r.status.targetUID=null "
 
 /* --- The reconciler --- */
@@ -30,7 +31,7 @@ static const char *get_reason(const json_t *status)
 /* Reconciles until the restore writes to another object, passes a milestone, or waits. */
 static void reconcile_restore(struct scene *s)
 {
-    static const char *const milestones[] = {"phase", "stopped", "replacing", NULL};
+    static const char *const milestones[] = {"phase", "stopped", "fenced", "replacing", NULL};
     const struct dc_controller *controller = &dc_restores_controller;
     struct dc_family *finished = scene_get_counter();
 
@@ -94,15 +95,15 @@ static const struct scene_case nothing_is_replaced_on_unknown_facts[] = {
      "t.status={'stopped':true,'volumes':[{'claimName':'data'}]}",
      "Copying"},
     {"the list is older than the cache",
-     "meanwhile='r.metadata.resourceVersion=02 r.status.replicas=1 db.spec.replicas=1'",
-     "patch:db replicas=0"},
+     RUNNING "meanwhile='r.metadata.resourceVersion=02 copy.metadata=null'",
+     "phase=Failed CopyFailed"},
     {"the cache is older than the list",
-     "r.metadata.resourceVersion='30' meanwhile=r.metadata.resourceVersion=02", ""},
+     RUNNING "r.metadata.resourceVersion='30' meanwhile=r.metadata.resourceVersion=02", ""},
 };
 
 static const struct scene_case a_workload_stops_only_after_a_successful_dry_run[] = {
-    {"it succeeds", "", "stopped=true"},
-    {"the old PVC still has the name", "write.persistentvolumeclaims=exists", "stopped=true"},
+    {"it succeeds", "", "fenced=true"},
+    {"the old PVC still has the name", "write.persistentvolumeclaims=exists", "fenced=true"},
     {"it times out", "write.statefulsets=timeout", "retries"},
     {"it has a conflict", "write.statefulsets=conflict", "Copying"},
     {"the workload has just been deleted", "write.statefulsets=missing", "Copying"},
@@ -110,7 +111,7 @@ static const struct scene_case a_workload_stops_only_after_a_successful_dry_run[
     {"its kind is not installed", "write.statefulsets=missing errorBody.details={}",
      "error=UNAVAILABLE"},
     {"a quota counts the old PVC too", CREATE_DENIED "errorBody.message='exceeded quota'",
-     "stopped=true"},
+     "fenced=true"},
     {"a LimitRange rejects the new PVC", CREATE_DENIED, DENIED},
     {"a quota rejects another request",
      "write.statefulsets=denied errorBody.message='exceeded quota'", DENIED},
@@ -129,7 +130,8 @@ static const struct scene_case success_needs_a_running_workload[] = {
     {"it runs again", "db.spec.replicas=1", "phase=Succeeded stopped=false"},
     {"Decant still manages its replicas", "db.spec.replicas=1 " BY_DECANT, "patch:db"},
     {"it times out", "read.statefulsets=timeout", "retries"},
-    {"it is denied after a move", MOVE "read.statefulsets=denied", DENIED},
+    {"it is denied after a move", MOVE "r.status.fenced=false read.statefulsets=denied",
+     DENIED},
     {"a policy keeps it so", "db.spec.replicas=1 write.statefulsets=denied " BY_DECANT,
      "phase=Succeeded stopped=false"},
     {"its definition cannot be written",
@@ -187,7 +189,8 @@ static void list_reads(struct scene *s)
     if (rc == 0) {
         SCENE_CALL(dc_wr_read_referenced_objects(&s->out, restore, &related));
         answer_reads(s, dc_json_int(s->objects, "round") == 2);
-        SCENE_CALL(rc = dc_wr_store_referenced_responses(&related, s->view, &err));
+        SCENE_CALL(
+            rc = dc_wr_store_referenced_responses(&related, scene_get(s, "r"), s->view, &err));
     }
     assert_int_equal(rc, err.kind == DC_OK ? 0 : -1);
     s->lacked_memory |= err.kind == DC_NO_MEMORY;
@@ -241,7 +244,7 @@ static const struct scene_case every_object_that_matters_is_read[] = {
     {"a list fails", "read.pods=denied", DENIED},
     {"the PVs fail", "read.persistentvolumes=denied", "new old data " DENIED},
     {"the old PV does not matter yet", NOT_COPIED, ""},
-    {"it always matters to a move", MOVE NOT_COPIED, "old found=old"},
+    {"it always matters to a move", MOVE NOT_COPIED, "old poddisruptionbudgets found=old"},
     {"the undo snapshot",
      NOT_COPIED "r.status.undo.snapshotName=undo undo.kind=WorkloadSnapshot snapshot=null "
                 "r.spec.snapshotName=null read.workloadsnapshots=denied",
@@ -384,9 +387,9 @@ static const struct scene_case the_checks_see_what_the_swap_changes[] = {
 static void record_facts(struct scene *s)
 {
     static const char *const fields[] = {
-        "stopped",      "stopTime",          "replicas",     "whenScaled",
-        "notPreserved", "sourceNodes",       "fenced",       "replacing",
-        "restoreTime",  "claimsNotRestored", "startWarning", NULL};
+        "stopped",      "stopTime",  "replicas",  "whenScaled",  "notPreserved",
+        "sourceNodes",  "fenced",    "replacing", "restoreTime", "claimsNotRestored",
+        "startWarning", "targetUID", NULL};
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
     struct dc_wr_plan plan;
 
@@ -404,7 +407,8 @@ static void record_facts(struct scene *s)
               dc_json_text_or_empty(volume, "volumeName"),
               dc_json_text_or_empty(volume, "reclaimPolicy"));
     scene_add_status_changes(s, "r", fields);
-    assert_true(s->lacked_memory || strcmp(get_reason(s->out.status), plan.reason) == 0);
+    assert_true(s->lacked_memory || !dc_wr_has_recorded_uids(seen.restore) ||
+                strcmp(get_reason(s->out.status), plan.reason) == 0);
 }
 
 #define WAITING "memory.untried=true "
@@ -426,22 +430,27 @@ static const struct scene_case the_status_records_what_later_steps_rely_on[] = {
     {"an exact backup disproves it",
      WAITING "r.status.notPreserved=owners new@" DC_ANNOTATION_EXACT_BACKUP "=yes",
      "notPreserved=null"},
-    {"the replicas at the time of the stop", LOW_MEMORY RUNNING "db." DC_WHEN_SCALED "=Delete",
+    {"the replicas at the time of the stop",
+     LOW_MEMORY FENCED RUNNING "db." DC_WHEN_SCALED "=Delete",
      "stopped=true stopTime=now replicas=2 whenScaled=Delete"},
-    {"the warning of the checks", RUNNING "checksPass=true",
+    {"the warning of the checks", FENCED RUNNING "checksPass=true",
      "stopped=true stopTime=now replicas=2 startWarning=text"},
-    {"an obstacle is no warning", REPLACING RUNNING RESERVED "checksPass=false",
-     "stopped=true stopTime=now replicas=2"},
+    {"an obstacle is no warning", MOVE RUNNING NOT_COPIED "checksPass=false",
+     "stopped=true stopTime=now replicas=0"},
     {"nothing before the stop", WAITING RUNNING "db." DC_WHEN_SCALED "=Delete", ""},
-    {"a second stop keeps the record", "db.spec.replicas=5", ""},
+    {"a second stop keeps the record", FENCED "db.spec.replicas=5", ""},
     {"it adds a policy that has appeared",
-     LOW_MEMORY "db.spec.replicas=5 db." DC_WHEN_SCALED "=Delete", "whenScaled=Delete"},
-    {"an older release's restore ends", OLD_RELEASE REPLACED SAME_TEMPLATE "db.spec.replicas=1",
-     "restoreTime=now"},
-    {"an older release's status keeps its form", OLD_RELEASE "db.spec.replicas=5", ""},
+     LOW_MEMORY FENCED "db.spec.replicas=5 db." DC_WHEN_SCALED "=Delete", "whenScaled=Delete"},
+    {"an older release has scaled the workload down",
+     LOW_MEMORY OLD_RELEASE VOLUME "replacedUID=null", "new:Delete stopped=true targetUID=db"},
+    {"it has not yet", OLD_RELEASE "db.spec.replicas=5", "stopped=false targetUID=db"},
+    {"it had no finalizer yet", OLD_RELEASE "r.metadata.finalizers=null",
+     "stopped=false targetUID=db"},
+    {"it restores objects that are gone", OLD_RELEASE "db=null data=null", "stopped=true"},
+    {"it has failed", OLD_RELEASE "r.status.phase=Failed db.spec.replicas=1", ""},
     {"a move follows a pod to its node", LOW_MEMORY MOVE OWN_POD, "sourceNodes=[node]"},
     {"it ignores pods on the new volume", MOVE OWN_POD REPLACED, "fenced=false"},
-    {"a restore needs no nodes", OWN_POD, ""},
+    {"a restore needs no nodes", FENCED OWN_POD, ""},
     {"the replacement begins", LOW_MEMORY, "replacing=true"},
     {"a move ends", LOW_MEMORY MOVE REPLACED "db.spec.replicas=1",
      "stopped=false fenced=false restoreTime=now"},

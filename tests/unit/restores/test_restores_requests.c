@@ -60,6 +60,7 @@ static const char copied[] =
 
 static const char stopped[] =
     "{'restore':{'status':{'stopped':true}},'workload':{'spec':{'replicas':0}}}";
+static const char fenced[] = STATUS("'fenced':true");
 static const char reserved[] =
     "{'restore':{'status':{'replacing':true}},'claims':{'copy':null},"
     "'volumes':{'new':{'spec':{'claimRef':{'name':'data-db-0','uid':null}}}}}";
@@ -249,7 +250,7 @@ static void every_write_is_checked_with_a_dry_run_first(void **state)
 static void stopping_a_statefulset_deletes_no_pvc(void **state)
 {
     (void)state;
-    LOOK(DC_WR_PASSED, deletes_claims, "{'workload':{'spec':{'replicas':5}}}");
+    LOOK(DC_WR_PASSED, fenced, deletes_claims, "{'workload':{'spec':{'replicas':5}}}");
     EXPECT("InProgress", "Stopping", "patch StatefulSet/db");
     assert_true(has_body(
         "spec",
@@ -288,9 +289,9 @@ static void nothing_is_stopped_while_other_pods_use_a_pvc(void **state)
     EXPECT("InProgress", "InUse", "");
     LOOK(DC_WR_PASSED, POD("", "Succeeded"));
     EXPECT("InProgress", "InUse", "");
-    LOOK(DC_WR_PASSED, OWN_POD);
+    LOOK(DC_WR_PASSED, fenced, OWN_POD);
     EXPECT("InProgress", "Stopping", "patch StatefulSet/db/scale");
-    LOOK(DC_WR_PASSED, deployment, POD(OF_SET("db-h"), "Running"));
+    LOOK(DC_WR_PASSED, fenced, deployment, POD(OF_SET("db-h"), "Running"));
     EXPECT("InProgress", "Stopping", "patch Deployment/db/scale");
     LOOK(DC_WR_PASSED, deployment, POD(OF_SET("db-h"), "Failed"));
     EXPECT("InProgress", "InUse", "");
@@ -381,7 +382,7 @@ static void objects_that_others_create_during_a_restore_are_kept(void **state)
     LOOK(DC_WR_UNTRIED, stopped, reserved, bound, workload);
     EXPECT("Failed", "TargetExists", "");
     /* The workload is started again at the last moment. */
-    LOOK(DC_WR_UNTRIED, reserved, OWN_POD);
+    LOOK(DC_WR_UNTRIED, fenced, reserved, OWN_POD);
     EXPECT("InProgress", "Stopping", "patch StatefulSet/db/scale");
 }
 
