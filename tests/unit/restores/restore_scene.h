@@ -51,6 +51,10 @@
 #define MOVE \
     "r.spec.snapshotName=null r.spec.move={} r.status.operation=Move r.status.fenced=true "
 
+/* The volume `data` belongs to a group that is moved, or to one whose turn has not come. */
+#define GROUP_1 "r.status.group=1 "
+#define LATER   VOLUME "group=1 "
+
 #define REPLACING "r.status.replacing=true "
 #define RESERVED  "copy=null new.spec.claimRef={'namespace':'n','name':'data'} "
 #define REBOUND   RESERVED "data.spec.volumeName=new data.metadata.uid=c new.spec.claimRef.uid=c "

@@ -26,25 +26,29 @@ struct row {
  *   F  foreign PVC, and no copy            X  pending copy deleting                  R  old PV reused
  *   P  paused, and not provisioned         W  paused and provisioned                 E  worker rejected
  *   G  copy failed, old PVC gone           g  copy failed, old PVC going    N  its node is cordoned
+ *   t  copied, old PVC going               T  the same, and its PV is not retained
+ *
+ * A < before the letter puts the volume into an earlier group, and a > into a later one.
  */
 static struct dc_wr_volume make_volume(char is, const char *name)
 {
     return (struct dc_wr_volume){
         .name = name,
-        .copy = {.exists = strchr("pwebkcuxXlfPWEGgN", is),
+        .copy = {.exists = strchr("pwebkcuxXlfPWEGgNtT", is),
                  .deleting = strchr("xX", is),
-                 .bound = strchr("bkcxlf", is),
+                 .bound = strchr("bkcxlftT", is),
                  .problem = strchr("eEGg", is) ? "broken" : "",
                  .provisioned = strchr("wW", is),
                  .paused = strchr("PW", is),
                  .rejected = is == 'E',
-                 .wait = strchr("wbuN", is) ? "slow" : "",
+                 .wait = strchr("wbuNW", is) ? "slow" : "",
                  .cordoned_node = is == 'N' ? "n" : ""},
         .claim = {.is = strchr("ad", is)   ? DC_WR_NEW_CLAIM
                         : strchr("fF", is) ? DC_WR_FOREIGN_CLAIM
                         : is == 'G'        ? DC_WR_NO_CLAIM
                                            : DC_WR_OLD,
-                  .deleting = strchr("og", is),
+                  .deleting = strchr("ogtT", is),
+                  .endangers_data = is == 'T',
                   .bound = is != 'a'},
         .is_reused = is == 'R',
         .is_pv_recorded = !strchr("npwebFXPWEGgN", is),
@@ -100,6 +104,10 @@ static struct dc_wr_observed make_facts(const char *facts)
         .replacing = IS("replacing"),
         .is_move = IS("move"),
         .fenced = IS("fenced"),
+        .group = IS("2/2") || IS("2/3"),
+        .n_groups = IS("2/3")                ? 3
+                    : IS("1/2") || IS("2/2") ? 2
+                                             : 1,
         .lost_node = IS("lost-node") ? "n" : NULL,
         .not_preserved = IS("lossy") ? "lossy" : NULL,
         .conflict = {TEXT("rival"), IS("first"), IS("snapshot") ? "s" : NULL},
@@ -134,6 +142,7 @@ static struct dc_wr_observed make_facts(const char *facts)
         .may_stop = !IS("may-not-stop"),
         .stopped = IS("stopped"),
         .undo = {.phase = IS("taking")    ? DC_WR_UNDO_TAKING
+                          : IS("taken")   ? DC_WR_UNDO_READY
                           : IS("skipped") ? DC_WR_UNDO_SKIPPED
                                           : DC_WR_UNDO_NONE,
                  .wanted = IS("undo"),
@@ -142,9 +151,10 @@ static struct dc_wr_observed make_facts(const char *facts)
                  .deleting = IS("undo-going"),
                  .outdated = IS("outdated"),
                  .ready = IS("ready"),
+                 .lists_unmoved_claim = IS("lists-unmoved"),
                  .name = "u",
                  .problem = TEXT("problem")},
-        .reason = "Same",
+        .reason = IS("lost") ? DC_WR_VOLUME_LOST : "Same",
         .message = "same",
     };
 }
@@ -173,7 +183,7 @@ static bool check_row(const struct row *row)
     };
     static const char *const phases[] = {" new", " resumes", " SUCCEEDS", " FAILS"};
     static const char *const undos[] = {" no-undo", " taking", " ready", " skipped"};
-    static const char *const names[] = {"A", "B", "C"};
+    static const char *const names[] = {"A", "B", "C", "D"};
     const struct dc_wr_memory memory = make_memory(row->facts);
     struct dc_wr_observed o = make_facts(row->facts);
     struct dc_wr_volume volumes[DC_LEN(names)];
@@ -182,20 +192,32 @@ static bool check_row(const struct row *row)
 
     o.memory = &memory;
     o.volumes = volumes;
-    for (; row->volumes[o.n_volumes]; o.n_volumes++)
-        volumes[o.n_volumes] = make_volume(row->volumes[o.n_volumes], names[o.n_volumes]);
+    for (const char *at = row->volumes; *at; at++, o.n_volumes++) {
+        const enum dc_group_turn turn = *at == '<'   ? DC_GROUP_DONE
+                                        : *at == '>' ? DC_GROUP_LATER
+                                                     : DC_GROUP_CURRENT;
+
+        at += turn != DC_GROUP_CURRENT;
+        volumes[o.n_volumes] = make_volume(*at, names[o.n_volumes]);
+        volumes[o.n_volumes].turn = turn;
+    }
     /* A loop that reads beyond the last volume finds one that changes its result. */
-    volumes[o.n_volumes] = (struct dc_wr_volume){.name = "",
-                                                 .claim.deleting = true,
-                                                 .copy = {.exists = true,
-                                                          .bound = row->volumes[0] == 'n',
-                                                          .problem = "end",
-                                                          .wait = "end",
-                                                          .cordoned_node = ""}};
+    volumes[o.n_volumes] = (struct dc_wr_volume){
+        .name = "",
+        .claim = {.is = has_word(row->facts, "lost") ? DC_WR_FOREIGN_CLAIM : DC_WR_OLD,
+                  .deleting = true},
+        .copy = {.exists = true,
+                 .bound = row->volumes[0] == 'n',
+                 .problem = "end",
+                 .wait = "end",
+                 .cordoned_node = ""}};
     dc_wr_plan_next(&o, &p);
-    (void)snprintf(got, sizeof got, "%s%s%s%s%s%s%s%s%s", p.reason,
+    (void)snprintf(got, sizeof got, "%s%s%s%s%s%s%s%s%s%s", p.reason,
                    p.phase == o.phase ? "" : phases[p.phase],
-                   p.replacing == o.replacing ? "" : " REPLACES", actions[p.action],
+                   p.replacing == o.replacing ? ""
+                   : p.replacing              ? " REPLACES"
+                                              : " ends",
+                   p.advances_group ? " ADVANCES" : "", actions[p.action],
                    p.stopped ? " stopped" : "", p.undo == o.undo.phase ? "" : undos[p.undo],
                    p.polls ? " polls" : "", p.fenced ? " fenced" : "",
                    p.queued ? " queued" : "");
@@ -223,6 +245,9 @@ static void check_rows(const struct row *rows, size_t n)
 #define UNCHANGED                                                                              \
     ". The workload and its PVCs are unchanged; create the restore again when the problem is " \
     "solved"
+#define PARTLY_MOVED                                                                     \
+    ". Some PVCs are moved, and the others are unchanged. To move the rest, repeat the " \
+    "command, or delete this WorkloadRestore and create it again"
 #define CANCEL "; to cancel, delete this restore"
 
 static void copying_begins_after_a_dry_run(void **state)
@@ -374,7 +399,6 @@ static void success_needs_every_volume_and_the_workload(void **state)
         {"d", "replacing lossy", "Complete SUCCEEDS", "because lossy"},
         {"da", "replacing runs", "Replacing polls", "events"},
         {"al", "replacing", "Replacing polls", "events"},
-        {"dl", "replacing", "VolumeLost FAILS", "workload"},
         {"d", "replacing going", "TargetDeleting polls", "finalizers"},
         {"d", "replacing foreign", "TargetExists FAILS", "left unchanged"},
         {"d", "replacing old-state", "Definition unlabel", "workload"},
@@ -454,6 +478,117 @@ static void nothing_stops_or_is_replaced_until_the_checks_pass(void **state)
     check_rows(rows, DC_LEN(rows));
 }
 
+static void a_move_takes_one_group_at_a_time(void **state)
+{
+    static const struct row rows[] = {
+        {"n>n", "move 1/2 passed", "Copying step polls",
+         "^group 1 of 2 (PVC A): 0 of 2 volumes are copied"},
+        {"n>n", "move 1/2 no-finalizer", "Same hold", "^same"},
+        {"W>P", "move 1/2 runs", "Copying polls", CANCEL},
+        {">Ww", "move 1/2 stopped fenced", "Copying stopped polls fenced",
+         "^group 1 of 2 (PVC B): 0 of 2 volumes are copied; copying B: slow" CANCEL},
+        {"p>u", "move 1/2 stopped fenced", "Copying stopped polls fenced", "copied"},
+        {"P>N", "move 1/2 runs", "Copying polls", "another node first"},
+        {"c>W", "move 1/2 passed stopped fenced", "Replacing REPLACES stopped fenced", "PVCs"},
+        {"d>W", "move 1/2 replacing stopped fenced ran", "Replacing start stopped", "start"},
+        {"d>W", "move 1/2 replacing stopped ran denied error", "Replacing start stopped",
+         "^group 1 of 2 (PVC A): the PVCs are moved, and their pods may start. The restore "
+         "waits until this is solved: error"},
+        {"d>W", "move 1/2 replacing stopped fenced", "Replacing", "start"},
+        {"d>W", "move 1/2 replacing stopped", "Replacing ends ADVANCES", "start"},
+        {"d>W", "move 1/2 replacing stopped deleting", "Replacing ends ADVANCES", "start"},
+        {"<dd>W", "move 2/3 replacing", "Replacing ends ADVANCES", "start"},
+        {"<dWW", "move 2/2 runs waits", "InUse polls", "^group 2 of 2 (PVC B): cause"},
+        {"<dW", "move 2/2 runs", "Copying polls fenced", CANCEL},
+        {"<dW>p", "move 2/3 runs fenced waits", "InUse polls", "cause"},
+        {"<dc", "move 2/2 passed undo taken exists", "Snapshotting take taking", "undone"},
+        {"<dd", "move 2/2 replacing", "Complete SUCCEEDS", "^the volumes are moved"},
+        /* What happens to a PVC after its move does not concern the other groups. */
+        {"<FW", "move 2/2 runs", "Copying polls fenced", CANCEL},
+        {"<ld", "move 2/2 replacing", "Complete SUCCEEDS", "moved"},
+        {"<GW", "move 2/2 runs refused", "Checked FAILS polls", "^cause" PARTLY_MOVED},
+        {"<dW", "move 2/2 runs undo required problem", "UndoFailed FAILS",
+         "problem" PARTLY_MOVED},
+        {"<dW", "move 2/2 runs required problem", "Copying polls fenced", CANCEL},
+        {"<dW", "move 2/2 denied no-role error", "PermissionDenied FAILS",
+         "^only some PVCs are moved; repeat the move when this is solved: error"},
+        {"W>e", "move 1/2 runs", "CopyFailed FAILS", NOT_MOVED},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void a_refused_eviction_ends_the_stop_or_the_move(void **state)
+{
+    static const struct row rows[] = {
+        {"W", "move runs stopped fenced waits", "InUse stopped polls", "^cause"},
+        {"W", "move runs stopped waits ran", "Copying start stopped polls", CANCEL},
+        {"W", "move runs stopped", "Copying polls", CANCEL},
+        {"k", "stopped ran", "Copying step stopped polls", "copied"},
+        {"W", "move runs stopped fenced error", "Stopping stop stopped polls fenced", "error"},
+        {"W", "move runs stopped fenced pod error overdue", "Refused FAILS stopped fenced",
+         "error" NOT_MOVED},
+        {"c", "runs stopped fenced refused", "Checked FAILS stopped fenced", UNCHANGED},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void a_terminating_pvc_keeps_its_pods_until_its_pv_is_retained(void **state)
+{
+    static const struct row rows[] = {
+        {"cT", "runs pod undo", "Snapshotting take taking", "undone"},
+        {"T", "runs pod stopped fenced undo", "Snapshotting take stopped taking fenced",
+         "undone"},
+        {"T", "runs pod fenced", "Copying try", "allowed"},
+        {"T", "runs pod passed", "Stopping fenced", "stopped"},
+        {"T", "runs pod passed fenced", "Replacing REPLACES fenced", "PVCs"},
+        {"T", "runs pod passed fenced refused", "Checked FAILS fenced", UNCHANGED},
+        {"T", "pod unrelated waits passed", "Replacing REPLACES", "PVCs"},
+        {"T", "move pod passed stopped fenced", "InUse stopped polls fenced", CANCEL},
+        {"rT", "replacing runs pod fenced", "Replacing step polls fenced", "PVCs"},
+        {"t", "replacing runs pod fenced", "Stopping stop stopped fenced", "stopped"},
+        {"t", "replacing runs pod fenced waits", "InUse polls fenced", "^cause"},
+        {"t", "replacing runs pod fenced refused", "InUse polls fenced", "^cause"},
+        {"t", "replacing runs pod fenced stopped", "Replacing step stopped polls fenced",
+         "PVCs"},
+        {"o", "replacing runs pod fenced stopped waits", "Stopping stop stopped fenced",
+         "stopped"},
+        {"o", "replacing pod waits", "InUse polls", "delete it"},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void no_pod_starts_on_a_partial_result(void **state)
+{
+    static const struct row rows[] = {
+        {"d", "replacing stopped fenced different", "Definition update stopped fenced",
+         "workload"},
+        {"d", "replacing stopped fenced different denied", "Definition update stopped",
+         "workload"},
+        {"d", "replacing stopped fenced ran", "Definition start stopped", "workload"},
+        {"dl", "replacing fenced", "VolumeLost FAILS fenced", "then start the workload"},
+        {"dl", "replacing fenced runs", "VolumeLost FAILS fenced", "start as they are"},
+        {"dl", "replacing fenced runs failed lost stopped ran",
+         "VolumeLost start stopped polls fenced", "same"},
+        {"d", "replacing fenced runs failed lost", "VolumeLost polls fenced", "same"},
+        {"<Fd", "replacing fenced runs failed lost 2/2", "VolumeLost polls fenced", "same"},
+        {"dF", "replacing fenced runs failed lost", "VolumeLost release", "same"},
+        {"d", "replacing fenced failed lost", "VolumeLost release", "same"},
+        {"d", "replacing fenced runs failed lost deleting", "VolumeLost release", "same"},
+        {"d", "replacing fenced runs failed lost terminating", "VolumeLost release", "same"},
+        {"d", "replacing runs failed lost", "VolumeLost release", "same"},
+        {"d", "replacing fenced runs failed", "Same release", "same"},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
 static void a_long_message_is_truncated(void **state)
 {
     struct dc_wr_plan plans[2]; /* An overflow lands in the second. */
@@ -479,6 +614,11 @@ static void a_rollback_keeps_the_undo_snapshot_once_data_was_replaced(void **sta
         {"p", "deleting denied", "Same release", "same"},
         {"p", "failed terminating", "Same release", "same"},
         {"X", "failed no-finalizer", "Same", "same"},
+        {"<dp", "2/2 failed taken exists", "Same discard", "same"},
+        {"<dp", "2/2 failed", "Same discard", "same"},
+        {"<dc", "2/2 deleting taking exists lists-unmoved", "Same take ready", "same"},
+        {"<dc", "2/2 failed taken exists lists-unmoved undo-refused", "Same step", "same"},
+        {"<dc", "2/2 failed taken exists lists-unmoved terminating", "Same step", "same"},
     };
 
     (void)state;
@@ -496,6 +636,10 @@ int main(void)
         cmocka_unit_test(success_needs_every_volume_and_the_workload),
         cmocka_unit_test(a_move_is_fenced_from_its_stop_until_the_swap_ends),
         cmocka_unit_test(nothing_stops_or_is_replaced_until_the_checks_pass),
+        cmocka_unit_test(a_move_takes_one_group_at_a_time),
+        cmocka_unit_test(a_refused_eviction_ends_the_stop_or_the_move),
+        cmocka_unit_test(a_terminating_pvc_keeps_its_pods_until_its_pv_is_retained),
+        cmocka_unit_test(no_pod_starts_on_a_partial_result),
         cmocka_unit_test(a_long_message_is_truncated),
         cmocka_unit_test(a_rollback_keeps_the_undo_snapshot_once_data_was_replaced),
     };

@@ -185,6 +185,11 @@ static const struct scene_case it_keeps_its_lasting_owners[] = {
     {"it is being deleted before the swap", OWNERS("{'kind':'Cluster'}") "data" DELETING, ""},
     {"the swap is deleting it", REPLACING RECORDED OWNERS("{'kind':'Cluster'}") "data" DELETING,
      "ownerReferences=[{kind:Cluster}]"},
+    {"it was deleted before the swap, and a pod keeps it",
+     REPLACING OWNERS("{'kind':'Cluster'}") "data" DELETING, ""},
+    {"its recorded owners may be gone", RECORDED OWNERS("{'kind':'Cluster'}") "data" DELETING,
+     ""},
+    {"it is moved, and has been deleted since", GROUP_1 RECORDED "data=null", EARLIER},
     {"the swap has deleted it", LOW_MEMORY REPLACING RECORDED "data=null", EARLIER},
     {"somebody else has created it", REPLACING RECORDED "data.metadata.uid=other", EARLIER},
     {"the new PVC exists", RECORDED REBOUND, EARLIER},
@@ -280,7 +285,8 @@ static void release(struct scene *s)
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
     const struct dc_wr_plan plan = {
         .phase = dc_wr_parse_phase(dc_json_text_or_empty(s->objects, "plan.phase")),
-        .stopped = dc_json_bool(s->objects, "plan.stopped")};
+        .stopped = dc_json_bool(s->objects, "plan.stopped"),
+        .advances_group = dc_json_bool(s->objects, "plan.advances")};
 
     observe_restore(s, &seen);
     dc_wr_release_fields(&s->out, &seen, &plan);
@@ -302,6 +308,7 @@ static const struct scene_case its_fields_are_released_at_the_end[] = {
     {"it goes on", "plan.stopped=true", ""},
     {"nothing was stopped", "r.status.stopped=false", ""},
     {"the restore succeeds", "r.status.stopped=false plan.phase=Succeeded", BOTH},
+    {"a group ends", "r.status.stopped=false plan.advances=true", BOTH},
     {"it has succeeded before",
      "r.status.stopped=false plan.phase=Succeeded r.status.phase=Succeeded", ""},
     {"the old PVC is left alone", "data.spec.volumeName=old", "db:decant-controller"},

@@ -9,8 +9,10 @@
 
 #include "lib/scene_server.h"
 #include "runtime/process/runtime.h"
+#include "runtime/stop_names.h"
 #include "runtime/storage/kept_inventory.h"
 #include "runtime/storage/snapshot_trust.h"
+#include "workloads/fence.h"
 #include "workloads/run_state.h"
 
 #define SAME_TEMPLATE "db.spec.template={} "
@@ -142,6 +144,80 @@ static const struct scene_case success_needs_a_running_workload[] = {
      DENIED},
 };
 
+/* Returns true if the restore has failed. The fence is confirmed as soon as it is probed. */
+static bool run_round(struct scene *s, void *state)
+{
+    json_t *restore = scene_get(s, "r");
+
+    dc_outcome_done(&s->out);
+    dc_restores_controller.reconcilers[0]->reconcile(s->view, restore, state, &s->out);
+    s->view->awaited = s->out.awaited;
+    s->view->awaited_since_ms = s->out.awaited_since_ms;
+    if (s->out.status) {
+        assert_int_equal(json_object_set(restore, "status", s->out.status), 0);
+        scene_change(s, "");
+    }
+    scene_answer_requests(s);
+    if (s->view->step == DC_FENCE_STEP)
+        assert_true(
+            dc_json_put(s->view->answers->body, "message", json_string("the fence is up")));
+    return dc_json_text_is(restore, "status.phase", "Failed");
+}
+
+/* Reconciles once a second for ten minutes, while no write changes anything. */
+static void let_time_pass(struct scene *s)
+{
+    const struct dc_reconciler *r = dc_restores_controller.reconcilers[0];
+    dc_autofree void *state = calloc(1, r->state_size);
+    struct dc_family *finished = scene_get_counter();
+
+    s->view->context = &finished;
+    s->view->key = "r";
+    s->view->now_ms = 0;
+    while (s->view->now_ms < 600000 && !run_round(s, state))
+        s->view->now_ms += 1000;
+    r->clear(s->view->context, state);
+    s->view->context = NULL;
+
+    const json_t *status = dc_json_at(s->objects, "r.status");
+    const json_t *condition =
+        dc_json_find(json_object_get(status, "conditions"), "type", "Complete");
+
+    scene_add(s, true, "%s minute=%d", get_reason(status), (int)(s->view->now_ms / 60000));
+    scene_add(s, strstr(dc_json_text_or_empty(condition, "message"), "latest error"),
+              "says-why");
+}
+
+#define UNDER_FENCE                                                                          \
+    "r.status.fenced=true r#" DC_LABEL_STOPPING "=yes n.kind=Namespace n#" DC_LABEL_STOPPING \
+    "=r "
+#define EVICTING                                                                              \
+    MOVE OWN_POD VOLUME "volumeName=null copy.status=null copy@" DC_PREFIX "copy-paused=yes " \
+                        "db.spec.replicas=1 r.status.replicas=0 db@" DC_ANNOTATION_STOPPED_BY \
+                        "=r "
+#define REFUSED "write.pods=conflict errorBody.code=429 "
+
+static const struct scene_case every_wait_under_the_fence_has_a_deadline[] = {
+    {"a webhook refuses the eviction", EVICTING REFUSED, "Refused minute=5 says-why"},
+    {"the pod has a grace period",
+     EVICTING REFUSED "pod.spec.terminationGracePeriodSeconds=120",
+     "Refused minute=7 says-why"},
+    {"the eviction times out", EVICTING "write.pods=timeout", "Refused minute=5 says-why"},
+    {"the pod does not terminate", EVICTING "pod" DELETING "copy.metadata.annotations=null",
+     "SourceInUse minute=5"},
+    {"the copy cannot be resumed", EVICTING "pod=null write.persistentvolumeclaims=timeout",
+     "Refused minute=5 says-why"},
+    {"the copy takes long", EVICTING "pod=null copy.metadata.annotations=null",
+     "Copying minute=10"},
+    {"the undo snapshot times out",
+     "r.spec.undo.policy=Required write.workloadsnapshots=timeout",
+     "Refused minute=5 says-why"},
+    {"the dry run times out", "write.persistentvolumeclaims=timeout",
+     "Refused minute=5 says-why"},
+    {"a restore that has stopped nothing waits for a person",
+     RUNNING POD "r.status.fenced=false", "InUse minute=10"},
+};
+
 /* --- Which objects are read --- */
 
 static void answer_reads(struct scene *s, bool shows_kinds)
@@ -240,6 +316,9 @@ static const struct scene_case every_object_that_matters_is_read[] = {
      "r.status.workloads=[{'kind':'StatefulSet','name':'db','uid':'db'}]",
      "db found=db"},
     {"the new and the old PV", LOW_MEMORY, "new old data found=old"},
+    {"a moved PVC is not read again", GROUP_1, ""},
+    {"a new restore reads a VM's instance",
+     NEW_RESTORE "db.kind=VirtualMachine r.spec.target.kind=VirtualMachine", "db"},
     {"there is no old PVC", "data=null", "new"},
     {"a list fails", "read.pods=denied", DENIED},
     {"the PVs fail", "read.persistentvolumes=denied", "new old data " DENIED},
@@ -299,6 +378,8 @@ static void describe_workload(struct scene *s)
     scene_add(s, true, "%s", states[o->workload]);
     scene_add(s, o->state.runs, "runs=%d", (int)dc_workload_count_replicas(seen.stop.target));
     scene_add(s, !o->stopped || seen.stop.stays_down, "no-restart");
+    scene_add(s, dc_json_bool(s->objects, "showScaling") && seen.stop.restores_template,
+              "scales");
     scene_add(s, o->state.deletes_claims, "deletes-pvcs");
     scene_add(s, o->state.deletes_claims_again, "again");
     scene_add(s, o->blocking_pod[0], "waits-for=%s", o->blocking_pod);
@@ -306,8 +387,9 @@ static void describe_workload(struct scene *s)
     scene_add(s, o->unrelated_pod[0], "unrelated");
 }
 
-#define RECREATED "db.metadata.uid=other "
-#define BY_US     "db@" DC_WR_LABEL_UID "=r "
+#define OTHER_REVISION OWN_POD "pod#controller-revision-hash=a db.status.updateRevision=b "
+#define RECREATED      "db.metadata.uid=other "
+#define BY_US          "db@" DC_WR_LABEL_UID "=r "
 #define VM                                                      \
     "db.kind=VirtualMachine r.spec.target.kind=VirtualMachine " \
     "r.status.workload.kind=VirtualMachine "
@@ -319,6 +401,12 @@ static void describe_workload(struct scene *s)
 static const struct scene_case only_the_recorded_workload_is_stopped_and_started[] = {
     {"it differs from the snapshot", "db.spec.replicas=2", "different runs=2"},
     {"it matches the snapshot", SAME_TEMPLATE "db.spec.replicas=1", "restored runs=1"},
+    {"another template needs scaling", "showScaling=true", "different scales"},
+    {"the same template does not", "showScaling=true " SAME_TEMPLATE, "restored"},
+    {"unless a pod runs another revision", "showScaling=true " SAME_TEMPLATE OTHER_REVISION,
+     "restored scales waits-for=pod"},
+    {"a move keeps that revision", "showScaling=true " MOVE OTHER_REVISION,
+     "restored waits-for=pod"},
     {"we have updated it", "memory.updated=true", "restored"},
     {"a VM differs outside its template", VM SAME_TEMPLATE "db.spec.instancetype={}",
      "different"},
@@ -349,6 +437,7 @@ static const struct scene_case only_the_recorded_workload_is_stopped_and_started
     {"a finished pod holds the PVC", POD "pod.status.phase=Succeeded",
      "different waits-for=pod unrelated"},
     {"a pod uses the temporary PVC", POD USES("copy"), "different waits-for=pod unrelated"},
+    {"a pod of a later group", OWN_POD LATER, "different"},
     {"a pod uses the restored PVC", POD REPLACED, "different"},
     {"a pod uses a VM's outdated state", STATE_PVC POD USES("state"),
      "different waits-for=pod unrelated"},
@@ -377,6 +466,10 @@ static const struct scene_case the_checks_see_what_the_swap_changes[] = {
     {"an undo has no temporary PVC", LOW_MEMORY QUOTA("3") "copy=null", "Refused"},
     {"a missing PVC frees nothing", QUOTA("3") "data=null", "Refused"},
     {"a PVC that stays needs nothing", QUOTA("9") REBOUND, ""},
+    {"nor does one that is moved", QUOTA("9") GROUP_1, ""},
+    {"a later group counts before the stop", QUOTA("9") LATER, "Refused"},
+    {"but not during it", QUOTA("9") LATER "r.status.stopped=true", ""},
+    {"the current group does", QUOTA("9") "r.status.stopped=true", "Refused"},
     {"the new PV is unreachable", LOW_MEMORY "new" NOWHERE, "Unschedulable"},
     {"so is the PV of a prepared copy", PREPARED "new=null pending" NOWHERE, "Unschedulable"},
     {"that PV may still be replaced", "new=null pending" NOWHERE, ""},
@@ -389,7 +482,7 @@ static void record_facts(struct scene *s)
     static const char *const fields[] = {
         "stopped",      "stopTime",  "replicas",  "whenScaled",  "notPreserved",
         "sourceNodes",  "fenced",    "replacing", "restoreTime", "claimsNotRestored",
-        "startWarning", "targetUID", NULL};
+        "startWarning", "targetUID", "group",     NULL};
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
     struct dc_wr_plan plan;
 
@@ -452,6 +545,11 @@ static const struct scene_case the_status_records_what_later_steps_rely_on[] = {
     {"it ignores pods on the new volume", MOVE OWN_POD REPLACED, "fenced=false"},
     {"a restore needs no nodes", FENCED OWN_POD, ""},
     {"the replacement begins", LOW_MEMORY, "replacing=true"},
+    {"the next group begins",
+     LOW_MEMORY MOVE REPLACED
+     "r.status.fenced=false r.status.volumes.1.group=1 r.status.volumes.1.claim={} "
+     "db.spec.replicas=1",
+     "stopped=false replacing=false group=1"},
     {"a move ends", LOW_MEMORY MOVE REPLACED "db.spec.replicas=1",
      "stopped=false fenced=false restoreTime=now"},
     {"the end is recorded once", "r.status.phase=Succeeded r.status.restoreTime=then", ""},
@@ -503,6 +601,8 @@ int main(void)
         SCENE_TABLE(nothing_is_replaced_on_unknown_facts, RESTORE, reconcile_restore),
         SCENE_TABLE(a_workload_stops_only_after_a_successful_dry_run, RESTORE RUNNING,
                     reconcile_restore),
+        SCENE_TABLE(every_wait_under_the_fence_has_a_deadline, RESTORE UNDER_FENCE,
+                    let_time_pass),
         SCENE_TABLE(success_needs_a_running_workload, RESTORE REPLACED SAME_TEMPLATE,
                     reconcile_restore),
     };

@@ -12,6 +12,12 @@
 #define VM_STATE \
     OTHER_PVC "b#" DC_WS_LABEL_STATE_OF "=db " VOLUME "claim#" DC_WS_LABEL_STATE_OF "=db "
 
+/* The PVC `first` is moved, and `data` is in the current group. */
+#define SECOND_GROUP                                                           \
+    MOVE GROUP_1 LATER                                                         \
+        "r.status.volumes.1.claimName=first first.kind=PersistentVolumeClaim " \
+        "undo.status.volumes=[{'claimName':'first','volumeName':'kept','readyToUse':true}] "
+
 static void describe_undo(struct scene *s)
 {
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen = {0};
@@ -23,6 +29,7 @@ static void describe_undo(struct scene *s)
     SCENE_FLAG(s, seen.observed.undo, ready);
     SCENE_FLAG(s, seen.observed.undo, deleting);
     SCENE_FLAG(s, seen.observed.undo, outdated);
+    scene_add(s, !seen.observed.undo.lists_unmoved_claim && seen.undo, "only-moved");
     scene_add(s, dc_wr_get_undo_record(&seen), "record");
     scene_add(s, true, "%s", seen.observed.undo.name);
 }
@@ -45,7 +52,11 @@ static void a_snapshot_is_wanted_whenever_something_changes(void **state)
         {"no snapshot yet", "undo=null", "-exists -ready"},
         {"another restore's snapshot", "undo#" DC_WR_LABEL_UID "=other", "-exists -ready"},
         {"the snapshot is not ready", "undo.status.readyToUse=false", "-ready"},
-        {"the snapshot has no volumes", EMPTY, "-ready"},
+        {"the snapshot has no volumes", EMPTY, "-ready +only-moved"},
+        {"its PVC is moved", GROUP_1, "+only-moved"},
+        {"it lacks the current group", SECOND_GROUP, "-ready +only-moved"},
+        {"it has a PVC that the restore does not know",
+         GROUP_1 "undo.status.volumes.1.claimName=b", ""},
         {"the snapshot is being deleted", "undo" DELETING, "+deleting"},
         {"the status records it as ready", UNDO_READY, "+record"},
         {"a snapshot of release 0.4.0", UNDO_READY OF_0_4_0, "-ready +outdated"},
@@ -167,6 +178,16 @@ static void the_snapshot_includes_every_changed_pvc(void **state)
         {"an unbound state PVC", VM_STATE "b.spec=null",
          "StatefulSet ttl=9 data:old definition"},
         {"a move never expires", MOVE, "StatefulSet ttl=0 data:old definition"},
+        {"a later group is left out", MOVE LATER, "StatefulSet ttl=0 definition"},
+        {"the source covers it, because it cannot change", MOVE LATER OTHER_PVC "db=null",
+         "PersistentVolumeClaim data ttl=0"},
+        {"a restore's source has only what changes", "db=null data.spec=null",
+         "PersistentVolumeClaim ttl=9"},
+        {"a group is added", SECOND_GROUP, "StatefulSet ttl=0 first:kept data:old definition"},
+        {"a cancelled group is removed",
+         SECOND_GROUP "undo.status.volumes.1.claimName=data "
+                      "undo.status.volumes.1.readyToUse=true r" DELETING,
+         "StatefulSet ttl=0 first:kept definition"},
         {"a lossy restore never expires", "r.status.notPreserved=owners",
          "StatefulSet ttl=0 data:old definition"},
     };
@@ -189,6 +210,8 @@ static void build_without_memory(struct scene *s)
         has_failed = t_fault_disarm();
         assert_true(!status || (dc_json_at(status, "volumes") &&
                                 !dc_json_at(status, "workload") == !seen.workload));
+        assert_true(!status || json_array_size(json_object_get(status, "volumes")) ==
+                                   seen.observed.n_volumes);
         assert_true(!undo || seen.workload ||
                     dc_json_strings_contain(dc_json_at(undo, "spec.source.names"), "data"));
     }
@@ -200,9 +223,10 @@ static void a_failed_allocation_omits_no_pvc(void **state)
     json_set_alloc_funcs(malloc, free);
     scene_check(RESTORE UNDO,
                 (struct scene_case[]){{"only a PVC", "db=null", ""},
+                                      {"two groups", SECOND_GROUP "db=null", ""},
                                       {"a workload with an instance type",
                                        "db.apiVersion=v1 db.spec.instancetype.name=small", ""}},
-                2, build_without_memory);
+                3, build_without_memory);
 }
 
 int main(void)
