@@ -128,7 +128,7 @@ static struct dc_wr_observed make_facts(const char *facts)
         .missing = TEXT("secret"),
         .not_restored = TEXT("extra"),
         .state = {.needs_stop = IS("runs") || IS("scaled"),
-                  .runs = IS("runs"),
+                  .runs = IS("runs") || IS("others-run"),
                   .needs_start = IS("ran"),
                   .deletes_claims = IS("scale-deletes"),
                   .deletes_claims_again = IS("scale-deletes-again")},
@@ -489,7 +489,8 @@ static void a_move_takes_one_group_at_a_time(void **state)
          "^group 1 of 2 (PVC B): 0 of 2 volumes are copied; copying B: slow" CANCEL},
         {"p>u", "move 1/2 stopped fenced", "Copying stopped polls fenced", "copied"},
         {"P>N", "move 1/2 runs", "Copying polls", "another node first"},
-        {"c>W", "move 1/2 passed stopped fenced", "Replacing REPLACES stopped fenced", "PVCs"},
+        {"c>W", "move 1/2 passed stopped fenced others-run",
+         "Replacing REPLACES stopped fenced", "PVCs"},
         {"d>W", "move 1/2 replacing stopped fenced ran", "Replacing start stopped", "start"},
         {"d>W", "move 1/2 replacing stopped ran denied error", "Replacing start stopped",
          "^group 1 of 2 (PVC A): the PVCs are moved, and their pods may start. The restore "

@@ -21,6 +21,9 @@
 #define OWN_POD       POD "pod.metadata.ownerReferences=[{'uid':'db'}] "
 #define FENCED        "r.status.fenced=true "
 #define OLD_RELEASE   "r.status.stopped=null r.status.targetUID=null "
+#define PREPARED                                                                       \
+    "p.kind=Population p.metadata={'name':'copy','ownerReferences':[{'uid':'copy'}]} " \
+    "p.status.conditions=[{'type':'Prepared','reason':'WaitingForSource'}] "
 
 /* --- The reconciler --- */
 
@@ -164,7 +167,7 @@ static bool run_round(struct scene *s, void *state)
     return dc_json_text_is(restore, "status.phase", "Failed");
 }
 
-/* Reconciles once a second for ten minutes, while no write changes anything. */
+/* Reconciles every four seconds for 35 minutes, while no write changes anything. */
 static void let_time_pass(struct scene *s)
 {
     const struct dc_reconciler *r = dc_restores_controller.reconcilers[0];
@@ -174,8 +177,8 @@ static void let_time_pass(struct scene *s)
     s->view->context = &finished;
     s->view->key = "r";
     s->view->now_ms = 0;
-    while (s->view->now_ms < 600000 && !run_round(s, state))
-        s->view->now_ms += 1000;
+    while (s->view->now_ms < 35 * 60000 && !run_round(s, state))
+        s->view->now_ms += 4000;
     r->clear(s->view->context, state);
     s->view->context = NULL;
 
@@ -195,7 +198,8 @@ static void let_time_pass(struct scene *s)
     MOVE OWN_POD VOLUME "volumeName=null copy.status=null copy@" DC_PREFIX "copy-paused=yes " \
                         "db.spec.replicas=1 r.status.replicas=0 db@" DC_ANNOTATION_STOPPED_BY \
                         "=r "
-#define REFUSED "write.pods=conflict errorBody.code=429 "
+#define UNFENCED "r.status.fenced=false r.status.stopped=false r.metadata.labels=null "
+#define REFUSED  "write.pods=conflict errorBody.code=429 "
 
 static const struct scene_case every_wait_under_the_fence_has_a_deadline[] = {
     {"a webhook refuses the eviction", EVICTING REFUSED, "Refused minute=5 says-why"},
@@ -207,15 +211,21 @@ static const struct scene_case every_wait_under_the_fence_has_a_deadline[] = {
      "SourceInUse minute=5"},
     {"the copy cannot be resumed", EVICTING "pod=null write.persistentvolumeclaims=timeout",
      "Refused minute=5 says-why"},
+    {"a move waits for a Job",
+     EVICTING UNFENCED PREPARED "pod.metadata.ownerReferences=[{'kind':'Job'}]",
+     "SourceInUse minute=30"},
+    {"the fence is up before the stop",
+     EVICTING "r.status.stopped=false db=null pod=null write.persistentvolumeclaims=timeout",
+     "Refused minute=5 says-why"},
     {"the copy takes long", EVICTING "pod=null copy.metadata.annotations=null",
-     "Copying minute=10"},
+     "Copying minute=35"},
     {"the undo snapshot times out",
      "r.spec.undo.policy=Required write.workloadsnapshots=timeout",
      "Refused minute=5 says-why"},
     {"the dry run times out", "write.persistentvolumeclaims=timeout",
      "Refused minute=5 says-why"},
     {"a restore that has stopped nothing waits for a person",
-     RUNNING POD "r.status.fenced=false", "InUse minute=10"},
+     RUNNING POD "r.status.fenced=false", "InUse minute=35"},
 };
 
 /* --- Which objects are read --- */
@@ -457,9 +467,6 @@ static void check_swap(struct scene *s)
     "q.kind=ResourceQuota q.spec.hard.persistentvolumeclaims='2' " \
     "q.status.used.persistentvolumeclaims='" used "' "
 #define NOWHERE ".spec.nodeAffinity.required.nodeSelectorTerms=[] "
-#define PREPARED                                                                       \
-    "p.kind=Population p.metadata={'name':'copy','ownerReferences':[{'uid':'copy'}]} " \
-    "p.status.conditions=[{'type':'Prepared','reason':'WaitingForSource'}] "
 
 static const struct scene_case the_checks_see_what_the_swap_changes[] = {
     {"the old and the temporary PVC free quota", LOW_MEMORY QUOTA("3"), ""},
