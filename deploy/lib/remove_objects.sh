@@ -97,18 +97,47 @@ stop_programs()
 # has_found CRD: it is there, and ours.
 has_found() { jq -e --arg name "$1" 'any(.items[]; .metadata.name == $name)' "$WORK/ours" >/dev/null; }
 
+# list_operations JQ-CONDITION: prints the snapshots and restores whose status meets the condition.
+list_operations()
+{
+    kubectl get workloadsnapshots.protection.decant.dev,workloadrestores.protection.decant.dev -A -o json |
+        jq -r "[.items[] | select(.status | $1)]"' | map("\(.kind) \(.metadata.namespace)/\(.metadata.name)") | join(", ")'
+}
+
 # check_stopped_workloads: only the controller restarts a workload that it has stopped, so let a running one finish.
 check_stopped_workloads()
 {
-    local ours=protection.decant.dev busy
+    local ours=protection.decant.dev busy failed replacing
     [[ -z $OTHERS ]] && has_found "workloadsnapshots.$ours" && has_found "workloadrestores.$ours" || return 0
-    busy=$(kubectl get "workloadsnapshots.$ours,workloadrestores.$ours" -A -o json | jq -r '[.items[] |
-        select(.status | .stopped or .fenced or (.replacing and .phase == "InProgress")) |
-        "\(.kind) \(.metadata.namespace)/\(.metadata.name)"] | join(", ")')
+    busy=$(list_operations '.stopped or .fenced or (.replacing and .phase == "InProgress")')
     [[ -n $busy ]] || return 0
+    failed=$(list_operations '.fenced and .replacing and .phase == "Failed"')
+    [[ -z $failed ]] || fail "nothing was changed, because these have failed, and keep pods away from mixed volumes: $failed." \
+        "Follow the advice in their status first"
     ! jq -e 'any(.items[]; (.metadata.name | endswith("controller")) and .status.availableReplicas > 0)' "$WORK/ours" >/dev/null ||
         fail "nothing was changed, because these have stopped a workload or are replacing its PVCs: $busy. Wait until they finish"
-    say "No controller is running to finish $busy. Check their PVCs, and start their workloads yourself"
+    # Without the fence, a StatefulSet would replace a missing PVC with an empty one, and start its pod.
+    replacing=$(list_operations '.replacing and .fenced')
+    [[ -z $replacing ]] || fail "nothing was changed, because pods could start with empty or mixed volumes while these are" \
+        "replacing PVCs: $replacing. Start the controller, so that they finish"
+    say "No controller is running to finish $busy. Evicted pods come back, but start VMs and scaled workloads yourself"
+}
+
+# lift_fences: the policies of the fence deny every pod in a labelled namespace once the CRDs are gone.
+lift_fences()
+{
+    [[ -n $OTHERS ]] || kubectl label namespaces -l "$GROUP/stopping" "$GROUP/stopping-" >/dev/null
+}
+
+# wake_workloads: a StatefulSet or ReplicaSet whose pods were denied retries as soon as its annotation is removed.
+wake_workloads()
+{
+    local namespace name
+    [[ -z $OTHERS ]] || return 0
+    while read -r namespace name; do
+        kubectl annotate -n "$namespace" "$name" "$GROUP/stopped-by-" >/dev/null
+    done < <(kubectl get statefulsets.apps,replicasets.apps -A -o json | jq -r --arg key "$GROUP/stopped-by" '.items[] |
+        select(.metadata.annotations[$key]) | "\(.metadata.namespace) \(.kind).apps/\(.metadata.name)"')
 }
 
 # save_sources: what users wrote goes with the kinds, and they may want it again.

@@ -457,7 +457,9 @@ spec:
         resources: [namespaces]
   matchConditions:
     - name: the-controller
-      expression: request.userInfo.username == "system:serviceaccount:decant-system:decant-controller"
+      expression: >-
+        request.userInfo.username in ["system:serviceaccount:decant-system:decant-controller",
+        "system:serviceaccount:decant-system:decant-uninstall"]
   variables:
     - {name: new, expression: "object.metadata.?annotations.orValue({})"}
     - {name: old, expression: "oldObject.metadata.?annotations.orValue({})"}

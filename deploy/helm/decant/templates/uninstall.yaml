@@ -14,6 +14,7 @@ an installation where an earlier one has left that namespace Terminating.
 {{- if not (has "protection" (include "decant.disabledFeatures" . | splitList " ")) }}
 {{- $rules = append $rules (dict "apiGroups" (list "protection.decant.dev") "resources" (list "volumeexports" "workloadrestores") "verbs" (list "list" "watch")) }}
 {{- $rules = append $rules (dict "apiGroups" (list "protection.decant.dev") "resources" (list "workloadsnapshots") "verbs" (list "list" "watch" "patch")) }}
+{{- $rules = append $rules (dict "apiGroups" (list "") "resources" (list "namespaces") "verbs" (list "patch")) }}
 {{- end }}
 {{- range $file := list "rbac/controller.yaml" "rbac/classes.yaml" "rbac/kept-claims.yaml" }}
 {{- range splitList "\n---\n" (include "decant.file" (dict "root" $ "file" $file)) }}
