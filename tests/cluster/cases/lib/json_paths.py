@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Names the literal JSON paths of populator/ that no schema has, since no compiler checks them.
 
-Each line of standard input has the schemas of one API group. The code does not say of which kind
-an object is, so a path passes if it leads somewhere from any object of any schema.
+Each line of standard input has the schemas of one API group, and each argument is a file with
+more CRDs. The code does not say of which kind an object is, so a path passes if it leads
+somewhere from any object of any schema.
 json_paths.txt lists the paths into other documents.
 """
 
@@ -27,7 +28,7 @@ def load_schemas():
     schemas = {}
     for line in sys.stdin:
         schemas.update(json.loads(line) or {})
-    for file in (TOP / "deploy/cdi").rglob("*.yaml"):
+    for file in [*(TOP / "deploy/cdi").rglob("*.yaml"), *map(pathlib.Path, sys.argv[1:])]:
         for document in yaml.load_all(file.read_text(), yaml.CSafeLoader):
             if document and document.get("kind") == "CustomResourceDefinition":
                 for version in document["spec"]["versions"]:
