@@ -39,3 +39,11 @@ deletion_is_denied() # ARGUMENT...: for kubectl delete
 }
 
 unprotect_claims() { kubectl annotate pvc --all -n "$NS" protection.decant.dev/moved- >/dev/null; }
+
+# is_same_pod POD UID: it has not been evicted or deleted.
+is_same_pod() { field_is "$1" '.metadata.uid}{.metadata.deletionTimestamp' "$2"; }
+
+# hold OBJECT: keeps it from disappearing when it is deleted, until `release OBJECT`.
+hold() { kubectl patch "$1" -n "$NS" -p '{"metadata": {"finalizers": ["tests.decant.dev/hold"]}}'; }
+# shellcheck disable=SC2016 # A directive of strategic merge patches.
+release() { kubectl patch "$1" -n "$NS" -p '{"metadata": {"$deleteFromPrimitiveList/finalizers": ["tests.decant.dev/hold"]}}'; }
