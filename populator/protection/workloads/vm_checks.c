@@ -19,6 +19,11 @@ bool dc_vm_instance_is_active(const json_t *instance)
     return instance && !dc_ws_pod_has_finished(instance);
 }
 
+static bool has_guest_to_stop(const json_t *vm, const json_t *instance)
+{
+    return dc_vm_instance_is_active(instance) && dc_workload_count_replicas(vm) > 0;
+}
+
 void dc_vm_apply_instance(json_t *vm, const json_t *objects)
 {
     const json_t *instance = dc_stop_find_related(&(struct dc_stop){.related = objects},
@@ -62,12 +67,12 @@ static const json_t *list_migrated_volumes(const json_t *vm)
     return dc_json_at(vm, "status.volumeUpdateState.volumeMigrationState.migratedVolumes");
 }
 
-/* Both conditions stay until the VM's spec has been corrected. */
 bool dc_vm_needs_recovery(const json_t *vm)
 {
     return dc_json_has_condition(vm, "ManualRecoveryRequired");
 }
 
+/* VolumesChange outlasts an interrupted migration, so this needs an active VMI. */
 static bool is_migrating_volumes(const json_t *vm, const json_t *instance)
 {
     return dc_json_has_condition(vm, "VolumesChange") ||
@@ -126,17 +131,13 @@ static bool is_in_progress(const json_t *state)
     return state && !dc_json_bool(state, "completed") && !dc_json_bool(state, "failed");
 }
 
-static bool is_migrating(const json_t *instance)
-{
-    return dc_vm_instance_is_active(instance) &&
-           is_in_progress(dc_json_at(instance, "status.migrationState"));
-}
-
 /* Returns what KubeVirt is doing with a running VM, or NULL. */
 static const char *find_activity(const json_t *vm, const json_t *instance)
 {
-    if (is_migrating(instance))
+    if (is_in_progress(dc_json_at(instance, "status.migrationState")))
         return "live migration";
+    if (is_migrating_volumes(vm, instance))
+        return "volume migration";
     if (is_in_progress(dc_json_at(instance, "status.changedBlockTracking.backupStatus")))
         return "VirtualMachineBackup";
     if (dc_json_str(vm, "status.snapshotInProgress"))
@@ -186,14 +187,16 @@ static void check_guest(const json_t *vm, const json_t *instance, struct dc_stop
 
 void dc_check_vm_state(const json_t *vm, const json_t *instance, struct dc_stop_verdict *ret)
 {
-    if (!dc_vm_instance_is_active(instance) || dc_workload_count_replicas(vm) == 0)
+    if (!has_guest_to_stop(vm, instance))
         return;
     const char *activity = find_activity(vm, instance);
 
+    /* Most of these can change the VM's PVCs, and KubeVirt rejects a stop during its snapshot. */
+    ret->is_outdated |= activity != NULL;
     if (activity)
         dc_stop_report(ret, DC_STOP_WAIT, NULL, "waiting for the %s of VirtualMachine %s",
                        activity, dc_name(vm));
-    else if (!is_migrating_volumes(vm, instance))
+    else
         check_disks(vm, instance, ret);
     check_guest(vm, instance, ret);
     if (dc_json_text_is(vm, "spec.runStrategy", "Manual"))
@@ -223,46 +226,43 @@ static bool has_new_state_pvc(struct dc_view *v, const struct dc_stop *stop, con
     return is_recorded && has_other;
 }
 
-/* --- Restores --- */
+/* --- Restores and moves of a VM that needs recovery --- */
 
-/* Whether the operation brings the VM's volumes to those in status.workload. */
-static bool redefines_volumes(const json_t *operation, const json_t *vm)
+/* Whether KubeVirt would keep the condition ManualRecoveryRequired with this definition. */
+static bool continues_migration(const json_t *definition, const json_t *vm)
 {
-    return !dc_json_at(operation, "status.operation") ||
-           (dc_json_at(operation, "spec.backup") && dc_vm_needs_recovery(vm));
-}
-
-/* The new data would go to a PVC that the VM has left, for example by a volume migration. */
-static void check_replaced_disks(const json_t *operation, const json_t *vm,
-                                 struct dc_stop_verdict *ret)
-{
-    const json_t *volume;
+    const json_t *migration;
     size_t i;
 
-    json_array_foreach (dc_json_at(operation, "status.workload.spec.template.spec.volumes"), i,
-                        volume) {
-        const char *name = dc_json_text_or_empty(volume, "name");
-        const char *claim = dc_ws_get_claim_name(volume);
+    if (!dc_json_text_is(definition, "spec.updateVolumesStrategy", "Migration"))
+        return false;
+    json_array_foreach (list_migrated_volumes(vm), i, migration) {
+        const char *claim = dc_ws_get_claim_name(
+            find_volume(definition, dc_json_text_or_empty(migration, "volumeName")));
 
-        if (claim &&
-            dc_json_find(dc_json_at(operation, "status.volumes"), "claimName", claim) &&
-            !references_pvc(vm, name, claim))
-            dc_stop_report(ret, DC_STOP_REFUSE, "Refused",
-                           "volume %s of VirtualMachine %s stopped using PVC %s after this "
-                           "operation began",
-                           name, dc_name(vm), claim);
+        if (claim && !dc_json_text_is(migration, "sourcePVCInfo.claimName", claim))
+            return true;
     }
+    return false;
 }
 
-static void check_target(const json_t *operation, const json_t *vm, struct dc_stop_verdict *ret)
+/* A restore that begins in this state ends it. One that has waited for the migration may not. */
+static void check_recovery(const json_t *operation, const json_t *vm,
+                           struct dc_stop_verdict *ret)
 {
-    if (!redefines_volumes(operation, vm))
-        check_replaced_disks(operation, vm, ret);
-    if (dc_stop_replaces_data(operation) && dc_vm_needs_recovery(vm) &&
-        dc_json_text_is(operation, "status.workload.spec.updateVolumesStrategy", "Migration"))
+    if (!dc_vm_needs_recovery(vm))
+        return;
+    if (!dc_stop_replaces_data(operation))
+        dc_stop_report(
+            ret, DC_STOP_REFUSE, "CannotMove",
+            "a volume migration of VirtualMachine %s was interrupted "
+            "(ManualRecoveryRequired). Reference the original PVCs in its spec first",
+            dc_name(vm));
+    else if (!dc_json_at(operation, "status.operation") &&
+             continues_migration(dc_json_at(operation, "status.workload"), vm))
         dc_stop_report(ret, DC_STOP_REFUSE, "Refused",
-                       "a volume migration of VirtualMachine %s was interrupted, and the VM "
-                       "would not start (ManualRecoveryRequired)",
+                       "a volume migration of VirtualMachine %s was interrupted after the "
+                       "restore began",
                        dc_name(vm));
 }
 
@@ -283,7 +283,7 @@ static bool is_changing_state(const json_t *vm, const json_t *instance)
 static void check_transitions(const json_t *vm, const json_t *instance,
                               struct dc_stop_verdict *ret)
 {
-    if (!dc_vm_instance_is_active(instance) || dc_workload_count_replicas(vm) == 0)
+    if (!has_guest_to_stop(vm, instance))
         return;
     if (is_migrating_volumes(vm, instance))
         dc_stop_report(ret, DC_STOP_WAIT, NULL,
@@ -308,8 +308,8 @@ void dc_check_vms(struct dc_view *v, const struct dc_stop *stop, struct dc_stop_
             dc_check_vm_state(vm, instance, ret);
         check_transitions(vm, instance, ret);
         if (dc_stop_is_target(record))
-            check_target(stop->operation, vm, ret);
+            check_recovery(stop->operation, vm, ret);
         else
-            ret->is_outdated |= is_migrating(instance) || has_new_state_pvc(v, stop, vm);
+            ret->is_outdated |= has_new_state_pvc(v, stop, vm);
     }
 }

@@ -353,6 +353,8 @@ static void sync_firmware(const json_t *vm)
 
 /* --- Instances --- */
 
+#define TEMPORARY_POD "kubevirt.io/ephemeral-provisioning"
+
 /*
  * Whether the PVC exists, and any DataVolume that owns it is usable (pvc.go,
  * VolumeReadyToAttachToNode).
@@ -381,6 +383,7 @@ const json_t *sim_find_launcher(const json_t *vm)
 
     sim_each (pod, DC_KUBE_POD, sim_namespace(vm))
         if (instance && sim_is_owned_by(pod, instance) && !has_finished(pod) &&
+            !dc_json_annotation(pod, TEMPORARY_POD) &&
             (!oldest || dc_json_compare_creation(pod, oldest) < 0))
             oldest = pod;
     return oldest;
@@ -451,11 +454,42 @@ static void attach_hotplugged_disks(const json_t *instance, const json_t *launch
                             dc_json_str(launcher, "spec.nodeName"), sim_dump(volumes)));
 }
 
+/*
+ * A pod without a guest is the first consumer of the DataVolumes that wait for one
+ * (pkg/virt-controller/watch/vmi/lifecycle.go, sync).
+ */
+static void sync_temporary_pod(const json_t *instance)
+{
+    const char *ns = sim_namespace(instance),
+               *name = sim_text("virt-launcher-%s-tmp", sim_name(instance));
+    const json_t *pod = sim_get(DC_KUBE_POD, ns, name), *volume;
+    json_t *volumes = sim_keep(json_array());
+    size_t i;
+
+    json_array_foreach (dc_json_at(instance, "spec.volumes"), i, volume) {
+        const char *claim = get_claim_name(volume);
+
+        if (claim && awaits_consumer(sim_get(DC_KUBE_DATAVOLUME, ns, claim)))
+            add_pod_volume(volumes, dc_json_str(volume, "name"), claim);
+    }
+    if (json_array_size(volumes) > 0 && !pod)
+        try_create(
+            DC_KUBE_POD,
+            sim_yaml("{apiVersion: v1, kind: Pod, metadata: {namespace: %s, name: %s, "
+                     "ownerReferences: %s, annotations: {kubevirt.io/domain: %s, " TEMPORARY_POD
+                     ": 'true'}}, spec: {containers: [{name: compute, image: "
+                     "virt-launcher}], volumes: %s}}",
+                     ns, name, make_owner(instance), sim_name(instance), sim_dump(volumes)));
+    else if (json_array_size(volumes) == 0 && pod && !dc_json_is_deleting(pod))
+        sim_delete(pod);
+}
+
 static void sync_instance(const json_t *vm, const json_t *instance)
 {
     const json_t *pod = sim_find_launcher(instance);
     const bool has_started = dc_json_at(instance, "status.phase");
 
+    sync_temporary_pod(instance);
     if (!pod && has_started)
         sim_patch_status(instance, "{phase: Failed}");
     else if (!pod)

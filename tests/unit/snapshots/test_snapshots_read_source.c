@@ -153,6 +153,10 @@ static void describe_consistency(struct scene *s)
 }
 
 // clang-format off
+#define INSTANCE "vmi.kind=VirtualMachineInstance vmi.metadata.name=db "
+#define HOTPLUGGED_INTO(vm) \
+    POD("hp") "hp#kubevirt.io=hotplug-disk hp.metadata.ownerReferences=[{'kind':'Pod','uid':'launcher'}] " \
+    "launcher.kind=Pod launcher@kubevirt.io/domain=" vm " "
 #define SECOND_VOLUME \
     "logs.kind=PersistentVolumeClaim logs.spec.volumeName=pv2 logs.status.phase=Bound " \
     "pv2.kind=PersistentVolume pv2.spec={'csi':{'driver':'d'},'claimRef':{'name':'logs'}} " \
@@ -164,8 +168,18 @@ static const struct scene_case the_status_reflects_pods_instances_and_group_clas
     {"a pod uses the PVC", OF_PVC POD("p") "p.status.phase=Running",
      "data UntestedStorage Online OneVolume"},
     {"a VM is off", OF_VM, "data UntestedStorage Stopped OneVolume"},
-    {"a VM runs", OF_VM "vmi.kind=VirtualMachineInstance vmi.metadata.name=db",
+    {"a VM runs", OF_VM INSTANCE, "data UntestedStorage NoGuestAgent OneVolume"},
+    {"its guest has powered off", OF_VM INSTANCE "vmi.status.phase=Succeeded",
+     "data UntestedStorage Stopped OneVolume"},
+    {"its disk is hotplugged", OF_VM INSTANCE HOTPLUGGED_INTO("db"),
      "data UntestedStorage NoGuestAgent OneVolume"},
+    {"it is off, and another VM has its disk", OF_VM HOTPLUGGED_INTO("rescue"),
+     "data UntestedStorage Online OneVolume"},
+    {"the hotplug pod's owner is gone", OF_VM HOTPLUGGED_INTO("db") "launcher=null",
+     "data UntestedStorage Online OneVolume"},
+    {"the launcher pod owns another kind of pod",
+     OF_VM HOTPLUGGED_INTO("db") "hp#kubevirt.io=other",
+     "data UntestedStorage Online OneVolume"},
     {"there is no group class", SECOND_VOLUME,
      "data logs UntestedStorage NoGroupSnapshotClass"},
     {"group snapshots are not installed",
@@ -215,52 +229,53 @@ static void record_workloads(struct scene *s)
     dc_autojson json_t *deployments = scene_list(s, DC_KUBE_DEPLOYMENT),
                        *sets = scene_list(s, DC_KUBE_STATEFULSET),
                        *pods = scene_list(s, DC_KUBE_POD);
-    dc_autojson json_t *status = json_pack("{s[{ss}]}", "volumes", "claimName", "data");
+    dc_autojson json_t *status =
+        json_pack("{s[{ss}{ss}]}", "volumes", "claimName", "data", "claimName", "more");
     const struct dc_ws_findings f = {.workload = scene_get(s, "source"),
+                                     .instance = scene_get(s, "vmi"),
                                      .deployments = deployments,
                                      .stateful_sets = sets,
                                      .pods = pods};
     struct dc_ws_refusal refusal = {0};
-    const json_t *record;
+    const json_t *volume;
     size_t i;
 
-    SCENE_CALL(s->lacked_memory = !dc_ws_record_workloads(status, &f, &refusal));
+    SCENE_CALL(s->lacked_memory = !dc_ws_record_workloads(
+                   status, json_object_get(s->objects, "s"), &f, &refusal));
     assert_true(s->lacked_memory || !refusal.reason);
     s->lacked_memory &= !refusal.reason;
     add_refusal(s, &refusal);
     add_each(s, "on=", dc_json_at(status, "copy.nodes"), "name");
-    json_array_foreach (dc_json_at(status, "copy.workloads"), i, record) {
-        scene_add(s, true, "%s=%d", dc_json_str(record, "name"),
-                  (int)dc_json_int(record, "replicas"));
-        scene_add(s, dc_json_str(record, "runStrategy"), "%s",
-                  dc_json_str(record, "runStrategy"));
-        scene_add(s, dc_json_str(record, "whenScaled"), "%s",
-                  dc_json_str(record, "whenScaled"));
-    }
+    add_each(s, "", dc_json_at(status, "copy.workloads"), "name");
+    json_array_foreach (json_object_get(status, "volumes"), i, volume)
+        scene_add(s, json_object_get(volume, "group"), "later=%s",
+                  dc_json_str(volume, "claimName"));
 }
 
 #define VM "source.kind=VirtualMachine source.spec."
+#define OTHER_WORKLOAD            \
+    WORKLOAD("web", "Deployment") \
+    "web.spec.template.spec.volumes.0.persistentVolumeClaim.claimName=more "
+#define VMI "vmi.kind=VirtualMachineInstance "
 
-static const struct scene_case the_record_shows_how_to_start_each_workload[] = {
-    {"a Deployment", LOW_MEMORY, "db=2"},
-    {"it has one replica", "db.spec.replicas=1", "db=1"},
+static const struct scene_case the_status_lists_the_workloads_to_stop[] = {
+    {"a Deployment", LOW_MEMORY, "db"},
     {"it uses another PVC",
      "db.spec.template.spec.volumes.0.persistentVolumeClaim.claimName=logs", ""},
     {"it is being deleted", "db" DELETING, ""},
-    {"scaling would delete the PVCs",
-     LOW_MEMORY
-     "db.kind=StatefulSet db.spec.persistentVolumeClaimRetentionPolicy.whenScaled=Delete",
-     "db=2 Delete"},
-    {"two pods on one node", LOW_MEMORY POD("a") POD("b"), "on=node db=2"},
-    {"a pod without a node", POD("a") "a.spec.nodeName=null", "db=2"},
-    {"a finished pod", POD("a") "a.status.phase=Succeeded", "db=2"},
-    {"a pod is the source", "source.kind=Pod", ""},
-    {"a VM that always runs", LOW_MEMORY VM "runStrategy=Always", "source=1 Always"},
-    {"a VM with spec.running", VM "running=true", "source=1 Always"},
-    {"a halted VM that is shutting down", VM "running=false source.status.created=true",
-     "source=0"},
-    {"a manual VM that is off", VM "runStrategy=Manual", "source=0"},
-    {"a manual VM that runs", VM "runStrategy=Manual source.status.created=true", "InUse"},
+    {"two pods on one node", LOW_MEMORY POD("a") POD("b"), "on=node db"},
+    {"a pod without a node", POD("a") "a.spec.nodeName=null", "db"},
+    {"a finished pod", POD("a") "a.status.phase=Succeeded", "db"},
+    {"two workloads stop together", OTHER_WORKLOAD, "db web"},
+    {"they take turns", LOW_MEMORY OTHER_WORKLOAD "s.spec.copy.rolling=true",
+     "db web later=data"},
+    {"a pod is the source", "source.kind=Pod", "db"},
+    {"a VM", LOW_MEMORY VM "runStrategy=Always " VMI, "source"},
+    {"a VM that has to be awaited", VM "running=true " VMI "vmi.status.migrationState={}",
+     "source"},
+    {"a manual VM that is off", VM "runStrategy=Manual " VMI "vmi.status.phase=Succeeded",
+     "source"},
+    {"a manual VM that runs", VM "runStrategy=Manual " VMI, "InUse"},
 };
 
 static void describe_pod(struct scene *s)
@@ -329,7 +344,7 @@ int main(void)
         SCENE_TABLE(stopping_operations_are_listed_by_kind, "op.status.stopped=true ",
                     count_stopping_operations),
         SCENE_TABLE(every_pod_that_can_write_is_found, RUNNING_POD, describe_pod),
-        SCENE_TABLE(the_record_shows_how_to_start_each_workload, WORKLOAD("db", "Deployment"),
+        SCENE_TABLE(the_status_lists_the_workloads_to_stop, WORKLOAD("db", "Deployment"),
                     record_workloads),
         SCENE_TABLE(a_snapshot_begins_only_with_every_response, SOURCE, begin_snapshot),
         SCENE_TABLE(the_status_reflects_pods_instances_and_group_classes, SOURCE,
