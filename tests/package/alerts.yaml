@@ -228,6 +228,7 @@ tests:
     input_series:
       - {series: 'decant_workload_not_ready{name="crashes", reason="CrashLoopBackOff"}', values: '1x20 stale'}
       - {series: 'decant_workload_not_ready{name="slow", reason="PodsStarting"}', values: '1x40'}
+      - {series: 'decant_workload_not_ready{name="rolling", reason="PodsStarting"}', values: '1x8 stale _x19 1x8 stale'}
       - {series: 'decant_snapshot_schedule_last_failed{name="refused"}', values: '1x40'}
       - {series: 'decant_snapshot_schedule_last_failed{name="retried"}', values: '1x20 0x20'}
     promql_expr_test:

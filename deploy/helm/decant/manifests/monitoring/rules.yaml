@@ -199,25 +199,26 @@ spec:
             description: >-
               The schedule has taken no complete snapshot in time. kubectl describe workloadsnapshot {{ $labels.name }} -n
               {{ $labels.namespace }} says why.
-        # The subquery remembers the last value, because a workload stays stopped while no controller runs.
+        # The subquery remembers the last value, because the pods stay away while no controller runs.
         - alert: DecantWorkloadStopped
           expr: time() - (last_over_time(max(decant_workload_restart_deadline_timestamp_seconds)[2d:1m]) > 0) > 0
           for: 2m
           labels: {severity: critical}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantworkloadstopped
-            summary: 'Decant should have started a workload again {{ $value | humanizeDuration }} ago'
+            summary: 'Decant should have let stopped pods start again {{ $value | humanizeDuration }} ago'
             description: Check that the controller runs, and find the snapshot or restore whose status.stopped is true.
+        # The replicas of a move or rolling snapshot start one after another. Each has half an hour.
         - alert: DecantWorkloadNotReady
           expr: >-
             max by (namespace, kind, name) (decant_workload_not_ready{reason!="PodsStarting"}) or
             max by (namespace, kind, name) (decant_workload_not_ready) and
-            max by (namespace, kind, name) (decant_workload_not_ready offset 30m)
+            count_over_time(max by (namespace, kind, name) (decant_workload_not_ready)[30m:1m]) >= 30
           for: 2m
           labels: {severity: critical}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantworkloadnotready
-            summary: 'The workload that {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} stopped is not Ready again'
+            summary: 'Pods that {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} stopped are not Ready again'
             description: kubectl decant status -n {{ $labels.namespace }} says why.
         - alert: DecantSnapshotFailed
           expr: >-
@@ -226,7 +227,7 @@ spec:
           labels: {severity: warning}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantsnapshotfailed
-            summary: 'The latest snapshot of {{ $labels.namespace }}/{{ $labels.name }} has failed'
+            summary: 'The latest snapshot of {{ $labels.namespace }}/{{ $labels.name }} was refused or has failed'
             description: kubectl decant status -n {{ $labels.namespace }} says why.
         - alert: DecantScheduleUsesUpgradeException
           expr: max by (namespace, kind, name, reason) (decant_schedule_upgrade_exception) > 0
@@ -436,19 +437,19 @@ spec:
           labels: {severity: warning, scope: cluster}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantsnapshotfailed
-            summary: 'The latest snapshots of {{ $value }} schedules have failed'
+            summary: 'The latest snapshots of {{ $value }} schedules were refused or have failed'
             description: kubectl decant status -A shows which.
         - alert: DecantWorkloadNotReady
           expr: >-
             (max(decant_controller_affected_objects{problem="workload_failing"}) > 0 or
-            max(decant_controller_affected_objects{problem="workload_not_ready"}) > 0 and
+            min_over_time(max(decant_controller_affected_objects{problem="workload_not_ready"})[30m:1m]) > 0 and
             max(decant_controller_affected_objects{problem="workload_not_ready"} offset 30m) > 0)
             unless on () decant_workload_not_ready
           for: 2m
           labels: {severity: critical, scope: cluster}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantworkloadnotready
-            summary: '{{ $value }} workloads that Decant stopped are not Ready again'
+            summary: '{{ $value }} snapshots, restores or moves have stopped pods that are not Ready again'
             description: kubectl decant status -A shows which.
         - alert: DecantKeptVolumesPileUp
           expr: >-
