@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# Nightly backups on storage without snapshots, such as local-path. Decant stops the StatefulSet, copies its
-# volumes, starts it again, and uploads the copies. The namespace needs the roles decant-exports and decant-restores.
+# Nightly backups on storage without snapshots, such as local-path. Decant stops all pods of the StatefulSet together,
+# copies their volumes, lets them start again, and uploads the copies. The namespace needs the roles decant-exports and
+# decant-restores. To keep a replicated workload available, see rolling-backups.yaml.
 apiVersion: protection.decant.dev/v1alpha1
 kind: WorkloadSnapshot
 metadata: {name: wiki}
