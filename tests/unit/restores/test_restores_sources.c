@@ -572,6 +572,24 @@ static void an_inactive_state_pvc_is_deleted_with_its_vm(void **state)
     scene_check(NEW, rows, DC_LEN(rows), describe_owner);
 }
 
+static void describe_rolling_notice(struct scene *s)
+{
+    const struct dc_wr_findings f = {.snapshot = json_object_get(s->objects, "snapshot")};
+    json_t *status = json_object_get(s->objects, "status");
+    bool ok;
+
+    SCENE_CALL(ok = dc_wr_add_rolling_notice(status, &f));
+    s->lacked_memory = !ok;
+    scene_add(s, dc_json_bool(status, "sourceRolling"), "rolling");
+}
+
+static const struct scene_case a_restore_reports_volumes_from_different_stops[] = {
+    {"two volumes", LOW_MEMORY, "rolling"},
+    {"one of them", "status.volumes=[{}]", ""},
+    {"the replicas stopped together", "snapshot.status.sourceIndications.0.indication=Stopped",
+     ""},
+};
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -588,5 +606,12 @@ int main(void)
         cmocka_unit_test(an_inactive_state_pvc_is_deleted_with_its_vm),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(a_restore_reports_volumes_from_different_stops,
+                    "status.volumes=[{},{}] "
+                    "snapshot.status.sourceIndications=[{'indication':'Rolling'}] ",
+                    describe_rolling_notice),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL) + scene_run_tables(tables, DC_LEN(tables));
 }

@@ -2,6 +2,7 @@
 /* test_snapshots_facts.c - which objects count as parts of a snapshot or a schedule. */
 #include "schedule_scene.h"
 
+#include "runtime/schedule/schedule.h"
 #include "snapshots/controller.h"
 #include "snapshots/objects.h"
 
@@ -97,11 +98,51 @@ static void a_schedule_deletes_only_its_own_snapshots(void **state)
     scene_check(SCHEDULE KEEPS_TWO, rows, DC_LEN(rows), reconcile_schedule);
 }
 
+/* Gives the schedule's health at 00:30, and the minutes that it allows for a snapshot. */
+static void describe_schedule(struct scene *s)
+{
+    const int64_t midnight_s = 86400, grace_s = 6 * 3600;
+
+    s->view->wall_ms = (midnight_s + 1800) * 1000;
+    reconcile_schedule(s);
+    scene_add(
+        s, true, "%s",
+        dc_json_str(dc_json_find(dc_json_at(s->out.status, "conditions"), "type", "Scheduled"),
+                    "reason"));
+    scene_add(s, dc_json_at(s->out.status, "startingSnapshot"), "retries");
+    scene_add(s, true, "%d",
+              (int)((dc_time_s(s->out.status, "overdueTime") - midnight_s - grace_s) / 60));
+}
+
+#define STOPPING                                                                   \
+    "db.kind=WorkloadSnapshot db.metadata.creationTimestamp=1970-01-01T12:00:00Z " \
+    "db.spec={'schedule':'@daily','source':{'name':'db'},'deadlineSeconds':60} "   \
+    "db.spec.copy={'timeoutSeconds':540} "                                         \
+    "db.status.lastScheduleTime=1970-01-02T00:00:00Z " SNAPSHOT(1) FAILED          \
+        "s1.status.readyToUse=false s1.status.volumes.0.group=2 "                  \
+        "s1.status.copy={'phase':'Finished','endTime':'1970-01-02T00:01:00Z'} "
+#define ROLLING "db.spec.copy.rolling=true "
+
+static void a_schedule_allows_for_each_stop_and_repeats_none(void **state)
+{
+    static const struct scene_case rows[] = {
+        {"refused before any stop", "", "LastFailed retries 10"},
+        {"a rolling snapshot of three replicas", ROLLING, "LastFailed retries 30"},
+        {"its first replica has not come back",
+         ROLLING "s1.status.copy.group=1 s1.status.copy.stopTime=1970-01-02T00:00:10Z",
+         "LastFailed 30"},
+    };
+
+    (void)state;
+    scene_check(STOPPING, rows, DC_LEN(rows), describe_schedule);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_snapshot_trusts_and_deletes_only_its_own_volume_snapshots),
         cmocka_unit_test(a_schedule_deletes_only_its_own_snapshots),
+        cmocka_unit_test(a_schedule_allows_for_each_stop_and_repeats_none),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
