@@ -61,11 +61,12 @@ bool dc_kube_is_eviction(const struct dc_kube_request_summary *asked)
 }
 
 /*
- * Not our text: admission fails closed with 403 or 422 while an API server that has just started
- * loads its policies and their parameters. See apiserver/pkg/admission/plugin/policy, v1.36.
+ * Admission fails closed with 403 or 422 while an API server that has just started loads its
+ * policies and their parameters. See apiserver/pkg/admission/plugin/policy, v1.36.
  */
 static bool is_admission_starting(const json_t *body)
 {
+    /* Not our text: these errors have no reason of their own. */
     const char *message = dc_json_text_or_empty(body, "message");
 
     return strstr(message, "not yet ready to handle request") ||

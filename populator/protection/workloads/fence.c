@@ -137,6 +137,7 @@ static void record_responses(const struct dc_view *v, struct dc_fence *f)
         f->has_labelled_namespace = a->answer == DC_KUBE_DONE;
         return;
     }
+    /* Not our text: the API server puts the policy's message into its own. */
     const bool is_up = strstr(dc_json_text_or_empty(a->body, "message"), PROBE_DENIAL) != NULL;
 
     if (f->wanted ? is_up : a->answer == DC_KUBE_DONE)

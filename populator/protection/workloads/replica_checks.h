@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * workloads/replica_checks.h - predicts whether evicted pods come back as they were, and whether
- * the other replicas serve meanwhile.
+ * workloads/replica_checks.h - predicts whether evicted pods come back as they were, and
+ * whether the other replicas serve meanwhile.
  */
 #pragma once
 #include "workloads/stop_checks.h"

@@ -69,17 +69,16 @@ static void record_workloads(struct scene *s)
 {
     dc_autojson json_t *deployments = scene_list(s, DC_KUBE_DEPLOYMENT);
     const struct dc_ws_findings f = {.workload = scene_get(s, "vm"),
+                                     .instance = scene_get(s, "vmi"),
                                      .deployments = deployments};
     struct dc_ws_refusal refusal = {0};
     const json_t *record;
     size_t i;
 
-    if (!dc_ws_record_workloads(json_object_get(s->objects, "status"), &f, &refusal))
+    if (!dc_ws_record_workloads(json_object_get(s->objects, "status"), NULL, &f, &refusal))
         scene_add(s, true, "%s", refusal.reason);
     json_array_foreach (dc_json_at(s->objects, "status.copy.workloads"), i, record)
-        scene_add(s, true, "%s=%d%s", dc_json_str(record, "name"),
-                  (int)dc_json_int(record, "replicas"),
-                  dc_json_text_or_empty(record, "runStrategy"));
+        scene_add(s, true, "%s", dc_json_str(record, "name"));
 }
 
 static void only_our_exact_copy_counts(void **state)
@@ -93,6 +92,8 @@ static void only_our_exact_copy_counts(void **state)
         {"bound although it is paused", PAUSED, "claim is_paused failure"},
         {"resumed before the copying began", PENDING "s.status=null c.spec.volumeName=null",
          "claim failure"},
+        {"resumed before its group's turn", "v.group=1", "claim failure"},
+        {"an earlier group's copy", "s.status.copy={'group':1}", "claim is_complete"},
         {"a paused copy", PENDING PAUSED "c.spec.volumeName=null", "claim is_paused"},
         {"an event reason does not mean provisioned",
          PENDING "p.status.conditions.0.reason=CloneSourceInUse", "claim"},
@@ -167,12 +168,13 @@ static void copies_stay_until_every_bucket_has_them(void **state)
 static void only_the_users_of_the_pvcs_are_stopped(void **state)
 {
     static const struct scene_case rows[] = {
-        {"a Deployment uses it", "", "web=2"},
+        {"a Deployment uses it", "", "web"},
         {"it uses another PVC", "status.volumes.0.claimName=other", ""},
         {"it is being deleted", "web.metadata.deletionTimestamp=now", ""},
-        {"a stopped VM", VM, "vm=0"},
-        {"a manually started VM", VM "vm.status.created=true", "InUse"},
-        {"a running VM", VM "vm.spec.runStrategy=Always", "vm=1Always"},
+        {"a stopped VM", VM, "vm"},
+        {"a manually started VM", VM "vm.status.created=true vmi.kind=VirtualMachineInstance",
+         "InUse"},
+        {"a running VM", VM "vm.spec.runStrategy=Always", "vm"},
     };
 
     (void)state;

@@ -7,8 +7,10 @@
 
 #include "runtime/move_names.h"
 #include "runtime/names.h"
+#include "runtime/stop_names.h"
 #include "snapshots/copies/stop.h"
 #include "snapshots/copies/stop_plan.h"
+#include "workloads/fence.h"
 
 #define AT(second) "1970-01-01T00:00:" #second "Z"
 // clang-format off
@@ -18,20 +20,30 @@
     "s.spec={'source':{},'deadlineSeconds':60,'copy':{'timeoutSeconds':60}} " \
     "s.status={'phase':'InProgress','stopped':false,'volumes':[{'claimName':'data'}]} " \
     "s.status.copy={'phase':'Checking','nodes':[{'name':'node'}],'workloads':[" \
-    "{'kind':'Deployment','name':'db','uid':'db','generation':1,'replicas':2}]} " \
-    "db.kind=Deployment db.metadata.generation=1 db.spec.replicas=2 node.kind=Node "
+    "{'kind':'Deployment','name':'db','uid':'db','generation':1,'replicas':0}]} " \
+    "db.kind=Deployment db.metadata.generation=1 db.spec.replicas=2 node.kind=Node " \
+    "db-h.kind=ReplicaSet db-h.spec={'replicas':2,'template':{'spec':{}}} db-h" OWNED_BY("db")
+/* The record has replicas, so the workload is scaled. That is how version 0.6.0 stopped it. */
 #define STOPPING \
-    "s.status.stopped=true s.status.copy.phase=Stopping s.status.copy.stopTime=" AT(20) " "
+    "s.status.stopped=true s.status.copy.phase=Stopping s.status.copy.stopTime=" AT(20) " " \
+    "n.kind=Namespace n#" DC_LABEL_STOPPING "=s s#" DC_LABEL_STOPPING "=yes " \
+    "s.status.copy.workloads.0.replicas=2 "
+#define MARKED "db-h@" DC_ANNOTATION_STOPPED_BY "=s "
 #define SCALED   "db.metadata.generation=2 db.spec.replicas=0 "
 #define COPYING  STOPPING SCALED "s.status.copy.phase=Copying s.status.copy.startTime=" AT(25) " "
 #define COPIED   COPYING "s.status.creationTime=then "
-#define STARTING COPYING "s.status.copy.phase=Starting "
+#define STARTING COPIED "s.status.copy.phase=Starting "
 #define SECOND_WORKLOAD \
     "web.kind=StatefulSet s.status.copy.workloads.1.kind=StatefulSet " \
     "s.status.copy.workloads.1.name=web s.status.copy.workloads.1.uid=web "
 #define POD_SPEC \
     "pod.spec={'nodeName':'node','volumes':[{'persistentVolumeClaim':{'claimName':'data'}}]} "
 #define POD "pod.kind=Pod " POD_SPEC
+#define REPLICA \
+    POD "pod#pod-template-hash=h pod.metadata.ownerReferences=[{'kind':'ReplicaSet','name':'db-h'}] "
+#define BUDGET_USED_UP \
+    "pdb.kind=PodDisruptionBudget pdb.spec.selector={} pdb.status={'expectedPods':2,'desiredHealthy':1} "
+#define TWO_GROUPS "s.status.volumes.1.claimName=logs s.status.volumes.1.group=1 "
 #define WITH_COPY "s.status.volumes.0.copyName=copy s.status.volumes.0.restoreSize=1Gi "
 #define OWNED_BY(uid) ".metadata.ownerReferences=[{'uid':'" uid "','controller':true}] "
 #define PROVISIONED \
@@ -57,11 +69,46 @@
 #define FINISHES        "copy.phase=Finished stopped=false"
 #define REFUSES(reason) "copy.phase=Finished copy.failure=" reason
 
+/* Also plays the API server for the requests of the fence, whose policy may be missing. */
+static void reconcile_with_fence(struct dc_view *v, const json_t *snapshot, void *state,
+                                 struct dc_outcome *out)
+{
+    const struct scene *s = v->context;
+
+    dc_ws_stop_reconciler.reconcile(v, snapshot, state, out);
+    while (out->step == DC_FENCE_STEP && !out->incomplete) {
+        const bool is_up = out->requests[0].dry_run && dc_stop_is_held(snapshot) &&
+                           !dc_json_bool(s->objects, "noPolicy");
+        const struct dc_answer answer = {.answer = is_up ? DC_KUBE_DENIED : DC_KUBE_DONE,
+                                         .body = is_up ? json_object_get(s->objects, "denial")
+                                                       : NULL};
+
+        assert_false(out->status);
+        v->step = DC_FENCE_STEP;
+        v->answers = &answer;
+        v->now_ms += dc_json_bool(s->objects, "noPolicy") ? 90000 : 0;
+        dc_outcome_done(out);
+        dc_ws_stop_reconciler.reconcile(v, snapshot, state, out);
+    }
+}
+
+static void run_reconciler(struct scene *s, void (*reconcile)(struct dc_view *, const json_t *,
+                                                              void *, struct dc_outcome *))
+{
+    struct dc_reconciler reconciler = dc_ws_stop_reconciler;
+
+    reconciler.reconcile = reconcile;
+    s->view->context = s;
+    scene_change(s, "denial.message='the fence is up'");
+    scene_reconcile(s, &reconciler, "s");
+}
+
 static void describe_step(struct scene *s)
 {
-    static const char *const fields[] = {"copy.phase", "stopped", "copy.failure", NULL};
+    static const char *const fields[] = {"copy.phase", "stopped", "copy.failure", "copy.group",
+                                         NULL};
 
-    scene_reconcile(s, &dc_ws_stop_reconciler, "s");
+    run_reconciler(s, reconcile_with_fence);
     scene_add_status_changes(s, "s", fields);
     scene_add_writes(s);
 }
@@ -75,15 +122,24 @@ static const struct scene_case nothing_stops_until_every_check_has_passed[] = {
     {"a read succeeds at the second attempt", "read.deployments=denied once=true", STOPS},
     {"an unrelated pod uses the PVC", LOW_MEMORY POD, REFUSES("InUse")},
     {"the workload has changed", SCALED, "copy.phase=null stopped=null"},
-    {"the dry run times out", "write.deployments=timeout", "retries"},
-    {"the dry run has a conflict", "write.deployments=conflict", "retries"},
-    {"the dry run is denied", "write.deployments=denied", REFUSES("NotAllowed")},
+    {"the dry run times out", "write.replicasets=timeout", "retries"},
+    {"the dry run has a conflict", "write.replicasets=conflict", "retries"},
+    {"the dry run is denied", "write.replicasets=denied", REFUSES("NotAllowed")},
+    {"the pod may not be deleted", REPLICA "write.pods=denied failingVerb=delete",
+     REFUSES("NotAllowed")},
+    {"it can be created again", LOW_MEMORY REPLICA, STOPS},
+    {"it cannot", REPLICA "write.pods=denied failingVerb=create", REFUSES("PodsRejected")},
+    {"that is unknown", REPLICA "write.pods=timeout failingVerb=create", "retries"},
+    {"that is tried only right before the stop",
+     REPLICA BUDGET_USED_UP "write.pods=denied failingVerb=create", "copy.phase=Provisioning"},
+    {"the copies of earlier groups are complete", WITH_COPY TWO_GROUPS "s.status.copy.group=1",
+     STOPS},
     {"the Clone is invalid", WITH_COPY "write.clones=invalid", REFUSES("NotAllowed")},
     {"the copy's name is taken", WITH_COPY "write.persistentvolumeclaims=exists",
      REFUSES("NotAllowed")},
     {"the copy has no volume yet", WITH_COPY, "copy.phase=Provisioning"},
     {"our own copy is ready", PROVISIONED "write.clones=exists", STOPS},
-    {"a stopped workload needs no dry run", "db.spec.replicas=0 write.deployments=denied",
+    {"a stopped workload needs no dry run", "db-h.spec.replicas=0 write.replicasets=denied",
      STOPS},
     {"the node is unreachable", "node.spec.taints=[{'key':'node.kubernetes.io/unreachable'}]",
      REFUSES("NodeNotReady")},
@@ -132,7 +188,20 @@ static const struct scene_case a_snapshot_takes_its_turn_and_hands_over_to_readi
      FINISHES " WorkloadReady=Unknown"},
 };
 
+#define EVICTS "s.status.copy.workloads.0.replicas=0 "
+
 static const struct scene_case a_copy_counts_only_if_no_pod_could_write[] = {
+    {"a pod is evicted", EVICTS REPLICA, "patch:db-h create:pod"},
+    {"it has been tried before the stop",
+     EVICTS REPLICA "db-h.spec.template.spec.volumes=[{'secret':{'secretName':'gone'}}]",
+     "patch:db-h create:pod"},
+    {"its budget is used up meanwhile", EVICTS REPLICA BUDGET_USED_UP, "copy.phase=Starting"},
+    {"the eviction is refused", EVICTS MARKED REPLICA "write.pods=conflict", "retries"},
+    {"it is denied", EVICTS MARKED REPLICA "write.pods=denied",
+     "copy.phase=Starting copy.failure=NotAllowed"},
+    {"the fence's policy is missing", EVICTS REPLICA "noPolicy=true",
+     "copy.phase=Starting copy.failure=NotAllowed"},
+    {"the pod is gone", EVICTS MARKED, "copy.phase=Copying"},
     {"the workload is running", "", "patch:db replicas=0"},
     {"only running workloads are scaled",
      SECOND_WORKLOAD "s.status.copy.workloads.1.replicas=1", "patch:db replicas=0"},
@@ -157,6 +226,12 @@ static const struct scene_case a_copy_counts_only_if_no_pod_could_write[] = {
 static const struct scene_case only_a_deleted_workload_is_not_started_again[] = {
     {"it is stopped", LOW_MEMORY, "patch:db replicas=2"},
     {"it is running again", "db.spec.replicas=2", FINISHES},
+    {"its ReplicaSet has to be woken", "db.spec.replicas=2 " MARKED, "patch:db-h"},
+    {"another group follows",
+     LOW_MEMORY "db.spec.replicas=2 s.status.volumes.0.creationTime=then " TWO_GROUPS,
+     "copy.phase=Provisioning stopped=false copy.group=1"},
+    {"the stop was called off", "db.spec.replicas=2 s.status.creationTime=null",
+     "copy.phase=Provisioning stopped=false"},
     {"it was deleted", "db=null", FINISHES},
     {"reading it times out", "read.deployments=timeout", "retries"},
     {"reading it is denied", "read.deployments=denied", "retries"},
@@ -181,17 +256,14 @@ static unsigned releases;
 static void reconcile_and_count(struct dc_view *v, const json_t *snapshot, void *state,
                                 struct dc_outcome *out)
 {
-    dc_ws_stop_reconciler.reconcile(v, snapshot, state, out);
+    reconcile_with_fence(v, snapshot, state, out);
     releases += out->n_requests > 0 && out->requests[0].verb == DC_KUBE_JSON_PATCH;
 }
 
 static void count_releases(struct scene *s)
 {
-    struct dc_reconciler reconciler = dc_ws_stop_reconciler;
-
-    reconciler.reconcile = reconcile_and_count;
     releases = 0;
-    scene_reconcile(s, &reconciler, "s");
+    run_reconciler(s, reconcile_and_count);
     scene_add(s, true, "%u", releases);
     scene_add(s, s->out.status, "%s", dc_json_text_or_empty(s->out.status, "copy.phase"));
 }
@@ -220,17 +292,13 @@ static void reconcile_and_record_again(struct dc_view *v, const json_t *snapshot
 
 static void begin_again(struct scene *s)
 {
-    struct dc_reconciler reconciler = dc_ws_stop_reconciler;
-
-    reconciler.reconcile = reconcile_and_record_again;
-    s->view->context = s;
-    scene_reconcile(s, &reconciler, "s");
+    run_reconciler(s, reconcile_and_record_again);
     scene_add(s, true, "%s", dc_json_text_or_empty(s->out.status, "copy.phase"));
 }
 
 static const struct scene_case a_changed_workload_needs_its_own_dry_run[] = {
     {"it passes", "", "Stopping"},
-    {"it is denied", "write.deployments=denied", "Finished"},
+    {"it is denied", "write.replicasets=denied", "Finished"},
 };
 
 static void describe_reports(struct scene *s)
@@ -240,22 +308,22 @@ static void describe_reports(struct scene *s)
     const json_t *event;
     size_t i;
 
-    scene_reconcile(s, &dc_ws_stop_reconciler, "s");
+    run_reconciler(s, reconcile_with_fence);
     scene_add_status_changes(s, "s", fields);
     json_array_foreach (s->out.events, i, event)
         scene_add(s, true, "(%s)", dc_json_str(event, "message"));
 }
 
 #define STARTED       "copy.endTime=" AT(30) " "
-#define STARTED_EVENT "(the workloads were scaled up again after 10 s)"
+#define STARTED_EVENT "(the pods may start again after 10 s)"
 
 static const struct scene_case the_user_learns_of_the_downtime[] = {
     {"stopping", LOW_MEMORY,
-     "copy.stopTime=" AT(30) " copy.message=stopping the workload (stopping the workloads in "
-                             "status.copy.workloads)"},
+     "copy.stopTime=" AT(
+         30) " copy.message=stopping the workload (stopping the pods that use the PVCs)"},
     {"there is no workload", "s.status.copy.workloads=null",
      "copy.stopTime=" AT(30) " copy.message=stopping the workload"},
-    {"a refusal", "write.deployments=denied", "copy.endTime=" AT(30) " copy.message=denied"},
+    {"a refusal", "write.replicasets=denied", "copy.endTime=" AT(30) " copy.message=denied"},
     {"waiting for a pod", STOPPING SCALED POD, "copy.message=waiting for pod pod to terminate"},
     {"copying", STOPPING SCALED, "copy.startTime=" AT(30) " copy.message=copying the volumes"},
     {"still copying", COPYING, "copy.message=copying the volumes"},
@@ -265,6 +333,10 @@ static const struct scene_case the_user_learns_of_the_downtime[] = {
      STARTING "write.deployments=denied s.status.copy.failure=InUse", "retries"},
     {"started", STARTING "db.spec.replicas=2 s.status.copy.message=old",
      STARTED "copy.message=null " STARTED_EVENT},
+    {"the next group has its own times",
+     STARTING TWO_GROUPS
+     "db.spec.replicas=2 s.status.volumes.0.creationTime=then s.status.copy.message=old",
+     "copy.startTime=null " STARTED STARTED_EVENT},
     {"started after a failure",
      STARTING "db.spec.replicas=2 s.status.copy.message=old s.status.copy.failure=InUse",
      STARTED STARTED_EVENT},
@@ -272,7 +344,7 @@ static const struct scene_case the_user_learns_of_the_downtime[] = {
 
 static void describe_timer(struct scene *s)
 {
-    scene_reconcile(s, &dc_ws_stop_reconciler, "s");
+    run_reconciler(s, reconcile_with_fence);
     scene_add(s, true, "%llu ms", (unsigned long long)s->out.wake_ms);
 }
 

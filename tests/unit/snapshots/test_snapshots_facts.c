@@ -2,6 +2,7 @@
 /* test_snapshots_facts.c - which objects count as parts of a snapshot or a schedule. */
 #include "schedule_scene.h"
 
+#include "runtime/move_names.h"
 #include "runtime/schedule/schedule.h"
 #include "snapshots/controller.h"
 #include "snapshots/objects.h"
@@ -35,6 +36,13 @@ static void reconcile_snapshot(struct scene *s)
     "v1.status={'creationTime':'t','readyToUse':true} "
 // clang-format on
 #define FAILED "s1.status.phase=Failed "
+#define PAUSED_COPY                                                                            \
+    "s1.status.volumes=[{'claimName':'data','claimUID':'data','copyName':'c'}] "               \
+    "data.kind=PersistentVolumeClaim "                                                         \
+    "c.kind=PersistentVolumeClaim c.metadata.ownerReferences=[{'uid':'s1'}] "                  \
+    "c@" DC_ANNOTATION_COPY_PAUSED "=yes "                                                     \
+    "c.spec.dataSourceRef={'kind':'Clone','name':'c'} clone.kind=Clone clone.metadata.name=c " \
+    "clone.spec={'exact':true,'source':{'name':'data'}} "
 
 static void a_snapshot_trusts_and_deletes_only_its_own_volume_snapshots(void **state)
 {
@@ -57,6 +65,30 @@ static void a_snapshot_trusts_and_deletes_only_its_own_volume_snapshots(void **s
 
     (void)state;
     scene_check(TAKEN, rows, DC_LEN(rows), reconcile_snapshot);
+}
+
+static void a_rolling_snapshot_captures_only_the_group_that_is_stopped(void **state)
+{
+    static const struct scene_case rows[] = {
+        {"its turn", "", "create:VolumeSnapshot InProgress"},
+        {"its pod is still running", "s1.status.volumes.0.group=1", "InProgress"},
+        {"its pod is being stopped", "s1.status.copy.phase=Stopping", "InProgress"},
+        {"a copy in its turn", PAUSED_COPY, "patch:c InProgress"},
+        {"a copy of a later group", PAUSED_COPY "s1.status.volumes.0.group=1", "InProgress"},
+        {"a later copy stays paused while another resumes",
+         PAUSED_COPY "s1.status.volumes.1.copyName=d s1.status.volumes.1.group=1 "
+                     "s1.status.volumes.1.claimName=data s1.status.volumes.1.claimUID=data "
+                     "clone2.kind=Clone clone2.metadata.name=d "
+                     "clone2.spec={'exact':true,'source':{'name':'data'}} "
+                     "d.metadata.ownerReferences=[{'uid':'s1'}] "
+                     "d.spec.dataSourceRef={'kind':'Clone','name':'d'} "
+                     "d.kind=PersistentVolumeClaim d@" DC_ANNOTATION_COPY_PAUSED "=yes",
+         "patch:c InProgress"},
+    };
+
+    (void)state;
+    scene_check(TAKEN "v1=null s1.status.copy={'phase':'Copying','startTime':'t'} ", rows,
+                DC_LEN(rows), reconcile_snapshot);
 }
 
 static void reconcile_schedule(struct scene *s)
@@ -141,6 +173,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_snapshot_trusts_and_deletes_only_its_own_volume_snapshots),
+        cmocka_unit_test(a_rolling_snapshot_captures_only_the_group_that_is_stopped),
         cmocka_unit_test(a_schedule_deletes_only_its_own_snapshots),
         cmocka_unit_test(a_schedule_allows_for_each_stop_and_repeats_none),
     };

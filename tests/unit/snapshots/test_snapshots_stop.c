@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/scene.h"
+#include "runtime/stop_names.h"
 #include "snapshots/copies/stop_plan.h"
 #include "workloads/lock.h"
 #include "workloads/run_state.h"
@@ -27,8 +28,13 @@
 #define POD                                                             \
     "pod.kind=Pod pod.metadata.creationTimestamp=1970-01-01T00:00:25Z " \
     "pod.spec={'nodeName':'a','volumes':[{'persistentVolumeClaim':{'claimName':'data'}}]} "
-#define OWN_POD POD "pod.metadata.ownerReferences=[{'uid':'db'}] "
-#define JOB     POD "pod.metadata.ownerReferences=[{'kind':'Job'}] "
+#define OWN_POD    POD "pod.metadata.ownerReferences=[{'uid':'db'}] "
+#define JOB        POD "pod.metadata.ownerReferences=[{'kind':'Job'}] "
+#define EVICTS     "s.status.copy.workloads.0.replicas=0 db@" DC_ANNOTATION_STOPPED_BY "=s "
+#define TWO_GROUPS "s.status.volumes.1.claimName=logs s.status.volumes.1.group=1 "
+#define SECOND_GROUP \
+    TWO_GROUPS "s.status.copy.group=1 s.status.copy.endTime=1970-01-01T00:00:50Z "
+#define TAKEN "s.status.volumes.0.creationTime=now "
 #define QUEUED                                                                                 \
     PROVISIONING "s.status.conditions=[{'type':'Queued','status':'True','lastTransitionTime':" \
                  "'1970-01-01T00:01:40Z'}] "
@@ -45,7 +51,7 @@ static void plan_stop(struct scene *s)
         "WorkloadRestore", "WorkloadSnapshot", "deadlineSeconds", "timeoutSeconds",
         "denied",          "terminate",        "cannot",          "copying",
         "starting",        "provisioning",     "finish"};
-    dc_autojson json_t *workloads = scene_list(s, DC_KUBE_STATEFULSET),
+    dc_autojson json_t *workloads = json_pack("[O*]", scene_get(s, "db")),
                        *pods = scene_list(s, DC_KUBE_POD);
     const bool is_read = !dc_json_bool(s->objects, "unread"),
                is_restore = dc_json_text_is(s->objects, "t.kind", "WorkloadRestore");
@@ -67,12 +73,14 @@ static void plan_stop(struct scene *s)
 
     if (scene_get(s, "pod"))
         dc_stop_check_pods(&f.stop, NULL, &f.verdict);
+    f.verdict.is_outdated = dc_json_bool(s->objects, "outdated");
     dc_ws_plan_stop(&f, &plan);
     scene_add(s, plan.phase != dc_ws_get_copy_phase(f.snapshot), "%s",
               dc_ws_copy_phase_name(plan.phase));
     scene_add(s, plan.action != DC_WS_STOP_WAIT, "%s", actions[plan.action]);
     scene_add(s, plan.failure, "%s", plan.failure);
     SCENE_FLAG(s, plan, is_queued);
+    SCENE_FLAG(s, plan, advances_group);
     assert_non_null(dc_ws_copy_phase_name(plan.phase));
     for (size_t i = 0; i < DC_LEN(words); i++)
         scene_add(s, strstr(plan.message, words[i]), "'%s'", words[i]);
@@ -102,6 +110,14 @@ static void nothing_stops_before_all_checks_pass(void **state)
          "'WorkloadSnapshot'"},
         {"the workload is gone", "db=null", "again"},
         {"the workload was scaled", SCALED, "again"},
+        {"a VM has other PVCs", "outdated=true", "again"},
+        {"it is still migrating", "outdated=true " JOB, "'finish'"},
+        {"it is refused anyway", "outdated=true " POD, "Finished InUse"},
+        {"a change keeps the groups that are done", PROVISIONING SECOND_GROUP SCALED,
+         "Stopping"},
+        {"each group has its own time", PROVISIONING SECOND_GROUP "now=109", "Stopping"},
+        {"that time is over", PROVISIONING SECOND_GROUP "now=110",
+         "Finished DeadlineExceeded 'timeoutSeconds'"},
         {"after waiting for a rival", "s.status.copy.phase=Waiting", "again"},
         {"an unrelated pod", POD, "Finished InUse"},
         {"the workload's own pod", OWN_POD, "Stopping"},
@@ -152,16 +168,29 @@ static void volumes_are_copied_only_while_nothing_can_write(void **state)
     static const struct scene_case rows[] = {
         {"the workload still runs", "", "stop"},
         {"a rival does not matter", RIVAL, "stop"},
-        {"a Job runs", JOB, "'finish'"},
+        {"no fence stands while a Job runs", JOB, "Starting 'finish'"},
+        {"a pod is to be evicted", EVICTS OWN_POD, "stop"},
+        {"it has been evicted", EVICTS OWN_POD "pod" DELETING, "'terminate'"},
+        {"it is gone", EVICTS, "Copying 'copying'"},
+        {"a pod of a later group",
+         EVICTS TWO_GROUPS OWN_POD "pod.spec.volumes.0.persistentVolumeClaim.claimName=logs",
+         "Copying 'copying'"},
+        {"a pod of an earlier group", EVICTS SECOND_GROUP OWN_POD, "Copying 'copying'"},
+        {"the mark is removed during the copy",
+         COPYING EVICTS "db.spec.replicas=1 db.metadata.annotations=null busy=true", "stop"},
+        {"the first group is being copied", COPYING TWO_GROUPS, "'copying'"},
+        {"it is done", COPYING TWO_GROUPS TAKEN, "Starting 'starting'"},
+        {"the last group completes the snapshot", COPYING TAKEN, "'copying'"},
         {"an unrelated pod", POD, "Starting InUse"},
         {"a Job after scaling", SCALED JOB, "'terminate'"},
         {"no pod is left", SCALED, "Copying 'copying'"},
         {"a finished Job", SCALED JOB "pod.status.phase=Succeeded", "Copying 'copying'"},
-        {"its own pod is terminating", SCALED OWN_POD, "'terminate'"},
+        {"its own pod is terminating", SCALED OWN_POD "pod" DELETING, "'terminate'"},
         {"a node is lost", SCALED "lost=a", "Starting NodeNotReady"},
         {"the workload was scaled up again", "db.metadata.generation=3",
          "Starting TargetRestarted"},
-        {"a stopped workload was started", "s.status.copy.workloads.0.replicas=0",
+        {"a VM that was off was started",
+         EVICTS "db.kind=VirtualMachine db.spec.runStrategy=Always",
          "Starting TargetRestarted"},
         {"just before the deadline", "now=49", "stop"},
         {"the timeout", "now=80 s.spec.deadlineSeconds=60",
@@ -186,6 +215,8 @@ static void volumes_are_copied_only_while_nothing_can_write(void **state)
     scene_check(SNAPSHOT STOPPING, rows, DC_LEN(rows), plan_stop);
 }
 
+#define RUNS "db.spec.replicas=1 "
+
 static void starting_is_never_given_up(void **state)
 {
     static const struct scene_case rows[] = {
@@ -201,13 +232,21 @@ static void starting_is_never_given_up(void **state)
          "db.spec.replicas=1 s.status.copy.workloads.0.whenScaled=Delete "
          "db.spec.persistentVolumeClaimRetentionPolicy.whenScaled=Delete",
          "Finished"},
+        {"the stop was called off", RUNS "s.status.creationTime=null", "Provisioning"},
+        {"it has failed", RUNS "s.status.creationTime=null s.status.copy.failure=InUse",
+         "Finished"},
+        {"another group follows", RUNS TWO_GROUPS TAKEN, "Provisioning advances_group"},
+        {"the first is tried again", RUNS TWO_GROUPS, "Provisioning"},
+        {"no group follows a failure", RUNS TWO_GROUPS TAKEN "s.status.copy.failure=InUse",
+         "Finished"},
+        {"the last group", RUNS SECOND_GROUP, "Finished"},
         {"finished", "s.status.copy.phase=Finished", "remove-finalizer"},
         {"stored", "s.status.copy.phase=Stored", "remove-finalizer"},
     };
 
     (void)state;
-    scene_check(SNAPSHOT COPYING "s.status.copy.phase=Starting ", rows, DC_LEN(rows),
-                plan_stop);
+    scene_check(SNAPSHOT COPYING "s.status.creationTime=now s.status.copy.phase=Starting ",
+                rows, DC_LEN(rows), plan_stop);
 }
 
 static void revert_stop(struct scene *s)

@@ -2,8 +2,6 @@
 /* test_workloads_checks.c - what keeps an operation from stopping its workloads. */
 #include "stop_scene.h"
 
-#include <string.h>
-
 #include "runtime/names.h"
 #include "workloads/stop_checks.h"
 
@@ -24,24 +22,17 @@
 /* The scene's keys `new` and `final` are the new PV and PVC, and `says` a part of the message. */
 static void check_stop(struct scene *s)
 {
-    static const char *const results[] = {"proceed", "queue", "wait", "refuse"};
     const struct dc_stop stop = make_stop(s);
     const struct dc_swap swap = {
         dc_view_hold(s->view, json_pack("[O*]", scene_get(s, "data"))),
         dc_view_hold(s->view, json_pack("[O*]", json_object_get(s->objects, "copy"))),
         dc_view_hold(s->view, json_pack("[O*]", json_object_get(s->objects, "final"))),
         dc_view_hold(s->view, json_pack("{sO?}", "data", json_object_get(s->objects, "new")))};
-    const char *says = dc_json_str(s->objects, "says");
     struct dc_stop_verdict verdict = {.result = DC_STOP_REFUSE};
 
     SCENE_CALL(dc_stop_check(s->view, &stop, stop.target ? &swap : NULL, &verdict));
     s->lacked_memory = s->view->incomplete;
-    scene_add(s, true, "%s", results[verdict.result]);
-    scene_add(s, verdict.reason, "%s", verdict.reason);
-    scene_add(s,
-              says ? !strstr(verdict.message, says)
-                   : verdict.result == DC_STOP_PROCEED && verdict.message[0],
-              "(%s)", verdict.message);
+    add_verdict(s, &verdict);
 }
 
 #define TEN(text) text text text text text text text text text text
@@ -65,10 +56,87 @@ static const struct scene_case other_pods_are_awaited_or_refused[] = {
     {"a Job", JOB "says='to finish'", "wait"},
     {"a terminating pod", POD("z", "data") "z" DELETING, "wait"},
     {"a Job does not hide a refusal", POD("y", "data") JOB, "refuse InUse"},
+    {"another controller's pod",
+     POD("z", "data") "z.spec.restartPolicy=Always "
+                      "z.metadata.ownerReferences=[{'controller':true}] says='specify the PVC'",
+     "refuse InUse"},
+    {"such a pod and a move",
+     MOVE POD(
+         "z",
+         "data") "z.spec.restartPolicy=Always z.metadata.ownerReferences=[{'controller':true}]",
+     "refuse SourceInUse"},
+    {"a pod of a later group", TWO_GROUPS POD("z", "logs") "says='yourself first'",
+     "refuse InUse"},
+    {"a pod of an earlier group", TWO_GROUPS POD("z", "data") "op.status.copy.group=1",
+     "proceed"},
     {"finished pods do not write", FINISHED("z"), "proceed"},
     {"they block a deletion", MOVE FINISHED("y") FINISHED("z") "says='pod -n n y z`'", "wait"},
     {"the last name that fits", MOVE LONG_NAMES("1234567") "says=7`", "wait"},
     {"no name is truncated", MOVE LONG_NAMES("12345678") "says=x`", "wait"},
+};
+
+#define SIBLING                                     \
+    "logs.kind=PersistentVolumeClaim logs" DELETING \
+    "pod.spec.volumes.0.persistentVolumeClaim.claimName=logs "
+#define EPHEMERAL   "pod.spec.volumes.0.name=tmp pod.spec.volumes.0.ephemeral={} "
+#define TERMINATING "refuse ClaimTerminating"
+#define BUDGET(allowed)                                  \
+    "pdb.kind=PodDisruptionBudget pdb.spec.selector={} " \
+    "pdb.status={'expectedPods':2,'desiredHealthy':1,'disruptionsAllowed':" allowed "} "
+#define STRICT BUDGET("0") "pdb.status.desiredHealthy=2 "
+#define OUTDATED                                                   \
+    "pod#controller-revision-hash=v1 db.status.updateRevision=v2 " \
+    "db.spec.updateStrategy.type=OnDelete "
+#define VM                                                     \
+    "db.kind=VirtualMachine db.spec={'runStrategy':'Always'} " \
+    "pod@kubevirt.io/domain=db " RECORD "kind=VirtualMachine "
+
+static const struct scene_case removing_the_pods_must_do_no_harm[] = {
+    {"the PVC has been deleted", "data" DELETING "says='PVC data has been deleted'",
+     TERMINATING},
+    {"another PVC of the pod has", SIBLING, TERMINATING},
+    {"that happens under the fence", SIBLING STOPPING, TERMINATING},
+    {"it belongs to a later group",
+     TWO_GROUPS REPLICA("z", "logs") "logs.kind=PersistentVolumeClaim logs" DELETING,
+     TERMINATING},
+    {"its pod keeps running",
+     REPLICA("z", "logs") "logs.kind=PersistentVolumeClaim logs" DELETING, "proceed"},
+    {"its pod is terminating anyway", SIBLING "pod" DELETING, "proceed"},
+    {"an unscheduled pod does not keep it", SIBLING "pod.spec.nodeName=null", "proceed"},
+    {"a restore replaces the deleted PVC", RESTORE "data" DELETING, "proceed"},
+    {"a move does not", MOVE "data" DELETING, TERMINATING},
+    {"a restore would destroy another", RESTORE SIBLING, TERMINATING},
+    {"a restore that stops nothing",
+     RESTORE SIBLING "op.spec.targetReadinessPolicy=FailImmediate", "proceed"},
+    {"a VM has left the PVC in a migration",
+     VM POD("z", "logs") "z@kubevirt.io/domain=db z.status.phase=Succeeded "
+                         "logs.kind=PersistentVolumeClaim logs" DELETING,
+     "proceed"},
+    {"the VM is paused",
+     VM "vmi={'kind':'VirtualMachineInstance','metadata':{'name':'db'},'status':{'phase':'"
+        "Running','conditions':[{'type':'Paused','status':'True'}]}}",
+     "refuse WouldChange"},
+    {"the pod has scratch space", EPHEMERAL, "proceed"},
+    {"that is to be copied", EPHEMERAL "op.status.volumes.0.claimName=pod-tmp says=ephemeral",
+     "refuse InUse"},
+    {"that is to be moved", MOVE EPHEMERAL "op.status.volumes.0.claimName=pod-tmp",
+     "refuse SourceInUse"},
+    {"a budget allows the eviction", BUDGET("1"), "proceed"},
+    {"it does not", BUDGET("0") "says='PodDisruptionBudget pdb'", "wait"},
+    {"it is used up under the fence", BUDGET("0") STOPPING, "wait"},
+    {"it still allows it under the fence", BUDGET("1") STOPPING, "proceed"},
+    {"it can never allow it", STRICT, "proceed"},
+    {"it becomes so strict under the fence", STRICT STOPPING "says=changed", "wait"},
+    {"some pods are deleted already", BUDGET("0") STOPPING "op.status.copy.deletesPods=true",
+     "proceed"},
+    {"only the previous group's were", BUDGET("0") "op.status.copy.deletesPods=true", "wait"},
+    {"the pod would get another revision", OUTDATED, "refuse WouldChange"},
+    {"the template changes under the fence", OUTDATED STOPPING, "refuse WouldChange"},
+    {"a restore is the remedy", RESTORE OUTDATED, "proceed"},
+    {"the previous group is not back yet",
+     OUTDATED "op.status.conditions=[{'type':'WorkloadReady','status':'Unknown'}]", "wait"},
+    {"that is checked only between the stops",
+     STOPPING "op.status.conditions=[{'type':'WorkloadReady','status':'Unknown'}]", "proceed"},
 };
 
 #define FINALIZER "data.metadata.finalizers=['example.org/x'] "
@@ -117,6 +185,16 @@ static const struct scene_case every_running_pod_must_be_able_to_start[] = {
     {"it bypasses the scheduler", CORDONED TEMPLATE "nodeName=a", "proceed"},
     {"it is pinned to the old node", MOVE TO_B TEMPLATE "nodeName=a", REFUSED},
     {"the node has lost a label", TEMPLATE "nodeSelector.disk=ssd says=selector", REFUSED},
+    {"an operator's pod on a cordoned node", OPERATOR CORDONED, REFUSED},
+    {"it can run elsewhere", OPERATOR CORDONED "old.spec=null", "proceed"},
+    {"but not with its node selector",
+     OPERATOR CORDONED "old.spec=null pod.spec.nodeSelector.host=a", REFUSED},
+    {"a replica that keeps running",
+     REPLICA(
+         "z",
+         "logs") "z.spec.nodeName=b b.spec.unschedulable=true logs.kind=PersistentVolumeClaim "
+                 "logs.spec.volumeName=pv2 pv2.kind=PersistentVolume pv2" ON("b"),
+     "proceed"},
     {"the pod is not scheduled anyway", CORDONED "pod.spec.nodeName=null", "proceed"},
     {"the pod is terminating anyway", CORDONED "pod" DELETING, "proceed"},
     {"the workload is already stopped", CORDONED "op.status.stopped=true", "proceed"},
@@ -138,6 +216,7 @@ static const struct scene_case every_running_pod_must_be_able_to_start[] = {
 #define SPREAD \
     MOVE TO_B "c.kind=Node c#host=c c#zone=y " REPLICA("other", "data2") "other.spec.nodeName=c " \
     "data2.kind=PersistentVolumeClaim data2.spec.volumeName=pv2 pv2.kind=PersistentVolume " \
+    "op.status.volumes.1.claimName=data2 " \
     "pv2" ON("c") "pod#app=db other#app=db " TEMPLATE "affinity.podAntiAffinity." REQUIRED \
     "=[{'topologyKey':'zone','labelSelector':{'matchLabels':{'app':'db'}}}] "
 // clang-format on
@@ -153,7 +232,7 @@ static const struct scene_case anti_affinity_follows_the_topology_key[] = {
      "proceed"},
     {"it can make way", "pv2.spec=null", "proceed"},
     {"it cannot run anywhere", "c" DOWN, "proceed"},
-    {"it is not stopped", "pv2.spec=null other.metadata.ownerReferences=null", REFUSED},
+    {"it is not stopped", "pv2.spec=null op.status.volumes=[{'claimName':'data'}]", REFUSED},
     {"it has finished", "other.status.phase=Failed", "proceed"},
     {"the rule lists its namespace", TEMPLATE TERM "namespaces=['n']", REFUSED},
     {"it lists another", TEMPLATE TERM "namespaces=['m']", "proceed"},
@@ -242,6 +321,7 @@ int main(void)
 {
     static const struct scene_table tables[] = {
         SCENE_TABLE(other_pods_are_awaited_or_refused, BASE, check_stop),
+        SCENE_TABLE(removing_the_pods_must_do_no_harm, BASE, check_stop),
         SCENE_TABLE(the_swap_must_be_possible, BASE RESTORE, check_stop),
         SCENE_TABLE(every_running_pod_must_be_able_to_start, BASE, check_stop),
         SCENE_TABLE(anti_affinity_follows_the_topology_key, BASE SPREAD, check_stop),

@@ -75,6 +75,8 @@ static void follow_workload(struct scene *s)
     scene_add(s, !strstr(message, dc_json_text_or_empty(s->objects, "says")), "(%s)", message);
 }
 
+#define LACKS_ONE  "db.spec.replicas=2 " RECORD "readyReplicas=2 "
+#define SLOW       "db.spec.minReadySeconds=10 "
 #define POLLS      "14000 ms"
 #define CRASH_LOOP "False CrashLoopBackOff event"
 
@@ -96,7 +98,25 @@ static const struct scene_case pods_must_stay_ready[] = {
          WAITING("z", "CrashLoopBackOff"),
      POLLS},
     {"a second replica is yet to be created",
-     "db.spec.replicas=2 op.status.copy.workloads.0.readyReplicas=2", POLLS},
+     LACKS_ONE "pod.status.conditions.0.lastTransitionTime=" AT("00:00:11"), POLLS},
+    {"it is created after minReadySeconds", LACKS_ONE "db.spec.minReadySeconds=1", POLLS},
+    {"it is overdue", LACKS_ONE, "False NoPods event"},
+    {"the first is still starting", LACKS_ONE "pod" UNREADY, POLLS},
+    {"the next group waits for minReadySeconds", SLOW "op.status.copy.group=1", "10000 ms"},
+    {"the last one does not", SLOW "op.status.copy.group=1 op.status.phase=Succeeded",
+     "5000 ms"},
+    {"nor does a single group", SLOW, "5000 ms"},
+    {"the next group waits at least the usual time", "op.status.copy.group=1", "5000 ms"},
+    {"an operator's pod", OPERATOR "then=['now=135']", "True PodsReady"},
+    {"the target of a restore", RESTORE "op.status.readyReplicas=1", "5000 ms"},
+    {"a workload of another kind has the same name",
+     "db.kind=Deployment db.spec.replicas=0 " RECORD
+     "kind=Deployment web.kind=StatefulSet web.metadata.name=db "
+     "web.spec.replicas=1 op.status.copy.workloads.1.kind=StatefulSet "
+     "op.status.copy.workloads.1.name=db "
+     "op.status.copy.workloads.1.uid=web op.status.copy.workloads.1.readyReplicas=1 "
+     "pod.metadata.ownerReferences.0.uid=web",
+     "5000 ms"},
     {"the old pod is still terminating", "now=20 pod" DELETING, "3000 ms"},
     {"the pods cannot be listed", "read.pods=timeout", "1000 ms"},
     {"the workload cannot be read", "read.statefulsets=denied", "1000 ms"},
@@ -122,7 +142,9 @@ static const struct scene_case only_a_lasting_problem_is_a_failure[] = {
     {"no pod is created", "pod=null says='StatefulSet db'", "False NoPods event"},
     {"no pod is created yet", "pod=null now=129", "13900 ms"},
     {"a starting workload does not hide it",
-     CRASHES "web.kind=StatefulSet web.spec.replicas=2 " POD(
+     CRASHES
+     "web.kind=StatefulSet web.spec.replicas=2 "
+     "op.status.copy.workloads.1.kind=StatefulSet " POD(
          "z", "x") "z.metadata.ownerReferences=[{'uid':'web'}] "
                    "op.status.copy.workloads.1.name=web op.status.copy.workloads.1.uid=web "
                    "op.status.copy.workloads.1.readyReplicas=2",
@@ -130,6 +152,10 @@ static const struct scene_case only_a_lasting_problem_is_a_failure[] = {
     {"after a move",
      MOVE REPLACED CRASHES "op.status.undo.phase=Ready says='moved, and the old ones are kept. "
                            "To go back to them, run: kubectl decant undo op --stop -n n'",
+     CRASH_LOOP},
+    {"between the groups of a move",
+     MOVE CRASHES
+     "op.status.readyReplicas=1 op.status.group=1 op.status.undo.phase=Ready says=undo",
      CRASH_LOOP},
     {"after a restore",
      RESTORE REPLACED CRASHES "op.status.undo.phase=Ready says='restored, and the old'",
