@@ -445,7 +445,7 @@ spec:
                           PartialSnapshot: volumes are missing; see excludedVolumes. ReferencesNotIncluded: Secrets,
                           ConfigMaps and ServiceAccounts are recorded only by name; see references.
                           InstanceTypeNotIncluded: the VM's instance type or preference is recorded only by name;
-                          see revisions.
+                          see revisions. MixedRevisions: the pods ran different revisions, and the oldest is recorded.
                       message: {type: string, maxLength: 32768, description: Human-readable explanation of the indication.}
                 volumeGroupSnapshot:
                   type: object
@@ -569,7 +569,7 @@ spec:
                 workload:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
-                  description: Manifest of the workload at the time of the snapshot.
+                  description: Manifest of the workload at the time of the snapshot, with the pod template that its pods ran.
                 conditions:
                   type: array
                   maxItems: 16

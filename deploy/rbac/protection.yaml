@@ -36,9 +36,9 @@ rules:
   - apiGroups: [kubevirt.io]
     resources: [virtualmachines, virtualmachineinstances]
     verbs: [get]
-  # KubeVirt's copies of its instance type and its preference.
+  # The templates that a workload's pods run, and KubeVirt's copies of a VM's instance type and preference.
   - apiGroups: [apps]
-    resources: [controllerrevisions]
+    resources: [controllerrevisions, replicasets]
     verbs: [get]
   - apiGroups: [subresources.kubevirt.io]
     resources: [virtualmachineinstances/freeze, virtualmachineinstances/unfreeze]

@@ -8,5 +8,6 @@ decant_library(restores CONVERSION
         strip_metadata.c undo.c undo_snapshots.c uninstall.c vm.c vm_revisions.c vm_storage.c
         final_pvc.c kept_limit.c kept_volume_reports.c swap_checks.c volume_steps.c
         changes.c messages.c
+        choose_definition.c volume_roles.c write_definition.c
     LINK decant_base decant_web decant_net decant_kube decant_runtime decant_snapshots
         decant_shared decant_workloads)

@@ -3,8 +3,9 @@
  * restores/backup_contents.c - describes a backup like a WorkloadSnapshot, so that one code
  * path restores both.
  *
- * The backup decides which volumes there are. A PVC or workload that still exists keeps its
- * present definition, and the backup's manifest serves only to create a missing one.
+ * The backup decides which volumes there are, and each goes to the PVC that has its role in the
+ * workload. A PVC that still exists keeps its present definition, and the backup's manifest
+ * serves only to create a missing one.
  */
 #include "restores/backup.h"
 
@@ -14,7 +15,8 @@
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "base/time/retention.h"
-#include "restores/restores.h"
+#include "chain/manifests_header.h"
+#include "restores/definition.h"
 
 /* A partial backup is restored only if the user has selected PVCs, or allows mixed ages. */
 static bool check_complete(const json_t *restore, const json_t *contents,
@@ -68,14 +70,36 @@ static json_t *list_used_claims(const json_t *restore, const json_t *workload,
     return dc_wr_list_target_claims(restore, workload, claims);
 }
 
-static json_t *describe_volume(const json_t *volume, const struct dc_wr_findings *f)
+/*
+ * KubeVirt finds a VM's state PVC by its label. An earlier restore may have removed that, and
+ * old versions of KubeVirt used a fixed name instead.
+ */
+static bool label_vm_state(json_t *claim, const json_t *stored, const json_t *recorded)
 {
-    const char *name = dc_json_text_or_empty(volume, "claimName");
-    const json_t *present = dc_wr_find_by_name(f->claims, name);
+    const char *vm = dc_json_label(json_object_get(stored, "claim"), DC_LABEL_VM_STATE);
+    char legacy[DC_WS_SOURCE_SIZE];
 
-    return json_pack("{ss so}", "claimName", name, "claim",
-                     dc_ws_record_claim(present ? present : json_object_get(volume, "claim"),
-                                        dc_wr_find_volume_of(f, name)));
+    (void)snprintf(legacy, sizeof legacy, DC_LABEL_VM_STATE "-%s", dc_name(recorded));
+    if (dc_json_text_is(stored, "claimName", legacy))
+        vm = dc_name(recorded);
+    return !vm || dc_json_put(dc_json_object_at(json_object_get(claim, "metadata"), "labels"),
+                              DC_LABEL_VM_STATE, json_string(vm));
+}
+
+/* `pair` is from dc_wr_match_roles(). */
+static json_t *describe_volume(const json_t *pair, const json_t *contents,
+                               const struct dc_wr_findings *f)
+{
+    const json_t *stored = json_object_get(pair, "stored");
+    const char *name = dc_json_text_or_empty(pair, "claimName");
+    const json_t *present = dc_wr_find_by_name(f->claims, name);
+    dc_autojson json_t *claim = dc_ws_record_claim(
+        present ? present : json_object_get(stored, "claim"), dc_wr_find_volume_of(f, name));
+
+    if (!label_vm_state(claim, stored, json_object_get(contents, "workload")))
+        return NULL;
+    return json_pack("{ss sO sO}", "claimName", name, "originalName",
+                     json_object_get(stored, "claimName"), "claim", claim);
 }
 
 /*
@@ -85,19 +109,23 @@ static json_t *describe_volume(const json_t *volume, const struct dc_wr_findings
 static bool add_volumes(json_t *status, const json_t *restore, const json_t *contents,
                         const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
-    const bool target_selects = f->workload && !dc_json_at(restore, "spec.claimNames") &&
-                                !is_backup_of_target(restore, contents);
+    const bool has_roles = f->workload && is_backup_of_target(restore, contents);
+    const bool target_selects =
+        f->workload && !has_roles && !dc_json_at(restore, "spec.claimNames");
+    dc_autojson json_t *pairs = dc_wr_match_roles(
+        restore, json_object_get(contents, "volumes"),
+        has_roles ? json_object_get(contents, "workload") : NULL, f->workload, r);
     dc_autojson json_t *used =
         target_selects ? list_used_claims(restore, f->workload, contents) : NULL;
     char target[DC_WS_SOURCE_SIZE];
     const json_t *volume;
     size_t i;
 
-    if (target_selects && !used)
+    if (!pairs || (target_selects && !used))
         return false;
-    json_array_foreach (json_object_get(contents, "volumes"), i, volume)
+    json_array_foreach (pairs, i, volume)
         if ((!used || dc_json_strings_contain(used, dc_json_str(volume, "claimName"))) &&
-            !dc_json_append(status, "volumes", describe_volume(volume, f)))
+            !dc_json_append(status, "volumes", describe_volume(volume, contents, f)))
             return false;
     if (json_object_get(status, "volumes"))
         return true;
@@ -130,7 +158,9 @@ json_t *dc_wr_describe_backup(const json_t *restore, const struct dc_wr_findings
 {
     const json_t *contents =
         dc_json_at(dc_wr_find_listing(restore, f->imports), "status.backup");
-    const json_t *workload = f->workload ? f->workload : json_object_get(contents, "workload");
+    const json_t *workload = f->workload && !is_backup_of_target(restore, contents)
+                                 ? f->workload
+                                 : json_object_get(contents, "workload");
     dc_autojson json_t *status =
         json_pack("{sO*}", "revisions", json_object_get(contents, "revisions"));
     char target[DC_WS_SOURCE_SIZE];
@@ -148,6 +178,9 @@ json_t *dc_wr_describe_backup(const json_t *restore, const struct dc_wr_findings
     if (!check_complete(restore, contents, r) ||
         !add_volumes(status, restore, contents, f, r) ||
         !add_capture_time(status, restore, f) ||
+        (dc_json_bool(contents, "rolling") &&
+         !dc_json_append(status, "sourceIndications",
+                         json_pack("{ss}", "indication", DC_INDICATION_ROLLING))) ||
         (workload && !dc_json_put(status, "workload", dc_ws_record_workload(workload))))
         return NULL;
     json_t *metadata = json_pack("{ss}", "uid", dc_uid(restore));

@@ -14,6 +14,7 @@
 #include "base/num.h"
 #include "kube/response_status.h"
 #include "restores/backup.h"
+#include "restores/definition.h"
 #include "restores/metadata_loss.h"
 #include "restores/mixed_ages.h"
 #include "restores/objects.h"
@@ -677,6 +678,7 @@ static const struct dc_reconciler *const reconcilers[] = {&restores,
                                                           &dc_fence_namespace_reconciler,
                                                           &dc_wr_abandoned_volume_reconciler,
                                                           &dc_wr_backup_exclusion_reconciler,
+                                                          &dc_wr_unpin_reconciler,
                                                           &dc_restore_readiness_reconciler,
                                                           &dc_restore_guard};
 static const struct dc_watch watches[] = {

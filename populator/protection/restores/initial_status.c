@@ -9,6 +9,7 @@
 #include "base/text/text_list.h"
 #include "restores/backup.h"
 #include "restores/copy_labels.h"
+#include "restores/definition.h"
 #include "restores/objects.h"
 #include "restores/repeats.h"
 #include "runtime/names.h"
@@ -27,6 +28,7 @@ struct name_mapping {
     const char *only;      /* The only PVC to restore, or NULL for all. */
     const char *claim;     /* The new name of the PVC `only`. */
     const json_t *chosen;  /* spec.claimNames, or NULL for all. */
+    const json_t *volumes; /* The snapshot's status.volumes. */
 };
 
 /* --- PVC names --- */
@@ -141,11 +143,13 @@ static bool find_names(const json_t *restore, const struct dc_wr_findings *f,
 
     *ret = (struct name_mapping){.from = dc_json_text_or_empty(snapshot, "spec.source.name"),
                                  .to = name ? name : "",
-                                 .chosen = dc_json_at(restore, "spec.claimNames")};
+                                 .chosen = dc_json_at(restore, "spec.claimNames"),
+                                 .volumes = volumes};
     for (size_t i = 0; i < json_array_size(ret->chosen); i++) {
         const char *claim = json_string_value(json_array_get(ret->chosen, i));
 
-        if (!dc_json_find(volumes, "claimName", claim))
+        if (!dc_json_find(volumes, "claimName", claim) &&
+            !dc_json_find(volumes, "originalName", claim))
             return dc_wr_refuse(r, "ClaimNotInSnapshot", "the %s does not contain PVC %s",
                                 source, claim);
     }
@@ -247,11 +251,16 @@ static bool check_claim(const struct dc_wr_findings *f, bool has_users, const ch
                user, new);
 }
 
+/* A name in claimNames is that of the PVC to replace, or else that of a PVC in the backup. */
 static bool is_volume_selected(const struct name_mapping *n, const json_t *taken)
 {
+    const char *original = dc_json_text_or_empty(taken, "originalName");
+
     return (!n->only || dc_json_text_is(taken, "claimName", n->only)) &&
            (!n->chosen ||
-            dc_json_strings_contain(n->chosen, dc_json_text_or_empty(taken, "claimName")));
+            dc_json_strings_contain(n->chosen, dc_json_text_or_empty(taken, "claimName")) ||
+            (dc_json_strings_contain(n->chosen, original) &&
+             !dc_json_find(n->volumes, "claimName", original)));
 }
 
 static bool check_claims(const json_t *status, const struct name_mapping *n,
@@ -360,12 +369,14 @@ static json_t *make_volume(const json_t *restore, const struct name_mapping *n,
 {
     const json_t *taken = json_array_get(dc_json_at(f->snapshot, "status.volumes"), index);
     const char *old = dc_json_text_or_empty(taken, "claimName");
+    const char *original =
+        dc_json_at(taken, "originalName") ? dc_json_str(taken, "originalName") : old;
     char name[NAME_SIZE];
 
     (void)rename_claim(dc_json_at(f->snapshot, "status.workload"), n, old, name);
     return json_pack(
         "{ss ss* so sO* sO* ss* sI ss*}", "claimName", name, "originalName",
-        strcmp(old, name) != 0 ? old : NULL, "copyName",
+        strcmp(original, name) != 0 ? original : NULL, "copyName",
         json_sprintf("restore-%s-%zu", dc_json_text_or_empty(restore, "metadata.uid"), index),
         "contentSum", json_object_get(taken, "contentSum"), "restoreSize",
         json_object_get(taken, "restoreSize"), "replacedUID",
@@ -504,15 +515,33 @@ static const char *find_operation(const json_t *restore, const struct dc_wr_find
                : NULL;
 }
 
-static bool add_workload(json_t *status, const struct name_mapping *n,
+/* If the data needs another definition, the restore writes it like that of a snapshot. */
+static bool add_present_workload(json_t *status, const json_t *restore,
+                                 const struct name_mapping *n, const struct dc_wr_findings *f)
+{
+    dc_autojson json_t *wanted = dc_json_text_is(status, "operation", DC_WR_MOVE)
+                                     ? json_deep_copy(f->workload)
+                                     : dc_wr_adapt_present_workload(status, restore, f);
+    dc_autojson json_t *recorded = dc_ws_record_workload(wanted);
+
+    if (json_equal(wanted, f->workload))
+        return json_object_set(status, "workload", recorded) == 0;
+    return recorded && json_object_del(status, "operation") == 0 &&
+           dc_json_put(status, "workload", make_workload(recorded, n));
+}
+
+static bool add_workload(json_t *status, const json_t *restore, const struct name_mapping *n,
                          const struct dc_wr_findings *f)
 {
     if (!dc_workload_record_run_state(status, f->workload))
         return false;
     if (f->workload && json_object_get(status, "operation"))
-        return dc_json_put(status, "workload", dc_ws_record_workload(f->workload));
+        return add_present_workload(status, restore, n, f);
     return dc_json_put(status, "workload",
                        make_workload(dc_json_at(f->snapshot, "status.workload"), n)) &&
+           (strcmp(n->from, n->to) != 0 ||
+            dc_wr_adapt_recorded_workload(json_object_get(status, "workload"), status, restore,
+                                          f)) &&
            dc_wr_add_revisions(status, f->snapshot, f->workload) &&
            (!f->missing ||
             json_object_set(status, "missing", (json_t *)(uintptr_t)f->missing) == 0);
@@ -553,8 +582,9 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
     struct name_mapping n;
 
     if (!status || !find_names(restore, f, &n, r) || !add_volumes(status, restore, &n, f, r) ||
-        !add_users(status, restore, f) || !check_lock(restore, status, f, r) ||
-        !dc_wr_check_repeat(status, restore, f, r) || !check_volume_modes(status, f, r))
+        !dc_wr_omit_moved_claims(status, restore, f) || !add_users(status, restore, f) ||
+        !check_lock(restore, status, f, r) || !dc_wr_check_repeat(status, restore, f, r) ||
+        !check_volume_modes(status, f, r))
         return NULL;
     if (dc_json_at(restore, "spec.move") && !dc_wr_prepare_move(status, restore, f, r))
         return NULL;
@@ -562,12 +592,12 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
         !dc_json_put(status, "import", dc_wr_build_backup_spec(restore, f, r)))
         return NULL;
     if (!check_target(restore, &n, f, r) ||
-        (dc_wr_get_workload_kind(restore, &kind) && !add_workload(status, &n, f)) ||
+        (dc_wr_get_workload_kind(restore, &kind) && !add_workload(status, restore, &n, f)) ||
         (dc_json_at(restore, "spec.move") && !check_other_pods(status, restore, f, r)) ||
         !check_claims(status, &n, f, r) || !warn_of_lost_vm_state(status, &n) ||
         (strcmp(n.from, n.to) != 0 && !dc_wr_relabel_copy(status, f, r)) ||
         !record_moved_fields(status, f) || !dc_wr_add_snapshot_loss(status, f) ||
-        !record_source_losses(status, restore, f))
+        !record_source_losses(status, restore, f) || !dc_wr_add_rolling_notice(status, f))
         return NULL;
     return dc_steal(status);
 }

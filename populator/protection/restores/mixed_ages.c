@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/mixed_ages.c - finds a PVC that a restore would leave newer than its siblings. */
+/* restores/mixed_ages.c - finds a PVC in use that a restore would leave with newer data. */
 #include "restores/mixed_ages.h"
 
 #include <string.h>
 
+#include "base/text/text_list.h"
+#include "restores/definition.h"
 #include "restores/objects.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
@@ -38,15 +40,19 @@ static bool covers_workload(const struct dc_wr_observation *s)
 /* Lists the PVCs of the workload as it will start. An existing one keeps its replicas. */
 static bool list_future_claims(const struct dc_wr_observation *s, struct dc_ws_volumes *ret)
 {
-    const json_t *wanted = dc_json_at(s->restore, "status.workload");
+    const json_t *wanted = dc_json_at(s->restore, "status.workload"), *volume;
     dc_autojson json_t *workload = json_deep_copy(s->workload ? s->workload : wanted);
+    dc_autojson json_t *claims = json_copy(s->related->claims);
+    size_t i;
 
+    json_array_foreach (dc_json_at(s->restore, "status.volumes"), i, volume)
+        if (json_array_append_new(claims, dc_wr_build_final_pvc(s->restore, volume)) != 0)
+            return false;
     if (!workload || (s->observed.workload == DC_WR_DIFFERENT &&
                       json_object_set(json_object_get(workload, "spec"), "template",
                                       dc_json_at(wanted, "spec.template")) != 0))
         return false;
-    return dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), workload,
-                              s->related->claims, ret);
+    return dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), workload, claims, ret);
 }
 
 static const char *find_unrestored_claim(const struct dc_wr_observation *s, const json_t *names)
@@ -63,6 +69,56 @@ static const char *find_unrestored_claim(const struct dc_wr_observation *s, cons
             return name;
     }
     return NULL;
+}
+
+static const char *find_unused_claim(const struct dc_wr_observation *s, const json_t *used)
+{
+    for (size_t i = 0; i < s->observed.n_volumes; i++)
+        if (!dc_json_strings_contain(used, s->volumes[i].name))
+            return s->volumes[i].name;
+    return NULL;
+}
+
+/* The data would probably go beside the PVC that the workload reads it from. */
+static bool refuse_unused_claim(struct dc_wr_observation *s, const json_t *used)
+{
+    const char *left_out = find_unrestored_claim(s, used);
+    const char *unused = left_out ? find_unused_claim(s, used) : NULL;
+
+    if (!unused || dc_json_at(s->restore, "spec.claimNames"))
+        return false;
+    return !dc_wr_refuse(&s->observed.objection, "VolumesChanged",
+                         "the workload would not use the restored PVC %.200s, and would keep "
+                         "the newer data of PVC %.200s. Select the PVCs to restore with --pvc "
+                         "(spec.claimNames)",
+                         unused, left_out);
+}
+
+/*
+ * The PVCs of a backup were matched with the workload when the restore began. A volume
+ * migration can begin, end or fail while they are being copied.
+ */
+static bool check_roles(struct dc_wr_observation *s)
+{
+    const json_t *volume;
+    size_t i;
+
+    if (!s->workload || !dc_json_at(s->restore, "spec.backup"))
+        return true;
+    dc_autojson json_t *present = dc_wr_copy_with_valid_claims(s->workload);
+
+    json_array_foreach (dc_json_at(s->restore, "status.workload.spec.template.spec.volumes"), i,
+                        volume) {
+        const char *was = dc_ws_get_claim_name(volume);
+        const char *is = dc_ws_get_claim_name(dc_wr_find_same_role(present, volume));
+
+        if (was && is && strcmp(was, is) != 0)
+            (void)dc_wr_refuse(&s->observed.objection, "VolumesChanged",
+                               "the workload has switched from PVC %.200s to %.200s since the "
+                               "restore began",
+                               was, is);
+    }
+    return present != NULL;
 }
 
 /* --- Other sources --- */
@@ -87,15 +143,20 @@ static bool has_restored_sibling(const struct dc_wr_observation *s, const char *
     return false;
 }
 
-/* Finds a replica that was added after the data was captured. */
+/*
+ * Finds a replica that was added after the data was captured. A move that was continued has
+ * recreated the other replicas' PVCs with their data.
+ */
 static const char *find_newer_replica(const struct dc_wr_observation *s)
 {
     const char *captured = dc_json_str(s->restore, "status.dataTime");
+    const bool undoes_move = dc_json_text_is(s->restore, "status.operation", DC_WR_MOVE);
     const json_t *claim;
     size_t i;
 
     json_array_foreach (captured ? s->related->claims : NULL, i, claim)
-        if (!is_restored(s, dc_name(claim)) && has_restored_sibling(s, dc_name(claim)) &&
+        if (!is_restored(s, dc_name(claim)) && !(undoes_move && dc_wr_was_swapped(claim)) &&
+            has_restored_sibling(s, dc_name(claim)) &&
             strcmp(dc_json_text_or_empty(claim, "metadata.creationTimestamp"), captured) > 0)
             return dc_name(claim);
     return NULL;
@@ -116,10 +177,11 @@ bool dc_wr_check_ages(struct dc_wr_observation *s)
 {
     DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
 
-    if (allows_mixed_ages(s))
-        return true;
-    if (covers_workload(s) && !list_future_claims(s, &used))
+    if (!check_roles(s) || (covers_workload(s) && !list_future_claims(s, &used)))
         return false;
+    if (s->observed.objection.reason || refuse_unused_claim(s, used.claims) ||
+        allows_mixed_ages(s))
+        return true;
     const char *name = find_excluded_claim(s->related->snapshot);
 
     if (!name)

@@ -241,14 +241,3 @@ json_t *dc_wr_build_workload(const json_t *restore)
 
     return json_object_update_recursive(workload, more) == 0 ? dc_steal(workload) : NULL;
 }
-
-json_t *dc_wr_template_patch(const json_t *restore, const json_t *workload)
-{
-    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
-
-    dc_kube_patch_test_identity(&p, workload, false);
-    dc_kube_patch_replace(&p,
-                          json_deep_copy(dc_json_at(restore, "status.workload.spec.template")),
-                          "spec", "template");
-    return finish_patch(&p);
-}

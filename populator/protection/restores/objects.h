@@ -52,8 +52,6 @@ json_t *dc_wr_build_pv_deletion_patch(const json_t *restore, const json_t *volum
 
 /* Builds the workload from status.workload, in the restore's namespace. */
 json_t *dc_wr_build_workload(const json_t *restore);
-/* Builds a JSON Patch that restores the workload's pod template from the snapshot. */
-json_t *dc_wr_template_patch(const json_t *restore, const json_t *workload);
 
 /* --- final_pvc.c --- */
 

@@ -7,9 +7,11 @@
 
 #include "base/num.h"
 #include "kube/patch.h"
+#include "restores/definition.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
+#include "runtime/storage/storage_class.h"
 #include "workloads/replica_checks.h"
 
 /* --- Pods --- */
@@ -57,28 +59,13 @@ static void observe_pods(struct dc_wr_observation *s, const json_t *states)
 
 /* --- The workload --- */
 
-/*
- * Compares only what a restore changes: the pod template, or for a VM the whole spec except the
- * run state.
- */
-static bool is_restored(const json_t *workload, const json_t *wanted)
-{
-    if (dc_workload_is_vm(wanted))
-        return dc_wr_vm_has_spec(workload, wanted);
-    return json_equal(dc_json_at(workload, "spec.template"),
-                      dc_json_at(wanted, "spec.template"));
-}
-
-/*
- * A workload that this restore created counts as restored even if it differs from the snapshot,
- * because admission webhooks add fields such as a VM's UUID.
- */
 static enum dc_wr_workload find_workload_state(const struct dc_wr_observation *s)
 {
     const json_t *wanted = dc_json_at(s->restore, "status.workload");
-    const char *creator = dc_json_annotation(s->workload, DC_WR_LABEL_UID);
-    const bool keeps_definition = dc_json_at(s->restore, "status.operation") &&
-                                  dc_json_at(s->restore, "status.targetUID");
+    const bool is_created =
+        s->observed.replacing &&
+        dc_annotation_equals(s->workload, DC_WR_LABEL_UID, dc_uid(s->restore));
+    const bool keeps_definition = dc_wr_keeps_definition(s->restore);
 
     if (!wanted)
         return DC_WR_NO_WORKLOAD;
@@ -86,14 +73,10 @@ static enum dc_wr_workload find_workload_state(const struct dc_wr_observation *s
         return keeps_definition ? DC_WR_NO_WORKLOAD : DC_WR_MISSING;
     if (dc_json_is_deleting(s->workload))
         return DC_WR_DELETING;
-    if (dc_wr_has_recorded_uids(s->restore) &&
+    if (dc_wr_has_recorded_uids(s->restore) && !is_created &&
         !dc_json_text_is(s->restore, "status.targetUID", dc_uid(s->workload)))
-        return s->observed.replacing && creator && strcmp(creator, dc_uid(s->restore)) == 0
-                   ? DC_WR_RESTORED
-                   : DC_WR_FOREIGN;
-    return keeps_definition || s->observed.memory->updated || is_restored(s->workload, wanted)
-               ? DC_WR_RESTORED
-               : DC_WR_DIFFERENT;
+        return DC_WR_FOREIGN;
+    return keeps_definition || dc_wr_has_definition(s) ? DC_WR_RESTORED : DC_WR_DIFFERENT;
 }
 
 static void observe_workload(struct dc_wr_observation *s)

@@ -9,9 +9,11 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "restores/backup.h"
+#include "restores/definition.h"
 #include "restores/objects.h"
 #include "restores/restores.h"
 #include "runtime/frame/listed_pods.h"
+#include "workloads/pod_revision.h"
 #include "workloads/vm_checks.h"
 #include "workloads/workload.h"
 
@@ -263,12 +265,14 @@ static void read_for_new_restore(struct dc_outcome *out, const json_t *restore,
     const json_t *listing = dc_wr_find_listing(restore, related->imports);
     const json_t *taken = listing ? dc_json_at(listing, "status.backup.volumes")
                                   : dc_json_at(related->snapshot, "status.volumes");
-    dc_autojson json_t *used =
-        dc_json_at(restore, "spec.move")
-            ? dc_wr_list_target_claims(restore, related->workload, claims)
-            : NULL;
+    dc_autojson json_t *workload = dc_wr_copy_with_valid_claims(related->workload);
+    /* The volumes of a backup go to the PVCs that have their roles. */
+    dc_autojson json_t *used = dc_json_at(restore, "spec.move") || (listing && workload)
+                                   ? dc_wr_list_target_claims(restore, workload, claims)
+                                   : NULL;
     size_t i;
 
+    out->incomplete |= related->workload && !workload;
     read_references(out, restore, related);
     read_network_objects(out, restore, related);
     json_array_foreach (claims, i, each)
@@ -287,6 +291,26 @@ static void read_for_new_restore(struct dc_outcome *out, const json_t *restore,
                 dc_name(related->workload));
 }
 
+/* The undo snapshot records the template that the pods run until they are stopped. */
+static void read_pod_revisions(struct dc_outcome *out, const json_t *restore,
+                               struct dc_wr_related *related)
+{
+    struct dc_kube_ref ref = {dc_workload_get_revision_kind(related->workload),
+                              dc_namespace(restore), NULL, NULL};
+    const json_t *name;
+    size_t i;
+
+    if (!dc_wr_tracks_running_template(restore))
+        return;
+    dc_autojson json_t *names = dc_workload_list_revisions(related->workload, related->pods);
+
+    out->incomplete |= !names;
+    json_array_foreach (names, i, name) {
+        ref.name = json_string_value(name);
+        read_named(out, related, REVISION, ref);
+    }
+}
+
 void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore,
                                    struct dc_wr_related *related)
 {
@@ -297,6 +321,7 @@ void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore
         return;
     }
     read_volumes(out, restore, related);
+    read_pod_revisions(out, restore, related);
     for (size_t i = 0; i < DC_WS_MATCHERS; i++) {
         ref.name =
             dc_json_str(json_array_get(dc_json_at(restore, "status.revisions"), i), "name");

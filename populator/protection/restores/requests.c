@@ -2,6 +2,7 @@
 /* restores/requests.c - the requests that carry out a plan. */
 #include "restores/restores.h"
 
+#include "restores/definition.h"
 #include "restores/objects.h"
 #include "restores/old_volumes.h"
 #include "runtime/storage/destroy.h"
@@ -120,16 +121,12 @@ static struct dc_kube_ref make_target_ref(const struct dc_wr_observation *s)
 
 static void add_definition(struct dc_outcome *out, const struct dc_wr_observation *s)
 {
-    const json_t *wanted = dc_json_at(s->restore, "status.workload");
     struct dc_kube_ref ref = make_target_ref(s);
 
     if (s->observed.workload == DC_WR_MISSING || s->observed.workload == DC_WR_DELETING)
         add_create(out, s, ref.kind, dc_wr_build_workload(s->restore));
     else if (s->observed.workload == DC_WR_DIFFERENT)
-        add_request(out, DC_KUBE_JSON_PATCH, ref,
-                    ref.kind == DC_KUBE_VIRTUALMACHINE
-                        ? dc_wr_build_vm_spec_patch(s->workload, wanted)
-                        : dc_wr_template_patch(s->restore, s->workload));
+        dc_wr_write_definition(out, ref, s);
 }
 
 static void add_revisions(struct dc_outcome *out, const struct dc_wr_observation *s, bool owns)

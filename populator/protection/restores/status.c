@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "restores/definition.h"
 #include "restores/old_volumes.h"
 #include "runtime/condition.h"
 #include "runtime/storage/snapshot_trust.h"
@@ -143,6 +144,7 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
     if (s->observed.is_move && !plan->replacing && !dc_stop_add_nodes(status, s->related->pods))
         return NULL;
     if (!record_stop(status, s, plan, now) || !record_unrestored_pvcs(status, s) ||
+        !dc_wr_record_definition_state(status, s) ||
         !dc_wr_set_undo_status(status, s, plan, now) ||
         !dc_json_put(status, "phase", json_string(dc_wr_phase_name(plan->phase))) ||
         (plan->fenced != s->observed.fenced &&

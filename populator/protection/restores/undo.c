@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "restores/definition.h"
 #include "restores/objects.h"
 #include "restores/old_volumes.h"
 #include "snapshots/copies/copied_volume.h"
@@ -213,7 +214,7 @@ json_t *dc_wr_build_undo_status(const struct dc_wr_observation *s, const char *n
         if (is_changed_by_restore(s, claim) && !dc_wr_is_rolling_back(&s->observed) &&
             !dc_json_append(status, "volumes", record_volume(s, claim)))
             return NULL;
-    if (s->workload && !dc_json_put(status, "workload", dc_ws_record_workload(s->workload)))
+    if (s->workload && !dc_json_put(status, "workload", dc_wr_record_previous_workload(s)))
         return NULL;
     return dc_ws_add_revisions(status, s->workload, s->related->revisions) ? dc_steal(status)
                                                                            : NULL;

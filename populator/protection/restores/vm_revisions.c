@@ -7,8 +7,12 @@
 
 #include <string.h>
 
+#include "base/num.h"
 #include "kube/resource.h"
+#include "restores/definition.h"
 #include "runtime/names.h"
+#include "runtime/schedule/schedule.h"
+#include "workloads/vm_spec.h"
 #include "workloads/workload.h"
 
 /* The name depends on the VM and the snapshot, so a repeated restore reuses the revision. */
@@ -83,3 +87,71 @@ json_t *dc_wr_build_revision(const json_t *restore, const json_t *revision)
                      dc_wr_build_owner_references(restore), "data",
                      json_object_get(revision, "data"), "revision", 0);
 }
+
+/* --- After the restore --- */
+
+/* KubeVirt updates the status at once, unless it is older than 1.5 or not running. */
+#define UNPIN_S 600
+
+enum { READING = 1 }; /* A value of view->step. */
+
+struct unpin_state {
+    bool is_done;
+    uint64_t next_read_ms;
+};
+
+static bool has_created_revisions(const struct dc_runtime_config *config, const json_t *restore)
+{
+    (void)config;
+    return dc_json_at(restore, "status.revisions") && dc_json_at(restore, "status.restoreTime");
+}
+
+/* Returns false once nothing is left to do. */
+static bool unpin_revisions(const json_t *restore, const json_t *vm, struct dc_outcome *out)
+{
+    const json_t *revision;
+    bool is_open = false;
+    size_t i;
+
+    json_array_foreach (dc_json_at(restore, "status.revisions"), i, revision) {
+        const char *of = dc_json_text_or_empty(revision, "of");
+        const enum dc_vm_pin pin =
+            dc_vm_judge_pin(vm, of, dc_json_text_or_empty(revision, "name"),
+                            json_object_get(revision, "labels"));
+
+        if (pin == DC_VM_PIN_REMOVABLE)
+            dc_merge(out, DC_KUBE_VIRTUALMACHINE, vm, dc_vm_build_unpin_patch(vm, of));
+        is_open |= pin == DC_VM_PIN_REMOVABLE || pin == DC_VM_PIN_UNSEEN;
+    }
+    return is_open;
+}
+
+/* VMs are not watched, so this polls less and less often. */
+static void reconcile_pins(struct dc_view *v, const json_t *restore, void *state,
+                           struct dc_outcome *out)
+{
+    const int64_t age_s = v->wall_ms / 1000 - dc_time_s(restore, "status.restoreTime");
+    struct unpin_state *s = state;
+
+    if (v->step == READING && v->answers[0].answer != DC_KUBE_UNKNOWN)
+        s->is_done = !unpin_revisions(restore, v->answers[0].body, out);
+    if (s->is_done || age_s > UNPIN_S || out->n_requests > 0)
+        return;
+    if (v->now_ms < s->next_read_ms) {
+        dc_wake_in(out, s->next_read_ms - v->now_ms);
+        return;
+    }
+    s->next_read_ms = v->now_ms + (uint64_t)DC_MAX(age_s, 1) * 1000;
+    out->step = READING;
+    out->tolerates_4xx = true;
+    dc_read(out, DC_KUBE_VIRTUALMACHINE, dc_namespace(restore),
+            dc_json_text_or_empty(restore, "spec.target.name"));
+}
+
+const struct dc_reconciler dc_wr_unpin_reconciler = {
+    .kind = DC_KUBE_WORKLOADRESTORE,
+    .selects = has_created_revisions,
+    .log_key = "restore",
+    .state_size = sizeof(struct unpin_state),
+    .reconcile = reconcile_pins,
+};

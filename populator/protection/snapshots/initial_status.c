@@ -10,6 +10,8 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text_list.h"
+#include "chain/manifests_header.h"
 #include "kube/object.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
@@ -21,6 +23,8 @@
 #include "snapshots/copies/stop.h"
 #include "snapshots/lineage.h"
 #include "snapshots/storage_indications.h"
+#include "workloads/groups.h"
+#include "workloads/pod_revision.h"
 #include "workloads/workload.h"
 
 #define ANNOTATION_DEFAULT_CLASS       "snapshot.storage.kubernetes.io/is-default-class"
@@ -507,6 +511,15 @@ static bool check_volumes(const json_t *status, const char *source, size_t found
     return set_refusal(r, "NoVolumes", "%s has no PVCs; expected at least one", source);
 }
 
+static void remove_indication(json_t *status, const char *indication)
+{
+    json_t *all = json_object_get(status, "sourceIndications");
+
+    for (size_t i = json_array_size(all); i-- > 0;)
+        if (dc_json_text_is(json_array_get(all, i), "indication", indication))
+            (void)json_array_remove(all, i);
+}
+
 /*
  * Records referenced Secrets, ConfigMaps and ServiceAccounts by name only. Their contents would
  * be visible to anyone who can read the snapshot.
@@ -515,6 +528,8 @@ static bool add_references(json_t *status, const json_t *workload)
 {
     dc_autojson json_t *references = dc_ws_find_references(workload);
 
+    remove_indication(status, "ReferencesNotIncluded");
+    (void)json_object_del(status, "references"); /* May be absent. */
     if (json_array_size(references) == 0)
         return references != NULL;
     return json_object_set(status, "references", references) == 0 &&
@@ -524,6 +539,63 @@ static bool add_references(json_t *status, const json_t *workload)
                             "but that the snapshot records only by name: %zu. They are listed "
                             "in status.references; back them up separately",
                             json_array_size(references)));
+}
+
+bool dc_ws_record_running_template(json_t *status, const json_t *workload, const json_t *pods,
+                                   const json_t *revisions)
+{
+    json_t *recorded = json_object_get(status, "workload");
+    struct dc_running_revision running;
+
+    if (!recorded || !dc_json_at(workload, "spec.template"))
+        return true;
+    /* The manifest may share its spec with the workload. */
+    if (!dc_json_put(recorded, "spec", json_copy(json_object_get(recorded, "spec"))) ||
+        !dc_workload_find_running_revision(workload, pods, revisions, &running) ||
+        !dc_json_put(json_object_get(recorded, "spec"), "template", running.template))
+        return false;
+    remove_indication(status, "MixedRevisions");
+    return add_references(status, recorded) &&
+           (!running.is_mixed ||
+            add_indication(status, "MixedRevisions",
+                           json_sprintf("the pods run different revisions. A restore starts "
+                                        "all of them with the oldest, %s",
+                                        running.name)));
+}
+
+static bool add_workload(json_t *status, const struct dc_ws_findings *f)
+{
+    if (!f->workload)
+        return true;
+    return dc_json_put(status, "sourceUID", json_string(dc_uid(f->workload))) &&
+           dc_json_put(status, "workload", dc_ws_record_workload(f->workload)) &&
+           (dc_json_at(f->workload, "spec.template")
+                ? dc_ws_record_running_template(status, f->workload, f->pods, f->revisions)
+                : add_references(status, f->workload));
+}
+
+/* Returns the names in `found`, and those that only the template of the pods has. */
+static json_t *list_claims(const json_t *found, const struct dc_ws_findings *f)
+{
+    dc_autojson json_t *names = json_deep_copy(found);
+    struct dc_running_revision running;
+    const json_t *volume;
+    size_t i;
+
+    if (!dc_json_at(f->workload, "spec.template"))
+        return dc_steal(names);
+    if (!dc_workload_find_running_revision(f->workload, f->pods, f->revisions, &running))
+        return NULL;
+    dc_autojson json_t *template = running.template;
+
+    json_array_foreach (dc_json_at(template, "spec.volumes"), i, volume) {
+        const char *name = dc_ws_get_claim_name(volume);
+
+        if (name && !dc_json_strings_contain(names, name) &&
+            json_array_append_new(names, json_string(name)) != 0)
+            return NULL;
+    }
+    return dc_steal(names);
 }
 
 /*
@@ -538,9 +610,13 @@ static bool add_hooks_and_indications(json_t *status, const json_t *snapshot,
     dc_autojson json_t *pods = dc_ws_exclude_vm_pods(f->pods, is_vm ? f->workload : NULL);
 
     if (dc_json_at(snapshot, "spec.copy"))
-        return add_indication(
-                   status, "Stopped",
-                   json_string("the workload is stopped while its volumes are captured")) &&
+        return (dc_group_count(status) > 1
+                    ? add_indication(status, DC_INDICATION_ROLLING,
+                                     json_string(DC_ROLLING_TEXT))
+                    : add_indication(
+                          status, "Stopped",
+                          json_string(
+                              "the pods are stopped while their volumes are captured"))) &&
                add_indications(status, NULL) &&
                dc_ws_add_revisions(status, f->workload, f->revisions);
     if (is_vm)
@@ -558,27 +634,24 @@ json_t *dc_ws_build_initial_status(const json_t *snapshot, const struct dc_ws_vo
 {
     dc_autojson json_t *status =
         json_pack("{ss sb ss}", "phase", "InProgress", "readyToUse", false, "startTime", now);
-    size_t n = json_array_size(found->claims);
+    dc_autojson json_t *names = list_claims(found->claims, f);
+    size_t n = json_array_size(names);
     char source[DC_WS_SOURCE_SIZE];
 
     refusal->reason = NULL;
     (void)dc_ws_source_text(dc_json_at(snapshot, "spec.source"), source);
-    if (!status || (json_array_size(found->excluded) > 0 &&
-                    !dc_json_put(status, "excludedVolumes", json_deep_copy(found->excluded))))
+    if (!status || !names ||
+        (json_array_size(found->excluded) > 0 &&
+         !dc_json_put(status, "excludedVolumes", json_deep_copy(found->excluded))))
         return NULL;
-    if ((n <= DC_WS_VOLUMES && !add_volumes(status, snapshot, found->claims, f, refusal)) ||
+    if ((n <= DC_WS_VOLUMES && !add_volumes(status, snapshot, names, f, refusal)) ||
         !check_volumes(status, source, n, refusal) ||
         !dc_json_put(status, "volumeGroupSnapshot",
                      dc_ws_group_choose(snapshot, json_object_get(status, "volumes"), f)) ||
         !dc_ws_add_storage_indications(status, f, dc_json_at(snapshot, "spec.copy")) ||
-        !add_hooks_and_indications(status, snapshot, f))
-        return NULL;
-    if (!add_references(status, f->workload) ||
         (dc_json_at(snapshot, "spec.copy") &&
-         !dc_ws_record_workloads(status, snapshot, f, refusal)))
-        return NULL;
-    if (f->workload && (!dc_json_put(status, "sourceUID", json_string(dc_uid(f->workload))) ||
-                        !dc_json_put(status, "workload", dc_ws_record_workload(f->workload))))
+         !dc_ws_record_workloads(status, snapshot, f, refusal)) ||
+        !add_hooks_and_indications(status, snapshot, f) || !add_workload(status, f))
         return NULL;
     return dc_steal(status);
 }

@@ -21,7 +21,8 @@ struct dc_ws_findings {
     const json_t *instance; /* The VirtualMachineInstance of a running VM. */
     /* VolumeGroupSnapshotClasses, or NULL if that kind is not installed. */
     const json_t *group_classes;
-    const json_t *revisions; /* A VM's ControllerRevisions, keyed by name. */
+    /* A VM's ControllerRevisions, or the revisions of the pods, keyed by name. */
+    const json_t *revisions;
     const json_t *storage_classes, *csi_drivers;
     /* All workloads in the namespace. Read only for a snapshot with spec.copy. */
     const json_t *stateful_sets, *deployments;
@@ -57,6 +58,12 @@ json_t *dc_ws_build_initial_status(const json_t *snapshot, const struct dc_ws_vo
 /* These build the manifests from which a restore recreates a PVC and a workload. */
 json_t *dc_ws_record_claim(const json_t *claim, const json_t *volume);
 json_t *dc_ws_record_workload(const json_t *workload);
+/*
+ * Gives status.workload, if it exists, the template that the pods run, and updates what follows
+ * from it. See workloads/pod_revision.h. Returns false if out of memory.
+ */
+bool dc_ws_record_running_template(json_t *status, const json_t *workload, const json_t *pods,
+                                   const json_t *revisions);
 
 /* A PVC's VolumeSnapshot is named "workloadsnapshot-UID-PVC". */
 #define DC_WS_NAME_SIZE 160

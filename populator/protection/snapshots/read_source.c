@@ -4,7 +4,7 @@
  * status.
  *
  * The first round reads the workload, PVCs, pods and snapshot classes; the second reads the PVs
- * and a VM's ControllerRevisions. The caches are bypassed, because snapshots are rare and may
+ * and the revisions of the pods or the VM. The caches are bypassed, because snapshots are rare and may
  * be created right after their source.
  */
 #include "runtime/names.h"
@@ -12,11 +12,13 @@
 
 #include <stdio.h>
 
+#include "base/text/text_list.h"
 #include "runtime/frame/listed_pods.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/lineage.h"
 #include "snapshots/loss_policy.h"
 #include "snapshots/snapshot_limit.h"
+#include "workloads/pod_revision.h"
 #include "workloads/run_state.h"
 #include "workloads/stopped.h"
 
@@ -196,22 +198,39 @@ static bool store_first_round(struct dc_view *v, const json_t *snapshot,
     return true;
 }
 
-/* --- Second round: PVs and ControllerRevisions --- */
+/* --- Second round: PVs and revisions --- */
+
+/* During a rollout, the pods may use PVCs that the workload's template lacks. */
+static bool is_used_by_replica(const struct dc_ws_source_reads *reads, const char *claim)
+{
+    const json_t *pod;
+    size_t i;
+
+    json_array_foreach (reads->pods, i, pod)
+        if (dc_ws_pod_uses_pvc(pod, claim) && dc_ws_pod_is_replica(pod, reads->workload))
+            return true;
+    return false;
+}
 
 static void read_volumes(const struct dc_ws_source_reads *reads, const json_t *names,
                          struct dc_outcome *out)
 {
-    const json_t *workload = reads->workload, *name;
+    const json_t *workload = reads->workload, *each;
+    dc_autojson json_t *revisions = dc_workload_list_revisions(workload, reads->pods);
     size_t i;
 
-    json_array_foreach (names, i, name) {
-        const char *volume =
-            dc_json_str(dc_json_find(reads->claims, "metadata.name", json_string_value(name)),
-                        "spec.volumeName");
+    json_array_foreach (reads->claims, i, each) {
+        const char *volume = dc_json_str(each, "spec.volumeName");
 
-        if (volume)
+        if (volume &&
+            (dc_json_strings_contain(names, dc_name(each)) ||
+             (json_array_size(revisions) > 0 && is_used_by_replica(reads, dc_name(each)))))
             dc_read(out, DC_KUBE_PV, NULL, volume);
     }
+    out->incomplete |= !revisions;
+    json_array_foreach (revisions, i, each)
+        dc_read(out, dc_workload_get_revision_kind(workload), dc_namespace(workload),
+                json_string_value(each));
     for (i = 0; i < DC_WS_MATCHERS; i++) {
         const char *revision = dc_ws_revision_name(workload, dc_ws_matcher(i));
 
@@ -290,7 +309,8 @@ static void make_first_status(struct dc_view *v, const json_t *snapshot,
                               struct dc_outcome *out)
 {
     dc_autojson json_t *volumes = index_responses(v, DC_KUBE_PV, "spec.claimRef.name");
-    dc_autojson json_t *revisions = index_responses(v, DC_KUBE_REVISION, "metadata.name");
+    dc_autojson json_t *revisions =
+        index_responses(v, dc_workload_get_revision_kind(reads->workload), "metadata.name");
     struct dc_ws_findings findings = {.workload = reads->workload,
                                       .claims = reads->claims,
                                       .pods = reads->pods,

@@ -27,6 +27,7 @@
 #include "runtime/storage/claim_selector.h"
 #include "runtime/storage/restored_claim.h"
 #include "shared/volumes/snapshot_losses.h"
+#include "workloads/vm_spec.h"
 
 /* Enough for one name of maximum length, or dozens of typical ones. */
 #define MISSING_SIZE 1024
@@ -393,7 +394,7 @@ static bool make_vm_portable(json_t *vm, const json_t *snapshot)
     /* These names refer to ControllerRevisions that exist only in this cluster. */
     (void)json_object_del(json_object_get(spec, "instancetype"), "revisionName");
     (void)json_object_del(json_object_get(spec, "preference"), "revisionName");
-    return true;
+    return dc_vm_copy_uuid(vm, vm);
 }
 
 /*
@@ -549,6 +550,8 @@ static void add_warnings(struct dc_buf *text, const json_t *export)
                           (int)strcspn(missing, "\r\n"), missing);
     if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_SEPARATE))
         (void)dc_buf_adds(text, "# About this backup: " DC_SEPARATE_TEXT "\n");
+    if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_ROLLING))
+        (void)dc_buf_adds(text, "# About this backup: " DC_ROLLING_TEXT "\n");
     if (by_name)
         (void)dc_buf_addf(
             text, "# This backup records only the names of these objects of the VM: %s\n",

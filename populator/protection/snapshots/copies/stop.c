@@ -14,6 +14,7 @@
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/copies/destination_check.h"
 #include "snapshots/copies/stop_plan.h"
+#include "snapshots/initial_status.h"
 #include "workloads/fence.h"
 #include "workloads/field_managers.h"
 #include "workloads/groups.h"
@@ -107,6 +108,18 @@ static bool ends_stop(const struct dc_ws_stop_plan *plan)
     return plan->phase == DC_WS_COPY_FINISHED || plan->phase == DC_WS_COPY_PROVISIONING;
 }
 
+/* The snapshot may have waited for a rollout, so the pods' revision is recorded again. */
+static bool begin_stop(json_t *status, const struct dc_view *v,
+                       const struct dc_ws_stop_facts *f)
+{
+    const json_t *workload = dc_json_find(f->stop.workloads, "metadata.uid",
+                                          dc_json_text_or_empty(status, "sourceUID"));
+
+    return (dc_group_get_current(status) > 0 ||
+            dc_ws_record_running_template(status, workload, f->stop.pods, f->stop.related)) &&
+           dc_stop_begin(status, &f->stop, f->verdict.message, v->now);
+}
+
 /* A pod may go to another node while the copies are being provisioned. */
 static bool record_stop(json_t *status, const struct dc_view *v,
                         const struct dc_ws_stop_facts *f, const struct dc_ws_stop_plan *plan)
@@ -115,9 +128,8 @@ static bool record_stop(json_t *status, const struct dc_view *v,
         return !ends_stop(plan) || dc_stop_end(status, v->now);
     return dc_stop_add_nodes(status, f->stop.pods) &&
            dc_turn_set_queued(status, plan->is_queued, v->wall_ms) &&
-           (plan->phase == DC_WS_COPY_STOPPING
-                ? dc_stop_begin(status, &f->stop, f->verdict.message, v->now)
-                : dc_json_put(status, "stopped", json_false()));
+           (plan->phase == DC_WS_COPY_STOPPING ? begin_stop(status, v, f)
+                                               : dc_json_put(status, "stopped", json_false()));
 }
 
 static json_t *build_status(const struct dc_view *v, const struct dc_ws_stop_facts *f,

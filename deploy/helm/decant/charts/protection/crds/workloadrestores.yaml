@@ -107,7 +107,8 @@ spec:
                 backup:
                   type: object
                   description: >-
-                    Restores the PVCs in one backup from a bucket. A target that exists keeps its definition.
+                    Restores the PVCs in one backup from a bucket, each into the PVC that has its volume's name in the target.
+                    A target that exists keeps its definition, except for its container images or its firmware UUID.
                   required: [name]
                   x-kubernetes-validations:
                     - rule: has(self.exportName) != has(self.importName)
@@ -281,6 +282,16 @@ spec:
                   description: >-
                     Set if the StatefulSet had persistentVolumeClaimRetentionPolicy.whenScaled: Delete. Decant
                     changes the policy to Retain while the StatefulSet is stopped.
+                pause:
+                  type: string
+                  enum: [Lift, Reinstate]
+                  description: >-
+                    Set if the target is a paused Deployment, which is resumed until it has a ReplicaSet for the restored
+                    template. The value is the latest step.
+                runningTemplate:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  description: The template that the pods ran before the stop, if the target had another. An undo restores it.
                 replicas: {type: integer, format: int64, minimum: 0, description: Number of replicas to start if the restore has scaled or halted the target.}
                 runStrategy: {type: string, maxLength: 64, description: Run strategy of the VM before it was stopped.}
                 readyReplicas: {type: integer, format: int64, minimum: 0, description: Number of Ready pods before the target was stopped.}
