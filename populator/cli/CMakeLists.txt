@@ -58,7 +58,7 @@ decant_library(cli
 decant_feature(PROTECTION decant_cli
     SOURCES backups/create_objects.c backups/delete.c backups/drill.c backups/extract_directory.c
         backups/files.c backups/last_copies.c backups/list_from_status.c
-        backups/pod_checks.c
+        backups/paused_deployment.c backups/pod_checks.c backups/recovered_vm.c
         backups/list.c backups/prune.c backups/recover.c backups/recovered_claims.c
         backups/rewrite_manifests.c backups/salvage.c backups/storage_classes.c backups/store.c
         backups/verify.c backups/volume_export.c backups/volume_reader.c

@@ -90,6 +90,10 @@
       "virtualmachineinstancetypes", "VirtualMachineInstancetype", true)                       \
     X(PREFERENCE, "instancetype." DC_KUBEVIRT_GROUP, "v1beta1", "virtualmachinepreferences",   \
       "VirtualMachinePreference", true)                                                        \
+    X(CLUSTERINSTANCETYPE, "instancetype." DC_KUBEVIRT_GROUP, "v1beta1",                       \
+      "virtualmachineclusterinstancetypes", "VirtualMachineClusterInstancetype", false)        \
+    X(CLUSTERPREFERENCE, "instancetype." DC_KUBEVIRT_GROUP, "v1beta1",                         \
+      "virtualmachineclusterpreferences", "VirtualMachineClusterPreference", false)            \
     X(VMEXPORT, "export." DC_KUBEVIRT_GROUP, "v1beta1", "virtualmachineexports",               \
       "VirtualMachineExport", true)                                                            \
     X(DATAVOLUME, "cdi.kubevirt.io", "v1beta1", "datavolumes", "DataVolume", true)             \

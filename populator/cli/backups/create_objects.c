@@ -14,8 +14,10 @@
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "catalogue/catalogue.h"
+#include "cli/backups/paused_deployment.h"
 #include "cli/backups/pod_checks.h"
 #include "cli/backups/recovered_claims.h"
+#include "cli/backups/recovered_vm.h"
 #include "cli/backups/rewrite_manifests.h"
 #include "cli/backups/storage_classes.h"
 #include "cli/common/manifests.h"
@@ -279,28 +281,6 @@ static int check_document(struct creation *c, json_t *document, struct dc_err *e
     return 0;
 }
 
-/* The roles `admin` and `edit` may create instance types, but no ControllerRevisions. */
-static int replace_forbidden_revisions(struct creation *c, struct dc_err *err)
-{
-    json_t *vm = dc_json_find(c->objects->documents, "kind", "VirtualMachine"), *revision;
-    size_t i;
-
-    json_array_foreach (c->objects->documents, i, revision) {
-        const struct dc_kube_request create = {.verb = DC_KUBE_CREATE,
-                                               .ref = {.kind = DC_KUBE_REVISION, .ns = c->ns},
-                                               .body = revision,
-                                               .dry_run = true};
-        dc_autojson json_t *made = NULL;
-
-        if (dc_json_text_is(revision, "kind", "ControllerRevision") &&
-            cli_send_request(&c->session, &create, &made, &(struct dc_err){0}) ==
-                DC_KUBE_DENIED &&
-            !backups_convert_revision(revision, vm))
-            return dc_fail(err, DC_NO_MEMORY, 0, "objects");
-    }
-    return 0;
-}
-
 /* Whether RESTORE_COMMAND would find the backup in the namespace. */
 static bool is_restorable(struct creation *c)
 {
@@ -426,6 +406,19 @@ static int create_objects(struct creation *c, bool dry_run, struct dc_err *err)
                        "kubectl decant schedule %s --resume %s",
                        name_of(object), name_of(object), c->session.kubectl_options);
     }
+    return 0;
+}
+
+/* An existing VM needs the UUID that belongs to the TPM state before it can start with it. */
+static int prepare_kept_vm(struct creation *c, struct dc_err *err)
+{
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (c->workload ? c->missing : NULL, i, claim)
+        if (dc_is_vm_state_pvc(claim, name_of(c->workload)))
+            return backups_restore_uuid(&c->session, c->workload,
+                                        backups_find_workload(c->objects->documents), err);
     return 0;
 }
 
@@ -692,6 +685,7 @@ static void print_result(struct creation *c)
 
 static int run_creation(struct creation *c, struct dc_err *err)
 {
+    const bool was_paused = backups_unpause_manifest(c->objects->documents);
     struct cli_settings *cluster = &c->cluster;
 
     cluster->command = "decant backups recover";
@@ -700,10 +694,14 @@ static int run_creation(struct creation *c, struct dc_err *err)
     c->ns = cluster->ns ? cluster->ns : c->session.config.ns;
     if (!backups_annotate_unused(c->objects->documents))
         return dc_fail(err, DC_NO_MEMORY, 0, "objects");
-    if (read_workload(c, err) != 0 || replace_forbidden_revisions(c, err) != 0 ||
+    if (read_workload(c, err) != 0 ||
+        backups_choose_instance_types(&c->session, c->objects->documents, err) != 0 ||
         check_cluster(c, err) != 0 || create_namespace(c, err) != 0 ||
-        create_objects(c, true, err) != 0 || create_objects(c, false, err) != 0 ||
-        tie_claims_to_workload(c, err) != 0)
+        create_objects(c, true, err) != 0 || prepare_kept_vm(c, err) != 0 ||
+        create_objects(c, false, err) != 0 || tie_claims_to_workload(c, err) != 0 ||
+        (dc_json_text_is(c->workload, "kind", "VirtualMachine") &&
+         backups_hand_over_instance_types(&c->session, c->workload, err) != 0) ||
+        (was_paused && backups_pause_deployment(&c->session, c->workload, err) != 0))
         return -1;
     if (c->continues_earlier_run)
         cli_notify(&c->session, "joining the recovery of %s that an earlier command began",

@@ -93,6 +93,9 @@ static json_t *describe_problem(const struct dc_backup *b)
     if (!b->problem[0] && strstr(b->record.indications, DC_INDICATION_SEPARATE))
         return json_string(DC_SEPARATE_TEXT);
     if (!b->problem[0] && b->state != DC_BACKUP_NEEDS_KEY &&
+        strstr(b->record.indications, DC_INDICATION_ROLLING))
+        return json_string(DC_ROLLING_TEXT);
+    if (!b->problem[0] && b->state != DC_BACKUP_NEEDS_KEY &&
         strstr(b->record.indications, "Stopped"))
         return json_string("taken while the workload was stopped");
     return b->state == DC_BACKUP_NEEDS_KEY ? json_sprintf("its key is %s", b->key)

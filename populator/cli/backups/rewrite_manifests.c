@@ -16,6 +16,7 @@
 #include "kube/vm_state.h"
 #include "runtime/names.h"
 #include "runtime/storage/claim_selector.h"
+#include "workloads/vm_spec.h"
 
 bool backups_is_claim(const json_t *document)
 {
@@ -150,32 +151,11 @@ bool backups_rewrite(const struct backups_recovery *r, const struct backups_mani
         (void)json_object_del(json_object_get(item, "metadata"), "namespace");
         if (!set_annotation(item, DC_ANNOTATION_RECOVERED_FROM,
                             json_sprintf("%s/%.16s", r->place.backup, r->digest)) ||
-            (dc_json_text_is(item, "kind", "VolumeExport") && !rewrite_export(r, item)))
+            (dc_json_text_is(item, "kind", "VolumeExport") && !rewrite_export(r, item)) ||
+            (dc_json_text_is(item, "kind", "VirtualMachine") && !dc_vm_copy_uuid(item, item)))
             return false;
     }
     return true;
-}
-
-bool backups_convert_revision(json_t *revision, json_t *vm)
-{
-    const bool is_type =
-        dc_json_text_is(vm, "spec.instancetype.revisionName", dc_name(revision));
-    const struct dc_kube_resource *r =
-        dc_kube_resource(is_type ? DC_KUBE_INSTANCETYPE : DC_KUBE_PREFERENCE);
-
-    /* Another API version may have other fields, which would be dropped silently. */
-    if (!dc_json_text_is(revision, "data.apiVersion", r->api_version) ||
-        !(is_type || dc_json_text_is(vm, "spec.preference.revisionName", dc_name(revision))))
-        return true;
-    if (json_object_update_new(revision, json_pack("{ss ss sO*}", "apiVersion", r->api_version,
-                                                   "kind", r->kind, "spec",
-                                                   dc_json_at(revision, "data.spec"))) != 0)
-        return false;
-    (void)json_object_del(revision, "data");
-    (void)json_object_del(revision, "revision");
-    (void)json_object_del(json_object_get(revision, "metadata"), "labels");
-    return dc_json_put(json_object_get(vm, "spec"), is_type ? "instancetype" : "preference",
-                       json_pack("{ss ss}", "kind", r->kind, "name", dc_name(revision)));
 }
 
 /* --- Comparing manifests with existing objects --- */

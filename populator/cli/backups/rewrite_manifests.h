@@ -20,12 +20,6 @@ struct backups_recovery {
 /* Rewrite the manifests in place for the new cluster. Returns false if out of memory. */
 bool backups_rewrite(const struct backups_recovery *r, const struct backups_manifests *m);
 
-/*
- * Turn a VM's ControllerRevision into the equivalent namespaced instance type or preference, if
- * there is one, and make the VM reference that. Returns false if out of memory.
- */
-bool backups_convert_revision(json_t *revision, json_t *vm);
-
 enum backups_existing {
     BACKUPS_SAME,    /* The object was created by an earlier run, or matches the backup. */
     BACKUPS_DIFFERS, /* The object differs from the backup, but --keep-existing may keep it. */
