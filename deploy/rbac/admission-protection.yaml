@@ -220,9 +220,13 @@ spec:
     - expression: >-
         !object.spec.?stopWorkloads.orValue(false) ||
         authorizer.group("apps").resource("statefulsets").namespace(request.namespace).check("patch").allowed() &&
-        authorizer.group("apps").resource("deployments").namespace(request.namespace).check("patch").allowed() &&
+        authorizer.group("apps").resource("deployments").namespace(request.namespace).check("patch").allowed()
+      message: spec.stopWorkloads stops the workloads that use the PVCs, which requires the permission to patch them in this namespace
+      reason: Forbidden
+    - expression: >-
+        !object.spec.?stopWorkloads.orValue(false) ||
         authorizer.group("").resource("pods").namespace(request.namespace).check("delete").allowed()
-      message: spec.stopWorkloads stops the workloads that use the PVCs, which requires the permission to patch them and to delete pods in this namespace
+      message: spec.stopWorkloads stops the pods that use the PVCs, which requires the permission to delete pods in this namespace
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
