@@ -566,19 +566,22 @@ static bool has_reason(const json_t *restore, const char *reason)
     return dc_json_find(dc_json_at(restore, "status.conditions"), "reason", reason) != NULL;
 }
 
-/* Under the fence, everything but the copy and the swap itself has to end in time (I16). */
+/* Returns 0 while the restore makes progress, or waits for a person without a fence (I16). */
+static uint64_t get_wait_limit_ms(const json_t *restore, const struct dc_wr_memory *m)
+{
+    const bool is_in_use = has_reason(restore, "InUse");
+
+    if (dc_json_bool(restore, "status.stopped") || dc_stop_is_held(restore))
+        return is_in_use || has_reason(restore, "Stopping") || m->refusal[0] ? DC_STUCK_MS : 0;
+    return is_in_use && dc_json_at(restore, "spec.move") ? MOVE_WAIT_MS : 0;
+}
+
 static void watch_deadline(const struct dc_view *v, const json_t *restore,
                            struct restore_state *s, struct dc_outcome *out)
 {
-    const bool is_down = dc_json_bool(restore, "status.stopped") || dc_stop_is_held(restore);
-    const bool is_limited = has_reason(restore, "InUse")
-                                ? is_down || dc_json_at(restore, "spec.move")
-                                : is_down && (has_reason(restore, "Stopping") ||
-                                              has_reason(restore, "Snapshotting"));
+    const uint64_t limit_ms = get_wait_limit_ms(restore, &s->memory);
     const bool is_overdue =
-        is_limited &&
-        dc_is_overdue(out, v, "stop",
-                      is_down ? DC_STUCK_MS + (uint64_t)s->grace_s * 1000 : MOVE_WAIT_MS);
+        limit_ms > 0 && dc_is_overdue(out, v, "stop", limit_ms + (uint64_t)s->grace_s * 1000);
 
     if (is_overdue != s->memory.is_overdue)
         s->waits = false;

@@ -106,9 +106,9 @@ void dc_wr_report_group(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     const char *name = "";
     char rest[sizeof p->message];
 
-    for (size_t i = 0; i < o->n_volumes; i++)
-        if (o->volumes[i].turn == DC_GROUP_CURRENT && !name[0])
-            name = o->volumes[i].name;
+    for (size_t i = o->n_volumes; i > 0; i--)
+        if (o->volumes[i - 1].turn == DC_GROUP_CURRENT)
+            name = o->volumes[i - 1].name;
     memcpy(rest, p->message, sizeof rest);
     dc_wr_report(p, p->reason, "group %" PRId64 " of %" PRId64 " (PVC %s): %s", o->group + 1,
                  o->n_groups, name, rest);

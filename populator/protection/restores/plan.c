@@ -267,7 +267,7 @@ static bool plan_undo(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 static bool replaces_terminating_pvc(const struct dc_wr_observed *o)
 {
     for (size_t i = 0; i < o->n_volumes; i++)
-        if (o->volumes[i].claim.is == DC_WR_OLD && o->volumes[i].claim.deleting)
+        if (o->volumes[i].claim.deleting)
             return !o->is_move;
     return false;
 }

@@ -79,7 +79,7 @@ static const struct scene_case nothing_is_replaced_on_unknown_facts[] = {
     {"the new PV was deleted", "new=null", "phase=Failed CopyFailed"},
     {"the snapshot lacks a PVC of the workload",
      "r.status.workload.spec.template.spec.volumes=[{'persistentVolumeClaim':{'claimName':'"
-     "logs'}}]",
+     "logs'}},{'persistentVolumeClaim':{'claimName':'data'}}]",
      "phase=Failed MixedAges"},
     {"the copy has lost metadata", "r.status.notPreserved=owners",
      "phase=Failed LossNotAccepted"},
@@ -222,6 +222,16 @@ static const struct scene_case every_wait_under_the_fence_has_a_deadline[] = {
     {"the undo snapshot times out",
      "r.spec.undo.policy=Required write.workloadsnapshots=timeout",
      "Refused minute=5 says-why"},
+    {"the new PV cannot be retained",
+     MOVE "new.spec." POLICY "Delete write.persistentvolumes=timeout",
+     "Refused minute=5 says-why"},
+    {"the eviction keeps losing a race", EVICTING "write.pods=conflict",
+     "SourceInUse minute=5"},
+    {"an earlier release has stopped the workload without a fence", POD "r.status.fenced=false",
+     "SourceInUse minute=5"},
+    {"a move retries while nothing is stopped",
+     EVICTING UNFENCED "copy=null write.persistentvolumeclaims=timeout",
+     "Copying minute=35 says-why"},
     {"the dry run times out", "write.persistentvolumeclaims=timeout",
      "Refused minute=5 says-why"},
     {"a restore that has stopped nothing waits for a person",
@@ -255,7 +265,10 @@ static void check_lists_are_released(struct dc_wr_related *related)
     const size_t n_services = services ? services->refcount : 0;
     const size_t n_policies = policies ? policies->refcount : 0;
 
+    dc_autojson json_t *stop_objects = json_incref(related->stop_objects);
+
     dc_wr_related_done(related);
+    assert_true(!stop_objects || stop_objects->refcount == 1);
     assert_true(!services || services->refcount == n_services - 1);
     assert_true(!policies || policies->refcount == n_policies - 1);
 }
