@@ -21,6 +21,7 @@
 #include "workloads/pod_revision.h"
 #include "workloads/run_state.h"
 #include "workloads/stopped.h"
+#include "workloads/vm_checks.h"
 
 #define OBJECTS_MAX 2000 /* The most PVCs or pods that a namespace may contain. */
 
@@ -367,7 +368,8 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
         return false;
     if ((is_first && !store_first_round(v, snapshot, &reads, out)) ||
         !dc_ws_find_volumes(dc_json_at(snapshot, "spec.source"), reads.workload, reads.claims,
-                            &found)) {
+                            &found) ||
+        !dc_vm_exclude_undeclared_disks(reads.workload, reads.instance, &found)) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "PVCs of the source");
         return true;
     }

@@ -7,9 +7,9 @@
 
 #include <string.h>
 
+#include "base/text/text_list.h"
 #include "runtime/storage/storage_class.h"
 #include "workloads/run_state.h"
-#include "workloads/workload.h"
 
 #define NOT_AS_IT_WAS "WouldChange"
 
@@ -149,16 +149,46 @@ static const char *find_activity(const json_t *vm, const json_t *instance)
                                                                         : NULL;
 }
 
+/* Returns the PVC of a VMI's volume if the VM's template lacks it, or else NULL. */
+static const char *get_undeclared_pvc(const json_t *vm, const json_t *volume)
+{
+    const char *claim = dc_ws_get_claim_name(volume);
+
+    return claim && !json_object_get(volume, "memoryDump") &&
+                   !references_pvc(vm, dc_json_text_or_empty(volume, "name"), claim)
+               ? claim
+               : NULL;
+}
+
+bool dc_vm_exclude_undeclared_disks(const json_t *vm, const json_t *instance,
+                                    struct dc_ws_volumes *found)
+{
+    const json_t *volume;
+    size_t i;
+
+    if (!dc_vm_instance_is_active(instance))
+        return true;
+    json_array_foreach (dc_json_at(instance, "spec.volumes"), i, volume) {
+        const char *claim = get_undeclared_pvc(vm, volume);
+
+        if (claim && !dc_json_strings_contain(found->claims, claim) &&
+            !dc_ws_exclude_volume(found, claim, "NotInDefinition",
+                                  "the running VM uses the PVC, but its spec does not "
+                                  "reference it. Add the disk to the spec, or unplug it"))
+            return false;
+    }
+    return true;
+}
+
 static void check_disks(const json_t *vm, const json_t *instance, struct dc_stop_verdict *ret)
 {
     const json_t *volume;
     size_t i;
 
     json_array_foreach (dc_json_at(instance, "spec.volumes"), i, volume) {
-        const char *claim = dc_ws_get_claim_name(volume);
+        const char *claim = get_undeclared_pvc(vm, volume);
 
-        if (claim && !json_object_get(volume, "memoryDump") &&
-            !references_pvc(vm, dc_json_text_or_empty(volume, "name"), claim))
+        if (claim)
             dc_stop_report(ret, DC_STOP_REFUSE, NOT_AS_IT_WAS,
                            "VirtualMachine %s runs with PVC %s, but would come back without "
                            "it. Add the disk to the VM's spec, or unplug it first",
@@ -191,7 +221,7 @@ void dc_check_vm_state(const json_t *vm, const json_t *instance, struct dc_stop_
         return;
     const char *activity = find_activity(vm, instance);
 
-    /* Most of these can change the VM's PVCs, and KubeVirt rejects a stop during its snapshot. */
+    /* Most can change the VM's PVCs, and KubeVirt rejects a stop during its snapshot. */
     ret->is_outdated |= activity != NULL;
     if (activity)
         dc_stop_report(ret, DC_STOP_WAIT, NULL, "waiting for the %s of VirtualMachine %s",
@@ -246,7 +276,7 @@ static bool continues_migration(const json_t *definition, const json_t *vm)
     return false;
 }
 
-/* A restore that begins in this state ends it. One that has waited for the migration may not. */
+/* A restore that begins in this state ends it. One that began earlier may not. */
 static void check_recovery(const json_t *operation, const json_t *vm,
                            struct dc_stop_verdict *ret)
 {

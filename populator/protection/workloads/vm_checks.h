@@ -6,12 +6,20 @@
  */
 #pragma once
 #include "workloads/stop_checks.h"
+#include "workloads/workload.h"
 
 /* Checks each VM of the operation. The controller must watch PVCs. */
 void dc_check_vms(struct dc_view *v, const struct dc_stop *stop, struct dc_stop_verdict *ret);
 
 /* Checks one VM for a snapshot or move. `instance` is its VMI, or NULL. */
 void dc_check_vm_state(const json_t *vm, const json_t *instance, struct dc_stop_verdict *ret);
+
+/*
+ * Adds the PVCs that only the running VMI uses to found->excluded, so that a snapshot counts as
+ * partial. Returns false if out of memory.
+ */
+bool dc_vm_exclude_undeclared_disks(const json_t *vm, const json_t *instance,
+                                    struct dc_ws_volumes *found);
 
 /* Whether the VMI exists and has not finished. */
 bool dc_vm_instance_is_active(const json_t *instance);

@@ -104,8 +104,8 @@ static bool add_claim(struct dc_ws_volumes *v, const char *name)
     return json_array_append_new(v->claims, json_string(name)) == 0;
 }
 
-static bool exclude_volume(struct dc_ws_volumes *v, const char *name, const char *reason,
-                           const char *message)
+bool dc_ws_exclude_volume(struct dc_ws_volumes *v, const char *name, const char *reason,
+                          const char *message)
 {
     return json_array_append_new(v->excluded, json_pack("{ss ss ss}", "name", name, "reason",
                                                         reason, "message", message)) == 0;
@@ -183,13 +183,13 @@ static bool add_volume(struct dc_ws_volumes *v, const json_t *volume, const char
     if (claim)
         return add_claim(v, claim);
     if (json_object_get(volume, "ephemeral"))
-        return exclude_volume(v, name, "EphemeralVolume",
-                              "it is an ephemeral volume, which is deleted with its pod");
+        return dc_ws_exclude_volume(v, name, "EphemeralVolume",
+                                    "it is an ephemeral volume, which is deleted with its pod");
     if (is_without_data(volume))
         return true;
     (void)snprintf(text, sizeof text, "a volume of type %s is not a PersistentVolumeClaim",
                    get_volume_type(volume));
-    return exclude_volume(v, name, "NotAClaim", text);
+    return dc_ws_exclude_volume(v, name, "NotAClaim", text);
 }
 
 static bool add_pod_volumes(struct dc_ws_volumes *v, const json_t *volumes, const char *pod)

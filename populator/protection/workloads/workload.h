@@ -44,6 +44,9 @@ struct dc_ws_volumes {
  */
 bool dc_ws_find_volumes(const json_t *source, const json_t *workload, const json_t *claims,
                         struct dc_ws_volumes *ret);
+/* Returns false if out of memory. */
+bool dc_ws_exclude_volume(struct dc_ws_volumes *v, const char *name, const char *reason,
+                          const char *message);
 void dc_ws_volumes_done(struct dc_ws_volumes *v);
 
 /*

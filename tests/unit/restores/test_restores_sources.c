@@ -267,6 +267,11 @@ static void a_move_of_pvcs_stops_their_workloads(void **state)
          OWN_POD "db.kind=Deployment pod#pod-template-hash=h oom=true "
                  "pod.metadata.ownerReferences=[{'kind':'ReplicaSet','name':'db-h'}]",
          "data b 1Gi from=b stops=db"},
+        {"an operator's pod",
+         POD
+         "db=null oom=true pod.spec.restartPolicy=Always pod.metadata.ownerReferences="
+         "[{'apiVersion':'x/v1','kind':'Cluster','name':'pg','uid':'pg','controller':true}]",
+         "data b 1Gi from=b stops=pg"},
         {"a bare pod", POD "oom=true", "SourceInUse"},
         {"no workload uses it", TEMPLATE "volumes=[]", "data a 1Gi"},
         {"a Job's pod",

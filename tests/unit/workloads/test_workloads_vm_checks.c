@@ -139,6 +139,23 @@ static const struct scene_case a_snapshot_follows_the_state_pvc[] = {
     {"the snapshot excludes it", STATE("new"), "proceed"},
 };
 
+static void exclude_disks(struct scene *s)
+{
+    DC_AUTO(dc_ws_volumes_done)
+    struct dc_ws_volumes found = {json_pack("[s]", "logs"), json_array()};
+
+    SCENE_CALL(s->lacked_memory = !dc_vm_exclude_undeclared_disks(scene_get(s, "vm"),
+                                                                  scene_get(s, "vmi"), &found));
+    scene_add(s, true, "%s", dc_json_text_or_empty(json_array_get(found.excluded, 0), "name"));
+}
+
+static const struct scene_case a_snapshot_reports_the_disks_that_it_lacks[] = {
+    {"the template has all", "", ""},
+    {"it lacks one", LOW_MEMORY TEMPLATE "volumes=[]", "data"},
+    {"the VMI has finished", OFF TEMPLATE "volumes=[]", ""},
+    {"the template has it under another name", "vmi.spec.volumes=[" DISK("x", "logs") "]", ""},
+};
+
 static void apply_instance(struct scene *s)
 {
     dc_vm_apply_instance(scene_get(s, "vm"),
@@ -227,6 +244,7 @@ int main(void)
         SCENE_TABLE(a_restore_must_end_the_need_for_recovery, RUNNING SNAPSHOT INTERRUPTED,
                     check_vms),
         SCENE_TABLE(a_snapshot_follows_the_state_pvc, RUNNING SNAPSHOT, check_vms),
+        SCENE_TABLE(a_snapshot_reports_the_disks_that_it_lacks, RUNNING, exclude_disks),
         SCENE_TABLE(a_vm_with_a_finished_vmi_is_off, RUNNING, apply_instance),
         SCENE_TABLE(only_the_last_launcher_pod_counts, LAUNCHER("a", "2020"), judge_pod),
         SCENE_TABLE(a_reverted_vm_references_the_sources, RUNNING INTERRUPTED,
