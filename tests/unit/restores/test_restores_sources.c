@@ -269,6 +269,7 @@ static void a_move_of_pvcs_stops_their_workloads(void **state)
          "data b 1Gi from=b stops=db"},
         {"an operator's pod",
          POD
+         "pod.spec.nodeName=b "
          "db=null oom=true pod.spec.restartPolicy=Always pod.metadata.ownerReferences="
          "[{'apiVersion':'x/v1','kind':'Cluster','name':'pg','uid':'pg','controller':true}]",
          "data b 1Gi from=b stops=pg"},

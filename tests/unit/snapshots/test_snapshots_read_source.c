@@ -9,6 +9,7 @@
 
 #include "snapshots/controller.h"
 #include "snapshots/copies/stop.h"
+#include "workloads/run_state.h"
 #include "workloads/stopped.h"
 
 #define USES_DATA "volumes=[{'persistentVolumeClaim':{'claimName':'data'}}] "
@@ -281,6 +282,36 @@ static const struct scene_case the_status_lists_the_workloads_to_stop[] = {
     {"a manual VM that runs", VM "runStrategy=Manual " VMI, "InUse"},
 };
 
+static void record_run_state(struct scene *s)
+{
+    const json_t *workload = scene_get(s, "source");
+    dc_autojson json_t *record = json_object();
+
+    SCENE_CALL(s->lacked_memory = !dc_workload_record_run_state(record, workload) ||
+                                  !dc_workload_record_when_scaled(record, workload));
+    scene_add(s, true, "%d", (int)dc_json_int(record, "replicas"));
+    scene_add(s, dc_json_str(record, "runStrategy"), "%s", dc_json_str(record, "runStrategy"));
+    scene_add(s, dc_json_str(record, "whenScaled"), "%s", dc_json_str(record, "whenScaled"));
+    scene_add(s, dc_workload_is_running(workload), "runs");
+}
+
+#define SET "source.kind=StatefulSet source.spec.replicas="
+
+static const struct scene_case the_record_shows_how_to_start_each_workload[] = {
+    {"two replicas", LOW_MEMORY SET "2", "2 runs"},
+    {"one replica", SET "1", "1 runs"},
+    {"none", SET "0", "0"},
+    {"scaling would delete the PVCs", LOW_MEMORY SET "2 source." DC_WHEN_SCALED "=Delete",
+     "2 Delete runs"},
+    {"a VM that always runs", LOW_MEMORY VM "runStrategy=Always", "1 Always runs"},
+    {"a VM with spec.running", VM "running=true", "1 Always runs"},
+    {"a halted VM that is shutting down", VM "running=false source.status.created=true",
+     "0 Halted"},
+    {"a manual VM that is off", VM "runStrategy=Manual", "1 Manual"},
+    {"a manual VM that runs", VM "runStrategy=Manual source.status.created=true",
+     "1 Manual runs"},
+};
+
 static void describe_pod(struct scene *s)
 {
     const json_t *pod = scene_get(s, "pod");
@@ -349,6 +380,7 @@ int main(void)
         SCENE_TABLE(every_pod_that_can_write_is_found, RUNNING_POD, describe_pod),
         SCENE_TABLE(the_status_lists_the_workloads_to_stop, WORKLOAD("db", "Deployment"),
                     record_workloads),
+        SCENE_TABLE(the_record_shows_how_to_start_each_workload, "", record_run_state),
         SCENE_TABLE(a_snapshot_begins_only_with_every_response, SOURCE, begin_snapshot),
         SCENE_TABLE(the_status_reflects_pods_instances_and_group_classes, SOURCE,
                     describe_consistency),
