@@ -550,7 +550,7 @@ bool dc_ws_record_running_template(json_t *status, const json_t *workload, const
     if (!recorded || !dc_json_at(workload, "spec.template"))
         return true;
     /* The manifest may share its spec with the workload. */
-    if (!dc_json_put(recorded, "spec", json_copy(json_object_get(recorded, "spec"))) ||
+    if (!dc_json_put(recorded, "spec", json_deep_copy(json_object_get(recorded, "spec"))) ||
         !dc_workload_find_running_revision(workload, pods, revisions, &running) ||
         !dc_json_put(json_object_get(recorded, "spec"), "template", running.template))
         return false;

@@ -147,6 +147,44 @@ static const struct scene_case the_backup_decides_which_volumes_there_are[] = {
     {"PVCs need no workload", OF_NAMESPACE PVCS, "replace=data create=logs"},
 };
 
+// clang-format off
+#define ROLE(name, claim) "{'name':'" name "','persistentVolumeClaim':{'claimName':'" claim "'}}"
+#define NOW(a, b) "db.spec.template.spec.volumes=[" a "," b "] "
+#define THEN(a, b) LISTED "workload.spec.template.spec.volumes=[" a "," b "] "
+#define WITH_ROLES THEN(ROLE("a", "data"), ROLE("b", "logs"))
+#define RENAMED NOW(ROLE("a", "ssd"), ROLE("b", "logs")) "ssd.kind=PersistentVolumeClaim ssd.spec={'resources':{}} "
+#define EXCHANGED NOW(ROLE("a", "logs"), ROLE("b", "data"))
+#define MERGED NOW(ROLE("a", "all"), ROLE("b", "all"))
+#define DISPLACED NOW(ROLE("a", "logs"), "{'name':'b','emptyDir':{}}")
+
+static const struct scene_case a_volume_goes_to_the_pvc_that_has_its_role[] = {
+    {"it has another PVC", RENAMED, "replace=ssd from=data create=logs"},
+    {"that PVC is selected", RENAMED PICK("'ssd'"), "replace=ssd from=data"},
+    {"its earlier name is selected", RENAMED PICK("'data'"), "replace=ssd from=data"},
+    {"another PVC is selected", RENAMED PICK("'logs'"), "create=logs"},
+    {"two have exchanged their PVCs", EXCHANGED, "create=logs from=data replace=data from=logs"},
+    {"one of those is selected", EXCHANGED PICK("'data'"), "replace=data from=logs"},
+    {"the volumes were renamed", NOW(ROLE("c", "data"), ROLE("d", "logs")), "replace=data create=logs"},
+    {"a shared PVC is still shared",
+     THEN(ROLE("a", "data"), ROLE("b", "data")) MERGED, "create=all from=data create=logs"},
+    {"it was split", THEN(ROLE("a", "data"), ROLE("b", "data")) NOW(ROLE("a", "x"), ROLE("b", "y")),
+     "create=x from=data create=y from=data create=logs"},
+    {"two PVCs were merged", MERGED "says='both data and logs'", "VolumesChanged"},
+    {"the merged one is selected", MERGED PICK("'all'"), "VolumesChanged"},
+    {"both are selected", MERGED PICK("'data','logs'"), "VolumesChanged"},
+    {"the first is selected", MERGED PICK("'data'"), "create=all from=data"},
+    {"the second is selected", MERGED PICK("'logs'"), "create=all from=logs"},
+    {"a volume has the PVC of a removed one", DISPLACED, "VolumesChanged"},
+    {"that PVC is selected", DISPLACED PICK("'logs'"), "create=logs from=data"},
+    {"a migration was interrupted",
+     RENAMED "db.status.conditions=[{'type':'ManualRecoveryRequired','status':'True'}] "
+     "db.status.volumeUpdateState.volumeMigrationState.migratedVolumes=[{'volumeName':'a',"
+     "'sourcePVCInfo':{'claimName':'src'},'destinationPVCInfo':{'claimName':'ssd'}}]",
+     "create=src from=data create=logs"},
+    {"the backup is of another workload", RENAMED LISTED "workload.metadata.name=web", "create=logs"},
+};
+// clang-format on
+
 static void describe_details(struct scene *s)
 {
     struct dc_ws_refusal refusal = {0};
@@ -201,6 +239,7 @@ static void describe_backup(struct scene *s)
 {
     const struct dc_wr_findings f = {
         .workload = scene_get(s, "db"),
+        .claims = dc_view_hold(s->view, scene_list(s, DC_KUBE_PVC)),
         .imports = dc_view_hold(s->view, scene_list(s, DC_KUBE_IMPORT)),
         .exports = dc_view_hold(s->view, scene_list(s, DC_KUBE_VOLUMEEXPORT))};
     dc_autojson json_t *described = NULL, *spec = NULL;
@@ -213,11 +252,24 @@ static void describe_backup(struct scene *s)
     scene_add(s, dc_json_at(described, "status.workload"), "workload");
     scene_add(s, dc_json_at(described, "status.creationTime"), "time");
     scene_add(s, dc_json_at(spec, "decryption"), "key");
+    scene_add(s, dc_json_at(described, "status.sourceIndications"), "rolling");
+    const char *vm = dc_json_label(
+        dc_json_at(json_array_get(dc_json_at(described, "status.volumes"), 0), "claim"),
+        DC_LABEL_VM_STATE);
+
+    scene_add(s, vm, "state=%s", vm);
 }
 
 static const struct scene_case no_part_of_a_backup_is_dropped_without_memory[] = {
     {"a workload", LOW_MEMORY "e.spec.destination.encryption.secretRef=k",
      "volumes=2 workload time key"},
+    {"a rolling backup", LOW_MEMORY LISTED "rolling=true", "volumes=2 workload time rolling"},
+    {"a state PVC whose label was removed",
+     LOW_MEMORY LISTED "volumes.0.claim#" DC_LABEL_VM_STATE "=db",
+     "volumes=2 workload time state=db"},
+    {"one from before that label",
+     LOW_MEMORY LISTED "volumes.0.claimName=persistent-state-for-db",
+     "volumes=2 workload time state=db"},
     {"a workload in a namespace",
      LOW_MEMORY OF_NAMESPACE TEMPLATES LISTED "volumes.1.claimName=d-db-3",
      "volumes=1 workload time"},
@@ -306,6 +358,8 @@ int main(void)
          DC_LEN(every_option_works_with_a_snapshot), FROM_BACKUP, describe_volumes},
         SCENE_TABLE(the_only_volume_needs_no_selection, FROM_SNAPSHOT, describe_volumes),
         SCENE_TABLE(the_backup_decides_which_volumes_there_are, FROM_BACKUP, describe_volumes),
+        SCENE_TABLE(a_volume_goes_to_the_pvc_that_has_its_role, FROM_BACKUP WITH_ROLES,
+                    describe_volumes),
         SCENE_TABLE(a_backup_is_pinned_and_never_empty, FROM_BACKUP, describe_details),
         SCENE_TABLE(no_part_of_a_backup_is_dropped_without_memory, FROM_BACKUP,
                     describe_backup),

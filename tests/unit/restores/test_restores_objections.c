@@ -36,7 +36,10 @@ static void describe_objection(struct scene *s)
 #define OF_PVCS "db=null r.status.workload=null r.spec.target={'kind':'PersistentVolumeClaim'} "
 #define BACKUP  "snapshot=null r.spec.backup={} r.status.operation=RestoreVolumes "
 #define PARTIAL "snapshot.status.excludedVolumes=[{'name':'logs','reason':'NoCSIDriver'}] "
-#define LISTED  "r.spec.claimNames=['d-db-0'] "
+#define ROLE(claim)                                                                        \
+    "spec.template.spec.volumes=[{'name':'a','persistentVolumeClaim':{'claimName':'" claim \
+    "'}}] "
+#define LISTED "r.spec.claimNames=['d-db-0'] "
 
 static const struct scene_case no_workload_starts_on_pvcs_of_mixed_age[] = {
     {"all replicas are restored", LOW_MEMORY, ""},
@@ -50,7 +53,28 @@ static const struct scene_case no_workload_starts_on_pvcs_of_mixed_age[] = {
     {"the restored template drops a newer PVC", LOW_MEMORY "db." LOGS, ""},
     {"a backup leaves the template", BACKUP "db." LOGS, "MixedAges"},
     {"the restored template needs a PVC", "r.status.workload." LOGS, "MixedAges"},
-    {"a deleted workload would", "db=null r.status.workload." LOGS, "MixedAges"},
+    {"a deleted workload would",
+     "db=null r.status.workload." LOGS
+     "r.status.workload.spec.volumeClaimTemplates=[{'metadata':{'name':'d'}}]",
+     "MixedAges"},
+    {"the restored PVC would be unused",
+     BACKUP "db." LOGS "db.spec.volumeClaimTemplates=null r.spec.allowMixed=true says='use the "
+                       "restored PVC d-db-0'",
+     "VolumesChanged"},
+    {"the user has selected it", BACKUP "db." LOGS "db.spec.volumeClaimTemplates=null " LISTED,
+     ""},
+    {"no other PVC is in use", BACKUP "db.spec.volumeClaimTemplates=null", ""},
+    {"the PVC of a removed replica counts as used",
+     BACKUP "r.spec.allowMixed=true " VOLUME "claimName=d-db-5", ""},
+    {"a volume has got another PVC meanwhile",
+     LOW_MEMORY BACKUP LISTED
+     "db." ROLE("new") "r.status.workload." ROLE("old") "says='old to new'",
+     "VolumesChanged"},
+    {"it has not", BACKUP LISTED "db." ROLE("old") "r.status.workload." ROLE("old"), ""},
+    {"a snapshot switches it back", LISTED "db." ROLE("new") "r.status.workload." ROLE("old"),
+     ""},
+    {"a move was continued",
+     "snapshot.spec.undo={} r.status.operation=Move " ADDED "more#" DC_WR_LABEL_UID "=x", ""},
     {"a move changes no data", MOVE ADDED, ""},
     {"an undo lacks a newer replica", "snapshot.spec.undo={} " ADDED, "MixedAges"},
     {"an undo lacks a PVC that stayed",

@@ -147,11 +147,12 @@ static void list_remaining_claims(struct scene *s)
     n ".kind=PersistentVolumeClaim " n ".metadata.creationTimestamp=t1 " n                 \
       ".status.phase=Bound " n ".spec={'storageClassName':'slow','volumeName':'pv" n "'} " \
       "pv" n ".kind=PersistentVolume "
-#define THREE_REPLICAS                                                                  \
-    REPLICA("a")                                                                        \
-    REPLICA("b")                                                                        \
-    REPLICA("c") "r.kind=WorkloadRestore r.spec={'storageClassName':'fast','move':{}} " \
-                 "r.status.volumes=[{'claimName':'a'},{'claimName':'b'},{'claimName':'c'}] "
+#define THREE_REPLICAS                                                     \
+    REPLICA("a")                                                           \
+    REPLICA("b")                                                           \
+    REPLICA("c")                                                           \
+    "r.kind=WorkloadRestore r.spec={'storageClassName':'fast','move':{}} " \
+    "r.status.volumes=[{'claimName':'a'},{'claimName':'b'},{'claimName':'c'}] "
 #define PARTLY "moves=['X:c'] "
 #define ON_NODE \
     PARTLY "r.spec.move.nodeName=node node.kind=Node c@" DC_ANNOTATION_SELECTED_NODE "=node "
