@@ -257,6 +257,19 @@ static void list_workloads(const json_t *snapshot, struct dc_outcome *out)
     dc_add_request(out, &list, NULL);
 }
 
+/* A stop follows its PVCs in the cache, where one that has yet to arrive would look deleted. */
+static void read_for_stop(const json_t *snapshot, const json_t *claim_names,
+                          struct dc_outcome *out)
+{
+    const json_t *name;
+    size_t i;
+
+    json_array_foreach (claim_names, i, name)
+        if (dc_kube_is_name(json_string_value(name)))
+            dc_read(out, DC_KUBE_PVC, dc_namespace(snapshot), json_string_value(name));
+    list_workloads(snapshot, out);
+}
+
 static const json_t *get_listed_workloads(const struct dc_view *v, const char *list_kind)
 {
     for (size_t i = 0; i < v->n_answers; i++)
@@ -376,7 +389,7 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
     if (is_first)
         read_volumes(&reads, found.claims, out);
     if (is_first && dc_json_at(snapshot, "spec.copy"))
-        list_workloads(snapshot, out);
+        read_for_stop(snapshot, found.claims, out);
     if (out->n_requests > 0)
         *kept = take_reads(&reads);
     else
