@@ -274,6 +274,9 @@ static void see_our_own_writes_in_the_cache(void)
     sim_await(says(source, "Made"));
     sim_settle();
     sim_require_if_calm(sim_requests(DC_KUBE_CREATE, DC_KUBE_PVC) == 1);
+    /* The deletion of the namespace could remove the controller's role first. */
+    sim_delete(source);
+    sim_await(!sim_latest(source));
 }
 
 static void find_what_a_crash_has_left(void)

@@ -173,7 +173,8 @@ static bool has_volumes(const char *ns)
 static void empty_namespace(const char *ns)
 {
     static const int kinds[] = {DC_KUBE_STATEFULSET, DC_KUBE_DEPLOYMENT, DC_KUBE_SNAPSHOT,
-                                DC_KUBE_PVC,         DC_KUBE_IMPORT,     DC_KUBE_POPULATION};
+                                DC_KUBE_PVC,         DC_KUBE_IMPORT,     DC_KUBE_POPULATION,
+                                DC_KUBE_BUDGET,      DC_KUBE_POD};
 
     for (size_t i = 0; i < DC_LEN(kinds); i++)
         sim_each (object, kinds[i], ns)
@@ -228,5 +229,6 @@ int main(void)
     (void)setenv("CMOCKA_TEST_ABORT", "1",
                  1); /* else an assertion outside its tests says nothing */
     int failed = check_rules(server_rules);
+    failed |= check_rules(workload_rules);
     return check_rules(neighbour_rules) || failed;
 }

@@ -10,7 +10,29 @@ static struct {
     bool (*crashes)(const json_t *pod);
     /* Its keys are the UIDs of the pods that are crashing. */
     json_t *crashing;
+    const char *slow_ns;
+    uint64_t start_ms, stop_ms;
+    /* These map the UID of a slow pod to the time at which it has started, or terminated. */
+    json_t *starts, *stops;
 } world;
+
+void sim_delay_pods(const char *ns, uint64_t start_ms, uint64_t stop_ms)
+{
+    world.slow_ns = ns;
+    world.start_ms = start_ms;
+    world.stop_ms = stop_ms;
+}
+
+static bool is_delayed(const json_t *pod, json_t *ends, uint64_t delay_ms)
+{
+    if (delay_ms == 0 || !dc_json_text_is(pod, "metadata.namespace", world.slow_ns))
+        return false;
+    if (!json_object_get(ends, sim_uid(pod))) {
+        sim_put(ends, sim_uid(pod), json_integer((json_int_t)(sim_now() + delay_ms)));
+        sim_wake(&sim_kubelet, delay_ms);
+    }
+    return sim_now() < (uint64_t)dc_json_int(ends, sim_uid(pod));
+}
 
 void sim_crash_pods(bool (*crashes)(const json_t *pod))
 {
@@ -80,7 +102,8 @@ static void try_pod(const json_t *pod)
                               ? "reason: ImagePullBackOff, message: pull access denied"
                               : NULL;
 
-    if (sim_is_reader(pod) && !has_secrets(pod))
+    if ((sim_is_reader(pod) && !has_secrets(pod)) ||
+        is_delayed(pod, world.starts, world.start_ms))
         return;
     if (!problem)
         start_pod(pod);
@@ -94,7 +117,8 @@ static void try_pod(const json_t *pod)
 static void run_pods(void)
 {
     sim_each (pod, DC_KUBE_POD, NULL) {
-        if (dc_json_int(pod, "metadata.deletionGracePeriodSeconds") > 0)
+        if (dc_json_int(pod, "metadata.deletionGracePeriodSeconds") > 0 &&
+            !is_delayed(pod, world.stops, world.stop_ms))
             sim_delete_by(pod, sim_yaml("{gracePeriodSeconds: 0}"));
         else if (dc_json_str(pod, "spec.nodeName") && !dc_json_is_deleting(pod) &&
                  dc_json_text_is(pod, "status.phase", "Pending") && sim_are_claims_bound(pod))
@@ -107,8 +131,9 @@ static void run_pods(void)
 
 static void begin_run(void)
 {
-    world.crashes = NULL;
-    world.crashing = sim_keep(json_object());
+    world = (typeof(world)){.crashing = sim_keep(json_object()),
+                            .starts = sim_keep(json_object()),
+                            .stops = sim_keep(json_object())};
     sim_reset_readers();
 }
 

@@ -72,6 +72,8 @@ extern const struct sim_neighbour sim_kubelet;
  * every change. NULL lets all pods recover.
  */
 void sim_crash_pods(bool (*crashes)(const json_t *pod));
+/* For the rest of the run, the pods of this namespace take this long to start and terminate. */
+void sim_delay_pods(const char *ns, uint64_t start_ms, uint64_t stop_ms);
 /* The annotation of a Node on which no container starts. */
 #define SIM_BROKEN_RUNTIME "sim/broken-runtime"
 /*
