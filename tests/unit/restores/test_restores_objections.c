@@ -23,7 +23,8 @@ static void describe_objection(struct scene *s)
     SCENE_CALL(s->lacked_memory = !dc_wr_check_ages(&seen));
     dc_wr_check_metadata_loss(&seen);
     scene_add(s, objection->reason, "%s", objection->reason);
-    assert_non_null(strstr(objection->message, dc_json_text_or_empty(s->objects, "says")));
+    scene_add(s, !strstr(objection->message, dc_json_text_or_empty(s->objects, "says")), "%s",
+              objection->message);
 }
 
 #define REPLICAS                                                                               \
@@ -55,11 +56,12 @@ static const struct scene_case no_workload_starts_on_pvcs_of_mixed_age[] = {
     {"the restored template needs a PVC", "r.status.workload." LOGS, "MixedAges"},
     {"a deleted workload would",
      "db=null r.status.workload." LOGS
+     "r.status.workload.metadata.name=db "
      "r.status.workload.spec.volumeClaimTemplates=[{'metadata':{'name':'d'}}]",
      "MixedAges"},
     {"the restored PVC would be unused",
      BACKUP "db." LOGS "db.spec.volumeClaimTemplates=null r.spec.allowMixed=true says='use the "
-                       "restored PVC d-db-0'",
+            "restored PVC d-db-0'",
      "VolumesChanged"},
     {"the user has selected it", BACKUP "db." LOGS "db.spec.volumeClaimTemplates=null " LISTED,
      ""},
