@@ -4,7 +4,7 @@
  * manifest still applies afterwards.
  *
  * The backup has a ControllerRevision of each. The VM gets the first of these that is possible:
- * the original object, if it is unchanged; the ControllerRevision; or a namespaced copy, because
+ * the original object, if it is unchanged; the ControllerRevision; or a namespaced copy, as
  * the roles `admin` and `edit` may not create ControllerRevisions. The VM owns either copy.
  */
 #pragma once

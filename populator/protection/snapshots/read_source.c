@@ -4,8 +4,8 @@
  * status.
  *
  * The first round reads the workload, PVCs, pods and snapshot classes; the second reads the PVs
- * and the revisions of the pods or the VM. The caches are bypassed, because snapshots are rare and may
- * be created right after their source.
+ * and the revisions of the pods or the VM. The caches are bypassed, because snapshots are rare
+ * and may be created right after their source.
  */
 #include "runtime/names.h"
 #include "snapshots/controller.h"

@@ -11,7 +11,7 @@
 #include "kube/resource.h"
 
 enum dc_kube_kind dc_workload_get_revision_kind(const json_t *workload);
-/* Returns a new array of the distinct names of the pods' revisions, or NULL if out of memory. */
+/* Returns a new array with each name of the pods' revisions, or NULL if out of memory. */
 json_t *dc_workload_list_revisions(const json_t *workload, const json_t *pods);
 
 struct dc_running_revision {

@@ -55,8 +55,7 @@ static const struct scene_case no_workload_starts_on_pvcs_of_mixed_age[] = {
     {"a backup leaves the template", BACKUP "db." LOGS, "MixedAges"},
     {"the restored template needs a PVC", "r.status.workload." LOGS, "MixedAges"},
     {"a deleted workload would",
-     "db=null r.status.workload." LOGS
-     "r.status.workload.metadata.name=db "
+     "db=null r.status.workload." LOGS "r.status.workload.metadata.name=db "
      "r.status.workload.spec.volumeClaimTemplates=[{'metadata':{'name':'d'}}]",
      "MixedAges"},
     {"the restored PVC would be unused",
