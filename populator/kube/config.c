@@ -6,11 +6,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/system/small_file.h"
 #include "base/text/buf.h"
 #include "base/text/secret_text.h"
 #include "decant/cleanup.h"
 #include "kube/credential_refresh.h"
-#include "kube/read_file.h"
 
 #define NAMESPACE_MAX_BYTES 256 /* A namespace is a DNS label of at most 63 bytes. */
 
@@ -39,7 +39,7 @@ static int read_pod_namespace(const char *dir, char **ret, struct dc_err *err)
 
     if (!path)
         return dc_fail(err, DC_NO_MEMORY, 0, "service account");
-    if (dc_kube_file_read(path, NAMESPACE_MAX_BYTES, ret, &len, err) != 0)
+    if (dc_small_file_read(path, NAMESPACE_MAX_BYTES, ret, &len, err) != 0)
         return -1;
     (*ret)[strcspn(*ret, " \t\r\n")] = '\0';
     return 0;

@@ -9,12 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/small_file.h"
 #include "base/text/base64.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "kube/config.h"
 #include "kube/credential_refresh.h"
-#include "kube/read_file.h"
 #include "kube/yaml_parse.h"
 
 #define CA_MAX_BYTES (1 << 20) /* About five times the size of a distribution's CA bundle. */
@@ -165,7 +165,7 @@ static int embed_ca(json_t *cluster, const struct dc_kube_config *c, struct dc_e
 
     if (!c->ca_file)
         return 0;
-    if (dc_kube_file_read(c->ca_file, CA_MAX_BYTES, &pem, &len, err) != 0)
+    if (dc_small_file_read(c->ca_file, CA_MAX_BYTES, &pem, &len, err) != 0)
         return dc_wrap(err, "certificate-authority");
     dc_autofree char *coded = dc_base64_encode(pem, len);
     if (!coded ||

@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/small_file.h"
 #include "base/text/base64.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "base/text/secret_text.h"
 #include "decant/cleanup.h"
-#include "kube/read_file.h"
 
 #define TOKEN_MAX_BYTES (64 * 1024) /* A ServiceAccount token is 1 to 2 KiB long. */
 
@@ -43,7 +43,7 @@ static int read_token(struct dc_kube_token *t, const struct stat *now, struct dc
     char *text = NULL;
     size_t len = 0;
 
-    if (dc_kube_file_read(t->path, TOKEN_MAX_BYTES, &text, &len, err) != 0)
+    if (dc_small_file_read(t->path, TOKEN_MAX_BYTES, &text, &len, err) != 0)
         return -1;
     text[strcspn(text, " \t\r\n")] = '\0';
     if (!*text) {

@@ -14,9 +14,9 @@
 #include <yaml.h>
 
 #include "base/num.h"
+#include "base/system/small_file.h"
 #include "base/text/json.h"
 #include "decant/cleanup.h"
-#include "kube/read_file.h"
 
 struct loader {
     yaml_parser_t parser;
@@ -312,7 +312,7 @@ int dc_yaml_file(const char *path, json_t **ret, struct dc_err *err)
     dc_autofree char *text = NULL;
     size_t len = 0;
 
-    if (dc_kube_file_read(path, DC_YAML_MAX_BYTES, &text, &len, err) != 0)
+    if (dc_small_file_read(path, DC_YAML_MAX_BYTES, &text, &len, err) != 0)
         return -1;
     int rc = dc_yaml_parse(text, len, ret, err);
     explicit_bzero(text, len);

@@ -23,5 +23,5 @@ int dc_yaml_parse(const char *text, size_t len, json_t **ret, struct dc_err *err
 /* Parse any number of documents into an array, omitting empty ones. */
 int dc_yaml_parse_all(const char *text, size_t len, json_t **ret, struct dc_err *err);
 
-/* Parse a file with one document. Fails like dc_kube_file_read() or dc_yaml_parse(). */
+/* Parse a file with one document. Fails like dc_small_file_read() or dc_yaml_parse(). */
 int dc_yaml_file(const char *path, json_t **ret, struct dc_err *err);

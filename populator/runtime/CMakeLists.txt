@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(runtime CONVERSION
-    SOURCES condition.c crd_owner.c features.c gitops_markers.c ignored_settings.c names.c
+    SOURCES condition.c planned_condition.c crd_owner.c features.c gitops_markers.c ignored_settings.c names.c
         progress_state.c progress_tracker.c sidecars.c source_version.c
         certs/ca.c certs/cert_rotation.c certs/cert_secrets.c certs/certs.c
         containers/due_queue.c containers/key_list.c containers/map.c

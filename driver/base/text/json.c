@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/time/clock.h"
 
 int dc_json_parse(const char *text, size_t len, json_t **ret, struct dc_err *err)
 {
@@ -71,6 +72,37 @@ uint64_t dc_json_quantity(const json_t *j, const char *path)
     return dc_parse_quantity(dc_json_text_or_empty(j, path), &bytes) ? bytes : 0;
 }
 
+int64_t dc_time_ms(const json_t *j, const char *path)
+{
+    int64_t ms;
+
+    return dc_clock_parse(dc_json_text_or_empty(j, path), &ms) ? ms : 0;
+}
+
+int64_t dc_time_s(const json_t *j, const char *path)
+{
+    return dc_time_ms(j, path) / 1000;
+}
+
+int64_t dc_time_age_s(const json_t *j, const char *path, int64_t now_ms)
+{
+    int64_t ms;
+
+    if (!dc_clock_parse(dc_json_text_or_empty(j, path), &ms))
+        return -1;
+    return now_ms > ms ? (now_ms - ms) / 1000 : 0;
+}
+
+json_t *dc_time_to_json(int64_t time_s)
+{
+    char text[DC_RFC3339_SIZE];
+
+    if (time_s <= 0)
+        return NULL;
+    dc_clock_rfc3339(DC_MIN(time_s, DC_LAST_DATE_S) * 1000, false, text);
+    return json_string(text);
+}
+
 bool dc_json_put(json_t *object, const char *key, json_t *value)
 {
     return value && json_object_set_new(object, key, value) == 0;
@@ -123,6 +155,13 @@ const char *dc_json_annotation(const json_t *object, const char *key)
     return get_metadata_string(object, "metadata.annotations", key);
 }
 
+const char *dc_json_annotation_or_empty(const json_t *object, const char *key)
+{
+    const char *value = dc_json_annotation(object, key);
+
+    return value ? value : "";
+}
+
 const char *dc_json_label(const json_t *object, const char *key)
 {
     return get_metadata_string(object, "metadata.labels", key);
@@ -140,11 +179,19 @@ int dc_json_compare_creation(const json_t *a, const json_t *b)
                   dc_json_text_or_empty(b, "metadata.creationTimestamp"));
 }
 
+json_t *dc_json_status_condition(const json_t *status, const char *type)
+{
+    return dc_json_find(json_object_get(status, "conditions"), "type", type);
+}
+
+json_t *dc_json_condition(const json_t *object, const char *type)
+{
+    return dc_json_status_condition(json_object_get(object, "status"), type);
+}
+
 bool dc_json_has_condition(const json_t *object, const char *type)
 {
-    const json_t *found = dc_json_find(dc_json_at(object, "status.conditions"), "type", type);
-
-    return dc_json_text_is(found, "status", "True");
+    return dc_json_text_is(dc_json_condition(object, type), "status", "True");
 }
 
 bool dc_json_is_same_object(const json_t *a, const json_t *b)

@@ -41,6 +41,20 @@ bool dc_json_text_is(const json_t *j, const char *path, const char *value);
  */
 uint64_t dc_json_quantity(const json_t *j, const char *path);
 
+/* Return the RFC 3339 time at path as Unix time, or 0 if it is missing or invalid. */
+int64_t dc_time_s(const json_t *j, const char *path);
+int64_t dc_time_ms(const json_t *j, const char *path);
+/*
+ * Returns the seconds since the time at path: 0 if it is in the future, and -1 if it is missing
+ * or invalid.
+ */
+int64_t dc_time_age_s(const json_t *j, const char *path, int64_t now_ms);
+/*
+ * Returns a Unix time as a new RFC 3339 string, limited to the year 9999. Returns NULL unless
+ * time_s is positive.
+ */
+json_t *dc_time_to_json(int64_t time_s);
+
 /*
  * Sets object[key], stealing the reference to value. Returns false on failure or if value is
  * NULL.
@@ -57,7 +71,7 @@ bool dc_json_append(json_t *object, const char *key, json_t *value);
 json_t *dc_json_object_at(json_t *object, const char *key);
 
 /*
- * Returns the first object in array whose `key` equals value, such as a condition by its type,
+ * Returns the first object in array whose `key` equals value, such as a container by its name,
  * or NULL.
  */
 json_t *dc_json_find(const json_t *array, const char *key, const char *value);
@@ -67,6 +81,8 @@ json_t *dc_json_find(const json_t *array, const char *key, const char *value);
  */
 const char *dc_json_annotation(const json_t *object, const char *key);
 const char *dc_json_label(const json_t *object, const char *key);
+/* Like dc_json_annotation(), but returns "" instead of NULL. */
+const char *dc_json_annotation_or_empty(const json_t *object, const char *key);
 /*
  * Whether a Kubernetes object has a deletionTimestamp: it stays until its finalizers are gone.
  */
@@ -78,6 +94,9 @@ bool dc_json_is_deleting(const json_t *object);
 int dc_json_compare_creation(const json_t *a, const json_t *b);
 /* Whether two Kubernetes objects have the same UID. */
 bool dc_json_is_same_object(const json_t *a, const json_t *b);
+/* Return the condition of this type, or NULL, given a Kubernetes object or only its status. */
+json_t *dc_json_condition(const json_t *object, const char *type);
+json_t *dc_json_status_condition(const json_t *status, const char *type);
 /*
  * Whether a Kubernetes object has the condition of this type in status.conditions, with status
  * True.

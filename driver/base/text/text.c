@@ -219,7 +219,8 @@ size_t dc_escape_char(const char *text, char ret[DC_VISIBLE_SIZE])
     return len > 0 ? len : 1;
 }
 
-char *dc_escape_unprintable(const char *text, char *ret, size_t size)
+/* Returns whether all of text fits. */
+static bool escape_text(const char *text, char *ret, size_t size)
 {
     char escape[DC_VISIBLE_SIZE];
     size_t used = 0;
@@ -239,5 +240,22 @@ char *dc_escape_unprintable(const char *text, char *ret, size_t size)
         text += len;
     }
     ret[used] = '\0';
+    return !*text;
+}
+
+char *dc_escape_unprintable(const char *text, char *ret, size_t size)
+{
+    (void)escape_text(text, ret, size);
+    return ret;
+}
+
+char *dc_escape_with_ellipsis(const char *text, char *ret, size_t size)
+{
+    static const char ellipsis[] = "...";
+
+    if (!escape_text(text, ret, size)) {
+        (void)escape_text(text, ret, size - strlen(ellipsis));
+        memcpy(ret + strlen(ret), ellipsis, sizeof ellipsis);
+    }
     return ret;
 }

@@ -83,3 +83,5 @@ size_t dc_escape_char(const char *text, char ret[DC_VISIBLE_SIZE]);
  * ret.
  */
 char *dc_escape_unprintable(const char *text, char *ret, size_t size);
+/* Like dc_escape_unprintable(), but ends truncated text with "...". size must be at least 4. */
+char *dc_escape_with_ellipsis(const char *text, char *ret, size_t size);

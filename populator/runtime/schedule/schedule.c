@@ -297,14 +297,6 @@ int64_t dc_schedule_next(const struct dc_schedule *s, int64_t after_s)
 
 /* --- The schedule of an object --- */
 
-int64_t dc_time_s(const json_t *object, const char *path)
-{
-    int64_t ms = 0;
-
-    (void)dc_clock_parse(dc_json_text_or_empty(object, path), &ms);
-    return ms / 1000;
-}
-
 int dc_schedule_read(const json_t *object, int64_t now_s, struct dc_schedule *ret,
                      struct dc_err *err)
 {

@@ -52,9 +52,6 @@ int dc_schedule_parse(const char *text, struct dc_schedule *ret, struct dc_err *
 /* Return the first run after `after_s`, in seconds since the epoch, or DC_SCHEDULE_NEVER. */
 int64_t dc_schedule_next(const struct dc_schedule *s, int64_t after_s);
 
-/* Return the timestamp at `path` in seconds since the epoch, or 0 if there is none. */
-int64_t dc_time_s(const json_t *object, const char *path);
-
 /*
  * Parse the object's spec.schedule, and load the zone file for spec.timeZone. Fails, with a
  * message for the status, if either is invalid or the date never occurs. After a failure, or

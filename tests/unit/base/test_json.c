@@ -85,6 +85,53 @@ static void find_returns_the_first_matching_element(void **state)
     assert_null(dc_json_find(NULL, "type", "A"));
 }
 
+static void conditions_are_found_by_type(void **state)
+{
+    dc_autojson json_t *object =
+        json_pack("{s{s[{ss ss} {ss ss}]}}", "status", "conditions", "type", "Bound", "status",
+                  "True", "type", "Ready", "status", "False");
+    const json_t *ready = json_array_get(dc_json_at(object, "status.conditions"), 1);
+
+    (void)state;
+    assert_ptr_equal(dc_json_condition(object, "Ready"), ready);
+    assert_ptr_equal(dc_json_status_condition(dc_json_at(object, "status"), "Ready"), ready);
+    assert_null(dc_json_condition(object, "Other"));
+    assert_null(dc_json_condition(NULL, "Ready"));
+    assert_true(dc_json_has_condition(object, "Bound"));
+    assert_false(dc_json_has_condition(object, "Ready"));
+}
+
+static void an_unusable_annotation_is_empty(void **state)
+{
+    dc_autojson json_t *j = json_loads(text, JSON_ALLOW_NUL, NULL);
+
+    (void)state;
+    assert_string_equal(dc_json_annotation_or_empty(j, "x/y"), "z");
+    assert_string_equal(dc_json_annotation_or_empty(j, "nul"), "");
+    assert_string_equal(dc_json_annotation_or_empty(j, "other"), "");
+    assert_string_equal(dc_json_annotation_or_empty(NULL, "x/y"), "");
+}
+
+static void times_are_read_and_written(void **state)
+{
+    dc_autojson json_t *j =
+        json_pack("{ss ss so so}", "exact", "1970-01-01T00:01:01.500Z", "bad", "soon", "first",
+                  dc_time_to_json(1), "last", dc_time_to_json(INT64_MAX));
+
+    (void)state;
+    assert_int_equal(dc_time_ms(j, "exact"), 61500);
+    assert_int_equal(dc_time_s(j, "exact"), 61);
+    assert_int_equal(dc_time_s(j, "bad"), 0);
+    assert_int_equal(dc_time_ms(j, "missing"), 0);
+    assert_int_equal(dc_time_age_s(j, "exact", 64499), 2);
+    assert_int_equal(dc_time_age_s(j, "exact", 1000), 0);
+    assert_int_equal(dc_time_age_s(j, "bad", 1000), -1);
+    assert_string_equal(dc_json_str(j, "first"), "1970-01-01T00:00:01Z");
+    assert_string_equal(dc_json_str(j, "last"), "9999-12-31T23:59:59Z");
+    assert_null(dc_time_to_json(0));
+    assert_null(dc_time_to_json(-1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -92,6 +139,9 @@ int main(void)
         cmocka_unit_test(labels_and_annotations_are_found_by_key),
         cmocka_unit_test(parse_error_gives_the_line),
         cmocka_unit_test(find_returns_the_first_matching_element),
+        cmocka_unit_test(conditions_are_found_by_type),
+        cmocka_unit_test(an_unusable_annotation_is_empty),
+        cmocka_unit_test(times_are_read_and_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -67,12 +67,26 @@ static void error_messages_are_escaped(void **state)
     assert_string_equal(err.msg, "in a\\x1b[2J: no file gpj.\\u202egmi");
 }
 
+static void only_truncated_text_gets_an_ellipsis(void **state)
+{
+    char shown[8];
+
+    (void)state;
+    assert_string_equal(dc_escape_with_ellipsis("1234567", shown, sizeof shown), "1234567");
+    assert_string_equal(dc_escape_with_ellipsis("12345678", shown, sizeof shown), "1234...");
+    assert_string_equal(dc_escape_with_ellipsis("123\303\244678", shown, sizeof shown),
+                        "123...");
+    assert_string_equal(dc_escape_with_ellipsis("1\n23\033", shown, sizeof shown), "1\\n2...");
+    assert_string_equal(dc_escape_with_ellipsis("1234", shown, 4), "...");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(unprintable_characters_are_escaped),
         cmocka_unit_test(truncation_splits_no_character_or_escape),
         cmocka_unit_test(error_messages_are_escaped),
+        cmocka_unit_test(only_truncated_text_gets_an_ellipsis),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_test(unit files SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_base)
 target_link_options(test_files PRIVATE -Wl,--wrap=openat)
-foreach(module backoff buf checksum_list claim_size clock crc digest err json log safe_name num opts pasted permit retention stage time_zone visible)
+foreach(module backoff buf checksum_list claim_size clock crc digest duration err hex json log safe_name num opts pasted permit retention spawn stage time_zone uid_name visible)
     decant_test(unit ${module} LINK decant_base)
 endforeach()
 decant_test(unit cgroup SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_base)
+decant_test(unit small_file SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_base)
 decant_test(unit thread LINK decant_base)
 target_link_options(test_thread PRIVATE -Wl,--wrap=pthread_create)
 decant_test(unit x509 SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c LINK decant_base PkgConfig::OPENSSL)
