@@ -90,6 +90,7 @@ pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET "zlib >= 1.2.11")
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET "libzstd >= 1.4")
 # 5.4 adds parallel decompression. Use a release that fixes CVE-2025-31115.
 pkg_check_modules(LZMA REQUIRED IMPORTED_TARGET "liblzma >= 5.4")
+pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET "libisal >= 2.30")
 find_package(BZip2 REQUIRED)
 pkg_check_modules(ARCHIVE REQUIRED IMPORTED_TARGET "libarchive >= 3.6")
 pkg_check_modules(LIBNBD REQUIRED IMPORTED_TARGET "libnbd >= 1.14")
@@ -101,7 +102,6 @@ find_path(GRPC_INCLUDE grpc/grpc.h REQUIRED)
 add_library(GRPC::GRPC INTERFACE IMPORTED)
 set_target_properties(GRPC::GRPC PROPERTIES INTERFACE_LINK_LIBRARIES "${GRPC_LIBRARY};${GPR_LIBRARY}"
     INTERFACE_INCLUDE_DIRECTORIES ${GRPC_INCLUDE})
-pkg_check_modules(ISAL IMPORTED_TARGET "libisal >= 2.30")
 
 # One library for each directory. tests/lint/layers.txt lists which libraries each may use.
 # tests/run and tests/debian13 read these lines.

@@ -13,12 +13,8 @@
 /* Stop early, so that decompression bombs do not slow down the fuzzer. */
 #define OUTPUT_MAX (1 * DC_MIB)
 
-static const struct dc_codec *const codecs[] = {
-    &dc_codec_gzip_zlib, &dc_codec_zstd, &dc_codec_xz, &dc_codec_bzip2,
-#ifdef DECANT_ISAL
-    &dc_codec_gzip_isal,
-#endif
-};
+static const struct dc_codec *const codecs[] = {&dc_codec_gzip, &dc_codec_zstd, &dc_codec_xz,
+                                                &dc_codec_bzip2};
 
 static void drain(struct dc_stage *top, size_t cap)
 {

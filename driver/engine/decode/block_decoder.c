@@ -10,10 +10,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#ifdef DECANT_ISAL
 #include <isa-l/igzip_lib.h>
-#endif
-#include <zlib.h>
 #include <zstd.h>
 
 #include "base/num.h"
@@ -34,7 +31,6 @@ static int deflate_fail(int rc, bool full, struct dc_err *err)
 
 /* The functions below decompress at most `out_len` bytes and store the count in `*ret_made`. */
 
-#ifdef DECANT_ISAL
 static int isal_run_format(struct inflate_state *s, uint32_t format, const void *in,
                            size_t in_len, void *out, size_t out_len, size_t *ret_made,
                            struct dc_err *err)
@@ -63,27 +59,6 @@ static int isal_run_zlib(void *state, const void *in, size_t in_len, void *out, 
 {
     return isal_run_format(state, ISAL_ZLIB, in, in_len, out, out_len, ret_made, err);
 }
-#endif
-
-static int zlib_run(void *state, const void *in, size_t in_len, void *out, size_t out_len,
-                    size_t *ret_made, struct dc_err *err)
-{
-    z_stream *z = state;
-
-    if (inflateReset(z) != Z_OK)
-        return dc_fail(err, DC_INTERNAL, 0, "reset of a deflate decoder");
-    z->next_in = (Bytef *)(uintptr_t)in; /* zlib does not modify the input. */
-    z->avail_in = (uInt)in_len;
-    z->next_out = out;
-    z->avail_out = (uInt)out_len;
-    int rc = inflate(z, Z_FINISH);
-    if (rc == Z_MEM_ERROR)
-        return dc_fail(err, DC_NO_MEMORY, 0, "deflate decoder");
-    if (rc != Z_STREAM_END)
-        return deflate_fail(rc, rc == Z_BUF_ERROR && z->avail_out == 0, err);
-    *ret_made = out_len - z->avail_out;
-    return 0;
-}
 
 static int zstd_run(void *state, const void *in, size_t in_len, void *out, size_t out_len,
                     size_t *ret_made, struct dc_err *err)
@@ -99,36 +74,9 @@ static int zstd_run(void *state, const void *in, size_t in_len, void *out, size_
     return 0;
 }
 
-#ifdef DECANT_ISAL
 static void *isal_new(void)
 {
     return calloc(1, sizeof(struct inflate_state));
-}
-#endif
-
-static void *zlib_new_bits(int bits)
-{
-    dc_autofree z_stream *z = calloc(1, sizeof *z);
-
-    if (!z || inflateInit2(z, bits) != Z_OK)
-        return NULL;
-    return dc_steal(z);
-}
-
-static void *zlib_new_deflate(void)
-{
-    return zlib_new_bits(-MAX_WBITS); /* A negative value selects raw deflate. */
-}
-
-static void *zlib_new(void)
-{
-    return zlib_new_bits(MAX_WBITS);
-}
-
-static void zlib_free(void *state)
-{
-    (void)inflateEnd(state); /* Fails only for an invalid state. */
-    free(state);
 }
 
 static void *zstd_new(void)
@@ -147,16 +95,9 @@ static const struct {
                size_t *ret_made, struct dc_err *err);
     void (*free)(void *state);
 } kinds[] = {
-#ifdef DECANT_ISAL
     [DC_BLOCK_DEFLATE] = {isal_new, isal_run, free},
     [DC_BLOCK_ZLIB] = {isal_new, isal_run_zlib, free},
-#else
-    [DC_BLOCK_DEFLATE] = {zlib_new_deflate, zlib_run, zlib_free},
-    [DC_BLOCK_ZLIB] = {zlib_new, zlib_run, zlib_free},
-#endif
     [DC_BLOCK_ZSTD] = {zstd_new, zstd_run, zstd_free},
-    [DC_BLOCK_DEFLATE_ZLIB] = {zlib_new_deflate, zlib_run, zlib_free},
-    [DC_BLOCK_ZLIB_ZLIB] = {zlib_new, zlib_run, zlib_free},
 };
 
 int dc_block_decoder_new(enum dc_block_kind kind, struct dc_block_decoder **ret,
@@ -179,7 +120,7 @@ int dc_block_decoder_run(struct dc_block_decoder *d, const void *in, size_t in_l
 {
     size_t made = 0;
 
-    /* zlib and ISA-L use 32-bit lengths. Real blocks are far smaller. */
+    /* ISA-L uses 32-bit lengths. Real blocks are far smaller. */
     if (in_len > UINT32_MAX || most > UINT32_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "a compressed block of %zu bytes (%zu unpacked) is too large", in_len,

@@ -11,11 +11,9 @@
 #include "decant/err.h"
 
 enum dc_block_kind {
-    DC_BLOCK_DEFLATE,      /* Raw deflate (RFC 1951), with any window size. */
-    DC_BLOCK_ZSTD,         /* One zstd frame (RFC 8878). */
-    DC_BLOCK_ZLIB,         /* Deflate with a header and checksum (RFC 1950). */
-    DC_BLOCK_DEFLATE_ZLIB, /* Like DC_BLOCK_DEFLATE, but always uses zlib instead of ISA-L. */
-    DC_BLOCK_ZLIB_ZLIB,    /* Like DC_BLOCK_ZLIB, but always uses zlib instead of ISA-L. */
+    DC_BLOCK_DEFLATE, /* Raw deflate (RFC 1951), with any window size. */
+    DC_BLOCK_ZSTD,    /* One zstd frame (RFC 8878). */
+    DC_BLOCK_ZLIB,    /* Deflate with a header and checksum (RFC 1950). */
 };
 
 struct dc_block_decoder;

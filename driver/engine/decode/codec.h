@@ -57,34 +57,9 @@ struct dc_codec {
     bool locates_errors; /* Its error messages say where the damage is. */
 };
 
-extern const struct dc_codec dc_codec_bzip2, dc_codec_deflate64, dc_codec_gzip_zlib,
-    dc_codec_xz, dc_codec_zstd;
-#ifdef DECANT_ISAL
-extern const struct dc_codec dc_codec_gzip_isal;
-#endif
+extern const struct dc_codec dc_codec_bzip2, dc_codec_deflate64, dc_codec_gzip, dc_codec_xz,
+    dc_codec_zstd;
 
 /* The functions to use in `dc_codec.stage`. */
 enum dc_pull dc_decode_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err);
 void dc_decode_close(struct dc_stage *st);
-
-/* --- Detecting another gzip member, for both zlib and ISA-L --- */
-
-#define GZIP_MAGIC "\x1f\x8b" /* See RFC 1952, section 2.3.1. */
-enum { GZIP_MAGIC_BYTES = 2 };
-
-enum gzip_next {
-    GZIP_NEXT_NONE,    /* The following data is not gzip. */
-    GZIP_NEXT_MORE,    /* More input is needed to decide. */
-    GZIP_NEXT_MEMBER,  /* A member follows. Its magic is consumed and `*seen` is reset. */
-    GZIP_NEXT_DAMAGED, /* A member follows, but one byte of its magic is wrong. */
-};
-
-/* Magic bytes read so far, and how many were wrong. Initialize to zero. */
-struct gzip_magic_state {
-    unsigned bytes, wrong;
-};
-
-/*
- * Checks whether another member follows a complete one. Call with at least one byte of input.
- */
-enum gzip_next gzip_next(struct gzip_magic_state *seen, struct dc_codec_io *io);

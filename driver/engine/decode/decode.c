@@ -394,11 +394,7 @@ static const struct {
     const char *format;
     const struct dc_codec *codec;
 } codecs[] = {
-#ifdef DECANT_ISAL
-    {"gzip", &dc_codec_gzip_isal},
-#else
-    {"gzip", &dc_codec_gzip_zlib},
-#endif
+    {"gzip", &dc_codec_gzip},
     {"zstd", &dc_codec_zstd},
     {"xz", &dc_codec_xz},
     {"bzip2", &dc_codec_bzip2},

@@ -28,12 +28,8 @@ static const struct kind {
     const struct dc_codec *codec;
     t_pack *pack;
 } kinds[] = {
-    {"gzip of zlib", &dc_codec_gzip_zlib, t_pack_gzip},
-    {"gzip of zlib, all fields", &dc_codec_gzip_zlib, t_pack_gzip_fields},
-#ifdef DECANT_ISAL
-    {"gzip of ISA-L", &dc_codec_gzip_isal, t_pack_gzip},
-    {"gzip of ISA-L, all fields", &dc_codec_gzip_isal, t_pack_gzip_fields},
-#endif
+    {"gzip", &dc_codec_gzip, t_pack_gzip},
+    {"gzip, all fields", &dc_codec_gzip, t_pack_gzip_fields},
     {"zstd", &dc_codec_zstd, t_pack_zstd},
     {"xz", &dc_codec_xz, t_pack_xz},
     {"xz in blocks", &dc_codec_xz, t_pack_xz_blocks},

@@ -28,9 +28,7 @@ static const struct kind {
     bool checked; /* the block has a checksum */
 } kinds[] = {
     {"deflate", DC_BLOCK_DEFLATE, t_pack_block_deflate, false},
-    {"deflate of zlib", DC_BLOCK_DEFLATE_ZLIB, t_pack_block_deflate, false},
     {"zlib", DC_BLOCK_ZLIB, t_pack_block_zlib, true},
-    {"zlib of zlib", DC_BLOCK_ZLIB_ZLIB, t_pack_block_zlib, true},
     {"zstd", DC_BLOCK_ZSTD, t_pack_block_zstd, false},
     {"zstd of unknown size", DC_BLOCK_ZSTD, t_pack_zstd, false},
 };

@@ -29,13 +29,8 @@ static const struct kind {
     const struct dc_codec *codec;
     t_pack *pack;
 } kinds[] = {
-    {"gzip of zlib", &dc_codec_gzip_zlib, t_pack_gzip},
-#ifdef DECANT_ISAL
-    {"gzip of ISA-L", &dc_codec_gzip_isal, t_pack_gzip},
-#endif
-    {"zstd", &dc_codec_zstd, t_pack_zstd},
-    {"xz", &dc_codec_xz, t_pack_xz},
-    {"xz in blocks", &dc_codec_xz, t_pack_xz_blocks},
+    {"gzip", &dc_codec_gzip, t_pack_gzip},    {"zstd", &dc_codec_zstd, t_pack_zstd},
+    {"xz", &dc_codec_xz, t_pack_xz},          {"xz in blocks", &dc_codec_xz, t_pack_xz_blocks},
     {"bzip2", &dc_codec_bzip2, t_pack_bzip2},
 };
 

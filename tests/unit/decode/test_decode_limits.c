@@ -78,10 +78,7 @@ static void too_much_memory_is_refused_by_number(void **state)
         {&dc_codec_xz, pack_xz_24, 8 * DC_MIB, 18 * DC_MIB, 1, "xz dictionary", "168"},
         {&dc_codec_xz, pack_xz_24, 8 * DC_MIB, 18 * DC_MIB, 4, "xz dictionary", "168"},
         {&dc_codec_bzip2, t_pack_bzip2, DC_MIB, 4 * DC_MIB, 1, "bzip2 blocks", "36"},
-        {&dc_codec_gzip_zlib, t_pack_gzip, 20000, 100000, 1, "gzip needs", "49152"},
-#ifdef DECANT_ISAL
-        {&dc_codec_gzip_isal, t_pack_gzip, 20000, 170 * DC_KIB, 1, "gzip needs", "bytes"},
-#endif
+        {&dc_codec_gzip, t_pack_gzip, 20000, 170 * DC_KIB, 1, "gzip needs", "bytes"},
     };
     char *text = calloc(1, LEN);
     struct dc_err err;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decode/gzip_isal.c - decompresses gzip (RFC 1952) with Intel's ISA-L.
+ * decode/gzip.c - decompresses gzip (RFC 1952) with Intel's ISA-L.
  *
  * ISA-L checks the header and trailer of one member. This file handles multiple members and
  * truncated input. Headers are parsed by a separate call with persistent state, because
@@ -15,6 +15,49 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decode/codec.h"
+
+/* --- Detecting another gzip member --- */
+
+#define GZIP_MAGIC "\x1f\x8b" /* See RFC 1952, section 2.3.1. */
+enum { GZIP_MAGIC_BYTES = 2 };
+enum { METHOD_DEFLATE = 8 }; /* The third byte of a gzip header. */
+
+enum gzip_next {
+    GZIP_NEXT_NONE,    /* The following data is not gzip. */
+    GZIP_NEXT_MORE,    /* More input is needed to decide. */
+    GZIP_NEXT_MEMBER,  /* A member follows. Its magic is consumed and `*seen` is reset. */
+    GZIP_NEXT_DAMAGED, /* A member follows, but one byte of its magic is wrong. */
+};
+
+/* Magic bytes read so far, and how many were wrong. Initialize to zero. */
+struct gzip_magic_state {
+    unsigned bytes, wrong;
+};
+
+/*
+ * Checks whether another member follows a complete one. Call with at least one byte of input.
+ */
+static enum gzip_next gzip_next(struct gzip_magic_state *seen, struct dc_codec_io *io)
+{
+    static const uint8_t magic[] = GZIP_MAGIC;
+
+    for (; seen->bytes < GZIP_MAGIC_BYTES; seen->bytes++, io->in++, io->in_left--) {
+        if (io->in_left == 0)
+            return GZIP_NEXT_MORE;
+        seen->wrong += *io->in != magic[seen->bytes];
+        if (seen->wrong == GZIP_MAGIC_BYTES)
+            return GZIP_NEXT_NONE;
+    }
+    if (seen->wrong == 0) {
+        seen->bytes = 0;
+        return GZIP_NEXT_MEMBER;
+    }
+    if (io->in_left == 0)
+        return GZIP_NEXT_MORE;
+    return *io->in == METHOD_DEFLATE ? GZIP_NEXT_DAMAGED : GZIP_NEXT_NONE;
+}
+
+/* --- The codec --- */
 
 struct gzip {
     struct inflate_state s;
@@ -128,7 +171,7 @@ static void gzip_close(void *codec)
     free(codec);
 }
 
-const struct dc_codec dc_codec_gzip_isal = {
+const struct dc_codec dc_codec_gzip = {
     .stage = {.name = "gzip", .pull = dc_decode_pull, .close = dc_decode_close},
     .open = gzip_open,
     .step = gzip_step,
